@@ -46,8 +46,8 @@ static void close_rpcd(struct channels *l)
     l->ring_open = false;
     commit_drop_callers(l->node);
     log_wait_cancel(&l->node->waits, &l->node->adoption);
-    order_drop_callers(l->node);
-    members_drop_callers(l->node);
+    orders_drop_callers(l->node);
+    member_changes_drop_callers(l->node);
     export_drop_callers(l->node);
     calls_drop_all(&l->node->calls);
 }
@@ -67,17 +67,17 @@ static void accept_loss(struct node *n, const struct chan_msg *msg)
     struct msg_cost_result priced;
     cost_find(n, &(struct msg_cost){.operation = DISCARD_LOG_TAIL}, &priced);
     if (priced.rc != 0) {
-        members_answer(n, msg->request_id, priced.rc, priced.cost.text);
+        core_reply(n, msg->request_id, priced.rc, priced.cost.text);
         return;
     }
-    int rc = storage_accept_loss(n->storage); /* before the driver, or the next start would wait again */
+    int rc = storage_accept_lost_tail(n->storage); /* before the driver, or the next start would wait again */
     if (rc == 0) {
         LOG_WARN("An operator accepted the loss of the Raft log tail", LOG_U("last_index", view.last_index),
                  LOG_U("lost_index", view.lost_index), LOG_S("cost", priced.cost.text));
-        rc = driver_accept_loss(n->driver);
+        rc = driver_accept_lost_tail(n->driver);
         n->is_dirty = true;
     }
-    members_answer(n, msg->request_id, rc, NULL);
+    core_reply(n, msg->request_id, rc, NULL);
 }
 
 static void log_member_cost(const struct node *n, const struct msg_member_op *op)
@@ -105,13 +105,13 @@ static int on_rpcd_message(void *ctx, struct chan_msg *msg)
         return 0;
     case MSG_MEMBER_OP:
         log_member_cost(n, msg->body);
-        members_request(n, msg);
+        member_changes_request(n, msg);
         return 0;
     case MSG_ADOPT_HEAD:
         adopt_head_request(n, msg);
         return 0;
     case MSG_ORDER:
-        order_request(n, msg);
+        orders_request(n, msg);
         return 0;
     case MSG_ACCEPT_LOSS:
         accept_loss(n, msg);
@@ -123,7 +123,7 @@ static int on_rpcd_message(void *ctx, struct chan_msg *msg)
         export_get_payload(n, msg);
         return 0;
     case MSG_CALL:
-        return pass_calls_request(n, msg);
+        return forward_calls_request(n, msg);
     case MSG_SERVE_RESULT:
         calls_answer(&n->calls, msg->request_id, msg->fd);
         msg->fd = -1;
@@ -185,7 +185,7 @@ static void repeat_news(struct channels *l)
     struct node *n = l->node;
     l->supervisor_missed_news = false;
     n->publisher.sent_once = false;
-    n->head_watch.question = (struct msg_question){0};
+    n->rewind.query = (struct msg_question){0};
     n->is_dirty = true;
 }
 
@@ -228,7 +228,7 @@ static int on_supervisor_message(void *ctx, struct chan_msg *msg)
         commit_set_permit(n, msg->body);
         return 0;
     case MSG_SELF_RECORD:
-        node_take_self_record(n, msg->body);
+        node_on_status_report(n, msg->body);
         return 0;
     case MSG_RELEASE_HOLD:
         return release_hold(n);
@@ -266,7 +266,7 @@ struct channels *channels_new(struct node *n)
     l->supervisor = (struct chan_poll){
         .peer = "supervisor", .on_message = on_supervisor_message, .on_end = on_supervisor_end, .ctx = l};
     l->rpcd = (struct chan_poll){.peer = "rpcd", .on_message = on_rpcd_message, .on_end = on_rpcd_end, .ctx = l};
-    n->worker.take_settings = take_settings;
+    n->worker.apply_settings = take_settings;
     n->worker.ctx = n;
     if (chan_poll_open(&l->supervisor, &n->loop, n->worker.sup) < 0) {
         free(l);

@@ -50,7 +50,7 @@ static void on_disk(uv_poll_t *poll, int status, int events)
     (void)status;
     (void)events;
     while (!n->is_exiting && storage_poll(n->storage, &event) == 1)
-        node_take_disk_event(n, &event);
+        node_on_disk_event(n, &event);
 }
 
 /* Another cluster only claimed to add this server. If it does not, this server forms its own cluster again. */
@@ -78,9 +78,9 @@ static void on_timer(uv_timer_t *timer)
 /* Once this cluster has a block, this server must not form a second cluster for the same chain. */
 static void mark_as_joined(struct node *n)
 {
-    if (n->is_marked || state_head(n->state) == NULL)
+    if (n->has_member_mark || state_head(n->state) == NULL)
         return;
-    n->is_marked = true;
+    n->has_member_mark = true;
     int rc = member_mark_create(n->config.storage_dir);
     if (rc != 0)
         LOG_WARN("Cannot write the file that marks this server as a member of a cluster",
@@ -93,12 +93,12 @@ static void prepare_next_entry(struct node *n, uint64_t now_ms)
     const struct driver_view view = node_view(n);
     bool is_busy = view.durable_index < view.last_index ||
                    (view.state == RAFT_ROLE_LEADER && view.applied_index < view.last_index);
-    if (is_busy || entry_lacked_spare_bytes() == 0) {
-        n->spare_ms = 0;
-    } else if (n->spare_ms == 0) {
-        n->spare_ms = now_ms + SPARE_DELAY_MS;
-    } else if (now_ms >= n->spare_ms) {
-        n->spare_ms = 0;
+    if (is_busy || entry_missing_spare_bytes() == 0) {
+        n->preallocate_at_ms = 0;
+    } else if (n->preallocate_at_ms == 0) {
+        n->preallocate_at_ms = now_ms + SPARE_DELAY_MS;
+    } else if (now_ms >= n->preallocate_at_ms) {
+        n->preallocate_at_ms = 0;
         entry_make_spare();
     }
 }
@@ -120,11 +120,11 @@ static void on_prepare(uv_prepare_t *prepare)
     uint64_t deadline = node_deadline_ms(n), peers_deadline = peers_deadline_ms(n->peers);
     if (peers_deadline < deadline)
         deadline = peers_deadline;
-    deadline = limit_shorter(deadline, calls_tick(&n->calls, now));
+    deadline = min_u64(deadline, calls_tick(&n->calls, now));
     if (n->bootstrap_again_ms && n->bootstrap_again_ms < deadline)
         deadline = n->bootstrap_again_ms;
-    if (n->spare_ms != 0 && n->spare_ms < deadline)
-        deadline = n->spare_ms;
+    if (n->preallocate_at_ms != 0 && n->preallocate_at_ms < deadline)
+        deadline = n->preallocate_at_ms;
     uv_update_time(&n->loop);
     uv_timer_start(&n->timer, on_timer, deadline > now ? deadline - now : 0, 0);
 }
@@ -173,7 +173,7 @@ static int open_storage(struct node *n)
     const struct storage_options options = {.dir = n->config.storage_dir,
                                             .name = n->config.common.server_id,
                                             .is_too_new = state_is_too_new,
-                                            .start_retention = keeper_start,
+                                            .start_retention = retention_start,
                                             .peek = state_peek_block};
     int rc = storage_open(&options, &n->storage, text);
     if (rc != 0)
@@ -199,7 +199,7 @@ static int listen_for_peers(struct node *n)
                                .proposal_level = level_announce(n->config.max_level)};
     struct peers_events events = node_peers_events(n);
     events.probed = formation_on_probed;
-    events.call = pass_calls_on_frame;
+    events.call = forward_calls_on_frame;
     const char *host = n->config.bind_host;
     char text[SERVER_ADDR_SIZE + 16], unused[SERVER_ADDR_SIZE];
     uint16_t port;
@@ -257,7 +257,7 @@ static int bootstrap(struct node *n, const char *address)
                  LOG_S("file", path));
         return 0;
     }
-    if (storage_identity(n->storage)->gave_up_cluster) {
+    if (storage_identity(n->storage)->discarded_cluster) {
         LOG_INFO("Delaying bootstrap, because an existing cluster may add this server",
                  LOG_U("seconds", OTHER_CLUSTER_WAIT_MS / 1000));
         n->bootstrap_again_ms = clock_mono_ms() + OTHER_CLUSTER_WAIT_MS;
@@ -282,7 +282,7 @@ static int start_driver(struct node *n, const char *address)
         .snapshot_interval_ms = n->config.snapshot_interval_ms,
         .trailing_entries = n->config.trailing_logs,
         .trailing_bytes = TRAILING_BYTES,
-        .turn = DRIVER_TURN_LAST, /* the supervisor may be about to report that it is paused */
+        .campaign_delay = CAMPAIGN_DELAY_LONG, /* the supervisor may be about to report that it is paused */
     };
     const struct driver_io io = node_driver_io(n);
     snprintf(options.self_address, sizeof options.self_address, "%s", address);
@@ -290,9 +290,9 @@ static int start_driver(struct node *n, const char *address)
     int rc = storage_recover(n->storage, &recovered, text);
     if (rc != 0)
         return fail_storage(n, "Cannot read the raft storage", rc, text);
-    n->logged_index = recovered.first_index + recovered.entry_count - 1;
+    n->startup_last_index = recovered.first_index + recovered.entry_count - 1;
     for (unsigned i = 0; i < recovered.entry_count; i++)
-        n->has_logged_block |= proposal_entry_is_of_chain(recovered.entries[i]);
+        n->has_logged_block |= proposal_entry_may_change_head(recovered.entries[i]);
     if (*text)
         LOG_WARN("The Raft log tail is lost", LOG_S("what", text));
     rc = storage_start(n->storage);
@@ -379,7 +379,7 @@ static int restart_raft_with(struct node *n, const struct membership *m)
 {
     const char *address = identity_find_id(m, n->raft_id)->address;
     /* This server may have voted for a founder that was never heard of again. */
-    int rc = node_view(n).term > 0 ? storage_give_up_cluster(n->storage) : 0;
+    int rc = node_view(n).term > 0 ? storage_discard_cluster(n->storage) : 0;
     close_log(n);
     int code = open_storage(n);
     if (code != 0)
@@ -400,12 +400,12 @@ void node_form_cluster(struct node *n, const struct membership *m)
     n->is_dirty = true;
 }
 
-void node_give_up_cluster(struct node *n)
+void node_discard_cluster(struct node *n)
 {
     if (n->is_exiting)
         return;
     LOG_WARN("Another cluster is adding this server: discarding the empty cluster that --raft.bootstrap formed");
-    int rc = storage_give_up_cluster(n->storage);
+    int rc = storage_discard_cluster(n->storage);
     if (rc != 0)
         LOG_ERROR("Cannot discard the newly bootstrapped cluster", LOG_S("dir", n->config.storage_dir), LOG_E(rc));
     node_exit(n, WORKER_EXIT_TRY_LATER);
@@ -421,7 +421,7 @@ static bool close_all(struct node *n)
 {
     channels_free(n->channels);
     peer_probe_cancel(n->members.probe);
-    survey_close(&n->formation.survey);
+    prober_close(&n->formation.prober);
     peers_free(n->peers);
     uv_close((uv_handle_t *)&n->timer, NULL);
     uv_close((uv_handle_t *)&n->prepare, NULL);
@@ -464,7 +464,7 @@ int node_run(void)
     uv_prepare_init(&n->loop, &n->prepare);
     n->timer.data = n->prepare.data = n;
     uv_prepare_start(&n->prepare, on_prepare);
-    pass_calls_init(n);
+    forward_calls_init(n);
     n->channels = channels_new(n);
     if (n->channels != NULL)
         uv_run(&n->loop, UV_RUN_DEFAULT);

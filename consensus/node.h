@@ -39,46 +39,47 @@ struct node {
     uint8_t certificates_digest[32];   /* SHA-256 of the files in use */
     struct storage *storage;
     struct state_machine *state;
-    struct head_watch head_watch;
+    struct rewind rewind;
     struct driver *driver;
     struct peers *peers;
     struct commits commits;
     struct payload_export exports[EXPORTS_IN_FLIGHT_MAX];
     struct payload_read payload_reads[EXPORTS_IN_FLIGHT_MAX];
-    struct kept_blocks kept;
-    struct block_fetch fetch;
-    struct block_wishes wishes;
+    struct retained_range retained;
+    struct payload_fetch fetch;
+    struct payload_requests payload_requests;
     struct log_wait adoption; /* of a head, requested by an operator */
     struct log_wait order_waits[ORDERS_IN_FLIGHT_MAX];
-    struct pause_memory pauses;
-    struct members members;
+    struct pause_history pauses;
+    struct member_changes members;
     struct calls calls;
     struct formation formation;
     struct last_block last_block;
     struct transfer transfer;
     struct prune_mark prune;
     struct log_wait *waits; /* all requests that wait for a log entry */
-    struct recovery recovery;
+    struct advice_state recovery;
     struct publisher publisher;
     struct channels *channels;
     uv_timer_t timer; /* fires at the earliest deadline */
     uv_prepare_t prepare;
     uv_poll_t *disk_poll;
-    uint64_t refusal_logged_ms;        /* when a refused entry or snapshot was last logged; 0: never */
-    uint64_t bootstrap_again_ms;       /* after giving up its cluster: when to form one again; 0: never */
-    uint64_t spare_ms;                 /* when to get the memory for the next large entry; 0: no need */
-    uint64_t burst_began_ms;           /* see page_consensus.burst_ms */
-    uint64_t head_changed_ms;          /* when the state machine last changed, or the start */
-    struct block_id self_head;         /* of this node's op-node */
-    uint64_t self_high, self_moved_ms; /* the highest block that it had, and when it got that; 0: from L1 */
-    uint64_t logged_index;             /* the last entry of the log at the start: entries up to it are no news */
+    uint64_t rejection_logged_ms; /* when a refused entry or snapshot was last logged; 0: never */
+    uint64_t bootstrap_again_ms;  /* after giving up its cluster: when to form one again; 0: never */
+    uint64_t preallocate_at_ms;   /* when to get the memory for the next large entry; 0: no need */
+    uint64_t burst_began_ms;      /* see page_consensus.burst_ms */
+    uint64_t head_changed_ms;     /* when the state machine last changed, or the start */
+    struct block_id op_node_head; /* of this node's op-node */
+    uint64_t op_node_highest_number,
+        op_node_advanced_ms;     /* the highest block that it had, and when it got that; 0: from L1 */
+    uint64_t startup_last_index; /* the last entry of the log at the start: entries up to it are no news */
     uint64_t rewinds_total, rewound_blocks_total, mismatches_total;
     bool is_started, is_exiting;
-    bool has_logged_block; /* also if it is not applied yet */
-    bool is_founder;       /* since its start, it has been a member of a cluster without blocks */
-    bool is_dirty;         /* something changed: node_publish_changes must publish it */
-    bool is_marked;        /* the file of was_member_file.h was written */
-    bool is_stopped;       /* the conductor is stopped: no more changes of the membership */
+    bool has_logged_block;  /* also if it is not applied yet */
+    bool is_initial_member; /* since its start, it has been a member of a cluster without blocks */
+    bool is_dirty;          /* something changed: node_publish_changes must publish it */
+    bool has_member_mark;   /* the file of was_member_file.h was written */
+    bool is_stopped;        /* the conductor is stopped: no more changes of the membership */
     enum other_cluster other_cluster;
     int exit_code;
 };
@@ -88,9 +89,10 @@ int node_run(void);
 
 /* Handles START: opens the storage, listens, recovers, starts Raft, and sends READY. On failure the worker exits. */
 void node_start(struct node *n);
-/* Another cluster adds this server, whose own cluster does not count (node_cluster_counts): gives up that cluster and
- * restarts without it. The claim may be false. So if no cluster adds this server, it forms its own again. */
-void node_give_up_cluster(struct node *n);
+/* Another cluster adds this server, whose own cluster does not count (node_cluster_is_established): gives up that
+ * cluster and restarts without it. The claim may be false. So if no cluster adds this server, it forms its own again.
+ */
+void node_discard_cluster(struct node *n);
 /* This server has no log yet: begins one with these members. On failure the worker exits. */
 void node_form_cluster(struct node *n, const struct membership *m);
 void node_exit(struct node *n, int code);
@@ -98,9 +100,9 @@ void node_exit(struct node *n, int code);
 /* ---- one turn of the loop (node_state.c, without loop and sockets, so that simulations run it too) ---- */
 
 /* Passes on a disk event. Takes over event->snapshot. */
-void node_take_disk_event(struct node *n, const struct storage_event *event);
+void node_on_disk_event(struct node *n, const struct storage_event *event);
 /* Takes the supervisor's report on this node: the peers get it, and it determines when this node asks for votes. */
-void node_take_self_record(struct node *n, const struct msg_self_record *record);
+void node_on_status_report(struct node *n, const struct msg_status_report *record);
 /* Does what is due. Call it at node_deadline_ms; an early call costs little. */
 void node_tick(struct node *n);
 uint64_t node_deadline_ms(const struct node *n);
@@ -121,7 +123,7 @@ struct peers_events node_peers_events(struct node *n);
 const struct membership *node_membership(const struct node *n);
 /* Whether this server's cluster has a block or another member. If not, the cluster is not announced. So a server that
  * formed one by a needless --raft.bootstrap can still be added to the real one. */
-bool node_cluster_counts(const struct node *n);
+bool node_cluster_is_established(const struct node *n);
 bool node_has_blocks(const struct node *n);
 /* The level that the cluster may use (level.h). Once the log has entries of a level, every member must know it. */
 unsigned node_level(const struct node *n);

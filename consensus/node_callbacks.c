@@ -61,7 +61,7 @@ static bool enter_level(struct node *n, unsigned level)
 static void io_append(void *ctx, uint64_t index, struct entry *e)
 {
     struct node *n = ctx;
-    n->has_logged_block |= proposal_entry_is_of_chain(e);
+    n->has_logged_block |= proposal_entry_may_change_head(e);
     if (join_sender(n) && enter_level(n, proposal_entry_level(e)))
         storage_append(n->storage, index, e);
 }
@@ -88,7 +88,7 @@ static void io_send(void *ctx, uint64_t peer_id, const struct wire_msg *msg)
 /* What happened before this server's start, or before it was added, is no news. */
 static bool is_news(const struct node *n, uint64_t index)
 {
-    return index > n->logged_index && identity_find_id(node_view(n).committed_membership, n->raft_id) != NULL;
+    return index > n->startup_last_index && identity_find_id(node_view(n).committed_membership, n->raft_id) != NULL;
 }
 
 static enum proposal_result apply_proposal(struct node *n, uint64_t index, struct entry *e)
@@ -100,20 +100,20 @@ static enum proposal_result apply_proposal(struct node *n, uint64_t index, struc
     struct leader_view view;
     bool is_rewind = report_move_prepare(n, e, &rewind);
     enum proposal_result result = state_apply(n->state, index, e);
-    if (result == PROPOSAL_BESIDE && is_news(n, index))
-        order_report(n, halt);
+    if (result == PROPOSAL_ORDERS_ONLY && is_news(n, index))
+        orders_report_applied(n, halt);
     if (result != PROPOSAL_ACCEPTED || block_id_equal(&before, state_head(n->state)))
         return result;
     const uint64_t now_ms = clock_mono_ms();
-    if (now_ms > n->head_changed_ms + 2 * PACE_REPORT_MS)
+    if (now_ms > n->head_changed_ms + 2 * LIMIT_REPORT_INTERVAL_MS)
         n->burst_began_ms = now_ms;
     n->head_changed_ms = now_ms;
-    n->recovery.has_seen_commit |= is_news(n, index) && n->self_head.number + 1 >= before.number;
+    n->recovery.has_seen_commit_in_sync |= is_news(n, index) && n->op_node_head.number + 1 >= before.number;
     /* The page must not show the old verdict with the new head. For example, gossip brings a replacement block before
      * the log does, and op-node would still count as diverged when this node is elected. */
-    if ((is_rewind || n->head_watch.placement == PLACED_ELSEWHERE) && is_news(n, index)) {
-        leader_view_take(n, &view);
-        move_head_judge(n, &view, now_ms);
+    if ((is_rewind || n->rewind.head_position == POSITION_DIVERGED) && is_news(n, index)) {
+        leader_view_build(n, &view);
+        move_head_assess(n, &view, now_ms);
         if (is_rewind)
             report_move_rewind(n, &rewind);
     }
@@ -132,18 +132,18 @@ static int io_apply(void *ctx, uint64_t index, uint64_t term, struct entry *e)
                                              : "The payload window and the block index have different heads",
                   LOG_U("index", index), LOG_U("term", term));
     }
-    if (result == PROPOSAL_LATER) {
+    if (result == PROPOSAL_TOO_NEW) {
         /* If this node ignored the entry, it would disagree with the members that understand it. */
         LOG_CRIT("This version does not understand a log entry: install the version that the other members run",
                  LOG_U("index", index));
         return OC_EVERSION;
     }
-    if (kept_is_on_disk(n)) {
+    if (retained_is_on_disk(n)) {
         driver_limit_log(n->driver, KEPT_SNAPSHOT_THRESHOLD_BYTES, KEPT_TRAILING_BYTES);
         entry_limit_spare_bytes(KEPT_SPARE_BYTES);
     }
     n->is_dirty = true;
-    log_wait_applied(&n->waits, index, term, result, quorum_ns);
+    log_wait_on_applied(&n->waits, index, term, result, quorum_ns);
     return 0;
 }
 
@@ -152,7 +152,7 @@ static int io_restore(void *ctx, const struct snapshot *s)
     struct node *n = ctx;
     n->is_dirty = true;
     n->head_changed_ms = clock_mono_ms();
-    kept_begin_anew(&n->kept);
+    retained_reset(&n->retained);
     return state_snapshot_restore(n->state, s);
 }
 
@@ -160,9 +160,9 @@ static int io_restore(void *ctx, const struct snapshot *s)
 static void warn_refused(struct node *n, const char *what, int rc)
 {
     uint64_t now = clock_mono_ms();
-    if (n->refusal_logged_ms && now - n->refusal_logged_ms < REFUSAL_LOG_PERIOD_MS)
+    if (n->rejection_logged_ms && now - n->rejection_logged_ms < REFUSAL_LOG_PERIOD_MS)
         return;
-    n->refusal_logged_ms = now;
+    n->rejection_logged_ms = now;
     if (rc == OC_EVERSION)
         LOG_ERROR("This version does not understand what another conductor sends, so this node stays behind: install "
                   "the version that the other members run",
@@ -225,10 +225,10 @@ struct driver_io node_driver_io(struct node *n)
         .send = io_send,
         .apply = io_apply,
         .restore = io_restore,
-        .take = io_take,
+        .take_snapshot = io_take,
         .changed = io_changed,
         .failed = io_failed,
-        .check = io_check,
+        .check_command = io_check,
         .check_snapshot = io_check_snapshot,
     };
 }
@@ -254,7 +254,7 @@ static void peers_gone(void *ctx, uint64_t id)
 
 static void peers_added_elsewhere(void *ctx)
 {
-    node_give_up_cluster(ctx);
+    node_discard_cluster(ctx);
 }
 
 static void peers_progress(void *ctx, uint64_t id)
@@ -265,12 +265,12 @@ static void peers_progress(void *ctx, uint64_t id)
 
 static void peers_wanted(void *ctx, uint64_t from_id, const struct block_id *block)
 {
-    give_take_wish(ctx, from_id, block);
+    serve_on_request(ctx, from_id, block);
 }
 
 static int peers_block(void *ctx, uint64_t from_id, uint64_t number, struct entry *e)
 {
-    int rc = fetch_take_block(ctx, from_id, number, e);
+    int rc = fetch_on_payload(ctx, from_id, number, e);
     if (rc != 0)
         warn_refused(ctx, "a retained payload", rc);
     return rc;
@@ -285,7 +285,7 @@ struct peers_events node_peers_events(struct node *n)
         .gone = peers_gone,
         .added_elsewhere = peers_added_elsewhere,
         .progress = peers_progress,
-        .wanted = peers_wanted,
-        .block = peers_block,
+        .block_requested = peers_wanted,
+        .block_received = peers_block,
     };
 }

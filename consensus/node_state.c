@@ -13,7 +13,7 @@
 
 /* The loop writes the status page again when it is this old and the loop is awake anyway. */
 #define PAGE_OLD_MS 50
-#define FOLLOWER_PAGE_OLD_MS PACE_REPORT_MS /* in between, only its heartbeat */
+#define FOLLOWER_PAGE_OLD_MS LIMIT_REPORT_INTERVAL_MS /* in between, only its heartbeat */
 
 struct driver_view node_view(const struct node *n)
 {
@@ -25,7 +25,7 @@ const struct membership *node_membership(const struct node *n)
     return node_view(n).membership;
 }
 
-bool node_cluster_counts(const struct node *n)
+bool node_cluster_is_established(const struct node *n)
 {
     return node_membership(n)->count > 1 || state_head(n->state) != NULL;
 }
@@ -43,7 +43,7 @@ static unsigned find_announced_level(const struct node *n)
     unsigned level = peers_announced_level(n->peers, n->raft_id);
     for (const struct member *m = all->members; m < all->members + all->count; m++) {
         const unsigned announced = peers_announced_level(n->peers, m->id);
-        if (announced != 0 || !n->is_founder || !identity_is_placeholder(m))
+        if (announced != 0 || !n->is_initial_member || !identity_is_placeholder(m))
             level = level_with_member(level, announced);
     }
     return level;
@@ -51,7 +51,7 @@ static unsigned find_announced_level(const struct node *n)
 
 unsigned node_level(const struct node *n)
 {
-    unsigned announced = find_announced_level(n), used = chain_record_level(state_record(n->state));
+    unsigned announced = find_announced_level(n), used = block_index_level(state_block_index(n->state));
     return used > LEVEL_COMMON && used > announced ? used : announced;
 }
 
@@ -79,7 +79,7 @@ int node_propose(struct node *n, struct entry *e, struct proposal *p, uint64_t *
     return driver_propose(n->driver, clock_mono_ms(), e, ret_index, ret_term);
 }
 
-void node_take_disk_event(struct node *n, const struct storage_event *event)
+void node_on_disk_event(struct node *n, const struct storage_event *event)
 {
     uint64_t now = clock_mono_ms();
     switch (event->kind) {
@@ -102,11 +102,11 @@ void node_take_disk_event(struct node *n, const struct storage_event *event)
     }
 }
 
-static enum driver_turn turn_of(const struct msg_self_record *record)
+static enum campaign_delay turn_of(const struct msg_status_report *record)
 {
     if (record->paused || record->reason == READY_STOPPED || record->reason == READY_DRAINED)
-        return DRIVER_TURN_LAST;
-    return record->goes_later != 0 ? DRIVER_TURN_LATER : DRIVER_TURN_FIRST;
+        return CAMPAIGN_DELAY_LONG;
+    return record->campaigns_later != 0 ? CAMPAIGN_DELAY_SHORT : CAMPAIGN_DELAY_NONE;
 }
 
 /* The voter that should follow the present leader, if its priority is above `priority`. Else 0. */
@@ -116,9 +116,9 @@ static uint64_t find_preferred(const struct node *n, uint64_t priority, uint64_t
     uint64_t id = 0, age_ms;
     for (unsigned i = 0; i < view.membership->count; i++) {
         const struct member *m = &view.membership->members[i];
-        struct msg_self_record record;
+        struct msg_status_report record;
         if (m->role == MEMBER_VOTER && m->id != view.leader_id &&
-            peers_get_record(n->peers, m->id, now_ms, &record, &age_ms) && age_ms < LIMIT_PREFERRED_MS &&
+            peers_get_status_report(n->peers, m->id, now_ms, &record, &age_ms) && age_ms < LIMIT_PRIORITY_AGE_MS &&
             record.priority > priority) {
             id = m->id;
             priority = record.priority;
@@ -132,13 +132,13 @@ static void note_peer_disks(struct node *n, uint64_t now_ms)
     const struct membership *m = node_membership(n);
     for (unsigned i = 0; i < m->count; i++) {
         const uint64_t id = m->members[i].id;
-        struct msg_self_record record;
+        struct msg_status_report record;
         uint64_t age_ms;
         if (id == n->raft_id)
             continue;
         /* A member reports nothing while it writes its vote. */
-        bool is_known = peers_get_record(n->peers, id, now_ms, &record, &age_ms) &&
-                        age_ms < RECORD_MAX_AGE_MS + limit_write_ms(record.disk_ms);
+        bool is_known = peers_get_status_report(n->peers, id, now_ms, &record, &age_ms) &&
+                        age_ms < LIMIT_REPORT_AGE_MS + limit_write_ms(record.disk_ms);
         driver_set_peer_disk(n->driver, id, is_known ? record.disk_ms : 0);
     }
 }
@@ -150,26 +150,26 @@ static struct block_id find_unacknowledged(const struct node *n)
     return head != NULL && acknowledgements_get(a, a->term, head->hash) == ACK_NEVER ? *head : (struct block_id){0};
 }
 
-void node_take_self_record(struct node *n, const struct msg_self_record *record)
+void node_on_status_report(struct node *n, const struct msg_status_report *record)
 {
     struct leader_view view;
-    struct msg_self_record told = *record;
+    struct msg_status_report told = *record;
     told.acknowledged = leader_view_find_acknowledged(n);
     told.disk_ms = driver_disk_ms(n->driver, clock_mono_ms());
     told.unacknowledged = find_unacknowledged(n);
-    told.retained_from = kept_report(n);
+    told.retained_from = retained_first_to_report(n);
     told.applied_index = node_view(n).applied_index;
-    peers_set_record(n->peers, &told);
+    peers_set_status_report(n->peers, &told);
     note_peer_disks(n, clock_mono_ms());
     n->commits.is_idle = !record->paused && !record->sequencing;
     n->commits.is_paused = record->paused != 0;
     n->is_stopped = record->reason == READY_STOPPED;
-    move_head_take_own_report(n, record, clock_mono_ms());
-    driver_set_turn(n->driver, clock_mono_ms(), turn_of(record));
+    move_head_on_status_report(n, record, clock_mono_ms());
+    driver_set_campaign_delay(n->driver, clock_mono_ms(), turn_of(record));
     driver_set_preferred(n->driver, find_preferred(n, record->priority, clock_mono_ms()));
-    leader_view_take(n, &view);
-    move_head_look(n, &view, clock_mono_ms());
-    order_look(n);
+    leader_view_build(n, &view);
+    move_head_review(n, &view, clock_mono_ms());
+    orders_review_reports(n);
 }
 
 void node_tick(struct node *n)
@@ -177,7 +177,7 @@ void node_tick(struct node *n)
     uint64_t now = clock_mono_ns();
     driver_tick(n->driver, now / 1000000);
     log_wait_tick(&n->waits, now);
-    members_tick(n, now);
+    member_changes_tick(n, now);
     transfer_tick(n, now);
     export_tick(n, now);
 }
@@ -189,11 +189,11 @@ static uint64_t earliest(uint64_t a, uint64_t b)
 
 uint64_t node_deadline_ms(const struct node *n)
 {
-    uint64_t ns = earliest(log_wait_deadline_ns(n->waits), members_deadline_ns(n));
+    uint64_t ns = earliest(log_wait_deadline_ns(n->waits), member_changes_deadline_ns(n));
     ns = earliest(ns, transfer_deadline_ns(&n->transfer));
     ns = earliest(ns, export_deadline_ns(n));
     ns = earliest(ns, n->publisher.beat_ns + PAGE_BEAT_MS * UINT64_C(1000000));
-    uint64_t kept_ms = n->kept.is_walking && kept_is_on_disk(n) ? clock_mono_ms() : fetch_deadline_ms(n);
+    uint64_t kept_ms = n->retained.is_scanning && retained_is_on_disk(n) ? clock_mono_ms() : fetch_deadline_ms(n);
     return earliest(earliest(driver_deadline_ms(n->driver), kept_ms), (ns + 999999) / 1000000);
 }
 
@@ -201,26 +201,26 @@ static void publish_changes(struct node *n)
 {
     struct driver_view view = node_view(n);
     n->is_dirty = false;
-    n->is_founder |= !node_has_blocks(n) && identity_find_id(view.membership, n->raft_id) != NULL;
-    peers_set_cluster_id(n->peers, storage_identity(n->storage)->cluster_id, node_cluster_counts(n));
+    n->is_initial_member |= !node_has_blocks(n) && identity_find_id(view.membership, n->raft_id) != NULL;
+    peers_set_cluster_id(n->peers, storage_identity(n->storage)->cluster_id, node_cluster_is_established(n));
     peers_sync(n->peers, view.membership, view.committed_membership->index != view.membership->index);
     publish_page(n);
     publish_leadership(n);
-    log_wait_view(&n->waits, &view);
-    members_on_view(n);
+    log_wait_on_view(&n->waits, &view);
+    member_changes_on_view(n);
     transfer_on_view(n, &view);
 }
 
 /* One block in each turn, because a commit may be waiting. The storage wakes the loop for each. */
 static void look_after_blocks(struct node *n, uint64_t now_ms)
 {
-    struct storage_block read;
-    if (storage_take_block(n->storage, &read)) {
-        give_take_read(n, &read);
-        export_take_read(n, &read.block, read.entry);
+    struct retention_read read;
+    if (retention_poll_read(n->storage, &read)) {
+        serve_on_disk_read(n, &read);
+        export_on_disk_read(n, &read.block, read.entry);
         entry_unref(read.entry);
     }
-    kept_tick(n, now_ms);
+    retained_tick(n, now_ms);
     fetch_tick(n, now_ms);
 }
 
@@ -241,8 +241,8 @@ void node_publish_changes(struct node *n)
     look_after_blocks(n, now_ms);
     silent_supervisor_tick(n, now_ms); /* here, because the next timer may be far away */
     if (n->commits.is_paused)          /* the last member may have been paused, and a restart may follow at once */
-        order_look(n);
-    enum other_cluster other_cluster = peers_cluster_beside(n->peers, now_ms);
+        orders_review_reports(n);
+    enum other_cluster other_cluster = peers_other_cluster(n->peers, now_ms);
     n->is_dirty = n->is_dirty || other_cluster != n->other_cluster;
     n->other_cluster = other_cluster;
     if (n->is_dirty)

@@ -31,13 +31,13 @@ static bool serve(void *ctx, uint64_t ticket, uint64_t member, const uint8_t *re
     return true;
 }
 
-void pass_calls_init(struct node *n)
+void forward_calls_init(struct node *n)
 {
     n->calls = (struct calls){.io = {.ctx = n, .send = send_frame, .finish = finish, .serve = serve},
                               .last_id = clock_mono_ns()};
 }
 
-int pass_calls_request(struct node *n, const struct chan_msg *msg)
+int forward_calls_request(struct node *n, const struct chan_msg *msg)
 {
     const struct msg_call *call = msg->body;
     if (memchr(call->member, '\0', sizeof call->member) == NULL || call->len == 0 || call->len > sizeof call->request)
@@ -45,7 +45,7 @@ int pass_calls_request(struct node *n, const struct chan_msg *msg)
     const struct member *m = n->is_started ? identity_find_name(node_membership(n), call->member) : NULL;
     const int rc = m != NULL ? peers_check_calls(n->peers, m->id) : OC_ECLOSED;
     if (rc == 0)
-        calls_ask(&n->calls, msg->request_id, m->id, call->request, call->len, clock_mono_ms());
+        calls_start(&n->calls, msg->request_id, m->id, call->request, call->len, clock_mono_ms());
     else if (m == NULL && n->is_started)
         finish(n, msg->request_id, CALL_NO_MEMBER, -1);
     else
@@ -53,8 +53,8 @@ int pass_calls_request(struct node *n, const struct chan_msg *msg)
     return 0;
 }
 
-int pass_calls_on_frame(void *ctx, uint64_t from_id, const struct frame_call *call)
+int forward_calls_on_frame(void *ctx, uint64_t from_id, const struct frame_call *call)
 {
     struct node *n = ctx;
-    return calls_take_frame(&n->calls, from_id, call, clock_mono_ms());
+    return calls_on_frame(&n->calls, from_id, call, clock_mono_ms());
 }

@@ -4,10 +4,10 @@
 
 #include "consensus/node.h"
 
-void pass_calls_init(struct node *n);
+void forward_calls_init(struct node *n);
 /* Handles CALL. Returns 0 or OC_EPROTO. */
-int pass_calls_request(struct node *n, const struct chan_msg *msg);
+int forward_calls_request(struct node *n, const struct chan_msg *msg);
 /* For peers_events. */
-int pass_calls_on_frame(void *ctx, uint64_t from_id, const struct frame_call *call);
+int forward_calls_on_frame(void *ctx, uint64_t from_id, const struct frame_call *call);
 
 #endif

@@ -12,7 +12,7 @@
 #include <string.h>
 
 static const uint64_t suffrages[] = {
-    [MEMBER_VOTER] = SUFFRAGE_VOTER, [MEMBER_STANDBY] = SUFFRAGE_NONVOTER, [MEMBER_SPARE] = SUFFRAGE_STAGING};
+    [MEMBER_VOTER] = SUFFRAGE_VOTER, [MEMBER_NON_VOTER] = SUFFRAGE_NONVOTER, [MEMBER_SPARE] = SUFFRAGE_STAGING};
 
 static void fill_server(const struct node *n, const struct member *m, uint64_t now_ms, struct page_server *s)
 {
@@ -24,17 +24,17 @@ static void fill_server(const struct node *n, const struct member *m, uint64_t n
     if (m->id != n->raft_id)
         s->contact_age_ms = !heard ? UINT64_MAX : now_ms > heard ? now_ms - heard : 0;
     s->is_connected = m->id == n->raft_id || peers_is_connected(n->peers, m->id);
-    s->is_drained = orders_drain(state_orders(n->state), s->id);
+    s->is_drained = orders_is_drained(state_orders(n->state), s->id);
     s->queued_bytes = peers_queued_bytes(n->peers, m->id);
     s->is_placeholder = identity_is_placeholder(m);
     s->is_absent =
         node_view(n).state == RAFT_ROLE_LEADER && m->id != n->raft_id && !driver_is_followed_by(n->driver, m->id);
-    s->awaited = driver_awaits_log_end_of(n->driver, m->id);
+    s->may_have_lost_tail = driver_awaits_log_end_of(n->driver, m->id);
     s->level = peers_announced_level(n->peers, m->id);
     snprintf(s->version, sizeof s->version, "%s", peers_version(n->peers, m->id));
     snprintf(s->refusal, sizeof s->refusal, "%s", peers_refusal(n->peers, m->id));
-    if (!peers_get_record(n->peers, m->id, now_ms, &s->record, &s->record_age_ms))
-        s->record_age_ms = UINT64_MAX;
+    if (!peers_get_status_report(n->peers, m->id, now_ms, &s->report, &s->report_age_ms))
+        s->report_age_ms = UINT64_MAX;
 }
 
 static void fill_servers(const struct node *n, const struct driver_view *view, struct page_consensus *page)
@@ -54,22 +54,23 @@ static void fill_servers(const struct node *n, const struct driver_view *view, s
 
 static void fill_retention(const struct node *n, struct page_consensus *page)
 {
-    page->kept_count = kept_count(n);
-    page->replay_depth = kept_replay_depth(n);
-    page->kept_bytes = kept_is_on_disk(n) ? n->kept.disk.block_bytes : window_bytes(&n->state->window);
-    page->kept_limit_bytes = kept_is_on_disk(n) ? n->kept.disk.limit_bytes : n->config.window_bytes;
-    page->kept_is_capped = kept_is_capped(n);
-    page->kept_damaged_total = n->kept.disk.damaged_total;
-    page->quarantine_bytes = n->kept.disk.quarantine_bytes;
-    memcpy(page->quarantines, chain_record_quarantines(state_record(n->state)), sizeof page->quarantines);
+    page->retained_count = retained_count(n);
+    page->replay_depth = retained_replay_depth(n);
+    page->retained_bytes = retained_is_on_disk(n) ? n->retained.disk.block_bytes : window_bytes(&n->state->window);
+    page->retained_limit_bytes = retained_is_on_disk(n) ? n->retained.disk.cap_bytes : n->config.window_bytes;
+    page->retained_is_capped = retained_is_capped(n);
+    page->retained_damaged_total = n->retained.disk.damaged_total;
+    page->quarantine_bytes = n->retained.disk.quarantine_bytes;
+    memcpy(page->quarantines, block_index_quarantines(state_block_index(n->state)), sizeof page->quarantines);
 }
 
 void publish_page(struct node *n)
 {
     const struct driver_view view = node_view(n);
     const struct block_id *head = state_head(n->state);
-    const struct head_watch *watch = &n->head_watch;
-    const struct chain_id *named = chain_record_id(state_record(n->state)); /* known before the first verdict */
+    const struct rewind *watch = &n->rewind;
+    const struct chain_id *named =
+        block_index_chain_id(state_block_index(n->state)); /* known before the first verdict */
     const size_t used_bytes = page_consensus_bytes(view.membership->count);
     struct page_consensus page; /* an initializer would clear the room for all servers */
     memset(&page, 0, used_bytes);
@@ -79,14 +80,14 @@ void publish_page(struct node *n)
     page.lease_end_ms = n->publisher.lease_end_ms = driver_lease_end_ms(n->driver);
     page.election_timeout_ms = n->config.election_timeout_ms;
     page.transferring = view.transferring;
-    page.relay_opens_ms = limit_longer(last_block_relay_opens_ms(&n->last_block, view.term),
-                                       last_block_relay_opens_ms(&n->members.last_block, view.term));
+    page.relay_opens_ms = max_u64(last_block_relay_opens_ms(&n->last_block, view.term),
+                                  last_block_relay_opens_ms(&n->members.last_block, view.term));
     page.head_changed_ms = n->head_changed_ms;
     page.burst_ms = n->head_changed_ms - n->burst_began_ms;
     page.commit_index = view.commit_index;
     page.applied_index = view.applied_index;
     page.last_index = view.last_index;
-    page.lost_index = view.lost_index;
+    page.lost_tail_index = view.lost_index;
     page.durable_index = view.durable_index;
     page.first_index = view.first_index;
     page.snapshot_index = view.snapshot_index;
@@ -96,12 +97,12 @@ void publish_page(struct node *n)
     if (watch->verdict.evidence.kind == EVIDENCE_REFUSED)
         page.refused = watch->verdict.evidence.lost;
     page.recovery = n->recovery.advice;
-    page.marks = chain_record_marks(state_record(n->state));
+    page.marks = block_index_marks(state_block_index(n->state));
     page.mismatches_total = n->mismatches_total;
     page.chain = *(chain_id_is_known(named) ? named : &watch->chain);
-    page.placement = watch->placement;
-    page.placed_head = watch->placed_head;
-    if (watch->placement == PLACED_DOOMED && watch->verdict.reason == REWIND_L1_REORG)
+    page.head_position = watch->head_position;
+    page.assessed_head = watch->assessed_head;
+    if (watch->head_position == POSITION_ON_ORPHANED && watch->verdict.reason == REWIND_L1_REORG)
         page.last_good = watch->verdict.head;
     fill_retention(n, &page);
     page.commits_total = n->commits.ok_total;
@@ -116,17 +117,17 @@ void publish_page(struct node *n)
     page.tls_refused_total = peers_tls_refused_total(n->peers);
     page.level = node_level(n);
     page.highest_level = LEVEL_HIGHEST;
-    page.halt = order_find_shown_halt(n);
+    page.halt = orders_find_published_halt(n);
     page.are_all_paused = n->pauses.are_all_paused;
     page.head_valid = head != NULL;
     uint64_t now_ns = clock_mono_ns();
     if (head != NULL)
         page.head = *head;
-    if (node_cluster_counts(n))
+    if (node_cluster_is_established(n))
         memcpy(page.cluster_id, storage_identity(n->storage)->cluster_id, sizeof page.cluster_id);
     memcpy(page.self_addr, n->advertised, sizeof page.self_addr);
-    page.outside_reason = n->formation.outside.code;
-    memcpy(page.outside, n->formation.outside.text, sizeof page.outside);
+    page.non_member_reason = n->formation.non_member_reason.code;
+    memcpy(page.non_member_text, n->formation.non_member_reason.text, sizeof page.non_member_text);
     fill_servers(n, &view, &page);
     page_publish_part(n->worker.page, &page, used_bytes, now_ns);
     n->publisher.page_ns = n->publisher.beat_ns = now_ns;
@@ -150,11 +151,12 @@ void publish_leadership(struct node *n)
         .state = view.state,
         .leader_ready = view.leader_ready,
         .term = view.term,
-        .asked = view.asked,
+        .is_operator_choice = view.by_operator,
         .fresh_bootstrap = identity->fresh_bootstrap,
-        .other_cluster = n->other_cluster == OTHER_CLUSTER_NONE && is_lonely ? OTHER_CLUSTER_AWAY : n->other_cluster,
+        .other_cluster =
+            n->other_cluster == OTHER_CLUSTER_NONE && is_lonely ? OTHER_CLUSTER_UNREACHABLE : n->other_cluster,
         .is_unstarted = n->config.listed.count > 0 && !node_has_blocks(n),
-        .orders = orders_for(state_orders(n->state), n->raft_id, n->config.common.server_id),
+        .halt_drain = orders_for_member(state_orders(n->state), n->raft_id, n->config.common.server_id),
         .head_valid = head != NULL};
     node_server_name(n, view.leader_id, now.leader_id);
     if (p->sent_once && memcmp(&now, &p->sent, sizeof now) == 0)

@@ -5,10 +5,10 @@
 
 static bool is_ready(const struct node *n, uint64_t id, uint64_t now_ms)
 {
-    struct msg_self_record record;
+    struct msg_status_report record;
     uint64_t age_ms;
-    return peers_get_record(n->peers, id, now_ms, &record, &age_ms) && age_ms < RECORD_MAX_AGE_MS && !record.paused &&
-           record.reason == READY_OK;
+    return peers_get_status_report(n->peers, id, now_ms, &record, &age_ms) && age_ms < LIMIT_REPORT_AGE_MS &&
+           !record.paused && record.reason == READY_OK;
 }
 
 /* Returns 0 if no voter can take over. The search starts at another member every second, in case one fails to. */
@@ -27,11 +27,11 @@ static uint64_t find_successor(const struct node *n, uint64_t now_ms)
 void silent_supervisor_tick(struct node *n, uint64_t now_ms)
 {
     struct driver_view view = node_view(n);
-    struct msg_self_record own;
+    struct msg_status_report own;
     uint64_t age_ms;
-    if (!peers_get_record(n->peers, n->raft_id, now_ms, &own, &age_ms) || age_ms < RECORD_MAX_AGE_MS)
+    if (!peers_get_status_report(n->peers, n->raft_id, now_ms, &own, &age_ms) || age_ms < LIMIT_REPORT_AGE_MS)
         return;
-    driver_set_turn(n->driver, now_ms, DRIVER_TURN_LAST);
+    driver_set_campaign_delay(n->driver, now_ms, CAMPAIGN_DELAY_LONG);
     /* While blocks arrive, the sequencer needs no supervisor. */
     if (!view.leader_ready || view.transferring || (own.sequencing && now_ms < n->head_changed_ms + own.late_ms))
         return;

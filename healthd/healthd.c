@@ -54,12 +54,12 @@ static void on_result(void *ctx, uint64_t request_id, const struct msg_node_resu
     struct healthd *d = ctx;
     bool is_routine = r->verb == NODE_CMD_FOLLOW && (r->rc == NODE_OK || r->rc == NODE_AHEAD);
     const uint64_t condition = log_repeat_hash((uint64_t)r->verb * NODE_RC_COUNT + r->rc, r->text);
-    bool is_repeat = !log_repeat_note(&d->result_log, condition, clock_mono_ns()) && r->rc != NODE_OK;
+    bool is_repeat = !log_repeat_should_log(&d->result_log, condition, clock_mono_ns()) && r->rc != NODE_OK;
     enum log_level level = is_routine || is_repeat ? LOG_DEBUG : r->rc == NODE_OK ? LOG_INFO : LOG_WARN;
     LOG_AT(level, "op-node command done", LOG_S("command", verb_text(r->verb)), LOG_S("result", rc_text(r->rc)),
            LOG_U("took_us", r->duration_us), LOG_U("posted", r->posted_count), LOG_U("head", r->head.number),
            LOG_HASH("hash", r->head.hash), LOG_S("text", r->text));
-    monitor_note_taken(d->monitor, &r->taken);
+    monitor_note_posted(d->monitor, &r->first_posted);
     monitor_note_result(d->monitor, r);
     if (r->rc == NODE_BAD_HASH)
         monitor_note_invalid(d->monitor, &r->head);
@@ -73,7 +73,7 @@ static void on_status(void *ctx, const struct node_status *status)
 {
     struct healthd *d = ctx;
     monitor_note_status(d->monitor, status, clock_mono_ns());
-    commands_note_left(d->commands, monitor_page(d->monitor)->last.left_count);
+    commands_note_rewinds(d->commands, monitor_page(d->monitor)->last.rewind_count);
 }
 
 static void on_l1(void *ctx, enum l1_endpoint state, uint64_t chain_id, const struct l1_view *view,
@@ -83,10 +83,10 @@ static void on_l1(void *ctx, enum l1_endpoint state, uint64_t chain_id, const st
     monitor_note_endpoint(d->monitor, state, chain_id, view, report);
 }
 
-static void on_lost(void *ctx)
+static void on_connection_lost(void *ctx)
 {
     struct healthd *d = ctx;
-    monitor_note_loss(d->monitor, clock_mono_ns());
+    monitor_note_connection_lost(d->monitor, clock_mono_ns());
 }
 
 struct healthd *healthd_new(struct outbound *outbound, const struct config_healthd *config,
@@ -107,7 +107,7 @@ struct healthd *healthd_new(struct outbound *outbound, const struct config_healt
         return NULL;
     }
     if (!config->node_managed) /* if op-node is managed, the supervisor reports its exit */
-        outbound_watch(outbound, on_lost, d);
+        outbound_watch(outbound, on_connection_lost, d);
     output->publish(output->ctx, monitor_page(d->monitor));
     return d;
 }
@@ -123,8 +123,8 @@ void healthd_free(struct healthd *d)
     free(d);
 }
 
-static void take_command(struct healthd *d, uint64_t request_id, const struct msg_node_cmd *cmd, int fd,
-                         uint64_t now_ns)
+static void handle_command(struct healthd *d, uint64_t request_id, const struct msg_node_cmd *cmd, int fd,
+                           uint64_t now_ns)
 {
     if (cmd->verb == NODE_CMD_CHECK) {
         monitor_request_check(d->monitor);
@@ -136,7 +136,7 @@ static void take_command(struct healthd *d, uint64_t request_id, const struct ms
     }
 }
 
-void healthd_take(struct healthd *d, enum msg_type type, uint64_t request_id, const void *body, int fd)
+void healthd_handle_message(struct healthd *d, enum msg_type type, uint64_t request_id, const void *body, int fd)
 {
     uint64_t now_ns = clock_mono_ns();
     if (type == MSG_NODE_EVENT) {
@@ -147,11 +147,11 @@ void healthd_take(struct healthd *d, enum msg_type type, uint64_t request_id, co
     } else if (type == MSG_CLOCK) {
         monitor_set_clock(d->monitor, ((const struct msg_clock *)body)->is_trusted != 0);
     } else if (type == MSG_HEALTH_QUESTION) {
-        monitor_take_question(d->monitor, body);
+        monitor_set_query(d->monitor, body);
         if (d->l1 != NULL)
-            l1_watch_ask(d->l1, body);
+            l1_watch_set_query(d->l1, body);
     } else if (type == MSG_NODE_CMD) {
-        take_command(d, request_id, body, fd, now_ns);
+        handle_command(d, request_id, body, fd, now_ns);
     }
 }
 
@@ -168,7 +168,7 @@ uint64_t healthd_tick(struct healthd *d, uint64_t now_ns)
     monitor_set_engine(d->monitor, d->engine.state);
     uint64_t monitor_ns = d->is_witness ? UINT64_MAX : monitor_tick(d->monitor, now_ns);
     uint64_t l1_ns = d->l1 != NULL ? l1_watch_tick(d->l1, now_ns) : UINT64_MAX;
-    return limit_shorter(limit_shorter(commands_ns, monitor_ns), limit_shorter(l1_ns, engine_ns));
+    return min_u64(min_u64(commands_ns, monitor_ns), min_u64(l1_ns, engine_ns));
 }
 
 bool healthd_is_idle(const struct healthd *d)

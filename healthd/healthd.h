@@ -26,7 +26,7 @@ struct healthd *healthd_new(struct outbound *outbound, const struct config_healt
 void healthd_free(struct healthd *d); /* accepts NULL */
 
 /* Handles a message from the supervisor. The caller keeps the fd (-1: none). */
-void healthd_take(struct healthd *d, enum msg_type type, uint64_t request_id, const void *body, int fd);
+void healthd_handle_message(struct healthd *d, enum msg_type type, uint64_t request_id, const void *body, int fd);
 
 /* Call this when the limits in the config have changed. */
 void healthd_note_settings(struct healthd *d);

@@ -42,7 +42,7 @@ static void publish(void *ctx, const struct page_health *page)
     page_publish(l->worker.page, page, clock_mono_ns());
 }
 
-static int take_start(struct loop *l, const struct msg_start *start)
+static int handle_start(struct loop *l, const struct msg_start *start)
 {
     const struct healthd_output output = {.ctx = l, .send = send_message, .publish = publish};
     if (l->healthd != NULL)
@@ -71,10 +71,10 @@ static int on_message(void *ctx, struct chan_msg *msg)
     if (rc != 0)
         return rc < 0 ? rc : 0;
     if (msg->type == MSG_START)
-        return take_start(l, msg->body);
+        return handle_start(l, msg->body);
     if (l->healthd == NULL)
         return OC_EPROTO;
-    healthd_take(l->healthd, msg->type, msg->request_id, msg->body, msg->fd);
+    healthd_handle_message(l->healthd, msg->type, msg->request_id, msg->body, msg->fd);
     return 0;
 }
 
@@ -90,7 +90,7 @@ static void on_supervisor_end(void *ctx, int rc)
                                           .deadline_mono_ns = clock_mono_ns() + LAST_STOP_MS * MS_NS};
         LOG_INFO("stopping the sequencer because the supervisor has exited");
         l->is_stopping_sequencer = true;
-        healthd_take(l->healthd, MSG_NODE_CMD, 0, &stop, -1);
+        healthd_handle_message(l->healthd, MSG_NODE_CMD, 0, &stop, -1);
     } else {
         uv_stop(&l->uv);
     }
@@ -164,7 +164,7 @@ int main(void)
     const int code = worker_open(&l.worker, ROLE_HEALTHD, &l.config, sizeof l.config, sizeof(struct page_health));
     if (code != 0)
         return code;
-    l.worker.take_settings = take_settings;
+    l.worker.apply_settings = take_settings;
     l.worker.ctx = &l;
     enter_sandbox(&l.config);
     if (!open_loop(&l)) {

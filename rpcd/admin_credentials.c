@@ -10,7 +10,8 @@
 static uid_t owner_uid; /* root until it is known */
 static gid_t owner_gid;
 
-bool peer_is_welcome(uid_t uid, gid_t gid, const gid_t *groups, size_t group_count, uid_t owner, gid_t owner_group)
+bool admin_peer_is_allowed(uid_t uid, gid_t gid, const gid_t *groups, size_t group_count, uid_t owner,
+                           gid_t owner_group)
 {
     if (uid == 0 || uid == owner || gid == owner_group)
         return true;
@@ -20,7 +21,7 @@ bool peer_is_welcome(uid_t uid, gid_t gid, const gid_t *groups, size_t group_cou
     return false;
 }
 
-int peer_set_owner(int listener_fd)
+int admin_set_socket_owner(int listener_fd)
 {
     struct stat st;
     if (fstat(listener_fd, &st) < 0)
@@ -30,7 +31,7 @@ int peer_set_owner(int listener_fd)
     return 0;
 }
 
-const char *peer_refuse(int fd)
+const char *admin_check_peer(int fd)
 {
     gid_t groups[GROUPS_MAX];
     struct ucred peer;
@@ -39,7 +40,7 @@ const char *peer_refuse(int fd)
         return "cannot determine which user is connecting";
     if (getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, groups, &groups_len) < 0)
         groups_len = 0;
-    if (peer_is_welcome(peer.uid, peer.gid, groups, groups_len / sizeof *groups, owner_uid, owner_gid))
+    if (admin_peer_is_allowed(peer.uid, peer.gid, groups, groups_len / sizeof *groups, owner_uid, owner_gid))
         return NULL;
     return "only root, the conductor's user and members of its group may use this socket";
 }

@@ -30,7 +30,7 @@ static bool is_own_host(const struct rpcd *app, const struct http_request *req)
     struct page_consensus consensus;
     (void)gethostname(name, sizeof name - 1);
     (void)status_read_consensus_any_age(&app->status, &consensus);
-    return host == NULL || web_host_is_ours(host, name, consensus.self_addr) ||
+    return host == NULL || web_host_is_trusted(host, name, consensus.self_addr) ||
            web_origins_have_host(&app->origins, host);
 }
 
@@ -65,7 +65,7 @@ struct caller admit_request(struct rpcd *app, struct http_request *req)
             return NOBODY;
     }
     /* With tokens, a browser has none for a foreign name. */
-    if (!app->credentials.is_needed && app->config.status_page != 0 && page_is_wanted(req) && !is_own_host(app, req))
+    if (!app->credentials.is_required && app->config.status_page != 0 && page_is_wanted(req) && !is_own_host(app, req))
         return refuse(
             app, req, REFUSED_WEB_PAGE,
             "this name may belong to a foreign web page: open the status page by the machine's address, add the "

@@ -30,7 +30,7 @@ int channels_request(struct channels *l, enum proc_role to, enum msg_type type, 
     return pending_start(&l->pending, chan, type, body, fd, deadline_ns, fn, ctx);
 }
 
-void channels_tell_supervisor(struct channels *l, enum msg_type type, const void *body)
+void channels_notify_supervisor(struct channels *l, enum msg_type type, const void *body)
 {
     (void)chan_poll_send(&l->supervisor, type, 0, body, -1);
 }
@@ -55,7 +55,7 @@ void channels_answer_consensus(struct channels *l, enum msg_type type, uint64_t 
 static void report_consensus(struct channels *l, bool is_open)
 {
     const struct msg_peer_state state = {.serial = l->peer.serial, .is_open = is_open};
-    channels_tell_supervisor(l, MSG_PEER_STATE, &state);
+    channels_notify_supervisor(l, MSG_PEER_STATE, &state);
 }
 
 static void close_consensus(struct channels *l)
@@ -75,14 +75,14 @@ static int on_consensus_message(void *ctx, struct chan_msg *msg)
     struct channels *l = ctx;
     switch (msg->type) {
     case MSG_SERVE:
-        return serve_member_call(l->app, msg);
+        return serve_forwarded_call(l->app, msg);
     case MSG_RING_OPEN:
         status_note_consensus_alive(&l->app->status, l->peer.incarnation);
         report_consensus(l, true);
         commits_wake(l->app->commits);
         return 0;
     default:
-        pending_take_answer(&l->pending, &l->consensus, msg);
+        pending_handle_answer(&l->pending, &l->consensus, msg);
         return 0;
     }
 }
@@ -118,7 +118,7 @@ static int open_consensus(struct channels *l, struct chan_msg *msg)
 /* ---- supervisor ---- */
 
 /* A faulty worker can spoil its own page. That must not end rpcd. */
-static void take_page(struct channels *l, struct chan_msg *msg)
+static void map_page(struct channels *l, struct chan_msg *msg)
 {
     struct msg_page page;
     memcpy(&page, msg->body, sizeof page);
@@ -128,7 +128,7 @@ static void take_page(struct channels *l, struct chan_msg *msg)
                   LOG_E(rc));
 }
 
-static int take_peer_down(struct channels *l, const struct chan_msg *msg)
+static int handle_peer_down(struct channels *l, const struct chan_msg *msg)
 {
     struct msg_peer peer;
     memcpy(&peer, msg->body, sizeof peer);
@@ -158,18 +158,18 @@ static int on_supervisor_message(void *ctx, struct chan_msg *msg)
     case MSG_PEER_UP:
         return open_consensus(l, msg);
     case MSG_PEER_DOWN:
-        return take_peer_down(l, msg);
+        return handle_peer_down(l, msg);
     case MSG_PAGE:
-        take_page(l, msg);
+        map_page(l, msg);
         return 0;
     case MSG_EVENT_RING:
         return status_set_events(&app->status, msg->fd);
     case MSG_LISTENER:
-        return http_servers_take(app, msg);
+        return http_servers_add_listener(app, msg);
     case MSG_ADMIN_RESULT:
     case MSG_ASK_SETTINGS_RESULT:
     case MSG_NODE_LOG_RESULT:
-        pending_take_answer(&l->pending, &l->supervisor, msg);
+        pending_handle_answer(&l->pending, &l->supervisor, msg);
         return 0;
     default:
         return OC_EPROTO;

@@ -24,6 +24,6 @@ int channels_request(struct channels *l, enum proc_role to, enum msg_type type, 
 void channels_answer_consensus(struct channels *l, enum msg_type type, uint64_t request_id, const void *body, int fd);
 
 /* Sends the supervisor a message that has no answer. Errors are ignored. */
-void channels_tell_supervisor(struct channels *l, enum msg_type type, const void *body);
+void channels_notify_supervisor(struct channels *l, enum msg_type type, const void *body);
 
 #endif

@@ -21,7 +21,7 @@ static uv_timer_t drain_timer;
 
 static uint32_t find_connection_limit(uint64_t descriptors)
 {
-    const uint64_t reserved = limit_shorter(BUDGET_RESERVED_DESCRIPTORS, descriptors / 2);
+    const uint64_t reserved = min_u64(BUDGET_RESERVED_DESCRIPTORS, descriptors / 2);
     if (descriptors - reserved >= BUDGET_RPC_CONNECTIONS)
         return BUDGET_RPC_CONNECTIONS;
     LOG_WARN("The hard limit of open files allows fewer RPC connections than usual: raise it (ulimit -Hn)",
@@ -44,37 +44,37 @@ int http_servers_init(struct rpcd *app)
     init_options(&options, app);
     if (app->config.max_body_bytes > 0)
         options.max_body_bytes = app->config.max_body_bytes;
-    options.bodies_total_bytes = limit_longer(options.max_body_bytes, BUDGET_DEFAULT_BODY_BYTES);
+    options.bodies_total_bytes = max_u64(options.max_body_bytes, BUDGET_DEFAULT_BODY_BYTES);
     options.priority_bodies_total_bytes = options.bodies_total_bytes + BUDGET_COMMIT_BODIES_EXTRA_BYTES;
     options.answers_total_bytes = BUDGET_ANSWERS_PER_BODY * options.bodies_total_bytes;
     options.max_connections = find_connection_limit(app->worker.descriptor_limit);
     options.handler = routes_on_rpc;
     options.has_priority = routes_is_commit;
-    options.judge_plain = rpc_tls_judge_plain;
+    options.authorize_plaintext = rpc_tls_check_plaintext;
     options.on_tls_failure = rpc_tls_log_failure;
     options.on_rejected_body = routes_on_rejected_body;
     app->rpc_server = http_server_new(&app->loop, &options);
     init_options(&options, app);
     options.max_body_bytes = 4096;
     options.answers_total_bytes = METRICS_ANSWERS_BYTES;
-    options.max_connections = (uint32_t)limit_shorter(BUDGET_METRICS_CONNECTIONS, app->worker.descriptor_limit / 8);
+    options.max_connections = (uint32_t)min_u64(BUDGET_METRICS_CONNECTIONS, app->worker.descriptor_limit / 8);
     options.handler = routes_on_metrics;
     app->metrics_server = http_server_new(&app->loop, &options);
     return app->rpc_server == NULL || app->metrics_server == NULL ? -ENOMEM : 0;
 }
 
-int http_servers_take(struct rpcd *app, struct chan_msg *msg)
+int http_servers_add_listener(struct rpcd *app, struct chan_msg *msg)
 {
     struct msg_listener listener;
     memcpy(&listener, msg->body, sizeof listener);
     int fd = msg->fd;
     if (listener.kind != LISTENER_RPC && listener.kind != LISTENER_METRICS && listener.kind != LISTENER_ADMIN)
         return OC_EPROTO;
-    if (listener.kind == LISTENER_ADMIN && peer_set_owner(fd) < 0)
+    if (listener.kind == LISTENER_ADMIN && admin_set_socket_owner(fd) < 0)
         return OC_EPROTO;
     msg->fd = -1;
     int rc = http_server_add_listener(listener.kind == LISTENER_METRICS ? app->metrics_server : app->rpc_server, fd,
-                                      listener.kind == LISTENER_ADMIN ? peer_refuse : NULL);
+                                      listener.kind == LISTENER_ADMIN ? admin_check_peer : NULL);
     if (rc < 0)
         LOG_ERROR("Cannot serve a listener", LOG_U("kind", listener.kind), LOG_U("port", listener.port), LOG_E(rc));
     else

@@ -65,7 +65,7 @@ static int build(struct rpcd *app)
                                     .handlers = method_handlers,
                                     .has_proxy = app->config.enable_proxy != 0,
                                     .answer_budget = answer_budget,
-                                    .try_commit = commit_try,
+                                    .try_commit = commit_try_fast_path,
                                     .note_unreadable_commit = commit_note_unreadable,
                                     .count = metrics_count_call,
                                     .metrics = app->metrics,
@@ -77,7 +77,7 @@ static int build(struct rpcd *app)
 static int check(struct rpcd *app)
 {
     int code = worker_open_for_check(ROLE_RPCD, &app->config, sizeof app->config);
-    return code == 0 && rpc_tls_load_first(app) < 0 ? WORKER_EXIT_CONFIG : code;
+    return code == 0 && rpc_tls_load_initial(app) < 0 ? WORKER_EXIT_CONFIG : code;
 }
 
 int main(int argc, char **argv)
@@ -91,9 +91,9 @@ int main(int argc, char **argv)
         return code;
     return_large_blocks_at_once();
     credentials_init(&app.credentials, &app.config); /* now, because OpenSSL may read its configuration */
-    if (rpc_tls_load_first(&app) < 0)
+    if (rpc_tls_load_initial(&app) < 0)
         return WORKER_EXIT_CONFIG;
-    app.worker.take_settings = rpcd_take_settings;
+    app.worker.apply_settings = rpcd_apply_settings;
     app.worker.ctx = &app;
     int reserve_fd = loop_open_reserve();
     enter_sandbox(&app.config);

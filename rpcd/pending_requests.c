@@ -100,7 +100,7 @@ static void on_deadline_timer(uv_timer_t *timer)
     pending_fail(timer->data, NULL);
 }
 
-void pending_take_answer(struct pending_requests *all, const struct chan_poll *chan, struct chan_msg *msg)
+void pending_handle_answer(struct pending_requests *all, const struct chan_poll *chan, struct chan_msg *msg)
 {
     for (enum msg_type type = MSG_INVALID; type < MSG_COUNT; type++) {
         struct pending_request **link = &all->sent[type].first;

@@ -29,7 +29,7 @@ void pending_init(struct pending_requests *all, uv_loop_t *loop);
 int pending_start(struct pending_requests *all, struct chan_poll *chan, enum msg_type type, const void *body, int fd,
                   uint64_t deadline_ns, pending_answer_fn fn, void *ctx);
 /* Ignores an answer that arrives after its deadline. */
-void pending_take_answer(struct pending_requests *all, const struct chan_poll *chan, struct chan_msg *msg);
+void pending_handle_answer(struct pending_requests *all, const struct chan_poll *chan, struct chan_msg *msg);
 /* Ends the requests of a closed channel with OC_ECLOSED. */
 void pending_fail(struct pending_requests *all, const struct chan_poll *chan);
 

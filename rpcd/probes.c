@@ -26,7 +26,7 @@ static bool is_supervisor_silent(const struct status *s, const struct page_conse
 {
     for (unsigned i = 0; i < consensus->server_count; i++)
         if (strcmp(consensus->servers[i].id, s->config->server_id) == 0)
-            return consensus->servers[i].record_age_ms > RECORD_MAX_AGE_MS;
+            return consensus->servers[i].report_age_ms > LIMIT_REPORT_AGE_MS;
     return false;
 }
 
@@ -40,7 +40,7 @@ void probes_serve_ready(const struct status *s, struct http_request *req)
         status_read_consensus(s, &consensus) && consensus.server_count > 0 && consensus.leader_id[0] != '\0';
     if (knows_leader && is_supervisor_silent(s, &consensus))
         reason = READY_UNKNOWN;
-    const char *obstacle = ready_find_obstacle(ready_reason_words(reason)->name, knows_leader);
+    const char *obstacle = ready_find_blocking_reason(ready_reason_texts(reason)->name, knows_leader);
     if (obstacle != NULL)
         snprintf(line, sizeof line, "not ready: %s\n", obstacle);
     answer(req, obstacle == NULL, line);

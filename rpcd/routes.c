@@ -80,7 +80,7 @@ static void serve(void *ctx)
     struct rpcd *app = http_request_data(req);
     const char *path = http_request_path(req);
     struct caller caller;
-    if (http_request_is_orphaned(req))
+    if (http_request_is_disconnected(req))
         http_respond_abort(req);
     else if (is_healthz(path)) /* for load balancers, without a token */
         serve_version(app, req);
@@ -100,7 +100,7 @@ static void serve(void *ctx)
         http_respond_text(req, 404, "404 page not found\n");
 }
 
-static enum client_queue_line choose_line(struct http_request *req)
+static enum client_queue_lane choose_lane(struct http_request *req)
 {
     const char *path = http_request_path(req);
     if (http_request_has_priority(req))
@@ -116,7 +116,7 @@ void routes_on_rpc(void *ctx, struct http_request *req)
     const char *path = http_request_path(req);
     LOG_DEBUG("served HTTP request", LOG_S("method", http_request_method(req)), LOG_S("path", path));
     http_request_set_data(req, app);
-    client_queue_add(&app->client_queue, choose_line(req), serve, req);
+    client_queue_add(&app->client_queue, choose_lane(req), serve, req);
 }
 
 /* Without authentication everybody may commit, so the content has to tell a commit from a read. */
@@ -153,7 +153,7 @@ static void serve_metrics(void *ctx)
                                           .commits_held = commits_held_count(app->commits),
                                           .commits_sent = commits_sent_count(app->commits),
                                           .refusals = &app->refusals};
-    if (http_request_is_orphaned(req))
+    if (http_request_is_disconnected(req))
         http_respond_abort(req);
     else
         metrics_serve(app->metrics, &gauges, req);

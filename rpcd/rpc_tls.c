@@ -63,7 +63,7 @@ static void serve(struct rpcd *app)
         uv_timer_start(&port.check, on_check, 0, CHECK_PERIOD_MS);
 }
 
-int rpc_tls_load_first(const struct rpcd *app)
+int rpc_tls_load_initial(const struct rpcd *app)
 {
     char error[TLS_ERROR_SIZE];
     if (app->config.tls.cert_bytes == 0)
@@ -138,7 +138,7 @@ static bool is_probe(const struct http_request *req)
     return false;
 }
 
-const char *rpc_tls_judge_plain(void *ctx, const struct http_request *req)
+const char *rpc_tls_check_plaintext(void *ctx, const struct http_request *req)
 {
     const struct rpcd *app = ctx;
     const bool is_allowed = app->config.tls.allow_plain != 0;

@@ -23,8 +23,8 @@ struct rpcd {
     struct status status;
     struct event_stream event_stream;
     struct credentials credentials;
-    struct passed_history passed_history;
-    unsigned passing_count; /* calls to other members that are under way */
+    struct forwarded_history forwarded_history;
+    unsigned forwarded_in_flight; /* calls to other members that are under way */
     struct web_origins origins;
     struct refusals refusals;
     struct rpc_service rpc;

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-int rpcd_take_settings(void *ctx, const void *config, char *ret_error)
+int rpcd_apply_settings(void *ctx, const void *config, char *ret_error)
 {
     struct rpcd *app = ctx;
     const struct config_rpcd *next = config;

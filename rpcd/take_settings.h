@@ -3,6 +3,6 @@
 #define OC_RPCD_TAKE_SETTINGS_H
 
 /* For struct worker. ctx: the struct rpcd. config: a struct config_rpcd. */
-int rpcd_take_settings(void *ctx, const void *config, char *ret_error);
+int rpcd_apply_settings(void *ctx, const void *config, char *ret_error);
 
 #endif

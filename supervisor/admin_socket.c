@@ -30,7 +30,7 @@ static bool is_our_directory(const char *path)
     return stat(path, &st) == 0 && S_ISDIR(st.st_mode) && st.st_uid == geteuid();
 }
 
-void admin_socket_choose(const struct options *opts, char *const envp[], char *ret, size_t ret_size)
+void admin_socket_choose_path(const struct options *opts, char *const envp[], char *ret, size_t ret_size)
 {
     const char *dirs = env_find(envp, "RUNTIME_DIRECTORY"); /* may be several, separated by colons */
     size_t len = dirs != NULL ? strcspn(dirs, ":") : 0;
@@ -140,7 +140,7 @@ bool admin_socket_repair(struct admin_socket *s, uint64_t now_ns)
     if (has_own_file(s))
         return false;
     if (admin_socket_open(&fresh, s->path, error, sizeof error) < 0) {
-        if (log_repeat_note(&s->repair_log, 0, now_ns))
+        if (log_repeat_should_log(&s->repair_log, 0, now_ns))
             LOG_WARN("The admin socket's file is gone, and cannot be created again", LOG_S("reason", error));
         return false;
     }

@@ -20,7 +20,7 @@ struct admin_socket {
 
 /* Chooses the path: --rpc.admin-socket if given, else admin.sock in $RUNTIME_DIRECTORY, which systemd sets, else in
  * /run/op-conductor if that directory belongs to this user. Writes "" if there should be no socket. */
-void admin_socket_choose(const struct options *opts, char *const envp[], char *ret, size_t ret_size);
+void admin_socket_choose_path(const struct options *opts, char *const envp[], char *ret, size_t ret_size);
 
 /* Listens at `path`. User and group may connect. Replaces a socket that no process uses any more. Returns 0, or a
  * negative code with a message in `error`. */

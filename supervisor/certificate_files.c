@@ -53,7 +53,7 @@ static int append(struct room *room, const char *flag, const char *path, uint32_
     return 0;
 }
 
-static struct room room_in(struct config_tls *tls)
+static struct room pem_buffer_of(struct config_tls *tls)
 {
     return (struct room){.at = tls->pem, .what = "certificates and key", .limit = CONFIG_PEM_SIZE};
 }
@@ -65,14 +65,15 @@ static int read_files(const struct options *o, struct worker_certificates *ret, 
         snprintf(error, error_size, "out of memory");
         return -ENOMEM;
     }
-    struct room own = room_in(tls);
-    struct room behind = {.at = (char *)(tls + 1), .what = "the authorities", .limit = CONFIG_AUTHORITIES_MAX_BYTES};
+    struct room own = pem_buffer_of(tls);
+    struct room authorities = {
+        .at = (char *)(tls + 1), .what = "the authorities", .limit = CONFIG_AUTHORITIES_MAX_BYTES};
     tls->allow_plain = o->tls_allow_plain;
     int rc = append(&own, "consensus.tls.cert", o->tls_cert, &tls->cert_bytes, error, error_size);
     if (rc == 0)
         rc = append(&own, "consensus.tls.key", o->tls_key, &tls->key_bytes, error, error_size);
     if (rc == 0)
-        rc = append(&behind, "consensus.tls.ca", o->tls_ca, &tls->ca_bytes, error, error_size);
+        rc = append(&authorities, "consensus.tls.ca", o->tls_ca, &tls->ca_bytes, error, error_size);
     if (rc < 0)
         goto out;
     rc = sealed_file_make("op-conductor-certificates", tls, sizeof *tls + tls->ca_bytes);
@@ -88,7 +89,7 @@ out:
 
 int certificate_files_read_rpc(const struct options *o, struct config_tls *ret, char *error, size_t error_size)
 {
-    struct room room = room_in(ret);
+    struct room room = pem_buffer_of(ret);
     memset(ret, 0, sizeof *ret);
     if (o->rpc_tls_cert[0] == '\0')
         return 0;
@@ -100,9 +101,9 @@ int certificate_files_read_rpc(const struct options *o, struct config_tls *ret, 
 int certificate_files_init(struct certificate_files *f, const struct options *opts, char *error, size_t error_size)
 {
     f->opts = opts;
-    f->in_use = f->sent = (struct worker_certificates){.fd = -1};
-    f->is_used = opts->tls_cert[0] != '\0';
-    if (!f->is_used)
+    f->in_use = f->pending = (struct worker_certificates){.fd = -1};
+    f->is_tls_enabled = opts->tls_cert[0] != '\0';
+    if (!f->is_tls_enabled)
         return 0;
     file_watch_note_read(&f->watch, PATHS(opts));
     return read_files(opts, &f->in_use, error, error_size);
@@ -110,32 +111,32 @@ int certificate_files_init(struct certificate_files *f, const struct options *op
 
 void certificate_files_read_again(struct certificate_files *f)
 {
-    f->is_asked = f->is_used;
+    f->is_read_requested = f->is_tls_enabled;
 }
 
 static bool is_due(struct certificate_files *f, uint64_t now_ns)
 {
-    return f->is_asked || (f->is_used && file_watch_has_news(&f->watch, PATHS(f->opts), now_ns));
+    return f->is_read_requested || (f->is_tls_enabled && file_watch_has_changed(&f->watch, PATHS(f->opts), now_ns));
 }
 
-int certificate_files_take_new(struct certificate_files *f, uint64_t now_ns)
+int certificate_files_poll(struct certificate_files *f, uint64_t now_ns)
 {
     char error[CONFIG_PATH_SIZE + 256];
-    if (f->is_checking || !is_due(f, now_ns))
+    if (f->is_awaiting_result || !is_due(f, now_ns))
         return -1;
-    f->is_asked = false;
+    f->is_read_requested = false;
     file_watch_note_read(&f->watch, PATHS(f->opts));
-    f->is_refused = read_files(f->opts, &f->sent, error, sizeof error) < 0;
-    if (f->is_refused) {
+    f->is_rejected = read_files(f->opts, &f->pending, error, sizeof error) < 0;
+    if (f->is_rejected) {
         LOG_ERROR("Cannot load the changed certificates: the old ones stay in use", LOG_S("reason", error));
         return -1;
     }
-    const int fd = fcntl(f->sent.fd, F_DUPFD_CLOEXEC, 0);
+    const int fd = fcntl(f->pending.fd, F_DUPFD_CLOEXEC, 0);
     if (fd < 0) {
         LOG_ERROR("Cannot send the certificates to the worker", LOG_E(-errno));
-        fd_close(&f->sent.fd);
+        fd_close(&f->pending.fd);
     }
-    f->is_checking = fd >= 0;
+    f->is_awaiting_result = fd >= 0;
     return fd;
 }
 
@@ -143,19 +144,19 @@ void certificate_files_on_result(struct certificate_files *f, const void *result
 {
     struct msg_certificates_result r;
     memcpy(&r, result, sizeof r);
-    if (r.is_used != 0 && f->is_checking) {
+    if (r.is_used != 0 && f->is_awaiting_result) {
         fd_close(&f->in_use.fd);
-        f->in_use = f->sent;
-        f->sent.fd = -1;
+        f->in_use = f->pending;
+        f->pending.fd = -1;
     }
-    fd_close(&f->sent.fd);
-    f->is_refused = r.is_used == 0;
-    f->is_checking = false;
+    fd_close(&f->pending.fd);
+    f->is_rejected = r.is_used == 0;
+    f->is_awaiting_result = false;
 }
 
 void certificate_files_on_restart(struct certificate_files *f)
 {
-    f->is_asked |= f->is_checking;
-    fd_close(&f->sent.fd);
-    f->is_checking = false;
+    f->is_read_requested |= f->is_awaiting_result;
+    fd_close(&f->pending.fd);
+    f->is_awaiting_result = false;
 }

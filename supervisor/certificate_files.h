@@ -13,25 +13,25 @@
 #include <stdint.h>
 
 struct certificate_files {
-    const struct options *opts;        /* borrowed */
-    bool is_used;                      /* false: no TLS */
-    struct worker_certificates in_use; /* consensus starts with these */
-    struct worker_certificates sent;   /* consensus is checking these */
-    bool is_checking;                  /* `sent` waits for the answer */
+    const struct options *opts;         /* borrowed */
+    bool is_tls_enabled;                /* false: no TLS */
+    struct worker_certificates in_use;  /* consensus starts with these */
+    struct worker_certificates pending; /* consensus is checking these */
+    bool is_awaiting_result;            /* `pending` waits for the answer */
     struct file_watch watch;
-    bool is_asked;   /* read them now */
-    bool is_refused; /* the newest files cannot be used, so the next start would fail */
+    bool is_read_requested; /* read them now */
+    bool is_rejected;       /* the newest files cannot be used, so the next start would fail */
 };
 
 /* Reads the files for the first time. Returns 0, or a negative code with a message in `error`. */
 int certificate_files_init(struct certificate_files *f, const struct options *opts, char *error, size_t error_size);
 
-/* Reads them again, changed or not, with the next call of certificate_files_take_new. */
+/* Reads them again, changed or not, with the next call of certificate_files_poll. */
 void certificate_files_read_again(struct certificate_files *f);
 
 /* Call it in every turn of the loop. When the files have changed and are complete, returns an fd with a struct
  * config_tls for consensus, which the caller closes. Otherwise returns -1. */
-int certificate_files_take_new(struct certificate_files *f, uint64_t now_ns);
+int certificate_files_poll(struct certificate_files *f, uint64_t now_ns);
 
 /* Takes the answer of consensus. */
 void certificate_files_on_result(struct certificate_files *f, const void *result);

@@ -16,7 +16,7 @@
 /* Commits wait while rpcd is down. Its restart is therefore delayed only if it exits so often that the node is no
  * longer eligible, and another voter leads meanwhile. */
 #define RPCD_STABLE_MS 1000
-_Static_assert(RPCD_STABLE_MS + PACE_ANSWER_MS < LIMIT_CRASH_AGAIN_MS,
+_Static_assert(RPCD_STABLE_MS + LIMIT_RESPONSE_MS < LIMIT_CRASH_LOOP_MS,
                "a delayed restart costs the node its eligibility");
 
 /* NULL for op-node, which has no channel. */
@@ -30,10 +30,10 @@ static struct worker_channel *channel_of(struct runtime *rt, const struct child 
 static struct node_log node_log;
 static struct known_secrets node_secrets;
 
-static void note_in_node_log(const struct child *c, enum node_log_kind kind)
+static void add_marker_to_node_log(const struct child *c, enum node_log_kind kind)
 {
     char how[TEXT_SIZE], text[TEXT_SIZE + 32] = "could not be started: the conductor's log says why";
-    child_describe_end(c, how, sizeof how);
+    child_describe_exit(c, how, sizeof how);
     if (kind == NODE_LOG_ENDED)
         snprintf(text, sizeof text, "process %d: %s", (int)c->last_pid, how);
     else if (c->last_pid != 0)
@@ -76,7 +76,7 @@ static void on_spawned(void *ctx, struct child *c, bool ok)
     fd_close(&rt->spawn_control_fd);
     fd_close(&rt->spawn_config_fd);
     if (!ok && channel == NULL)
-        note_in_node_log(c, NODE_LOG_STARTED);
+        add_marker_to_node_log(c, NODE_LOG_STARTED);
     else if (!ok)
         worker_channel_close(channel);
 }
@@ -99,13 +99,13 @@ static void remember_consensus(struct runtime *rt, const struct worker_channel *
     if (channel->role != ROLE_CONSENSUS || channel->page == NULL || page_read(channel->page, &page, sizeof page) < 0)
         return;
     page.self_addr[sizeof page.self_addr - 1] = '\0';
-    workers_remember(&rt->workers, &page);
+    workers_remember_consensus(&rt->workers, &page);
 }
 
 static void worker_changed(struct runtime *rt, struct child *c, struct worker_channel *channel,
                            enum lifecycle_state old, uint64_t now_ns)
 {
-    if (old == LIFE_RUNNING && channel->role == ROLE_RPCD && c->fault != NULL)
+    if (old == LIFE_RUNNING && channel->role == ROLE_RPCD && c->kill_reason != NULL)
         conductor_note_rpcd_hang(rt->conductor, now_ns);
     if (old == LIFE_RUNNING)
         conductor_on_worker(rt->conductor, now_ns, channel->role, false);
@@ -140,15 +140,15 @@ static void worker_changed(struct runtime *rt, struct child *c, struct worker_ch
 static void node_changed(struct runtime *rt, struct child *c, enum lifecycle_state old, uint64_t now_ns)
 {
     if (c->state == LIFE_STARTING && old == LIFE_SPAWNING) {
-        note_in_node_log(c, NODE_LOG_STARTED);
+        add_marker_to_node_log(c, NODE_LOG_STARTED);
         LOG_INFO("op-node started", LOG_I("process_id", c->last_pid), LOG_U("incarnation", c->incarnation),
                  LOG_S("path", rt->op_node.path));
         rt->node_is_announced = true;
         conductor_on_node(rt->conductor, now_ns, true, c->incarnation);
     }
     if (c->state == LIFE_REAPED) {
-        note_in_node_log(c, NODE_LOG_ENDED);
-        rt->sweep_orphans |= c->has_lost_guardian;
+        add_marker_to_node_log(c, NODE_LOG_ENDED);
+        rt->must_kill_orphans |= c->has_lost_guardian;
         if (rt->node_is_announced)
             conductor_on_node(rt->conductor, now_ns, false, c->incarnation);
         rt->node_is_announced = false;
@@ -211,7 +211,7 @@ static int on_message(void *ctx, enum proc_role from, struct chan_msg *msg)
         return 0;
     }
     if (msg->type == MSG_ASK_SETTINGS) {
-        reload_on_question(rt, msg);
+        reload_on_request(rt, msg);
         return 0;
     }
     if (msg->type == MSG_SETTINGS_RESULT) {
@@ -243,7 +243,7 @@ void children_init(struct runtime *rt)
                                                 .prefix = "[op-node] ",
                                                 .level = LOG_INFO,
                                                 .secrets = &node_secrets,
-                                                .kept = &node_log};
+                                                .node_log = &node_log};
     struct child *node = &rt->children[CHILD_NODE];
 
     rt->hooks = (struct child_hooks){
@@ -282,10 +282,10 @@ void children_init(struct runtime *rt)
     node->node_key = (uint64_t)crc32c(0, rt->opts->storage_dir, strlen(rt->opts->storage_dir)) << 32 |
                      crc32c(0, rt->opts->server_id, strlen(rt->opts->server_id));
     node->limits_ms[LIFE_KILLING] = GUARDIAN_DUMP_MS;
-    children_take_options(rt);
+    children_apply_options(rt);
 }
 
-void children_take_options(struct runtime *rt)
+void children_apply_options(struct runtime *rt)
 {
     struct child *node = &rt->children[CHILD_NODE];
     for (unsigned i = 0; i < CHILD_NODE; i++)
@@ -303,7 +303,7 @@ void children_start_workers(struct runtime *rt)
 
 void children_start_node_when_due(struct runtime *rt)
 {
-    if (rt->node_was_started || rt->op_node.argv == NULL || rt->stage != STOP_NOT)
+    if (rt->node_was_started || rt->op_node.argv == NULL || rt->stage != STOP_NOT_BEGUN)
         return;
     /* op-node calls rpcd, and healthd must watch op-node from the start. */
     if (rt->children[CHILD_RPCD].state != LIFE_RUNNING || rt->children[CHILD_HEALTHD].state != LIFE_RUNNING)
@@ -326,14 +326,14 @@ static bool is_own_child(void *ctx, pid_t pid)
 
 void children_sweep_orphans(struct runtime *rt)
 {
-    orphans_collect(is_own_child, rt);
-    if (!rt->sweep_orphans)
+    orphans_reap(is_own_child, rt);
+    if (!rt->must_kill_orphans)
         return;
     /* The children of killed processes become ours. SIGCHLD brings us back here until none is left. */
     unsigned count = orphans_kill(is_own_child, rt);
     if (count > 0)
         LOG_DEBUG("Killed processes that op-node left behind", LOG_U("count", count));
-    rt->sweep_orphans = count > 0;
+    rt->must_kill_orphans = count > 0;
 }
 
 void children_check_exits(struct runtime *rt, uint64_t now_ns)

@@ -22,11 +22,11 @@ static int io_send(void *ctx, enum proc_role to, enum msg_type type, uint64_t re
 }
 
 /* Operators can start and stop op-node until the supervisor itself stops. */
-static int ask_node(struct runtime *rt, void (*ask)(struct child *c))
+static int request_node_change(struct runtime *rt, void (*ask)(struct child *c))
 {
     if (rt->op_node.argv == NULL)
         return OC_EUNKNOWN;
-    if (rt->stage != STOP_NOT)
+    if (rt->stage != STOP_NOT_BEGUN)
         return OC_ESHUTDOWN;
     rt->node_was_started = true;
     ask(&rt->children[CHILD_NODE]);
@@ -35,23 +35,23 @@ static int ask_node(struct runtime *rt, void (*ask)(struct child *c))
 
 static int io_node_start(void *ctx)
 {
-    return ask_node(ctx, child_request_start);
+    return request_node_change(ctx, child_request_start);
 }
 
 static int io_node_stop(void *ctx)
 {
-    return ask_node(ctx, child_request_stop);
+    return request_node_change(ctx, child_request_stop);
 }
 
 static int io_node_restart(void *ctx)
 {
-    return ask_node(ctx, child_request_restart);
+    return request_node_change(ctx, child_request_restart);
 }
 
-static void io_node_kill(void *ctx, const char *why, bool finds_own_head, bool wants_dump)
+static void io_node_kill(void *ctx, const char *why, bool disables_el_sync, bool wants_dump)
 {
     struct runtime *rt = ctx;
-    rt->op_node.finds_own_head |= finds_own_head;
+    rt->op_node.disables_el_sync |= disables_el_sync;
     (wants_dump ? child_request_dump : child_request_kill)(&rt->children[CHILD_NODE], why);
 }
 
@@ -61,7 +61,7 @@ static int io_worker_restart(void *ctx, enum proc_role role)
     struct worker_channel *channel = find_channel(rt, role);
     if (channel == NULL)
         return OC_EUNKNOWN;
-    if (rt->stage != STOP_NOT)
+    if (rt->stage != STOP_NOT_BEGUN)
         return OC_ESHUTDOWN;
     child_request_restart(channel->child);
     return 0;
@@ -78,7 +78,7 @@ static void io_publish(void *ctx, const struct page_supervisor *status)
 static void io_stop_finished(void *ctx)
 {
     struct runtime *rt = ctx;
-    rt->handover_is_over = true;
+    rt->is_transfer_over = true;
 }
 
 static uint64_t io_wall_ms(void *ctx)

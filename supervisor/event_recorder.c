@@ -15,9 +15,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define SAME_TABLE 64
+#define REPEAT_COUNTERS 64
 
-struct same {
+struct repeat_counter {
     uint64_t key; /* 0: free */
     uint64_t last_ns;
     uint32_t count;
@@ -25,8 +25,8 @@ struct same {
 
 struct recorder {
     struct event_ring *ring;
-    const char *before;
-    struct same table[SAME_TABLE];
+    const char *previous_run;
+    struct repeat_counter table[REPEAT_COUNTERS];
 };
 
 /* ---- the file of earlier runs ---- */
@@ -87,7 +87,7 @@ struct recorder *recorder_new(const char *path)
         return NULL;
     }
     load(rec, path);
-    rec->before = describe_previous_run(rec->ring);
+    rec->previous_run = describe_previous_run(rec->ring);
     return rec;
 }
 
@@ -104,9 +104,9 @@ int recorder_fd(const struct recorder *rec)
     return event_ring_fd(rec->ring);
 }
 
-const char *recorder_before(const struct recorder *rec)
+const char *recorder_describe_previous_run(const struct recorder *rec)
 {
-    return rec->before;
+    return rec->previous_run;
 }
 
 /* ---- repeated events ---- */
@@ -120,34 +120,34 @@ static uint64_t key_of(const struct event_record *r)
     return ((uint64_t)what << 32 | why) | 1;
 }
 
-static struct same *find_or_replace_oldest(struct recorder *rec, uint64_t key)
+static struct repeat_counter *find_or_replace_oldest(struct recorder *rec, uint64_t key)
 {
-    struct same *oldest = &rec->table[0];
-    for (size_t i = 0; i < SAME_TABLE; i++) {
-        struct same *s = &rec->table[i];
+    struct repeat_counter *oldest = &rec->table[0];
+    for (size_t i = 0; i < REPEAT_COUNTERS; i++) {
+        struct repeat_counter *s = &rec->table[i];
         if (s->key == key)
             return s;
         if (s->last_ns < oldest->last_ns)
             oldest = s;
     }
-    *oldest = (struct same){.key = key};
+    *oldest = (struct repeat_counter){.key = key};
     return oldest;
 }
 
 /* Sets r->repeats. Returns whether to keep the event. */
-static bool count_same(struct recorder *rec, uint64_t now_ns, struct event_record *r)
+static bool count_repeat(struct recorder *rec, uint64_t now_ns, struct event_record *r)
 {
-    struct same *s = find_or_replace_oldest(rec, key_of(r));
-    if (s->count == UINT32_MAX || now_ns - s->last_ns >= RECORDER_SAME_PAUSE_NS)
+    struct repeat_counter *s = find_or_replace_oldest(rec, key_of(r));
+    if (s->count == UINT32_MAX || now_ns - s->last_ns >= RECORDER_REPEAT_RESET_NS)
         s->count = 0;
     s->last_ns = now_ns;
     r->repeats = ++s->count;
-    return s->count <= RECORDER_SAME_MAX || (s->count & (s->count - 1)) == 0; /* a power of two */
+    return s->count <= RECORDER_REPEATS_MAX || (s->count & (s->count - 1)) == 0; /* a power of two */
 }
 
 void recorder_put(struct recorder *rec, uint64_t now_ns, struct event_record *r)
 {
-    if (rec == NULL || !count_same(rec, now_ns, r))
+    if (rec == NULL || !count_repeat(rec, now_ns, r))
         return;
     r->mono_ns = now_ns;
     r->wall_ms = clock_wall_ms();

@@ -20,7 +20,7 @@ static uint64_t stamp(const char *const paths[])
     return sum;
 }
 
-bool file_watch_has_news(struct file_watch *w, const char *const paths[], uint64_t now_ns)
+bool file_watch_has_changed(struct file_watch *w, const char *const paths[], uint64_t now_ns)
 {
     if (now_ns < w->next_check_ns)
         return false;

@@ -13,7 +13,7 @@ struct file_watch {
 };
 
 /* `paths` ends with NULL. Neither reads the files, so neither waits for a disk. */
-bool file_watch_has_news(struct file_watch *w, const char *const paths[], uint64_t now_ns);
+bool file_watch_has_changed(struct file_watch *w, const char *const paths[], uint64_t now_ns);
 /* Call it just before reading them. */
 void file_watch_note_read(struct file_watch *w, const char *const paths[]);
 

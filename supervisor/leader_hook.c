@@ -16,7 +16,7 @@
 #include <unistd.h>
 
 #define LOG_READ_BUDGET_BYTES 4096 /* per turn of the loop */
-#define FACT_SIZE (SERVER_ID_SIZE + 32)
+#define VARIABLE_SIZE (SERVER_ID_SIZE + 32)
 /* The kernel tells only our child that the supervisor was killed. The hook's other processes would go on, and could
  * overtake the hook of the next conductor. So this outer shell kills the whole group. */
 #define OUTER_SCRIPT "trap 'kill -s KILL 0' TERM; /bin/sh -c \"$0\" & wait $!"
@@ -61,25 +61,26 @@ static void on_log_ready(void *ctx, uint32_t events)
 /* Of our environment, which may hold secrets, the command gets only PATH. */
 static int spawn_shell(struct leader_hook *h, int null_fd, int log_fd, int directory_fd)
 {
-    char facts[5][FACT_SIZE], path[PATH_MAX] = "", shell[] = "/bin/sh", option[] = "-c", outer[] = OUTER_SCRIPT;
+    char variables[5][VARIABLE_SIZE], path[PATH_MAX] = "", shell[] = "/bin/sh", option[] = "-c", outer[] = OUTER_SCRIPT;
     char command[sizeof h->opts->leader_hook];
     memcpy(command, h->opts->leader_hook, sizeof command);
-    snprintf(facts[0], FACT_SIZE, "CONDUCTOR_NODE=%s", h->opts->server_id);
-    snprintf(facts[1], FACT_SIZE, "CONDUCTOR_LEADER=%s", h->newest.leader);
-    snprintf(facts[2], FACT_SIZE, "CONDUCTOR_PREVIOUS_LEADER=%s", h->told.leader);
-    snprintf(facts[3], FACT_SIZE, "CONDUCTOR_IS_LEADER=%s", is_self(h, h->newest.leader) ? "true" : "false");
-    snprintf(facts[4], FACT_SIZE, "CONDUCTOR_TERM=%" PRIu64, h->newest.term);
+    snprintf(variables[0], VARIABLE_SIZE, "CONDUCTOR_NODE=%s", h->opts->server_id);
+    snprintf(variables[1], VARIABLE_SIZE, "CONDUCTOR_LEADER=%s", h->newest.leader);
+    snprintf(variables[2], VARIABLE_SIZE, "CONDUCTOR_PREVIOUS_LEADER=%s", h->notified.leader);
+    snprintf(variables[3], VARIABLE_SIZE, "CONDUCTOR_IS_LEADER=%s", is_self(h, h->newest.leader) ? "true" : "false");
+    snprintf(variables[4], VARIABLE_SIZE, "CONDUCTOR_TERM=%" PRIu64, h->newest.term);
     bool has_path = h->search_path != NULL && snprintf(path, sizeof path, "PATH=%s", h->search_path) < (int)sizeof path;
     const struct spawn_spec spec = {
         .path = shell,
         .argv = (char *const[]){shell, option, outer, command, NULL},
-        .envp = (char *const[]){facts[0], facts[1], facts[2], facts[3], facts[4], has_path ? path : NULL, NULL},
+        .envp = (char *const[]){variables[0], variables[1], variables[2], variables[3], variables[4],
+                                has_path ? path : NULL, NULL},
         .fds = {null_fd, log_fd, log_fd},
         .fd_count = 3,
         .own_group = true,
         .death_signal = SIGTERM,
         .no_new_privs = true,
-        .user = h->user.is_own ? &h->user.user : NULL,
+        .user = h->user.is_dedicated ? &h->user.user : NULL,
         .directory_fd = directory_fd,
     };
     return spawn_process(&spec, &h->process);
@@ -104,26 +105,26 @@ static void start(struct leader_hook *h, uint64_t now_ns)
         LOG_WARN(FAILED, LOG_S("reason", "cannot start it"), LOG_E(rc));
         close_log(h);
     }
-    h->told = h->newest;
+    h->notified = h->newest;
     h->started_ns = now_ns;
 }
 
-static void log_failure(const struct leader_hook *h, const siginfo_t *end, bool is_late)
+static void log_failure(const struct leader_hook *h, const siginfo_t *end, bool has_timed_out)
 {
     struct spawn_failure failure;
     if (read(h->process.status_fd, &failure, sizeof failure) == (ssize_t)sizeof failure)
         LOG_WARN(FAILED, LOG_S("reason", spawn_step_text(failure.step)), LOG_E(-failure.err));
     else if (end->si_code != CLD_EXITED)
-        LOG_WARN(FAILED, LOG_S("reason", is_late ? "it took too long" : strsignal(end->si_status)));
+        LOG_WARN(FAILED, LOG_S("reason", has_timed_out ? "it took too long" : strsignal(end->si_status)));
     else if (end->si_status != 0)
         LOG_WARN(FAILED, LOG_I("exit_code", end->si_status));
 }
 
-static void watch(struct leader_hook *h, bool is_late)
+static void reap_or_kill(struct leader_hook *h, bool has_timed_out)
 {
     siginfo_t end = {0};
     (void)pid_fd_collect(h->process.pidfd, WNOWAIT, &end);
-    if (end.si_pid == 0 && !is_late)
+    if (end.si_pid == 0 && !has_timed_out)
         return;
     /* What it left in the background could overtake the next run. The number is still its own: it is not reaped. */
     (void)kill(-h->process.pid, SIGKILL);
@@ -132,7 +133,7 @@ static void watch(struct leader_hook *h, bool is_late)
         return;
     (void)pid_fd_collect(h->process.pidfd, 0, &end);
     close_log(h);
-    log_failure(h, &end, is_late);
+    log_failure(h, &end, has_timed_out);
     fd_close(&h->process.pidfd);
     fd_close(&h->process.status_fd);
     h->process.pid = 0;
@@ -140,7 +141,7 @@ static void watch(struct leader_hook *h, bool is_late)
 
 /* ---- when it runs ---- */
 
-static void update_facts(struct leader_hook *h, const struct msg_leadership *m, bool is_stopping, uint64_t now_ns)
+static void update_leadership(struct leader_hook *h, const struct msg_leadership *m, bool is_stopping, uint64_t now_ns)
 {
     if (is_stopping) { /* another leader goes on without this node */
         if (is_self(h, h->newest.leader))
@@ -158,10 +159,11 @@ void leader_hook_tick(struct leader_hook *h, const struct msg_leadership *m, boo
 {
     if (h->opts->leader_hook[0] == '\0')
         return;
-    update_facts(h, m, is_stopping, now_ns);
+    update_leadership(h, m, is_stopping, now_ns);
     if (h->process.pid != 0)
-        watch(h, now_ns >= h->started_ns + (is_stopping ? HOOK_STOP_LIMIT_NS : HOOK_LIMIT_NS));
+        reap_or_kill(h, now_ns >= h->started_ns + (is_stopping ? HOOK_STOP_LIMIT_NS : HOOK_LIMIT_NS));
     /* The same leader in a new term counts: another one may have led, and run its hook, in between. */
-    if (h->process.pid == 0 && (h->newest.term != h->told.term || strcmp(h->newest.leader, h->told.leader) != 0))
+    if (h->process.pid == 0 &&
+        (h->newest.term != h->notified.term || strcmp(h->newest.leader, h->notified.leader) != 0))
         start(h, now_ns);
 }

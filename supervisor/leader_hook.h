@@ -15,7 +15,7 @@
 /* Every change passes through a moment without a leader. That is news only if it lasts. */
 #define HOOK_NO_LEADER_NS (2000 * MS_NS)
 
-struct hook_facts {
+struct hook_leadership {
     char leader[SERVER_ID_SIZE]; /* "": none */
     uint64_t term;               /* of the last leader that was known */
 };
@@ -28,7 +28,7 @@ struct leader_hook {
     struct output *out;
     struct child_line_style log_style;
 
-    struct hook_facts newest, told;
+    struct hook_leadership newest, notified;
     uint64_t leader_seen_ns;
 
     struct spawned process; /* pid 0: no command runs */

@@ -35,8 +35,8 @@ static int run(struct options *opts, const struct config_file *config, const str
         return EXIT_SUCCESS;
     case OPTIONS_RUN:
         options_log_warnings(opts);
-        if (opts->slip != NULL)
-            LOG_WARN("A setting looks like a mistake", LOG_S("flag", opts->slipped_flag), LOG_S("it", opts->slip));
+        if (opts->mistake != NULL)
+            LOG_WARN("A setting looks like a mistake", LOG_S("flag", opts->mistaken_flag), LOG_S("it", opts->mistake));
         return runtime_run(opts, config, out);
     default:
         LOG_CRIT("Application failed", LOG_S("message", report->error));
@@ -49,7 +49,7 @@ int main(int argc, char *argv[])
     static struct config_file config;
     static struct options opts;
     static struct options_report report;
-    memory_hide();
+    memory_forbid_dumps();
     if (fd_fill_standard(O_RDWR) < 0)
         return EXIT_FAILURE;
     struct output *out = output_new(STDOUT_FILENO, OUTPUT_BUFFER_BYTES);

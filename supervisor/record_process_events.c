@@ -18,16 +18,16 @@ static void record_ready(struct recorder *rec, const struct child *c, uint64_t n
 
 static void record_end(struct recorder *rec, const struct child *c, uint64_t now_ns)
 {
-    bool was_asked = child_end_was_asked(c);
+    bool was_asked = child_exit_was_requested(c);
     char how[TEXT_SIZE];
-    child_describe_end(c, how, sizeof how);
+    child_describe_exit(c, how, sizeof how);
     struct event_record r = event_record_make(RECORDED_PROCESS_DOWN, c->name, how);
     r.count = (uint64_t)c->last_pid;
     r.code = c->exit_signal != 0 ? -c->exit_signal : c->exit_code;
     r.duration_us = (now_ns - c->spawned_ns) / 1000;
     /* The last lines only matter if nobody asked the process to stop. */
     if (!was_asked) {
-        last_words_copy(&c->log.last_words, r.detail, sizeof r.detail);
+        last_lines_copy(&c->log.last_lines, r.detail, sizeof r.detail);
         event_copy_text(r.detail, sizeof r.detail, r.detail);
     }
     recorder_put(rec, now_ns, &r);

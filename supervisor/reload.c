@@ -47,7 +47,7 @@ static void finish(struct runtime *rt, uint64_t now_ns, int rc, const char *erro
     if (r->current.cause == RELOAD_CALL)
         answer(rt, r->current.request_id, rc, rc == 0 ? r->result : error);
     if (rc == 0 || r->current.cause == RELOAD_CERTIFICATES)
-        r->are_certificates_refused = rc != 0;
+        r->are_certificates_rejected = rc != 0;
     r->current.cause = RELOAD_NONE;
     reload_free(rt);
 }
@@ -66,7 +66,7 @@ static void note_new_certificates(const struct config_tls *old, const struct con
 static int read_everything(struct runtime *rt, char *error, size_t error_size)
 {
     struct reload *r = &rt->reload;
-    struct config_reading reading;
+    struct config_snapshot reading;
     struct options wanted;
     struct changes changes;
     int rc = config_file_read_again(r->config, &reading, &wanted, error, error_size);
@@ -82,7 +82,7 @@ static int read_everything(struct runtime *rt, char *error, size_t error_size)
     r->result = settings_show_reload(r->config, &reading, &wanted, &changes, r->summary, sizeof r->summary);
 out:
     options_free(&wanted);
-    config_reading_free(&reading);
+    config_snapshot_free(&reading);
     return rc;
 }
 
@@ -131,10 +131,10 @@ static void put_into_effect(struct runtime *rt)
     if (r->current.cause == RELOAD_CERTIFICATES)
         return;
     log_set_level(rt->opts->log_level);
-    children_take_options(rt);
+    children_apply_options(rt);
     certificate_files_read_again(&rt->certificates);
     for (unsigned i = 0; i < CHILD_NODE; i++)
-        r->is_behind[i] = i != CHILD_RPCD;
+        r->needs_settings[i] = i != CHILD_RPCD;
 }
 
 /* Whether the files have changed, and are not those in use. A reload may have taken them already. */
@@ -143,15 +143,15 @@ static bool has_new_certificates(struct runtime *rt, uint64_t now_ns)
     struct reload *r = &rt->reload;
     char error[TEXT_SIZE];
     const char *const paths[] = {rt->opts->rpc_tls_cert, rt->opts->rpc_tls_key, NULL};
-    if (*paths[0] == '\0' || !file_watch_has_news(&r->certificates, paths, now_ns))
+    if (*paths[0] == '\0' || !file_watch_has_changed(&r->certificates, paths, now_ns))
         return false;
     file_watch_note_read(&r->certificates, paths);
-    r->are_certificates_refused = false;
+    r->are_certificates_rejected = false;
     return certificate_files_read_rpc(rt->opts, &r->next_tls, error, sizeof error) < 0 ||
            memcmp(&r->next_tls, &rt->workers.rpc_tls, sizeof r->next_tls) != 0;
 }
 
-static bool take_request(struct runtime *rt, uint64_t now_ns)
+static bool dequeue_request(struct runtime *rt, uint64_t now_ns)
 {
     struct reload *r = &rt->reload;
     if (r->is_signalled) {
@@ -170,9 +170,10 @@ void reload_tick(struct runtime *rt, uint64_t now_ns)
 {
     struct reload *r = &rt->reload;
     for (unsigned i = 0; i < CHILD_NODE; i++)
-        if (r->is_behind[i] && rt->children[i].state == LIFE_RUNNING)
-            r->is_behind[i] = send_settings(rt, i, rt->opts, &rt->workers.rpc_tls) < 0;
-    if (r->current.cause == RELOAD_NONE && rt->children[CHILD_RPCD].state == LIFE_RUNNING && take_request(rt, now_ns))
+        if (r->needs_settings[i] && rt->children[i].state == LIFE_RUNNING)
+            r->needs_settings[i] = send_settings(rt, i, rt->opts, &rt->workers.rpc_tls) < 0;
+    if (r->current.cause == RELOAD_NONE && rt->children[CHILD_RPCD].state == LIFE_RUNNING &&
+        dequeue_request(rt, now_ns))
         begin(rt, now_ns);
 }
 
@@ -181,14 +182,14 @@ void reload_tick(struct runtime *rt, uint64_t now_ns)
 bool reload_on_signal(struct runtime *rt)
 {
     if (rt->reload.config->path == NULL && rt->opts->jwt_secret_count == 0 && rt->opts->rpc_tls_cert[0] == '\0' &&
-        !rt->certificates.is_used)
+        !rt->certificates.is_tls_enabled)
         return false;
     certificate_files_read_again(&rt->certificates); /* also if the rest is bad */
     rt->reload.is_signalled = true;
     return true;
 }
 
-void reload_on_question(struct runtime *rt, const struct chan_msg *msg)
+void reload_on_request(struct runtime *rt, const struct chan_msg *msg)
 {
     struct reload *r = &rt->reload;
     struct msg_ask_settings ask;

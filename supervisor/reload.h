@@ -35,9 +35,9 @@ struct reload {
     char *result; /* JSON; owned */
     char summary[TEXT_SIZE];
 
-    bool is_behind[CHILD_NODE]; /* this worker has not been sent the settings in effect */
+    bool needs_settings[CHILD_NODE]; /* this worker has not been sent the settings in effect */
     struct file_watch certificates;
-    bool are_certificates_refused; /* the newest files of the RPC port cannot be used */
+    bool are_certificates_rejected; /* the newest files of the RPC port cannot be used */
 };
 
 #endif

@@ -39,10 +39,10 @@ static void on_signal(void *ctx, uint32_t events)
             children_check_exits(rt, now_ns);
         else if (info.ssi_signo == SIGHUP && reload_on_signal(rt))
             LOG_DEBUG("Reloading after SIGHUP");
-        else if (rt->stage == STOP_NOT)
+        else if (rt->stage == STOP_NOT_BEGUN)
             stop_processes_begin(rt, now_ns, 0, strsignal((int)info.ssi_signo));
         else
-            stop_processes_hasten(rt, now_ns);
+            stop_processes_skip_wait(rt, now_ns);
     }
 }
 
@@ -74,7 +74,7 @@ void runtime_publish(struct runtime *rt, uint64_t now_ns)
     if (rt->status.children[CHILD_NODE].pid > 0)
         (void)process_usage_read((pid_t)rt->status.children[CHILD_NODE].pid, &node);
     rt->status.children[CHILD_NODE].resident_bytes = node.resident_bytes;
-    rt->status.certificates_refused = rt->certificates.is_refused || rt->reload.are_certificates_refused;
+    rt->status.certificates_refused = rt->certificates.is_rejected || rt->reload.are_certificates_rejected;
     rt->status.relay_port = rt->broker.relay_port;
     snprintf(rt->status.relay_host, sizeof rt->status.relay_host, "%s", rt->relay_host);
     rt->status.log_dropped_total = output_dropped_count(rt->out);
@@ -124,13 +124,13 @@ static uint64_t flush_log(struct runtime *rt, uint64_t now_ns)
 
 static void report_ready(struct runtime *rt)
 {
-    if (rt->said_ready || rt->stage != STOP_NOT)
+    if (rt->has_reported_ready || rt->stage != STOP_NOT_BEGUN)
         return;
     for (unsigned i = 0; i < CHILD_NODE; i++) {
         if (rt->children[i].state != LIFE_RUNNING && !rt->children[i].is_optional)
             return;
     }
-    rt->said_ready = true;
+    rt->has_reported_ready = true;
     LOG_INFO("OpConductor started", LOG_S("server", rt->opts->server_id), LOG_S("version", options_version()));
     options_log_l1(rt->opts);
     service_manager_send(&rt->service_manager, "READY=1\nSTATUS=running");
@@ -142,7 +142,7 @@ static void send_certificates(struct runtime *rt, uint64_t now_ns)
     const struct msg_empty empty = {0};
     if (rt->children[CHILD_CONSENSUS].state != LIFE_RUNNING)
         return;
-    int fd = certificate_files_take_new(&rt->certificates, now_ns);
+    int fd = certificate_files_poll(&rt->certificates, now_ns);
     if (fd >= 0)
         (void)worker_channel_send(consensus, MSG_CERTIFICATES, 0, &empty, fd);
     fd_close(&fd);
@@ -151,11 +151,11 @@ static void send_certificates(struct runtime *rt, uint64_t now_ns)
 /* ---- the loop ---- */
 
 /* Does everything that is due. Returns when the next turn must start. */
-static uint64_t turn(struct runtime *rt, uint64_t now_ns, uint64_t slept_ns)
+static uint64_t turn(struct runtime *rt, uint64_t now_ns, uint64_t overslept_ns)
 {
     children_start_node_when_due(rt);
     for (unsigned i = 0; i < CHILD_NODE; i++)
-        worker_channel_tick(&rt->channels[i], now_ns, slept_ns);
+        worker_channel_tick(&rt->channels[i], now_ns, overslept_ns);
     for (unsigned i = 0; i < CHILD_COUNT; i++)
         child_tick(&rt->children[i], now_ns);
     children_sweep_orphans(rt);
@@ -192,10 +192,10 @@ static uint64_t turn(struct runtime *rt, uint64_t now_ns, uint64_t slept_ns)
 static int run_loop(struct runtime *rt)
 {
     uint64_t now_ns = clock_mono_ns();
-    uint64_t slept_ns = 0;
+    uint64_t overslept_ns = 0;
     children_start_workers(rt);
     for (;;) {
-        uint64_t deadline_ns = turn(rt, now_ns, slept_ns);
+        uint64_t deadline_ns = turn(rt, now_ns, overslept_ns);
         uint64_t begun_ns = now_ns;
         if (rt->stage == STOP_DONE && rt->leader_hook.process.pid == 0)
             return rt->exit_code;
@@ -207,7 +207,7 @@ static int run_loop(struct runtime *rt)
         uint64_t planned_ns = deadline_ns > now_ns ? deadline_ns : now_ns;
         now_ns = clock_mono_ns();
         page_histogram_add(&rt->loop_times, (now_ns - begun_ns) / 1000);
-        slept_ns = now_ns > planned_ns + LATE_NS ? now_ns - planned_ns : 0;
+        overslept_ns = now_ns > planned_ns + LATE_NS ? now_ns - planned_ns : 0;
     }
 }
 

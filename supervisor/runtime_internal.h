@@ -19,8 +19,8 @@
 /* The steps of an ordered stop. Each begins when the previous one has finished or run out of time. rpcd stops after
  * op-node, which still calls it while stopping. consensus stops last: rpcd needs it to answer the last commits. */
 enum stop_stage {
-    STOP_NOT,
-    STOP_HANDOVER,
+    STOP_NOT_BEGUN,
+    STOP_TRANSFER,
     STOP_NODE,
     STOP_RELAY,
     STOP_RPCD,
@@ -64,12 +64,12 @@ struct runtime {
 
     bool node_was_started;
     bool node_is_announced;
-    bool said_ready;
-    bool sweep_orphans;
+    bool has_reported_ready;
+    bool must_kill_orphans;
 
     enum stop_stage stage;
-    bool handover_is_over;
-    uint64_t handover_end_ns;
+    bool is_transfer_over;
+    uint64_t transfer_deadline_ns;
     int exit_code;
 
     uint64_t reported_drops;
@@ -87,7 +87,7 @@ void setup_free(struct runtime *rt);
 /* children.c: starts the workers and op-node, and reacts when their state changes. */
 void children_init(struct runtime *rt);
 /* Passes on the options that a reload can change. */
-void children_take_options(struct runtime *rt);
+void children_apply_options(struct runtime *rt);
 void children_start_workers(struct runtime *rt);
 /* Starts op-node as soon as healthd and rpcd run. */
 void children_start_node_when_due(struct runtime *rt);
@@ -100,7 +100,7 @@ void children_sweep_orphans(struct runtime *rt);
 void reload_tick(struct runtime *rt, uint64_t now_ns);
 /* Returns false if this conductor has no file that it could read again. */
 bool reload_on_signal(struct runtime *rt);
-void reload_on_question(struct runtime *rt, const struct chan_msg *msg);
+void reload_on_request(struct runtime *rt, const struct chan_msg *msg);
 void reload_on_result(struct runtime *rt, enum proc_role role, const struct chan_msg *msg, uint64_t now_ns);
 void reload_on_rpcd_gone(struct runtime *rt, uint64_t now_ns);
 void reload_free(struct runtime *rt);
@@ -110,7 +110,7 @@ void conductor_io_fill(struct runtime *rt, struct conductor_io *ret);
 
 /* stop_processes.c: the ordered stop. An exit code other than 0 means that `why` is a failure. */
 void stop_processes_begin(struct runtime *rt, uint64_t now_ns, int exit_code, const char *why);
-void stop_processes_hasten(struct runtime *rt, uint64_t now_ns);
+void stop_processes_skip_wait(struct runtime *rt, uint64_t now_ns);
 void stop_processes_advance(struct runtime *rt, uint64_t now_ns);
 uint64_t stop_processes_deadline(const struct runtime *rt);
 

@@ -70,7 +70,7 @@ static int open_relay_port(struct runtime *rt, char *error, size_t error_size)
 static int open_admin_socket(struct runtime *rt, char *const envp[], char *error, size_t error_size)
 {
     char path[OPTIONS_SOCKET_SIZE];
-    admin_socket_choose(rt->opts, envp, path, sizeof path);
+    admin_socket_choose_path(rt->opts, envp, path, sizeof path);
     if (*path == '\0')
         return 0;
     const uint64_t begun_ms = clock_mono_ms();
@@ -94,7 +94,8 @@ static void open_recorder(struct runtime *rt, uint64_t now_ns)
         LOG_WARN("Events are not recorded", LOG_E(-errno));
         return;
     }
-    struct event_record r = event_record_make(RECORDED_STARTED, rt->opts->server_id, recorder_before(rt->recorder));
+    struct event_record r =
+        event_record_make(RECORDED_STARTED, rt->opts->server_id, recorder_describe_previous_run(rt->recorder));
     snprintf(r.detail, sizeof r.detail, "version %s", options_version());
     recorder_put(rt->recorder, now_ns, &r);
 }

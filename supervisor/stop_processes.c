@@ -4,7 +4,7 @@
 #include "shared/base/log.h"
 
 /* Used only if the conductor misses its own deadlines for the handover. */
-#define HANDOVER_LIMIT_NS UINT64_C(30000000000)
+#define TRANSFER_LIMIT_NS UINT64_C(30000000000)
 
 static const unsigned stage_child[] = {
     [STOP_NODE] = CHILD_NODE,       [STOP_RELAY] = CHILD_RELAY,         [STOP_RPCD] = CHILD_RPCD,
@@ -22,10 +22,10 @@ void stop_processes_begin(struct runtime *rt, uint64_t now_ns, int exit_code, co
 {
     if (rt->exit_code == 0)
         rt->exit_code = exit_code;
-    if (rt->stage != STOP_NOT)
+    if (rt->stage != STOP_NOT_BEGUN)
         return;
-    rt->stage = STOP_HANDOVER;
-    rt->handover_end_ns = now_ns + HANDOVER_LIMIT_NS;
+    rt->stage = STOP_TRANSFER;
+    rt->transfer_deadline_ns = now_ns + TRANSFER_LIMIT_NS;
     if (exit_code == 0)
         LOG_INFO("op-conductor is stopping", LOG_S("reason", why));
     else
@@ -35,22 +35,22 @@ void stop_processes_begin(struct runtime *rt, uint64_t now_ns, int exit_code, co
     conductor_begin_shutdown(rt->conductor, now_ns);
 }
 
-void stop_processes_hasten(struct runtime *rt, uint64_t now_ns)
+void stop_processes_skip_wait(struct runtime *rt, uint64_t now_ns)
 {
     LOG_WARN("op-conductor was asked to stop again: skipping the current wait");
-    if (rt->stage == STOP_HANDOVER)
+    if (rt->stage == STOP_TRANSFER)
         conductor_begin_shutdown(rt->conductor, now_ns);
-    else if (rt->stage > STOP_HANDOVER && rt->stage < STOP_DONE)
+    else if (rt->stage > STOP_TRANSFER && rt->stage < STOP_DONE)
         child_event(&rt->children[stage_child[rt->stage]], now_ns, LIFE_EV_SKIP_WAIT);
 }
 
 void stop_processes_advance(struct runtime *rt, uint64_t now_ns)
 {
-    while (rt->stage != STOP_NOT && rt->stage != STOP_DONE) {
-        if (rt->stage == STOP_HANDOVER) {
-            if (!rt->handover_is_over && now_ns < rt->handover_end_ns)
+    while (rt->stage != STOP_NOT_BEGUN && rt->stage != STOP_DONE) {
+        if (rt->stage == STOP_TRANSFER) {
+            if (!rt->is_transfer_over && now_ns < rt->transfer_deadline_ns)
                 return;
-        } else if (!child_is_at_rest(&rt->children[stage_child[rt->stage]])) {
+        } else if (!child_is_down_for_good(&rt->children[stage_child[rt->stage]])) {
             return;
         }
         rt->stage++;
@@ -66,7 +66,7 @@ void stop_processes_advance(struct runtime *rt, uint64_t now_ns)
 
 uint64_t stop_processes_deadline(const struct runtime *rt)
 {
-    if (rt->stage == STOP_HANDOVER)
-        return rt->handover_is_over ? 0 : rt->handover_end_ns;
+    if (rt->stage == STOP_TRANSFER)
+        return rt->is_transfer_over ? 0 : rt->transfer_deadline_ns;
     return UINT64_MAX;
 }

@@ -11,8 +11,8 @@
 /* Pieces get lost when a connection is replaced. */
 #define FETCH_AGAIN_MS 1000
 
-struct asked_call {
-    struct asked_call *next;
+struct outgoing_call {
+    struct outgoing_call *next;
     uint64_t id, request_id, member;
     uint64_t heard_ms, poll_ms, fetch_ms, deadline_ms;
     bool is_sent;                 /* the request has gone out */
@@ -22,7 +22,7 @@ struct asked_call {
     uint8_t request[];
 };
 
-static void send_step(struct calls *c, const struct asked_call *a, enum call_step step)
+static void send_step(struct calls *c, const struct outgoing_call *a, enum call_step step)
 {
     struct frame_call f = {.step = step, .id = a->id, .offset = step == CALL_STEP_MORE ? a->have : 0};
     if (step == CALL_STEP_ASK) {
@@ -32,9 +32,9 @@ static void send_step(struct calls *c, const struct asked_call *a, enum call_ste
     c->io.send(c->io.ctx, a->member, &f);
 }
 
-static void forget(struct calls *c, struct asked_call *a)
+static void forget(struct calls *c, struct outgoing_call *a)
 {
-    struct asked_call **link = &c->asked;
+    struct outgoing_call **link = &c->outgoing;
     while (*link != a)
         link = &(*link)->next;
     *link = a->next;
@@ -43,43 +43,43 @@ static void forget(struct calls *c, struct asked_call *a)
     free(a);
 }
 
-static void finish(struct calls *c, struct asked_call *a, enum call_outcome outcome)
+static void finish(struct calls *c, struct outgoing_call *a, enum call_outcome outcome)
 {
     c->io.finish(c->io.ctx, a->request_id, outcome, outcome == CALL_ANSWERED ? a->fd : -1);
     forget(c, a);
 }
 
-static void give_up(struct calls *c, struct asked_call *a)
+static void give_up(struct calls *c, struct outgoing_call *a)
 {
-    finish(c, a, a->is_sent ? CALL_LOST : CALL_SILENT);
+    finish(c, a, a->is_sent ? CALL_LOST : CALL_UNREACHABLE);
 }
 
-void calls_ask(struct calls *c, uint64_t request_id, uint64_t member, const uint8_t *request, size_t len,
-               uint64_t now_ms)
+void calls_start(struct calls *c, uint64_t request_id, uint64_t member, const uint8_t *request, size_t len,
+                 uint64_t now_ms)
 {
-    struct asked_call **end = &c->asked;
+    struct outgoing_call **end = &c->outgoing;
     unsigned count = 0;
     for (; *end != NULL; end = &(*end)->next)
         count++;
-    struct asked_call *a = count < CALLS_IN_FLIGHT_MAX ? malloc(sizeof *a + len) : NULL;
+    struct outgoing_call *a = count < CALLS_IN_FLIGHT_MAX ? malloc(sizeof *a + len) : NULL;
     if (a == NULL) {
         c->io.finish(c->io.ctx, request_id, CALL_BUSY, -1);
         return;
     }
-    *a = (struct asked_call){.id = ++c->last_id,
-                             .request_id = request_id,
-                             .member = member,
-                             .heard_ms = now_ms,
-                             .poll_ms = now_ms + CALLS_POLL_MS,
-                             .deadline_ms = now_ms + CALL_LONGEST_MS,
-                             .fd = -1,
-                             .len = len};
+    *a = (struct outgoing_call){.id = ++c->last_id,
+                                .request_id = request_id,
+                                .member = member,
+                                .heard_ms = now_ms,
+                                .poll_ms = now_ms + CALLS_POLL_MS,
+                                .deadline_ms = now_ms + CALL_LONGEST_MS,
+                                .fd = -1,
+                                .len = len};
     memcpy(a->request, request, len);
     *end = a;
     send_step(c, a, CALL_STEP_OPEN);
 }
 
-static void take_piece(struct calls *c, struct asked_call *a, const struct frame_call *f, uint64_t now_ms)
+static void take_piece(struct calls *c, struct outgoing_call *a, const struct frame_call *f, uint64_t now_ms)
 {
     if (f->offset != a->have)
         return;
@@ -95,18 +95,18 @@ static void take_piece(struct calls *c, struct asked_call *a, const struct frame
         finish(c, a, fd_seal(a->fd, FD_SEALS_FINAL) == 0 ? CALL_ANSWERED : CALL_LOST);
 }
 
-static enum call_outcome outcome_of_failure(const struct asked_call *a, enum call_failure failure)
+static enum call_outcome outcome_of_failure(const struct outgoing_call *a, enum call_failure failure)
 {
     if (failure == CALL_FAILURE_BUSY && !a->is_sent)
         return CALL_BUSY;
     if (failure == CALL_FAILURE_NO_RPCD)
         return CALL_NO_RPCD;
-    return a->is_sent ? CALL_LOST : CALL_SILENT;
+    return a->is_sent ? CALL_LOST : CALL_UNREACHABLE;
 }
 
-int asked_take_frame(struct calls *c, uint64_t member, const struct frame_call *f, uint64_t now_ms)
+int outgoing_calls_on_frame(struct calls *c, uint64_t member, const struct frame_call *f, uint64_t now_ms)
 {
-    struct asked_call *a = c->asked;
+    struct outgoing_call *a = c->outgoing;
     while (a != NULL && (a->id != f->id || a->member != member))
         a = a->next;
     if (a == NULL)
@@ -141,17 +141,17 @@ int asked_take_frame(struct calls *c, uint64_t member, const struct frame_call *
 
 static bool is_fetching_from(const struct calls *c, uint64_t member, uint64_t now_ms)
 {
-    for (const struct asked_call *a = c->asked; a != NULL; a = a->next)
+    for (const struct outgoing_call *a = c->outgoing; a != NULL; a = a->next)
         if (a->member == member && a->have < a->wanted && now_ms < a->fetch_ms + FETCH_AGAIN_MS)
             return true;
     return false;
 }
 
-uint64_t asked_tick(struct calls *c, uint64_t now_ms)
+uint64_t outgoing_calls_tick(struct calls *c, uint64_t now_ms)
 {
     uint64_t due_ms = UINT64_MAX;
-    struct asked_call *next;
-    for (struct asked_call *a = c->asked; a != NULL; a = next) {
+    struct outgoing_call *next;
+    for (struct outgoing_call *a = c->outgoing; a != NULL; a = next) {
         next = a->next;
         if (now_ms >= a->heard_ms + CALLS_SILENCE_MS || now_ms >= a->deadline_ms) {
             give_up(c, a);
@@ -166,13 +166,13 @@ uint64_t asked_tick(struct calls *c, uint64_t now_ms)
             a->poll_ms = now_ms + CALLS_POLL_MS;
             send_step(c, a, a->is_sent ? CALL_STEP_POLL : CALL_STEP_OPEN);
         }
-        due_ms = limit_shorter(due_ms, a->poll_ms);
+        due_ms = min_u64(due_ms, a->poll_ms);
     }
     return due_ms;
 }
 
-void asked_drop_all(struct calls *c)
+void outgoing_calls_drop_all(struct calls *c)
 {
-    while (c->asked != NULL)
-        forget(c, c->asked);
+    while (c->outgoing != NULL)
+        forget(c, c->outgoing);
 }

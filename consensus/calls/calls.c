@@ -1,18 +1,18 @@
 #include "consensus/calls/calls.h"
 
-int calls_take_frame(struct calls *c, uint64_t member, const struct frame_call *f, uint64_t now_ms)
+int calls_on_frame(struct calls *c, uint64_t member, const struct frame_call *f, uint64_t now_ms)
 {
-    return f->step <= CALL_STEP_CLOSE ? served_take_frame(c, member, f, now_ms)
-                                      : asked_take_frame(c, member, f, now_ms);
+    return f->step <= CALL_STEP_CLOSE ? incoming_calls_on_frame(c, member, f, now_ms)
+                                      : outgoing_calls_on_frame(c, member, f, now_ms);
 }
 
 uint64_t calls_tick(struct calls *c, uint64_t now_ms)
 {
-    return limit_shorter(asked_tick(c, now_ms), served_tick(c, now_ms));
+    return min_u64(outgoing_calls_tick(c, now_ms), incoming_calls_tick(c, now_ms));
 }
 
 void calls_drop_all(struct calls *c)
 {
-    asked_drop_all(c);
-    served_drop_all(c);
+    outgoing_calls_drop_all(c);
+    incoming_calls_drop_all(c);
 }

@@ -25,7 +25,7 @@
 #define CALLS_FORGET_MS 3000  /* a member forgets a call after this long without a word */
 #define CALLS_WINDOW_PIECES 4
 #define CALLS_WINDOW_BYTES (CALLS_WINDOW_PIECES * FRAME_SMALL_MAX_BYTES)
-#define CALLS_SERVED_MAX (2 * CALLS_IN_FLIGHT_MAX) /* of all callers together */
+#define CALLS_INCOMING_MAX (2 * CALLS_IN_FLIGHT_MAX) /* of all callers together */
 
 /* None of these may call back into this folder. */
 struct calls_io {
@@ -40,31 +40,31 @@ struct calls_io {
 struct calls {
     struct calls_io io;
     uint64_t last_id; /* of calls and tickets. It must start above all that an earlier process has used */
-    struct asked_call *asked;
-    struct served_call *served;
+    struct outgoing_call *outgoing;
+    struct incoming_call *incoming;
 };
 
 /* ---- this node calls (ask_member.c) ---- */
 
-/* Ends with exactly one io.finish, unless asked_drop_all comes first. len: 1 to CALL_REQUEST_MAX_BYTES. */
-void calls_ask(struct calls *c, uint64_t request_id, uint64_t member, const uint8_t *request, size_t len,
-               uint64_t now_ms);
-int asked_take_frame(struct calls *c, uint64_t member, const struct frame_call *f, uint64_t now_ms);
-uint64_t asked_tick(struct calls *c, uint64_t now_ms);
-void asked_drop_all(struct calls *c);
+/* Ends with exactly one io.finish, unless outgoing_calls_drop_all comes first. len: 1 to CALL_REQUEST_MAX_BYTES. */
+void calls_start(struct calls *c, uint64_t request_id, uint64_t member, const uint8_t *request, size_t len,
+                 uint64_t now_ms);
+int outgoing_calls_on_frame(struct calls *c, uint64_t member, const struct frame_call *f, uint64_t now_ms);
+uint64_t outgoing_calls_tick(struct calls *c, uint64_t now_ms);
+void outgoing_calls_drop_all(struct calls *c);
 
 /* ---- this node is called (serve_member.c) ---- */
 
 /* Takes over fd, a sealed memfd with the answer. -1: rpcd could not make one. */
 void calls_answer(struct calls *c, uint64_t ticket, int fd);
-int served_take_frame(struct calls *c, uint64_t member, const struct frame_call *f, uint64_t now_ms);
-uint64_t served_tick(struct calls *c, uint64_t now_ms);
-void served_drop_all(struct calls *c);
+int incoming_calls_on_frame(struct calls *c, uint64_t member, const struct frame_call *f, uint64_t now_ms);
+uint64_t incoming_calls_tick(struct calls *c, uint64_t now_ms);
+void incoming_calls_drop_all(struct calls *c);
 
 /* ---- both (calls.c) ---- */
 
 /* Takes a frame that frame_receiver has checked. Returns 0, or OC_EPROTO if it contradicts an earlier one. */
-int calls_take_frame(struct calls *c, uint64_t member, const struct frame_call *f, uint64_t now_ms);
+int calls_on_frame(struct calls *c, uint64_t member, const struct frame_call *f, uint64_t now_ms);
 /* Does what is due. Returns when to call it again; UINT64_MAX: there is no call. */
 uint64_t calls_tick(struct calls *c, uint64_t now_ms);
 /* rpcd has ended, or this process ends: tells the other members, and frees everything. */

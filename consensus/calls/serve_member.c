@@ -14,8 +14,8 @@ enum served_state {
     SERVED_ANSWERED,
 };
 
-struct served_call {
-    struct served_call *next;
+struct incoming_call {
+    struct incoming_call *next;
     uint64_t id, member, ticket;
     enum served_state state;
     uint64_t heard_ms, deadline_ms;
@@ -28,9 +28,9 @@ static void send_failure(struct calls *c, uint64_t member, uint64_t id, enum cal
     c->io.send(c->io.ctx, member, &(struct frame_call){.step = CALL_STEP_FAILED, .id = id, .failure = failure});
 }
 
-static void forget(struct calls *c, struct served_call *s)
+static void forget(struct calls *c, struct incoming_call *s)
 {
-    struct served_call **link = &c->served;
+    struct incoming_call **link = &c->incoming;
     while (*link != s)
         link = &(*link)->next;
     *link = s->next;
@@ -38,19 +38,19 @@ static void forget(struct calls *c, struct served_call *s)
     free(s);
 }
 
-static void fail(struct calls *c, struct served_call *s, enum call_failure failure)
+static void fail(struct calls *c, struct incoming_call *s, enum call_failure failure)
 {
     send_failure(c, s->member, s->id, failure);
     forget(c, s);
 }
 
-static void send_state(struct calls *c, const struct served_call *s)
+static void send_state(struct calls *c, const struct incoming_call *s)
 {
     const enum call_step step = s->state == SERVED_OPEN ? CALL_STEP_READY : CALL_STEP_WORKING;
     c->io.send(c->io.ctx, s->member, &(struct frame_call){.step = step, .id = s->id, .total = s->total});
 }
 
-static void send_pieces(struct calls *c, struct served_call *s, uint64_t offset, unsigned count)
+static void send_pieces(struct calls *c, struct incoming_call *s, uint64_t offset, unsigned count)
 {
     uint8_t bytes[FRAME_SMALL_MAX_BYTES];
     struct frame_call f = {.step = CALL_STEP_PIECE, .id = s->id, .offset = offset, .total = s->total, .bytes = bytes};
@@ -67,34 +67,34 @@ static void send_pieces(struct calls *c, struct served_call *s, uint64_t offset,
 static void open_call(struct calls *c, uint64_t member, uint64_t id, uint64_t now_ms)
 {
     unsigned count = 0, of_member = 0;
-    for (const struct served_call *s = c->served; s != NULL; s = s->next) {
+    for (const struct incoming_call *s = c->incoming; s != NULL; s = s->next) {
         count++;
         of_member += s->member == member;
     }
-    struct served_call *s = count < CALLS_SERVED_MAX && of_member < CALLS_IN_FLIGHT_MAX ? malloc(sizeof *s) : NULL;
+    struct incoming_call *s = count < CALLS_INCOMING_MAX && of_member < CALLS_IN_FLIGHT_MAX ? malloc(sizeof *s) : NULL;
     if (s == NULL) {
         send_failure(c, member, id, CALL_FAILURE_BUSY);
         return;
     }
-    *s = (struct served_call){.next = c->served,
-                              .id = id,
-                              .member = member,
-                              .ticket = ++c->last_id,
-                              .heard_ms = now_ms,
-                              .deadline_ms = now_ms + CALL_LONGEST_MS,
-                              .fd = -1};
-    c->served = s;
+    *s = (struct incoming_call){.next = c->incoming,
+                                .id = id,
+                                .member = member,
+                                .ticket = ++c->last_id,
+                                .heard_ms = now_ms,
+                                .deadline_ms = now_ms + CALL_LONGEST_MS,
+                                .fd = -1};
+    c->incoming = s;
     send_state(c, s);
 }
 
-static void begin(struct calls *c, struct served_call *s, const struct frame_call *f)
+static void begin(struct calls *c, struct incoming_call *s, const struct frame_call *f)
 {
     s->state = SERVED_WORKING;
     if (!c->io.serve(c->io.ctx, s->ticket, s->member, f->bytes, f->len))
         fail(c, s, CALL_FAILURE_NO_RPCD);
 }
 
-static void close_call(struct calls *c, struct served_call *s)
+static void close_call(struct calls *c, struct incoming_call *s)
 {
     if (s->state == SERVED_WORKING)
         s->state = SERVED_ABANDONED;
@@ -102,10 +102,10 @@ static void close_call(struct calls *c, struct served_call *s)
         forget(c, s);
 }
 
-int served_take_frame(struct calls *c, uint64_t member, const struct frame_call *f, uint64_t now_ms)
+int incoming_calls_on_frame(struct calls *c, uint64_t member, const struct frame_call *f, uint64_t now_ms)
 {
-    (void)served_tick(c, now_ms); /* if this process has hung, the frame may be old */
-    struct served_call *s = c->served;
+    (void)incoming_calls_tick(c, now_ms); /* if this process has hung, the frame may be old */
+    struct incoming_call *s = c->incoming;
     while (s != NULL && (s->id != f->id || s->member != member || s->state == SERVED_ABANDONED))
         s = s->next;
     if (s == NULL) {
@@ -138,7 +138,7 @@ int served_take_frame(struct calls *c, uint64_t member, const struct frame_call 
 
 void calls_answer(struct calls *c, uint64_t ticket, int fd)
 {
-    struct served_call *s = c->served;
+    struct incoming_call *s = c->incoming;
     while (s != NULL && s->ticket != ticket)
         s = s->next;
     if (s == NULL || s->state == SERVED_OPEN || s->state == SERVED_ANSWERED) {
@@ -155,11 +155,11 @@ void calls_answer(struct calls *c, uint64_t ticket, int fd)
     send_pieces(c, s, 0, 1);
 }
 
-uint64_t served_tick(struct calls *c, uint64_t now_ms)
+uint64_t incoming_calls_tick(struct calls *c, uint64_t now_ms)
 {
-    const uint64_t due_ms = c->served != NULL ? now_ms + CALLS_POLL_MS : UINT64_MAX;
-    struct served_call *next;
-    for (struct served_call *s = c->served; s != NULL; s = next) {
+    const uint64_t due_ms = c->incoming != NULL ? now_ms + CALLS_POLL_MS : UINT64_MAX;
+    struct incoming_call *next;
+    for (struct incoming_call *s = c->incoming; s != NULL; s = next) {
         next = s->next;
         if (now_ms >= s->deadline_ms)
             fail(c, s, CALL_FAILURE_LOST);
@@ -169,8 +169,8 @@ uint64_t served_tick(struct calls *c, uint64_t now_ms)
     return due_ms;
 }
 
-void served_drop_all(struct calls *c)
+void incoming_calls_drop_all(struct calls *c)
 {
-    while (c->served != NULL)
-        fail(c, c->served, c->served->state == SERVED_OPEN ? CALL_FAILURE_NO_RPCD : CALL_FAILURE_LOST);
+    while (c->incoming != NULL)
+        fail(c, c->incoming, c->incoming->state == SERVED_OPEN ? CALL_FAILURE_NO_RPCD : CALL_FAILURE_LOST);
 }

@@ -46,7 +46,7 @@ static inline void *array_grow(void *items, size_t count, size_t item_bytes)
 
 #define SEGMENT_SUFFIX ".log"
 #define SNAPSHOT_SUFFIX ".snap"
-#define KEPT_SUFFIX ".kept"
+#define RETAINED_SUFFIX ".kept"
 #define NUMBERED_NAME_SIZE 32
 
 void disk_file_name(uint64_t number, const char *suffix, char ret_name[NUMBERED_NAME_SIZE]);

@@ -30,16 +30,16 @@
 /* If saving the end of the log takes this long, the disk is slow. It then rests from such work for ten times as long.
  */
 #define SLOW_NS UINT64_C(100000000)
-#define REST_FACTOR 10
-#define REST_MAX_NS UINT64_C(10000000000)
+#define BACKOFF_FACTOR 10
+#define BACKOFF_MAX_NS UINT64_C(10000000000)
 
 enum job_kind { JOB_APPEND, JOB_TRUNCATE, JOB_SNAPSHOT, JOB_INSTALL };
 
 struct job {
     STAILQ_ENTRY(job) next;
     enum job_kind kind;
-    _Atomic bool is_void; /* the result is no longer needed */
-    bool may_batch;       /* an append that the storage format allows in a batch */
+    _Atomic bool is_cancelled; /* the result is no longer needed */
+    bool may_batch;            /* an append that the storage format allows in a batch */
     uint64_t index;
     struct entry *entry;
     struct snapshot *snapshot;
@@ -56,7 +56,7 @@ struct disk {
     struct queue waiting; /* running jobs stay in front; during a snapshot, the log jobs behind it may run too */
     struct queue done;
     bool stopping;
-    bool failed, failure_told;
+    bool failed, is_failure_reported;
     int rc;
     char text[STORAGE_TEXT_SIZE];
     uint64_t bytes;
@@ -64,8 +64,8 @@ struct disk {
     /* used by the thread: */
     struct segments *segments;
     struct meta *end;
-    uint64_t end_ns;      /* when `end` was last saved */
-    uint64_t rest_end_ns; /* a slow disk does only jobs until then; 0: it is not slow */
+    uint64_t end_ns;         /* when `end` was last saved */
+    uint64_t backoff_end_ns; /* a slow disk does only jobs until then; 0: it is not slow */
     int dir_fd;
     uint64_t snapshot_bytes;
     uint64_t piece_ns; /* when the current piece of a snapshot was begun */
@@ -121,13 +121,13 @@ static int save_log_end(struct disk *d)
 }
 
 /* On a slow disk, an entry that waits behind another write makes its block late. */
-static int save_end_and_rest(struct disk *d)
+static int save_end_and_back_off(struct disk *d)
 {
     const uint64_t began_ns = clock_mono_ns();
     const int rc = save_log_end(d);
     d->end_ns = clock_mono_ns();
-    const uint64_t took_ns = d->end_ns - began_ns, rest_ns = REST_FACTOR * took_ns;
-    d->rest_end_ns = took_ns < SLOW_NS ? 0 : d->end_ns + (rest_ns < REST_MAX_NS ? rest_ns : REST_MAX_NS);
+    const uint64_t took_ns = d->end_ns - began_ns, backoff_ns = BACKOFF_FACTOR * took_ns;
+    d->backoff_end_ns = took_ns < SLOW_NS ? 0 : d->end_ns + (backoff_ns < BACKOFF_MAX_NS ? backoff_ns : BACKOFF_MAX_NS);
     return rc;
 }
 
@@ -148,14 +148,14 @@ static unsigned write_log(struct disk *d, const struct job *j, struct entry *con
         rc = lower_end(d, j->index);
         if (rc == 0)
             rc = segments_truncate(d->segments, j->index);
-    } else if (!j->is_void) { /* a later job removes a void entry anyway */
+    } else if (!j->is_cancelled) { /* a later job removes a void entry anyway */
         rc = segments_append_batch(d->segments, j->index, entries, count);
         for (int i = 0; i < rc; i++)
             if (entry_type(entries[i]) == ENTRY_CHANGE)
                 d->end->configuration_index = j->index + (unsigned)i;
         /* A power failure can leave a gap inside a batch, and so can later damage to acknowledged entries. Recovery
          * tells them apart by `end`, so a batch is reported only once `end` covers it. */
-        const int end_rc = rc > 1 ? save_end_and_rest(d) : 0;
+        const int end_rc = rc > 1 ? save_end_and_back_off(d) : 0;
         rc = end_rc != 0 ? end_rc : rc;
     }
     if (rc < 0)
@@ -182,7 +182,7 @@ static void run_log_jobs(struct disk *d, struct job *first)
     unsigned count = 1;
     for (; count < SEGMENT_BATCH_ENTRIES_MAX; count++) {
         struct job *j = STAILQ_NEXT(jobs[count - 1], next);
-        if (j == NULL || !j->may_batch || j->is_void || j->index != first->index + count)
+        if (j == NULL || !j->may_batch || j->is_cancelled || j->index != first->index + count)
             break;
         jobs[count] = j;
         entries[count] = j->entry;
@@ -213,7 +213,7 @@ static bool pause_snapshot(void *ctx)
     uint64_t until = now + (now - d->piece_ns < PIECE_PAUSE_MAX_NS ? now - d->piece_ns : PIECE_PAUSE_MAX_NS);
     pthread_mutex_lock(&d->mutex);
     struct job *snapshot = STAILQ_FIRST(&d->waiting);
-    while (!d->failed && !snapshot->is_void) {
+    while (!d->failed && !snapshot->is_cancelled) {
         struct job *next = STAILQ_NEXT(snapshot, next);
         if (next != NULL && next->snapshot == NULL) {
             run_log_jobs(d, next);
@@ -223,17 +223,17 @@ static bool pause_snapshot(void *ctx)
             wait_until(d, until);
         }
     }
-    bool go_on = !d->failed && !snapshot->is_void;
+    bool should_continue = !d->failed && !snapshot->is_cancelled;
     pthread_mutex_unlock(&d->mutex);
     d->piece_ns = clock_mono_ns();
-    return go_on;
+    return should_continue;
 }
 
 static void run_snapshot(struct disk *d, struct job *j)
 {
     uint64_t newest;
     bool install = j->kind == JOB_INSTALL;
-    if (j->is_void) /* a snapshot from the leader behind it replaces it */
+    if (j->is_cancelled) /* a snapshot from the leader behind it replaces it */
         return;
     d->piece_ns = clock_mono_ns();
     int rc = snapshot_file_write(d->dir_fd, j->snapshot, install ? NULL : pause_snapshot, d);
@@ -271,16 +271,16 @@ static void use_idle_time(struct disk *d)
     bool more = true;
     for (unsigned step = 0; more; step++) {
         const uint64_t pause = step == 0 ? IDLE_NS : step == 1 ? PREPARE_NS : IDLE_STEP_NS;
-        const uint64_t end = d->rest_end_ns > clock_mono_ns() + pause ? d->rest_end_ns : clock_mono_ns() + pause;
+        const uint64_t end = d->backoff_end_ns > clock_mono_ns() + pause ? d->backoff_end_ns : clock_mono_ns() + pause;
         while (STAILQ_EMPTY(&d->waiting) && !d->stopping && clock_mono_ns() < end)
             wait_until(d, end);
         bool is_idle = STAILQ_EMPTY(&d->waiting);
-        bool is_due = clock_mono_ns() - d->end_ns >= END_PERIOD_NS && clock_mono_ns() >= d->rest_end_ns;
+        bool is_due = clock_mono_ns() - d->end_ns >= END_PERIOD_NS && clock_mono_ns() >= d->backoff_end_ns;
         if (d->failed || d->stopping || (!is_idle && !is_due))
             return;
         pthread_mutex_unlock(&d->mutex);
-        (void)save_end_and_rest(d);
-        more = is_idle && (step == 0 || d->rest_end_ns != 0 || segments_prepare(d->segments));
+        (void)save_end_and_back_off(d);
+        more = is_idle && (step == 0 || d->backoff_end_ns != 0 || segments_prepare(d->segments));
         pthread_mutex_lock(&d->mutex);
         d->bytes = segments_bytes(d->segments) + d->snapshot_bytes;
     }
@@ -309,9 +309,9 @@ static void *thread_main(void *arg)
             signal_loop(d);
         }
     }
-    bool is_sound = !d->failed;
+    bool is_healthy = !d->failed;
     pthread_mutex_unlock(&d->mutex);
-    if (is_sound)
+    if (is_healthy)
         (void)save_log_end(d);
     return NULL;
 }
@@ -346,7 +346,7 @@ int disk_start(struct storage *s)
     d->bytes = segments_bytes(d->segments) + d->snapshot_bytes;
     if (rc == 0 && s->start_retention != NULL)
         rc = s->start_retention(s, d->event_fd, &d->segments->retention);
-    if (s->identity.version >= IDENTITY_VERSION_KEPT)
+    if (s->identity.version >= IDENTITY_VERSION_RETENTION)
         hooks_enable(&d->segments->retention);
     if (rc == 0)
         rc = disk_start_thread(&d->thread, thread_main, d);
@@ -391,18 +391,18 @@ static void submit(struct disk *d, struct job job)
     pthread_cond_signal(&d->wake); /* after unlocking, or the thread would wake up just to wait for the mutex */
 }
 
-static void void_queue(struct queue *q, uint64_t from_index, bool snapshots_too)
+static void cancel_in_queue(struct queue *q, uint64_t from_index, bool snapshots_too)
 {
     for (struct job *j = STAILQ_FIRST(q); j != NULL; j = STAILQ_NEXT(j, next))
         if ((j->kind == JOB_APPEND && j->index >= from_index) || (j->kind == JOB_SNAPSHOT && snapshots_too))
-            j->is_void = true;
+            j->is_cancelled = true;
 }
 
-static void void_jobs(struct disk *d, uint64_t from_index, bool snapshots_too)
+static void cancel_jobs(struct disk *d, uint64_t from_index, bool snapshots_too)
 {
     pthread_mutex_lock(&d->mutex);
-    void_queue(&d->waiting, from_index, snapshots_too);
-    void_queue(&d->done, from_index, snapshots_too);
+    cancel_in_queue(&d->waiting, from_index, snapshots_too);
+    cancel_in_queue(&d->done, from_index, snapshots_too);
     pthread_mutex_unlock(&d->mutex);
 }
 
@@ -414,14 +414,14 @@ void storage_append(struct storage *s, uint64_t index, struct entry *e)
 
 void storage_truncate(struct storage *s, uint64_t from_index)
 {
-    void_jobs(s->disk, from_index, false);
+    cancel_jobs(s->disk, from_index, false);
     submit(s->disk, (struct job){.kind = JOB_TRUNCATE, .index = from_index});
 }
 
 void storage_save_snapshot(struct storage *s, struct snapshot *snapshot, uint64_t keep_from, bool install)
 {
     if (install)
-        void_jobs(s->disk, 0, true);
+        cancel_jobs(s->disk, 0, true);
     submit(s->disk, (struct job){.kind = install ? JOB_INSTALL : JOB_SNAPSHOT,
                                  .index = keep_from,
                                  .snapshot = snapshot_ref(snapshot)});
@@ -433,10 +433,10 @@ int storage_fd(const struct storage *s)
 }
 
 /* Takes one event off the done queue. Consecutive appends become one event. With the mutex held. */
-static bool take_done(struct disk *d, struct storage_event *ret)
+static bool pop_done(struct disk *d, struct storage_event *ret)
 {
     for (struct job *j; (j = STAILQ_FIRST(&d->done)) != NULL;) {
-        bool is_entry = j->kind == JOB_APPEND && !j->is_void;
+        bool is_entry = j->kind == JOB_APPEND && !j->is_cancelled;
         if (!is_entry && ret->kind == STORAGE_ENTRIES_DURABLE)
             break;
         STAILQ_REMOVE_HEAD(&d->done, next);
@@ -456,11 +456,11 @@ static bool take_done(struct disk *d, struct storage_event *ret)
 }
 
 /* With the mutex held. */
-static bool take_failure(struct disk *d, struct storage_event *ret)
+static bool pop_failure(struct disk *d, struct storage_event *ret)
 {
-    if (!d->failed || d->failure_told)
+    if (!d->failed || d->is_failure_reported)
         return false;
-    d->failure_told = true;
+    d->is_failure_reported = true;
     ret->kind = STORAGE_DISK_FAILED;
     ret->rc = d->rc;
     memcpy(ret->text, d->text, sizeof ret->text);
@@ -475,7 +475,7 @@ int storage_poll(struct storage *s, struct storage_event *ret)
     if (s->is_failed)
         return 0;
     pthread_mutex_lock(&d->mutex);
-    bool is_found = take_done(d, ret) || take_failure(d, ret);
+    bool is_found = pop_done(d, ret) || pop_failure(d, ret);
     if (!is_found) {
         ssize_t n = read(d->event_fd, &count, sizeof count);
         (void)n; /* it fails only if there is nothing to read */

@@ -36,7 +36,7 @@ struct event_file {
     uint64_t copied;
     uint64_t dirty_ms; /* when the first unsynced record was written; 0: all are synced */
     uint64_t retry_ms; /* when to try the file again */
-    bool complained;
+    bool has_warned;
 };
 
 static void fail(struct event_file *f, int rc)
@@ -44,9 +44,9 @@ static void fail(struct event_file *f, int rc)
     fd_close(&f->fd);
     f->dirty_ms = 0;
     f->retry_ms = clock_mono_ms() + RETRY_MS;
-    if (f->complained)
+    if (f->has_warned)
         return;
-    f->complained = true;
+    f->has_warned = true;
     LOG_WARN("Events are kept in memory only: their file cannot be written", LOG_S("file", f->path), LOG_E(rc));
 }
 
@@ -111,7 +111,7 @@ static void open_file(struct event_file *f)
     if (rc < 0)
         fail(f, rc);
     else
-        f->complained = false;
+        f->has_warned = false;
 }
 
 static void copy(struct event_file *f)
@@ -209,7 +209,7 @@ void event_file_stop(struct event_file *f)
 }
 
 /* Loads the file into a ring, adds the record, and lets a short-lived thread write it back. */
-void event_file_note(const char *storage_dir, struct event_record *r)
+void event_file_append(const char *storage_dir, struct event_record *r)
 {
     struct event_ring *ring = event_ring_new();
     char path[CONFIG_PATH_SIZE + sizeof EVENT_FILE_SUFFIX];

@@ -13,6 +13,6 @@ struct event_file *event_file_start(int ring_fd, const char *path);
 /* Copies the remaining records and ends the thread. Waits for a slow disk for one second at most. Accepts NULL. */
 void event_file_stop(struct event_file *f);
 /* Adds one event to a stopped server's file. The caller holds the lock of its storage directory. */
-void event_file_note(const char *storage_dir, struct event_record *r);
+void event_file_append(const char *storage_dir, struct event_record *r);
 
 #endif

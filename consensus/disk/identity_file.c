@@ -15,7 +15,7 @@ enum {
     FLAG_BOOTSTRAPPING = 2,
     FLAG_HAS_LOG = 4,
     FLAG_FORCED = 16,
-    FLAG_GAVE_UP_CLUSTER = 32,
+    FLAG_DISCARDED_CLUSTER = 32,
     FLAG_HAS_END = 64
 };
 
@@ -43,7 +43,7 @@ int identity_file_write(const struct identity_file *f, int dir_fd)
     struct image image = {.magic = htole64(IDENTITY_MAGIC), .version = htole32(f->version)};
     uint32_t flags = (f->has_end ? FLAG_HAS_END : 0u) | (f->id.fresh_bootstrap ? FLAG_FRESH : 0u) |
                      (f->bootstrapping ? FLAG_BOOTSTRAPPING : 0u) | (f->has_log ? FLAG_HAS_LOG : 0u) |
-                     (f->id.is_forced ? FLAG_FORCED : 0u) | (f->id.gave_up_cluster ? FLAG_GAVE_UP_CLUSTER : 0u);
+                     (f->id.is_forced ? FLAG_FORCED : 0u) | (f->id.discarded_cluster ? FLAG_DISCARDED_CLUSTER : 0u);
     image.flags = htole32(flags);
     memcpy(image.uuid, f->id.uuid, sizeof image.uuid);
     memcpy(image.cluster_id, f->id.cluster_id, sizeof image.cluster_id);
@@ -64,7 +64,8 @@ int identity_file_read(struct identity_file *f, int dir_fd)
         return OC_ECORRUPT;
     /* The version comes first: another one may have another size and checksum. */
     *f = (struct identity_file){.version = le32toh(image.version)};
-    if (f->version != IDENTITY_VERSION_FIRST && (f->version < IDENTITY_VERSION_KEPT || f->version > IDENTITY_VERSION))
+    if (f->version != IDENTITY_VERSION_FIRST &&
+        (f->version < IDENTITY_VERSION_RETENTION || f->version > IDENTITY_VERSION))
         return f->version > IDENTITY_VERSION ? OC_EVERSION : OC_ECORRUPT;
     if (file_bytes != sizeof image || le64toh(image.crc) != crc32c(0, &image, offsetof(struct image, crc)) ||
         memchr(image.name, 0, sizeof image.name) == NULL)
@@ -75,7 +76,7 @@ int identity_file_read(struct identity_file *f, int dir_fd)
     f->bootstrapping = (flags & FLAG_BOOTSTRAPPING) != 0;
     f->has_log = (flags & FLAG_HAS_LOG) != 0;
     f->id.is_forced = (flags & FLAG_FORCED) != 0;
-    f->id.gave_up_cluster = (flags & FLAG_GAVE_UP_CLUSTER) != 0;
+    f->id.discarded_cluster = (flags & FLAG_DISCARDED_CLUSTER) != 0;
     memcpy(f->id.uuid, image.uuid, sizeof f->id.uuid);
     memcpy(f->id.cluster_id, image.cluster_id, sizeof f->id.cluster_id);
     memcpy(f->id.name, image.name, sizeof f->id.name);

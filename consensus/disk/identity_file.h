@@ -13,7 +13,7 @@
 /* What formats 1 and 2 have there. A new directory begins with it, so that an earlier release can come back. */
 #define IDENTITY_VERSION_FIRST 1
 /* From here on, the version is the highest feature level of any stored entry or snapshot. */
-#define IDENTITY_VERSION_KEPT 3
+#define IDENTITY_VERSION_RETENTION 3
 /* From here on, log records may share a write. Earlier releases would report a torn batch as corruption. */
 #define IDENTITY_VERSION_BATCHES 5
 

@@ -16,308 +16,308 @@
 
 /* ---- life ---- */
 
-static int list_files(struct keeper *k, const struct segments *log)
+static int list_files(struct retention *r, const struct segments *log)
 {
     char name[NUMBERED_NAME_SIZE];
     struct stat st;
     uint64_t *serials;
     size_t count;
-    int rc = disk_file_list(k->dir_fd, KEPT_SUFFIX, &serials, &count);
+    int rc = disk_file_list(r->dir_fd, RETAINED_SUFFIX, &serials, &count);
     for (size_t i = 0; rc == 0 && i < count && serials[i] < SERIAL_MAX; i++) {
-        disk_file_name(serials[i], KEPT_SUFFIX, name);
-        struct kept_file *f = kept_index_add_file(&k->index, serials[i]);
+        disk_file_name(serials[i], RETAINED_SUFFIX, name);
+        struct retained_file *f = retained_index_add_file(&r->index, serials[i]);
         if (f == NULL)
             rc = -ENOMEM;
-        else if (fstatat(k->dir_fd, name, &st, 0) == 0 && S_ISREG(st.st_mode))
+        else if (fstatat(r->dir_fd, name, &st, 0) == 0 && S_ISREG(st.st_mode))
             f->bytes = (uint64_t)st.st_size;
         if (f != NULL && f->bytes <= SEGMENT_FILE_MAX_BYTES)
-            f->unread = f->bytes;
+            f->unscanned = f->bytes;
     }
     free(serials);
     for (unsigned i = 0; rc == 0 && i < log->count; i++) {
-        struct kept_file *f = kept_index_add_file(&k->index, k->index.last_serial + 1);
+        struct retained_file *f = retained_index_add_file(&r->index, r->index.last_serial + 1);
         if (f == NULL)
             return -ENOMEM;
         f->log_first = log->list[i].first;
-        f->unread = log->list[i].end;
+        f->unscanned = log->list[i].end;
     }
     return rc;
 }
 
-static void keeper_free(struct keeper *k)
+static void free_retention(struct retention *r)
 {
-    for (unsigned i = 0; i < k->reads_done; i++)
-        entry_unref(k->reads[i].entry);
-    kept_index_close(&k->index);
-    fd_close(&k->old_fd);
-    pthread_cond_destroy(&k->wake);
-    pthread_mutex_destroy(&k->mutex);
-    free(k);
+    for (unsigned i = 0; i < r->reads_done; i++)
+        entry_unref(r->reads[i].entry);
+    retained_index_close(&r->index);
+    fd_close(&r->old_fd);
+    pthread_cond_destroy(&r->wake);
+    pthread_mutex_destroy(&r->mutex);
+    free(r);
 }
 
-static void unlock_and_wake(struct keeper *k)
+static void unlock_and_wake(struct retention *r)
 {
-    pthread_mutex_unlock(&k->mutex);
-    pthread_cond_signal(&k->wake);
+    pthread_mutex_unlock(&r->mutex);
+    pthread_cond_signal(&r->wake);
 }
 
-static void keeper_stop(void *ctx)
+static void stop(void *ctx)
 {
-    struct keeper *k = ctx;
-    pthread_mutex_lock(&k->mutex);
-    k->is_stopping = true;
-    unlock_and_wake(k);
-    pthread_join(k->thread, NULL);
-    keeper_free(k);
+    struct retention *r = ctx;
+    pthread_mutex_lock(&r->mutex);
+    r->is_stopping = true;
+    unlock_and_wake(r);
+    pthread_join(r->thread, NULL);
+    free_retention(r);
 }
 
-static void keeper_turn_on(void *ctx)
+static void enable(void *ctx)
 {
-    struct keeper *k = ctx;
-    k->is_on = true;
+    struct retention *r = ctx;
+    r->is_enabled = true;
 }
 
-static bool keeper_is_on(void *ctx)
+static bool is_enabled(void *ctx)
 {
-    struct keeper *k = ctx;
-    return k->is_on;
+    struct retention *r = ctx;
+    return r->is_enabled;
 }
 
 /* ---- with the mutex held ---- */
 
-uint64_t keeper_limit(const struct keeper *k)
+uint64_t retention_current_cap(const struct retention *r)
 {
-    return kept_limit_bytes(k->rule.max_bytes, kept_index_bytes(&k->index), k->free_bytes, k->segment_bytes);
+    return retention_compute_cap(r->policy.max_bytes, retained_index_bytes(&r->index), r->free_bytes, r->segment_bytes);
 }
 
-struct kept_file *keeper_choose(const struct keeper *k)
+struct retained_file *retention_next_to_delete(const struct retention *r)
 {
-    return k->has_rule ? kept_index_choose(&k->index, &k->rule, keeper_limit(k)) : NULL;
+    return r->has_policy ? retained_index_next_to_delete(&r->index, &r->policy, retention_current_cap(r)) : NULL;
 }
 
-void keeper_note_loss(struct keeper *k, uint64_t number)
+void retention_note_loss(struct retention *r, uint64_t number)
 {
-    k->lost_number = number > k->lost_number ? number : k->lost_number;
-    k->changes++;
+    r->lost_number = number > r->lost_number ? number : r->lost_number;
+    r->changes++;
 }
 
-void keeper_forget_file(struct keeper *k, struct kept_file *f, char ret_name[NUMBERED_NAME_SIZE])
+void retention_forget_file(struct retention *r, struct retained_file *f, char ret_name[NUMBERED_NAME_SIZE])
 {
-    disk_file_name(f->serial, KEPT_SUFFIX, ret_name);
-    if (k->rule.head != 0) /* before the first rule, it is unknown which blocks are safe */
-        k->capped_number = limit_longer(k->capped_number, kept_file_needed(f, &k->rule));
-    if (k->free_bytes < UINT64_MAX - f->bytes)
-        k->free_bytes += f->bytes;
-    keeper_note_loss(k, f->high);
-    kept_index_remove_file(&k->index, f);
+    disk_file_name(f->serial, RETAINED_SUFFIX, ret_name);
+    if (r->policy.head != 0) /* before the first rule, it is unknown which blocks are safe */
+        r->evicted_number = max_u64(r->evicted_number, retained_file_highest_needed(f, &r->policy));
+    if (r->free_bytes < UINT64_MAX - f->bytes)
+        r->free_bytes += f->bytes;
+    retention_note_loss(r, f->high);
+    retained_index_remove_file(&r->index, f);
 }
 
 /* ---- the disk thread's side ---- */
 
-static void keeper_note_entry(void *ctx, uint64_t first, uint64_t offset, uint64_t index, struct entry *e)
+static void note_append(void *ctx, uint64_t first, uint64_t offset, uint64_t index, struct entry *e)
 {
-    struct keeper *k = ctx;
+    struct retention *r = ctx;
     struct block_id block;
-    if (entry_type(e) != ENTRY_COMMAND || !k->peek(entry_payload(e), entry_len(e), &block))
+    if (entry_type(e) != ENTRY_COMMAND || !r->peek(entry_payload(e), entry_len(e), &block))
         return;
-    pthread_mutex_lock(&k->mutex);
-    struct kept_file *f = kept_index_log_file(&k->index, first);
+    pthread_mutex_lock(&r->mutex);
+    struct retained_file *f = retained_index_log_file(&r->index, first);
     if (f == NULL)
-        f = kept_index_add_file(&k->index, k->index.last_serial + 1);
+        f = retained_index_add_file(&r->index, r->index.last_serial + 1);
     if (f != NULL) {
         f->log_first = first;
-        kept_index_add(&k->index, f, &block, index, offset, segment_record_bytes(entry_len(e)));
+        retained_index_add(&r->index, f, &block, index, offset, segment_record_bytes(entry_len(e)));
     }
-    k->changes++;
-    pthread_mutex_unlock(&k->mutex);
+    r->changes++;
+    pthread_mutex_unlock(&r->mutex);
 }
 
-static void keeper_note_cut(void *ctx, uint64_t first, uint64_t offset)
+static void note_truncation(void *ctx, uint64_t first, uint64_t offset)
 {
-    struct keeper *k = ctx;
-    pthread_mutex_lock(&k->mutex);
-    struct kept_file *f = kept_index_log_file(&k->index, first);
+    struct retention *r = ctx;
+    pthread_mutex_lock(&r->mutex);
+    struct retained_file *f = retained_index_log_file(&r->index, first);
     if (f != NULL && offset == 0) {
-        keeper_note_loss(k, f->high);
-        kept_index_remove_file(&k->index, f);
+        retention_note_loss(r, f->high);
+        retained_index_remove_file(&r->index, f);
     } else if (f != NULL) { /* these entries were never applied */
-        kept_index_forget(&k->index, f, offset, UINT64_MAX);
-        f->unread = offset < f->unread ? offset : f->unread;
+        retained_index_forget(&r->index, f, offset, UINT64_MAX);
+        f->unscanned = offset < f->unscanned ? offset : f->unscanned;
     }
-    pthread_mutex_unlock(&k->mutex);
+    pthread_mutex_unlock(&r->mutex);
 }
 
-static bool keeper_take_file(void *ctx, uint64_t first, uint64_t bytes)
+static bool retain_segment(void *ctx, uint64_t first, uint64_t bytes)
 {
-    struct keeper *k = ctx;
+    struct retention *r = ctx;
     char from[NUMBERED_NAME_SIZE], to[NUMBERED_NAME_SIZE];
-    if (!k->is_on)
+    if (!r->is_enabled)
         return false;
-    pthread_mutex_lock(&k->mutex);
-    struct kept_file *f = kept_index_log_file(&k->index, first);
+    pthread_mutex_lock(&r->mutex);
+    struct retained_file *f = retained_index_log_file(&r->index, first);
     uint64_t serial = f != NULL ? f->serial : 0;
-    pthread_mutex_unlock(&k->mutex);
+    pthread_mutex_unlock(&r->mutex);
     disk_file_name(first, SEGMENT_SUFFIX, from);
-    disk_file_name(serial, KEPT_SUFFIX, to);
-    if (serial == 0 || renameat(k->dir_fd, from, k->dir_fd, to) != 0)
+    disk_file_name(serial, RETAINED_SUFFIX, to);
+    if (serial == 0 || renameat(r->dir_fd, from, r->dir_fd, to) != 0)
         return false;
-    uint64_t free_bytes = disk_file_free_bytes(k->dir_fd), changed_ns = keeper_read_ctime(k, serial);
-    pthread_mutex_lock(&k->mutex);
-    f = kept_index_file(&k->index, serial); /* only this thread removes files of the log */
+    uint64_t free_bytes = disk_file_free_bytes(r->dir_fd), changed_ns = retention_read_ctime(r, serial);
+    pthread_mutex_lock(&r->mutex);
+    f = retained_index_file(&r->index, serial); /* only this thread removes files of the log */
     f->log_first = 0;
     f->bytes = bytes;
     f->changed_ns = changed_ns;
-    f->is_judged = false;
-    k->free_bytes = free_bytes;
-    unlock_and_wake(k);
+    f->is_policy_current = false;
+    r->free_bytes = free_bytes;
+    unlock_and_wake(r);
     return true;
 }
 
-static bool keeper_make_room(void *ctx, int rc)
+static bool free_space(void *ctx, int rc)
 {
-    struct keeper *k = ctx;
+    struct retention *r = ctx;
     char name[NUMBERED_NAME_SIZE];
     if (rc != -ENOSPC && rc != -EDQUOT)
         return false;
-    pthread_mutex_lock(&k->mutex);
-    struct kept_file *f = kept_index_cheapest(&k->index, &k->rule);
+    pthread_mutex_lock(&r->mutex);
+    struct retained_file *f = retained_index_least_valuable(&r->index, &r->policy);
     bool has_file = f != NULL;
     if (has_file)
-        keeper_forget_file(k, f, name);
-    pthread_mutex_unlock(&k->mutex);
+        retention_forget_file(r, f, name);
+    pthread_mutex_unlock(&r->mutex);
     if (has_file)
-        (void)disk_file_remove(k->dir_fd, name);
+        (void)disk_file_remove(r->dir_fd, name);
     return has_file;
 }
 
-static uint64_t keeper_bytes(void *ctx)
+static uint64_t disk_bytes(void *ctx)
 {
-    struct keeper *k = ctx;
-    pthread_mutex_lock(&k->mutex);
-    uint64_t bytes = kept_index_bytes(&k->index);
-    pthread_mutex_unlock(&k->mutex);
+    struct retention *r = ctx;
+    pthread_mutex_lock(&r->mutex);
+    uint64_t bytes = retained_index_bytes(&r->index);
+    pthread_mutex_unlock(&r->mutex);
     return bytes;
 }
 
 /* ---- the loop's side ---- */
 
-static struct retention_hooks make_hooks(struct keeper *k)
+static struct retention_hooks make_hooks(struct retention *r)
 {
-    return (struct retention_hooks){.ctx = k,
-                                    .stop = keeper_stop,
-                                    .enable = keeper_turn_on,
-                                    .is_enabled = keeper_is_on,
-                                    .note_append = keeper_note_entry,
-                                    .note_truncation = keeper_note_cut,
-                                    .retain_segment = keeper_take_file,
-                                    .free_space = keeper_make_room,
-                                    .disk_bytes = keeper_bytes};
+    return (struct retention_hooks){.ctx = r,
+                                    .stop = stop,
+                                    .enable = enable,
+                                    .is_enabled = is_enabled,
+                                    .note_append = note_append,
+                                    .note_truncation = note_truncation,
+                                    .retain_segment = retain_segment,
+                                    .free_space = free_space,
+                                    .disk_bytes = disk_bytes};
 }
 
-int keeper_start(const struct storage *s, int wake_fd, struct retention_hooks *ret_hooks)
+int retention_start(const struct storage *s, int wake_fd, struct retention_hooks *ret_hooks)
 {
     const struct segments *log = &s->segments;
-    struct keeper *k = malloc(sizeof *k);
-    if (k == NULL)
+    struct retention *r = malloc(sizeof *r);
+    if (r == NULL)
         return -ENOMEM;
-    *k = (struct keeper){.dir_fd = log->dir_fd,
-                         .wake_fd = wake_fd,
-                         .salt = log->salt,
-                         .segment_bytes = log->segment_bytes,
-                         .peek = s->peek,
-                         .free_bytes = disk_file_free_bytes(log->dir_fd),
-                         .old_fd = -1};
-    pthread_mutex_init(&k->mutex, NULL);
-    disk_init_condition(&k->wake);
-    int rc = list_files(k, log);
+    *r = (struct retention){.dir_fd = log->dir_fd,
+                            .wake_fd = wake_fd,
+                            .salt = log->salt,
+                            .segment_bytes = log->segment_bytes,
+                            .peek = s->peek,
+                            .free_bytes = disk_file_free_bytes(log->dir_fd),
+                            .old_fd = -1};
+    pthread_mutex_init(&r->mutex, NULL);
+    disk_init_condition(&r->wake);
+    int rc = list_files(r, log);
     if (rc == 0)
-        rc = disk_start_thread(&k->thread, keeper_run, k);
+        rc = disk_start_thread(&r->thread, retention_run, r);
     if (rc == 0)
-        *ret_hooks = make_hooks(k);
+        *ret_hooks = make_hooks(r);
     else
-        keeper_free(k);
+        free_retention(r);
     return rc;
 }
 
-void storage_set_keep_rule(struct storage *s, const struct keep_rule *rule)
+void retention_set_policy(struct storage *s, const struct retention_policy *policy)
 {
-    struct keeper *k = s->segments.retention.ctx;
-    pthread_mutex_lock(&k->mutex);
-    k->rule = *rule;
-    k->has_rule = true;
-    for (size_t i = 0; i < k->index.count; i++)
-        k->index.files[i].is_judged = true;
-    if (keeper_choose(k) != NULL)
-        unlock_and_wake(k);
+    struct retention *r = s->segments.retention.ctx;
+    pthread_mutex_lock(&r->mutex);
+    r->policy = *policy;
+    r->has_policy = true;
+    for (size_t i = 0; i < r->index.count; i++)
+        r->index.files[i].is_policy_current = true;
+    if (retention_next_to_delete(r) != NULL)
+        unlock_and_wake(r);
     else
-        pthread_mutex_unlock(&k->mutex);
+        pthread_mutex_unlock(&r->mutex);
 }
 
-struct kept_state storage_take_kept_state(struct storage *s)
+struct retention_status retention_poll_status(struct storage *s)
 {
-    struct keeper *k = s->segments.retention.ctx;
-    pthread_mutex_lock(&k->mutex);
-    const struct kept_state state = {.changes = k->changes,
-                                     .lost_number = k->lost_number,
-                                     .capped_number = k->capped_number,
-                                     .damaged_total = k->damaged_total,
-                                     .block_bytes = k->index.block_bytes,
-                                     .file_bytes = kept_index_bytes(&k->index),
-                                     .quarantine_bytes = kept_index_quarantine_bytes(&k->index, &k->rule),
-                                     .limit_bytes = keeper_limit(k),
-                                     .step_bytes = k->segment_bytes,
-                                     .is_loading = kept_index_unread(&k->index) != NULL,
-                                     .is_writing = k->write_count > 0};
-    k->lost_number = 0;
-    pthread_mutex_unlock(&k->mutex);
+    struct retention *r = s->segments.retention.ctx;
+    pthread_mutex_lock(&r->mutex);
+    const struct retention_status state = {.changes = r->changes,
+                                           .lost_number = r->lost_number,
+                                           .evicted_number = r->evicted_number,
+                                           .damaged_total = r->damaged_total,
+                                           .block_bytes = r->index.block_bytes,
+                                           .file_bytes = retained_index_bytes(&r->index),
+                                           .quarantine_bytes = retained_index_quarantine_bytes(&r->index, &r->policy),
+                                           .cap_bytes = retention_current_cap(r),
+                                           .step_bytes = r->segment_bytes,
+                                           .is_loading = retained_index_unscanned(&r->index) != NULL,
+                                           .is_writing = r->write_count > 0};
+    r->lost_number = 0;
+    pthread_mutex_unlock(&r->mutex);
     return state;
 }
 
-bool storage_has_block(struct storage *s, const struct block_id *block)
+bool retention_has_block(struct storage *s, const struct block_id *block)
 {
-    struct keeper *k = s->segments.retention.ctx;
-    pthread_mutex_lock(&k->mutex);
-    bool has = kept_index_has(&k->index, block);
-    pthread_mutex_unlock(&k->mutex);
+    struct retention *r = s->segments.retention.ctx;
+    pthread_mutex_lock(&r->mutex);
+    bool has = retained_index_has(&r->index, block);
+    pthread_mutex_unlock(&r->mutex);
     return has;
 }
 
-int storage_read_block(struct storage *s, const struct block_id *block)
+int retention_read_block(struct storage *s, const struct block_id *block)
 {
-    struct keeper *k = s->segments.retention.ctx;
-    pthread_mutex_lock(&k->mutex);
-    bool has_room = k->read_count < KEEPER_READS_MAX;
+    struct retention *r = s->segments.retention.ctx;
+    pthread_mutex_lock(&r->mutex);
+    bool has_room = r->read_count < RETENTION_READS_MAX;
     if (has_room)
-        k->reads[k->read_count++] = (struct storage_block){.block = *block};
-    unlock_and_wake(k);
+        r->reads[r->read_count++] = (struct retention_read){.block = *block};
+    unlock_and_wake(r);
     return has_room ? 0 : OC_EFULL;
 }
 
-bool storage_take_block(struct storage *s, struct storage_block *ret)
+bool retention_poll_read(struct storage *s, struct retention_read *ret)
 {
-    struct keeper *k = s->segments.retention.ctx;
-    pthread_mutex_lock(&k->mutex);
-    if (k->reads_done == 0) {
-        pthread_mutex_unlock(&k->mutex);
+    struct retention *r = s->segments.retention.ctx;
+    pthread_mutex_lock(&r->mutex);
+    if (r->reads_done == 0) {
+        pthread_mutex_unlock(&r->mutex);
         return false;
     }
-    *ret = k->reads[0];
-    if (--k->reads_done > 0)
-        (void)eventfd_write(k->wake_fd, 1);
-    memmove(k->reads, k->reads + 1, --k->read_count * sizeof k->reads[0]);
-    unlock_and_wake(k);
+    *ret = r->reads[0];
+    if (--r->reads_done > 0)
+        (void)eventfd_write(r->wake_fd, 1);
+    memmove(r->reads, r->reads + 1, --r->read_count * sizeof r->reads[0]);
+    unlock_and_wake(r);
     return true;
 }
 
-int storage_keep_block(struct storage *s, struct entry *e)
+int retention_store_block(struct storage *s, struct entry *e)
 {
-    struct keeper *k = s->segments.retention.ctx;
-    if (!k->is_on)
+    struct retention *r = s->segments.retention.ctx;
+    if (!r->is_enabled)
         return OC_EVERSION;
-    pthread_mutex_lock(&k->mutex);
-    bool has_room = k->write_count < KEEPER_WRITES_MAX;
+    pthread_mutex_lock(&r->mutex);
+    bool has_room = r->write_count < RETENTION_WRITES_MAX;
     if (has_room)
-        k->writes[k->write_count++] = entry_ref(e);
-    unlock_and_wake(k);
+        r->writes[r->write_count++] = entry_ref(e);
+    unlock_and_wake(r);
     return has_room ? 0 : OC_EFULL;
 }

@@ -11,44 +11,44 @@
 #include "consensus/disk/storage.h"
 
 /* The value for storage_options.start_retention. */
-int keeper_start(const struct storage *s, int wake_fd, struct retention_hooks *ret_hooks);
+int retention_start(const struct storage *s, int wake_fd, struct retention_hooks *ret_hooks);
 
 /* Which blocks to keep, by their numbers. Files go as a whole, so some more stay. */
-struct keep_rule {
+struct retention_policy {
     uint64_t from, head;
-    uint64_t floor;     /* the blocks from this one on stay whatever the limit is, unless the disk is full */
-    uint64_t max_bytes; /* of the files that the log has let go */
+    uint64_t window_from; /* the blocks from this one on stay whatever the limit is, unless the disk is full */
+    uint64_t max_bytes;   /* of the files that the log has let go */
     struct quarantine quarantines[QUARANTINES_MAX]; /* these stay too, but are evicted first */
 };
 /* Nothing is deleted before the first call. */
-void storage_set_keep_rule(struct storage *s, const struct keep_rule *rule);
+void retention_set_policy(struct storage *s, const struct retention_policy *policy);
 
-struct kept_state {
+struct retention_status {
     uint64_t changes;          /* rises when blocks come or go */
     uint64_t lost_number;      /* the highest block that has gone since the last call; 0: none */
-    uint64_t capped_number;    /* the highest that has gone for lack of room, since the start */
+    uint64_t evicted_number;   /* the highest that has gone for lack of room, since the start */
     uint64_t damaged_total;    /* reads that have failed */
     uint64_t block_bytes;      /* of all blocks on disk */
     uint64_t file_bytes;       /* of the files that count for the limit */
     uint64_t quarantine_bytes; /* of those among them that stay only for quarantined blocks */
-    uint64_t limit_bytes;      /* by the rule, or by the free space if that allows less */
+    uint64_t cap_bytes;        /* by the rule, or by the free space if that allows less */
     uint64_t step_bytes;       /* how much goes at a time */
     bool is_loading;           /* after a start: not all blocks are found yet */
-    bool is_writing;           /* storage_keep_block is at work */
+    bool is_writing;           /* retention_store_block is at work */
 };
-struct kept_state storage_take_kept_state(struct storage *s);
+struct retention_status retention_poll_status(struct storage *s);
 
 /* Damage shows when the block is read, or when the background verification reaches it. */
-bool storage_has_block(struct storage *s, const struct block_id *block);
-/* Begins to read a block. storage_take_block gets the answers in order. OC_EFULL: too many are asked for. */
-int storage_read_block(struct storage *s, const struct block_id *block);
-struct storage_block {
+bool retention_has_block(struct storage *s, const struct block_id *block);
+/* Begins to read a block. retention_poll_read gets the answers in order. OC_EFULL: too many are asked for. */
+int retention_read_block(struct storage *s, const struct block_id *block);
+struct retention_read {
     struct block_id block;
     struct entry *entry; /* the receiver owns the reference; NULL: the block cannot be read */
 };
-bool storage_take_block(struct storage *s, struct storage_block *ret_block);
+bool retention_poll_read(struct storage *s, struct retention_read *ret_block);
 /* Begins to store a block that is not on its way into the log. Takes its own reference. Errors: OC_EFULL, and
  * OC_EVERSION below level 3. */
-int storage_keep_block(struct storage *s, struct entry *e);
+int retention_store_block(struct storage *s, struct entry *e);
 
 #endif

@@ -10,30 +10,30 @@
 #define ROUND_MS 1000
 /* A round reads 512 KiB or eight records, so that commits keep the disk. A pass over 8 GiB takes about five hours. */
 #define ROUND_BYTES ((uint64_t)512 << 10)
-#define RECORD_MIN_BYTES ((uint64_t)64 << 10)
+#define REPORT_MIN_BYTES ((uint64_t)64 << 10)
 #define SUSPECT_SPEEDUP 16
 
-uint64_t keeper_read_ctime(const struct keeper *k, uint64_t serial)
+uint64_t retention_read_ctime(const struct retention *r, uint64_t serial)
 {
     char name[NUMBERED_NAME_SIZE];
     struct stat st;
-    disk_file_name(serial, KEPT_SUFFIX, name);
-    if (fstatat(k->dir_fd, name, &st, 0) != 0)
+    disk_file_name(serial, RETAINED_SUFFIX, name);
+    if (fstatat(r->dir_fd, name, &st, 0) != 0)
         return UINT64_MAX;
     return (uint64_t)st.st_ctim.tv_sec * 1000 * MS_NS + (uint64_t)st.st_ctim.tv_nsec;
 }
 
 /* Deleting, truncating or overwriting a file shows in its ctime, without a read. */
-static void find_suspects(struct keeper *k)
+static void find_suspects(struct retention *r)
 {
-    for (size_t i = 0; i < k->index.count; i++) {
-        const uint64_t serial = k->index.files[i].serial;
-        if (k->index.files[i].log_first != 0)
+    for (size_t i = 0; i < r->index.count; i++) {
+        const uint64_t serial = r->index.files[i].serial;
+        if (r->index.files[i].log_first != 0)
             continue;
-        pthread_mutex_unlock(&k->mutex);
-        const uint64_t changed_ns = keeper_read_ctime(k, serial);
-        pthread_mutex_lock(&k->mutex);
-        struct kept_file *f = kept_index_file(&k->index, serial);
+        pthread_mutex_unlock(&r->mutex);
+        const uint64_t changed_ns = retention_read_ctime(r, serial);
+        pthread_mutex_lock(&r->mutex);
+        struct retained_file *f = retained_index_file(&r->index, serial);
         if (f != NULL && f->changed_ns != changed_ns) {
             f->changed_ns = changed_ns;
             f->unverified = f->count;
@@ -43,11 +43,11 @@ static void find_suspects(struct keeper *k)
 }
 
 /* Of the suspects, the one that changed last goes first. NULL: the pass is complete. */
-static struct kept_file *choose_file(const struct kept_index *x)
+static struct retained_file *choose_file(const struct retained_index *x)
 {
-    struct kept_file *next = NULL;
+    struct retained_file *next = NULL;
     for (size_t i = x->count; i-- > 0;) {
-        struct kept_file *f = &x->files[i];
+        struct retained_file *f = &x->files[i];
         if (f->unverified > 0 &&
             (next == NULL || (f->is_suspect && (!next->is_suspect || f->changed_ns > next->changed_ns))))
             next = f;
@@ -55,40 +55,40 @@ static struct kept_file *choose_file(const struct kept_index *x)
     return next;
 }
 
-static void begin_round(struct keeper *k)
+static void begin_round(struct retention *r)
 {
-    k->scrubbed_ms = clock_mono_ms();
-    k->scrub_debt -= limit_shorter(k->scrub_debt, ROUND_BYTES);
-    for (size_t i = choose_file(&k->index) == NULL ? k->index.count : 0; i-- > 0;) {
-        k->index.files[i].unverified = k->index.files[i].count;
-        k->index.files[i].is_suspect = false;
+    r->scrubbed_ms = clock_mono_ms();
+    r->scrub_spent_bytes -= min_u64(r->scrub_spent_bytes, ROUND_BYTES);
+    for (size_t i = choose_file(&r->index) == NULL ? r->index.count : 0; i-- > 0;) {
+        r->index.files[i].unverified = r->index.files[i].count;
+        r->index.files[i].is_suspect = false;
     }
-    find_suspects(k);
+    find_suspects(r);
 }
 
-static void verify_next(struct keeper *k, struct kept_file *f)
+static void verify_next(struct retention *r, struct retained_file *f)
 {
-    const struct kept_item item = f->items[--f->unverified];
-    const struct kept_file file = *f;
+    const struct retained_item item = f->items[--f->unverified];
+    const struct retained_file file = *f;
     const uint64_t bytes = (uint64_t)item.len * DISK_BLOCK;
-    k->scrub_debt += limit_longer(bytes, RECORD_MIN_BYTES) / (f->is_suspect ? SUSPECT_SPEEDUP : 1);
-    pthread_mutex_unlock(&k->mutex);
-    const int fd = keeper_open_file(k, &file);
-    const int rc = fd < 0 ? fd : kept_records_verify(fd, k->salt, (uint64_t)item.at * DISK_BLOCK, bytes);
+    r->scrub_spent_bytes += max_u64(bytes, REPORT_MIN_BYTES) / (f->is_suspect ? SUSPECT_SPEEDUP : 1);
+    pthread_mutex_unlock(&r->mutex);
+    const int fd = retention_open_file(r, &file);
+    const int rc = fd < 0 ? fd : retained_record_verify(fd, r->salt, (uint64_t)item.at * DISK_BLOCK, bytes);
     if (fd >= 0)
         close(fd);
-    pthread_mutex_lock(&k->mutex);
-    (void)keeper_note_damage(k, file.serial, &item, rc);
+    pthread_mutex_lock(&r->mutex);
+    (void)retention_note_damage(r, file.serial, &item, rc);
 }
 
-bool keeper_scrub(struct keeper *k)
+bool retention_scrub(struct retention *r)
 {
-    if (k->is_on && clock_mono_ms() - k->scrubbed_ms >= ROUND_MS) {
-        begin_round(k);
+    if (r->is_enabled && clock_mono_ms() - r->scrubbed_ms >= ROUND_MS) {
+        begin_round(r);
         return true;
     }
-    struct kept_file *f = k->scrub_debt < ROUND_BYTES ? choose_file(&k->index) : NULL;
+    struct retained_file *f = r->scrub_spent_bytes < ROUND_BYTES ? choose_file(&r->index) : NULL;
     if (f != NULL)
-        verify_next(k, f);
+        verify_next(r, f);
     return f != NULL;
 }

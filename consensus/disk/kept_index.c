@@ -6,36 +6,36 @@
 /* The free space that is left to the log in any case. */
 #define RESERVED_SEGMENTS 4
 
-void kept_index_close(struct kept_index *x)
+void retained_index_close(struct retained_index *x)
 {
     for (size_t i = 0; i < x->count; i++)
         free(x->files[i].items);
     free(x->files);
-    *x = (struct kept_index){0};
+    *x = (struct retained_index){0};
 }
 
 /* ---- files ---- */
 
-struct kept_file *kept_index_add_file(struct kept_index *x, uint64_t serial)
+struct retained_file *retained_index_add_file(struct retained_index *x, uint64_t serial)
 {
-    struct kept_file *files = array_grow(x->files, x->count, sizeof *files);
+    struct retained_file *files = array_grow(x->files, x->count, sizeof *files);
     if (files == NULL)
         return NULL;
     x->files = files;
     x->last_serial = serial;
-    files[x->count] = (struct kept_file){.serial = serial, .low = UINT64_MAX, .first_index = UINT64_MAX};
+    files[x->count] = (struct retained_file){.serial = serial, .low = UINT64_MAX, .first_index = UINT64_MAX};
     return &files[x->count++];
 }
 
-void kept_index_remove_file(struct kept_index *x, struct kept_file *f)
+void retained_index_remove_file(struct retained_index *x, struct retained_file *f)
 {
-    kept_index_forget(x, f, 0, UINT64_MAX);
+    retained_index_forget(x, f, 0, UINT64_MAX);
     free(f->items);
     x->count--;
     memmove(f, f + 1, (size_t)(x->files + x->count - f) * sizeof *f);
 }
 
-struct kept_file *kept_index_file(const struct kept_index *x, uint64_t serial)
+struct retained_file *retained_index_file(const struct retained_index *x, uint64_t serial)
 {
     for (size_t i = x->count; i-- > 0;)
         if (x->files[i].serial == serial)
@@ -43,7 +43,7 @@ struct kept_file *kept_index_file(const struct kept_index *x, uint64_t serial)
     return NULL;
 }
 
-struct kept_file *kept_index_log_file(const struct kept_index *x, uint64_t log_first)
+struct retained_file *retained_index_log_file(const struct retained_index *x, uint64_t log_first)
 {
     for (size_t i = x->count; i-- > 0;)
         if (x->files[i].log_first == log_first)
@@ -62,26 +62,26 @@ static uint64_t digest_of(const struct block_id *block)
     return folded;
 }
 
-void kept_index_add(struct kept_index *x, struct kept_file *f, const struct block_id *block, uint64_t index,
-                    uint64_t offset, uint64_t bytes)
+void retained_index_add(struct retained_index *x, struct retained_file *f, const struct block_id *block, uint64_t index,
+                        uint64_t offset, uint64_t bytes)
 {
-    struct kept_item *items = array_grow(f->items, f->count, sizeof *items);
+    struct retained_item *items = array_grow(f->items, f->count, sizeof *items);
     if (items == NULL)
         return;
     f->items = items;
-    items[f->count++] = (struct kept_item){.number = block->number,
-                                           .digest = digest_of(block),
-                                           .at = (uint32_t)(offset / DISK_BLOCK),
-                                           .len = (uint32_t)(bytes / DISK_BLOCK)};
+    items[f->count++] = (struct retained_item){.number = block->number,
+                                               .digest = digest_of(block),
+                                               .at = (uint32_t)(offset / DISK_BLOCK),
+                                               .len = (uint32_t)(bytes / DISK_BLOCK)};
     f->low = block->number < f->low ? block->number : f->low;
     f->high = block->number > f->high ? block->number : f->high;
-    f->first_index = limit_shorter(f->first_index, index);
-    f->last_index = limit_longer(f->last_index, index);
-    f->is_judged = false;
+    f->first_index = min_u64(f->first_index, index);
+    f->last_index = max_u64(f->last_index, index);
+    f->is_policy_current = false;
     x->block_bytes += bytes;
 }
 
-void kept_index_forget(struct kept_index *x, struct kept_file *f, uint64_t from_offset, uint64_t to_offset)
+void retained_index_forget(struct retained_index *x, struct retained_file *f, uint64_t from_offset, uint64_t to_offset)
 {
     size_t left = 0;
     for (size_t i = 0; i < f->count; i++) {
@@ -92,21 +92,21 @@ void kept_index_forget(struct kept_index *x, struct kept_file *f, uint64_t from_
             f->items[left++] = f->items[i];
     }
     f->count = left;
-    f->unverified = limit_shorter(f->unverified, left);
+    f->unverified = min_u64(f->unverified, left);
 }
 
-static bool is_at(const struct kept_file *f, size_t i, uint64_t number, uint64_t digest)
+static bool is_at(const struct retained_file *f, size_t i, uint64_t number, uint64_t digest)
 {
     return i < f->count && f->items[i].number == number && f->items[i].digest == digest;
 }
 
-const struct kept_item *kept_index_find(const struct kept_index *x, const struct block_id *block,
-                                        const struct kept_file **ret_file)
+const struct retained_item *retained_index_find(const struct retained_index *x, const struct block_id *block,
+                                                const struct retained_file **ret_file)
 {
-    const struct kept_item *best = NULL;
+    const struct retained_item *best = NULL;
     uint64_t digest = digest_of(block);
     for (size_t n = 0; n < x->count; n++) {
-        const struct kept_file *f = &x->files[n];
+        const struct retained_file *f = &x->files[n];
         if (block->number < f->low || block->number > f->high || (best != NULL && f->is_fetched))
             continue;
         for (size_t i = 0; i < f->count; i++)
@@ -118,16 +118,16 @@ const struct kept_item *kept_index_find(const struct kept_index *x, const struct
     return best;
 }
 
-bool kept_index_has(struct kept_index *x, const struct block_id *block)
+bool retained_index_has(struct retained_index *x, const struct block_id *block)
 {
-    const struct kept_file *f = NULL;
+    const struct retained_file *f = NULL;
     uint64_t digest = digest_of(block);
     for (size_t step = 0; step < 3 && x->hint_file < x->count; step++)
         if (is_at(&x->files[x->hint_file], x->hint_item + step - 1, block->number, digest)) {
             x->hint_item = x->hint_item + step - 1;
             return true;
         }
-    const struct kept_item *item = kept_index_find(x, block, &f);
+    const struct retained_item *item = retained_index_find(x, block, &f);
     if (item == NULL)
         return false;
     x->hint_file = (size_t)(f - x->files);
@@ -137,7 +137,7 @@ bool kept_index_has(struct kept_index *x, const struct block_id *block)
 
 /* ---- what goes ---- */
 
-uint64_t kept_index_bytes(const struct kept_index *x)
+uint64_t retained_index_bytes(const struct retained_index *x)
 {
     uint64_t bytes = 0;
     for (size_t i = 0; i < x->count; i++)
@@ -145,68 +145,73 @@ uint64_t kept_index_bytes(const struct kept_index *x)
     return bytes;
 }
 
-struct kept_file *kept_index_unread(const struct kept_index *x)
+struct retained_file *retained_index_unscanned(const struct retained_index *x)
 {
     for (size_t i = x->count; i-- > 0;)
-        if (x->files[i].unread > 0)
+        if (x->files[i].unscanned > 0)
             return &x->files[i];
     return NULL;
 }
 
-static bool is_quarantined(const struct kept_file *f, const struct keep_rule *rule)
+static bool is_quarantined(const struct retained_file *f, const struct retention_policy *policy)
 {
-    for (const struct quarantine *q = rule->quarantines; q < rule->quarantines + QUARANTINES_MAX && q->index != 0; q++)
+    for (const struct quarantine *q = policy->quarantines; q < policy->quarantines + QUARANTINES_MAX && q->index != 0;
+         q++)
         if (f->count > 0 && f->first_index < q->index && f->low <= q->blocks.last && f->high >= q->blocks.first)
             return true;
     return false;
 }
 
 /* After a rewind the chain grows over the same heights again. Only the log index tells the old blocks from the new. */
-uint64_t kept_file_needed(const struct kept_file *f, const struct keep_rule *rule)
+uint64_t retained_file_highest_needed(const struct retained_file *f, const struct retention_policy *policy)
 {
-    uint64_t high = f->is_judged ? limit_shorter(f->high, rule->head) : f->high;
-    for (const struct quarantine *q = rule->quarantines; q < rule->quarantines + QUARANTINES_MAX && q->index != 0; q++)
+    uint64_t high = f->is_policy_current ? min_u64(f->high, policy->head) : f->high;
+    for (const struct quarantine *q = policy->quarantines; q < policy->quarantines + QUARANTINES_MAX && q->index != 0;
+         q++)
         if (!f->is_fetched && f->last_index < q->index)
-            high = limit_shorter(high, q->blocks.first - 1);
-    return f->count > 0 && high >= f->low && high >= rule->from ? high : 0;
+            high = min_u64(high, q->blocks.first - 1);
+    return f->count > 0 && high >= f->low && high >= policy->from ? high : 0;
 }
 
-uint64_t kept_index_quarantine_bytes(const struct kept_index *x, const struct keep_rule *rule)
+uint64_t retained_index_quarantine_bytes(const struct retained_index *x, const struct retention_policy *policy)
 {
     uint64_t bytes = 0;
     for (size_t i = 0; i < x->count; i++)
-        if (is_quarantined(&x->files[i], rule) && kept_file_needed(&x->files[i], rule) == 0)
+        if (is_quarantined(&x->files[i], policy) && retained_file_highest_needed(&x->files[i], policy) == 0)
             bytes += x->files[i].bytes;
     return bytes;
 }
 
-struct kept_file *kept_index_cheapest(const struct kept_index *x, const struct keep_rule *rule)
+struct retained_file *retained_index_least_valuable(const struct retained_index *x,
+                                                    const struct retention_policy *policy)
 {
-    struct kept_file *cheapest = NULL;
+    struct retained_file *cheapest = NULL;
     for (size_t i = 0; i < x->count; i++) {
-        struct kept_file *f = &x->files[i];
-        if (f->log_first == 0 && (cheapest == NULL || kept_file_needed(f, rule) < kept_file_needed(cheapest, rule)))
+        struct retained_file *f = &x->files[i];
+        if (f->log_first == 0 && (cheapest == NULL || retained_file_highest_needed(f, policy) <
+                                                          retained_file_highest_needed(cheapest, policy)))
             cheapest = f;
     }
     return cheapest;
 }
 
-struct kept_file *kept_index_choose(const struct kept_index *x, const struct keep_rule *rule, uint64_t limit_bytes)
+struct retained_file *retained_index_next_to_delete(const struct retained_index *x,
+                                                    const struct retention_policy *policy, uint64_t cap_bytes)
 {
-    if (kept_index_unread(x) != NULL)
+    if (retained_index_unscanned(x) != NULL)
         return NULL;
     for (size_t i = 0; i < x->count; i++) {
-        struct kept_file *f = &x->files[i];
-        if (f->log_first == 0 && kept_file_needed(f, rule) == 0 && !is_quarantined(f, rule))
+        struct retained_file *f = &x->files[i];
+        if (f->log_first == 0 && retained_file_highest_needed(f, policy) == 0 && !is_quarantined(f, policy))
             return f;
     }
-    struct kept_file *f = kept_index_bytes(x) > limit_bytes ? kept_index_cheapest(x, rule) : NULL;
-    return f != NULL && kept_file_needed(f, rule) < rule->floor ? f : NULL;
+    struct retained_file *f = retained_index_bytes(x) > cap_bytes ? retained_index_least_valuable(x, policy) : NULL;
+    return f != NULL && retained_file_highest_needed(f, policy) < policy->window_from ? f : NULL;
 }
 
-uint64_t kept_limit_bytes(uint64_t max_bytes, uint64_t kept_bytes, uint64_t free_bytes, uint64_t segment_bytes)
+uint64_t retention_compute_cap(uint64_t max_bytes, uint64_t retained_bytes, uint64_t free_bytes, uint64_t segment_bytes)
 {
-    uint64_t half = kept_bytes / 2 + free_bytes / 2, reserved = RESERVED_SEGMENTS * segment_bytes / 2;
+    uint64_t half = retained_bytes / 2 + free_bytes / 2, reserved = RESERVED_SEGMENTS * segment_bytes / 2;
     uint64_t share = half > reserved ? half - reserved : 0;
     return share < max_bytes ? share : max_bytes;
 }

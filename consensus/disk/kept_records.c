@@ -10,7 +10,7 @@
 /* Verification reads a record in pieces of this size. */
 #define PIECE_BYTES ((uint64_t)128 << 10)
 
-int kept_records_read(int fd, uint64_t salt, uint64_t offset, uint64_t bytes, struct entry **ret_entry)
+int retained_record_read(int fd, uint64_t salt, uint64_t offset, uint64_t bytes, struct entry **ret_entry)
 {
     struct segment_header h;
     size_t room;
@@ -30,7 +30,7 @@ int kept_records_read(int fd, uint64_t salt, uint64_t offset, uint64_t bytes, st
     return rc;
 }
 
-int kept_records_verify(int fd, uint64_t salt, uint64_t offset, uint64_t bytes)
+int retained_record_verify(int fd, uint64_t salt, uint64_t offset, uint64_t bytes)
 {
     uint8_t piece[PIECE_BYTES] __attribute__((aligned(DISK_BLOCK)));
     struct segment_header h = {0};
@@ -47,7 +47,7 @@ int kept_records_verify(int fd, uint64_t salt, uint64_t offset, uint64_t bytes)
     return crc == le32toh(h.data_crc) ? 0 : OC_ECORRUPT;
 }
 
-int kept_records_write(int fd, uint64_t salt, uint64_t offset, struct entry *e)
+int retained_record_write(int fd, uint64_t salt, uint64_t offset, struct entry *e)
 {
     size_t bytes;
     uint8_t *buffer = entry_buffer(e, &bytes);

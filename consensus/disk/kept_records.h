@@ -6,10 +6,10 @@
 #include "consensus/disk/segment.h"
 
 /* Reads and checks a record of `bytes` bytes. Returns 0, OC_ECORRUPT, -ENOMEM, or why the file cannot be read. */
-int kept_records_read(int fd, uint64_t salt, uint64_t offset, uint64_t bytes, struct entry **ret_entry);
+int retained_record_read(int fd, uint64_t salt, uint64_t offset, uint64_t bytes, struct entry **ret_entry);
 /* Only checks it, in small pieces. Returns the same codes. */
-int kept_records_verify(int fd, uint64_t salt, uint64_t offset, uint64_t bytes);
+int retained_record_verify(int fd, uint64_t salt, uint64_t offset, uint64_t bytes);
 /* Writes a record with the index 0, and fills in its header in e's buffer. Returns 0 or -errno. */
-int kept_records_write(int fd, uint64_t salt, uint64_t offset, struct entry *e);
+int retained_record_write(int fd, uint64_t salt, uint64_t offset, struct entry *e);
 
 #endif

@@ -22,7 +22,7 @@ static int add_end_file(struct storage *s)
     return identity_file_write(&s->identity, s->dir_fd);
 }
 
-_Static_assert(IDENTITY_VERSION_KEPT == LEVEL_KEPT_BLOCKS && IDENTITY_VERSION == LEVEL_HIGHEST,
+_Static_assert(IDENTITY_VERSION_RETENTION == LEVEL_RETAINED_PAYLOADS && IDENTITY_VERSION == LEVEL_HIGHEST,
                "formats 3 and later have the number of their level");
 
 /* From format 2, 3 or 4 to any later one. Files of the earlier format stay valid. These steps rule out a downgrade, so
@@ -30,15 +30,15 @@ _Static_assert(IDENTITY_VERSION_KEPT == LEVEL_KEPT_BLOCKS && IDENTITY_VERSION ==
 int storage_enter_level(struct storage *s, unsigned level)
 {
     struct identity_file raised = s->identity;
-    const bool kept_blocks = s->identity.version >= IDENTITY_VERSION_KEPT;
+    const bool had_retention = s->identity.version >= IDENTITY_VERSION_RETENTION;
     raised.version = level;
-    if (level < LEVEL_KEPT_BLOCKS || s->identity.version >= raised.version)
+    if (level < LEVEL_RETAINED_PAYLOADS || s->identity.version >= raised.version)
         return 0;
     int rc = identity_file_write(&raised, s->dir_fd);
     if (rc != 0)
         return rc;
     s->identity = raised;
-    if (!kept_blocks)
+    if (!had_retention)
         hooks_enable(&s->segments.retention);
     return 0;
 }

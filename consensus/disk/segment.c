@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 /* How far zeros are written ahead of the log, and how much at once. */
-#define READY_AHEAD_BYTES ((uint64_t)16 << 20)
+#define ZERO_AHEAD_BYTES ((uint64_t)16 << 20)
 #define PIECE_BYTES ((uint64_t)256 << 10)
 /* A removed segment is freed in pieces of this size. */
 #define OLD_PIECE_BYTES ((uint64_t)2 << 20)
@@ -73,8 +73,8 @@ int segment_add_record(struct segment *g, uint64_t term, uint32_t header_crc, ui
     g->records = records;
     g->records[g->count++] = (struct segment_record){.offset = g->end, .term = term, .header_crc = header_crc};
     g->end += bytes;
-    if (g->ready < g->end)
-        g->ready = g->end;
+    if (g->zeroed_end < g->end)
+        g->zeroed_end = g->end;
     return 0;
 }
 
@@ -133,7 +133,7 @@ static int make_spare(struct segments *s, uint64_t size)
         return rc;
     }
     s->spare_fd = fd;
-    s->spare_ready = 0;
+    s->spare_zeroed_end = 0;
     return 0;
 }
 
@@ -162,13 +162,13 @@ bool segments_prepare(struct segments *s)
     if (open_last(s) != 0)
         return false;
     struct segment *g = s->count > 0 ? &s->list[s->count - 1] : NULL;
-    uint64_t ahead = g != NULL ? g->ready - g->end : 0;
-    if (g != NULL && ahead < READY_AHEAD_BYTES && g->ready < g->size)
-        return write_zeros(s->fd, g->size, &g->ready);
+    uint64_t ahead = g != NULL ? g->zeroed_end - g->end : 0;
+    if (g != NULL && ahead < ZERO_AHEAD_BYTES && g->zeroed_end < g->size)
+        return write_zeros(s->fd, g->size, &g->zeroed_end);
     if (s->spare_fd < 0 && make_spare(s, s->segment_bytes) == 0)
         return true;
-    if (s->spare_fd >= 0 && ahead + s->spare_ready < READY_AHEAD_BYTES && s->spare_ready < s->segment_bytes)
-        return write_zeros(s->spare_fd, s->segment_bytes, &s->spare_ready);
+    if (s->spare_fd >= 0 && ahead + s->spare_zeroed_end < ZERO_AHEAD_BYTES && s->spare_zeroed_end < s->segment_bytes)
+        return write_zeros(s->spare_fd, s->segment_bytes, &s->spare_zeroed_end);
     return s->old_fd >= 0 && free_old_piece(s); /* also makes room if the spare segment did not fit */
 }
 
@@ -247,7 +247,7 @@ static int rotate(struct segments *s, uint64_t index, uint64_t need)
     if (rc == 0 && segments_add(s, index, size) == NULL)
         rc = -ENOMEM;
     if (rc == 0) {
-        s->list[s->count - 1].ready = s->spare_ready;
+        s->list[s->count - 1].zeroed_end = s->spare_zeroed_end;
         s->fd = s->spare_fd;
         s->spare_fd = -1;
     }
@@ -343,7 +343,7 @@ int segments_clear_end(struct segments *s)
         rc = allocate(s->fd, g->size);
     if (rc == 0 && fsync(s->fd) != 0)
         rc = -errno;
-    g->ready = g->end;
+    g->zeroed_end = g->end;
     return rc;
 }
 
@@ -389,7 +389,7 @@ int segments_truncate(struct segments *s, uint64_t from_index)
 }
 
 /* A snapshot from the leader replaces the log, but most blocks in it are still those of the chain. */
-static int keep_all(struct segments *s)
+static int retain_all(struct segments *s)
 {
     struct segment *last = &s->list[s->count - 1];
     s->next = s->list[0].first;
@@ -415,7 +415,7 @@ int segments_drop_all(struct segments *s)
     /* Remove a segment without records too: the next entry has another index. */
     if (s->next == s->list[0].first)
         return segments_truncate_now(s, s->next);
-    return hooks_is_enabled(&s->retention) ? keep_all(s) : segments_truncate(s, s->list[0].first);
+    return hooks_is_enabled(&s->retention) ? retain_all(s) : segments_truncate(s, s->list[0].first);
 }
 
 /* Removes the oldest segment from the log now. Unless it is kept, segments_prepare frees its space later. */

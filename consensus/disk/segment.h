@@ -29,10 +29,10 @@ struct segment_record {
 };
 
 struct segment {
-    uint64_t first; /* index of its first record, also its name */
-    uint64_t size;  /* of the file */
-    uint64_t end;   /* offset of the next record */
-    uint64_t ready; /* the space from `end` to here was written with zeros already */
+    uint64_t first;      /* index of its first record, also its name */
+    uint64_t size;       /* of the file */
+    uint64_t end;        /* offset of the next record */
+    uint64_t zeroed_end; /* the space from `end` to here was written with zeros already */
     uint64_t count;
     struct segment_record *records;
 };
@@ -43,10 +43,10 @@ struct segments {
     uint64_t segment_bytes;
     struct segment *list; /* ascending, contiguous */
     unsigned count;
-    int fd;               /* of the last one; -1: not open */
-    int spare_fd;         /* the preallocated next segment; -1: none */
-    uint64_t spare_ready; /* the spare segment was written with zeros up to here */
-    int old_fd;           /* a removed segment whose space is freed in pieces; -1: none */
+    int fd;                    /* of the last one; -1: not open */
+    int spare_fd;              /* the preallocated next segment; -1: none */
+    uint64_t spare_zeroed_end; /* the spare segment was written with zeros up to here */
+    int old_fd;                /* a removed segment whose space is freed in pieces; -1: none */
     uint64_t old_size;
     uint64_t next;                    /* index of the next append */
     uint32_t chain;                   /* header checksum of the last record; 0: none before */
@@ -63,13 +63,13 @@ struct segments_loaded {
     uint64_t first, last;     /* first > last: no entries */
     uint64_t lost_tail_index; /* of the last known record of the torn batch; 0: nothing was dropped */
     uint64_t lost_tail_term;  /* of that record; 0: unknown */
-    bool is_cut;              /* the file was cut short there */
+    bool is_cut_short;        /* the file was cut short there */
     char torn_file[NUMBERED_NAME_SIZE];
 };
 
 /* Reads all segments, finishes an interrupted truncation, and drops a torn write at the end. take() gets every entry
  * and owns the reference. Returns 0 or a negative code, with file and index in ret_text. */
-int segments_load(struct segments *s, int (*take)(void *ctx, uint64_t index, struct entry *e), void *ctx,
+int segments_load(struct segments *s, int (*on_entry)(void *ctx, uint64_t index, struct entry *e), void *ctx,
                   struct segments_loaded *ret_loaded, char *ret_text, size_t text_size);
 
 /* The following functions return 0 when the change is durable. After an error (-errno) nothing more may be written. */

@@ -68,33 +68,33 @@ uint64_t segment_reader_next_data(struct segment_reader *r, uint64_t at)
 /* Makes room for `bytes` in the buffer and keeps what it holds. */
 static int reserve(struct segment_reader *r, size_t bytes)
 {
-    if (bytes <= r->room)
+    if (bytes <= r->capacity)
         return 0;
     uint8_t *buffer = disk_file_alloc_buffer(bytes);
     if (buffer == NULL)
         return -ENOMEM;
     (void)madvise(buffer, bytes, MADV_POPULATE_WRITE); /* one call instead of a fault for each page */
-    if (r->have > 0)
-        memcpy(buffer, r->buffer, r->have);
+    if (r->filled > 0)
+        memcpy(buffer, r->buffer, r->filled);
     free(r->buffer);
     r->buffer = buffer;
-    r->room = bytes;
+    r->capacity = bytes;
     return 0;
 }
 
 int segment_reader_view(struct segment_reader *r, uint64_t at, size_t bytes, const uint8_t **ret_bytes)
 {
-    if (at >= r->from && at + bytes <= r->from + r->have) {
+    if (at >= r->from && at + bytes <= r->from + r->filled) {
         *ret_bytes = r->buffer + (at - r->from);
         return 0;
     }
     /* Keep the part that the buffer has already. */
-    if (at >= r->from && at < r->from + r->have) {
+    if (at >= r->from && at < r->from + r->filled) {
         size_t gone = (size_t)(at - r->from);
-        memmove(r->buffer, r->buffer + gone, r->have - gone);
-        r->have -= gone;
+        memmove(r->buffer, r->buffer + gone, r->filled - gone);
+        r->filled -= gone;
     } else {
-        r->have = 0;
+        r->filled = 0;
     }
     r->from = at;
     int rc = reserve(r, bytes > PIECE_BYTES ? bytes : PIECE_BYTES);
@@ -103,9 +103,9 @@ int segment_reader_view(struct segment_reader *r, uint64_t at, size_t bytes, con
     /* Read ahead, but no zeros. */
     uint64_t to = at + bytes;
     if (segment_reader_next_data(r, to) == to && to < r->size)
-        to = r->data_to < at + r->room ? r->data_to : at + r->room;
-    rc = fd_pread_all(r->fd, r->buffer + r->have, to - at - r->have, at + r->have);
-    r->have = rc == 0 ? to - at : 0;
+        to = r->data_to < at + r->capacity ? r->data_to : at + r->capacity;
+    rc = fd_pread_all(r->fd, r->buffer + r->filled, to - at - r->filled, at + r->filled);
+    r->filled = rc == 0 ? to - at : 0;
     *ret_bytes = r->buffer;
     return rc;
 }

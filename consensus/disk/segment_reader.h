@@ -12,8 +12,8 @@ struct segment_reader {
     uint64_t allocated;          /* disk space that the file occupies */
     uint64_t data_from, data_to; /* a range that may hold data; nothing is known about the rest */
     uint8_t *buffer;             /* aligned to DISK_BLOCK */
-    size_t room, have;
-    uint64_t from; /* the file offset of the `have` bytes in the buffer */
+    size_t capacity, filled;
+    uint64_t from; /* the file offset of the `filled` bytes in the buffer */
 };
 
 /* Returns 0, -EFBIG if the file is larger than max_bytes, or -errno. Call segment_reader_close in any case. */

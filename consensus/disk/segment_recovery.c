@@ -16,7 +16,7 @@
 
 struct loader {
     struct segments *s;
-    int (*take)(void *ctx, uint64_t index, struct entry *e);
+    int (*on_entry)(void *ctx, uint64_t index, struct entry *e);
     void *ctx;
     uint64_t truncate_from; /* where an interrupted truncation began; 0: there was none */
     struct segments_loaded *loaded;
@@ -26,7 +26,7 @@ struct loader {
     bool is_end_clear; /* the segment read last is fully allocated, with only zeros behind its records */
 };
 
-__attribute__((format(printf, 3, 4))) static int refuse(struct loader *l, int rc, const char *format, ...)
+__attribute__((format(printf, 3, 4))) static int fail(struct loader *l, int rc, const char *format, ...)
 {
     va_list args;
     va_start(args, format);
@@ -45,10 +45,10 @@ static int deliver(struct loader *l, uint64_t index, struct entry *e)
     if (l->loaded->first > l->loaded->last)
         l->loaded->first = index;
     l->loaded->last = index;
-    return l->take(l->ctx, index, e);
+    return l->on_entry(l->ctx, index, e);
 }
 
-static int take_record(struct loader *l, struct segment *g, const struct segment_header *h, const uint8_t *record)
+static int load_record(struct loader *l, struct segment *g, const struct segment_header *h, const uint8_t *record)
 {
     uint32_t len = le32toh(h->len);
     struct entry *e = entry_new((enum entry_type)h->type, le64toh(h->term), len);
@@ -144,7 +144,7 @@ static void set_lost_tail(struct loader *l, uint64_t index, uint64_t term, const
 }
 
 /* Handles the bad record behind the good ones. */
-static int take_tail(struct loader *l, struct segment *g, struct segment_reader *r, bool is_last, const char *name)
+static int handle_tail(struct loader *l, struct segment *g, struct segment_reader *r, bool is_last, const char *name)
 {
     uint64_t index = g->first + g->count;
     /* Zeros that were written before the restart need not be written again. */
@@ -154,13 +154,13 @@ static int take_tail(struct loader *l, struct segment *g, struct segment_reader 
     if (rc != 0)
         return rc;
     if (tail.has_later_batch || (!is_last && !tail.is_blank))
-        return refuse(l, OC_ECORRUPT, "%s: entry %" PRIu64 " is damaged, but there are later ones", name, index);
+        return fail(l, OC_ECORRUPT, "%s: entry %" PRIu64 " is damaged, but there are later ones", name, index);
     if (tail.is_blank) {
-        g->ready = written;
+        g->zeroed_end = written;
         l->is_end_clear = r->allocated >= r->size;
         return 0;
     }
-    l->loaded->is_cut = g->size < l->s->segment_bytes; /* an interrupted write does not shorten the file */
+    l->loaded->is_cut_short = g->size < l->s->segment_bytes; /* an interrupted write does not shorten the file */
     set_lost_tail(l, tail.index, tail.term, name);
     return 0;
 }
@@ -178,7 +178,7 @@ static int skip_records(struct loader *l, struct segment *g, const struct segmen
     while (g->count < index - g->first)
         if (segment_add_record(g, 0, 0, 0) != 0)
             return -ENOMEM;
-    g->end = g->ready = offset;
+    g->end = g->zeroed_end = offset;
     l->has_chain = false;
     return 0;
 }
@@ -200,32 +200,32 @@ static int load_segment(struct loader *l, uint64_t first, bool is_last, bool *re
         rc = g == NULL ? -ENOMEM : skip_records(l, g, &r);
     }
     if (rc != 0) {
-        refuse(l, rc, "%s: %s", name, err_text(rc));
+        fail(l, rc, "%s: %s", name, err_text(rc));
         goto out;
     }
     while (rc == 0 && g->end < g->size) {
         rc = check_record(l, g, &r, &state, &h, &record);
         if (rc != 0 || state != RECORD_GOOD)
             break;
-        rc = take_record(l, g, &h, record);
+        rc = load_record(l, g, &h, record);
     }
     if (rc != 0) {
-        refuse(l, rc, "%s, entry %" PRIu64 ": %s", name, first + g->count, err_text(rc));
+        fail(l, rc, "%s, entry %" PRIu64 ": %s", name, first + g->count, err_text(rc));
         goto out;
     }
     *ret_next = state == RECORD_END_MARK;
     l->is_end_clear = false;
     if (state == RECORD_TOO_NEW) {
-        rc = refuse(l, OC_EVERSION, "entry %" PRIu64 " has type %u, and this release knows up to %d", first + g->count,
-                    h.type, ENTRY_CHANGE);
+        rc = fail(l, OC_EVERSION, "entry %" PRIu64 " has type %u, and this release knows up to %d", first + g->count,
+                  h.type, ENTRY_CHANGE);
     } else if (state == RECORD_BAD) {
-        rc = take_tail(l, g, &r, is_last, name);
+        rc = handle_tail(l, g, &r, is_last, name);
         if (rc != 0 && rc != OC_ECORRUPT)
-            refuse(l, rc, "%s: %s", name, err_text(rc));
+            fail(l, rc, "%s: %s", name, err_text(rc));
     } else if (is_last && state == RECORD_GOOD) {
         /* The last record always has room for the end mark behind it, so the file was cut short. Or power failed while
          * the file was being cleared, and then this caution costs little. */
-        l->loaded->is_cut = true;
+        l->loaded->is_cut_short = true;
         if (g->size < l->s->segment_bytes)
             g->size = l->s->segment_bytes;
         set_lost_tail(l, first + g->count, 0, name);
@@ -246,34 +246,34 @@ static int finish_truncation(struct loader *l, const uint64_t *firsts, size_t *c
     if (rc == 0 && words[0] != ~words[1])
         rc = OC_ECORRUPT;
     if (rc != 0)
-        return refuse(l, rc, "%s: %s", SEGMENT_TRUNCATE_FILE, err_text(rc));
+        return fail(l, rc, "%s: %s", SEGMENT_TRUNCATE_FILE, err_text(rc));
     l->truncate_from = le64toh(words[0]);
     while (rc == 0 && *count > 0 && firsts[*count - 1] >= l->truncate_from) {
         disk_file_name(firsts[--*count], SEGMENT_SUFFIX, name);
         rc = disk_file_remove(l->s->dir_fd, name);
     }
-    return rc != 0 ? refuse(l, rc, "%s: %s", name, err_text(rc)) : 0;
+    return rc != 0 ? fail(l, rc, "%s: %s", name, err_text(rc)) : 0;
 }
 
-int segments_load(struct segments *s, int (*take)(void *ctx, uint64_t index, struct entry *e), void *ctx,
+int segments_load(struct segments *s, int (*on_entry)(void *ctx, uint64_t index, struct entry *e), void *ctx,
                   struct segments_loaded *ret_loaded, char *ret_text, size_t text_size)
 {
     struct loader l = {
-        .s = s, .take = take, .ctx = ctx, .loaded = ret_loaded, .text = ret_text, .text_size = text_size};
+        .s = s, .on_entry = on_entry, .ctx = ctx, .loaded = ret_loaded, .text = ret_text, .text_size = text_size};
     uint64_t *firsts = NULL;
     size_t count = 0;
     bool has_next = false;
     *ret_loaded = (struct segments_loaded){.first = 1, .last = 0};
     int rc = disk_file_list(s->dir_fd, SEGMENT_SUFFIX, &firsts, &count);
     if (rc != 0)
-        return refuse(&l, rc, "cannot list the log files: %s", err_text(rc));
+        return fail(&l, rc, "cannot list the log files: %s", err_text(rc));
     rc = finish_truncation(&l, firsts, &count);
     uint64_t from = l.truncate_from;
     for (size_t i = 0; i < count && rc == 0; i++) {
         if (i > 0 && firsts[i] != s->list[s->count - 1].first + s->list[s->count - 1].count) {
-            rc = refuse(&l, OC_ECORRUPT,
-                        "entries %" PRIu64 " to %" PRIu64 " are missing: a log file was deleted or truncated",
-                        s->list[s->count - 1].first + s->list[s->count - 1].count, firsts[i] - 1);
+            rc = fail(&l, OC_ECORRUPT,
+                      "entries %" PRIu64 " to %" PRIu64 " are missing: a log file was deleted or truncated",
+                      s->list[s->count - 1].first + s->list[s->count - 1].count, firsts[i] - 1);
             break;
         }
         rc = load_segment(&l, firsts[i], i + 1 == count, &has_next);
@@ -284,13 +284,13 @@ int segments_load(struct segments *s, int (*take)(void *ctx, uint64_t index, str
         if (from != 0 && from < s->next) {
             rc = segments_truncate_now(s, from);
         } else if (has_next && from == 0) {
-            rc = refuse(&l, OC_ECORRUPT, "entries from %" PRIu64 " on are missing: a log file is gone", s->next);
+            rc = fail(&l, OC_ECORRUPT, "entries from %" PRIu64 " on are missing: a log file is gone", s->next);
         } else {
             /* Restore the file's size and clear what a torn record left. */
             rc = l.is_end_clear ? 0 : segments_clear_end(s);
         }
         if (rc != 0 && rc != OC_ECORRUPT)
-            refuse(&l, rc, "cannot prepare the end of the log: %s", err_text(rc));
+            fail(&l, rc, "cannot prepare the end of the log: %s", err_text(rc));
     }
     if (from != 0 && ret_loaded->lost_tail_index >= from)
         ret_loaded->lost_tail_index = 0; /* the truncation removes it anyway */

@@ -13,7 +13,7 @@ uint64_t segment_scan(int fd, uint64_t salt, uint64_t from, uint64_t to, segment
     uint64_t piece_from = 0, piece_to = 0, step = DISK_BLOCK, at = from;
     struct segment_header h;
     to &= ~(uint64_t)(DISK_BLOCK - 1);
-    for (bool goes_on = true; goes_on && at < to; at += step) {
+    for (bool should_continue = true; should_continue && at < to; at += step) {
         if (at >= piece_to) {
             uint64_t bytes = step > PIECE_BYTES / 2 ? DISK_BLOCK : PIECE_BYTES;
             piece_from = at;
@@ -24,7 +24,7 @@ uint64_t segment_scan(int fd, uint64_t salt, uint64_t from, uint64_t to, segment
         const uint8_t *start = piece + (at - piece_from);
         bool is_record = segment_read_header(salt, start, &h) && le32toh(h.len) <= ENTRY_PAYLOAD_MAX_BYTES;
         step = is_record ? segment_record_bytes(le32toh(h.len)) : DISK_BLOCK;
-        goes_on = !is_record || visit(ctx, at, &h, start);
+        should_continue = !is_record || visit(ctx, at, &h, start);
     }
     return at;
 }
@@ -34,7 +34,7 @@ struct search {
     uint64_t offset, end, index; /* of the best record so far */
 };
 
-static bool take_if_early(void *ctx, uint64_t offset, const struct segment_header *h, const uint8_t *start)
+static bool accept_up_to_wanted(void *ctx, uint64_t offset, const struct segment_header *h, const uint8_t *start)
 {
     struct search *s = ctx;
     (void)start;
@@ -50,7 +50,7 @@ static bool take_if_early(void *ctx, uint64_t offset, const struct segment_heade
 static bool probe(int fd, uint64_t salt, uint64_t size, uint64_t from, struct search *s)
 {
     uint64_t before = s->end;
-    (void)segment_scan(fd, salt, from, from + PIECE_BYTES < size ? from + PIECE_BYTES : size, take_if_early, s);
+    (void)segment_scan(fd, salt, from, from + PIECE_BYTES < size ? from + PIECE_BYTES : size, accept_up_to_wanted, s);
     return s->end != before;
 }
 

@@ -100,16 +100,16 @@ int storage_force_new_cluster(struct storage *s, uint64_t self_id, const char *s
     return rc != 0 ? rc : append_configuration(s, last_index + 1, &m);
 }
 
-int storage_give_up_cluster(struct storage *s)
+int storage_discard_cluster(struct storage *s)
 {
-    s->identity.id.gave_up_cluster = true;
+    s->identity.id.discarded_cluster = true;
     s->identity.bootstrapping = true; /* the next start discards everything, as after an interrupted bootstrap */
     return identity_file_write(&s->identity, s->dir_fd);
 }
 
 int storage_allow_bootstrap(struct storage *s)
 {
-    s->identity.id.gave_up_cluster = false;
+    s->identity.id.discarded_cluster = false;
     return identity_file_write(&s->identity, s->dir_fd);
 }
 
@@ -135,7 +135,7 @@ int storage_save_term_vote(struct storage *s, uint64_t term, uint64_t voted_for)
     return meta_save(&s->meta);
 }
 
-int storage_accept_loss(struct storage *s)
+int storage_accept_lost_tail(struct storage *s)
 {
     s->meta.end_term = s->meta.end_index = 0;
     return meta_save(&s->meta);

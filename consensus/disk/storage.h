@@ -49,9 +49,9 @@ struct storage_identity {
     uint8_t uuid[STORAGE_UUID_BYTES];     /* random, created with the directory */
     uint8_t cluster_id[CLUSTER_ID_BYTES]; /* all zero: not in a cluster yet */
     char name[SERVER_ID_SIZE];
-    bool fresh_bootstrap; /* this server formed the cluster, and no operator has resumed it yet */
-    bool is_forced;       /* an operator made it the only member by force; the others may come back */
-    bool gave_up_cluster; /* it formed a cluster, but another one was adding this server */
+    bool fresh_bootstrap;   /* this server formed the cluster, and no operator has resumed it yet */
+    bool is_forced;         /* an operator made it the only member by force; the others may come back */
+    bool discarded_cluster; /* it formed a cluster, but another one was adding this server */
 };
 
 /* Creates the directory and its parents, as the Go op-conductor does. storage_open does the same. Returns 0 or -errno.
@@ -90,15 +90,15 @@ int storage_form_cluster(struct storage *s, const struct membership *m);
  * between storage_recover and storage_start. */
 int storage_force_new_cluster(struct storage *s, uint64_t self_id, const char *self_address, uint64_t last_index);
 /* Discards the cluster durably: the next storage_open finds a pristine directory with the same UUID. */
-int storage_give_up_cluster(struct storage *s);
-int storage_allow_bootstrap(struct storage *s); /* clears gave_up_cluster */
+int storage_discard_cluster(struct storage *s);
+int storage_allow_bootstrap(struct storage *s); /* clears discarded_cluster */
 
 /* Reads and checks the log and the newest snapshot. The caller gets their references, but not the array. Returns 0,
  * maybe with a warning in ret_text, or a negative code with the reason there: then the server must not run. */
 int storage_recover(struct storage *s, struct driver_recovered *ret_recovered, char ret_text[STORAGE_TEXT_SIZE]);
 
 /* Forgets that the log has lost its end. Blocks until that is durable. */
-int storage_accept_loss(struct storage *s);
+int storage_accept_lost_tail(struct storage *s);
 
 /* Call it before anything of this level is stored. From level 3 on, blocks are kept, and no release that lacks the
  * level opens the directory. The first call for such a level blocks until that is durable. Returns 0 or -errno. */

@@ -10,7 +10,7 @@
 /* Entries up to the snapshot that stay in memory after a start, for slow followers. */
 enum { RECOVER_TRAILING = 64 };
 /* The same from format 3 on. There they are no parts of the snapshot, and to send a snapshot instead is cheap. */
-enum { RECOVER_TRAILING_KEPT = 8 };
+enum { RECOVER_TRAILING_WITH_RETENTION = 8 };
 
 /* A snapshot's parts are log entries. If e is one of them, both share one copy in memory. A part that has no term yet
  * gets e's. Takes over the reference to e and returns one. */
@@ -28,7 +28,7 @@ static struct entry *share_with_snapshot(const struct snapshot *snapshot, struct
     return e;
 }
 
-static int take_entry(void *ctx, uint64_t index, struct entry *e)
+static int collect_entry(void *ctx, uint64_t index, struct entry *e)
 {
     struct storage *s = ctx;
     char what[TEXT_SIZE];
@@ -63,7 +63,8 @@ static void drop_entries(struct storage *s)
 
 /* Refuses a gap between snapshot and log. If the log ends before the snapshot or contradicts it, the snapshot came from
  * a leader and was about to replace the log. Then this removes the log. */
-static int fit_log(struct storage *s, const struct snapshot *snapshot, const struct segments_loaded *loaded)
+static int reconcile_with_snapshot(struct storage *s, const struct snapshot *snapshot,
+                                   const struct segments_loaded *loaded)
 {
     uint64_t covered = snapshot != NULL ? snapshot->index : 0;
     bool is_empty = loaded->first > loaded->last;
@@ -97,18 +98,18 @@ static void raise_end(struct meta *m, uint64_t term, uint64_t index)
     m->end_index = index;
 }
 
-/* Remembers how long the log was, until it is that long again. *ret_is_news: the loss was not known before. */
-static int remember_lost(struct storage *s, const struct segments_loaded *loaded, uint64_t last_term,
-                         uint64_t last_index, bool *ret_is_news)
+/* Remembers how long the log was, until it is that long again. *ret_is_new_loss: the loss was not known before. */
+static int record_lost_tail(struct storage *s, const struct segments_loaded *loaded, uint64_t last_term,
+                            uint64_t last_index, bool *ret_is_new_loss)
 {
     struct meta *m = &s->meta;
     uint64_t term = m->end_term, index = m->end_index;
     /* `end` is saved soon after a write. So a torn record behind it was never complete, and its write was never
      * reported. */
-    bool is_unfinished = !loaded->is_cut && s->end.end_index > 0 && loaded->lost_tail_index > s->end.end_index;
+    bool is_unfinished = !loaded->is_cut_short && s->end.end_index > 0 && loaded->lost_tail_index > s->end.end_index;
 
     /* Format 1 does not say where the log ended (migrate.c), so a cut may have taken any number of entries. */
-    if (loaded->is_cut && loaded->lost_tail_index > 0 && s->end.file_term != 0 && s->end.end_index == 0)
+    if (loaded->is_cut_short && loaded->lost_tail_index > 0 && s->end.file_term != 0 && s->end.end_index == 0)
         raise_end(m, m->term, LOG_END_UNKNOWN);
     raise_end(m, s->end.end_term, s->end.end_index);
     if (!is_unfinished && loaded->lost_tail_term > 0)
@@ -117,7 +118,7 @@ static int remember_lost(struct storage *s, const struct segments_loaded *loaded
         raise_end(m, m->term, loaded->lost_tail_index); /* its real term is unknown, but not newer */
     if (!log_is_behind(last_term, last_index, m->end_term, m->end_index))
         m->end_term = m->end_index = 0;
-    *ret_is_news = m->end_index > 0 && log_is_behind(term, index, m->end_term, m->end_index);
+    *ret_is_new_loss = m->end_index > 0 && log_is_behind(term, index, m->end_term, m->end_index);
     int rc = m->end_term != term || m->end_index != index ? meta_save(m) : 0;
     if (rc != 0 || s->segments.count > 0 || s->end.file_term == 0)
         return rc;
@@ -146,7 +147,8 @@ static int check_configuration(struct storage *s, const struct snapshot *snapsho
 
 static void describe_loss(const struct storage *s, const struct segments_loaded *loaded, uint64_t last_index)
 {
-    const bool is_torn = loaded->lost_tail_index > 0 && !loaded->is_cut && s->meta.end_index <= loaded->lost_tail_index;
+    const bool is_torn =
+        loaded->lost_tail_index > 0 && !loaded->is_cut_short && s->meta.end_index <= loaded->lost_tail_index;
     if (is_torn && loaded->lost_tail_index > last_index + 1)
         storage_report(s, 0, "%s/%s: entries %" PRIu64 " to %" PRIu64 " were not written completely and are dropped",
                        s->dir, loaded->torn_file, last_index + 1, loaded->lost_tail_index);
@@ -193,7 +195,7 @@ static int read_log(struct storage *s, const struct snapshot *snapshot, struct s
 {
     char why[STORAGE_TEXT_SIZE] = "";
     s->snapshot = snapshot;
-    int rc = segments_load(&s->segments, take_entry, s, ret_loaded, why, sizeof why);
+    int rc = segments_load(&s->segments, collect_entry, s, ret_loaded, why, sizeof why);
     s->snapshot = NULL;
     if (rc == OC_EVERSION)
         return s->text[0] != '\0' ? rc : storage_report_too_new(s, "the log", "%s", why);
@@ -207,24 +209,24 @@ int storage_recover(struct storage *s, struct driver_recovered *ret, char ret_te
 {
     struct segments_loaded loaded;
     struct snapshot *snapshot = NULL;
-    bool is_news;
+    bool is_new_loss;
     ret_text[0] = 0;
     s->text = ret_text;
     int rc = read_snapshot(s, &snapshot);
     if (rc != 0)
         goto fail;
     uint64_t covered = snapshot != NULL ? snapshot->index : 0;
-    bool keeps_blocks = s->identity.version >= IDENTITY_VERSION_KEPT;
-    uint64_t trailing = keeps_blocks ? RECOVER_TRAILING_KEPT : RECOVER_TRAILING;
+    bool has_retention = s->identity.version >= IDENTITY_VERSION_RETENTION;
+    uint64_t trailing = has_retention ? RECOVER_TRAILING_WITH_RETENTION : RECOVER_TRAILING;
     s->keep_from = covered > trailing ? covered - trailing : 1;
-    s->segments.skip_below = keeps_blocks ? s->keep_from : 0;
+    s->segments.skip_below = has_retention ? s->keep_from : 0;
     rc = read_log(s, snapshot, &loaded);
     if (rc == 0 && s->segments.count == 0 && s->end.file_term != 0) {
-        loaded.is_cut = true;
+        loaded.is_cut_short = true;
         loaded.lost_tail_index = covered + 1;
     }
     if (rc == 0)
-        rc = fit_log(s, snapshot, &loaded);
+        rc = reconcile_with_snapshot(s, snapshot, &loaded);
     if (rc != 0)
         goto fail;
 
@@ -239,7 +241,7 @@ int storage_recover(struct storage *s, struct driver_recovered *ret, char ret_te
                             s->dir, META_FILE, s->meta.term, newest_term);
         goto fail;
     }
-    rc = remember_lost(s, &loaded, last_term, last_index, &is_news);
+    rc = record_lost_tail(s, &loaded, last_term, last_index, &is_new_loss);
     if (rc != 0) {
         storage_report(s, rc, "%s: cannot record what the log has lost: %s", s->dir, err_text(rc));
         goto fail;
@@ -247,7 +249,7 @@ int storage_recover(struct storage *s, struct driver_recovered *ret, char ret_te
     rc = check_configuration(s, snapshot);
     if (rc != 0)
         goto fail;
-    if (is_news || loaded.lost_tail_index > 0)
+    if (is_new_loss || loaded.lost_tail_index > 0)
         describe_loss(s, &loaded, last_index);
     *ret = (struct driver_recovered){.term = s->meta.term,
                                      .voted_for = s->meta.voted_for,

@@ -49,7 +49,7 @@ static void encode(const struct meta *m, uint8_t *copies)
 }
 
 /* The offset of the copies with this sequence number. */
-static uint64_t place_of(uint64_t sequence)
+static uint64_t offset_of_copies(uint64_t sequence)
 {
     return (sequence & 1) * DISK_BLOCK;
 }
@@ -93,7 +93,7 @@ int meta_create(int dir_fd, const char *name)
 {
     const struct meta m = {.magic = magic_of(name), .sequence = 1};
     uint8_t file[FILE_BYTES] = {0};
-    encode(&m, file + place_of(m.sequence));
+    encode(&m, file + offset_of_copies(m.sequence));
     return disk_file_replace(dir_fd, name, file, sizeof file);
 }
 
@@ -128,5 +128,5 @@ int meta_save(struct meta *m)
 {
     m->sequence++;
     encode(m, m->buffer);
-    return disk_file_write_at(m->fd, m->buffer, WRITE_BYTES, place_of(m->sequence));
+    return disk_file_write_at(m->fd, m->buffer, WRITE_BYTES, offset_of_copies(m->sequence));
 }

@@ -14,7 +14,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum member_role { MEMBER_STANDBY = 0, MEMBER_VOTER = 1, MEMBER_SPARE = 2 }; /* the library's numbers */
+enum member_role { MEMBER_NON_VOTER = 0, MEMBER_VOTER = 1, MEMBER_SPARE = 2 }; /* the library's numbers */
 
 #define MEMBER_ADDRESS_SIZE (SERVER_ID_SIZE + SERVER_ADDR_SIZE + 4)
 

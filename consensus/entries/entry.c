@@ -101,7 +101,7 @@ void entry_limit_spare_bytes(size_t bytes)
     pthread_mutex_unlock(&kept.mutex);
 }
 
-size_t entry_lacked_spare_bytes(void)
+size_t entry_missing_spare_bytes(void)
 {
     pthread_mutex_lock(&kept.mutex);
     size_t bytes = kept.lacked;
@@ -187,7 +187,7 @@ struct entry *entry_new(enum entry_type type, uint64_t term, size_t len)
     return e;
 }
 
-size_t entry_room(struct entry *e, size_t have)
+size_t entry_writable_bytes(struct entry *e, size_t have)
 {
     size_t at = ENTRY_HEADER_BYTES + have, end = ENTRY_HEADER_BYTES + e->len;
     if (at >= e->there)

@@ -19,10 +19,10 @@ struct entry;
 
 /* The payload of len bytes is uninitialised. NULL: out of memory, or len is above ENTRY_PAYLOAD_MAX_BYTES. */
 struct entry *entry_new(enum entry_type type, uint64_t term, size_t len);
-/* The same for a payload that a peer has only announced. entry_room gets the memory as the bytes arrive. */
+/* The same for a payload that a peer has only announced. entry_writable_bytes gets the memory as the bytes arrive. */
 struct entry *entry_new_announced(enum entry_type type, uint64_t term, size_t len);
 /* How many bytes may be written after the payload's first `have` bytes: at least 1. `have` is less than its length. */
-size_t entry_room(struct entry *e, size_t have);
+size_t entry_writable_bytes(struct entry *e, size_t have);
 /* For an entry that was read with its padding. False: the record of that length would have another size. */
 bool entry_shorten(struct entry *e, size_t len);
 struct entry *entry_ref(struct entry *e);
@@ -43,7 +43,7 @@ uint8_t *entry_buffer(struct entry *e, size_t *ret_bytes);
 /* The buffers of large entries are used again, because new memory takes longer than all that is done with it. */
 void entry_limit_spare_bytes(size_t bytes);
 /* The size of the buffer that one more entry like the last large one would lack; 0: none. */
-size_t entry_lacked_spare_bytes(void);
+size_t entry_missing_spare_bytes(void);
 /* Gets that buffer now. Call it when nobody is waiting. */
 void entry_make_spare(void);
 

@@ -13,7 +13,7 @@
 /* Every release that can share a cluster with this one knows this level. Never raise it with LEVEL_HIGHEST. */
 #define LEVEL_COMMON 2
 /* From this level on, blocks are kept on disk and members ask each other for them. */
-#define LEVEL_KEPT_BLOCKS 3
+#define LEVEL_RETAINED_PAYLOADS 3
 /* From this level on, the log has the orders of operators. */
 #define LEVEL_ORDERS 4
 /* From this level on, the safe and finalized marks are replicated, and the block index survives an adopted head. */

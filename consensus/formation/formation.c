@@ -71,18 +71,18 @@ static void name_mark(const struct node *n, struct reason *ret_why)
                PATH_SHOWN_BYTES, dir + skipped, MEMBER_MARK_SUFFIX);
 }
 
-/* Returns the founder that this empty server supports, as founding_choose does. */
-static uint64_t choose_founder(const struct node *n, const struct founding_view *v, uint64_t now_ms,
+/* Returns the founder that this empty server supports, as bootstrap_choose_node does. */
+static uint64_t choose_founder(const struct node *n, const struct bootstrap_view *v, uint64_t now_ms,
                                struct reason *ret_why)
 {
     const struct listed_member *own = member_list_find(v->list, n->config.common.server_id);
-    uint64_t founder_id = founding_choose(v, ret_why);
+    uint64_t founder_id = bootstrap_choose_node(v, ret_why);
     if (own == NULL || strcmp(own->address, n->advertised) != 0)
         reason_set(ret_why, REASON_NOT_LISTED, OUTSIDE_NOT_LISTED " %.60s=%.120s", n->config.common.server_id,
                    n->advertised);
     else if (n->formation.was_member && founder_id != 0)
         name_mark(n, ret_why);
-    else if (founder_id != 0 && peers_is_wanted(n->peers, now_ms))
+    else if (founder_id != 0 && peers_is_dialed_by_other_cluster(n->peers, now_ms))
         reason_set(ret_why, REASON_AWAITING_REJOIN, WANTED_TEXT);
     else
         return founder_id;
@@ -94,32 +94,32 @@ static void seek_cluster(struct node *n, uint64_t now_ms, struct reason *ret_why
 {
     struct formation *f = &n->formation;
     const bool is_empty = node_membership(n)->count == 0;
-    struct sighting self = {
-        .kind = is_empty ? SIGHTING_EMPTY : SIGHTING_MEMBER, .raft_id = n->raft_id, .told = f->told};
-    struct founding_view v = {.list = &n->config.listed, .self = &self};
+    struct probe_result self = {
+        .kind = is_empty ? PROBED_EMPTY : PROBED_MEMBER, .raft_id = n->raft_id, .announced = f->announced};
+    struct bootstrap_view v = {.list = &n->config.listed, .self = &self};
     memcpy(self.cluster_id, storage_identity(n->storage)->cluster_id, sizeof self.cluster_id);
     for (unsigned i = 0; i < v.list->count; i++) {
         const struct listed_member *who = &v.list->members[i];
         bool is_self = strcmp(who->name, n->config.common.server_id) == 0;
-        v.seen[i] = is_self ? &self : survey_look(&f->survey, n->peers, who, now_ms);
+        v.probed[i] = is_self ? &self : prober_poll(&f->prober, n->peers, who, now_ms);
     }
     if (!is_empty) {
-        const bool is_leaderless = now_ms >= f->led_ms + GIVE_WAY_AFTER_MS;
-        self.told.height = node_has_blocks(n); /* f->told is a tick old */
-        if ((is_leaderless && founding_must_give_way(&v, node_membership(n))) || founding_was_needless(&v))
+        const bool is_leaderless = now_ms >= f->leader_seen_ms + GIVE_WAY_AFTER_MS;
+        self.announced.height = node_has_blocks(n); /* f->told is a tick old */
+        if ((is_leaderless && bootstrap_must_discard_cluster(&v, node_membership(n))) || bootstrap_was_redundant(&v))
             give_way(n);
-        else if (is_leaderless && founding_has_lost_majority(&v, node_membership(n)))
+        else if (is_leaderless && bootstrap_has_lost_quorum(&v, node_membership(n)))
             reason_set(ret_why, REASON_CLUSTER_LOST, LEFT_ALONE_TEXT);
         return;
     }
-    self.told.founder_id = choose_founder(n, &v, now_ms, ret_why);
-    if (self.told.founder_id != f->told.founder_id)
+    self.announced.founder_id = choose_founder(n, &v, now_ms, ret_why);
+    if (self.announced.founder_id != f->announced.founder_id)
         f->chosen_ms = now_ms;
-    f->told = self.told;
-    f->led_ms = now_ms; /* a new cluster gets the full time for its first election */
-    if (founding_is_due(&v, f->chosen_ms, now_ms)) {
+    f->announced = self.announced;
+    f->leader_seen_ms = now_ms; /* a new cluster gets the full time for its first election */
+    if (bootstrap_is_due(&v, f->chosen_ms, now_ms)) {
         struct membership m;
-        founding_make_membership(&v, &m);
+        bootstrap_make_membership(&v, &m);
         node_form_cluster(n, &m);
         formation_report(n, n->config.common.server_id, "has formed a cluster of the initial members");
     }
@@ -131,8 +131,8 @@ static void find_why_outside(const struct node *n, uint64_t now_ms, struct reaso
     const struct driver_view view = node_view(n);
     const struct member *self = identity_find_id(view.membership, n->raft_id);
     const bool lacks_role = view.membership->count > 0 && (self == NULL || self->role == MEMBER_SPARE);
-    const char *refusal = view.leader_id == 0 ? peers_why_shut_out(n->peers) : NULL;
-    if (!node_cluster_counts(n) && peers_is_wanted(n->peers, now_ms))
+    const char *refusal = view.leader_id == 0 ? peers_exclusion_reason(n->peers) : NULL;
+    if (!node_cluster_is_established(n) && peers_is_dialed_by_other_cluster(n->peers, now_ms))
         reason_set(ret_why, REASON_AWAITING_REJOIN, WANTED_TEXT);
     else if (lacks_role && (self != NULL || view.leader_id != 0))
         reason_set(ret_why, REASON_CATCHING_UP, OUTSIDE_CATCHES_UP);
@@ -146,22 +146,22 @@ static void find_why_outside(const struct node *n, uint64_t now_ms, struct reaso
 static bool is_kept_from_bootstrap(const struct node *n, uint64_t now_ms)
 {
     return n->config.bootstrap && n->formation.was_member && node_membership(n)->count == 0 &&
-           !peers_is_wanted(n->peers, now_ms);
+           !peers_is_dialed_by_other_cluster(n->peers, now_ms);
 }
 
 static void tell_peers(struct node *n)
 {
     const struct block_id *head = state_head(n->state);
-    n->formation.told.height = head != NULL ? head->number + 1 : node_has_blocks(n);
-    peers_set_formation(n->peers, &n->formation.told);
+    n->formation.announced.height = head != NULL ? head->number + 1 : node_has_blocks(n);
+    peers_set_formation(n->peers, &n->formation.announced);
 }
 
 void formation_start(struct node *n, uint64_t now_ms)
 {
     struct formation *f = &n->formation;
-    f->told.list_id = founding_list_id(&n->config.listed);
+    f->announced.list_id = bootstrap_list_id(&n->config.listed);
     f->was_member = n->config.had_blocks || member_mark_exists(n->config.storage_dir);
-    f->led_ms = f->followed_ms = now_ms;
+    f->leader_seen_ms = f->last_not_leader_ms = now_ms;
     tell_peers(n);
 }
 
@@ -169,7 +169,7 @@ void formation_tick(struct node *n, uint64_t now_ms)
 {
     struct formation *f = &n->formation;
     if (now_ms < f->next_ms &&
-        !(n->is_dirty && f->outside.code != REASON_NONE)) /* a server that was added says so at once */
+        !(n->is_dirty && f->non_member_reason.code != REASON_NONE)) /* a server that was added says so at once */
         return;
     f->next_ms = now_ms + PERIOD_MS;
     if (storage_is_deleted(n->storage)) {
@@ -185,19 +185,19 @@ void formation_tick(struct node *n, uint64_t now_ms)
     if (view.leader_ready)
         formation_start_repair(n, now_ms);
     else
-        f->followed_ms = now_ms;
+        f->last_not_leader_ms = now_ms;
     if (view.leader_id != 0) {
-        f->led_ms = now_ms;
-        f->told.founder_id = 0;
+        f->leader_seen_ms = now_ms;
+        f->announced.founder_id = 0;
     }
-    if (n->config.listed.count > 0 && (!node_has_blocks(n) || now_ms >= f->led_ms + SEEK_AFTER_MS))
+    if (n->config.listed.count > 0 && (!node_has_blocks(n) || now_ms >= f->leader_seen_ms + SEEK_AFTER_MS))
         seek_cluster(n, now_ms, &why);
     else if (view.leader_id == 0 && is_kept_from_bootstrap(n, now_ms))
         name_mark(n, &why);
     tell_peers(n);
     if (why.code == REASON_NONE)
         find_why_outside(n, now_ms, &why);
-    if (why.code != REASON_NONE && strcmp(why.text, f->outside.text) != 0)
+    if (why.code != REASON_NONE && strcmp(why.text, f->non_member_reason.text) != 0)
         LOG_INFO("This server is not a member", LOG_S("reason", why.text));
-    f->outside = why;
+    f->non_member_reason = why;
 }

@@ -16,18 +16,18 @@ struct member_sync {
 };
 
 struct formation {
-    struct survey survey;
-    struct frame_formation told; /* in this server's hello */
-    bool was_member;             /* of a cluster with blocks: this server never helps to form another one */
+    struct prober prober;
+    struct frame_formation announced; /* in this server's hello */
+    bool was_member;                  /* of a cluster with blocks: this server never helps to form another one */
     uint64_t next_ms;
-    uint64_t led_ms;                         /* when a leader was last known, or the start */
-    uint64_t followed_ms;                    /* when this server last did not lead */
+    uint64_t leader_seen_ms;                 /* when a leader was last known, or the start */
+    uint64_t last_not_leader_ms;             /* when this server last did not lead */
     uint64_t chosen_ms;                      /* when told.founder_id last changed */
     uint64_t probed_ms[CLUSTER_SERVERS_MAX]; /* when each listed server last probed this one; 0: never */
     uint64_t repaired_ms, repaired_version;  /* when the last repair began, and in which configuration */
     unsigned next_repair;                    /* one repair that keeps failing must not hold up the others */
     struct member_sync sync[CLUSTER_SERVERS_MAX];
-    struct reason outside; /* see page_consensus */
+    struct reason non_member_reason; /* see page_consensus */
 };
 
 void formation_start(struct node *n, uint64_t now_ms);

@@ -23,12 +23,12 @@ struct repair_input {
     const struct membership *membership;
     const uint8_t *cluster_id;
     bool auto_rejoin;
-    bool replaces_voters;        /* --raft.replace-voter-after is set */
-    const char *name;            /* of a member, or a listed server */
-    bool is_connected;           /* as a member */
-    bool has_stopped;            /* that is the last thing it reported */
-    uint64_t heard_ms;           /* when the member was last heard, or this leader began */
-    const struct sighting *seen; /* at its address; NULL: there was no reason to ask */
+    bool replaces_voters;              /* --raft.replace-voter-after is set */
+    const char *name;                  /* of a member, or a listed server */
+    bool is_connected;                 /* as a member */
+    bool has_stopped;                  /* that is the last thing it reported */
+    uint64_t contact_ms;               /* when the member was last heard, or this leader began */
+    const struct probe_result *probed; /* at its address; NULL: there was no reason to ask */
 };
 
 /* Whether this member is removed when it is gone. Otherwise a standby may replace it. */

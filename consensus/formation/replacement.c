@@ -1,20 +1,21 @@
 #include "consensus/formation/replacement.h"
 
 /* While the chain is stalled or halted, the checks of the head's age fail on every node. */
-static bool can_sequence(const struct msg_self_record *r)
+static bool can_sequence(const struct msg_status_report *r)
 {
-    return r->reason == READY_OK || (r->reason == READY_UNHEALTHY && r->fitness.ability == ABILITY_FULL &&
-                                     !r->fitness.is_behind && (r->fitness.failing & ~HEALTH_BITS_OF_PROGRESS) == 0);
+    return r->reason == READY_OK ||
+           (r->reason == READY_UNHEALTHY && r->rank_inputs.eligibility == ELIGIBILITY_FULL &&
+            !r->rank_inputs.is_behind && (r->rank_inputs.failing & ~HEALTH_BITS_OF_PROGRESS) == 0);
 }
 
 static bool is_eligible(const struct replacement_input *in, const struct member_condition *failed,
                         const struct member_condition *standby)
 {
     unsigned voters = 1, optional = standby->is_optional, sequencers = 0;
-    if (standby->role != MEMBER_STANDBY || standby->out_of_sync_ms != 0 || standby->is_drained)
+    if (standby->role != MEMBER_NON_VOTER || standby->out_of_sync_ms != 0 || standby->is_drained)
         return false;
     for (const struct member_condition *m = in->members; m < in->members + in->count; m++) {
-        if (m == failed || m->role == MEMBER_STANDBY)
+        if (m == failed || m->role == MEMBER_NON_VOTER)
             continue;
         voters++;
         optional += m->is_optional;
@@ -27,7 +28,7 @@ static bool is_eligible(const struct replacement_input *in, const struct member_
     return can_sequence(&standby->report) || (standby->report.reason == READY_WITNESS && sequencers >= 2);
 }
 
-static bool is_better(const struct msg_self_record *a, const struct msg_self_record *b)
+static bool is_better(const struct msg_status_report *a, const struct msg_status_report *b)
 {
     return can_sequence(a) != can_sequence(b) ? can_sequence(a) : a->priority > b->priority;
 }
@@ -37,7 +38,7 @@ int replacement_choose(const struct replacement_input *in, unsigned position)
     const struct member_condition *failed = &in->members[position];
     int best = -1;
     /* A spare is replaced like a voter: it may have failed between the two steps of an earlier replacement. */
-    if (in->after_ms == 0 || failed->role == MEMBER_STANDBY || failed->out_of_sync_ms < in->after_ms)
+    if (in->after_ms == 0 || failed->role == MEMBER_NON_VOTER || failed->out_of_sync_ms < in->after_ms)
         return -1;
     for (unsigned i = 0; i < in->count; i++)
         if (is_eligible(in, failed, &in->members[i]) &&

@@ -12,8 +12,8 @@
 struct member_condition {
     enum member_role role;
     bool is_optional, is_drained;
-    uint64_t out_of_sync_ms;       /* how long it has been unreachable or behind the Raft log; 0: it is in sync */
-    struct msg_self_record report; /* its reason is READY_UNKNOWN unless it is recent */
+    uint64_t out_of_sync_ms;         /* how long it has been unreachable or behind the Raft log; 0: it is in sync */
+    struct msg_status_report report; /* its reason is READY_UNKNOWN unless it is recent */
 };
 
 struct replacement_input {

@@ -4,20 +4,20 @@
 
 #include "consensus/peers/frame.h"
 
-enum sighting_kind {
-    SIGHTING_UNASKED, /* no answer or failure yet, or only an old one */
-    SIGHTING_ABSENT,  /* nobody answers, or another server */
-    SIGHTING_EMPTY,   /* it has no log */
-    SIGHTING_ALONE,   /* in a cluster without blocks or other members, which it gives up when it is added */
-    SIGHTING_MEMBER,  /* of a cluster */
+enum probe_result_kind {
+    PROBED_UNKNOWN, /* no answer or failure yet, or only an old one */
+    PROBED_ABSENT,  /* nobody answers, or another server */
+    PROBED_EMPTY,   /* it has no log */
+    PROBED_ALONE,   /* in a cluster without blocks or other members, which it gives up when it is added */
+    PROBED_MEMBER,  /* of a cluster */
 };
 
-struct sighting {
-    enum sighting_kind kind;
+struct probe_result {
+    enum probe_result_kind kind;
     /* From its last answer, also when it is absent now: */
     uint64_t raft_id;
     uint8_t cluster_id[CLUSTER_ID_BYTES];
-    struct frame_formation told;
+    struct frame_formation announced;
     char problem[TEXT_SIZE]; /* why it is absent */
 };
 

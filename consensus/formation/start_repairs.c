@@ -34,19 +34,21 @@ static bool repair_server(struct node *n, const struct listed_member *who, bool 
     };
     const struct member *m = identity_find_name(node_membership(n), who->name);
     const uint64_t known_id = m != NULL ? m->id : 0, heard_ms = peers_contact_ms(n->peers, known_id);
-    struct repair_input in = {.list = &n->config.listed,
-                              .membership = node_membership(n),
-                              .cluster_id = storage_identity(n->storage)->cluster_id,
-                              .auto_rejoin = n->config.auto_rejoin != 0,
-                              .replaces_voters = n->config.replace_voter_after_ms != 0,
-                              .name = who->name,
-                              .is_connected = peers_is_connected(n->peers, known_id),
-                              .heard_ms = heard_ms > n->formation.followed_ms ? heard_ms : n->formation.followed_ms};
-    struct msg_self_record record;
+    struct repair_input in = {
+        .list = &n->config.listed,
+        .membership = node_membership(n),
+        .cluster_id = storage_identity(n->storage)->cluster_id,
+        .auto_rejoin = n->config.auto_rejoin != 0,
+        .replaces_voters = n->config.replace_voter_after_ms != 0,
+        .name = who->name,
+        .is_connected = peers_is_connected(n->peers, known_id),
+        .contact_ms = heard_ms > n->formation.last_not_leader_ms ? heard_ms : n->formation.last_not_leader_ms};
+    struct msg_status_report record;
     uint64_t age_ms;
-    in.has_stopped = peers_get_record(n->peers, known_id, now_ms, &record, &age_ms) && record.reason == READY_STOPPED;
+    in.has_stopped =
+        peers_get_status_report(n->peers, known_id, now_ms, &record, &age_ms) && record.reason == READY_STOPPED;
     if (may_answer && !in.is_connected)
-        in.seen = survey_look(&n->formation.survey, n->peers, who, now_ms);
+        in.probed = prober_poll(&n->formation.prober, n->peers, who, now_ms);
     if (n->members.count > 0)
         return false;
     if (m != NULL && !repair_may_remove(&in) && formation_start_replacement(n, m, now_ms))
@@ -54,9 +56,9 @@ static bool repair_server(struct node *n, const struct listed_member *who, bool 
     const enum repair repair = repair_choose(&in, now_ms);
     if (repair == REPAIR_NONE)
         return false;
-    struct msg_member_op op = {.verb = repair == REPAIR_LEAVE                   ? MEMBER_REMOVE
-                                       : m != NULL && m->role == MEMBER_STANDBY ? MEMBER_ADD_NONVOTER
-                                                                                : MEMBER_ADD_VOTER,
+    struct msg_member_op op = {.verb = repair == REPAIR_LEAVE                     ? MEMBER_REMOVE
+                                       : m != NULL && m->role == MEMBER_NON_VOTER ? MEMBER_ADD_NONVOTER
+                                                                                  : MEMBER_ADD_VOTER,
                                .deadline_mono_ns = (now_ms + REPAIR_TIMEOUT_MS) * 1000000};
     memcpy(op.id, who->name, sizeof op.id);
     memcpy(op.addr, who->address, sizeof op.addr);
@@ -66,7 +68,7 @@ static bool repair_server(struct node *n, const struct listed_member *who, bool 
     if (listed != NULL) /* it has to ask again, or a server that has just stopped would be added */
         n->formation.probed_ms[listed - in.list->members] = 0;
     formation_report(n, who->name, texts[repair]);
-    members_repair(n, &op, in.seen != NULL ? in.seen->raft_id : known_id, 0);
+    member_changes_start_repair(n, &op, in.probed != NULL ? in.probed->raft_id : known_id, 0);
     return true;
 }
 

@@ -17,8 +17,8 @@ static bool is_in_sync(const struct node *n, uint64_t id, uint64_t now_ms)
     const struct driver_view view = node_view(n);
     if (id == n->raft_id)
         return true;
-    return peers_is_connected(n->peers, id) && now_ms <= peers_contact_ms(n->peers, id) + RECORD_MAX_AGE_MS &&
-           (view.state != RAFT_ROLE_LEADER || driver_match_of(n->driver, id) + LAG_MAX_ENTRIES >= view.commit_index);
+    return peers_is_connected(n->peers, id) && now_ms <= peers_contact_ms(n->peers, id) + LIMIT_REPORT_AGE_MS &&
+           (view.state != RAFT_ROLE_LEADER || driver_match_index(n->driver, id) + LAG_MAX_ENTRIES >= view.commit_index);
 }
 
 void formation_track_members(struct node *n, uint64_t now_ms)
@@ -44,9 +44,9 @@ static void describe_member(const struct node *n, unsigned position, uint64_t no
     node_server_name(n, m->id, name);
     *ret = (struct member_condition){.role = m->role,
                                      .is_optional = member_list_is_optional(&n->config.listed, name),
-                                     .is_drained = orders_drain(state_orders(n->state), name),
+                                     .is_drained = orders_is_drained(state_orders(n->state), name),
                                      .out_of_sync_ms = now_ms - n->formation.sync[position].in_sync_ms};
-    if (!peers_get_record(n->peers, m->id, now_ms, &ret->report, &age_ms) || age_ms > RECORD_MAX_AGE_MS)
+    if (!peers_get_status_report(n->peers, m->id, now_ms, &ret->report, &age_ms) || age_ms > LIMIT_REPORT_AGE_MS)
         ret->report.reason = READY_UNKNOWN;
 }
 
@@ -55,7 +55,8 @@ bool formation_start_replacement(struct node *n, const struct member *failed, ui
     const struct membership *all = node_membership(n);
     const unsigned position = (unsigned)(failed - all->members);
     /* After a long partition of the whole network, a leader can be elected before every voter has reconnected. */
-    if (n->formation.sync[position].in_sync_ms == now_ms || now_ms < n->formation.followed_ms + LIMIT_EVIDENCE_MS)
+    if (n->formation.sync[position].in_sync_ms == now_ms ||
+        now_ms < n->formation.last_not_leader_ms + LIMIT_EVIDENCE_MS)
         return false;
     struct replacement_input in = {.after_ms = n->config.replace_voter_after_ms, .count = all->count};
     for (unsigned i = 0; i < all->count; i++)
@@ -71,6 +72,6 @@ bool formation_start_replacement(struct node *n, const struct member *failed, ui
     snprintf(text, sizeof text, "has been unreachable or lagging for %" PRIu64 " s: replacing it with standby %.128s",
              in.members[position].out_of_sync_ms / 1000, op.id);
     formation_report(n, name, text);
-    members_repair(n, &op, all->members[chosen].id, failed->id);
+    member_changes_start_repair(n, &op, all->members[chosen].id, failed->id);
     return true;
 }

@@ -6,20 +6,21 @@
 #include "consensus/peers/peers.h"
 #include "shared/config/member_list.h"
 
-struct survey_slot {
-    struct listed_member who;
-    struct sighting sighting;
+struct prober_slot {
+    struct listed_member server;
+    struct probe_result result;
     struct peer_probe *probe;
-    uint64_t looked_ms, answered_ms;
+    uint64_t used_ms, answered_ms;
 };
 
 /* Starts as all zero. Has room for the listed servers and the members. */
-struct survey {
-    struct survey_slot slots[2 * CLUSTER_SERVERS_MAX];
+struct prober {
+    struct prober_slot slots[2 * CLUSTER_SERVERS_MAX];
 };
 
 /* Returns what is known of that server, and asks again when that is due. Borrowed. */
-const struct sighting *survey_look(struct survey *s, struct peers *p, const struct listed_member *who, uint64_t now_ms);
-void survey_close(struct survey *s);
+const struct probe_result *prober_poll(struct prober *s, struct peers *p, const struct listed_member *who,
+                                       uint64_t now_ms);
+void prober_close(struct prober *s);
 
 #endif

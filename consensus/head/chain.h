@@ -5,24 +5,25 @@
 
 #include "consensus/head/chain_record.h"
 
-#define CHAIN_PENDING_MAX 64
+#define PENDING_CHAIN_BLOCKS_MAX 64
 
-struct chain {
-    const struct chain_record *record;
-    uint64_t record_end; /* the record's blocks from this one on are no longer in the chain */
+struct pending_chain {
+    const struct block_index *block_index;
+    uint64_t index_end; /* the record's blocks from this one on are no longer in the chain */
     bool has_head;
-    bool is_moving; /* a pending entry changes something else than the newest block */
+    bool has_pending_move; /* a pending entry changes something else than the newest block */
     struct block_id head;
     unsigned count; /* of the newest blocks, which only pending entries have */
-    uint8_t pending[CHAIN_PENDING_MAX][HASH_SIZE];
+    uint8_t pending[PENDING_CHAIN_BLOCKS_MAX][HASH_SIZE];
 };
 
-/* Starts with the applied state. Then call chain_apply for each COMMAND entry that is not applied yet, in order. */
-void chain_init(struct chain *c, const struct chain_record *record);
-enum proposal_result chain_apply(struct chain *c, struct entry *e);
+/* Starts with the applied state. Then call pending_chain_apply for each COMMAND entry that is not applied yet, in
+ * order. */
+void pending_chain_init(struct pending_chain *c, const struct block_index *block_index);
+enum proposal_result pending_chain_apply(struct pending_chain *c, struct entry *e);
 /* NULL when there is none. Borrowed until the next apply. */
-const struct block_id *chain_head(const struct chain *c);
-const uint8_t *chain_hash(const struct chain *c, uint64_t number);
-bool chain_has(const struct chain *c, uint64_t number, const uint8_t hash[HASH_SIZE]);
+const struct block_id *pending_chain_head(const struct pending_chain *c);
+const uint8_t *pending_chain_hash(const struct pending_chain *c, uint64_t number);
+bool pending_chain_has(const struct pending_chain *c, uint64_t number, const uint8_t hash[HASH_SIZE]);
 
 #endif

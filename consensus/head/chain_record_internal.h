@@ -7,23 +7,23 @@
 /* An array that grows at its end, and loses its oldest items at `max`. */
 struct series {
     uint8_t *items;
-    size_t item_bytes, count, room, max;
+    size_t item_bytes, count, capacity, max;
 };
 
-struct given_up {
+struct discarded {
     struct block_id block;
     uint64_t reason; /* enum rewind_reason */
 };
 
-struct chain_record {
+struct block_index {
     struct chain_id id;
     unsigned level;
     struct block_id head;
-    struct series hashes;   /* of the blocks up to the head */
-    struct series epochs;   /* struct epoch. The first may begin below the oldest hash */
-    struct series given_up; /* struct given_up */
+    struct series hashes;    /* of the blocks up to the head */
+    struct series epochs;    /* struct epoch. The first may begin below the oldest hash */
+    struct series discarded; /* struct discarded */
     /* struct block_range, ascending. `hashes` has zeros for all but the last block of each. */
-    struct series adoptions;
+    struct series adopted_ranges;
     struct safe_marks marks;
     struct quarantine quarantines[QUARANTINES_MAX];
 };

@@ -28,14 +28,14 @@ static void copy_epoch(void *to, const void *from)
     struct epoch e;
     memcpy(&e, from, sizeof e);
     e.first = htole64(e.first);
-    e.is_whole = htole64(e.is_whole);
+    e.is_start_known = htole64(e.is_start_known);
     e.origin.number = htole64(e.origin.number);
     memcpy(to, &e, sizeof e);
 }
 
 static void copy_given_up(void *to, const void *from)
 {
-    struct given_up g;
+    struct discarded g;
     memcpy(&g, from, sizeof g);
     g.block.number = htole64(g.block.number);
     g.reason = htole64(g.reason);
@@ -72,30 +72,30 @@ static uint16_t version_of(unsigned level)
 }
 
 /* The size of what version 2 appends. */
-static size_t tail_bytes(const struct chain_record *r)
+static size_t tail_bytes(const struct block_index *r)
 {
     _Static_assert(sizeof r->marks + sizeof r->quarantines == 912, "layout of the part");
     if (version_of(r->level) == PART_VERSION_PLAIN)
         return 0;
-    return sizeof r->marks + sizeof r->quarantines + r->adoptions.count * sizeof(struct block_range);
+    return sizeof r->marks + sizeof r->quarantines + r->adopted_ranges.count * sizeof(struct block_range);
 }
 
 static size_t part_bytes(size_t hashes, size_t epochs, size_t given_up)
 {
     return sizeof(struct header) + hashes * HASH_SIZE + epochs * sizeof(struct epoch) +
-           given_up * sizeof(struct given_up);
+           given_up * sizeof(struct discarded);
 }
 
-struct entry *chain_record_save(const struct chain_record *r)
+struct entry *block_index_save(const struct block_index *r)
 {
     struct header h = {.magic = htole32(PART_MAGIC),
                        .version = htole16(version_of(r->level)),
                        .level = htole16((uint16_t)r->level),
                        .id = {.l1_id = htole64(r->id.l1_id), .l2_id = htole64(r->id.l2_id)},
                        .head_number = htole64(r->head.number),
-                       .counts = {htole64(r->hashes.count), htole64(r->epochs.count), htole64(r->given_up.count)}};
+                       .counts = {htole64(r->hashes.count), htole64(r->epochs.count), htole64(r->discarded.count)}};
     struct entry *part =
-        entry_new(ENTRY_COMMAND, 0, part_bytes(r->hashes.count, r->epochs.count, r->given_up.count) + tail_bytes(r));
+        entry_new(ENTRY_COMMAND, 0, part_bytes(r->hashes.count, r->epochs.count, r->discarded.count) + tail_bytes(r));
     if (part == NULL)
         return NULL;
     uint8_t *at = entry_payload(part);
@@ -104,28 +104,28 @@ struct entry *chain_record_save(const struct chain_record *r)
     at = mempcpy(at, r->hashes.items, r->hashes.count * HASH_SIZE);
     for (size_t i = 0; i < r->epochs.count; i++, at += sizeof(struct epoch))
         copy_epoch(at, series_at(&r->epochs, i));
-    for (size_t i = 0; i < r->given_up.count; i++, at += sizeof(struct given_up))
-        copy_given_up(at, series_at(&r->given_up, i));
+    for (size_t i = 0; i < r->discarded.count; i++, at += sizeof(struct discarded))
+        copy_given_up(at, series_at(&r->discarded, i));
     if (tail_bytes(r) > 0) {
         at += copy_words(at, &r->marks, sizeof r->marks);
         at += copy_quarantines(at, r->quarantines);
-        (void)copy_words(at, r->adoptions.items, r->adoptions.count * sizeof(struct block_range));
+        (void)copy_words(at, r->adopted_ranges.items, r->adopted_ranges.count * sizeof(struct block_range));
     }
     return part;
 }
 
-static bool is_consistent(const struct chain_record *r)
+static bool is_consistent(const struct block_index *r)
 {
     for (size_t i = 0; i < r->epochs.count; i++) {
         const struct epoch *e = series_at(&r->epochs, i);
-        if (e->is_whole > 1 || e->first > r->head.number || (i > 0 && e[-1].first >= e->first))
+        if (e->is_start_known > 1 || e->first > r->head.number || (i > 0 && e[-1].first >= e->first))
             return false;
     }
-    for (size_t i = 0; i < r->given_up.count; i++)
-        if (((const struct given_up *)series_at(&r->given_up, i))->reason > UINT8_MAX)
+    for (size_t i = 0; i < r->discarded.count; i++)
+        if (((const struct discarded *)series_at(&r->discarded, i))->reason > UINT8_MAX)
             return false;
-    for (size_t i = 0; i < r->adoptions.count; i++) {
-        const struct block_range *a = series_at(&r->adoptions, i);
+    for (size_t i = 0; i < r->adopted_ranges.count; i++) {
+        const struct block_range *a = series_at(&r->adopted_ranges, i);
         if (a->first <= (i > 0 ? a[-1].last : 0) || a->first > a->last || a->last > r->head.number)
             return false;
     }
@@ -134,27 +134,27 @@ static bool is_consistent(const struct chain_record *r)
             return false;
     if (r->marks.finalized > r->marks.safe || r->marks.safe > r->head.number)
         return false;
-    return r->hashes.count > 0 ? r->hashes.count - 1 <= r->head.number : r->epochs.count + r->adoptions.count == 0;
+    return r->hashes.count > 0 ? r->hashes.count - 1 <= r->head.number : r->epochs.count + r->adopted_ranges.count == 0;
 }
 
-static int read_tail(struct chain_record *r, const uint8_t *at, size_t len)
+static int read_tail(struct block_index *r, const uint8_t *at, size_t len)
 {
-    r->adoptions.count = (len - limit_shorter(tail_bytes(r), len)) / sizeof(struct block_range);
-    if (len != tail_bytes(r) || r->adoptions.count > r->adoptions.max)
+    r->adopted_ranges.count = (len - min_u64(tail_bytes(r), len)) / sizeof(struct block_range);
+    if (len != tail_bytes(r) || r->adopted_ranges.count > r->adopted_ranges.max)
         return OC_ECORRUPT;
-    if (series_reserve(&r->adoptions, r->adoptions.count) != 0)
+    if (series_reserve(&r->adopted_ranges, r->adopted_ranges.count) != 0)
         return -ENOMEM;
     if (len > 0) {
         at += copy_words(&r->marks, at, sizeof r->marks);
         at += copy_quarantines(r->quarantines, at);
-        (void)copy_words(r->adoptions.items, at, r->adoptions.count * sizeof(struct block_range));
+        (void)copy_words(r->adopted_ranges.items, at, r->adopted_ranges.count * sizeof(struct block_range));
     }
     return 0;
 }
 
-static int read_part(struct chain_record *r, const struct header *h, const uint8_t *at, size_t len)
+static int read_part(struct block_index *r, const struct header *h, const uint8_t *at, size_t len)
 {
-    struct series *const all[] = {&r->hashes, &r->epochs, &r->given_up};
+    struct series *const all[] = {&r->hashes, &r->epochs, &r->discarded};
     for (size_t i = 0; i < 3; i++)
         if (le64toh(h->counts[i]) > all[i]->max)
             return OC_ECORRUPT;
@@ -170,8 +170,8 @@ static int read_part(struct chain_record *r, const struct header *h, const uint8
     at += r->hashes.count * HASH_SIZE;
     for (size_t i = 0; i < r->epochs.count; i++, at += sizeof(struct epoch))
         copy_epoch(series_at(&r->epochs, i), at);
-    for (size_t i = 0; i < r->given_up.count; i++, at += sizeof(struct given_up))
-        copy_given_up(series_at(&r->given_up, i), at);
+    for (size_t i = 0; i < r->discarded.count; i++, at += sizeof(struct discarded))
+        copy_given_up(series_at(&r->discarded, i), at);
     r->level = le16toh(h->level);
     r->id = (struct chain_id){.l1_id = le64toh(h->id.l1_id), .l2_id = le64toh(h->id.l2_id)};
     memcpy(r->id.genesis, h->id.genesis, HASH_SIZE);
@@ -182,7 +182,7 @@ static int read_part(struct chain_record *r, const struct header *h, const uint8
     return rc != 0 || is_consistent(r) ? rc : OC_ECORRUPT;
 }
 
-int chain_record_load(struct entry *part, struct chain_record **ret)
+int block_index_load(struct entry *part, struct block_index **ret)
 {
     struct header h;
     if (entry_len(part) < sizeof h)
@@ -192,11 +192,11 @@ int chain_record_load(struct entry *part, struct chain_record **ret)
         return OC_ECORRUPT;
     if (le16toh(h.version) > PART_VERSION || le16toh(h.level) > LEVEL_HIGHEST)
         return OC_EVERSION;
-    struct chain_record *r = chain_record_new();
+    struct block_index *r = block_index_new();
     int rc = r != NULL ? read_part(r, &h, entry_payload(part) + sizeof h, entry_len(part)) : -ENOMEM;
     if (rc == 0)
         *ret = r;
     else
-        chain_record_free(r);
+        block_index_free(r);
     return rc;
 }

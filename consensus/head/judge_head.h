@@ -15,16 +15,16 @@ struct rebuilt_block {
     bool is_repeated;               /* op-node had gone back to that parent on an earlier L1 head, too */
 };
 
-struct head_case {
-    const struct chain_record *record;
-    const struct member_heads *members;
+struct head_input {
+    const struct block_index *block_index;
+    const struct member_reports *members;
     struct rebuilt_block rebuilt;
     /* The head has not changed for longer than op-node needs to notice a reorg. This is no evidence. It only says that
      * an op-node on blocks that were given up is not merely late. */
-    bool has_stood_still;
-    uint64_t stall_l1;              /* the highest L1 head of any op-node when the chain had stalled; 0: it has not */
-    const struct block_id *ordered; /* the head that an operator asks for; NULL: nobody asks */
-    bool is_forced;                 /* the operator knows that blocks may go */
+    bool is_long_stall;
+    uint64_t stall_l1; /* the highest L1 head of any op-node when the chain had stalled; 0: it has not */
+    const struct block_id *requested_head; /* the head that an operator asks for; NULL: nobody asks */
+    bool is_forced;                        /* the operator knows that blocks may go */
 };
 
 struct head_verdict {
@@ -32,7 +32,7 @@ struct head_verdict {
     enum rewind_reason reason;
     struct block_id head; /* the new one */
     bool keeps_history;   /* see struct proposal */
-    member_set witnesses;
+    member_set attesting_voters;
     /* Somebody has a newer L1 block than the witnesses: they are about to get it too, or they hang on an orphan. For an
      * order that is refused: the ancestry of its block is not known yet. */
     bool must_wait;
@@ -41,7 +41,7 @@ struct head_verdict {
 };
 
 /* EVIDENCE_REFUSED is no proof: act on it only with --raft.drop-refused-blocks. */
-void judge_head(const struct head_case *c, struct head_verdict *ret_verdict);
+void validate_head_move(const struct head_input *c, struct head_verdict *ret_verdict);
 
 /* Whether the verdict says that L1 has no place for some blocks. Then op-nodes leave them by themselves. */
 bool head_verdict_is_by_l1(const struct head_verdict *v);

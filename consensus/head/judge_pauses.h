@@ -23,17 +23,17 @@
 /* A member's last report, however old. All zero: there was none. */
 struct pause_report {
     uint64_t id;
-    bool is_voter, is_heard;
-    uint64_t heard_ms; /* when it arrived */
-    enum pause_word word;
-    uint64_t lifts_halt;
+    bool is_voter, is_recent;
+    uint64_t received_ms; /* when it arrived */
+    enum pause_state pause_state;
+    uint64_t resumed_halt_serial;
 };
 
-struct pause_case {
+struct pause_input {
     unsigned count;
     struct pause_report members[CLUSTER_SERVERS_MAX];
     uint64_t now_ms, term, leader_id;
-    bool is_paused, sequences, saw_both_steps; /* the leader */
+    bool is_paused, is_sequencing, saw_both_steps; /* the leader */
     bool has_head;
     uint64_t head_number;
 };
@@ -43,7 +43,7 @@ struct seen_sequencer {
     uint64_t term; /* no other member has sequenced up to this term */
 };
 
-struct pause_memory {
+struct pause_history {
     struct seen_sequencer sequencer; /* the last leader that this member has seen sequencing */
     unsigned paused_count;           /* voters */
     uint64_t last_pause_ms;          /* when that count last rose */
@@ -52,14 +52,15 @@ struct pause_memory {
     uint64_t ends_at_number; /* this block will show that the chain has gone on; 0: none */
 };
 
-struct pause_verdict {
-    enum order_verb verb; /* VERB_OPEN: nothing is to be done */
-    unsigned member;      /* VERB_END_HALT: because of this one */
+struct halt_decision {
+    enum order_verb verb; /* ORDER_VERB_NOOP: nothing is to be done */
+    unsigned member;      /* ORDER_VERB_END_HALT: because of this one */
     bool was_resumed;     /* else it has restarted, or was never paused */
 };
 
-struct pause_verdict judge_pauses(const struct pause_case *c, const struct halt *halt, struct pause_memory *memory);
+struct halt_decision halt_by_pausing_decide(const struct pause_input *c, const struct halt *halt,
+                                            struct pause_history *memory);
 /* Instead of that, while this member does not lead. */
-void follow_pauses(const struct pause_case *c, struct pause_memory *memory);
+void halt_by_pausing_observe(const struct pause_input *c, struct pause_history *memory);
 
 #endif

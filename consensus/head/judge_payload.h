@@ -7,45 +7,45 @@
 #include "consensus/head/chain.h"
 #include "consensus/head/member_heads.h"
 
-struct judge_permit {
+struct replace_permit {
     bool granted;
     uint64_t term;
     uint64_t granted_ns; /* when it arrived: only payloads received later may replace others */
 };
 
-struct judge_input {
+struct payload_input {
     uint64_t term;
     bool leader_ready; /* leader, and has applied an entry of its own term */
     bool transferring;
-    bool is_halted; /* by an order in the log */
-    bool is_held;   /* the cluster is new, and no operator has resumed it or this node */
-    const struct chain *chain;
+    bool is_halted;      /* by an order in the log */
+    bool is_new_cluster; /* the cluster is new, and no operator has resumed it or this node */
+    const struct pending_chain *chain;
     const struct acknowledgements *acknowledgements;
-    const struct member_heads *members;
-    struct judge_permit permit;
+    const struct member_reports *members;
+    struct replace_permit permit;
     struct block_id block;
     uint8_t parent_hash[HASH_SIZE];
     uint64_t received_ns; /* when the request's first byte arrived */
     bool is_idle;         /* this node's op-node is not known to sequence */
 };
 
-enum judge_answer {
-    JUDGE_EXTEND,   /* propose `proposal` (kind extend) */
-    JUDGE_SAME,     /* the chain has the block: succeed if it still has it after a barrier */
-    JUDGE_REPLACE,  /* propose `proposal` (kind replace): it removes only blocks that were never acknowledged */
-    JUDGE_CONFLICT, /* refuse for now: op-node left acknowledged blocks, and gets them back (commit_permit.h) */
-    JUDGE_GAP,      /* refuse for now: op-node is ahead of the consensus head */
-    JUDGE_WAIT,     /* refuse for now, for the reason in `text` */
-    JUDGE_REFUSE,   /* refuse for good */
+enum payload_action {
+    PAYLOAD_EXTEND,    /* propose `proposal` (kind extend) */
+    PAYLOAD_DUPLICATE, /* the chain has the block: succeed if it still has it after a barrier */
+    PAYLOAD_REPLACE,   /* propose `proposal` (kind replace): it removes only blocks that were never acknowledged */
+    PAYLOAD_CONFLICT,  /* refuse for now: op-node left acknowledged blocks, and gets them back (commit_permit.h) */
+    PAYLOAD_GAP,       /* refuse for now: op-node is ahead of the consensus head */
+    PAYLOAD_RETRY,     /* refuse for now, for the reason in `text` */
+    PAYLOAD_REJECT,    /* refuse for good */
 };
 
-struct judge_verdict {
-    enum judge_answer answer;
+struct payload_verdict {
+    enum payload_action action;
     int rc;                   /* 0 for EXTEND, SAME, REPLACE; else OC_ECONFLICT, OC_EGAP, OC_ENOTLEADER, … */
     struct proposal proposal; /* EXTEND, REPLACE: complete except for proposer and record */
     char text[TEXT_SIZE];     /* the reason, for the caller */
 };
 
-void judge_payload(const struct judge_input *in, struct judge_verdict *ret_verdict);
+void validate_payload(const struct payload_input *in, struct payload_verdict *ret_verdict);
 
 #endif

@@ -22,19 +22,19 @@
 
 #include "consensus/head/judge_head.h"
 
-void l1_evidence_by_hash(const struct head_case *c, const struct member_head *claimant, struct head_verdict *v);
-void l1_evidence_by_sequencer(const struct head_case *c, const struct member_head *claimant, struct head_verdict *v);
-void l1_evidence_below_record(const struct head_case *c, const struct member_head *claimant, struct head_verdict *v);
+void l1_evidence_by_hash(const struct head_input *c, const struct member_report *claimant, struct head_verdict *v);
+void l1_evidence_by_sequencer(const struct head_input *c, const struct member_report *claimant, struct head_verdict *v);
+void l1_evidence_below_index(const struct head_input *c, const struct member_report *claimant, struct head_verdict *v);
 
 /* Whether the record cannot say which origin the block above this one has. */
-bool l1_evidence_is_below_record(const struct chain_record *r, const struct block_id *block);
+bool l1_evidence_is_below_index(const struct block_index *r, const struct block_id *block);
 /* Whether this member has seen the origin of the consensus head on L1. */
-bool l1_evidence_confirms_head(const struct head_case *c, const struct member_head *member);
+bool l1_evidence_confirms_head(const struct head_input *c, const struct member_report *member);
 /* Whether the block above this member's head begins an epoch whose origin the member has not seen on L1. */
-bool l1_evidence_lacks_next_origin(const struct head_case *c, const struct member_head *member);
+bool l1_evidence_lacks_next_origin(const struct head_input *c, const struct member_report *member);
 /* Whether a reorg of L1 can be why this member's op-node stands where it went back to, as far as the member knows. */
-bool l1_evidence_may_explain(const struct head_case *c, const struct member_head *member);
+bool l1_evidence_may_explain_rewind(const struct head_input *c, const struct member_report *member);
 /* Whether this member's view of L1 is current, and has lost the origin of that block or an earlier origin. */
-bool l1_evidence_shows_orphaned(const struct head_case *c, const struct member_head *member, uint64_t number);
+bool l1_evidence_shows_orphaned(const struct head_input *c, const struct member_report *member, uint64_t number);
 
 #endif

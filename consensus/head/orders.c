@@ -3,10 +3,10 @@
 #include <endian.h>
 #include <string.h>
 
-_Static_assert(sizeof(struct standing_orders) == 2984, "layout of the orders");
+_Static_assert(sizeof(struct orders) == 2984, "layout of the orders");
 
 /* Returns CLUSTER_SERVERS_MAX if the name is not there. */
-static unsigned find_place(const struct standing_orders *o, const char *name)
+static unsigned find_place(const struct orders *o, const char *name)
 {
     unsigned i = 0;
     while (i < CLUSTER_SERVERS_MAX && strcmp(o->drained[i], name) != 0)
@@ -14,87 +14,87 @@ static unsigned find_place(const struct standing_orders *o, const char *name)
     return i;
 }
 
-bool orders_drain(const struct standing_orders *o, const char *name)
+bool orders_is_drained(const struct orders *o, const char *name)
 {
     return name[0] != '\0' && find_place(o, name) < CLUSTER_SERVERS_MAX;
 }
 
 /* A second halt changes nothing, so that it cannot hide who has ordered the first one, and why. */
-static enum order_effect set_halt(struct standing_orders *o, enum halt_kind kind, const struct order *order,
+static enum order_effect set_halt(struct orders *o, enum halt_kind kind, const struct order_command *order,
                                   uint64_t wall_ms)
 {
     if (kind == HALT_NONE ? o->halt.kind == HALT_NONE : o->halt.kind >= kind)
-        return ORDER_IS_NEEDLESS;
+        return ORDER_REDUNDANT;
     if (o->halt.kind != HALT_PREPARED || kind != HALT_PAUSED) { /* else a resume may be on its way */
         memset(&o->halt, 0, sizeof o->halt);
-        memset(o->counted_on, 0, sizeof o->counted_on);
+        memset(o->unresumed_ids, 0, sizeof o->unresumed_ids);
     }
     if (kind == HALT_NONE)
-        return ORDER_CHANGES;
+        return ORDER_APPLIED;
     o->halt.kind = kind;
     if (o->halt.serial == 0)
         o->halt.serial = o->serial + 1;
     o->halt.wall_ms = wall_ms;
     memcpy(o->halt.by, order->by, sizeof o->halt.by);
     memcpy(o->halt.reason, order->text, sizeof o->halt.reason);
-    return ORDER_CHANGES;
+    return ORDER_APPLIED;
 }
 
-static enum order_effect set_drained(struct standing_orders *o, const char *name, bool is_drained)
+static enum order_effect set_drained(struct orders *o, const char *name, bool is_drained)
 {
     const size_t len = strlen(name);
-    if (orders_drain(o, name) == is_drained)
-        return ORDER_IS_NEEDLESS;
+    if (orders_is_drained(o, name) == is_drained)
+        return ORDER_REDUNDANT;
     const unsigned place = find_place(o, is_drained ? "" : name);
     if (place == CLUSTER_SERVERS_MAX || len == 0 || len >= SERVER_ID_SIZE)
-        return ORDER_DOES_NOT_FIT;
+        return ORDER_INVALID;
     memset(o->drained[place], 0, SERVER_ID_SIZE);
     memcpy(o->drained[place], name, is_drained ? len : 0);
-    return ORDER_CHANGES;
+    return ORDER_APPLIED;
 }
 
-static enum order_effect change(struct standing_orders *o, const struct order *order, uint64_t wall_ms)
+static enum order_effect change(struct orders *o, const struct order_command *order, uint64_t wall_ms)
 {
     switch (order->verb) {
-    case VERB_OPEN:
-        return o->serial == 0 ? ORDER_CHANGES : ORDER_IS_NEEDLESS;
-    case VERB_HALT:
+    case ORDER_VERB_NOOP:
+        return o->serial == 0 ? ORDER_APPLIED : ORDER_REDUNDANT;
+    case ORDER_VERB_HALT:
         return set_halt(o, HALT_ORDERED, order, wall_ms);
-    case VERB_PREPARE:
+    case ORDER_VERB_PREPARE_HALT:
         return set_halt(o, HALT_PREPARED, order, wall_ms);
-    case VERB_PAUSE_ALL:
+    case ORDER_VERB_HALT_BY_PAUSING:
         return set_halt(o, HALT_PAUSED, order, wall_ms);
-    case VERB_END_HALT:
+    case ORDER_VERB_END_HALT:
         return set_halt(o, HALT_NONE, order, wall_ms);
-    case VERB_DRAIN:
-    case VERB_UNDRAIN:
-        return set_drained(o, order->text, order->verb == VERB_DRAIN);
+    case ORDER_VERB_DRAIN:
+    case ORDER_VERB_UNDRAIN:
+        return set_drained(o, order->text, order->verb == ORDER_VERB_DRAIN);
     default:
-        return ORDER_DOES_NOT_FIT;
+        return ORDER_INVALID;
     }
 }
 
-enum order_effect orders_take(struct standing_orders *o, const struct order *order, uint64_t wall_ms)
+enum order_effect orders_apply(struct orders *o, const struct order_command *order, uint64_t wall_ms)
 {
     const enum order_effect effect = change(o, order, wall_ms);
-    if (effect == ORDER_CHANGES) {
+    if (effect == ORDER_APPLIED) {
         o->serial++;
         o->last = *order;
     }
     return effect;
 }
 
-struct own_orders orders_for(const struct standing_orders *o, uint64_t raft_id, const char *name)
+struct halt_drain_state orders_for_member(const struct orders *o, uint64_t raft_id, const char *name)
 {
-    struct own_orders own = {
-        .halt = (uint32_t)o->halt.kind, .halt_serial = o->halt.serial, .is_drained = orders_drain(o, name)};
+    struct halt_drain_state own = {
+        .halt = (uint32_t)o->halt.kind, .halt_serial = o->halt.serial, .is_drained = orders_is_drained(o, name)};
     for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++)
-        own.counts_on_it |= o->counted_on[i] == raft_id;
+        own.was_unresumed |= o->unresumed_ids[i] == raft_id;
     return own;
 }
 
 /* Also converts back. */
-static void convert(struct standing_orders *o)
+static void convert(struct orders *o)
 {
     o->serial = htole64(o->serial);
     o->halt.kind = htole64(o->halt.kind);
@@ -102,19 +102,19 @@ static void convert(struct standing_orders *o)
     o->halt.wall_ms = htole64(o->halt.wall_ms);
     o->last.verb = htole64(o->last.verb);
     for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++)
-        o->counted_on[i] = htole64(o->counted_on[i]);
+        o->unresumed_ids[i] = htole64(o->unresumed_ids[i]);
 }
 
-void orders_write(const struct standing_orders *o, uint8_t *to)
+void orders_write(const struct orders *o, uint8_t *to)
 {
-    struct standing_orders stored = *o;
+    struct orders stored = *o;
     convert(&stored);
     memcpy(to, &stored, sizeof stored);
 }
 
 #define ENDS(text) ((text)[sizeof(text) - 1] == '\0')
 
-bool orders_read(const uint8_t *from, struct standing_orders *ret)
+bool orders_read(const uint8_t *from, struct orders *ret)
 {
     memcpy(ret, from, sizeof *ret);
     convert(ret);
@@ -123,6 +123,6 @@ bool orders_read(const uint8_t *from, struct standing_orders *ret)
             return false;
     return ret->serial != 0 && ret->serial != UINT64_MAX && ret->halt.kind < HALT_KIND_COUNT &&
            (ret->halt.kind == HALT_NONE) == (ret->halt.serial == 0) && ret->halt.serial <= ret->serial &&
-           ret->last.verb < VERB_COUNT && ENDS(ret->halt.by) && ENDS(ret->halt.reason) && ENDS(ret->last.by) &&
+           ret->last.verb < ORDER_VERB_COUNT && ENDS(ret->halt.by) && ENDS(ret->halt.reason) && ENDS(ret->last.by) &&
            ENDS(ret->last.text);
 }

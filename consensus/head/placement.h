@@ -5,7 +5,7 @@
 #include "consensus/head/judge_head.h"
 
 /* member: one of c->members. */
-enum placement placement_find(const struct head_case *c, const struct head_verdict *v,
-                              const struct member_head *member);
+enum head_position head_position_find(const struct head_input *c, const struct head_verdict *v,
+                                      const struct member_report *member);
 
 #endif

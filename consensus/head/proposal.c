@@ -40,8 +40,8 @@ unsigned proposal_kind_level(enum proposal_kind kind)
     case PROPOSAL_REWIND:
         return 2;
     case PROPOSAL_MOVE:
-    case PROPOSAL_NAME_CHAIN:
-        return LEVEL_KEPT_BLOCKS;
+    case PROPOSAL_SET_CHAIN_ID:
+        return LEVEL_RETAINED_PAYLOADS;
     case PROPOSAL_ORDERS:
         return LEVEL_ORDERS;
     }
@@ -56,7 +56,9 @@ struct entry *proposal_entry_new(size_t record_len)
 /* What follows the header in place of a record. */
 static size_t body_len(enum proposal_kind kind)
 {
-    return kind == PROPOSAL_MOVE ? sizeof(struct evidence) : kind == PROPOSAL_NAME_CHAIN ? sizeof(struct chain_id) : 0;
+    return kind == PROPOSAL_MOVE           ? sizeof(struct evidence)
+           : kind == PROPOSAL_SET_CHAIN_ID ? sizeof(struct chain_id)
+                                           : 0;
 }
 
 struct entry *proposal_entry_new_bare(enum proposal_kind kind)
@@ -64,7 +66,7 @@ struct entry *proposal_entry_new_bare(enum proposal_kind kind)
     return proposal_entry_new(body_len(kind));
 }
 
-struct entry *proposal_entry_new_orders(const struct standing_orders *orders)
+struct entry *proposal_entry_new_orders(const struct orders *orders)
 {
     struct entry *e = proposal_entry_new(sizeof *orders);
     if (e != NULL)
@@ -97,7 +99,7 @@ static void convert_body(struct proposal *p)
     e->lost = to_little_endian(e->lost);
     e->found = to_little_endian(e->found);
     for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++)
-        e->witnesses[i] = htole64(e->witnesses[i]);
+        e->attesting_voters[i] = htole64(e->attesting_voters[i]);
     p->chain.l1_id = htole64(p->chain.l1_id);
     p->chain.l2_id = htole64(p->chain.l2_id);
 }
@@ -109,7 +111,7 @@ static void *body_of(struct proposal *p)
 
 static void write_mark(uint8_t to[MARK_BYTES], uint64_t number)
 {
-    const uint64_t stored = htole64(limit_shorter(number, MARK_MAX));
+    const uint64_t stored = htole64(min_u64(number, MARK_MAX));
     memcpy(to, &stored, MARK_BYTES);
 }
 
@@ -123,7 +125,7 @@ static uint64_t read_mark(const uint8_t from[MARK_BYTES])
 void proposal_entry_seal(struct entry *e, const struct proposal *p)
 {
     struct header h = {.magic = htole32(PROPOSAL_MAGIC),
-                       .version = htole16(p->has_marks ? PROPOSAL_VERSION : PROPOSAL_VERSION_PLAIN),
+                       .version = htole16(p->has_marks ? PROPOSAL_VERSION : PROPOSAL_VERSION_WITHOUT_MARKS),
                        .kind = (uint8_t)p->kind,
                        .truncate_height = htole64(p->kind == PROPOSAL_REPLACE ? p->block.number : 0),
                        .block = to_little_endian(p->block),
@@ -165,10 +167,10 @@ static bool is_consistent(const struct proposal *p)
         return p->record_len == 0 && p->expected_valid && p->block.number <= p->expected.number;
     case PROPOSAL_MOVE:
         return p->record_len == body_len(p->kind);
-    case PROPOSAL_NAME_CHAIN:
+    case PROPOSAL_SET_CHAIN_ID:
         return p->record_len == body_len(p->kind) && p->expected_valid && block_id_equal(&p->block, &p->expected);
     case PROPOSAL_ORDERS:
-        return p->record_len == sizeof(struct standing_orders) && !p->expected_valid && !p->has_marks &&
+        return p->record_len == sizeof(struct orders) && !p->expected_valid && !p->has_marks &&
                block_id_equal(&p->block, &p->expected);
     default:
         return false;
@@ -208,7 +210,7 @@ int proposal_decode(const uint8_t *data, size_t len, struct proposal *ret_propos
     convert_body(&p);
     p.record_len -= body_len(p.kind);
     if (p.kind == PROPOSAL_ORDERS) {
-        struct standing_orders orders;
+        struct orders orders;
         if (!orders_read(data + sizeof h, &orders))
             return OC_ECORRUPT;
         p.record_len = 0;
@@ -265,12 +267,12 @@ unsigned proposal_entry_level(struct entry *e)
     return le16toh(h.version) == PROPOSAL_VERSION ? LEVEL_SAFE_MARKS : proposal_kind_level((enum proposal_kind)h.kind);
 }
 
-bool proposal_entry_is_of_chain(struct entry *e)
+bool proposal_entry_may_change_head(struct entry *e)
 {
     return entry_type(e) == ENTRY_COMMAND && peek_header(e).kind != PROPOSAL_ORDERS;
 }
 
-bool proposal_read_orders(struct entry *e, struct standing_orders *ret_orders)
+bool proposal_read_orders(struct entry *e, struct orders *ret_orders)
 {
     struct proposal p;
     return peek_header(e).kind == PROPOSAL_ORDERS && proposal_decode(entry_payload(e), entry_len(e), &p) == 0 &&
@@ -301,9 +303,9 @@ enum proposal_result proposal_accept(struct entry *e, const struct block_id *hea
 {
     int rc = proposal_decode(entry_payload(e), entry_len(e), p);
     if (rc != 0)
-        return rc == OC_EVERSION ? PROPOSAL_LATER : PROPOSAL_INVALID;
+        return rc == OC_EVERSION ? PROPOSAL_TOO_NEW : PROPOSAL_INVALID;
     if (p->kind == PROPOSAL_ORDERS)
-        return PROPOSAL_BESIDE;
+        return PROPOSAL_ORDERS_ONLY;
     if (p->expected_valid != (head != NULL) || (head != NULL && !block_id_equal(head, &p->expected)))
         return PROPOSAL_REFUSED;
     /* The leader has checked the parent of a replacement. Members must not: each has its own setting for how many

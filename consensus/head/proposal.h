@@ -18,17 +18,17 @@
 
 #define PROPOSAL_MAGIC 0x50434f31u
 #define PROPOSAL_VERSION 2
-#define PROPOSAL_VERSION_PLAIN 1 /* below level 5, and for orders */
+#define PROPOSAL_VERSION_WITHOUT_MARKS 1 /* below level 5, and for orders */
 #define PROPOSAL_HEADER_BYTES 128
 
 enum proposal_kind {
-    PROPOSAL_EXTEND = 1, /* on top of the expected head, or the very first */
-    PROPOSAL_REPLACE,    /* drop all blocks from this height on, then add this one */
-    PROPOSAL_ADOPT,      /* drop all blocks, then make this one the head; may have no record */
-    PROPOSAL_REWIND,     /* drop all blocks above this one, for the reason given; has no record */
-    PROPOSAL_MOVE,       /* the same with evidence. The block may also be above the head */
-    PROPOSAL_NAME_CHAIN, /* says which chain this is, and leaves the head alone */
-    PROPOSAL_ORDERS,     /* has the standing orders; names no block and expects none */
+    PROPOSAL_EXTEND = 1,   /* on top of the expected head, or the very first */
+    PROPOSAL_REPLACE,      /* drop all blocks from this height on, then add this one */
+    PROPOSAL_ADOPT,        /* drop all blocks, then make this one the head; may have no record */
+    PROPOSAL_REWIND,       /* drop all blocks above this one, for the reason given; has no record */
+    PROPOSAL_MOVE,         /* the same with evidence. The block may also be above the head */
+    PROPOSAL_SET_CHAIN_ID, /* says which chain this is, and leaves the head alone */
+    PROPOSAL_ORDERS,       /* has the standing orders; names no block and expects none */
 };
 
 /* The level that all members must have before this kind is proposed (see level.h). */
@@ -60,7 +60,7 @@ struct entry *proposal_entry_new(size_t record_len);
 /* The same for a kind of proposal without a record. */
 struct entry *proposal_entry_new_bare(enum proposal_kind kind);
 /* The same for PROPOSAL_ORDERS. */
-struct entry *proposal_entry_new_orders(const struct standing_orders *orders);
+struct entry *proposal_entry_new_orders(const struct orders *orders);
 uint8_t *proposal_entry_record(struct entry *e);
 size_t proposal_entry_record_len(const struct entry *e);
 /* Writes all but the record. */
@@ -76,19 +76,19 @@ int proposal_check(const uint8_t *data, size_t len);
 /* The level that this entry belongs to, by its headers alone; 1 if it is no proposal of this release. */
 unsigned proposal_entry_level(struct entry *e);
 /* Whether it is a proposal about the head, or may be one. */
-bool proposal_entry_is_of_chain(struct entry *e);
+bool proposal_entry_may_change_head(struct entry *e);
 /* Returns false if the entry has something else. */
-bool proposal_read_orders(struct entry *e, struct standing_orders *ret_orders);
+bool proposal_read_orders(struct entry *e, struct orders *ret_orders);
 
 /* Whether these bytes are a proposal that only a later release understands. If so, ret_text names its version. */
 bool proposal_is_too_new(const uint8_t *data, size_t len, char ret_text[TEXT_SIZE]);
 
 enum proposal_result {
-    PROPOSAL_ACCEPTED, /* the head is now this block */
-    PROPOSAL_REFUSED,  /* the head is not the expected one: nothing changes */
-    PROPOSAL_BESIDE,   /* valid, but not about the head */
-    PROPOSAL_INVALID,  /* not a proposal of any version: nothing changes on any member */
-    PROPOSAL_LATER,    /* from a later version: this member cannot apply it, but others may */
+    PROPOSAL_ACCEPTED,    /* the head is now this block */
+    PROPOSAL_REFUSED,     /* the head is not the expected one: nothing changes */
+    PROPOSAL_ORDERS_ONLY, /* valid, but not about the head */
+    PROPOSAL_INVALID,     /* not a proposal of any version: nothing changes on any member */
+    PROPOSAL_TOO_NEW,     /* from a later version: this member cannot apply it, but others may */
 };
 
 /* What an entry does to a chain that ends in `head` (NULL: no head yet). It depends on nothing else, so all members

@@ -6,7 +6,7 @@
  * past. Only a recent round trip shows that no such backlog is left. */
 static uint64_t estimate_ms(const struct voter_clock *v)
 {
-    const bool is_current = v->age_ms <= LIMIT_CONTACT_MS && v->round_trip_age_ms <= LIMIT_CONTACT_MS;
+    const bool is_current = v->age_ms <= LIMIT_UNREACHABLE_MS && v->round_trip_age_ms <= LIMIT_UNREACHABLE_MS;
     return is_current && v->wall_ms != 0 && v->wall_ms <= INT64_MAX ? v->wall_ms + v->age_ms : 0;
 }
 
@@ -18,10 +18,10 @@ uint64_t quorum_clock_find_ms(const struct voter_clock *voters, unsigned count)
         unsigned agreeing = 0;
         for (unsigned j = 0; j < count; j++) {
             const uint64_t ms = estimate_ms(&voters[j]);
-            agreeing += ms != 0 && ms <= latest_ms && latest_ms - ms <= LIMIT_CLOCK_MS;
+            agreeing += ms != 0 && ms <= latest_ms && latest_ms - ms <= LIMIT_CLOCK_SKEW_MS;
         }
         if (agreeing > count / 2)
-            found_ms = limit_longer(found_ms, latest_ms);
+            found_ms = max_u64(found_ms, latest_ms);
     }
     return found_ms;
 }

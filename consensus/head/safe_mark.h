@@ -10,9 +10,9 @@
 #define SAFE_MARGIN_L1_BLOCKS 32
 
 /* The marks of the record, or what a quorum reports now if that is higher. */
-struct safe_marks safe_marks_find(const struct chain_record *record, const struct member_heads *members);
+struct safe_marks safe_marks_find(const struct block_index *record, const struct member_reports *members);
 /* Lets a proposal carry them, if the cluster's feature level allows it. */
-void safe_marks_attach(const struct chain *chain, const struct member_heads *members, unsigned level,
+void safe_marks_attach(const struct pending_chain *chain, const struct member_reports *members, unsigned level,
                        struct proposal *p);
 
 struct prune_mark {
@@ -24,6 +24,6 @@ struct prune_mark {
     uint64_t claimed;
 };
 
-void prune_mark_update(struct prune_mark *mark, const struct chain_record *record, const struct member_heads *members);
+void prune_mark_update(struct prune_mark *mark, const struct block_index *record, const struct member_reports *members);
 
 #endif

@@ -11,8 +11,8 @@ struct state_machine *state_new(unsigned payloads, size_t bytes)
     struct state_machine *sm = calloc(1, sizeof *sm);
     if (sm == NULL)
         return NULL;
-    sm->record = chain_record_new();
-    if (!window_init(&sm->window, payloads, bytes) || sm->record == NULL) {
+    sm->block_index = block_index_new();
+    if (!window_init(&sm->window, payloads, bytes) || sm->block_index == NULL) {
         state_free(sm);
         return NULL;
     }
@@ -24,12 +24,12 @@ void state_free(struct state_machine *sm)
     if (sm == NULL)
         return;
     window_destroy(&sm->window);
-    chain_record_free(sm->record);
+    block_index_free(sm->block_index);
     entry_unref(sm->orders_entry);
     free(sm);
 }
 
-bool state_take_orders(struct state_machine *sm, struct entry *e)
+bool state_set_orders(struct state_machine *sm, struct entry *e)
 {
     if (!proposal_read_orders(e, &sm->orders))
         return false;
@@ -42,11 +42,11 @@ enum proposal_result state_apply(struct state_machine *sm, uint64_t index, struc
 {
     struct proposal p;
     enum proposal_result result = proposal_accept(e, state_head(sm), &p);
-    if (result == PROPOSAL_BESIDE && state_take_orders(sm, e))
-        chain_record_apply(sm->record, index, &p);
+    if (result == PROPOSAL_ORDERS_ONLY && state_set_orders(sm, e))
+        block_index_apply(sm->block_index, index, &p);
     if (result != PROPOSAL_ACCEPTED)
         return result;
-    chain_record_apply(sm->record, index, &p);
+    block_index_apply(sm->block_index, index, &p);
     while (sm->window.count > 0 && proposal_displaces(&p, state_head(sm)))
         window_drop_newest(&sm->window);
     if (proposal_adds_block(&p, sm->window.count == 0))
@@ -54,12 +54,12 @@ enum proposal_result state_apply(struct state_machine *sm, uint64_t index, struc
     return PROPOSAL_ACCEPTED;
 }
 
-struct chain_record *state_record(const struct state_machine *sm)
+struct block_index *state_block_index(const struct state_machine *sm)
 {
-    return sm->record;
+    return sm->block_index;
 }
 
-const struct standing_orders *state_orders(const struct state_machine *sm)
+const struct orders *state_orders(const struct state_machine *sm)
 {
     return &sm->orders;
 }
@@ -71,13 +71,13 @@ const struct block_id *state_head(const struct state_machine *sm)
 
 bool state_is_consistent(const struct state_machine *sm)
 {
-    const struct block_id *ours = state_head(sm), *indexed = chain_record_head(sm->record);
+    const struct block_id *ours = state_head(sm), *indexed = block_index_head(sm->block_index);
     return ours != NULL && indexed != NULL ? block_id_equal(ours, indexed) : ours == indexed;
 }
 
 bool state_release_oldest(struct state_machine *sm)
 {
-    return chain_record_level(sm->record) >= LEVEL_KEPT_BLOCKS && window_release_oldest(&sm->window);
+    return block_index_level(sm->block_index) >= LEVEL_RETAINED_PAYLOADS && window_release_oldest(&sm->window);
 }
 
 bool state_peek_block(const uint8_t *start, size_t len, struct block_id *ret_block)

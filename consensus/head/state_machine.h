@@ -10,8 +10,8 @@
 
 struct state_machine {
     struct payload_window window;
-    struct chain_record *record;
-    struct standing_orders orders;
+    struct block_index *block_index;
+    struct orders orders;
     struct entry *orders_entry; /* NULL: there was none */
 };
 
@@ -22,12 +22,12 @@ void state_free(struct state_machine *sm); /* accepts NULL */
 /* Applies one COMMAND entry; takes its own reference when it keeps the entry. */
 enum proposal_result state_apply(struct state_machine *sm, uint64_t index, struct entry *e);
 /* Replaces the halts and drains with those of this entry. Returns false if it has none. */
-bool state_take_orders(struct state_machine *sm, struct entry *e);
+bool state_set_orders(struct state_machine *sm, struct entry *e);
 
 /* Borrowed until the next restore. */
-struct chain_record *state_record(const struct state_machine *sm);
+struct block_index *state_block_index(const struct state_machine *sm);
 /* All zero before the first. Borrowed until the next apply or restore. */
-const struct standing_orders *state_orders(const struct state_machine *sm);
+const struct orders *state_orders(const struct state_machine *sm);
 /* NULL when there is none yet. Borrowed until the next apply or restore. */
 const struct block_id *state_head(const struct state_machine *sm);
 /* Whether the window and the block index have the same head. */

@@ -26,7 +26,7 @@ struct head {
     uint32_t crc; /* of all items; the seed is their count */
 };
 _Static_assert(sizeof(struct head_item) == 16 && sizeof(struct head) == 16, "layout of the head");
-_Static_assert(WINDOW_PAYLOADS_MAX + 2 < SNAPSHOT_PARTS_MAX && WINDOW_PAYLOADS_MAX <= RECORD_BLOCKS_MIN &&
+_Static_assert(WINDOW_PAYLOADS_MAX + 2 < SNAPSHOT_PARTS_MAX && WINDOW_PAYLOADS_MAX <= BLOCK_INDEX_BLOCKS_MIN &&
                    WINDOW_BYTES_MAX + ENTRY_PAYLOAD_MAX_BYTES + sizeof(struct head) +
                            (size_t)WINDOW_PAYLOADS_MAX * (sizeof(struct head_item) + PROPOSAL_HEADER_BYTES) <=
                        SNAPSHOT_MAX_BYTES,
@@ -36,7 +36,7 @@ _Static_assert(WINDOW_PAYLOADS_MAX + 2 < SNAPSHOT_PARTS_MAX && WINDOW_PAYLOADS_M
 static unsigned first_recorded(const struct state_machine *sm)
 {
     unsigned first = sm->window.count;
-    while (first > 0 && chain_record_has(sm->record, &window_at(&sm->window, first - 1)->block))
+    while (first > 0 && block_index_has(sm->block_index, &window_at(&sm->window, first - 1)->block))
         first--;
     return first;
 }
@@ -74,12 +74,12 @@ static int add_new_part(struct snapshot *s, struct entry *part)
 
 int state_snapshot_save(const struct state_machine *sm, struct snapshot *s)
 {
-    bool has_record = chain_record_level(sm->record) >= LEVEL_KEPT_BLOCKS;
+    bool has_record = block_index_level(sm->block_index) >= LEVEL_RETAINED_PAYLOADS;
     unsigned first = has_record ? first_recorded(sm) : 0;
-    uint16_t version = has_record ? (uint16_t)chain_record_level(sm->record) : STATE_SNAPSHOT_VERSION_PLAIN;
+    uint16_t version = has_record ? (uint16_t)block_index_level(sm->block_index) : STATE_SNAPSHOT_VERSION_WITHOUT_INDEX;
     int rc = add_new_part(s, make_head(sm, first, version));
     if (rc == 0 && has_record)
-        rc = add_new_part(s, chain_record_save(sm->record));
+        rc = add_new_part(s, block_index_save(sm->block_index));
     if (rc == 0 && sm->orders_entry != NULL)
         rc = snapshot_add_part(s, sm->orders_entry);
     for (unsigned i = first > sm->window.released ? first : sm->window.released; i < sm->window.count && rc == 0; i++)
@@ -100,14 +100,14 @@ static unsigned version_of(struct entry *part)
 unsigned state_snapshot_level(const struct snapshot *s)
 {
     unsigned version = s->part_count > 0 ? version_of(s->parts[0]) : 0;
-    return version < LEVEL_KEPT_BLOCKS ? LEVEL_COMMON : (unsigned)limit_shorter(version, STATE_SNAPSHOT_VERSION);
+    return version < LEVEL_RETAINED_PAYLOADS ? LEVEL_COMMON : (unsigned)min_u64(version, STATE_SNAPSHOT_VERSION);
 }
 
 /* How many parts come before those of the items. */
 static unsigned count_leading_parts(const struct snapshot *s)
 {
     unsigned level = state_snapshot_level(s);
-    return 1u + (level >= LEVEL_KEPT_BLOCKS) + (level >= LEVEL_ORDERS);
+    return 1u + (level >= LEVEL_RETAINED_PAYLOADS) + (level >= LEVEL_ORDERS);
 }
 
 /* Checks the head against the parts. Returns the number of items or a negative code. */
@@ -120,12 +120,12 @@ static int check_head(const struct snapshot *s)
     memcpy(&head, entry_payload(s->parts[0]), sizeof head);
     if (head.zero != 0)
         return OC_ECORRUPT;
-    if (version > STATE_SNAPSHOT_VERSION || version < STATE_SNAPSHOT_VERSION_PLAIN)
+    if (version > STATE_SNAPSHOT_VERSION || version < STATE_SNAPSHOT_VERSION_WITHOUT_INDEX)
         return OC_EVERSION;
     uint32_t count = le32toh(head.count);
     size_t bytes = count * sizeof(struct head_item);
     const unsigned leading = count_leading_parts(s);
-    bool has_its_parts = version == STATE_SNAPSHOT_VERSION_PLAIN
+    bool has_its_parts = version == STATE_SNAPSHOT_VERSION_WITHOUT_INDEX
                              ? count == s->part_count - leading
                              : s->part_count >= leading && s->part_count - leading <= count;
     if (count > WINDOW_PAYLOADS_MAX || !has_its_parts || entry_len(s->parts[0]) != sizeof head + bytes ||
@@ -166,7 +166,7 @@ static int restore_plain(struct state_machine *sm, const struct snapshot *s, uns
         int rc = decode_part(sm, &item, s->parts[i + 1], &p);
         if (rc != 0)
             return rc;
-        chain_record_apply(sm->record, item.index, &p);
+        block_index_apply(sm->block_index, item.index, &p);
         window_push(&sm->window, item.index, &p, s->parts[i + 1]);
     }
     return 0;
@@ -174,26 +174,26 @@ static int restore_plain(struct state_machine *sm, const struct snapshot *s, uns
 
 static int restore_with_record(struct state_machine *sm, const struct snapshot *s, unsigned count)
 {
-    struct chain_record *record;
-    int rc = chain_record_load(s->parts[1], &record);
+    struct block_index *record;
+    int rc = block_index_load(s->parts[1], &record);
     if (rc != 0)
         return rc;
-    chain_record_free(sm->record);
-    sm->record = record;
-    const struct block_id *head = chain_record_head(record);
+    block_index_free(sm->block_index);
+    sm->block_index = record;
+    const struct block_id *head = block_index_head(record);
     const bool has_orders = state_snapshot_level(s) >= LEVEL_ORDERS;
-    if (chain_record_level(record) != state_snapshot_level(s) || (has_orders && !state_take_orders(sm, s->parts[2])))
+    if (block_index_level(record) != state_snapshot_level(s) || (has_orders && !state_set_orders(sm, s->parts[2])))
         return OC_ECORRUPT;
     if (head == NULL) /* orders may come before the first block */
         return has_orders && count == 0 ? 0 : OC_ECORRUPT;
-    if (count == 0 || head->number - chain_record_first(record) < count - 1)
+    if (count == 0 || head->number - block_index_first(record) < count - 1)
         return OC_ECORRUPT;
     for (unsigned i = 0; i < count; i++) {
         struct head_item item = item_of(s, i);
         struct entry *e =
             count - i <= s->part_count - count_leading_parts(s) ? s->parts[s->part_count - (count - i)] : NULL;
         struct block_id block = {.number = head->number - (count - 1 - i)};
-        memcpy(block.hash, chain_record_hash(record, block.number), HASH_SIZE);
+        memcpy(block.hash, block_index_hash(record, block.number), HASH_SIZE);
         struct proposal p = {.block = block, .record_len = item.bytes - PROPOSAL_HEADER_BYTES};
         if (item.bytes < PROPOSAL_HEADER_BYTES || item.bytes > ENTRY_PAYLOAD_MAX_BYTES)
             return OC_ECORRUPT;
@@ -213,8 +213,8 @@ int state_snapshot_restore(struct state_machine *sm, const struct snapshot *s)
     struct state_machine *fresh = state_new(sm->window.limit, sm->window.limit_bytes);
     if (fresh == NULL)
         return -ENOMEM;
-    int rc = state_snapshot_level(s) >= LEVEL_KEPT_BLOCKS ? restore_with_record(fresh, s, (unsigned)count)
-                                                          : restore_plain(fresh, s, (unsigned)count);
+    int rc = state_snapshot_level(s) >= LEVEL_RETAINED_PAYLOADS ? restore_with_record(fresh, s, (unsigned)count)
+                                                                : restore_plain(fresh, s, (unsigned)count);
     if (rc == 0) {
         struct state_machine old = *sm;
         *sm = *fresh;

@@ -5,8 +5,8 @@
 #include "consensus/entries/snapshot.h"
 #include "consensus/head/state_machine.h"
 
-#define STATE_SNAPSHOT_VERSION 5       /* from 3 on, a snapshot has the number of its level */
-#define STATE_SNAPSHOT_VERSION_PLAIN 2 /* below level 3: all payloads, and no block index */
+#define STATE_SNAPSHOT_VERSION 5               /* from 3 on, a snapshot has the number of its level */
+#define STATE_SNAPSHOT_VERSION_WITHOUT_INDEX 2 /* below level 3: all payloads, and no block index */
 
 /* Adds the whole state to an empty snapshot, with references to the entries. Returns 0, OC_ERANGE or -ENOMEM. */
 int state_snapshot_save(const struct state_machine *sm, struct snapshot *s);

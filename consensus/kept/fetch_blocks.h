@@ -10,24 +10,24 @@
 
 struct node;
 
-struct block_fetch {
-    enum { FETCH_RESTING, FETCH_ASKING, FETCH_STORING } state;
+struct payload_fetch {
+    enum { FETCH_IDLE, FETCH_REQUESTING, FETCH_STORING } state;
     uint64_t began_ms, until_ms; /* of the round, and the end of the state */
     uint64_t number;             /* the newest block of the round */
     uint64_t member_id;
-    unsigned turn;       /* which member is asked: so many have not had the block */
-    uint64_t backoff_ms; /* 0: not all members have failed yet */
-    size_t block_bytes;  /* of the last block that came; 0: none yet */
-    unsigned open_count;
-    struct block_id open[FETCH_BLOCKS_MAX];
+    unsigned failed_members; /* which member is asked: so many have not had the block */
+    uint64_t backoff_ms;     /* 0: not all members have failed yet */
+    size_t block_bytes;      /* of the last block that came; 0: none yet */
+    unsigned pending_count;
+    struct block_id pending[FETCH_BLOCKS_MAX];
 };
 
-/* Call it after kept_tick. */
+/* Call it after retained_tick. */
 void fetch_tick(struct node *n, uint64_t now_ms);
 uint64_t fetch_deadline_ms(const struct node *n); /* UINT64_MAX: none */
 /* Takes a member's answer; e is borrowed, or NULL. Returns 0, or why no correct member sends that. */
-int fetch_take_block(struct node *n, uint64_t from_id, uint64_t number, struct entry *e);
-/* Whether this block, which is below kept_first, may be there soon. */
-bool fetch_may_bring(const struct node *n, uint64_t number);
+int fetch_on_payload(struct node *n, uint64_t from_id, uint64_t number, struct entry *e);
+/* Whether this block, which is below retained_first, may be there soon. */
+bool fetch_is_expected(const struct node *n, uint64_t number);
 
 #endif

@@ -2,19 +2,20 @@
 
 #include "consensus/node.h"
 
-static bool has_room_for(const struct block_wishes *w, uint64_t member_id)
+static bool has_room_for(const struct payload_requests *w, uint64_t member_id)
 {
     unsigned own = 0;
     for (unsigned i = 0; i < w->count; i++)
         own += w->list[i].member_id == member_id;
-    return w->count < GIVE_WISHES_MAX && own < FETCH_BLOCKS_MAX;
+    return w->count < PAYLOAD_REQUESTS_MAX && own < FETCH_BLOCKS_MAX;
 }
 
-void give_take_wish(struct node *n, uint64_t from_id, const struct block_id *block)
+void serve_on_request(struct node *n, uint64_t from_id, const struct block_id *block)
 {
-    struct block_wishes *w = &n->wishes;
+    struct payload_requests *w = &n->payload_requests;
     struct entry *e = NULL;
-    if (chain_history_has(state_record(n->state), block) && has_room_for(w, from_id) && kept_read(n, block, &e) == 0) {
+    if (block_index_history_has(state_block_index(n->state), block) && has_room_for(w, from_id) &&
+        retained_read(n, block, &e) == 0) {
         w->list[w->count].member_id = from_id;
         w->list[w->count++].block = *block;
         return;
@@ -23,10 +24,10 @@ void give_take_wish(struct node *n, uint64_t from_id, const struct block_id *blo
     entry_unref(e);
 }
 
-void give_take_read(struct node *n, const struct storage_block *read)
+void serve_on_disk_read(struct node *n, const struct retention_read *read)
 {
-    struct block_wishes *w = &n->wishes;
-    struct entry *e = chain_history_has(state_record(n->state), &read->block) ? read->entry : NULL;
+    struct payload_requests *w = &n->payload_requests;
+    struct entry *e = block_index_history_has(state_block_index(n->state), &read->block) ? read->entry : NULL;
     for (unsigned i = 0; i < w->count; i++)
         if (block_id_equal(&w->list[i].block, &read->block)) {
             peers_send_block(n->peers, w->list[i].member_id, read->block.number, e);

@@ -4,20 +4,20 @@
 
 #include "consensus/disk/keeper.h"
 
-#define GIVE_WISHES_MAX 32
+#define PAYLOAD_REQUESTS_MAX 32
 
 struct node;
 
 /* The questions that wait for the disk, oldest first. */
-struct block_wishes {
+struct payload_requests {
     unsigned count;
     struct {
         uint64_t member_id;
         struct block_id block;
-    } list[GIVE_WISHES_MAX];
+    } list[PAYLOAD_REQUESTS_MAX];
 };
 
-void give_take_wish(struct node *n, uint64_t from_id, const struct block_id *block);
-void give_take_read(struct node *n, const struct storage_block *read);
+void serve_on_request(struct node *n, uint64_t from_id, const struct block_id *block);
+void serve_on_disk_read(struct node *n, const struct retention_read *read);
 
 #endif

@@ -72,7 +72,7 @@ static int copy_file(const struct copy *c, const char *name)
 {
     if (strcmp(name, STORAGE_LOCK_FILE) == 0 || strcmp(name, "lost+found") == 0 || disk_file_is_temporary(name))
         return 0;
-    if (c->is_dry_run && strstr(name, KEPT_SUFFIX) != NULL) /* gigabytes that recovery does not need */
+    if (c->is_dry_run && strstr(name, RETAINED_SUFFIX) != NULL) /* gigabytes that recovery does not need */
         return 0;
     int in = openat(c->from_fd, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK); /* it may be a pipe */
     int out = in < 0 ? -1 : openat(c->partial_fd, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);

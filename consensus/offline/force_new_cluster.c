@@ -110,7 +110,7 @@ static void record_event(const struct force *f)
     r.term = f->log.last_term;
     snprintf(r.subject, sizeof r.subject, "force a new cluster of this server alone");
     snprintf(r.text, sizeof r.text, "(the previous cluster had %u members)", f->members.count);
-    event_file_note(f->dir, &r);
+    event_file_append(f->dir, &r);
 }
 
 static int run(struct force *f, enum offline_mode mode)

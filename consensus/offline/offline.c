@@ -82,9 +82,9 @@ void offline_close(struct offline_storage *s)
 void offline_print_cost(const struct offline_storage *s)
 {
     const struct halt *halt = &state_orders(s->state)->halt;
-    struct discard_case c = {
-        .operation = DISCARD_LOG_TAIL, .record = state_record(s->state), .lost_entries = UINT64_MAX};
-    const struct safe_marks marks = chain_record_marks(c.record);
+    struct discard_input c = {
+        .operation = DISCARD_LOG_TAIL, .block_index = state_block_index(s->state), .lost_entries = UINT64_MAX};
+    const struct safe_marks marks = block_index_marks(c.block_index);
     struct discard_cost cost;
     if (state_head(s->state) != NULL)
         c.head = *state_head(s->state);

@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define HINT_LIVES_MS 5000 /* a server that is not reached calls again within this time */
+#define HINT_LIFETIME_MS 5000 /* a server that is not reached calls again within this time */
 #define IPV4_AT 12
 
 static const struct frame_ip IPV4_PREFIX = {{[10] = 0xff, [11] = 0xff}};
@@ -42,11 +42,11 @@ static void note(struct peers *p, const char *host_port, const struct frame_ip *
 {
     struct address_hint *place = p->hints;
     for (size_t i = 0; i < sizeof p->hints / sizeof *p->hints && strcmp(place->host_port, host_port) != 0; i++)
-        if (p->hints[i].heard_ms < place->heard_ms || strcmp(p->hints[i].host_port, host_port) == 0)
+        if (p->hints[i].received_ms < place->received_ms || strcmp(p->hints[i].host_port, host_port) == 0)
             place = &p->hints[i];
     snprintf(place->host_port, sizeof place->host_port, "%s", host_port);
     place->ip = *ip;
-    place->heard_ms = now_ms;
+    place->received_ms = now_ms;
 }
 
 /* Whoever is dialed learns the cluster's key and the member's token. So the caller needs a certificate, or must know
@@ -57,16 +57,16 @@ void hint_note_caller(const struct conn *c)
     const struct peer *peer = peers_find(p, c->hello.raft_id);
     bool knows_key = memcmp(p->cluster_id, c->hello.cluster_id, CLUSTER_ID_BYTES) == 0;
     if (!c->dialed && (c->tls != NULL || knows_key || !identity_has_cluster(p->cluster_id)))
-        note(p, peer != NULL ? peer->host_port : c->hello.address, &c->ip, c->heard_ms);
+        note(p, peer != NULL ? peer->host_port : c->hello.address, &c->ip, c->received_ms);
 }
 
-void hint_put_reached(const struct peers *p, struct frame_record *record)
+void hint_put_reached(const struct peers *p, struct frame_report *report)
 {
     unsigned count = 0;
     for (const struct peer *peer = p->list; peer != NULL; peer = peer->next)
         if (peer->control.state == DIAL_UP) {
-            record->reached[count].id = peer->id;
-            record->reached[count++].ip = peer->control.conn->ip;
+            report->reached[count].id = peer->id;
+            report->reached[count++].ip = peer->control.conn->ip;
         }
 }
 
@@ -76,12 +76,12 @@ static bool is_tried(const struct frame_ip *ip, const struct sockaddr_storage *t
     return memcmp(ip, &tried_ip, sizeof *ip) == 0;
 }
 
-void hint_note_reached(struct peers *p, const struct frame_record *record, uint64_t now_ms)
+void hint_note_reached(struct peers *p, const struct frame_report *report, uint64_t now_ms)
 {
     for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++) {
-        const struct peer *peer = peers_find(p, record->reached[i].id);
-        if (peer != NULL && !is_tried(&record->reached[i].ip, &peer->control.addr))
-            note(p, peer->host_port, &record->reached[i].ip, now_ms);
+        const struct peer *peer = peers_find(p, report->reached[i].id);
+        if (peer != NULL && !is_tried(&report->reached[i].ip, &peer->control.addr))
+            note(p, peer->host_port, &report->reached[i].ip, now_ms);
     }
 }
 
@@ -97,7 +97,8 @@ bool hint_find(const struct peers *p, const char *host_port, const struct sockad
         return false;
     for (size_t i = 0; i < sizeof p->hints / sizeof *p->hints; i++) {
         const struct address_hint *h = &p->hints[i];
-        if (strcmp(h->host_port, host_port) == 0 && now_ms < h->heard_ms + HINT_LIVES_MS && !is_tried(&h->ip, tried)) {
+        if (strcmp(h->host_port, host_port) == 0 && now_ms < h->received_ms + HINT_LIFETIME_MS &&
+            !is_tried(&h->ip, tried)) {
             make_address(&h->ip, port, ret_addr);
             return true;
         }

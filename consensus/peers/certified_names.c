@@ -26,11 +26,11 @@ void peers_find_names(const struct peers *p, struct member_names *ret)
 
 static bool has_own_name(const struct conn *c, const struct member_names *names, char reason[NAMES_REASON_SIZE])
 {
-    return c->tls == NULL || tls_stream_is_with(c->tls, c->peers->certificates, c->hello.name, names, reason);
+    return c->tls == NULL || tls_stream_check_peer_name(c->tls, c->peers->certificates, c->hello.name, names, reason);
 }
 
 /* `names` include a newcomer. If the members' certificates list its name, adding it would shut them out. */
-static bool leaves_members_in(const struct peers *p, const struct member_names *names, char reason[NAMES_REASON_SIZE])
+static bool keeps_members_valid(const struct peers *p, const struct member_names *names, char reason[NAMES_REASON_SIZE])
 {
     for (const struct peer *peer = p->list; peer != NULL; peer = peer->next)
         if (peer->control.state == DIAL_UP && !has_own_name(peer->control.conn, names, reason))
@@ -54,7 +54,7 @@ bool conn_check_certificate(const struct conn *c, char *text, size_t text_size)
         snprintf(text, text_size, "its certificate is not for server %s", name);
     else if (!has_own_name(c, &names, reason))
         snprintf(text, text_size, "the certificate is %s", reason);
-    else if (member_names_add(&names, name) && !leaves_members_in(p, &names, reason))
+    else if (member_names_add(&names, name) && !keeps_members_valid(p, &names, reason))
         snprintf(text, text_size, "if that server is added, the certificate of a member is %s", reason);
     else
         return true;
@@ -70,7 +70,7 @@ bool peers_check_renewal(const struct peers *p, const struct certificates *certi
     peers_find_names(p, &names);
     for (const struct conn *c = p->conns; c != NULL; c = c->next) {
         if (c->dialed || !c->is_up || c->tls == NULL || identity_find_id(&p->membership, c->hello.raft_id) == NULL ||
-            tls_stream_keeps_names(c->tls, certificates, c->hello.name, &names, reason))
+            tls_stream_check_both_names(c->tls, certificates, c->hello.name, &names, reason))
             continue;
         snprintf(text, text_size,
                  "they would disconnect this member from %s: one certificate is %s. First give every member a "

@@ -24,13 +24,13 @@ static void note_cluster(const struct conn *c)
     const struct frame_hello *h = &c->hello;
     if (!c->dialed && c->purpose == PURPOSE_LOG && identity_has_cluster(h->cluster_id) &&
         !identity_is_same_cluster(p->cluster_id, h->cluster_id))
-        p->wanted_ms = c->heard_ms;
+        p->dialed_by_other_cluster_ms = c->received_ms;
     /* An accepted connection proves nothing. But a server that is alone dials no others, so it must rely on what they
      * claim. */
     if (!identity_has_cluster(p->cluster_id) || !identity_has_cluster(h->cluster_id) ||
         identity_is_same_cluster(p->cluster_id, h->cluster_id) || (!c->dialed && p->membership.count != 1))
         return;
-    p->other_cluster_ms = c->heard_ms;
+    p->other_cluster_ms = c->received_ms;
     p->is_other_cluster_newer = h->membership_index != p->membership.index
                                     ? h->membership_index > p->membership.index
                                     : memcmp(h->cluster_id, p->self.cluster_id, CLUSTER_NAME_BYTES) > 0;
@@ -131,19 +131,19 @@ static void send_hello(struct conn *c)
     struct frame_hello hello = c->peers->self;
     hello.purpose = c->purpose;
     if (c->dialed_peer != NULL)
-        hello.token = c->dialed_peer->token;
+        hello.challenge = c->dialed_peer->challenge;
     else if (!c->is_proven)
         memset(hello.cluster_id + CLUSTER_NAME_BYTES, 0, CLUSTER_ID_BYTES - CLUSTER_NAME_BYTES);
     frame_put_hello(&out, &hello);
     conn_send_small(c, &out);
 }
 
-void conn_greet(struct conn *c)
+void conn_start_hello(struct conn *c)
 {
     c->is_connected = true;
     send_hello(c);
     if (c->dialed_peer != NULL)
-        conn_prove(c);
+        conn_echo_challenges(c);
 }
 
 /* ---- what arrives ---- */
@@ -151,9 +151,9 @@ void conn_greet(struct conn *c)
 bool conn_may_log_refusal(const struct conn *c)
 {
     struct peers *p = c->peers;
-    if (p->refusal_logged_ms && c->heard_ms - p->refusal_logged_ms < REFUSAL_LOG_PERIOD_MS)
+    if (p->refusal_logged_ms && c->received_ms - p->refusal_logged_ms < REFUSAL_LOG_PERIOD_MS)
         return false;
-    p->refusal_logged_ms = c->heard_ms;
+    p->refusal_logged_ms = c->received_ms;
     return true;
 }
 
@@ -229,20 +229,20 @@ static int on_hello(struct conn *c, const struct frame_hello *h)
     }
     conn_enforce_limit(c);
     if (peer != NULL)
-        peer_prove(peer, &h->token);
+        peer_echo_challenge(peer, &h->challenge);
     return 0;
 }
 
-static void on_record(struct conn *c, const struct frame_record *record)
+static void on_status_report(struct conn *c, const struct frame_report *report)
 {
     struct peer *peer = peers_find(c->peers, c->hello.raft_id);
     if (peer == NULL)
         return;
     hint_note_caller(c);
-    hint_note_reached(c->peers, record, c->heard_ms);
-    if (record->valid) {
-        peer->record = *record;
-        peer->record_ms = c->heard_ms;
+    hint_note_reached(c->peers, report, c->received_ms);
+    if (report->valid) {
+        peer->report = *report;
+        peer->report_ms = c->received_ms;
     }
 }
 
@@ -260,18 +260,18 @@ static bool report_progress(const struct peer *peer)
 static void complete_lease_grant(const struct conn *c, struct wire_msg *m)
 {
     if (m->kind == WIRE_APPEND_RESULT && wire_msg_is_lease(m) && m->append_result.grant_ms == 0)
-        m->append_result.grant_ms = limit_silence_ms(c->hello.election_timeout_ms);
+        m->append_result.grant_ms = limit_leader_silence_ms(c->hello.election_timeout_ms);
 }
 
 /* Only members get and give kept blocks. */
-static int on_kept(const struct conn *c, const struct frame *f)
+static int on_retained(const struct conn *c, const struct frame *f)
 {
     const struct peers_events *events = &c->peers->events;
     if (peers_find(c->peers, c->hello.raft_id) == NULL)
         return 0;
     if (f->kind == FRAME_BLOCK)
-        return events->block(events->ctx, c->hello.raft_id, f->block.number, f->kept);
-    events->wanted(events->ctx, c->hello.raft_id, &f->block);
+        return events->block_received(events->ctx, c->hello.raft_id, f->block.number, f->retained);
+    events->block_requested(events->ctx, c->hello.raft_id, &f->block);
     return 0;
 }
 
@@ -292,7 +292,7 @@ static int on_frame(struct conn *c, struct frame *f)
         if (f->kind == FRAME_HELLO && c->hello.raft_id == 0)
             return on_hello(c, &f->hello);
         if (f->kind == FRAME_PROOF && c->hello.raft_id != 0) {
-            if (conn_check_proof(c, &f->token))
+            if (conn_check_proof(c, &f->challenge))
                 begin(c);
             return 0;
         }
@@ -309,16 +309,16 @@ static int on_frame(struct conn *c, struct frame *f)
     if (f->kind == FRAME_HELLO || f->kind == FRAME_REFUSE || c->purpose == PURPOSE_PROBE ||
         is_log_kind != (c->purpose == PURPOSE_LOG))
         return OC_EPROTO;
-    if (conn_is_stranger(c)) {
+    if (conn_is_non_member(c)) {
         conn_check_added_elsewhere(c, f->kind);
         return OC_EUNKNOWN;
     }
-    if (f->kind == FRAME_RECORD) {
-        on_record(c, &f->record);
+    if (f->kind == FRAME_STATUS_REPORT) {
+        on_status_report(c, &f->report);
     } else if (f->kind == FRAME_PROGRESS) {
         (void)report_progress(peers_find(p, c->hello.raft_id));
-    } else if (f->kind == FRAME_WANT || f->kind == FRAME_BLOCK) {
-        return on_kept(c, f);
+    } else if (f->kind == FRAME_BLOCK_REQUEST || f->kind == FRAME_BLOCK) {
+        return on_retained(c, f);
     } else if (f->kind == FRAME_CALL) {
         return on_call(c, &f->call);
     } else {
@@ -337,32 +337,32 @@ static void note_progress(struct conn *c)
 {
     struct frame_out out = {.payload_len = 0};
     struct peer *peer = peers_find(c->peers, c->hello.raft_id);
-    if (c->heard_ms - c->progress_ms < PROGRESS_PERIOD_MS)
+    if (c->received_ms - c->progress_ms < PROGRESS_PERIOD_MS)
         return;
-    c->progress_ms = c->heard_ms;
+    c->progress_ms = c->received_ms;
     if (report_progress(peer)) {
         frame_put_progress(&out);
         conn_send_small(peer->control.conn, &out);
     }
 }
 
-int conn_take_bytes(struct conn *c, size_t n)
+int conn_process_bytes(struct conn *c, size_t n)
 {
     struct frame f = {.kind = 0};
     struct peer *peer = c->is_up ? peers_find(c->peers, c->hello.raft_id) : NULL;
-    c->heard_ms = clock_mono_ms();
+    c->received_ms = clock_mono_ms();
     if (peer != NULL)
-        peer->heard_ms = c->heard_ms;
+        peer->received_ms = c->received_ms;
     int rc = frame_receiver_advance(c->receiver, n, &f);
-    if (rc == 0 && frame_receiver_held_bytes(c->receiver) > 0) {
-        rc = conn_check_held(c);
+    if (rc == 0 && frame_receiver_buffered_bytes(c->receiver) > 0) {
+        rc = conn_limit_buffered(c);
         if (rc == 0)
             note_progress(c);
     }
     if (rc > 0) {
         rc = on_frame(c, &f);
         wire_msg_clear(&f.msg);
-        entry_unref(f.kept);
+        entry_unref(f.retained);
     }
     if (rc >= 0 || c->is_closed || !conn_may_log_refusal(c))
         return rc;
@@ -385,12 +385,12 @@ struct conn *conn_new(struct peers *p, bool dialed)
         free(c);
         return NULL;
     }
-    frame_receiver_limit(receiver, FRAMES_GREETING);
+    frame_receiver_limit(receiver, FRAMES_HELLO);
     c->tcp.data = c;
     c->receiver = receiver;
     c->peers = p;
     c->dialed = dialed;
-    c->opened_ms = c->heard_ms = clock_mono_ms();
+    c->opened_ms = c->received_ms = clock_mono_ms();
     c->next = p->conns;
     p->conns = c;
     return c;

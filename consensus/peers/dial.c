@@ -154,7 +154,7 @@ static void on_up(struct conn *c)
     memcpy(d->peer->version, c->hello.version, sizeof d->peer->version);
     d->peer->proposal_level = c->hello.proposal_level;
     warn_if_timeouts_differ(d->peer, &c->hello);
-    d->peer->heard_ms = c->heard_ms;
+    d->peer->received_ms = c->received_ms;
     bool is_restarted = d->nonce && d->nonce != c->hello.process_nonce;
     d->nonce = c->hello.process_nonce;
     if (d->purpose == PURPOSE_CONTROL)
@@ -243,7 +243,7 @@ void dialer_renew(struct dialer *d)
 static bool is_overdue(const struct dialer *d, uint64_t now_ms)
 {
     struct sockaddr_storage unused;
-    return now_ms >= d->deadline_ms || (!d->conn->has_tcp && now_ms >= d->conn->opened_ms + HINT_PATIENCE_MS &&
+    return now_ms >= d->deadline_ms || (!d->conn->has_tcp && now_ms >= d->conn->opened_ms + HINT_CONNECT_TIMEOUT_MS &&
                                         (d->hint.ss_family != AF_UNSPEC || find_hint(d, &unused)));
 }
 

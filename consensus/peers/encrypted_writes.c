@@ -8,7 +8,7 @@
 
 #define PIECE_BYTES ((size_t)128 << 10)
 /* After so many bytes, other connections get their turn. */
-#define TURN_BYTES ((size_t)1 << 20)
+#define YIELD_AFTER_BYTES ((size_t)1 << 20)
 
 struct unencrypted {
     struct unencrypted *next;
@@ -29,7 +29,7 @@ struct leftover {
 static void encrypt(struct conn *c);
 
 /* Makes the next read fail, which ends the connection: TLS cannot leave out a part. */
-static void break_off(struct conn *c)
+static void shut_down_socket(struct conn *c)
 {
     uv_os_fd_t fd;
     if (uv_fileno((uv_handle_t *)&c->tcp, &fd) == 0)
@@ -48,12 +48,12 @@ static void on_written(uv_write_t *req, int status)
 }
 
 /* Sends the output of TLS. Returns whether all of it is sent. Otherwise on_written continues. */
-static bool send_output(struct conn *c, bool is_turn_over)
+static bool send_output(struct conn *c, bool must_yield)
 {
     size_t len;
     const uint8_t *at = tls_stream_output(c->tls, &len);
     uv_buf_t buf = {.base = (char *)(uintptr_t)at, .len = len};
-    int n = len == 0 || is_turn_over ? 0 : uv_try_write((uv_stream_t *)&c->tcp, &buf, 1);
+    int n = len == 0 || must_yield ? 0 : uv_try_write((uv_stream_t *)&c->tcp, &buf, 1);
     size_t sent = n > 0 ? (size_t)n : 0;
     if (sent < len) {
         struct leftover *left = malloc(sizeof *left + len - sent);
@@ -62,7 +62,7 @@ static bool send_output(struct conn *c, bool is_turn_over)
             memcpy(left->bytes, at + sent, len - sent);
         if (left == NULL || uv_write(&left->write, (uv_stream_t *)&c->tcp, &buf, 1, on_written) != 0) {
             free(left);
-            break_off(c);
+            shut_down_socket(c);
         }
     }
     tls_stream_clear_output(c->tls);
@@ -97,18 +97,18 @@ static int encrypt_piece(struct conn *c, size_t *ret_bytes)
 
 static void encrypt(struct conn *c)
 {
-    size_t turn_bytes = 0, bytes;
+    size_t encrypted_bytes = 0, bytes;
     if (c->is_encrypting)
         return;
     c->is_encrypting = true;              /* release() may write more */
     bool is_sent = send_output(c, false); /* of TLS itself, while the socket was full */
     while (is_sent && c->unencrypted != NULL && !c->is_closed) {
         if (encrypt_piece(c, &bytes) != 0) {
-            break_off(c);
+            shut_down_socket(c);
             return;
         }
-        turn_bytes += bytes;
-        is_sent = send_output(c, turn_bytes > TURN_BYTES);
+        encrypted_bytes += bytes;
+        is_sent = send_output(c, encrypted_bytes > YIELD_AFTER_BYTES);
         if (c->unencrypted->payload_len == 0)
             forget_first(c);
     }

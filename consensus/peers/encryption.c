@@ -42,14 +42,14 @@ int conn_choose_tls(struct conn *c, const uint8_t *at, size_t n)
     if (*at == TLS_FIRST_BYTE) {
         int rc = conn_start_tls(c);
         memcpy(p->tls_bytes, at, n);
-        return rc == 0 ? conn_take_encrypted(c, n) : rc;
+        return rc == 0 ? conn_process_encrypted(c, n) : rc;
     }
     if (p->certificates != NULL && !p->allows_plain) {
         frame_put_refuse(&out, NO_TLS_TEXT);
         conn_send_small(c, &out);
         return refuse_connection(c, OC_ENOTLS, "it does not use TLS");
     }
-    return conn_take_bytes(c, n);
+    return conn_process_bytes(c, n);
 }
 
 /* Tells the side that dialed why there is no connection. Returns 0 if the connection is closed by then. */
@@ -62,27 +62,27 @@ static int fail(struct conn *c)
     return 0;
 }
 
-int conn_take_encrypted(struct conn *c, size_t n)
+int conn_process_encrypted(struct conn *c, size_t n)
 {
     bool was_ready = tls_stream_is_ready(c->tls);
-    tls_stream_put(c->tls, c->peers->tls_bytes, n);
+    tls_stream_set_input(c->tls, c->peers->tls_bytes, n);
     for (;;) {
-        size_t room;
-        uint8_t *buf = frame_receiver_buffer(c->receiver, &room);
-        int got = tls_stream_read(c->tls, buf, room);
+        size_t capacity;
+        uint8_t *buf = frame_receiver_buffer(c->receiver, &capacity);
+        int got = tls_stream_read(c->tls, buf, capacity);
         if (got < 0)
             return fail(c);
         if (!was_ready && tls_stream_is_ready(c->tls)) {
             was_ready = true;
             conn_flush_encrypted(c);
             if (c->dialed)
-                conn_greet(c);
+                conn_start_hello(c);
             else
                 conn_enforce_limit(c);
         }
         if (got == 0)
             break;
-        int rc = conn_take_bytes(c, (size_t)got);
+        int rc = conn_process_bytes(c, (size_t)got);
         if (rc < 0 || c->is_closed)
             return rc;
     }

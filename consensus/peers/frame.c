@@ -84,7 +84,7 @@ static void header_fields(struct layout *l, struct frame_fields *f)
     u32(l, &f->header_crc);
 }
 
-static void token_fields(struct layout *l, struct frame_token *t)
+static void challenge_fields(struct layout *l, struct frame_challenge *t)
 {
     u64(l, &t->half[0]);
     u64(l, &t->half[1]);
@@ -112,7 +112,7 @@ static void formation_fields(struct layout *l, struct frame_formation *f)
     u64(l, &f->height);
 }
 
-static void reached_fields(struct layout *l, struct frame_record *r)
+static void reached_fields(struct layout *l, struct frame_report *r)
 {
     for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++) {
         u64(l, &r->reached[i].id);
@@ -120,30 +120,30 @@ static void reached_fields(struct layout *l, struct frame_record *r)
     }
 }
 
-static void record_fields(struct layout *l, uint32_t *valid, struct frame_record *r)
+static void report_fields(struct layout *l, uint32_t *valid, struct frame_report *r)
 {
     u32(l, valid);
     u32(l, &r->age_ms);
-    u32(l, &r->record.reason);
-    u32(l, &r->record.paused);
-    u32(l, &r->record.sequencing);
-    u32(l, &r->record.health_unknown);
-    u64(l, &r->record.unsafe_head.number);
-    bytes(l, r->record.unsafe_head.hash, HASH_SIZE);
-    u64(l, &r->record.wall_ms);
+    u32(l, &r->report.reason);
+    u32(l, &r->report.paused);
+    u32(l, &r->report.sequencing);
+    u32(l, &r->report.health_unknown);
+    u64(l, &r->report.unsafe_head.number);
+    bytes(l, r->report.unsafe_head.hash, HASH_SIZE);
+    u64(l, &r->report.wall_ms);
 }
 
 /* Older versions do not send these. */
-static void record_origin_fields(struct layout *l, struct msg_self_record *r)
+static void report_origin_fields(struct layout *l, struct msg_status_report *r)
 {
     u64(l, &r->unsafe_origin.number);
     bytes(l, r->unsafe_origin.hash, HASH_SIZE);
     u64(l, &r->safe_head.number);
     bytes(l, r->safe_head.hash, HASH_SIZE);
-    u64(l, &r->went_back.number);
-    bytes(l, r->went_back.hash, HASH_SIZE);
-    u64(l, &r->went_back_from.number);
-    bytes(l, r->went_back_from.hash, HASH_SIZE);
+    u64(l, &r->rewound_to.number);
+    bytes(l, r->rewound_to.hash, HASH_SIZE);
+    u64(l, &r->rewound_from.number);
+    bytes(l, r->rewound_from.hash, HASH_SIZE);
 }
 
 static void block_fields(struct layout *l, struct block_id *b)
@@ -157,8 +157,8 @@ static void l1_view_fields(struct layout *l, struct l1_view *v)
     block_fields(l, &v->head);
     bytes(l, v->parent_hash, HASH_SIZE);
     block_fields(l, &v->confirmed);
-    block_fields(l, &v->lost);
-    bytes(l, v->instead, HASH_SIZE);
+    block_fields(l, &v->replaced);
+    bytes(l, v->replacement_hash, HASH_SIZE);
 }
 
 static void facts_fields(struct layout *l, struct chain_facts *f)
@@ -171,29 +171,29 @@ static void facts_fields(struct layout *l, struct chain_facts *f)
     block_fields(l, &f->ancestor);
     block_fields(l, &f->invalid);
     l1_view_fields(l, &f->node_l1);
-    u64(l, &f->l1_broke_at);
+    u64(l, &f->l1_reorg_number);
     u64(l, &f->endpoint_state);
     u64(l, &f->endpoint_id);
     l1_view_fields(l, &f->endpoint);
 }
 
-static void fitness_fields(struct layout *l, struct msg_self_record *r)
+static void rank_inputs_fields(struct layout *l, struct msg_status_report *r)
 {
-    u32(l, &r->fitness.ability);
-    u32(l, &r->fitness.failures);
-    u32(l, &r->fitness.failing);
-    u32(l, &r->fitness.is_behind);
-    u64(l, &r->fitness.l1_timestamp);
+    u32(l, &r->rank_inputs.eligibility);
+    u32(l, &r->rank_inputs.failures);
+    u32(l, &r->rank_inputs.failing);
+    u32(l, &r->rank_inputs.is_behind);
+    u64(l, &r->rank_inputs.l1_timestamp);
     u64(l, &r->disk_ms);
 }
 
-static void pause_fields(struct layout *l, struct msg_self_record *r)
+static void pause_fields(struct layout *l, struct msg_status_report *r)
 {
-    u64(l, &r->pause_word);
-    u64(l, &r->lifts_halt);
+    u64(l, &r->pause_state);
+    u64(l, &r->resumed_halt_serial);
 }
 
-static void recovery_fields(struct layout *l, struct msg_self_record *r)
+static void recovery_fields(struct layout *l, struct msg_status_report *r)
 {
     block_fields(l, &r->derivation.local_safe);
     u64(l, &r->derivation.current_l1);
@@ -271,7 +271,7 @@ static void msg_fields(bool is_writing, struct frame_fields *f, struct wire_msg 
         FIELD(c, install.conf_index);
         break;
     case WIRE_TIMEOUT_NOW:
-        FLAG(FLAG_ASKED, timeout_now.asked);
+        FLAG(FLAG_BY_OPERATOR, timeout_now.by_operator);
         FIELD(a, timeout_now.last_log_index);
         FIELD(b, timeout_now.last_log_term);
         break;
@@ -359,7 +359,7 @@ void frame_put_hello(struct frame_out *out, const struct frame_hello *hello)
     struct layout l = {out->small, true};
     struct frame_hello h = *hello;
     hello_fields(&l, &h);
-    token_fields(&l, &h.token);
+    challenge_fields(&l, &h.challenge);
     formation_fields(&l, &h.formation);
     u32(&l, &h.features);
     finish_small(out, (struct frame_fields){.kind = FRAME_HELLO}, &l);
@@ -374,23 +374,23 @@ void frame_put_refuse(struct frame_out *out, const char *reason)
     finish_small(out, (struct frame_fields){.kind = FRAME_REFUSE}, &l);
 }
 
-void frame_put_record(struct frame_out *out, const struct frame_record *record)
+void frame_put_report(struct frame_out *out, const struct frame_report *report)
 {
     struct layout l = {out->small, true};
-    struct frame_record r = *record;
+    struct frame_report r = *report;
     uint32_t valid = r.valid;
-    record_fields(&l, &valid, &r);
-    record_origin_fields(&l, &r.record);
+    report_fields(&l, &valid, &r);
+    report_origin_fields(&l, &r.report);
     reached_fields(&l, &r);
-    u64(&l, &r.record.priority);
-    block_fields(&l, &r.record.acknowledged);
-    facts_fields(&l, &r.record.facts);
-    fitness_fields(&l, &r.record);
-    pause_fields(&l, &r.record);
-    recovery_fields(&l, &r.record);
-    failover_fields(&l, &r.record.failover);
-    endpoint_fields(&l, &r.record.endpoint);
-    finish_small(out, (struct frame_fields){.kind = FRAME_RECORD}, &l);
+    u64(&l, &r.report.priority);
+    block_fields(&l, &r.report.acknowledged);
+    facts_fields(&l, &r.report.facts);
+    rank_inputs_fields(&l, &r.report);
+    pause_fields(&l, &r.report);
+    recovery_fields(&l, &r.report);
+    failover_fields(&l, &r.report.failover);
+    endpoint_fields(&l, &r.report.endpoint);
+    finish_small(out, (struct frame_fields){.kind = FRAME_STATUS_REPORT}, &l);
 }
 
 void frame_put_progress(struct frame_out *out)
@@ -398,20 +398,20 @@ void frame_put_progress(struct frame_out *out)
     finish(out, (struct frame_fields){.kind = FRAME_PROGRESS}, NULL, 0, 0);
 }
 
-void frame_put_proof(struct frame_out *out, const struct frame_token *token)
+void frame_put_proof(struct frame_out *out, const struct frame_challenge *challenge)
 {
     struct layout l = {out->small, true};
-    struct frame_token t = *token;
-    token_fields(&l, &t);
+    struct frame_challenge t = *challenge;
+    challenge_fields(&l, &t);
     finish_small(out, (struct frame_fields){.kind = FRAME_PROOF}, &l);
 }
 
-void frame_put_want(struct frame_out *out, const struct block_id *block)
+void frame_put_block_request(struct frame_out *out, const struct block_id *block)
 {
     struct layout l = {out->small, true};
     struct block_id b = *block;
     bytes(&l, b.hash, HASH_SIZE);
-    finish_small(out, (struct frame_fields){.kind = FRAME_WANT, .a = b.number}, &l);
+    finish_small(out, (struct frame_fields){.kind = FRAME_BLOCK_REQUEST, .a = b.number}, &l);
 }
 
 void frame_put_block(struct frame_out *out, uint64_t number, struct entry *e)
@@ -460,9 +460,9 @@ int frame_get_hello(const uint8_t *data, size_t len, struct frame_hello *ret)
     struct layout l = reader(data);
     memset(ret, 0, sizeof *ret);
     hello_fields(&l, ret);
-    ret->lacks_proof = len < HELLO_MIN_BYTES + TOKEN_BYTES;
+    ret->lacks_proof = len < HELLO_MIN_BYTES + CHALLENGE_BYTES;
     if (!ret->lacks_proof)
-        token_fields(&l, &ret->token);
+        challenge_fields(&l, &ret->challenge);
     if (len >= HELLO_BYTES)
         formation_fields(&l, &ret->formation);
     if (len >= HELLO_BYTES + FEATURES_BYTES)
@@ -475,53 +475,53 @@ int frame_get_hello(const uint8_t *data, size_t len, struct frame_hello *ret)
     return 0;
 }
 
-int frame_get_record(const uint8_t *data, size_t len, struct frame_record *ret)
+int frame_get_report(const uint8_t *data, size_t len, struct frame_report *ret)
 {
     struct layout l = reader(data);
     uint32_t valid = 0;
     memset(ret, 0, sizeof *ret);
-    record_fields(&l, &valid, ret);
-    if (len >= RECORD_BYTES)
-        record_origin_fields(&l, &ret->record);
-    if (len >= RECORD_BYTES + REACHED_BYTES)
+    report_fields(&l, &valid, ret);
+    if (len >= REPORT_BYTES)
+        report_origin_fields(&l, &ret->report);
+    if (len >= REPORT_BYTES + REACHED_BYTES)
         reached_fields(&l, ret);
-    size_t end = RECORD_BYTES + REACHED_BYTES + sizeof ret->record.priority;
+    size_t end = REPORT_BYTES + REACHED_BYTES + sizeof ret->report.priority;
     if (len >= end)
-        u64(&l, &ret->record.priority);
-    end += sizeof ret->record.acknowledged;
+        u64(&l, &ret->report.priority);
+    end += sizeof ret->report.acknowledged;
     if (len >= end)
-        block_fields(&l, &ret->record.acknowledged);
-    end += sizeof ret->record.facts;
+        block_fields(&l, &ret->report.acknowledged);
+    end += sizeof ret->report.facts;
     if (len >= end)
-        facts_fields(&l, &ret->record.facts);
-    end += sizeof ret->record.fitness + sizeof ret->record.disk_ms;
+        facts_fields(&l, &ret->report.facts);
+    end += sizeof ret->report.rank_inputs + sizeof ret->report.disk_ms;
     if (len >= end)
-        fitness_fields(&l, &ret->record);
-    end += sizeof ret->record.pause_word + sizeof ret->record.lifts_halt;
+        rank_inputs_fields(&l, &ret->report);
+    end += sizeof ret->report.pause_state + sizeof ret->report.resumed_halt_serial;
     if (len >= end)
-        pause_fields(&l, &ret->record);
-    end += sizeof ret->record.derivation + sizeof ret->record.retained_from + sizeof ret->record.applied_index +
-           sizeof ret->record.unacknowledged;
+        pause_fields(&l, &ret->report);
+    end += sizeof ret->report.derivation + sizeof ret->report.retained_from + sizeof ret->report.applied_index +
+           sizeof ret->report.unacknowledged;
     if (len >= end)
-        recovery_fields(&l, &ret->record);
-    end += sizeof ret->record.failover;
+        recovery_fields(&l, &ret->report);
+    end += sizeof ret->report.failover;
     if (len >= end)
-        failover_fields(&l, &ret->record.failover);
-    end += sizeof ret->record.endpoint;
+        failover_fields(&l, &ret->report.failover);
+    end += sizeof ret->report.endpoint;
     if (len >= end)
-        endpoint_fields(&l, &ret->record.endpoint);
-    if (ret->record.failover.gossip > GOSSIP_MISSING)
-        ret->record.failover.gossip = GOSSIP_UNKNOWN; /* from a later version */
-    if (ret->record.pause_word >= WORD_COUNT)
-        ret->record.pause_word = WORD_UNTOLD; /* from a later version */
-    if (ret->record.fitness.ability >= ABILITY_COUNT)
-        ret->record.fitness.ability = ABILITY_UNTOLD; /* from a later version */
-    if (ret->record.facts.endpoint_state >= L1_ENDPOINT_COUNT)
-        ret->record.facts.endpoint_state = L1_ENDPOINT_SILENT; /* from a later version */
+        endpoint_fields(&l, &ret->report.endpoint);
+    if (ret->report.failover.gossip > GOSSIP_MISSING)
+        ret->report.failover.gossip = GOSSIP_UNKNOWN; /* from a later version */
+    if (ret->report.pause_state >= PAUSE_STATE_COUNT)
+        ret->report.pause_state = PAUSE_STATE_UNREPORTED; /* from a later version */
+    if (ret->report.rank_inputs.eligibility >= ELIGIBILITY_COUNT)
+        ret->report.rank_inputs.eligibility = ELIGIBILITY_UNREPORTED; /* from a later version */
+    if (ret->report.facts.endpoint_state >= L1_ENDPOINT_COUNT)
+        ret->report.facts.endpoint_state = L1_ENDPOINT_UNREACHABLE; /* from a later version */
     ret->valid = valid == 1;
-    if (ret->record.reason >= READY_REASON_COUNT)
-        ret->record.reason = READY_UNKNOWN; /* from a later version: not ready in any case */
-    return valid > 1 || ret->record.paused > 1 || ret->record.sequencing > 1 || ret->record.health_unknown > 1
+    if (ret->report.reason >= READY_REASON_COUNT)
+        ret->report.reason = READY_UNKNOWN; /* from a later version: not ready in any case */
+    return valid > 1 || ret->report.paused > 1 || ret->report.sequencing > 1 || ret->report.health_unknown > 1
                ? OC_EPROTO
                : 0;
 }
@@ -577,11 +577,11 @@ int frame_get_call(const struct frame_fields *f, const uint8_t *payload, struct 
     return 0;
 }
 
-struct frame_token frame_get_token(const uint8_t *data)
+struct frame_challenge frame_get_challenge(const uint8_t *data)
 {
     struct layout l = reader(data);
-    struct frame_token t = {{0}};
-    token_fields(&l, &t);
+    struct frame_challenge t = {{0}};
+    challenge_fields(&l, &t);
     return t;
 }
 

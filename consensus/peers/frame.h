@@ -35,12 +35,12 @@ enum frame_kind {
     FRAME_CHUNK = 16,
     FRAME_HELLO,
     FRAME_REFUSE,
-    FRAME_RECORD,
-    FRAME_PROGRESS, /* the sender is still receiving a payload from the other side */
-    FRAME_PROOF,    /* the token that the other side sent to this server's address */
-    FRAME_WANT,     /* level 3: asks for a kept block {a: number}; the payload is its hash */
-    FRAME_BLOCK,    /* level 3: the answer {a: number}; the payload is its entry, or empty if the sender lacks it */
-    FRAME_CALL,     /* FEATURE_CALLS: {a: id, b: offset, c: total, e: step, f: failure}; see struct frame_call */
+    FRAME_STATUS_REPORT,
+    FRAME_PROGRESS,      /* the sender is still receiving a payload from the other side */
+    FRAME_PROOF,         /* the token that the other side sent to this server's address */
+    FRAME_BLOCK_REQUEST, /* level 3: asks for a kept block {a: number}; the payload is its hash */
+    FRAME_BLOCK, /* level 3: the answer {a: number}; the payload is its entry, or empty if the sender lacks it */
+    FRAME_CALL,  /* FEATURE_CALLS: {a: id, b: offset, c: total, e: step, f: failure}; see struct frame_call */
 };
 
 /* What a server can do whatever the cluster's level. Unknown bits are ignored. */
@@ -72,7 +72,7 @@ struct frame_call {
 };
 
 /* 128 random bits. All zero: no token. */
-struct frame_token {
+struct frame_challenge {
     uint64_t half[2];
 };
 
@@ -102,9 +102,9 @@ struct frame_hello {
     uint8_t storage_uuid[STORAGE_UUID_BYTES];
     uint8_t cluster_id[CLUSTER_ID_BYTES]; /* all zero: none yet */
     char name[SERVER_ID_SIZE];
-    char address[SERVER_ADDR_SIZE]; /* host:port, as advertised */
-    char version[VERSION_SIZE];     /* of its op-conductor, for people */
-    struct frame_token token;       /* for the server at the dialed address (see prove_address.c) */
+    char address[SERVER_ADDR_SIZE];   /* host:port, as advertised */
+    char version[VERSION_SIZE];       /* of its op-conductor, for people */
+    struct frame_challenge challenge; /* for the server at the dialed address (see prove_address.c) */
     struct frame_formation formation;
     uint32_t features; /* enum frame_feature; 0 from an older version */
     bool lacks_proof;  /* not a field: the hello has ended before the token */
@@ -114,10 +114,10 @@ struct frame_hello {
     "runs release 0.1.0-alpha, which cannot share a cluster with later ones: upgrade it, and keep its storage"
 
 /* A member's self record, sent about five times a second. It also shows that a control connection is alive. */
-struct frame_record {
+struct frame_report {
     bool valid; /* false: its supervisor has not sent one yet */
     uint32_t age_ms;
-    struct msg_self_record record;
+    struct msg_status_report report;
     struct {
         uint64_t id; /* 0: unused */
         struct frame_ip ip;
@@ -147,10 +147,10 @@ struct frame_cursor {
 void frame_put_chunk(struct frame_out *out, const struct snapshot *s, struct frame_cursor *at);
 void frame_put_hello(struct frame_out *out, const struct frame_hello *hello);
 void frame_put_refuse(struct frame_out *out, const char *text);
-void frame_put_record(struct frame_out *out, const struct frame_record *record);
+void frame_put_report(struct frame_out *out, const struct frame_report *report);
 void frame_put_progress(struct frame_out *out);
-void frame_put_proof(struct frame_out *out, const struct frame_token *token);
-void frame_put_want(struct frame_out *out, const struct block_id *block);
+void frame_put_proof(struct frame_out *out, const struct frame_challenge *challenge);
+void frame_put_block_request(struct frame_out *out, const struct block_id *block);
 void frame_put_block(struct frame_out *out, uint64_t number, struct entry *e); /* e may be NULL */
 void frame_put_call(struct frame_out *out, const struct frame_call *call);
 
@@ -161,13 +161,13 @@ struct frame {
     struct wire_msg msg; /* kinds 1 to 6; the receiver owns the entry or snapshot */
     union {
         struct frame_hello hello;
-        struct frame_record record;
-        char text[TEXT_SIZE];     /* of REFUSE */
-        struct frame_token token; /* of PROOF */
-        struct block_id block;    /* of WANT. BLOCK has only the number */
+        struct frame_report report;
+        char text[TEXT_SIZE];             /* of REFUSE */
+        struct frame_challenge challenge; /* of PROOF */
+        struct block_id block;            /* of WANT. BLOCK has only the number */
         struct frame_call call;
     };
-    struct entry *kept; /* of BLOCK, or NULL; the receiver owns it */
+    struct entry *retained; /* of BLOCK, or NULL; the receiver owns it */
 };
 
 /* Puts frames together from a byte stream. Payloads go straight to their final buffer. */
@@ -175,16 +175,16 @@ struct frame_receiver;
 struct frame_receiver *frame_receiver_new(void); /* NULL: out of memory */
 void frame_receiver_free(struct frame_receiver *r);
 /* Sets which frames may come next. Others are refused by their header, before their payload takes memory. */
-enum frame_scope { FRAMES_ALL, FRAMES_GREETING, FRAMES_SMALL };
+enum frame_scope { FRAMES_ALL, FRAMES_HELLO, FRAMES_SMALL };
 void frame_receiver_limit(struct frame_receiver *r, enum frame_scope scope);
 /* Returns where the next bytes go, and how many fit there: never 0. */
-uint8_t *frame_receiver_buffer(struct frame_receiver *r, size_t *ret_room);
+uint8_t *frame_receiver_buffer(struct frame_receiver *r, size_t *ret_capacity);
 /* Processes n bytes that were put there. Returns 1 with a frame, 0 if more bytes are needed, or a negative code, after
  * which the stream is unusable. A snapshot becomes one frame, which is complete with its last chunk. */
 int frame_receiver_advance(struct frame_receiver *r, size_t n, struct frame *ret_frame);
 /* After OC_EVERSION: the protocol version of the other side. */
 unsigned frame_receiver_version(const struct frame_receiver *r);
 /* The memory that an incomplete entry or snapshot takes. */
-size_t frame_receiver_held_bytes(const struct frame_receiver *r);
+size_t frame_receiver_buffered_bytes(const struct frame_receiver *r);
 
 #endif

@@ -17,17 +17,17 @@ struct frame_fields {
 };
 
 enum { AT_VERSION = 4, AT_PAYLOAD_BYTES = 8, AT_PAYLOAD_CRC = 12, AT_HEADER_CRC = 68 };
-enum { FLAG_DISRUPT = 1, FLAG_PRE_VOTE = 2, FLAG_GRANTED = 4, FLAG_ENTRY = 8, FLAG_ASKED = 16 };
+enum { FLAG_DISRUPT = 1, FLAG_PRE_VOTE = 2, FLAG_GRANTED = 4, FLAG_ENTRY = 8, FLAG_BY_OPERATOR = 16 };
 
 /* Encoded sizes of the small payloads. */
 enum {
-    TOKEN_BYTES = 2 * 8,
+    CHALLENGE_BYTES = 2 * 8,
     HELLO_MIN_BYTES = 4 + 4 + 8 + 8 + STORAGE_UUID_BYTES + CLUSTER_ID_BYTES + SERVER_ID_SIZE + SERVER_ADDR_SIZE + 8 +
                       4 + VERSION_SIZE,
-    HELLO_BYTES = HELLO_MIN_BYTES + TOKEN_BYTES + 3 * 8,
+    HELLO_BYTES = HELLO_MIN_BYTES + CHALLENGE_BYTES + 3 * 8,
     FEATURES_BYTES = 4, /* they follow the hello */
-    RECORD_MIN_BYTES = 4 + 4 + 4 * 4 + 8 + HASH_SIZE + 8,
-    RECORD_BYTES = RECORD_MIN_BYTES + 4 * (8 + HASH_SIZE),
+    REPORT_MIN_BYTES = 4 + 4 + 4 * 4 + 8 + HASH_SIZE + 8,
+    REPORT_BYTES = REPORT_MIN_BYTES + 4 * (8 + HASH_SIZE),
     REACHED_BYTES = CLUSTER_SERVERS_MAX * (8 + 16), /* they follow the record */
     MEMBERSHIP_MIN_BYTES = 8 + 4,
     MEMBER_BYTES = 8 + 4 + MEMBER_ADDRESS_SIZE
@@ -38,10 +38,10 @@ _Static_assert(MEMBERSHIP_MIN_BYTES + CLUSTER_SERVERS_MAX * MEMBER_BYTES <= (int
 /* These return 0, or a negative code that ends the stream. The payload must have at least the length of its kind. */
 int frame_get_fields(const uint8_t header[FRAME_HEADER_BYTES], struct frame_fields *ret_fields);
 int frame_get_hello(const uint8_t *data, size_t len, struct frame_hello *ret_hello);
-int frame_get_record(const uint8_t *data, size_t len, struct frame_record *ret_record);
+int frame_get_report(const uint8_t *data, size_t len, struct frame_report *ret_report);
 int frame_get_membership(const uint8_t *data, size_t len, struct membership *ret_membership);
 int frame_get_call(const struct frame_fields *f, const uint8_t *payload, struct frame_call *ret_call);
-struct frame_token frame_get_token(const uint8_t *data);
+struct frame_challenge frame_get_challenge(const uint8_t *data);
 /* The caller adds the entry or snapshot. */
 struct wire_msg frame_get_msg(const struct frame_fields *f);
 

@@ -57,18 +57,18 @@ static uint8_t *payload_end(struct frame_receiver *r)
     return (r->target != NULL ? entry_payload(r->target) + r->target_at : r->small) + r->payload_have;
 }
 
-uint8_t *frame_receiver_buffer(struct frame_receiver *r, size_t *ret_room)
+uint8_t *frame_receiver_buffer(struct frame_receiver *r, size_t *ret_capacity)
 {
     if (!r->in_payload) {
-        *ret_room = FRAME_HEADER_BYTES - r->header_have;
+        *ret_capacity = FRAME_HEADER_BYTES - r->header_have;
         return r->header + r->header_have;
     }
-    size_t room = r->fields.payload_len - r->payload_have;
+    size_t capacity = r->fields.payload_len - r->payload_have;
     if (r->target != NULL) {
-        size_t there = entry_room(r->target, r->target_at + r->payload_have);
-        room = there < room ? there : room;
+        size_t there = entry_writable_bytes(r->target, r->target_at + r->payload_have);
+        capacity = there < capacity ? there : capacity;
     }
-    *ret_room = room;
+    *ret_capacity = capacity;
     return payload_end(r);
 }
 
@@ -77,7 +77,7 @@ unsigned frame_receiver_version(const struct frame_receiver *r)
     return r->header[AT_VERSION];
 }
 
-size_t frame_receiver_held_bytes(const struct frame_receiver *r)
+size_t frame_receiver_buffered_bytes(const struct frame_receiver *r)
 {
     size_t parts = r->snapshot != NULL ? r->snapshot_have + r->snapshot->part_count * (size_t)ENTRY_ALIGN : 0;
     return parts + (r->in_payload && r->target != NULL ? r->payload_have : 0);
@@ -95,15 +95,15 @@ static bool is_allowed(const struct frame_fields *f)
         [WIRE_VOTE_RESULT] = {true, FLAG_GRANTED | FLAG_PRE_VOTE, 0, 0},
         [WIRE_APPEND] = {true, FLAG_ENTRY, 0, ENTRY_PAYLOAD_MAX_BYTES},
         [WIRE_APPEND_RESULT] = {true, 0, 0, 0},
-        [WIRE_TIMEOUT_NOW] = {true, FLAG_ASKED, 0, 0},
+        [WIRE_TIMEOUT_NOW] = {true, FLAG_BY_OPERATOR, 0, 0},
         [FRAME_SNAPSHOT] = {true, 0, MEMBERSHIP_MIN_BYTES, FRAME_SMALL_MAX_BYTES},
         [FRAME_CHUNK] = {true, 0, 1, FRAME_CHUNK_BYTES},
         [FRAME_HELLO] = {true, 0, HELLO_MIN_BYTES, FRAME_SMALL_MAX_BYTES},
         [FRAME_REFUSE] = {true, 0, TEXT_SIZE, TEXT_SIZE},
-        [FRAME_RECORD] = {true, 0, RECORD_MIN_BYTES, FRAME_SMALL_MAX_BYTES},
+        [FRAME_STATUS_REPORT] = {true, 0, REPORT_MIN_BYTES, FRAME_SMALL_MAX_BYTES},
         [FRAME_PROGRESS] = {true, 0, 0, 0},
-        [FRAME_PROOF] = {true, 0, TOKEN_BYTES, TOKEN_BYTES},
-        [FRAME_WANT] = {true, 0, HASH_SIZE, HASH_SIZE},
+        [FRAME_PROOF] = {true, 0, CHALLENGE_BYTES, CHALLENGE_BYTES},
+        [FRAME_BLOCK_REQUEST] = {true, 0, HASH_SIZE, HASH_SIZE},
         [FRAME_BLOCK] = {true, 0, 0, ENTRY_PAYLOAD_MAX_BYTES},
         [FRAME_CALL] = {true, 0, 0, FRAME_SMALL_MAX_BYTES},
     };
@@ -129,7 +129,7 @@ static bool is_in_scope(const struct frame_receiver *r)
 {
     const struct frame_fields *f = &r->fields;
     switch (r->scope) {
-    case FRAMES_GREETING:
+    case FRAMES_HELLO:
         return f->kind == FRAME_HELLO || f->kind == FRAME_REFUSE || f->kind == FRAME_PROOF;
     case FRAMES_SMALL:
         return f->kind != FRAME_SNAPSHOT && f->kind != FRAME_CHUNK && f->kind != FRAME_BLOCK &&
@@ -261,21 +261,21 @@ static int complete(struct frame_receiver *r, struct frame *ret)
         memcpy(ret->text, r->small, TEXT_SIZE);
         rc = memchr(ret->text, '\0', TEXT_SIZE) == NULL ? OC_EPROTO : 0;
         break;
-    case FRAME_RECORD:
-        rc = frame_get_record(r->small, f->payload_len, &ret->record);
+    case FRAME_STATUS_REPORT:
+        rc = frame_get_report(r->small, f->payload_len, &ret->report);
         break;
     case FRAME_PROGRESS:
         break;
     case FRAME_PROOF:
-        ret->token = frame_get_token(r->small);
+        ret->challenge = frame_get_challenge(r->small);
         break;
-    case FRAME_WANT:
+    case FRAME_BLOCK_REQUEST:
         ret->block.number = f->a;
         memcpy(ret->block.hash, r->small, HASH_SIZE);
         break;
     case FRAME_BLOCK:
         ret->block = (struct block_id){.number = f->a};
-        ret->kept = take_entry(r);
+        ret->retained = take_entry(r);
         break;
     case FRAME_CALL:
         rc = frame_get_call(f, r->small, &ret->call);

@@ -9,11 +9,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define RECORD_EARLY_MS 50 /* records may go out this early, which saves a wake-up */
+#define REPORT_EARLY_MS 50 /* records may go out this early, which saves a wake-up */
 /* Payloads that are arriving may take this many times the memory of this node's own window. Strangers get half of
  * it. */
-#define HELD_WINDOWS 4
-#define HELD_MIN_BYTES ((size_t)256 << 20)
+#define BUFFERED_WINDOWS 4
+#define BUFFERED_MIN_BYTES ((size_t)256 << 20)
 #define CALL_QUEUE_MAX_BYTES ((size_t)64 << 10)
 
 struct peer *peers_find(const struct peers *p, uint64_t id)
@@ -24,15 +24,15 @@ struct peer *peers_find(const struct peers *p, uint64_t id)
     return NULL;
 }
 
-static void send_records(struct peers *p, uint64_t now_ms)
+static void send_reports(struct peers *p, uint64_t now_ms)
 {
     struct frame_out out = {.payload_len = 0};
-    struct frame_record record = p->record;
-    record.age_ms = record.valid ? (uint32_t)(now_ms - p->record_ms) : 0;
+    struct frame_report report = p->report;
+    report.age_ms = report.valid ? (uint32_t)(now_ms - p->report_ms) : 0;
     /* If this process was frozen, the supervisor's report has waited in the channel, and age_ms does not show that. */
-    record.record.wall_ms = clock_wall_ms() - record.age_ms;
-    hint_put_reached(p, &record);
-    frame_put_record(&out, &record);
+    report.report.wall_ms = clock_wall_ms() - report.age_ms;
+    hint_put_reached(p, &report);
+    frame_put_report(&out, &report);
     for (struct peer *peer = p->list; peer != NULL; peer = peer->next)
         if (peer->control.state == DIAL_UP)
             conn_send_small(peer->control.conn, &out);
@@ -46,18 +46,18 @@ void peers_tick(struct peers *p, uint64_t now_ms)
         dialer_tick(&peer->control, now_ms);
         dialer_tick(&peer->log, now_ms);
     }
-    if (now_ms + RECORD_EARLY_MS < p->next_record_ms)
+    if (now_ms + REPORT_EARLY_MS < p->next_report_ms)
         return;
     /* An early record does not bring the next one forward: with heartbeats, every one would be early. */
-    p->record_turn_ms = now_ms > p->next_record_ms ? now_ms : p->next_record_ms;
-    p->next_record_ms = p->record_turn_ms + RECORD_REPEAT_MS;
-    send_records(p, now_ms);
-    peers_close_silent(p, now_ms);
+    p->last_report_due_ms = now_ms > p->next_report_ms ? now_ms : p->next_report_ms;
+    p->next_report_ms = p->last_report_due_ms + REPORT_REPEAT_MS;
+    send_reports(p, now_ms);
+    peers_close_idle(p, now_ms);
 }
 
 uint64_t peers_deadline_ms(const struct peers *p)
 {
-    uint64_t deadline = p->next_record_ms;
+    uint64_t deadline = p->next_report_ms;
     for (const struct peer *peer = p->list; peer != NULL; peer = peer->next) {
         uint64_t control = dialer_deadline_ms(&peer->control), log = dialer_deadline_ms(&peer->log);
         deadline = control < deadline ? control : deadline;
@@ -102,7 +102,7 @@ static void add_new(struct peers *p)
             return; /* the next call will try again */
         peer->peers = p;
         peer->id = m->id;
-        if (identity_parse_address(m->address, peer->name, peer->host_port) || !peer_make_token(peer)) {
+        if (identity_parse_address(m->address, peer->name, peer->host_port) || !peer_make_challenge(peer)) {
             free(peer);
             continue;
         }
@@ -148,9 +148,9 @@ struct peers *peers_new(uv_loop_t *loop, const struct frame_hello *self, uint64_
     p->self = *self;
     peers_set_cluster_id(p, self->cluster_id, true);
     p->events = *events;
-    p->held_max_bytes = HELD_WINDOWS * (window_bytes < SNAPSHOT_MAX_BYTES ? window_bytes : SNAPSHOT_MAX_BYTES);
-    if (p->held_max_bytes < HELD_MIN_BYTES)
-        p->held_max_bytes = HELD_MIN_BYTES;
+    p->buffered_max_bytes = BUFFERED_WINDOWS * (window_bytes < SNAPSHOT_MAX_BYTES ? window_bytes : SNAPSHOT_MAX_BYTES);
+    if (p->buffered_max_bytes < BUFFERED_MIN_BYTES)
+        p->buffered_max_bytes = BUFFERED_MIN_BYTES;
     return p;
 }
 
@@ -214,12 +214,12 @@ void peers_send(struct peers *p, uint64_t id, const struct wire_msg *msg)
         }
 }
 
-void peers_want_block(struct peers *p, uint64_t id, const struct block_id *block)
+void peers_request_block(struct peers *p, uint64_t id, const struct block_id *block)
 {
     struct frame_out out = {.payload_len = 0};
     const struct peer *peer = peers_find(p, id);
-    frame_put_want(&out, block);
-    if (peer != NULL && peer->control.state == DIAL_UP && peer->proposal_level >= LEVEL_KEPT_BLOCKS)
+    frame_put_block_request(&out, block);
+    if (peer != NULL && peer->control.state == DIAL_UP && peer->proposal_level >= LEVEL_RETAINED_PAYLOADS)
         conn_send_small(peer->control.conn, &out);
 }
 
@@ -249,31 +249,31 @@ void peers_send_call(struct peers *p, uint64_t id, const struct frame_call *call
         conn_send_small(c, &out);
 }
 
-void peers_set_record(struct peers *p, const struct msg_self_record *record)
+void peers_set_status_report(struct peers *p, const struct msg_status_report *report)
 {
-    bool is_news = !p->record.valid || p->record.record.fitness.ability != record->fitness.ability ||
-                   p->record.record.failover.gossip != record->failover.gossip ||
-                   p->record.record.failover.deadline.timeouts != record->failover.deadline.timeouts ||
-                   memcmp(&p->record.record, record, offsetof(struct msg_self_record, wall_ms)) != 0;
-    p->record.record.wall_ms = record->wall_ms;
-    if (memcmp(&p->record.record, record, sizeof *record) != 0)
-        p->next_record_ms = limit_shorter(p->next_record_ms, p->record_turn_ms + RECORD_PERIOD_MS);
-    p->record.valid = true;
-    p->record.record = *record;
-    p->record_ms = clock_mono_ms();
-    if (is_news)
-        p->next_record_ms = p->record_ms;
+    bool is_urgent = !p->report.valid || p->report.report.rank_inputs.eligibility != report->rank_inputs.eligibility ||
+                     p->report.report.failover.gossip != report->failover.gossip ||
+                     p->report.report.failover.deadline.timeouts != report->failover.deadline.timeouts ||
+                     memcmp(&p->report.report, report, offsetof(struct msg_status_report, wall_ms)) != 0;
+    p->report.report.wall_ms = report->wall_ms;
+    if (memcmp(&p->report.report, report, sizeof *report) != 0)
+        p->next_report_ms = min_u64(p->next_report_ms, p->last_report_due_ms + REPORT_PERIOD_MS);
+    p->report.valid = true;
+    p->report.report = *report;
+    p->report_ms = clock_mono_ms();
+    if (is_urgent)
+        p->next_report_ms = p->report_ms;
 }
 
-bool peers_get_record(const struct peers *p, uint64_t id, uint64_t now_ms, struct msg_self_record *ret_record,
-                      uint64_t *ret_age_ms)
+bool peers_get_status_report(const struct peers *p, uint64_t id, uint64_t now_ms, struct msg_status_report *ret_report,
+                             uint64_t *ret_age_ms)
 {
     const struct peer *peer = peers_find(p, id);
-    const struct frame_record *r = id == p->self.raft_id ? &p->record : peer != NULL ? &peer->record : NULL;
-    uint64_t at_ms = id == p->self.raft_id ? p->record_ms : peer != NULL ? peer->record_ms : 0;
+    const struct frame_report *r = id == p->self.raft_id ? &p->report : peer != NULL ? &peer->report : NULL;
+    uint64_t at_ms = id == p->self.raft_id ? p->report_ms : peer != NULL ? peer->report_ms : 0;
     if (r == NULL || !r->valid)
         return false;
-    *ret_record = r->record;
+    *ret_report = r->report;
     *ret_age_ms = (now_ms > at_ms ? now_ms - at_ms : 0) + r->age_ms;
     return true;
 }
@@ -299,7 +299,7 @@ unsigned peers_announced_level(const struct peers *p, uint64_t id)
 uint64_t peers_contact_ms(const struct peers *p, uint64_t id)
 {
     const struct peer *peer = peers_find(p, id);
-    return peer != NULL ? peer->heard_ms : 0;
+    return peer != NULL ? peer->received_ms : 0;
 }
 
 bool peers_is_connected(const struct peers *p, uint64_t id)
@@ -334,7 +334,7 @@ bool peers_get_sender_cluster(const struct peers *p, uint8_t ret_cluster_id[CLUS
     return identity_has_cluster(ret_cluster_id);
 }
 
-const char *peers_why_shut_out(const struct peers *p)
+const char *peers_exclusion_reason(const struct peers *p)
 {
     const char *reason = NULL;
     int balance = 0;
@@ -346,12 +346,12 @@ const char *peers_why_shut_out(const struct peers *p)
     return balance >= 0 ? reason : NULL;
 }
 
-bool peers_is_wanted(const struct peers *p, uint64_t now_ms)
+bool peers_is_dialed_by_other_cluster(const struct peers *p, uint64_t now_ms)
 {
-    return p->wanted_ms != 0 && now_ms < p->wanted_ms + LIMIT_EVIDENCE_MS;
+    return p->dialed_by_other_cluster_ms != 0 && now_ms < p->dialed_by_other_cluster_ms + LIMIT_EVIDENCE_MS;
 }
 
-enum other_cluster peers_cluster_beside(const struct peers *p, uint64_t now_ms)
+enum other_cluster peers_other_cluster(const struct peers *p, uint64_t now_ms)
 {
     if (p->other_cluster_ms == 0 || now_ms - p->other_cluster_ms > LIMIT_EVIDENCE_MS)
         return OTHER_CLUSTER_NONE;

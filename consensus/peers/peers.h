@@ -32,10 +32,11 @@ struct peers_events {
      * member. */
     void (*added_elsewhere)(void *ctx);
     void (*progress)(void *ctx, uint64_t id); /* it is sending a large payload, or receiving ours */
-    void (*wanted)(void *ctx, uint64_t from_id, const struct block_id *block); /* a member asks for a kept block */
+    void (*block_requested)(void *ctx, uint64_t from_id,
+                            const struct block_id *block); /* a member asks for a kept block */
     /* A member's answer, maybe to no question. Borrows e; NULL: it lacks the block. A negative code closes the
      * connection. */
-    int (*block)(void *ctx, uint64_t from_id, uint64_t number, struct entry *e);
+    int (*block_received)(void *ctx, uint64_t from_id, uint64_t number, struct entry *e);
     /* A server has probed this one. Without TLS, its hello is only a claim. May be NULL. */
     void (*probed)(void *ctx, const struct frame_hello *hello);
     /* A step of a call that is passed on. A negative code closes the connection. May be NULL. */
@@ -74,7 +75,7 @@ void peers_sync(struct peers *p, const struct membership *m, bool is_uncommitted
 void peers_send(struct peers *p, uint64_t id, const struct wire_msg *msg);
 /* Ask a member for a kept block, and answer it; e is NULL if this server lacks the block. Both are dropped if the
  * member is not connected. So is a question to a member below level 3, and an answer that would hold up much else. */
-void peers_want_block(struct peers *p, uint64_t id, const struct block_id *block);
+void peers_request_block(struct peers *p, uint64_t id, const struct block_id *block);
 void peers_send_block(struct peers *p, uint64_t id, uint64_t number, struct entry *e);
 /* Returns 0, OC_ECLOSED if the member is not connected, or OC_EVERSION if it does not know FEATURE_CALLS. */
 int peers_check_calls(const struct peers *p, uint64_t id);
@@ -84,10 +85,10 @@ void peers_send_call(struct peers *p, uint64_t id, const struct frame_call *call
 void peers_tick(struct peers *p, uint64_t now_ms);
 uint64_t peers_deadline_ms(const struct peers *p);
 
-void peers_set_record(struct peers *p, const struct msg_self_record *record);
+void peers_set_status_report(struct peers *p, const struct msg_status_report *report);
 /* Gets a member's newest self record and its age. Returns false if the member has sent none. */
-bool peers_get_record(const struct peers *p, uint64_t id, uint64_t now_ms, struct msg_self_record *ret_record,
-                      uint64_t *ret_age_ms);
+bool peers_get_status_report(const struct peers *p, uint64_t id, uint64_t now_ms, struct msg_status_report *ret_report,
+                             uint64_t *ret_age_ms);
 /* Returns the version in a member's last hello, or "" if it was never connected. Works for this node, too. Borrowed. */
 const char *peers_version(const struct peers *p, uint64_t id);
 /* Returns why a member refuses connections, or connections with TLS, or "". Borrowed. */
@@ -104,12 +105,12 @@ uint64_t peers_queued_bytes(const struct peers *p, uint64_t id);
 /* Inside `receive`: gets the sender's cluster id, with its key. Returns false if it has sent none. */
 bool peers_get_sender_cluster(const struct peers *p, uint8_t ret_cluster_id[CLUSTER_ID_BYTES]);
 /* If at least half of the other members refuse this server, returns the reason of one. Else NULL. Borrowed. */
-const char *peers_why_shut_out(const struct peers *p);
+const char *peers_exclusion_reason(const struct peers *p);
 /* Whether a server of another cluster has just dialed this one as its member. */
-bool peers_is_wanted(const struct peers *p, uint64_t now_ms);
+bool peers_is_dialed_by_other_cluster(const struct peers *p, uint64_t now_ms);
 /* Whether some of these servers are in another cluster. That happens when an operator forces a new cluster of one
  * member (conductorctl force-new-cluster), and the other members come back. */
-enum other_cluster peers_cluster_beside(const struct peers *p, uint64_t now_ms);
+enum other_cluster peers_other_cluster(const struct peers *p, uint64_t now_ms);
 
 /* ---- asking an address which server uses it ---- */
 

@@ -6,8 +6,8 @@
 #include "consensus/tls/tls_stream.h"
 
 #define HELLO_TIMEOUT_MS 2000
-#define RECORD_PERIOD_MS PACE_REPORT_MS
-#define RECORD_REPEAT_MS PACE_REPEAT_MS
+#define REPORT_PERIOD_MS LIMIT_REPORT_INTERVAL_MS
+#define REPORT_REPEAT_MS LIMIT_REPORT_REPEAT_MS
 #define TLS_READ_BYTES ((size_t)128 << 10)
 
 struct conn;
@@ -37,14 +37,14 @@ struct conn {
     bool has_begun;    /* accepted, and the first bytes have arrived */
     bool is_proven;    /* accepted, and the other side proved to be the member in its hello */
     bool is_up;        /* the hellos were exchanged */
-    uint64_t opened_ms, heard_ms, progress_ms;
+    uint64_t opened_ms, received_ms, progress_ms;
     conn_up_fn up;
     conn_down_fn down;
     void *owner;
     /* The snapshot that is being sent, in chunks. */
     struct snapshot *snapshot;
     struct frame_cursor snapshot_at;
-    unsigned chunks_under_way;
+    unsigned chunks_in_flight;
     bool is_pumping;
 };
 
@@ -81,11 +81,11 @@ struct peer {
     struct handshake_budget handshakes; /* of its host */
     char name[SERVER_ID_SIZE];
     char host_port[SERVER_ADDR_SIZE];
-    struct frame_token token;       /* sent to its address; it has to send this back */
-    struct frame_token their_token; /* the last token that it sent, to be sent back */
+    struct frame_challenge challenge;       /* sent to its address; it has to send this back */
+    struct frame_challenge their_challenge; /* the last token that it sent, to be sent back */
     struct dialer control, log;
-    struct frame_record record;
-    uint64_t record_ms, heard_ms;
+    struct frame_report report;
+    uint64_t report_ms, received_ms;
     char version[VERSION_SIZE]; /* from the last hello at its address, as is proposal_level */
     uint32_t proposal_level;    /* 0: it was never connected */
     bool timeout_warned;
@@ -96,7 +96,7 @@ struct peer {
 struct address_hint {
     char host_port[SERVER_ADDR_SIZE];
     struct frame_ip ip;
-    uint64_t heard_ms;
+    uint64_t received_ms;
 };
 
 struct peers {
@@ -116,15 +116,16 @@ struct peers {
     bool is_uncommitted; /* `membership` is not known to be committed */
     struct peer *list;
     struct conn *conns;
-    size_t held_max_bytes; /* limit for all payloads that are arriving */
+    size_t buffered_max_bytes; /* limit for all payloads that are arriving */
     uint64_t refusal_logged_ms;
     bool has_joined; /* this server has been in a configuration */
-    struct frame_record record;
-    uint64_t record_ms, next_record_ms, record_turn_ms; /* when it was set, is due, and was due last */
+    struct frame_report report;
+    uint64_t report_ms, next_report_ms, last_report_due_ms; /* when it was set, is due, and was due last */
     uint64_t other_cluster_ms; /* when another cluster of these servers last sent a hello; 0: never */
     bool is_other_cluster_newer;
-    uint64_t wanted_ms;        /* when a server of another cluster last dialed this one as its member; 0: never */
-    const struct conn *sender; /* during events.receive */
+    uint64_t
+        dialed_by_other_cluster_ms; /* when a server of another cluster last dialed this one as its member; 0: never */
+    const struct conn *sender;      /* during events.receive */
     struct address_hint hints[2 * CLUSTER_SERVERS_MAX];
 };
 
@@ -133,9 +134,9 @@ struct peer *peers_find(const struct peers *p, uint64_t id);
 /* ---- connection.c ---- */
 struct conn *conn_new(struct peers *p, bool dialed); /* NULL: out of memory */
 /* Sends the hello on a dialed connection that has just been established. */
-void conn_greet(struct conn *c);
+void conn_start_hello(struct conn *c);
 /* Processes n new bytes in the receiver's buffer. After a negative code the caller ends the connection. */
-int conn_take_bytes(struct conn *c, size_t n);
+int conn_process_bytes(struct conn *c, size_t n);
 /* Closes a connection that failed or that the other side closed. Calls `down`. */
 void conn_end(struct conn *c, int rc);
 /* Closes a dialed connection that was refused, by this side or the other. Calls `down`. */
@@ -150,16 +151,16 @@ bool conn_may_log_refusal(const struct conn *c);
 
 /* ---- prove_address.c ---- */
 /* Returns false when there are no random numbers. */
-bool peer_make_token(struct peer *peer);
+bool peer_make_challenge(struct peer *peer);
 /* Sends back all tokens that came under the dialed member's name. */
-void conn_prove(struct conn *c);
+void conn_echo_challenges(struct conn *c);
 /* Sends back a new token on the dialed connections that still wait for a hello. */
-void peer_prove(const struct peer *peer, const struct frame_token *token);
+void peer_echo_challenge(const struct peer *peer, const struct frame_challenge *challenge);
 /* Whether the connection was accepted under a member's name and still lacks the proof. */
 bool conn_must_prove(const struct conn *c);
-bool conn_check_proof(struct conn *c, const struct frame_token *token);
+bool conn_check_proof(struct conn *c, const struct frame_challenge *challenge);
 /* Whether the connection was accepted from a server that is not a proven member and does not know the cluster's key. */
-bool conn_is_stranger(const struct conn *c);
+bool conn_is_non_member(const struct conn *c);
 /* Reports a stranger that leads another cluster with this server as a member. */
 void conn_check_added_elsewhere(const struct conn *c, unsigned kind);
 /* After a change of the configuration: closes connections that now need a proof. The other side will dial again. */
@@ -169,10 +170,10 @@ void peers_close_unproven(struct peers *p);
 /* Returns 0 or a negative code. */
 int conn_start_tls(struct conn *c);
 /* For an accepted connection: takes its first n bytes, in the receiver's buffer, with or without TLS. Returns like
- * conn_take_bytes. */
+ * conn_process_bytes. */
 int conn_choose_tls(struct conn *c, const uint8_t *at, size_t n);
-/* Like conn_take_bytes, for n new bytes in the peers' tls_bytes. */
-int conn_take_encrypted(struct conn *c, size_t n);
+/* Like conn_process_bytes, for n new bytes in the peers' tls_bytes. */
+int conn_process_encrypted(struct conn *c, size_t n);
 /* Checks that the server in the hello shows its own certificate. Returns false with the reason in text. */
 bool conn_check_certificate(const struct conn *c, char *text, size_t text_size);
 /* Ends the connections whose certificate is no longer for the server in their hello. */
@@ -192,13 +193,13 @@ void conn_drop_unencrypted(struct conn *c);
 /* ---- connection_limits.c ---- */
 /* Whether the server at this address may begin a TLS handshake now. A handshake takes much more time than to refuse it,
  * so strangers get few. */
-bool peers_may_shake_hands(struct peers *p, const struct sockaddr *from, uint64_t now_ms);
+bool peers_allow_handshake(struct peers *p, const struct sockaddr *from, uint64_t now_ms);
 /* Closes another connection if there are too many like this one. Call it after accept, hello and proof. */
 void conn_enforce_limit(struct conn *c);
 /* Limits the memory for payloads that are arriving. OC_EFULL: the caller has to close this connection. */
-int conn_check_held(const struct conn *c);
+int conn_limit_buffered(const struct conn *c);
 /* Closes accepted connections that sent no hello or have gone silent. */
-void peers_close_silent(struct peers *p, uint64_t now_ms);
+void peers_close_idle(struct peers *p, uint64_t now_ms);
 
 /* ---- send_queue.c ---- */
 /* Whether a message belongs on the log connection: entries and snapshots do. */
@@ -229,12 +230,12 @@ void name_lookup_cancel(struct name_lookup *l); /* accepts NULL; no callback fol
 
 /* ---- address_hints.c ---- */
 /* How long a dial waits for TCP if there is a hint to try instead. */
-#define HINT_PATIENCE_MS 500
+#define HINT_CONNECT_TIMEOUT_MS 500
 struct frame_ip hint_ip_of(const struct sockaddr *addr);
 /* Notes where an accepted connection comes from, if its hello can be believed. */
 void hint_note_caller(const struct conn *c);
-void hint_put_reached(const struct peers *p, struct frame_record *record);
-void hint_note_reached(struct peers *p, const struct frame_record *record, uint64_t now_ms);
+void hint_put_reached(const struct peers *p, struct frame_report *report);
+void hint_note_reached(struct peers *p, const struct frame_report *report, uint64_t now_ms);
 /* Gets another address than `tried` at which the server may be. Returns false if none is known. */
 bool hint_find(const struct peers *p, const char *host_port, const struct sockaddr_storage *tried, uint64_t now_ms,
                struct sockaddr_storage *ret_addr);

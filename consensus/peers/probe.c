@@ -11,7 +11,7 @@
 #include <string.h>
 
 /* A starting conductor answers RPC shortly before its consensus worker listens. */
-#define REFUSED_PATIENCE_MS 1500
+#define REFUSED_TIMEOUT_MS 1500
 #define REFUSED_RETRY_MS 50
 
 struct peer_probe {
@@ -111,7 +111,7 @@ static void on_down(struct conn *c, int rc, const char *refusal)
     b->is_plain = conn_lacks_tls(c);
     if (!c->has_tcp && try_elsewhere(b))
         return;
-    if ((rc == UV_ECONNREFUSED || b->is_plain) && age_ms(b) < REFUSED_PATIENCE_MS &&
+    if ((rc == UV_ECONNREFUSED || b->is_plain) && age_ms(b) < REFUSED_TIMEOUT_MS &&
         age_ms(b) + REFUSED_RETRY_MS < b->timeout_ms) {
         uv_timer_start(&b->timer, on_retry, REFUSED_RETRY_MS, 0);
         return;
@@ -148,7 +148,7 @@ static void on_slow(uv_timer_t *timer)
 
 static void dial(struct peer_probe *b)
 {
-    uv_timer_start(&b->timer, on_slow, left_ms(b) < HINT_PATIENCE_MS ? left_ms(b) : HINT_PATIENCE_MS, 0);
+    uv_timer_start(&b->timer, on_slow, left_ms(b) < HINT_CONNECT_TIMEOUT_MS ? left_ms(b) : HINT_CONNECT_TIMEOUT_MS, 0);
     int rc;
     b->conn =
         conn_dial(b->peers, (const struct sockaddr *)&b->addr, b->is_plain, PURPOSE_PROBE, on_up, on_down, b, &rc);

@@ -15,46 +15,47 @@
 #include <string.h>
 #include <sys/random.h>
 
-static bool is_none(const struct frame_token *t)
+static bool is_none(const struct frame_challenge *t)
 {
     return (t->half[0] | t->half[1]) == 0;
 }
 
-static bool is_same(const struct frame_token *a, const struct frame_token *b)
+static bool is_same(const struct frame_challenge *a, const struct frame_challenge *b)
 {
     return ((a->half[0] ^ b->half[0]) | (a->half[1] ^ b->half[1])) == 0;
 }
 
-bool peer_make_token(struct peer *peer)
+bool peer_make_challenge(struct peer *peer)
 {
-    struct frame_token *t = &peer->token;
+    struct frame_challenge *t = &peer->challenge;
     return getentropy(t, sizeof *t) == 0 && !is_none(t);
 }
 
-static void send_proof(struct conn *c, const struct frame_token *token)
+static void send_proof(struct conn *c, const struct frame_challenge *challenge)
 {
     struct frame_out out = {.payload_len = 0};
-    if (is_none(token))
+    if (is_none(challenge))
         return;
-    frame_put_proof(&out, token);
+    frame_put_proof(&out, challenge);
     conn_send_small(c, &out);
 }
 
-void conn_prove(struct conn *c)
+void conn_echo_challenges(struct conn *c)
 {
     const struct peer *peer = c->dialed_peer;
-    send_proof(c, &peer->their_token);
+    send_proof(c, &peer->their_challenge);
     for (const struct conn *other = c->peers->conns; other != NULL; other = other->next)
-        if (!other->dialed && other->hello.raft_id == peer->id && !is_same(&other->hello.token, &peer->their_token))
-            send_proof(c, &other->hello.token);
+        if (!other->dialed && other->hello.raft_id == peer->id &&
+            !is_same(&other->hello.challenge, &peer->their_challenge))
+            send_proof(c, &other->hello.challenge);
 }
 
-void peer_prove(const struct peer *peer, const struct frame_token *token)
+void peer_echo_challenge(const struct peer *peer, const struct frame_challenge *challenge)
 {
     const struct dialer *dialers[] = {&peer->control, &peer->log};
     for (unsigned i = 0; i < 2; i++)
         if (dialers[i]->state == DIAL_HELLO && dialers[i]->conn->is_connected)
-            send_proof(dialers[i]->conn, token);
+            send_proof(dialers[i]->conn, challenge);
 }
 
 bool conn_must_prove(const struct conn *c)
@@ -63,13 +64,13 @@ bool conn_must_prove(const struct conn *c)
            identity_find_id(&c->peers->membership, c->hello.raft_id) != NULL;
 }
 
-bool conn_check_proof(struct conn *c, const struct frame_token *token)
+bool conn_check_proof(struct conn *c, const struct frame_challenge *challenge)
 {
     struct peer *peer = peers_find(c->peers, c->hello.raft_id);
-    if (peer == NULL || !is_same(token, &peer->token))
+    if (peer == NULL || !is_same(challenge, &peer->challenge))
         return false;
     c->is_proven = true;
-    peer->their_token = c->hello.token; /* lets this server prove a later connection at once */
+    peer->their_challenge = c->hello.challenge; /* lets this server prove a later connection at once */
     return true;
 }
 
@@ -82,13 +83,13 @@ void peers_close_unproven(struct peers *p)
             continue;
         struct peer *peer = peers_find(p, c->hello.raft_id);
         if (peer != NULL)
-            peer->their_token =
-                c->hello.token; /* probably genuine: then this server's next connection is proven at once */
+            peer->their_challenge =
+                c->hello.challenge; /* probably genuine: then this server's next connection is proven at once */
         conn_close(c);
     }
 }
 
-bool conn_is_stranger(const struct conn *c)
+bool conn_is_non_member(const struct conn *c)
 {
     const struct peers *p = c->peers;
     return !c->dialed && identity_has_cluster(p->cluster_id) &&

@@ -27,7 +27,7 @@ void conn_send_small(struct conn *c, const struct frame_out *out)
 }
 
 /* A payload that is being written: an entry or a chunk of a snapshot. */
-struct under_way {
+struct in_flight {
     struct conn *conn;
     struct entry *entry;
     struct snapshot *snapshot;
@@ -37,11 +37,11 @@ static void pump(struct conn *c);
 
 static void on_sent(void *arg)
 {
-    struct under_way w = *(struct under_way *)arg;
+    struct in_flight w = *(struct in_flight *)arg;
     free(arg);
     entry_unref(w.entry);
     snapshot_unref(w.snapshot);
-    w.conn->chunks_under_way -= w.snapshot != NULL;
+    w.conn->chunks_in_flight -= w.snapshot != NULL;
     if (!w.conn->is_closed && !w.conn->is_pumping)
         pump(w.conn);
 }
@@ -49,14 +49,14 @@ static void on_sent(void *arg)
 /* Takes over the reference to e or s. */
 static void send_payload(struct conn *c, const struct frame_out *out, struct entry *e, struct snapshot *s)
 {
-    struct under_way *w = malloc(sizeof *w);
+    struct in_flight *w = malloc(sizeof *w);
     if (w == NULL) {
         entry_unref(e);
         snapshot_unref(s);
         return;
     }
-    *w = (struct under_way){c, e, s};
-    c->chunks_under_way += s != NULL;
+    *w = (struct in_flight){c, e, s};
+    c->chunks_in_flight += s != NULL;
     conn_write(c, out->header, FRAME_HEADER_BYTES, out->payload, out->payload_len, on_sent, w);
 }
 
@@ -88,7 +88,7 @@ static void pump(struct conn *c)
 {
     struct frame_out out = {.payload_len = 0};
     c->is_pumping = true;
-    while (c->snapshot != NULL && c->chunks_under_way < SNAPSHOT_AHEAD_CHUNKS) {
+    while (c->snapshot != NULL && c->chunks_in_flight < SNAPSHOT_AHEAD_CHUNKS) {
         if (c->snapshot_at.part == c->snapshot->part_count) {
             conn_forget_snapshot(c);
             break;

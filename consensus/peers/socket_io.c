@@ -38,18 +38,18 @@ static void format_addr(const struct sockaddr *addr, char *text, size_t size)
 static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
 {
     struct conn *c = handle->data;
-    size_t room = TLS_READ_BYTES;
+    size_t capacity = TLS_READ_BYTES;
     (void)suggested;
-    buf->base = (char *)(c->tls != NULL ? c->peers->tls_bytes : frame_receiver_buffer(c->receiver, &room));
-    buf->len = room;
+    buf->base = (char *)(c->tls != NULL ? c->peers->tls_bytes : frame_receiver_buffer(c->receiver, &capacity));
+    buf->len = capacity;
 }
 
-static int take(struct conn *c, const uv_buf_t *buf, size_t n)
+static int process_input(struct conn *c, const uv_buf_t *buf, size_t n)
 {
     if (c->tls != NULL)
-        return conn_take_encrypted(c, n);
+        return conn_process_encrypted(c, n);
     if (c->dialed || c->has_begun)
-        return conn_take_bytes(c, n);
+        return conn_process_bytes(c, n);
     c->has_begun = true;
     return conn_choose_tls(c, (const uint8_t *)buf->base, n);
 }
@@ -60,7 +60,7 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
     if (n == 0 || c->is_closed)
         return;
     bool is_in_handshake = c->tls != NULL && !c->is_connected && c->dialed;
-    int rc = n > 0 ? take(c, buf, (size_t)n) : is_in_handshake ? OC_ENOTLS : (int)n;
+    int rc = n > 0 ? process_input(c, buf, (size_t)n) : is_in_handshake ? OC_ENOTLS : (int)n;
     if (rc < 0)
         conn_end(c, rc);
 }
@@ -86,7 +86,7 @@ static void on_connect(uv_connect_t *req, int status)
         if (c->uses_tls)
             status = conn_start_tls(c);
         else
-            conn_greet(c);
+            conn_start_hello(c);
         if (c->is_closed)
             return;
         if (status == 0)
@@ -127,7 +127,7 @@ void peers_accept(struct peers *p)
     if (c == NULL)
         return;
     if (uv_accept(server, (uv_stream_t *)&c->tcp) || uv_tcp_getpeername(&c->tcp, (struct sockaddr *)&addr, &len) ||
-        !peers_may_shake_hands(c->peers, (struct sockaddr *)&addr, c->opened_ms)) {
+        !peers_allow_handshake(c->peers, (struct sockaddr *)&addr, c->opened_ms)) {
         conn_close(c);
         return;
     }

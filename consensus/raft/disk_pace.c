@@ -13,9 +13,9 @@ static int compare_shortest_first(const void *a, const void *b)
 
 static void add_write(struct driver *d, uint64_t took_ms)
 {
-    if (d->now_ms > d->disk.measured_ms + LIMIT_DISK_MEMORY_MS)
+    if (d->now_ms > d->disk.measured_ms + LIMIT_DISK_SAMPLE_AGE_MS)
         memset(d->disk.took_ms, 0, sizeof d->disk.took_ms);
-    d->disk.took_ms[d->disk.count++ % DISK_WRITES_KEPT] = took_ms;
+    d->disk.took_ms[d->disk.count++ % DISK_WRITE_SAMPLES] = took_ms;
     d->disk.measured_ms = d->now_ms;
 }
 
@@ -35,13 +35,13 @@ void driver_note_entries_written(struct driver *d)
 
 uint64_t driver_disk_ms(const struct driver *d, uint64_t now_ms)
 {
-    uint64_t sorted_ms[DISK_WRITES_KEPT];
+    uint64_t sorted_ms[DISK_WRITE_SAMPLES];
     memcpy(sorted_ms, d->disk.took_ms, sizeof sorted_ms);
-    qsort(sorted_ms, DISK_WRITES_KEPT, sizeof *sorted_ms, compare_shortest_first);
+    qsort(sorted_ms, DISK_WRITE_SAMPLES, sizeof *sorted_ms, compare_shortest_first);
     const uint64_t usual_ms =
-        now_ms <= d->disk.measured_ms + LIMIT_DISK_MEMORY_MS ? sorted_ms[DISK_WRITES_KEPT / 2] : 0;
+        now_ms <= d->disk.measured_ms + LIMIT_DISK_SAMPLE_AGE_MS ? sorted_ms[DISK_WRITE_SAMPLES / 2] : 0;
     const bool is_writing = d->installing == NULL && d->raft.last_stored < d->log.last && now_ms > d->disk.began_ms;
-    return limit_longer(usual_ms, is_writing ? now_ms - d->disk.began_ms : 0);
+    return max_u64(usual_ms, is_writing ? now_ms - d->disk.began_ms : 0);
 }
 
 void driver_set_peer_disk(struct driver *d, uint64_t peer_id, uint64_t disk_ms)
@@ -62,8 +62,8 @@ uint64_t driver_voters_disk_ms(const struct driver *d)
     qsort(disks_ms, others, sizeof *disks_ms, compare_shortest_first);
     /* A candidate needs the votes of the fastest half. One of these may be the leader that is lost. A voter that has
      * not written lately, or runs an earlier release, reports nothing: it may be as slow as this server just was. */
-    const size_t needed = others > 0 ? limit_shorter((others + 1) / 2, others - 1) : 0;
-    return limit_longer(disks_ms[needed], d->vote.took_ms);
+    const size_t needed = others > 0 ? min_u64((others + 1) / 2, others - 1) : 0;
+    return max_u64(disks_ms[needed], d->vote.took_ms);
 }
 
 uint64_t driver_election_ms(const struct driver *d)

@@ -85,7 +85,7 @@ void driver_leave(struct driver *d)
 }
 
 /* The core reads only terms and configurations. The entries themselves stay in our cache. */
-static int start_core(struct driver *d, const struct driver_recovered *r, struct raft_entry *entries, void *token)
+static int start_libraft(struct driver *d, const struct driver_recovered *r, struct raft_entry *entries, void *batch)
 {
     struct raft_snapshot_metadata metadata;
     struct raft_event event = {.type = RAFT_START};
@@ -94,7 +94,7 @@ static int start_core(struct driver *d, const struct driver_recovered *r, struct
         entries[i] = (struct raft_entry){.term = entry_term(e),
                                          .type = (enum raft_entry_type)entry_type(e),
                                          .buf = {entry_payload(e), entry_len(e)},
-                                         .batch = token};
+                                         .batch = batch};
     }
     event.start.term = r->term;
     event.start.voted_for = r->voted_for;
@@ -103,7 +103,7 @@ static int start_core(struct driver *d, const struct driver_recovered *r, struct
     event.start.n_entries = r->entry_count;
     if (r->snapshot != NULL) {
         if (!driver_describe_snapshot(d, r->snapshot, &metadata)) {
-            raft_free(token);
+            raft_free(batch);
             return -ENOMEM;
         }
         event.start.metadata = &metadata;
@@ -114,7 +114,7 @@ static int start_core(struct driver *d, const struct driver_recovered *r, struct
     int rv = driver_step(d, &event);
     if (rv != 0)
         return r->entry_count > 0 ? OC_ECORRUPT : -ENOMEM; /* the core has freed the token */
-    raft_free(token);
+    raft_free(batch);
     return 0;
 }
 
@@ -174,14 +174,14 @@ static int start(struct driver *d, struct driver_recovered *r)
     if (rc != 0)
         return rc;
     struct raft_entry *entries = calloc(r->entry_count + 1, sizeof *entries);
-    void *token = raft_malloc(8);
-    if (entries == NULL || token == NULL) {
+    void *batch = raft_malloc(8);
+    if (entries == NULL || batch == NULL) {
         free(entries);
-        raft_free(token);
+        raft_free(batch);
         return -ENOMEM;
     }
     d->started = true;
-    rc = start_core(d, r, entries, token);
+    rc = start_libraft(d, r, entries, batch);
     free(entries);
     if (rc != 0) {
         d->started = false;
@@ -221,7 +221,7 @@ bool driver_is_ready(const struct driver *d)
 static bool leader_is_forgotten(const struct driver *d)
 {
     return !driver_is_voter(d, d->options.self_id) &&
-           d->now_ms - d->leader_heard_ms > UINT64_C(2) * d->options.election_timeout_ms;
+           d->now_ms - d->leader_contact_ms > UINT64_C(2) * d->options.election_timeout_ms;
 }
 
 uint64_t driver_leader_id(const struct driver *d)
@@ -259,7 +259,7 @@ struct driver_view driver_view(const struct driver *d)
     v.durable_index = d->raft.last_stored;
     v.first_index = d->log.first;
     v.snapshot_index = d->snapshot_index;
-    if (driver_lacks_log_end(d))
+    if (driver_lacks_log_tail(d))
         v.lost_index = d->lost_tail_index != LOG_END_UNKNOWN ? d->lost_tail_index : d->log.last + 1;
     v.elections = d->elections;
     if (d->failed || !d->started)
@@ -267,9 +267,9 @@ struct driver_view driver_view(const struct driver *d)
     v.state = roles[d->raft.state];
     v.leader_ready = driver_is_ready(d);
     v.transferring = driver_is_leader(d) && raft_transferee(&d->raft) != 0;
-    v.asked = driver_is_leader(d) && d->asked_term == v.term;
+    v.by_operator = driver_is_leader(d) && d->by_operator_term == v.term;
     /* After a follower has voted in a new term, the core still names the leader of the old one. */
-    if (driver_is_leader(d) || d->leader_heard_term == v.term)
+    if (driver_is_leader(d) || d->leader_contact_term == v.term)
         v.leader_id = driver_leader_id(d);
     return v;
 }

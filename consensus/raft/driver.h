@@ -57,7 +57,7 @@ struct wire_msg {
         } install;
         struct {
             uint64_t last_log_index, last_log_term;
-            uint8_t asked; /* an operator chose this target */
+            uint8_t by_operator; /* an operator chose this target */
         } timeout_now;
     };
     uint8_t version; /* of the library's message */
@@ -94,7 +94,7 @@ struct driver_io {
     /* Replaces the state with the snapshot's. A negative code stops the driver. */
     int (*restore)(void *ctx, const struct snapshot *s);
     /* Adds the present state to an empty snapshot. A negative code: no snapshot this time. */
-    int (*take)(void *ctx, struct snapshot *s);
+    int (*take_snapshot)(void *ctx, struct snapshot *s);
     /* Something in driver_view changed: term, state, leader, membership or readiness. Also called when the
      * lease is given up, before any peer learns of that. */
     void (*changed)(void *ctx);
@@ -102,15 +102,15 @@ struct driver_io {
     void (*failed)(void *ctx, int rc, const char *why);
     /* Whether the state machine can use a command or a snapshot from another member. Called before anything is stored.
      * If the code is negative, the driver drops the message. */
-    int (*check)(void *ctx, struct entry *command);
+    int (*check_command)(void *ctx, struct entry *command);
     int (*check_snapshot)(void *ctx, const struct snapshot *s);
 };
 
 /* How soon a server asks for votes after the leader is lost. A leadership transfer does not wait for this. */
-enum driver_turn {
-    DRIVER_TURN_FIRST, /* at once: it is ready to sequence */
-    DRIVER_TURN_LATER, /* after those: it is not ready, or a witness, and would only pass leadership on */
-    DRIVER_TURN_LAST,  /* after all others: it is paused, and would lead without sequencing */
+enum campaign_delay {
+    CAMPAIGN_DELAY_NONE,  /* at once: it is ready to sequence */
+    CAMPAIGN_DELAY_SHORT, /* after those: it is not ready, or a witness, and would only pass leadership on */
+    CAMPAIGN_DELAY_LONG,  /* after all others: it is paused, and would lead without sequencing */
 };
 
 struct driver_options {
@@ -123,7 +123,7 @@ struct driver_options {
     uint64_t trailing_entries;     /* how many entries before a snapshot to keep for slow followers … */
     uint64_t trailing_bytes;       /* … and their maximum size */
     uint64_t random_seed;
-    enum driver_turn turn; /* until driver_set_turn */
+    enum campaign_delay campaign_delay; /* until driver_set_campaign_delay */
 };
 
 /* What was found on disk. */
@@ -164,7 +164,7 @@ void driver_peer_gone(struct driver *d, uint64_t now_ms, uint64_t peer_id);     
 void driver_peer_progress(struct driver *d, uint64_t now_ms, uint64_t peer_id); /* part of a long message arrived */
 void driver_peer_connected(struct driver *d, uint64_t now_ms, uint64_t peer_id);
 /* If the new turn is earlier and has come already, the driver asks for the votes that it had held back. */
-void driver_set_turn(struct driver *d, uint64_t now_ms, enum driver_turn turn);
+void driver_set_campaign_delay(struct driver *d, uint64_t now_ms, enum campaign_delay campaign_delay);
 /* When the leader is lost, this server gives that voter a short head start. 0: none. */
 void driver_set_preferred(struct driver *d, uint64_t id);
 /* What that member reports as its driver_disk_ms. 0: not known. */
@@ -203,17 +203,17 @@ int driver_catch_up_start(struct driver *d, uint64_t now_ms, uint64_t id);
 void driver_catch_up_cancel(struct driver *d);
 enum catch_up_state { CATCH_UP_NONE, CATCH_UP_RUNNING, CATCH_UP_FINISHED }; /* NONE also if it was too slow */
 enum catch_up_state driver_catch_up_state(const struct driver *d, uint64_t id);
-/* id 0: the most up-to-date voter. `asked`: an operator chose this target; the target is told so. The transfer runs
- * while driver_view().transferring is true. Errors: OC_ENOTLEADER, OC_ETRANSFER, OC_EUNKNOWN. */
-int driver_transfer(struct driver *d, uint64_t now_ms, uint64_t id, bool asked);
+/* id 0: the most up-to-date voter. `by_operator`: an operator chose this target; the target is told so. The transfer
+ * runs while driver_view().transferring is true. Errors: OC_ENOTLEADER, OC_ETRANSFER, OC_EUNKNOWN. */
+int driver_transfer(struct driver *d, uint64_t now_ms, uint64_t id, bool by_operator);
 /* Ends this leader's term at once, also during a transfer. That voter is asked to stand with the log that it has; if it
- * cannot win, or heir_id is 0, the most up-to-date one. Entries that are not committed may be lost. Errors:
+ * cannot win, or target_id is 0, the most up-to-date one. Entries that are not committed may be lost. Errors:
  * OC_ENOTLEADER, OC_EUNKNOWN (there is no other voter). */
-int driver_step_down(struct driver *d, uint64_t now_ms, uint64_t heir_id);
+int driver_step_down(struct driver *d, uint64_t now_ms, uint64_t target_id);
 
 /* An operator confirms that the lost end of this server's log is gone for good. The server then votes and leads with
  * what it has. OC_EUNKNOWN: nothing is missing. */
-int driver_accept_loss(struct driver *d);
+int driver_accept_lost_tail(struct driver *d);
 
 /* ---- state ---- */
 
@@ -221,7 +221,7 @@ struct driver_view {
     enum raft_role state;
     bool leader_ready; /* leader, has applied an entry of its own term, and all earlier leaders' leases have ended */
     bool transferring;
-    bool asked; /* leader because an operator transferred leadership to this server */
+    bool by_operator; /* leader because an operator transferred leadership to this server */
     uint64_t term;
     uint64_t leader_id; /* 0: unknown */
     uint64_t commit_index, applied_index, last_index, durable_index, first_index, snapshot_index;
@@ -238,9 +238,9 @@ uint64_t driver_last_contact_ms(const struct driver *d, uint64_t peer_id);
  * transfer. */
 bool driver_is_followed_by(const struct driver *d, uint64_t peer_id);
 /* Up to where this leader knows that the peer has stored its log. */
-uint64_t driver_match_of(const struct driver *d, uint64_t peer_id);
+uint64_t driver_match_index(const struct driver *d, uint64_t peer_id);
 /* Whether this leader has waited too long for that voter to store an entry. 0: the most up-to-date voter. */
-bool driver_is_stuck(const struct driver *d, uint64_t now_ms, uint64_t peer_id);
+bool driver_is_replication_overdue(const struct driver *d, uint64_t now_ms, uint64_t peer_id);
 /* How long a durable write takes lately: the median of the last few, or the time of the one that is under way if that
  * is longer. 0 if there was none lately. */
 uint64_t driver_disk_ms(const struct driver *d, uint64_t now_ms);

@@ -17,7 +17,7 @@ _Static_assert(RAFT_VERSION_MAJOR == 0 && RAFT_VERSION_MINOR == 22, "the driver 
 #define ENTRY_RESEND_MS 1000
 #define BARRIER_BYTES 8
 #define DRIVER_NOTIFIED_COUNT 7
-#define DISK_WRITES_KEPT 5
+#define DISK_WRITE_SAMPLES 5
 
 struct driver_peer {
     uint64_t id;
@@ -30,7 +30,7 @@ struct driver_peer {
     uint64_t rejected_last, rejected_ms;
     uint64_t snapshot_term, snapshot_index, snapshot_ms;
     /* The highest entry sent again because the peer had acknowledged it and then lost it, and when; 0: none. */
-    uint64_t refill_index, refill_ms;
+    uint64_t resent_index, resent_ms;
     /* Where its log ended when it last asked for votes. */
     bool is_end_known;
     uint64_t end_term, end_index;
@@ -73,18 +73,18 @@ struct driver {
     uint64_t commit_index; /* after the previous step; only for the invariants */
     uint64_t applied;
     bool applying;
-    uint64_t ready_term;      /* the last term in which this server led and applied an entry of its own */
-    bool transfer_asked;      /* an operator chose the target of the transfer under way */
-    uint64_t transfer_end_ms; /* when that transfer has failed */
-    uint64_t asked_term;      /* the term of the election that such a transfer to this server begins */
+    uint64_t ready_term;          /* the last term in which this server led and applied an entry of its own */
+    bool is_transfer_by_operator; /* an operator chose the target of the transfer under way */
+    uint64_t transfer_end_ms;     /* when that transfer has failed */
+    uint64_t by_operator_term;    /* the term of the election that such a transfer to this server begins */
     struct membership latest, committed;
     uint64_t latest_committed_index, latest_uncommitted_index; /* what `latest` was made from */
     uint64_t membership_revision;                              /* counts the changes of `latest` */
 
     /* What the present step of the core is about. */
-    struct entry *carried_entry;
-    struct snapshot *carried_snapshot;
-    void *token;            /* given to the core in place of the payload's memory, because it frees that */
+    struct entry *step_entry;
+    struct snapshot *step_snapshot;
+    void *step_batch;       /* given to the core in place of the payload's memory, because it frees that */
     uint64_t covered_index; /* if not 0: answer this append, which is below our log, with success up to here */
 
     struct { /* the highest entry that this follower has acknowledged, and to the leader of which term */
@@ -95,7 +95,7 @@ struct driver {
     struct {
         uint64_t term, candidate;
         bool granting, unsaved; /* in this step */
-    } guest_vote;
+    } relaxed_vote;
 
     struct { /* what the disk holds; only for the invariants */
         uint64_t term, voted_for;
@@ -110,12 +110,12 @@ struct driver {
 
     uint64_t elections;
     int last_state;
-    uint64_t next_tick_ms;    /* as leader */
-    uint64_t leader_heard_ms; /* last append or snapshot from the leader */
-    uint64_t leader_heard_term;
-    uint64_t leaderless_ms; /* since when no leader is known; 0: one is known */
-    bool has_withheld;      /* has held back vote requests since then, so that others go first */
-    uint64_t preferred_id;  /* see driver_set_preferred */
+    uint64_t next_tick_ms;      /* as leader */
+    uint64_t leader_contact_ms; /* last append or snapshot from the leader */
+    uint64_t leader_contact_term;
+    uint64_t leaderless_ms;        /* since when no leader is known; 0: one is known */
+    bool has_suppressed_pre_votes; /* has held back vote requests since then, so that others go first */
+    uint64_t preferred_id;         /* see driver_set_preferred */
     uint64_t lost_tail_term, lost_tail_index;
     struct {                /* an election that does not wait for the core's timer */
         uint64_t leader_id; /* the lost leader; 0: no early election */
@@ -123,7 +123,7 @@ struct driver {
         uint64_t yields_until_ms; /* to the preferred voter */
         unsigned tries;
         bool is_silence; /* the leader only fell silent and may come back */
-    } early;
+    } fast_election;
     struct {           /* the last write of term and vote */
         uint64_t term; /* 0: none since the start */
         uint64_t voted_for, took_ms, end_ms;
@@ -131,16 +131,16 @@ struct driver {
     } vote;
     struct { /* to a better candidate that asked at the same time; once in each election */
         uint64_t term, until_ms;
-    } gives_way;
+    } yield;
     struct {           /* the last term that this server ended by stepping down */
         uint64_t term; /* 0: none */
-        uint64_t heir_id, heir_index;
-        bool stands_last; /* no leader was known since */
-    } ended;
+        uint64_t target_id, target_index;
+        bool campaigns_last; /* no leader was known since */
+    } step_down;
     struct {
-        uint64_t took_ms[DISK_WRITES_KEPT], count; /* the last writes */
-        uint64_t measured_ms;                      /* when the last one ended */
-        uint64_t began_ms;                         /* of the entry that is being written */
+        uint64_t took_ms[DISK_WRITE_SAMPLES], count; /* the last writes */
+        uint64_t measured_ms;                        /* when the last one ended */
+        uint64_t began_ms;                           /* of the entry that is being written */
     } disk;
 
     struct driver_peer peers[DRIVER_PEERS_MAX];
@@ -224,11 +224,11 @@ bool driver_describe_snapshot(struct driver *d, const struct snapshot *s, struct
 
 /* ---- votes.c ---- */
 /* Whether this server accepts this kind of message from that sender. */
-bool driver_listens_to(const struct driver *d, uint64_t from, const struct wire_msg *m);
+bool driver_accepts_sender(const struct driver *d, uint64_t from, const struct wire_msg *m);
 /* Whether this candidate may ask for votes although a leader is known. */
 bool driver_may_disrupt(const struct driver *d, uint64_t candidate);
 /* Whether to vote although the core would not: this server is not a voter in its configuration, or stepped down. */
-bool driver_gives_guest_vote(const struct driver *d, const struct wire_msg *m);
+bool driver_grants_relaxed_vote(const struct driver *d, const struct wire_msg *m);
 
 /* ---- lost_log_end.c ---- */
 /* The log on disk now ends here. It may be as long again as before it lost its end. */
@@ -240,17 +240,17 @@ void driver_note_log_end(struct driver *d, struct driver_peer *p, const struct w
 bool driver_trusts_log(const struct driver *d, uint64_t term, uint64_t index);
 /* Whether this server must not lead because its own log has lost its end. It still asks for votes, but only so that the
  * others learn where its log ends. */
-bool driver_lacks_log_end(const struct driver *d);
+bool driver_lacks_log_tail(const struct driver *d);
 
 /* ---- elections.c ---- */
-bool driver_withholds_votes(const struct driver *d);
+bool driver_suppresses_pre_votes(const struct driver *d);
 void driver_note_state(struct driver *d, bool became_leader);
 /* That server does not lead any more. If this one follows it, the election begins now. */
-void driver_give_leader_up(struct driver *d, uint64_t id);
+void driver_note_leader_lost(struct driver *d, uint64_t id);
 /* This server has granted the pre-vote of that peer. */
 void driver_note_pre_vote(struct driver *d, uint64_t candidate_id);
 /* A peer that asks for a pre-vote in this candidate's term has not voted: it still had a leader when it was asked. */
-void driver_ask_again(struct driver *d, uint64_t peer_id, const struct wire_msg *request);
+void driver_repeat_vote_request(struct driver *d, uint64_t peer_id, const struct wire_msg *request);
 /* Whether this pre-vote, or answer to one, would disturb an election that is under way. */
 bool driver_disturbs_election(const struct driver *d, const struct wire_msg *m);
 
@@ -258,11 +258,11 @@ bool driver_disturbs_election(const struct driver *d, const struct wire_msg *m);
 /* Call on a leader after each input. */
 void driver_note_backlogs(struct driver *d);
 /* Steps down if this leader's first entry gets nowhere. Returns whether it did. */
-bool driver_end_fruitless_term(struct driver *d);
+bool driver_step_down_if_uncommitted(struct driver *d);
 /* Tells the other voters that the core has stepped down. */
-void driver_resign(struct driver *d);
+void driver_announce_step_down(struct driver *d);
 /* The heir may store another entry after it was asked to stand. It is then asked again. */
-void driver_remind_heir(struct driver *d, uint64_t from, const struct wire_msg *result);
+void driver_repeat_timeout_now(struct driver *d, uint64_t from, const struct wire_msg *result);
 /* The end of the log without the entries of that term that are not committed. */
 uint64_t driver_last_needed_index(const struct driver *d, uint64_t term);
 

@@ -7,9 +7,9 @@
 
 #include <errno.h>
 
-#define EARLY_STEP_MS 6 /* between two servers' turns */
-#define EARLY_RETRY_MS 18
-#define EARLY_TRIES_MAX 8
+#define FAST_STAGGER_MS 6 /* between two servers' turns */
+#define FAST_RETRY_MS 18
+#define FAST_TRIES_MAX 8
 
 static uint64_t at_least_1(uint64_t ms)
 {
@@ -26,19 +26,20 @@ static uint64_t tick_interval_ms(const struct driver *d)
 
 /* How long this server lets others go first. They may notice the loss of the leader up to one election timeout later,
  * and their random timeouts last up to two. */
-static uint64_t grace_ms(const struct driver *d)
+static uint64_t campaign_delay_ms(const struct driver *d)
 {
-    static const unsigned TIMEOUTS[] = {[DRIVER_TURN_FIRST] = 0, [DRIVER_TURN_LATER] = 2, [DRIVER_TURN_LAST] = 6};
-    if (d->ended.stands_last)
-        return limit_stand_last_ms(d->options.election_timeout_ms, driver_voters_disk_ms(d));
-    return (uint64_t)TIMEOUTS[d->options.turn] * d->options.election_timeout_ms;
+    static const unsigned TIMEOUTS[] = {
+        [CAMPAIGN_DELAY_NONE] = 0, [CAMPAIGN_DELAY_SHORT] = 2, [CAMPAIGN_DELAY_LONG] = 6};
+    if (d->step_down.campaigns_last)
+        return limit_campaign_last_ms(d->options.election_timeout_ms, driver_voters_disk_ms(d));
+    return (uint64_t)TIMEOUTS[d->options.campaign_delay] * d->options.election_timeout_ms;
 }
 
-bool driver_withholds_votes(const struct driver *d)
+bool driver_suppresses_pre_votes(const struct driver *d)
 {
-    if (d->early.leader_id != 0 && d->now_ms < d->early.yields_until_ms)
+    if (d->fast_election.leader_id != 0 && d->now_ms < d->fast_election.yields_until_ms)
         return true;
-    return d->leaderless_ms > 0 && d->now_ms - d->leaderless_ms < grace_ms(d);
+    return d->leaderless_ms > 0 && d->now_ms - d->leaderless_ms < campaign_delay_ms(d);
 }
 
 void driver_note_state(struct driver *d, bool became_leader)
@@ -50,14 +51,15 @@ void driver_note_state(struct driver *d, bool became_leader)
         d->next_tick_ms = d->now_ms + tick_interval_ms(d);
     if (driver_leader_id(d) != 0) {
         d->leaderless_ms = 0;
-        d->has_withheld = false;
-        d->ended.stands_last = false;
-        d->gives_way.term = 0;
+        d->has_suppressed_pre_votes = false;
+        d->step_down.campaigns_last = false;
+        d->yield.term = 0;
     } else if (d->leaderless_ms == 0) {
         d->leaderless_ms = d->now_ms;
     }
-    if (d->early.leader_id != 0 && driver_leader_id(d) != 0 && driver_leader_id(d) != d->early.leader_id)
-        d->early.leader_id = 0;
+    if (d->fast_election.leader_id != 0 && driver_leader_id(d) != 0 &&
+        driver_leader_id(d) != d->fast_election.leader_id)
+        d->fast_election.leader_id = 0;
 }
 
 /* Whether this server has written a term whose leader it does not know yet, and has not given that election up. */
@@ -66,7 +68,7 @@ static bool awaits_result(const struct driver *d)
     const uint64_t term = raft_current_term(&d->raft);
     if (d->raft.state == RAFT_CANDIDATE)
         return !d->raft.candidate_state.in_pre_vote;
-    return d->raft.state == RAFT_FOLLOWER && d->vote.term == term && d->leader_heard_term != term;
+    return d->raft.state == RAFT_FOLLOWER && d->vote.term == term && d->leader_contact_term != term;
 }
 
 /* Stretches the core's random timeout, which lasts one to two election timeouts. So the servers' next tries lie further
@@ -79,7 +81,8 @@ static uint64_t election_end_ms(const struct driver *d)
 
 static bool is_better_candidate(const struct driver *d, const struct driver_peer *p)
 {
-    const uint64_t slow_ms = limit_disk_ms(&(struct pace){.election_ms = d->options.election_timeout_ms});
+    const uint64_t slow_ms =
+        limit_slow_disk_ms(&(struct base_intervals){.election_ms = d->options.election_timeout_ms});
     const bool is_slow = p->disk_ms > slow_ms;
     if (log_is_behind(driver_term_of(d, d->log.last), d->log.last, p->end_term, p->end_index))
         return true;
@@ -92,13 +95,13 @@ void driver_note_pre_vote(struct driver *d, uint64_t candidate_id)
 {
     const struct driver_peer *p = driver_find_peer(d, candidate_id);
     const uint64_t term = raft_current_term(&d->raft);
-    if (p == NULL || d->gives_way.term == term || !driver_is_voter(d, candidate_id) || !is_better_candidate(d, p))
+    if (p == NULL || d->yield.term == term || !driver_is_voter(d, candidate_id) || !is_better_candidate(d, p))
         return;
-    d->gives_way.term = term;
-    d->gives_way.until_ms = d->now_ms + limit_election_ms(d->options.election_timeout_ms, p->disk_ms, 0);
+    d->yield.term = term;
+    d->yield.until_ms = d->now_ms + limit_election_ms(d->options.election_timeout_ms, p->disk_ms, 0);
 }
 
-void driver_ask_again(struct driver *d, uint64_t peer_id, const struct wire_msg *request)
+void driver_repeat_vote_request(struct driver *d, uint64_t peer_id, const struct wire_msg *request)
 {
     struct wire_msg m = {.kind = WIRE_REQUEST_VOTE, .term = raft_current_term(&d->raft), .version = 2};
     if (d->raft.state != RAFT_CANDIDATE || !awaits_result(d) || !request->request_vote.pre_vote ||
@@ -113,8 +116,8 @@ void driver_ask_again(struct driver *d, uint64_t peer_id, const struct wire_msg 
 bool driver_disturbs_election(const struct driver *d, const struct wire_msg *m)
 {
     if (m->kind == WIRE_VOTE_RESULT)
-        return m->vote_result.pre_vote && m->vote_result.granted && d->gives_way.term == raft_current_term(&d->raft) &&
-               d->now_ms < d->gives_way.until_ms;
+        return m->vote_result.pre_vote && m->vote_result.granted && d->yield.term == raft_current_term(&d->raft) &&
+               d->now_ms < d->yield.until_ms;
     /* The sender may not know how slow the voters are. They are still writing their votes. */
     return m->request_vote.pre_vote && awaits_result(d) &&
            d->now_ms < d->vote.end_ms + limit_write_ms(driver_voters_disk_ms(d));
@@ -122,7 +125,7 @@ bool driver_disturbs_election(const struct driver *d, const struct wire_msg *m)
 
 /* With random timeouts, two followers sometimes ask for votes at the same time, and a split vote costs another timeout.
  * So a voter whose leader fell silent waits for a fixed time, the mean of the random one, and then for its turn. */
-static bool waits_for_its_turn(const struct driver *d)
+static bool is_voter_with_leader(const struct driver *d)
 {
     return d->raft.state == RAFT_FOLLOWER && driver_leader_id(d) != 0 && driver_is_voter(d, d->options.self_id) &&
            !awaits_result(d);
@@ -135,11 +138,11 @@ static uint64_t timeout_end_ms(const struct driver *d)
     uint64_t et = d->options.election_timeout_ms;
     /* A payload that is still arriving shows that the leader is alive. It may take longer than any timeout. */
     uint64_t progress = leader != NULL ? leader->progress_ms : 0;
-    if (waits_for_its_turn(d)) { /* it hears nothing while it writes a term */
-        const uint64_t heard_ms = limit_longer(limit_longer(progress, d->leader_heard_ms), d->vote.end_ms);
-        return limit_longer(heard_ms + limit_silence_ms(et), leader != NULL ? leader->grant_to.end_ms : 0);
+    if (is_voter_with_leader(d)) { /* it hears nothing while it writes a term */
+        const uint64_t contact_ms = max_u64(max_u64(progress, d->leader_contact_ms), d->vote.end_ms);
+        return max_u64(contact_ms + limit_leader_silence_ms(et), leader != NULL ? leader->grant_to.end_ms : 0);
     }
-    uint64_t end = limit_longer(raft_timeout(&d->raft), awaits_result(d) ? election_end_ms(d) : 0);
+    uint64_t end = max_u64(raft_timeout(&d->raft), awaits_result(d) ? election_end_ms(d) : 0);
     return progress > 0 && progress + et > end ? progress + et : end;
 }
 
@@ -173,48 +176,50 @@ static void step_timeout(struct driver *d)
 
 /* A server that has voted, for itself or another, waits for the result. Otherwise the candidates would start one term
  * after the other. */
-static bool early_may_act(const struct driver *d)
+static bool may_campaign_fast(const struct driver *d)
 {
-    if (d->early.is_silence && waits_for_its_turn(d) && d->now_ms < timeout_end_ms(d))
+    if (d->fast_election.is_silence && is_voter_with_leader(d) && d->now_ms < timeout_end_ms(d))
         return false; /* the leader is back */
     if (awaits_result(d) && d->now_ms < election_end_ms(d))
         return false;
     if (d->raft.state == RAFT_CANDIDATE)
         return d->raft.candidate_state.in_pre_vote;
-    return d->raft.state == RAFT_FOLLOWER && (driver_leader_id(d) == 0 || driver_leader_id(d) == d->early.leader_id);
+    return d->raft.state == RAFT_FOLLOWER &&
+           (driver_leader_id(d) == 0 || driver_leader_id(d) == d->fast_election.leader_id);
 }
 
-static void step_early(struct driver *d)
+static void step_fast_election(struct driver *d)
 {
     /* Only this voter saw the leader's connection close. The others reject its pre-votes until their own timeout, so
      * it keeps asking at their pace. */
-    if (d->early.tries >= EARLY_TRIES_MAX && !d->early.is_silence && d->early.leader_id != d->options.self_id) {
-        d->early.is_silence = true;
-        d->early.tries = 0;
+    if (d->fast_election.tries >= FAST_TRIES_MAX && !d->fast_election.is_silence &&
+        d->fast_election.leader_id != d->options.self_id) {
+        d->fast_election.is_silence = true;
+        d->fast_election.tries = 0;
     }
-    if (!early_may_act(d) || d->early.tries >= EARLY_TRIES_MAX) {
-        d->early.leader_id = 0;
+    if (!may_campaign_fast(d) || d->fast_election.tries >= FAST_TRIES_MAX) {
+        d->fast_election.leader_id = 0;
         return;
     }
     raft_set_election_timeout(&d->raft, 1); /* draws the core's timer anew, as short as possible */
     bool expired = d->now_ms >= raft_timeout(&d->raft);
     if (expired) {
         step_timeout(d);
-        d->early.tries++;
+        d->fast_election.tries++;
     }
-    uint64_t retry_ms = d->early.is_silence ? at_least_1(d->options.election_timeout_ms / 4) : EARLY_RETRY_MS;
-    if (d->now_ms < d->early.yields_until_ms)
-        retry_ms = d->early.yields_until_ms - d->now_ms;
+    uint64_t retry_ms = d->fast_election.is_silence ? at_least_1(d->options.election_timeout_ms / 4) : FAST_RETRY_MS;
+    if (d->now_ms < d->fast_election.yields_until_ms)
+        retry_ms = d->fast_election.yields_until_ms - d->now_ms;
     if (d->raft.state != RAFT_LEADER)
-        d->early.next_ms = d->now_ms + (expired ? retry_ms : 2);
+        d->fast_election.next_ms = d->now_ms + (expired ? retry_ms : 2);
     else
-        d->early.leader_id = 0;
+        d->fast_election.leader_id = 0;
     raft_set_election_timeout(&d->raft, d->options.election_timeout_ms);
 }
 
 /* The voters that are left ask one after the other. The first one is refused, because the next one still follows the
  * old leader. Then the next one asks, and wins. */
-static void begin_early(struct driver *d, uint64_t leader_id, uint64_t step_ms, bool is_silence)
+static void begin_fast_election(struct driver *d, uint64_t leader_id, uint64_t step_ms, bool is_silence)
 {
     unsigned rank = 0;
     for (unsigned i = 0; i < d->latest.count; i++) {
@@ -224,18 +229,19 @@ static void begin_early(struct driver *d, uint64_t leader_id, uint64_t step_ms, 
     }
     /* After a silence it does not wait longer: it votes for others only once its own timeout is over. Its own requests
      * are held back anyway. */
-    if (d->options.turn != DRIVER_TURN_FIRST && !is_silence)
+    if (d->options.campaign_delay != CAMPAIGN_DELAY_NONE && !is_silence)
         rank += d->latest.count;
-    d->early.leader_id = leader_id;
-    d->early.tries = 0;
-    d->early.is_silence = is_silence;
-    d->early.next_ms = d->now_ms + 1 + step_ms * rank;
-    d->early.yields_until_ms = 0;
+    d->fast_election.leader_id = leader_id;
+    d->fast_election.tries = 0;
+    d->fast_election.is_silence = is_silence;
+    d->fast_election.next_ms = d->now_ms + 1 + step_ms * rank;
+    d->fast_election.yields_until_ms = 0;
     /* It forgets the leader at once, so that the preferred voter gets its vote. It asks only when that voter has had
      * two tries: its log may be too short to win. */
     if (d->preferred_id != 0 && d->preferred_id != leader_id && driver_leader_id(d) != 0) {
-        d->early.yields_until_ms = d->early.next_ms + d->options.election_timeout_ms / (is_silence ? 2 : 4);
-        d->early.next_ms = d->now_ms + 1;
+        d->fast_election.yields_until_ms =
+            d->fast_election.next_ms + d->options.election_timeout_ms / (is_silence ? 2 : 4);
+        d->fast_election.next_ms = d->now_ms + 1;
     }
 }
 
@@ -244,22 +250,23 @@ void driver_set_preferred(struct driver *d, uint64_t id)
     d->preferred_id = id;
 }
 
-void driver_set_turn(struct driver *d, uint64_t now_ms, enum driver_turn turn)
+void driver_set_campaign_delay(struct driver *d, uint64_t now_ms, enum campaign_delay campaign_delay)
 {
-    bool is_earlier = turn < d->options.turn;
-    d->options.turn = turn;
-    if (!driver_enter(d, now_ms) || !is_earlier || !d->has_withheld || driver_withholds_votes(d) ||
-        d->early.leader_id != 0)
+    bool is_earlier = campaign_delay < d->options.campaign_delay;
+    d->options.campaign_delay = campaign_delay;
+    if (!driver_enter(d, now_ms) || !is_earlier || !d->has_suppressed_pre_votes || driver_suppresses_pre_votes(d) ||
+        d->fast_election.leader_id != 0)
         return;
     /* The own id stands for "no lost leader": as soon as any leader is known, this ends. */
-    begin_early(d, d->options.self_id, EARLY_STEP_MS, false);
-    d->early.tries = EARLY_TRIES_MAX - 2;
+    begin_fast_election(d, d->options.self_id, FAST_STAGGER_MS, false);
+    d->fast_election.tries = FAST_TRIES_MAX - 2;
 }
 
-void driver_give_leader_up(struct driver *d, uint64_t id)
+void driver_note_leader_lost(struct driver *d, uint64_t id)
 {
-    if (waits_for_its_turn(d) && driver_leader_id(d) == id && (d->early.leader_id == 0 || d->early.is_silence))
-        begin_early(d, id, EARLY_STEP_MS, false);
+    if (is_voter_with_leader(d) && driver_leader_id(d) == id &&
+        (d->fast_election.leader_id == 0 || d->fast_election.is_silence))
+        begin_fast_election(d, id, FAST_STAGGER_MS, false);
 }
 
 void driver_peer_gone(struct driver *d, uint64_t now_ms, uint64_t peer_id)
@@ -271,7 +278,7 @@ void driver_peer_gone(struct driver *d, uint64_t now_ms, uint64_t peer_id)
     p->grant_from.end_ms = p->grant_to.end_ms = 0; /* a process that has ended neither keeps a grant nor uses one */
     if (driver_is_leader(d) && raft_transferee(&d->raft) == peer_id)
         d->transfer_end_ms = d->now_ms;
-    driver_give_leader_up(d, peer_id);
+    driver_note_leader_lost(d, peer_id);
 }
 
 uint64_t driver_deadline_ms(const struct driver *d)
@@ -281,14 +288,16 @@ uint64_t driver_deadline_ms(const struct driver *d)
     if (driver_is_leader(d))
         return d->next_tick_ms;
     uint64_t end = timeout_end_ms(d);
-    return d->early.leader_id != 0 && (d->early.is_silence || d->early.next_ms < end) ? d->early.next_ms : end;
+    return d->fast_election.leader_id != 0 && (d->fast_election.is_silence || d->fast_election.next_ms < end)
+               ? d->fast_election.next_ms
+               : end;
 }
 
 /* The core gives a transfer, and the first answers to a new leader, one election timeout. Both may need longer. */
 static void tick_as_leader(struct driver *d)
 {
     d->next_tick_ms = d->now_ms + tick_interval_ms(d);
-    if (driver_end_fruitless_term(d))
+    if (driver_step_down_if_uncommitted(d))
         return;
     libraft_apply_transfer_deadline(&d->raft, d->now_ms, d->transfer_end_ms);
     /* A voter that was not needed for the election may still be writing its vote, and be needed now. */
@@ -298,7 +307,7 @@ static void tick_as_leader(struct driver *d)
     step_timeout(d);
     raft_set_election_timeout(&d->raft, d->options.election_timeout_ms);
     if (d->raft.state == RAFT_FOLLOWER && !d->failed) /* no majority has answered */
-        driver_resign(d);
+        driver_announce_step_down(d);
 }
 
 void driver_tick(struct driver *d, uint64_t now_ms)
@@ -307,28 +316,28 @@ void driver_tick(struct driver *d, uint64_t now_ms)
         return;
     if (driver_is_leader(d)) {
         tick_as_leader(d);
-    } else if (d->early.leader_id != 0 && d->now_ms >= d->early.next_ms) {
-        step_early(d);
-    } else if (waits_for_its_turn(d)) {
-        begin_early(d, driver_leader_id(d), at_least_1(d->options.election_timeout_ms / 10), true);
+    } else if (d->fast_election.leader_id != 0 && d->now_ms >= d->fast_election.next_ms) {
+        step_fast_election(d);
+    } else if (is_voter_with_leader(d)) {
+        begin_fast_election(d, driver_leader_id(d), at_least_1(d->options.election_timeout_ms / 10), true);
     } else {
         step_timeout(d);
     }
     driver_leave(d);
 }
 
-int driver_transfer(struct driver *d, uint64_t now_ms, uint64_t id, bool asked)
+int driver_transfer(struct driver *d, uint64_t now_ms, uint64_t id, bool by_operator)
 {
     struct raft_event event = {.type = RAFT_TRANSFER, .transfer.server_id = id};
     int rc = driver_enter_as_leader(d, now_ms);
     if (rc != 0)
         return rc;
-    d->transfer_asked = asked && id != 0; /* before the step: it may send the message to the target */
+    d->is_transfer_by_operator = by_operator && id != 0; /* before the step: it may send the message to the target */
     int rv = driver_step(d, &event);
     const struct driver_peer *target = driver_find_peer(d, raft_transferee(&d->raft));
     /* Nothing is committed meanwhile. A disk that has just hung for seconds must not stretch that without limit. */
-    const uint64_t disk_ms = target != NULL ? limit_shorter(target->disk_ms, LIMIT_TRANSFER_MS) : 0;
-    d->transfer_end_ms = d->now_ms + limit_stand_ms(d->options.election_timeout_ms, disk_ms);
+    const uint64_t disk_ms = target != NULL ? min_u64(target->disk_ms, LIMIT_TRANSFER_MS) : 0;
+    d->transfer_end_ms = d->now_ms + limit_campaign_ms(d->options.election_timeout_ms, disk_ms);
     driver_leave(d);
     if (rv == 0)
         return 0;

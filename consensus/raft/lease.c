@@ -24,7 +24,7 @@
 #include <stdlib.h>
 
 /* On a slower link op-node's commits time out, and a longer grant would only delay the failover. */
-#define ROUND_TRIP_MAX_MS PACE_ANSWER_MS
+#define ROUND_TRIP_MAX_MS LIMIT_RESPONSE_MS
 #define CLOCK_DRIFT_PERCENT 1
 #define BOOTSTRAP_TERM 1 /* it never has a leader */
 
@@ -41,7 +41,7 @@ static uint64_t grant_duration_ms(uint64_t election_ms, uint64_t round_trip_ms)
 {
     const uint64_t included_ms = election_ms / 4;
     const bool is_extended = round_trip_ms > included_ms && round_trip_ms <= ROUND_TRIP_MAX_MS;
-    return limit_silence_ms(election_ms) + (is_extended ? round_trip_ms - included_ms : 0);
+    return limit_leader_silence_ms(election_ms) + (is_extended ? round_trip_ms - included_ms : 0);
 }
 
 /* ---- follower ---- */
@@ -50,7 +50,7 @@ void driver_start_lease(struct driver *d, uint64_t term)
 {
     d->lease.released_ms = d->now_ms;
     if (term > BOOTSTRAP_TERM)
-        d->lease.forgotten_end_ms = d->now_ms + limit_silence_ms(d->options.election_timeout_ms);
+        d->lease.forgotten_end_ms = d->now_ms + limit_leader_silence_ms(d->options.election_timeout_ms);
 }
 
 static bool has_other_grant(const struct driver *d, uint64_t leader_id)
@@ -67,11 +67,12 @@ void driver_grant_lease(struct driver *d, struct driver_peer *p, const struct wi
     const uint64_t index = request->append.prev_log_index;
     const uint64_t duration_ms = grant_duration_ms(d->options.election_timeout_ms, request->append.round_trip_ms);
     /* A request can be read after its sender was found dead. A grant would only make the successor wait. */
-    if (d->failed || m.term != raft_current_term(&d->raft) || (d->early.leader_id == p->id && !d->early.is_silence))
+    if (d->failed || m.term != raft_current_term(&d->raft) ||
+        (d->fast_election.leader_id == p->id && !d->fast_election.is_silence))
         return;
-    p->grant_to.index = p->grant_to.term == m.term ? limit_longer(p->grant_to.index, index) : index;
+    p->grant_to.index = p->grant_to.term == m.term ? max_u64(p->grant_to.index, index) : index;
     p->grant_to.term = m.term;
-    p->grant_to.end_ms = limit_longer(p->grant_to.end_ms, d->now_ms + duration_ms);
+    p->grant_to.end_ms = max_u64(p->grant_to.end_ms, d->now_ms + duration_ms);
     /* Only a ready leader itself can still be using a grant from before our restart, and the new grant replaces that.
      */
     if (request->append.is_leader_ready != 0)
@@ -102,7 +103,7 @@ void driver_request_lease(struct driver *d, struct driver_peer *p)
     m.append.prev_log_term = m.term;
     m.append.is_leader_ready = driver_is_ready(d);
     /* A single late reply shows a pause, not a long link. */
-    m.append.round_trip_ms = limit_shorter(p->grant_from.round_trips_ms[0], p->grant_from.round_trips_ms[1]);
+    m.append.round_trip_ms = min_u64(p->grant_from.round_trips_ms[0], p->grant_from.round_trips_ms[1]);
     d->io.send(d->io.ctx, p->id, &m);
 }
 
@@ -113,10 +114,10 @@ static void receive_grant(const struct driver *d, struct driver_peer *p, const s
     if (m->term != d->lease.term || sent_ms <= d->lease.released_ms || sent_ms > d->now_ms)
         return;
     const uint64_t duration_ms =
-        limit_shorter(m->append_result.grant_ms, grant_duration_ms(d->options.election_timeout_ms, ROUND_TRIP_MAX_MS));
+        min_u64(m->append_result.grant_ms, grant_duration_ms(d->options.election_timeout_ms, ROUND_TRIP_MAX_MS));
     const uint64_t end_ms = sent_ms + duration_ms * (100 - CLOCK_DRIFT_PERCENT) / 100;
-    p->grant_from.end_ms = limit_longer(p->grant_from.end_ms, end_ms);
-    p->grant_from.requested_ms = limit_longer(p->grant_from.requested_ms, sent_ms);
+    p->grant_from.end_ms = max_u64(p->grant_from.end_ms, end_ms);
+    p->grant_from.requested_ms = max_u64(p->grant_from.requested_ms, sent_ms);
     p->grant_from.is_exclusive |= m->append_result.has_other_grant == 0;
     p->grant_from.round_trips_ms[1] = p->grant_from.round_trips_ms[0];
     p->grant_from.round_trips_ms[0] = d->now_ms - sent_ms;
@@ -172,7 +173,7 @@ static int compare_latest_first(const void *a, const void *b)
 
 uint64_t driver_lease_end_ms(const struct driver *d)
 {
-    const uint64_t spare_ms = limit_silence_ms(d->options.election_timeout_ms) - d->options.election_timeout_ms;
+    const uint64_t spare_ms = limit_leader_silence_ms(d->options.election_timeout_ms) - d->options.election_timeout_ms;
     uint64_t ends_ms[CLUSTER_SERVERS_MAX] = {0};
     size_t voters = 0;
     if (d->lease.term == 0)

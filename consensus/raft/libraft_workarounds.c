@@ -27,8 +27,8 @@ void libraft_retry_with_pre_vote(struct raft *r, raft_time now)
     r->candidate_state.in_pre_vote = true;
 }
 
-/* The library aborts a transfer one election timeout after transfer_start. A target with a slow disk needs longer to
- * persist the last entry and its own vote. */
+/* The library aborts a transfer one election timeout after transfer_start. A target with a slow disk needs longer
+ * to persist the last entry and its own vote. */
 void libraft_apply_transfer_deadline(struct raft *r, raft_time now, raft_time deadline)
 {
     if (raft_transferee(r) != 0)

@@ -5,7 +5,7 @@
  * This ends when its log is as long as before. It also ends when the server knows where the logs of all other voters
  * end, which it learns from their vote requests. Then the longest of these logs is long enough: no acknowledged entry
  * comes after it, unless every server that had the entry lost it. There is no timeout. If a voter stays away, an
- * operator must decide (driver_accept_loss).
+ * operator must decide (driver_accept_lost_tail).
  */
 #include "consensus/raft/driver_internal.h"
 #include "shared/base/err.h"
@@ -72,7 +72,7 @@ bool driver_trusts_log(const struct driver *d, uint64_t term, uint64_t index)
            (are_all_ends_known(d) && !is_behind_any(d, term, index));
 }
 
-bool driver_lacks_log_end(const struct driver *d)
+bool driver_lacks_log_tail(const struct driver *d)
 {
     return !driver_trusts_log(d, driver_term_of(d, d->log.last), d->log.last);
 }
@@ -85,7 +85,7 @@ void driver_note_durable(struct driver *d, uint64_t term, uint64_t index)
 
 bool driver_awaits_log_end_of(const struct driver *d, uint64_t peer_id)
 {
-    if (!is_other_voter(d, peer_id) || !driver_lacks_log_end(d))
+    if (!is_other_voter(d, peer_id) || !driver_lacks_log_tail(d))
         return false;
     if (!are_all_ends_known(d))
         return !is_end_known(d, peer_id);
@@ -93,9 +93,9 @@ bool driver_awaits_log_end_of(const struct driver *d, uint64_t peer_id)
     return log_is_behind(driver_term_of(d, d->log.last), d->log.last, p->end_term, p->end_index);
 }
 
-int driver_accept_loss(struct driver *d)
+int driver_accept_lost_tail(struct driver *d)
 {
-    if (!driver_lacks_log_end(d))
+    if (!driver_lacks_log_tail(d))
         return OC_EUNKNOWN;
     d->lost_tail_index = 0;
     return 0;

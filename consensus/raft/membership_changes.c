@@ -53,7 +53,7 @@ void driver_confirm_membership(struct driver *d, const struct membership *m)
         driver_step_or_fail(d, &event, "configuration");
     /* The change has taken this leader's vote. The others need not wait for their election timeout. */
     if (was_leader && !d->failed && !driver_is_leader(d))
-        driver_resign(d);
+        driver_announce_step_down(d);
 }
 
 /* ---- changes ---- */
@@ -133,9 +133,9 @@ int driver_member_swap(struct driver *d, uint64_t now_ms, uint64_t demoted_id, u
     if (rc != 0)
         return rc;
     const struct member *standby = identity_find_id(&m, standby_id);
-    if (standby == NULL || standby->role != MEMBER_STANDBY || demoted->role == MEMBER_STANDBY)
+    if (standby == NULL || standby->role != MEMBER_NON_VOTER || demoted->role == MEMBER_NON_VOTER)
         return OC_EUNKNOWN;
-    demoted->role = MEMBER_STANDBY;
+    demoted->role = MEMBER_NON_VOTER;
     m.members[standby - m.members].role = MEMBER_SPARE;
     return submit(d, &m);
 }

@@ -48,8 +48,8 @@ static bool is_swap(const struct membership *next, const struct membership *last
         const struct member *is = &next->members[i], *was = &last->members[i];
         if (is->id != was->id || strcmp(is->address, was->address) != 0)
             return false;
-        demoted += was->role != MEMBER_STANDBY && is->role == MEMBER_STANDBY;
-        chosen += was->role == MEMBER_STANDBY && is->role == MEMBER_SPARE;
+        demoted += was->role != MEMBER_NON_VOTER && is->role == MEMBER_NON_VOTER;
+        chosen += was->role == MEMBER_NON_VOTER && is->role == MEMBER_SPARE;
     }
     return demoted == 1 && chosen == 1 && count_missing(next, last) == 2;
 }
@@ -176,5 +176,5 @@ bool driver_is_unreadable(const struct driver *d, const struct wire_msg *m)
     if (m->kind == WIRE_INSTALL_SNAPSHOT)
         return d->io.check_snapshot(d->io.ctx, m->install.snapshot) != 0;
     struct entry *e = m->append.entry;
-    return e != NULL && entry_type(e) == ENTRY_COMMAND && d->io.check(d->io.ctx, e) != 0;
+    return e != NULL && entry_type(e) == ENTRY_COMMAND && d->io.check_command(d->io.ctx, e) != 0;
 }

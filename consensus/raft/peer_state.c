@@ -26,7 +26,7 @@ struct driver_peer *driver_peer(struct driver *d, uint64_t id)
     return p;
 }
 
-uint64_t driver_match_of(const struct driver *d, uint64_t peer_id)
+uint64_t driver_match_index(const struct driver *d, uint64_t peer_id)
 {
     raft_index match = 0;
     return raft_match_index(&d->raft, peer_id, &match) == 0 ? match : 0;
@@ -37,7 +37,7 @@ struct driver_peer *driver_forget_connection(struct driver *d, uint64_t peer_id)
     struct driver_peer *p = driver_peer(d, peer_id);
     p->sent_index = 0;
     p->rejected_ms = 0;
-    p->refill_index = 0;
+    p->resent_index = 0;
     p->snapshot_index = 0;
     p->follows_term = 0;
     return p;
@@ -54,8 +54,8 @@ void driver_peer_connected(struct driver *d, uint64_t now_ms, uint64_t peer_id)
     if (!driver_enter(d, now_ms))
         return;
     (void)driver_forget_connection(d, peer_id);
-    if (d->early.leader_id == peer_id)
-        d->early.leader_id = 0;
+    if (d->fast_election.leader_id == peer_id)
+        d->fast_election.leader_id = 0;
 }
 
 uint64_t driver_last_contact_ms(const struct driver *d, uint64_t peer_id)

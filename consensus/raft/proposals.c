@@ -78,24 +78,24 @@ int driver_submit(struct driver *d, struct entry *e, uint64_t *ret_index, uint64
     struct raft_event event = {.type = RAFT_SUBMIT};
     uint64_t term = raft_current_term(&d->raft);
     uint64_t index = d->log.last + 1;
-    void *token = raft_malloc(8);
-    if (token == NULL)
+    void *batch = raft_malloc(8);
+    if (batch == NULL)
         return -ENOMEM;
     entry_set_term(e, term);
     struct raft_entry re = {.term = term,
                             .type = (enum raft_entry_type)entry_type(e),
                             .buf = {entry_payload(e), entry_len(e)},
-                            .batch = token};
+                            .batch = batch};
     event.submit.entries = &re;
     event.submit.n = 1;
-    d->carried_entry = entry_ref(e);
-    d->token = token;
+    d->step_entry = entry_ref(e);
+    d->step_batch = batch;
     int rv = driver_step(d, &event);
-    entry_unref(d->carried_entry); /* NULL if the log took it */
-    d->carried_entry = NULL;
-    d->token = NULL;
+    entry_unref(d->step_entry); /* NULL if the log took it */
+    d->step_entry = NULL;
+    d->step_batch = NULL;
     if (rv != 0) {
-        raft_free(token);
+        raft_free(batch);
         return rv == RAFT_NOTLEADER    ? OC_ENOTLEADER
                : rv == RAFT_CANTCHANGE ? OC_ECHANGING
                : rv == RAFT_NOMEM      ? -ENOMEM

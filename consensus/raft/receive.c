@@ -15,7 +15,7 @@ void wire_msg_clear(struct wire_msg *m)
     memset(m, 0, sizeof *m);
 }
 
-static bool is_resignation(const struct wire_msg *m)
+static bool is_step_down_notice(const struct wire_msg *m)
 {
     return m->kind == WIRE_TIMEOUT_NOW && m->timeout_now.last_log_index == 0;
 }
@@ -26,13 +26,13 @@ static bool is_ignored(const struct driver *d, uint64_t from, const struct wire_
     switch (m->kind) {
     case WIRE_VOTE_RESULT:
         /* The core reads its candidate state even if it is not a candidate. */
-        return d->raft.state != RAFT_CANDIDATE || driver_lacks_log_end(d) || driver_disturbs_election(d, m);
+        return d->raft.state != RAFT_CANDIDATE || driver_lacks_log_tail(d) || driver_disturbs_election(d, m);
     case WIRE_REQUEST_VOTE:
         if (!driver_trusts_log(d, m->request_vote.last_log_term, m->request_vote.last_log_index) ||
             driver_disturbs_election(d, m))
             return true;
-        return !m->request_vote.pre_vote && d->guest_vote.term == m->term &&
-               d->guest_vote.candidate != m->request_vote.candidate_id;
+        return !m->request_vote.pre_vote && d->relaxed_vote.term == m->term &&
+               d->relaxed_vote.candidate != m->request_vote.candidate_id;
     case WIRE_APPEND:
         return driver_is_unreadable(d, m);
     case WIRE_INSTALL_SNAPSHOT:
@@ -40,7 +40,7 @@ static bool is_ignored(const struct driver *d, uint64_t from, const struct wire_
          * again, it would believe that. While another snapshot is being installed, the core would leak this one. */
         return d->installing != NULL || m->term < raft_current_term(&d->raft) || driver_is_unreadable(d, m);
     case WIRE_TIMEOUT_NOW:
-        return driver_lacks_log_end(d) || is_resignation(m);
+        return driver_lacks_log_tail(d) || is_step_down_notice(m);
     case WIRE_APPEND_RESULT:
         if (m->term != raft_current_term(&d->raft))
             return false;
@@ -49,8 +49,8 @@ static bool is_ignored(const struct driver *d, uint64_t from, const struct wire_
         /* A rejection below the match index is late, or comes from a member that has lost entries. The core would go
          * back behind the match index, and then send nothing more, or repeat entries that the member cannot take yet.
          */
-        return m->append_result.rejected <= driver_match_of(d, from) ||
-               m->append_result.last_log_index < driver_match_of(d, from);
+        return m->append_result.rejected <= driver_match_index(d, from) ||
+               m->append_result.last_log_index < driver_match_index(d, from);
     default:
         return false;
     }
@@ -58,11 +58,11 @@ static bool is_ignored(const struct driver *d, uint64_t from, const struct wire_
 
 /* Sends entries again that a member has acknowledged and then lost. The member first shows its loss by a rejection.
  * When it has stored the last entry that was sent again, it gets the next ones. Other late answers mean nothing. */
-static void refill(struct driver *d, struct driver_peer *p, const struct wire_msg *m)
+static void resend_if_lost(struct driver *d, struct driver_peer *p, const struct wire_msg *m)
 {
-    uint64_t last = m->append_result.last_log_index, match = driver_match_of(d, p->id);
+    uint64_t last = m->append_result.last_log_index, match = driver_match_index(d, p->id);
     if (m->term == raft_current_term(&d->raft) && last < match &&
-        (m->append_result.rejected > 0 || (p->refill_index > 0 && p->refill_index == last)))
+        (m->append_result.rejected > 0 || (p->resent_index > 0 && p->resent_index == last)))
         driver_resend_lost(d, p, last, match);
 }
 
@@ -161,8 +161,8 @@ static void receive_append(struct driver *d, struct wire_msg *m, struct raft_mes
     if (m->term < raft_current_term(&d->raft) && a->prev_log_index == 0)
         a->prev_log_index = 1;
     if (e != NULL) {
-        void *token = raft_malloc(8);
-        if (token == NULL) {
+        void *batch = raft_malloc(8);
+        if (batch == NULL) {
             entry_unref(e);
             driver_fail(d, -ENOMEM, "out of memory for an entry");
             return;
@@ -170,16 +170,16 @@ static void receive_append(struct driver *d, struct wire_msg *m, struct raft_mes
         re = (struct raft_entry){.term = entry_term(e),
                                  .type = (enum raft_entry_type)entry_type(e),
                                  .buf = {entry_payload(e), entry_len(e)},
-                                 .batch = token};
+                                 .batch = batch};
         a->entries = &re;
         a->n_entries = 1;
-        d->carried_entry = e;
-        d->token = token;
+        d->step_entry = e;
+        d->step_batch = batch;
     }
     driver_step_or_fail(d, event, "append");
-    entry_unref(d->carried_entry);
-    d->carried_entry = NULL;
-    d->token = NULL;
+    entry_unref(d->step_entry);
+    d->step_entry = NULL;
+    d->step_batch = NULL;
     d->covered_index = 0;
 }
 
@@ -192,18 +192,18 @@ static void receive_install(struct driver *d, struct wire_msg *m, struct raft_me
                                                           .last_index = s->index,
                                                           .last_term = s->term,
                                                           .conf_index = s->membership.index};
-    void *token = raft_malloc(8);
-    if (token == NULL || driver_configuration_from(&s->membership, &rm->install_snapshot.conf) != 0) {
-        raft_free(token);
+    void *batch = raft_malloc(8);
+    if (batch == NULL || driver_configuration_from(&s->membership, &rm->install_snapshot.conf) != 0) {
+        raft_free(batch);
         snapshot_unref(s);
         driver_fail(d, -ENOMEM, "out of memory for a snapshot");
         return;
     }
-    rm->install_snapshot.data = (struct raft_buffer){.base = token, .len = 8};
-    d->carried_snapshot = s;
+    rm->install_snapshot.data = (struct raft_buffer){.base = batch, .len = 8};
+    d->step_snapshot = s;
     driver_step_or_fail(d, event, "install snapshot");
-    snapshot_unref(d->carried_snapshot);
-    d->carried_snapshot = NULL;
+    snapshot_unref(d->step_snapshot);
+    d->step_snapshot = NULL;
 }
 
 static void receive_small(struct driver *d, struct wire_msg *m, struct raft_message *rm, struct raft_event *event)
@@ -211,19 +211,19 @@ static void receive_small(struct driver *d, struct wire_msg *m, struct raft_mess
     if (m->kind == WIRE_REQUEST_VOTE && !driver_may_disrupt(d, rm->server_id))
         m->request_vote.disrupt_leader = 0;
     convert_small(m, rm);
-    if (m->kind == WIRE_TIMEOUT_NOW && m->timeout_now.asked && m->term == raft_current_term(&d->raft))
-        d->asked_term = m->term + 1;
-    if (m->kind == WIRE_REQUEST_VOTE && driver_gives_guest_vote(d, m)) {
-        d->guest_vote.granting = true;
+    if (m->kind == WIRE_TIMEOUT_NOW && m->timeout_now.by_operator && m->term == raft_current_term(&d->raft))
+        d->by_operator_term = m->term + 1;
+    if (m->kind == WIRE_REQUEST_VOTE && driver_grants_relaxed_vote(d, m)) {
+        d->relaxed_vote.granting = true;
         rm->request_vote.disrupt_leader = true; /* else the core refuses because of a leader that it still remembers */
         if (!m->request_vote.pre_vote) {
-            d->guest_vote.unsaved = true;
-            d->guest_vote.term = m->term;
-            d->guest_vote.candidate = rm->server_id;
+            d->relaxed_vote.unsaved = true;
+            d->relaxed_vote.term = m->term;
+            d->relaxed_vote.candidate = rm->server_id;
         }
     }
     driver_step_or_fail(d, event, "message");
-    d->guest_vote.granting = false;
+    d->relaxed_vote.granting = false;
 }
 
 int driver_receive(struct driver *d, uint64_t now_ms, uint64_t from_id, struct wire_msg *m)
@@ -244,7 +244,7 @@ int driver_receive(struct driver *d, uint64_t now_ms, uint64_t from_id, struct w
         driver_leave(d);
         return 0;
     }
-    if (!driver_listens_to(d, from_id, m)) {
+    if (!driver_accepts_sender(d, from_id, m)) {
         wire_msg_clear(m);
         return driver_is_member(d, from_id) ? 0 : OC_EUNKNOWN;
     }
@@ -252,16 +252,16 @@ int driver_receive(struct driver *d, uint64_t now_ms, uint64_t from_id, struct w
     p->contact_ms = d->now_ms;
     if (m->kind == WIRE_REQUEST_VOTE) {
         driver_note_log_end(d, p, m);
-        driver_ask_again(d, from_id, m);
+        driver_repeat_vote_request(d, from_id, m);
     }
     if (m->kind == WIRE_APPEND_RESULT) {
         p->follows_term = m->term;
         p->answered_ms = d->now_ms;
-        refill(d, p, m);
-        driver_remind_heir(d, from_id, m);
+        resend_if_lost(d, p, m);
+        driver_repeat_timeout_now(d, from_id, m);
     }
-    if (is_resignation(m) && m->term == raft_current_term(&d->raft))
-        driver_give_leader_up(d, from_id);
+    if (is_step_down_notice(m) && m->term == raft_current_term(&d->raft))
+        driver_note_leader_lost(d, from_id);
     if (is_ignored(d, from_id, m)) {
         wire_msg_clear(m);
         return 0;
@@ -283,9 +283,9 @@ int driver_receive(struct driver *d, uint64_t now_ms, uint64_t from_id, struct w
     }
     if ((m->kind == WIRE_APPEND || m->kind == WIRE_INSTALL_SNAPSHOT) && d->raft.state == RAFT_FOLLOWER &&
         d->raft.follower_state.current_leader.id == from_id) {
-        d->leader_heard_ms = d->now_ms;
+        d->leader_contact_ms = d->now_ms;
         if (m->term == raft_current_term(&d->raft))
-            d->leader_heard_term = m->term;
+            d->leader_contact_term = m->term;
         if (is_lease)
             driver_grant_lease(d, p, m);
     }

@@ -5,9 +5,9 @@
 #include "shared/base/invariant.h"
 
 #define SNAPSHOT_RESEND_MS 2000
-#define REFILL_PATIENCE_MS 10000
-#define REFILL_ENTRIES_MAX 16
-#define REFILL_BYTES_MAX ((size_t)4 << 20)
+#define RESEND_LOST_TIMEOUT_MS 10000
+#define RESEND_LOST_ENTRIES_MAX 16
+#define RESEND_LOST_BYTES_MAX ((size_t)4 << 20)
 
 static void send(struct driver *d, uint64_t to, const struct wire_msg *m)
 {
@@ -20,12 +20,12 @@ static bool is_recent(const struct driver *d, uint64_t sent_ms, uint64_t progres
     return d->now_ms - last < limit_ms;
 }
 
-static bool entry_is_under_way(const struct driver *d, const struct driver_peer *p, uint64_t term, uint64_t index)
+static bool is_entry_in_flight(const struct driver *d, const struct driver_peer *p, uint64_t term, uint64_t index)
 {
     return p->sent_term == term && index <= p->sent_index && is_recent(d, p->sent_ms, p->progress_ms, ENTRY_RESEND_MS);
 }
 
-static bool snapshot_is_under_way(const struct driver *d, const struct driver_peer *p, uint64_t term)
+static bool is_snapshot_in_flight(const struct driver *d, const struct driver_peer *p, uint64_t term)
 {
     return p->snapshot_term == term && p->snapshot_index == d->snapshot_index &&
            is_recent(d, p->snapshot_ms, p->progress_ms, SNAPSHOT_RESEND_MS);
@@ -39,7 +39,7 @@ static void send_heartbeat(struct driver *d, const struct driver_peer *p, struct
     raft_index match = 0;
     m->append.entry = NULL;
     bool overtakes =
-        entry_is_under_way(d, p, m->term, prev) || (snapshot_is_under_way(d, p, m->term) && prev == p->snapshot_index);
+        is_entry_in_flight(d, p, m->term, prev) || (is_snapshot_in_flight(d, p, m->term) && prev == p->snapshot_index);
     if (overtakes && raft_match_index(&d->raft, p->id, &match) == 0 && match < prev) {
         uint64_t term = match > 0 ? driver_term_of(d, match) : 0;
         if (match == 0 || term != 0) {
@@ -61,7 +61,7 @@ static void send_append(struct driver *d, uint64_t to, const struct raft_append_
         struct entry *e = logcache_get(&d->log, index);
         if (e == NULL)
             break;
-        if (entry_is_under_way(d, p, a->term, index))
+        if (is_entry_in_flight(d, p, a->term, index))
             continue;
         p->sent_term = a->term;
         p->sent_index = index;
@@ -85,7 +85,7 @@ static void send_snapshot(struct driver *d, uint64_t to, const struct raft_insta
     struct wire_msg m = {.kind = WIRE_INSTALL_SNAPSHOT, .term = a->term, .version = a->version};
     if (d->snapshot_index == 0 || d->snapshot_index < a->last_index)
         return;
-    if (snapshot_is_under_way(d, p, a->term)) {
+    if (is_snapshot_in_flight(d, p, a->term)) {
         struct wire_msg heartbeat = {.kind = WIRE_APPEND, .term = a->term};
         send_heartbeat(d, p, &heartbeat);
         return;
@@ -111,21 +111,21 @@ void driver_resend_lost(struct driver *d, struct driver_peer *p, uint64_t last_i
     struct wire_msg m = {.kind = WIRE_APPEND, .term = snapshot.term};
     size_t bytes = 0;
     /* Progress may come from newer entries. So after a while it does not count. */
-    if (p->refill_index > last_index && is_recent(d, p->refill_ms, p->progress_ms, ENTRY_RESEND_MS) &&
-        d->now_ms - p->refill_ms < REFILL_PATIENCE_MS)
+    if (p->resent_index > last_index && is_recent(d, p->resent_ms, p->progress_ms, ENTRY_RESEND_MS) &&
+        d->now_ms - p->resent_ms < RESEND_LOST_TIMEOUT_MS)
         return;
     if (logcache_get(&d->log, last_index + 1) == NULL || (last_index > 0 && driver_term_of(d, last_index) == 0)) {
-        if (!snapshot_is_under_way(d, p, snapshot.term)) /* else it would send a needless heartbeat */
+        if (!is_snapshot_in_flight(d, p, snapshot.term)) /* else it would send a needless heartbeat */
             send_snapshot(d, p->id, &snapshot);
         return;
     }
-    p->refill_ms = d->now_ms;
-    p->refill_index = last_index;
+    p->resent_ms = d->now_ms;
+    p->resent_index = last_index;
     m.append.leader_commit = raft_commit_index(&d->raft);
-    for (unsigned i = 0; i < REFILL_ENTRIES_MAX && p->refill_index < match && bytes < REFILL_BYTES_MAX; i++) {
-        m.append.prev_log_index = p->refill_index;
-        m.append.prev_log_term = p->refill_index > 0 ? driver_term_of(d, p->refill_index) : 0;
-        m.append.entry = logcache_get(&d->log, ++p->refill_index);
+    for (unsigned i = 0; i < RESEND_LOST_ENTRIES_MAX && p->resent_index < match && bytes < RESEND_LOST_BYTES_MAX; i++) {
+        m.append.prev_log_index = p->resent_index;
+        m.append.prev_log_term = p->resent_index > 0 ? driver_term_of(d, p->resent_index) : 0;
+        m.append.entry = logcache_get(&d->log, ++p->resent_index);
         bytes += entry_len(m.append.entry);
         send(d, p->id, &m);
     }
@@ -134,8 +134,8 @@ void driver_resend_lost(struct driver *d, struct driver_peer *p, uint64_t last_i
 static void send_vote_request(struct driver *d, uint64_t to, const struct raft_request_vote *v)
 {
     struct wire_msg m = {.kind = WIRE_REQUEST_VOTE, .term = v->term, .version = v->version};
-    if (v->pre_vote && driver_withholds_votes(d)) {
-        d->has_withheld = true;
+    if (v->pre_vote && driver_suppresses_pre_votes(d)) {
+        d->has_suppressed_pre_votes = true;
         return;
     }
     m.request_vote.candidate_id = v->candidate_id;
@@ -179,7 +179,7 @@ static void send_append_result(struct driver *d, uint64_t to, const struct raft_
 static void send_vote_result(struct driver *d, uint64_t to, const struct raft_request_vote_result *r)
 {
     struct wire_msg m = {.kind = WIRE_VOTE_RESULT, .term = r->term, .version = r->version};
-    m.vote_result.granted = r->vote_granted || d->guest_vote.granting;
+    m.vote_result.granted = r->vote_granted || d->relaxed_vote.granting;
     m.vote_result.pre_vote = r->pre_vote;
     /* The core answers a pre-vote in the candidate's term. If our term is higher, the candidate must learn that, or it
      * never gets a vote. */
@@ -197,7 +197,7 @@ static void send_vote_result(struct driver *d, uint64_t to, const struct raft_re
 static void send_timeout_now(struct driver *d, uint64_t to, const struct raft_timeout_now *t)
 {
     struct wire_msg m = {.kind = WIRE_TIMEOUT_NOW, .term = t->term, .version = t->version};
-    m.timeout_now.asked = d->transfer_asked;
+    m.timeout_now.by_operator = d->is_transfer_by_operator;
     m.timeout_now.last_log_index = t->last_log_index;
     m.timeout_now.last_log_term = t->last_log_term;
     send(d, to, &m);

@@ -53,7 +53,7 @@ static void back_off(struct driver *d)
 struct snapshot *driver_snapshot_now(struct driver *d)
 {
     struct snapshot *s = snapshot_new();
-    if (s == NULL || d->io.take(d->io.ctx, s) != 0) {
+    if (s == NULL || d->io.take_snapshot(d->io.ctx, s) != 0) {
         snapshot_unref(s);
         return NULL;
     }

@@ -11,9 +11,9 @@
 
 static struct entry *take_entry(struct driver *d, const struct raft_entry *re)
 {
-    if (re->batch == d->token) {
-        struct entry *e = d->carried_entry;
-        d->carried_entry = NULL;
+    if (re->batch == d->step_batch) {
+        struct entry *e = d->step_entry;
+        d->step_entry = NULL;
         return e;
     }
     /* The core's own barrier at the beginning of its term. */
@@ -47,8 +47,8 @@ static void handle_entries(struct driver *d, const struct raft_update *u)
 
 static void handle_install(struct driver *d, struct raft_update *u)
 {
-    struct snapshot *s = d->carried_snapshot;
-    d->carried_snapshot = NULL;
+    struct snapshot *s = d->step_snapshot;
+    d->step_snapshot = NULL;
     raft_free(u->snapshot.chunk.base);
     raft_configuration_close(&u->snapshot.metadata.configuration);
     /* A snapshot of our own state that is still being written is of no use now. */
@@ -102,9 +102,9 @@ static void apply_committed(struct driver *d)
 static int save_term_vote(struct driver *d)
 {
     uint64_t term = raft_current_term(&d->raft), voted_for = raft_voted_for(&d->raft);
-    if (voted_for == 0 && d->guest_vote.term == term)
-        voted_for = d->guest_vote.candidate;
-    d->guest_vote.unsaved = false;
+    if (voted_for == 0 && d->relaxed_vote.term == term)
+        voted_for = d->relaxed_vote.candidate;
+    d->relaxed_vote.unsaved = false;
     if (term == d->vote.term && voted_for == d->vote.voted_for) /* a candidate has asked again */
         return 0;
     INVARIANT(term >= d->saved.term, "the term never falls", LOG_U("before", d->saved.term), LOG_U("term", term));
@@ -125,7 +125,7 @@ static void handle_update(struct driver *d, struct raft_update *u)
 {
     unsigned flags = u->flags;
     bool saved = true;
-    if ((flags & ((RAFT_UPDATE_CURRENT_TERM) | (RAFT_UPDATE_VOTED_FOR))) != 0 || d->guest_vote.unsaved) {
+    if ((flags & ((RAFT_UPDATE_CURRENT_TERM) | (RAFT_UPDATE_VOTED_FOR))) != 0 || d->relaxed_vote.unsaved) {
         int rc = save_term_vote(d);
         if (rc != 0) {
             driver_fail(d, rc, "term and vote could not be saved");

@@ -22,7 +22,7 @@ void driver_note_backlogs(struct driver *d)
         if (m->role != MEMBER_VOTER || m->id == d->options.self_id)
             continue;
         struct driver_peer *p = driver_peer(d, m->id);
-        const uint64_t match = driver_match_of(d, m->id);
+        const uint64_t match = driver_match_index(d, m->id);
         if (p->backlog.term != term || p->backlog.match != match || !p->backlog.is_behind)
             p->backlog.since_ms = d->now_ms;
         p->backlog.term = term;
@@ -31,56 +31,57 @@ void driver_note_backlogs(struct driver *d)
     }
 }
 
-static bool is_heard(const struct driver *d, uint64_t id)
+static bool is_responding(const struct driver *d, uint64_t id)
 {
     return driver_is_followed_by(d, id) &&
            d->now_ms - driver_find_peer(d, id)->answered_ms < d->options.election_timeout_ms;
 }
 
 /* The wanted voter if it can win, else the one with the longest log. 0: no voter answers. */
-static uint64_t find_heir(const struct driver *d, uint64_t wanted_id)
+static uint64_t find_target(const struct driver *d, uint64_t wanted_id)
 {
     uint64_t best = 0;
     for (unsigned i = 0; i < d->latest.count; i++) {
         const uint64_t id = d->latest.members[i].id;
-        if (!driver_is_voter(d, id) || !is_heard(d, id))
+        if (!driver_is_voter(d, id) || !is_responding(d, id))
             continue;
-        if (id == wanted_id && driver_match_of(d, id) >= raft_commit_index(&d->raft))
+        if (id == wanted_id && driver_match_index(d, id) >= raft_commit_index(&d->raft))
             return id;
-        if (best == 0 || driver_match_of(d, id) > driver_match_of(d, best))
+        if (best == 0 || driver_match_index(d, id) > driver_match_index(d, best))
             best = id;
     }
     return best;
 }
 
-bool driver_is_stuck(const struct driver *d, uint64_t now_ms, uint64_t peer_id)
+bool driver_is_replication_overdue(const struct driver *d, uint64_t now_ms, uint64_t peer_id)
 {
-    const struct driver_peer *p = driver_find_peer(d, peer_id != 0 ? peer_id : find_heir(d, 0));
+    const struct driver_peer *p = driver_find_peer(d, peer_id != 0 ? peer_id : find_target(d, 0));
     return p != NULL && driver_is_leader(d) && p->backlog.is_behind &&
            now_ms >= p->backlog.since_ms + limit_entry_ms(d->options.election_timeout_ms, p->disk_ms);
 }
 
 /* The heir obeys only if its log ends exactly there. */
-static void ask_heir_to_stand(struct driver *d, uint64_t index)
+static void send_timeout_now(struct driver *d, uint64_t index)
 {
-    struct wire_msg m = {.kind = WIRE_TIMEOUT_NOW, .term = d->ended.term};
+    struct wire_msg m = {.kind = WIRE_TIMEOUT_NOW, .term = d->step_down.term};
     m.timeout_now.last_log_index = index;
     m.timeout_now.last_log_term = driver_term_of(d, index);
-    d->ended.heir_index = index;
-    d->io.send(d->io.ctx, d->ended.heir_id, &m);
+    d->step_down.target_index = index;
+    d->io.send(d->io.ctx, d->step_down.target_id, &m);
 }
 
-void driver_remind_heir(struct driver *d, uint64_t from, const struct wire_msg *result)
+void driver_repeat_timeout_now(struct driver *d, uint64_t from, const struct wire_msg *result)
 {
     const uint64_t index = result->append_result.last_log_index;
-    if (from == d->ended.heir_id && result->term == d->ended.term && result->term == raft_current_term(&d->raft) &&
-        result->append_result.rejected == 0 && index > d->ended.heir_index && index <= d->log.last)
-        ask_heir_to_stand(d, index);
+    if (from == d->step_down.target_id && result->term == d->step_down.term &&
+        result->term == raft_current_term(&d->raft) && result->append_result.rejected == 0 &&
+        index > d->step_down.target_index && index <= d->log.last)
+        send_timeout_now(d, index);
 }
 
 /* Heartbeats that a broken link has held up may still arrive, and would make the others wait for this leader again. The
  * resignation comes right behind them. */
-void driver_resign(struct driver *d)
+void driver_announce_step_down(struct driver *d)
 {
     const struct wire_msg m = {.kind = WIRE_TIMEOUT_NOW, .term = raft_current_term(&d->raft)};
     for (unsigned i = 0; i < d->latest.count; i++)
@@ -91,20 +92,20 @@ void driver_resign(struct driver *d)
 static void end_term(struct driver *d, uint64_t wanted_id)
 {
     struct raft_event event = {.type = RAFT_TIMEOUT};
-    d->ended.term = raft_current_term(&d->raft);
+    d->step_down.term = raft_current_term(&d->raft);
     /* A target that was told to stand may be writing its vote. A second candidate would split the election. */
-    d->ended.heir_id = d->raft.leader_state.transferring ? raft_transferee(&d->raft) : find_heir(d, wanted_id);
-    d->ended.stands_last = true;
+    d->step_down.target_id = d->raft.leader_state.transferring ? raft_transferee(&d->raft) : find_target(d, wanted_id);
+    d->step_down.campaigns_last = true;
     /* Before its first commit, a leader may not know where the heir's log ends. Most often, where its own did. */
     const uint64_t index =
-        limit_longer(driver_match_of(d, d->ended.heir_id), driver_last_needed_index(d, d->ended.term));
+        max_u64(driver_match_index(d, d->step_down.target_id), driver_last_needed_index(d, d->step_down.term));
     libraft_force_step_down(&d->raft, d->now_ms);
     driver_step_or_fail(d, &event, "step down");
-    if (d->ended.heir_id != 0 && !d->failed)
-        ask_heir_to_stand(d, index);
+    if (d->step_down.target_id != 0 && !d->failed)
+        send_timeout_now(d, index);
 }
 
-int driver_step_down(struct driver *d, uint64_t now_ms, uint64_t heir_id)
+int driver_step_down(struct driver *d, uint64_t now_ms, uint64_t target_id)
 {
     if (!driver_enter(d, now_ms))
         return OC_ESHUTDOWN;
@@ -112,7 +113,7 @@ int driver_step_down(struct driver *d, uint64_t now_ms, uint64_t heir_id)
         return OC_ENOTLEADER;
     if (configuration_count_voters(&d->latest) < 2)
         return OC_EUNKNOWN;
-    end_term(d, heir_id);
+    end_term(d, target_id);
     driver_leave(d);
     return 0;
 }
@@ -124,12 +125,12 @@ static uint64_t last_progress_ms(const struct driver *d)
     for (unsigned i = 0; i < d->peer_count; i++) {
         const struct driver_peer *p = &d->peers[i];
         if (driver_is_voter(d, p->id) && p->backlog.is_behind)
-            last_ms = limit_longer(last_ms, limit_longer(p->backlog.since_ms, p->progress_ms));
+            last_ms = max_u64(last_ms, max_u64(p->backlog.since_ms, p->progress_ms));
     }
     return last_ms;
 }
 
-bool driver_end_fruitless_term(struct driver *d)
+bool driver_step_down_if_uncommitted(struct driver *d)
 {
     const uint64_t progress_ms = last_progress_ms(d);
     if (d->ready_term == raft_current_term(&d->raft) || configuration_count_voters(&d->latest) < 2 ||

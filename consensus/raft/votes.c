@@ -6,7 +6,7 @@
 /* Removed servers, standbys and strangers may ask for votes or claim to lead. They are ignored while a leader is known.
  * If one of them is a new voter that this server does not know yet, the old leader will fall silent, and then this
  * server listens. */
-bool driver_listens_to(const struct driver *d, uint64_t from, const struct wire_msg *m)
+bool driver_accepts_sender(const struct driver *d, uint64_t from, const struct wire_msg *m)
 {
     if (d->latest.count == 0) /* about to join a cluster */
         return true;
@@ -59,9 +59,9 @@ static uint64_t index_before_change(const struct driver *d)
  * leader commits them only together with an entry of its own, and this server counts for that only once it has that
  * entry. Until then it may vote as if it had never had the others. Else it would block the election of those that they
  * did not reach. A change of the members counts from the moment that it is in the log, so it is never left out. */
-static bool disowns_log_end(const struct driver *d)
+static bool may_ignore_own_tail(const struct driver *d)
 {
-    return d->ended.term != 0 && driver_term_of(d, d->log.last) == d->ended.term &&
+    return d->step_down.term != 0 && driver_term_of(d, d->log.last) == d->step_down.term &&
            d->raft.configuration_uncommitted_index == 0;
 }
 
@@ -79,8 +79,8 @@ static bool disowns_log_end(const struct driver *d)
 static uint64_t needed_index(const struct driver *d)
 {
     unsigned voters = count_voters_before(d);
-    if (disowns_log_end(d))
-        return driver_last_needed_index(d, d->ended.term);
+    if (may_ignore_own_tail(d))
+        return driver_last_needed_index(d, d->step_down.term);
     if (voters == 0)
         return d->log.last;
     if (voters % 2 == 1)
@@ -96,11 +96,11 @@ static uint64_t needed_index(const struct driver *d)
  * A guest vote is safe because it is given once per term, and only to a candidate whose log has everything that this
  * server helped to commit. The candidate counts it only if this server is a voter in its configuration. The core's
  * other checks are made here. */
-bool driver_gives_guest_vote(const struct driver *d, const struct wire_msg *m)
+bool driver_grants_relaxed_vote(const struct driver *d, const struct wire_msg *m)
 {
     uint64_t term = raft_current_term(&d->raft), candidate = m->request_vote.candidate_id, needed = needed_index(d);
-    if ((driver_is_voter(d, d->options.self_id) && !disowns_log_end(d)) || m->term < term || d->installing != NULL ||
-        (driver_leader_id(d) != 0 && !m->request_vote.disrupt_leader) ||
+    if ((driver_is_voter(d, d->options.self_id) && !may_ignore_own_tail(d)) || m->term < term ||
+        d->installing != NULL || (driver_leader_id(d) != 0 && !m->request_vote.disrupt_leader) ||
         log_is_behind(m->request_vote.last_log_term, m->request_vote.last_log_index, driver_term_of(d, needed), needed))
         return false;
     return m->request_vote.pre_vote || m->term > term || raft_voted_for(&d->raft) == 0 ||

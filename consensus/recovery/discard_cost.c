@@ -8,56 +8,56 @@
 
 #define NAME_SHOWN_BYTES 64
 /* For "%.*s". */
-#define NAME_OF(member) (int)limit_shorter(strcspn((member)->address, "@"), NAME_SHOWN_BYTES), (member)->address
+#define NAME_OF(member) (int)min_u64(strcspn((member)->address, "@"), NAME_SHOWN_BYTES), (member)->address
 
 /* Where copies of the blocks are. */
 struct sources {
     struct safe_marks marks;
-    const struct member_head *holder;  /* the op-node with the highest head on this chain; NULL: none */
-    const struct member_head *unknown; /* a member that may have more; NULL: all have reported */
-    const struct member_head *deriver; /* the one with the highest safe head on this chain; NULL: none */
+    const struct member_report *holder;  /* the op-node with the highest head on this chain; NULL: none */
+    const struct member_report *unknown; /* a member that may have more; NULL: all have reported */
+    const struct member_report *deriver; /* the one with the highest safe head on this chain; NULL: none */
     uint64_t retained_from;
     bool has_sequencer; /* some voter is no witness */
 };
 
 /* An op-node that does not derive is resetting or syncing, so its head may still jump. */
-static bool has_reported(const struct member_head *m)
+static bool has_reported(const struct member_report *m)
 {
     const bool derives = m->derivation.current_l1 != 0 || m->retained_from == 0;
-    return m->is_placeholder || (m->is_heard && (m->is_witness || m->is_foreign)) ||
-           (member_head_is_live(m) && derives);
+    return m->is_placeholder || (m->is_recent && (m->is_witness || m->is_on_other_chain)) ||
+           (member_has_live_node(m) && derives);
 }
 
-static struct sources find_sources(const struct discard_case *c, uint64_t without_id)
+static struct sources find_sources(const struct discard_input *c, uint64_t without_id)
 {
-    struct sources s = {.marks = chain_record_marks(c->record), .retained_from = UINT64_MAX};
+    struct sources s = {.marks = block_index_marks(c->block_index), .retained_from = UINT64_MAX};
     if (c->members == NULL)
         return s;
-    s.marks = safe_marks_find(c->record, c->members);
-    for (const struct member_head *m = c->members->of; m < c->members->of + c->members->count; m++) {
+    s.marks = safe_marks_find(c->block_index, c->members);
+    for (const struct member_report *m = c->members->of; m < c->members->of + c->members->count; m++) {
         if (without_id != 0 && m->id == without_id)
             continue;
-        s.has_sequencer |= m->voter && !m->is_witness;
-        if (member_head_is_on_chain(m, c->record) && (s.holder == NULL || m->head.number > s.holder->head.number))
+        s.has_sequencer |= m->is_voter && !m->is_witness;
+        if (member_is_on_chain(m, c->block_index) && (s.holder == NULL || m->head.number > s.holder->head.number))
             s.holder = m;
-        if (member_head_is_on_chain(m, c->record) &&
+        if (member_is_on_chain(m, c->block_index) &&
             (s.deriver == NULL || m->derived.number > s.deriver->derived.number))
             s.deriver = m;
         if (!has_reported(m))
             s.unknown = m;
-        if (m->is_heard && m->retained_from != 0)
-            s.retained_from = limit_shorter(s.retained_from, m->retained_from);
+        if (m->is_recent && m->retained_from != 0)
+            s.retained_from = min_u64(s.retained_from, m->retained_from);
     }
     if (c->operation == DISCARD_LOG_TAIL && s.holder != NULL) { /* the marks end with the log */
-        s.marks.safe = limit_longer(s.marks.safe, s.holder->safe_head.number);
-        s.marks.finalized = limit_longer(s.marks.finalized, s.holder->facts.finalized.number);
+        s.marks.safe = max_u64(s.marks.safe, s.holder->safe_head.number);
+        s.marks.finalized = max_u64(s.marks.finalized, s.holder->facts.finalized.number);
     }
     return s;
 }
 
-static uint64_t head_number(const struct discard_case *c)
+static uint64_t head_number(const struct discard_input *c)
 {
-    return chain_record_head(c->record) != NULL ? chain_record_head(c->record)->number : 0;
+    return block_index_head(c->block_index) != NULL ? block_index_head(c->block_index)->number : 0;
 }
 
 static uint64_t held_number(const struct sources *s)
@@ -66,13 +66,14 @@ static uint64_t held_number(const struct sources *s)
 }
 
 /* How far a replay of retained payloads takes an op-node that stands at this block. Adopted blocks have no payload. */
-static uint64_t replay_from(const struct discard_case *c, const struct sources *s, uint64_t number)
+static uint64_t replay_from(const struct discard_input *c, const struct sources *s, uint64_t number)
 {
     uint64_t last = number + 1 >= s->retained_from ? head_number(c) : number;
     const struct block_range *a;
-    for (size_t back = 0; (a = chain_history_adoption_back(c->record, back)) != NULL && a->last > number; back++)
-        last = limit_shorter(last, a->first - 1);
-    return limit_longer(last, number);
+    for (size_t back = 0; (a = block_index_recent_adopted_range(c->block_index, back)) != NULL && a->last > number;
+         back++)
+        last = min_u64(last, a->first - 1);
+    return max_u64(last, number);
 }
 
 /* ---- which blocks ---- */
@@ -81,19 +82,19 @@ static void set_above(struct discard_cost *cost, enum cost_bound bound, uint64_t
 {
     cost->bound = bound;
     cost->first = kept + 1;
-    cost->count = last - limit_shorter(kept, last);
+    cost->count = last - min_u64(kept, last);
 }
 
-static void find_adoption(const struct discard_case *c, struct discard_cost *cost)
+static void find_adoption(const struct discard_input *c, struct discard_cost *cost)
 {
-    const struct block_id *head = chain_record_head(c->record), *shared = &c->head;
+    const struct block_id *head = block_index_head(c->block_index), *shared = &c->head;
     /* A higher block shows its branch by its ancestor at the height of the head. */
     for (unsigned i = 0; head != NULL && c->head.number > head->number && i < c->members->count; i++) {
-        const struct member_head *m = &c->members->of[i];
+        const struct member_report *m = &c->members->of[i];
         if (block_id_equal(&m->head, &c->head) && m->facts.ancestor.number == head->number)
             shared = &m->facts.ancestor;
     }
-    if (chain_history_contradicts(c->record, shared))
+    if (block_index_history_contradicts(c->block_index, shared))
         set_above(cost, COST_AT_LEAST, shared->number - (shared->number > 0), head_number(c));
     else if (head != NULL && shared->number > head->number)
         cost->bound = COST_UNKNOWN;
@@ -101,37 +102,37 @@ static void find_adoption(const struct discard_case *c, struct discard_cost *cos
         set_above(cost, COST_EXACT, shared->number, head_number(c));
 }
 
-static uint64_t find_reach(const struct discard_case *c, const struct sources *s)
+static uint64_t find_reach(const struct discard_input *c, const struct sources *s)
 {
-    return limit_shorter(replay_from(c, s, limit_longer(s->marks.safe, held_number(s))), head_number(c));
+    return min_u64(replay_from(c, s, max_u64(s->marks.safe, held_number(s))), head_number(c));
 }
 
 /* The blocks that the cluster can recover with that member, but not without it. */
-static void find_removal(const struct discard_case *c, const struct sources *others, struct discard_cost *cost)
+static void find_removal(const struct discard_input *c, const struct sources *others, struct discard_cost *cost)
 {
     const struct sources all = find_sources(c, 0);
     const uint64_t kept = find_reach(c, others);
     set_above(cost, COST_EXACT, kept, find_reach(c, &all));
-    for (const struct member_head *m = c->members->of; m < c->members->of + c->members->count; m++)
+    for (const struct member_report *m = c->members->of; m < c->members->of + c->members->count; m++)
         if (m->id == c->member_id && !has_reported(m) && kept < head_number(c))
             set_above(cost, COST_AT_MOST, kept, head_number(c));
 }
 
-static void find_blocks(const struct discard_case *c, const struct sources *s, struct discard_cost *cost)
+static void find_blocks(const struct discard_input *c, const struct sources *s, struct discard_cost *cost)
 {
     if (c->operation == DISCARD_ADOPT_HEAD)
         find_adoption(c, cost);
     else if (c->operation == DISCARD_MEMBER)
         find_removal(c, s, cost);
     else if (c->lost_entries < UINT64_MAX - c->head.number)
-        set_above(cost, COST_AT_MOST, c->head.number, limit_longer(c->head.number + c->lost_entries, held_number(s)));
+        set_above(cost, COST_AT_MOST, c->head.number, max_u64(c->head.number + c->lost_entries, held_number(s)));
     else
         set_above(cost, COST_UNKNOWN, c->head.number, held_number(s));
 }
 
 static uint64_t count_up_to(const struct discard_cost *cost, uint64_t number)
 {
-    return number >= cost->first ? limit_shorter(number - cost->first + 1, cost->count) : 0;
+    return number >= cost->first ? min_u64(number - cost->first + 1, cost->count) : 0;
 }
 
 /* ---- the text ---- */
@@ -145,7 +146,7 @@ __attribute__((format(printf, 2, 3))) static void say(struct discard_cost *cost,
     va_end(args);
 }
 
-static void say_blocks(const struct discard_case *c, struct discard_cost *cost)
+static void say_blocks(const struct discard_input *c, struct discard_cost *cost)
 {
     if (cost->bound == COST_UNKNOWN && c->operation == DISCARD_ADOPT_HEAD)
         say(cost,
@@ -168,7 +169,7 @@ static void say_blocks(const struct discard_case *c, struct discard_cost *cost)
             cost->finalized_count, cost->recoverable_count);
 }
 
-static void say_sources(const struct discard_case *c, const struct sources *s, struct discard_cost *cost)
+static void say_sources(const struct discard_input *c, const struct sources *s, struct discard_cost *cost)
 {
     if (cost->safe_count > 0)
         say(cost, " L1 has batches up to block %" PRIu64 ".", s->marks.safe);
@@ -190,14 +191,14 @@ static void say_sources(const struct discard_case *c, const struct sources *s, s
         say(cost, " No conductor retains block %" PRIu64 ".", cost->first + cost->recoverable_count);
 }
 
-void discard_cost_find(const struct discard_case *c, struct discard_cost *cost)
+void discard_cost_find(const struct discard_input *c, struct discard_cost *cost)
 {
     const struct sources s = find_sources(c, c->operation == DISCARD_MEMBER ? c->member_id : 0);
     memset(cost, 0, sizeof *cost);
     find_blocks(c, &s, cost);
     const enum node_tristate otherwise = c->members == NULL || s.unknown != NULL ? NODE_DONT_KNOW : NODE_NO;
     /* A retained payload helps only an op-node that has its parent. */
-    const uint64_t reached = limit_longer(limit_longer(cost->first - 1, s.marks.safe), held_number(&s));
+    const uint64_t reached = max_u64(max_u64(cost->first - 1, s.marks.safe), held_number(&s));
     const uint64_t replayed = replay_from(c, &s, reached);
     const bool is_retained = replayed > reached || replay_from(c, &s, cost->first - 1) >= cost->first;
     cost->safe_count = count_up_to(cost, s.marks.safe);

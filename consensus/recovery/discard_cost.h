@@ -6,16 +6,16 @@
 #include "consensus/head/member_heads.h"
 #include "shared/proto/recovery.h"
 
-struct discard_case {
+struct discard_input {
     enum discard_operation operation;
-    const struct chain_record *record;
-    const struct member_heads *members; /* NULL for the storage of a stopped node */
-    bool is_l1_exhausted;               /* an op-node has read all of L1 and found no further batch */
-    struct block_id head;               /* ADOPT_HEAD: the new head. LOG_TAIL: the last block of the log */
-    uint64_t lost_entries;              /* LOG_TAIL; UINT64_MAX: unknown */
-    uint64_t member_id;                 /* MEMBER */
+    const struct block_index *block_index;
+    const struct member_reports *members; /* NULL for the storage of a stopped node */
+    bool is_l1_exhausted;                 /* an op-node has read all of L1 and found no further batch */
+    struct block_id head;                 /* ADOPT_HEAD: the new head. LOG_TAIL: the last block of the log */
+    uint64_t lost_entries;                /* LOG_TAIL; UINT64_MAX: unknown */
+    uint64_t member_id;                   /* MEMBER */
 };
 
-void discard_cost_find(const struct discard_case *c, struct discard_cost *ret_cost);
+void discard_cost_find(const struct discard_input *c, struct discard_cost *ret_cost);
 
 #endif

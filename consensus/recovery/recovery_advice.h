@@ -19,16 +19,16 @@ struct stall_watch {
     uint64_t stall_l1;                                  /* the highest L1 head of an op-node when the stall began */
     uint64_t stall_l1_s;                                /* its timestamp */
     struct progress_sample first_block, first_l1, peak; /* peak: the greatest value of `highest` */
-    bool is_l1_exhausted;                               /* see struct discard_case */
+    bool is_l1_exhausted;                               /* see struct discard_input */
 };
 
-struct recovery_case {
-    const struct head_case *heads;
+struct recovery_input {
+    const struct head_input *head_input;
     const struct head_verdict *verdict;
     uint64_t now_ms, head_changed_ms, applied_index;
-    bool knows_marks; /* below level 5, a restart forgets which blocks were safe */
+    bool are_marks_known; /* below level 5, a restart forgets which blocks were safe */
 };
 
-void recovery_advise(const struct recovery_case *c, struct stall_watch *watch, struct recovery_advice *ret_advice);
+void recovery_advise(const struct recovery_input *c, struct stall_watch *watch, struct recovery_advice *ret_advice);
 
 #endif

@@ -7,6 +7,6 @@
 
 /* Returns that op-node's head; all zero: there is none. stall_l1: L1's height when the stall began; 0: only
  * direct evidence counts. */
-struct block_id unproven_reorg_find(const struct head_case *c, const struct head_verdict *verdict, uint64_t stall_l1);
+struct block_id unproven_reorg_find(const struct head_input *c, const struct head_verdict *verdict, uint64_t stall_l1);
 
 #endif

@@ -19,11 +19,11 @@ static void finish(void *ctx, struct log_wait *w, int rc)
 {
     struct node *n = ctx;
     if (rc == OC_EDEADLINE)
-        members_answer(n, w->request_id, OC_EUNCONFIRMED, NULL);
+        core_reply(n, w->request_id, OC_EUNCONFIRMED, NULL);
     else if (rc == 0 && w->result != PROPOSAL_ACCEPTED)
-        members_answer(n, w->request_id, OC_ECONFLICT, "the unsafe head has changed meanwhile: check it again");
+        core_reply(n, w->request_id, OC_ECONFLICT, "the unsafe head has changed meanwhile: check it again");
     else
-        members_answer(n, w->request_id, rc, NULL);
+        core_reply(n, w->request_id, rc, NULL);
 }
 
 static void try_order(struct node *n, uint64_t request_id);
@@ -33,14 +33,14 @@ static void try_again(void *ctx, struct log_wait *w, int rc)
     if (rc == OC_EDEADLINE)
         try_order(ctx, w->request_id);
     else
-        members_answer(ctx, w->request_id, rc, NULL);
+        core_reply(ctx, w->request_id, rc, NULL);
 }
 
 /* Returns false if the order has waited long enough. */
 static bool wait_for_ancestry(struct node *n, uint64_t request_id)
 {
     uint64_t again_ns = clock_mono_ns() + ANCESTRY_LOOK_NS;
-    if (again_ns >= n->head_watch.order_ns + ANCESTRY_NS || again_ns >= n->head_watch.order.deadline_mono_ns)
+    if (again_ns >= n->rewind.adopt_request_ns + ANCESTRY_NS || again_ns >= n->rewind.adopt_request.deadline_mono_ns)
         return false;
     n->adoption = (struct log_wait){
         .request_id = request_id, .term = node_view(n).term, .deadline_ns = again_ns, .done = try_again, .ctx = n};
@@ -51,23 +51,23 @@ static bool wait_for_ancestry(struct node *n, uint64_t request_id)
 static void judge(struct node *n, const struct leader_view *leader, struct msg_cost_result *priced,
                   struct head_verdict *verdict)
 {
-    const struct msg_adopt_head *req = &n->head_watch.order;
+    const struct msg_adopt_head *req = &n->rewind.adopt_request;
     const struct recovery_advice *advice = &n->recovery.advice;
     const struct discard_cost *cost = &priced->cost;
-    move_head_judge(n, leader, clock_mono_ms()); /* a report may have withdrawn the advice since the last look */
+    move_head_assess(n, leader, clock_mono_ms()); /* a report may have withdrawn the advice since the last look */
     cost_find(n, &(struct msg_cost){.operation = DISCARD_ADOPT_HEAD, .head = req->head}, priced);
-    judge_head(&(struct head_case){.record = leader->chain.record,
-                                   .members = &leader->members,
-                                   .ordered = &req->head,
-                                   .is_forced = req->is_forced != 0 || advise_names_head(n, &req->head)},
-               verdict);
+    validate_head_move(&(struct head_input){.block_index = leader->chain.block_index,
+                                            .members = &leader->members,
+                                            .requested_head = &req->head,
+                                            .is_forced = req->is_forced != 0 || advice_recommends_head(n, &req->head)},
+                       verdict);
     const uint64_t state = block_id_equal(&advice->head, &req->head) ? advice->state : RECOVERY_NONE;
     if (state == RECOVERY_REFUSED)
         verdict->reason = REWIND_INVALID;
     if (state == RECOVERY_UNPROVEN) /* then the other op-nodes must leave the blocks, too */
         verdict->reason = REWIND_L1_REORG;
     const size_t len = strlen(verdict->text);
-    if (verdict->rc == OC_ECONFLICT && req->head.number <= chain_record_head(leader->chain.record)->number)
+    if (verdict->rc == OC_ECONFLICT && req->head.number <= block_index_head(leader->chain.block_index)->number)
         snprintf(verdict->text + len, sizeof verdict->text - len,
                  ": %s%" PRIu64 " acknowledged blocks would be discarded (safe: %" PRIu64 ", finalized: %" PRIu64
                  ", recoverable: %" PRIu64 "). %sTo discard them, use --force",
@@ -78,7 +78,7 @@ static void judge(struct node *n, const struct leader_view *leader, struct msg_c
 
 static void try_order(struct node *n, uint64_t request_id)
 {
-    const struct msg_adopt_head *req = &n->head_watch.order;
+    const struct msg_adopt_head *req = &n->rewind.adopt_request;
     struct log_wait *w = &n->adoption;
     struct leader_view leader;
     struct head_verdict verdict = {0};
@@ -88,9 +88,9 @@ static void try_order(struct node *n, uint64_t request_id)
         rc = OC_ETRANSFER;
     if (rc != 0)
         goto out;
-    leader_view_take(n, &leader);
+    leader_view_build(n, &leader);
     const struct block_id before =
-        chain_head(&leader.chain) != NULL ? *chain_head(&leader.chain) : (struct block_id){0};
+        pending_chain_head(&leader.chain) != NULL ? *pending_chain_head(&leader.chain) : (struct block_id){0};
     if (block_id_equal(&before, &req->head))
         goto out; /* it is the head already */
     judge(n, &leader, &priced, &verdict);
@@ -114,16 +114,16 @@ static void try_order(struct node *n, uint64_t request_id)
     log_wait_start(&n->waits, w);
     return;
 out:
-    members_answer(n, request_id, rc, verdict.text);
+    core_reply(n, request_id, rc, verdict.text);
 }
 
 void adopt_head_request(struct node *n, const struct chan_msg *msg)
 {
     if (n->adoption.is_waiting) {
-        members_answer(n, msg->request_id, OC_EFULL, NULL);
+        core_reply(n, msg->request_id, OC_EFULL, NULL);
         return;
     }
-    n->head_watch.order = *(const struct msg_adopt_head *)msg->body;
-    n->head_watch.order_ns = clock_mono_ns();
+    n->rewind.adopt_request = *(const struct msg_adopt_head *)msg->body;
+    n->rewind.adopt_request_ns = clock_mono_ns();
     try_order(n, msg->request_id);
 }

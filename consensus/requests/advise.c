@@ -7,14 +7,14 @@
 
 #include <stdio.h>
 
-static void log_refused(const struct node *n, const struct head_case *c)
+static void log_refused(const struct node *n, const struct head_input *c)
 {
     const struct recovery_advice *a = &n->recovery.advice;
-    const struct block_id *refused = &n->head_watch.verdict.evidence.lost;
+    const struct block_id *refused = &n->rewind.verdict.evidence.lost;
     char names[TEXT_SIZE] = "", name[SERVER_ID_SIZE];
     size_t len = 0;
-    for (const struct member_head *m = c->members->of; m < c->members->of + c->members->count; m++) {
-        if (!m->refuses || len >= sizeof names)
+    for (const struct member_report *m = c->members->of; m < c->members->of + c->members->count; m++) {
+        if (!m->rejects_next_block || len >= sizeof names)
             continue;
         node_server_name(n, m->id, name);
         len += (size_t)snprintf(names + len, sizeof names - len, "%s%s", len > 0 ? ", " : "", name);
@@ -24,13 +24,13 @@ static void log_refused(const struct node *n, const struct head_case *c)
                             : "Most op-nodes reject a block that is already on L1: wait until they derive it, or "
                               "repair their execution clients",
               LOG_U("number", refused->number), LOG_HASH("hash", refused->hash), LOG_S("refused_by", names),
-              LOG_U("head", chain_record_head(c->record)->number), LOG_S("cost", a->cost.text));
+              LOG_U("head", block_index_head(c->block_index)->number), LOG_S("cost", a->cost.text));
 }
 
-static void log_advice(const struct node *n, const struct head_case *c)
+static void log_advice(const struct node *n, const struct head_input *c)
 {
     const struct recovery_advice *a = &n->recovery.advice;
-    const struct log_attr head = LOG_U("head", chain_record_head(c->record)->number),
+    const struct log_attr head = LOG_U("head", block_index_head(c->block_index)->number),
                           cost = LOG_S("cost", a->cost.text);
     if (a->state == RECOVERY_REFUSED)
         log_refused(n, c);
@@ -49,19 +49,19 @@ static void log_advice(const struct node *n, const struct head_case *c)
                   LOG_U("highest", a->head.number), LOG_HASH("hash", a->head.hash), head, cost);
 }
 
-void advise_update(struct node *n, const struct head_case *heads, uint64_t now_ms)
+void advice_update(struct node *n, const struct head_input *heads, uint64_t now_ms)
 {
-    struct recovery *r = &n->recovery;
+    struct advice_state *r = &n->recovery;
     const uint64_t state = r->advice.state;
     const bool was_advised = r->advice.is_advised;
     const struct block_id head = r->advice.head;
-    const struct recovery_case c = {.heads = heads,
-                                    .verdict = &n->head_watch.verdict,
-                                    .now_ms = now_ms,
-                                    .head_changed_ms = n->head_changed_ms,
-                                    .applied_index = node_view(n).applied_index,
-                                    .knows_marks =
-                                        r->has_seen_commit || chain_record_level(heads->record) >= LEVEL_SAFE_MARKS};
+    const struct recovery_input c = {.head_input = heads,
+                                     .verdict = &n->rewind.verdict,
+                                     .now_ms = now_ms,
+                                     .head_changed_ms = n->head_changed_ms,
+                                     .applied_index = node_view(n).applied_index,
+                                     .are_marks_known = r->has_seen_commit_in_sync ||
+                                                        block_index_level(heads->block_index) >= LEVEL_SAFE_MARKS};
     recovery_advise(&c, &r->watch, &r->advice);
     if (r->advice.state != state || !block_id_equal(&r->advice.head, &head))
         r->since_ms = now_ms;
@@ -74,7 +74,7 @@ void advise_update(struct node *n, const struct head_case *heads, uint64_t now_m
     log_advice(n, heads);
 }
 
-bool advise_names_head(const struct node *n, const struct block_id *head)
+bool advice_recommends_head(const struct node *n, const struct block_id *head)
 {
     return n->recovery.advice.is_advised && block_id_equal(&n->recovery.advice.head, head);
 }

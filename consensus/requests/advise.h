@@ -6,17 +6,17 @@
 
 struct node;
 
-struct recovery {
+struct advice_state {
     struct stall_watch watch;
     struct recovery_advice advice;
     uint64_t since_ms; /* when the advice got its state and head */
     uint64_t logged_ms;
-    bool has_seen_commit; /* since this node started, and with its op-node in sync */
+    bool has_seen_commit_in_sync; /* since this node started, and with its op-node in sync */
 };
 
 /* Call it after each verdict. */
-void advise_update(struct node *n, const struct head_case *heads, uint64_t now_ms);
+void advice_update(struct node *n, const struct head_input *heads, uint64_t now_ms);
 /* Whether the advice is to rewind to this block. */
-bool advise_names_head(const struct node *n, const struct block_id *head);
+bool advice_recommends_head(const struct node *n, const struct block_id *head);
 
 #endif

@@ -8,6 +8,6 @@ struct leader_view;
 struct node;
 
 /* Sends the question if it has changed. */
-void ask_healthd(struct node *n, const struct leader_view *v, uint64_t now_ms);
+void evidence_query_send(struct node *n, const struct leader_view *v, uint64_t now_ms);
 
 #endif

@@ -32,7 +32,7 @@ static void send_result(struct node *n, const struct commit *p, int rc, const ch
         n->commits.failed_total++;
     } else {
         n->commits.ok_total++;
-        n->commits.last_us = (p->stamps.applied - p->stamps.taken) / 1000;
+        n->commits.last_us = (p->stamps.applied - p->stamps.copied) / 1000;
     }
     channels_send_rpcd(n->channels, MSG_COMMIT_RESULT, p->wait.request_id, &result, -1);
 }
@@ -44,7 +44,8 @@ static void finish(void *ctx, struct log_wait *w, int rc)
     const char *text = rc == OC_EDEADLINE ? "the payload was not committed before its deadline" : NULL;
     p->stamps.quorum = w->quorum_ns;
     p->stamps.applied = clock_mono_ns();
-    if (rc == 0 && (p->same ? !chain_record_has(state_record(n->state), &p->block) : w->result != PROPOSAL_ACCEPTED)) {
+    if (rc == 0 &&
+        (p->is_duplicate ? !block_index_has(state_block_index(n->state), &p->block) : w->result != PROPOSAL_ACCEPTED)) {
         rc = OC_ECONFLICT;
         text = "the unsafe head moved before the payload was applied";
     }
@@ -73,8 +74,8 @@ void commit_on_durable(struct node *n, uint64_t index)
 
 void commit_set_permit(struct node *n, const struct msg_permit *permit)
 {
-    n->commits.permit =
-        (struct judge_permit){.granted = permit->is_granted != 0, .term = permit->term, .granted_ns = clock_mono_ns()};
+    n->commits.permit = (struct replace_permit){
+        .granted = permit->is_granted != 0, .term = permit->term, .granted_ns = clock_mono_ns()};
 }
 
 /* Copies the record into an entry. Check only the copy: rpcd can still write to the shared memory. */
@@ -98,15 +99,16 @@ static int take_record(struct chan_msg *msg, const struct msg_commit *req, const
 /* While a member may be unable to read a record of version 2, this does what that member's release would do as the
  * leader: it drops the envelope's unknown fields, and refuses a payload whose own are too large. May replace *e. */
 static int fit_record_to_level(struct node *n, struct entry **e, struct payload_view *view,
-                               struct judge_verdict *verdict)
+                               struct payload_verdict *verdict)
 {
     if (view->header.record_version == PAYLOAD_RECORD_V1 || node_level(n) >= LEVEL_RECORD_V2)
         return 0;
-    if (view->header.extra_bytes > PAYLOAD_RECORD_V1_EXTRA_MAX_BYTES) {
+    if (view->header.payload_unknown_bytes > PAYLOAD_RECORD_V1_UNKNOWN_MAX_BYTES) {
         snprintf(verdict->text, sizeof verdict->text,
                  "the payload has %" PRIu32 " bytes of unknown fields, and feature level %u allows %zu. Level %d lifts "
                  "this limit: upgrade and start every member, and remove --raft.max-level",
-                 view->header.extra_bytes, node_level(n), PAYLOAD_RECORD_V1_EXTRA_MAX_BYTES, LEVEL_RECORD_V2);
+                 view->header.payload_unknown_bytes, node_level(n), PAYLOAD_RECORD_V1_UNKNOWN_MAX_BYTES,
+                 LEVEL_RECORD_V2);
         verdict->rc = OC_EVERSION;
         return verdict->rc;
     }
@@ -117,10 +119,10 @@ static int fit_record_to_level(struct node *n, struct entry **e, struct payload_
                  "start every member, and remove --raft.max-level",
                  LOG_U("feature_level", node_level(n)), LOG_U("needed", LEVEL_RECORD_V2));
     }
-    struct entry *shorter = proposal_entry_new(proposal_entry_record_len(*e) - view->header.envelope_extra_bytes);
+    struct entry *shorter = proposal_entry_new(proposal_entry_record_len(*e) - view->header.envelope_unknown_bytes);
     if (shorter == NULL)
         return -ENOMEM;
-    payload_view_copy_without_envelope_extra(view, proposal_entry_record(shorter));
+    payload_view_copy_without_envelope_unknown(view, proposal_entry_record(shorter));
     entry_unref(*e);
     *e = shorter;
     return payload_view_open(proposal_entry_record(shorter), proposal_entry_record_len(shorter), view);
@@ -128,14 +130,14 @@ static int fit_record_to_level(struct node *n, struct entry **e, struct payload_
 
 /* Tells the supervisor what is wrong with op-node's head, so that it can correct that. The block may also be evidence.
  */
-static void note_misfit(struct node *n, const struct judge_input *in, const struct leader_view *leader, bool is_gap,
+static void note_misfit(struct node *n, const struct payload_input *in, const struct leader_view *leader, bool is_gap,
                         const struct payload_view *payload)
 {
-    const struct block_id *head = chain_head(in->chain);
+    const struct block_id *head = pending_chain_head(in->chain);
     const struct l1_origin origin = l1_origin_read(payload);
     struct rebuilt_block rebuilt = {.parent.number = in->block.number - 1, .origin.number = origin.number};
     const struct msg_head_event event = {.term = in->term,
-                                         .kind = is_gap ? HEAD_AHEAD : HEAD_ABANDONED,
+                                         .kind = is_gap ? HEAD_AHEAD : HEAD_CONFLICT,
                                          .from_number = is_gap ? head->number : in->block.number,
                                          .head = *head,
                                          .block = in->block};
@@ -144,7 +146,7 @@ static void note_misfit(struct node *n, const struct judge_input *in, const stru
     memcpy(rebuilt.parent.hash, in->parent_hash, HASH_SIZE);
     memcpy(rebuilt.origin.hash, origin.hash, HASH_SIZE);
     channels_send_supervisor(n->channels, MSG_HEAD_EVENT, 0, &event, -1);
-    move_head_on_refused(n, leader, &in->block, &rebuilt, in->received_ns);
+    move_head_on_rejected_block(n, leader, &in->block, &rebuilt, in->received_ns);
 }
 
 /* A new cluster may also be led by a member that was paused before it joined. */
@@ -155,24 +157,24 @@ static bool is_held(const struct node *n)
 
 static struct voter_clock read_clock(const struct node *n, uint64_t id, uint64_t now_ms)
 {
-    struct msg_self_record record;
+    struct msg_status_report record;
     uint64_t age_ms;
     if (id == n->raft_id)
         return (struct voter_clock){.wall_ms = clock_wall_ms()};
-    if (!peers_get_record(n->peers, id, now_ms, &record, &age_ms))
+    if (!peers_get_status_report(n->peers, id, now_ms, &record, &age_ms))
         return (struct voter_clock){0};
     return (struct voter_clock){record.wall_ms, age_ms, driver_round_trip_age_ms(n->driver, now_ms, id)};
 }
 
 /* This check comes last, because a rejection causes a failover. A block that does not fit the chain must cause none. */
-static void check_timestamp(struct node *n, const struct member_heads *members, const struct payload_view *payload,
-                            struct judge_verdict *verdict)
+static void check_timestamp(struct node *n, const struct member_reports *members, const struct payload_view *payload,
+                            struct payload_verdict *verdict)
 {
     const uint64_t now_ms = clock_mono_ms();
     struct voter_clock voters[CLUSTER_SERVERS_MAX] = {0};
     unsigned count = 0;
     for (unsigned i = 0; i < members->count; i++)
-        if (members->of[i].voter)
+        if (members->of[i].is_voter)
             voters[count++] = read_clock(n, members->of[i].id, now_ms);
     const uint64_t quorum_ms = quorum_clock_find_ms(voters, count);
     if (quorum_ms == 0 && now_ms >= n->commits.next_clock_warning_ms) {
@@ -182,7 +184,7 @@ static void check_timestamp(struct node *n, const struct member_heads *members, 
     }
     if (!quorum_clock_is_future(quorum_ms, payload->header.timestamp))
         return;
-    *verdict = (struct judge_verdict){.answer = JUDGE_REFUSE, .rc = OC_ERANGE};
+    *verdict = (struct payload_verdict){.action = PAYLOAD_REJECT, .rc = OC_ERANGE};
     snprintf(verdict->text, sizeof verdict->text,
              "the timestamp of payload %" PRIu64 " is %" PRIu64
              " s ahead of the clocks of a quorum: check the clock of op-node's machine",
@@ -192,15 +194,15 @@ static void check_timestamp(struct node *n, const struct member_heads *members, 
 }
 
 static void judge(struct node *n, const struct block_id *block, const struct payload_view *payload,
-                  uint64_t received_ns, struct judge_verdict *verdict)
+                  uint64_t received_ns, struct payload_verdict *verdict)
 {
     struct driver_view view = node_view(n);
     struct leader_view leader;
-    struct judge_input in = {
+    struct payload_input in = {
         .term = view.term,
         .leader_ready = view.leader_ready,
         .transferring = view.transferring,
-        .is_held = is_held(n),
+        .is_new_cluster = is_held(n),
         .chain = &leader.chain,
         .acknowledgements = &n->commits.acknowledgements,
         .members = &leader.members,
@@ -210,23 +212,23 @@ static void judge(struct node *n, const struct block_id *block, const struct pay
         .is_idle = n->commits.is_idle,
     };
     memcpy(in.parent_hash, payload->header.parent_hash, HASH_SIZE);
-    leader_view_take(n, &leader);
+    leader_view_build(n, &leader);
     in.is_halted = leader.is_halted;
-    judge_payload(&in, verdict);
-    if (verdict->answer == JUDGE_EXTEND || verdict->answer == JUDGE_REPLACE)
+    validate_payload(&in, verdict);
+    if (verdict->action == PAYLOAD_EXTEND || verdict->action == PAYLOAD_REPLACE)
         check_timestamp(n, &leader.members, payload, verdict);
     safe_marks_attach(&leader.chain, &leader.members, node_level(n), &verdict->proposal);
-    if (verdict->answer == JUDGE_CONFLICT || verdict->answer == JUDGE_GAP)
-        note_misfit(n, &in, &leader, verdict->answer == JUDGE_GAP, payload);
+    if (verdict->action == PAYLOAD_CONFLICT || verdict->action == PAYLOAD_GAP)
+        note_misfit(n, &in, &leader, verdict->action == PAYLOAD_GAP, payload);
 }
 
 /* Proposes the entry, or a barrier if the chain has the block already. Notes that a caller now waits for the block. */
-static int propose(struct node *n, struct commit *p, struct judge_verdict *verdict, struct entry **e)
+static int propose(struct node *n, struct commit *p, struct payload_verdict *verdict, struct entry **e)
 {
     struct log_wait *w = &p->wait;
     int rc;
-    p->same = verdict->answer == JUDGE_SAME;
-    if (p->same) {
+    p->is_duplicate = verdict->action == PAYLOAD_DUPLICATE;
+    if (p->is_duplicate) {
         rc = driver_barrier(n->driver, clock_mono_ms(), &w->index, &w->term);
         if (rc == 0)
             acknowledgements_add_caller(&n->commits.acknowledgements, w->term, p->block.hash);
@@ -257,7 +259,7 @@ void commit_request(struct node *n, struct chan_msg *msg, const struct ring_view
     struct commit *place = find_free(n);
     struct entry *e = NULL;
     struct payload_view view;
-    struct judge_verdict verdict = {.rc = 0};
+    struct payload_verdict verdict = {.rc = 0};
     uint64_t now = clock_mono_ns(), first_byte = req->stamps.first_byte;
     int rc = node_check_leader(n);
     if (rc == 0 && !node_view(n).leader_ready)
@@ -274,7 +276,7 @@ void commit_request(struct node *n, struct chan_msg *msg, const struct ring_view
         rc = fit_record_to_level(n, &e, &view, &verdict);
     if (rc != 0)
         goto out;
-    p.stamps.taken = now;
+    p.stamps.copied = now;
     p.block.number = view.header.block_number;
     memcpy(p.block.hash, view.header.block_hash, HASH_SIZE);
     judge(n, &p.block, &view, first_byte && first_byte < now ? first_byte : now, &verdict);

@@ -16,7 +16,7 @@ struct node;
 
 struct commit {
     struct log_wait wait; /* must be first: `done` gets only this */
-    bool same;            /* the chain has the block already: this waits for a barrier */
+    bool is_duplicate;    /* the chain has the block already: this waits for a barrier */
     struct block_id block;
     struct commit_stamps stamps;
 };
@@ -24,7 +24,7 @@ struct commit {
 struct commits {
     struct commit in_flight[COMMITS_IN_FLIGHT_MAX];
     struct acknowledgements acknowledgements;
-    struct judge_permit permit;
+    struct replace_permit permit;
     bool is_idle;   /* this node's op-node is not known to sequence, and the node is not paused */
     bool is_paused; /* the node is paused: its op-node may sequence for another cluster */
     uint64_t ok_total, failed_total;

@@ -13,16 +13,18 @@ static void fail(struct msg_cost_result *result, int rc, const char *text)
     snprintf(result->cost.text, sizeof result->cost.text, "%s", text);
 }
 
-static void check_head(const struct node *n, const struct discard_case *c, struct msg_cost_result *result)
+static void check_head(const struct node *n, const struct discard_input *c, struct msg_cost_result *result)
 {
-    const struct block_id *present = chain_record_head(c->record);
+    const struct block_id *present = block_index_head(c->block_index);
     struct head_verdict verdict;
     if (present != NULL && block_id_equal(present, &c->head))
         return;
-    judge_head(&(struct head_case){.record = c->record, .members = c->members, .ordered = &c->head}, &verdict);
+    validate_head_move(
+        &(struct head_input){.block_index = c->block_index, .members = c->members, .requested_head = &c->head},
+        &verdict);
     if (verdict.rc == OC_EUNKNOWN)
         fail(result, verdict.rc, verdict.text);
-    result->needs_force = verdict.rc == OC_ECONFLICT && !advise_names_head(n, &c->head);
+    result->needs_force = verdict.rc == OC_ECONFLICT && !advice_recommends_head(n, &c->head);
 }
 
 void cost_find(const struct node *n, const struct msg_cost *req, struct msg_cost_result *result)
@@ -30,16 +32,16 @@ void cost_find(const struct node *n, const struct msg_cost *req, struct msg_cost
     const struct driver_view view = node_view(n);
     const struct member *member = identity_find_name(view.membership, req->member);
     struct leader_view v;
-    leader_view_take(n, &v);
+    leader_view_build(n, &v);
     /* The lost tail may be of a later term, and then no longer than what is left. */
     const bool is_counted = view.lost_index > view.last_index && view.lost_index - view.last_index < UINT32_MAX;
-    const struct discard_case c = {.operation = (enum discard_operation)req->operation,
-                                   .record = v.chain.record,
-                                   .members = &v.members,
-                                   .is_l1_exhausted = n->recovery.watch.is_l1_exhausted,
-                                   .head = req->operation == DISCARD_LOG_TAIL ? v.chain.head : req->head,
-                                   .lost_entries = is_counted ? view.lost_index - view.last_index : UINT64_MAX,
-                                   .member_id = member != NULL ? member->id : 0};
+    const struct discard_input c = {.operation = (enum discard_operation)req->operation,
+                                    .block_index = v.chain.block_index,
+                                    .members = &v.members,
+                                    .is_l1_exhausted = n->recovery.watch.is_l1_exhausted,
+                                    .head = req->operation == DISCARD_LOG_TAIL ? v.chain.head : req->head,
+                                    .lost_entries = is_counted ? view.lost_index - view.last_index : UINT64_MAX,
+                                    .member_id = member != NULL ? member->id : 0};
     memset(result, 0, sizeof *result);
     if (c.operation == DISCARD_ADOPT_HEAD)
         check_head(n, &c, result);

@@ -53,16 +53,16 @@ static int choose(struct node *n, struct payload_export *job, uint64_t now_ns)
     uint64_t number = job->request.above_number + 1;
     if (job->request.above_number >= head->number)
         return 1;
-    kept_tick(n, now_ns / 1000000);
-    job->has_gap = !kept_has_number(n, number);
-    if (job->has_gap && number < kept_first(n) && now_ns < job->patience_ns && fetch_may_bring(n, number)) {
-        job->next_turn_ns = now_ns + LOOK_AGAIN_NS;
+    retained_tick(n, now_ns / 1000000);
+    job->has_gap = !retained_has_number(n, number);
+    if (job->has_gap && number < retained_first(n) && now_ns < job->soft_deadline_ns && fetch_is_expected(n, number)) {
+        job->next_step_ns = now_ns + LOOK_AGAIN_NS;
         return 0;
     }
     if (job->has_gap) {
         uint64_t oldest = window_at(&n->state->window, 0)->block.number;
-        number = oldest > kept_first(n) ? oldest : kept_first(n);
-        const struct block_range *adopted = chain_history_adoption_back(state_record(n->state), 0);
+        number = oldest > retained_first(n) ? oldest : retained_first(n);
+        const struct block_range *adopted = block_index_recent_adopted_range(state_block_index(n->state), 0);
         if (adopted != NULL && number <= adopted->last)
             number = adopted->last + 1;
     }
@@ -78,9 +78,9 @@ static int choose(struct node *n, struct payload_export *job, uint64_t now_ns)
 /* Sends what there is, or begins again. */
 static int miss_block(struct node *n, struct payload_export *job, uint64_t now_ns)
 {
-    kept_note_missing(&n->kept, job->block.number);
+    retained_note_missing(&n->retained, job->block.number);
     job->state = EXPORT_CHOOSING;
-    job->next_turn_ns = now_ns + LOOK_AGAIN_NS;
+    job->next_step_ns = now_ns + LOOK_AGAIN_NS;
     return job->result.record_count > 0;
 }
 
@@ -104,7 +104,7 @@ static int copy_part(struct payload_export *job, size_t *left, uint64_t now_ns)
     job->result.record_count++;
     job->result.total_bytes += sizeof len + len;
     bool is_full = job->result.record_count >= EXPORT_BLOCKS_MAX || job->result.total_bytes >= EXPORT_BYTES_MAX ||
-                   now_ns >= job->patience_ns;
+                   now_ns >= job->soft_deadline_ns;
     return job->last.number == job->result.head.number || (is_full && !job->has_gap);
 }
 
@@ -113,8 +113,8 @@ static int copy(struct node *n, struct payload_export *job, uint64_t now_ns)
     int rc = 0;
     for (size_t left = TURN_BYTES; rc == 0 && left > 0;) {
         if (job->entry == NULL) {
-            rc = kept_name_block(n, job->block.number, &job->block) ? kept_read(n, &job->block, &job->entry)
-                                                                    : OC_EUNKNOWN;
+            rc = retained_find_block_id(n, job->block.number, &job->block) ? retained_read(n, &job->block, &job->entry)
+                                                                           : OC_EUNKNOWN;
             if (rc == 0)
                 job->state = EXPORT_READING;
             if (rc <= 0)
@@ -128,8 +128,8 @@ static int copy(struct node *n, struct payload_export *job, uint64_t now_ns)
 static void take_turn(struct node *n, struct payload_export *job, uint64_t now_ns)
 {
     /* The chain may change between two turns. While it has the last block, those below are the same ones. */
-    int rc = chain_record_has(state_record(n->state), &job->result.head) ? 0 : OC_ESTALE;
-    job->next_turn_ns = now_ns;
+    int rc = block_index_has(state_block_index(n->state), &job->result.head) ? 0 : OC_ESTALE;
+    job->next_step_ns = now_ns;
     if (rc == 0 && job->state == EXPORT_CHOOSING)
         rc = choose(n, job, now_ns);
     if (rc == 0 && job->state == EXPORT_COPYING)
@@ -137,7 +137,7 @@ static void take_turn(struct node *n, struct payload_export *job, uint64_t now_n
     if (rc != 0)
         answer(n, job, rc < 0 ? rc : 0);
     else if (job->state == EXPORT_READING)
-        job->next_turn_ns = job->wait.deadline_ns;
+        job->next_step_ns = job->wait.deadline_ns;
 }
 
 static void on_barrier(void *ctx, struct log_wait *w, int rc)
@@ -147,7 +147,7 @@ static void on_barrier(void *ctx, struct log_wait *w, int rc)
     const struct block_id *up_to = &job->request.up_to, *head = up_to->number != 0 ? up_to : state_head(n->state);
     uint64_t now_ns = clock_mono_ns();
     job->result.term = w->term;
-    if (rc == 0 && up_to->number != 0 && !chain_record_has(state_record(n->state), up_to))
+    if (rc == 0 && up_to->number != 0 && !block_index_has(state_block_index(n->state), up_to))
         rc = OC_EUNKNOWN;
     if (rc != 0 || head == NULL) {
         answer(n, job, rc);
@@ -156,9 +156,9 @@ static void on_barrier(void *ctx, struct log_wait *w, int rc)
     job->result.head_valid = 1;
     job->result.head = *head;
     job->state = EXPORT_CHOOSING;
-    job->patience_ns = w->deadline_ns > now_ns ? now_ns + (w->deadline_ns - now_ns) / 2 : 0;
-    if (job->patience_ns > now_ns + PATIENCE_NS)
-        job->patience_ns = now_ns + PATIENCE_NS;
+    job->soft_deadline_ns = w->deadline_ns > now_ns ? now_ns + (w->deadline_ns - now_ns) / 2 : 0;
+    if (job->soft_deadline_ns > now_ns + PATIENCE_NS)
+        job->soft_deadline_ns = now_ns + PATIENCE_NS;
     take_turn(n, job, now_ns);
 }
 
@@ -167,7 +167,7 @@ void export_tick(struct node *n, uint64_t now_ns)
     for (struct payload_export *job = n->exports; job < n->exports + EXPORTS_IN_FLIGHT_MAX; job++) {
         if (job->state != EXPORT_FREE && now_ns >= job->wait.deadline_ns)
             answer(n, job, OC_EDEADLINE);
-        else if (job->state == EXPORT_COPYING || (job->state == EXPORT_CHOOSING && now_ns >= job->next_turn_ns))
+        else if (job->state == EXPORT_COPYING || (job->state == EXPORT_CHOOSING && now_ns >= job->next_step_ns))
             take_turn(n, job, now_ns);
     }
 }
@@ -176,8 +176,8 @@ uint64_t export_deadline_ns(const struct node *n)
 {
     uint64_t deadline = UINT64_MAX;
     for (unsigned i = 0; i < EXPORTS_IN_FLIGHT_MAX; i++)
-        if (n->exports[i].state != EXPORT_FREE && n->exports[i].next_turn_ns < deadline)
-            deadline = n->exports[i].next_turn_ns;
+        if (n->exports[i].state != EXPORT_FREE && n->exports[i].next_step_ns < deadline)
+            deadline = n->exports[i].next_step_ns;
     return deadline;
 }
 
@@ -228,18 +228,17 @@ static void send_payload(struct node *n, const struct payload_read *read, struct
 
 static bool name_block(const struct node *n, const struct msg_payload_get *req, struct block_id *ret_block)
 {
-    const struct chain_record *record = state_record(n->state);
+    const struct block_index *record = state_block_index(n->state);
     const struct block_id *head = state_head(n->state);
     const uint64_t number = req->block.number;
     if (req->is_discarded == 0)
-        return head != NULL && kept_name_block(n, number != 0 ? number : head->number, ret_block);
-    const uint8_t *hash =
-        hash_is_known(req->block.hash) ? req->block.hash : chain_record_discarded_hash(record, number);
+        return head != NULL && retained_find_block_id(n, number != 0 ? number : head->number, ret_block);
+    const uint8_t *hash = hash_is_known(req->block.hash) ? req->block.hash : block_index_discarded_hash(record, number);
     if (hash == NULL)
         return false;
     ret_block->number = number;
     memcpy(ret_block->hash, hash, HASH_SIZE);
-    return !chain_history_has(record, ret_block);
+    return !block_index_history_has(record, ret_block);
 }
 
 void export_get_payload(struct node *n, const struct chan_msg *msg)
@@ -255,7 +254,7 @@ void export_get_payload(struct node *n, const struct chan_msg *msg)
         channels_send_rpcd(n->channels, MSG_PAYLOAD_RESULT, msg->request_id, &unchanged, -1);
         return;
     }
-    int rc = is_named ? kept_read(n, &read.block, &e) : OC_EUNKNOWN;
+    int rc = is_named ? retained_read(n, &read.block, &e) : OC_EUNKNOWN;
     for (unsigned i = 0; rc == 0 && i < EXPORTS_IN_FLIGHT_MAX; i++)
         if (!n->payload_reads[i].is_waiting) {
             n->payload_reads[i] = read;
@@ -272,13 +271,13 @@ void export_drop_callers(struct node *n)
 
 /* ---- both ---- */
 
-void export_take_read(struct node *n, const struct block_id *block, struct entry *e)
+void export_on_disk_read(struct node *n, const struct block_id *block, struct entry *e)
 {
     uint64_t now_ns = clock_mono_ns();
     for (struct payload_read *read = n->payload_reads; read < n->payload_reads + EXPORTS_IN_FLIGHT_MAX; read++)
         if (read->is_waiting && block_id_equal(&read->block, block)) {
             read->is_waiting = false;
-            const bool is_valid = read->is_discarded || chain_history_has(state_record(n->state), block);
+            const bool is_valid = read->is_discarded || block_index_history_has(state_block_index(n->state), block);
             send_payload(n, read, is_valid ? e : NULL, OC_EUNKNOWN);
         }
     for (struct payload_export *job = n->exports; job < n->exports + EXPORTS_IN_FLIGHT_MAX; job++) {
@@ -289,7 +288,7 @@ void export_take_read(struct node *n, const struct block_id *block, struct entry
             job->entry = entry_ref(e);
             take_turn(n, job, now_ns);
         } else if (miss_block(n, job, now_ns) != 0) {
-            answer(n, job, chain_record_has(state_record(n->state), &job->result.head) ? 0 : OC_ESTALE);
+            answer(n, job, block_index_has(state_block_index(n->state), &job->result.head) ? 0 : OC_ESTALE);
         }
     }
 }

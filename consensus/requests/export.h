@@ -20,9 +20,9 @@ struct payload_export {
     enum { EXPORT_FREE, EXPORT_CHOOSING, EXPORT_COPYING, EXPORT_READING } state;
     struct msg_export request;
     struct msg_export_result result;
-    uint64_t next_turn_ns;
-    uint64_t patience_ns; /* until then it waits for blocks that this member is about to get, or reads slowly */
-    bool has_gap;         /* this member lacks the next block that op-node needs */
+    uint64_t next_step_ns;
+    uint64_t soft_deadline_ns; /* until then it waits for blocks that this member is about to get, or reads slowly */
+    bool has_gap;              /* this member lacks the next block that op-node needs */
     int fd;
     struct block_id block, last; /* the one that is being copied, and the one before */
     struct entry *entry;         /* of `block`; NULL: not read yet */
@@ -44,7 +44,7 @@ uint64_t export_deadline_ns(const struct node *n); /* UINT64_MAX: none */
 /* Handles PAYLOAD_GET from rpcd. */
 void export_get_payload(struct node *n, const struct chan_msg *msg);
 /* Takes what the disk has read. e is borrowed; NULL: the block cannot be read. */
-void export_take_read(struct node *n, const struct block_id *block, struct entry *e);
+void export_on_disk_read(struct node *n, const struct block_id *block, struct entry *e);
 void export_drop_callers(struct node *n); /* rpcd is gone */
 void export_close(struct node *n);
 

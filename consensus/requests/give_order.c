@@ -14,7 +14,7 @@
 #include <string.h>
 
 /* The orders at the end of the log. ret_scratch holds them if they are not applied yet. */
-static const struct standing_orders *find_newest(const struct node *n, struct standing_orders *ret_scratch)
+static const struct orders *find_newest(const struct node *n, struct orders *ret_scratch)
 {
     const struct driver_view view = node_view(n);
     for (uint64_t i = view.last_index; i > view.applied_index; i--) {
@@ -25,7 +25,7 @@ static const struct standing_orders *find_newest(const struct node *n, struct st
     return state_orders(n->state);
 }
 
-static int propose(struct node *n, const struct standing_orders *orders, uint64_t *ret_index, uint64_t *ret_term)
+static int propose(struct node *n, const struct orders *orders, uint64_t *ret_index, uint64_t *ret_term)
 {
     struct proposal p = {.kind = PROPOSAL_ORDERS};
     struct entry *e = proposal_entry_new_orders(orders);
@@ -41,10 +41,10 @@ static int check_leader(const struct node *n)
     return rc == 0 && !node_view(n).leader_ready ? OC_ETRANSFER : rc;
 }
 
-static bool get_record(const struct node *n, const struct member *m, struct msg_self_record *ret)
+static bool get_record(const struct node *n, const struct member *m, struct msg_status_report *ret)
 {
     uint64_t age_ms;
-    return peers_get_record(n->peers, m->id, clock_mono_ms(), ret, &age_ms) && age_ms <= RECORD_MAX_AGE_MS;
+    return peers_get_status_report(n->peers, m->id, clock_mono_ms(), ret, &age_ms) && age_ms <= LIMIT_REPORT_AGE_MS;
 }
 
 /* ---- operators ---- */
@@ -64,14 +64,14 @@ static void explain_level(const struct node *n, char ret_text[TEXT_SIZE])
 }
 
 /* A voter that is down now may come back, so it counts. */
-static bool leaves_a_sequencer(const struct node *n, const struct standing_orders *orders)
+static bool leaves_a_sequencer(const struct node *n, const struct orders *orders)
 {
     const struct membership *all = node_membership(n);
     for (const struct member *m = all->members; m < all->members + all->count; m++) {
-        struct msg_self_record record;
+        struct msg_status_report record;
         char name[SERVER_ID_SIZE];
         node_server_name(n, m->id, name);
-        if (m->role == MEMBER_VOTER && !orders_drain(orders, name) &&
+        if (m->role == MEMBER_VOTER && !orders_is_drained(orders, name) &&
             !(get_record(n, m, &record) && record.reason == READY_WITNESS))
             return true;
     }
@@ -79,7 +79,7 @@ static bool leaves_a_sequencer(const struct node *n, const struct standing_order
 }
 
 /* A member that was removed stays drained, until its place is needed. */
-static void make_room(const struct node *n, struct standing_orders *orders)
+static void make_room(const struct node *n, struct orders *orders)
 {
     char *former = NULL;
     for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++) {
@@ -94,22 +94,21 @@ static void make_room(const struct node *n, struct standing_orders *orders)
 
 /* Changes `orders`, and proposes them. If they say so already, the caller still waits for a majority: the entry may
  * not be committed, and this node may no longer lead. */
-static int carry_out(struct node *n, const struct msg_order *m, struct standing_orders *orders, struct log_wait *w,
+static int carry_out(struct node *n, const struct msg_order *m, struct orders *orders, struct log_wait *w,
                      char ret_text[TEXT_SIZE])
 {
-    const struct order *order = &m->order;
-    const bool is_drain = order->verb == VERB_DRAIN;
-    if ((is_drain || (order->verb == VERB_UNDRAIN && !orders_drain(orders, order->text))) &&
+    const struct order_command *order = &m->order;
+    const bool is_drain = order->verb == ORDER_VERB_DRAIN;
+    if ((is_drain || (order->verb == ORDER_VERB_UNDRAIN && !orders_is_drained(orders, order->text))) &&
         identity_find_name(node_membership(n), order->text) == NULL) {
         snprintf(ret_text, TEXT_SIZE, "no member is called %.128s", order->text);
         return OC_EUNKNOWN;
     }
     if (is_drain)
         make_room(n, orders);
-    const enum order_effect effect = orders_take(orders, order, clock_wall_ms());
-    if (effect != ORDER_CHANGES)
-        return effect == ORDER_IS_NEEDLESS ? driver_barrier(n->driver, clock_mono_ms(), &w->index, &w->term)
-                                           : OC_ERANGE;
+    const enum order_effect effect = orders_apply(orders, order, clock_wall_ms());
+    if (effect != ORDER_APPLIED)
+        return effect == ORDER_REDUNDANT ? driver_barrier(n->driver, clock_mono_ms(), &w->index, &w->term) : OC_ERANGE;
     if (is_drain && m->is_forced == 0 && !leaves_a_sequencer(n, orders)) {
         snprintf(ret_text, TEXT_SIZE,
                  "no voter would be left that may sequence: undrain another one first, or force it");
@@ -126,14 +125,14 @@ static void finish(void *ctx, struct log_wait *w, int rc)
     struct node *n = ctx;
     if (rc == 0)
         publish_page(n); /* the caller may ask for the status next */
-    members_answer(n, w->request_id, rc == 0 ? 0 : OC_EUNCONFIRMED,
-                   rc == 0 ? NULL : "no quorum has confirmed the request. " UNCONFIRMED_TEXT);
+    core_reply(n, w->request_id, rc == 0 ? 0 : OC_EUNCONFIRMED,
+               rc == 0 ? NULL : "no quorum has confirmed the request. " UNCONFIRMED_TEXT);
 }
 
-void order_request(struct node *n, const struct chan_msg *msg)
+void orders_request(struct node *n, const struct chan_msg *msg)
 {
     struct msg_order m = *(const struct msg_order *)msg->body;
-    struct standing_orders scratch, orders = *find_newest(n, &scratch);
+    struct orders scratch, orders = *find_newest(n, &scratch);
     struct log_wait *w = n->order_waits;
     char text[TEXT_SIZE] = "";
     m.order.by[sizeof m.order.by - 1] = m.order.text[sizeof m.order.text - 1] = '\0';
@@ -148,10 +147,10 @@ void order_request(struct node *n, const struct chan_msg *msg)
     if (rc == 0)
         log_wait_start(&n->waits, w);
     else
-        members_answer(n, msg->request_id, rc, text);
+        core_reply(n, msg->request_id, rc, text);
 }
 
-void order_drop_callers(struct node *n)
+void orders_drop_callers(struct node *n)
 {
     for (unsigned i = 0; i < ORDERS_IN_FLIGHT_MAX; i++)
         log_wait_cancel(&n->waits, &n->order_waits[i]);
@@ -159,108 +158,108 @@ void order_drop_callers(struct node *n)
 
 /* ---- what the members report ---- */
 
-static void take_reports(const struct node *n, struct pause_case *ret)
+static void take_reports(const struct node *n, struct pause_input *ret)
 {
     const struct membership *all = node_membership(n);
     const struct block_id *head = state_head(n->state);
     const struct driver_view view = node_view(n);
-    *ret = (struct pause_case){.count = all->count,
-                               .now_ms = clock_mono_ms(),
-                               .term = view.term,
-                               .leader_id = view.leader_id,
-                               .has_head = head != NULL,
-                               .head_number = head != NULL ? head->number : 0};
+    *ret = (struct pause_input){.count = all->count,
+                                .now_ms = clock_mono_ms(),
+                                .term = view.term,
+                                .leader_id = view.leader_id,
+                                .has_head = head != NULL,
+                                .head_number = head != NULL ? head->number : 0};
     for (unsigned i = 0; i < all->count; i++) {
         struct pause_report *m = &ret->members[i];
-        struct msg_self_record record;
+        struct msg_status_report record;
         uint64_t age_ms;
         m->id = all->members[i].id;
         m->is_voter = all->members[i].role == MEMBER_VOTER;
-        if (!peers_get_record(n->peers, m->id, ret->now_ms, &record, &age_ms))
+        if (!peers_get_status_report(n->peers, m->id, ret->now_ms, &record, &age_ms))
             continue;
-        m->is_heard = age_ms <= RECORD_MAX_AGE_MS;
-        m->heard_ms = ret->now_ms - age_ms;
-        m->word = record_pause_word(&record);
-        m->lifts_halt = record.lifts_halt;
+        m->is_recent = age_ms <= LIMIT_REPORT_AGE_MS;
+        m->received_ms = ret->now_ms - age_ms;
+        m->pause_state = status_report_pause_state(&record);
+        m->resumed_halt_serial = record.resumed_halt_serial;
         if (m->id != view.leader_id)
             continue;
-        ret->is_paused = m->word == WORD_PAUSE;
-        ret->sequences = record.sequencing != 0;
-        ret->saw_both_steps = record.asks_for_halt != 0;
+        ret->is_paused = m->pause_state == PAUSE_STATE_PAUSED;
+        ret->is_sequencing = record.sequencing != 0;
+        ret->saw_both_steps = record.saw_halt_by_pausing != 0;
     }
 }
 
 /* Returns whether `orders` have changed. */
-static bool follow_verdict(const struct node *n, const struct pause_case *c, const struct pause_verdict *v,
-                           struct standing_orders *orders)
+static bool follow_verdict(const struct node *n, const struct pause_input *c, const struct halt_decision *v,
+                           struct orders *orders)
 {
     const struct member *members = node_membership(n)->members;
     const bool is_new = orders->halt.kind == HALT_NONE;
-    struct order order = {.verb = v->verb};
+    struct order_command order = {.verb = v->verb};
     char name[SERVER_ID_SIZE];
-    if (v->verb == VERB_END_HALT) {
+    if (v->verb == ORDER_VERB_END_HALT) {
         node_server_name(n, members[v->member].id, name);
         snprintf(order.by, sizeof order.by, "%s %.100s", v->was_resumed ? "a resume on" : "the unpaused voter", name);
     } else {
         snprintf(order.text, sizeof order.text, "the members were paused, and then the sequencer stopped");
     }
-    if (orders_take(orders, &order, clock_wall_ms()) != ORDER_CHANGES)
+    if (orders_apply(orders, &order, clock_wall_ms()) != ORDER_APPLIED)
         return false;
     /* A member may be resumed while the entry is on its way. It then finds itself in the entry, and lifts the halt. */
     for (unsigned i = 0; i < c->count && is_new; i++)
-        if (c->members[i].word == WORD_PAUSE || c->members[i].word == WORD_NONE)
-            orders->counted_on[i] = members[i].id;
+        if (c->members[i].pause_state == PAUSE_STATE_PAUSED || c->members[i].pause_state == PAUSE_STATE_INITIAL)
+            orders->unresumed_ids[i] = members[i].id;
     return true;
 }
 
 /* A member that is down counts with a low level. So the cluster is raised now, not when an operator needs it. */
-static bool open_level(const struct node *n, struct standing_orders *orders)
+static bool open_level(const struct node *n, struct orders *orders)
 {
-    return chain_record_level(state_record(n->state)) >= LEVEL_KEPT_BLOCKS &&
-           orders_take(orders, &(struct order){.verb = VERB_OPEN}, 0) == ORDER_CHANGES;
+    return block_index_level(state_block_index(n->state)) >= LEVEL_RETAINED_PAYLOADS &&
+           orders_apply(orders, &(struct order_command){.verb = ORDER_VERB_NOOP}, 0) == ORDER_APPLIED;
 }
 
-void order_look(struct node *n)
+void orders_review_reports(struct node *n)
 {
-    struct standing_orders scratch;
-    struct pause_case c;
+    struct orders scratch;
+    struct pause_input c;
     uint64_t index, term;
     take_reports(n, &c);
     if (check_leader(n) != 0) {
-        follow_pauses(&c, &n->pauses);
+        halt_by_pausing_observe(&c, &n->pauses);
         return;
     }
-    struct standing_orders orders = *find_newest(n, &scratch);
-    const struct pause_verdict verdict = judge_pauses(&c, &orders.halt, &n->pauses);
+    struct orders orders = *find_newest(n, &scratch);
+    const struct halt_decision verdict = halt_by_pausing_decide(&c, &orders.halt, &n->pauses);
     if (node_level(n) >= LEVEL_ORDERS &&
-        (verdict.verb != VERB_OPEN ? follow_verdict(n, &c, &verdict, &orders) : open_level(n, &orders)))
+        (verdict.verb != ORDER_VERB_NOOP ? follow_verdict(n, &c, &verdict, &orders) : open_level(n, &orders)))
         (void)propose(n, &orders, &index, &term);
 }
 
 /* ---- every member ---- */
 
-struct halt order_find_shown_halt(const struct node *n)
+struct halt orders_find_published_halt(const struct node *n)
 {
-    struct standing_orders scratch;
+    struct orders scratch;
     /* After a restart, nothing is applied until a leader says how much is committed. */
-    const bool is_behind = node_view(n).applied_index < n->logged_index;
-    const struct standing_orders *known = is_behind ? find_newest(n, &scratch) : state_orders(n->state);
+    const bool is_behind = node_view(n).applied_index < n->startup_last_index;
+    const struct orders *known = is_behind ? find_newest(n, &scratch) : state_orders(n->state);
     return known->halt.kind != HALT_PREPARED ? known->halt : (struct halt){0};
 }
 
-void order_report(struct node *n, enum halt_kind before)
+void orders_report_applied(struct node *n, enum halt_kind before)
 {
-    static const char *const texts[VERB_COUNT] = {
-        [VERB_HALT] = "The chain is halted: no commit is accepted until conductorctl resume",
-        [VERB_PAUSE_ALL] = "The chain is halted: every member counts as paused until one is resumed",
-        [VERB_END_HALT] = "The halt has ended",
-        [VERB_DRAIN] = "A member is drained",
-        [VERB_UNDRAIN] = "A member is no longer drained",
+    static const char *const texts[ORDER_VERB_COUNT] = {
+        [ORDER_VERB_HALT] = "The chain is halted: no commit is accepted until conductorctl resume",
+        [ORDER_VERB_HALT_BY_PAUSING] = "The chain is halted: every member counts as paused until one is resumed",
+        [ORDER_VERB_END_HALT] = "The halt has ended",
+        [ORDER_VERB_DRAIN] = "A member is drained",
+        [ORDER_VERB_UNDRAIN] = "A member is no longer drained",
     };
-    const struct order *order = &state_orders(n->state)->last;
-    if (texts[order->verb] == NULL || (order->verb == VERB_END_HALT && before == HALT_PREPARED))
+    const struct order_command *order = &state_orders(n->state)->last;
+    if (texts[order->verb] == NULL || (order->verb == ORDER_VERB_END_HALT && before == HALT_PREPARED))
         return;
-    LOG_WARN(texts[order->verb], LOG_S(order->verb >= VERB_DRAIN ? "member" : "reason", order->text),
+    LOG_WARN(texts[order->verb], LOG_S(order->verb >= ORDER_VERB_DRAIN ? "member" : "reason", order->text),
              LOG_S("by", order->by));
     channels_send_supervisor(n->channels, MSG_ORDER_NEWS, 0, order, -1);
 }

@@ -13,14 +13,14 @@
 struct node;
 
 /* Handles ORDER from rpcd. It is answered when the order is on the disks of a majority. */
-void order_request(struct node *n, const struct chan_msg *msg);
+void orders_request(struct node *n, const struct chan_msg *msg);
 /* rpcd is gone. */
-void order_drop_callers(struct node *n);
+void orders_drop_callers(struct node *n);
 /* Call it when the members may have reported something new. */
-void order_look(struct node *n);
+void orders_review_reports(struct node *n);
 /* Tells the log and the supervisor of the order that was just applied. before: the halt until then. */
-void order_report(struct node *n, enum halt_kind before);
+void orders_report_applied(struct node *n, enum halt_kind before);
 /* The halt that people are told of. */
-struct halt order_find_shown_halt(const struct node *n);
+struct halt orders_find_published_halt(const struct node *n);
 
 #endif

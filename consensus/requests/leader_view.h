@@ -9,12 +9,12 @@
 struct node;
 
 struct leader_view {
-    struct chain chain;
-    struct member_heads members;
+    struct pending_chain chain;
+    struct member_reports members;
     bool is_halted; /* the log has a HALT_ORDERED. It need not be committed yet */
 };
 
-void leader_view_take(const struct node *n, struct leader_view *ret);
+void leader_view_build(const struct node *n, struct leader_view *ret);
 
 /* The newest committed block that the sequencer can no longer replace. All zero: there is none, or this node does not
  * lead, and so cannot know. */

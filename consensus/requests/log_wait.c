@@ -26,8 +26,8 @@ static void end(struct log_wait **waits, struct log_wait *w, int rc)
     w->done(w->ctx, w, rc);
 }
 
-void log_wait_applied(struct log_wait **waits, uint64_t index, uint64_t term, enum proposal_result result,
-                      uint64_t quorum_ns)
+void log_wait_on_applied(struct log_wait **waits, uint64_t index, uint64_t term, enum proposal_result result,
+                         uint64_t quorum_ns)
 {
     for (struct log_wait *w = *waits, *next; w != NULL; w = next) {
         next = w->next;
@@ -39,7 +39,7 @@ void log_wait_applied(struct log_wait **waits, uint64_t index, uint64_t term, en
     }
 }
 
-void log_wait_view(struct log_wait **waits, const struct driver_view *view)
+void log_wait_on_view(struct log_wait **waits, const struct driver_view *view)
 {
     for (struct log_wait *w = *waits, *next; w != NULL; w = next) {
         next = w->next;

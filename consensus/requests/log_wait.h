@@ -22,10 +22,10 @@ void log_wait_start(struct log_wait **waits, struct log_wait *w);
 /* Ends the wait without calling `done`. */
 void log_wait_cancel(struct log_wait **waits, struct log_wait *w);
 
-void log_wait_applied(struct log_wait **waits, uint64_t index, uint64_t term, enum proposal_result result,
-                      uint64_t quorum_ns);
+void log_wait_on_applied(struct log_wait **waits, uint64_t index, uint64_t term, enum proposal_result result,
+                         uint64_t quorum_ns);
 /* Ends all waits whose term is over. */
-void log_wait_view(struct log_wait **waits, const struct driver_view *view);
+void log_wait_on_view(struct log_wait **waits, const struct driver_view *view);
 void log_wait_tick(struct log_wait **waits, uint64_t now_ns);
 uint64_t log_wait_deadline_ns(const struct log_wait *waits); /* UINT64_MAX: none */
 

@@ -35,7 +35,7 @@ static const char *verb_text(uint32_t verb)
     return texts[verb];
 }
 
-void members_answer(struct node *n, uint64_t request_id, int rc, const char *text)
+void core_reply(struct node *n, uint64_t request_id, int rc, const char *text)
 {
     struct msg_member_result result = {.rc = rc, .version = node_membership(n)->index};
     snprintf(result.text, sizeof result.text, "%s", rc == 0 ? "" : text != NULL && *text ? text : err_text(rc));
@@ -51,14 +51,14 @@ __attribute__((format(printf, 3, 4))) static int fail(struct node *n, int rc, co
     return rc;
 }
 
-static void drop(struct members *m, unsigned i)
+static void drop(struct member_changes *m, unsigned i)
 {
     memmove(&m->jobs[i], &m->jobs[i + 1], (--m->count - i) * sizeof m->jobs[0]);
 }
 
 static void finish(struct node *n, int rc)
 {
-    struct members *m = &n->members;
+    struct member_changes *m = &n->members;
     const struct member_job *job = m->jobs;
     if (rc < 0)
         LOG_WARN("Membership change failed", LOG_S("server", job->op.id),
@@ -67,7 +67,7 @@ static void finish(struct node *n, int rc)
         LOG_INFO("Membership change done", LOG_S("server", job->op.id), LOG_S("change", verb_text(job->op.verb)),
                  LOG_U("version", node_membership(n)->index));
     if (job->request_id)
-        members_answer(n, job->request_id, rc < 0 ? rc : 0, m->text);
+        core_reply(n, job->request_id, rc < 0 ? rc : 0, m->text);
     peer_probe_cancel(m->probe);
     driver_catch_up_cancel(n->driver);
     log_wait_cancel(&n->waits, &m->change);
@@ -97,10 +97,10 @@ static int decide_known(struct node *n, const struct member *known)
                     "the leader's own address cannot be changed: transfer leadership first. (The only voter "
                     "takes its address from --consensus.advertised when it starts)");
     if (!has_new_address &&
-        (known->role == MEMBER_VOTER || (known->role == MEMBER_STANDBY && job->op.verb == MEMBER_ADD_NONVOTER)))
+        (known->role == MEMBER_VOTER || (known->role == MEMBER_NON_VOTER && job->op.verb == MEMBER_ADD_NONVOTER)))
         return JOB_DONE;
     job->old_id = job->target_id;
-    job->step = has_new_address ? STEP_ADD : job->replaced_id != 0 ? STEP_SWAP : STEP_REACH;
+    job->step = has_new_address ? STEP_ADD : job->replaced_id != 0 ? STEP_SWAP : STEP_CONNECT;
     return 0;
 }
 
@@ -111,7 +111,7 @@ static int decide_add(struct node *n, const struct membership *conf)
     const struct member *same = identity_find_id(conf, job->target_id);
     const struct member *there = identity_find_host_port(conf, job->op.addr);
     job->added.id = job->target_id;
-    job->added.role = job->op.verb == MEMBER_ADD_VOTER ? MEMBER_SPARE : MEMBER_STANDBY;
+    job->added.role = job->op.verb == MEMBER_ADD_VOTER ? MEMBER_SPARE : MEMBER_NON_VOTER;
     if (identity_format_address(job->op.id, job->op.addr, job->added.address, sizeof job->added.address))
         return OC_ERANGE;
     if (same != NULL && same != named)
@@ -156,7 +156,7 @@ static int decide(struct node *n)
         return decide_add(n, view.membership);
     if (known == NULL && job->op.verb == MEMBER_DEMOTE)
         return fail(n, OC_EUNKNOWN, "no server %.100s in the configuration", job->op.id);
-    if (known == NULL || (job->op.verb == MEMBER_DEMOTE && known->role == MEMBER_STANDBY))
+    if (known == NULL || (job->op.verb == MEMBER_DEMOTE && known->role == MEMBER_NON_VOTER))
         return JOB_DONE;
     if (job->op.verb == MEMBER_REMOVE && member_list_is_optional(&n->config.listed, job->op.id) &&
         (known->id == n->raft_id || peers_is_connected(n->peers, known->id)))
@@ -184,7 +184,7 @@ static int take_hello(struct node *n, const struct frame_hello *hello)
                     hello->name);
     job->target_id = hello->raft_id;
     job->step = STEP_DECIDE;
-    n->members.next_poll_ns = 0; /* members_tick goes on */
+    n->members.next_poll_ns = 0; /* member_changes_tick goes on */
     return 0;
 }
 
@@ -250,19 +250,19 @@ static int check_quorum(struct node *n)
  * driver rejects the change. */
 static uint64_t find_block_wait_ms(const struct node *n, uint64_t now_ms)
 {
-    struct msg_self_record self;
+    struct msg_status_report self;
     uint64_t age_ms;
     if (n->members.jobs[0].target_id != n->raft_id || configuration_count_voters(node_membership(n)) < 3 ||
-        !peers_get_record(n->peers, n->raft_id, now_ms, &self, &age_ms) || !self.sequencing)
+        !peers_get_status_report(n->peers, n->raft_id, now_ms, &self, &age_ms) || !self.sequencing)
         return 0;
-    return limit_shorter(self.late_ms, LIMIT_TRY_MS);
+    return min_u64(self.late_ms, LIMIT_RECOVERY_MS);
 }
 
 /* The quorum is checked before the wait, so that a rejected request does not close the relay. submit_change checks it
  * again, because a voter may fail during the wait. */
 static int await_last_block(struct node *n)
 {
-    struct members *m = &n->members;
+    struct member_changes *m = &n->members;
     struct member_job *job = m->jobs;
     const uint64_t now_ms = clock_mono_ms(), wait_ms = find_block_wait_ms(n, now_ms);
     if (wait_ms != 0 && job->block_due_ms == 0) {
@@ -289,7 +289,7 @@ static int submit(struct node *n)
     case STEP_PROMOTE:
     case STEP_DEMOTE:
         return driver_member_set_role(n->driver, now, job->target_id,
-                                      job->op.verb == MEMBER_ADD_VOTER ? MEMBER_VOTER : MEMBER_STANDBY);
+                                      job->op.verb == MEMBER_ADD_VOTER ? MEMBER_VOTER : MEMBER_NON_VOTER);
     default:
         return driver_member_remove(n->driver, now, job->target_id);
     }
@@ -354,20 +354,20 @@ static int take_step(struct node *n)
         n->members.is_committed = false;
         if (job->step != STEP_ADD && job->step != STEP_SWAP)
             return JOB_DONE;
-        job->step = STEP_REACH;
+        job->step = STEP_CONNECT;
         return 0;
     }
     if (view.state != RAFT_ROLE_LEADER || view.term != job->term)
         return view.state == RAFT_ROLE_STOPPED ? OC_ESHUTDOWN : OC_ELOST;
-    if (job->step < STEP_REACH || job->step > STEP_CATCH_UP || peers_is_connected(n->peers, job->target_id))
-        job->reached_ms = clock_mono_ms();
-    if (job->is_repair && clock_mono_ms() > job->reached_ms + REPAIR_REACH_MS)
+    if (job->step < STEP_CONNECT || job->step > STEP_CATCH_UP || peers_is_connected(n->peers, job->target_id))
+        job->connected_ms = clock_mono_ms();
+    if (job->is_repair && clock_mono_ms() > job->connected_ms + REPAIR_REACH_MS)
         return fail(n, OC_EDEADLINE, "the server is gone again");
     if (job->step == STEP_CATCH_UP)
         return catch_up(n);
     if (job->step == STEP_LAST_BLOCK)
         return await_last_block(n);
-    if (job->step != STEP_REACH)
+    if (job->step != STEP_CONNECT)
         return n->members.change.is_waiting ? 0 : submit_change(n);
     if (peers_is_connected(n->peers, job->target_id))
         job->step = STEP_CATCH_UP;
@@ -390,7 +390,7 @@ static void run(struct node *n)
 
 static const char *deadline_text(const struct node *n)
 {
-    const struct members *m = &n->members;
+    const struct member_changes *m = &n->members;
     if (m->change.is_waiting)
         return "timed out waiting for a quorum to store the change; it may still take effect";
     if (node_membership(n)->index != node_view(n).committed_membership->index)
@@ -398,7 +398,7 @@ static const char *deadline_text(const struct node *n)
     switch (m->jobs[0].step) {
     case STEP_DECIDE:
         return "two servers with this name are running, with different storage: rename one";
-    case STEP_REACH:
+    case STEP_CONNECT:
     case STEP_CATCH_UP:
         return "the server did not catch up in time. It stays in the configuration, and a voter gets its vote when it "
                "has caught up";
@@ -407,12 +407,12 @@ static const char *deadline_text(const struct node *n)
     }
 }
 
-void members_tick(struct node *n, uint64_t now_ns)
+void member_changes_tick(struct node *n, uint64_t now_ns)
 {
-    struct members *m = &n->members;
+    struct member_changes *m = &n->members;
     for (unsigned i = m->count; i-- > 1;)
         if (now_ns >= m->jobs[i].op.deadline_mono_ns) {
-            members_answer(n, m->jobs[i].request_id, OC_EDEADLINE, QUEUED_TOO_LONG);
+            core_reply(n, m->jobs[i].request_id, OC_EDEADLINE, QUEUED_TOO_LONG);
             drop(m, i);
         }
     if (m->count > 0 && now_ns >= m->jobs[0].op.deadline_mono_ns)
@@ -423,14 +423,14 @@ void members_tick(struct node *n, uint64_t now_ns)
 
 /* If the only voter has moved to another machine, new members must be able to find it. (With other voters, it could not
  * become leader before they know its new address.) */
-void members_on_view(struct node *n)
+void member_changes_on_view(struct node *n)
 {
     if (driver_renew_address(n->driver, clock_mono_ms()) == 0)
         LOG_WARN("This server is the only voter, and its address has changed", LOG_S("address", n->advertised));
     run(n);
 }
 
-uint64_t members_deadline_ns(const struct node *n)
+uint64_t member_changes_deadline_ns(const struct node *n)
 {
     return n->members.count > 0 ? n->members.next_poll_ns : UINT64_MAX;
 }
@@ -449,7 +449,7 @@ static int check(const struct node *n, const struct msg_member_op *op, const cha
     return *ret_text != NULL ? OC_ESYNTAX : 0;
 }
 
-void members_request(struct node *n, const struct chan_msg *msg)
+void member_changes_request(struct node *n, const struct chan_msg *msg)
 {
     struct msg_member_op op;
     const char *text = NULL;
@@ -457,7 +457,7 @@ void members_request(struct node *n, const struct chan_msg *msg)
     op.id[SERVER_ID_SIZE - 1] = op.addr[SERVER_ADDR_SIZE - 1] = '\0';
     int rc = check(n, &op, &text);
     if (rc != 0) {
-        members_answer(n, msg->request_id, rc, text);
+        core_reply(n, msg->request_id, rc, text);
         return;
     }
     if (n->members.count > 0 && n->members.jobs[0].is_repair) /* it begins again later, if it is still needed */
@@ -469,7 +469,7 @@ void members_request(struct node *n, const struct chan_msg *msg)
     n->members.next_poll_ns = 0;
 }
 
-void members_repair(struct node *n, const struct msg_member_op *op, uint64_t raft_id, uint64_t replaced_id)
+void member_changes_start_repair(struct node *n, const struct msg_member_op *op, uint64_t raft_id, uint64_t replaced_id)
 {
     n->members.jobs[0] = (struct member_job){
         .step = STEP_DECIDE, .is_repair = true, .op = *op, .target_id = raft_id, .replaced_id = replaced_id};
@@ -477,7 +477,7 @@ void members_repair(struct node *n, const struct msg_member_op *op, uint64_t raf
     n->members.next_poll_ns = 0;
 }
 
-void members_drop_callers(struct node *n)
+void member_changes_drop_callers(struct node *n)
 {
     if (n->members.count == 0)
         return;

@@ -15,11 +15,11 @@ struct node;
 struct peer_probe;
 
 enum member_step {
-    STEP_PROBE,  /* ask the server at this address for its identity */
-    STEP_DECIDE, /* compare with the configuration */
-    STEP_ADD,    /* in place of old_id, if there is one */
-    STEP_SWAP,   /* demote replaced_id, and make the standby a spare */
-    STEP_REACH,  /* wait until it is connected */
+    STEP_PROBE,   /* ask the server at this address for its identity */
+    STEP_DECIDE,  /* compare with the configuration */
+    STEP_ADD,     /* in place of old_id, if there is one */
+    STEP_SWAP,    /* demote replaced_id, and make the standby a spare */
+    STEP_CONNECT, /* wait until it is connected */
     STEP_CATCH_UP,
     STEP_PROMOTE,
     STEP_LAST_BLOCK, /* a leader that gives up its vote finishes its block first */
@@ -37,12 +37,12 @@ struct member_job {
     uint64_t old_id;
     uint64_t replaced_id;
     struct member added;
-    uint64_t reached_ms;      /* when the job last did not wait for a connection to the server */
+    uint64_t connected_ms;    /* when the job last did not wait for a connection to the server */
     uint64_t quorum_check_ms; /* when check_quorum began to wait; 0: it does not */
     uint64_t block_due_ms;    /* when STEP_LAST_BLOCK stops waiting; 0: it has not begun */
 };
 
-struct members {
+struct member_changes {
     struct member_job jobs[MEMBER_OPS_MAX]; /* the first one runs */
     unsigned count;
     uint64_t next_poll_ns;
@@ -55,16 +55,17 @@ struct members {
 };
 
 /* Handles MEMBER_OP from rpcd; answers later, or at once if it refuses the request. */
-void members_request(struct node *n, const struct chan_msg *msg);
+void member_changes_request(struct node *n, const struct chan_msg *msg);
 /* Begins a change that the leader has decided on itself. No other job may run. raft_id: of the server to add.
  * replaced_id: the member whose vote that server, a standby, takes; 0: none. */
-void members_repair(struct node *n, const struct msg_member_op *op, uint64_t raft_id, uint64_t replaced_id);
+void member_changes_start_repair(struct node *n, const struct msg_member_op *op, uint64_t raft_id,
+                                 uint64_t replaced_id);
 /* Sends MEMBER_RESULT to rpcd. text: NULL or empty for the error code's own text. */
-void members_answer(struct node *n, uint64_t request_id, int rc, const char *text);
+void core_reply(struct node *n, uint64_t request_id, int rc, const char *text);
 /* rpcd is gone: the running job goes on without an answer, and the waiting ones are dropped. */
-void members_drop_callers(struct node *n);
-void members_on_view(struct node *n);
-void members_tick(struct node *n, uint64_t now_ns);
-uint64_t members_deadline_ns(const struct node *n); /* UINT64_MAX: none */
+void member_changes_drop_callers(struct node *n);
+void member_changes_on_view(struct node *n);
+void member_changes_tick(struct node *n, uint64_t now_ns);
+uint64_t member_changes_deadline_ns(const struct node *n); /* UINT64_MAX: none */
 
 #endif

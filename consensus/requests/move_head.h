@@ -12,32 +12,32 @@
 struct leader_view;
 struct node;
 
-struct head_watch {
+struct rewind {
     /* What this node has seen: */
-    struct rebuilt_block rebuilt; /* the last refused block … */
-    uint64_t rebuilt_ns;          /* … and when it arrived */
-    struct block_id refused;      /* its own name */
-    uint64_t went_back_ns;        /* see msg_self_record */
-    struct msg_adopt_head order;  /* of an operator, while adopt_head.c works on it … */
-    uint64_t order_ns;            /* … and when it came */
+    struct rebuilt_block rebuilt;        /* the last refused block … */
+    uint64_t rebuilt_ns;                 /* … and when it arrived */
+    struct block_id rejected_block;      /* its own name */
+    uint64_t rewound_ns;                 /* see msg_status_report */
+    struct msg_adopt_head adopt_request; /* of an operator, while adopt_head.c works on it … */
+    uint64_t adopt_request_ns;           /* … and when it came */
     /* What follows from it: */
     struct head_verdict verdict;
-    enum placement placement;
-    struct block_id placed_head;
+    enum head_position head_position;
+    struct block_id assessed_head;
     struct chain_id chain;
-    struct msg_question question; /* the last one that was sent */
+    struct msg_question query; /* the last one that was sent */
 };
 
 /* What this node's supervisor says of op-node. */
-void move_head_take_own_report(struct node *n, const struct msg_self_record *record, uint64_t now_ms);
+void move_head_on_status_report(struct node *n, const struct msg_status_report *record, uint64_t now_ms);
 /* Judges, and does what follows. Call it several times a second. */
-void move_head_look(struct node *n, const struct leader_view *v, uint64_t now_ms);
+void move_head_review(struct node *n, const struct leader_view *v, uint64_t now_ms);
 /* Only judges. Call it when the head has moved without a commit. */
-void move_head_judge(struct node *n, const struct leader_view *v, uint64_t now_ms);
+void move_head_assess(struct node *n, const struct leader_view *v, uint64_t now_ms);
 /* A block was refused, because it does not fit the head. If the verdict lets the head move, op-node's next try
  * succeeds. */
-void move_head_on_refused(struct node *n, const struct leader_view *v, const struct block_id *refused,
-                          const struct rebuilt_block *block, uint64_t received_ns);
+void move_head_on_rejected_block(struct node *n, const struct leader_view *v, const struct block_id *refused,
+                                 const struct rebuilt_block *block, uint64_t received_ns);
 /* Proposes the verdict's head, in the entry that the cluster's level allows. Returns 0 or a negative code. */
 int move_head_propose(struct node *n, const struct leader_view *v, const struct head_verdict *verdict,
                       uint64_t *ret_index, uint64_t *ret_term);

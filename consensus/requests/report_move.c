@@ -10,23 +10,23 @@ static void name_witnesses(const struct node *n, struct msg_head_event *event)
 {
     char name[SERVER_ID_SIZE];
     size_t len = 0;
-    for (unsigned i = 0; i < CLUSTER_SERVERS_MAX && event->evidence.witnesses[i] != 0 && len < TEXT_SIZE; i++) {
-        node_server_name(n, event->evidence.witnesses[i], name);
-        len += (size_t)snprintf(event->witnesses + len, TEXT_SIZE - len, "%s%s", i > 0 ? ", " : "",
+    for (unsigned i = 0; i < CLUSTER_SERVERS_MAX && event->evidence.attesting_voters[i] != 0 && len < TEXT_SIZE; i++) {
+        node_server_name(n, event->evidence.attesting_voters[i], name);
+        len += (size_t)snprintf(event->attesting_voters + len, TEXT_SIZE - len, "%s%s", i > 0 ? ", " : "",
                                 name[0] != '\0' ? name : "a former member");
     }
 }
 
 bool report_move_prepare(const struct node *n, struct entry *e, struct msg_head_event *ret)
 {
-    const struct chain_record *record = state_record(n->state);
-    const struct block_id *head = chain_record_head(record);
+    const struct block_index *record = state_block_index(n->state);
+    const struct block_id *head = block_index_head(record);
     struct proposal p;
     if (head == NULL || proposal_accept(e, head, &p) != PROPOSAL_ACCEPTED || p.kind < PROPOSAL_ADOPT ||
-        p.kind == PROPOSAL_NAME_CHAIN || (p.block.number > head->number && !hash_is_known(p.evidence.lost.hash)))
+        p.kind == PROPOSAL_SET_CHAIN_ID || (p.block.number > head->number && !hash_is_known(p.evidence.lost.hash)))
         return false;
     /* Below another block than the chain has, more blocks may differ. */
-    bool is_other = chain_history_contradicts(record, &p.block);
+    bool is_other = block_index_history_contradicts(record, &p.block);
     *ret = (struct msg_head_event){.kind = HEAD_REWOUND,
                                    .reason = p.reason,
                                    .term = node_view(n).term,
@@ -36,13 +36,13 @@ bool report_move_prepare(const struct node *n, struct entry *e, struct msg_head_
                                    .block = p.block,
                                    .evidence = p.evidence};
     const uint64_t count = head->number + 1 - ret->from_number;
-    ret->acknowledged_count = count - limit_shorter(p.unacknowledged, count);
+    ret->acknowledged_count = count - min_u64(p.unacknowledged, count);
     name_witnesses(n, ret);
-    const struct epoch *epoch = chain_record_epoch_of(record, ret->from_number);
+    const struct epoch *epoch = block_index_epoch_of(record, ret->from_number);
     if (epoch == NULL)
         return true;
     ret->first.number = ret->from_number;
-    memcpy(ret->first.hash, chain_record_hash(record, ret->from_number), HASH_SIZE);
+    memcpy(ret->first.hash, block_index_hash(record, ret->from_number), HASH_SIZE);
     ret->lost_l1 = epoch->origin;
     return true;
 }
@@ -70,7 +70,7 @@ void report_move_rewind(struct node *n, const struct msg_head_event *event)
              LOG_U("new_head", event->block.number), LOG_HASH("hash", event->block.hash),
              LOG_U("old_head", event->head.number), LOG_HASH("old_hash", event->head.hash),
              LOG_U("l1_block", event->lost_l1.number), LOG_HASH("l1_hash", event->lost_l1.hash),
-             LOG_S("witnesses", event->witnesses));
+             LOG_S("witnesses", event->attesting_voters));
     n->rewinds_total += event->acknowledged_count > 0;
     n->rewound_blocks_total += event->acknowledged_count;
     publish_page(n); /* the supervisor reads it when it gets the message */
@@ -88,6 +88,6 @@ void report_move_adoption(struct node *n, const struct block_id *before, const s
     name_witnesses(n, &event);
     LOG_WARN("The chain advanced outside consensus: adopting the head that a quorum reports",
              LOG_U("number", event.block.number), LOG_HASH("hash", event.block.hash),
-             LOG_S("witnesses", event.witnesses));
+             LOG_S("witnesses", event.attesting_voters));
     channels_send_supervisor(n->channels, MSG_HEAD_EVENT, 0, &event, -1);
 }

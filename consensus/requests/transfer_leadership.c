@@ -26,7 +26,7 @@ static void answer(struct node *n, uint64_t request_id, int rc, const char *text
 
 static void finish(struct node *n, int rc, const char *text, uint64_t leader_id)
 {
-    n->transfer.in_use = false;
+    n->transfer.is_active = false;
     answer(n, n->transfer.request_id, rc, text, leader_id);
 }
 
@@ -66,14 +66,14 @@ static void give_up(struct node *n, uint64_t now_ns)
         return;
     }
     t->has_stepped_down = true;
-    t->is_begun = true; /* transfer_on_view answers, after the supervisor has heard that this node does not lead */
-    t->deadline_ns = t->try_ns = UINT64_MAX;
+    t->has_started = true; /* transfer_on_view answers, after the supervisor has heard that this node does not lead */
+    t->deadline_ns = t->next_check_ns = UINT64_MAX;
     n->is_dirty = true;
 }
 
 static bool is_hopeless(const struct node *n, uint64_t now_ns)
 {
-    return n->transfer.steps_down && driver_is_stuck(n->driver, now_ns / 1000000, n->transfer.target_id);
+    return n->transfer.steps_down && driver_is_replication_overdue(n->driver, now_ns / 1000000, n->transfer.target_id);
 }
 
 /* The driver tells the target only once, and gives up after a while. A target that has just been restarted
@@ -83,11 +83,11 @@ static void try_begin(struct node *n, uint64_t now_ns)
     struct transfer *t = &n->transfer;
     if (t->target_id && node_check_leader(n) == 0 && !driver_is_followed_by(n->driver, t->target_id))
         return;
-    int rc = driver_transfer(n->driver, now_ns / 1000000, t->target_id, t->asked);
+    int rc = driver_transfer(n->driver, now_ns / 1000000, t->target_id, t->is_operator_target);
     if (rc != 0)
         finish(n, rc, "", 0);
     else
-        t->is_begun = true;
+        t->has_started = true;
 }
 
 void transfer_request(struct node *n, const struct chan_msg *msg)
@@ -99,66 +99,67 @@ void transfer_request(struct node *n, const struct chan_msg *msg)
     memcpy(&req, msg->body, sizeof req);
     req.target_id[SERVER_ID_SIZE - 1] = '\0';
     int rc = find_target(n, req.target_id, &id, text);
-    if (rc == 0 && t->in_use)
+    if (rc == 0 && t->is_active)
         rc = OC_ETRANSFER;
     if (rc != 0) {
         answer(n, msg->request_id, rc, text, 0);
         return;
     }
     LOG_INFO("Transferring leadership", LOG_S("to", req.target_id[0] ? req.target_id : "the most up-to-date voter"));
-    *t = (struct transfer){.in_use = true,
+    *t = (struct transfer){.is_active = true,
                            .target_id = id,
-                           .asked = id && req.asked,
+                           .is_operator_target = id && req.is_operator_choice,
                            .steps_down = req.steps_down != 0,
                            .request_id = msg->request_id,
                            .deadline_ns = now_ns + req.timeout_ms * UINT64_C(1000000)};
     /* If the supervisor chose the target, do not wait long for it: the supervisor can choose another one. */
-    t->begin_by_ns = t->asked ? t->deadline_ns : now_ns + n->config.election_timeout_ms * UINT64_C(1000000);
+    t->start_deadline_ns =
+        t->is_operator_target ? t->deadline_ns : now_ns + n->config.election_timeout_ms * UINT64_C(1000000);
     transfer_tick(n, now_ns);
 }
 
 void transfer_on_view(struct node *n, const struct driver_view *view)
 {
     struct transfer *t = &n->transfer;
-    if (!t->in_use)
+    if (!t->is_active)
         return;
     if (view->state == RAFT_ROLE_STOPPED) {
         finish(n, OC_ESHUTDOWN, "", 0);
     } else if (view->state != RAFT_ROLE_LEADER &&
                (t->steps_down || (view->leader_id && view->leader_id != n->raft_id))) {
         finish(n, 0, "", view->leader_id);
-    } else if (view->state == RAFT_ROLE_LEADER && t->is_begun && !view->transferring) {
+    } else if (view->state == RAFT_ROLE_LEADER && t->has_started && !view->transferring) {
         /* The target did not take over in time, and this server still leads. */
         if (t->steps_down) {
             t->deadline_ns = clock_mono_ns(); /* not here: this view is being published */
             return;
         }
-        if (!t->asked) {
+        if (!t->is_operator_target) {
             finish(n, OC_EDEADLINE, TIMEOUT_TEXT, 0);
             return;
         }
-        t->is_begun = false;
-        t->try_ns = clock_mono_ns() + TRY_AGAIN_MS * UINT64_C(1000000);
+        t->has_started = false;
+        t->next_check_ns = clock_mono_ns() + TRY_AGAIN_MS * UINT64_C(1000000);
     }
 }
 
 void transfer_tick(struct node *n, uint64_t now_ns)
 {
     struct transfer *t = &n->transfer;
-    if (!t->in_use)
+    if (!t->is_active)
         return;
-    if (now_ns >= t->deadline_ns || (!t->is_begun && now_ns >= t->begin_by_ns) || is_hopeless(n, now_ns)) {
+    if (now_ns >= t->deadline_ns || (!t->has_started && now_ns >= t->start_deadline_ns) || is_hopeless(n, now_ns)) {
         give_up(n, now_ns);
-    } else if (now_ns >= t->try_ns) {
-        t->try_ns = now_ns + TRY_AGAIN_MS * UINT64_C(1000000);
-        if (!t->is_begun)
+    } else if (now_ns >= t->next_check_ns) {
+        t->next_check_ns = now_ns + TRY_AGAIN_MS * UINT64_C(1000000);
+        if (!t->has_started)
             try_begin(n, now_ns);
     }
 }
 
 uint64_t transfer_deadline_ns(const struct transfer *t)
 {
-    if (!t->in_use)
+    if (!t->is_active)
         return UINT64_MAX;
-    return (!t->is_begun || t->steps_down) && t->try_ns < t->deadline_ns ? t->try_ns : t->deadline_ns;
+    return (!t->has_started || t->steps_down) && t->next_check_ns < t->deadline_ns ? t->next_check_ns : t->deadline_ns;
 }

@@ -9,13 +9,13 @@
 struct node;
 
 struct transfer {
-    bool in_use, is_begun; /* begun: driver_transfer has succeeded */
-    bool asked;            /* an operator chose the target */
-    bool steps_down;       /* see struct msg_transfer */
+    bool is_active, has_started; /* begun: driver_transfer has succeeded */
+    bool is_operator_target;     /* an operator chose the target */
+    bool steps_down;             /* see struct msg_transfer */
     bool has_stepped_down;
     uint64_t target_id; /* 0: the most up-to-date voter */
     uint64_t request_id, deadline_ns;
-    uint64_t begin_by_ns, try_ns; /* when to give up unless is_begun, and when to look next */
+    uint64_t start_deadline_ns, next_check_ns; /* when to give up unless has_started, and when to look next */
 };
 
 /* Handles TRANSFER from the supervisor; answers now or later. */

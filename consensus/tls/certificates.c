@@ -23,8 +23,8 @@ struct certificates {
 bool certificates_check_name(const struct certificates *c, const X509 *certificate, const char *name,
                              const struct member_names *members, char reason[NAMES_REASON_SIZE])
 {
-    const struct names_judge judge = {SSL_CTX_get0_certificate(c->context), c->own_name, members};
-    return names_check(&judge, certificate, name, reason);
+    const struct names_verifier verifier = {SSL_CTX_get0_certificate(c->context), c->own_name, members};
+    return names_check(&verifier, certificate, name, reason);
 }
 
 bool certificates_check_own_name(const struct certificates *c, const struct member_names *members,
@@ -36,22 +36,22 @@ bool certificates_check_own_name(const struct certificates *c, const struct memb
 bool certificates_check_both_names(const struct certificates *c, const X509 *certificate, const char *name,
                                    const struct member_names *members, char reason[NAMES_REASON_SIZE])
 {
-    const struct names_judge member = {certificate, name, members};
+    const struct names_verifier member = {certificate, name, members};
     return names_check(&member, SSL_CTX_get0_certificate(c->context), c->own_name, reason) &&
            certificates_check_name(c, certificate, name, members, reason);
 }
 
 /* ---- trust ---- */
 
-static void note_times(struct certificates *c, const STACK_OF(X509) * way)
+static void note_times(struct certificates *c, const STACK_OF(X509) * chain)
 {
     c->valid = TLS_ALWAYS_VALID;
-    for (int i = 0; i < sk_X509_num(way); i++)
-        tls_validity_narrow(&c->valid, sk_X509_value(way, i));
+    for (int i = 0; i < sk_X509_num(chain); i++)
+        tls_validity_narrow(&c->valid, sk_X509_value(chain, i));
 }
 
 /* An authority need not be a root. A company's root has often signed many more than the conductors should trust. */
-static int find_way(X509_STORE_CTX *check)
+static int verify_chain(X509_STORE_CTX *check)
 {
     X509_STORE_CTX_set_flags(check, X509_V_FLAG_PARTIAL_CHAIN);
     return X509_verify_cert(check);
@@ -67,7 +67,7 @@ static int verify_with(const struct certificates *c, X509 *certificate, STACK_OF
         X509_STORE_CTX_set_default(check, purpose) != 1)
         goto out;
     X509_STORE_CTX_set_flags(check, flags);
-    code = find_way(check) == 1 ? X509_V_OK : X509_STORE_CTX_get_error(check);
+    code = verify_chain(check) == 1 ? X509_V_OK : X509_STORE_CTX_get_error(check);
     if (ret_own != NULL)
         note_times(ret_own, X509_STORE_CTX_get0_chain(check));
 out:
@@ -153,7 +153,7 @@ static int verify_peer(X509_STORE_CTX *check, void *arg)
 {
     (void)arg;
     if (sk_X509_num(X509_STORE_CTX_get0_untrusted(check)) <= CHAIN_MAX)
-        return find_way(check);
+        return verify_chain(check);
     X509_STORE_CTX_set_error(check, X509_V_ERR_CERT_CHAIN_TOO_LONG);
     return 0;
 }
@@ -191,7 +191,7 @@ struct certificates *certificates_new(const struct pem_text *pem, const char *se
                                       .chain_max_bytes = CHAIN_MAX_BYTES};
     if (c == NULL || (c->context = make_context()) == NULL) {
         (void)tls_fail(error, "%s", c == NULL ? "out of memory" : TLS_UNUSABLE);
-    } else if (tls_use_own(c->context, &own, error) == 0 && read_authorities(c, pem, error) == 0 &&
+    } else if (tls_use_own_certificate(c->context, &own, error) == 0 && read_authorities(c, pem, error) == 0 &&
                check_own(c, server_name, error) == 0) {
         ERR_clear_error();
         return c;

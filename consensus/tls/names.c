@@ -6,10 +6,10 @@
 #include <strings.h>
 
 /* How well a certificate names a member. Less is better. */
-enum fit { FIT_COMMON_NAME, FIT_DNS_NAME, FIT_WITH_DOMAIN, FIT_NONE };
+enum match { MATCH_COMMON_NAME, MATCH_DNS_NAME, MATCH_WITH_DOMAIN, MATCH_NONE };
 
 /* The names in a certificate, one after another. */
-struct listed {
+struct name_cursor {
     const X509_NAME *subject;
     GENERAL_NAMES *alternatives;
     int next;
@@ -29,13 +29,13 @@ bool member_names_add(struct member_names *m, const char *name)
 }
 
 /* The caller frees `alternatives`. Each walk works on a copy. */
-static struct listed open_listed(const X509 *certificate)
+static struct name_cursor open_cursor(const X509 *certificate)
 {
-    return (struct listed){.subject = X509_get_subject_name(certificate),
-                           .alternatives = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL)};
+    return (struct name_cursor){.subject = X509_get_subject_name(certificate),
+                                .alternatives = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL)};
 }
 
-static const ASN1_STRING *find_name_at(const struct listed *l, int index)
+static const ASN1_STRING *find_name_at(const struct name_cursor *l, int index)
 {
     if (l->is_common_name) {
         const X509_NAME_ENTRY *entry = X509_NAME_get_entry(l->subject, index);
@@ -46,7 +46,7 @@ static const ASN1_STRING *find_name_at(const struct listed *l, int index)
     return name->type == GEN_DNS ? name->d.dNSName : NULL;
 }
 
-static bool next_name(struct listed *l)
+static bool next_name(struct name_cursor *l)
 {
     const int in_subject = X509_NAME_entry_count(l->subject);
     const int count = in_subject + (l->alternatives != NULL ? sk_GENERAL_NAME_num(l->alternatives) : 0);
@@ -66,61 +66,61 @@ static bool next_name(struct listed *l)
 /* ---- which member ---- */
 
 /* Whether the current name is NAME.DOMAIN. In DNS, case does not count. */
-static bool has_domain_behind(const struct listed *l, const char *name)
+static bool has_domain_suffix(const struct name_cursor *l, const char *name)
 {
     const size_t len = strlen(name);
     return l->len > len + 1 && l->text[len] == '.' && strncasecmp(l->text, name, len) == 0 &&
            memchr(l->text, '*', l->len) == NULL;
 }
 
-static bool is_full_name_of(const struct listed *l, const char *name, const struct member_names *members)
+static bool is_full_name_of(const struct name_cursor *l, const char *name, const struct member_names *members)
 {
-    if (!has_domain_behind(l, name))
+    if (!has_domain_suffix(l, name))
         return false;
     for (unsigned i = 0; i < members->count; i++)
-        if (strlen(members->names[i]) > strlen(name) && has_domain_behind(l, members->names[i]))
+        if (strlen(members->names[i]) > strlen(name) && has_domain_suffix(l, members->names[i]))
             return false;
     return true;
 }
 
 /* Takes any domain, so that members with different domains cannot take one certificate for different members. */
-static enum fit find_fit(struct listed l, const char *name, const struct member_names *members)
+static enum match find_match(struct name_cursor l, const char *name, const struct member_names *members)
 {
-    enum fit best = FIT_NONE;
+    enum match best = MATCH_NONE;
     while (next_name(&l)) {
-        enum fit fit = FIT_NONE;
+        enum match match = MATCH_NONE;
         if (l.len == strlen(name) && memcmp(l.text, name, l.len) == 0)
-            fit = l.is_common_name ? FIT_COMMON_NAME : FIT_DNS_NAME;
+            match = l.is_common_name ? MATCH_COMMON_NAME : MATCH_DNS_NAME;
         else if (is_full_name_of(&l, name, members))
-            fit = FIT_WITH_DOMAIN;
-        best = fit < best ? fit : best;
+            match = MATCH_WITH_DOMAIN;
+        best = match < best ? match : best;
     }
     return best;
 }
 
 /* ---- which domain ---- */
 
-static bool is_own_domain(struct listed own, const char *own_name, const char *domain, size_t len)
+static bool is_own_domain(struct name_cursor own, const char *own_name, const char *domain, size_t len)
 {
     const size_t at = strlen(own_name);
     while (next_name(&own))
-        if (has_domain_behind(&own, own_name) && own.len - at == len && strncasecmp(own.text + at, domain, len) == 0)
+        if (has_domain_suffix(&own, own_name) && own.len - at == len && strncasecmp(own.text + at, domain, len) == 0)
             return true;
     return false;
 }
 
-static bool check_domain(const struct names_judge *judge, struct listed l, const char *name,
+static bool check_domain(const struct names_verifier *verifier, struct name_cursor l, const char *name,
                          const struct member_names *members, char reason[NAMES_REASON_SIZE])
 {
-    const struct listed own = open_listed(judge->own);
+    const struct name_cursor own = open_cursor(verifier->own);
     const size_t at = strlen(name);
     bool is_found = false;
     while (!is_found && next_name(&l)) {
         if (!is_full_name_of(&l, name, members))
             continue;
-        is_found = is_own_domain(own, judge->own_name, l.text + at, l.len - at);
+        is_found = is_own_domain(own, verifier->own_name, l.text + at, l.len - at);
         snprintf(reason, NAMES_REASON_SIZE, "for %.*s, which is in another domain than the certificate of %.40s",
-                 l.len < 100 ? (int)l.len : 100, l.text, judge->own_name);
+                 l.len < 100 ? (int)l.len : 100, l.text, verifier->own_name);
     }
     GENERAL_NAMES_free(own.alternatives);
     return is_found;
@@ -128,7 +128,7 @@ static bool check_domain(const struct names_judge *judge, struct listed l, const
 
 /* ---- the verdict ---- */
 
-static void explain_no_fit(struct listed l, const char *name, char reason[NAMES_REASON_SIZE])
+static void explain_no_match(struct name_cursor l, const char *name, char reason[NAMES_REASON_SIZE])
 {
     bool is_first = true;
     snprintf(reason, NAMES_REASON_SIZE, "not for %s: it lists", name);
@@ -140,38 +140,41 @@ static void explain_no_fit(struct listed l, const char *name, char reason[NAMES_
         snprintf(reason, NAMES_REASON_SIZE, "not for %s: it has no common name and no DNS name", name);
 }
 
-static bool check(const struct names_judge *judge, struct listed l, const char *name, char reason[NAMES_REASON_SIZE])
+static bool check(const struct names_verifier *verifier, struct name_cursor l, const char *name,
+                  char reason[NAMES_REASON_SIZE])
 {
-    struct member_names members = *judge->members;
-    (void)member_names_add(&members, judge->own_name);
+    struct member_names members = *verifier->members;
+    (void)member_names_add(&members, verifier->own_name);
     (void)member_names_add(&members, name);
-    const enum fit fit = find_fit(l, name, &members);
-    const char *rival = NULL;
-    enum fit rivals_fit = FIT_NONE;
+    const enum match match = find_match(l, name, &members);
+    const char *other_name = NULL;
+    enum match other_match = MATCH_NONE;
     for (unsigned i = 0; i < members.count; i++) {
-        const enum fit its = strcmp(members.names[i], name) != 0 ? find_fit(l, members.names[i], &members) : FIT_NONE;
-        if (its < rivals_fit) {
-            rivals_fit = its;
-            rival = members.names[i];
+        const enum match candidate =
+            strcmp(members.names[i], name) != 0 ? find_match(l, members.names[i], &members) : MATCH_NONE;
+        if (candidate < other_match) {
+            other_match = candidate;
+            other_name = members.names[i];
         }
     }
-    if (rival != NULL && rivals_fit <= fit) {
-        if (rivals_fit == fit)
-            snprintf(reason, NAMES_REASON_SIZE, "for both %.64s and %.64s: give each member its own", name, rival);
+    if (other_name != NULL && other_match <= match) {
+        if (other_match == match)
+            snprintf(reason, NAMES_REASON_SIZE, "for both %.64s and %.64s: give each member its own", name, other_name);
         else
-            snprintf(reason, NAMES_REASON_SIZE, "not for %.64s, but for %.64s: give each member its own", name, rival);
+            snprintf(reason, NAMES_REASON_SIZE, "not for %.64s, but for %.64s: give each member its own", name,
+                     other_name);
         return false;
     }
-    if (fit == FIT_NONE)
-        explain_no_fit(l, name, reason);
-    return fit == FIT_WITH_DOMAIN ? check_domain(judge, l, name, &members, reason) : fit != FIT_NONE;
+    if (match == MATCH_NONE)
+        explain_no_match(l, name, reason);
+    return match == MATCH_WITH_DOMAIN ? check_domain(verifier, l, name, &members, reason) : match != MATCH_NONE;
 }
 
-bool names_check(const struct names_judge *judge, const X509 *certificate, const char *name,
+bool names_check(const struct names_verifier *verifier, const X509 *certificate, const char *name,
                  char reason[NAMES_REASON_SIZE])
 {
-    const struct listed l = open_listed(certificate);
-    const bool is_for = check(judge, l, name, reason);
+    const struct name_cursor l = open_cursor(certificate);
+    const bool is_for = check(verifier, l, name, reason);
     GENERAL_NAMES_free(l.alternatives);
     return is_for;
 }

@@ -30,14 +30,14 @@ struct member_names {
 bool member_names_add(struct member_names *m, const char *name);
 
 /* Who judges. */
-struct names_judge {
+struct names_verifier {
     const X509 *own;
     const char *own_name;
     const struct member_names *members;
 };
 
 /* Whether a certificate is for `name`, which need not be among the members. If not, `reason` continues "it is". */
-bool names_check(const struct names_judge *judge, const X509 *certificate, const char *name,
+bool names_check(const struct names_verifier *verifier, const X509 *certificate, const char *name,
                  char reason[NAMES_REASON_SIZE]);
 
 #endif

@@ -7,7 +7,7 @@
 #include <stdio.h>
 
 /* The text starts with the error message of the Go op-conductor, because alerts match it. */
-__attribute__((format(printf, 3, 4))) static void fail(struct check_verdict *v, enum health_reason reason,
+__attribute__((format(printf, 3, 4))) static void fail(struct check_result *v, enum health_reason reason,
                                                        const char *format, ...)
 {
     va_list args;
@@ -28,7 +28,7 @@ static uint64_t age_s(const struct check_facts *f, uint64_t timestamp)
 }
 
 /* The timestamp is 0 while op-node has no such head: after its start, and for a moment during a reset. */
-static void check_age(struct check_verdict *v, enum health_reason reason, const char *which, uint64_t timestamp,
+static void check_age(struct check_result *v, enum health_reason reason, const char *which, uint64_t timestamp,
                       uint64_t seconds, uint64_t limit_ms)
 {
     if (seconds <= limit_ms / 1000)
@@ -41,17 +41,17 @@ static void check_age(struct check_verdict *v, enum health_reason reason, const 
 }
 
 /* Also looks at how long the head has not moved, which works even if the clock is wrong. */
-static void check_unsafe_head(const struct config_healthd *config, const struct check_facts *f, struct check_verdict *v)
+static void check_unsafe_head(const struct config_healthd *config, const struct check_facts *f, struct check_result *v)
 {
     uint64_t lag = age_s(f, f->unsafe_timestamp);
-    if (f->unsafe_timestamp > f->wall_s + 1 && f->head_still_s > config->unsafe_interval_ms / 1000) {
+    if (f->unsafe_timestamp > f->wall_s + 1 && f->head_unchanged_s > config->unsafe_interval_ms / 1000) {
         fail(v, HEALTH_UNSAFE_LAG,
              "the unsafe head has not moved for %llu s, and is %llu s ahead of this machine's clock",
-             (unsigned long long)f->head_still_s, (unsigned long long)(f->unsafe_timestamp - f->wall_s));
+             (unsigned long long)f->head_unchanged_s, (unsigned long long)(f->unsafe_timestamp - f->wall_s));
         return;
     }
-    check_age(v, HEALTH_UNSAFE_LAG, "unsafe", f->unsafe_timestamp, lag > f->head_still_s ? lag : f->head_still_s,
-              config->unsafe_interval_ms);
+    check_age(v, HEALTH_UNSAFE_LAG, "unsafe", f->unsafe_timestamp,
+              lag > f->head_unchanged_s ? lag : f->head_unchanged_s, config->unsafe_interval_ms);
 }
 
 static bool tolerate_partial(const struct config_healthd *config, uint64_t wall_s, struct boost_tolerance *t)
@@ -84,7 +84,7 @@ static enum health_reason check_boost(const struct config_healthd *config, const
     }
 }
 
-static void check_peers(const struct config_healthd *config, const struct check_facts *f, struct check_verdict *v)
+static void check_peers(const struct config_healthd *config, const struct check_facts *f, struct check_result *v)
 {
     if (!f->peers.ok)
         fail(v, HEALTH_NODE_UNREACHABLE, "opp2p_peerStats: %s", f->peers.text);
@@ -99,7 +99,7 @@ static void check_peers(const struct config_healthd *config, const struct check_
 }
 
 static void check_builder(const struct config_healthd *config, const struct check_facts *f,
-                          struct boost_tolerance *tolerance, struct check_verdict *v)
+                          struct boost_tolerance *tolerance, struct check_result *v)
 {
     /* An old head makes the builder's look old, too. That must not use up the tolerance. */
     struct boost_tolerance copy = *tolerance;
@@ -117,10 +117,10 @@ static void check_builder(const struct config_healthd *config, const struct chec
 bool check_lost_blocks(struct check_el_head *head, uint64_t node_number, uint64_t el_number, uint64_t now_ns)
 {
     if (node_number != head->node_number || el_number != head->last_number)
-        head->still_ns = now_ns;
+        head->unchanged_since_ns = now_ns;
     bool is_lower = el_number < head->number && el_number < node_number;
     /* The client takes a block, crashes and loses it, all between two looks. It is then one block behind for good. */
-    uint64_t slack = head->is_exact || now_ns >= head->still_ns + LIMIT_TAKE_MS * MS_NS ? 0 : 1;
+    uint64_t slack = head->is_exact || now_ns >= head->unchanged_since_ns + LIMIT_IMPORT_MS * MS_NS ? 0 : 1;
     bool is_behind = el_number != UINT64_MAX && el_number + slack < node_number;
     bool stays_behind = is_behind && head->is_behind && el_number + slack < head->node_number;
     if (el_number != UINT64_MAX && !is_lower)
@@ -132,18 +132,18 @@ bool check_lost_blocks(struct check_el_head *head, uint64_t node_number, uint64_
     head->is_behind = is_behind;
     head->node_number = node_number;
     head->last_number = el_number;
-    return check_knows_loss(head);
+    return check_is_loss_confirmed(head);
 }
 
-bool check_knows_loss(const struct check_el_head *head)
+bool check_is_loss_confirmed(const struct check_el_head *head)
 {
     return head->lost_count >= 2;
 }
 
 void check_evaluate(const struct config_healthd *config, const struct check_facts *f, struct boost_tolerance *tolerance,
-                    struct check_verdict *v)
+                    struct check_result *v)
 {
-    *v = (struct check_verdict){.reason = HEALTH_OK};
+    *v = (struct check_result){.reason = HEALTH_OK};
     if (!f->sync.ok && f->hang_ms >= LIMIT_CLIENT_MS) {
         fail(v, HEALTH_NODE_UNREACHABLE, "op-node hangs: it has answered no call for %llu s",
              (unsigned long long)f->hang_ms / 1000);

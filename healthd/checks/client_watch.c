@@ -6,7 +6,7 @@
 #define SLOW_FACTOR 4
 #define SLOW_TIMEOUT_MS 5000
 
-void client_watch_doubt(struct client_watch *w)
+void client_watch_note_possible_restart(struct client_watch *w)
 {
     w->has_had_head = false;
 }
@@ -16,7 +16,7 @@ void client_watch_fill_status(const struct client_report *r, const struct block_
 {
     bool is_genesis = el_head->number == 0; /* no client can be below it */
     if (!node_status_is_blank(s) || !hash_is_known(el_head->hash) ||
-        !(client_has(r->kind, HABIT_HIDES_HEAD) || (is_genesis && r->needs_from != 0)))
+        !(client_has(r->kind, QUIRK_OMITS_HEAD) || (is_genesis && r->needs_from != 0)))
         return;
     s->unsafe_head = *el_head;
     s->unsafe_timestamp = el_timestamp;
@@ -26,7 +26,7 @@ void client_watch_fill_status(const struct client_report *r, const struct block_
     }
 }
 
-void client_watch_take_status(struct client_watch *w, const struct node_status *s, uint64_t now_ns,
+void client_watch_note_status(struct client_watch *w, const struct node_status *s, uint64_t now_ns,
                               struct client_report *r)
 {
     bool is_blank = node_status_is_blank(s);
@@ -34,12 +34,12 @@ void client_watch_take_status(struct client_watch *w, const struct node_status *
         r->needs_from = 0;
     w->has_had_head |= !is_blank;
     w->blank_ns = w->has_had_head ? 0 : w->blank_ns != 0 ? w->blank_ns : now_ns;
-    bool is_past = r->trouble == TROUBLE_STUCK ? !block_id_equal(&s->unsafe_head, &r->block)
-                                               : s->unsafe_head.number >= r->block.number;
-    bool shows_it = r->trouble != TROUBLE_WEDGED && r->trouble != TROUBLE_GAP &&
-                    (r->trouble != TROUBLE_NO_HEAD || !node_status_lacks_safe_head(s));
+    bool is_past = r->fault == CLIENT_FAULT_STUCK ? !block_id_equal(&s->unsafe_head, &r->block)
+                                                  : s->unsafe_head.number >= r->block.number;
+    bool shows_it = r->fault != CLIENT_FAULT_WEDGED && r->fault != CLIENT_FAULT_GAP &&
+                    (r->fault != CLIENT_FAULT_NO_HEAD || !node_status_lacks_safe_head(s));
     if (!is_blank && shows_it && is_past)
-        r->trouble = TROUBLE_NONE;
+        r->fault = CLIENT_FAULT_NONE;
 }
 
 static void watch_gap(struct client_watch *w, uint64_t el_number, bool is_open, uint64_t now_ns,
@@ -49,42 +49,42 @@ static void watch_gap(struct client_watch *w, uint64_t el_number, bool is_open, 
         w->el_lacks_ns = is_open ? now_ns : 0;
     w->el_number = el_number;
     bool has_lasted = is_open && now_ns >= w->el_lacks_ns + LIMIT_NO_BLOCK_MS * MS_NS;
-    if (r->trouble != (has_lasted ? TROUBLE_NONE : TROUBLE_GAP))
+    if (r->fault != (has_lasted ? CLIENT_FAULT_NONE : CLIENT_FAULT_GAP))
         return;
-    r->trouble = has_lasted ? TROUBLE_GAP : TROUBLE_NONE;
+    r->fault = has_lasted ? CLIENT_FAULT_GAP : CLIENT_FAULT_NONE;
     r->block = (struct block_id){.number = has_lasted ? el_number : 0};
 }
 
-void client_watch_take_el(struct client_watch *w, uint64_t el_number, bool el_lacks, uint64_t now_ns,
+void client_watch_note_el(struct client_watch *w, uint64_t el_number, bool el_lacks, uint64_t now_ns,
                           struct client_report *r)
 {
     bool awaits_block =
-        w->blank_ns != 0 && now_ns >= w->blank_ns + CLIENT_BLANK_MS * MS_NS && !client_has(r->kind, HABIT_HIDES_HEAD);
-    bool can_be_filled = client_has(r->kind, HABIT_TAKES_ANY) || r->has_engine != 0;
+        w->blank_ns != 0 && now_ns >= w->blank_ns + CLIENT_BLANK_MS * MS_NS && !client_has(r->kind, QUIRK_OMITS_HEAD);
+    bool can_be_filled = client_has(r->kind, QUIRK_ACCEPTS_ANY_BLOCK) || r->has_engine != 0;
     r->needs_from = el_number != UINT64_MAX && (awaits_block || (el_lacks && can_be_filled)) ? el_number + 1 : 0;
     watch_gap(w, el_number, el_lacks && !can_be_filled && el_number != UINT64_MAX, now_ns, r);
-    if (awaits_block && now_ns >= w->blank_ns + CLIENT_NO_HEAD_MS * MS_NS && r->trouble == TROUBLE_NONE) {
-        r->trouble = TROUBLE_NO_HEAD;
+    if (awaits_block && now_ns >= w->blank_ns + CLIENT_NO_HEAD_MS * MS_NS && r->fault == CLIENT_FAULT_NONE) {
+        r->fault = CLIENT_FAULT_NO_HEAD;
         r->block = (struct block_id){0};
     }
 }
 
-void client_watch_take_result(const struct msg_node_result *result, struct client_report *r)
+void client_watch_note_result(const struct msg_node_result *result, struct client_report *r)
 {
-    static const enum client_trouble troubles[NODE_RC_COUNT] = {[NODE_NO_HEAD] = TROUBLE_NO_HEAD,
-                                                                [NODE_TOO_LARGE] = TROUBLE_TOO_LARGE,
-                                                                [NODE_UNAWARE] = TROUBLE_UNAWARE,
-                                                                [NODE_STUCK] = TROUBLE_STUCK};
+    static const enum client_fault faults[NODE_RC_COUNT] = {[NODE_NO_HEAD] = CLIENT_FAULT_NO_HEAD,
+                                                            [NODE_TOO_LARGE] = CLIENT_FAULT_TOO_LARGE,
+                                                            [NODE_BLOCK_UNSEEN] = CLIENT_FAULT_BLOCK_UNSEEN,
+                                                            [NODE_STUCK] = CLIENT_FAULT_STUCK};
     bool has_helped = result->rc == NODE_OK && (result->verb == NODE_CMD_FOLLOW || result->verb == NODE_CMD_TAKEOVER);
-    if (r->trouble == TROUBLE_WEDGED || r->trouble == TROUBLE_GAP ||
-        (troubles[result->rc] == TROUBLE_NONE && !has_helped))
+    if (r->fault == CLIENT_FAULT_WEDGED || r->fault == CLIENT_FAULT_GAP ||
+        (faults[result->rc] == CLIENT_FAULT_NONE && !has_helped))
         return;
-    r->trouble = troubles[result->rc];
+    r->fault = faults[result->rc];
     r->block = result->large;
     r->block_bytes = result->large_bytes;
 }
 
-void client_watch_take_answer(struct client_watch *w, uint64_t now_ns, struct client_report *r)
+void client_watch_note_answer(struct client_watch *w, uint64_t now_ns, struct client_report *r)
 {
     w->contact_ns = now_ns;
     r->silent_ms = 0;
@@ -92,25 +92,24 @@ void client_watch_take_answer(struct client_watch *w, uint64_t now_ns, struct cl
 
 /* Counts only the time that a check and the pause before it should take. Otherwise a machine that was suspended for a
  * minute would wake up, find its calls timed out, and take op-node for hung. */
-void client_watch_take_silence(struct client_watch *w, const struct silent_check *check, uint64_t now_ns,
+void client_watch_note_silence(struct client_watch *w, const struct unanswered_check *check, uint64_t now_ns,
                                struct client_report *r)
 {
-    const uint64_t pause_ms = w->contact_ns != 0 ? limit_minus(check->begun_ns, w->contact_ns) / MS_NS : 0;
-    const uint64_t wait_ms = (now_ns - limit_longer(check->begun_ns, w->contact_ns)) / MS_NS;
+    const uint64_t pause_ms = w->contact_ns != 0 ? saturating_sub(check->begun_ns, w->contact_ns) / MS_NS : 0;
+    const uint64_t wait_ms = (now_ns - max_u64(check->begun_ns, w->contact_ns)) / MS_NS;
     if (check->is_evidence)
-        r->silent_ms += limit_shorter(pause_ms, LIMIT_RECHECK_MAX_MS) + limit_shorter(wait_ms, check->timeout_ms);
+        r->silent_ms += min_u64(pause_ms, LIMIT_RECHECK_MAX_MS) + min_u64(wait_ms, check->timeout_ms);
     w->contact_ns = now_ns;
 }
 
 bool client_watch_is_slow(const struct client_watch *w, const struct client_report *r)
 {
-    return client_has(r->kind, HABIT_SLOW_STATUS) ||
-           (!client_has(r->kind, HABIT_QUICK_STATUS) && w->status_ms > CLIENT_SLOW_STATUS_MS);
+    return client_has(r->kind, QUIRK_SLOW_STATUS) ||
+           (!client_has(r->kind, QUIRK_QUICK_STATUS) && w->status_ms > CLIENT_SLOW_STATUS_MS);
 }
 
 uint64_t client_watch_timeout_ms(const struct client_watch *w, const struct client_report *r, uint64_t usual_ms)
 {
-    return client_watch_is_slow(w, r)
-               ? limit_longer(usual_ms, limit_shorter(SLOW_FACTOR * w->status_ms, SLOW_TIMEOUT_MS))
-               : usual_ms;
+    return client_watch_is_slow(w, r) ? max_u64(usual_ms, min_u64(SLOW_FACTOR * w->status_ms, SLOW_TIMEOUT_MS))
+                                      : usual_ms;
 }

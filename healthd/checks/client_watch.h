@@ -20,27 +20,27 @@ struct client_watch {
 };
 
 /* A full check in which op-node answered no call. */
-struct silent_check {
+struct unanswered_check {
     uint64_t begun_ns, timeout_ms;
     bool is_evidence; /* the calls timed out or were refused, so it was not healthd that failed */
 };
 
 /* Another process may answer from now on. */
-void client_watch_doubt(struct client_watch *w);
+void client_watch_note_possible_restart(struct client_watch *w);
 
 /* Puts the execution client's head into a status that has none, where that is known to be op-node's head, too. */
 void client_watch_fill_status(const struct client_report *r, const struct block_id *el_head, uint64_t el_timestamp,
                               struct node_status *status);
 /* status: as op-node gave it. */
-void client_watch_take_status(struct client_watch *w, const struct node_status *status, uint64_t now_ns,
+void client_watch_note_status(struct client_watch *w, const struct node_status *status, uint64_t now_ns,
                               struct client_report *r);
 /* At a full check. el_number: UINT64_MAX if not known. el_lacks: see check_lost_blocks. */
-void client_watch_take_el(struct client_watch *w, uint64_t el_number, bool el_lacks, uint64_t now_ns,
+void client_watch_note_el(struct client_watch *w, uint64_t el_number, bool el_lacks, uint64_t now_ns,
                           struct client_report *r);
-void client_watch_take_result(const struct msg_node_result *result, struct client_report *r);
+void client_watch_note_result(const struct msg_node_result *result, struct client_report *r);
 
-void client_watch_take_answer(struct client_watch *w, uint64_t now_ns, struct client_report *r);
-void client_watch_take_silence(struct client_watch *w, const struct silent_check *check, uint64_t now_ns,
+void client_watch_note_answer(struct client_watch *w, uint64_t now_ns, struct client_report *r);
+void client_watch_note_silence(struct client_watch *w, const struct unanswered_check *check, uint64_t now_ns,
                                struct client_report *r);
 
 /* Whether more callers would only make op-node's status slower. */

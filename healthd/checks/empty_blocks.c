@@ -7,7 +7,7 @@ void empty_blocks_reset(struct empty_blocks *e)
     e->run = (struct empty_run){0};
 }
 
-bool empty_blocks_take_block(struct empty_blocks *e, const struct block_sample *block, uint64_t now_ns)
+bool empty_blocks_note_block(struct empty_blocks *e, const struct block_sample *block, uint64_t now_ns)
 {
     struct empty_run *run = &e->run;
     if (block->transactions == 0 || block->number == run->last) /* the pool also grows during a stall */
@@ -29,7 +29,7 @@ bool empty_blocks_take_block(struct empty_blocks *e, const struct block_sample *
     return true;
 }
 
-void empty_blocks_take_pool(struct empty_blocks *e, uint64_t pending)
+void empty_blocks_note_pool(struct empty_blocks *e, uint64_t pending)
 {
     struct empty_run *run = &e->run;
     if (run->first == 0) /* the run ended during the call */
@@ -44,7 +44,7 @@ void empty_blocks_take_pool(struct empty_blocks *e, uint64_t pending)
     }
 }
 
-void empty_blocks_take_rejection(struct empty_blocks *e, uint64_t now_ns)
+void empty_blocks_note_rejection(struct empty_blocks *e, uint64_t now_ns)
 {
     empty_blocks_reset(e);
     e->next_poll_ns = now_ns + EMPTY_BLOCKS_RETRY_MS * MS_NS;

@@ -29,10 +29,10 @@ struct empty_blocks {
 };
 
 /* Takes the head of a sequencing node. Returns whether to call txpool_status now. */
-bool empty_blocks_take_block(struct empty_blocks *e, const struct block_sample *block, uint64_t now_ns);
-void empty_blocks_take_pool(struct empty_blocks *e, uint64_t pending);
+bool empty_blocks_note_block(struct empty_blocks *e, const struct block_sample *block, uint64_t now_ns);
+void empty_blocks_note_pool(struct empty_blocks *e, uint64_t pending);
 /* Call this if the client has no usable txpool_status. */
-void empty_blocks_take_rejection(struct empty_blocks *e, uint64_t now_ns);
+void empty_blocks_note_rejection(struct empty_blocks *e, uint64_t now_ns);
 /* Call this while the node does not sequence. */
 void empty_blocks_reset(struct empty_blocks *e);
 /* Returns the number of consecutive empty blocks, or 0 if there is no cause to warn. */

@@ -11,7 +11,7 @@ static enum engine_state classify(const struct rpc_answer *a)
 {
     if (a->http_status == 401 || a->http_status == 403)
         return ENGINE_UNAUTHORIZED;
-    if (rpc_read_error(a) == CLIENT_SAYS_NO_METHOD)
+    if (rpc_read_error(a) == CLIENT_ERROR_NO_METHOD)
         return ENGINE_WRONG_API;
     return a->rc == NODE_OK || a->rc == NODE_REFUSED ? ENGINE_OK : ENGINE_UNREACHABLE;
 }

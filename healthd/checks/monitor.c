@@ -12,7 +12,7 @@
 #include <string.h>
 
 #define PROBE_TIMEOUT_MS 1000
-#define PATIENT_TIMEOUT_MS 30000
+#define LONG_CALL_TIMEOUT_MS 30000
 /* The execution client counts as gone after this many failed checks in a row. */
 #define EL_SILENT_CHECKS 2
 
@@ -26,23 +26,23 @@ struct monitor {
     struct node_facts facts;
     struct client_watch client;
     struct empty_blocks empty;
-    struct rpc_call *pool_call;    /* outside the rounds, so that no verdict waits for it */
-    struct rpc_call *patient_call; /* likewise */
+    struct rpc_call *pool_call; /* outside the rounds, so that no verdict waits for it */
+    struct rpc_call *long_call; /* likewise */
 
-    struct round *round; /* NULL: none is in progress */
-    struct round *pulse; /* beside `round` */
-    bool node_down;      /* the managed op-node has exited */
-    bool has_answered;   /* op-node has answered a command since the round began */
+    struct round *round;          /* NULL: none is in progress */
+    struct round *liveness_round; /* beside `round` */
+    bool node_down;               /* the managed op-node has exited */
+    bool has_answered;            /* op-node has answered a command since the round began */
     bool clock_distrusted;
     bool el_seen;              /* the execution client has answered before */
     unsigned el_silent_checks; /* in a row */
-    bool was_el_useless;       /* at the last pulse, it did not answer or had lost blocks */
+    bool was_el_faulty;        /* at the last pulse, it did not answer or had lost blocks */
     bool light_wanted;
     bool full_wanted;
     struct check_el_head el_head;
     struct block_id el_latest; /* as the last round saw it; all zero: it did not ask */
     uint64_t el_timestamp;
-    uint64_t next_full_ns, next_light_ns, next_probe_ns, next_pulse_ns, next_identity_ns;
+    uint64_t next_full_ns, next_light_ns, next_probe_ns, next_liveness_ns, next_identity_ns;
     uint64_t round_begun_ns, round_timeout_ms;
     unsigned rechecks;          /* full checks in a row that kept this node from being ready */
     uint64_t fast_until_ns;     /* until then, probe every MONITOR_PROBE_FAST_MS */
@@ -53,11 +53,11 @@ struct monitor {
 };
 
 /* Another process may answer now. */
-static void doubt_identity(struct monitor *m)
+static void invalidate_identity(struct monitor *m)
 {
     m->next_identity_ns = 0;
     m->page.last.is_identified = 0;
-    client_watch_doubt(&m->client);
+    client_watch_note_possible_restart(&m->client);
 }
 
 static void emit(struct monitor *m, bool full, uint64_t now_ns)
@@ -111,9 +111,9 @@ void monitor_free(struct monitor *m)
     if (m == NULL)
         return;
     round_cancel(m->round);
-    round_cancel(m->pulse);
+    round_cancel(m->liveness_round);
     rpc_cancel(m->pool_call);
-    rpc_cancel(m->patient_call);
+    rpc_cancel(m->long_call);
     free(m);
 }
 
@@ -139,25 +139,25 @@ void monitor_request_check(struct monitor *m)
     m->full_wanted = true;
 }
 
-void monitor_note_loss(struct monitor *m, uint64_t now_ns)
+void monitor_note_connection_lost(struct monitor *m, uint64_t now_ns)
 {
     if (m->node_down || now_ns < m->next_loss_ns)
         return;
     m->next_loss_ns = now_ns + MONITOR_LOSS_EVERY_MS * MS_NS;
-    doubt_identity(m);
+    invalidate_identity(m);
     m->full_wanted = true;
 }
 
-static void take_status(struct monitor *m, const struct node_status *given, uint64_t now_ns)
+static void apply_status(struct monitor *m, const struct node_status *given, uint64_t now_ns)
 {
     struct msg_health *h = &m->page.last;
     struct node_status filled = *given;
     const struct node_status *s = &filled;
-    client_watch_take_answer(&m->client, now_ns, &h->client);
-    client_watch_take_status(&m->client, given, now_ns, &h->client);
+    client_watch_note_answer(&m->client, now_ns, &h->client);
+    client_watch_note_status(&m->client, given, now_ns, &h->client);
     client_watch_fill_status(&h->client, &m->el_latest, m->el_timestamp, &filled);
     /* Where such a client went back, and why, says nothing about L1. */
-    m->facts.may_have_lost |= client_has(h->client.kind, HABIT_TAKES_ANY);
+    m->facts.may_have_lost_blocks |= client_has(h->client.kind, QUIRK_ACCEPTS_ANY_BLOCK);
     if (!block_id_equal(&h->unsafe_head, &s->unsafe_head))
         m->head_moved_ns = now_ns;
     h->node_reachable = 1;
@@ -171,11 +171,11 @@ static void take_status(struct monitor *m, const struct node_status *given, uint
         h->l1_head = s->l1_head;
     h->derived_l1 = s->derived_l1.number;
     h->l1_timestamp = s->l1_timestamp;
-    node_facts_take_status(&m->facts, s, h);
+    node_facts_note_status(&m->facts, s, h);
     h->safe_timestamp = s->safe_timestamp;
 }
 
-static void take_active(struct monitor *m, enum node_tristate active)
+static void apply_sequencer_state(struct monitor *m, enum node_tristate active)
 {
     /* If a command has changed the state during the round, the answer may be out of date. */
     if (m->round_generation == m->active_generation)
@@ -188,9 +188,9 @@ static void take_active(struct monitor *m, enum node_tristate active)
  * does not count as gone: an operator who does not need it may have configured any address. */
 static bool el_is_gone(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
 {
-    bool is_slow = f->el_late > 0 && now_ns < m->head_moved_ns + LIMIT_CLIENT_MS * MS_NS;
+    bool is_slow = f->el_timeouts > 0 && now_ns < m->head_moved_ns + LIMIT_CLIENT_MS * MS_NS;
     m->el_seen |= f->el_answered;
-    if (!m->el_seen || f->el_silent < ROUND_EL_CALLS || is_slow) {
+    if (!m->el_seen || f->el_unanswered < ROUND_EL_CALLS || is_slow) {
         m->el_silent_checks = 0;
         return false;
     }
@@ -201,20 +201,20 @@ static bool el_is_gone(struct monitor *m, const struct round_facts *f, uint64_t 
 
 static bool el_has_lost_blocks(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
 {
-    m->el_head.is_exact = client_has(m->page.last.client.kind, HABIT_TAKES_ANY);
+    m->el_head.is_exact = client_has(m->page.last.client.kind, QUIRK_ACCEPTS_ANY_BLOCK);
     if (f->node_answered && !f->check.sync.ok) /* a knock */
         (void)check_lost_blocks(&m->el_head, m->page.last.unsafe_head.number, f->el_number, now_ns);
     else if (!f->check.sync.ok || !node_status_is_blank(&f->status)) /* else op-node resets, perhaps because of that */
         (void)check_lost_blocks(&m->el_head, f->check.sync.ok ? f->status.unsafe_head.number : 0, f->el_number, now_ns);
-    m->facts.may_have_lost |= m->el_head.lost_count > 0 || (m->el_seen && !f->el_answered);
-    return check_knows_loss(&m->el_head);
+    m->facts.may_have_lost_blocks |= m->el_head.lost_count > 0 || (m->el_seen && !f->el_answered);
+    return check_is_loss_confirmed(&m->el_head);
 }
 
-static void take_identity(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
+static void apply_identity(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
 {
     if (f->identity_answers < ROUND_IDENTITY_CALLS || !f->check.sync.ok)
         return;
-    if (m->config->node_kind == CLIENT_AUTO && (!f->is_kind_open || m->page.last.client.kind == CLIENT_AUTO))
+    if (m->config->node_kind == CLIENT_AUTO && (!f->is_kind_uncertain || m->page.last.client.kind == CLIENT_AUTO))
         m->page.last.client.kind = client_kind_detect(f->user_agent, f->version);
     m->page.last.is_identified = 1;
     m->page.last.facts.chain = f->chain;
@@ -224,27 +224,27 @@ static void take_identity(struct monitor *m, const struct round_facts *f, uint64
         LOG_WARN("op-node's rollup config has a hard fork that this release does not know: see conductorctl doctor",
                  LOG_S("fork", f->unknown_fork.name), LOG_U("activation_time", f->unknown_fork.time_s));
     m->page.last.client.unknown_fork = f->unknown_fork;
-    m->next_identity_ns = f->is_kind_open ? 0 : now_ns + MONITOR_IDENTITY_MS * MS_NS;
+    m->next_identity_ns = f->is_kind_uncertain ? 0 : now_ns + MONITOR_IDENTITY_MS * MS_NS;
 }
 
-static void take_full(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
+static void apply_full_round(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
 {
     bool was_suspect = m->el_head.lost_count > 0, el_lacks = el_has_lost_blocks(m, f, now_ns);
     struct msg_health *h = &m->page.last;
     struct check_facts facts = f->check;
-    struct check_verdict v;
+    struct check_result v;
     facts.wall_s = clock_wall_ms() / 1000;
     facts.wall_distrusted = m->clock_distrusted;
     facts.el_gone = el_is_gone(m, f, now_ns);
     facts.el_lost = f->el_syncing != NODE_YES && el_lacks;
-    facts.hang_ms = f->node_late == ROUND_NODE_CALLS ? h->client.silent_ms : 0;
-    facts.is_wedged = h->client.trouble == TROUBLE_WEDGED;
+    facts.hang_ms = f->node_timeouts == ROUND_NODE_CALLS ? h->client.silent_ms : 0;
+    facts.is_wedged = h->client.fault == CLIENT_FAULT_WEDGED;
     if (f->check.sync.ok && node_status_is_blank(&f->status)) { /* the status may have been filled in */
         facts.unsafe_timestamp = h->unsafe_timestamp;
         facts.safe_timestamp = h->safe_timestamp;
     }
     m->full_wanted |= m->el_head.lost_count == 1 && !was_suspect; /* the second look tells */
-    facts.head_still_s = (now_ns - m->head_moved_ns) / (1000 * MS_NS);
+    facts.head_unchanged_s = (now_ns - m->head_moved_ns) / (1000 * MS_NS);
     check_evaluate(m->config, &facts, &m->tolerance, &v);
     /* At every check, as in the Go op-conductor: alerts use it as a heartbeat. Failures: see health_log.h. */
     if (v.reason == HEALTH_OK)
@@ -259,14 +259,14 @@ static void take_full(struct monitor *m, const struct round_facts *f, uint64_t n
     m->full_wanted |= m->has_answered && !f->check.sync.ok;
     h->conductor_enabled = f->enabled;
     h->el_syncing = f->el_syncing;
-    h->el_times_out = f->el_late > 0;
+    h->el_times_out = f->el_timeouts > 0;
     if (f->el_head.number != 0)
         h->el_head = f->el_head;
     h->peer_count = f->check.peer_count;
     h->client.gas_limit = f->gas_limit != 0 ? f->gas_limit : h->client.gas_limit;
-    client_watch_take_el(&m->client, f->el_number, el_lacks, now_ns, &h->client);
+    client_watch_note_el(&m->client, f->el_number, el_lacks, now_ns, &h->client);
     /* op-node has its first block, but its own sync of the execution client has not ended. It cannot start yet. */
-    if (client_has(h->client.kind, HABIT_SYNCS_FIRST) && f->check.sync.ok && node_status_lacks_safe_head(&f->status))
+    if (client_has(h->client.kind, QUIRK_SYNCS_FIRST) && f->check.sync.ok && node_status_lacks_safe_head(&f->status))
         h->el_syncing = NODE_YES;
     if (v.reason == HEALTH_OK)
         m->page.checks_ok_total++;
@@ -274,42 +274,42 @@ static void take_full(struct monitor *m, const struct round_facts *f, uint64_t n
         m->page.checks_failed_total[v.reason]++;
 }
 
-static void on_patient_answer(void *ctx, const struct rpc_answer *a)
+static void on_long_call_answer(void *ctx, const struct rpc_answer *a)
 {
     struct monitor *m = ctx;
-    m->patient_call = NULL;
+    m->long_call = NULL;
     if (a->http_status != 0)
-        client_watch_take_answer(&m->client, clock_mono_ns(), &m->page.last.client);
+        client_watch_note_answer(&m->client, clock_mono_ns(), &m->page.last.client);
 }
 
 /* Only a full check is evidence of silence, because it makes several kinds of calls. A status may be waiting for L1. */
-static void take_contact(struct monitor *m, enum round_kind kind, const struct round_facts *f, uint64_t now_ns)
+static void track_responsiveness(struct monitor *m, enum round_kind kind, const struct round_facts *f, uint64_t now_ns)
 {
     const bool asks_boost = m->config->boost_enabled || m->config->boost_next_enabled;
-    const uint64_t longest_ms = limit_longer(m->round_timeout_ms, asks_boost ? m->config->boost_timeout_ms : 0);
-    const struct silent_check check = {m->round_begun_ns, longest_ms,
-                                       .is_evidence = f->node_gone + f->node_late == ROUND_NODE_CALLS};
+    const uint64_t longest_ms = max_u64(m->round_timeout_ms, asks_boost ? m->config->boost_timeout_ms : 0);
+    const struct unanswered_check check = {m->round_begun_ns, longest_ms,
+                                           .is_evidence = f->node_gone + f->node_timeouts == ROUND_NODE_CALLS};
     if (f->node_answered)
-        client_watch_take_answer(&m->client, now_ns, &m->page.last.client);
+        client_watch_note_answer(&m->client, now_ns, &m->page.last.client);
     else if (kind == ROUND_FULL)
-        client_watch_take_silence(&m->client, &check, now_ns, &m->page.last.client);
+        client_watch_note_silence(&m->client, &check, now_ns, &m->page.last.client);
     /* An overloaded op-node may answer every call, but only after the check has timed out. */
-    if (!f->node_answered && f->node_late > 0 && m->patient_call == NULL)
-        m->patient_call = rpc_start(m->outbound, m->config->node_rpc, "optimism_version", "[]", PATIENT_TIMEOUT_MS,
-                                    on_patient_answer, m);
+    if (!f->node_answered && f->node_timeouts > 0 && m->long_call == NULL)
+        m->long_call = rpc_start(m->outbound, m->config->node_rpc, "optimism_version", "[]", LONG_CALL_TIMEOUT_MS,
+                                 on_long_call_answer, m);
 }
 
 /* Only a full check can lift what a full check has found, and some operators set an interval of minutes. */
 static void plan_recheck(struct monitor *m, uint64_t now_ns)
 {
     const struct msg_health *h = &m->page.last;
-    const bool is_well = h->healthy && h->is_identified && h->el_syncing != NODE_YES &&
-                         h->conductor_enabled == NODE_YES && h->client.trouble == TROUBLE_NONE &&
-                         h->client.needs_from == 0;
-    m->rechecks = is_well ? 0 : m->rechecks + 1;
+    const bool is_faultless = h->healthy && h->is_identified && h->el_syncing != NODE_YES &&
+                              h->conductor_enabled == NODE_YES && h->client.fault == CLIENT_FAULT_NONE &&
+                              h->client.needs_from == 0;
+    m->rechecks = is_faultless ? 0 : m->rechecks + 1;
     const uint64_t pause_ms = limit_backoff_ms(m->rechecks, LIMIT_RECHECK_FIRST_MS, LIMIT_RECHECK_MAX_MS);
-    if (!is_well)
-        m->next_full_ns = limit_shorter(m->next_full_ns, now_ns + pause_ms * MS_NS);
+    if (!is_faultless)
+        m->next_full_ns = min_u64(m->next_full_ns, now_ns + pause_ms * MS_NS);
 }
 
 static void on_pool(void *ctx, const struct rpc_answer *a)
@@ -318,9 +318,9 @@ static void on_pool(void *ctx, const struct rpc_answer *a)
     uint64_t pending;
     m->pool_call = NULL;
     if (a->rc == NODE_OK && rpc_get_quantity(cJSON_GetObjectItemCaseSensitive(a->result, "pending"), &pending) == 0)
-        empty_blocks_take_pool(&m->empty, pending);
+        empty_blocks_note_pool(&m->empty, pending);
     else if (a->http_status != 0)
-        empty_blocks_take_rejection(&m->empty, clock_mono_ns());
+        empty_blocks_note_rejection(&m->empty, clock_mono_ns());
 }
 
 static void sample_block(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
@@ -328,7 +328,7 @@ static void sample_block(struct monitor *m, const struct round_facts *f, uint64_
     const struct block_sample block = {.number = f->el_head.number,
                                        .transactions = f->el_transactions,
                                        .starts_epoch = f->el_head.number == f->status.epoch_start};
-    if (f->active == NODE_YES && empty_blocks_take_block(&m->empty, &block, now_ns) && m->pool_call == NULL)
+    if (f->active == NODE_YES && empty_blocks_note_block(&m->empty, &block, now_ns) && m->pool_call == NULL)
         m->pool_call =
             rpc_start(m->outbound, m->config->execution_rpc, "txpool_status", "[]", EMPTY_BLOCKS_POLL_MS, on_pool, m);
 }
@@ -344,27 +344,27 @@ static void on_round(void *ctx, enum round_kind kind, const struct round_facts *
     m->next_light_ns = now_ns + MONITOR_LIGHT_MS * MS_NS;
     m->next_probe_ns = now_ns + (fast ? MONITOR_PROBE_FAST_MS : MONITOR_PROBE_SLOW_MS) * MS_NS;
     if (f->check.sync.ok ||
-        (client_has(h->client.kind, HABIT_SLOW_STATUS) && f->active != NODE_DONT_KNOW)) /* else it may as well hang */
+        (client_has(h->client.kind, QUIRK_SLOW_STATUS) && f->active != NODE_DONT_KNOW)) /* else it may as well hang */
         m->client.status_ms = f->status_ms;
     h->client.status_ms = client_watch_is_slow(&m->client, &h->client) ? m->client.status_ms : 0;
     m->el_latest = f->el_head;
     m->el_timestamp = f->el_timestamp;
-    take_contact(m, kind, f, now_ns);
-    take_identity(m, f, now_ns);
+    track_responsiveness(m, kind, f, now_ns);
+    apply_identity(m, f, now_ns);
     if (f->check.sync.ok && !m->has_answered) /* else a command has read a newer status */
-        take_status(m, &f->status, now_ns);
+        apply_status(m, &f->status, now_ns);
     if (f->check.sync.ok) {
         h->status_ns = m->round_begun_ns;
         if (block_id_equal(&h->unsafe_head, &f->status.unsafe_head))
             h->facts.ancestor = f->ancestor;
     } else { /* it may be another process now, whose client lost blocks */
-        m->facts.may_have_lost = true;
-        doubt_identity(m);
+        m->facts.may_have_lost_blocks = true;
+        invalidate_identity(m);
     }
     if (kind != ROUND_PROBE)
-        take_active(m, f->active);
+        apply_sequencer_state(m, f->active);
     if (kind == ROUND_FULL) {
-        take_full(m, f, now_ns);
+        apply_full_round(m, f, now_ns);
         plan_recheck(m, now_ns);
         sample_block(m, f, now_ns);
         emit(m, true, now_ns);
@@ -380,16 +380,16 @@ static void on_round(void *ctx, enum round_kind kind, const struct round_facts *
 }
 
 /* Reports only that op-node has fallen silent. For all else, a full check finds out more. */
-static void on_pulse(void *ctx, enum round_kind kind, const struct round_facts *f)
+static void on_liveness_round(void *ctx, enum round_kind kind, const struct round_facts *f)
 {
     struct monitor *m = ctx;
     struct msg_health *h = &m->page.last;
     const uint64_t now_ns = clock_mono_ns();
-    bool is_useless = el_has_lost_blocks(m, f, now_ns) || (m->el_seen && !f->el_answered);
-    bool has_fallen_silent = !(kind == ROUND_KNOCK ? f->node_answered : f->check.sync.ok) && h->node_reachable != 0;
-    m->pulse = NULL;
+    bool is_el_faulty = el_has_lost_blocks(m, f, now_ns) || (m->el_seen && !f->el_answered);
+    bool has_stopped_answering = !(kind == ROUND_PING ? f->node_answered : f->check.sync.ok) && h->node_reachable != 0;
+    m->liveness_round = NULL;
     if (f->node_answered)
-        client_watch_take_answer(&m->client, now_ns, &h->client);
+        client_watch_note_answer(&m->client, now_ns, &h->client);
     if (f->check.sync.ok)
         m->client.status_ms = f->status_ms;
     /* A sequencer that went back, or has a new L1 head, may be waiting for consensus. */
@@ -397,10 +397,10 @@ static void on_pulse(void *ctx, enum round_kind kind, const struct round_facts *
                        (f->status.unsafe_head.number < m->facts.head.number ||
                         (f->status.l1_head.number != 0 && !block_id_equal(&f->status.l1_head, &h->l1_head)));
     if (m->el_head.lost_count == 1)
-        m->next_pulse_ns = 0; /* look again at once */
-    m->full_wanted |= has_fallen_silent || (is_useless && !m->was_el_useless);
-    m->was_el_useless = is_useless;
-    if (!has_fallen_silent)
+        m->next_liveness_ns = 0; /* look again at once */
+    m->full_wanted |= has_stopped_answering || (is_el_faulty && !m->was_el_faulty);
+    m->was_el_faulty = is_el_faulty;
+    if (!has_stopped_answering)
         return;
     h->node_reachable = 0;
     emit(m, false, now_ns);
@@ -438,20 +438,20 @@ static void start_round(struct monitor *m, enum round_kind kind, uint64_t now_ns
         round_ask_identity(m->round, timeout_ms);
     if (kind != ROUND_FULL && m->client.blank_ns != 0)
         round_ask_el_head(m->round);
-    if (kind != ROUND_PROBE && m->facts.question.ancestor_number != 0)
-        round_ask_ancestor(m->round, m->facts.question.ancestor_number);
+    if (kind != ROUND_PROBE && m->facts.query.ancestor_number != 0)
+        round_ask_ancestor(m->round, m->facts.query.ancestor_number);
 }
 
-static uint64_t tick_pulse(struct monitor *m, uint64_t now_ns)
+static uint64_t tick_liveness(struct monitor *m, uint64_t now_ns)
 {
-    if (m->pulse != NULL || m->node_down || m->page.last.sequencer_active != NODE_YES)
+    if (m->liveness_round != NULL || m->node_down || m->page.last.sequencer_active != NODE_YES)
         return UINT64_MAX;
-    if (now_ns < m->next_pulse_ns)
-        return m->next_pulse_ns;
-    m->next_pulse_ns = now_ns + MONITOR_PULSE_MS * MS_NS;
-    enum round_kind kind = client_watch_is_slow(&m->client, &m->page.last.client) ? ROUND_KNOCK : ROUND_PULSE;
-    m->pulse = round_start(m->outbound, m->config, kind, PROBE_TIMEOUT_MS, on_pulse, m);
-    return m->pulse != NULL ? UINT64_MAX : m->next_pulse_ns;
+    if (now_ns < m->next_liveness_ns)
+        return m->next_liveness_ns;
+    m->next_liveness_ns = now_ns + MONITOR_LIVENESS_MS * MS_NS;
+    enum round_kind kind = client_watch_is_slow(&m->client, &m->page.last.client) ? ROUND_PING : ROUND_LIVENESS;
+    m->liveness_round = round_start(m->outbound, m->config, kind, PROBE_TIMEOUT_MS, on_liveness_round, m);
+    return m->liveness_round != NULL ? UINT64_MAX : m->next_liveness_ns;
 }
 
 static uint64_t tick_checks(struct monitor *m, uint64_t now_ns)
@@ -477,26 +477,26 @@ static uint64_t tick_checks(struct monitor *m, uint64_t now_ns)
 
 uint64_t monitor_tick(struct monitor *m, uint64_t now_ns)
 {
-    uint64_t checks_ns = tick_checks(m, now_ns), pulse_ns = tick_pulse(m, now_ns);
-    return checks_ns < pulse_ns ? checks_ns : pulse_ns;
+    uint64_t checks_ns = tick_checks(m, now_ns), liveness_ns = tick_liveness(m, now_ns);
+    return checks_ns < liveness_ns ? checks_ns : liveness_ns;
 }
 
 void monitor_node_event(struct monitor *m, bool up, uint32_t incarnation, uint64_t now_ns)
 {
     struct msg_health *h = &m->page.last;
     round_cancel(m->round);
-    round_cancel(m->pulse);
-    m->round = m->pulse = NULL;
+    round_cancel(m->liveness_round);
+    m->round = m->liveness_round = NULL;
     m->node_down = !up;
     m->active_generation++;
     m->full_wanted = false;
     m->light_wanted = false;
-    m->facts.may_have_lost = true;
-    doubt_identity(m);
+    m->facts.may_have_lost_blocks = true;
+    invalidate_identity(m);
     m->client.blank_ns = m->client.el_lacks_ns = 0;
     m->rechecks = 0;
-    client_watch_take_answer(&m->client, now_ns, &h->client); /* the silence was that of another process */
-    h->client.trouble = TROUBLE_NONE;
+    client_watch_note_answer(&m->client, now_ns, &h->client); /* the silence was that of another process */
+    h->client.fault = CLIENT_FAULT_NONE;
     h->client.needs_from = 0;
     h->node_incarnation = incarnation;
     h->node_reachable = 0;
@@ -517,11 +517,11 @@ void monitor_node_event(struct monitor *m, bool up, uint32_t incarnation, uint64
     emit(m, true, now_ns);
 }
 
-void monitor_take_question(struct monitor *m, const struct msg_question *question)
+void monitor_set_query(struct monitor *m, const struct msg_question *query)
 {
     const struct l1_view before = m->page.last.facts.node_l1;
-    m->light_wanted |= question->ancestor_number != 0 && question->ancestor_number != m->facts.question.ancestor_number;
-    node_facts_take_question(&m->facts, question, &m->page.last);
+    m->light_wanted |= query->ancestor_number != 0 && query->ancestor_number != m->facts.query.ancestor_number;
+    node_facts_set_query(&m->facts, query, &m->page.last);
     if (memcmp(&before, &m->page.last.facts.node_l1, sizeof before) != 0)
         emit_facts(m);
 }
@@ -541,9 +541,9 @@ void monitor_set_engine(struct monitor *m, enum engine_state state)
     m->page.last.client.engine = state;
 }
 
-void monitor_note_taken(struct monitor *m, const struct block_id *block)
+void monitor_note_posted(struct monitor *m, const struct block_id *block)
 {
-    node_facts_note_taken(&m->facts, block);
+    node_facts_note_posted(&m->facts, block);
 }
 
 void monitor_note_invalid(struct monitor *m, const struct block_id *block)
@@ -553,7 +553,7 @@ void monitor_note_invalid(struct monitor *m, const struct block_id *block)
 
 void monitor_note_result(struct monitor *m, const struct msg_node_result *result)
 {
-    client_watch_take_result(result, &m->page.last.client);
+    client_watch_note_result(result, &m->page.last.client);
     /* Only a full check shows which blocks the execution client lacks. */
     m->full_wanted |= m->page.last.client.needs_from != 0 ? result->posted_count > 0 : result->rc == NODE_GAP;
 }
@@ -561,9 +561,9 @@ void monitor_note_result(struct monitor *m, const struct msg_node_result *result
 void monitor_set_wedged(struct monitor *m, bool is_wedged)
 {
     struct client_report *r = &m->page.last.client;
-    if (is_wedged == (r->trouble == TROUBLE_WEDGED))
+    if (is_wedged == (r->fault == CLIENT_FAULT_WEDGED))
         return;
-    r->trouble = is_wedged ? TROUBLE_WEDGED : TROUBLE_NONE;
+    r->fault = is_wedged ? CLIENT_FAULT_WEDGED : CLIENT_FAULT_NONE;
     m->full_wanted = true;
 }
 
@@ -572,7 +572,7 @@ void monitor_note_status(struct monitor *m, const struct node_status *status, ui
     if (m->page.last.node_reachable == 0)
         m->full_wanted = true;
     m->has_answered = true;
-    take_status(m, status, now_ns);
+    apply_status(m, status, now_ns);
 }
 
 void monitor_note_command(struct monitor *m, enum node_tristate active, bool may_have_changed, uint64_t now_ns)

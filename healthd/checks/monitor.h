@@ -23,7 +23,7 @@
 /* How often to ask op-node who it is, if it has answered all the time. */
 #define MONITOR_IDENTITY_MS 30000
 /* How often a sequencing op-node and its execution client must show that they are alive. */
-#define MONITOR_PULSE_MS 500
+#define MONITOR_LIVENESS_MS 500
 
 struct monitor;
 
@@ -46,7 +46,7 @@ void monitor_set_clock(struct monitor *m, bool is_trusted);
 
 /* Call this when an idle connection has ended. Requests a full check, but not too often, because some servers close
  * idle connections while they are well. */
-void monitor_note_loss(struct monitor *m, uint64_t now_ns);
+void monitor_note_connection_lost(struct monitor *m, uint64_t now_ns);
 
 /* Call this when the limits in the config have changed. Requests a full check. */
 void monitor_note_settings(struct monitor *m);
@@ -64,11 +64,11 @@ void monitor_set_wedged(struct monitor *m, bool is_wedged);
 void monitor_note_status(struct monitor *m, const struct node_status *status, uint64_t now_ns);
 
 /* These publish facts for consensus (chain_facts.h), if they have changed. */
-void monitor_take_question(struct monitor *m, const struct msg_question *question);
+void monitor_set_query(struct monitor *m, const struct msg_question *question);
 void monitor_note_endpoint(struct monitor *m, enum l1_endpoint state, uint64_t chain_id, const struct l1_view *view,
                            const struct endpoint_report *report);
-/* See node_facts_note_taken. */
-void monitor_note_taken(struct monitor *m, const struct block_id *block);
+/* See node_facts_note_posted. */
+void monitor_note_posted(struct monitor *m, const struct block_id *block);
 /* Publishes it with the next report. All zero: no block is known to be invalid. */
 void monitor_note_invalid(struct monitor *m, const struct block_id *block);
 

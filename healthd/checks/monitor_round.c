@@ -34,7 +34,7 @@ struct round {
 
 /* Clients also say that they are syncing before the first block of a chain, and geth while it indexes old transactions.
  * reth never names a higher block, so op-node's head must tell whether one is missing. */
-static void judge_syncing(struct round *r)
+static void correct_el_syncing(struct round *r)
 {
     struct round_facts *f = &r->facts;
     if (r->el_has_no_target && f->el_head.number + EL_NEAR_BLOCKS >= f->status.unsafe_head.number)
@@ -45,7 +45,7 @@ static void finish_if_done(struct round *r)
 {
     if (r->open > 0)
         return;
-    judge_syncing(r);
+    correct_el_syncing(r);
     r->done(r->ctx, r->kind, &r->facts);
     free(r);
 }
@@ -92,8 +92,8 @@ static void read_el_contact(struct round_facts *f, const struct rpc_answer *a)
         f->el_answered = true;
         return;
     }
-    f->el_silent++;
-    f->el_late += is_late;
+    f->el_unanswered++;
+    f->el_timeouts += is_late;
     snprintf(f->check.el_text, sizeof f->check.el_text, "%s", a->text);
 }
 
@@ -134,7 +134,7 @@ static void copy_text(const cJSON *item, char *ret, size_t size)
 static void read_identity(struct round_facts *f, enum round_call which, const struct rpc_answer *a)
 {
     f->identity_answers += a->rc == NODE_OK || a->rc == NODE_REFUSED;
-    f->is_kind_open |= which != CALL_CHAIN && rpc_read_error(a) == CLIENT_SAYS_NO_REASON;
+    f->is_kind_uncertain |= which != CALL_CHAIN && rpc_read_error(a) == CLIENT_ERROR_GENERIC;
     if (a->rc != NODE_OK)
         return;
     if (which == CALL_CHAIN) {
@@ -155,7 +155,7 @@ static void read_node_contact(struct round_facts *f, enum round_call which, cons
     if (is_regular || which == CALL_CHAIN || which == CALL_SELF || which == CALL_VERSION)
         f->node_answered |= a->http_status != 0;
     f->node_gone += is_regular && a->is_gone;
-    f->node_late += is_regular && a->rc == NODE_TIMEOUT;
+    f->node_timeouts += is_regular && a->rc == NODE_TIMEOUT;
 }
 
 static void on_answer(void *ctx, const struct rpc_answer *a)
@@ -176,7 +176,7 @@ static void on_answer(void *ctx, const struct rpc_answer *a)
         break;
     case CALL_ENABLED:
         /* An old op-node does not know the method. Assume that it uses a conductor. */
-        f->enabled = rpc_read_error(a) == CLIENT_SAYS_NO_METHOD ? NODE_YES : read_bool(a);
+        f->enabled = rpc_read_error(a) == CLIENT_ERROR_NO_METHOD ? NODE_YES : read_bool(a);
         break;
     case CALL_PEERS:
         read_peers(f, a);
@@ -317,11 +317,11 @@ struct round *round_start(struct outbound *h, const struct config_healthd *confi
     set_call(&r->facts.check.supervisor, false, not_made);
     set_call(&r->facts.check.peers, false, not_made);
     set_call(&r->facts.check.el_peers, false, not_made);
-    if (kind == ROUND_KNOCK)
+    if (kind == ROUND_PING)
         start_call(r, CALL_VERSION, config->node_rpc, "optimism_version", "[]", timeout_ms);
     else
         start_call(r, CALL_SYNC, config->node_rpc, "optimism_syncStatus", "[]", timeout_ms);
-    if (kind == ROUND_PULSE || kind == ROUND_KNOCK)
+    if (kind == ROUND_LIVENESS || kind == ROUND_PING)
         start_call(r, CALL_EL_NUMBER, config->execution_rpc, "eth_blockNumber", "[]", timeout_ms);
     if (kind == ROUND_LIGHT || kind == ROUND_FULL)
         start_call(r, CALL_ACTIVE, config->node_rpc, "admin_sequencerActive", "[]", timeout_ms);

@@ -9,11 +9,11 @@
 #include "shared/config/worker_config.h"
 
 enum round_kind {
-    ROUND_PROBE, /* asks only whether op-node answers */
-    ROUND_LIGHT, /* reads the head and the sequencer's state */
-    ROUND_PULSE, /* compares the heads of op-node and its execution client */
-    ROUND_KNOCK, /* a pulse that does not ask for op-node's status, only for any answer */
-    ROUND_FULL   /* asks for everything that the health rules need */
+    ROUND_PROBE,    /* asks only whether op-node answers */
+    ROUND_LIGHT,    /* reads the head and the sequencer's state */
+    ROUND_LIVENESS, /* compares the heads of op-node and its execution client */
+    ROUND_PING,     /* a pulse that does not ask for op-node's status, only for any answer */
+    ROUND_FULL      /* asks for everything that the health rules need */
 };
 
 /* Calls that every full round makes to op-node, and to the execution client. */
@@ -40,23 +40,23 @@ enum round_call {
 
 /* The answers of a finished round. */
 struct round_facts {
-    struct check_facts check;  /* the caller fills in wall_s, head_still_s and el_gone */
+    struct check_facts check;  /* the caller fills in wall_s, head_unchanged_s and el_gone */
     struct node_status status; /* valid if check.sync.ok */
     enum node_tristate active, enabled, el_syncing;
-    unsigned node_gone; /* how many calls to op-node failed because the connection was refused or broke */
-    unsigned node_late; /* how many timed out */
-    bool node_answered; /* any call, perhaps with an error */
-    bool el_answered;   /* the execution client answered, perhaps with an error */
-    unsigned el_silent; /* how many calls to the execution client got no HTTP answer; check.el_text says why */
-    unsigned el_late;   /* how many of these timed out */
-    uint64_t status_ms; /* how long the status took */
+    unsigned node_gone;     /* how many calls to op-node failed because the connection was refused or broke */
+    unsigned node_timeouts; /* how many timed out */
+    bool node_answered;     /* any call, perhaps with an error */
+    bool el_answered;       /* the execution client answered, perhaps with an error */
+    unsigned el_unanswered; /* how many calls to the execution client got no HTTP answer; check.el_text says why */
+    unsigned el_timeouts;   /* how many of these timed out */
+    uint64_t status_ms;     /* how long the status took */
     struct block_id el_head;
     uint64_t el_timestamp, gas_limit; /* of el_head */
     uint64_t el_transactions;         /* of el_head; 0: not known */
-    uint64_t el_number;               /* of el_head; UINT64_MAX: not known. ROUND_PULSE reads only this */
+    uint64_t el_number;               /* of el_head; UINT64_MAX: not known. ROUND_LIVENESS reads only this */
     /* Only if they were asked for: */
     unsigned identity_answers; /* of ROUND_IDENTITY_CALLS. An error is an answer … */
-    bool is_kind_open;         /* … but the next one may be better */
+    bool is_kind_uncertain;    /* … but the next one may be better */
     char user_agent[32], version[32];
     struct chain_id chain;
     uint64_t block_time_ms;

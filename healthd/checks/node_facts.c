@@ -1,36 +1,36 @@
 #include "healthd/checks/node_facts.h"
 
-void node_facts_take_status(struct node_facts *f, const struct node_status *s, struct msg_health *h)
+void node_facts_note_status(struct node_facts *f, const struct node_status *s, struct msg_health *h)
 {
     bool skips = s->l1_head.number > f->l1_heads.end;
     bool breaks = l1_heads_note(&f->l1_heads, &s->l1_head, s->l1_parent_hash);
-    h->l1_breaks += breaks;
-    h->l1_jumps += skips || breaks;
+    h->l1_reorg_count += breaks;
+    h->l1_discontinuity_count += skips || breaks;
     if (breaks)
-        h->facts.l1_broke_at = s->l1_head.number;
-    h->facts.node_l1 = l1_heads_view(&f->l1_heads, &f->question);
+        h->facts.l1_reorg_number = s->l1_head.number;
+    h->facts.node_l1 = l1_heads_view(&f->l1_heads, &f->query);
     if (node_status_is_blank(s))
         return;
-    if (s->unsafe_head.number < f->head.number && !f->may_have_lost) {
-        h->left_count++;
-        h->left_head = f->head;
-        h->left_for = s->unsafe_head;
+    if (s->unsafe_head.number < f->head.number && !f->may_have_lost_blocks) {
+        h->rewind_count++;
+        h->rewound_from = f->head;
+        h->rewound_to = s->unsafe_head;
     }
     if (s->unsafe_head.number > f->head.number)
-        f->may_have_lost = false;
+        f->may_have_lost_blocks = false;
     if (!block_id_equal(&s->unsafe_head, &f->head))
         h->facts.ancestor = (struct block_id){0}; /* it may be on another branch now */
     f->head = s->unsafe_head;
     h->facts.finalized = s->finalized_head;
 }
 
-void node_facts_take_question(struct node_facts *f, const struct msg_question *question, struct msg_health *h)
+void node_facts_set_query(struct node_facts *f, const struct msg_question *query, struct msg_health *h)
 {
-    f->question = *question;
-    h->facts.node_l1 = l1_heads_view(&f->l1_heads, question);
+    f->query = *query;
+    h->facts.node_l1 = l1_heads_view(&f->l1_heads, query);
 }
 
-void node_facts_note_taken(struct node_facts *f, const struct block_id *block)
+void node_facts_note_posted(struct node_facts *f, const struct block_id *block)
 {
     if (block->number > f->head.number)
         f->head = *block;

@@ -6,16 +6,16 @@
 #include "healthd/rpc/node_status.h"
 
 struct node_facts {
-    struct msg_question question;
+    struct msg_question query;
     struct l1_heads l1_heads;
-    struct block_id head; /* of the last status that had a head */
-    bool may_have_lost;   /* since that head rose, the client has lost blocks, or one of the two was silent */
+    struct block_id head;      /* of the last status that had a head */
+    bool may_have_lost_blocks; /* since that head rose, the client has lost blocks, or one of the two was silent */
 };
 
 /* Updates the facts in *health. */
-void node_facts_take_status(struct node_facts *f, const struct node_status *status, struct msg_health *health);
+void node_facts_note_status(struct node_facts *f, const struct node_status *status, struct msg_health *health);
 /* op-node was given this block, and has reset before any status could show it as its head. */
-void node_facts_note_taken(struct node_facts *f, const struct block_id *block);
-void node_facts_take_question(struct node_facts *f, const struct msg_question *question, struct msg_health *health);
+void node_facts_note_posted(struct node_facts *f, const struct block_id *block);
+void node_facts_set_query(struct node_facts *f, const struct msg_question *query, struct msg_health *health);
 
 #endif

@@ -31,8 +31,8 @@ static struct rpc_call *call(struct outbound *h, const struct config_healthd *co
     return rpc_start(h, config->engine_rpc, method, params, timeout_ms, done, ctx);
 }
 
-struct rpc_call *engine_execute(struct outbound *h, const struct config_healthd *config,
-                                const struct payload_view *block, uint64_t timeout_ms, rpc_done_fn done, void *ctx)
+struct rpc_call *engine_new_payload(struct outbound *h, const struct config_healthd *config,
+                                    const struct payload_view *block, uint64_t timeout_ms, rpc_done_fn done, void *ctx)
 {
     const unsigned version = find_versions(block).new_payload;
     char root[2 * HASH_SIZE], rest[2 * HASH_SIZE + 16] = "", method[48];
@@ -53,8 +53,9 @@ struct rpc_call *engine_execute(struct outbound *h, const struct config_healthd 
     return started;
 }
 
-struct rpc_call *engine_choose(struct outbound *h, const struct config_healthd *config,
-                               const struct payload_view *block, uint64_t timeout_ms, rpc_done_fn done, void *ctx)
+struct rpc_call *engine_update_forkchoice(struct outbound *h, const struct config_healthd *config,
+                                          const struct payload_view *block, uint64_t timeout_ms, rpc_done_fn done,
+                                          void *ctx)
 {
     char hash[2 * HASH_SIZE], params[320], method[48];
     hex_encode(block->header.block_hash, HASH_SIZE, hash);
@@ -70,9 +71,9 @@ struct rpc_call *engine_choose(struct outbound *h, const struct config_healthd *
 bool engine_read_answer(const struct rpc_answer *a, char *ret_text, size_t size)
 {
     const cJSON *inner = cJSON_GetObjectItemCaseSensitive(a->result, "payloadStatus");
-    const cJSON *verdict = inner != NULL ? inner : a->result;
-    const char *status = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(verdict, "status"));
-    const char *reason = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(verdict, "validationError"));
+    const cJSON *payload_status = inner != NULL ? inner : a->result;
+    const char *status = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(payload_status, "status"));
+    const char *reason = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(payload_status, "validationError"));
     if (a->http_status == 401 || a->http_status == 403)
         snprintf(ret_text, size, "--engine.rpc rejects the JWT: check --engine.jwt-secret and the clock");
     else if (a->code == ERROR_UNSUPPORTED_FORK)

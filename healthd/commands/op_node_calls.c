@@ -13,7 +13,7 @@
 /* Shorter than a command's deadline, so that a status call to a hanging op-node is repeated. */
 #define STATUS_TIMEOUT_MS 2000
 /* Most clients can do without this answer, so a start must not wait long for it. */
-#define LOOK_TIMEOUT_MS 300
+#define QUERY_EL_TIMEOUT_MS 300
 
 static uint64_t remaining_ms(const struct commands *c, uint64_t now_ns)
 {
@@ -43,13 +43,13 @@ static struct rpc_call *call_post(struct commands *c, uint64_t timeout_ms)
     return call;
 }
 
-static struct rpc_call *call_look(struct commands *c, uint64_t timeout_ms)
+static struct rpc_call *call_query_el(struct commands *c, uint64_t timeout_ms)
 {
     char params[48] = "[\"latest\",false]";
-    if (c->look_number != CATCH_UP_LATEST)
-        snprintf(params, sizeof params, "[\"0x%" PRIx64 "\",false]", c->look_number);
+    if (c->query_number != REPLAY_LATEST_BLOCK)
+        snprintf(params, sizeof params, "[\"0x%" PRIx64 "\",false]", c->query_number);
     return rpc_start(c->outbound, c->config->execution_rpc, "eth_getBlockByNumber", params,
-                     limit_shorter(timeout_ms, LOOK_TIMEOUT_MS), command_on_answer, c);
+                     min_u64(timeout_ms, QUERY_EL_TIMEOUT_MS), command_on_answer, c);
 }
 
 static struct rpc_call *call_start(struct commands *c, uint64_t timeout_ms)
@@ -64,15 +64,15 @@ static struct rpc_call *call_start(struct commands *c, uint64_t timeout_ms)
 static struct rpc_call *make_call(struct commands *c, uint64_t left_ms)
 {
     switch (c->stage) {
-    case STAGE_READ:
-        return call_node(c, "optimism_syncStatus", "[]", limit_shorter(left_ms, STATUS_TIMEOUT_MS));
-    case STAGE_LOOK:
-        return call_look(c, left_ms);
+    case STAGE_READ_STATUS:
+        return call_node(c, "optimism_syncStatus", "[]", min_u64(left_ms, STATUS_TIMEOUT_MS));
+    case STAGE_QUERY_EL:
+        return call_query_el(c, left_ms);
     case STAGE_POST:
         return call_post(c, left_ms);
-    case STAGE_EXECUTE:
-    case STAGE_CHOOSE:
-        return (c->stage == STAGE_EXECUTE ? engine_execute : engine_choose)(
+    case STAGE_NEW_PAYLOAD:
+    case STAGE_FORKCHOICE:
+        return (c->stage == STAGE_NEW_PAYLOAD ? engine_new_payload : engine_update_forkchoice)(
             c->outbound, c->config, payloads_get(c->job.records, c->next_post), left_ms, command_on_answer, c);
     case STAGE_RESET:
         return call_node(c, "admin_resetDerivationPipeline", "[]", left_ms);

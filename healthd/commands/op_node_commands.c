@@ -25,7 +25,7 @@ void commands_free(struct commands *c)
     if (c == NULL)
         return;
     rpc_cancel(c->call);
-    rpc_cancel(c->waking);
+    rpc_cancel(c->wake_call);
     rpc_cancel(c->second_stop);
     if (c->busy)
         payloads_close(c->job.records);
@@ -71,14 +71,14 @@ void commands_note_head(struct commands *c, const struct block_id *head)
     c->reported_head = *head;
 }
 
-void commands_note_left(struct commands *c, uint64_t left_count)
+void commands_note_rewinds(struct commands *c, uint64_t rewind_count)
 {
-    c->left_count = left_count;
+    c->rewind_count = rewind_count;
 }
 
 /* ---- results ---- */
 
-static void give_result(struct commands *c, const struct job *job, struct msg_node_result *r, uint64_t now_ns)
+static void report_result(struct commands *c, const struct job *job, struct msg_node_result *r, uint64_t now_ns)
 {
     r->verb = job->cmd.verb;
     r->duration_us = now_ns > job->submitted_ns ? (now_ns - job->submitted_ns) / 1000 : 0;
@@ -90,20 +90,21 @@ static void refuse_job(struct commands *c, const struct job *job, enum node_rc r
     struct msg_node_result r = {.rc = rc, .sequencer_active = NODE_DONT_KNOW};
     snprintf(r.text, sizeof r.text, "%s", text);
     payloads_close(job->records);
-    give_result(c, job, &r, now_ns);
+    report_result(c, job, &r, now_ns);
 }
 
 void command_finish(struct commands *c, enum node_rc rc, enum node_tristate active, const char *text, uint64_t now_ns)
 {
     struct msg_node_result r = {.rc = rc, .sequencer_active = active, .posted_count = c->posted_count, .head = c->head};
     struct job job = c->job;
-    if (rc == NODE_LEFT_BLOCKS && c->posted_count > 0 && !hash_is_known(c->head.hash))
-        r.taken = c->first_posted;
-    if (rc == NODE_TOO_LARGE || rc == NODE_UNAWARE) {
+    if (rc == NODE_REWOUND && c->posted_count > 0 && !hash_is_known(c->head.hash))
+        r.first_posted = c->first_posted;
+    if (rc == NODE_TOO_LARGE || rc == NODE_BLOCK_UNSEEN) {
         r.large = c->large;
         r.large_bytes = c->large_bytes;
     }
-    if (rc == NODE_TIMEOUT && c->has_stood && c->stage < STAGE_START && client_has(job.cmd.client_kind, HABIT_STICKS))
+    if (rc == NODE_TIMEOUT && c->is_head_stuck && c->stage < STAGE_START &&
+        client_has(job.cmd.client_kind, QUIRK_RETRIES_FOREVER))
         r.rc = NODE_STUCK;
     if (r.rc == NODE_STUCK)
         r.large = c->head;
@@ -111,9 +112,9 @@ void command_finish(struct commands *c, enum node_rc rc, enum node_tristate acti
     bool is_unanswered = c->stage == STAGE_STOP && (rc == NODE_TIMEOUT || rc == NODE_UNREACHABLE);
     bool has_waited = now_ns >= c->asked_ns + SECOND_STOP_TIMEOUT_MS * MS_NS;
     if (is_unanswered && has_waited && c->stop_state == STOP_UNANSWERED &&
-        client_has(job.cmd.client_kind, HABIT_REPEATS_REFUSED | HABIT_STICKS))
+        client_has(job.cmd.client_kind, QUIRK_REPEATS_REFUSED | QUIRK_RETRIES_FOREVER))
         c->stop_state = STOP_WEDGED;
-    if (is_unanswered && !client_has(job.cmd.client_kind, HABIT_DROPS_REFUSED) && c->stop_state == STOP_ANSWERED)
+    if (is_unanswered && !client_has(job.cmd.client_kind, QUIRK_DROPS_REFUSED) && c->stop_state == STOP_ANSWERED)
         c->stop_state = STOP_UNANSWERED;
     snprintf(r.text, sizeof r.text, "%s", text);
     rpc_cancel(c->call);
@@ -124,7 +125,7 @@ void command_finish(struct commands *c, enum node_rc rc, enum node_tristate acti
         c->may_be_active = true;
     else if (active == NODE_NO)
         c->may_be_active = false;
-    give_result(c, &job, &r, now_ns);
+    report_result(c, &job, &r, now_ns);
 }
 
 /* ---- the queue ---- */

@@ -5,7 +5,7 @@
  *   FOLLOW    like ADOPT, but for an op-node that does not sequence
  *   RESET     makes op-node leave blocks that L1 has no place for, unless it has done so meanwhile
  *   RESTART   stops the sequencer, and starts it on op-node's own head, where its commits are refused. Only a client
- *             with HABIT_DROPS_REFUSED bears that. One of unknown kind must refuse a second stop, as only those do
+ *             with QUIRK_DROPS_REFUSED bears that. One of unknown kind must refuse a second stop, as only those do
  *   STOP      stops the sequencer. Cancels all other commands. If op-node is just starting the sequencer, STOP first
  *             waits a moment for the answer. */
 #ifndef OC_HEALTHD_COMMANDS_OP_NODE_COMMANDS_H
@@ -43,8 +43,8 @@ void commands_submit(struct commands *c, uint64_t request_id, const struct msg_n
 
 /* op-node's unsafe head, as a health check has found it. */
 void commands_note_head(struct commands *c, const struct block_id *head);
-/* Call it when msg_health.left_count may have changed. */
-void commands_note_left(struct commands *c, uint64_t left_count);
+/* Call it when msg_health.rewind_count may have changed. */
+void commands_note_rewinds(struct commands *c, uint64_t rewind_count);
 /* Consensus has given blocks up. Ends the commands that have blocks to post. */
 void commands_cancel_posts(struct commands *c, uint64_t now_ns);
 

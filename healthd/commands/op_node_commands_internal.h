@@ -10,11 +10,11 @@
 #include "healthd/rpc/jsonrpc.h"
 
 enum stage {
-    STAGE_READ,
-    STAGE_LOOK, /* at the execution client */
+    STAGE_READ_STATUS,
+    STAGE_QUERY_EL, /* at the execution client */
     STAGE_POST,
-    STAGE_EXECUTE, /* these two go to the Engine API */
-    STAGE_CHOOSE,
+    STAGE_NEW_PAYLOAD, /* these two go to the Engine API */
+    STAGE_FORKCHOICE,
     STAGE_RESET,
     STAGE_START,
     STAGE_STOP,
@@ -28,7 +28,7 @@ enum stop_state { STOP_ANSWERED, STOP_UNANSWERED, STOP_WEDGED };
 struct job {
     uint64_t request_id;
     struct msg_node_cmd cmd;
-    struct records *records;
+    struct payloads *records;
     uint64_t submitted_ns;
 };
 
@@ -37,7 +37,7 @@ struct commands {
     const struct config_healthd *config;
     struct commands_events events;
     bool may_be_active;
-    uint64_t left_count;
+    uint64_t rewind_count;
     struct block_id reported_head;
     enum stop_state stop_state;
     struct rpc_call *second_stop; /* see commands_note_inactive. Independent of `job` */
@@ -46,26 +46,26 @@ struct commands {
 
     bool busy; /* `job` is running */
     struct job job;
-    enum stage stage;        /* of the current call, or of the next one if there is none */
-    struct rpc_call *call;   /* NULL: the next call is made at next_call_ns */
-    struct rpc_call *waking; /* see wake_sequencer. Independent of `job` */
+    enum stage stage;           /* of the current call, or of the next one if there is none */
+    struct rpc_call *call;      /* NULL: the next call is made at next_call_ns */
+    struct rpc_call *wake_call; /* see wake_sequencer. Independent of `job` */
     uint64_t next_call_ns;
     uint64_t cancel_ns;         /* when to cancel the job, because a STOP waits; 0: never */
     struct block_id head;       /* op-node's last known unsafe head */
     struct block_id shown_head; /* in its last status; `head` may be its execution client's instead */
     struct block_id first_posted;
-    struct catch_up_case seen;
-    uint64_t look_number;
+    struct replay_input replay;
+    uint64_t query_number;
     struct block_id large; /* the last block that op-node has found too large, in any job */
     uint64_t large_bytes, large_ns;
-    enum stage refused_stage;      /* in STAGE_ASK_ACTIVE: the start or the stop … */
-    enum client_error refused_for; /* … and what its error said */
-    size_t next_post, post_end;    /* the records to post */
-    bool has_read;                 /* `head` is from this job */
-    bool skips_status;             /* seen.own is reported_head */
+    enum stage refused_stage;        /* in STAGE_ASK_ACTIVE: the start or the stop … */
+    enum client_error refused_error; /* … and what its error said */
+    size_t next_post, post_end;      /* the records to post */
+    bool has_read;                   /* `head` is from this job */
+    bool skips_status;               /* seen.own is reported_head */
     bool lacks_safe_head;
-    bool has_moved; /* op-node's head has changed since the first post */
-    bool has_stood; /* a status that was asked for well after that post shows that it has not */
+    bool has_moved;     /* op-node's head has changed since the first post */
+    bool is_head_stuck; /* a status that was asked for well after that post shows that it has not */
     uint64_t first_post_ns, asked_ns;
     bool has_stopped;     /* RESTART: op-node has answered a stop with success */
     uint64_t progress_ns; /* time of the last post or change of the head */
@@ -82,13 +82,13 @@ void command_finish(struct commands *c, enum node_rc rc, enum node_tristate acti
 /* ---- op_node_steps.c ---- */
 void command_begin(struct commands *c, const struct job *job, uint64_t now_ns);
 void command_on_answer(void *ctx, const struct rpc_answer *a);
-bool command_has(const struct commands *c, enum client_habit habit);
+bool command_has_quirk(const struct commands *c, enum client_quirk quirk);
 void command_call_now(struct commands *c, enum stage stage, uint64_t now_ns);
 void command_call_later(struct commands *c, enum stage stage, uint64_t at_ns);
 void command_retry_or_fail(struct commands *c, enum node_rc rc, const char *text, enum stage again, uint64_t now_ns);
 
 /* ---- op_node_starts.c ---- */
-bool command_starts_blindly(const struct commands *c);
+bool command_can_start_directly(const struct commands *c);
 void command_on_start(struct commands *c, const struct rpc_answer *a, uint64_t now_ns);
 void command_on_stop(struct commands *c, const struct rpc_answer *a, uint64_t now_ns);
 void command_on_active(struct commands *c, const struct rpc_answer *a, uint64_t now_ns);

@@ -12,7 +12,7 @@ static void on_woken(void *ctx, const struct rpc_answer *a)
 {
     struct commands *c = ctx;
     (void)a;
-    c->waking = NULL;
+    c->wake_call = NULL;
 }
 
 /* After admin_startSequencer, op-node builds no block until its event loop gets an event, which can take two block
@@ -20,9 +20,9 @@ static void on_woken(void *ctx, const struct rpc_answer *a)
 static void wake_sequencer(struct commands *c)
 {
     char params[32];
-    rpc_cancel(c->waking);
+    rpc_cancel(c->wake_call);
     snprintf(params, sizeof params, "[\"0x%" PRIx64 "\"]", c->head.number);
-    c->waking =
+    c->wake_call =
         rpc_start(c->outbound, c->config->node_rpc, "optimism_outputAtBlock", params, WAKE_TIMEOUT_MS, on_woken, c);
 }
 
@@ -30,21 +30,22 @@ static void ask_active(struct commands *c, const struct rpc_answer *a, uint64_t 
 {
     snprintf(c->text, sizeof c->text, "%s", a->text);
     c->refused_stage = c->stage;
-    c->refused_for = rpc_read_error(a);
+    c->refused_error = rpc_read_error(a);
     command_call_now(c, STAGE_ASK_ACTIVE, now_ns);
 }
 
 /* A start that needs no look at op-node's head, because op-node checks that itself. */
-bool command_starts_blindly(const struct commands *c)
+bool command_can_start_directly(const struct commands *c)
 {
-    return c->job.cmd.verb == NODE_CMD_START && c->job.cmd.head_valid && command_has(c, HABIT_CHECKS_START);
+    return c->job.cmd.verb == NODE_CMD_START && c->job.cmd.head_valid && command_has_quirk(c, QUIRK_CHECKS_START);
 }
 
 /* A client that does not check the head itself may have moved by the next try. */
 static void retry_start(struct commands *c, const char *text, uint64_t now_ns)
 {
     c->failures = c->start_failures++;
-    command_retry_or_fail(c, NODE_REFUSED, text, command_has(c, HABIT_CHECKS_START) ? STAGE_START : STAGE_READ, now_ns);
+    command_retry_or_fail(c, NODE_REFUSED, text,
+                          command_has_quirk(c, QUIRK_CHECKS_START) ? STAGE_START : STAGE_READ_STATUS, now_ns);
 }
 
 void command_on_start(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
@@ -56,26 +57,26 @@ void command_on_start(struct commands *c, const struct rpc_answer *a, uint64_t n
     } else if (a->rc != NODE_REFUSED) {
         /* op-node may have started its sequencer anyway. The next health check will tell. */
         command_finish(c, a->rc, NODE_DONT_KNOW, a->text, now_ns);
-    } else if (error == CLIENT_SAYS_RUNNING) {
+    } else if (error == CLIENT_ERROR_RUNNING) {
         command_finish(c, NODE_ALREADY, NODE_YES, a->text, now_ns);
-    } else if (error == CLIENT_SAYS_OTHER_HEAD && c->lacks_safe_head && !command_starts_blindly(c)) {
+    } else if (error == CLIENT_ERROR_OTHER_HEAD && c->lacks_safe_head && !command_can_start_directly(c)) {
         command_finish(c, NODE_NO_HEAD, NODE_NO, "op-node needs a newer block to finish execution-layer sync", now_ns);
-    } else if (error == CLIENT_SAYS_OTHER_HEAD) { /* try again until the deadline */
+    } else if (error == CLIENT_ERROR_OTHER_HEAD) { /* try again until the deadline */
         snprintf(c->text, sizeof c->text, "%s", a->text);
-        command_call_later(c, command_starts_blindly(c) ? STAGE_START : STAGE_READ, now_ns + START_AGAIN_NS);
-    } else if (error == CLIENT_SAYS_NOT_LEADER) {
+        command_call_later(c, command_can_start_directly(c) ? STAGE_START : STAGE_READ_STATUS, now_ns + START_AGAIN_NS);
+    } else if (error == CLIENT_ERROR_NOT_LEADER) {
         retry_start(c, a->text, now_ns);
     } else {
         ask_active(c, a, now_ns);
     }
 }
 
-static void go_on_with_restart(struct commands *c, bool was_idle, uint64_t now_ns)
+static void continue_restart(struct commands *c, bool was_idle, uint64_t now_ns)
 {
-    bool has_stopped = c->has_stopped, bears_it = was_idle || command_has(c, HABIT_DROPS_REFUSED);
+    bool has_stopped = c->has_stopped, is_restart_safe = was_idle || command_has_quirk(c, QUIRK_DROPS_REFUSED);
     c->has_stopped = true;
-    if (bears_it || !has_stopped)
-        command_call_now(c, bears_it ? STAGE_READ : STAGE_STOP, now_ns);
+    if (is_restart_safe || !has_stopped)
+        command_call_now(c, is_restart_safe ? STAGE_READ_STATUS : STAGE_STOP, now_ns);
     else
         command_finish(c, NODE_REFUSED, NODE_NO, "this client may only sequence on the consensus head", now_ns);
 }
@@ -83,11 +84,11 @@ static void go_on_with_restart(struct commands *c, bool was_idle, uint64_t now_n
 void command_on_stop(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
 {
     struct block_id stopped_at = {0};
-    bool was_idle = rpc_read_error(a) == CLIENT_SAYS_STOPPED;
+    bool was_idle = rpc_read_error(a) == CLIENT_ERROR_STOPPED;
     if (a->rc == NODE_OK || was_idle)
         c->stop_state = STOP_ANSWERED;
     if (c->job.cmd.verb == NODE_CMD_RESTART && (a->rc == NODE_OK || was_idle)) {
-        go_on_with_restart(c, was_idle, now_ns);
+        continue_restart(c, was_idle, now_ns);
     } else if (a->rc == NODE_OK) {
         if (rpc_get_hash(a->result, stopped_at.hash) == 0 &&
             memcmp(stopped_at.hash, c->head.hash, sizeof stopped_at.hash) == 0)
@@ -107,12 +108,12 @@ void command_on_active(struct commands *c, const struct rpc_answer *a, uint64_t 
 {
     char text[TEXT_SIZE];
     bool was_start = c->refused_stage == STAGE_START;
-    bool is_told = a->rc == NODE_OK && cJSON_IsBool(a->result), is_active = cJSON_IsTrue(a->result);
-    enum node_tristate active = !is_told ? NODE_DONT_KNOW : is_active ? NODE_YES : NODE_NO;
+    bool is_known = a->rc == NODE_OK && cJSON_IsBool(a->result), is_active = cJSON_IsTrue(a->result);
+    enum node_tristate active = !is_known ? NODE_DONT_KNOW : is_active ? NODE_YES : NODE_NO;
     memcpy(text, c->text, sizeof text);
-    if (is_told && is_active == was_start)
+    if (is_known && is_active == was_start)
         command_finish(c, NODE_ALREADY, active, text, now_ns);
-    else if (was_start && c->refused_for == CLIENT_SAYS_NO_REASON) /* it may only have come a moment too early */
+    else if (was_start && c->refused_error == CLIENT_ERROR_GENERIC) /* it may only have come a moment too early */
         retry_start(c, text, now_ns);
     else
         command_finish(c, NODE_REFUSED, active, text, now_ns);

@@ -25,9 +25,9 @@
 /* Of the JSON of a post, besides the hex digits of the block and its unknown fields. */
 #define POST_OVERHEAD_BYTES 2048
 
-bool command_has(const struct commands *c, enum client_habit habit)
+bool command_has_quirk(const struct commands *c, enum client_quirk quirk)
 {
-    return client_has(c->job.cmd.client_kind, habit);
+    return client_has(c->job.cmd.client_kind, quirk);
 }
 
 void command_call_later(struct commands *c, enum stage stage, uint64_t at_ns)
@@ -40,7 +40,7 @@ static void read_later(struct commands *c, uint64_t now_ns)
 {
     uint64_t quiet_ns = now_ns - c->progress_ns;
     uint64_t wait_ns = quiet_ns < POLL_FIRST_NS ? POLL_FIRST_NS : quiet_ns > POLL_LAST_NS ? POLL_LAST_NS : quiet_ns;
-    command_call_later(c, STAGE_READ, now_ns + wait_ns);
+    command_call_later(c, STAGE_READ_STATUS, now_ns + wait_ns);
 }
 
 /* For failures that may be temporary. */
@@ -84,13 +84,13 @@ static void note_large(struct commands *c, uint64_t now_ns)
 static void post_next(struct commands *c, uint64_t now_ns)
 {
     /* The refusal can take a second. With another way at hand, the post is not worth a try. */
-    if (c->next_post < c->post_end && c->seen.has_engine && exceeds_limit(c))
+    if (c->next_post < c->post_end && c->replay.has_engine && exceeds_limit(c))
         note_large(c, now_ns);
     const struct block_id next = c->next_post < c->post_end ? next_block(c) : (struct block_id){0};
     bool is_too_large =
         hash_is_known(next.hash) && block_id_equal(&next, &c->large) && now_ns < c->large_ns + LARGE_AGAIN_NS;
     if (is_too_large) /* the next decision finds another way, when op-node has the blocks before it */
-        c->seen.too_large = next.number;
+        c->replay.too_large = next.number;
     if (c->next_post < c->post_end && !is_too_large)
         command_call_now(c, STAGE_POST, now_ns);
     else
@@ -100,7 +100,7 @@ static void post_next(struct commands *c, uint64_t now_ns)
 /* ---- answers ---- */
 
 /* op-node has the consensus head. */
-static void on_adopted(struct commands *c, uint64_t now_ns)
+static void on_at_head(struct commands *c, uint64_t now_ns)
 {
     if (c->job.cmd.verb == NODE_CMD_TAKEOVER || c->job.cmd.verb == NODE_CMD_START) {
         command_call_now(c, STAGE_START, now_ns);
@@ -112,55 +112,55 @@ static void on_adopted(struct commands *c, uint64_t now_ns)
 }
 
 /* RESET and RESTART rest on where op-node stood a moment ago. */
-static void act_if_still_there(struct commands *c, const struct node_status *status, uint64_t now_ns)
+static void act_if_head_unchanged(struct commands *c, const struct node_status *status, uint64_t now_ns)
 {
     bool is_reset = c->job.cmd.verb == NODE_CMD_RESET;
     if (node_status_is_blank(status) ||
         !block_id_equal(is_reset ? &status->unsafe_origin : &status->unsafe_head, &c->job.cmd.head))
-        command_finish(c, NODE_LEFT_BLOCKS, NODE_DONT_KNOW, "op-node's unsafe head changed during the command", now_ns);
+        command_finish(c, NODE_REWOUND, NODE_DONT_KNOW, "op-node's unsafe head changed during the command", now_ns);
     else
         command_call_now(c, is_reset ? STAGE_RESET : STAGE_START, now_ns);
 }
 
 /* The execution client has a block that op-node lacks. op-node looks there when it starts, and when it resets. */
-static void point_out(struct commands *c, const char *text, uint64_t now_ns)
+static void announce_imported_block(struct commands *c, const char *text, uint64_t now_ns)
 {
     snprintf(c->text, sizeof c->text, "%s", text);
-    if (c->config->node_managed || command_has(c, HABIT_RESET_HARMS))
-        command_finish(c, NODE_UNAWARE, NODE_DONT_KNOW, text, now_ns);
+    if (c->config->node_managed || command_has_quirk(c, QUIRK_RESET_HARMS))
+        command_finish(c, NODE_BLOCK_UNSEEN, NODE_DONT_KNOW, text, now_ns);
     else
         command_call_now(c, STAGE_RESET, now_ns);
 }
 
 static void decide(struct commands *c, uint64_t now_ns)
 {
-    struct catch_up_step step;
-    catch_up_decide(&c->seen, &step);
-    c->head = catch_up_own_head(&c->seen);
-    switch (step.act) {
-    case CATCH_UP_ADOPTED:
-        on_adopted(c, now_ns);
+    struct replay_step step;
+    replay_decide(&c->replay, &step);
+    c->head = replay_own_head(&c->replay);
+    switch (step.action) {
+    case REPLAY_AT_HEAD:
+        on_at_head(c, now_ns);
         return;
-    case CATCH_UP_FAIL:
-        if (step.rc == NODE_UNAWARE)
-            point_out(c, step.text, now_ns);
+    case REPLAY_FAIL:
+        if (step.rc == NODE_BLOCK_UNSEEN)
+            announce_imported_block(c, step.text, now_ns);
         else
             command_finish(c, step.rc, NODE_DONT_KNOW, step.text, now_ns);
         return;
-    case CATCH_UP_WAIT:
+    case REPLAY_WAIT:
         snprintf(c->text, sizeof c->text, "op-node has no unsafe head yet");
-        command_call_later(c, STAGE_READ, now_ns + RETRY_NS);
+        command_call_later(c, STAGE_READ_STATUS, now_ns + RETRY_NS);
         return;
-    case CATCH_UP_LOOK:
-        c->look_number = step.number;
-        command_call_now(c, STAGE_LOOK, now_ns);
+    case REPLAY_QUERY_EL:
+        c->query_number = step.number;
+        command_call_now(c, STAGE_QUERY_EL, now_ns);
         return;
-    case CATCH_UP_GIVE:
+    case REPLAY_IMPORT:
         c->next_post = step.first_needed;
         c->post_end = step.needed_end;
-        command_call_now(c, STAGE_EXECUTE, now_ns);
+        command_call_now(c, STAGE_NEW_PAYLOAD, now_ns);
         return;
-    case CATCH_UP_POST:
+    case REPLAY_POST:
     default:
         break;
     }
@@ -170,64 +170,66 @@ static void decide(struct commands *c, uint64_t now_ns)
     post_next(c, now_ns);
 }
 
-static void on_read(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
+static void on_status(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
 {
     struct node_status status;
     if (a->rc != NODE_OK) {
-        command_retry_or_fail(c, a->rc == NODE_REFUSED ? NODE_REFUSED : NODE_UNREACHABLE, a->text, STAGE_READ, now_ns);
+        command_retry_or_fail(c, a->rc == NODE_REFUSED ? NODE_REFUSED : NODE_UNREACHABLE, a->text, STAGE_READ_STATUS,
+                              now_ns);
         return;
     }
     if (node_status_parse(a->result, &status) != 0) {
-        command_retry_or_fail(c, NODE_REFUSED, "optimism_syncStatus has no usable unsafe_l2", STAGE_READ, now_ns);
+        command_retry_or_fail(c, NODE_REFUSED, "optimism_syncStatus has no usable unsafe_l2", STAGE_READ_STATUS,
+                              now_ns);
         return;
     }
     c->events.status(c->events.ctx, &status);
     c->failures = 0;
-    if (status.unsafe_head.number != c->seen.own.number)
+    if (status.unsafe_head.number != c->replay.own.number)
         c->progress_ns = now_ns;
     c->has_moved |= c->posted_count > 0 && hash_is_known(c->shown_head.hash) &&
                     !block_id_equal(&status.unsafe_head, &c->shown_head);
     c->shown_head = status.unsafe_head;
-    c->has_stood = c->posted_count > 0 && !c->has_moved && c->asked_ns >= c->first_post_ns + STUCK_NS;
+    c->is_head_stuck = c->posted_count > 0 && !c->has_moved && c->asked_ns >= c->first_post_ns + STUCK_NS;
     if (c->has_moved) /* it has left the blocks that it had to leave */
-        c->job.cmd.may_go_back = 0;
+        c->job.cmd.may_rewind = 0;
     bool is_known = !node_status_is_blank(&status);
-    bool went_back = c->has_read && (!is_known || status.unsafe_head.number < c->head.number);
-    c->head = c->seen.own = status.unsafe_head;
-    c->seen.el = (struct el_look){0};
+    bool has_rewound = c->has_read && (!is_known || status.unsafe_head.number < c->head.number);
+    c->head = c->replay.own = status.unsafe_head;
+    c->replay.el = (struct el_blocks){0};
     c->skips_status = false;
     c->lacks_safe_head = node_status_lacks_safe_head(&status);
-    c->has_read = is_known && !command_has(c, HABIT_TAKES_ANY);
+    c->has_read = is_known && !command_has_quirk(c, QUIRK_ACCEPTS_ANY_BLOCK);
     if (c->job.cmd.verb == NODE_CMD_RESET || c->job.cmd.verb == NODE_CMD_RESTART)
-        act_if_still_there(c, &status, now_ns);
-    else if (went_back || (c->job.records != NULL && c->left_count > c->job.cmd.left_count))
+        act_if_head_unchanged(c, &status, now_ns);
+    else if (has_rewound || (c->job.records != NULL && c->rewind_count > c->job.cmd.rewind_count))
         /* L1 may have lost the blocks: do not post them again. */
-        command_finish(c, NODE_LEFT_BLOCKS, NODE_DONT_KNOW, "op-node rewound its unsafe head", now_ns);
+        command_finish(c, NODE_REWOUND, NODE_DONT_KNOW, "op-node rewound its unsafe head", now_ns);
     else
         decide(c, now_ns);
 }
 
-static void on_look(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
+static void on_el_block(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
 {
-    struct el_look *el = &c->seen.el;
-    bool is_latest = c->look_number == CATCH_UP_LATEST;
+    struct el_blocks *el = &c->replay.el;
+    bool is_latest = c->query_number == REPLAY_LATEST_BLOCK;
     bool is_read = rpc_read_block(a, is_latest ? &el->latest : &el->lower);
     el->is_asked = true;
-    if (c->skips_status && is_latest && is_read && c->job.cmd.may_go_back == 0 &&
+    if (c->skips_status && is_latest && is_read && c->job.cmd.may_rewind == 0 &&
         el->latest.number < c->job.cmd.head.number) {
-        c->seen.own = el->latest; /* wherever op-node is, its execution client lacks the blocks above this one */
+        c->replay.own = el->latest; /* wherever op-node is, its execution client lacks the blocks above this one */
     } else if (c->skips_status && is_latest &&
-               el->latest.number >= c->seen.own.number) { /* the report is out of date */
-        command_call_now(c, STAGE_READ, now_ns);
+               el->latest.number >= c->replay.own.number) { /* the report is out of date */
+        command_call_now(c, STAGE_READ_STATUS, now_ns);
         return;
     }
-    if ((is_read && (is_latest || el->lower.number == c->look_number)) ||
-        (is_latest && !command_has(c, HABIT_TAKES_ANY))) {
+    if ((is_read && (is_latest || el->lower.number == c->query_number)) ||
+        (is_latest && !command_has_quirk(c, QUIRK_ACCEPTS_ANY_BLOCK))) {
         decide(c, now_ns);
         return;
     }
     snprintf(c->text, sizeof c->text, "cannot read which blocks the execution client has");
-    command_call_later(c, STAGE_READ, now_ns + RETRY_NS);
+    command_call_later(c, STAGE_READ_STATUS, now_ns + RETRY_NS);
 }
 
 /* A server may also close the connection while the request is still being sent. */
@@ -251,13 +253,13 @@ static void note_posted(struct commands *c, uint64_t now_ns)
 static void on_post(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
 {
     enum client_error error = rpc_read_error(a);
-    if (a->rc == NODE_OK || error == CLIENT_SAYS_KNOWN_BLOCK) {
+    if (a->rc == NODE_OK || error == CLIENT_ERROR_KNOWN_BLOCK) {
         note_posted(c, now_ns);
         post_next(c, now_ns);
-    } else if (error == CLIENT_SAYS_BAD_HASH) {
+    } else if (error == CLIENT_ERROR_BAD_HASH) {
         c->head = next_block(c);
         command_finish(c, NODE_BAD_HASH, NODE_DONT_KNOW, a->text, now_ns);
-    } else if (error == CLIENT_SAYS_NO_METHOD) {
+    } else if (error == CLIENT_ERROR_NO_METHOD) {
         command_finish(c, NODE_REFUSED, NODE_DONT_KNOW, a->text, now_ns);
     } else if (is_too_large(c, a)) {
         note_large(c, now_ns);
@@ -271,14 +273,14 @@ static void on_engine(struct commands *c, const struct rpc_answer *a, uint64_t n
 {
     char text[TEXT_SIZE];
     if (!engine_read_answer(a, text, sizeof text)) {
-        command_finish(c, c->seen.too_large != 0 ? NODE_TOO_LARGE : NODE_REFUSED, NODE_DONT_KNOW, text, now_ns);
-    } else if (c->stage == STAGE_EXECUTE) {
-        command_call_now(c, STAGE_CHOOSE, now_ns);
+        command_finish(c, c->replay.too_large != 0 ? NODE_TOO_LARGE : NODE_REFUSED, NODE_DONT_KNOW, text, now_ns);
+    } else if (c->stage == STAGE_NEW_PAYLOAD) {
+        command_call_now(c, STAGE_FORKCHOICE, now_ns);
     } else {
         note_posted(c, now_ns);
-        c->seen.has_given = c->next_post == c->post_end;
-        if (!c->seen.has_given)
-            command_call_now(c, STAGE_EXECUTE, now_ns);
+        c->replay.has_imported = c->next_post == c->post_end;
+        if (!c->replay.has_imported)
+            command_call_now(c, STAGE_NEW_PAYLOAD, now_ns);
         else
             read_later(c, now_ns);
     }
@@ -290,19 +292,19 @@ static void on_reset(struct commands *c, const struct rpc_answer *a, uint64_t no
     if (c->job.cmd.verb == NODE_CMD_RESET)
         command_finish(c, a->rc, NODE_DONT_KNOW, a->text, now_ns);
     else
-        command_finish(c, NODE_UNAWARE, NODE_DONT_KNOW, c->text, now_ns);
+        command_finish(c, NODE_BLOCK_UNSEEN, NODE_DONT_KNOW, c->text, now_ns);
 }
 
 void command_on_answer(void *ctx, const struct rpc_answer *a)
 {
-    static void (*const takers[STAGE_COUNT])(struct commands *, const struct rpc_answer *, uint64_t) = {
-        [STAGE_READ] = on_read,           [STAGE_LOOK] = on_look,         [STAGE_POST] = on_post,
-        [STAGE_EXECUTE] = on_engine,      [STAGE_CHOOSE] = on_engine,     [STAGE_RESET] = on_reset,
+    static void (*const handlers[STAGE_COUNT])(struct commands *, const struct rpc_answer *, uint64_t) = {
+        [STAGE_READ_STATUS] = on_status,  [STAGE_QUERY_EL] = on_el_block, [STAGE_POST] = on_post,
+        [STAGE_NEW_PAYLOAD] = on_engine,  [STAGE_FORKCHOICE] = on_engine, [STAGE_RESET] = on_reset,
         [STAGE_START] = command_on_start, [STAGE_STOP] = command_on_stop, [STAGE_ASK_ACTIVE] = command_on_active,
     };
     struct commands *c = ctx;
     c->call = NULL;
-    takers[c->stage](c, a, clock_mono_ns());
+    handlers[c->stage](c, a, clock_mono_ns());
 }
 
 void command_begin(struct commands *c, const struct job *job, uint64_t now_ns)
@@ -316,21 +318,21 @@ void command_begin(struct commands *c, const struct job *job, uint64_t now_ns)
     c->failures = 0;
     c->posted_count = 0;
     c->text[0] = '\0';
-    c->has_read = c->has_stopped = c->has_moved = c->has_stood = false;
+    c->has_read = c->has_stopped = c->has_moved = c->is_head_stuck = false;
     c->start_failures = 0;
     c->shown_head = c->reported_head;
-    c->seen = (struct catch_up_case){
+    c->replay = (struct replay_input){
         .cmd = &c->job.cmd, .records = job->records, .own = c->head, .has_engine = c->config->engine_rpc[0] != '\0'};
     if (job->cmd.verb == NODE_CMD_STOP || job->cmd.verb == NODE_CMD_RESTART)
         c->stage = STAGE_STOP;
     else
-        c->stage = command_starts_blindly(c) ? STAGE_START : STAGE_READ;
+        c->stage = command_can_start_directly(c) ? STAGE_START : STAGE_READ_STATUS;
     if (c->stage == STAGE_START)
         c->head = job->cmd.head;
     /* Such a gap closes only if it is filled before gossip brings the next block, and a status may take as long. */
-    c->skips_status = job->cmd.verb == NODE_CMD_FOLLOW && command_has(c, HABIT_TAKES_ANY);
+    c->skips_status = job->cmd.verb == NODE_CMD_FOLLOW && command_has_quirk(c, QUIRK_ACCEPTS_ANY_BLOCK);
     if (c->skips_status) {
-        c->seen.own = c->reported_head;
+        c->replay.own = c->reported_head;
         decide(c, now_ns);
     } else {
         command_make_call(c, now_ns);

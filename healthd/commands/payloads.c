@@ -10,24 +10,24 @@
 #include <string.h>
 #include <sys/mman.h>
 
-struct records {
+struct payloads {
     uint8_t *map;
     size_t map_bytes;
     size_t count;
     struct payload_view views[];
 };
 
-size_t payloads_count(const struct records *r)
+size_t payloads_count(const struct payloads *r)
 {
     return r != NULL ? r->count : 0;
 }
 
-const struct payload_view *payloads_get(const struct records *r, size_t i)
+const struct payload_view *payloads_get(const struct payloads *r, size_t i)
 {
     return &r->views[i];
 }
 
-void payloads_close(struct records *r)
+void payloads_close(struct payloads *r)
 {
     if (r == NULL)
         return;
@@ -36,7 +36,7 @@ void payloads_close(struct records *r)
     free(r);
 }
 
-static int walk(struct records *r, uint64_t count, char *ret_text, size_t text_size)
+static int walk(struct payloads *r, uint64_t count, char *ret_text, size_t text_size)
 {
     const uint8_t *p = r->map, *end = p + r->map_bytes;
     for (size_t i = 0; i < count; i++) {
@@ -70,18 +70,18 @@ static int walk(struct records *r, uint64_t count, char *ret_text, size_t text_s
     return 0;
 }
 
-int payloads_open(int fd, uint64_t count, struct records **ret, char *ret_text, size_t text_size)
+int payloads_open(int fd, uint64_t count, struct payloads **ret, char *ret_text, size_t text_size)
 {
     uint64_t bytes = 0;
     int rc = fd_check_sealed(fd, F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE, &bytes);
     *ret = NULL;
-    if (rc == 0 && (count == 0 || count > RECORDS_MAX || bytes == 0))
+    if (rc == 0 && (count == 0 || count > PAYLOADS_MAX || bytes == 0))
         rc = OC_ERANGE;
     if (rc != 0) {
         snprintf(ret_text, text_size, "the exported payloads cannot be used: %s", err_text(rc));
         return rc;
     }
-    struct records *r = calloc(1, sizeof *r + (size_t)count * sizeof r->views[0]);
+    struct payloads *r = calloc(1, sizeof *r + (size_t)count * sizeof r->views[0]);
     if (r == NULL) {
         snprintf(ret_text, text_size, "out of memory for the exported payloads");
         return -ENOMEM;

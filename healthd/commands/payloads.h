@@ -9,16 +9,16 @@
 #include <stdint.h>
 
 /* Far more than consensus keeps. */
-#define RECORDS_MAX 65536
+#define PAYLOADS_MAX 65536
 
-struct records;
+struct payloads;
 
 /* Maps the memfd, and checks that it has exactly `count` valid records, each the child of the one before. The caller
  * keeps the fd. Returns 0, or a negative code with the error message in ret_text. */
-int payloads_open(int fd, uint64_t count, struct records **ret, char *ret_text, size_t text_size);
-void payloads_close(struct records *r); /* accepts NULL */
+int payloads_open(int fd, uint64_t count, struct payloads **ret, char *ret_text, size_t text_size);
+void payloads_close(struct payloads *r); /* accepts NULL */
 
-size_t payloads_count(const struct records *r); /* 0 for NULL */
-const struct payload_view *payloads_get(const struct records *r, size_t i);
+size_t payloads_count(const struct payloads *r); /* 0 for NULL */
+const struct payload_view *payloads_get(const struct payloads *r, size_t i);
 
 #endif

@@ -37,7 +37,7 @@ void l1_error_log(const struct rpc_answer *a, const char *url, uint64_t backoff_
                                      : a->text);
     if (!url_server_is_address(&server))
         known_secrets_add(&host, server.host, strlen(server.host));
-    known_secrets_cover(&host, text, strlen(text));
+    known_secrets_redact(&host, text, strlen(text));
     LOG_WARN(l1_error_quota_code(a) != 0 ? "Request to --l1.rpc failed: the provider's rate limit or quota is exceeded"
                                          : "Request to --l1.rpc failed",
              LOG_S("err", text), LOG_I("code", a->code), LOG_U("backoff_ms", backoff_ms));

@@ -22,19 +22,20 @@ static size_t count_older(const struct msg_question *q)
     return q->older_count < ORIGINS_OLDER_MAX ? q->older_count : ORIGINS_OLDER_MAX;
 }
 
-struct block_id question_origin_at(const struct msg_question *q, size_t position)
+struct block_id query_origin_at(const struct msg_question *q, size_t position)
 {
     const size_t older = count_older(q);
     return position < older ? q->older[position]
                             : block_of(q->first_origin + position - older, q->origins[position - older]);
 }
 
-size_t question_count_up_to(const struct msg_question *q, uint64_t number)
+size_t query_count_up_to(const struct msg_question *q, uint64_t number)
 {
-    size_t low = 0, end = count_older(q) + (q->origin_count < ORIGINS_ASKED_MAX ? q->origin_count : ORIGINS_ASKED_MAX);
+    size_t low = 0,
+           end = count_older(q) + (q->origin_count < ORIGINS_NEWEST_MAX ? q->origin_count : ORIGINS_NEWEST_MAX);
     while (low < end) {
         const size_t middle = low + (end - low) / 2;
-        if (question_origin_at(q, middle).number <= number)
+        if (query_origin_at(q, middle).number <= number)
             low = middle + 1;
         else
             end = middle;
@@ -42,12 +43,12 @@ size_t question_count_up_to(const struct msg_question *q, uint64_t number)
     return low;
 }
 
-const uint8_t *question_origin(const struct msg_question *q, uint64_t number)
+const uint8_t *query_origin_hash(const struct msg_question *q, uint64_t number)
 {
     const uint64_t i = number - q->first_origin;
     if (number >= q->first_origin)
-        return i < q->origin_count && i < ORIGINS_ASKED_MAX ? q->origins[i] : NULL;
-    const size_t count = question_count_up_to(q, number);
+        return i < q->origin_count && i < ORIGINS_NEWEST_MAX ? q->origins[i] : NULL;
+    const size_t count = query_count_up_to(q, number);
     return count > 0 && count <= count_older(q) && q->older[count - 1].number == number ? q->older[count - 1].hash
                                                                                         : NULL;
 }
@@ -82,13 +83,13 @@ struct l1_view l1_heads_view(const struct l1_heads *h, const struct msg_question
     if (find(h, h->end - 2) != NULL)
         memcpy(view.parent_hash, find(h, h->end - 2), HASH_SIZE);
     for (uint64_t number = h->end; number-- > h->first;) {
-        const uint8_t *next = question_origin(q, number + 1);
-        if (!is_same(find(h, number), question_origin(q, number)))
+        const uint8_t *next = query_origin_hash(q, number + 1);
+        if (!is_same(find(h, number), query_origin_hash(q, number)))
             continue;
         view.confirmed = block_of(number, find(h, number));
         if (next != NULL && number + 1 < h->end) {
-            view.lost = block_of(number + 1, next);
-            memcpy(view.instead, find(h, number + 1), HASH_SIZE);
+            view.replaced = block_of(number + 1, next);
+            memcpy(view.replacement_hash, find(h, number + 1), HASH_SIZE);
         }
         break;
     }

@@ -20,9 +20,9 @@ bool l1_heads_has(const struct l1_heads *h, const struct block_id *block);
 struct l1_view l1_heads_view(const struct l1_heads *h, const struct msg_question *q);
 
 /* NULL: the question does not name that origin. */
-const uint8_t *question_origin(const struct msg_question *q, uint64_t number);
+const uint8_t *query_origin_hash(const struct msg_question *q, uint64_t number);
 /* The origins that the question names, as one ascending list. */
-size_t question_count_up_to(const struct msg_question *q, uint64_t number);
-struct block_id question_origin_at(const struct msg_question *q, size_t position);
+size_t query_count_up_to(const struct msg_question *q, uint64_t number);
+struct block_id query_origin_at(const struct msg_question *q, size_t position);
 
 #endif

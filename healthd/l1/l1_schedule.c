@@ -12,14 +12,14 @@
 
 static uint64_t clamp(uint64_t value, uint64_t low, uint64_t high)
 {
-    return limit_shorter(limit_longer(value, low), high);
+    return min_u64(max_u64(value, low), high);
 }
 
 void l1_schedule_note_request(struct l1_schedule *s, uint64_t now_ms)
 {
     if (!s->is_urgent)
-        s->paid_ms = clamp(s->paid_ms, now_ms, now_ms + BURST_MS + L1_PERIOD_MAX_MS) +
-                     clamp(s->block_ms / 4 * 3, COST_MIN_MS, COST_MAX_MS);
+        s->refilled_ms = clamp(s->refilled_ms, now_ms, now_ms + BURST_MS + L1_PERIOD_MAX_MS) +
+                         clamp(s->block_ms / 4 * 3, COST_MIN_MS, COST_MAX_MS);
 }
 
 /* The limits are lower during a reorg, because the chain may be stalled until this endpoint responds. Retry-After has
@@ -32,25 +32,24 @@ uint64_t l1_schedule_backoff_ms(const struct l1_schedule *s)
     const struct backoff *b = s->is_overloaded ? &OVERLOADED : &FAILED;
     if (s->failures == 0)
         return 0;
-    const uint64_t doubled_ms = b->first_ms << limit_shorter(s->failures - 1, DOUBLINGS_MAX);
-    return limit_longer(
-        limit_shorter(doubled_ms, s->is_urgent ? b->urgent_max_ms : b->max_ms),
-        limit_shorter(s->retry_after_ms, s->is_urgent ? RETRY_AFTER.urgent_max_ms : RETRY_AFTER.max_ms));
+    const uint64_t doubled_ms = b->first_ms << min_u64(s->failures - 1, DOUBLINGS_MAX);
+    return max_u64(min_u64(doubled_ms, s->is_urgent ? b->urgent_max_ms : b->max_ms),
+                   min_u64(s->retry_after_ms, s->is_urgent ? RETRY_AFTER.urgent_max_ms : RETRY_AFTER.max_ms));
 }
 
 uint64_t l1_schedule_due_ms(const struct l1_schedule *s, enum l1_trigger trigger)
 {
-    const uint64_t paid_ms = s->is_urgent ? 0 : s->paid_ms;
+    const uint64_t refilled_ms = s->is_urgent ? 0 : s->refilled_ms;
     const uint64_t latest_ms = s->begun_ms + (s->is_ignored ? L1_PERIOD_IGNORED_MS : L1_PERIOD_MAX_MS);
     /* The provider may have recovered since it asked us to wait a minute, and now the chain depends on it. */
     if (s->failures > 0 && s->is_urgent && !s->was_urgent)
         return s->failed_ms + L1_PAUSE_MS;
     if (s->failures > 0)
         return s->failed_ms + l1_schedule_backoff_ms(s);
-    if (trigger == L1_TRIGGER_NEWS)
+    if (trigger == L1_TRIGGER_REORG_SIGN)
         return s->begun_ms + L1_PAUSE_MS;
     if (trigger == L1_TRIGGER_PERIOD)
-        return clamp(paid_ms, s->begun_ms + L1_PERIOD_MS, latest_ms);
-    return clamp(paid_ms - limit_shorter(paid_ms, BURST_MS),
+        return clamp(refilled_ms, s->begun_ms + L1_PERIOD_MS, latest_ms);
+    return clamp(refilled_ms - min_u64(refilled_ms, BURST_MS),
                  s->begun_ms + (trigger == L1_TRIGGER_BLOCK ? L1_PAUSE_MS : L1_AGAIN_MS), latest_ms);
 }

@@ -18,17 +18,17 @@
 /* The reason for the next check. */
 enum l1_trigger {
     L1_TRIGGER_PERIOD,
-    L1_TRIGGER_BLOCK,    /* another source has a newer L1 block */
-    L1_TRIGGER_EVIDENCE, /* the endpoint shows a reorg, but that counts only once it has the newest block */
-    L1_TRIGGER_NEWS,     /* a new sign of a reorg */
+    L1_TRIGGER_BLOCK,      /* another source has a newer L1 block */
+    L1_TRIGGER_EVIDENCE,   /* the endpoint shows a reorg, but that counts only once it has the newest block */
+    L1_TRIGGER_REORG_SIGN, /* a new sign of a reorg */
 };
 
 struct l1_schedule {
-    bool is_urgent;    /* see msg_question.suspects_reorg */
-    bool is_ignored;   /* the endpoint is on another network */
-    uint64_t begun_ms; /* of the last check */
-    uint64_t block_ms; /* L1's block time */
-    uint64_t paid_ms;  /* when the budget will have covered all requests so far */
+    bool is_urgent;       /* see msg_question.suspects_reorg */
+    bool is_ignored;      /* the endpoint is on another network */
+    uint64_t begun_ms;    /* of the last check */
+    uint64_t block_ms;    /* L1's block time */
+    uint64_t refilled_ms; /* when the budget will have covered all requests so far */
     /* Consecutive failed checks, and the last of them: */
     unsigned failures;
     uint64_t failed_ms, retry_after_ms;

@@ -21,8 +21,8 @@ struct l1_watch {
     const char *url;
     l1_watch_fn changed;
     void *ctx;
-    struct msg_question question;
-    bool has_news, has_begun;
+    struct msg_question query;
+    bool has_reorg_sign, has_begun;
     struct l1_schedule schedule;
     uint64_t chain_id; /* 0: the next check asks for it */
     struct l1_heads heads;
@@ -57,10 +57,10 @@ static void report(struct l1_watch *w, enum l1_endpoint state, const struct l1_v
     if (state == L1_ENDPOINT_OTHER_CHAIN && w->state != state)
         LOG_ERROR("Ignoring --l1.rpc: it has a different chain ID, or none of this chain's L1 origins",
                   LOG_U("chain_id", w->chain_id), LOG_U("expected", w->asked.l1_id));
-    if (hash_is_known(view->instead) && !block_id_equal(&view->lost, &w->view.lost))
+    if (hash_is_known(view->replacement_hash) && !block_id_equal(&view->replaced, &w->view.replaced))
         LOG_WARN("L1 reorg detected: an L1 origin of the chain is no longer canonical",
-                 LOG_U("number", view->lost.number), LOG_HASH("origin", view->lost.hash),
-                 LOG_HASH("instead", view->instead));
+                 LOG_U("number", view->replaced.number), LOG_HASH("origin", view->replaced.hash),
+                 LOG_HASH("instead", view->replacement_hash));
     w->state = state;
     w->view = *view;
     w->report = (struct endpoint_report){.head_timestamp = head_timestamp, .quota_code = w->quota_code};
@@ -73,7 +73,7 @@ static void finish(struct l1_watch *w, enum l1_endpoint state)
     if (s->failures > 1)
         LOG_INFO("--l1.rpc responds again", LOG_U("failures", s->failures));
     s->failures = 0;
-    s->is_ignored = state != L1_ENDPOINT_ANSWERS;
+    s->is_ignored = state != L1_ENDPOINT_OK;
     w->quota_code = 0;
     w->answered_id = w->chain_id;
     w->expires_ms = read_clock_ms() + (l1_schedule_due_ms(s, L1_TRIGGER_PERIOD) - s->begun_ms) + L1_WATCH_GRACE_MS;
@@ -134,7 +134,7 @@ static void on_origin(void *ctx, const struct rpc_answer *a);
 static void ask_origin(struct l1_watch *w, size_t position)
 {
     w->position = position;
-    ask_block(w, question_origin_at(&w->asked, position).number, on_origin);
+    ask_block(w, query_origin_at(&w->asked, position).number, on_origin);
 }
 
 /* One header must both contradict an origin and confirm the one before: a load balancer may answer each request from
@@ -142,13 +142,13 @@ static void ask_origin(struct l1_watch *w, size_t position)
 static void on_origin(void *ctx, const struct rpc_answer *a)
 {
     struct l1_watch *w = ctx;
-    const struct block_id origin = question_origin_at(&w->asked, w->position);
-    const uint8_t *before = question_origin(&w->asked, origin.number - 1);
+    const struct block_id origin = query_origin_at(&w->asked, w->position);
+    const uint8_t *before = query_origin_hash(&w->asked, origin.number - 1);
     struct block_id block;
     uint8_t parent_hash[HASH_SIZE];
     w->call = NULL;
     if (a->rc == NODE_OK && cJSON_IsNull(a->result)) { /* from a server that lags */
-        finish(w, L1_ENDPOINT_ANSWERS);
+        finish(w, L1_ENDPOINT_OK);
         return;
     }
     if (!read_block(a, &block, parent_hash) || block.number != origin.number) {
@@ -164,9 +164,9 @@ static void on_origin(void *ctx, const struct rpc_answer *a)
         finish(w, L1_ENDPOINT_OTHER_CHAIN);
         return;
     } else if (before != NULL && memcmp(parent_hash, before, HASH_SIZE) == 0) {
-        w->found.confirmed = question_origin_at(&w->asked, w->position - 1);
-        w->found.lost = origin;
-        memcpy(w->found.instead, block.hash, HASH_SIZE);
+        w->found.confirmed = query_origin_at(&w->asked, w->position - 1);
+        w->found.replaced = origin;
+        memcpy(w->found.replacement_hash, block.hash, HASH_SIZE);
         w->is_any_lost = true;
         w->low = w->end;
     } else {
@@ -176,7 +176,7 @@ static void on_origin(void *ctx, const struct rpc_answer *a)
     if (w->low < w->end)
         ask_origin(w, w->low + (w->end - w->low) / 2);
     else
-        finish(w, L1_ENDPOINT_ANSWERS);
+        finish(w, L1_ENDPOINT_OK);
 }
 
 /* Whether the head descends from this origin, or from a head on which it was confirmed recently. */
@@ -191,18 +191,18 @@ static void check_origins(struct l1_watch *w)
 {
     (void)l1_heads_note(&w->heads, &w->found.head, w->found.parent_hash);
     w->low = 0;
-    w->end = question_count_up_to(&w->asked, w->found.head.number);
-    const struct block_id newest = w->end > 0 ? question_origin_at(&w->asked, w->end - 1) : (struct block_id){0};
+    w->end = query_count_up_to(&w->asked, w->found.head.number);
+    const struct block_id newest = w->end > 0 ? query_origin_at(&w->asked, w->end - 1) : (struct block_id){0};
     if (w->end == 0 || is_confirmed(w, &newest)) {
         w->found.confirmed = newest;
-        finish(w, L1_ENDPOINT_ANSWERS);
+        finish(w, L1_ENDPOINT_OK);
         return;
     }
     /* A bisection takes long, and a rewind needs the head to be current when it ends. */
-    const uint64_t lost = w->view.lost.number;
+    const uint64_t lost = w->view.replaced.number;
     const bool was_lost =
-        hash_is_known(w->view.instead) && lost <= newest.number && question_origin(&w->asked, lost) != NULL;
-    ask_origin(w, (was_lost ? question_count_up_to(&w->asked, lost) : w->end) - 1);
+        hash_is_known(w->view.replacement_hash) && lost <= newest.number && query_origin_hash(&w->asked, lost) != NULL;
+    ask_origin(w, (was_lost ? query_count_up_to(&w->asked, lost) : w->end) - 1);
 }
 
 static void on_parent(void *ctx, const struct rpc_answer *a)
@@ -258,15 +258,15 @@ static void on_chain_id(void *ctx, const struct rpc_answer *a)
 
 static void begin(struct l1_watch *w, uint64_t now_ms)
 {
-    if (w->has_news || w->is_any_lost || w->schedule.is_urgent || w->schedule.failures > 0)
+    if (w->has_reorg_sign || w->is_any_lost || w->schedule.is_urgent || w->schedule.failures > 0)
         w->reconfirm_ms = 0;
     w->schedule.begun_ms = now_ms;
     /* A sign of a reorg may cut a long period short. If the endpoint then fails, its old result must not linger. */
-    w->expires_ms = limit_shorter(w->expires_ms, now_ms + L1_PERIOD_MS + L1_WATCH_GRACE_MS);
+    w->expires_ms = min_u64(w->expires_ms, now_ms + L1_PERIOD_MS + L1_WATCH_GRACE_MS);
     w->has_begun = true;
     w->head_timestamp = 0;
-    w->has_news = w->is_any_lost = false;
-    w->asked = w->question;
+    w->has_reorg_sign = w->is_any_lost = false;
+    w->asked = w->query;
     w->found = (struct l1_view){0};
     if (w->chain_id != 0)
         ask_head(w);
@@ -290,34 +290,34 @@ void l1_watch_free(struct l1_watch *w)
     free(w);
 }
 
-void l1_watch_ask(struct l1_watch *w, const struct msg_question *question)
+void l1_watch_set_query(struct l1_watch *w, const struct msg_question *query)
 {
-    w->has_news |= question->l1_news != w->question.l1_news || question->l1_id != w->question.l1_id ||
-                   question->suspects_reorg > w->question.suspects_reorg;
-    w->schedule.is_urgent = question->suspects_reorg != 0;
-    w->question = *question;
+    w->has_reorg_sign |= query->reorg_fingerprint != w->query.reorg_fingerprint || query->l1_id != w->query.l1_id ||
+                         query->suspects_reorg > w->query.suspects_reorg;
+    w->schedule.is_urgent = query->suspects_reorg != 0;
+    w->query = *query;
 }
 
 static enum l1_trigger find_trigger(const struct l1_watch *w)
 {
-    const uint64_t highest = w->question.l1_number;
-    const bool is_behind = w->state == L1_ENDPOINT_ANSWERS && w->view.head.number < highest;
-    if (w->has_news)
-        return L1_TRIGGER_NEWS;
+    const uint64_t highest = w->query.l1_number;
+    const bool is_behind = w->state == L1_ENDPOINT_OK && w->view.head.number < highest;
+    if (w->has_reorg_sign)
+        return L1_TRIGGER_REORG_SIGN;
     if (highest != w->asked.l1_number && (is_behind || w->schedule.is_urgent))
         return L1_TRIGGER_BLOCK;
     /* An endpoint that gets each block a moment after the others would be one behind at every check. */
-    return hash_is_known(w->view.instead) && w->view.head.number + 1 == highest ? L1_TRIGGER_EVIDENCE
-                                                                                : L1_TRIGGER_PERIOD;
+    return hash_is_known(w->view.replacement_hash) && w->view.head.number + 1 == highest ? L1_TRIGGER_EVIDENCE
+                                                                                         : L1_TRIGGER_PERIOD;
 }
 
 uint64_t l1_watch_tick(struct l1_watch *w, uint64_t now_ns)
 {
     const uint64_t now_ms = now_ns / MS_NS;
     if (now_ms >= w->expires_ms)
-        report(w, L1_ENDPOINT_SILENT, &(struct l1_view){0}, 0);
+        report(w, L1_ENDPOINT_UNREACHABLE, &(struct l1_view){0}, 0);
     if (w->call == NULL && (!w->has_begun || now_ms >= l1_schedule_due_ms(&w->schedule, find_trigger(w))))
         begin(w, now_ms);
-    return limit_shorter(w->call == NULL ? l1_schedule_due_ms(&w->schedule, find_trigger(w)) * MS_NS : UINT64_MAX,
-                         now_ms < w->expires_ms ? w->expires_ms * MS_NS : UINT64_MAX);
+    return min_u64(w->call == NULL ? l1_schedule_due_ms(&w->schedule, find_trigger(w)) * MS_NS : UINT64_MAX,
+                   now_ms < w->expires_ms ? w->expires_ms * MS_NS : UINT64_MAX);
 }

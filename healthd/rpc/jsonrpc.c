@@ -89,7 +89,7 @@ static void on_reply(void *ctx, struct outbound_reply *reply)
         struct known_secrets secrets = {.count = 0};
         if (!url_is_ipc(call->url))
             known_secrets_find_in_url(&secrets, call->url);
-        known_secrets_cover(&secrets, message, hide_in_text(answer.text, strlen(answer.text), message, sizeof message));
+        known_secrets_redact(&secrets, message, redact_text(answer.text, strlen(answer.text), message, sizeof message));
         answer.text = message;
     }
     call->done(call->ctx, &answer);
@@ -132,7 +132,7 @@ void rpc_cancel(struct rpc_call *call)
 
 enum client_error rpc_read_error(const struct rpc_answer *a)
 {
-    return a->rc == NODE_REFUSED ? client_read_error(a->code, a->text) : CLIENT_SAYS_NOTHING;
+    return a->rc == NODE_REFUSED ? client_read_error(a->code, a->text) : CLIENT_ERROR_UNRECOGNIZED;
 }
 
 bool rpc_read_block(const struct rpc_answer *a, struct block_id *ret)

@@ -36,7 +36,7 @@ void rpc_cancel(struct rpc_call *call);
 /* Returns NULL if the body is not JSON, or has too many values. The caller deletes the result. */
 cJSON *rpc_parse_body(const struct outbound_reply *reply);
 
-/* CLIENT_SAYS_NOTHING also if the answer is no JSON-RPC error. */
+/* CLIENT_ERROR_UNRECOGNIZED also if the answer is no JSON-RPC error. */
 enum client_error rpc_read_error(const struct rpc_answer *answer);
 /* Reads the number and the hash in the answer to eth_getBlockByNumber. Leaves *ret alone if it has none. */
 bool rpc_read_block(const struct rpc_answer *answer, struct block_id *ret);

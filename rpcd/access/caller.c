@@ -10,7 +10,7 @@ static bool is_name_char(char c)
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || strchr("._-@", c) != NULL;
 }
 
-void caller_describe(const char *claim, const char *facts, char ret[WHO_SIZE])
+void caller_describe(const char *claim, const char *origin, char ret[WHO_SIZE])
 {
     char name[CALLER_CLAIM_MAX_BYTES + 1];
     size_t len = claim != NULL ? strnlen(claim, CALLER_CLAIM_MAX_BYTES) : 0;
@@ -18,9 +18,9 @@ void caller_describe(const char *claim, const char *facts, char ret[WHO_SIZE])
         name[i] = is_name_char(claim[i]) ? claim[i] : '_';
     name[len] = '\0';
     if (len > 0)
-        snprintf(ret, WHO_SIZE, "%s (%.90s)", name, facts);
+        snprintf(ret, WHO_SIZE, "%s (%.90s)", name, origin);
     else
-        snprintf(ret, WHO_SIZE, "%s", facts);
+        snprintf(ret, WHO_SIZE, "%s", origin);
 }
 
 void caller_describe_via(const char *who, const char *member, char ret[WHO_SIZE])

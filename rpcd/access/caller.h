@@ -14,10 +14,10 @@ struct call_keys {
 };
 
 struct caller {
-    unsigned access;       /* enum access; 0: refused */
-    const char *shown;     /* "operate token", …; NULL: the admin socket */
-    bool is_local_only;    /* the managed op-node: its token is good on this node only */
-    struct call_keys keys; /* of the secrets that the caller has a right to */
+    unsigned access;         /* enum access; 0: refused */
+    const char *token_label; /* "operate token", …; NULL: the admin socket */
+    bool is_managed_node;    /* the managed op-node: its token is good on this node only */
+    struct call_keys keys;   /* of the secrets that the caller has a right to */
 };
 
 #define CALLER_CLAIM_HEADER "x-conductor-user"
@@ -25,7 +25,7 @@ struct caller {
 
 /* Writes "uid 0", or "alice (uid 0)". claim: the name that the client gives, or NULL. Nobody checks it, so it loses
  * all characters with which it could pass for a fact. Pure. */
-void caller_describe(const char *claim, const char *facts, char ret[WHO_SIZE]);
+void caller_describe(const char *claim, const char *origin, char ret[WHO_SIZE]);
 /* Writes "WHO via MEMBER". `who` comes from that member, and is cut rather than the member's name. Pure. */
 void caller_describe_via(const char *who, const char *member, char ret[WHO_SIZE]);
 

@@ -14,7 +14,7 @@ void credentials_init(struct credentials *c, const struct config_rpcd *config)
     if (config->jwt_secret_count == 0)
         return;
     memset(c, 0, sizeof *c);
-    c->is_needed = true;
+    c->is_required = true;
     c->keys.count = config->jwt_secret_count < JWT_SECRETS_MAX ? config->jwt_secret_count : JWT_SECRETS_MAX;
     for (size_t s = 0; s < c->keys.count; s++) {
         memcpy(c->secrets[s], config->jwt_secrets[s], JWT_SECRET_BYTES);
@@ -25,9 +25,9 @@ void credentials_init(struct credentials *c, const struct config_rpcd *config)
     memcpy(c->node_token, config->node_token, RPC_TOKEN_SIZE);
 }
 
-static struct caller caller_of_secret(const struct credentials *c, size_t secret, unsigned access, const char *shown)
+static struct caller caller_of_secret(const struct credentials *c, size_t secret, unsigned access, const char *label)
 {
-    struct caller caller = {.access = access, .shown = shown, .keys.count = 1};
+    struct caller caller = {.access = access, .token_label = label, .keys.count = 1};
     memcpy(caller.keys.key[0], c->keys.key[secret], JWT_MAC_BYTES);
     return caller;
 }
@@ -35,17 +35,17 @@ static struct caller caller_of_secret(const struct credentials *c, size_t secret
 /* Compares with every token, in constant time. */
 static struct caller find_token(const struct credentials *c, const char *token)
 {
-    static const char *const shown[TOKEN_KIND_COUNT] = {"read token", "node token", "batcher token", "operate token"};
+    static const char *const label[TOKEN_KIND_COUNT] = {"read token", "node token", "batcher token", "operate token"};
     struct caller caller = {.access = 0};
     if (strlen(token) != RPC_TOKEN_SIZE - 1)
         return caller;
     for (size_t s = 0; s < c->keys.count; s++)
         for (size_t i = 0; i < TOKEN_KIND_COUNT; i++)
             if (CRYPTO_memcmp(token, c->tokens[s][i], RPC_TOKEN_SIZE) == 0)
-                caller = caller_of_secret(c, s, token_kinds[i].access, shown[i]);
+                caller = caller_of_secret(c, s, token_kinds[i].access, label[i]);
     if (CRYPTO_memcmp(token, c->node_token, RPC_TOKEN_SIZE) == 0)
-        caller =
-            (struct caller){.access = ACCESS_READ | ACCESS_NODE, .shown = "op-node's token", .is_local_only = true};
+        caller = (struct caller){
+            .access = ACCESS_READ | ACCESS_NODE, .token_label = "op-node's token", .is_managed_node = true};
     return caller;
 }
 
@@ -72,8 +72,8 @@ struct caller credentials_check(const struct credentials *c, const char *authori
 {
     char text[PASSWORD_MAX_BYTES];
     *ret_problem = NULL;
-    if (!c->is_needed)
-        return (struct caller){.access = ACCESS_ALL, .shown = "no token"};
+    if (!c->is_required)
+        return (struct caller){.access = ACCESS_ALL, .token_label = "no token"};
     if (authorization == NULL) {
         *ret_problem =
             "this conductor needs a token. To get one, run conductorctl token on its machine. Put it into the "

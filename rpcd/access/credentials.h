@@ -8,7 +8,7 @@
 
 /* Starts as all zero. */
 struct credentials {
-    bool is_needed;        /* false: there is no secret, and everybody may do everything */
+    bool is_required;      /* false: there is no secret, and everybody may do everything */
     struct call_keys keys; /* one for each secret */
     uint8_t secrets[JWT_SECRETS_MAX][JWT_SECRET_BYTES];
     char tokens[JWT_SECRETS_MAX][TOKEN_KIND_COUNT][RPC_TOKEN_SIZE];

@@ -16,7 +16,7 @@ static bool is_same_host(const char *a, const char *b)
     return host_len(a) == host_len(b) && strncasecmp(a, b, host_len(a)) == 0;
 }
 
-bool web_host_is_ours(const char *host, const char *own_name, const char *own_addr)
+bool web_host_is_trusted(const char *host, const char *own_name, const char *own_addr)
 {
     struct in_addr addr;
     char text[INET_ADDRSTRLEN] = "";

@@ -23,6 +23,6 @@ bool web_origins_have_host(const struct web_origins *o, const char *host);
  * let the name of its own site point to this machine ("DNS rebinding"), and would then count as ours. That works
  * neither with an address nor with a name without a dot. own_name and own_addr (HOST:PORT) are names that are known to
  * be ours. */
-bool web_host_is_ours(const char *host, const char *own_name, const char *own_addr);
+bool web_host_is_trusted(const char *host, const char *own_name, const char *own_addr);
 
 #endif

@@ -5,10 +5,10 @@
 
 #include <unistd.h>
 
-static int make(FILE *err, struct call *call, cJSON **ret_result)
+static int run_call(FILE *err, struct call *call, cJSON **ret_result)
 {
     call_all(call, 1);
-    if (call->failure == CALL_FINE)
+    if (call->failure == CALL_SUCCEEDED)
         *ret_result = call->result;
     else if (err != NULL)
         fprintf(err, "conductorctl: %s\n", call->problem);
@@ -26,7 +26,7 @@ int ctl_call_within(FILE *err, const char *rpc, const char *method, const char *
                     cJSON **ret_result)
 {
     struct call call = {.rpc = rpc, .method = method, .params = params, .timeout_ms = timeout_ms};
-    return make(err, &call, ret_result);
+    return run_call(err, &call, ret_result);
 }
 
 int ctl_ask(FILE *err, const struct ctl_request *req, const char *method, const char *params, cJSON **ret_result)
@@ -39,7 +39,7 @@ int ctl_ask_within(FILE *err, const struct ctl_request *req, const char *method,
 {
     struct call call = {
         .rpc = req->rpc, .member = req->node, .method = method, .params = params, .timeout_ms = timeout_ms};
-    const int code = make(err, &call, ret_result);
+    const int code = run_call(err, &call, ret_result);
     if (err != NULL && route_was_stale(&call) && (req->is_for_leader || req->run == NULL))
         ctl_hint_leader(req);
     else if (err != NULL && req->run == ctl_transfer && call.reason == REASON_TIMEOUT)
@@ -50,17 +50,18 @@ int ctl_ask_within(FILE *err, const struct ctl_request *req, const char *method,
     return call.failure == CALL_NOT_REACHED && req->is_for_leader ? CTL_REFUSED : code;
 }
 
-int ctl_call_again(const struct ctl_request *req, const char *params, bool can_wait, bool *is_lost, cJSON **ret_result)
+int ctl_poll_call(const struct ctl_request *req, const char *params, bool can_wait, bool *is_disconnected,
+                  cJSON **ret_result)
 {
-    bool was_lost = *is_lost;
-    int code = ctl_ask(was_lost ? NULL : stderr, req, req->method, params, ret_result);
-    *is_lost = code == CTL_UNREACHABLE && can_wait;
-    if (*is_lost && !was_lost)
+    bool was_disconnected = *is_disconnected;
+    int code = ctl_ask(was_disconnected ? NULL : stderr, req, req->method, params, ret_result);
+    *is_disconnected = code == CTL_UNREACHABLE && can_wait;
+    if (*is_disconnected && !was_disconnected)
         fprintf(stderr, "conductorctl: waiting for the conductor to come back\n");
-    return *is_lost ? CTL_OK : code;
+    return *is_disconnected ? CTL_OK : code;
 }
 
-void ctl_pause_ms(unsigned ms)
+void ctl_sleep_ms(unsigned ms)
 {
     (void)fflush(stdout);
     (void)usleep(ms * 1000);

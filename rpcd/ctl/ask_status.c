@@ -11,7 +11,7 @@ struct owned_status {
 /* Shared by all failed calls, so that they leave nothing to free. */
 static struct conductor_status no_answer;
 
-static struct conductor_status *take(cJSON *json, void (*decode)(const cJSON *, struct conductor_status *))
+static struct conductor_status *decode_and_own(cJSON *json, void (*decode)(const cJSON *, struct conductor_status *))
 {
     static bool has_warned;
     if (json == NULL) {
@@ -34,9 +34,9 @@ static struct conductor_status *take(cJSON *json, void (*decode)(const cJSON *, 
     return &owned->status;
 }
 
-struct conductor_status *ctl_status_take(cJSON *json)
+struct conductor_status *ctl_status_from_json(cJSON *json)
 {
-    return take(json, conductor_status_decode);
+    return decode_and_own(json, conductor_status_decode);
 }
 
 void ctl_status_free(struct conductor_status *status)
@@ -51,7 +51,7 @@ int ctl_call_status(FILE *err, const char *rpc, long timeout_ms, struct conducto
 {
     cJSON *json = NULL;
     const int code = ctl_call_within(err, rpc, "conductor_status", "[]", timeout_ms, &json);
-    *ret = ctl_status_take(json);
+    *ret = ctl_status_from_json(json);
     return code;
 }
 
@@ -59,7 +59,7 @@ int ctl_ask_status(FILE *err, const struct ctl_request *req, long timeout_ms, st
 {
     cJSON *json = NULL;
     const int code = ctl_ask_within(err, req, "conductor_status", "[]", timeout_ms, &json);
-    *ret = ctl_status_take(json);
+    *ret = ctl_status_from_json(json);
     return code;
 }
 
@@ -67,6 +67,6 @@ int ctl_ask_membership(FILE *err, const struct ctl_request *req, long timeout_ms
 {
     cJSON *json = NULL;
     const int code = ctl_ask_within(err, req, "conductor_clusterMembership", "[]", timeout_ms, &json);
-    *ret = take(json, conductor_status_decode_membership);
+    *ret = decode_and_own(json, conductor_status_decode_membership);
     return code;
 }

@@ -11,7 +11,7 @@
 #define TIMEOUT_DEFAULT_S 60
 /* A conductor answers a moment after its start. Without --timeout, one that is silent for so long has not started or
  * has exited. */
-#define SILENCE_MAX_MS 5000
+#define UNREACHABLE_MAX_MS 5000
 #define SETTLE_MS 2000
 #define POLL_PERIOD_MS 200
 #define STATUS_TIMEOUT_MS 2000
@@ -61,7 +61,7 @@ static int parse_list(struct bootstrap *b)
         struct member *m = &b->members[b->count];
         if (!parse_member(b->req->words[i], m)) {
             fprintf(stderr, "conductorctl: bootstrap: '%s' is not NAME=HOST:PORT or NAME=HOST:PORT@RPC\n",
-                    SHOWN(SECRET_BY_MISTAKE, b->req->words[i]));
+                    REDACTED(SECRET_BY_MISTAKE, b->req->words[i]));
             return CTL_USAGE;
         }
         for (unsigned k = 0; k < b->count; k++)
@@ -85,7 +85,7 @@ static const struct member *find_listed(const struct bootstrap *b, const char *n
 
 /* ---- waiting ---- */
 
-static bool is_late(const struct bootstrap *b)
+static bool is_past_deadline(const struct bootstrap *b)
 {
     return clock_mono_ms() >= b->end_ms;
 }
@@ -93,7 +93,7 @@ static bool is_late(const struct bootstrap *b)
 /* Waits until a conductor answers. Reports a timeout or a rejection on stderr; the status then lacks has_answered. */
 static struct conductor_status *wait_status(const struct bootstrap *b, const char *who, const char *rpc)
 {
-    uint64_t end_ms = b->req->timeout != NULL ? b->end_ms : clock_mono_ms() + SILENCE_MAX_MS;
+    uint64_t end_ms = b->req->timeout != NULL ? b->end_ms : clock_mono_ms() + UNREACHABLE_MAX_MS;
     bool has_printed = false;
     for (;;) {
         struct conductor_status *status = NULL;
@@ -106,13 +106,13 @@ static struct conductor_status *wait_status(const struct bootstrap *b, const cha
             fprintf(stderr,
                     "conductorctl: %s does not answer at %s: start it, or correct its address. If it has exited, its "
                     "log says why. To wait longer, add --timeout\n",
-                    who, SHOWN(SECRET_IN_URL, rpc));
+                    who, REDACTED(SECRET_IN_URL, rpc));
             return status;
         }
         if (!has_printed)
-            printf("waiting for %s at %s\n", who, SHOWN(SECRET_IN_URL, rpc));
+            printf("waiting for %s at %s\n", who, REDACTED(SECRET_IN_URL, rpc));
         has_printed = true;
-        ctl_pause_ms(POLL_PERIOD_MS);
+        ctl_sleep_ms(POLL_PERIOD_MS);
     }
 }
 
@@ -147,7 +147,7 @@ static int find_leader(struct bootstrap *b)
         ctl_status_free(status);
         if (find_listed(b, self) == NULL) {
             fprintf(stderr, "conductorctl: the conductor at %s is %s, which is not on the list\n",
-                    SHOWN(SECRET_IN_URL, b->req->rpc), self);
+                    REDACTED(SECRET_IN_URL, b->req->rpc), self);
             return CTL_REFUSED;
         }
         bool is_self = strcmp(leader, self) == 0;
@@ -162,14 +162,14 @@ static int find_leader(struct bootstrap *b)
                     leader, leader);
             return CTL_REFUSED;
         }
-        if (is_late(b)) {
+        if (is_past_deadline(b)) {
             fprintf(stderr, "conductorctl: %s %s: %s\n", self, why, fix);
             return CTL_REFUSED;
         }
         if (!has_printed)
             printf("waiting: %s %s\n", self, why);
         has_printed = true;
-        ctl_pause_ms(POLL_PERIOD_MS);
+        ctl_sleep_ms(POLL_PERIOD_MS);
     }
 }
 
@@ -205,7 +205,7 @@ static int check_member(const struct bootstrap *b, const struct member *m, const
     const char *id = status->cluster_id, *name = status->node;
     int code = CTL_REFUSED;
     if (strcmp(name, m->name) != 0)
-        fprintf(stderr, "conductorctl: the conductor at %s is %s, not %s\n", SHOWN(SECRET_IN_URL, m->rpc), name,
+        fprintf(stderr, "conductorctl: the conductor at %s is %s, not %s\n", REDACTED(SECRET_IN_URL, m->rpc), name,
                 m->name);
     else if (id[0] != '\0' && strcmp(id, leader->cluster_id) != 0 && !is_alone_without_blocks(status))
         explain_other_cluster(leader, status);
@@ -223,14 +223,14 @@ static int add_member(const struct bootstrap *b, const struct member *m)
     int code = CTL_REFUSED;
     (void)fflush(stdout);
     for (unsigned tries = 0; text != NULL && code != CTL_OK; tries++) {
-        bool is_last = is_late(b);
+        bool is_last = is_past_deadline(b);
         /* The leader answers when the member has caught up. */
         code =
             ctl_call(tries == 0 || is_last ? stderr : NULL, b->leader_rpc, "conductor_addServerAsVoter", text, &result);
         if (is_last)
             break;
         if (code != CTL_OK)
-            ctl_pause_ms(POLL_PERIOD_MS);
+            ctl_sleep_ms(POLL_PERIOD_MS);
     }
     if (code != CTL_OK)
         fprintf(stderr, "conductorctl: cannot add %s: check that it runs, and that the leader can reach it at %s\n",
@@ -297,7 +297,7 @@ static int resume_one(const struct bootstrap *b, const char *name, const char *r
     (void)fflush(stdout);
     if (ctl_call(NULL, rpc, "conductor_resume", "[]", &result) != CTL_OK) {
         /* For a moment, a node that was just added takes the cluster's blocks for another sequencer's. */
-        ctl_pause_ms(SETTLE_MS);
+        ctl_sleep_ms(SETTLE_MS);
         code = ctl_call(stderr, rpc, "conductor_resume", "[]", &result);
     }
     cJSON_Delete(result);

@@ -22,7 +22,7 @@
 #define CONNECT_TIMEOUT_MS 3000
 #define ANSWER_MAX_BYTES ((size_t)128 << 20)
 #define REFUSED "refused: "
-#define PASS_ON "conductor_onMember"
+#define FORWARD_METHOD "conductor_onMember"
 
 struct pending_call {
     struct outbound *client;
@@ -74,7 +74,7 @@ static char *make_body(const struct call *c)
     if (method != NULL && c->member == NULL)
         len = asprintf(&body, "%s%s,\"params\":%s}", start, method, c->params);
     else if (method != NULL && member != NULL)
-        len = asprintf(&body, "%s\"" PASS_ON "\",\"params\":[%s,%s,%s]}", start, member, method, c->params);
+        len = asprintf(&body, "%s\"" FORWARD_METHOD "\",\"params\":[%s,%s,%s]}", start, member, method, c->params);
     free(method);
     free(member);
     return len < 0 ? NULL : body;
@@ -85,7 +85,7 @@ static bool authorize(const struct call *c, unsigned secret, char *ret, size_t s
 {
     if (c->rpc[0] == '/' || strchr(c->rpc, '@') != NULL)
         return false;
-    cJSON *params = strcmp(c->method, PASS_ON) == 0 ? cJSON_Parse(c->params) : NULL;
+    cJSON *params = strcmp(c->method, FORWARD_METHOD) == 0 ? cJSON_Parse(c->params) : NULL;
     const char *inner = cJSON_GetStringValue(cJSON_GetArrayItem(params, 1));
     const bool has_token = ctl_authorize(inner != NULL ? inner : c->method, secret, ret, size);
     cJSON_Delete(params);
@@ -99,13 +99,13 @@ static void begin(struct pending_call *t)
     struct call *c = t->call;
     const bool is_socket = c->rpc[0] == '/';
     if (url_has_websocket_scheme(c->rpc)) {
-        fail(c, CALL_NO_CONDUCTOR, "cannot reach %s: use http:// or https://", SHOWN(SECRET_IN_URL, c->rpc));
+        fail(c, CALL_NO_CONDUCTOR, "cannot reach %s: use http:// or https://", REDACTED(SECRET_IN_URL, c->rpc));
         return;
     }
     char authorization[256], user[128], *body = make_body(c);
     if (body == NULL)
         return;
-    ctl_name_user(user, sizeof user);
+    ctl_format_user_header(user, sizeof user);
     t->trust_problem = url_find_server(c->rpc).is_tls ? ctl_load_authorities() : NULL;
     const struct outbound_request request = {
         .url = is_socket ? "http://localhost/" : c->rpc,
@@ -123,7 +123,7 @@ static void begin(struct pending_call *t)
 static const char *hint_at_tls(const struct pending_call *t, const struct outbound_reply *reply)
 {
     const char *rpc = t->call->rpc;
-    const bool is_cut = reply->was_sent && !reply->has_begun && (reply->rc == -ECONNRESET || reply->rc == -EIO);
+    const bool is_cut = reply->was_sent && !reply->has_status_line && (reply->rc == -ECONNRESET || reply->rc == -EIO);
     if (t->trust_problem != NULL)
         return t->trust_problem;
     if (reply->is_untrusted)
@@ -144,16 +144,16 @@ static void read_failure(const struct pending_call *t, const struct outbound_rep
     if (reply->rc == -ETIMEDOUT && c->member != NULL && reply->was_sent)
         fail(c, CALL_NOT_REACHED, "%s gave no answer within %.1f s", c->member, (double)c->timeout_ms / 1e3);
     else
-        fail(c, CALL_NO_CONDUCTOR, "cannot reach %s: %s%s%s", SHOWN(SECRET_IN_URL, c->rpc),
+        fail(c, CALL_NO_CONDUCTOR, "cannot reach %s: %s%s%s", REDACTED(SECRET_IN_URL, c->rpc),
              why != 0 ? strerror(why) : reply->text, hint != NULL ? ". " : "", hint != NULL ? hint : "");
 }
 
 static void read_http_error(struct call *c, int status, char *body)
 {
-    const char *rpc = SHOWN(SECRET_IN_URL, c->rpc), *text = body != NULL ? body : "forbidden";
+    const char *rpc = REDACTED(SECRET_IN_URL, c->rpc), *text = body != NULL ? body : "forbidden";
     if (body != NULL) {
         body[strcspn(body, "\r\n")] = '\0';
-        field_make_plain(body, false);
+        field_sanitize(body, false);
     }
     c->needs_token = status == 401;
     c->reason = status == 401 || status == 403 ? REASON_FORBIDDEN : REASON_NONE;
@@ -171,7 +171,7 @@ static void read_error(struct call *c, const cJSON *error)
 {
     const cJSON *number = field_get(error, "code");
     const int code = cJSON_IsNumber(number) ? number->valueint : 0;
-    const char *text = field_text(error, "message"), *rpc = SHOWN(SECRET_IN_URL, c->rpc);
+    const char *text = field_text(error, "message"), *rpc = REDACTED(SECRET_IN_URL, c->rpc);
     const bool is_ours = strncmp(c->method, "conductor_", 10) == 0 && method_find(c->method) != NULL;
     const char *reason = field_text(field_get(error, "data"), "reason");
     c->reason = reason[0] != '\0' ? reason_from_name(reason) : reason_from_text(REASON_OF_ERROR, text);
@@ -195,9 +195,9 @@ static void read_answer(struct call *c, const struct outbound_reply *reply)
         read_error(c, error);
     else if (c->result == NULL)
         fail(c, CALL_NO_CONDUCTOR, "%s gave no JSON-RPC answer: is it an op-conductor's RPC?",
-             SHOWN(SECRET_IN_URL, c->rpc));
+             REDACTED(SECRET_IN_URL, c->rpc));
     else
-        fail(c, CALL_FINE, "%s", "");
+        fail(c, CALL_SUCCEEDED, "%s", "");
     cJSON_Delete(root);
 }
 
@@ -249,5 +249,5 @@ const char *call_cause(const struct call *call)
 
 int call_exit_code(const struct call *call)
 {
-    return call->failure == CALL_FINE ? CTL_OK : call->failure == CALL_REFUSED ? CTL_REFUSED : CTL_UNREACHABLE;
+    return call->failure == CALL_SUCCEEDED ? CTL_OK : call->failure == CALL_REFUSED ? CTL_REFUSED : CTL_UNREACHABLE;
 }

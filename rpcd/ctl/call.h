@@ -14,7 +14,7 @@
 #define CALL_PROBLEM_SIZE 1024
 
 enum call_failure {
-    CALL_FINE,
+    CALL_SUCCEEDED,
     CALL_REFUSED,        /* a JSON-RPC error, or the caller lacks the right */
     CALL_NO_CONDUCTOR,   /* the conductor at `rpc` cannot be reached */
     CALL_UNKNOWN_METHOD, /* it is another program, or of an earlier release */

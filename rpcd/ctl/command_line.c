@@ -58,7 +58,7 @@ static int build_params(const struct command *c, struct ctl_request *ret)
         /* Only VERSION has a default. The command looks up a missing address. */
         const char *word = i < ret->word_count ? ret->words[i] : types[i] == 's' ? "" : "0";
         if (!add_param(params, types[i], word))
-            rc = fail(ret, "%s: '%s' is not %s", c->name, SHOWN(SECRET_OR_PATH, word),
+            rc = fail(ret, "%s: '%s' is not %s", c->name, REDACTED(SECRET_OR_PATH, word),
                       types[i] == 'u' ? "a number" : "true or false");
     }
     if (ret->is_forced && strstr(m->params, "?b") != NULL)
@@ -86,8 +86,8 @@ static int fail_unknown(char *const *words, unsigned count, struct ctl_request *
 {
     char typed[128], similar[256];
     const bool has_subcommand = count > 1 && command_is_group(words[0]);
-    snprintf(typed, sizeof typed, "%.64s%s%.32s", SHOWN(SECRET_OR_PATH, words[0]), has_subcommand ? " " : "",
-             has_subcommand ? SHOWN(SECRET_OR_PATH, words[1]) : "");
+    snprintf(typed, sizeof typed, "%.64s%s%.32s", REDACTED(SECRET_OR_PATH, words[0]), has_subcommand ? " " : "",
+             has_subcommand ? REDACTED(SECRET_OR_PATH, words[1]) : "");
     command_suggest(words[0], similar, sizeof similar);
     if (similar[0] == '\0')
         return fail(ret, "unknown command '%s'", typed);
@@ -113,7 +113,7 @@ static int parse_command(char *const *words, unsigned count, struct ctl_request 
     ret->run = c->run;
     ret->is_dangerous = (c->traits & COMMAND_CONFIRMS) != 0;
     ret->is_for_leader = (c->traits & COMMAND_FOR_LEADER) != 0;
-    ret->is_twice = (c->traits & COMMAND_CONFIRMS_TWICE) != 0;
+    ret->must_confirm_twice = (c->traits & COMMAND_CONFIRMS_TWICE) != 0;
     if (c->method != METHOD_COUNT)
         return build_params(c, ret);
     return c->run == NULL ? build_call(ret) : CTL_OK;
@@ -134,13 +134,13 @@ static int parse_help(char *const *words, unsigned count, struct ctl_request *re
 }
 
 /* Parses --name, --name VALUE, --name=VALUE or -nVALUE at argv[*i]. Returns its row, or NULL with req->error set. */
-static const struct ctl_option *take_option(char **argv, int argc, int *i, struct ctl_request *req)
+static const struct ctl_option *parse_option(char **argv, int argc, int *i, struct ctl_request *req)
 {
     const char *word = argv[*i], *value = NULL;
     const size_t len = word[1] == 'n' ? 2 : strcspn(word, "=");
     const struct ctl_option *o = option_find(word, len);
     if (o == NULL || (word[len] == '=' && o->value == NULL)) {
-        (void)fail(req, "unknown option '%.64s'", SHOWN(SECRET_BY_MISTAKE, word));
+        (void)fail(req, "unknown option '%.64s'", REDACTED(SECRET_BY_MISTAKE, word));
         return NULL;
     }
     char *field = (char *)req + o->field;
@@ -171,7 +171,7 @@ static void scan_arguments(int argc, char **argv, struct arguments *args, struct
         if (takes_options && strcmp(argv[i], "--") == 0) {
             takes_options = false;
         } else if (takes_options && argv[i][0] == '-' && argv[i][1] != '\0') {
-            const struct ctl_option *o = take_option(argv, argc, &i, req);
+            const struct ctl_option *o = parse_option(argv, argc, &i, req);
             if (o != NULL)
                 args->is_given[o - option_table] = true;
         } else if (args->count < CTL_WORDS_MAX) {

@@ -28,7 +28,7 @@ static int explain_no_leader(const struct ctl_request *req, const cJSON *answer)
 static int run(struct ctl_request *req)
 {
     cJSON *result = NULL;
-    int code = ctl_aim(req);
+    int code = ctl_resolve_target(req);
     if (code == CTL_OK)
         code = ctl_resolve_head(req);
     if (code == CTL_OK && req->is_dry_run && req->run != ctl_run_offline_tool)
@@ -66,7 +66,7 @@ int main(int argc, char **argv)
     } else {
         req.version = OC_VERSION;
         ctl_warn_of_bad_line();
-        ctl_trust(req.ca);
+        ctl_set_ca_file(req.ca);
         code = run(&req);
         if (code == CTL_UNREACHABLE && !req.is_reached)
             ctl_hint_unreachable(&req);

@@ -40,7 +40,7 @@ struct ctl_request {
     bool is_reached;                     /* that conductor has answered */
     const char *ca;                      /* --ca */
     const char *node;                    /* the member that gets the calls; NULL: the conductor at `rpc` */
-    bool is_for_leader;                  /* ctl_aim sets `node` */
+    bool is_for_leader;                  /* ctl_resolve_target sets `node` */
     char leader[CTL_NAME_SIZE];          /* room for that name */
     char head_number[24], head_hash[72]; /* room for the words of adopt-head majority */
     const char *version;                 /* of conductorctl */
@@ -59,9 +59,9 @@ struct ctl_request {
     const char *heartbeat_timeout; /* milliseconds */
     char *words[CTL_WORDS_MAX];    /* the arguments after the command */
     unsigned word_count;
-    char error[512];   /* the message of a usage error */
-    bool is_dangerous; /* may interrupt sequencing: ask first */
-    bool is_twice;     /* may also lose acknowledged blocks: ask twice */
+    char error[512];         /* the message of a usage error */
+    bool is_dangerous;       /* may interrupt sequencing: ask first */
+    bool must_confirm_twice; /* may also lose acknowledged blocks: ask twice */
 };
 
 /* Reads the command line. rpc_default is used without --rpc. Returns 0, or CTL_USAGE with `error` set.
@@ -99,14 +99,15 @@ int ctl_ask_status(FILE *err, const struct ctl_request *req, long timeout_ms, st
 /* The same for conductor_clusterMembership. */
 int ctl_ask_membership(FILE *err, const struct ctl_request *req, long timeout_ms, struct conductor_status **ret);
 /* Decodes and owns a result of conductor_status, which may be NULL. Exits without memory. */
-struct conductor_status *ctl_status_take(cJSON *json);
+struct conductor_status *ctl_status_from_json(cJSON *json);
 void ctl_status_free(struct conductor_status *status);
 /* Checks the member of --node, or finds the leader for a command that only it accepts. Returns an exit code. */
-int ctl_aim(struct ctl_request *req);
+int ctl_resolve_target(struct ctl_request *req);
 
 /* One call of the request's method, by a command that goes on asking. If the conductor cannot be reached and
- * `can_wait`, sets *is_lost and returns CTL_OK without a result. Reports only the first of several failures. */
-int ctl_call_again(const struct ctl_request *req, const char *params, bool can_wait, bool *is_lost, cJSON **ret_result);
+ * `can_wait`, sets *is_disconnected and returns CTL_OK without a result. Reports only the first of several failures. */
+int ctl_poll_call(const struct ctl_request *req, const char *params, bool can_wait, bool *is_disconnected,
+                  cJSON **ret_result);
 
 /* Writes the header that lets a call pass --rpc.jwt-secret. Returns false if there is none for this method, or if this
  * user cannot read the secret. `secret` counts the secrets in the file from 0. */
@@ -115,19 +116,19 @@ bool ctl_authorize(const char *method, unsigned secret, char *ret, size_t size);
 void ctl_hint_secret(FILE *err);
 
 /* Writes the header that tells the event record who asks. */
-void ctl_name_user(char *ret, size_t size);
+void ctl_format_user_header(char *ret, size_t size);
 /* Names the file of --ca. NULL: the default. */
-void ctl_trust(const char *ca);
+void ctl_set_ca_file(const char *ca);
 /* Before a call with TLS. Returns a problem as a sentence, or NULL. */
 const char *ctl_load_authorities(void);
 
 /* From now on, Ctrl-C ends the program with CTL_OK: it is the normal end of --follow. */
 void ctl_exit_on_interrupt(void);
 /* Flushes stdout, then sleeps. */
-void ctl_pause_ms(unsigned ms);
+void ctl_sleep_ms(unsigned ms);
 
-/* Asks for confirmation on the terminal, twice if `is_twice`. Returns false if the operator declines or stdin is no
- * terminal, and says so on stderr. */
+/* Asks for confirmation on the terminal, twice if `must_confirm_twice`. Returns false if the operator declines or stdin
+ * is no terminal, and says so on stderr. */
 bool ctl_confirm(const char *what, const char *warning, bool is_twice);
 /* Pure: describes how a dangerous command affects sequencing, from the status of the node asked. Returns false if it
  * has no effect, so that no confirmation is needed. */

@@ -1,7 +1,7 @@
 /* Implements event_position.h. */
 #include "rpcd/ctl/event_position.h"
 
-enum events_verdict event_position_advance(struct event_position *p, const cJSON *result)
+enum events_progress event_position_advance(struct event_position *p, const cJSON *result)
 {
     const cJSON *event;
     uint64_t next = field_number(result, "next_sequence"), run = field_number(result, "run");

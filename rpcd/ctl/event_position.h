@@ -13,13 +13,13 @@ struct event_position {
     uint64_t run;  /* which start of op-conductor it belongs to */
 };
 
-enum events_verdict {
+enum events_progress {
     EVENTS_COMPLETE,
     EVENTS_MORE,      /* there are newer ones */
     EVENTS_ASK_AGAIN, /* do not show this answer */
 };
 
 /* Takes a result of conductor_events. */
-enum events_verdict event_position_advance(struct event_position *p, const cJSON *result);
+enum events_progress event_position_advance(struct event_position *p, const cJSON *result);
 
 #endif

@@ -11,7 +11,7 @@
 #define CA_PATH "/etc/op-conductor/tls/ca.crt"
 #define RPC_CA_PATH "/etc/op-conductor/tls/rpc/ca.crt"
 
-void ctl_name_user(char *ret, size_t size)
+void ctl_format_user_header(char *ret, size_t size)
 {
     const char *name = getenv("SUDO_USER");
     if (name == NULL || name[0] == '\0') {
@@ -29,7 +29,7 @@ void ctl_name_user(char *ret, size_t size)
 
 static const char *named_ca;
 
-void ctl_trust(const char *ca)
+void ctl_set_ca_file(const char *ca)
 {
     named_ca = ca;
 }

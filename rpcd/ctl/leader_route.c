@@ -19,10 +19,10 @@ enum route route_check(const struct conductor_status *status, char ret_why[ROUTE
         snprintf(why, ROUTE_TEXT_SIZE, "the conductor does not answer");
         return ROUTE_NO_LEADER;
     }
-    if (status->is_leader && status->outside_reason != REASON_REMOVED)
+    if (status->is_leader && status->non_member_reason != REASON_REMOVED)
         return ROUTE_OPEN;
-    if (status->outside_reason != REASON_NONE) {
-        snprintf(why, ROUTE_TEXT_SIZE, "%.128s is not a member: %.500s", node, status->outside);
+    if (status->non_member_reason != REASON_NONE) {
+        snprintf(why, ROUTE_TEXT_SIZE, "%.128s is not a member: %.500s", node, status->non_member_text);
         return ROUTE_NOT_MEMBER;
     }
     if (no_leader != NULL) {

@@ -17,7 +17,7 @@ enum route {
 
 /* Records in the status of the node asked why its call to the leader has failed. */
 void route_note_failure(struct conductor_status *own, const struct call *call);
-/* `status` comes from cluster_look. Unless the route is open, ret_why gets the cause. It may be NULL. */
+/* `status` comes from cluster_fetch_status. Unless the route is open, ret_why gets the cause. It may be NULL. */
 enum route route_check(const struct conductor_status *status, char ret_why[ROUTE_TEXT_SIZE]);
 /* The cause and the next step. */
 void route_explain(const struct conductor_status *status, char ret[ROUTE_TEXT_SIZE]);

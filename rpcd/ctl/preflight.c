@@ -8,7 +8,7 @@ bool preflight_target(const struct conductor_status *status, const char *name, b
 {
     const struct member_status *m = member_find(status, name);
     char absence[MEMBER_ABSENCE_SIZE];
-    if (needs_ready ? member_is_eligible(m) : m->is_reachable)
+    if (needs_ready ? member_is_ready(m) : m->is_reachable)
         return true;
     member_describe_absence(m, absence);
     if (!m->exists)
@@ -24,10 +24,10 @@ bool preflight_target(const struct conductor_status *status, const char *name, b
     return false;
 }
 
-bool preflight_has_other_eligible(const struct conductor_status *status, const char *name)
+bool preflight_has_other_ready(const struct conductor_status *status, const char *name)
 {
     FOR_EACH_MEMBER (m, status)
-        if (strcmp(m->id, name) != 0 && member_is_eligible(m))
+        if (strcmp(m->id, name) != 0 && member_is_ready(m))
             return true;
     return false;
 }
@@ -60,7 +60,7 @@ bool preflight_transfer(const struct conductor_status *status, char ret_why[PREF
         /* Other faults may be transient, or leave it able to build blocks. */
         can_sequence += m->readiness != READY_PAUSED && m->readiness != READY_NODE_DOWN &&
                         m->readiness != READY_CONDUCTOR_DISABLED && m->readiness != READY_OTHER_CHAIN &&
-                        m->readiness != READY_REFUSES;
+                        m->readiness != READY_REJECTS_BLOCK;
     }
     if (status->voters == 1 && status->self->is_voter)
         snprintf(ret_why, PREFLIGHT_WHY_SIZE, "%.128s is the only voter. Add one with conductorctl add-voter",
@@ -82,7 +82,7 @@ bool preflight_transfer(const struct conductor_status *status, char ret_why[PREF
 bool confirmed_removed(const struct conductor_status *status, const char *name)
 {
     if (strcmp(status->node, name) == 0)
-        return status->outside_reason == REASON_REMOVED;
+        return status->non_member_reason == REASON_REMOVED;
     return status->is_leader && !member_find(status, name)->exists;
 }
 
@@ -98,7 +98,7 @@ bool confirmed_nonvoter(const struct conductor_status *status, const char *name)
     return status->is_leader && status->has_lease && m->exists && !m->is_voter;
 }
 
-const char *preflight_find_lost_sequencer(const struct conductor_status *status)
+const char *preflight_find_unreported_sequencer(const struct conductor_status *status)
 {
     FOR_EACH_MEMBER (m, status)
         if (!m->is_current && m->is_sequencing)

@@ -10,7 +10,7 @@
  */
 bool preflight_target(const struct conductor_status *status, const char *name, bool needs_ready,
                       char ret_why[PREFLIGHT_WHY_SIZE]);
-bool preflight_has_other_eligible(const struct conductor_status *status, const char *name);
+bool preflight_has_other_ready(const struct conductor_status *status, const char *name);
 /* Whether a member with this readiness will not sequence unless an operator acts. */
 bool preflight_is_disabled(const struct member_status *m, enum ready_reason readiness);
 /* Whether `transfer` without a target can succeed without stalling the chain. `status` is the leader's. If not, ret_why
@@ -23,6 +23,6 @@ bool confirmed_removed(const struct conductor_status *status, const char *name);
 bool confirmed_voter(const struct conductor_status *status, const char *name);
 bool confirmed_nonvoter(const struct conductor_status *status, const char *name);
 /* A member that no longer reports, and was sequencing when it last did. NULL if there is none. */
-const char *preflight_find_lost_sequencer(const struct conductor_status *status);
+const char *preflight_find_unreported_sequencer(const struct conductor_status *status);
 
 #endif

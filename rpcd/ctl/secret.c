@@ -61,7 +61,7 @@ int ctl_token(const struct ctl_request *req)
         kind++;
     if (kind == token_kinds + TOKEN_KIND_COUNT) {
         fprintf(stderr, "conductorctl: token: '%s' is not read, node, batcher or operate\n",
-                SHOWN(SECRET_OR_PATH, req->words[0]));
+                REDACTED(SECRET_OR_PATH, req->words[0]));
         return CTL_USAGE;
     }
     if (read_secrets(secrets, error, sizeof error) < 0) {

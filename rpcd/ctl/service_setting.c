@@ -29,7 +29,7 @@ bool ctl_service_setting(const char *name, char *ret, size_t size)
     char start[64];
     snprintf(start, sizeof start, "OP_CONDUCTOR_%s=", name);
     for (char *const *entry = environ; *entry != NULL; entry++) {
-        if (strncmp(*entry, start, strlen(start)) != 0 || service_variable_is_injected(*entry, environ))
+        if (strncmp(*entry, start, strlen(start)) != 0 || kubernetes_variable_is_injected(*entry, environ))
             continue;
         snprintf(ret, size, "%s", *entry + strlen(start));
         return true;

@@ -20,7 +20,7 @@ static bool is_reached(const struct ctl_request *req, const struct conductor_sta
 {
     const char *leader = s->leader_id, *reason = s->readiness_name;
     const char *node = s->node, *no_leader = conductor_status_explain_no_leader(s);
-    if (!req->is_leading && ready_find_obstacle(reason, no_leader == NULL) == NULL)
+    if (!req->is_leading && ready_find_blocking_reason(reason, no_leader == NULL) == NULL)
         return true;
     if (no_leader != NULL)
         snprintf(ret_why, size, "%s %s", node, no_leader);
@@ -45,7 +45,7 @@ int ctl_wait_ready(const struct ctl_request *req)
 {
     uint64_t begin_ms = clock_mono_ms();
     uint64_t timeout_s = req->timeout != NULL ? strtoull(req->timeout, NULL, 10) : TIMEOUT_DEFAULT_S;
-    char why[256] = "", told[256] = "";
+    char why[256] = "", last_printed[256] = "";
     for (;;) {
         struct conductor_status *status = NULL;
         int code = ctl_ask_status(NULL, req, CALL_TIMEOUT_MS, &status);
@@ -53,7 +53,7 @@ int ctl_wait_ready(const struct ctl_request *req)
             return ctl_ask_status(stderr, req, CALL_TIMEOUT_MS, &status);
         if (code != CTL_OK)
             snprintf(why, sizeof why, "%.200s does not answer",
-                     req->node != NULL ? req->node : SHOWN(SECRET_IN_URL, req->rpc));
+                     req->node != NULL ? req->node : REDACTED(SECRET_IN_URL, req->rpc));
         bool is_done = code == CTL_OK && is_reached(req, status, why, sizeof why);
         if (is_done && req->is_json)
             ctl_print(req, status->json);
@@ -67,10 +67,10 @@ int ctl_wait_ready(const struct ctl_request *req)
             fprintf(stderr, "conductorctl: gave up after %" PRIu64 " s: %s\n", timeout_s, why);
             return code == CTL_UNREACHABLE ? CTL_UNREACHABLE : CTL_UNMET;
         }
-        if (waited_ms > QUIET_MS && strcmp(why, told) != 0) {
+        if (waited_ms > QUIET_MS && strcmp(why, last_printed) != 0) {
             fprintf(stderr, "waiting: %s\n", why);
-            memcpy(told, why, sizeof told);
+            memcpy(last_printed, why, sizeof last_printed);
         }
-        ctl_pause_ms(POLL_PERIOD_MS);
+        ctl_sleep_ms(POLL_PERIOD_MS);
     }
 }

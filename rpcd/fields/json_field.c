@@ -10,7 +10,7 @@ const cJSON *field_get(const cJSON *object, const char *key)
     return cJSON_GetObjectItemCaseSensitive(object, key);
 }
 
-void field_make_plain(char *text, bool has_lines)
+void field_sanitize(char *text, bool has_lines)
 {
     const char *end = text + strlen(text);
     char *to = text;
@@ -28,7 +28,7 @@ static const char *clean(const cJSON *object, const char *key, bool has_lines)
     char *s = cJSON_GetStringValue(field_get(object, key));
     if (s == NULL)
         return "";
-    field_make_plain(s, has_lines);
+    field_sanitize(s, has_lines);
     return s;
 }
 

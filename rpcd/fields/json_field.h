@@ -18,6 +18,6 @@ uint64_t field_number(const cJSON *object, const char *key);
 bool field_is(const cJSON *object, const char *key);
 
 /* Replaces control characters by "?" in place; has_lines: except line breaks. */
-void field_make_plain(char *text, bool has_lines);
+void field_sanitize(char *text, bool has_lines);
 
 #endif

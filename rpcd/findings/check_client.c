@@ -21,7 +21,7 @@ static void check_kind(struct doctor_report *r, const struct conductor_status *s
         doctor_add(r, DOCTOR_WARNING, FINDING_CLIENT_LIMITED,
                    "let the conductor manage it (`op-conductor … -- COMMAND`), so that it is restarted in time",
                    "the client is %s: %s. As a result, %s", client->name, client->caveat,
-                   client_has(s->client.kind, HABIT_GOSSIPS_REFUSED)
+                   client_has(s->client.kind, QUIRK_GOSSIPS_REFUSED)
                        ? "committed blocks can be reorged"
                        : "this node can drop out until you restart the client");
     else
@@ -98,38 +98,38 @@ static void report_too_large(struct doctor_report *r, const struct conductor_sta
                s->client.block.number, s->client.block_bytes);
 }
 
-static void check_trouble(struct doctor_report *r, const struct conductor_status *s)
+static void check_fault(struct doctor_report *r, const struct conductor_status *s)
 {
     const char *restart =
         s->client.is_managed
             ? "the conductor restarts it automatically. If the conductor is paused, run conductorctl node restart"
             : "restart op-node";
-    switch (s->client.trouble) {
-    case TROUBLE_TOO_LARGE:
+    switch (s->client.fault) {
+    case CLIENT_FAULT_TOO_LARGE:
         report_too_large(r, s);
         break;
-    case TROUBLE_WEDGED:
+    case CLIENT_FAULT_WEDGED:
         doctor_add(r, DOCTOR_ERROR, FINDING_CLIENT_STUCK, restart,
                    "op-node keeps retrying a rejected or failing block, and builds no other");
         break;
-    case TROUBLE_STUCK:
+    case CLIENT_FAULT_STUCK:
         doctor_add(r, DOCTOR_ERROR, FINDING_CLIENT_STUCK, restart,
                    "op-node has received the next block, but does not import it");
         break;
-    case TROUBLE_GAP:
+    case CLIENT_FAULT_GAP:
         doctor_add(
             r, DOCTOR_ERROR, FINDING_CLIENT_STUCK,
             "the conductor restarts or resets op-node. If that does not help and the execution client is not syncing, "
             "restart op-node, this once with " CLIENT_SYNC_OWN_HEAD_ARGUMENT ". To avoid this, " SET_ENGINE,
             "the execution client lacks the blocks below op-node's head, and op-node does not forward them");
         break;
-    case TROUBLE_UNAWARE:
+    case CLIENT_FAULT_BLOCK_UNSEEN:
         doctor_add(r, DOCTOR_WARNING, FINDING_BLOCK_TOO_LARGE,
                    s->client.is_managed ? restart : "wait for the next L1 block, then restart op-node",
                    "the execution client has imported the large block %" PRIu64 ", but op-node has not seen it yet",
                    s->client.block.number);
         break;
-    case TROUBLE_NO_HEAD:
+    case CLIENT_FAULT_NO_HEAD:
         doctor_add(r, DOCTOR_ERROR, FINDING_CLIENT_STUCK,
                    "if it runs with --" CLIENT_SYNC_FLAG "=" CLIENT_SYNC_NEEDS_BLOCK
                    ", start it once with " CLIENT_SYNC_OWN_HEAD_ARGUMENT ". Otherwise its log says what it waits for",
@@ -166,9 +166,9 @@ void doctor_check_client(struct doctor_report *r, const struct conductor_status 
     check_kind(r, s);
     check_engine(r, s);
     check_forks(r, s);
-    check_trouble(r, s);
-    if (client_has(s->client.kind, HABIT_RESET_HARMS))
+    check_fault(r, s);
+    if (client_has(s->client.kind, QUIRK_RESET_HARMS))
         check_orphaned_blocks(r, s);
-    if (s->client.trouble == TROUBLE_NONE)
+    if (s->client.fault == CLIENT_FAULT_NONE)
         check_block_size(r, s);
 }

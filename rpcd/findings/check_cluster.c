@@ -159,5 +159,5 @@ void doctor_check_cluster(struct doctor_report *r, const struct conductor_status
     FOR_EACH_MEMBER (m, s)
         check_feature_level(r, s, m);
     doctor_check_members(r, s);
-    doctor_check_standby(r, s);
+    doctor_check_non_voters(r, s);
 }

@@ -54,7 +54,7 @@ static void check_endpoint(struct doctor_report *r, const struct conductor_statu
                    "raise the quota, or set --l1.rpc on that node to another endpoint. The default is the --l1 of its "
                    "managed op-node, which then has the same problem",
                    "the L1 endpoint of %s reports an exceeded rate limit or quota (code %d)", m->id, m->l1.quota_code);
-    else if (m->l1.state == L1_ENDPOINT_SILENT)
+    else if (m->l1.state == L1_ENDPOINT_UNREACHABLE)
         doctor_add(
             r, DOCTOR_WARNING, FINDING_L1_ENDPOINT_FAULTY,
             "check --l1.rpc on that node, its API key and its quota. The default is the --l1 of its managed op-node",
@@ -86,7 +86,7 @@ static void check_attesting_voters(struct doctor_report *r, const struct conduct
             continue;
         if (m->l1.state == L1_ENDPOINT_NONE)
             phrase_list(without_endpoint, sizeof without_endpoint, ", ", m->id);
-        if (m->l1.state != L1_ENDPOINT_ANSWERS && m->readiness == READY_WITNESS) {
+        if (m->l1.state != L1_ENDPOINT_OK && m->readiness == READY_WITNESS) {
             phrase_list(without_view, sizeof without_view, ", ", m->id);
             attesting--;
         }

@@ -31,7 +31,7 @@ static uint64_t l1_time_s(const struct member_status *m)
 
 static void check_l1_heads(struct doctor_report *r, const struct conductor_status *s)
 {
-    const struct member_status *best = &s->nobody;
+    const struct member_status *best = &s->no_member;
     if (s->l1_lag_s > L1_LAG_MAX_S && !expected_stale_heads(s->self))
         doctor_add(r, DOCTOR_WARNING, FINDING_L1_STALE, "check or replace the L1 endpoint of op-node (--l1)",
                    "the newest L1 block that op-node knows is %" PRIu64 " s old", s->l1_lag_s);
@@ -39,7 +39,7 @@ static void check_l1_heads(struct doctor_report *r, const struct conductor_statu
         if (m->is_voter && l1_time_s(m) > l1_time_s(best))
             best = m;
     FOR_EACH_MEMBER (m, s)
-        if (l1_time_s(m) != 0 && l1_time_s(best) > l1_time_s(m) + LIMIT_NOTICE_MS / 1000)
+        if (l1_time_s(m) != 0 && l1_time_s(best) > l1_time_s(m) + LIMIT_L1_NOTICE_MS / 1000)
             doctor_add(r, DOCTOR_WARNING, FINDING_L1_BEHIND,
                        "check or replace the L1 endpoint of that op-node (--l1). Until then, voters with a current L1 "
                        "head are preferred as leaders",

@@ -41,7 +41,7 @@ static void check_clock(struct doctor_report *r, const struct conductor_status *
     const int64_t ahead_ms = member_clock_ahead_ms(s, m);
     const uint64_t skew_ms = (uint64_t)imaxabs(ahead_ms);
     if (skew_ms >= MEMBER_CLOCK_SKEW_MS)
-        doctor_add(r, skew_ms >= LIMIT_CLOCK_MS ? DOCTOR_ERROR : DOCTOR_WARNING, FINDING_CLOCK_SKEW,
+        doctor_add(r, skew_ms >= LIMIT_CLOCK_SKEW_MS ? DOCTOR_ERROR : DOCTOR_WARNING, FINDING_CLOCK_SKEW,
                    "synchronize both clocks with NTP. Health checks compare them with block timestamps, and blocks "
                    "from the future are rejected only while the clocks of a quorum agree",
                    "the clock of %s is %.1f s %s this node's", m->id, (double)skew_ms / 1e3,
@@ -78,7 +78,7 @@ static void check_lag(struct doctor_report *r, const struct conductor_status *s,
     uint64_t highest = 0;
     FOR_EACH_MEMBER (other, s)
         if (other->is_current && other->readiness != READY_OTHER_BRANCH && other->readiness != READY_OTHER_CHAIN)
-            highest = limit_longer(highest, other->unsafe_head.number);
+            highest = max_u64(highest, other->unsafe_head.number);
     if (m->unsafe_head.number + DOCTOR_LAG_BLOCKS >= highest)
         return;
     if (!m->unsafe_head.is_known)
@@ -123,12 +123,12 @@ void doctor_check_members(struct doctor_report *r, const struct conductor_status
 
 void doctor_check_disks(struct doctor_report *r, const struct conductor_status *s)
 {
-    const struct pace pace = {.election_ms = s->election_timeout_ms};
+    const struct base_intervals pace = {.election_ms = s->election_timeout_ms};
     if (pace.election_ms == 0) /* an earlier release, or consensus is down */
         return;
     FOR_EACH_MEMBER (m, s) {
         const uint64_t disk_ms = m->is_self ? s->disk_ms : m->is_current ? m->disk_ms : 0;
-        if (disk_ms > limit_disk_ms(&pace))
+        if (disk_ms > limit_slow_disk_ms(&pace))
             doctor_add(
                 r, DOCTOR_WARNING, FINDING_SLOW_DISK,
                 "put --raft.storage.dir on a dedicated local disk with power-loss protection",

@@ -41,10 +41,10 @@ static const char *const fixes[REASON_COUNT] = {
 
 bool doctor_check_membership(struct doctor_report *r, const struct conductor_status *s)
 {
-    const char *fix = fixes[s->outside_reason];
-    if (s->outside_reason != REASON_NONE)
+    const char *fix = fixes[s->non_member_reason];
+    if (s->non_member_reason != REASON_NONE)
         doctor_add(r, DOCTOR_ERROR, FINDING_NOT_A_MEMBER, fix != NULL ? fix : fixes[REASON_OTHER],
-                   "this node is not a member: %s", s->outside);
+                   "this node is not a member: %s", s->non_member_text);
     else if (s->voters == 0)
         doctor_add(
             r, DOCTOR_ERROR, FINDING_NO_CLUSTER,
@@ -52,5 +52,5 @@ bool doctor_check_membership(struct doctor_report *r, const struct conductor_sta
             ". For a new cluster, start one node with --raft.bootstrap, and run conductorctl bootstrap there. A former "
             "member forms a new cluster only after the file NAME.joined beside its storage directory is deleted",
             "this node is not in a cluster yet");
-    return s->outside_reason == REASON_NONE && s->voters > 0;
+    return s->non_member_reason == REASON_NONE && s->voters > 0;
 }

@@ -163,7 +163,7 @@ static void check_unreadable_commit(struct doctor_report *r, const struct conduc
 /* Covers the readiness reasons that no other check explains. */
 static void check_readiness(struct doctor_report *r, const struct conductor_status *s)
 {
-    if (s->readiness == READY_RIVAL)
+    if (s->readiness == READY_SPLIT_BRAIN)
         doctor_add(r, DOCTOR_ERROR, FINDING_SPLIT_BRAIN,
                    "stop this conductor, move its storage directory away, and start it. Then run conductorctl "
                    "add-voter on any member of the cluster that sequences",
@@ -172,7 +172,7 @@ static void check_readiness(struct doctor_report *r, const struct conductor_stat
         doctor_add(r, DOCTOR_WARNING, FINDING_OP_NODE_LAGGING,
                    "wait until it has caught up. If it does not, check op-node's peers",
                    "op-node's head is too far behind the consensus head");
-    else if (s->readiness == READY_COMPARING)
+    else if (s->readiness == READY_AWAITS_EVIDENCE)
         doctor_add(r, DOCTOR_WARNING, FINDING_AWAITING_REORG_EVIDENCE,
                    "wait a minute. If this persists, compare the L1 endpoints of the op-nodes",
                    "op-node has rewound its unsafe head, and the cluster waits for evidence of an L1 reorg");
@@ -184,8 +184,8 @@ static void check_operator_mode(struct doctor_report *r, const struct conductor_
     if (s->is_stopped)
         doctor_add(r, DOCTOR_ERROR, FINDING_CONDUCTOR_STOPPED, "restart op-conductor",
                    "this conductor was stopped by an operator: it still votes, but does not sequence");
-    else if (s->is_paused && s->halt.kind != HALT_PAUSED && s->outside_reason == REASON_NONE &&
-             s->readiness != READY_RIVAL)
+    else if (s->is_paused && s->halt.kind != HALT_PAUSED && s->non_member_reason == REASON_NONE &&
+             s->readiness != READY_SPLIT_BRAIN)
         doctor_add(r, DOCTOR_WARNING, FINDING_PAUSED,
                    s->halt.kind != HALT_NONE ? "to end only the pause, run conductorctl call conductor_resume. "
                                                "conductorctl resume would also end the halt"

@@ -27,7 +27,7 @@ static void describe_progress(const struct status_recovery *recovery, char *ret,
         snprintf(ret, size, "It is resetting or syncing. %s", eta);
     else
         snprintf(ret, size, "It derives from L1 block %" PRIu64 " of %" PRIu64 ". %s", current,
-                 limit_longer(current, recovery->target_l1), eta);
+                 max_u64(current, recovery->target_l1), eta);
 }
 
 static const char *explain_stuck(const struct status_recovery *recovery)
@@ -86,7 +86,7 @@ static void report_rejected_block(struct doctor_report *r, const struct conducto
 {
     char names[200] = "";
     FOR_EACH_MEMBER (m, s)
-        if (m->readiness == READY_REFUSES)
+        if (m->readiness == READY_REJECTS_BLOCK)
             phrase_list(names, sizeof names, ", ", m->id);
     doctor_add(r, DOCTOR_ERROR, FINDING_BLOCK_REJECTED,
                s->majority_head.is_known

@@ -9,7 +9,7 @@ static bool can_take_over(const struct conductor_status *s, const struct member_
     return m->is_current && !m->is_drained && expected_ready(s, m);
 }
 
-static const struct member_status *find_standby(const struct conductor_status *s, bool may_be_witness)
+static const struct member_status *find_non_voter(const struct conductor_status *s, bool may_be_witness)
 {
     const struct member_status *best = NULL, *witness = NULL;
     FOR_EACH_MEMBER (m, s) {
@@ -25,7 +25,7 @@ static const struct member_status *find_standby(const struct conductor_status *s
 
 /* An unreachable voter is demoted first, because a promotion alone would raise the quorum. A reachable one is demoted
  * last, because its vote still counts. */
-void doctor_check_standby(struct doctor_report *r, const struct conductor_status *s)
+void doctor_check_non_voters(struct doctor_report *r, const struct conductor_status *s)
 {
     const struct member_status *unreachable = NULL, *unready = NULL;
     unsigned ready = 0;
@@ -40,13 +40,13 @@ void doctor_check_standby(struct doctor_report *r, const struct conductor_status
         else if (unready == NULL || unready->is_leader || (unready->readiness == READY_WITNESS && !m->is_leader))
             unready = m;
     }
-    const struct member_status *standby = find_standby(s, ready >= 2);
-    if (standby == NULL || !s->has_leader || s->reachable_voters < s->quorum) /* no change could be committed */
+    const struct member_status *non_voter = find_non_voter(s, ready >= 2);
+    if (non_voter == NULL || !s->has_leader || s->reachable_voters < s->quorum) /* no change could be committed */
         return;
     if (s->voters % 2 == 0) {
-        snprintf(fix, sizeof fix, "run conductorctl add-voter %.128s", standby->id);
+        snprintf(fix, sizeof fix, "run conductorctl add-voter %.128s", non_voter->id);
         doctor_add(r, DOCTOR_WARNING, FINDING_STANDBY_AVAILABLE, fix, "standby %s could become voter number %u",
-                   standby->id, s->voters + 1);
+                   non_voter->id, s->voters + 1);
     } else if (unreachable != NULL) {
         snprintf(fix, sizeof fix,
                  "%srun conductorctl demote %.128s && conductorctl add-voter %.128s. From feature level 5 on, "
@@ -54,14 +54,14 @@ void doctor_check_standby(struct doctor_report *r, const struct conductor_status
                  !s->is_leader ? "if the leader cannot reach that voter either, "
                  : ready > 0   ? "unless that voter returns soon, "
                                : "",
-                 unreachable->id, standby->id);
+                 unreachable->id, non_voter->id);
         doctor_add(r, DOCTOR_WARNING, FINDING_STANDBY_AVAILABLE, fix,
-                   "standby %s could replace the unreachable voter %s", standby->id, unreachable->id);
+                   "standby %s could replace the unreachable voter %s", non_voter->id, unreachable->id);
     } else if (ready < 2 && unready != NULL) {
-        snprintf(fix, sizeof fix, "run conductorctl add-voter %.128s && conductorctl demote %.128s", standby->id,
+        snprintf(fix, sizeof fix, "run conductorctl add-voter %.128s && conductorctl demote %.128s", non_voter->id,
                  unready->id);
         doctor_add(r, DOCTOR_WARNING, FINDING_STANDBY_AVAILABLE, fix,
-                   "standby %s is ready to sequence, and could replace voter %s, which is not", standby->id,
+                   "standby %s is ready to sequence, and could replace voter %s, which is not", non_voter->id,
                    unready->id);
     }
 }

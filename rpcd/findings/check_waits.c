@@ -40,7 +40,7 @@ static const struct remedy {
                            "read op-node's log and conductorctl events, and run conductorctl doctor NAME for the other "
                            "voters: a fault that all share causes no failover. If op-node runs with "
                            "--sequencer.max-safe-lag, give the conductor that flag too, and check op-batcher"},
-    [WAIT_LASTING_FAULT] =
+    [WAIT_FAILOVER_DELAY] =
         {FINDING_WAITING,
          "fix the other findings. If only this node has the fault, it transfers leadership automatically"},
     [WAIT_REASON_COUNT] = {FINDING_WAITING, "use the conductorctl of that node's release, which knows this reason"},
@@ -61,7 +61,7 @@ static void describe_stall(const struct conductor_status *s, char ret[DOCTOR_TEX
         if (!m->is_voter)
             continue;
         phrase_add(ret, DOCTOR_TEXT_SIZE, "%s %s %s", comma, m->id,
-                   m->is_current ? status_name_of(NAMES_OF_ABILITY, m->ability) : "not reporting");
+                   m->is_current ? status_name_of(NAMES_OF_ELIGIBILITY, m->eligibility) : "not reporting");
         comma = ",";
     }
 }
@@ -74,7 +74,7 @@ static void check_wait(struct doctor_report *r, const struct conductor_status *s
         return;
     if (s->wait == WAIT_BETTER_VOTER && expected_no_blocks(s))
         return; /* "halted" or "drained" says why */
-    if (s->wait == WAIT_OTHER_SEQUENCER && s->readiness == READY_RIVAL)
+    if (s->wait == WAIT_OTHER_SEQUENCER && s->readiness == READY_SPLIT_BRAIN)
         return; /* "split_brain" has the steps for a new cluster */
     if (s->wait == WAIT_SAFE_HEAD || s->wait == WAIT_BETTER_VOTER)
         describe_stall(s, facts);

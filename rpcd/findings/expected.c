@@ -31,11 +31,11 @@ bool expected_no_blocks(const struct conductor_status *s)
            (s->halt.kind == HALT_PAUSED && conductor_status_find_sequencer(s) == NULL) || expected_stall_by_drain(s);
 }
 
-/* A leader that has missed its deadline loses ABILITY_FULL, one that gains no ground reports is_behind, and one that
- * waits at --sequencer.max-safe-lag fails HEALTH_SAFE_LAG. */
+/* A leader that has missed its deadline loses ELIGIBILITY_FULL, one that gains no ground reports is_behind, and one
+ * that waits at --sequencer.max-safe-lag fails HEALTH_SAFE_LAG. */
 static bool can_build(const struct member_status *leader)
 {
-    return leader->is_current && leader->ability == ABILITY_FULL && !leader->is_behind &&
+    return leader->is_current && leader->eligibility == ELIGIBILITY_FULL && !leader->is_behind &&
            (leader->readiness == READY_OK || leader->readiness == READY_UNHEALTHY) &&
            (leader->failing & HEALTH_BIT(HEALTH_SAFE_LAG)) == 0;
 }
@@ -45,7 +45,7 @@ static bool can_build(const struct member_status *leader)
 bool expected_block_is_overdue(const struct conductor_status *s)
 {
     const bool is_starting = can_build(s->leader) && !s->leader->is_sequencing && s->leader->timeouts == 0;
-    return !is_starting && s->head_unchanged_ms > limit_longer(LIMIT_TRY_MS, 2 * s->block_time_ms);
+    return !is_starting && s->head_unchanged_ms > max_u64(LIMIT_RECOVERY_MS, 2 * s->block_time_ms);
 }
 
 /* A follower may trail a leader that builds at full speed, but not one that has caught up. */

@@ -79,7 +79,7 @@ void doctor_check_retention(struct doctor_report *r, const struct conductor_stat
 void doctor_check_recovery(struct doctor_report *r, const struct conductor_status *s);
 void doctor_check_publishing(struct doctor_report *r, const struct conductor_status *s);
 void doctor_check_members(struct doctor_report *r, const struct conductor_status *s);
-void doctor_check_standby(struct doctor_report *r, const struct conductor_status *s);
+void doctor_check_non_voters(struct doctor_report *r, const struct conductor_status *s);
 /* Returns whether the node is a member. */
 bool doctor_check_membership(struct doctor_report *r, const struct conductor_status *s);
 

@@ -6,7 +6,7 @@
 #include <ctype.h>
 #include <string.h>
 
-#define SAY(v, ...) phrase_add((v)->text, sizeof(v)->text, __VA_ARGS__)
+#define APPEND(v, ...) phrase_add((v)->text, sizeof(v)->text, __VA_ARGS__)
 
 const char *verdict_level_name(enum verdict_level level)
 {
@@ -14,19 +14,19 @@ const char *verdict_level_name(enum verdict_level level)
     return names[level];
 }
 
-struct member_verdict verdict_of_member(const struct conductor_status *s, const struct member_status *m)
+struct member_state verdict_member_state(const struct conductor_status *s, const struct member_status *m)
 {
     const enum ready_reason own = !m->is_current                              ? READY_UNKNOWN
                                   : m->readiness == READY_OK && m->is_drained ? READY_DRAINED
                                                                               : m->readiness;
     const bool looks_ready = own == READY_OK || own == READY_WITNESS;
     if (!m->is_reachable)
-        return (struct member_verdict){"unreachable", "unreachable", true};
+        return (struct member_state){"unreachable", "unreachable", true};
     if (looks_ready && (s->reachable_voters < s->quorum || (s->is_leader && !s->has_lease && !s->is_transferring)))
-        return (struct member_verdict){"no_quorum", "no quorum", true};
+        return (struct member_state){"no_quorum", "no quorum", true};
     if (looks_ready && !s->has_leader)
-        return (struct member_verdict){"no_leader", "no leader", true};
-    return (struct member_verdict){ready_reason_words(own)->name, ready_reason_words(own)->state, false};
+        return (struct member_state){"no_leader", "no leader", true};
+    return (struct member_state){ready_reason_texts(own)->name, ready_reason_texts(own)->state, false};
 }
 
 /* An override is the operator's answer to an outage, and a stopped node serves nobody, so both go first. */
@@ -39,39 +39,39 @@ static const struct doctor_finding *find_headline(const struct doctor_report *r)
 }
 
 /* Adds the first sentence of the finding. A member's name keeps its case. */
-static void say_finding(const struct conductor_status *s, const struct doctor_finding *f, struct verdict *v)
+static void append_finding(const struct conductor_status *s, const struct doctor_finding *f, struct verdict *v)
 {
     const char *end = strstr(f->text, ". ");
     bool starts_with_name = false;
     FOR_EACH_MEMBER (m, s)
         starts_with_name |= strncmp(f->text, m->id, strlen(m->id)) == 0 && f->text[strlen(m->id)] == ' ';
-    SAY(v, "%.*s.", (int)(end != NULL ? (size_t)(end - f->text) : strlen(f->text)), f->text);
+    APPEND(v, "%.*s.", (int)(end != NULL ? (size_t)(end - f->text) : strlen(f->text)), f->text);
     if (!starts_with_name)
         v->text[0] = (char)toupper((unsigned char)v->text[0]);
 }
 
-static void say_failover_targets(const struct conductor_status *s, struct verdict *v)
+static void append_failover_targets(const struct conductor_status *s, struct verdict *v)
 {
     char others[512] = "";
-    unsigned eligible = 0;
+    unsigned ready = 0;
     FOR_EACH_MEMBER (m, s) {
         if (!m->is_voter || m->is_leader || (m->is_current && m->readiness == READY_WITNESS))
             continue;
-        if (member_is_eligible(m))
-            eligible++;
+        if (member_is_ready(m))
+            ready++;
         else
             phrase_add(others, sizeof others, "%s%s (%s)", others[0] != '\0' ? ", " : "", m->id,
-                       verdict_of_member(s, m).text);
+                       verdict_member_state(s, m).text);
     }
     if (s->voters == 1)
-        SAY(v, "; it is the only voter.");
-    else if (eligible == 0)
-        SAY(v, ", but no other node could take over: %s.",
-            others[0] != '\0' ? others : "the other voters are witnesses");
+        APPEND(v, "; it is the only voter.");
+    else if (ready == 0)
+        APPEND(v, ", but no other node could take over: %s.",
+               others[0] != '\0' ? others : "the other voters are witnesses");
     else
-        SAY(v, "; %u other%s could take over%s%s.", eligible, eligible == 1 ? "" : "s",
-            others[0] != '\0' ? ", but not " : "", others);
-    if (eligible == 0 || others[0] != '\0')
+        APPEND(v, "; %u other%s could take over%s%s.", ready, ready == 1 ? "" : "s",
+               others[0] != '\0' ? ", but not " : "", others);
+    if (ready == 0 || others[0] != '\0')
         v->level = VERDICT_WARN;
 }
 
@@ -81,21 +81,21 @@ void verdict_summarize(const struct conductor_status *s, const struct doctor_rep
     *ret = (struct verdict){.level = VERDICT_WARN};
     if (headline != NULL) {
         ret->level = headline->is_outage ? VERDICT_BAD : VERDICT_WARN;
-        say_finding(s, headline, ret);
+        append_finding(s, headline, ret);
     } else if (s->is_transferring) {
-        SAY(ret, "A leadership transfer is in progress.");
+        APPEND(ret, "A leadership transfer is in progress.");
     } else if (s->halt.kind == HALT_ORDERED) {
-        SAY(ret, "The chain is halted. %s leads, and waits for an operator to end the halt.", s->leader_id);
+        APPEND(ret, "The chain is halted. %s leads, and waits for an operator to end the halt.", s->leader_id);
     } else if (s->halt.kind == HALT_PAUSED && !s->leader->is_sequencing) {
-        SAY(ret, "The chain is halted. %s leads, but all conductors are paused.", s->leader_id);
+        APPEND(ret, "The chain is halted. %s leads, but all conductors are paused.", s->leader_id);
     } else if (s->is_leader && s->wait != WAIT_NONE) { /* only its own conductor knows what a leader waits for */
-        SAY(ret, "%s leads, and waits for %s.", s->leader_id, s->wait_text);
+        APPEND(ret, "%s leads, and waits for %s.", s->leader_id, s->wait_text);
     } else if (!s->leader->is_sequencing) {
-        SAY(ret, "%s leads, but its sequencer is not running (%s).", s->leader_id,
-            s->leader->exists ? verdict_of_member(s, s->leader).text : "not a member");
+        APPEND(ret, "%s leads, but its sequencer is not running (%s).", s->leader_id,
+               s->leader->exists ? verdict_member_state(s, s->leader).text : "not a member");
     } else {
         ret->level = doctor_worst(r) == DOCTOR_OK ? VERDICT_GOOD : VERDICT_WARN;
-        SAY(ret, "%s leads and sequences", s->leader_id);
-        say_failover_targets(s, ret);
+        APPEND(ret, "%s leads and sequences", s->leader_id);
+        append_failover_targets(s, ret);
     }
 }

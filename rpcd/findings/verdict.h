@@ -22,10 +22,10 @@ const char *verdict_level_name(enum verdict_level level);
 
 /* A member's readiness reason, or what overrules it: "unreachable", "no_quorum" or "no_leader". A member reports only
  * on its own op-node, so it calls itself ready even in a cluster that cannot commit. */
-struct member_verdict {
+struct member_state {
     const char *code, *text;
     bool is_overruled;
 };
-struct member_verdict verdict_of_member(const struct conductor_status *s, const struct member_status *m);
+struct member_state verdict_member_state(const struct conductor_status *s, const struct member_status *m);
 
 #endif

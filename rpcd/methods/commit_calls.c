@@ -25,8 +25,8 @@
 /* Some clients repeat a refused commit without a pause. If it comes back sooner than op-node would send it, it waits.
  */
 #define REPEAT_SOON_NS UINT64_C(25000000)
-#define REPEAT_PAUSE_NS UINT64_C(250000000)
-#define REPEATS_FREE 8
+#define REPEAT_DELAY_NS UINT64_C(250000000)
+#define REPEATS_BEFORE_DELAY 8
 #define MS UINT64_C(1000000)
 /* The parent beacon block root, which precedes the payload in an SSZ envelope. */
 #define SSZ_ENVELOPE_ROOT_BYTES 32
@@ -151,7 +151,7 @@ static bool is_caller_gone(const struct commit *c)
 
 /* ---- sending ---- */
 
-enum commit_verdict commit_judge(const struct page_consensus *consensus, bool has_channel, const char *self_id)
+enum commit_action commit_choose_action(const struct page_consensus *consensus, bool has_channel, const char *self_id)
 {
     if (consensus == NULL)
         return COMMIT_HOLD;
@@ -199,8 +199,8 @@ static void step(struct commit *c, uint64_t now_ns)
     if (now_ns < c->retry_ns)
         return;
     bool is_fresh = status_read_leadership(&cs->app->status, &consensus);
-    switch (commit_judge(is_fresh ? &consensus : NULL, channels_have_consensus(cs->app->channels),
-                         cs->app->config.common.server_id)) {
+    switch (commit_choose_action(is_fresh ? &consensus : NULL, channels_have_consensus(cs->app->channels),
+                                 cs->app->config.common.server_id)) {
     case COMMIT_REFUSE_OTHER:
         finish(c, OC_ENOTLEADER, err_text(c->last_rc == OC_ELOST ? OC_ELOST : OC_ENOTLEADER));
         return;
@@ -260,7 +260,7 @@ static void on_timer(uv_timer_t *timer)
 }
 
 /* Whether another try may succeed while the caller waits, for example after an election. */
-static bool is_worth_holding(int rc)
+static bool is_retryable(int rc)
 {
     return rc == OC_ECLOSED || rc == OC_ETRANSFER || rc == OC_ENOTLEADER || rc == OC_ELOST || rc == OC_EFULL ||
            rc == OC_ENOTYET;
@@ -278,7 +278,7 @@ static void on_result(void *ctx, int rc, const void *body, int *fd)
     result.text[sizeof result.text - 1] = '\0';
     if (rc == 0 && result.rc == 0)
         metrics_count_commit_stages(cs->app->metrics, &result.stamps, c->sent_ns, now_ns);
-    if (!is_answered(c) && is_worth_holding(result.rc) && now_ns < c->deadline_ns) {
+    if (!is_answered(c) && is_retryable(result.rc) && now_ns < c->deadline_ns) {
         c->is_sent = false;
         cs->held_count++;
         c->last_rc = result.rc == OC_ECLOSED ? 0 : result.rc;
@@ -335,9 +335,9 @@ static void start(struct commit *c)
     metrics_count_commit_parsed(cs->app->metrics, c->stamps.parsed - c->stamps.body_complete);
     bool is_repeat =
         block_id_equal(&c->record.block, &cs->refused) && c->stamps.first_byte < cs->refused_ns + REPEAT_SOON_NS;
-    cs->repeats = is_repeat ? cs->repeats + (cs->repeats < REPEATS_FREE) : 0;
-    if (cs->repeats == REPEATS_FREE)
-        c->retry_ns = limit_shorter(c->stamps.parsed + REPEAT_PAUSE_NS, c->hold_until_ns);
+    cs->repeats = is_repeat ? cs->repeats + (cs->repeats < REPEATS_BEFORE_DELAY) : 0;
+    if (cs->repeats == REPEATS_BEFORE_DELAY)
+        c->retry_ns = min_u64(c->stamps.parsed + REPEAT_DELAY_NS, c->hold_until_ns);
     step(c, clock_mono_ns());
     set_timer(cs);
 }
@@ -352,11 +352,11 @@ struct json_commit {
     char text[512];
 };
 
-static void take_decoded(struct json_commit *j)
+static void handle_decoded(struct json_commit *j)
 {
     struct rpc_call *call = j->call;
     if (j->rc == OC_ESYNTAX && j->is_guess) {
-        rpc_serve_without_shortcut(call);
+        rpc_serve_with_full_parse(call);
         return;
     }
     struct commit *c =
@@ -380,8 +380,8 @@ static void decode_in_thread(void *ctx)
 static void on_decoded_in_thread(void *ctx)
 {
     struct json_commit *j = ctx;
-    commit_body_settle(&j->record, j->payload.len, &j->call->app->commits->memfd_bytes);
-    take_decoded(j);
+    commit_body_trim_reservation(&j->record, j->payload.len, &j->call->app->commits->memfd_bytes);
+    handle_decoded(j);
     free(j);
 }
 
@@ -398,7 +398,7 @@ static void read_call(struct rpc_call *call, struct json_span payload, bool is_g
                                 j.text, sizeof j.text);
     if (for_thread == NULL || j.rc != 0) {
         free(for_thread);
-        take_decoded(&j);
+        handle_decoded(&j);
         return;
     }
     *for_thread = j;
@@ -406,7 +406,7 @@ static void read_call(struct rpc_call *call, struct json_span payload, bool is_g
                       for_thread);
 }
 
-void commit_try(struct rpc_call *call, struct json_span payload)
+void commit_try_fast_path(struct rpc_call *call, struct json_span payload)
 {
     read_call(call, payload, true);
 }

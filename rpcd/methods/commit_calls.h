@@ -17,7 +17,7 @@ struct commits *commits_new(struct rpcd *app);
 
 /* Serves conductor_commitUnsafePayload when the end of the payload was only guessed (jsonrpc_peek_commit). If
  * the payload is malformed, the call is parsed again as a whole. */
-void commit_try(struct rpc_call *call, struct json_span payload);
+void commit_try_fast_path(struct rpc_call *call, struct json_span payload);
 /* Serves POST /commit-unsafe-payload, whose body is an SSZ envelope. */
 void commit_binary(struct rpcd *app, struct http_request *req);
 /* Counts and logs a commit that fails because of its encoding or size. Does not answer it. req may be NULL. */
@@ -30,9 +30,9 @@ uint32_t commits_held_count(const struct commits *cs);
 uint32_t commits_sent_count(const struct commits *cs);
 
 /* COMMIT_REFUSE_OTHER: another node leads. */
-enum commit_verdict { COMMIT_SEND, COMMIT_HOLD, COMMIT_REFUSE_OTHER, COMMIT_REFUSE_STOPPED };
+enum commit_action { COMMIT_SEND, COMMIT_HOLD, COMMIT_REFUSE_OTHER, COMMIT_REFUSE_STOPPED };
 /* Decides what to do with a commit now. Pure. consensus: as read by status_read_leadership, NULL if the page is stale.
  * has_channel: whether consensus is connected. */
-enum commit_verdict commit_judge(const struct page_consensus *consensus, bool has_channel, const char *self_id);
+enum commit_action commit_choose_action(const struct page_consensus *consensus, bool has_channel, const char *self_id);
 
 #endif

@@ -44,7 +44,7 @@ static void report_request(const struct rpc_call *call, int rc, const char *text
              call->msg.params.len < sizeof note.params ? (int)call->msg.params.len : (int)sizeof note.params - 1,
              call->msg.params.at);
     snprintf(note.text, sizeof note.text, "%s", text);
-    channels_tell_supervisor(call->app->channels, MSG_NOTE, &note);
+    channels_notify_supervisor(call->app->channels, MSG_NOTE, &note);
 }
 
 static void on_answer(void *ctx, int rc, const void *body, int *fd)
@@ -74,17 +74,17 @@ void change_member(struct rpc_call *call)
     memset(&op, 0, sizeof op);
     const enum member_verb verb = verbs[call->msg.method->id];
     op.verb = (uint32_t)verb;
-    if (!rpc_take_string(call, 0, op.id, sizeof op.id))
+    if (!rpc_arg_string(call, 0, op.id, sizeof op.id))
         return;
     if ((verb == MEMBER_ADD_VOTER || verb == MEMBER_ADD_NONVOTER) &&
-        !rpc_take_string(call, next++, op.addr, sizeof op.addr))
+        !rpc_arg_string(call, next++, op.addr, sizeof op.addr))
         return;
     if (strchr(op.addr, '@') != NULL) { /* before the events get it, with its password */
         rpc_reply_error(call, JSONRPC_INVALID_PARAMS, "invalid argument 1: want HOST:PORT of consensus, not a URL");
         return;
     }
-    (void)rpc_take_u64(call, next, &op.version); /* null leaves 0 */
-    op.is_forced = rpc_take_flag(call, next + 1);
+    (void)rpc_arg_u64(call, next, &op.version); /* null leaves 0 */
+    op.is_forced = rpc_arg_flag(call, next + 1);
     op.deadline_mono_ns = clock_mono_ns() + (MEMBER_TIMEOUT_MS - MARGIN_MS) * UINT64_C(1000000);
     ask_consensus(call, MSG_MEMBER_OP, &op, MEMBER_TIMEOUT_MS, on_answer);
 }
@@ -93,13 +93,13 @@ void adopt_head(struct rpc_call *call)
 {
     struct msg_adopt_head adopt;
     memset(&adopt, 0, sizeof adopt);
-    if (!rpc_take_u64(call, 0, &adopt.head.number)) {
+    if (!rpc_arg_u64(call, 0, &adopt.head.number)) {
         rpc_reply_error(call, JSONRPC_INVALID_PARAMS, "invalid argument 0: want a block number");
         return;
     }
-    if (!rpc_take_hash(call, 1, adopt.head.hash))
+    if (!rpc_arg_hash(call, 1, adopt.head.hash))
         return;
-    adopt.is_forced = rpc_take_flag(call, 2);
+    adopt.is_forced = rpc_arg_flag(call, 2);
     adopt.deadline_mono_ns = clock_mono_ns() + (HEAD_TIMEOUT_MS - MARGIN_MS) * UINT64_C(1000000);
     ask_consensus(call, MSG_ADOPT_HEAD, &adopt, HEAD_TIMEOUT_MS, on_answer);
 }
@@ -133,15 +133,15 @@ void answer_discard_cost(struct rpc_call *call)
 {
     struct msg_cost req = {.operation = DISCARD_LOG_TAIL};
     char command[32];
-    if (!rpc_take_string(call, 0, command, sizeof command))
+    if (!rpc_arg_string(call, 0, command, sizeof command))
         return;
-    if (strcmp(command, "adopt-head") == 0 && rpc_take_u64(call, 2, &req.head.number)) {
+    if (strcmp(command, "adopt-head") == 0 && rpc_arg_u64(call, 2, &req.head.number)) {
         req.operation = DISCARD_ADOPT_HEAD;
-        if (!rpc_take_hash(call, 1, req.head.hash))
+        if (!rpc_arg_hash(call, 1, req.head.hash))
             return;
     } else if ((strcmp(command, "remove") == 0 || strcmp(command, "demote") == 0) && call->args.count == 2) {
         req.operation = DISCARD_MEMBER;
-        if (!rpc_take_string(call, 1, req.member, sizeof req.member))
+        if (!rpc_arg_string(call, 1, req.member, sizeof req.member))
             return;
     } else if (strcmp(command, "accept-loss") != 0) {
         rpc_reply_error(call, JSONRPC_INVALID_PARAMS,

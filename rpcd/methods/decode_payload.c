@@ -40,7 +40,7 @@ static void copy_block_id(struct commit_record *ret, const uint8_t *record)
     memcpy(ret->block.hash, header.block_hash, HASH_SIZE);
 }
 
-static int check_memfd_room(uint64_t memfd_bytes, size_t bound, char *text, size_t text_size)
+static int check_memfd_limit(uint64_t memfd_bytes, size_t bound, char *text, size_t text_size)
 {
     if (memfd_bytes + bound <= COMMIT_MEMFD_MAX_BYTES)
         return 0;
@@ -88,16 +88,16 @@ int commit_body_read(struct commit_record *ret, const void *data, size_t len, bo
     size_t bound = is_ssz ? PAYLOAD_RECORD_HEADER_BYTES + len : payload_json_record_bound(len);
     /* The record of a large JSON body, which is mostly hex, nearly always fits into a little more than half of its
      * length. Reserve no more, to avoid memfds: they are slower, as each new page costs a page fault. */
-    size_t room = is_ssz || len < LARGE_JSON_BYTES ? bound : len / 2 + len / 16;
-    uint8_t *dst = ring_reserve(ring, room, &ret->offset);
-    int64_t n = dst != NULL ? parse(data, len, is_ssz, dst, room, text, text_size) : 0;
-    if (n == OC_ERANGE && room < bound) { /* unknown fields, for example, keep their length */
+    size_t reserved = is_ssz || len < LARGE_JSON_BYTES ? bound : len / 2 + len / 16;
+    uint8_t *dst = ring_reserve(ring, reserved, &ret->offset);
+    int64_t n = dst != NULL ? parse(data, len, is_ssz, dst, reserved, text, text_size) : 0;
+    if (n == OC_ERANGE && reserved < bound) { /* unknown fields, for example, keep their length */
         ring_release(ring, ret->offset);
         dst = ring_reserve(ring, bound, &ret->offset);
         n = dst != NULL ? parse(data, len, is_ssz, dst, bound, text, text_size) : 0;
     }
     if (dst == NULL) {
-        int rc = check_memfd_room(*memfd_bytes, bound, text, text_size);
+        int rc = check_memfd_limit(*memfd_bytes, bound, text, text_size);
         if (rc == 0)
             rc = read_to_memfd(ret, data, len, bound, is_ssz, text, text_size);
         *memfd_bytes += ret->len;
@@ -116,7 +116,7 @@ int commit_body_read(struct commit_record *ret, const void *data, size_t len, bo
 
 int commit_body_reserve(size_t len, uint64_t *memfd_bytes, char *text, size_t text_size)
 {
-    const int rc = check_memfd_room(*memfd_bytes, payload_json_record_bound(len), text, text_size);
+    const int rc = check_memfd_limit(*memfd_bytes, payload_json_record_bound(len), text, text_size);
     if (rc == 0)
         *memfd_bytes += payload_json_record_bound(len);
     return rc;
@@ -127,7 +127,7 @@ int commit_body_read_reserved(struct commit_record *ret, const void *data, size_
     return read_to_memfd(ret, data, len, payload_json_record_bound(len), false, text, text_size);
 }
 
-void commit_body_settle(const struct commit_record *record, size_t len, uint64_t *memfd_bytes)
+void commit_body_trim_reservation(const struct commit_record *record, size_t len, uint64_t *memfd_bytes)
 {
     *memfd_bytes -= payload_json_record_bound(len) - record->len;
 }

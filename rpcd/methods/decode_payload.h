@@ -29,7 +29,7 @@ int commit_body_read(struct commit_record *ret, const void *data, size_t len, bo
 /* The same for JSON in three steps. Only the second is slow. It touches nothing shared, so it may run in a thread. */
 int commit_body_reserve(size_t len, uint64_t *memfd_bytes, char *text, size_t text_size);
 int commit_body_read_reserved(struct commit_record *ret, const void *data, size_t len, char *text, size_t text_size);
-void commit_body_settle(const struct commit_record *record, size_t len, uint64_t *memfd_bytes);
+void commit_body_trim_reservation(const struct commit_record *record, size_t len, uint64_t *memfd_bytes);
 
 void commit_body_release(struct commit_record *record, struct ring *ring, uint64_t *memfd_bytes);
 

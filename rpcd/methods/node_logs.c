@@ -72,9 +72,9 @@ void answer_node_logs(struct rpc_call *call)
                          "conductorctl on that machine, without --rpc");
         return;
     }
-    ask.is_newest = !rpc_take_u64(call, 0, &ask.after);
+    ask.is_newest = !rpc_arg_u64(call, 0, &ask.after);
     uint64_t limit = ask.is_newest != 0 ? LINES_DEFAULT : UINT32_MAX;
-    (void)rpc_take_u64(call, 1, &limit);
+    (void)rpc_arg_u64(call, 1, &limit);
     ask.line_limit = limit < UINT32_MAX ? (uint32_t)limit : UINT32_MAX;
     int rc = channels_request(call->app->channels, ROLE_SUPERVISOR, MSG_NODE_LOG, &ask, -1,
                               clock_mono_ns() + TIMEOUT_NS, on_answer, call);

@@ -18,7 +18,7 @@
 
 #define UNREADABLE "gave an answer that cannot be read"
 
-struct passing {
+struct forwarding {
     struct rpc_call *call;
     char member[SERVER_ID_SIZE];
     bool is_command;
@@ -29,7 +29,7 @@ struct passing {
     int rc;                         /* of reading the answer */
 };
 
-static void passing_free(struct passing *p)
+static void forwarding_free(struct forwarding *p)
 {
     fd_close(&p->fd);
     free(p->request.at);
@@ -37,14 +37,14 @@ static void passing_free(struct passing *p)
     free(p);
 }
 
-static void refuse(struct passing *p, int code, enum reason_code reason, const char *text)
+static void refuse(struct forwarding *p, int code, enum reason_code reason, const char *text)
 {
     rpc_reply_reason(p->call, code, reason, text);
-    passing_free(p);
+    forwarding_free(p);
 }
 
 /* REASON_UNCONFIRMED: the member may have received the call. That matters only for a command. */
-static void reply_not_reached(struct passing *p, const char *why, enum reason_code reason)
+static void reply_not_reached(struct forwarding *p, const char *why, enum reason_code reason)
 {
     char text[2 * TEXT_SIZE];
     if (reason == REASON_UNCONFIRMED && !p->is_command)
@@ -59,7 +59,7 @@ static void reply_not_reached(struct passing *p, const char *why, enum reason_co
 /* May run in a thread. */
 static void read_answer(void *ctx)
 {
-    struct passing *p = ctx;
+    struct forwarding *p = ctx;
     p->rc = p->fd >= 0 ? fd_pread_all(p->fd, p->answer->data, p->answer->len, 0) : 0;
     if (p->rc == 0)
         p->rc = jsonrpc_parse_answer(p->answer->data, p->answer->len, &p->result, &p->error);
@@ -69,7 +69,7 @@ static void read_answer(void *ctx)
 
 static void reply(void *ctx)
 {
-    struct passing *p = ctx;
+    struct forwarding *p = ctx;
     if (p->rc != 0) {
         reply_not_reached(p, UNREADABLE, REASON_UNCONFIRMED);
         return;
@@ -78,13 +78,13 @@ static void reply(void *ctx)
         rpc_reply_error_json(p->call, p->error.at, p->error.len);
     else
         rpc_reply_buffer(p->call, p->answer, p->result);
-    passing_free(p);
+    forwarding_free(p);
 }
 
 /* Takes over `answer`, which is the text itself, or the room for the text in p->fd. NULL: there is no answer. */
-static void take_answer(void *ctx, char *answer, size_t len)
+static void handle_answer(void *ctx, char *answer, size_t len)
 {
-    struct passing *p = ctx;
+    struct forwarding *p = ctx;
     struct rpcd *app = p->call->app;
     if (answer == NULL) {
         reply_not_reached(p, UNREADABLE, REASON_UNCONFIRMED);
@@ -109,13 +109,13 @@ static void on_result(void *ctx, int rc, const void *body, int *fd)
                                   "runs an earlier release, which takes no calls from other members: ask it directly"},
         [CALL_BUSY] = {REASON_UNREACHABLE, "has too many calls under way: try again"},
         [CALL_NO_RPCD] = {REASON_UNREACHABLE, "is restarting its rpcd: try again"},
-        [CALL_SILENT] = {REASON_UNREACHABLE, "does not answer, so the call was not sent"},
+        [CALL_UNREACHABLE] = {REASON_UNREACHABLE, "does not answer, so the call was not sent"},
         [CALL_LOST] = {REASON_UNCONFIRMED, "stopped answering during the call"},
     };
-    struct passing *p = ctx;
+    struct forwarding *p = ctx;
     const struct msg_call_result *result = body;
     uint64_t bytes = 0;
-    p->call->app->passing_count--;
+    p->call->app->forwarded_in_flight--;
     if (rc < 0) {
         reply_not_reached(p,
                           rc == OC_ECLOSED ? "was cut off, because consensus on this node is restarting"
@@ -129,36 +129,36 @@ static void on_result(void *ctx, int rc, const void *body, int *fd)
         *fd = -1;
         bool is_usable = p->fd >= 0 && fd_check_sealed(p->fd, F_SEAL_SHRINK | F_SEAL_WRITE, &bytes) == 0 && bytes > 0 &&
                          bytes <= CALL_ANSWER_MAX_BYTES;
-        take_answer(p, is_usable ? malloc(bytes) : NULL, bytes);
+        handle_answer(p, is_usable ? malloc(bytes) : NULL, bytes);
     }
 }
 
 /* ---- the request ---- */
 
-static void pass_on(struct passing *p)
+static void forward(struct forwarding *p)
 {
     static const char TOO_LONG[] = "invalid argument 2: too long to be passed on: ask that member directly";
     struct rpcd *app = p->call->app;
     const struct caller *caller = rpc_call_caller(p->call);
     struct msg_call msg = {.len = 0};
-    struct passed_call passed = {.access = caller->access,
-                                 .wall_ms = clock_wall_ms(),
-                                 .number = clock_mono_ns(),
-                                 .call = {p->request.at, p->request.len}};
-    if (caller->is_local_only) {
+    struct forwarded_call forwarded = {.access = caller->access,
+                                       .wall_ms = clock_wall_ms(),
+                                       .nonce = clock_mono_ns(),
+                                       .call = {p->request.at, p->request.len}};
+    if (caller->is_managed_node) {
         refuse(p, JSONRPC_SERVER, REASON_FORBIDDEN,
                "the token of a managed op-node is good on its own node only: run conductorctl token");
         return;
     }
-    if (app->passing_count >= (p->is_command ? CALLS_IN_FLIGHT_MAX : READS_IN_FLIGHT_MAX)) {
+    if (app->forwarded_in_flight >= (p->is_command ? CALLS_IN_FLIGHT_MAX : READS_IN_FLIGHT_MAX)) {
         reply_not_reached(p, "was not asked, because this node has too many calls under way: try again",
                           REASON_UNREACHABLE);
         return;
     }
-    memcpy(passed.to, p->member, sizeof passed.to);
-    memcpy(passed.who, p->call->who, sizeof passed.who);
+    memcpy(forwarded.to, p->member, sizeof forwarded.to);
+    memcpy(forwarded.who, p->call->who, sizeof forwarded.who);
     memcpy(msg.member, p->member, sizeof msg.member);
-    const int len = passed_call_write(&passed, &caller->keys, msg.request);
+    const int len = forwarded_call_encode(&forwarded, &caller->keys, msg.request);
     if (len < 0) {
         refuse(p, JSONRPC_INVALID_PARAMS, REASON_NONE, TOO_LONG);
         return;
@@ -167,7 +167,7 @@ static void pass_on(struct passing *p)
     const int rc = channels_request(app->channels, ROLE_CONSENSUS, MSG_CALL, &msg, -1,
                                     clock_mono_ns() + TIMEOUT_MS * MS_NS, on_result, p);
     if (rc == 0)
-        app->passing_count++;
+        app->forwarded_in_flight++;
     else
         reply_not_reached(p, "was not asked, because consensus on this node is restarting or busy: try again",
                           REASON_UNREACHABLE);
@@ -182,17 +182,17 @@ static bool check_method(struct rpc_call *call, const char *name, const struct m
                           CALL_REQUEST_MAX_BYTES);
     else if (m == NULL)
         jsonrpc_set_error(&e, JSONRPC_METHOD_NOT_FOUND, "the method %s does not exist/is not available", name);
-    else if (rpc_is_passable(m, &e) && rpc_call_may_use(call, m->id, &e))
+    else if (rpc_is_forwardable(m, &e) && rpc_call_may_use(call, m->id, &e))
         return true;
     rpc_reply_failure(call, &e);
     return false;
 }
 
 /* Replaces "" by the leader's name. Returns false if it has answered the call with an error. */
-static bool take_member(struct rpc_call *call, char ret[SERVER_ID_SIZE])
+static bool read_member_name(struct rpc_call *call, char ret[SERVER_ID_SIZE])
 {
     struct page_consensus consensus;
-    if (!rpc_take_string(call, 0, ret, SERVER_ID_SIZE))
+    if (!rpc_arg_string(call, 0, ret, SERVER_ID_SIZE))
         return false;
     if (ret[0] != '\0')
         return true;
@@ -207,17 +207,17 @@ static bool take_member(struct rpc_call *call, char ret[SERVER_ID_SIZE])
 void run_on_member(struct rpc_call *call)
 {
     char member[SERVER_ID_SIZE] = "", name[JSONRPC_METHOD_NAME_MAX];
-    if (!rpc_take_string(call, 1, name, sizeof name))
+    if (!rpc_arg_string(call, 1, name, sizeof name))
         return;
     const struct method *m = method_find(name);
-    if (!check_method(call, name, m) || !take_member(call, member))
+    if (!check_method(call, name, m) || !read_member_name(call, member))
         return;
-    struct passing *p = malloc(sizeof *p);
+    struct forwarding *p = malloc(sizeof *p);
     if (p == NULL) {
         rpc_reply_error(call, JSONRPC_SERVER, "out of memory");
         return;
     }
-    *p = (struct passing){.call = call, .is_command = m->access != ACCESS_READ, .fd = -1};
+    *p = (struct forwarding){.call = call, .is_command = m->access != ACCESS_READ, .fd = -1};
     memcpy(p->member, member, sizeof member);
     const struct json_span params = call->args.count > 2 ? call->args.value[2] : (struct json_span){"[]", 2};
     text_put(&p->request, "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"%s\",\"params\":", m->name);
@@ -226,8 +226,8 @@ void run_on_member(struct rpc_call *call)
     if (p->request.failed)
         refuse(p, JSONRPC_SERVER, REASON_OTHER, "out of memory");
     else if (strcmp(member, call->app->config.common.server_id) == 0)
-        rpc_serve_passed(&call->app->rpc, (struct json_span){p->request.at, p->request.len},
-                         rpc_call_caller(call)->access, call->who, take_answer, p);
+        rpc_serve_forwarded(&call->app->rpc, (struct json_span){p->request.at, p->request.len},
+                            rpc_call_caller(call)->access, call->who, handle_answer, p);
     else
-        pass_on(p);
+        forward(p);
 }

@@ -36,19 +36,19 @@ static void on_answer(void *ctx, int rc, const void *body, int *fd)
     rpc_reply_outcome(ctx, result.rc, result.text);
 }
 
-void give_order(struct rpc_call *call)
+void submit_order(struct rpc_call *call)
 {
-    static const enum order_verb verbs[METHOD_COUNT] = {[METHOD_HALT] = VERB_HALT,
-                                                        [METHOD_END_HALT] = VERB_END_HALT,
-                                                        [METHOD_DRAIN] = VERB_DRAIN,
-                                                        [METHOD_UNDRAIN] = VERB_UNDRAIN};
+    static const enum order_verb verbs[METHOD_COUNT] = {[METHOD_HALT] = ORDER_VERB_HALT,
+                                                        [METHOD_END_HALT] = ORDER_VERB_END_HALT,
+                                                        [METHOD_DRAIN] = ORDER_VERB_DRAIN,
+                                                        [METHOD_UNDRAIN] = ORDER_VERB_UNDRAIN};
     const uint64_t deadline_ns = clock_mono_ns() + TIMEOUT_NS;
     struct msg_order m = {.order.verb = verbs[call->msg.method->id],
-                          .is_forced = rpc_take_flag(call, 1),
+                          .is_forced = rpc_arg_flag(call, 1),
                           .deadline_mono_ns = deadline_ns - MARGIN_NS};
     char text[TEXT_MAX_BYTES] = "";
     if (call->args.count > 0 &&
-        !rpc_take_string(call, 0, text, m.order.verb == VERB_HALT ? sizeof text : SERVER_ID_SIZE))
+        !rpc_arg_string(call, 0, text, m.order.verb == ORDER_VERB_HALT ? sizeof text : SERVER_ID_SIZE))
         return;
     for (char *at = text; (at = strchr(at, '\n')) != NULL;)
         *at = ' ';

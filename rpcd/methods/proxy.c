@@ -62,8 +62,8 @@ static bool is_tag(struct json_span value)
     return false;
 }
 
-/* Must be called before is_leader_missing, as in the Go op-conductor. If an argument is invalid, answers the call and
- * returns false. */
+/* Must be called before must_refuse_as_non_leader, as in the Go op-conductor. If an argument is invalid, answers the
+ * call and returns false. */
 static bool check_args(struct rpc_call *call)
 {
     const struct json_span *args = call->args.value;
@@ -91,7 +91,7 @@ static bool check_args(struct rpc_call *call)
 }
 
 /* Only the leader forwards methods that read: clients use them to find the active sequencer. */
-static bool is_leader_missing(const struct rpc_call *call)
+static bool must_refuse_as_non_leader(const struct rpc_call *call)
 {
     return call->msg.method->access == ACCESS_READ && !status_answers_leader(&call->app->status);
 }
@@ -120,7 +120,7 @@ static void reply_answer(void *ctx)
                         a->status / 100 == 2 ? "answer is not JSON-RPC" : "from the upstream");
     else if (a->error.len > 0)
         rpc_reply_error_json(a->call, a->error.at, a->error.len);
-    else if (is_leader_missing(a->call)) /* leadership was lost in the meantime */
+    else if (must_refuse_as_non_leader(a->call)) /* leadership was lost in the meantime */
         rpc_reply_error(a->call, JSONRPC_SERVER, "%s", not_leader);
     else
         rpc_reply_buffer(a->call, a->body, a->result);
@@ -153,7 +153,7 @@ static void forward(struct rpc_call *call, const char *url)
     size_t len = 0;
     if (!check_args(call))
         return;
-    if (is_leader_missing(call)) {
+    if (must_refuse_as_non_leader(call)) {
         rpc_reply_error(call, JSONRPC_SERVER, "%s", not_leader);
         return;
     }

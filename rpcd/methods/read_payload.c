@@ -214,9 +214,9 @@ void answer_latest_payload(struct rpc_call *call)
 void answer_discarded_payload(struct rpc_call *call)
 {
     struct msg_payload_get get = {.is_discarded = 1};
-    if (!rpc_take_u64(call, 0, &get.block.number))
+    if (!rpc_arg_u64(call, 0, &get.block.number))
         rpc_reply_error(call, JSONRPC_INVALID_PARAMS, "invalid argument 0: want a block number");
-    else if (call->args.count < 2 || call->args.value[1].at[0] != '"' || rpc_take_hash(call, 1, get.block.hash))
+    else if (call->args.count < 2 || call->args.value[1].at[0] != '"' || rpc_arg_hash(call, 1, get.block.hash))
         add_reader(call, &get);
 }
 

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 
 /* Such a client waits without a limit, and the supervisor may hang. */
-#define END_TIMEOUT_MS UINT64_C(3600000)
+#define KILL_TIMEOUT_MS UINT64_C(3600000)
 /* A client that is only busy for longer than this is killed needlessly, which is the safe mistake. */
 #define PROBE_TIMEOUT_MS 500
 
@@ -25,7 +25,7 @@ static void release(struct held_refusal *r)
     free(r);
 }
 
-static void on_ended(void *ctx, int rc, const void *body, int *fd)
+static void on_killed(void *ctx, int rc, const void *body, int *fd)
 {
     (void)rc;
     (void)body;
@@ -33,10 +33,10 @@ static void on_ended(void *ctx, int rc, const void *body, int *fd)
     release(ctx);
 }
 
-static void end_node(struct held_refusal *r)
+static void kill_node(struct held_refusal *r)
 {
     if (channels_request(r->call->app->channels, ROLE_SUPERVISOR, MSG_END_NODE, &(struct msg_empty){0}, -1,
-                         clock_mono_ns() + END_TIMEOUT_MS * MS_NS, on_ended, r) != 0)
+                         clock_mono_ns() + KILL_TIMEOUT_MS * MS_NS, on_killed, r) != 0)
         release(r);
 }
 
@@ -55,7 +55,7 @@ static void on_probe(void *ctx, struct outbound_reply *result)
     if (has_answered || !is_caller_waiting(r->call))
         release(r);
     else
-        end_node(r);
+        kill_node(r);
 }
 
 /* kona-node commits and serves admin calls in the same task (see "commit hangs" in tests/contract). If it answers one
@@ -82,9 +82,9 @@ static bool must_hold(struct rpc_call *call, int rc)
     if (rc == OC_EGAP || !is_caller_waiting(call))
         return false;
     /* The client sends a malformed payload only after an unknown fork. Anyone else's must not get it killed. */
-    if (rc == OC_ESYNTAX && !rpc_call_caller(call)->is_local_only)
+    if (rc == OC_ESYNTAX && !rpc_call_caller(call)->is_managed_node)
         return false;
-    return !status_read_supervisor(&call->app->status, &supervisor) || supervisor.ends_refused != 0;
+    return !status_read_supervisor(&call->app->status, &supervisor) || supervisor.kills_node_on_refusal != 0;
 }
 
 void refuse_commit(struct rpc_call *call, int rc, const char *prefix, const char *text)
@@ -98,7 +98,7 @@ void refuse_commit(struct rpc_call *call, int rc, const char *prefix, const char
     r->call = call;
     r->code = code;
     snprintf(r->text, sizeof r->text, "%s%s", prefix, text);
-    const bool has_own_token = rpc_call_caller(call)->is_local_only;
+    const bool has_own_token = rpc_call_caller(call)->is_managed_node;
     if (has_own_token || !probe_node(r))
-        end_node(r);
+        kill_node(r);
 }

@@ -68,12 +68,12 @@ static void serve(void *ctx)
     struct served *s = ctx;
     struct rpcd *app = s->app;
     const struct call_keys *keys = &app->credentials.keys;
-    struct passed_call p;
+    struct forwarded_call p;
     char who[WHO_SIZE];
     const char *problem =
-        passed_call_read(s->msg.request, s->msg.len, keys, app->config.common.server_id, clock_wall_ms(), &p);
+        forwarded_call_decode(s->msg.request, s->msg.len, keys, app->config.common.server_id, clock_wall_ms(), &p);
     if (problem == NULL && is_command(p.call) &&
-        !passed_call_is_new(&app->passed_history, s->msg.request, s->msg.len, keys))
+        !forwarded_call_is_new(&app->forwarded_history, s->msg.request, s->msg.len, keys))
         problem = "has got this very call before";
     if (problem != NULL) {
         refusals_add(&app->refusals, REFUSED_TOKEN, s->msg.member, problem, clock_mono_ms());
@@ -81,10 +81,10 @@ static void serve(void *ctx)
         return;
     }
     caller_describe_via(p.who, s->msg.member, who);
-    rpc_serve_passed(&app->rpc, p.call, p.access, who, on_done, s);
+    rpc_serve_forwarded(&app->rpc, p.call, p.access, who, on_done, s);
 }
 
-int serve_member_call(struct rpcd *app, const struct chan_msg *msg)
+int serve_forwarded_call(struct rpcd *app, const struct chan_msg *msg)
 {
     const struct msg_call *call = msg->body;
     if (memchr(call->member, '\0', sizeof call->member) == NULL || call->len > sizeof call->request)

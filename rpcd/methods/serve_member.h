@@ -7,6 +7,6 @@
 struct rpcd;
 
 /* Handles SERVE. Returns 0 or OC_EPROTO. */
-int serve_member_call(struct rpcd *app, const struct chan_msg *msg);
+int serve_forwarded_call(struct rpcd *app, const struct chan_msg *msg);
 
 #endif

@@ -51,7 +51,7 @@ void answer_healthy(struct rpc_call *call)
     struct page_supervisor s;
     struct page_consensus consensus;
     (void)status_read_supervisor(&call->app->status, &s);
-    bool is_outside = status_read_consensus(&call->app->status, &consensus) && consensus.outside[0] != '\0';
+    bool is_outside = status_read_consensus(&call->app->status, &consensus) && consensus.non_member_text[0] != '\0';
     rpc_reply_bool(call, s.healthy != 0 && !is_outside);
 }
 
@@ -76,8 +76,8 @@ void answer_events(struct rpc_call *call)
     const struct status *s = &call->app->status;
     struct text json = {0};
     uint64_t since = 0, limit = EVENTS_DEFAULT;
-    bool has_since = rpc_take_u64(call, 0, &since);
-    if (rpc_take_u64(call, 1, &limit) && (limit == 0 || limit > EVENTS_MAX)) {
+    bool has_since = rpc_arg_u64(call, 0, &since);
+    if (rpc_arg_u64(call, 1, &limit) && (limit == 0 || limit > EVENTS_MAX)) {
         rpc_reply_error(call, JSONRPC_INVALID_PARAMS, "invalid argument 1: want a limit from 1 to %d", EVENTS_MAX);
         return;
     }

@@ -50,10 +50,10 @@ void ask_supervisor(struct rpc_call *call)
     admin.verb = (uint32_t)row->verb;
     memcpy(admin.who, call->who, sizeof admin.who);
     /* Some clients call conductor_overrideLeader without parameters, and mean true. */
-    admin.flag = call->args.count > 0 ? rpc_take_flag(call, 0) : row->verb == ADMIN_OVERRIDE;
-    if (call->args.count > 0 && row->verb != ADMIN_OVERRIDE && !rpc_take_string(call, 0, admin.id, sizeof admin.id))
+    admin.flag = call->args.count > 0 ? rpc_arg_flag(call, 0) : row->verb == ADMIN_OVERRIDE;
+    if (call->args.count > 0 && row->verb != ADMIN_OVERRIDE && !rpc_arg_string(call, 0, admin.id, sizeof admin.id))
         return;
-    if (call->args.count > 1 && !rpc_take_string(call, 1, admin.addr, sizeof admin.addr))
+    if (call->args.count > 1 && !rpc_arg_string(call, 1, admin.addr, sizeof admin.addr))
         return;
     uint64_t deadline_ns = clock_mono_ns() + row->timeout_ms * UINT64_C(1000000);
     const int rc =

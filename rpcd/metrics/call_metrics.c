@@ -19,7 +19,7 @@ enum { CODE_COUNT = sizeof codes / sizeof codes[0] };
 enum stage {
     STAGE_BODY,
     STAGE_PARSE,
-    STAGE_HAND_OVER,
+    STAGE_TO_CONSENSUS,
     STAGE_PROPOSE,
     STAGE_QUORUM,
     STAGE_APPLY,
@@ -103,8 +103,8 @@ void metrics_count_commit_stages(struct metrics *m, const struct commit_stamps *
         histogram_add(&m->commit_store, &buckets_of_disk_writes, seconds(s->leader_durable - s->proposed));
     add_stage(m, STAGE_BODY, s->first_byte, s->body_complete);
     add_stage(m, STAGE_PARSE, s->body_complete, s->parsed);
-    add_stage(m, STAGE_HAND_OVER, sent_ns, s->taken);
-    add_stage(m, STAGE_PROPOSE, s->taken, s->proposed);
+    add_stage(m, STAGE_TO_CONSENSUS, sent_ns, s->copied);
+    add_stage(m, STAGE_PROPOSE, s->copied, s->proposed);
     add_stage(m, STAGE_QUORUM, s->proposed, s->quorum);
     add_stage(m, STAGE_APPLY, s->quorum, s->applied);
     add_stage(m, STAGE_ANSWER, s->applied, now_ns);

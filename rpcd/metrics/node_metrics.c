@@ -98,8 +98,8 @@ static void put_supervisor(struct text *out, const struct page_supervisor *p)
              "Leadership transfers that the conductor initiated automatically.", p->transfers_ok_total,
              p->transfers_failed_total);
     put_pair(out, "op_conductor_requested_transfers_total",
-             "Leadership transfers requested by an operator, or caused by a stop.", p->asked_transfers_ok_total,
-             p->asked_transfers_failed_total);
+             "Leadership transfers requested by an operator, or caused by a stop.", p->requested_transfers_ok_total,
+             p->requested_transfers_failed_total);
     put_counter(out, "op_conductor_failovers_total", "Unplanned changes of leader. Each is counted by one member.",
                 p->failovers_total);
     put_pair(out, "op_conductor_sequencer_starts_count",
@@ -123,13 +123,13 @@ static void put_supervisor(struct text *out, const struct page_supervisor *p)
     metrics_put_head(out, "op_conductor_waits_for", "gauge",
                      "1 for the condition that this node is waiting for, or for the reason nothing.");
     for (uint64_t reason = 0; reason < WAIT_REASON_COUNT; reason++)
-        text_put(out, "op_conductor_waits_for{reason=\"%s\"} %d\n", wait_reason_words(reason)->name,
+        text_put(out, "op_conductor_waits_for{reason=\"%s\"} %d\n", wait_reason_texts(reason)->name,
                  reason == p->wait_reason);
     put_value(
         out, "op_conductor_last_handover_seconds", "gauge",
         "Time from gaining leadership to starting the sequencer when this node last took over; 0 if it never has.",
-        (double)p->last_handover_us / 1e6);
-    put_page_histogram(out, &p->handovers, "op_conductor_handover_duration_seconds",
+        (double)p->last_takeover_us / 1e6);
+    put_page_histogram(out, &p->takeovers, "op_conductor_handover_duration_seconds",
                        "Time from gaining leadership to starting the sequencer.");
     put_page_histogram(out, &p->loop_times, "op_conductor_loop_execution_time",
                        "Duration of a control loop iteration in seconds, including the wait for events.");
@@ -183,7 +183,7 @@ static void put_children(const struct status *status, struct text *out, const st
     }
 }
 
-static void put_dials(struct text *out, const struct page_relay *r)
+static void put_connection_attempts(struct text *out, const struct page_relay *r)
 {
     static const char name[] = "op_conductor_rollup_boost_connection_attempts_count";
     metrics_put_head(out, name, "counter", "Attempts to connect to the source of the flashblocks.");
@@ -200,7 +200,7 @@ static void put_flashblocks(const struct status *status, struct text *out, const
 {
     struct page_relay r;
     status_read_relay(status, p, &r);
-    put_dials(out, &r);
+    put_connection_attempts(out, &r);
     metrics_put_gauge(out, "op_conductor_websocket_clients_connected", "Connected flashblocks clients.",
                       r.client_count);
     put_counter(out, "op_conductor_flashblocks_forwarded_total", "Flashblocks that this node forwarded as leader.",
@@ -273,54 +273,54 @@ static void put_raft(struct text *out, const struct page_consensus *p)
 static void put_chain(struct text *out, const struct page_consensus *p)
 {
     metrics_put_gauge(out, "op_conductor_kept_blocks", "Payloads that this node retains for replay to op-node.",
-                      p->kept_count);
-    metrics_put_gauge(out, "op_conductor_kept_bytes", "Total size of the retained payloads.", p->kept_bytes);
+                      p->retained_count);
+    metrics_put_gauge(out, "op_conductor_kept_bytes", "Total size of the retained payloads.", p->retained_bytes);
     metrics_put_gauge(out, "op_conductor_kept_limit_bytes",
-                      "Retention cap: --raft.keep-bytes, or less if disk space is low.", p->kept_limit_bytes);
+                      "Retention cap: --raft.keep-bytes, or less if disk space is low.", p->retained_limit_bytes);
     metrics_put_gauge(out, "op_conductor_kept_capped",
                       "1 while payloads that are not yet safe have been evicted because of the retention cap.",
-                      p->kept_is_capped != 0);
+                      p->retained_is_capped != 0);
     metrics_put_gauge(out, "op_conductor_unproven_reorg",
                       "1 while the chain is stalled because no quorum can confirm an L1 reorg.",
                       p->recovery.state == RECOVERY_UNPROVEN);
     put_counter(out, "op_conductor_kept_damaged_total",
-                "Retained payloads or files that were found damaged or missing.", p->kept_damaged_total);
+                "Retained payloads or files that were found damaged or missing.", p->retained_damaged_total);
     metrics_put_gauge(out, "op_conductor_safe_mark_number", "Highest block that a quorum has reported as safe.",
                       p->marks.safe);
     put_counter(out, "op_conductor_state_mismatches_total",
                 "Log entries that were invalid, or left the replicated state inconsistent.", p->mismatches_total);
 }
 
-static const struct page_server nobody = {.suffrage = SUFFRAGE_NONVOTER, .record_age_ms = UINT64_MAX};
+static const struct page_server no_member = {.suffrage = SUFFRAGE_NONVOTER, .report_age_ms = UINT64_MAX};
 
 static const struct page_server *find_member(const struct page_consensus *p, const char *id)
 {
     for (const struct page_server *s = p->servers; s < p->servers + p->server_count; s++)
         if (strcmp(s->id, id) == 0)
             return s;
-    return &nobody;
+    return &no_member;
 }
 
-/* Returns `nobody` unless that member's status report is recent. */
+/* Returns `no_member` unless that member's status report is recent. */
 static const struct page_server *find_reporting(const struct page_consensus *p, const char *id)
 {
     const struct page_server *s = find_member(p, id);
-    return s->record_age_ms <= LIMIT_CONTACT_MS ? s : &nobody;
+    return s->report_age_ms <= LIMIT_UNREACHABLE_MS ? s : &no_member;
 }
 
 static void put_role(struct text *out, const struct page_consensus *p, const struct page_supervisor *supervisor,
                      const char *own_id)
 {
     const struct page_server *self = find_member(p, own_id), *leader = find_reporting(p, p->leader_id);
-    const bool is_following = leader != &nobody && leader != self;
+    const bool is_following = leader != &no_member && leader != self;
     metrics_put_gauge(out, "op_conductor_ready", "1 while this node is a voter that is ready to sequence.",
                       supervisor->ready_reason == READY_OK && self->suffrage == SUFFRAGE_VOTER);
     metrics_put_gauge(out, "op_conductor_following",
                       "1 while this node follows a leader and receives its status reports.", is_following);
     metrics_put_gauge(out, "op_conductor_following_sequencer", "1 while this node follows a leader that is sequencing.",
-                      is_following && leader->record.sequencing != 0);
+                      is_following && leader->report.sequencing != 0);
     metrics_put_gauge(out, "op_conductor_removed", "1 while this node knows that it was removed from the cluster.",
-                      p->outside_reason == REASON_REMOVED);
+                      p->non_member_reason == REASON_REMOVED);
 }
 
 static void put_orders(struct text *out, const struct page_consensus *p, const char *own_id)
@@ -338,12 +338,12 @@ static void put_orders(struct text *out, const struct page_consensus *p, const c
 static void put_l1_endpoint(struct text *out, const struct page_consensus *p, const char *own_id)
 {
     const struct page_server *self = find_member(p, own_id);
-    const bool is_known = self->record_age_ms != UINT64_MAX;
+    const bool is_known = self->report_age_ms != UINT64_MAX;
     const struct endpoint_lag lag = heads_endpoint_lag(p, self);
     metrics_put_head(out, "op_conductor_l1_endpoint", "gauge", "1 for the state of this node's L1 endpoint.");
     for (uint64_t state = 0; state < L1_ENDPOINT_COUNT; state++)
         text_put(out, "op_conductor_l1_endpoint{state=\"%s\"} %d\n", status_name_of(NAMES_OF_ENDPOINT, state),
-                 is_known && self->record.facts.endpoint_state == state);
+                 is_known && self->report.facts.endpoint_state == state);
     metrics_put_gauge(out, "op_conductor_l1_endpoint_lag_blocks",
                       "Blocks by which --l1.rpc is behind the newest L1 block that any member knows.", lag.blocks);
     metrics_put_gauge(out, "op_conductor_l1_endpoint_lag_seconds",
@@ -354,7 +354,7 @@ static void put_failover(struct text *out, const struct page_consensus *p, const
                          const char *own_id)
 {
     const struct page_server *self = find_reporting(p, own_id), *leader = find_reporting(p, p->leader_id);
-    const bool is_sequencing = leader->record.sequencing != 0;
+    const bool is_sequencing = leader->report.sequencing != 0;
     put_value(out, "op_conductor_progress_deadline_seconds", "gauge",
               "Time that a leader currently has to commit its next block.",
               (double)supervisor->progress_deadline_ms / 1e3);
@@ -368,10 +368,10 @@ static void put_failover(struct text *out, const struct page_consensus *p, const
                       self != leader && heads_gossip(p, self) == GOSSIP_MISSING);
     metrics_put_gauge(out, "op_conductor_publishing_suspected",
                       "1 while this node is suspected of not publishing its blocks as leader.",
-                      self->record.failover.suspected_term != 0);
+                      self->report.failover.suspected_term != 0);
     metrics_put_gauge(out, "op_conductor_empty_blocks",
                       "Consecutive empty blocks of the leader, if its transaction pool has grown meanwhile.",
-                      is_sequencing ? leader->record.failover.empty_blocks : 0);
+                      is_sequencing ? leader->report.failover.empty_blocks : 0);
     put_counter(out, "op_conductor_replayed_blocks_total",
                 "Blocks that this node replayed to its op-node as a follower.", supervisor->replayed_blocks_total);
     put_counter(out, "op_conductor_future_blocks_rejected_total",

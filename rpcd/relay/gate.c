@@ -8,12 +8,12 @@ static void enter(struct gate *g, enum gate_state state, uint64_t now_ms)
 
 void gate_on_term(struct gate *g, uint64_t term, uint64_t now_ms)
 {
-    const bool was_held_up = now_ms - g->drained_ms >= GATE_HELD_UP_MS;
+    const bool was_suspended = now_ms - g->drained_ms >= GATE_SUSPENDED_MS;
     if (term == g->term)
         return;
     g->term = term;
     g->changes++;
-    enter(g, term == 0 ? GATE_CLOSED : was_held_up ? GATE_BEHIND : GATE_OPEN, now_ms);
+    enter(g, term == 0 ? GATE_CLOSED : was_suspended ? GATE_BEHIND : GATE_OPEN, now_ms);
 }
 
 void gate_on_drained(struct gate *g, uint64_t now_ms)

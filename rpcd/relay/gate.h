@@ -10,7 +10,7 @@
 #include <stdint.h>
 
 /* The relay was held up if it has not seen its socket empty for this long. It looks every PAGE_BEAT_MS. */
-#define GATE_HELD_UP_MS 200
+#define GATE_SUSPENDED_MS 200
 /* It discards no longer than this, even if the source never pauses. */
 #define GATE_CATCH_UP_MAX_MS 1000
 

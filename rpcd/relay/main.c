@@ -26,7 +26,7 @@ struct process {
     struct relay relay;
 };
 
-static int take_listener(struct process *p, struct chan_msg *msg)
+static int add_listener(struct process *p, struct chan_msg *msg)
 {
     struct msg_listener listener;
     const int fd = msg->fd;
@@ -53,7 +53,7 @@ static int on_supervisor_message(void *ctx, struct chan_msg *msg)
         p->relay.status.is_consensus_down = true;
         return 0;
     case MSG_LISTENER:
-        return take_listener(p, msg);
+        return add_listener(p, msg);
     case MSG_DRAIN:
         websocket_server_stop(p->relay.server);
         return 0;

@@ -112,7 +112,7 @@ int relay_start(struct relay *r, uv_loop_t *loop, const struct config_relay *con
     r->server = websocket_server_new(loop, &server);
     if (r->server == NULL)
         return -ENOMEM;
-    hide_value(SECRET_IN_URL, config->source_url, r->page.source, sizeof r->page.source);
+    redact_value(SECRET_IN_URL, config->source_url, r->page.source, sizeof r->page.source);
     snprintf(r->page.source_error, sizeof r->page.source_error, "still connecting");
     r->page.last_message_ms = clock_mono_ms();
     return subscription_start(&r->source, loop, &source);

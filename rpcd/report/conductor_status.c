@@ -28,10 +28,10 @@ const struct member_status *member_find(const struct conductor_status *s, const 
     FOR_EACH_MEMBER (m, s)
         if (strcmp(m->id, id) == 0)
             return m;
-    return &s->nobody;
+    return &s->no_member;
 }
 
-bool member_is_eligible(const struct member_status *m)
+bool member_is_ready(const struct member_status *m)
 {
     return m->is_voter && m->is_current && !m->is_drained && m->readiness == READY_OK;
 }
@@ -49,7 +49,7 @@ void member_describe_absence(const struct member_status *m, char ret[MEMBER_ABSE
         snprintf(ret, MEMBER_ABSENCE_SIZE, "not reporting its status");
     else if (m->contact_age_ms == STATUS_NEVER)
         snprintf(ret, MEMBER_ABSENCE_SIZE, "unreachable (never seen)");
-    else if (m->contact_age_ms > LIMIT_CONTACT_MS)
+    else if (m->contact_age_ms > LIMIT_UNREACHABLE_MS)
         snprintf(ret, MEMBER_ABSENCE_SIZE, "unreachable for %" PRIu64 " s", m->contact_age_ms / 1000);
     else
         snprintf(ret, MEMBER_ABSENCE_SIZE, "unreachable (not connected)");

@@ -48,7 +48,7 @@ struct member_status {
     bool is_sequencing, is_behind, is_suspected;
     enum gossip_state gossip;
     enum ready_reason readiness;
-    enum ability ability;
+    enum eligibility eligibility;
     uint32_t failing; /* HEALTH_BIT of each failing check */
     const char *readiness_name, *op_node_id;
     uint64_t failures, priority, disk_ms, l1_timestamp, timeouts, empty_blocks;
@@ -117,7 +117,7 @@ struct conductor_status {
     uint64_t safe_lag_s, safe_interval_s, l1_lag_s, block_time_ms;
     struct {
         enum client_kind kind; /* CLIENT_AUTO: a witness, an earlier release, or op-node has never answered */
-        enum client_trouble trouble;
+        enum client_fault fault;
         enum engine_state engine;
         bool is_managed, has_engine;
         uint64_t gas_limit, block_bytes;
@@ -131,11 +131,11 @@ struct conductor_status {
 
     /* Raft. */
     bool is_consensus_down, has_leader, is_leader, has_lease, is_transferring;
-    enum reason_code outside_reason; /* REASON_NONE: it is a member */
-    const char *role_name, *leader_id, *leader_addr, *cluster_id, *outside;
+    enum reason_code non_member_reason; /* REASON_NONE: it is a member */
+    const char *role_name, *leader_id, *leader_addr, *cluster_id, *non_member_text;
     uint64_t term, lost_index, membership_version, level, highest_level, election_timeout_ms, disk_ms;
     unsigned member_count, voters, reachable_voters, quorum;
-    struct member_status members[CLUSTER_SERVERS_MAX], nobody;
+    struct member_status members[CLUSTER_SERVERS_MAX], no_member;
     const struct member_status *self, *leader; /* never NULL: see member_find */
 
     /* The replicated state. */
@@ -182,10 +182,10 @@ const struct member_status *member_find(const struct conductor_status *s, const 
 /* The one definition of "reachable" for everything that operators see. */
 static inline bool member_counts_as_reachable(bool is_connected, uint64_t contact_age_ms)
 {
-    return is_connected && contact_age_ms <= LIMIT_CONTACT_MS;
+    return is_connected && contact_age_ms <= LIMIT_UNREACHABLE_MS;
 }
 /* Whether it is a voter that could take over now. */
-bool member_is_eligible(const struct member_status *m);
+bool member_is_ready(const struct member_status *m);
 /* "voter", "standby" or "joining". */
 const char *member_suffrage(const struct member_status *m);
 /* For a member that is not current: "unreachable for 9 s", "not reporting its status", … */

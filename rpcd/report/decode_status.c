@@ -75,9 +75,9 @@ static enum reason_code membership_reason(const char *name, const char *sentence
 
 /* ---- members ---- */
 
-static void decode_fitness(struct conductor_status *s, const cJSON *json, struct member_status *m)
+static void decode_rank_inputs(struct conductor_status *s, const cJSON *json, struct member_status *m)
 {
-    m->ability = status_value_of(NAMES_OF_ABILITY, text(s, json, "ability"), ABILITY_UNTOLD);
+    m->eligibility = status_value_of(NAMES_OF_ELIGIBILITY, text(s, json, "ability"), ELIGIBILITY_UNREPORTED);
     m->failures = number(s, json, "failures");
     m->is_behind = flag(s, json, "is_behind");
     m->l1_timestamp = number(s, json, "l1_timestamp");
@@ -99,7 +99,7 @@ static void decode_report(struct conductor_status *s, const cJSON *json, struct 
     const cJSON *l1 = m->is_self || m->level >= LEVEL_WITH_L1_ENDPOINT ? object(s, json, "l1_endpoint") : NULL;
     const uint64_t age_ms = number(s, json, "age_ms"), wall_ms = number(s, json, "wall_ms");
     m->has_report = json != NULL;
-    m->is_current = m->is_reachable && m->has_report && age_ms <= LIMIT_CONTACT_MS;
+    m->is_current = m->is_reachable && m->has_report && age_ms <= LIMIT_UNREACHABLE_MS;
     m->clock_ms = m->is_current && wall_ms != 0 && wall_ms < INT64_MAX / 2 ? wall_ms + age_ms : 0;
     m->readiness_name = text(s, json, "ready_reason");
     m->readiness = status_value_of(NAMES_OF_READINESS, m->readiness_name, READY_UNKNOWN);
@@ -116,7 +116,7 @@ static void decode_report(struct conductor_status *s, const cJSON *json, struct 
     const cJSON *quota_code = get(s, l1, "quota_code", cJSON_Number);
     m->l1.quota_code = quota_code != NULL ? quota_code->valueint : 0;
     m->l1.head = block(s, l1, "head");
-    decode_fitness(s, object(s, json, "fitness"), m);
+    decode_rank_inputs(s, object(s, json, "fitness"), m);
     decode_failover(s, object(s, json, "failover"), m);
 }
 
@@ -152,7 +152,7 @@ static void decode_members(struct conductor_status *s, const cJSON *json)
         s->voters += m->is_voter;
         s->reachable_voters += m->is_voter && m->is_reachable;
     }
-    decode_member(s, NULL, &s->nobody);
+    decode_member(s, NULL, &s->no_member);
     s->quorum = s->voters / 2 + 1;
     s->self = member_find(s, s->node);
     s->leader = member_find(s, s->leader_id);
@@ -233,7 +233,7 @@ static void decode_op_node(struct conductor_status *s, const cJSON *json)
     s->l1_lag_s = number(s, json, "l1_lag_s");
     s->block_time_ms = number(s, json, "block_time_ms");
     s->client.kind = kind < CLIENT_KIND_COUNT ? kind : CLIENT_UNKNOWN;
-    s->client.trouble = status_value_of(NAMES_OF_TROUBLE, text(s, client, "trouble"), TROUBLE_NONE);
+    s->client.fault = status_value_of(NAMES_OF_CLIENT_FAULT, text(s, client, "trouble"), CLIENT_FAULT_NONE);
     s->client.is_managed = flag(s, client, "managed");
     s->client.has_engine = flag(s, client, "has_engine");
     s->client.engine = status_value_of(NAMES_OF_ENGINE, text(s, client, "engine"), ENGINE_UNCHECKED);
@@ -265,13 +265,13 @@ static void decode_raft(struct conductor_status *s, const cJSON *json)
     s->highest_level = number(s, json, "highest_level");
     s->election_timeout_ms = number(s, json, "election_timeout_ms");
     s->disk_ms = number(s, json, "disk_ms");
-    s->outside = text(s, json, "outside");
-    s->outside_reason = membership_reason(text(s, json, "outside_reason"), s->outside);
+    s->non_member_text = text(s, json, "outside");
+    s->non_member_reason = membership_reason(text(s, json, "outside_reason"), s->non_member_text);
 }
 
 static void decode_state(struct conductor_status *s, const cJSON *json)
 {
-    const cJSON *halt = object(s, json, "halt"), *kept = object(s, json, "kept");
+    const cJSON *halt = object(s, json, "halt"), *retained = object(s, json, "kept");
     s->halt.kind = halt == NULL ? HALT_NONE : strcmp(text(s, halt, "kind"), "paused") == 0 ? HALT_PAUSED : HALT_ORDERED;
     s->halt.wall_ms = number(s, halt, "wall_ms");
     s->halt.reason = text(s, halt, "reason");
@@ -289,12 +289,12 @@ static void decode_state(struct conductor_status *s, const cJSON *json)
     s->unreadable_commit.from = text(s, unreadable, "from");
     s->unreadable_commit.reason = text(s, unreadable, "reason");
     s->last_commit_us = number(s, json, "last_commit_us");
-    s->retained.is_reported = kept != NULL;
-    s->retained.is_capped = flag(s, kept, "capped");
-    s->retained.blocks = number(s, kept, "blocks");
-    s->retained.bytes = number(s, kept, "bytes");
-    s->retained.limit_bytes = number(s, kept, "limit_bytes");
-    s->retained.damaged = number(s, kept, "damaged");
+    s->retained.is_reported = retained != NULL;
+    s->retained.is_capped = flag(s, retained, "capped");
+    s->retained.blocks = number(s, retained, "blocks");
+    s->retained.bytes = number(s, retained, "bytes");
+    s->retained.limit_bytes = number(s, retained, "limit_bytes");
+    s->retained.damaged = number(s, retained, "damaged");
     for (const cJSON *at = first(s, json, "discarded"); at != NULL && s->discarded_count < QUARANTINES_MAX;
          at = at->next)
         s->discarded[s->discarded_count++] =

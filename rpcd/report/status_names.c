@@ -33,15 +33,19 @@ static const char *const health_checks[] = {
     [HEALTH_WEDGED] = "wedged",
     [HEALTH_NODE_HANGS] = "node_hangs",
 };
-static const char *const abilities[] = {
-    [ABILITY_NONE] = "none",       [ABILITY_TRIED] = "tried", [ABILITY_MAYBE] = "maybe",
-    [ABILITY_DOUBTED] = "doubted", [ABILITY_SHAKY] = "shaky", [ABILITY_FULL] = "full",
+static const char *const eligibilities[] = {
+    [ELIGIBILITY_NONE] = "none",      [ELIGIBILITY_HELD_DOWN] = "tried",
+    [ELIGIBILITY_MAYBE] = "maybe",    [ELIGIBILITY_RECENTLY_FAILED] = "doubted",
+    [ELIGIBILITY_DEGRADED] = "shaky", [ELIGIBILITY_FULL] = "full",
 };
-static const char *const troubles[] = {
-    [TROUBLE_NONE] = "",           [TROUBLE_WEDGED] = "wedged",
-    [TROUBLE_NO_HEAD] = "no_head", [TROUBLE_TOO_LARGE] = "too_large",
-    [TROUBLE_UNAWARE] = "unaware", [TROUBLE_STUCK] = "stuck",
-    [TROUBLE_GAP] = "gap",
+static const char *const client_faults[] = {
+    [CLIENT_FAULT_NONE] = "",
+    [CLIENT_FAULT_WEDGED] = "wedged",
+    [CLIENT_FAULT_NO_HEAD] = "no_head",
+    [CLIENT_FAULT_TOO_LARGE] = "too_large",
+    [CLIENT_FAULT_BLOCK_UNSEEN] = "unaware",
+    [CLIENT_FAULT_STUCK] = "stuck",
+    [CLIENT_FAULT_GAP] = "gap",
 };
 static const char *const engine_states[] = {[ENGINE_UNCHECKED] = "",
                                             [ENGINE_OK] = "ok",
@@ -49,9 +53,9 @@ static const char *const engine_states[] = {[ENGINE_UNCHECKED] = "",
                                             [ENGINE_UNAUTHORIZED] = "unauthorized",
                                             [ENGINE_WRONG_API] = "wrong_api"};
 static const char *const endpoint_states[] = {[L1_ENDPOINT_NONE] = "none",
-                                              [L1_ENDPOINT_SILENT] = "silent",
+                                              [L1_ENDPOINT_UNREACHABLE] = "silent",
                                               [L1_ENDPOINT_OTHER_CHAIN] = "other_chain",
-                                              [L1_ENDPOINT_ANSWERS] = "answers"};
+                                              [L1_ENDPOINT_OK] = "answers"};
 static const char *const recovery_states[] = {[RECOVERY_CATCHING_UP] = "catching_up",
                                               [RECOVERY_STUCK] = "stuck",
                                               [RECOVERY_LOST] = "lost",
@@ -68,17 +72,17 @@ static const char *find_name(enum status_enum type, uint64_t value)
     case NAMES_OF_ROLE:
         return PICK(roles, value);
     case NAMES_OF_READINESS:
-        return value < READY_REASON_COUNT ? ready_reason_words((uint32_t)value)->name : NULL;
+        return value < READY_REASON_COUNT ? ready_reason_texts((uint32_t)value)->name : NULL;
     case NAMES_OF_WAIT:
-        return value < WAIT_REASON_COUNT ? wait_reason_words(value)->name : NULL;
+        return value < WAIT_REASON_COUNT ? wait_reason_texts(value)->name : NULL;
     case NAMES_OF_HEALTH:
         return PICK(health_checks, value);
-    case NAMES_OF_ABILITY:
-        return PICK(abilities, value);
+    case NAMES_OF_ELIGIBILITY:
+        return PICK(eligibilities, value);
     case NAMES_OF_ENDPOINT:
         return PICK(endpoint_states, value);
-    case NAMES_OF_TROUBLE:
-        return PICK(troubles, value);
+    case NAMES_OF_CLIENT_FAULT:
+        return PICK(client_faults, value);
     case NAMES_OF_ENGINE:
         return PICK(engine_states, value);
     case NAMES_OF_RECOVERY:

@@ -5,17 +5,17 @@
 #include <stdint.h>
 
 enum status_enum {
-    NAMES_OF_ROLE,      /* enum raft_role */
-    NAMES_OF_READINESS, /* enum ready_reason */
-    NAMES_OF_WAIT,      /* enum wait_reason */
-    NAMES_OF_HEALTH,    /* enum health_reason */
-    NAMES_OF_ABILITY,   /* enum ability */
-    NAMES_OF_ENDPOINT,  /* enum l1_endpoint */
-    NAMES_OF_TROUBLE,   /* enum client_trouble */
-    NAMES_OF_ENGINE,    /* enum engine_state */
-    NAMES_OF_RECOVERY,  /* enum recovery_state */
-    NAMES_OF_GOSSIP,    /* enum gossip_state */
-    NAMES_OF_LIFECYCLE, /* enum lifecycle_state */
+    NAMES_OF_ROLE,         /* enum raft_role */
+    NAMES_OF_READINESS,    /* enum ready_reason */
+    NAMES_OF_WAIT,         /* enum wait_reason */
+    NAMES_OF_HEALTH,       /* enum health_reason */
+    NAMES_OF_ELIGIBILITY,  /* enum ability */
+    NAMES_OF_ENDPOINT,     /* enum l1_endpoint */
+    NAMES_OF_CLIENT_FAULT, /* enum client_fault */
+    NAMES_OF_ENGINE,       /* enum engine_state */
+    NAMES_OF_RECOVERY,     /* enum recovery_state */
+    NAMES_OF_GOSSIP,       /* enum gossip_state */
+    NAMES_OF_LIFECYCLE,    /* enum lifecycle_state */
 };
 
 /* Returns "unknown" for a value that has no name. */

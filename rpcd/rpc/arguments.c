@@ -3,12 +3,12 @@
 
 #include "shared/payload/hex.h"
 
-bool rpc_take_u64(const struct rpc_call *call, unsigned index, uint64_t *ret)
+bool rpc_arg_u64(const struct rpc_call *call, unsigned index, uint64_t *ret)
 {
     return index < call->args.count && json_u64_decode(call->args.value[index], ret) == 0; /* not null */
 }
 
-bool rpc_take_string(struct rpc_call *call, unsigned index, char *buf, size_t size)
+bool rpc_arg_string(struct rpc_call *call, unsigned index, char *buf, size_t size)
 {
     buf[0] = '\0';
     if (json_span_is(call->args.value[index], "null") || json_string_decode(call->args.value[index], buf, size) >= 0)
@@ -17,12 +17,12 @@ bool rpc_take_string(struct rpc_call *call, unsigned index, char *buf, size_t si
     return false;
 }
 
-bool rpc_take_flag(const struct rpc_call *call, unsigned index)
+bool rpc_arg_flag(const struct rpc_call *call, unsigned index)
 {
     return index < call->args.count && json_span_is(call->args.value[index], "true");
 }
 
-bool rpc_take_hash(struct rpc_call *call, unsigned index, uint8_t ret_hash[HASH_SIZE])
+bool rpc_arg_hash(struct rpc_call *call, unsigned index, uint8_t ret_hash[HASH_SIZE])
 {
     char text[2 * HASH_SIZE + 8];
     if (index < call->args.count &&

@@ -259,28 +259,28 @@ bool rpc_call_may_use(const struct rpc_call *call, enum method_id method, struct
     return rpc_is_allowed(x->service, x->req, x->caller.access, method, ret_error);
 }
 
-bool rpc_is_passable(const struct method *m, struct jsonrpc_error *ret_error)
+bool rpc_is_forwardable(const struct method *m, struct jsonrpc_error *ret_error)
 {
-    if (method_is_passable(m))
+    if (method_is_forwardable(m))
         return true;
     jsonrpc_set_error(ret_error, JSONRPC_INVALID_PARAMS, "%s is not passed on: ask that member directly", m->name);
     return false;
 }
 
 /* rpcd's sandbox has no user database, so a user is a number. */
-static void find_who(struct rpc_call *call)
+static void describe_caller(struct rpc_call *call)
 {
     const struct rpc_exchange *x = call->exchange;
-    char facts[WHO_SIZE] = "admin socket", address[64];
+    char origin[WHO_SIZE] = "admin socket", address[64];
     uint32_t uid;
-    if (x->caller.shown != NULL) {
+    if (x->caller.token_label != NULL) {
         http_request_peer(x->req, address, sizeof address);
-        snprintf(facts, sizeof facts, "%s from %s", x->caller.shown,
+        snprintf(origin, sizeof origin, "%s from %s", x->caller.token_label,
                  address[0] != '\0' ? address : "an unknown address");
     } else if (http_request_peer_uid(x->req, &uid)) {
-        snprintf(facts, sizeof facts, "uid %" PRIu32, uid);
+        snprintf(origin, sizeof origin, "uid %" PRIu32, uid);
     }
-    caller_describe(http_request_header(x->req, CALLER_CLAIM_HEADER), facts, call->who);
+    caller_describe(http_request_header(x->req, CALLER_CLAIM_HEADER), origin, call->who);
 }
 
 bool rpc_names_commit(struct http_request *req)
@@ -315,7 +315,7 @@ static void execute(struct rpc_call *call, struct jsonrpc_error *e)
     }
     if (call->who[0] == '\0' && call->exchange->req != NULL &&
         (m->access == ACCESS_OPERATE || m->id == METHOD_ON_MEMBER))
-        find_who(call);
+        describe_caller(call);
     call->exchange->service->handlers[m->id](call);
 }
 
@@ -335,7 +335,7 @@ static void exchange_run(void *ctx)
     struct rpc_exchange *x = ctx;
     x->is_running = true;
     while (x->is_answered) {
-        if (!x->is_batch || x->is_over_budget || http_request_is_orphaned(x->req) || x->next == NEXT_NONE) {
+        if (!x->is_batch || x->is_over_budget || http_request_is_disconnected(x->req) || x->next == NEXT_NONE) {
             exchange_finish(x);
             return;
         }
@@ -394,7 +394,7 @@ static void read_body(void *ctx)
     x->is_batch = *c.at == '[';
     if (x->is_batch)
         x->count = x->body.len > JSONRPC_TEXT_MAX_BYTES ? JSONRPC_BATCH_MAX + 1 : count_batch(x->body);
-    else if (json_take_value(&c, &whole)) {
+    else if (json_consume_value(&c, &whole)) {
         x->count = 1;
         read_call(&x->call, whole, &x->error);
     } else {
@@ -423,11 +423,11 @@ static void exchange_begin(void *ctx)
     exchange_run(x);
 }
 
-void rpc_serve_without_shortcut(struct rpc_call *call)
+void rpc_serve_with_full_parse(struct rpc_call *call)
 {
     struct rpc_exchange *x = call->exchange;
-    const enum client_queue_line line = http_request_has_priority(x->req) ? CLIENT_QUEUE_COMMITS : CLIENT_QUEUE_OTHERS;
-    client_queue_work(x->service->client_queue, line, x->body.len, read_body, exchange_begin, x);
+    const enum client_queue_lane lane = http_request_has_priority(x->req) ? CLIENT_QUEUE_COMMITS : CLIENT_QUEUE_OTHERS;
+    client_queue_work(x->service->client_queue, lane, x->body.len, read_body, exchange_begin, x);
 }
 
 bool rpc_is_leader_check(struct http_request *req)
@@ -470,12 +470,12 @@ void rpc_serve(const struct rpc_service *service, struct http_request *req, cons
         x->call.msg.params = payload; /* for the metrics */
         service->try_commit(&x->call, payload);
     } else {
-        rpc_serve_without_shortcut(&x->call);
+        rpc_serve_with_full_parse(&x->call);
     }
 }
 
-void rpc_serve_passed(const struct rpc_service *service, struct json_span text, unsigned access, const char *who,
-                      rpc_done_fn done, void *ctx)
+void rpc_serve_forwarded(const struct rpc_service *service, struct json_span text, unsigned access, const char *who,
+                         rpc_done_fn done, void *ctx)
 {
     struct rpc_exchange *x = calloc(1, sizeof *x);
     if (x == NULL) {
@@ -490,7 +490,7 @@ void rpc_serve_passed(const struct rpc_service *service, struct json_span text, 
     snprintf(x->call.who, sizeof x->call.who, "%s", who);
     read_call(&x->call, text, &x->error);
     if (x->error.code == 0)
-        (void)rpc_is_passable(x->call.msg.method, &x->error);
+        (void)rpc_is_forwardable(x->call.msg.method, &x->error);
     x->is_running = true;
     execute(&x->call, &x->error);
     exchange_run(x);

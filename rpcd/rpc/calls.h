@@ -30,7 +30,7 @@ struct rpc_service {
     const rpc_handler_fn *handlers; /* by enum method_id */
     bool has_proxy;                 /* whether methods of op-node and the execution client are served */
     struct memory_budget *answer_budget;
-    /* Serves a large body that looks like a commit. If it is none, this calls rpc_serve_without_shortcut. */
+    /* Serves a large body that looks like a commit. If it is none, this calls rpc_serve_with_full_parse. */
     void (*try_commit)(struct rpc_call *call, struct json_span payload);
     /* Reports a commit that is refused before it reaches its handler. */
     void (*note_unreadable_commit)(struct rpcd *app, const struct http_request *req, const char *reason);
@@ -43,14 +43,14 @@ struct rpc_service {
 
 /* Answers a JSON-RPC request of this caller. To be called from the client queue. */
 void rpc_serve(const struct rpc_service *service, struct http_request *req, const struct caller *caller);
-void rpc_serve_without_shortcut(struct rpc_call *call);
+void rpc_serve_with_full_parse(struct rpc_call *call);
 /* Takes over the answer, a JSON-RPC response, which it must free. NULL: out of memory, or the call had no id. */
 typedef void (*rpc_done_fn)(void *ctx, char *answer, size_t len);
 /* Answers one call of conductor_onMember. It must be well-formed JSON, and stay valid until `done` is called. */
-void rpc_serve_passed(const struct rpc_service *service, struct json_span text, unsigned access, const char *who,
-                      rpc_done_fn done, void *ctx);
+void rpc_serve_forwarded(const struct rpc_service *service, struct json_span text, unsigned access, const char *who,
+                         rpc_done_fn done, void *ctx);
 /* Checks whether conductor_onMember may run the method. If not, sets ret_error. */
-bool rpc_is_passable(const struct method *m, struct jsonrpc_error *ret_error);
+bool rpc_is_forwardable(const struct method *m, struct jsonrpc_error *ret_error);
 /* Checks whether a caller with this access may call the method. If not, counts the refusal and sets ret_error. */
 bool rpc_is_allowed(const struct rpc_service *service, const struct http_request *req, unsigned access,
                     enum method_id method, struct jsonrpc_error *ret_error);
@@ -69,12 +69,12 @@ bool rpc_call_may_use(const struct rpc_call *call, enum method_id method, struct
 /* ---- parameters ---- */
 
 /* Returns false if the argument is missing or null. */
-bool rpc_take_u64(const struct rpc_call *call, unsigned index, uint64_t *ret);
+bool rpc_arg_u64(const struct rpc_call *call, unsigned index, uint64_t *ret);
 /* Reads null as the empty string. If the string is too long, answers the call with an error and returns false. */
-bool rpc_take_string(struct rpc_call *call, unsigned index, char *buf, size_t size);
+bool rpc_arg_string(struct rpc_call *call, unsigned index, char *buf, size_t size);
 /* If the argument is not a block hash, answers the call with an error and returns false. */
-bool rpc_take_hash(struct rpc_call *call, unsigned index, uint8_t ret_hash[HASH_SIZE]);
-bool rpc_take_flag(const struct rpc_call *call, unsigned index);
+bool rpc_arg_hash(struct rpc_call *call, unsigned index, uint8_t ret_hash[HASH_SIZE]);
+bool rpc_arg_flag(const struct rpc_call *call, unsigned index);
 
 /* ---- answers: the call must not be used after any of these ---- */
 

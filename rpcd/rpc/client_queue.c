@@ -16,13 +16,13 @@ struct client_queue_waiting {
     void *ctx;
 };
 
-static void run(struct client_queue *t, enum client_queue_line line, client_work_fn fn, void *ctx)
+static void run(struct client_queue *t, enum client_queue_lane lane, client_work_fn fn, void *ctx)
 {
     uint64_t outer_ns = t->started_ns; /* 0, except when a nested call could not be queued for lack of memory */
     uint64_t started_ns = clock_mono_ns();
     t->started_ns = started_ns;
     fn(ctx);
-    t->lines[line].used_ns += clock_mono_ns() - started_ns;
+    t->lanes[lane].used_ns += clock_mono_ns() - started_ns;
     t->started_ns = outer_ns;
 }
 
@@ -32,17 +32,17 @@ static void on_idle(uv_idle_t *idle)
     (void)idle;
 }
 
-static void run_waiting(struct client_queue *t, enum client_queue_line line)
+static void run_waiting(struct client_queue *t, enum client_queue_lane lane)
 {
     struct client_queue_waiting *w;
     /* After one long piece of other work, the following turns are short, because a commit needs several of them. */
-    const bool has_overrun = line == CLIENT_QUEUE_OTHERS && t->lines[line].used_ns > BUDGET_NS;
-    t->lines[line].used_ns = has_overrun ? t->lines[line].used_ns / 2 : 0;
-    while ((w = t->lines[line].first) != NULL && t->lines[line].used_ns < BUDGET_NS) {
-        t->lines[line].first = w->next;
+    const bool has_overrun = lane == CLIENT_QUEUE_OTHERS && t->lanes[lane].used_ns > BUDGET_NS;
+    t->lanes[lane].used_ns = has_overrun ? t->lanes[lane].used_ns / 2 : 0;
+    while ((w = t->lanes[lane].first) != NULL && t->lanes[lane].used_ns < BUDGET_NS) {
+        t->lanes[lane].first = w->next;
         if (w->next == NULL)
-            t->lines[line].end = &t->lines[line].first;
-        run(t, line, w->fn, w->ctx);
+            t->lanes[lane].end = &t->lanes[lane].first;
+        run(t, lane, w->fn, w->ctx);
         free(w);
     }
 }
@@ -51,10 +51,10 @@ static void on_check(uv_check_t *check)
 {
     struct client_queue *t = check->data;
     bool has_waiting = false;
-    for (enum client_queue_line line = CLIENT_QUEUE_COMMITS; line < CLIENT_QUEUE_LINE_COUNT; line++)
-        run_waiting(t, line);
-    for (size_t line = 0; line < CLIENT_QUEUE_LINE_COUNT; line++)
-        has_waiting |= t->lines[line].first != NULL;
+    for (enum client_queue_lane lane = CLIENT_QUEUE_COMMITS; lane < CLIENT_QUEUE_LANE_COUNT; lane++)
+        run_waiting(t, lane);
+    for (size_t lane = 0; lane < CLIENT_QUEUE_LANE_COUNT; lane++)
+        has_waiting |= t->lanes[lane].first != NULL;
     if (!has_waiting)
         uv_idle_stop(&t->stay_awake);
 }
@@ -62,26 +62,26 @@ static void on_check(uv_check_t *check)
 void client_queue_init(struct client_queue *t, uv_loop_t *loop)
 {
     *t = (struct client_queue){.background_end = &t->background};
-    for (int i = 0; i < CLIENT_QUEUE_LINE_COUNT; i++)
-        t->lines[i].end = &t->lines[i].first;
+    for (int i = 0; i < CLIENT_QUEUE_LANE_COUNT; i++)
+        t->lanes[i].end = &t->lanes[i].first;
     t->check.data = t;
     uv_check_init(loop, &t->check);
     uv_check_start(&t->check, on_check);
     uv_idle_init(loop, &t->stay_awake);
 }
 
-void client_queue_add(struct client_queue *t, enum client_queue_line line, client_work_fn fn, void *ctx)
+void client_queue_add(struct client_queue *t, enum client_queue_lane lane, client_work_fn fn, void *ctx)
 {
     /* Do not run work from within other work: pipelined requests would exhaust the stack. */
-    bool is_now = t->started_ns == 0 && t->lines[line].first == NULL && t->lines[line].used_ns < BUDGET_NS;
+    bool is_now = t->started_ns == 0 && t->lanes[lane].first == NULL && t->lanes[lane].used_ns < BUDGET_NS;
     struct client_queue_waiting *const w = is_now ? NULL : malloc(sizeof *w);
     if (w == NULL) {
-        run(t, line, fn, ctx);
+        run(t, lane, fn, ctx);
         return;
     }
     *w = (struct client_queue_waiting){NULL, fn, ctx};
-    *t->lines[line].end = w;
-    t->lines[line].end = &w->next;
+    *t->lanes[lane].end = w;
+    t->lanes[lane].end = &w->next;
     uv_idle_start(&t->stay_awake, on_idle);
 }
 
@@ -175,10 +175,10 @@ static void add_to_background(struct client_thread_work *w)
         start_first_in_background(t);
 }
 
-void client_queue_work(struct client_queue *t, enum client_queue_line line, size_t bytes, client_work_fn work,
+void client_queue_work(struct client_queue *t, enum client_queue_lane lane, size_t bytes, client_work_fn work,
                        client_work_fn done, void *ctx)
 {
-    const bool is_commit = line == CLIENT_QUEUE_COMMITS;
+    const bool is_commit = lane == CLIENT_QUEUE_COMMITS;
     const bool is_long = bytes > (is_commit ? CLIENT_QUEUE_COMMIT_LOOP_MAX_BYTES : CLIENT_QUEUE_LOOP_MAX_BYTES);
     struct client_thread_work *w = is_long ? malloc(sizeof *w) : NULL;
     if (w != NULL) {

@@ -13,12 +13,12 @@
 
 typedef void (*client_work_fn)(void *ctx);
 
-enum client_queue_line {
+enum client_queue_lane {
     CLIENT_QUEUE_COMMITS,
     /* conductor_leader and the probes. op-node asks before it starts to sequence, and a late probe restarts a pod. */
     CLIENT_QUEUE_PROBES,
     CLIENT_QUEUE_OTHERS,
-    CLIENT_QUEUE_LINE_COUNT
+    CLIENT_QUEUE_LANE_COUNT
 };
 
 struct client_queue {
@@ -27,7 +27,7 @@ struct client_queue {
     struct {
         struct client_queue_waiting *first, **end;
         uint64_t used_ns; /* in this turn of the loop */
-    } lines[CLIENT_QUEUE_LINE_COUNT];
+    } lanes[CLIENT_QUEUE_LANE_COUNT];
     uint64_t started_ns; /* when the running piece of work began; 0: none is running */
     struct client_thread_work *background, **background_end; /* the first one is running */
 };
@@ -35,7 +35,7 @@ struct client_queue {
 void client_queue_init(struct client_queue *q, uv_loop_t *loop);
 
 /* Calls fn(ctx) once: now if the queue is empty and has time left in this turn of the loop, else later. */
-void client_queue_add(struct client_queue *q, enum client_queue_line line, client_work_fn fn, void *ctx);
+void client_queue_add(struct client_queue *q, enum client_queue_lane lane, client_work_fn fn, void *ctx);
 
 /* Whether the running piece of work has used up its time. It should then queue the rest of itself and return. */
 bool client_queue_is_out_of_time(const struct client_queue *q);
@@ -46,7 +46,7 @@ bool client_queue_is_out_of_time(const struct client_queue *q);
  * would keep rpcd from answering the supervisor's ping. */
 #define CLIENT_QUEUE_COMMIT_LOOP_MAX_BYTES ((size_t)8 << 20)
 /* Calls work(ctx), which handles `bytes` bytes, in a thread if they are many. Then calls done(ctx) from that line. */
-void client_queue_work(struct client_queue *q, enum client_queue_line line, size_t bytes, client_work_fn work,
+void client_queue_work(struct client_queue *q, enum client_queue_lane lane, size_t bytes, client_work_fn work,
                        client_work_fn done, void *ctx);
 
 #endif

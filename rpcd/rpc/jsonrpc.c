@@ -36,7 +36,7 @@ size_t jsonrpc_format_error(const struct jsonrpc_error *e, char *buf)
 struct json_cursor jsonrpc_read(struct json_span text)
 {
     return (struct json_cursor){
-        .at = text.at, .end = text.at + text.len, .depth_max = JSON_DEPTH_MAX, .takes_bad_utf8 = true};
+        .at = text.at, .end = text.at + text.len, .depth_max = JSON_DEPTH_MAX, .accepts_invalid_utf8 = true};
 }
 
 struct members {
@@ -44,7 +44,7 @@ struct members {
     struct json_span id, method, params;
 };
 
-static void take_member(struct members *m, struct json_span name, struct json_span value)
+static void store_member(struct members *m, struct json_span name, struct json_span value)
 {
     if (json_name_is(name, "jsonrpc")) {
         m->version_ok = json_span_is(value, "\"2.0\"");
@@ -59,7 +59,7 @@ static void take_member(struct members *m, struct json_span name, struct json_sp
     }
 }
 
-static bool take_method(const struct members *m, struct jsonrpc_message *ret)
+static bool decode_method(const struct members *m, struct jsonrpc_message *ret)
 {
     if (!m->has_method)
         return false;
@@ -84,11 +84,11 @@ void jsonrpc_parse(struct json_span text, struct jsonrpc_message *ret, struct js
         return;
     }
     while ((rc = json_next(&walk)) > 0)
-        take_member(&m, walk.name, walk.value);
+        store_member(&m, walk.name, walk.value);
     const bool has_bad_id = m.has_id && (m.id.at[0] == '{' || m.id.at[0] == '[' || m.id.len > JSONRPC_TEXT_MAX_BYTES);
     if (m.has_id && !has_bad_id)
         ret->id = m.id;
-    if (rc < 0 || has_bad_id || !m.version_ok || !take_method(&m, ret)) {
+    if (rc < 0 || has_bad_id || !m.version_ok || !decode_method(&m, ret)) {
         jsonrpc_set_error(ret_error, JSONRPC_INVALID_REQUEST, "invalid request");
         return;
     }
@@ -110,18 +110,18 @@ bool jsonrpc_begins_with_commit(const char *text, size_t len)
     struct json_cursor c = jsonrpc_read((struct json_span){text, len});
     struct json_span name, value;
     char method[JSONRPC_METHOD_NAME_MAX];
-    (void)json_take(&c, '[');
-    if (!json_take(&c, '{'))
+    (void)json_consume(&c, '[');
+    if (!json_consume(&c, '{'))
         return false;
-    while (json_take_name(&c, &name)) {
+    while (json_consume_name(&c, &name)) {
         if (json_name_is(name, "params"))
-            return json_take(&c, '[') && json_take(&c, '{');
-        if (!json_take_value(&c, &value))
+            return json_consume(&c, '[') && json_consume(&c, '{');
+        if (!json_consume_value(&c, &value))
             return false;
         if (json_name_is(name, "method"))
             return json_string_decode(value, method, sizeof method) >= 0 &&
                    strcmp(method, method_get(METHOD_COMMIT)->name) == 0;
-        (void)json_take(&c, ',');
+        (void)json_consume(&c, ',');
     }
     return false;
 }
@@ -150,19 +150,19 @@ bool jsonrpc_peek_commit(const char *text, size_t len, struct jsonrpc_message *r
     struct members m = {0};
     const char *end = text + len;
     memset(ret, 0, sizeof *ret);
-    if (!json_take(&c, '{') || !json_take_name(&c, &name))
+    if (!json_consume(&c, '{') || !json_consume_name(&c, &name))
         return false;
     while (!json_name_is(name, "params")) {
-        if (!json_take_value(&c, &value) || !json_take(&c, ','))
+        if (!json_consume_value(&c, &value) || !json_consume(&c, ','))
             return false;
-        take_member(&m, name, value);
-        if (!json_take_name(&c, &name))
+        store_member(&m, name, value);
+        if (!json_consume_name(&c, &name))
             return false;
     }
-    if (!m.version_ok || !m.has_id || m.id.at[0] == '{' || m.id.at[0] == '[' || !take_method(&m, ret) ||
+    if (!m.version_ok || !m.has_id || m.id.at[0] == '{' || m.id.at[0] == '[' || !decode_method(&m, ret) ||
         ret->method == NULL || ret->method->id != METHOD_COMMIT)
         return false;
-    if (!json_take(&c, '[') || !cut_closer(c.at, &end, '}') || !cut_closer(c.at, &end, ']'))
+    if (!json_consume(&c, '[') || !cut_closer(c.at, &end, '}') || !cut_closer(c.at, &end, ']'))
         return false;
     json_skip_space(&c);
     ret->has_id = true;

@@ -22,7 +22,7 @@ const struct method *method_get(enum method_id id)
 }
 
 /* Blocks are too large, and op-node's output is only for the admin socket. */
-bool method_is_passable(const struct method *m)
+bool method_is_forwardable(const struct method *m)
 {
     return m->kind != KIND_PROXY && m->id != METHOD_COMMIT && m->id != METHOD_LATEST_PAYLOAD &&
            m->id != METHOD_DISCARDED_PAYLOAD && m->id != METHOD_NODE_LOGS && m->id != METHOD_ON_MEMBER;

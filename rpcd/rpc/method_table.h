@@ -39,10 +39,10 @@ enum method_kind {
     X(STOP, "conductor_stop", "", KIND_OWN, OPERATE, ask_supervisor)                                                   \
     X(TRANSFER_LEADER, "conductor_transferLeader", "", KIND_LEADER, OPERATE, ask_supervisor)                           \
     X(TRANSFER_LEADER_TO, "conductor_transferLeaderToServer", "ss", KIND_LEADER, OPERATE, ask_supervisor)              \
-    X(HALT, "conductor_halt", "?s", KIND_LEADER, OPERATE, give_order)                                                  \
-    X(END_HALT, "conductor_endHalt", "", KIND_LEADER, OPERATE, give_order)                                             \
-    X(DRAIN, "conductor_drain", "s?b", KIND_LEADER, OPERATE, give_order)                                               \
-    X(UNDRAIN, "conductor_undrain", "s", KIND_LEADER, OPERATE, give_order)                                             \
+    X(HALT, "conductor_halt", "?s", KIND_LEADER, OPERATE, submit_order)                                                  \
+    X(END_HALT, "conductor_endHalt", "", KIND_LEADER, OPERATE, submit_order)                                             \
+    X(DRAIN, "conductor_drain", "s?b", KIND_LEADER, OPERATE, submit_order)                                               \
+    X(UNDRAIN, "conductor_undrain", "s", KIND_LEADER, OPERATE, submit_order)                                             \
     X(START_NODE, "conductor_startNode", "", KIND_OWN, OPERATE, ask_supervisor)                                        \
     X(STOP_NODE, "conductor_stopNode", "", KIND_OWN, OPERATE, ask_supervisor)                                          \
     X(RESTART_NODE, "conductor_restartNode", "", KIND_OWN, OPERATE, ask_supervisor)                                    \
@@ -86,6 +86,6 @@ const struct method *method_get(enum method_id id);
 /* Whether the Go op-conductor has it, too. */
 bool method_is_from_go(const struct method *m);
 /* Whether conductor_onMember runs it. */
-bool method_is_passable(const struct method *m);
+bool method_is_forwardable(const struct method *m);
 
 #endif

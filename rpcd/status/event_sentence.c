@@ -41,7 +41,7 @@ static void describe_request(const struct event_record *r, char *ret, size_t siz
         snprintf(ret, size, "operator request: %s%s%s%s%s", r->subject, AFTER(" ", r->text), AFTER(", by ", by));
 }
 
-static void describe_finding(const struct event_record *r, char *ret, size_t size)
+static void describe_evidence(const struct event_record *r, char *ret, size_t size)
 {
     const uint64_t lost = r->evidence.lost.number, found = r->evidence.found.number;
     switch (r->code) {
@@ -51,7 +51,7 @@ static void describe_finding(const struct event_record *r, char *ret, size_t siz
     case EVIDENCE_NEW_ORIGIN:
         snprintf(ret, size, "the sequencer now builds on a different L1 block %" PRIu64, lost);
         return;
-    case EVIDENCE_WENT_BACK:
+    case EVIDENCE_REWOUND:
         snprintf(ret, size, "at L1 block %" PRIu64 ", the op-nodes rewound all blocks that build on L1 block %" PRIu64,
                  found, lost);
         return;
@@ -77,11 +77,11 @@ static void describe_finding(const struct event_record *r, char *ret, size_t siz
 
 static void append_evidence(const struct event_record *r, char *ret, size_t size)
 {
-    char finding[160];
+    char evidence[160];
     const size_t len = strlen(ret);
-    describe_finding(r, finding, sizeof finding);
-    snprintf(ret + len, size - len, ". Evidence: %s. Attested by: %s (%" PRIu32 " of %" PRIu32 " voters)", finding,
-             r->detail[0] != '\0' ? r->detail : "none", r->evidence.witness_count, r->evidence.voters);
+    describe_evidence(r, evidence, sizeof evidence);
+    snprintf(ret + len, size - len, ". Evidence: %s. Attested by: %s (%" PRIu32 " of %" PRIu32 " voters)", evidence,
+             r->detail[0] != '\0' ? r->detail : "none", r->evidence.attesting_count, r->evidence.voters);
 }
 
 static void describe_head(const struct event_record *r, char *ret, size_t size)

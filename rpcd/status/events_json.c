@@ -43,7 +43,7 @@ static void put_evidence(struct text *o, const struct event_record *r)
         text_put(o, "%s", comma);
         text_add_json(o, name);
     }
-    text_put(o, "],\"witness_count\":%" PRIu32 ",\"voters\":%" PRIu32 "}", r->evidence.witness_count,
+    text_put(o, "],\"witness_count\":%" PRIu32 ",\"voters\":%" PRIu32 "}", r->evidence.attesting_count,
              r->evidence.voters);
 }
 

@@ -9,7 +9,7 @@
 #define LOG_LINES_PER_PERIOD 5
 
 /* Whether a line may be logged. If so, *ret_unlogged is the number of lines that were left out before it. */
-static bool take_line(struct commit_log_budget *b, uint64_t now_ms, uint64_t *ret_unlogged)
+static bool may_log(struct commit_log_budget *b, uint64_t now_ms, uint64_t *ret_unlogged)
 {
     if (now_ms >= b->until_ms) {
         b->until_ms = now_ms + LOG_PERIOD_MS;
@@ -29,7 +29,7 @@ void failed_commits_add(struct failed_commits *f, const struct block_id *block, 
 {
     uint64_t unlogged;
     f->count++;
-    if (take_line(&f->block_lines, now_ms, &unlogged))
+    if (may_log(&f->block_lines, now_ms, &unlogged))
         LOG_WARN("Commit failed", LOG_U("number", block->number), LOG_HASH("hash", block->hash),
                  LOG_S("reason", reason), LOG_U("more", unlogged));
 }
@@ -44,7 +44,7 @@ void failed_commits_add_unreadable(struct failed_commits *f, const char *from, c
     for (char *p = f->reason; *p != '\0'; p++) /* it may quote the request, and reaches an operator's terminal */
         if (*p < ' ' || *p > '~')
             *p = '?';
-    if (take_line(&f->unreadable_lines, now_ms, &unlogged))
+    if (may_log(&f->unreadable_lines, now_ms, &unlogged))
         LOG_WARN("Commit failed", LOG_S("from", from), LOG_S("reason", reason), LOG_U("more", unlogged));
 }
 

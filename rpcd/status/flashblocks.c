@@ -10,8 +10,8 @@ uint64_t flashblocks_silence_ms(const struct page_relay *relay, uint64_t now_ms)
     return relay->last_message_ms != 0 && now_ms > relay->last_message_ms ? now_ms - relay->last_message_ms : 0;
 }
 
-enum flashblocks_state flashblocks_judge(const struct page_supervisor *supervisor, const struct page_relay *relay,
-                                         uint64_t now_ms)
+enum flashblocks_state flashblocks_assess(const struct page_supervisor *supervisor, const struct page_relay *relay,
+                                          uint64_t now_ms)
 {
     if (supervisor->children[CHILD_RELAY].state != LIFE_RUNNING)
         return FLASHBLOCKS_DOWN;
@@ -61,7 +61,7 @@ void flashblocks_put_json(const struct status *s, const struct page_supervisor *
     }
     status_read_relay(s, supervisor, &r);
     const uint64_t now_ms = clock_mono_ms(), silence_ms = flashblocks_silence_ms(&r, now_ms);
-    const char *state = describe(flashblocks_judge(supervisor, &r, now_ms), &r, silence_ms, text, sizeof text);
+    const char *state = describe(flashblocks_assess(supervisor, &r, now_ms), &r, silence_ms, text, sizeof text);
     text_put(out, "{\"state\":\"%s\",\"text\":", state);
     text_add_json(out, text);
     text_put(out, ",\"source\":");

@@ -16,8 +16,8 @@ enum flashblocks_state {
 };
 
 /* Pure. */
-enum flashblocks_state flashblocks_judge(const struct page_supervisor *supervisor, const struct page_relay *relay,
-                                         uint64_t now_ms);
+enum flashblocks_state flashblocks_assess(const struct page_supervisor *supervisor, const struct page_relay *relay,
+                                          uint64_t now_ms);
 /* The time since the last flashblock, or since the relay's start. Pure. */
 uint64_t flashblocks_silence_ms(const struct page_relay *relay, uint64_t now_ms);
 

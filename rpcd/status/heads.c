@@ -23,7 +23,7 @@ uint64_t heads_l1_lag_s(const struct msg_health *h, uint64_t wall_s)
     return lag_s(h, wall_s, h->l1_timestamp);
 }
 
-static bool are_rivals(const struct block_id *a, const struct block_id *b)
+static bool are_conflicting(const struct block_id *a, const struct block_id *b)
 {
     return heads_is_known(a) && heads_is_known(b) && a->number == b->number && !block_id_equal(a, b);
 }
@@ -35,28 +35,29 @@ bool heads_are_forked(const struct page_consensus *c, const struct page_server *
     for (uint64_t i = 0; i < c->server_count; i++)
         if (strcmp(c->servers[i].id, c->leader_id) == 0)
             leader = &c->servers[i];
-    return leader != NULL && leader->record_age_ms <= LIMIT_CONTACT_MS && member->record_age_ms <= LIMIT_CONTACT_MS &&
-           (member->record.reason == READY_OTHER_BRANCH ||
-            are_rivals(&member->record.safe_head, &leader->record.safe_head) ||
-            are_rivals(&member->record.unsafe_origin, &leader->record.unsafe_origin));
+    return leader != NULL && leader->report_age_ms <= LIMIT_UNREACHABLE_MS &&
+           member->report_age_ms <= LIMIT_UNREACHABLE_MS &&
+           (member->report.reason == READY_OTHER_BRANCH ||
+            are_conflicting(&member->report.safe_head, &leader->report.safe_head) ||
+            are_conflicting(&member->report.unsafe_origin, &leader->report.unsafe_origin));
 }
 
 struct endpoint_lag heads_endpoint_lag(const struct page_consensus *c, const struct page_server *member)
 {
-    const uint64_t own = member->record.facts.endpoint.head.number, own_s = member->record.endpoint.head_timestamp;
+    const uint64_t own = member->report.facts.endpoint.head.number, own_s = member->report.endpoint.head_timestamp;
     uint64_t highest = own, newest_s = own_s;
-    if (member->record_age_ms > LIMIT_CONTACT_MS || member->record.facts.endpoint_state != L1_ENDPOINT_ANSWERS)
+    if (member->report_age_ms > LIMIT_UNREACHABLE_MS || member->report.facts.endpoint_state != L1_ENDPOINT_OK)
         return (struct endpoint_lag){0};
     for (uint64_t i = 0; i < c->server_count; i++) {
-        const struct msg_self_record *r = &c->servers[i].record;
-        if (c->servers[i].record_age_ms > LIMIT_CONTACT_MS || chain_id_differs(&r->facts.chain, &c->chain))
+        const struct msg_status_report *r = &c->servers[i].report;
+        if (c->servers[i].report_age_ms > LIMIT_UNREACHABLE_MS || chain_id_differs(&r->facts.chain, &c->chain))
             continue;
-        if (r->facts.endpoint_state == L1_ENDPOINT_ANSWERS) {
-            highest = limit_longer(highest, r->facts.endpoint.head.number);
-            newest_s = limit_longer(newest_s, r->endpoint.head_timestamp);
+        if (r->facts.endpoint_state == L1_ENDPOINT_OK) {
+            highest = max_u64(highest, r->facts.endpoint.head.number);
+            newest_s = max_u64(newest_s, r->endpoint.head_timestamp);
         }
-        highest = limit_longer(highest, r->facts.node_l1.head.number);
-        newest_s = limit_longer(newest_s, r->fitness.l1_timestamp);
+        highest = max_u64(highest, r->facts.node_l1.head.number);
+        newest_s = max_u64(newest_s, r->rank_inputs.l1_timestamp);
     }
     /* An earlier release reports no timestamp. */
     const uint64_t seconds = own_s != 0 ? newest_s - own_s : (highest - own) * L1_SLOT_S;
@@ -66,21 +67,21 @@ struct endpoint_lag heads_endpoint_lag(const struct page_consensus *c, const str
 
 enum gossip_state heads_gossip(const struct page_consensus *c, const struct page_server *member)
 {
-    const struct failover_report *f = &member->record.failover;
+    const struct failover_report *f = &member->report.failover;
     return f->gossip_term == c->term ? (enum gossip_state)f->gossip : GOSSIP_UNKNOWN;
 }
 
 uint64_t heads_timeouts(const struct page_consensus *c, const struct page_server *member)
 {
-    const struct deadline_state *d = &member->record.failover.deadline;
+    const struct deadline_state *d = &member->report.failover.deadline;
     return block_id_equal(&d->head, &c->head) ? d->timeouts : 0;
 }
 
 uint64_t heads_block_age_ms(const struct page_consensus *p, const struct msg_health *h, uint64_t mono_ms,
                             uint64_t wall_ms)
 {
-    const uint64_t age_ms = mono_ms - limit_shorter(p->head_changed_ms, mono_ms);
+    const uint64_t age_ms = mono_ms - min_u64(p->head_changed_ms, mono_ms);
     if (!block_id_equal(&h->unsafe_head, &p->head) || h->unsafe_timestamp == 0 || h->unsafe_timestamp >= wall_ms / 1000)
         return age_ms;
-    return limit_longer(age_ms, wall_ms - (h->unsafe_timestamp + 1) * 1000); /* a timestamp stands for a whole second */
+    return max_u64(age_ms, wall_ms - (h->unsafe_timestamp + 1) * 1000); /* a timestamp stands for a whole second */
 }

@@ -22,7 +22,7 @@ void recovery_put_cost(struct text *o, const struct discard_cost *c, bool needs_
              "{\"bound\":\"%s\",\"first\":%" PRIu64 ",\"blocks\":%" PRIu64 ",\"safe\":%" PRIu64
              ",\"finalized\":%" PRIu64 ",\"recoverable\":%" PRIu64
              ",\"from_l1\":%s,\"from_member\":%s,\"from_retention\":%s,\"needs_force\":%s,\"text\":",
-             bounds[limit_shorter(c->bound, COST_UNKNOWN)], c->first, c->count, c->safe_count, c->finalized_count,
+             bounds[min_u64(c->bound, COST_UNKNOWN)], c->first, c->count, c->safe_count, c->finalized_count,
              c->recoverable_count, source_text(c->from_l1), source_text(c->from_member), source_text(c->from_retention),
              needs_force ? "true" : "false");
     text_add_json(o, text);

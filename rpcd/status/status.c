@@ -80,8 +80,8 @@ bool status_read_leadership(const struct status *s, struct page_consensus *ret)
 static bool is_only_leader(const struct page_consensus *p)
 {
     const uint64_t now_ms = clock_mono_ms();
-    const uint64_t spare_ms = limit_silence_ms(p->election_timeout_ms) - p->election_timeout_ms;
-    return p->leader_ready != 0 && now_ms - limit_shorter(now_ms, spare_ms) < p->lease_end_ms;
+    const uint64_t spare_ms = limit_leader_silence_ms(p->election_timeout_ms) - p->election_timeout_ms;
+    return p->leader_ready != 0 && now_ms - min_u64(now_ms, spare_ms) < p->lease_end_ms;
 }
 
 /* The page may hold garbage if its owner misbehaves: terminates every string and limits the count. */
@@ -90,7 +90,7 @@ static bool read_consensus(const struct page_reader *page, struct page_consensus
     bool is_there = read_page(page, ret, sizeof *ret);
     END(ret->leader_id);
     END(ret->leader_addr);
-    END(ret->outside);
+    END(ret->non_member_text);
     END(ret->halt.by);
     END(ret->halt.reason);
     ret->leader_ready = is_only_leader(ret);
@@ -201,7 +201,7 @@ bool status_answers_leader(const struct status *s)
     struct page_consensus consensus;
     struct page_supervisor supervisor;
     bool is_known = read_page(s->pages[ROLE_SUPERVISOR], &supervisor, offsetof(struct page_supervisor, leader));
-    if (is_known && (supervisor.shutting_down != 0 || supervisor.lets_go != 0))
+    if (is_known && (supervisor.shutting_down != 0 || supervisor.denies_leadership != 0))
         return false;
     return (is_known && supervisor.overridden != 0) ||
            (status_read_leadership(s, &consensus) && is_only_leader(&consensus));

@@ -61,7 +61,7 @@ static void put_chain(struct text *o, const struct chain_id *c)
 
 static void put_facts(struct text *o, const struct page_consensus *p, const struct page_server *s)
 {
-    const struct chain_facts *f = &s->record.facts;
+    const struct chain_facts *f = &s->report.facts;
     const struct endpoint_lag lag = heads_endpoint_lag(p, s);
     put_chain(o, &f->chain);
     if (f->node_id != 0)
@@ -70,20 +70,20 @@ static void put_facts(struct text *o, const struct page_consensus *p, const stru
         text_put(o, ",\"node_id\":\"\"");
     text_put(o, ",\"l1_endpoint\":{\"state\":\"%s\",\"chain_id\":%" PRIu64 ",\"lag\":%" PRIu64 ",\"head\":",
              status_name_of(NAMES_OF_ENDPOINT, f->endpoint_state), f->endpoint_id, lag.blocks);
-    put_block(o, f->endpoint_state == L1_ENDPOINT_ANSWERS, &f->endpoint.head);
-    text_put(o, ",\"lag_s\":%" PRIu64 ",\"quota_code\":%" PRId64 "}", lag.seconds, s->record.endpoint.quota_code);
+    put_block(o, f->endpoint_state == L1_ENDPOINT_OK, &f->endpoint.head);
+    text_put(o, ",\"lag_s\":%" PRIu64 ",\"quota_code\":%" PRId64 "}", lag.seconds, s->report.endpoint.quota_code);
 }
 
-static void put_fitness(struct text *o, const struct msg_self_record *r)
+static void put_rank_inputs(struct text *o, const struct msg_status_report *r)
 {
-    const struct fitness *f = &r->fitness;
+    const struct rank_inputs *f = &r->rank_inputs;
     const char *comma = "";
-    if (f->ability == ABILITY_UNTOLD) {
+    if (f->eligibility == ELIGIBILITY_UNREPORTED) {
         text_put(o, ",\"fitness\":null,\"disk_ms\":null");
         return;
     }
     text_put(o, ",\"fitness\":{\"ability\":\"%s\",\"failures\":%u,\"failing\":[",
-             status_name_of(NAMES_OF_ABILITY, f->ability), f->failures);
+             status_name_of(NAMES_OF_ELIGIBILITY, f->eligibility), f->failures);
     for (uint32_t reason = HEALTH_OK + 1; reason < HEALTH_REASON_COUNT; reason++) {
         if ((f->failing >> reason & 1) == 0)
             continue;
@@ -96,29 +96,29 @@ static void put_fitness(struct text *o, const struct msg_self_record *r)
 
 static void put_failover(struct text *o, const struct page_consensus *p, const struct page_server *s)
 {
-    const struct failover_report *f = &s->record.failover;
+    const struct failover_report *f = &s->report.failover;
     text_put(o,
              ",\"failover\":{\"timeouts\":%" PRIu64 ",\"gossip\":\"%s\",\"suspected\":%s,\"empty_blocks\":%" PRIu64 "}",
              heads_timeouts(p, s), status_name_of(NAMES_OF_GOSSIP, heads_gossip(p, s)),
              bool_text(f->suspected_term != 0), f->empty_blocks);
 }
 
-static void put_record(struct text *o, const struct page_consensus *p, const struct page_server *s)
+static void put_status_report(struct text *o, const struct page_consensus *p, const struct page_server *s)
 {
-    if (s->record_age_ms == UINT64_MAX) {
+    if (s->report_age_ms == UINT64_MAX) {
         text_put(o, "null");
         return;
     }
     text_put(o, "{\"age_ms\":%" PRIu64 ",\"ready_reason\":\"%s\",\"paused\":%s,\"sequencing\":%s,\"unsafe_head\":",
-             s->record_age_ms, ready_reason_words(s->record.reason)->name, bool_text(s->record.paused != 0),
-             bool_text(s->record.sequencing != 0));
-    put_block(o, true, &s->record.unsafe_head);
+             s->report_age_ms, ready_reason_texts(s->report.reason)->name, bool_text(s->report.paused != 0),
+             bool_text(s->report.sequencing != 0));
+    put_block(o, true, &s->report.unsafe_head);
     text_put(o, ",\"safe_head\":");
-    put_block(o, true, &s->record.safe_head);
+    put_block(o, true, &s->report.safe_head);
     put_facts(o, p, s);
-    put_fitness(o, &s->record);
+    put_rank_inputs(o, &s->report);
     put_failover(o, p, s);
-    text_put(o, ",\"wall_ms\":%" PRIu64 ",\"priority\":%" PRIu64 "}", s->record.wall_ms, s->record.priority);
+    text_put(o, ",\"wall_ms\":%" PRIu64 ",\"priority\":%" PRIu64 "}", s->report.wall_ms, s->report.priority);
 }
 
 /* Writes the members that both answers have. The caller closes the object. */
@@ -140,7 +140,7 @@ static void put_servers(struct text *o, const struct page_consensus *p)
         text_put(o, ",\"connected\":%s,\"reachable\":%s", bool_text(s->is_connected != 0),
                  bool_text(member_counts_as_reachable(s->is_connected != 0, s->contact_age_ms)));
         text_put(o, ",\"drained\":%s,\"awaited\":%s,\"forked\":%s,\"contact_age_ms\":", bool_text(s->is_drained != 0),
-                 bool_text(s->awaited != 0), bool_text(heads_are_forked(p, s)));
+                 bool_text(s->may_have_lost_tail != 0), bool_text(heads_are_forked(p, s)));
         if (s->contact_age_ms == UINT64_MAX)
             text_put(o, "null");
         else
@@ -151,7 +151,7 @@ static void put_servers(struct text *o, const struct page_consensus *p)
         text_add_json(o, s->refusal);
         text_put(o, ",\"refusal_reason\":\"%s\",\"record\":",
                  reason_name(reason_from_text(REASON_OF_MEMBERSHIP, s->refusal)));
-        put_record(o, p, s);
+        put_status_report(o, p, s);
         text_put(o, "}");
     }
     text_put(o, "]");
@@ -173,8 +173,8 @@ bool status_put_membership(const struct status *s, struct text *out)
 
 static void put_wait_reason(struct text *o, uint64_t reason)
 {
-    const struct wait_reason_words *words = wait_reason_words(reason);
-    if (words == wait_reason_words(WAIT_NONE))
+    const struct wait_reason_texts *words = wait_reason_texts(reason);
+    if (words == wait_reason_texts(WAIT_NONE))
         text_put(o, ",\"waits_for\":null,\"waits_for_text\":\"\"");
     else
         text_put(o, ",\"waits_for\":\"%s\",\"waits_for_text\":\"%s\"", words->name, words->phrase);
@@ -188,8 +188,8 @@ static void put_supervisor(struct text *o, const struct page_supervisor *p, bool
              ",\"children\":[",
              bool_text(p->overridden != 0), bool_text(p->paused != 0), bool_text(p->stopped != 0),
              bool_text(is_known && status_is_active(p, halt)), bool_text(p->healthy != 0),
-             ready_reason_words(is_known ? p->ready_reason : READY_UNKNOWN)->name,
-             bool_text(p->certificates_refused != 0), p->last_handover_us, p->last_handover_wall_ms);
+             ready_reason_texts(is_known ? p->ready_reason : READY_UNKNOWN)->name,
+             bool_text(p->certificates_refused != 0), p->last_takeover_us, p->last_takeover_wall_ms);
     for (unsigned i = 0; i < CHILD_COUNT; i++) {
         const struct page_child *c = &p->children[i];
         if (!status_has_child(p, i))
@@ -243,9 +243,9 @@ static void put_client(struct text *o, const struct msg_health *health, const st
              ",\"client\":{\"kind\":\"%s\",\"managed\":%s,\"has_engine\":%s,\"gas_limit\":%" PRIu64
              ",\"trouble\":\"%s\",\"block_bytes\":%" PRIu64 ",\"block\":",
              client_of(c->kind)->name, bool_text(supervisor->node_managed != 0), bool_text(c->has_engine != 0),
-             c->gas_limit, status_name_of(NAMES_OF_TROUBLE, c->trouble),
-             c->trouble != TROUBLE_NONE ? c->block_bytes : 0);
-    put_block(o, c->trouble != TROUBLE_NONE, &c->block);
+             c->gas_limit, status_name_of(NAMES_OF_CLIENT_FAULT, c->fault),
+             c->fault != CLIENT_FAULT_NONE ? c->block_bytes : 0);
+    put_block(o, c->fault != CLIENT_FAULT_NONE, &c->block);
     put_unknown_fork(o, c->unknown_fork, health->unsafe_timestamp);
     text_put(o, ",\"engine\":\"%s\"}", status_name_of(NAMES_OF_ENGINE, c->engine));
 }
@@ -259,7 +259,7 @@ static void put_consensus(struct text *o, const struct page_consensus *p, bool i
              ",\"last_index\":%" PRIu64 ",\"lost_index\":%" PRIu64
              ",\"leader_ready\":%s,\"transferring\":%s,\"leader\":{\"id\":",
              is_fresh ? status_name_of(NAMES_OF_ROLE, p->state) : "unknown", p->term, p->commit_index, p->applied_index,
-             p->last_index, p->lost_index, bool_text(p->leader_ready != 0), bool_text(p->transferring != 0));
+             p->last_index, p->lost_tail_index, bool_text(p->leader_ready != 0), bool_text(p->transferring != 0));
     text_add_json(o, p->leader_id);
     text_put(o, ",\"addr\":");
     text_add_json(o, p->leader_addr);
@@ -268,8 +268,8 @@ static void put_consensus(struct text *o, const struct page_consensus *p, bool i
     text_put(o, ",\"refused_block\":");
     put_block(o, true, &p->refused);
     text_put(o, ",\"outside\":");
-    text_add_json(o, p->outside);
-    text_put(o, ",\"outside_reason\":\"%s\",\"majority_head\":", reason_name(p->outside_reason));
+    text_add_json(o, p->non_member_text);
+    text_put(o, ",\"outside_reason\":\"%s\",\"majority_head\":", reason_name(p->non_member_reason));
     put_block(o, p->recovery.is_advised != 0, &p->recovery.head);
     text_put(o, ",\"unproven\":");
     put_block(o, p->recovery.state == RECOVERY_UNPROVEN, &p->recovery.head);
@@ -279,8 +279,8 @@ static void put_consensus(struct text *o, const struct page_consensus *p, bool i
     text_put(o,
              ",\"kept\":{\"blocks\":%" PRIu64 ",\"bytes\":%" PRIu64 ",\"limit_bytes\":%" PRIu64
              ",\"capped\":%s,\"quarantine_bytes\":%" PRIu64 ",\"damaged\":%" PRIu64 "}",
-             p->kept_count, p->kept_bytes, p->kept_limit_bytes, bool_text(p->kept_is_capped != 0), p->quarantine_bytes,
-             p->kept_damaged_total);
+             p->retained_count, p->retained_bytes, p->retained_limit_bytes, bool_text(p->retained_is_capped != 0),
+             p->quarantine_bytes, p->retained_damaged_total);
     recovery_put_status(o, p);
     text_put(o, ",\"level\":%" PRIu64 ",\"highest_level\":%" PRIu64, p->level, p->highest_level);
     text_put(o, ",\"election_timeout_ms\":%" PRIu64 ",\"disk_ms\":%" PRIu64, p->election_timeout_ms, p->disk_ms);
@@ -322,7 +322,7 @@ static void put_block_age(struct text *o, const struct page_consensus *p, const 
 {
     const uint64_t now_ms = clock_mono_ms();
     text_put(o, ",\"head_unchanged_ms\":%" PRIu64,
-             p->head_valid != 0 ? now_ms - limit_shorter(p->head_changed_ms, now_ms) : 0);
+             p->head_valid != 0 ? now_ms - min_u64(p->head_changed_ms, now_ms) : 0);
     if (p->head_valid != 0)
         text_put(o, ",\"last_block_age_ms\":%" PRIu64, heads_block_age_ms(p, &h->last, now_ms, clock_wall_ms()));
     else

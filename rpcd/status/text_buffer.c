@@ -71,5 +71,5 @@ void text_respond(struct text *t, struct http_request *req, const char *content_
     if (t->failed)
         http_respond_text(req, 503, "out of memory\n");
     else
-        http_respond_take(req, 200, content_type, body, len);
+        http_respond_owned(req, 200, content_type, body, len);
 }

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LOOK_PERIOD_MS 100
+#define POLL_PERIOD_MS 100
 #define HEADS_PERIOD_MS 250
 #define HEARTBEAT_PERIOD_MS 1000
 /* More wait for the next look. */
@@ -25,7 +25,7 @@ void event_stream_init(struct event_stream *s, uv_loop_t *loop, const struct sta
 }
 
 /* Checksums tell whether something has changed. Ages are left out, because they always have. */
-static void sum_up(const struct status *status, uint32_t *ret_roles, uint32_t *ret_heads)
+static void compute_checksums(const struct status *status, uint32_t *ret_roles, uint32_t *ret_heads)
 {
     struct page_consensus c;
     struct page_supervisor own;
@@ -41,9 +41,9 @@ static void sum_up(const struct status *status, uint32_t *ret_roles, uint32_t *r
     for (uint64_t i = 0; i < c.server_count; i++) {
         const struct page_server *m = &c.servers[i];
         const uint64_t state[] = {member_counts_as_reachable(m->is_connected != 0, m->contact_age_ms),
-                                  m->record_age_ms <= LIMIT_CONTACT_MS, m->record.reason, m->is_drained};
+                                  m->report_age_ms <= LIMIT_UNREACHABLE_MS, m->report.reason, m->is_drained};
         *ret_roles = crc32c(*ret_roles, state, sizeof state);
-        *ret_heads = crc32c(*ret_heads, &c.servers[i].record.unsafe_head, sizeof(struct block_id));
+        *ret_heads = crc32c(*ret_heads, &c.servers[i].report.unsafe_head, sizeof(struct block_id));
     }
 }
 
@@ -90,13 +90,13 @@ static void send_to_viewers(struct event_stream *s, unsigned first, struct text 
         uv_timer_stop(&s->timer);
 }
 
-static void on_look(uv_timer_t *timer)
+static void on_poll(uv_timer_t *timer)
 {
     struct event_stream *s = timer->data;
     const uint64_t now_ms = clock_mono_ms(), new_events = newest_event(s) - s->event_sequence;
     struct text o = {0};
     uint32_t roles, heads;
-    sum_up(s->status, &roles, &heads);
+    compute_checksums(s->status, &roles, &heads);
     if (roles != s->roles_crc ||
         now_ms - s->status_ms >= (heads != s->heads_crc ? HEADS_PERIOD_MS : HEARTBEAT_PERIOD_MS)) {
         put_status(s, &o);
@@ -118,7 +118,7 @@ void event_stream_serve(struct event_stream *s, struct http_request *req)
 {
     struct text o = {0};
     if (s->viewer_count > 0)
-        on_look(&s->timer); /* what the others have not got yet would come twice to this one */
+        on_poll(&s->timer); /* what the others have not got yet would come twice to this one */
     if (s->viewer_count == EVENT_STREAM_VIEWERS_MAX) {
         http_request_add_header(req, "Retry-After: 10\r\n");
         http_respond_text(req, 503, "too many viewers of " EVENT_STREAM_PATH ": close one, or poll /status.json\n");
@@ -128,8 +128,8 @@ void event_stream_serve(struct event_stream *s, struct http_request *req)
         s->event_sequence = newest_event(s);
         s->commit_sequence = s->status->commits.count;
         s->status_ms = clock_mono_ms();
-        sum_up(s->status, &s->roles_crc, &s->heads_crc);
-        uv_timer_start(&s->timer, on_look, LOOK_PERIOD_MS, LOOK_PERIOD_MS);
+        compute_checksums(s->status, &s->roles_crc, &s->heads_crc);
+        uv_timer_start(&s->timer, on_poll, POLL_PERIOD_MS, POLL_PERIOD_MS);
     }
     s->viewers[s->viewer_count++] = req;
     http_request_add_header(req, "X-Accel-Buffering: no\r\n"); /* for nginx */

@@ -49,10 +49,10 @@ static void put_verdict(const struct conductor_status *s, const struct doctor_re
     text_add_json(o, v.text);
     text_put(o, ",\"states\":[");
     FOR_EACH_MEMBER (m, s)
-        text_put(o, "%s\"%s\"", m > s->members ? "," : "", verdict_of_member(s, m).text);
+        text_put(o, "%s\"%s\"", m > s->members ? "," : "", verdict_member_state(s, m).text);
     text_put(o, "],\"state_codes\":[");
     FOR_EACH_MEMBER (m, s)
-        text_put(o, "%s\"%s\"", m > s->members ? "," : "", verdict_of_member(s, m).code);
+        text_put(o, "%s\"%s\"", m > s->members ? "," : "", verdict_member_state(s, m).code);
     text_put(o, "]");
     put_next_step(doctor_next_step(report), o);
 }

@@ -20,11 +20,11 @@ size_t control_char_length(const char *text, size_t len)
 
 size_t control_char_replace(char *text, size_t len, char substitute)
 {
-    size_t kept = 0;
-    for (size_t at = 0; at < len; kept++) {
+    size_t new_len = 0;
+    for (size_t at = 0; at < len; new_len++) {
         const size_t n = control_char_length(text + at, len - at);
-        text[kept] = n > 0 ? substitute : text[at];
+        text[new_len] = n > 0 ? substitute : text[at];
         at += n > 0 ? n : 1;
     }
-    return kept;
+    return new_len;
 }

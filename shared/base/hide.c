@@ -17,7 +17,8 @@ struct out {
 
 static void put(struct out *out, const char *at, const char *end)
 {
-    const size_t room = out->size - 1 - out->len, len = (size_t)(end - at) < room ? (size_t)(end - at) : room;
+    const size_t free_bytes = out->size - 1 - out->len,
+                 len = (size_t)(end - at) < free_bytes ? (size_t)(end - at) : free_bytes;
     memcpy(out->text + out->len, at, len);
     out->len += len;
     out->text[out->len] = '\0';
@@ -50,7 +51,7 @@ static const char *find_key(const char *at, const char *end)
 }
 
 /* Whether this is only a host and maybe a port. Anything else after a colon may be a password that was cut short. */
-static bool is_server(const char *at, const char *end)
+static bool is_host_and_port(const char *at, const char *end)
 {
     if (find_key(at, end) < end)
         return false;
@@ -63,7 +64,7 @@ static bool is_server(const char *at, const char *end)
 }
 
 /* Paths that the OP Stack uses everywhere. */
-static bool is_usual_path(const char *at, const char *end)
+static bool is_well_known_path(const char *at, const char *end)
 {
     static const char *const paths[] = {"", "/", "/ws", "/healthz"};
     for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++)
@@ -77,33 +78,33 @@ static void put_url(struct out *out, const char *at, const char *end)
 {
     const char *user_end = memrchr(at, '@', (size_t)(end - at)), *path = find(at, end, "/?#");
     const char *host = user_end != NULL ? user_end + 1 : at;
-    if (host > path || !is_server(host, path)) { /* such as a password with a slash, or a key with an @ */
-        put_text(out, HIDDEN);
+    if (host > path || !is_host_and_port(host, path)) { /* such as a password with a slash, or a key with an @ */
+        put_text(out, REDACTION_MARK);
         return;
     }
     const char *query = find(path, end, "?#");
-    put(out, host, is_usual_path(path, query) ? query : path);
-    if (!is_usual_path(path, query))
-        put_text(out, "/" HIDDEN);
+    put(out, host, is_well_known_path(path, query) ? query : path);
+    if (!is_well_known_path(path, query))
+        put_text(out, "/" REDACTION_MARK);
 }
 
 /* ---- values ---- */
 
-static bool is_whole_path(const char *value)
+static bool is_plain_path(const char *value)
 {
     const bool has_start =
         (*value == '/' && value[1] != '/') || strncmp(value, "./", 2) == 0 || strncmp(value, "../", 3) == 0;
     return has_start && strpbrk(value, "= \t\r\n") == NULL && strstr(value, SCHEME_END) == NULL;
 }
 
-bool hide_looks_like_path(const char *value)
+bool redact_looks_like_path(const char *value)
 {
     const char *dot = strrchr(value, '.');
-    return is_whole_path(value) || (dot != NULL && strlen(dot + 1) <= EXTENSION_MAX_CHARS && strchr(dot, '/') == NULL);
+    return is_plain_path(value) || (dot != NULL && strlen(dot + 1) <= EXTENSION_MAX_CHARS && strchr(dot, '/') == NULL);
 }
 
 /* Where a secret may begin in a value that should have none, or `end`. */
-static const char *find_slip(const char *value, const char *end)
+static const char *find_possible_secret(const char *value, const char *end)
 {
     const char *scheme = strstr(value, SCHEME_END), *stop = find_key(value, end);
     const char *url = scheme != NULL ? scheme + SCHEME_END_LEN : NULL, *user_end = strchr(value, '@');
@@ -112,7 +113,7 @@ static const char *find_slip(const char *value, const char *end)
     for (; url != NULL && url < stop;
          url = (scheme = strstr(url, SCHEME_END)) != NULL ? scheme + SCHEME_END_LEN : NULL) {
         const char *url_end = find(url, end, ","), *path = find(url, url_end, "/");
-        if (user_end != NULL || !is_server(url, path) || !is_usual_path(path, url_end))
+        if (user_end != NULL || !is_host_and_port(url, path) || !is_well_known_path(path, url_end))
             stop = url;
     }
     /* An open quote swallows the next lines or flags. */
@@ -124,10 +125,10 @@ static const char *find_slip(const char *value, const char *end)
 
 static void put_plain_value(struct out *out, const char *value, const char *end)
 {
-    const char *slip = is_whole_path(value) ? end : find_slip(value, end);
-    put(out, value, slip);
-    if (slip < end)
-        put_text(out, HIDDEN);
+    const char *secret = is_plain_path(value) ? end : find_possible_secret(value, end);
+    put(out, value, secret);
+    if (secret < end)
+        put_text(out, REDACTION_MARK);
 }
 
 static void put_url_value(struct out *out, const char *value, const char *end)
@@ -138,22 +139,22 @@ static void put_url_value(struct out *out, const char *value, const char *end)
     const bool has_scheme = strncmp(scheme_end, SCHEME_END, SCHEME_END_LEN) == 0;
     const char *rest = has_scheme ? scheme_end + SCHEME_END_LEN : value;
     put(out, value, rest);
-    if (is_whole_path(value)) /* of a Unix socket */
+    if (is_plain_path(value)) /* of a Unix socket */
         put(out, value, end);
     else if (strstr(rest, SCHEME_END) != NULL && !has_scheme)
-        put_text(out, HIDDEN);
+        put_text(out, REDACTION_MARK);
     else
         put_url(out, rest, end);
 }
 
 static bool may_be_file_name(const char *value, const char *end)
 {
-    return is_whole_path(value) ||
-           (find_slip(value, end) == end &&
-            (hide_looks_like_path(value) || (end - value < KEY_MIN_CHARS && strpbrk(value, "/?") == NULL)));
+    return is_plain_path(value) ||
+           (find_possible_secret(value, end) == end &&
+            (redact_looks_like_path(value) || (end - value < KEY_MIN_CHARS && strpbrk(value, "/?") == NULL)));
 }
 
-const char *hide_value(enum secrecy secrecy, const char *value, char *ret, size_t size)
+const char *redact_value(enum secrecy secrecy, const char *value, char *ret, size_t size)
 {
     struct out out = {ret, size, 0};
     const char *end = value + strlen(value);
@@ -163,16 +164,17 @@ const char *hide_value(enum secrecy secrecy, const char *value, char *ret, size_
     else if (secrecy == SECRET_IN_URL)
         put_url_value(&out, value, end);
     else
-        put_text(&out, secrecy == SECRET_OR_PATH && may_be_file_name(value, end) ? value : HIDDEN);
+        put_text(&out, secrecy == SECRET_OR_PATH && may_be_file_name(value, end) ? value : REDACTION_MARK);
     return ret;
 }
 
 /* ---- texts ---- */
 
 /* A text may pass here twice: in a worker, and in the supervisor. */
-static bool ends_hidden(const char *url, const char *end)
+static bool ends_with_mark(const char *url, const char *end)
 {
-    return (size_t)(end - url) >= strlen(HIDDEN) && memcmp(end - strlen(HIDDEN), HIDDEN, strlen(HIDDEN)) == 0;
+    return (size_t)(end - url) >= strlen(REDACTION_MARK) &&
+           memcmp(end - strlen(REDACTION_MARK), REDACTION_MARK, strlen(REDACTION_MARK)) == 0;
 }
 
 /* In a list. */
@@ -193,12 +195,12 @@ static const char *find_url_end(const char *url, const char *end)
            (*at != '\\' || (end - at > 1 && at[1] == 'u')))
         at++;
     const bool is_bracketed = memchr(url, '[', (size_t)(at - url)) != NULL;
-    while (at > url && strchr(is_bracketed ? ").,:;'>" : ").,:;'>]", at[-1]) != NULL && !ends_hidden(url, at))
+    while (at > url && strchr(is_bracketed ? ").,:;'>" : ").,:;'>]", at[-1]) != NULL && !ends_with_mark(url, at))
         at--;
     return at;
 }
 
-size_t hide_in_text(const char *text, size_t len, char *ret, size_t size)
+size_t redact_text(const char *text, size_t len, char *ret, size_t size)
 {
     static const char peer[] = "enode" SCHEME_END; /* its key is public, and operators need it */
     struct out out = {ret, size, 0};

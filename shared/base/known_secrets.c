@@ -24,7 +24,7 @@ void known_secrets_add(struct known_secrets *k, const char *text, size_t len)
         k->all[k->count++] = (struct known_secret){text, len};
 }
 
-static void add_rows(struct known_secrets *k, const char *at, const char *characters, size_t min, size_t max)
+static void add_runs(struct known_secrets *k, const char *at, const char *characters, size_t min, size_t max)
 {
     while (*(at += strcspn(at, characters)) != '\0') {
         const size_t len = strspn(at, characters);
@@ -34,7 +34,7 @@ static void add_rows(struct known_secrets *k, const char *at, const char *charac
     }
 }
 
-static bool has_word(const char *entry, const char *word)
+static bool name_contains(const char *entry, const char *word)
 {
     char name[128];
     snprintf(name, sizeof name, "%.*s", (int)strcspn(entry, "= "), entry);
@@ -45,7 +45,7 @@ static bool names_a_secret(const char *entry)
 {
     static const char *const words[] = {"key", "secret", "password", "token", "header", "mnemonic"};
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
-        if (has_word(entry, words[i]))
+        if (name_contains(entry, words[i]))
             return true;
     return false;
 }
@@ -59,7 +59,7 @@ static const char *skip_scheme(const char *url)
 static void find_in_path(struct known_secrets *k, const char *url)
 {
     url = skip_scheme(url);
-    add_rows(k, url + strcspn(url, "/?"), KEY_CHARACTERS, URL_KEY_MIN_CHARS, strlen(url));
+    add_runs(k, url + strcspn(url, "/?"), KEY_CHARACTERS, URL_KEY_MIN_CHARS, strlen(url));
 }
 
 static void find_password(struct known_secrets *k, const char *url)
@@ -82,7 +82,7 @@ static void find_in_value(struct known_secrets *k, const char *name, const char 
     const bool has_scheme = strstr(value, "://") != NULL;
     if (*value == '/' || *value == '.' || strncmp(value, "enode:", strlen("enode:")) == 0)
         return;
-    if (!has_scheme && !hide_looks_like_path(value) && names_a_secret(name) && strlen(value) >= NAMED_MIN_CHARS)
+    if (!has_scheme && !redact_looks_like_path(value) && names_a_secret(name) && strlen(value) >= NAMED_MIN_CHARS)
         known_secrets_add(k, value, strlen(value));
     find_password(k, value);
     if (has_scheme || value[strcspn(value, "./")] == '.') /* a URL may have lost its scheme */
@@ -92,19 +92,19 @@ static void find_in_value(struct known_secrets *k, const char *name, const char 
 void known_secrets_find(struct known_secrets *k, char *const entries[])
 {
     for (const char *flag = ""; entries != NULL && *entries != NULL; entries++) {
-        const char *entry = *entries, *gap = strpbrk(entry, *entry == '-' ? "= " : "=");
-        const bool is_value = *entry != '-' && (*flag != '\0' || gap == NULL);
+        const char *entry = *entries, *separator = strpbrk(entry, *entry == '-' ? "= " : "=");
+        const bool is_value = *entry != '-' && (*flag != '\0' || separator == NULL);
         const char *name = is_value ? flag : entry;
         /* A key counts wherever it stands: op-node repeats an argument that it does not understand. */
-        if (!has_word(name, "hash"))
-            add_rows(k, entry, HEX_DIGITS, KEY_DIGITS_MIN, KEY_DIGITS_MAX);
-        if (is_value || gap != NULL)
-            find_in_value(k, name, is_value ? entry : gap + 1);
-        flag = *entry == '-' && gap == NULL ? entry : "";
+        if (!name_contains(name, "hash"))
+            add_runs(k, entry, HEX_DIGITS, KEY_DIGITS_MIN, KEY_DIGITS_MAX);
+        if (is_value || separator != NULL)
+            find_in_value(k, name, is_value ? entry : separator + 1);
+        flag = *entry == '-' && separator == NULL ? entry : "";
     }
 }
 
-void known_secrets_cover(const struct known_secrets *k, char *line, size_t len)
+void known_secrets_redact(const struct known_secrets *k, char *line, size_t len)
 {
     const char *end = line + len;
     for (const struct known_secret *s = k->all; s < k->all + k->count; s++)

@@ -24,6 +24,6 @@ void known_secrets_find_in_url(struct known_secrets *k, const char *url);
 void known_secrets_find(struct known_secrets *k, char *const entries[]);
 
 /* Writes 'x' over each of them. */
-void known_secrets_cover(const struct known_secrets *k, char *line, size_t len);
+void known_secrets_redact(const struct known_secrets *k, char *line, size_t len);
 
 #endif

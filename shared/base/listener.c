@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <string.h>
 
-#define IPV4_AT 12 /* in a mapped address */
+#define MAPPED_IPV4_OFFSET 12 /* in a mapped address */
 
 static int open_exactly(const struct sockaddr *addr, int backlog)
 {
@@ -25,16 +25,16 @@ static int open_exactly(const struct sockaddr *addr, int backlog)
     return rc;
 }
 
-static int open_everywhere(const struct sockaddr_in *v4, int backlog)
+static int open_dual_stack(const struct sockaddr_in *v4, int backlog)
 {
     const struct sockaddr_in6 v6 = {.sin6_family = AF_INET6, .sin6_port = v4->sin_port};
     /* Twice: the port may be held by a process that ends just now, which must not cost us IPv6. */
     for (bool is_last = false;; is_last = true) {
-        const int both = open_exactly((const struct sockaddr *)&v6, backlog);
-        if (both >= 0)
-            return both;
+        const int dual_stack_fd = open_exactly((const struct sockaddr *)&v6, backlog);
+        if (dual_stack_fd >= 0)
+            return dual_stack_fd;
         int fd = open_exactly((const struct sockaddr *)v4, backlog);
-        if (fd < 0 || both != -EADDRINUSE)
+        if (fd < 0 || dual_stack_fd != -EADDRINUSE)
             return fd;
         if (is_last) {
             LOG_WARN("Listening on IPv4 only, because another program has this port on IPv6",
@@ -49,7 +49,7 @@ int listener_open(const struct sockaddr *addr, int backlog)
 {
     const struct sockaddr_in *v4 = (const void *)addr;
     if (addr->sa_family == AF_INET && v4->sin_addr.s_addr == htonl(INADDR_ANY))
-        return open_everywhere(v4, backlog);
+        return open_dual_stack(v4, backlog);
     return open_exactly(addr, backlog);
 }
 
@@ -69,6 +69,6 @@ void listener_unmap_client(struct sockaddr_storage *addr)
     if (addr->ss_family != AF_INET6 || !IN6_IS_ADDR_V4MAPPED(&v6.sin6_addr))
         return;
     struct sockaddr_in v4 = {.sin_family = AF_INET, .sin_port = v6.sin6_port};
-    memcpy(&v4.sin_addr, &v6.sin6_addr.s6_addr[IPV4_AT], sizeof v4.sin_addr);
+    memcpy(&v4.sin_addr, &v6.sin6_addr.s6_addr[MAPPED_IPV4_OFFSET], sizeof v4.sin_addr);
     memcpy(addr, &v4, sizeof v4);
 }

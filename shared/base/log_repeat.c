@@ -2,7 +2,7 @@
 
 #include "shared/base/time_limits.h"
 
-bool log_repeat_note(struct log_repeat *r, uint64_t condition, uint64_t now_ns)
+bool log_repeat_should_log(struct log_repeat *r, uint64_t condition, uint64_t now_ns)
 {
     if (condition != r->condition)
         *r = (struct log_repeat){.condition = condition};

@@ -18,7 +18,7 @@ struct log_repeat {
 
 /* Counts an occurrence, and returns whether to log it: the first LOG_REPEAT_BURST after `condition` has changed, then
  * one per LOG_REPEAT_REMINDER_MS. */
-bool log_repeat_note(struct log_repeat *r, uint64_t condition, uint64_t now_ns);
+bool log_repeat_should_log(struct log_repeat *r, uint64_t condition, uint64_t now_ns);
 
 /* Adds a text to a condition. Digits are ignored, because durations and block numbers vary between retries. */
 uint64_t log_repeat_hash(uint64_t condition, const char *text);

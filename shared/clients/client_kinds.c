@@ -8,8 +8,8 @@ static const struct client clients[CLIENT_KIND_COUNT] = {
     [CLIENT_OP_NODE] = {.name = "op-node",
                         .aliases = " opnode follow elsync ",
                         .user_agent = "optimism",
-                        .habits = HABIT_COMMITS_FIRST | HABIT_DROPS_REFUSED | HABIT_CHECKS_START | HABIT_SYNCS_FIRST |
-                                  HABIT_QUICK_STATUS,
+                        .quirks = QUIRK_COMMITS_FIRST | QUIRK_DROPS_REFUSED | QUIRK_CHECKS_START | QUIRK_SYNCS_FIRST |
+                                  QUIRK_QUICK_STATUS,
                         .request_max_bytes = (size_t)5 << 20,
                         .caveat = "",
                         .stopped_variable = "OP_NODE_SEQUENCER_STOPPED",
@@ -20,8 +20,8 @@ static const struct client clients[CLIENT_KIND_COUNT] = {
     [CLIENT_KONA] = {.name = "kona-node",
                      .aliases = " kona ",
                      .user_agent = "kona",
-                     .habits = HABIT_GOSSIPS_REFUSED | HABIT_TAKES_ANY | HABIT_HIDES_HEAD | HABIT_RESET_HARMS |
-                               HABIT_STICKS | HABIT_SLOW_STATUS,
+                     .quirks = QUIRK_GOSSIPS_REFUSED | QUIRK_ACCEPTS_ANY_BLOCK | QUIRK_OMITS_HEAD | QUIRK_RESET_HARMS |
+                               QUIRK_RETRIES_FOREVER | QUIRK_SLOW_STATUS,
                      .request_max_bytes = (size_t)10 << 20,
                      .caveat = "it gossips a block even if its commit has failed",
                      .stopped_variable = "KONA_NODE_SEQUENCER_STOPPED",
@@ -30,7 +30,7 @@ static const struct client clients[CLIENT_KIND_COUNT] = {
     [CLIENT_BASE] = {.name = "base-consensus",
                      .aliases = " base ",
                      .user_agent = "base",
-                     .habits = HABIT_COMMITS_FIRST | HABIT_CHECKS_START | HABIT_REPEATS_REFUSED | HABIT_SLOW_STATUS,
+                     .quirks = QUIRK_COMMITS_FIRST | QUIRK_CHECKS_START | QUIRK_REPEATS_REFUSED | QUIRK_SLOW_STATUS,
                      .request_max_bytes = (size_t)10 << 20,
                      .caveat = "after a refused commit, it builds nothing until it is restarted",
                      .stopped_variable = "BASE_NODE_SEQUENCER_STOPPED",
@@ -75,32 +75,32 @@ enum client_kind client_kind_detect(const char *user_agent, const char *version)
 enum client_error client_read_error(int code, const char *text)
 {
     static const struct {
-        const char *words;
+        const char *phrase;
         enum client_error meaning;
     } known[] = {
-        {"already running", CLIENT_SAYS_RUNNING},
-        {"already started", CLIENT_SAYS_RUNNING},
-        {"not running", CLIENT_SAYS_STOPPED},
-        {"already stopped", CLIENT_SAYS_STOPPED},
-        {"block hash does not match", CLIENT_SAYS_OTHER_HEAD},
-        {"no prestate", CLIENT_SAYS_OTHER_HEAD},
-        {"not the leader", CLIENT_SAYS_NOT_LEADER},
-        {"leader check failed", CLIENT_SAYS_NOT_LEADER},
-        {"duplicate", CLIENT_SAYS_KNOWN_BLOCK},
-        {"bad block hash", CLIENT_SAYS_BAD_HASH},
-        {"method not found", CLIENT_SAYS_NO_METHOD},
+        {"already running", CLIENT_ERROR_RUNNING},
+        {"already started", CLIENT_ERROR_RUNNING},
+        {"not running", CLIENT_ERROR_STOPPED},
+        {"already stopped", CLIENT_ERROR_STOPPED},
+        {"block hash does not match", CLIENT_ERROR_OTHER_HEAD},
+        {"no prestate", CLIENT_ERROR_OTHER_HEAD},
+        {"not the leader", CLIENT_ERROR_NOT_LEADER},
+        {"leader check failed", CLIENT_ERROR_NOT_LEADER},
+        {"duplicate", CLIENT_ERROR_KNOWN_BLOCK},
+        {"bad block hash", CLIENT_ERROR_BAD_HASH},
+        {"method not found", CLIENT_ERROR_NO_METHOD},
     };
     for (size_t i = 0; i < sizeof known / sizeof known[0]; i++)
-        if (strcasestr(text, known[i].words) != NULL)
+        if (strcasestr(text, known[i].phrase) != NULL)
             return known[i].meaning;
     switch (code) {
     case -32601:
-        return CLIENT_SAYS_NO_METHOD;
+        return CLIENT_ERROR_NO_METHOD;
     case -32002: /* base-consensus, on a follower */
-        return CLIENT_SAYS_NOT_LEADER;
+        return CLIENT_ERROR_NOT_LEADER;
     case -32603: /* the Rust clients, for everything */
-        return CLIENT_SAYS_NO_REASON;
+        return CLIENT_ERROR_GENERIC;
     default:
-        return CLIENT_SAYS_NOTHING;
+        return CLIENT_ERROR_UNRECOGNIZED;
     }
 }

@@ -12,26 +12,27 @@ enum client_kind { CLIENT_AUTO, CLIENT_UNKNOWN, CLIENT_OP_NODE, CLIENT_KONA, CLI
 
 /* Each is known of a client, or it is not set. So a client of which nothing is known gets neither the trust that some
  * allow, nor any remedy. */
-enum client_habit {
-    HABIT_COMMITS_FIRST = 1 << 0,   /* nobody sees a block before its commit has succeeded */
-    HABIT_DROPS_REFUSED = 1 << 1,   /* a stop frees it from a block whose commit is refused */
-    HABIT_CHECKS_START = 1 << 2,    /* it starts only on the given head, and only if its conductor leads */
-    HABIT_GOSSIPS_REFUSED = 1 << 3, /* it keeps such a block, and gossips it as soon as it has the answer */
-    HABIT_REPEATS_REFUSED = 1 << 4, /* it commits such a block again and again, until it is restarted */
-    HABIT_TAKES_ANY = 1 << 5,       /* any block that it gets becomes its head, also an old one */
-    HABIT_HIDES_HEAD = 1 << 6,      /* after its start it is on its execution client's head, but reports none */
-    HABIT_RESET_HARMS = 1 << 7,
-    HABIT_SLOW_STATUS = 1 << 8,  /* each status asks L1 */
-    HABIT_STICKS = 1 << 9,       /* it tries a block that fails again and again, and takes no other until its restart */
-    HABIT_SYNCS_FIRST = 1 << 10, /* with an unsafe head but no safe one, it still syncs and cannot start */
-    HABIT_QUICK_STATUS = 1 << 11, /* its status comes from memory, so a late one means that it hangs */
+enum client_quirk {
+    QUIRK_COMMITS_FIRST = 1 << 0,     /* nobody sees a block before its commit has succeeded */
+    QUIRK_DROPS_REFUSED = 1 << 1,     /* a stop frees it from a block whose commit is refused */
+    QUIRK_CHECKS_START = 1 << 2,      /* it starts only on the given head, and only if its conductor leads */
+    QUIRK_GOSSIPS_REFUSED = 1 << 3,   /* it keeps such a block, and gossips it as soon as it has the answer */
+    QUIRK_REPEATS_REFUSED = 1 << 4,   /* it commits such a block again and again, until it is restarted */
+    QUIRK_ACCEPTS_ANY_BLOCK = 1 << 5, /* any block that it gets becomes its head, also an old one */
+    QUIRK_OMITS_HEAD = 1 << 6,        /* after its start it is on its execution client's head, but reports none */
+    QUIRK_RESET_HARMS = 1 << 7,
+    QUIRK_SLOW_STATUS = 1 << 8, /* each status asks L1 */
+    QUIRK_RETRIES_FOREVER =
+        1 << 9,                  /* it tries a block that fails again and again, and takes no other until its restart */
+    QUIRK_SYNCS_FIRST = 1 << 10, /* with an unsafe head but no safe one, it still syncs and cannot start */
+    QUIRK_QUICK_STATUS = 1 << 11, /* its status comes from memory, so a late one means that it hangs */
 };
 
 struct client {
     const char *name;
     const char *aliases;    /* for --node.kind, each between blanks */
     const char *user_agent; /* in opp2p_self */
-    uint32_t habits;        /* enum client_habit */
+    uint32_t quirks;        /* enum client_quirk */
     size_t request_max_bytes;
     const char *caveat; /* the guarantee that cannot hold with it, for people; "": all hold */
     /* Its variables. NULL: it has none. */
@@ -42,9 +43,9 @@ struct client {
 const struct client *client_of(uint32_t kind);
 
 /* Whether it has any of these. */
-static inline bool client_has(uint32_t kind, uint32_t habits)
+static inline bool client_has(uint32_t kind, uint32_t quirks)
 {
-    return (client_of(kind)->habits & habits) != 0;
+    return (client_of(kind)->quirks & quirks) != 0;
 }
 
 /* Reads the value of --node.kind. Returns CLIENT_KIND_COUNT if it is none of CLIENT_KINDS_TEXT. */
@@ -74,15 +75,15 @@ enum client_kind client_kind_detect(const char *user_agent, const char *version)
 
 /* What the error of an admin call says. */
 enum client_error {
-    CLIENT_SAYS_NOTHING, /* that we understand: only its state can tell */
-    CLIENT_SAYS_RUNNING,
-    CLIENT_SAYS_STOPPED,
-    CLIENT_SAYS_OTHER_HEAD, /* its sequencer learns of a new head later than its status does */
-    CLIENT_SAYS_NOT_LEADER,
-    CLIENT_SAYS_KNOWN_BLOCK,
-    CLIENT_SAYS_BAD_HASH,
-    CLIENT_SAYS_NO_METHOD,
-    CLIENT_SAYS_NO_REASON, /* it may be any of these */
+    CLIENT_ERROR_UNRECOGNIZED, /* that we understand: only its state can tell */
+    CLIENT_ERROR_RUNNING,
+    CLIENT_ERROR_STOPPED,
+    CLIENT_ERROR_OTHER_HEAD, /* its sequencer learns of a new head later than its status does */
+    CLIENT_ERROR_NOT_LEADER,
+    CLIENT_ERROR_KNOWN_BLOCK,
+    CLIENT_ERROR_BAD_HASH,
+    CLIENT_ERROR_NO_METHOD,
+    CLIENT_ERROR_GENERIC, /* it may be any of these */
 };
 
 enum client_error client_read_error(int code, const char *text);

@@ -37,7 +37,7 @@ static bool is_line_over(const struct reader *r)
     return r->at == r->end || is_at(r, LINE_ENDS);
 }
 
-static char take(struct reader *r)
+static char next_char(struct reader *r)
 {
     r->line += *r->at == '\n';
     return *r->at++;
@@ -46,10 +46,10 @@ static char take(struct reader *r)
 static void skip(struct reader *r, const char *characters)
 {
     while (is_at(r, characters))
-        take(r);
+        next_char(r);
 }
 
-static void blame(struct env_file *file, unsigned line, const char *problem)
+static void report_problem(struct env_file *file, unsigned line, const char *problem)
 {
     if (file->bad_line != 0)
         return;
@@ -76,8 +76,8 @@ static void skip_comment(struct reader *r)
 {
     while (!is_line_over(r)) {
         const unsigned line = r->line;
-        if (take(r) == '\\' && r->at < r->end && strchr(LINE_ENDS, take(r)) != NULL && sets_a_variable(*r))
-            blame(
+        if (next_char(r) == '\\' && r->at < r->end && strchr(LINE_ENDS, next_char(r)) != NULL && sets_a_variable(*r))
+            report_problem(
                 r->file, line,
                 "the comment ends with a backslash, so systemd before 254 ignores the next line: remove the backslash");
     }
@@ -96,17 +96,17 @@ static const char *find_broken_end(struct reader ahead)
 /* Returns whether the quote is closed. */
 static bool copy_quoted(struct reader *r)
 {
-    const char quote = take(r);
+    const char quote = next_char(r);
     while (r->at < r->end) {
-        const char c = take(r);
+        const char c = next_char(r);
         if (c == quote)
             return true;
         if (c != '\\' || quote == '\'' || (r->at < r->end && !is_at(r, "\"\\`$\n")))
             *r->out++ = c;
         else if (is_at(r, "\n"))
-            take(r);
+            next_char(r);
         else if (r->at < r->end)
-            *r->out++ = take(r);
+            *r->out++ = next_char(r);
     }
     return false;
 }
@@ -117,15 +117,15 @@ static void copy_bare(struct reader *r)
     char *kept = r->out;
     while (!is_line_over(r)) {
         const bool is_blank = is_at(r, BLANKS);
-        const char c = take(r);
+        const char c = next_char(r);
         if (c == '\\')
             r->broken_end = find_broken_end(*r);
         if (c != '\\')
             *r->out++ = c;
         else if (is_at(r, LINE_ENDS))
-            take(r);
+            next_char(r);
         else if (r->at < r->end)
-            *r->out++ = take(r);
+            *r->out++ = next_char(r);
         if (!is_blank)
             kept = r->out;
     }
@@ -138,7 +138,7 @@ static bool copy_name(struct reader *r)
     char *kept = r->out;
     do {
         const bool is_blank = is_at(r, BLANKS);
-        *r->out++ = take(r);
+        *r->out++ = next_char(r);
         if (!is_blank)
             kept = r->out;
     } while (!is_line_over(r) && !is_at(r, "="));
@@ -146,7 +146,7 @@ static bool copy_name(struct reader *r)
     return is_at(r, "=");
 }
 
-static int keep(struct env_file *file, char *entry, unsigned line)
+static int add_entry(struct env_file *file, char *entry, unsigned line)
 {
     const int known = env_file_find(file, entry);
     if (known < 0 && file->count == ENV_FILE_ENTRIES_MAX)
@@ -158,47 +158,47 @@ static int keep(struct env_file *file, char *entry, unsigned line)
 }
 
 /* Names the usual causes of a line that systemd ignores. */
-static void blame_beginning(struct reader *r)
+static void check_line_start(struct reader *r)
 {
     if (is_at_text(r, "\xef\xbb\xbf"))
-        blame(r->file, r->line, "it begins with a byte order mark (BOM): save the file as UTF-8 without one");
+        report_problem(r->file, r->line, "it begins with a byte order mark (BOM): save the file as UTF-8 without one");
     else if (is_at_text(r, "\xff\xfe") || is_at_text(r, "\xfe\xff"))
-        blame(r->file, r->line, "it begins with the byte order mark (BOM) of UTF-16: save the file as UTF-8");
+        report_problem(r->file, r->line, "it begins with the byte order mark (BOM) of UTF-16: save the file as UTF-8");
     else if (sets_a_variable(*r))
         return;
     else if (is_at_text(r, "export ") || is_at_text(r, "export\t"))
-        blame(r->file, r->line, "systemd ignores a line that begins with \"export\": remove that word");
+        report_problem(r->file, r->line, "systemd ignores a line that begins with \"export\": remove that word");
     else if (r->broken_end != NULL)
-        blame(r->file, r->end_line, r->broken_end);
+        report_problem(r->file, r->end_line, r->broken_end);
     else if (is_at(r, "-"))
-        blame(r->file, r->line, "it looks like a flag: end the line before it with a backslash");
+        report_problem(r->file, r->line, "it looks like a flag: end the line before it with a backslash");
 }
 
 static int read_entry(struct reader *r)
 {
     const unsigned line = r->line;
     char *entry = r->out;
-    blame_beginning(r);
+    check_line_start(r);
     r->broken_end = NULL;
     if (!copy_name(r)) {
-        blame(r->file, line, "it has no '='");
+        report_problem(r->file, line, "it has no '='");
         return 0;
     }
     const size_t name_len = (size_t)(r->out - entry);
-    *r->out++ = take(r);
+    *r->out++ = next_char(r);
     for (skip(r, BLANKS); is_at(r, "\"'"); skip(r, BLANKS))
         if (!copy_quoted(r))
-            blame(r->file, line, "a quote is not closed");
+            report_problem(r->file, line, "a quote is not closed");
     copy_bare(r);
     r->end_line = r->line;
     *r->out++ = '\0';
     if (strspn(entry, NAME_CHARACTERS) != name_len || strspn(entry, DIGITS) > 0) {
-        blame(r->file, line, "a name may have only letters, digits and '_'");
+        report_problem(r->file, line, "a name may have only letters, digits and '_'");
         return 0;
     }
     if (!utf8_is_valid(entry, strlen(entry)))
-        blame(r->file, line, "it is not UTF-8");
-    return keep(r->file, entry, line);
+        report_problem(r->file, line, "it is not UTF-8");
+    return add_entry(r->file, entry, line);
 }
 
 int env_file_parse(const char *text, size_t len, struct env_file *ret)
@@ -218,7 +218,7 @@ int env_file_parse(const char *text, size_t len, struct env_file *ret)
             rc = read_entry(&r);
     }
     if (r.end != text + len)
-        blame(ret, r.line, "it has a zero byte");
+        report_problem(ret, r.line, "it has a zero byte");
     if (rc < 0)
         env_file_free(ret);
     return rc;

@@ -51,7 +51,7 @@ static int read_secrets(const char *path, uint8_t (*ret)[JWT_SECRET_BYTES], int 
     const char *advice = len < 0 ? "" : choose_advice(text, (size_t)len);
     fd_close(&fd);
     explicit_bzero(text, sizeof text);
-    const char *shown = SHOWN(SECRET_OR_PATH, path);
+    const char *shown = REDACTED(SECRET_OR_PATH, path);
     if (rc == OC_ESYNTAX)
         snprintf(error, error_size, "%.300s must contain 64 hex digits%s; %s", shown,
                  max > 1 ? ", or two such lines" : "", advice);

@@ -28,7 +28,7 @@ static bool has_service(char *const envp[], const char *name, size_t len)
 }
 
 /* The form alone is not enough: a person who writes OP_CONDUCTOR_RPC_PORT=tcp://… must hear that it is wrong. */
-bool service_variable_is_injected(const char *entry, char *const envp[])
+bool kubernetes_variable_is_injected(const char *entry, char *const envp[])
 {
     if (strncmp(entry, OURS, strlen(OURS)) != 0)
         return false;

@@ -6,6 +6,6 @@
 #include <stdbool.h>
 
 /* Whether the entry "NAME=VALUE" of `envp` is such a variable, and its name begins like ours. */
-bool service_variable_is_injected(const char *entry, char *const envp[]);
+bool kubernetes_variable_is_injected(const char *entry, char *const envp[]);
 
 #endif

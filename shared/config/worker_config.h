@@ -56,7 +56,7 @@ struct config_consensus {
     uint64_t trailing_logs;
     uint64_t window_payloads;
     uint64_t window_bytes;
-    uint64_t keep_bytes;             /* --raft.keep-bytes */
+    uint64_t retention_cap_bytes;    /* --raft.keep-bytes */
     uint64_t max_level;              /* 0: not set */
     uint64_t replace_voter_after_ms; /* 0: never */
     uint32_t auto_rejoin;

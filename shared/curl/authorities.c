@@ -144,7 +144,7 @@ static int add_directory(const char *directory)
     return count > 0 ? count : error;
 }
 
-static void forget_seen(void)
+static void free_seen(void)
 {
     free(trusted.seen);
     trusted.seen = NULL;
@@ -178,7 +178,7 @@ const char *authorities_load(void)
             check_count("SSL_CERT_DIR", directory, add_directory(directory));
             list += len;
         }
-        forget_seen();
+        free_seen();
     }
     return trusted.problem[0] != '\0' ? trusted.problem : NULL;
 }
@@ -208,7 +208,7 @@ static void add_system(void)
         (void)add_directory(directories[i]);
         (void)X509_STORE_load_path(trusted.store, directories[i]); /* finds those that are installed later */
     }
-    forget_seen();
+    free_seen();
     ERR_clear_error();
 }
 
@@ -226,10 +226,11 @@ static CURLcode on_tls_context(CURL *easy, void *tls_context, void *ctx)
 
 void authorities_apply(CURL *easy)
 {
-    static const CURLoption places[] = {CURLOPT_CAINFO, CURLOPT_CAPATH, CURLOPT_PROXY_CAINFO, CURLOPT_PROXY_CAPATH};
+    static const CURLoption path_options[] = {CURLOPT_CAINFO, CURLOPT_CAPATH, CURLOPT_PROXY_CAINFO,
+                                              CURLOPT_PROXY_CAPATH};
     if (curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, on_tls_context) != CURLE_OK)
         return;
     (void)curl_easy_setopt(easy, CURLOPT_CA_CACHE_TIMEOUT, 0L);
-    for (size_t i = 0; i < sizeof places / sizeof *places; i++)
-        (void)curl_easy_setopt(easy, places[i], NULL);
+    for (size_t i = 0; i < sizeof path_options / sizeof *path_options; i++)
+        (void)curl_easy_setopt(easy, path_options[i], NULL);
 }

@@ -16,7 +16,7 @@
 struct name {
     struct url_server server;
     unsigned started_count; /* in this batch */
-    atomic_bool is_probed;  /* our look-up behind the previous batch still runs */
+    atomic_bool is_probing; /* our look-up behind the previous batch still runs */
 };
 
 static struct name *find_name(const struct url_server *server)
@@ -37,7 +37,7 @@ static void *probe(void *ctx)
     struct addrinfo *list = NULL;
     if (getaddrinfo(name->server.host, NULL, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &list) == 0)
         freeaddrinfo(list);
-    name->is_probed = false;
+    name->is_probing = false;
     return NULL;
 }
 
@@ -49,10 +49,10 @@ static int on_lookup(void *resolver, void *reserved, void *ctx)
     (void)resolver;
     (void)reserved;
     if (name->started_count == NAME_LOOKUPS_BATCH) {
-        if (atomic_exchange(&name->is_probed, true))
+        if (atomic_exchange(&name->is_probing, true))
             return 1;
         if (pthread_create(&thread, NULL, probe, name) != 0) {
-            name->is_probed = false;
+            name->is_probing = false;
             return 1;
         }
         (void)pthread_detach(thread);

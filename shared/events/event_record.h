@@ -47,8 +47,8 @@ enum event_kind {
 
 /* Of an unsafe_head event whose code is not 0. A release that does not know it reads only the names, as the detail. */
 struct event_evidence {
-    char witnesses[TEXT_SIZE]; /* their names, with ", " between them */
-    uint32_t witness_count, voters;
+    char attesting_voters[TEXT_SIZE]; /* their names, with ", " between them */
+    uint32_t attesting_count, voters;
     struct block_id lost, found; /* see enum evidence_kind */
 };
 

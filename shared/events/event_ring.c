@@ -41,7 +41,7 @@ struct shared_ring {
     _Atomic uint64_t newest;
     _Atomic uint64_t run_first;
     _Atomic uint32_t run;
-    _Atomic uint32_t bell; /* a futex that changes with every record */
+    _Atomic uint32_t wake_counter; /* a futex that changes with every record */
     uint64_t reserved[507];
     struct slot slots[EVENT_SLOTS];
 };
@@ -174,9 +174,9 @@ int event_ring_load(struct event_ring *g, const void *file, size_t len)
     return count;
 }
 
-static void wake(const _Atomic uint32_t *bell)
+static void wake(const _Atomic uint32_t *wake_counter)
 {
-    (void)syscall(SYS_futex, bell, FUTEX_WAKE, INT_MAX, NULL, NULL, 0);
+    (void)syscall(SYS_futex, wake_counter, FUTEX_WAKE, INT_MAX, NULL, NULL, 0);
 }
 
 uint64_t event_ring_put(struct event_ring *g, struct event_record *r)
@@ -188,8 +188,8 @@ uint64_t event_ring_put(struct event_ring *g, struct event_record *r)
     event_record_seal(r);
     store(&s->slots[event_slot_of(sequence)], r);
     atomic_store_explicit(&s->newest, sequence, memory_order_release);
-    atomic_fetch_add_explicit(&s->bell, 1, memory_order_release);
-    wake(&s->bell);
+    atomic_fetch_add_explicit(&s->wake_counter, 1, memory_order_release);
+    wake(&s->wake_counter);
     return sequence;
 }
 
@@ -249,13 +249,13 @@ int event_reader_get(const struct event_reader *g, uint64_t sequence, struct eve
 void event_reader_wait(const struct event_reader *g, uint64_t seen, unsigned timeout_ms)
 {
     const struct timespec limit = {.tv_sec = timeout_ms / 1000, .tv_nsec = (long)(timeout_ms % 1000) * 1000000};
-    uint32_t bell = atomic_load_explicit(&g->shared->bell, memory_order_acquire);
+    uint32_t wake_counter = atomic_load_explicit(&g->shared->wake_counter, memory_order_acquire);
     if (event_reader_newest(g) > seen)
         return;
-    (void)syscall(SYS_futex, &g->shared->bell, FUTEX_WAIT, bell, &limit, NULL, 0);
+    (void)syscall(SYS_futex, &g->shared->wake_counter, FUTEX_WAIT, wake_counter, &limit, NULL, 0);
 }
 
 void event_reader_wake(const struct event_reader *g)
 {
-    wake(&g->shared->bell);
+    wake(&g->shared->wake_counter);
 }

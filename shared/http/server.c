@@ -18,7 +18,7 @@
 #define ACCEPT_PAUSE_MS 50
 /* Replaces the write timeout while answers are refused for lack of memory, which clients that do not read are holding.
  */
-#define PRESSED_WRITE_TIMEOUT_MS 2000
+#define LOW_MEMORY_WRITE_TIMEOUT_MS 2000
 
 void http_server_options_init(struct http_server_options *options)
 {
@@ -51,8 +51,8 @@ static void on_tick(uv_timer_t *timer)
     uint64_t now_ms = uv_now(s->loop);
     uint32_t write_timeout_ms = s->options.write_timeout_ms;
     if (s->answers.refusals != s->seen_refusals) {
-        write_timeout_ms = min_u32(write_timeout_ms, PRESSED_WRITE_TIMEOUT_MS);
-        if (log_repeat_note(&s->refusal_log, 0, clock_mono_ns()))
+        write_timeout_ms = min_u32(write_timeout_ms, LOW_MEMORY_WRITE_TIMEOUT_MS);
+        if (log_repeat_should_log(&s->refusal_log, 0, clock_mono_ns()))
             LOG_WARN("Refusing large answers, because earlier ones take all the memory for them",
                      LOG_U("limit_bytes", s->answers.limit_bytes), LOG_U("refused_total", s->answers.refusals));
     }
@@ -67,7 +67,7 @@ static void on_tick(uv_timer_t *timer)
 
 static void on_turn_end(uv_check_t *check)
 {
-    http_share_end_turn(check->data);
+    http_fairness_end_turn(check->data);
 }
 
 static void start_tick(struct http_server *s)
@@ -100,7 +100,7 @@ struct http_server *http_server_new(uv_loop_t *loop, const struct http_server_op
     s->tick.data = s;
     uv_check_init(loop, &s->turn_end);
     s->turn_end.data = s;
-    http_share_end_turn(s);
+    http_fairness_end_turn(s);
     uv_check_start(&s->turn_end, on_turn_end);
     uv_unref((uv_handle_t *)&s->turn_end);
     uv_timer_init(loop, &s->handshakes.pause);
@@ -126,11 +126,11 @@ void http_server_set_tls(struct http_server *s, SSL_CTX *context)
  */
 static struct http_conn *find_victim(const struct http_server *s)
 {
-    enum { OTHER, REGULAR, PRIORITY, GROUP_COUNT };
+    enum { OTHER, ESTABLISHED, PRIORITY, GROUP_COUNT };
     struct http_conn *oldest[GROUP_COUNT] = {NULL};
     uint32_t count[GROUP_COUNT] = {0};
     for (struct http_conn *c = s->conns; c != NULL; c = c->next) {
-        unsigned group = http_conn_is_regular(c) ? REGULAR : OTHER;
+        unsigned group = http_conn_is_established(c) ? ESTABLISHED : OTHER;
         if (c->has_priority)
             group = PRIORITY;
         count[group]++;
@@ -139,7 +139,7 @@ static struct http_conn *find_victim(const struct http_server *s)
     }
     if (count[PRIORITY] > HTTP_PRIORITY_CONNECTIONS)
         return oldest[PRIORITY];
-    return oldest[count[REGULAR] > count[OTHER] ? REGULAR : OTHER];
+    return oldest[count[ESTABLISHED] > count[OTHER] ? ESTABLISHED : OTHER];
 }
 
 static void on_listener(uv_poll_t *poll, int status, int events);
@@ -170,7 +170,7 @@ static void on_accept_failed(struct http_listener *l, int rc)
     struct http_server *s = l->server;
     const bool lacks_descriptors = rc == -EMFILE || rc == -ENFILE;
     struct http_conn *victim = lacks_descriptors ? find_victim(s) : NULL;
-    if (log_repeat_note(&s->accept_log, (uint64_t)-rc, clock_mono_ns()))
+    if (log_repeat_should_log(&s->accept_log, (uint64_t)-rc, clock_mono_ns()))
         LOG_WARN("Cannot accept a connection", LOG_E(rc));
     if (victim != NULL) {
         http_conn_close(victim);
@@ -280,7 +280,7 @@ void http_server_stop_accepting(struct http_server *s)
     }
 }
 
-void http_server_conn_gone(struct http_server *s)
+void http_server_on_conn_freed(struct http_server *s)
 {
     s->conn_count--;
     http_server_maybe_free(s);

@@ -48,7 +48,7 @@ struct http_server_options {
     bool (*has_priority)(void *ctx, struct http_request *req);
     /* Asked while the server has TLS, after the head of each request that comes from another machine without it.
      * Returns NULL to serve it, or a text for status 403. If this is NULL, all are served. */
-    const char *(*judge_plain)(void *ctx, const struct http_request *req);
+    const char *(*authorize_plaintext)(void *ctx, const struct http_request *req);
     /* Says why a client got no TLS connection. May be NULL. */
     void (*on_tls_failure)(void *ctx, const char *peer, const char *reason);
     /* Reports a request that the server itself rejects after accepting its head, for example with status 413. Its body
@@ -115,7 +115,7 @@ void http_request_peer(const struct http_request *req, char *ret, size_t size);
 /* The user at the other end of a Unix socket. Returns false for other connections. */
 bool http_request_peer_uid(const struct http_request *req, uint32_t *ret_uid);
 /* Whether the connection is closed, so that no answer can be sent. */
-bool http_request_is_orphaned(const struct http_request *req);
+bool http_request_is_disconnected(const struct http_request *req);
 /* A pointer for the handler's own use. */
 void http_request_set_data(struct http_request *req, void *data);
 void *http_request_data(const struct http_request *req);
@@ -129,7 +129,7 @@ void http_respond(struct http_request *req, int status, const char *content_type
 /* Answers with plain text. */
 void http_respond_text(struct http_request *req, int status, const char *text);
 /* Takes over the body, which must come from malloc. */
-void http_respond_take(struct http_request *req, int status, const char *content_type, char *body, size_t len);
+void http_respond_owned(struct http_request *req, int status, const char *content_type, char *body, size_t len);
 /* A part of an answer's body. If it lies in a buffer, it is sent from there. Otherwise it is copied. */
 struct http_part {
     const char *at;

@@ -20,7 +20,7 @@ void http_body_classify(struct http_conn *c)
     c->has_priority = req->has_priority = o->has_priority != NULL && o->has_priority(o->ctx, req);
 }
 
-static void take_spare(struct http_request *req)
+static void use_spare_buffer(struct http_request *req)
 {
     struct http_server *s = req->server;
     if (s->spare_size <= req->body_size)
@@ -45,7 +45,7 @@ static bool reserve(struct http_request *req, size_t len)
     else if (req->content_length != HTTP_LENGTH_UNKNOWN)
         size = req->content_length + 1;
     if (req->has_priority)
-        take_spare(req);
+        use_spare_buffer(req);
     if (size <= req->body_size)
         return true;
     char *body = realloc(req->body, size);

@@ -15,7 +15,7 @@
 /* Without this limit, the kernel keeps up to 4 MiB for each client that does not read. */
 #define KERNEL_UNSENT_BYTES (128 << 10)
 
-static void pump(struct http_conn *c);
+static void process_read_ahead(struct http_conn *c);
 
 static uint64_t now_ms(const struct http_conn *c)
 {
@@ -27,9 +27,9 @@ static void on_closed(uv_handle_t *handle)
     struct http_conn *c = handle->data;
     struct http_server *s = c->server;
     tls_stream_free(c->tls);
-    free(c->ahead);
+    free(c->read_ahead);
     free(c);
-    http_server_conn_gone(s);
+    http_server_on_conn_freed(s);
 }
 
 void http_conn_close(struct http_conn *c)
@@ -37,7 +37,7 @@ void http_conn_close(struct http_conn *c)
     if (c->state == CONN_CLOSED)
         return;
     struct http_request *req = c->req;
-    bool is_handed_over = c->state == CONN_BUSY;
+    bool is_dispatched = c->state == CONN_BUSY;
     c->state = CONN_CLOSED;
     c->req = NULL;
     *c->link = c->next;
@@ -45,8 +45,8 @@ void http_conn_close(struct http_conn *c)
         c->next->link = c->link;
     if (req != NULL) {
         req->conn = NULL;
-        req->is_gone = true;
-        if (!is_handed_over)
+        req->is_client_closed = true;
+        if (!is_dispatched)
             http_request_free(req);
     }
     http_handshake_abandon(c);
@@ -61,7 +61,7 @@ bool http_conn_is_idle(const struct http_conn *c)
     return c->state == CONN_HEAD && c->req == NULL && http_conn_unsent_bytes(c) == 0;
 }
 
-bool http_conn_is_regular(const struct http_conn *c)
+bool http_conn_is_established(const struct http_conn *c)
 {
     bool is_idle_or_served = c->state == CONN_BUSY || (c->state == CONN_HEAD && c->req == NULL);
     return c->was_answered && is_idle_or_served && http_conn_unsent_bytes(c) == 0;
@@ -91,7 +91,7 @@ static void alloc_buffer(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
 {
     struct http_conn *c = handle->data;
     (void)suggested;
-    if (!http_share_take(c)) {
+    if (!http_fairness_allow_read(c)) {
         *buf = uv_buf_init(NULL, 0); /* reads nothing; libuv asks again in the loop's next iteration */
         return;
     }
@@ -120,13 +120,13 @@ void http_conn_set_reading(struct http_conn *c, bool on)
 }
 
 /* libuv sends what it has before it shuts the sending side down. The last slice has to reach it first. */
-static void shut_when_queued(struct http_conn *c)
+static void shut_down_once_queued(struct http_conn *c)
 {
-    if (c->state != CONN_LINGER || c->is_shut || c->output != NULL)
+    if (c->state != CONN_LINGER || c->is_send_shut_down || c->output != NULL)
         return;
-    c->is_shut = true;
+    c->is_send_shut_down = true;
     if (c->tls != NULL) {
-        tls_stream_end(c->tls);
+        tls_stream_shutdown(c->tls);
         http_tls_flush(c);
     }
     if (c->state != CONN_CLOSED && uv_shutdown(&c->shutdown, &c->uv.stream, on_shutdown) < 0)
@@ -135,16 +135,16 @@ static void shut_when_queued(struct http_conn *c)
 
 /* Takes no more requests. Sends what is queued, shuts down the sending side, and gives the client a moment to close its
  * own. If the server closed at once, the kernel could discard an answer that the client has not read yet. */
-static void finish(struct http_conn *c)
+static void begin_linger(struct http_conn *c)
 {
     if (c->state == CONN_CLOSED || c->state == CONN_LINGER)
         return;
     c->state = CONN_LINGER;
     c->state_since_ms = now_ms(c);
     c->write_progress_ms = c->state_since_ms;
-    c->ahead_len = c->ahead_off = 0;
+    c->read_ahead_len = c->read_ahead_off = 0;
     http_conn_set_reading(c, true);
-    shut_when_queued(c);
+    shut_down_once_queued(c);
 }
 
 void http_conn_reject(struct http_conn *c, int status, const char *text)
@@ -162,7 +162,7 @@ void http_conn_reject(struct http_conn *c, int status, const char *text)
         c->req = NULL;
     }
     http_conn_write(c, (struct http_part[]){{head, head_len, NULL}, {body, body_len, NULL}}, 2);
-    finish(c);
+    begin_linger(c);
 }
 
 /* Parses bytes of a request's head. Returns how many were used. */
@@ -196,7 +196,7 @@ static size_t feed_head(struct http_conn *c, char *data, size_t len)
     return used;
 }
 
-static void hand_over(struct http_conn *c)
+static void dispatch_request(struct http_conn *c)
 {
     struct http_request *req = c->req;
     c->message_complete = false;
@@ -204,7 +204,7 @@ static void hand_over(struct http_conn *c)
     if (req->body != NULL)
         req->body[req->body_len] = '\0';
     req->complete_ns = uv_hrtime();
-    req->is_handed_over = true;
+    req->is_dispatched = true;
     c->server->pending_count++;
     c->server->options.handler(c->server->options.ctx, req);
 }
@@ -222,78 +222,78 @@ static size_t feed(struct http_conn *c, char *data, size_t len)
         if (c->reject_status != 0)
             http_conn_reject(c, c->reject_status, c->reject_text);
         else if (c->message_complete)
-            hand_over(c);
+            dispatch_request(c);
     }
     c->is_feeding = false;
     return done;
 }
 
-static void keep_ahead(struct http_conn *c, const char *data, size_t len)
+static void buffer_read_ahead(struct http_conn *c, const char *data, size_t len)
 {
-    if (c->ahead_off > 0) {
-        memmove(c->ahead, c->ahead + c->ahead_off, c->ahead_len - c->ahead_off);
-        c->ahead_len -= c->ahead_off;
-        c->ahead_off = 0;
+    if (c->read_ahead_off > 0) {
+        memmove(c->read_ahead, c->read_ahead + c->read_ahead_off, c->read_ahead_len - c->read_ahead_off);
+        c->read_ahead_len -= c->read_ahead_off;
+        c->read_ahead_off = 0;
     }
-    if (c->ahead_len + len > c->ahead_size) {
-        size_t size = c->ahead_len + len;
-        char *ahead = realloc(c->ahead, size);
+    if (c->read_ahead_len + len > c->read_ahead_size) {
+        size_t size = c->read_ahead_len + len;
+        char *ahead = realloc(c->read_ahead, size);
         if (ahead == NULL) {
             http_conn_close(c);
             return;
         }
-        c->ahead = ahead;
-        c->ahead_size = size;
+        c->read_ahead = ahead;
+        c->read_ahead_size = size;
     }
-    memcpy(c->ahead + c->ahead_len, data, len);
-    c->ahead_len += len;
-    if (c->ahead_len >= c->server->options.read_ahead_bytes)
+    memcpy(c->read_ahead + c->read_ahead_len, data, len);
+    c->read_ahead_len += len;
+    if (c->read_ahead_len >= c->server->options.read_ahead_bytes)
         http_conn_set_reading(c, false);
 }
 
 /* Parses the bytes that were kept, then starts reading again if there is room. */
-static void pump(struct http_conn *c)
+static void process_read_ahead(struct http_conn *c)
 {
-    if (c->ahead_len > c->ahead_off && c->state == CONN_HEAD) {
-        c->ahead_off += feed(c, c->ahead + c->ahead_off, c->ahead_len - c->ahead_off);
+    if (c->read_ahead_len > c->read_ahead_off && c->state == CONN_HEAD) {
+        c->read_ahead_off += feed(c, c->read_ahead + c->read_ahead_off, c->read_ahead_len - c->read_ahead_off);
         if (c->state == CONN_CLOSED)
             return;
     }
-    if (c->ahead_off >= c->ahead_len) {
-        free(c->ahead);
-        c->ahead = NULL;
-        c->ahead_off = c->ahead_len = c->ahead_size = 0;
+    if (c->read_ahead_off >= c->read_ahead_len) {
+        free(c->read_ahead);
+        c->read_ahead = NULL;
+        c->read_ahead_off = c->read_ahead_len = c->read_ahead_size = 0;
     }
-    if (c->ahead_len - c->ahead_off < c->server->options.read_ahead_bytes)
+    if (c->read_ahead_len - c->read_ahead_off < c->server->options.read_ahead_bytes)
         http_conn_set_reading(c, true);
     if (c->is_eof && (c->state == CONN_HEAD || c->state == CONN_BODY))
-        finish(c);
+        begin_linger(c);
 }
 
-void http_conn_take_end(struct http_conn *c, int status)
+void http_conn_receive_end(struct http_conn *c, int status)
 {
     c->is_eof = true;
     c->is_reading = false;
     uv_read_stop(&c->uv.stream);
     if (status == UV_EOF && c->state == CONN_BUSY) {
         if (c->req != NULL)
-            c->req->is_gone = true;
+            c->req->is_client_closed = true;
         return; /* the client may have closed only its sending side, and still read the answer */
     }
     /* Send queued answers before closing. */
     if (status != UV_EOF || http_conn_unsent_bytes(c) == 0)
         http_conn_close(c);
     else
-        finish(c);
+        begin_linger(c);
 }
 
-void http_conn_take(struct http_conn *c, char *data, size_t len)
+void http_conn_receive(struct http_conn *c, char *data, size_t len)
 {
     size_t used = 0;
     if (c->state != CONN_BUSY)
         used = feed(c, data, len);
     if (c->state == CONN_BUSY && used < len)
-        keep_ahead(c, data + used, len - used);
+        buffer_read_ahead(c, data + used, len - used);
 }
 
 static void on_read(uv_stream_t *stream, ssize_t nread, const uv_buf_t *buf)
@@ -302,22 +302,23 @@ static void on_read(uv_stream_t *stream, ssize_t nread, const uv_buf_t *buf)
     if (nread == 0 || nread == UV_ENOBUFS || c->state == CONN_CLOSED)
         return;
     if (nread < 0) {
-        http_conn_take_end(c, (int)nread);
+        http_conn_receive_end(c, (int)nread);
         return;
     }
-    http_share_count(c, (size_t)nread);
-    if (!c->has_begun && buf->base[0] == TLS_FIRST_BYTE && c->server->tls != NULL && c->uv.handle.type == UV_TCP)
+    http_fairness_count_read(c, (size_t)nread);
+    if (!c->has_read_first_byte && buf->base[0] == TLS_FIRST_BYTE && c->server->tls != NULL &&
+        c->uv.handle.type == UV_TCP)
         http_handshake_begin(c);
-    c->has_begun = true;
+    c->has_read_first_byte = true;
     if (c->state == CONN_LINGER || c->state == CONN_CLOSED)
         return;
     if (c->state == CONN_HANDSHAKE) {
-        http_handshake_take(c, buf->base, (size_t)nread);
+        http_handshake_receive(c, buf->base, (size_t)nread);
     } else if (c->tls != NULL) {
-        tls_stream_put(c->tls, buf->base, (size_t)nread);
+        tls_stream_set_input(c->tls, buf->base, (size_t)nread);
         http_tls_decrypt(c);
     } else {
-        http_conn_take(c, buf->base, (size_t)nread);
+        http_conn_receive(c, buf->base, (size_t)nread);
     }
 }
 
@@ -326,7 +327,7 @@ void http_conn_answered(struct http_conn *c)
     if (c->state != CONN_BUSY)
         return;
     if (!c->keep_alive) {
-        finish(c);
+        begin_linger(c);
         return;
     }
     if (http_conn_unsent_bytes(c) > c->server->options.write_queue_bytes)
@@ -334,13 +335,13 @@ void http_conn_answered(struct http_conn *c)
     c->was_answered = true;
     http_conn_start_next(c);
     if (!c->is_feeding)
-        pump(c);
+        process_read_ahead(c);
 }
 
 void http_conn_on_written(struct http_conn *c)
 {
     c->write_progress_ms = now_ms(c);
-    shut_when_queued(c);
+    shut_down_once_queued(c);
     if (c->state == CONN_BUSY && c->req == NULL)
         http_conn_answered(c);
 }

@@ -14,7 +14,7 @@ static struct http_read_group *group_of(const struct http_conn *c)
     return &c->server->read_groups[c->was_answered ? READ_ANSWERED : READ_NEW];
 }
 
-bool http_share_take(struct http_conn *c)
+bool http_fairness_allow_read(struct http_conn *c)
 {
     const uint64_t turn = c->server->turn;
     struct http_read_group *group = group_of(c);
@@ -31,12 +31,12 @@ bool http_share_take(struct http_conn *c)
     return true;
 }
 
-void http_share_count(struct http_conn *c, size_t read_bytes)
+void http_fairness_count_read(struct http_conn *c, size_t read_bytes)
 {
     group_of(c)->read_bytes += read_bytes;
 }
 
-void http_share_end_turn(struct http_server *s)
+void http_fairness_end_turn(struct http_server *s)
 {
     s->turn++;
     for (size_t i = 0; i < READ_CLASS_COUNT; i++) {

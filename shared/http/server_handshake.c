@@ -88,11 +88,11 @@ static void compute(uv_work_t *work)
     struct http_handshake_step *step = work->data;
     const uint64_t start_ns = thread_time_ns();
     (void)setpriority(PRIO_PROCESS, 0, NICENESS); /* on Linux, of this thread only */
-    step->result = tls_stream_shake_hands(step->tls);
+    step->result = tls_stream_handshake(step->tls);
     step->busy_ns = thread_time_ns() - start_ns;
 }
 
-static void go_on(struct http_conn *c, int result)
+static void apply_step_result(struct http_conn *c, int result)
 {
     http_tls_flush(c); /* after a failure, an alert */
     if (result < 0)
@@ -114,7 +114,7 @@ static void on_computed(uv_work_t *work, int status)
     if (c != NULL) {
         c->tls = step->tls;
         c->step = NULL;
-        go_on(c, step->result);
+        apply_step_result(c, step->result);
     } else {
         tls_stream_free(step->tls);
     }
@@ -161,7 +161,7 @@ static void start_next_step(struct http_server *s)
     (void)uv_queue_work(s->loop, &c->step->work, compute, on_computed); /* fails only without a function */
 }
 
-void http_handshake_take(struct http_conn *c, const char *data, size_t len)
+void http_handshake_receive(struct http_conn *c, const char *data, size_t len)
 {
     struct http_handshake_step *step = malloc(sizeof *step + len);
     if (step == NULL) {
@@ -170,7 +170,7 @@ void http_handshake_take(struct http_conn *c, const char *data, size_t len)
     }
     *step = (struct http_handshake_step){.work.data = step, .server = c->server, .conn = c, .tls = c->tls};
     memcpy(step->input, data, len);
-    tls_stream_put(step->tls, step->input, len);
+    tls_stream_set_input(step->tls, step->input, len);
     c->tls = NULL; /* no two threads may use it */
     c->step = step;
     http_conn_set_reading(c, false);

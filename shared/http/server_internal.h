@@ -84,7 +84,7 @@ enum http_conn_state {
     CONN_CLOSED,    /* libuv is closing the handle */
 };
 
-enum http_peer_place { PEER_UNKNOWN, PEER_HERE, PEER_ELSEWHERE };
+enum http_peer_location { HTTP_PEER_UNKNOWN, HTTP_PEER_LOCAL, HTTP_PEER_REMOTE };
 
 struct http_conn {
     struct http_conn *next, **link; /* link: the pointer to this connection */
@@ -117,12 +117,13 @@ struct http_conn {
     uint64_t framing_bytes; /* of a chunked body */
     uint64_t read_turn;     /* the last turn in which it was allowed to read; 0: none */
     struct http_request *req;
-    /* Pipelined bytes that wait until the current request is answered: [ahead_off, ahead_len) of the buffer. */
-    char *ahead;
-    size_t ahead_off, ahead_len, ahead_size;
-    bool has_begun; /* its first byte has told TLS from plain */
-    bool is_shut;   /* its sending side */
-    enum http_peer_place place;
+    /* Pipelined bytes that wait until the current request is answered: [read_ahead_off, read_ahead_len) of the buffer.
+     */
+    char *read_ahead;
+    size_t read_ahead_off, read_ahead_len, read_ahead_size;
+    bool has_read_first_byte; /* its first byte has told TLS from plain */
+    bool is_send_shut_down;   /* its sending side */
+    enum http_peer_location peer_location;
     struct tls_stream *tls; /* NULL: plain, or `step` has it */
     unsigned source;        /* see HTTP_SOURCE_COUNT */
     bool has_had_step;
@@ -140,9 +141,9 @@ struct http_header {
 struct http_request {
     struct http_server *server;
     struct http_conn *conn; /* NULL once the connection is gone */
-    bool is_handed_over;    /* the handler has it, so pending_count includes it */
+    bool is_dispatched;     /* the handler has it, so pending_count includes it */
     void *data;
-    bool is_gone;
+    bool is_client_closed;
     uint8_t http_minor;
     uint8_t method;
     uint64_t first_byte_ns, complete_ns;
@@ -162,7 +163,7 @@ struct http_request {
 };
 
 /* server.c */
-void http_server_conn_gone(struct http_server *s);
+void http_server_on_conn_freed(struct http_server *s);
 void http_server_maybe_free(struct http_server *s);
 
 /* server_conn.c */
@@ -174,9 +175,9 @@ void http_conn_set_reading(struct http_conn *c, bool on);
 /* Begins to wait for a request. */
 void http_conn_start_next(struct http_conn *c);
 /* Takes bytes of HTTP that have arrived. */
-void http_conn_take(struct http_conn *c, char *data, size_t len);
+void http_conn_receive(struct http_conn *c, char *data, size_t len);
 /* The client sends no more. status: UV_EOF, or why the connection broke. */
-void http_conn_take_end(struct http_conn *c, int status);
+void http_conn_receive_end(struct http_conn *c, int status);
 /* Closes or rejects a connection whose deadline has passed. */
 void http_conn_check_deadline(struct http_conn *c, uint64_t now_ms, uint64_t write_timeout_ms);
 /* Continues after an answer: takes the next request, or closes. */
@@ -188,7 +189,7 @@ void http_conn_reject(struct http_conn *c, int status, const char *text);
 bool http_conn_is_idle(const struct http_conn *c);
 /* Whether the client has received an answer before, and the server is not waiting for it to finish a request or to read
  * an answer. */
-bool http_conn_is_regular(const struct http_conn *c);
+bool http_conn_is_established(const struct http_conn *c);
 
 /* server_body.c */
 #define HTTP_TOO_MANY_BODIES "too many large requests at once: try again"
@@ -200,15 +201,15 @@ void http_body_release(struct http_request *req);
 
 /* server_fairness.c */
 /* Whether the connection may read now. If so, its turn is noted. */
-bool http_share_take(struct http_conn *c);
-void http_share_count(struct http_conn *c, size_t read_bytes);
-void http_share_end_turn(struct http_server *s);
+bool http_fairness_allow_read(struct http_conn *c);
+void http_fairness_count_read(struct http_conn *c, size_t read_bytes);
+void http_fairness_end_turn(struct http_server *s);
 
 /* server_handshake.c */
 /* Makes it a TLS connection, or closes it. */
 void http_handshake_begin(struct http_conn *c);
 /* Copies bytes that have arrived. The connection reads no more until they were used. */
-void http_handshake_take(struct http_conn *c, const char *data, size_t len);
+void http_handshake_receive(struct http_conn *c, const char *data, size_t len);
 /* Closes the connection, and tells the server's owner why. */
 void http_handshake_fail(struct http_conn *c, const char *reason);
 /* Call it when a connection closes. */
@@ -218,12 +219,12 @@ void http_handshake_abandon(struct http_conn *c);
 /* The client's address, without its port; "" if it has none. */
 void http_conn_peer(const struct http_conn *c, char *ret, size_t size);
 /* Whether what it sends can be read on a network: it is plain, and comes from another machine. */
-bool http_conn_is_exposed(struct http_conn *c);
+bool http_conn_is_remote_plaintext(struct http_conn *c);
 /* Whether a connection between these addresses stays on this machine. Pure. */
-bool http_peer_is_here(const struct sockaddr_storage *peer, const struct sockaddr_storage *own);
+bool http_peer_is_local(const struct sockaddr_storage *peer, const struct sockaddr_storage *own);
 
 /* server_tls.c */
-/* Decrypts all that was put into c->tls, and passes it to http_conn_take. */
+/* Decrypts all that was put into c->tls, and passes it to http_conn_receive. */
 void http_tls_decrypt(struct http_conn *c);
 /* Sends the output of c->tls. */
 void http_tls_flush(struct http_conn *c);

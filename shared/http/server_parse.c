@@ -11,7 +11,7 @@
 #define FRAMING_BASE_BYTES ((uint64_t)64 << 10)
 #define FRAMING_PER_BODY_BYTE 2
 /* A request stays with the handler after its client has gone, so the number of connections does not limit them. */
-#define ORPHANED_REQUESTS_MAX 256
+#define DISCONNECTED_REQUESTS_MAX 256
 
 int http_parse_refuse(struct http_conn *c, int status, const char *text)
 {
@@ -137,8 +137,8 @@ static int on_headers_complete(llhttp_t *parser)
     req->piece = PIECE_NONE;
     req->method = parser->method;
     req->http_minor = parser->http_minor;
-    if (c->server->tls != NULL && o->judge_plain != NULL && http_conn_is_exposed(c)) {
-        const char *refusal = o->judge_plain(o->ctx, req);
+    if (c->server->tls != NULL && o->authorize_plaintext != NULL && http_conn_is_remote_plaintext(c)) {
+        const char *refusal = o->authorize_plaintext(o->ctx, req);
         if (refusal != NULL)
             return http_parse_refuse(c, 403, refusal);
     }
@@ -155,8 +155,8 @@ static int on_headers_complete(llhttp_t *parser)
     }
     req->content_length = has_length ? (size_t)parser->content_length : HTTP_LENGTH_UNKNOWN;
     if (((has_length && parser->content_length > 0) || is_chunked) && http_request_header(req, "expect") != NULL) {
-        static const char go_on[] = "HTTP/1.1 100 Continue\r\n\r\n";
-        http_conn_write(c, &(struct http_part){go_on, sizeof go_on - 1, NULL}, 1);
+        static const char continue_head[] = "HTTP/1.1 100 Continue\r\n\r\n";
+        http_conn_write(c, &(struct http_part){continue_head, sizeof continue_head - 1, NULL}, 1);
         if (c->state == CONN_CLOSED)
             return -1;
     }
@@ -181,7 +181,7 @@ static int on_message_complete(llhttp_t *parser)
     struct http_conn *c = parser->data;
     const struct http_server *s = c->server;
     http_body_classify(c);
-    if (!c->req->has_priority && s->pending_count >= s->options.max_connections + ORPHANED_REQUESTS_MAX)
+    if (!c->req->has_priority && s->pending_count >= s->options.max_connections + DISCONNECTED_REQUESTS_MAX)
         return http_parse_refuse(c, 503, "too many requests at once: try again");
     c->message_complete = true;
     c->keep_alive = c->server->options.keep_alive && llhttp_should_keep_alive(parser) != 0 && !c->has_trailer &&

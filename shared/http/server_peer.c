@@ -30,30 +30,30 @@ static struct in6_addr as_ipv6(const struct sockaddr_storage *addr)
     return v6.sin6_addr;
 }
 
-bool http_peer_is_here(const struct sockaddr_storage *peer, const struct sockaddr_storage *own)
+bool http_peer_is_local(const struct sockaddr_storage *peer, const struct sockaddr_storage *own)
 {
     const struct in6_addr from = as_ipv6(peer), to = as_ipv6(own);
     return IN6_IS_ADDR_LOOPBACK(&from) || (IN6_IS_ADDR_V4MAPPED(&from) && from.s6_addr[12] == IN_LOOPBACKNET) ||
            memcmp(&from, &to, sizeof from) == 0;
 }
 
-static enum http_peer_place find_place(const struct http_conn *c)
+static enum http_peer_location find_location(const struct http_conn *c)
 {
     struct sockaddr_storage peer = {0}, own = {0};
     int peer_len = sizeof peer, own_len = sizeof own;
     if (c->uv.handle.type != UV_TCP)
-        return PEER_HERE;
+        return HTTP_PEER_LOCAL;
     if (uv_tcp_getpeername(&c->uv.tcp, (struct sockaddr *)&peer, &peer_len) < 0 ||
         uv_tcp_getsockname(&c->uv.tcp, (struct sockaddr *)&own, &own_len) < 0)
-        return PEER_ELSEWHERE;
-    return http_peer_is_here(&peer, &own) ? PEER_HERE : PEER_ELSEWHERE;
+        return HTTP_PEER_REMOTE;
+    return http_peer_is_local(&peer, &own) ? HTTP_PEER_LOCAL : HTTP_PEER_REMOTE;
 }
 
-bool http_conn_is_exposed(struct http_conn *c)
+bool http_conn_is_remote_plaintext(struct http_conn *c)
 {
     if (c->tls != NULL)
         return false;
-    if (c->place == PEER_UNKNOWN)
-        c->place = find_place(c);
-    return c->place == PEER_ELSEWHERE;
+    if (c->peer_location == HTTP_PEER_UNKNOWN)
+        c->peer_location = find_location(c);
+    return c->peer_location == HTTP_PEER_REMOTE;
 }

@@ -26,7 +26,7 @@ void http_request_free(struct http_request *req)
 {
     struct http_server *s = req->server;
     http_body_release(req);
-    if (req->is_handed_over)
+    if (req->is_dispatched)
         s->pending_count--;
     free(req->text);
     free(req);
@@ -92,7 +92,7 @@ uint64_t http_request_complete_ns(const struct http_request *req)
 
 bool http_request_client_closed(const struct http_request *req)
 {
-    return req->is_gone;
+    return req->is_client_closed;
 }
 
 bool http_request_has_priority(const struct http_request *req)
@@ -125,7 +125,7 @@ bool http_request_peer_uid(const struct http_request *req, uint32_t *ret_uid)
     return true;
 }
 
-bool http_request_is_orphaned(const struct http_request *req)
+bool http_request_is_disconnected(const struct http_request *req)
 {
     return req->conn == NULL;
 }
@@ -163,7 +163,7 @@ void http_respond_parts(struct http_request *req, int status, const char *conten
         len += parts[i].len;
     }
     if (!c->server->accepting || c->is_eof)
-        c->keep_alive = c->keep_alive && c->ahead_len > c->ahead_off;
+        c->keep_alive = c->keep_alive && c->read_ahead_len > c->read_ahead_off;
     const char *connection = NULL;
     if (!c->keep_alive)
         connection = "close";
@@ -188,7 +188,7 @@ void http_respond_text(struct http_request *req, int status, const char *text)
     http_respond(req, status, "text/plain; charset=utf-8", text, strlen(text));
 }
 
-void http_respond_take(struct http_request *req, int status, const char *content_type, char *body, size_t len)
+void http_respond_owned(struct http_request *req, int status, const char *content_type, char *body, size_t len)
 {
     if (len <= HTTP_SLICE_BYTES || req->conn == NULL) {
         http_respond(req, status, content_type, body, len);
@@ -232,11 +232,11 @@ void http_stream_begin(struct http_request *req, const char *content_type)
 
 bool http_stream_send(struct http_request *req, const void *data, size_t len, size_t queue_max_bytes)
 {
-    if (req->is_gone || !req->server->accepting)
+    if (req->is_client_closed || !req->server->accepting)
         return false;
     if (len > 0)
         http_conn_write(req->conn, &(struct http_part){data, len, NULL}, 1);
-    return !req->is_gone && http_conn_unsent_bytes(req->conn) <= queue_max_bytes;
+    return !req->is_client_closed && http_conn_unsent_bytes(req->conn) <= queue_max_bytes;
 }
 
 void http_respond_abort(struct http_request *req)

@@ -3,12 +3,12 @@
 
 #include <stdlib.h>
 
-#define RECORD_BYTES 16384
+#define REPORT_BYTES 16384
 
 void http_tls_flush(struct http_conn *c)
 {
     size_t len;
-    char *out = tls_stream_take_output(c->tls, &len);
+    char *out = tls_stream_detach_output(c->tls, &len);
     const uv_buf_t buf = uv_buf_init(out, (unsigned)len);
     if (len > 0)
         http_conn_send(c, &buf, 1);
@@ -17,11 +17,11 @@ void http_tls_flush(struct http_conn *c)
 
 void http_tls_decrypt(struct http_conn *c)
 {
-    char clear[RECORD_BYTES];
+    char clear[REPORT_BYTES];
     size_t output_len;
     int n;
     while ((n = tls_stream_read(c->tls, clear, sizeof clear)) > 0) {
-        http_conn_take(c, clear, (size_t)n);
+        http_conn_receive(c, clear, (size_t)n);
         if (c->state == CONN_CLOSED || c->state == CONN_LINGER)
             return; /* nothing more is decrypted */
     }
@@ -33,7 +33,7 @@ void http_tls_decrypt(struct http_conn *c)
     }
     http_tls_flush(c);
     if (n < 0 && c->state != CONN_CLOSED)
-        http_conn_take_end(c, tls_stream_has_ended(c->tls) ? UV_EOF : UV_EPROTO);
+        http_conn_receive_end(c, tls_stream_has_ended(c->tls) ? UV_EOF : UV_EPROTO);
 }
 
 void http_tls_send(struct http_conn *c, const uv_buf_t *bufs, unsigned count)
@@ -51,8 +51,8 @@ void http_tls_close(struct http_conn *c)
 {
     size_t len;
     if (http_conn_unsent_bytes(c) == 0) { /* without this, some clients report a broken connection */
-        tls_stream_end(c->tls);
-        char *out = tls_stream_take_output(c->tls, &len);
+        tls_stream_shutdown(c->tls);
+        char *out = tls_stream_detach_output(c->tls, &len);
         const uv_buf_t buf = uv_buf_init(out, (unsigned)len);
         if (len > 0)
             (void)uv_try_write(&c->uv.stream, &buf, 1);

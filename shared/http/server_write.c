@@ -77,7 +77,7 @@ size_t http_conn_unsent_bytes(const struct http_conn *c)
 
 static void on_write_turn(uv_idle_t *idle);
 
-static void await_turn(struct http_conn *c)
+static void enqueue_writer(struct http_conn *c)
 {
     struct http_server *s = c->server;
     if (c->is_writer || c->output == NULL || uv_stream_get_write_queue_size(&c->uv.stream) > 0)
@@ -89,7 +89,7 @@ static void await_turn(struct http_conn *c)
     uv_idle_start(&s->write_turn, on_write_turn);
 }
 
-static void leave_writers(struct http_conn *c)
+static void dequeue_writer(struct http_conn *c)
 {
     struct http_server *s = c->server;
     struct http_conn **link = &s->writers;
@@ -111,7 +111,7 @@ static void on_written(uv_write_t *req, int status)
         http_conn_close(c);
         return;
     }
-    await_turn(c);
+    enqueue_writer(c);
     http_conn_on_written(c);
 }
 
@@ -186,7 +186,7 @@ static void send_slice(struct http_conn *c)
     if (c->state == CONN_CLOSED)
         return;
     consume_output(c, len);
-    await_turn(c);
+    enqueue_writer(c);
     http_conn_on_written(c);
 }
 
@@ -195,7 +195,7 @@ static void on_write_turn(uv_idle_t *idle)
     struct http_server *s = idle->data;
     for (size_t i = 0; i < HTTP_TURN_BYTES / HTTP_SLICE_BYTES && s->writers != NULL; i++) {
         struct http_conn *c = s->writers;
-        leave_writers(c);
+        dequeue_writer(c);
         send_slice(c);
     }
     if (s->writers == NULL)
@@ -203,7 +203,7 @@ static void on_write_turn(uv_idle_t *idle)
 }
 
 /* Returns false if there is no memory for it. */
-static bool keep_output(struct http_conn *c, struct http_part part)
+static bool queue_output(struct http_conn *c, struct http_part part)
 {
     struct http_output *output = malloc(sizeof *output);
     if (output == NULL)
@@ -238,18 +238,18 @@ void http_conn_write(struct http_conn *c, const struct http_part *parts, size_t 
         return;
     }
     for (size_t i = 0; i < count; i++) {
-        if (parts[i].len > 0 && !keep_output(c, parts[i])) {
+        if (parts[i].len > 0 && !queue_output(c, parts[i])) {
             http_conn_close(c);
             return;
         }
     }
-    await_turn(c);
+    enqueue_writer(c);
 }
 
 void http_conn_drop_output(struct http_conn *c)
 {
     if (c->is_writer)
-        leave_writers(c);
+        dequeue_writer(c);
     while (c->output != NULL)
         consume_output(c, c->output->rest.len);
 }

@@ -134,7 +134,7 @@ static int log_violation(const struct chan *c, const char *message, unsigned typ
 
 static void log_lost_fd(struct chan *c, const struct msg_spec *spec)
 {
-    if (log_repeat_note(&c->fd_log, 0, clock_mono_ns()))
+    if (log_repeat_should_log(&c->fd_log, 0, clock_mono_ns()))
         LOG_WARN("A request between two processes fails for lack of file descriptors: check ulimit -n",
                  LOG_S("peer", proc_role_name(c->peer)), LOG_S("type", spec->name), LOG_E(-EMFILE));
 }
@@ -235,7 +235,7 @@ int chan_send(struct chan *c, enum msg_type type, uint64_t request_id, const voi
         log_lost_fd(c, spec);
         return spec->fd_rule == MSG_FD_MAY ? send_or_queue(c, &header, body, -1) : OC_EFULL;
     }
-    if (rc == OC_EFULL && log_repeat_note(&c->full_log, 0, clock_mono_ns()))
+    if (rc == OC_EFULL && log_repeat_should_log(&c->full_log, 0, clock_mono_ns()))
         LOG_WARN("Dropping a message, because the queue to another process is full",
                  LOG_S("peer", proc_role_name(c->peer)), LOG_S("type", spec->name));
     return rc;
@@ -252,7 +252,7 @@ static void flush_queue(struct chan *c)
 }
 
 /* Puts the first fd of a received message into *ret_fd (-1: none) and closes the others. Returns their number. */
-static size_t take_fds(struct msghdr *msg, int *ret_fd)
+static size_t extract_fds(struct msghdr *msg, int *ret_fd)
 {
     size_t count = 0;
     *ret_fd = -1;
@@ -297,7 +297,7 @@ static int receive_one(struct chan *c, chan_handler_fn handler, void *ctx)
         LOG_ERROR("Cannot receive from another process", LOG_S("peer", proc_role_name(c->peer)), LOG_E(-errno));
         return OC_ECLOSED;
     }
-    size_t n_fds = take_fds(&msg, &fd);
+    size_t n_fds = extract_fds(&msg, &fd);
     if (n == 0 && n_fds == 0)
         return OC_ECLOSED;
 

@@ -85,7 +85,7 @@ static bool grow_slots(struct ring *r)
 }
 
 /* Finds free contiguous space behind the newest slot. */
-static bool find_room(const struct ring *r, size_t bytes, size_t *ret_offset)
+static bool find_free_space(const struct ring *r, size_t bytes, size_t *ret_offset)
 {
     if (r->count == 0) {
         *ret_offset = 0;
@@ -105,7 +105,7 @@ static bool find_room(const struct ring *r, size_t bytes, size_t *ret_offset)
 uint8_t *ring_reserve(struct ring *r, size_t len, uint64_t *ret_offset)
 {
     size_t offset;
-    if (len > r->bytes || !find_room(r, round_up(len), &offset))
+    if (len > r->bytes || !find_free_space(r, round_up(len), &offset))
         return NULL;
     if (r->count == r->slots_cap && !grow_slots(r))
         return NULL;

@@ -40,7 +40,7 @@ void json_skip_space(struct json_cursor *c)
     c->at = p;
 }
 
-bool json_take(struct json_cursor *c, char ch)
+bool json_consume(struct json_cursor *c, char ch)
 {
     json_skip_space(c);
     if (!is_at(c, ch))
@@ -49,17 +49,17 @@ bool json_take(struct json_cursor *c, char ch)
     return true;
 }
 
-static bool take_utf8(struct json_cursor *c)
+static bool consume_utf8(struct json_cursor *c)
 {
     int32_t code;
     size_t len = utf8_decode(c->at, (size_t)(c->end - c->at), &code);
-    if (code < 0 && !c->takes_bad_utf8)
+    if (code < 0 && !c->accepts_invalid_utf8)
         return false;
     c->at += len;
     return true;
 }
 
-static bool take_escape(struct json_cursor *c)
+static bool consume_escape(struct json_cursor *c)
 {
     if (c->end - c->at < 2)
         return false;
@@ -88,9 +88,9 @@ static bool are_plain(const char *p)
 }
 
 /* Takes a string. The span is the text between the quotes, with its escapes. */
-static bool take_string(struct json_cursor *c, struct json_span *ret_span)
+static bool consume_string(struct json_cursor *c, struct json_span *ret_span)
 {
-    if (!json_take(c, '"'))
+    if (!json_consume(c, '"'))
         return false;
     const char *const start = c->at;
     while (c->at < c->end) {
@@ -103,7 +103,7 @@ static bool take_string(struct json_cursor *c, struct json_span *ret_span)
             c->at++;
             return true;
         }
-        if (ch < 0x20 || (ch == '\\' && !take_escape(c)) || (ch >= 0x80 && !take_utf8(c)))
+        if (ch < 0x20 || (ch == '\\' && !consume_escape(c)) || (ch >= 0x80 && !consume_utf8(c)))
             return false;
         if (ch != '\\' && ch < 0x80)
             c->at++;
@@ -111,9 +111,9 @@ static bool take_string(struct json_cursor *c, struct json_span *ret_span)
     return false;
 }
 
-bool json_take_hex_string(struct json_cursor *c, struct json_span *ret_span)
+bool json_consume_hex_string(struct json_cursor *c, struct json_span *ret_span)
 {
-    if (!json_take(c, '"'))
+    if (!json_consume(c, '"'))
         return false;
     const char *const quote = memchr(c->at, '"', (size_t)(c->end - c->at));
     if (quote == NULL)
@@ -123,12 +123,12 @@ bool json_take_hex_string(struct json_cursor *c, struct json_span *ret_span)
     return true;
 }
 
-bool json_take_name(struct json_cursor *c, struct json_span *ret_span)
+bool json_consume_name(struct json_cursor *c, struct json_span *ret_span)
 {
-    return take_string(c, ret_span) && json_take(c, ':');
+    return consume_string(c, ret_span) && json_consume(c, ':');
 }
 
-static bool take_digits(struct json_cursor *c)
+static bool consume_digits(struct json_cursor *c)
 {
     const char *const start = c->at;
     while (c->at < c->end && is_digit(*c->at))
@@ -136,7 +136,7 @@ static bool take_digits(struct json_cursor *c)
     return c->at > start;
 }
 
-static bool take_number(struct json_cursor *c)
+static bool consume_number(struct json_cursor *c)
 {
     if (is_at(c, '-'))
         c->at++;
@@ -144,12 +144,12 @@ static bool take_number(struct json_cursor *c)
         c->at++;
         if (c->at < c->end && is_digit(*c->at))
             return false;
-    } else if (!take_digits(c)) {
+    } else if (!consume_digits(c)) {
         return false;
     }
     if (is_at(c, '.')) {
         c->at++;
-        if (!take_digits(c))
+        if (!consume_digits(c))
             return false;
     }
     if (!is_at(c, 'e') && !is_at(c, 'E'))
@@ -157,14 +157,14 @@ static bool take_number(struct json_cursor *c)
     c->at++;
     if (is_at(c, '+') || is_at(c, '-'))
         c->at++;
-    return take_digits(c);
+    return consume_digits(c);
 }
 
-static bool take_scalar(struct json_cursor *c)
+static bool consume_scalar(struct json_cursor *c)
 {
     static const char *const words[] = {"true", "false", "null"};
     if (is_at(c, '"'))
-        return take_string(c, NULL);
+        return consume_string(c, NULL);
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
         size_t len = strlen(words[i]);
         if ((size_t)(c->end - c->at) >= len && memcmp(c->at, words[i], len) == 0) {
@@ -172,10 +172,10 @@ static bool take_scalar(struct json_cursor *c)
             return true;
         }
     }
-    return take_number(c);
+    return consume_number(c);
 }
 
-bool json_take_value(struct json_cursor *c, struct json_span *ret_span)
+bool json_consume_value(struct json_cursor *c, struct json_span *ret_span)
 {
     char closers[JSON_DEPTH_MAX]; /* of the open objects and arrays */
     unsigned depth_max = c->depth_max != 0 ? c->depth_max : JSON_DEPTH_DEFAULT;
@@ -187,21 +187,21 @@ bool json_take_value(struct json_cursor *c, struct json_span *ret_span)
         bool is_complete = true;
         if (is_at(c, '{') || is_at(c, '[')) {
             const char closer = *c->at++ == '{' ? '}' : ']';
-            if (!json_take(c, closer)) {
+            if (!json_consume(c, closer)) {
                 if (depth == depth_max)
                     return false;
                 closers[depth++] = closer;
                 is_complete = false;
             }
-        } else if (!take_scalar(c)) {
+        } else if (!consume_scalar(c)) {
             return false;
         }
         /* After a complete value, close the objects and arrays that end here. Then comes a comma. */
-        while (is_complete && depth > 0 && json_take(c, closers[depth - 1]))
+        while (is_complete && depth > 0 && json_consume(c, closers[depth - 1]))
             depth--;
         if (depth == 0)
             break;
-        if ((is_complete && !json_take(c, ',')) || (closers[depth - 1] == '}' && !json_take_name(c, NULL)))
+        if ((is_complete && !json_consume(c, ',')) || (closers[depth - 1] == '}' && !json_consume_name(c, NULL)))
             return false;
     }
     if (ret_span != NULL)
@@ -212,9 +212,9 @@ bool json_take_value(struct json_cursor *c, struct json_span *ret_span)
 bool json_walk_start(struct json_walk *walk, struct json_cursor cursor)
 {
     *walk = (struct json_walk){.cursor = cursor};
-    if (json_take(&walk->cursor, '{'))
+    if (json_consume(&walk->cursor, '{'))
         walk->closer = '}';
-    else if (json_take(&walk->cursor, '['))
+    else if (json_consume(&walk->cursor, '['))
         walk->closer = ']';
     return walk->closer != '\0';
 }
@@ -222,14 +222,14 @@ bool json_walk_start(struct json_walk *walk, struct json_cursor cursor)
 int json_next(struct json_walk *walk)
 {
     struct json_cursor *c = &walk->cursor;
-    if (json_take(c, walk->closer))
+    if (json_consume(c, walk->closer))
         return 0;
-    if (walk->has_started && !json_take(c, ','))
+    if (walk->has_started && !json_consume(c, ','))
         return OC_ESYNTAX;
     walk->has_started = true;
-    if (walk->closer == '}' && !json_take_name(c, &walk->name))
+    if (walk->closer == '}' && !json_consume_name(c, &walk->name))
         return OC_ESYNTAX;
-    return json_take_value(c, &walk->value) ? 1 : OC_ESYNTAX;
+    return json_consume_value(c, &walk->value) ? 1 : OC_ESYNTAX;
 }
 
 bool json_is_member_list(const char *text, size_t len)
@@ -238,9 +238,9 @@ bool json_is_member_list(const char *text, size_t len)
     if (len == 0)
         return true;
     do {
-        if (!json_take_name(&c, NULL) || !json_take_value(&c, NULL))
+        if (!json_consume_name(&c, NULL) || !json_consume_value(&c, NULL))
             return false;
-    } while (json_take(&c, ','));
+    } while (json_consume(&c, ','));
     return c.at == c.end;
 }
 

@@ -21,22 +21,22 @@ bool json_name_is(struct json_span name, const char *text);
 /* A position in a text. When a function below returns false, `at` is near the error. */
 struct json_cursor {
     const char *at, *end;
-    unsigned depth_max;  /* at most JSON_DEPTH_MAX; 0: JSON_DEPTH_DEFAULT */
-    bool takes_bad_utf8; /* accept strings that are not valid UTF-8, as Go's JSON decoder does */
+    unsigned depth_max;        /* at most JSON_DEPTH_MAX; 0: JSON_DEPTH_DEFAULT */
+    bool accepts_invalid_utf8; /* accept strings that are not valid UTF-8, as Go's JSON decoder does */
 };
 
 void json_skip_space(struct json_cursor *c);
 
 /* The functions below skip white space, then move past what they take. They return false if something else is there. */
 
-bool json_take(struct json_cursor *c, char ch);
+bool json_consume(struct json_cursor *c, char ch);
 /* Takes a string up to the next quote, and returns the text between the quotes. The caller must check that it has only
  * hex digits. Fast for strings of many MiB. */
-bool json_take_hex_string(struct json_cursor *c, struct json_span *ret_span);
+bool json_consume_hex_string(struct json_cursor *c, struct json_span *ret_span);
 /* Takes the name of an object's member and the colon. ret_span may be NULL. */
-bool json_take_name(struct json_cursor *c, struct json_span *ret_span);
+bool json_consume_name(struct json_cursor *c, struct json_span *ret_span);
 /* Takes any value. ret_span may be NULL. */
-bool json_take_value(struct json_cursor *c, struct json_span *ret_span);
+bool json_consume_value(struct json_cursor *c, struct json_span *ret_span);
 
 /* Whether the text is empty or a list of members: "name":value,… */
 bool json_is_member_list(const char *text, size_t len);

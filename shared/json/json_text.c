@@ -42,7 +42,7 @@ static size_t put_utf8(unsigned code, char *out)
 }
 
 /* Takes an escape \uXXXX, or two that form a surrogate pair. Returns the character. */
-static unsigned take_unicode(const char **at, const char *end)
+static unsigned consume_unicode(const char **at, const char *end)
 {
     unsigned code = hex4(*at + 1);
     *at += 5;
@@ -75,7 +75,7 @@ int json_string_decode(struct json_span value, char *buf, size_t size)
         }
         p++;
         if (*p == 'u') {
-            unsigned code = take_unicode(&p, end);
+            unsigned code = consume_unicode(&p, end);
             if (code == 0)
                 return OC_ESYNTAX;
             len += put_utf8(code, buf + len);

@@ -17,11 +17,11 @@ struct polled_socket {
     bool is_idle, reports_loss;
 };
 
-static void note_attempt(struct transfer *t)
+static void schedule_wake(struct curl_transfer *t)
 {
     if (t == NULL || !t->client->is_driving) /* it is libcurl's own, or is being closed */
         return;
-    for (const struct transfer *noted = t->client->to_wake; noted != NULL; noted = noted->next_to_wake)
+    for (const struct curl_transfer *noted = t->client->to_wake; noted != NULL; noted = noted->next_to_wake)
         if (noted == t)
             return;
     t->next_to_wake = t->client->to_wake;
@@ -33,7 +33,7 @@ static void note_attempt(struct transfer *t)
  * more. Resuming it is the only way to schedule a single transfer that has no socket. */
 static void wake_transfers(struct outbound *o)
 {
-    for (const struct transfer *t = o->to_wake; t != NULL; t = t->next_to_wake) {
+    for (const struct curl_transfer *t = o->to_wake; t != NULL; t = t->next_to_wake) {
         (void)curl_easy_pause(t->easy, CURLPAUSE_RECV);
         (void)curl_easy_pause(t->easy, CURLPAUSE_CONT);
     }
@@ -48,7 +48,7 @@ static void drive(struct outbound *o, curl_socket_t fd, int flags)
     o->is_driving = false;
     wake_transfers(o);
     for (const CURLMsg *msg; (msg = curl_multi_info_read(o->multi, &left)) != NULL;) {
-        struct transfer *t = NULL;
+        struct curl_transfer *t = NULL;
         (void)curl_easy_getinfo(msg->easy_handle, CURLINFO_PRIVATE, (char **)&t);
         t->done(t->ctx, msg->data.result);
     }
@@ -137,7 +137,7 @@ static void on_poll_closed(uv_handle_t *handle)
     free(handle->data);
 }
 
-static void forget_socket(struct outbound *o, int fd)
+static void unwatch_socket(struct outbound *o, int fd)
 {
     struct polled_socket **link = find_socket(o, fd), *s = *link;
     if (s == NULL)
@@ -150,7 +150,7 @@ static void forget_socket(struct outbound *o, int fd)
 static int set_socket(CURL *easy, curl_socket_t fd, int what, void *ctx, void *socket_ctx)
 {
     struct polled_socket *s = *find_socket(ctx, fd);
-    struct transfer *t = NULL;
+    struct curl_transfer *t = NULL;
     (void)socket_ctx;
     if (s == NULL && what != CURL_POLL_REMOVE)
         s = add_socket(ctx, fd);
@@ -158,22 +158,22 @@ static int set_socket(CURL *easy, curl_socket_t fd, int what, void *ctx, void *s
         return 0;
     s->is_idle = what == CURL_POLL_REMOVE;
     if (s->is_idle && !s->is_pooled && curl_easy_getinfo(easy, CURLINFO_PRIVATE, (char **)&t) == CURLE_OK)
-        note_attempt(t);
+        schedule_wake(t);
     if (!s->is_idle)
         poll_for(s, ((what & CURL_POLL_IN) != 0 ? READ_EVENTS : 0) | ((what & CURL_POLL_OUT) != 0 ? UV_WRITABLE : 0));
     else if (s->is_pooled)
         poll_for(s, READ_EVENTS);
     else
-        forget_socket(ctx, fd);
+        unwatch_socket(ctx, fd);
     return 0;
 }
 
 static curl_socket_t open_socket(void *ctx, curlsocktype purpose, struct curl_sockaddr *address)
 {
-    struct transfer *t = ctx;
+    struct curl_transfer *t = ctx;
     (void)purpose;
     const int fd = socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
-    note_attempt(t);
+    schedule_wake(t);
     t->has_address = true;
     t->socket_errno = fd < 0 ? errno : 0;
     return fd < 0 ? CURL_SOCKET_BAD : fd;
@@ -181,11 +181,11 @@ static curl_socket_t open_socket(void *ctx, curlsocktype purpose, struct curl_so
 
 static int close_socket(void *ctx, curl_socket_t fd)
 {
-    forget_socket(ctx, fd);
+    unwatch_socket(ctx, fd);
     return close(fd);
 }
 
-void curl_loop_track_sockets(struct transfer *t)
+void curl_loop_track_sockets(struct curl_transfer *t)
 {
     (void)curl_easy_setopt(t->easy, CURLOPT_OPENSOCKETFUNCTION, open_socket);
     (void)curl_easy_setopt(t->easy, CURLOPT_OPENSOCKETDATA, t);
@@ -195,7 +195,7 @@ void curl_loop_track_sockets(struct transfer *t)
 
 /* The watch cannot begin in open_socket. libcurl 7.88 closes a socket that never connected without calling
  * close_socket, and libuv aborts if it polls a closed descriptor. */
-void curl_loop_watch_pooled(const struct transfer *t, bool reports_loss)
+void curl_loop_watch_pooled(const struct curl_transfer *t, bool reports_loss)
 {
     curl_socket_t fd = CURL_SOCKET_BAD;
     if (curl_easy_getinfo(t->easy, CURLINFO_ACTIVESOCKET, &fd) != CURLE_OK || fd == CURL_SOCKET_BAD)

@@ -2,7 +2,7 @@
 
 #include "shared/base/err.h"
 
-ssize_t json_stream_take(struct json_stream *s, const char *data, size_t len)
+ssize_t json_stream_consume(struct json_stream *s, const char *data, size_t len)
 {
     for (size_t i = 0; i < len; i++) {
         const char c = data[i];

@@ -14,6 +14,6 @@ struct json_stream {
 
 /* Takes the next bytes, up to the end of a message, and returns their number. The message is complete if `depth` is 0
  * then. Returns OC_EPROTO if a message does not begin with a bracket. Checks no other syntax. */
-ssize_t json_stream_take(struct json_stream *s, const char *data, size_t len);
+ssize_t json_stream_consume(struct json_stream *s, const char *data, size_t len);
 
 #endif

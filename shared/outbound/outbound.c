@@ -57,7 +57,7 @@ static void start_if_allowed(struct outbound_call *call)
     if (call->state != OUTBOUND_WAITING || call->ahead_count >= OUTBOUND_CONNECTIONS_MAX)
         return;
     call->state = OUTBOUND_RUNNING;
-    if ((call->transfer.easy != NULL ? transfer_start(&call->transfer) : pool_start(call)) < 0) {
+    if ((call->curl_transfer.easy != NULL ? curl_transfer_start(&call->curl_transfer) : pool_start(call)) < 0) {
         reply_fail(&call->reply, -EIO, "out of memory");
         outbound_set_state(call, OUTBOUND_DONE);
     }
@@ -70,7 +70,7 @@ static const char *name_phase(const struct outbound_call *call)
         return "Waiting for a free connection";
     if (call->reply.was_sent)
         return "Operation";
-    return call->transfer.easy != NULL && !call->transfer.has_address ? "Resolving" : "Connection";
+    return call->curl_transfer.easy != NULL && !call->curl_transfer.has_address ? "Resolving" : "Connection";
 }
 
 static void on_deadline(uv_timer_t *timer)

@@ -62,10 +62,10 @@ struct outbound_reply {
     uint64_t retry_after_ms; /* from the Retry-After header, or 0 */
     char *body;              /* NUL-terminated; NULL if empty. To keep it, set this to NULL and free it later */
     size_t body_len;
-    bool was_sent;     /* the server may have received the request */
-    bool has_begun;    /* an HTTP status line arrived, even if the connection broke afterwards */
-    bool is_untrusted; /* the server's certificate was rejected */
-    char text[384];    /* the error message */
+    bool was_sent;        /* the server may have received the request */
+    bool has_status_line; /* an HTTP status line arrived, even if the connection broke afterwards */
+    bool is_untrusted;    /* the server's certificate was rejected */
+    char text[384];       /* the error message */
 };
 
 /* Called once, from the loop, never from within outbound_start. May start and cancel other calls. */

@@ -14,8 +14,8 @@ struct outbound {
     struct outbound_call *calls; /* oldest first */
     struct pooled_stream *pool;  /* newest first */
     struct polled_socket *sockets;
-    struct transfer *to_wake; /* see wake_transfers */
-    bool is_driving;          /* inside curl_multi_socket_action */
+    struct curl_transfer *to_wake; /* see wake_transfers */
+    bool is_driving;               /* inside curl_multi_socket_action */
     CURLM *multi;
     uv_timer_t curl_timer, deadline_timer;
     uv_idle_t dispatcher;
@@ -25,8 +25,8 @@ struct outbound {
 };
 
 /* An HTTP request, or the connection beneath a WebSocket. */
-struct transfer {
-    struct transfer *next_to_wake;
+struct curl_transfer {
+    struct curl_transfer *next_to_wake;
     struct outbound *client;
     CURL *easy;
     void (*done)(void *ctx, CURLcode code);
@@ -53,7 +53,7 @@ struct outbound_call {
     /* WebSocket and IPC: */
     struct pooled_stream *stream;
     /* HTTP: */
-    struct transfer transfer;
+    struct curl_transfer curl_transfer;
     struct curl_slist *headers;
     struct reply_buffer received;
     char url[];
@@ -69,17 +69,17 @@ void outbound_set_state(struct outbound_call *call, enum outbound_call_state sta
 /* ---- curl_loop.c ---- */
 
 void curl_loop_attach(struct outbound *o);
-void curl_loop_track_sockets(struct transfer *t);
+void curl_loop_track_sockets(struct curl_transfer *t);
 /* After a successful request: if libcurl keeps the connection, watches it whenever it is idle. See outbound_watch. */
-void curl_loop_watch_pooled(const struct transfer *t, bool reports_loss);
+void curl_loop_watch_pooled(const struct curl_transfer *t, bool reports_loss);
 
 /* ---- transfer.c ---- */
 
-/* Set `client`, `done` and `ctx` first. Both return 0 or -ENOMEM; call transfer_close in either case. */
-int transfer_open(struct transfer *t, const char *url, const char *ca_file, uint64_t timeout_ms);
-int transfer_start(struct transfer *t);
-void transfer_close(struct transfer *t);
-void transfer_explain(const struct transfer *t, CURLcode code, struct outbound_reply *ret);
+/* Set `client`, `done` and `ctx` first. Both return 0 or -ENOMEM; call curl_transfer_close in either case. */
+int curl_transfer_open(struct curl_transfer *t, const char *url, const char *ca_file, uint64_t timeout_ms);
+int curl_transfer_start(struct curl_transfer *t);
+void curl_transfer_close(struct curl_transfer *t);
+void curl_transfer_explain(const struct curl_transfer *t, CURLcode code, struct outbound_reply *ret);
 
 /* ---- http.c ---- */
 

@@ -64,7 +64,7 @@ static void on_message(void *ctx, const char *data, size_t len)
         return;
     }
     p->call->reply.status = 200;
-    p->call->reply.body = stream_keep_message(p->stream, len);
+    p->call->reply.body = stream_detach_message(p->stream, len);
     p->call->reply.body_len = len;
     p->call->reply_share = p->stream->input_share;
     p->stream->input_share = 0;

@@ -26,7 +26,7 @@ int reply_buffer_add(struct reply_buffer *b, const char *data, size_t len, size_
     return 0;
 }
 
-char *reply_buffer_take(struct reply_buffer *b)
+char *reply_buffer_detach(struct reply_buffer *b)
 {
     char *data = b->data;
     *b = (struct reply_buffer){0};

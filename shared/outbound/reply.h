@@ -12,7 +12,7 @@ struct reply_buffer {
 /* Returns 0, -ENOMEM, or -EMSGSIZE if the buffer would exceed max_bytes. */
 int reply_buffer_add(struct reply_buffer *b, const char *data, size_t len, size_t max_bytes);
 /* Empties the buffer. The caller frees the result. */
-char *reply_buffer_take(struct reply_buffer *b);
+char *reply_buffer_detach(struct reply_buffer *b);
 
 __attribute__((format(printf, 3, 4))) void reply_fail(struct outbound_reply *reply, int rc, const char *format, ...);
 /* For the code of a function that stores or decodes the reply. */

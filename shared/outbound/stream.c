@@ -206,7 +206,7 @@ static void on_connected(void *ctx, CURLcode code)
         start_polling(s, STREAM_HANDSHAKE);
     } else {
         s->state = STREAM_ENDED;
-        transfer_explain(&s->transfer, code != CURLE_OK ? code : CURLE_COULDNT_CONNECT, &s->end);
+        curl_transfer_explain(&s->transfer, code != CURLE_OK ? code : CURLE_COULDNT_CONNECT, &s->end);
     }
     s->owner.on_progress(s->owner.ctx);
 }
@@ -218,7 +218,7 @@ static const char *connect_websocket(struct stream *s, const char *url, uint64_t
     url_websocket_to_http(url, http_url);
     s->output = calloc(1, sizeof *s->output + HANDSHAKE_HEAD_SIZE);
     s->frames = frames_new(WEBSOCKET_CLIENT, s->transfer.client->options.reply_max_bytes);
-    if (s->output == NULL || s->frames == NULL || transfer_open(&s->transfer, url, NULL, timeout_ms) < 0)
+    if (s->output == NULL || s->frames == NULL || curl_transfer_open(&s->transfer, url, NULL, timeout_ms) < 0)
         return "out of memory";
     if (handshake_make_key(s->key) < 0)
         return "the kernel gives no random bytes";
@@ -226,7 +226,7 @@ static const char *connect_websocket(struct stream *s, const char *url, uint64_t
         return "the URL is malformed";
     s->output->len = strlen((char *)s->output->data);
     (void)curl_easy_setopt(s->transfer.easy, CURLOPT_CONNECT_ONLY, 1L);
-    return transfer_start(&s->transfer) < 0 ? "out of memory" : NULL;
+    return curl_transfer_start(&s->transfer) < 0 ? "out of memory" : NULL;
 }
 
 struct stream *stream_open(struct outbound *client, const char *url, uint64_t connect_timeout_ms,
@@ -258,7 +258,7 @@ void stream_free(struct stream *s)
         uv_close((uv_handle_t *)&s->poll, on_poll_closed);
     if (s->transfer.easy == NULL && s->fd >= 0)
         (void)close(s->fd);
-    transfer_close(&s->transfer);
+    curl_transfer_close(&s->transfer);
     frames_free(s->frames);
     memory_budget_release(s->transfer.client->options.reply_budget, &s->input_share);
     free(s->input.data);

@@ -29,8 +29,8 @@ struct stream {
 
     /* Private: */
     struct stream_owner owner;
-    struct transfer transfer; /* `easy` is NULL for IPC */
-    uv_poll_t poll;           /* `data` is NULL until it is initialised */
+    struct curl_transfer transfer; /* `easy` is NULL for IPC */
+    uv_poll_t poll;                /* `data` is NULL until it is initialised */
     int polled_events;
     bool has_unread;           /* TLS may hold bytes that the socket no longer shows */
     struct reply_buffer input; /* the handshake response, or an IPC message */
@@ -56,6 +56,6 @@ bool stream_is_drained(const struct stream *s);
 void stream_decode(struct stream *s, const char *data, size_t len);
 bool stream_is_inside_message(const struct stream *s);
 /* Within on_message: takes over the message, and terminates it with a NUL. */
-char *stream_keep_message(struct stream *s, size_t len);
+char *stream_detach_message(struct stream *s, size_t len);
 
 #endif

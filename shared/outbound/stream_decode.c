@@ -64,7 +64,7 @@ static int decode_websocket(struct stream *s, const char *data, size_t len)
             stream_fail(s, -EIO, rc == -EMSGSIZE ? "the server's answer to the handshake is too long" : err_text(rc));
         } else if (s->input.len >= 4 && memcmp(s->input.data + s->input.len - 4, "\r\n\r\n", 4) == 0) {
             check_handshake(s, s->input.data);
-            free(reply_buffer_take(&s->input));
+            free(reply_buffer_detach(&s->input));
         }
     }
     return s->state == STREAM_OPEN ? frames_read(s->frames, (const uint8_t *)data, len, on_frame, s) : 0;
@@ -77,14 +77,14 @@ static int decode_ipc(struct stream *s, const char *data, size_t len)
             data++;
             continue;
         }
-        const ssize_t n = json_stream_take(&s->json, data, (size_t)(end - data));
+        const ssize_t n = json_stream_consume(&s->json, data, (size_t)(end - data));
         const int rc = n < 0 ? (int)n : reply_buffer_add(&s->input, data, (size_t)n, max_bytes(s));
         if (rc < 0)
             return rc;
         data += n;
         if (s->json.depth == 0) {
             s->owner.on_message(s->owner.ctx, s->input.data, s->input.len);
-            free(reply_buffer_take(&s->input));
+            free(reply_buffer_detach(&s->input));
         }
     }
     return 0;
@@ -111,9 +111,9 @@ bool stream_is_inside_message(const struct stream *s)
     return s->frames != NULL ? frames_is_inside_message(s->frames) : s->json.depth > 0;
 }
 
-char *stream_keep_message(struct stream *s, size_t len)
+char *stream_detach_message(struct stream *s, size_t len)
 {
-    char *message = s->frames != NULL ? (char *)frames_keep_message(s->frames) : reply_buffer_take(&s->input);
+    char *message = s->frames != NULL ? (char *)frames_detach_message(s->frames) : reply_buffer_detach(&s->input);
     message[len] = '\0';
     return message;
 }

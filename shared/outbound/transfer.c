@@ -35,7 +35,7 @@ static char *translate_no_proxy(const char *list, uint16_t port)
     return result;
 }
 
-static CURLcode set_proxy(struct transfer *t, const char *url)
+static CURLcode set_proxy(struct curl_transfer *t, const char *url)
 {
     const struct outbound_endpoint *endpoint = outbound_find_endpoint(t->client, url);
     if (endpoint->proxy == NULL || endpoint->proxy[0] == '\0')
@@ -49,7 +49,7 @@ static CURLcode set_proxy(struct transfer *t, const char *url)
     return code != CURLE_OK ? code : curl_easy_setopt(t->easy, CURLOPT_PROXY, endpoint->proxy);
 }
 
-int transfer_open(struct transfer *t, const char *url, const char *ca_file, uint64_t timeout_ms)
+int curl_transfer_open(struct curl_transfer *t, const char *url, const char *ca_file, uint64_t timeout_ms)
 {
     const uint64_t connect_ms = t->client->options.connect_timeout_ms;
     char http_url[URL_HTTP_SIZE];
@@ -81,12 +81,12 @@ int transfer_open(struct transfer *t, const char *url, const char *ca_file, uint
     return curl_easy_setopt(easy, CURLOPT_URL, url) == CURLE_OK ? 0 : -ENOMEM;
 }
 
-int transfer_start(struct transfer *t)
+int curl_transfer_start(struct curl_transfer *t)
 {
     return curl_multi_add_handle(t->client->multi, t->easy) == CURLM_OK ? 0 : -ENOMEM;
 }
 
-void transfer_close(struct transfer *t)
+void curl_transfer_close(struct curl_transfer *t)
 {
     if (t->easy == NULL)
         return;
@@ -95,7 +95,7 @@ void transfer_close(struct transfer *t)
     t->easy = NULL;
 }
 
-void transfer_explain(const struct transfer *t, CURLcode code, struct outbound_reply *ret)
+void curl_transfer_explain(const struct curl_transfer *t, CURLcode code, struct outbound_reply *ret)
 {
     /* Running out of descriptors here must not look as if the server had exited. */
     const bool is_refused = code == CURLE_COULDNT_CONNECT && t->socket_errno != EMFILE && t->socket_errno != ENFILE;

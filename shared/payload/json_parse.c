@@ -25,7 +25,7 @@ struct envelope {
     size_t transaction_count;
     size_t transaction_bytes; /* decoded */
     size_t withdrawal_count;
-    struct unknown_fields extra, envelope_extra;
+    struct unknown_fields payload_unknown, envelope_unknown;
 };
 
 static const struct field_spec root_spec = {
@@ -51,20 +51,20 @@ static bool is_next(struct json_cursor *c, char ch)
 }
 
 /* Handles a value of the wrong type. null is allowed, and counts as a missing field. */
-static int take_null(struct payload_reader *r, const char *path, const char *what)
+static int consume_null(struct payload_reader *r, const char *path, const char *what)
 {
     struct json_span value;
-    if (!json_take_value(&r->c, &value))
+    if (!json_consume_value(&r->c, &value))
         return reader_fail_syntax(r);
     return json_span_is(value, "null") ? 0 : reader_fail(r, OC_ESYNTAX, "%s %s", path, what);
 }
 
 /* *ret is the text between the quotes. A null leaves it unchanged. */
-static int take_string_member(struct payload_reader *r, const char *path, struct json_span *ret)
+static int consume_string_member(struct payload_reader *r, const char *path, struct json_span *ret)
 {
     if (!is_next(&r->c, '"'))
-        return take_null(r, path, "is not a string");
-    return json_take_hex_string(&r->c, ret) ? 0 : reader_fail_syntax(r);
+        return consume_null(r, path, "is not a string");
+    return json_consume_hex_string(&r->c, ret) ? 0 : reader_fail_syntax(r);
 }
 
 static int fail_transaction(struct payload_reader *r, size_t index, struct json_span tx)
@@ -79,7 +79,7 @@ static int index_transaction(struct payload_reader *r, struct envelope *env)
     struct json_span tx;
     if (!is_next(&r->c, '"') && r->c.at < r->c.end)
         return reader_fail(r, OC_ESYNTAX, TRANSACTIONS " has an element that is not a string");
-    if (!json_take_hex_string(&r->c, &tx))
+    if (!json_consume_hex_string(&r->c, &tx))
         return reader_fail_syntax(r);
     if (hex_find_problem(tx) != NULL)
         return fail_transaction(r, env->transaction_count, tx);
@@ -94,7 +94,7 @@ static int index_withdrawal(struct payload_reader *r, struct envelope *env)
 {
     if (!is_next(&r->c, '{') && r->c.at < r->c.end)
         return reader_fail(r, OC_ESYNTAX, WITHDRAWALS " has an element that is not an object");
-    if (!json_take_value(&r->c, NULL))
+    if (!json_consume_value(&r->c, NULL))
         return reader_fail_syntax(r);
     if (++env->withdrawal_count > PAYLOAD_WITHDRAWALS_MAX)
         return reader_fail(r, OC_ERANGE, WITHDRAWALS " has too many elements, expected at most %d",
@@ -107,22 +107,22 @@ typedef int (*index_fn)(struct payload_reader *r, struct envelope *env);
 /* Calls fn for each item between the brackets. */
 static int index_all(struct payload_reader *r, struct envelope *env, const char *brackets, index_fn fn)
 {
-    (void)json_take(&r->c, brackets[0]);
-    if (json_take(&r->c, brackets[1]))
+    (void)json_consume(&r->c, brackets[0]);
+    if (json_consume(&r->c, brackets[1]))
         return 0;
     do {
         int rc = fn(r, env);
         if (rc != 0)
             return rc;
-    } while (json_take(&r->c, ','));
-    return json_take(&r->c, brackets[1]) ? 0 : reader_fail_syntax(r);
+    } while (json_consume(&r->c, ','));
+    return json_consume(&r->c, brackets[1]) ? 0 : reader_fail_syntax(r);
 }
 
 static int index_array(struct payload_reader *r, struct envelope *env, const char *path, index_fn fn,
                        struct json_span *ret)
 {
     if (!is_next(&r->c, '['))
-        return take_null(r, path, "is not an array");
+        return consume_null(r, path, "is not an array");
     const char *const start = r->c.at;
     int rc = index_all(r, env, "[]", fn);
     *ret = (struct json_span){start, (size_t)(r->c.at - start)};
@@ -148,13 +148,13 @@ static int find_field(struct json_span name)
     return f;
 }
 
-static bool is_payload_extra(struct json_span name)
+static bool is_unknown_payload_field(struct json_span name)
 {
     return find_field(name) == FIELD_COUNT;
 }
 
 /* A field whose name is not plain is dropped rather than refused, because earlier releases accept such an envelope. */
-static bool is_envelope_extra(struct json_span name)
+static bool is_unknown_envelope_field(struct json_span name)
 {
     return !json_name_is(name, root_spec.name) && !json_name_is(name, "executionPayload") && is_plain_name(name);
 }
@@ -162,7 +162,7 @@ static bool is_envelope_extra(struct json_span name)
 static int index_unknown(struct payload_reader *r, struct unknown_fields *fields, struct json_span name)
 {
     const char *const start = name.at - 1; /* the opening quote */
-    if (!json_take_value(&r->c, NULL))
+    if (!json_consume_value(&r->c, NULL))
         return reader_fail_syntax(r);
     if (fields->bytes == 0)
         fields->start = start;
@@ -176,13 +176,13 @@ static int index_unknown(struct payload_reader *r, struct unknown_fields *fields
 static int index_field(struct payload_reader *r, struct envelope *env)
 {
     struct json_span name;
-    if (!json_take_name(&r->c, &name))
+    if (!json_consume_name(&r->c, &name))
         return reader_fail_syntax(r);
     const int f = find_field(name);
     if (f == FIELD_COUNT && !is_plain_name(name))
         return reader_fail(r, OC_ESYNTAX, "executionPayload has an unknown field whose name is not plain ASCII");
     if (f == FIELD_COUNT)
-        return index_unknown(r, &env->extra, name);
+        return index_unknown(r, &env->payload_unknown, name);
     const struct field_spec *spec = &json_fields[f];
     if ((env->seen & 1u << f) != 0)
         return reader_fail(r, OC_ESYNTAX, "%s is given twice", spec->path);
@@ -193,14 +193,14 @@ static int index_field(struct payload_reader *r, struct envelope *env)
     }
     if (spec->kind == FIELD_WITHDRAWALS)
         return index_array(r, env, spec->path, index_withdrawal, &env->fields[f]);
-    return take_string_member(r, spec->path, &env->fields[f]);
+    return consume_string_member(r, spec->path, &env->fields[f]);
 }
 
 static int index_object(struct payload_reader *r, struct envelope *env, const char *path, index_fn fn)
 {
     if (is_next(&r->c, '{'))
         return index_all(r, env, "{}", fn);
-    if (!json_take_value(&r->c, NULL))
+    if (!json_consume_value(&r->c, NULL))
         return reader_fail_syntax(r);
     return reader_fail(r, OC_ESYNTAX, "%s is not an object", path);
 }
@@ -208,7 +208,7 @@ static int index_object(struct payload_reader *r, struct envelope *env, const ch
 static int index_member(struct payload_reader *r, struct envelope *env)
 {
     struct json_span name;
-    if (!json_take_name(&r->c, &name))
+    if (!json_consume_name(&r->c, &name))
         return reader_fail_syntax(r);
     bool is_root = json_name_is(name, root_spec.name), is_payload = json_name_is(name, "executionPayload");
     if ((is_root && env->has_root) || (is_payload && env->has_payload))
@@ -216,12 +216,12 @@ static int index_member(struct payload_reader *r, struct envelope *env)
     env->has_root |= is_root;
     env->has_payload |= is_payload;
     if (is_root)
-        return take_string_member(r, root_spec.path, &env->beacon_root);
+        return consume_string_member(r, root_spec.path, &env->beacon_root);
     if (is_payload)
         return index_object(r, env, "executionPayload", index_field);
-    if (is_envelope_extra(name))
-        return index_unknown(r, &env->envelope_extra, name);
-    return json_take_value(&r->c, NULL) ? 0 : reader_fail_syntax(r);
+    if (is_unknown_envelope_field(name))
+        return index_unknown(r, &env->envelope_unknown, name);
+    return json_consume_value(&r->c, NULL) ? 0 : reader_fail_syntax(r);
 }
 
 static int index_envelope(struct payload_reader *r, struct envelope *env)
@@ -256,18 +256,18 @@ static int choose_version(struct payload_reader *r, const struct envelope *env, 
 static struct json_cursor enter_array(struct json_span array)
 {
     struct json_cursor c = {.at = array.at, .end = array.at + array.len};
-    (void)json_take(&c, '[');
+    (void)json_consume(&c, '[');
     return c;
 }
 
-static int place_transactions(struct payload_reader *r, const struct envelope *env, uint8_t *list)
+static int write_transactions(struct payload_reader *r, const struct envelope *env, uint8_t *list)
 {
     struct json_cursor c = enter_array(env->fields[FIELD_TXS]);
     uint32_t offset = (uint32_t)env->transaction_count * 4;
     for (size_t i = 0; i < env->transaction_count; i++) {
         struct json_span tx;
-        (void)json_take_hex_string(&c, &tx);
-        (void)json_take(&c, ',');
+        (void)json_consume_hex_string(&c, &tx);
+        (void)json_consume(&c, ',');
         ssz_put_u32(list + i * 4, offset);
         if (hex_decode(tx.at + 2, tx.len - 2, list + offset) != 0)
             return fail_transaction(r, i, tx);
@@ -276,18 +276,18 @@ static int place_transactions(struct payload_reader *r, const struct envelope *e
     return 0;
 }
 
-static int place_withdrawal(struct payload_reader *r, uint8_t *dst)
+static int write_withdrawal(struct payload_reader *r, uint8_t *dst)
 {
     struct json_cursor *const c = &r->c;
     uint32_t seen = 0;
     memset(dst, 0, SSZ_WITHDRAWAL_BYTES);
-    (void)json_take(c, '{');
-    if (json_take(c, '}'))
+    (void)json_consume(c, '{');
+    if (json_consume(c, '}'))
         return reader_fail(r, OC_ESYNTAX, WITHDRAWALS " has an element without index");
     do {
         struct json_span name, value = {NULL, 0};
         uint32_t f = 0;
-        (void)json_take_name(c, &name);
+        (void)json_consume_name(c, &name);
         while (f < WITHDRAWAL_FIELD_COUNT && !json_name_is(name, json_withdrawal_fields[f].name))
             f++;
         if (f == WITHDRAWAL_FIELD_COUNT)
@@ -296,52 +296,52 @@ static int place_withdrawal(struct payload_reader *r, uint8_t *dst)
         if ((seen & 1u << f) != 0)
             return reader_fail(r, OC_ESYNTAX, WITHDRAWALS " has a field that is given twice");
         seen |= 1u << f;
-        int rc = take_string_member(r, spec->path, &value);
+        int rc = consume_string_member(r, spec->path, &value);
         if (rc == 0 && value.at == NULL)
             rc = reader_fail(r, OC_ESYNTAX, "%s is missing", spec->path);
         if (rc == 0)
             rc = reader_decode(r, spec, value, dst + spec->offset);
         if (rc != 0)
             return rc;
-    } while (json_take(c, ','));
-    (void)json_take(c, '}');
+    } while (json_consume(c, ','));
+    (void)json_consume(c, '}');
     if (seen != (1u << WITHDRAWAL_FIELD_COUNT) - 1)
         return reader_fail(r, OC_ESYNTAX, WITHDRAWALS " has an element with missing fields");
     return 0;
 }
 
-static int place_withdrawals(struct payload_reader *r, const struct envelope *env, uint8_t *list)
+static int write_withdrawals(struct payload_reader *r, const struct envelope *env, uint8_t *list)
 {
     int rc = 0;
     r->c = enter_array(env->fields[FIELD_WDS]);
     for (size_t i = 0; i < env->withdrawal_count && rc == 0; i++) {
-        rc = place_withdrawal(r, list + i * SSZ_WITHDRAWAL_BYTES);
-        (void)json_take(&r->c, ',');
+        rc = write_withdrawal(r, list + i * SSZ_WITHDRAWAL_BYTES);
+        (void)json_consume(&r->c, ',');
     }
     return rc;
 }
 
 /* Call this after the known fields were decoded. The first pass does not look into their strings, so only then is this
  * scan certain to find the same fields. */
-static void place_unknown(const struct unknown_fields *fields, bool (*is_kept)(struct json_span name), uint8_t *dst)
+static void write_unknown(const struct unknown_fields *fields, bool (*is_wanted)(struct json_span name), uint8_t *dst)
 {
     /* Between two fields of the envelope, the payload is one level deeper than its own fields may be. */
     struct json_cursor c = {.at = fields->start, .end = fields->end, .depth_max = JSON_DEPTH_MAX};
     struct json_span name;
     size_t used = 0;
-    while (used < fields->bytes && json_take_name(&c, &name) && json_take_value(&c, NULL)) {
-        if (is_kept(name)) {
+    while (used < fields->bytes && json_consume_name(&c, &name) && json_consume_value(&c, NULL)) {
+        if (is_wanted(name)) {
             const char *const start = name.at - 1;
             if (used > 0)
                 dst[used++] = ',';
             memcpy(dst + used, start, (size_t)(c.at - start));
             used += (size_t)(c.at - start);
         }
-        (void)json_take(&c, ',');
+        (void)json_consume(&c, ',');
     }
 }
 
-static int place_payload(struct payload_reader *r, const struct envelope *env, const struct ssz_parts *parts,
+static int write_payload(struct payload_reader *r, const struct envelope *env, const struct ssz_parts *parts,
                          unsigned version, uint8_t *ssz)
 {
     ssz_put_u32(ssz + SSZ_EXTRA_DATA_OFFSET, parts->extra_data);
@@ -359,9 +359,9 @@ static int place_payload(struct payload_reader *r, const struct envelope *env, c
     const struct json_span extra_data = env->fields[FIELD_EXTRA];
     if (hex_decode(extra_data.at + 2, extra_data.len - 2, ssz + parts->extra_data) != 0)
         return reader_fail(r, OC_ESYNTAX, "%s is an invalid hex string", json_fields[FIELD_EXTRA].path);
-    int rc = place_transactions(r, env, ssz + parts->transactions);
+    int rc = write_transactions(r, env, ssz + parts->transactions);
     if (rc == 0 && version >= PAYLOAD_V2)
-        rc = place_withdrawals(r, env, ssz + parts->withdrawals);
+        rc = write_withdrawals(r, env, ssz + parts->withdrawals);
     return rc;
 }
 
@@ -379,7 +379,7 @@ static int lay_out(struct payload_reader *r, const struct envelope *env, unsigne
     size_t transactions = ssz_fixed_bytes(version) + (extra_data.len - 2) / 2;
     size_t withdrawals = transactions + env->transaction_count * 4 + env->transaction_bytes;
     size_t total = withdrawals + env->withdrawal_count * SSZ_WITHDRAWAL_BYTES;
-    if (total + env->extra.bytes + env->envelope_extra.bytes > PAYLOAD_SSZ_MAX_BYTES)
+    if (total + env->payload_unknown.bytes + env->envelope_unknown.bytes > PAYLOAD_SSZ_MAX_BYTES)
         return reader_fail(r, OC_ERANGE,
                            "executionPayload is too large, expected at most %zu bytes of SSZ and unknown fields",
                            PAYLOAD_SSZ_MAX_BYTES);
@@ -411,7 +411,7 @@ int64_t payload_record_from_json(const char *json, size_t len, uint8_t *dst, siz
         rc = lay_out(&r, &env, version, &parts, &ssz_bytes);
     if (rc != 0)
         return rc;
-    size_t total = PAYLOAD_RECORD_HEADER_BYTES + ssz_bytes + env.extra.bytes + env.envelope_extra.bytes;
+    size_t total = PAYLOAD_RECORD_HEADER_BYTES + ssz_bytes + env.payload_unknown.bytes + env.envelope_unknown.bytes;
     if (total > dst_size)
         return reader_fail(&r, OC_ERANGE, "executionPayload does not fit the room reserved for it");
 
@@ -419,8 +419,8 @@ int64_t payload_record_from_json(const char *json, size_t len, uint8_t *dst, siz
         .magic = PAYLOAD_RECORD_MAGIC,
         .payload_version = (uint16_t)version,
         .ssz_bytes = (uint32_t)ssz_bytes,
-        .extra_bytes = (uint32_t)env.extra.bytes,
-        .envelope_extra_bytes = (uint32_t)env.envelope_extra.bytes,
+        .payload_unknown_bytes = (uint32_t)env.payload_unknown.bytes,
+        .envelope_unknown_bytes = (uint32_t)env.envelope_unknown.bytes,
     };
     h.record_version = (uint16_t)payload_record_choose_version(&h);
     uint8_t *ssz = dst + PAYLOAD_RECORD_HEADER_BYTES;
@@ -429,11 +429,11 @@ int64_t payload_record_from_json(const char *json, size_t len, uint8_t *dst, siz
         h.flags = PAYLOAD_HAS_BEACON_ROOT;
     }
     if (rc == 0)
-        rc = place_payload(&r, &env, &parts, version, ssz);
+        rc = write_payload(&r, &env, &parts, version, ssz);
     if (rc != 0)
         return rc;
-    place_unknown(&env.extra, is_payload_extra, ssz + ssz_bytes);
-    place_unknown(&env.envelope_extra, is_envelope_extra, ssz + ssz_bytes + env.extra.bytes);
+    write_unknown(&env.payload_unknown, is_unknown_payload_field, ssz + ssz_bytes);
+    write_unknown(&env.envelope_unknown, is_unknown_envelope_field, ssz + ssz_bytes + env.payload_unknown.bytes);
     h.block_number = ssz_get_u64(ssz + SSZ_BLOCK_NUMBER);
     h.timestamp = ssz_get_u64(ssz + SSZ_TIMESTAMP);
     memcpy(h.block_hash, ssz + SSZ_BLOCK_HASH, sizeof h.block_hash);

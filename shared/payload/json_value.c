@@ -40,16 +40,16 @@ static int decode_quantity(struct payload_reader *r, const struct field_spec *sp
 {
     char padded[64];
     uint8_t big_endian[32];
-    size_t room = 2 * (size_t)spec->bytes;
+    size_t max_digits = 2 * (size_t)spec->bytes;
     if (digits.len == 0)
         return reader_fail(r, OC_ESYNTAX, "%s is an empty hex number (\"0x\")", spec->path);
     if (digits.len > 1 && digits.at[0] == '0')
         return reader_fail(r, OC_ESYNTAX, "%s is a hex number with leading zero digits", spec->path);
-    if (digits.len > room)
+    if (digits.len > max_digits)
         return reader_fail(r, OC_ERANGE, "%s is a hex number of more than %u bits", spec->path, 8u * spec->bytes);
-    memset(padded, '0', room - digits.len);
-    memcpy(padded + room - digits.len, digits.at, digits.len);
-    if (hex_decode(padded, room, big_endian) != 0)
+    memset(padded, '0', max_digits - digits.len);
+    memcpy(padded + max_digits - digits.len, digits.at, digits.len);
+    if (hex_decode(padded, max_digits, big_endian) != 0)
         return reader_fail(r, OC_ESYNTAX, "%s is an invalid hex number", spec->path);
     for (size_t i = 0; i < spec->bytes; i++)
         dst[i] = big_endian[spec->bytes - 1 - i];

@@ -117,7 +117,7 @@ static char *put_payload(char *p, const struct payload_view *view, const struct 
         else
             p = put_value(p, spec, view->ssz);
     }
-    return close_object(p, view->extra, view->header.extra_bytes);
+    return close_object(p, view->payload_unknown, view->header.payload_unknown_bytes);
 }
 
 static char *put_envelope(char *p, const struct payload_view *view, const struct ssz_parts *parts)
@@ -131,7 +131,7 @@ static char *put_envelope(char *p, const struct payload_view *view, const struct
     }
     p = put_key(p, "executionPayload");
     p = put_payload(p, view, parts);
-    return close_object(p, view->envelope_extra, h->envelope_extra_bytes);
+    return close_object(p, view->envelope_unknown, h->envelope_unknown_bytes);
 }
 
 size_t payload_json_content_bytes(const struct payload_view *view)
@@ -148,8 +148,8 @@ static char *write_json(const struct payload_view *view, put_fn put, size_t *ret
     struct ssz_parts parts;
     const struct payload_record_header *h = &view->header;
     if (ssz_check(view->ssz, h->ssz_bytes, h->payload_version, true, &parts) != 0 ||
-        !json_is_member_list((const char *)view->extra, h->extra_bytes) ||
-        !json_is_member_list((const char *)view->envelope_extra, h->envelope_extra_bytes))
+        !json_is_member_list((const char *)view->payload_unknown, h->payload_unknown_bytes) ||
+        !json_is_member_list((const char *)view->envelope_unknown, h->envelope_unknown_bytes))
         return NULL;
     char *text = malloc(payload_json_content_bytes(view) + JSON_OVERHEAD_BYTES);
     if (text == NULL)

@@ -32,7 +32,7 @@ struct bytes {
 };
 
 /* Takes one RLP item off the front of `from`. Returns false if it is not complete. */
-static bool take_item(struct bytes *from, struct bytes *ret_content)
+static bool consume_rlp_item(struct bytes *from, struct bytes *ret_content)
 {
     if (from->len == 0)
         return false;
@@ -57,10 +57,11 @@ static bool take_item(struct bytes *from, struct bytes *ret_content)
 static bool read_deposit(const uint8_t *transaction, size_t len, struct bytes *ret_source_hash, struct bytes *ret_data)
 {
     struct bytes rest = {transaction + 1, len - 1}, fields;
-    if (len == 0 || *transaction != DEPOSIT_TYPE || !take_item(&rest, &fields) || !take_item(&fields, ret_source_hash))
+    if (len == 0 || *transaction != DEPOSIT_TYPE || !consume_rlp_item(&rest, &fields) ||
+        !consume_rlp_item(&fields, ret_source_hash))
         return false;
     for (int i = 1; i <= DATA_ITEM; i++)
-        if (!take_item(&fields, ret_data))
+        if (!consume_rlp_item(&fields, ret_data))
             return false;
     return true;
 }

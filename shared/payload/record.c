@@ -15,13 +15,14 @@ static bool is_zero(const uint8_t *p, size_t len)
 
 enum payload_record_version payload_record_choose_version(const struct payload_record_header *h)
 {
-    const bool fits_v1 = h->envelope_extra_bytes == 0 && h->extra_bytes <= PAYLOAD_RECORD_V1_EXTRA_MAX_BYTES;
+    const bool fits_v1 =
+        h->envelope_unknown_bytes == 0 && h->payload_unknown_bytes <= PAYLOAD_RECORD_V1_UNKNOWN_MAX_BYTES;
     return fits_v1 ? PAYLOAD_RECORD_V1 : PAYLOAD_RECORD_V2;
 }
 
 size_t payload_record_unknown_bytes(const struct payload_record_header *h)
 {
-    return (size_t)h->extra_bytes + h->envelope_extra_bytes;
+    return (size_t)h->payload_unknown_bytes + h->envelope_unknown_bytes;
 }
 
 static int parse(const uint8_t *record, size_t len, bool full, struct payload_view *ret_view)
@@ -45,8 +46,8 @@ static int parse(const uint8_t *record, size_t len, bool full, struct payload_vi
         return OC_ECORRUPT;
     v.ssz = record + PAYLOAD_RECORD_HEADER_BYTES;
     v.envelope = v.ssz - SSZ_BEACON_ROOT_BYTES;
-    v.extra = v.ssz + h->ssz_bytes;
-    v.envelope_extra = v.extra + h->extra_bytes;
+    v.payload_unknown = v.ssz + h->ssz_bytes;
+    v.envelope_unknown = v.payload_unknown + h->payload_unknown_bytes;
 
     int rc = ssz_check(v.ssz, h->ssz_bytes, h->payload_version, full, &parts);
     if (rc != 0)
@@ -59,8 +60,8 @@ static int parse(const uint8_t *record, size_t len, bool full, struct payload_vi
     if ((h->flags & PAYLOAD_HAS_BEACON_ROOT) == 0 &&
         (h->payload_version >= PAYLOAD_V3 || !is_zero(h->parent_beacon_root, sizeof h->parent_beacon_root)))
         return OC_ECORRUPT;
-    if (full && (!json_is_member_list((const char *)v.extra, h->extra_bytes) ||
-                 !json_is_member_list((const char *)v.envelope_extra, h->envelope_extra_bytes)))
+    if (full && (!json_is_member_list((const char *)v.payload_unknown, h->payload_unknown_bytes) ||
+                 !json_is_member_list((const char *)v.envelope_unknown, h->envelope_unknown_bytes)))
         return OC_ECORRUPT;
     *ret_view = v;
     return 0;
@@ -78,24 +79,24 @@ int payload_view_open(const uint8_t *record, size_t len, struct payload_view *re
 
 bool payload_view_has_field(const struct payload_view *view, const char *name)
 {
-    const char *const text = (const char *)view->extra;
-    struct json_cursor c = {.at = text, .end = text + view->header.extra_bytes};
+    const char *const text = (const char *)view->payload_unknown;
+    struct json_cursor c = {.at = text, .end = text + view->header.payload_unknown_bytes};
     struct json_span found, value;
-    while (json_take_name(&c, &found) && json_take_value(&c, &value)) {
+    while (json_consume_name(&c, &found) && json_consume_value(&c, &value)) {
         if (json_name_is(found, name))
             return !json_span_is(value, "null");
-        (void)json_take(&c, ',');
+        (void)json_consume(&c, ',');
     }
     return false;
 }
 
-void payload_view_copy_without_envelope_extra(const struct payload_view *view, uint8_t *dst)
+void payload_view_copy_without_envelope_unknown(const struct payload_view *view, uint8_t *dst)
 {
     struct payload_record_header h = view->header;
-    h.envelope_extra_bytes = 0;
+    h.envelope_unknown_bytes = 0;
     h.record_version = (uint16_t)payload_record_choose_version(&h);
     memcpy(dst, &h, sizeof h);
-    memcpy(dst + sizeof h, view->ssz, (size_t)h.ssz_bytes + h.extra_bytes);
+    memcpy(dst + sizeof h, view->ssz, (size_t)h.ssz_bytes + h.payload_unknown_bytes);
 }
 
 int64_t payload_record_from_ssz(const uint8_t *envelope, size_t len, uint8_t *dst, size_t dst_size)

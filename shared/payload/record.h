@@ -13,7 +13,7 @@
 /* A record has the lowest version that can hold it, so earlier releases read every block of the forks they know. */
 enum payload_record_version {
     PAYLOAD_RECORD_V1 = 1,
-    PAYLOAD_RECORD_V2 = 2, /* has unknown envelope fields, or exceeds PAYLOAD_RECORD_V1_EXTRA_MAX_BYTES */
+    PAYLOAD_RECORD_V2 = 2, /* has unknown envelope fields, or exceeds PAYLOAD_RECORD_V1_UNKNOWN_MAX_BYTES */
 };
 
 /* The SSZ layout of the payload. */
@@ -32,9 +32,9 @@ struct payload_record_header {
     uint16_t record_version;  /* enum payload_record_version */
     uint16_t payload_version; /* enum payload_version */
     uint32_t flags;
-    uint32_t ssz_bytes;            /* of the payload, without the beacon root */
-    uint32_t extra_bytes;          /* of the payload's unknown fields */
-    uint32_t envelope_extra_bytes; /* of the envelope's unknown fields */
+    uint32_t ssz_bytes;              /* of the payload, without the beacon root */
+    uint32_t payload_unknown_bytes;  /* of the payload's unknown fields */
+    uint32_t envelope_unknown_bytes; /* of the envelope's unknown fields */
     uint64_t block_number;
     uint64_t timestamp; /* seconds */
     uint8_t block_hash[32];
@@ -47,10 +47,10 @@ _Static_assert(sizeof(struct payload_record_header) == 136, "record layout");
 /* The parts of a checked record. Points into the record's bytes. */
 struct payload_view {
     struct payload_record_header header;
-    const uint8_t *ssz;            /* the payload: header.ssz_bytes */
-    const uint8_t *envelope;       /* the beacon root and the payload: 32 + header.ssz_bytes */
-    const uint8_t *extra;          /* the payload's unknown fields: header.extra_bytes */
-    const uint8_t *envelope_extra; /* the envelope's: header.envelope_extra_bytes */
+    const uint8_t *ssz;              /* the payload: header.ssz_bytes */
+    const uint8_t *envelope;         /* the beacon root and the payload: 32 + header.ssz_bytes */
+    const uint8_t *payload_unknown;  /* the payload's unknown fields: header.payload_unknown_bytes */
+    const uint8_t *envelope_unknown; /* the envelope's: header.envelope_unknown_bytes */
 };
 
 /* The version of a record with the sizes in this header. */
@@ -69,8 +69,8 @@ int payload_view_open(const uint8_t *record, size_t len, struct payload_view *re
 /* Whether executionPayload has an unknown field of this name that is not null. */
 bool payload_view_has_field(const struct payload_view *view, const char *name);
 
-/* Copies the record without the envelope's unknown fields, which makes it header.envelope_extra_bytes shorter. */
-void payload_view_copy_without_envelope_extra(const struct payload_view *view, uint8_t *dst);
+/* Copies the record without the envelope's unknown fields, which makes it header.envelope_unknown_bytes shorter. */
+void payload_view_copy_without_envelope_unknown(const struct payload_view *view, uint8_t *dst);
 
 /* Builds a record from an SSZ envelope (beacon root and payload). dst needs PAYLOAD_RECORD_HEADER_BYTES + len - 32
  * bytes and must not overlap the envelope. Returns the record's length or a negative code. An unknown layout is

@@ -13,7 +13,7 @@
 #define PAYLOAD_EXTRA_DATA_MAX_BYTES 32
 
 /* The most JSON text of unknown fields that a record of version 1 holds. Releases up to 0.2.0 read no more. */
-#define PAYLOAD_RECORD_V1_EXTRA_MAX_BYTES ((size_t)64 << 10)
+#define PAYLOAD_RECORD_V1_UNKNOWN_MAX_BYTES ((size_t)64 << 10)
 
 /* The largest flashblock, as in the Go op-conductor. */
 #define FLASHBLOCK_MAX_BYTES ((size_t)10 << 20)

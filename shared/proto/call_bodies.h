@@ -23,7 +23,7 @@ enum call_outcome {
     CALL_EARLIER_RELEASE,
     CALL_BUSY,
     CALL_NO_RPCD,
-    CALL_SILENT,
+    CALL_UNREACHABLE,
     CALL_LOST,
     CALL_OUTCOME_COUNT
 };

@@ -51,17 +51,17 @@ static inline bool chain_id_differs(const struct chain_id *a, const struct chain
 /* L1 as one source shows it. An origin is an L1 block that blocks of this chain build on. */
 struct l1_view {
     struct block_id head;
-    uint8_t parent_hash[HASH_SIZE]; /* of the head */
-    struct block_id confirmed;      /* the newest origin that it has */
-    struct block_id lost;           /* the origin after that one, if it has another block there … */
-    uint8_t instead[HASH_SIZE];     /* … and that block */
+    uint8_t parent_hash[HASH_SIZE];      /* of the head */
+    struct block_id confirmed;           /* the newest origin that it has */
+    struct block_id replaced;            /* the origin after that one, if it has another block there … */
+    uint8_t replacement_hash[HASH_SIZE]; /* … and that block */
 };
 
 enum l1_endpoint {
     L1_ENDPOINT_NONE,        /* the member has no --l1.rpc */
-    L1_ENDPOINT_SILENT,      /* no recent answer */
+    L1_ENDPOINT_UNREACHABLE, /* no recent answer */
     L1_ENDPOINT_OTHER_CHAIN, /* its chain id is wrong, or it has none of the origins */
-    L1_ENDPOINT_ANSWERS,
+    L1_ENDPOINT_OK,
     L1_ENDPOINT_COUNT
 };
 
@@ -72,10 +72,10 @@ struct chain_facts {
     struct block_id ancestor;  /* of op-node's head, at the height that consensus has asked for */
     struct block_id invalid;   /* op-node says that the hash of this block does not match its contents */
     struct l1_view node_l1;    /* from the L1 heads that op-node has seen without a break or a skip */
-    uint64_t l1_broke_at;      /* where one of op-node's L1 heads has last contradicted an earlier one */
+    uint64_t l1_reorg_number;  /* where one of op-node's L1 heads has last contradicted an earlier one */
     uint64_t endpoint_state;   /* enum l1_endpoint */
     uint64_t endpoint_id;      /* the chain id that --l1.rpc answers */
-    struct l1_view endpoint;   /* only with L1_ENDPOINT_ANSWERS */
+    struct l1_view endpoint;   /* only with L1_ENDPOINT_OK */
 };
 
 /* How far an op-node has derived the chain from L1. */
@@ -100,19 +100,19 @@ struct endpoint_report {
 /* How many origins a reorg may remove: the same time at four L1 blocks a second. They do not fit into one message, so
  * a question names the newest ones, and one per stride of the older ones. */
 #define ORIGINS_DEPTH_MAX (L1_FINALITY_BLOCKS * L1_SLOT_S * 4)
-#define ORIGINS_ASKED_MAX L1_FINALITY_BLOCKS
+#define ORIGINS_NEWEST_MAX L1_FINALITY_BLOCKS
 #define ORIGINS_STRIDE 64
 #define ORIGINS_OLDER_MAX (ORIGINS_DEPTH_MAX / ORIGINS_STRIDE + ORIGINS_STRIDE)
 
 /* What consensus wants to know from healthd. */
 struct msg_question {
-    uint64_t ancestor_number; /* see chain_facts.ancestor; 0: none */
-    uint64_t l1_id;           /* of the chain */
-    uint64_t l1_number;       /* the highest L1 head that any member has */
-    uint64_t l1_news;         /* changes with each new sign of a reorg: then ask the endpoint again */
-    uint64_t suspects_reorg;  /* a decision may be waiting for the endpoint, so the request budget does not apply */
+    uint64_t ancestor_number;   /* see chain_facts.ancestor; 0: none */
+    uint64_t l1_id;             /* of the chain */
+    uint64_t l1_number;         /* the highest L1 head that any member has */
+    uint64_t reorg_fingerprint; /* changes with each new sign of a reorg: then ask the endpoint again */
+    uint64_t suspects_reorg;    /* a decision may be waiting for the endpoint, so the request budget does not apply */
     uint64_t first_origin, origin_count;
-    uint8_t origins[ORIGINS_ASKED_MAX][HASH_SIZE]; /* the newest ones of the chain, oldest first */
+    uint8_t origins[ORIGINS_NEWEST_MAX][HASH_SIZE]; /* the newest ones of the chain, oldest first */
     /* Ascending. The stride of the origin that the endpoint last confirmed is complete: a deep reorg begins there. */
     uint64_t older_count;
     struct block_id older[ORIGINS_OLDER_MAX];
@@ -137,12 +137,13 @@ struct quarantine {
 /* These numbers are stored in the log. */
 enum evidence_kind {
     EVIDENCE_NONE,
-    EVIDENCE_L1_HASH,    /* a majority has `found` in place of the origin `lost` */
-    EVIDENCE_NEW_ORIGIN, /* a majority shares an L1 head, on which the sequencer builds on `found` in place of `lost` */
-    EVIDENCE_WENT_BACK,  /* a majority shares the L1 head `found`, and has left all blocks from the origin `lost` on */
-    EVIDENCE_DERIVED,    /* a majority has derived `found` from L1, and it does not lead to or from the block `lost` */
-    EVIDENCE_BAD_HASH,   /* a majority says that the hash of the block `lost` does not match its contents */
-    EVIDENCE_REFUSED,    /* a majority does not take the block `lost`, and --raft.drop-refused-blocks is set */
+    EVIDENCE_L1_HASH,    /* a majority has `found` in place of the origin `replaced` */
+    EVIDENCE_NEW_ORIGIN, /* a majority shares an L1 head, on which the sequencer builds on `found` in place of
+                            `replaced` */
+    EVIDENCE_REWOUND, /* a majority shares the L1 head `found`, and has left all blocks from the origin `replaced` on */
+    EVIDENCE_DERIVED, /* a majority has derived `found` from L1, and it does not lead to or from the block `replaced` */
+    EVIDENCE_BAD_HASH, /* a majority says that the hash of the block `replaced` does not match its contents */
+    EVIDENCE_REFUSED,  /* a majority does not take the block `replaced`, and --raft.drop-refused-blocks is set */
     EVIDENCE_OPERATOR,
     EVIDENCE_DESCENDS, /* the witnesses have `found`, which builds on the head: no block goes */
     EVIDENCE_KIND_COUNT
@@ -153,18 +154,18 @@ struct evidence {
     uint32_t kind;   /* enum evidence_kind */
     uint32_t voters; /* how many the cluster had */
     struct block_id lost, found;
-    uint64_t witnesses[CLUSTER_SERVERS_MAX]; /* their raft ids; then zeros */
+    uint64_t attesting_voters[CLUSTER_SERVERS_MAX]; /* their raft ids; then zeros */
 };
 
 /* Where an op-node's head is, by the record of the chain and by what the members report. */
-enum placement {
-    PLACED_ON_CHAIN,  /* at the head, below it, or on a block that consensus has not heard of yet */
-    PLACED_IN_DOUBT,  /* it went back to the end of an epoch, and nothing shows yet whether L1 still has the next one */
-    PLACED_TOO_DEEP,  /* as IN_DOUBT, but below the record: a new block there would show nothing */
-    PLACED_LEFT,      /* it is below blocks that must go */
-    PLACED_DOOMED,    /* on a block that must go, and has not gone yet */
-    PLACED_DEAD,      /* on a block that was given up because of L1 */
-    PLACED_ELSEWHERE, /* on one that was given up for another reason, or on another block than the chain has there */
+enum head_position {
+    POSITION_ON_CHAIN, /* at the head, below it, or on a block that consensus has not heard of yet */
+    POSITION_REWOUND, /* it went back to the end of an epoch, and nothing shows yet whether L1 still has the next one */
+    POSITION_REWOUND_BELOW_INDEX, /* as IN_DOUBT, but below the record: a new block there would show nothing */
+    POSITION_BELOW_ORPHANED,      /* it is below blocks that must go */
+    POSITION_ON_ORPHANED,         /* on a block that must go, and has not gone yet */
+    POSITION_ON_DISCARDED,        /* on a block that was given up because of L1 */
+    POSITION_DIVERGED, /* on one that was given up for another reason, or on another block than the chain has there */
 };
 
 #endif

@@ -5,15 +5,16 @@
 #include "shared/proto/chain_facts.h"
 
 /* What keeps op-node from going on, until it is restarted or an operator acts. */
-enum client_trouble {
-    TROUBLE_NONE,
-    TROUBLE_WEDGED,    /* it has answered neither of two stops: its sequencer holds on to a block */
-    TROUBLE_NO_HEAD,   /* it has no head, and consensus has no block that would give it one */
-    TROUBLE_TOO_LARGE, /* it lacks a block that does not fit into a request */
-    TROUBLE_UNAWARE,   /* its execution client has got that block by the Engine API, but op-node does not look there */
-    TROUBLE_STUCK,     /* it has got blocks, and has not moved: see HABIT_STICKS */
-    TROUBLE_GAP,       /* its execution client lacks the blocks below its head, and does not get them */
-    TROUBLE_COUNT
+enum client_fault {
+    CLIENT_FAULT_NONE,
+    CLIENT_FAULT_WEDGED,       /* it has answered neither of two stops: its sequencer holds on to a block */
+    CLIENT_FAULT_NO_HEAD,      /* it has no head, and consensus has no block that would give it one */
+    CLIENT_FAULT_TOO_LARGE,    /* it lacks a block that does not fit into a request */
+    CLIENT_FAULT_BLOCK_UNSEEN, /* its execution client has got that block by the Engine API, but op-node does not look
+                                  there */
+    CLIENT_FAULT_STUCK,        /* it has got blocks, and has not moved: see QUIRK_RETRIES_FOREVER */
+    CLIENT_FAULT_GAP,          /* its execution client lacks the blocks below its head, and does not get them */
+    CLIENT_FAULT_COUNT
 };
 
 /* The result of the last check of --engine.rpc. */
@@ -25,8 +26,8 @@ struct hard_fork {
 };
 
 struct client_report {
-    uint32_t kind;    /* enum client_kind; CLIENT_AUTO: not asked yet */
-    uint32_t trouble; /* enum client_trouble */
+    uint32_t kind;  /* enum client_kind; CLIENT_AUTO: not asked yet */
+    uint32_t fault; /* enum client_fault */
     /* op-node has no head, or one that its execution client lacks. Blocks from this one on would help. 0: not so. */
     uint64_t needs_from;
     struct block_id block; /* that is too large … */

@@ -76,7 +76,7 @@ enum raft_role { RAFT_ROLE_FOLLOWER, RAFT_ROLE_CANDIDATE, RAFT_ROLE_LEADER, RAFT
 
 /* Whether another cluster of the same servers exists. AWAY: it is not heard, but may come back. OLDER, NEWER: it is
  * alive, and its configuration is older or newer than ours. */
-enum other_cluster { OTHER_CLUSTER_NONE, OTHER_CLUSTER_AWAY, OTHER_CLUSTER_OLDER, OTHER_CLUSTER_NEWER };
+enum other_cluster { OTHER_CLUSTER_NONE, OTHER_CLUSTER_UNREACHABLE, OTHER_CLUSTER_OLDER, OTHER_CLUSTER_NEWER };
 
 struct msg_leadership {
     uint32_t state;        /* enum raft_role */
@@ -84,11 +84,11 @@ struct msg_leadership {
     uint64_t term;
     char leader_id[SERVER_ID_SIZE]; /* "" when unknown */
     uint32_t head_valid;
-    uint32_t fresh_bootstrap; /* this node created the cluster, and no operator has resumed it yet */
-    uint32_t asked;           /* leader because an operator transferred leadership to this node */
-    uint32_t other_cluster;   /* enum other_cluster */
-    uint64_t is_unstarted;    /* this node has --raft.initial-members, and no block in its log */
-    struct own_orders orders;
+    uint32_t fresh_bootstrap;    /* this node created the cluster, and no operator has resumed it yet */
+    uint32_t is_operator_choice; /* leader because an operator transferred leadership to this node */
+    uint32_t other_cluster;      /* enum other_cluster */
+    uint64_t is_unstarted;       /* this node has --raft.initial-members, and no block in its log */
+    struct halt_drain_state halt_drain;
     struct block_id head;
 };
 
@@ -101,7 +101,7 @@ struct msg_transfer {
     char target_id[SERVER_ID_SIZE]; /* "": the most up-to-date voter */
     char target_addr[SERVER_ADDR_SIZE];
     uint32_t timeout_ms;
-    uint32_t asked; /* an operator chose the target */
+    uint32_t is_operator_choice; /* an operator chose the target */
     uint32_t
         steps_down; /* this leader commits nothing: if the transfer cannot succeed, it ends its term all the same */
     uint32_t reserved;
@@ -162,10 +162,10 @@ enum rewind_reason {
 };
 
 enum head_event {
-    HEAD_ABANDONED, /* refused a payload, because op-node left acknowledged blocks */
-    HEAD_AHEAD,     /* refused a payload, because op-node is above the consensus head */
-    HEAD_ADOPTED,   /* adopted a head that a majority reports */
-    HEAD_REWOUND,   /* gave up acknowledged blocks; all members report this */
+    HEAD_CONFLICT, /* refused a payload, because op-node left acknowledged blocks */
+    HEAD_AHEAD,    /* refused a payload, because op-node is above the consensus head */
+    HEAD_ADOPTED,  /* adopted a head that a majority reports */
+    HEAD_REWOUND,  /* gave up acknowledged blocks; all members report this */
 };
 
 /* The unsafe head of consensus does not match op-node's chain, or was changed because of that. */
@@ -178,9 +178,9 @@ struct msg_head_event {
     struct block_id block; /* the refused payload, or the new head */
     /* REWOUND: the first block that was given up, and the L1 block that it builds on. All zero: not known. */
     struct block_id first, lost_l1;
-    uint64_t acknowledged_count; /* REWOUND: how many of the discarded blocks may have been acknowledged */
-    struct evidence evidence;    /* REWOUND, ADOPTED. EVIDENCE_NONE: the entry is of a level that stores none */
-    char witnesses[TEXT_SIZE];   /* their names, with commas */
+    uint64_t acknowledged_count;      /* REWOUND: how many of the discarded blocks may have been acknowledged */
+    struct evidence evidence;         /* REWOUND, ADOPTED. EVIDENCE_NONE: the entry is of a level that stores none */
+    char attesting_voters[TEXT_SIZE]; /* their names, with commas */
 };
 
 /* Why a node cannot sequence. */
@@ -201,14 +201,14 @@ enum ready_reason {
     READY_NOT_MEMBER,   /* it is not in a cluster, as far as it knows */
     READY_NO_LEADER,    /* it has not heard a leader for a while */
     /* Peers are told these. Older versions read them as READY_UNKNOWN. */
-    READY_RIVAL,        /* its cluster is new, and a sequencer outside of it builds the same chain */
-    READY_NO_RPC,       /* its rpcd is down, unstable or cut off from consensus, so op-node cannot commit */
-    READY_COMPARING,    /* its op-node went back, and consensus waits for evidence */
-    READY_OTHER_BRANCH, /* its op-node is on blocks that consensus does not have */
-    READY_REFUSES,      /* its op-node has got the next block of consensus, and does not take it */
-    READY_OTHER_CHAIN,  /* its op-node follows another chain */
-    READY_SHARED_NODE,  /* another member has the same op-node */
-    READY_DRAINED,      /* nothing else is wrong */
+    READY_SPLIT_BRAIN,     /* its cluster is new, and a sequencer outside of it builds the same chain */
+    READY_NO_RPC,          /* its rpcd is down, unstable or cut off from consensus, so op-node cannot commit */
+    READY_AWAITS_EVIDENCE, /* its op-node went back, and consensus waits for evidence */
+    READY_OTHER_BRANCH,    /* its op-node is on blocks that consensus does not have */
+    READY_REJECTS_BLOCK,   /* its op-node has got the next block of consensus, and does not take it */
+    READY_OTHER_CHAIN,     /* its op-node follows another chain */
+    READY_SHARED_NODE,     /* another member has the same op-node */
+    READY_DRAINED,         /* nothing else is wrong */
     READY_REASON_COUNT
 };
 
@@ -218,7 +218,7 @@ enum wait_reason {
     WAIT_START,
     WAIT_STOP,
     WAIT_BLOCK_END,
-    WAIT_HANDOVER,
+    WAIT_TRANSFER,
     WAIT_OPERATOR,
     WAIT_LEADER,
     WAIT_HEALTH_CHECK,
@@ -233,33 +233,33 @@ enum wait_reason {
     WAIT_SAFE_HEAD,
     WAIT_BLOCK,
     WAIT_BETTER_VOTER,
-    WAIT_LASTING_FAULT,
+    WAIT_FAILOVER_DELAY,
     WAIT_HALT,
     WAIT_REASON_COUNT
 };
 
 /* Whether a node can build blocks, from worst to best. These numbers are sent to peers. */
-enum ability {
-    ABILITY_UNTOLD,  /* an earlier release */
-    ABILITY_NONE,    /* it cannot, or must not */
-    ABILITY_TRIED,   /* it has failed as leader in this stall, and backs off */
-    ABILITY_MAYBE,   /* it may be able to, but not at once */
-    ABILITY_DOUBTED, /* sent only by 0.2.0: it is healthy, but failed as leader recently */
-    ABILITY_SHAKY,   /* it leads and commits blocks, although it does not look able to */
-    ABILITY_FULL,
-    ABILITY_COUNT
+enum eligibility {
+    ELIGIBILITY_UNREPORTED,      /* an earlier release */
+    ELIGIBILITY_NONE,            /* it cannot, or must not */
+    ELIGIBILITY_HELD_DOWN,       /* it has failed as leader in this stall, and backs off */
+    ELIGIBILITY_MAYBE,           /* it may be able to, but not at once */
+    ELIGIBILITY_RECENTLY_FAILED, /* sent only by 0.2.0: it is healthy, but failed as leader recently */
+    ELIGIBILITY_DEGRADED,        /* it leads and commits blocks, although it does not look able to */
+    ELIGIBILITY_FULL,
+    ELIGIBILITY_COUNT
 };
 
 /* What a node says of itself for the ranking: see supervisor/conductor/decide/ranking.h. */
-struct fitness {
-    uint32_t ability;      /* enum ability */
+struct rank_inputs {
+    uint32_t eligibility;  /* enum eligibility */
     uint32_t failures;     /* how often in a row it had to give way */
     uint32_t failing;      /* the health checks that fail: a bit for each enum health_reason */
     uint32_t is_behind;    /* its head is old, and neither that of consensus nor catching up */
     uint64_t l1_timestamp; /* of op-node's L1 head, in seconds */
 };
 
-struct msg_self_record {
+struct msg_status_report {
     uint32_t reason; /* enum ready_reason */
     uint32_t paused;
     uint32_t sequencing;
@@ -269,34 +269,37 @@ struct msg_self_record {
     /* All zero: not known, or the member has an older version. */
     struct block_id unsafe_origin; /* the L1 block that the unsafe head builds on */
     struct block_id safe_head;
-    struct block_id went_back; /* where op-node went back to on its present branch of L1; its client had lost nothing */
-    struct block_id went_back_from;
+    struct block_id
+        rewound_to; /* where op-node went back to on its present branch of L1; its client had lost nothing */
+    struct block_id rewound_from;
     uint64_t priority;            /* --raft.priority while it can take over at once, else 0 */
     struct block_id acknowledged; /* consensus fills it in on a leader: see leader_view_find_acknowledged() */
     struct chain_facts facts;
-    struct fitness fitness;
-    uint64_t disk_ms;    /* consensus fills it in: how long a durable write takes lately */
-    uint64_t pause_word; /* enum pause_word */
-    uint64_t lifts_halt; /* the serial of a halt by pauses that a resume of this node has ended; 0: none */
+    struct rank_inputs rank_inputs;
+    uint64_t disk_ms;             /* consensus fills it in: how long a durable write takes lately */
+    uint64_t pause_state;         /* enum pause_state */
+    uint64_t resumed_halt_serial; /* the serial of a halt by pauses that a resume of this node has ended; 0: none */
     struct derivation_report derivation;
-    uint64_t retained_from, applied_index; /* consensus fills them in: see kept_report() */
+    uint64_t retained_from, applied_index; /* consensus fills them in: see retained_first_to_report() */
     struct block_id unacknowledged; /* from consensus: the head, if this member proposed but never acknowledged it */
     struct failover_report failover;
     struct endpoint_report endpoint;
     /* Not for peers: */
-    uint64_t asks_for_halt;   /* see pause_watch.h */
-    uint64_t goes_later;      /* in an election, better voters go first */
-    uint64_t late_ms;         /* after this long without a block, a leader is late */
-    uint64_t went_back_ns;    /* 0: op-node's L1 heads have broken or skipped since */
-    uint64_t went_back_again; /* it had done the same on an earlier L1 head */
+    uint64_t saw_halt_by_pausing; /* see pause_watch.h */
+    uint64_t campaigns_later;     /* in an election, better voters go first */
+    uint64_t late_ms;             /* after this long without a block, a leader is late */
+    uint64_t rewound_ns;          /* 0: op-node's L1 heads have broken or skipped since */
+    uint64_t is_rewind_repeated;  /* it had done the same on an earlier L1 head */
 };
 
 /* An earlier release does not say why it is active, so it may have been resumed. */
-static inline enum pause_word record_pause_word(const struct msg_self_record *r)
+static inline enum pause_state status_report_pause_state(const struct msg_status_report *r)
 {
-    if (r->pause_word != WORD_UNTOLD)
-        return (enum pause_word)r->pause_word;
-    return r->paused ? WORD_PAUSE : r->reason == READY_STOPPED || r->reason == READY_WITNESS ? WORD_ASIDE : WORD_RESUME;
+    if (r->pause_state != PAUSE_STATE_UNREPORTED)
+        return (enum pause_state)r->pause_state;
+    return r->paused                                                  ? PAUSE_STATE_PAUSED
+           : r->reason == READY_STOPPED || r->reason == READY_WITNESS ? PAUSE_STATE_INACTIVE
+                                                                      : PAUSE_STATE_RESUMED;
 }
 
 /* ---- op-node ---- */
@@ -316,7 +319,7 @@ enum health_reason {
     HEALTH_BOOST_UNHEALTHY,
     HEALTH_EL_GONE,    /* the execution client answered earlier, but not any more */
     HEALTH_EL_LOST,    /* the execution client has lost blocks that op-node has */
-    HEALTH_WEDGED,     /* see TROUBLE_WEDGED */
+    HEALTH_WEDGED,     /* see CLIENT_FAULT_WEDGED */
     HEALTH_NODE_HANGS, /* only beside HEALTH_NODE_UNREACHABLE: its calls time out, and none is refused */
     HEALTH_REASON_COUNT
 };
@@ -350,10 +353,10 @@ struct msg_health {
     struct block_id safe_head, local_safe_head;
     uint64_t safe_timestamp;
     struct block_id l1_head;
-    uint64_t status_ns;     /* when op-node was last asked for a status that it answered */
-    uint64_t l1_timestamp;  /* of l1_head, in seconds */
-    uint64_t l1_breaks;     /* how often one of op-node's L1 heads has contradicted an earlier one … */
-    uint64_t l1_jumps;      /* … or has done that or skipped some */
+    uint64_t status_ns;              /* when op-node was last asked for a status that it answered */
+    uint64_t l1_timestamp;           /* of l1_head, in seconds */
+    uint64_t l1_reorg_count;         /* how often one of op-node's L1 heads has contradicted an earlier one … */
+    uint64_t l1_discontinuity_count; /* … or has done that or skipped some */
     uint64_t is_identified; /* op-node has said who it is, and no other process can have taken its place since */
     uint64_t derived_l1;    /* the number of the L1 block that op-node has read the batches up to */
     uint64_t block_time_ms; /* as its rollup config has it, in whole seconds; 0: not known */
@@ -362,8 +365,8 @@ struct msg_health {
     uint64_t peer_count;
     uint64_t empty_blocks; /* consecutive blocks without user transactions while the pool grew; 0: no cause to warn */
     /* The last time that op-node left blocks that its client had not lost: the newest, and where it went back to. */
-    uint64_t left_count; /* how often; 0: never */
-    struct block_id left_head, left_for;
+    uint64_t rewind_count; /* how often; 0: never */
+    struct block_id rewound_from, rewound_to;
     struct chain_facts facts;
     struct endpoint_report endpoint;
     struct client_report client;
@@ -400,10 +403,10 @@ struct msg_node_cmd {
     struct block_id head;
     uint64_t deadline_mono_ns;
     uint64_t record_count; /* in the fd, ascending by number */
-    uint64_t left_count;   /* see msg_health. If op-node has gone back since, nothing is posted */
+    uint64_t rewind_count; /* see msg_health. If op-node has gone back since, nothing is posted */
     uint32_t client_kind;  /* see client_report, as for the next one */
     uint32_t needs_blocks;
-    uint64_t may_go_back; /* op-node is on blocks that it must leave, and takes any block */
+    uint64_t may_rewind; /* op-node is on blocks that it must leave, and takes any block */
 };
 
 enum node_rc {
@@ -416,11 +419,11 @@ enum node_rc {
     NODE_GAP,         /* payloads below the window are missing */
     NODE_TIMEOUT,     /* the deadline passed */
     NODE_BAD_HASH,    /* the hash of a posted block does not match its contents */
-    NODE_LEFT_BLOCKS, /* op-node went back to `head` during the command */
-    /* See enum client_trouble: */
+    NODE_REWOUND,     /* op-node went back to `head` during the command */
+    /* See enum client_fault: */
     NODE_NO_HEAD,
     NODE_TOO_LARGE,
-    NODE_UNAWARE,
+    NODE_BLOCK_UNSEEN,
     NODE_STUCK, /* also a timeout */
     NODE_RC_COUNT
 };
@@ -430,8 +433,9 @@ struct msg_node_result {
     uint32_t rc;               /* enum node_rc */
     uint32_t sequencer_active; /* enum node_tristate after the call */
     uint32_t posted_count;
-    struct block_id head;  /* op-node's unsafe head after the call; STOP: op-node's answer; BAD_HASH: the bad block */
-    struct block_id taken; /* LEFT_BLOCKS: the first block that was posted, if op-node has reset right after that */
+    struct block_id head; /* op-node's unsafe head after the call; STOP: op-node's answer; BAD_HASH: the bad block */
+    struct block_id
+        first_posted;      /* LEFT_BLOCKS: the first block that was posted, if op-node has reset right after that */
     struct block_id large; /* TOO_LARGE, UNAWARE: that block, and its size. STUCK: op-node's head */
     uint64_t large_bytes;
     uint64_t duration_us;
@@ -522,7 +526,7 @@ struct commit_stamps {
     uint64_t first_byte;
     uint64_t body_complete;
     uint64_t parsed;
-    uint64_t taken;    /* consensus copied the payload */
+    uint64_t copied;   /* consensus copied the payload */
     uint64_t proposed; /* passed to Raft and sent to followers */
     uint64_t leader_durable;
     uint64_t quorum; /* the commit index reached it */
@@ -567,7 +571,7 @@ struct msg_member_result {
 };
 
 struct msg_order {
-    struct order order;
+    struct order_command order;
     uint64_t is_forced; /* even if no voter is left that may sequence */
     uint64_t deadline_mono_ns;
 };

@@ -27,46 +27,46 @@ struct halt {
 };
 
 enum order_verb {
-    VERB_OPEN,
-    VERB_HALT,
-    VERB_PAUSE_ALL,
-    VERB_END_HALT,
-    VERB_DRAIN,
-    VERB_UNDRAIN,
-    VERB_PREPARE,
-    VERB_COUNT
+    ORDER_VERB_NOOP,
+    ORDER_VERB_HALT,
+    ORDER_VERB_HALT_BY_PAUSING,
+    ORDER_VERB_END_HALT,
+    ORDER_VERB_DRAIN,
+    ORDER_VERB_UNDRAIN,
+    ORDER_VERB_PREPARE_HALT,
+    ORDER_VERB_COUNT
 };
 
-struct order {
-    uint64_t verb; /* enum order_verb. VERB_OPEN changes nothing: it raises the cluster to the level of orders */
+struct order_command {
+    uint64_t verb; /* enum order_verb. ORDER_VERB_NOOP changes nothing: it raises the cluster to the level of orders */
     char by[WHO_SIZE];
     char text[HALT_REASON_SIZE]; /* the reason of a halt, or the name of a member */
 };
 
 /* What a member says about its own pause. */
-enum pause_word {
-    WORD_UNTOLD, /* an earlier release */
-    WORD_NONE,   /* nobody has paused or resumed it since its start */
-    WORD_PAUSE,  /* by conductor_pause */
-    WORD_RESUME, /* by conductor_resume */
-    WORD_ASIDE,  /* it does not sequence for another reason: a flag, a drain, or it is a witness */
-    WORD_COUNT
+enum pause_state {
+    PAUSE_STATE_UNREPORTED, /* an earlier release */
+    PAUSE_STATE_INITIAL,    /* nobody has paused or resumed it since its start */
+    PAUSE_STATE_PAUSED,     /* by conductor_pause */
+    PAUSE_STATE_RESUMED,    /* by conductor_resume */
+    PAUSE_STATE_INACTIVE,   /* it does not sequence for another reason: a flag, a drain, or it is a witness */
+    PAUSE_STATE_COUNT
 };
 
 /* What the orders mean for one member. */
-struct own_orders {
-    uint32_t halt;         /* enum halt_kind */
-    uint32_t counts_on_it; /* of a halt by pauses: this member had not been resumed when the halt was written */
+struct halt_drain_state {
+    uint32_t halt;          /* enum halt_kind */
+    uint32_t was_unresumed; /* of a halt by pauses: this member had not been resumed when the halt was written */
     uint64_t halt_serial;
     uint64_t is_drained;
 };
 
-static inline bool pause_word_is_unpaused(enum pause_word word)
+static inline bool pause_state_is_unpaused(enum pause_state state)
 {
-    return word == WORD_NONE || word == WORD_RESUME;
+    return state == PAUSE_STATE_INITIAL || state == PAUSE_STATE_RESUMED;
 }
 
-static inline bool halt_is_by_pauses(uint64_t kind)
+static inline bool halt_is_by_pausing(uint64_t kind)
 {
     return kind == HALT_PREPARED || kind == HALT_PAUSED;
 }

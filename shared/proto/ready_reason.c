@@ -2,9 +2,9 @@
 
 #include <string.h>
 
-const struct ready_reason_words *ready_reason_words(uint32_t reason)
+const struct ready_reason_texts *ready_reason_texts(uint32_t reason)
 {
-    static const struct ready_reason_words table[READY_REASON_COUNT] = {
+    static const struct ready_reason_texts table[READY_REASON_COUNT] = {
         [READY_OK] = {"ready", "ready", "ready"},
         [READY_UNKNOWN] = {"unknown", "unknown", "health unknown"},
         [READY_NODE_DOWN] = {"node_down", "op-node down", "op-node is down or unreachable"},
@@ -20,13 +20,14 @@ const struct ready_reason_words *ready_reason_words(uint32_t reason)
         [READY_NO_CONSENSUS] = {"no_consensus", "consensus down", "the consensus worker is down"},
         [READY_NOT_MEMBER] = {"not_a_member", "not a member", "not a member of a cluster"},
         [READY_NO_LEADER] = {"no_leader", "no leader", "no leader is reachable"},
-        [READY_RIVAL] = {"another_sequencer", "blocked by another sequencer",
-                         "possible split brain: this cluster is new, and another sequencer is building the same chain"},
-        [READY_COMPARING] = {"comparing_with_l1", "checking for L1 reorg",
-                             "op-node rewound its unsafe head; waiting for evidence of an L1 reorg"},
+        [READY_SPLIT_BRAIN] =
+            {"another_sequencer", "blocked by another sequencer",
+             "possible split brain: this cluster is new, and another sequencer is building the same chain"},
+        [READY_AWAITS_EVIDENCE] = {"comparing_with_l1", "checking for L1 reorg",
+                                   "op-node rewound its unsafe head; waiting for evidence of an L1 reorg"},
         [READY_OTHER_BRANCH] = {"other_branch", "on another branch", "op-node has diverged from the committed chain"},
-        [READY_REFUSES] = {"refuses_block", "rejects a block",
-                           "op-node or its execution client rejects the next committed block"},
+        [READY_REJECTS_BLOCK] = {"refuses_block", "rejects a block",
+                                 "op-node or its execution client rejects the next committed block"},
         [READY_OTHER_CHAIN] = {"other_chain", "on another chain", "op-node follows another chain"},
         [READY_SHARED_NODE] = {"shared_node", "shares its op-node", "another member has the same op-node"},
         [READY_DRAINED] = {"drained", "drained", "drained by an operator"},
@@ -35,10 +36,10 @@ const struct ready_reason_words *ready_reason_words(uint32_t reason)
     return &table[reason < READY_REASON_COUNT ? reason : READY_UNKNOWN];
 }
 
-const char *ready_find_obstacle(const char *name, bool knows_leader)
+const char *ready_find_blocking_reason(const char *name, bool knows_leader)
 {
-    if (strcmp(name, ready_reason_words(READY_OK)->name) != 0 &&
-        strcmp(name, ready_reason_words(READY_WITNESS)->name) != 0)
+    if (strcmp(name, ready_reason_texts(READY_OK)->name) != 0 &&
+        strcmp(name, ready_reason_texts(READY_WITNESS)->name) != 0)
         return name;
-    return knows_leader ? NULL : ready_reason_words(READY_NO_LEADER)->name;
+    return knows_leader ? NULL : ready_reason_texts(READY_NO_LEADER)->name;
 }

@@ -1,13 +1,13 @@
 #include "shared/proto/wait_reason.h"
 
-const struct wait_reason_words *wait_reason_words(uint64_t reason)
+const struct wait_reason_texts *wait_reason_texts(uint64_t reason)
 {
-    static const struct wait_reason_words table[WAIT_REASON_COUNT] = {
+    static const struct wait_reason_texts table[WAIT_REASON_COUNT] = {
         [WAIT_NONE] = {"nothing", "nothing"},
         [WAIT_START] = {"start", "op-node to reach the consensus head and start sequencing"},
         [WAIT_STOP] = {"stop", "op-node to stop its sequencer"},
         [WAIT_BLOCK_END] = {"block_end", "the current block to be committed before the leadership transfer"},
-        [WAIT_HANDOVER] = {"handover", "the leadership transfer to complete"},
+        [WAIT_TRANSFER] = {"handover", "the leadership transfer to complete"},
         [WAIT_OPERATOR] = {"operator", "an operator, because the node is paused, stopped or drained"},
         [WAIT_HALT] = {"halt", "an operator to end the halt"},
         [WAIT_LEADER] = {"leader", "a leader to be elected before it stops or adopts the running sequencer"},
@@ -24,8 +24,8 @@ const struct wait_reason_words *wait_reason_words(uint64_t reason)
         [WAIT_BLOCK] = {"block", "the first block of its sequencer"},
         [WAIT_BETTER_VOTER] = {"better_voter",
                                "an eligible transfer target, because the leader is not committing blocks"},
-        [WAIT_LASTING_FAULT] = {"lasting_fault",
-                                "the failover delay (leadership moves if only this node stays unhealthy)"},
+        [WAIT_FAILOVER_DELAY] = {"lasting_fault",
+                                 "the failover delay (leadership moves if only this node stays unhealthy)"},
     };
     return &table[reason < WAIT_REASON_COUNT ? reason : WAIT_NONE];
 }

@@ -10,12 +10,12 @@ struct wait {
     uint64_t until_ns;
 };
 
-struct wait_reason_words {
+struct wait_reason_texts {
     const char *name;   /* in JSON: "safe_head" */
     const char *phrase; /* follows "waits for" */
 };
 
 /* Returns the texts of WAIT_NONE for a reason that this version does not have. */
-const struct wait_reason_words *wait_reason_words(uint64_t reason);
+const struct wait_reason_texts *wait_reason_texts(uint64_t reason);
 
 #endif

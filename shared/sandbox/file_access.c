@@ -24,7 +24,7 @@
 #define RULE_PORT 2
 
 #define READ (LANDLOCK_ACCESS_FS_READ_FILE | LANDLOCK_ACCESS_FS_READ_DIR)
-#define KEEP_FILES                                                                                                     \
+#define READ_AND_WRITE                                                                                                 \
     (READ | LANDLOCK_ACCESS_FS_WRITE_FILE | LANDLOCK_ACCESS_FS_REMOVE_FILE | LANDLOCK_ACCESS_FS_MAKE_REG |             \
      LANDLOCK_ACCESS_FS_MAKE_DIR | LANDLOCK_ACCESS_FS_REMOVE_DIR)
 
@@ -118,8 +118,9 @@ static int allow_port(int ruleset, uint16_t port)
 static struct ruleset find_handled(int abi, const struct sandbox_limits *limits)
 {
     struct ruleset handled = {
-        .files = KEEP_FILES | LANDLOCK_ACCESS_FS_EXECUTE | LANDLOCK_ACCESS_FS_MAKE_CHAR | LANDLOCK_ACCESS_FS_MAKE_SOCK |
-                 LANDLOCK_ACCESS_FS_MAKE_FIFO | LANDLOCK_ACCESS_FS_MAKE_BLOCK | LANDLOCK_ACCESS_FS_MAKE_SYM,
+        .files = READ_AND_WRITE | LANDLOCK_ACCESS_FS_EXECUTE | LANDLOCK_ACCESS_FS_MAKE_CHAR |
+                 LANDLOCK_ACCESS_FS_MAKE_SOCK | LANDLOCK_ACCESS_FS_MAKE_FIFO | LANDLOCK_ACCESS_FS_MAKE_BLOCK |
+                 LANDLOCK_ACCESS_FS_MAKE_SYM,
     };
     if (abi >= KERNEL_LANDLOCK_TRUNCATE)
         handled.files |= ACCESS_TRUNCATE;
@@ -148,7 +149,7 @@ int sandbox_limit_files_and_ports(const struct sandbox_limits *limits)
     if (rc == 0 && limits->reads_system)
         rc = allow_system_files(fd);
     if (rc == 0 && limits->directory != NULL)
-        rc = allow_directory(fd, limits->directory, KEEP_FILES | (handled.files & ACCESS_TRUNCATE));
+        rc = allow_directory(fd, limits->directory, READ_AND_WRITE | (handled.files & ACCESS_TRUNCATE));
     for (size_t i = 0; rc == 0 && handled.network != 0 && i < limits->port_count; i++)
         rc = allow_port(fd, limits->ports[i]);
     for (size_t i = 0; rc == 0 && (handled.files & ACCESS_UNIX_SOCKET) != 0 && i < limits->socket_count; i++)

@@ -40,8 +40,8 @@ static const int to_connect[] = {CALL(connect)};
 /* bind: the look-up of a name asks the kernel for our addresses. */
 static const int to_open_files[] = {CALL(open),     CALL(openat),     CALL(access),  CALL(faccessat), CALL(faccessat2),
                                     CALL(readlink), CALL(readlinkat), CALL(fstatfs), CALL(statfs),    CALL(bind)};
-static const int to_keep_files[] = {CALL(mkdir),    CALL(mkdirat),   CALL(unlink), CALL(unlinkat),  CALL(rename),
-                                    CALL(renameat), CALL(renameat2), CALL(fsync),  CALL(fdatasync), CALL(flock)};
+static const int to_store_files[] = {CALL(mkdir),    CALL(mkdirat),   CALL(unlink), CALL(unlinkat),  CALL(rename),
+                                     CALL(renameat), CALL(renameat2), CALL(fsync),  CALL(fdatasync), CALL(flock)};
 
 /* Calls that are allowed if the bits of `mask` in argument `index` equal `value`. */
 struct checked_call {
@@ -131,7 +131,7 @@ static int add_rules(scmp_filter_ctx filter, const struct sandbox_limits *limits
     if (rc == 0 && (limits->reads_system || limits->directory != NULL))
         rc = allow_calls(filter, to_open_files, sizeof to_open_files / sizeof *to_open_files);
     if (rc == 0 && limits->directory != NULL)
-        rc = allow_calls(filter, to_keep_files, sizeof to_keep_files / sizeof *to_keep_files);
+        rc = allow_calls(filter, to_store_files, sizeof to_store_files / sizeof *to_store_files);
     return rc;
 }
 

@@ -26,13 +26,13 @@ struct page_server {
     uint64_t contact_age_ms; /* since its last message to this node; UINT64_MAX = never */
     uint64_t is_connected;   /* this node's connections to it are up, or it is this node */
     uint64_t is_drained;
-    uint64_t queued_bytes;   /* that wait to be sent to it */
-    uint64_t is_placeholder; /* an initial member that has never started */
-    uint64_t awaited;        /* it may have the entries that this node lost: see lost_index */
-    uint64_t is_absent;      /* this node leads, and that one has not followed it in this term */
-    uint64_t record_age_ms;  /* of `record`; UINT64_MAX = there is none */
-    uint64_t level;          /* that it announces (consensus/entries/level.h); 0: it was never connected */
-    struct msg_self_record record;
+    uint64_t queued_bytes;       /* that wait to be sent to it */
+    uint64_t is_placeholder;     /* an initial member that has never started */
+    uint64_t may_have_lost_tail; /* it may have the entries that this node lost: see lost_tail_index */
+    uint64_t is_absent;          /* this node leads, and that one has not followed it in this term */
+    uint64_t report_age_ms;      /* of `report`; UINT64_MAX = there is none */
+    uint64_t level;              /* that it announces (consensus/entries/level.h); 0: it was never connected */
+    struct msg_status_report report;
     char version[VERSION_SIZE]; /* of its op-conductor; "" if it was never connected */
     char refusal[TEXT_SIZE];    /* why it refuses connections, or connections with TLS; "": it does not */
 };
@@ -53,7 +53,7 @@ struct page_consensus {
     uint64_t commit_index;
     uint64_t applied_index;
     uint64_t last_index;
-    uint64_t lost_index; /* the log lost its end, which had reached this entry; 0: the log is complete */
+    uint64_t lost_tail_index; /* the log lost its end, which had reached this entry; 0: the log is complete */
     uint64_t durable_index;
     uint64_t first_index;
     uint64_t snapshot_index;
@@ -71,19 +71,19 @@ struct page_consensus {
     uint64_t rewound_blocks_total; /* … and how many */
     struct block_id refused;       /* a majority of the op-nodes does not take this block; all zero: none */
     struct chain_id chain;         /* that this cluster sequences */
-    uint64_t placement;            /* enum placement, of … */
-    struct block_id placed_head;   /* … this head of this node's op-node */
-    struct block_id last_good;     /* with PLACED_DOOMED: the newest block that stays; all zero: not known */
+    uint64_t head_position;        /* enum head_position, of … */
+    struct block_id assessed_head; /* … this head of this node's op-node */
+    struct block_id last_good;     /* with POSITION_ON_ORPHANED: the newest block that stays; all zero: not known */
     struct recovery_advice recovery;
     struct safe_marks marks;
     uint64_t mismatches_total; /* entries that were invalid, or left the state machine inconsistent */
     struct quarantine quarantines[QUARANTINES_MAX];
     uint64_t quarantine_bytes;
     uint64_t replay_depth; /* retained payloads help this node's op-node if it lacks at most so many blocks */
-    uint64_t kept_count, kept_bytes;
-    uint64_t kept_damaged_total;
-    uint64_t kept_limit_bytes; /* by the flag, or by the free space if that allows less */
-    uint64_t kept_is_capped;   /* that limit has cost blocks that are still not safe */
+    uint64_t retained_count, retained_bytes;
+    uint64_t retained_damaged_total;
+    uint64_t retained_limit_bytes; /* by the flag, or by the free space if that allows less */
+    uint64_t retained_is_capped;   /* that limit has cost blocks that are still not safe */
     uint64_t disk_bytes;
     uint64_t disk_ms;               /* how long a durable write takes lately */
     uint64_t certificate_expires_s; /* Unix time; 0: no TLS between conductors */
@@ -94,8 +94,8 @@ struct page_consensus {
     uint64_t membership_version;
     uint8_t cluster_id[8];            /* the part of the id that is not secret */
     char self_addr[SERVER_ADDR_SIZE]; /* this node's advertised address */
-    uint64_t outside_reason;          /* enum reason_code */
-    char outside[TEXT_SIZE]; /* why this node is not a member, although it was one or is meant to be; else "" */
+    uint64_t non_member_reason;       /* enum reason_code */
+    char non_member_text[TEXT_SIZE]; /* why this node is not a member, although it was one or is meant to be; else "" */
     uint64_t server_count;
     struct page_server servers[CLUSTER_SERVERS_MAX]; /* last: those beyond server_count are not written */
 };
@@ -162,9 +162,10 @@ struct page_supervisor {
     uint32_t overridden;
     uint32_t node_managed;
     uint64_t shutting_down;
-    uint64_t lets_go;      /* it stops a sequencer that may have left its last block: see status_answers_leader() */
-    uint64_t ends_refused; /* op-node would gossip a refused block: rpcd has it killed before it answers */
-    uint32_t leader;       /* as the control loop sees it */
+    uint64_t
+        denies_leadership; /* it stops a sequencer that may have left its last block: see status_answers_leader() */
+    uint64_t kills_node_on_refusal; /* op-node would gossip a refused block: rpcd has it killed before it answers */
+    uint32_t leader;                /* as the control loop sees it */
     uint32_t healthy;
     uint32_t active;               /* enum node_tristate */
     uint32_t ready_reason;         /* enum ready_reason of this node */
@@ -175,17 +176,17 @@ struct page_supervisor {
     struct page_child children[CHILD_COUNT];
     uint64_t starts_ok_total, starts_already_total;
     uint64_t stops_ok_total, stops_already_total;
-    uint64_t transfers_ok_total, transfers_failed_total;             /* that the control loop decided on */
-    uint64_t asked_transfers_ok_total, asked_transfers_failed_total; /* for an operator, or before a stop */
-    uint64_t failovers_total;                                        /* each is counted by one member only */
-    uint64_t state_changes_total[8];                                 /* index: leader*4 + healthy*2 + active */
-    uint64_t last_handover_us; /* from gaining leadership to starting the sequencer; 0 = never */
-    uint64_t last_handover_wall_ms;
+    uint64_t transfers_ok_total, transfers_failed_total;                     /* that the control loop decided on */
+    uint64_t requested_transfers_ok_total, requested_transfers_failed_total; /* for an operator, or before a stop */
+    uint64_t failovers_total;                                                /* each is counted by one member only */
+    uint64_t state_changes_total[8];                                         /* index: leader*4 + healthy*2 + active */
+    uint64_t last_takeover_us; /* from gaining leadership to starting the sequencer; 0 = never */
+    uint64_t last_takeover_wall_ms;
     uint64_t progress_deadline_ms;  /* the time that a leader currently has for a block */
     uint64_t replayed_blocks_total; /* that this node gave to its op-node as a follower */
     uint64_t log_dropped_total;
     uint64_t log_queued_bytes;        /* not yet written to standard output */
-    struct page_histogram handovers;  /* see last_handover_us */
+    struct page_histogram takeovers;  /* see last_takeover_us */
     struct page_histogram loop_times; /* turns of the supervisor's event loop, including the wait for events */
 };
 

@@ -57,20 +57,20 @@ static int read_chain(SSL_CTX *context, const struct tls_own_files *files, char 
     bool is_damaged;
     X509 *certificate = tls_read_certificate(in, &is_damaged);
     const bool has_one = certificate != NULL;
-    bool is_taken = has_one && SSL_CTX_use_certificate(context, certificate) == 1;
+    bool is_accepted = has_one && SSL_CTX_use_certificate(context, certificate) == 1;
     int bytes = i2d_X509(certificate, NULL), count = 1;
     X509_free(certificate);
-    while (is_taken && (certificate = tls_read_certificate(in, &is_damaged)) != NULL) {
+    while (is_accepted && (certificate = tls_read_certificate(in, &is_damaged)) != NULL) {
         bytes += i2d_X509(certificate, NULL);
         count++;
-        is_taken = SSL_CTX_add0_chain_cert(context, certificate) == 1;
-        if (!is_taken)
+        is_accepted = SSL_CTX_add0_chain_cert(context, certificate) == 1;
+        if (!is_accepted)
             X509_free(certificate);
     }
     BIO_free(in);
     if (!has_one || is_damaged)
         return tls_fail(error, "the file of %s.cert has no certificate in PEM format, or a damaged one", files->flags);
-    if (!is_taken) {
+    if (!is_accepted) {
         const char *reason = ERR_reason_error_string(ERR_peek_last_error());
         return tls_fail(error, "OpenSSL refuses a certificate of %s.cert: %s", files->flags,
                         reason != NULL ? reason : "no reason");
@@ -81,7 +81,7 @@ static int read_chain(SSL_CTX *context, const struct tls_own_files *files, char 
     return 0;
 }
 
-int tls_use_own(SSL_CTX *context, const struct tls_own_files *files, char error[TLS_ERROR_SIZE])
+int tls_use_own_certificate(SSL_CTX *context, const struct tls_own_files *files, char error[TLS_ERROR_SIZE])
 {
     return read_chain(context, files, error) == 0 ? read_key(context, files, error) : -1;
 }

@@ -21,7 +21,7 @@ struct tls_own_files {
 };
 
 /* Returns 0, or -1 with a message in `error`. */
-int tls_use_own(SSL_CTX *context, const struct tls_own_files *files, char error[TLS_ERROR_SIZE]);
+int tls_use_own_certificate(SSL_CTX *context, const struct tls_own_files *files, char error[TLS_ERROR_SIZE]);
 
 /* Returns NULL at the end, or if the next certificate is damaged. */
 X509 *tls_read_certificate(BIO *in, bool *ret_is_damaged);

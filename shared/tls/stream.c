@@ -10,7 +10,7 @@
 #include <string.h>
 
 /* A record has up to 16 KiB of data, a header, a type and a checksum. */
-#define RECORD_BYTES 16384
+#define REPORT_BYTES 16384
 #define RECORD_EXTRA_BYTES 22
 #define OUTPUT_SPARE_BYTES 512 /* a handshake writes several small pieces */
 
@@ -143,14 +143,14 @@ void tls_stream_free(struct tls_stream *s)
     free(s);
 }
 
-void tls_stream_put(struct tls_stream *s, const void *at, size_t len)
+void tls_stream_set_input(struct tls_stream *s, const void *at, size_t len)
 {
     s->in = at;
     s->in_len = len;
 }
 
 /* What a call of OpenSSL means that has not succeeded. */
-static int judge_result(struct tls_stream *s, int result)
+static int handle_failure(struct tls_stream *s, int result)
 {
     const int why = SSL_get_error(s->ssl, result);
     if (why == SSL_ERROR_WANT_READ)
@@ -162,13 +162,13 @@ static int judge_result(struct tls_stream *s, int result)
     return OC_EPROTO;
 }
 
-int tls_stream_shake_hands(struct tls_stream *s)
+int tls_stream_handshake(struct tls_stream *s)
 {
     if (s->has_failed)
         return OC_EPROTO;
     ERR_clear_error();
     int result = SSL_do_handshake(s->ssl);
-    return result == 1 ? 0 : judge_result(s, result);
+    return result == 1 ? 0 : handle_failure(s, result);
 }
 
 int tls_stream_read(struct tls_stream *s, void *buf, size_t size)
@@ -177,7 +177,7 @@ int tls_stream_read(struct tls_stream *s, void *buf, size_t size)
         return OC_EPROTO;
     ERR_clear_error();
     int n = SSL_read(s->ssl, buf, size < INT_MAX ? (int)size : INT_MAX);
-    return n > 0 ? n : judge_result(s, n);
+    return n > 0 ? n : handle_failure(s, n);
 }
 
 bool tls_stream_has_ended(const struct tls_stream *s)
@@ -195,7 +195,7 @@ int tls_stream_write(struct tls_stream *s, const void *at, size_t len)
     if (len == 0)
         return 0;
     if (!tls_stream_is_ready(s) || len > INT_MAX ||
-        !reserve_output(s, len + (len / RECORD_BYTES + 1) * RECORD_EXTRA_BYTES))
+        !reserve_output(s, len + (len / REPORT_BYTES + 1) * RECORD_EXTRA_BYTES))
         return OC_EPROTO;
     ERR_clear_error();
     if (SSL_write(s->ssl, at, (int)len) == (int)len)
@@ -206,7 +206,7 @@ int tls_stream_write(struct tls_stream *s, const void *at, size_t len)
     return OC_EPROTO;
 }
 
-void tls_stream_end(struct tls_stream *s)
+void tls_stream_shutdown(struct tls_stream *s)
 {
     if (!tls_stream_is_ready(s) || (SSL_get_shutdown(s->ssl) & SSL_SENT_SHUTDOWN) != 0)
         return;
@@ -225,7 +225,7 @@ void tls_stream_clear_output(struct tls_stream *s)
     s->out_len = 0;
 }
 
-char *tls_stream_take_output(struct tls_stream *s, size_t *ret_len)
+char *tls_stream_detach_output(struct tls_stream *s, size_t *ret_len)
 {
     char *out = (char *)s->out;
     *ret_len = s->out_len;

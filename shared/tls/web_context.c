@@ -30,7 +30,7 @@ SSL_CTX *tls_web_context_new(const struct tls_own_files *files, struct tls_valid
                              char error[TLS_ERROR_SIZE])
 {
     SSL_CTX *context = make_context();
-    int rc = context != NULL ? tls_use_own(context, files, error) : tls_fail(error, TLS_UNUSABLE);
+    int rc = context != NULL ? tls_use_own_certificate(context, files, error) : tls_fail(error, TLS_UNUSABLE);
     if (rc == 0 && X509_check_purpose(SSL_CTX_get0_certificate(context), X509_PURPOSE_SSL_SERVER, 0) != 1)
         rc = tls_fail(error, "the certificate of %s.cert is not for a server: its key usage must allow serverAuth",
                       files->flags);

@@ -7,7 +7,7 @@
 
 struct backlog_message {
     struct backlog_message *next;
-    unsigned holders;      /* places, the message before it, and backlog.newest */
+    unsigned references;   /* places, the message before it, and backlog.newest */
     uint64_t bytes_before; /* the memory of all earlier messages, freed or not */
     uint64_t added_ms;
     uint64_t tag;
@@ -15,29 +15,29 @@ struct backlog_message {
     uint8_t frame[];
 };
 
-static struct backlog_message *hold(struct backlog_message *m)
+static struct backlog_message *add_reference(struct backlog_message *m)
 {
-    m->holders++;
+    m->references++;
     return m;
 }
 
 static void release(struct backlog_message *m)
 {
-    while (m != NULL && --m->holders == 0) {
+    while (m != NULL && --m->references == 0) {
         struct backlog_message *next = m->next;
         free(m);
         m = next;
     }
 }
 
-static void move_to_next(struct backlog_message **holder)
+static void move_to_next(struct backlog_message **reference)
 {
-    struct backlog_message *old = *holder;
-    *holder = old->next;
-    if (--old->holders == 0)
+    struct backlog_message *old = *reference;
+    *reference = old->next;
+    if (--old->references == 0)
         free(old); /* the holder inherits its hold on the next one */
     else
-        hold(old->next);
+        add_reference(old->next);
 }
 
 static uint64_t bytes_up_to(const struct backlog_message *m)
@@ -53,7 +53,7 @@ int backlog_init(struct backlog *b, backlog_filter_fn filter, void *ctx)
         free(empty);
         return -ENOMEM;
     }
-    *b = (struct backlog){.newest = hold(empty), .frames = frames, .filter = filter, .ctx = ctx};
+    *b = (struct backlog){.newest = add_reference(empty), .frames = frames, .filter = filter, .ctx = ctx};
     return 0;
 }
 
@@ -72,23 +72,23 @@ int backlog_add(struct backlog *b, const uint8_t *payload, size_t len, uint64_t 
         return -ENOMEM;
     *m = (struct backlog_message){.bytes_before = bytes_up_to(b->newest), .added_ms = now_ms, .tag = tag};
     m->len = frames_write(b->frames, opcode, payload, len, m->frame);
-    b->newest->next = hold(m);
+    b->newest->next = add_reference(m);
     move_to_next(&b->newest);
     return 0;
 }
 
-struct backlog_place backlog_enter(const struct backlog *b)
+struct backlog_cursor backlog_cursor_open(const struct backlog *b)
 {
-    return (struct backlog_place){.backlog = b, .message = hold(b->newest), .sent_bytes = b->newest->len};
+    return (struct backlog_cursor){.backlog = b, .message = add_reference(b->newest), .sent_bytes = b->newest->len};
 }
 
-void backlog_leave(struct backlog_place *p)
+void backlog_cursor_close(struct backlog_cursor *p)
 {
     release(p->message);
     p->message = NULL;
 }
 
-size_t backlog_peek(struct backlog_place *p, const uint8_t **ret_data)
+size_t backlog_peek(struct backlog_cursor *p, const uint8_t **ret_data)
 {
     const struct backlog *b = p->backlog;
     for (;;) {
@@ -104,12 +104,12 @@ size_t backlog_peek(struct backlog_place *p, const uint8_t **ret_data)
     }
 }
 
-bool backlog_is_inside_message(const struct backlog_place *p)
+bool backlog_is_inside_message(const struct backlog_cursor *p)
 {
     return p->sent_bytes > 0 && p->sent_bytes < p->message->len;
 }
 
-bool backlog_is_too_slow(const struct backlog_place *p, uint64_t now_ms)
+bool backlog_is_too_slow(const struct backlog_cursor *p, uint64_t now_ms)
 {
     const struct backlog_message *oldest = p->sent_bytes < p->message->len ? p->message : p->message->next;
     return oldest != NULL && (bytes_up_to(p->backlog->newest) - p->message->bytes_before > BACKLOG_MAX_BYTES ||

@@ -22,7 +22,7 @@ struct backlog {
     void *ctx;
 };
 
-struct backlog_place {
+struct backlog_cursor {
     const struct backlog *backlog;
     struct backlog_message *message; /* the last one that the client has begun */
     size_t sent_bytes;               /* of that message */
@@ -34,13 +34,13 @@ int backlog_add(struct backlog *b, const uint8_t *payload, size_t len, uint64_t 
 void backlog_free(struct backlog *b);
 
 /* A new client gets the messages that are added from now on. */
-struct backlog_place backlog_enter(const struct backlog *b);
-void backlog_leave(struct backlog_place *p);
+struct backlog_cursor backlog_cursor_open(const struct backlog *b);
+void backlog_cursor_close(struct backlog_cursor *p);
 
 /* The bytes to send next, up to the end of one message. Returns how many; 0: none. Add what was sent to sent_bytes. */
-size_t backlog_peek(struct backlog_place *p, const uint8_t **ret_data);
+size_t backlog_peek(struct backlog_cursor *p, const uint8_t **ret_data);
 /* Whether only a part of a message is sent. No other frame may go out then. */
-bool backlog_is_inside_message(const struct backlog_place *p);
-bool backlog_is_too_slow(const struct backlog_place *p, uint64_t now_ms);
+bool backlog_is_inside_message(const struct backlog_cursor *p);
+bool backlog_is_too_slow(const struct backlog_cursor *p, uint64_t now_ms);
 
 #endif

@@ -104,14 +104,14 @@ struct unsent {
 
 static struct unsent find_unsent(struct websocket *ws)
 {
-    struct backlog_place *place = ws->options.outgoing;
+    struct backlog_cursor *cursor = ws->options.outgoing;
     if (ws->control_sent_bytes == ws->control_len)
         ws->control_sent_bytes = ws->control_len = 0;
     struct unsent next = {ws->control + ws->control_sent_bytes, ws->control_len - ws->control_sent_bytes,
                           &ws->control_sent_bytes};
-    if (place != NULL && (backlog_is_inside_message(place) || (next.len == 0 && ws->state == STATE_OPEN))) {
-        next.len = backlog_peek(place, &next.data);
-        next.sent_bytes = &place->sent_bytes;
+    if (cursor != NULL && (backlog_is_inside_message(cursor) || (next.len == 0 && ws->state == STATE_OPEN))) {
+        next.len = backlog_peek(cursor, &next.data);
+        next.sent_bytes = &cursor->sent_bytes;
     }
     return next;
 }
@@ -184,7 +184,7 @@ static void on_frame(void *ctx, enum wslay_opcode opcode, const uint8_t *payload
         begin_closing(ws, WSLAY_CODE_NORMAL_CLOSURE, "the other side closed the connection");
 }
 
-static void take_bytes(struct websocket *ws, const uint8_t *data, size_t len)
+static void receive_bytes(struct websocket *ws, const uint8_t *data, size_t len)
 {
     ws->deadline_ms = UINT64_MAX; /* any byte counts as a pong */
     int rc = frames_read(ws->frames, data, len, on_frame, ws);
@@ -203,7 +203,7 @@ static int read_some(struct websocket *ws)
     if (n <= 0)
         return n == 0 ? OC_ECLOSED : errno == EAGAIN ? 0 : -errno;
     if (ws->state == STATE_OPEN)
-        take_bytes(ws, buf, (size_t)n);
+        receive_bytes(ws, buf, (size_t)n);
     return 0;
 }
 

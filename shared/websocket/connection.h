@@ -17,8 +17,8 @@ extern const char websocket_too_slow[];
 struct websocket_options {
     int fd;
     size_t message_max_bytes;
-    struct backlog_place *outgoing; /* borrowed */
-    void (*on_can_send)(void *ctx); /* more waits, and the socket has room: call websocket_send again */
+    struct backlog_cursor *outgoing; /* borrowed */
+    void (*on_can_send)(void *ctx);  /* more waits, and the socket has room: call websocket_send again */
 
     /* The connection is gone, and frees itself. Any function below that changes the connection may call this. */
     void (*on_end)(void *ctx, const char *reason);

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 /* A larger buffer is freed after its message. */
-#define KEPT_BUFFER_MAX_BYTES ((size_t)1 << 20)
+#define REUSED_BUFFER_MAX_BYTES ((size_t)1 << 20)
 
 struct frames {
     wslay_frame_context_ptr wslay;
@@ -28,7 +28,7 @@ struct frames {
     uint8_t control[FRAMES_CONTROL_MAX_BYTES];
 };
 
-static ssize_t give_input(uint8_t *buf, size_t len, int flags, void *ctx)
+static ssize_t on_wslay_recv(uint8_t *buf, size_t len, int flags, void *ctx)
 {
     struct frames *f = ctx;
     (void)flags;
@@ -39,7 +39,7 @@ static ssize_t give_input(uint8_t *buf, size_t len, int flags, void *ctx)
     return (ssize_t)len;
 }
 
-static ssize_t take_output(const uint8_t *data, size_t len, int flags, void *ctx)
+static ssize_t on_wslay_send(const uint8_t *data, size_t len, int flags, void *ctx)
 {
     struct frames *f = ctx;
     (void)flags;
@@ -55,7 +55,7 @@ static int make_mask(uint8_t *buf, size_t len, void *ctx)
 
 struct frames *frames_new(enum websocket_side side, size_t message_max_bytes)
 {
-    static const struct wslay_frame_callbacks callbacks = {take_output, give_input, make_mask};
+    static const struct wslay_frame_callbacks callbacks = {on_wslay_send, on_wslay_recv, make_mask};
     struct frames *f = calloc(1, sizeof *f);
     if (f == NULL || wslay_frame_context_init(&f->wslay, &callbacks, f) != 0) {
         free(f);
@@ -94,7 +94,7 @@ static int check_header(const struct frames *f, const struct wslay_frame_iocb *f
 }
 
 /* The buffer grows with the bytes that arrive, not with the length that a header claims. */
-static int keep_piece(struct frames *f, const uint8_t *data, size_t len)
+static int append_piece(struct frames *f, const uint8_t *data, size_t len)
 {
     if (f->message_len + len >= f->message_size) {
         size_t size = 2 * (f->message_len + len) + 1;
@@ -108,7 +108,7 @@ static int keep_piece(struct frames *f, const uint8_t *data, size_t len)
     return 0;
 }
 
-uint8_t *frames_keep_message(struct frames *f)
+uint8_t *frames_detach_message(struct frames *f)
 {
     uint8_t *message = f->message;
     f->message = NULL;
@@ -116,11 +116,11 @@ uint8_t *frames_keep_message(struct frames *f)
     return message;
 }
 
-static void forget_message(struct frames *f)
+static void reset_message(struct frames *f)
 {
     f->message_opcode = WSLAY_CONTINUATION_FRAME;
     f->message_len = 0;
-    if (f->message_size > KEPT_BUFFER_MAX_BYTES) {
+    if (f->message_size > REUSED_BUFFER_MAX_BYTES) {
         free(f->message);
         f->message = NULL;
         f->message_size = 0;
@@ -128,7 +128,7 @@ static void forget_message(struct frames *f)
 }
 
 /* wslay hands out a frame in pieces. */
-static int take_piece(struct frames *f, const struct wslay_frame_iocb *piece, frames_handler_fn handler, void *ctx)
+static int process_piece(struct frames *f, const struct wslay_frame_iocb *piece, frames_handler_fn handler, void *ctx)
 {
     const size_t offset = f->frame_read_bytes;
     const bool ends_frame = offset + piece->data_length == piece->payload_length;
@@ -144,13 +144,13 @@ static int take_piece(struct frames *f, const struct wslay_frame_iocb *piece, fr
     }
     if (piece->opcode != WSLAY_CONTINUATION_FRAME)
         f->message_opcode = piece->opcode;
-    if (f->side == WEBSOCKET_CLIENT && keep_piece(f, piece->data, piece->data_length) < 0)
+    if (f->side == WEBSOCKET_CLIENT && append_piece(f, piece->data, piece->data_length) < 0)
         return -ENOMEM;
     f->message_len += piece->data_length;
     if (ends_frame && piece->fin != 0) {
         if (f->side == WEBSOCKET_CLIENT)
             handler(ctx, f->message_opcode, f->message, f->message_len);
-        forget_message(f);
+        reset_message(f);
     }
     return 0;
 }
@@ -164,7 +164,7 @@ int frames_read(struct frames *f, const uint8_t *data, size_t len, frames_handle
         ssize_t n = wslay_frame_recv(f->wslay, &piece);
         if (n < 0)
             return n == WSLAY_ERR_WANT_READ ? 0 : OC_EPROTO;
-        int rc = take_piece(f, &piece, handler, ctx);
+        int rc = process_piece(f, &piece, handler, ctx);
         if (rc < 0)
             return rc;
     }

@@ -26,7 +26,7 @@ void frames_free(struct frames *f);
 int frames_read(struct frames *f, const uint8_t *data, size_t len, frames_handler_fn handler, void *ctx);
 bool frames_is_inside_message(const struct frames *f);
 /* For a handler that has got a message: takes over the payload, which has room for one more byte. free() it. */
-uint8_t *frames_keep_message(struct frames *f);
+uint8_t *frames_detach_message(struct frames *f);
 
 /* Writes one frame to `ret`, which has room for FRAMES_HEADER_MAX_BYTES more than the payload. Returns its length. */
 size_t frames_write(struct frames *f, enum wslay_opcode opcode, const uint8_t *payload, size_t len, uint8_t *ret);

@@ -32,12 +32,12 @@ static void make_proof(const char *key, char ret[PROOF_SIZE])
 }
 
 /* Whether a header such as "keep-alive, Upgrade" lists the word. */
-static bool has_word(const char *list, const char *word)
+static bool has_token(const char *list, const char *token)
 {
     while (list != NULL && *list != '\0') {
         list += strspn(list, ", \t");
         size_t len = strcspn(list, ", \t");
-        if (len == strlen(word) && strncasecmp(list, word, len) == 0)
+        if (len == strlen(token) && strncasecmp(list, token, len) == 0)
             return true;
         list += len;
     }
@@ -68,11 +68,11 @@ const struct handshake_refusal *handshake_check_request(const struct handshake_r
     static const struct handshake_refusal key = {400, "", "Sec-WebSocket-Key must be 16 bytes in base64\n"};
     static const struct handshake_refusal origin = {403, "", "web pages of other hosts may not connect\n"};
 
-    if (!has_word(r->connection, "upgrade") || !has_word(r->upgrade, "websocket"))
+    if (!has_token(r->connection, "upgrade") || !has_token(r->upgrade, "websocket"))
         return &no_upgrade;
     if (strcmp(r->method, "GET") != 0)
         return &method;
-    if (!has_word(r->version, "13"))
+    if (!has_token(r->version, "13"))
         return &version;
     if (!is_key(r->key))
         return &key;

@@ -22,7 +22,7 @@ struct client {
     TAILQ_ENTRY(client) link;
     struct websocket_server *server;
     struct websocket *connection;
-    struct backlog_place place;
+    struct backlog_cursor cursor;
     char address[INET6_ADDRSTRLEN];
 };
 
@@ -61,7 +61,7 @@ static void on_client_end(void *ctx, const char *reason)
     struct websocket_server *s = c->server;
     TAILQ_REMOVE(&s->clients, c, link);
     s->client_count--;
-    backlog_leave(&c->place);
+    backlog_cursor_close(&c->cursor);
     report(s, reason == websocket_too_slow ? WEBSOCKET_TOO_SLOW : WEBSOCKET_LEFT, c->address, reason);
     free(c);
 }
@@ -73,7 +73,7 @@ static struct websocket *open_connection(struct client *c, struct http_request *
     const struct websocket_options options = {
         .fd = http_respond_upgrade(req, answer, answer_len),
         .message_max_bytes = CLIENT_MESSAGE_MAX_BYTES,
-        .outgoing = &c->place,
+        .outgoing = &c->cursor,
         .on_can_send = on_can_send,
         .on_end = on_client_end,
         .ctx = c,
@@ -86,21 +86,21 @@ static struct websocket *open_connection(struct client *c, struct http_request *
 
 static void admit(struct websocket_server *s, struct http_request *req, const char *key)
 {
-    struct client newcomer = {.server = s};
-    http_request_peer(req, newcomer.address, sizeof newcomer.address);
+    struct client new_client = {.server = s};
+    http_request_peer(req, new_client.address, sizeof new_client.address);
     struct client *c = s->client_count < s->options.clients_max ? malloc(sizeof *c) : NULL;
     if (c == NULL) {
-        report(s, WEBSOCKET_REFUSED, newcomer.address, "too many clients");
+        report(s, WEBSOCKET_REFUSED, new_client.address, "too many clients");
         http_respond_text(req, 503, "too many clients\n");
         return;
     }
-    *c = newcomer;
+    *c = new_client;
     c->connection = open_connection(c, req, key);
     if (c->connection == NULL) {
         free(c);
         return;
     }
-    c->place = backlog_enter(&s->backlog);
+    c->cursor = backlog_cursor_open(&s->backlog);
     TAILQ_INSERT_TAIL(&s->clients, c, link);
     s->client_count++;
     report(s, WEBSOCKET_JOINED, c->address, "");
@@ -138,7 +138,7 @@ static void on_send(uv_idle_t *idle)
     uv_idle_stop(idle);
     for (struct client *c = TAILQ_FIRST(&s->clients), *next; c != NULL; c = next) {
         next = TAILQ_NEXT(c, link);
-        if (backlog_is_too_slow(&c->place, uv_now(idle->loop))) {
+        if (backlog_is_too_slow(&c->cursor, uv_now(idle->loop))) {
             websocket_abort(c->connection, websocket_too_slow);
         } else if (has_time) {
             websocket_send(c->connection);
@@ -150,11 +150,11 @@ static void on_send(uv_idle_t *idle)
 }
 
 /* A visit may end its client. */
-static void visit_clients(struct websocket_server *s, void (*visit)(struct websocket *ws))
+static void for_each_connection(struct websocket_server *s, void (*action)(struct websocket *ws))
 {
     for (struct client *c = TAILQ_FIRST(&s->clients), *next; c != NULL; c = next) {
         next = TAILQ_NEXT(c, link);
-        visit(c->connection);
+        action(c->connection);
     }
 }
 
@@ -162,7 +162,7 @@ static void on_check(uv_timer_t *timer)
 {
     struct websocket_server *s = timer->data;
     on_send(&s->send); /* finds the clients whose time has run out */
-    visit_clients(s, websocket_check_deadlines);
+    for_each_connection(s, websocket_check_deadlines);
 }
 
 int websocket_server_broadcast(struct websocket_server *s, const uint8_t *payload, size_t len, uint64_t tag)
@@ -174,7 +174,7 @@ int websocket_server_broadcast(struct websocket_server *s, const uint8_t *payloa
 void websocket_server_stop(struct websocket_server *s)
 {
     http_server_stop_accepting(s->http);
-    visit_clients(s, websocket_close);
+    for_each_connection(s, websocket_close);
 }
 
 uint32_t websocket_server_client_count(const struct websocket_server *s)

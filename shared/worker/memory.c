@@ -5,12 +5,12 @@
 #include <fcntl.h>
 #include <sys/prctl.h>
 
-void memory_hide(void)
+void memory_forbid_dumps(void)
 {
     (void)prctl(PR_SET_DUMPABLE, 0, 0, 0, 0);
 }
 
-void memory_offer(void)
+void memory_raise_oom_score(void)
 {
     static const char score[] = "1000";
     int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);

@@ -4,10 +4,10 @@
 
 /* Keeps other processes of the same user from this process's memory, and from its files in /proc. Also prevents core
  * dumps, which would contain passwords and keys. */
-void memory_hide(void);
+void memory_forbid_dumps(void);
 
 /* Tells the kernel to kill this process first when memory runs out. It restarts within milliseconds, but op-node and
- * the execution client do not. Must be called before memory_hide. */
-void memory_offer(void);
+ * the execution client do not. Must be called before memory_forbid_dumps. */
+void memory_raise_oom_score(void);
 
 #endif

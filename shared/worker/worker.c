@@ -104,7 +104,7 @@ static void start_logging(const struct config_common *common)
         (void)fd_set_nonblocking(STDOUT_FILENO);
 }
 
-static int say_hello(struct worker *w)
+static int send_hello(struct worker *w)
 {
     struct msg_hello hello = {
         .role = (uint32_t)w->role,
@@ -137,8 +137,8 @@ int worker_open(struct worker *w, enum proc_role role, void *ret_config, size_t 
     w->descriptor_limit = raise_descriptor_limit();
     crash_install(build_id());
     if (role != ROLE_CONSENSUS)
-        memory_offer();
-    memory_hide();
+        memory_raise_oom_score();
+    memory_forbid_dumps();
     /* The kernel cuts process names at 15 characters, so use a short one. */
     snprintf(thread_name, sizeof thread_name, "oc-%s", proc_role_name(role));
     (void)prctl(PR_SET_NAME, thread_name);
@@ -152,7 +152,7 @@ int worker_open(struct worker *w, enum proc_role role, void *ret_config, size_t 
         worker_close(w);
         return fail(role, WORKER_EXIT_INTERNAL, "out of memory");
     }
-    rc = say_hello(w);
+    rc = send_hello(w);
     if (rc < 0) {
         worker_close(w);
         return fail(role, WORKER_EXIT_INTERNAL, "cannot send the handshake to op-conductor: %s", err_text(rc));
@@ -162,7 +162,7 @@ int worker_open(struct worker *w, enum proc_role role, void *ret_config, size_t 
 
 int worker_open_for_check(enum proc_role role, void *ret_config, size_t config_bytes)
 {
-    memory_hide();
+    memory_forbid_dumps();
     log_init_plain();
     return read_config(role, ret_config, config_bytes);
 }
@@ -187,8 +187,8 @@ static int use_settings(struct worker *w, int fd, char ret_error[TEXT_SIZE])
     if (config->magic != WORKER_CONFIG_MAGIC || config->bytes != bytes || config->role != (uint32_t)w->role ||
         config->log_level >= LOG_LEVEL_COUNT)
         rc = OC_EPROTO;
-    else if (w->take_settings != NULL)
-        rc = w->take_settings(w->ctx, config, ret_error);
+    else if (w->apply_settings != NULL)
+        rc = w->apply_settings(w->ctx, config, ret_error);
     if (rc == 0)
         log_set_level((enum log_level)config->log_level);
     (void)munmap(config, bytes);

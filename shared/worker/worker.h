@@ -36,7 +36,7 @@ struct worker {
     size_t config_bytes;
     /* Optional; set both after worker_open. Gets new settings: the struct of this role, valid only during the call.
      * Returns 0, or a negative code with a message of at most TEXT_SIZE bytes, and has then changed nothing. */
-    int (*take_settings)(void *ctx, const void *config, char *ret_error);
+    int (*apply_settings)(void *ctx, const void *config, char *ret_error);
     void *ctx;
 };
 

@@ -34,7 +34,7 @@ static int await(const struct spawned *worker, const char *path, int end_fd, cha
     return OC_ESYNTAX;
 }
 
-int check_ask_worker(struct workers *workers, enum proc_role role, char *error, size_t error_size)
+int check_in_worker(struct workers *workers, enum proc_role role, char *error, size_t error_size)
 {
     char argument[] = WORKER_CHECK_ARGUMENT;
     char *const argv[] = {workers->path, argument, NULL};

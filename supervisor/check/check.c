@@ -13,7 +13,7 @@
 static int check_op_node(struct options *opts, char *const envp[], char *error, size_t error_size)
 {
     static struct op_node op_node;
-    const struct role_user unchanged = {.is_own = false};
+    const struct role_user unchanged = {.is_dedicated = false};
     if (role_users_is_for_op_node(opts->node_user)) /* before the first installation, it does not exist */
         opts->node_user[0] = '\0';
     int rc = op_node_init(&op_node, opts, &unchanged, envp, "", error, error_size);
@@ -38,13 +38,13 @@ static int check_setup(struct options *opts, char *const envp[], char *error, si
     if (rc == 0)
         rc = check_contradictions(opts, envp, error, error_size);
     if (rc == 0)
-        rc = check_places(opts, error, error_size);
+        rc = check_ports_and_paths(opts, error, error_size);
     if (rc == 0)
         rc = check_op_node(opts, envp, error, error_size);
     if (rc == 0)
-        rc = check_ask_worker(&workers, ROLE_CONSENSUS, error, error_size);
+        rc = check_in_worker(&workers, ROLE_CONSENSUS, error, error_size);
     if (rc == 0)
-        rc = check_ask_worker(&workers, ROLE_RPCD, error, error_size);
+        rc = check_in_worker(&workers, ROLE_RPCD, error, error_size);
     workers_free(&workers);
     return rc;
 }
@@ -58,11 +58,11 @@ int check_run(struct options *opts, const struct config_file *config, const stru
         LOG_CRIT(options_error_cause(report));
         return EXIT_FAILURE;
     }
-    if (opts->slip != NULL)
-        snprintf(error, sizeof error, "--%s %s", opts->slipped_flag, opts->slip);
+    if (opts->mistake != NULL)
+        snprintf(error, sizeof error, "--%s %s", opts->mistaken_flag, opts->mistake);
     else if (check_setup(opts, config->at_start.envp, error, sizeof error) == 0)
         return dprintf(STDOUT_FILENO, "The settings of %s are valid.\n", opts->server_id) > 0 ? 0 : EXIT_FAILURE;
-    config_file_add_line(config, opts, NULL, error, sizeof error);
+    config_file_append_line_number(config, opts, NULL, error, sizeof error);
     if (*error != '\0')
         LOG_CRIT(error);
     return EXIT_FAILURE;

@@ -13,7 +13,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define FIRST_FREE_PORT 1024
+#define FIRST_UNPRIVILEGED_PORT 1024
 
 struct listener {
     const char *host_flag, *port_flag, *host;
@@ -44,7 +44,7 @@ static int check_host(const struct listener *l, char *error, size_t error_size)
     return rc;
 }
 
-static bool is_any(const char *host)
+static bool is_wildcard(const char *host)
 {
     return strcmp(numeric(host), "0.0.0.0") == 0 || strcmp(host, "::") == 0;
 }
@@ -52,7 +52,7 @@ static bool is_any(const char *host)
 static bool collide(const struct listener *a, const struct listener *b)
 {
     return a->is_used && b->is_used && a->port != 0 && a->port == b->port &&
-           (is_any(a->host) || is_any(b->host) || strcmp(numeric(a->host), numeric(b->host)) == 0);
+           (is_wildcard(a->host) || is_wildcard(b->host) || strcmp(numeric(a->host), numeric(b->host)) == 0);
 }
 
 /* The RPC ports of the conductor and of op-geth both default to 8545. */
@@ -63,8 +63,8 @@ static int check_endpoints(const struct options *o, const struct listener *l, ch
     for (size_t i = 0; l->is_used && l->port != 0 && !o->raft_witness && i < sizeof endpoints / sizeof *endpoints;
          i++) {
         const struct url_server server = url_find_server(endpoints[i][1]);
-        const bool is_here =
-            is_any(l->host) ? url_host_is_loopback(server.host) : strcmp(numeric(l->host), numeric(server.host)) == 0;
+        const bool is_here = is_wildcard(l->host) ? url_host_is_loopback(server.host)
+                                                  : strcmp(numeric(l->host), numeric(server.host)) == 0;
         if (!is_here || server.port != l->port)
             continue;
         snprintf(error, error_size, "--%s points at the conductor itself, because --%s is %u too: change one of them",
@@ -86,7 +86,7 @@ static int check_listeners(const struct options *o, char *error, size_t error_si
     for (const struct listener *l = all; l < all + sizeof all / sizeof all[0]; l++) {
         if (l->is_used && !l->may_be_name && check_host(l, error, error_size) < 0)
             return -EADDRNOTAVAIL;
-        if (l->is_used && l->port != 0 && l->port < FIRST_FREE_PORT)
+        if (l->is_used && l->port != 0 && l->port < FIRST_UNPRIVILEGED_PORT)
             LOG_WARN("Ports below 1024 need CAP_NET_BIND_SERVICE", LOG_U(l->port_flag, l->port));
         for (const struct listener *other = all; other < l; other++) {
             if (!collide(l, other))
@@ -125,7 +125,7 @@ static int check_admin_socket(const struct options *o, char *error, size_t error
     return check_type("rpc.admin-socket", o->admin_socket, S_IFSOCK, error, error_size);
 }
 
-int check_places(const struct options *opts, char *error, size_t error_size)
+int check_ports_and_paths(const struct options *opts, char *error, size_t error_size)
 {
     char storage[CONFIG_PATH_SIZE + SERVER_ID_SIZE];
     snprintf(storage, sizeof storage, "%s/%s", opts->storage_dir, opts->server_id);

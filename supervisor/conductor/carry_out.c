@@ -9,7 +9,7 @@
 /* More decisions than this after one event are an endless loop. */
 #define DECISIONS_MAX 8
 
-struct msg_transfer carry_out_target(const struct page_server *voter)
+struct msg_transfer conductor_make_transfer(const struct page_server *voter)
 {
     struct msg_transfer target = {0};
     if (voter != NULL) {
@@ -19,7 +19,7 @@ struct msg_transfer carry_out_target(const struct page_server *voter)
     return target;
 }
 
-struct situation carry_out_assessment(struct conductor *c)
+struct situation conductor_reassess(struct conductor *c)
 {
     const struct facts *f = &c->facts;
     const struct situation s = conductor_situation(c);
@@ -30,30 +30,32 @@ struct situation carry_out_assessment(struct conductor *c)
     return s;
 }
 
-void carry_out_leaving(struct conductor *c, uint32_t asked_verb, uint64_t asked_id)
+void conductor_stop_and_transfer(struct conductor *c, uint32_t admin_verb, uint64_t admin_request_id)
 {
-    const struct situation s = carry_out_assessment(c);
+    const struct situation s = conductor_reassess(c);
     const struct page_server *voter =
         cluster_is_led_here(&c->facts.cluster) ? failover_find_any_target(&s, &c->assessment) : NULL;
-    const struct handover handover = {
-        .has_target = voter != NULL, .target = carry_out_target(voter), .asked_verb = asked_verb, .asked_id = asked_id};
-    sequencer_hand_over(&c->sequencer, &handover);
+    const struct transfer transfer = {.has_target = voter != NULL,
+                                      .target = conductor_make_transfer(voter),
+                                      .admin_verb = admin_verb,
+                                      .admin_request_id = admin_request_id};
+    sequencer_transfer(&c->sequencer, &transfer);
 }
 
-static void fail_over(struct conductor *c, const struct failover *failover)
+static void start_failover(struct conductor *c, const struct failover *failover)
 {
-    const struct handover handover = {
-        .has_target = true, .kind = failover->kind, .target = carry_out_target(failover->target)};
+    const struct transfer transfer = {
+        .has_target = true, .kind = failover->kind, .target = conductor_make_transfer(failover->target)};
     LOG_WARN("Starting an automatic leadership transfer", LOG_S("server", c->facts.opts->server_id),
-             LOG_S("to", handover.target.target_id), LOG_S("reason", failover->why),
-             LOG_S("state", ready_reason_words(c->assessment.health.readiness)->sentence));
-    c->tenure.term.leaves_for = failover->outranked;
+             LOG_S("to", transfer.target.target_id), LOG_S("reason", failover->why),
+             LOG_S("state", ready_reason_texts(c->assessment.health.readiness)->sentence));
+    c->tenure.term.transfer_criteria = failover->outranked;
     if (failover->kind == TRANSFER_INDIRECT) {
         tenure_note_step_down(&c->tenure, c->facts.now_ns);
-        (void)carry_out_assessment(c);
+        (void)conductor_reassess(c);
     }
-    report_record(c); /* otherwise the target could still find this node eligible, and transfer back */
-    sequencer_hand_over(&c->sequencer, &handover);
+    conductor_send_status_report(c); /* otherwise the target could still find this node eligible, and transfer back */
+    sequencer_transfer(&c->sequencer, &transfer);
 }
 
 /* Returns false if it could not be done now. */
@@ -69,14 +71,14 @@ static bool act(struct conductor *c, const struct decide_input *in, const struct
     case DECIDE_ADOPT:
         sequencer_start(&c->sequencer, NODE_CMD_ADOPT);
         return true;
-    case DECIDE_RESTART:
+    case DECIDE_START_ON_OWN_HEAD:
         sequencer_start(&c->sequencer, NODE_CMD_RESTART);
         return true;
     case DECIDE_STOP:
         sequencer_stop(&c->sequencer);
         return true;
     case DECIDE_TRANSFER:
-        fail_over(c, &in->failover);
+        start_failover(c, &in->failover);
         return true;
     default:
         return sequencer_grant_permit(&c->sequencer);
@@ -88,31 +90,31 @@ static bool act(struct conductor *c, const struct decide_input *in, const struct
 static bool review_transfer(struct conductor *c, const struct situation *s, const struct failover *failover)
 {
     const struct page_server *voter = failover->target;
-    if (sequencer_is_asked(&c->sequencer)) {
+    if (sequencer_transfer_is_requested(&c->sequencer)) {
         voter = failover_find_any_target(s, &c->assessment);
     } else if (failover->outranked == 0) {
         LOG_INFO("Leadership transfer cancelled: no other voter ranks higher any more",
                  LOG_S("server", c->facts.opts->server_id));
-        c->tenure.term.leaves_for = 0;
+        c->tenure.term.transfer_criteria = 0;
         sequencer_on_event(&c->sequencer, EVENT_NOT_NEEDED);
         return false;
     }
-    const struct msg_transfer target = carry_out_target(voter);
+    const struct msg_transfer target = conductor_make_transfer(voter);
     if (voter != NULL)
         sequencer_set_target(&c->sequencer, &target);
     return true;
 }
 
-void carry_out_decisions(struct conductor *c)
+void conductor_execute_decisions(struct conductor *c)
 {
     const uint64_t now_ns = c->facts.now_ns;
     for (unsigned i = 0; i < DECISIONS_MAX; i++) {
-        const struct situation s = carry_out_assessment(c);
+        const struct situation s = conductor_reassess(c);
         const struct decide_input in = decide_gather_input(&s, &c->assessment);
         tenure_update(&c->tenure, &c->facts, &c->assessment, in.failover.outranked);
         events_record_changes(c);
         if (sequencer_follow_plan(&c->sequencer) ||
-            (s.doing.step == WAIT_BLOCK_END && !review_transfer(c, &s, &in.failover)))
+            (s.sequencer.step == WAIT_BLOCK_END && !review_transfer(c, &s, &in.failover)))
             continue;
         const struct decide_output out = decide_next(&in);
         c->wait = out.wait;

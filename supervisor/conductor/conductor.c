@@ -13,8 +13,8 @@ static int send_for_sequencer(void *ctx, enum proc_role to, enum msg_type type, 
                               int fd)
 {
     struct conductor *c = ctx;
-    if (sequencer_lets_go(&c->sequencer)) /* op-node will ask whether it leads */
-        report_page(c);
+    if (sequencer_is_stopping_as_leader(&c->sequencer)) /* op-node will ask whether it leads */
+        conductor_publish_page(c);
     return conductor_send(c, to, type, request_id, body, fd);
 }
 
@@ -26,9 +26,9 @@ struct conductor *conductor_new(const struct options *opts, const struct conduct
     c->io = *io;
     facts_init(&c->facts, opts, now_ns);
     c->sequencer.facts = &c->facts;
-    c->sequencer.port = (struct sequencer_port){c, send_for_sequencer, news_take_outcome};
-    c->wait.until_ns = c->report.record_due_ns = now_ns;
-    c->report.last.healthy = 1; /* like the Go op-conductor: not leader, healthy, not active */
+    c->sequencer.io = (struct sequencer_io){c, send_for_sequencer, conductor_on_outcome};
+    c->wait.until_ns = c->published.status_report_due_ns = now_ns;
+    c->published.page.healthy = 1; /* like the Go op-conductor: not leader, healthy, not active */
     return c;
 }
 
@@ -55,51 +55,51 @@ const struct msg_leadership *conductor_leadership(const struct conductor *c)
 
 /* ---- around each event ---- */
 
-static void take_time(struct conductor *c, uint64_t now_ns)
+static void advance_time(struct conductor *c, uint64_t now_ns)
 {
-    uint64_t passed_ns = facts_take_time(&c->facts, now_ns, c->io.wall_ms(c->io.ctx));
+    uint64_t passed_ns = facts_advance_time(&c->facts, now_ns, c->io.wall_ms(c->io.ctx));
     if (passed_ns == 0)
         return;
     LOG_WARN("The supervisor process was blocked or suspended", LOG_U("ms", passed_ns / MS_NS));
-    contacts_note_standstill(&c->contacts, passed_ns);
+    contacts_note_suspension(&c->contacts, passed_ns);
     tenure_note(&c->tenure, TENURE_SUSPENDED, now_ns);
-    sequencer_on_standstill(&c->sequencer, passed_ns);
+    sequencer_on_suspension(&c->sequencer, passed_ns);
 }
 
-static void look(struct conductor *c)
+static void read_consensus_page(struct conductor *c)
 {
     facts_read_page(&c->facts, c->tenure.term.building_ns);
-    fence_look_at_members(&c->fence, &c->facts);
+    fence_observe_members(&c->fence, &c->facts);
 }
 
-static void tell_clock(struct conductor *c)
+static void send_clock_state(struct conductor *c)
 {
     struct facts *f = &c->facts;
     const struct msg_clock m = {.is_trusted = !f->clock.is_wrong, .offset_ms = f->clock.offset_ms};
-    if (f->healthd_up && f->cluster.view_valid && !f->clock.healthd_knows &&
+    if (f->healthd_up && f->cluster.view_valid && !f->clock.healthd_is_informed &&
         conductor_send(c, ROLE_HEALTHD, MSG_CLOCK, 0, &m, -1) == 0)
-        clock_note_told(&f->clock, f->now_ns);
+        clock_check_note_informed(&f->clock, f->now_ns);
 }
 
-static void run(struct conductor *c)
+static void decide_and_publish(struct conductor *c)
 {
-    tell_clock(c);
-    facts_update_place(&c->facts);
+    send_clock_state(c);
+    facts_update_position(&c->facts);
     operator_on_time(c);
-    end_node_on_time(c);
+    restart_node_on_time(c);
     sequencer_on_time(&c->sequencer);
-    carry_out_decisions(c);
-    report_page(c);
-    report_record(c);
+    conductor_execute_decisions(c);
+    conductor_publish_page(c);
+    conductor_send_status_report(c);
 }
 
 /* ---- events ---- */
 
 static void on_leadership(struct conductor *c, const struct msg_leadership *m)
 {
-    operator_on_orders(c, &m->orders);
-    news_take_leadership(c, cluster_take_leadership(&c->facts.cluster, m, c->facts.now_ns));
-    if (m->fresh_bootstrap != 0 && c->facts.orders.resumed_ns != 0)
+    operator_on_orders(c, &m->halt_drain);
+    conductor_apply_leadership(c, cluster_on_leadership(&c->facts.cluster, m, c->facts.now_ns));
+    if (m->fresh_bootstrap != 0 && c->facts.controls.resumed_ns != 0)
         (void)conductor_send(c, ROLE_CONSENSUS, MSG_RELEASE_HOLD, 0, &(struct msg_empty){0}, -1);
 }
 
@@ -108,7 +108,7 @@ static void on_head_event(struct conductor *c, const struct msg_head_event *m)
     events_note_head(c, m);
     if (m->kind >= HEAD_ADOPTED) {
         tenure_note(&c->tenure, TENURE_HEAD_REPLACED, c->facts.now_ns);
-        c->remedy_tried.trouble = TROUBLE_NONE; /* the block at which op-node sticks may be gone */
+        c->last_restart.fault = CLIENT_FAULT_NONE; /* the block at which op-node sticks may be gone */
     }
     sequencer_on_head_event(&c->sequencer, m);
 }
@@ -116,14 +116,14 @@ static void on_head_event(struct conductor *c, const struct msg_head_event *m)
 int conductor_on_message(struct conductor *c, uint64_t now_ns, struct chan_msg *msg)
 {
     int rc = 0;
-    take_time(c, now_ns);
-    look(c);
+    advance_time(c, now_ns);
+    read_consensus_page(c);
     switch (msg->type) {
     case MSG_LEADERSHIP:
         on_leadership(c, msg->body);
         break;
     case MSG_EXPORT_RESULT:
-        (void)carry_out_assessment(c); /* op-node may have left these blocks meanwhile */
+        (void)conductor_reassess(c); /* op-node may have left these blocks meanwhile */
         sequencer_on_export_result(&c->sequencer, msg);
         break;
     case MSG_HEAD_EVENT:
@@ -146,16 +146,16 @@ int conductor_on_message(struct conductor *c, uint64_t now_ns, struct chan_msg *
         sequencer_on_transfer_result(&c->sequencer, msg);
         break;
     case MSG_HEALTH:
-        news_take_health(c, msg->body);
+        conductor_on_health(c, msg->body);
         break;
     case MSG_NODE_RESULT:
-        news_take_node_result(c, msg);
+        conductor_on_node_result(c, msg);
         break;
     case MSG_ADMIN:
         operator_on_message(c, msg);
         break;
     case MSG_END_NODE:
-        end_node_on_refusal(c, msg->request_id);
+        restart_node_on_failed_commit(c, msg->request_id);
         break;
     case MSG_NOTE:
         events_note_admin(c, msg->body);
@@ -163,11 +163,11 @@ int conductor_on_message(struct conductor *c, uint64_t now_ns, struct chan_msg *
     default:
         rc = OC_EPROTO;
     }
-    run(c);
+    decide_and_publish(c);
     return rc;
 }
 
-static void tell_process(struct conductor *c)
+static void send_process_state(struct conductor *c)
 {
     const struct op_node *n = &c->facts.node;
     const struct msg_node_event body = {.up = n->sequencer != SEQUENCER_DOWN, .node_incarnation = n->incarnation};
@@ -177,21 +177,21 @@ static void tell_process(struct conductor *c)
 
 static void on_consensus_worker(struct conductor *c, bool up)
 {
-    const struct leadership_news news = cluster_take_worker(&c->facts.cluster, up, c->facts.now_ns);
+    const struct leadership_change change = cluster_on_worker(&c->facts.cluster, up, c->facts.now_ns);
     if (!up)
         sequencer_on_event(&c->sequencer, EVENT_CONSENSUS_DOWN);
-    news_take_leadership(c, news);
+    conductor_apply_leadership(c, change);
 }
 
 static void on_healthd_worker(struct conductor *c, bool up)
 {
-    facts_take_healthd(&c->facts, up);
+    facts_on_healthd(&c->facts, up);
     if (!up) {
         sequencer_on_event(&c->sequencer, EVENT_HEALTHD_DOWN);
         return;
     }
-    tell_process(c);
-    if (c->question.l1_news != 0)
+    send_process_state(c);
+    if (c->question.reorg_fingerprint != 0)
         (void)conductor_send(c, ROLE_HEALTHD, MSG_HEALTH_QUESTION, 0, &c->question, -1);
 }
 
@@ -199,21 +199,21 @@ static void on_rpcd_worker(struct conductor *c, bool up)
 {
     rpcd_health_note(&c->facts.rpcd, up, c->facts.now_ns);
     if (!up) /* the next one counts its requests anew */
-        c->endings.count = 0;
+        c->exit_waiters.count = 0;
 }
 
 void conductor_on_worker(struct conductor *c, uint64_t now_ns, enum proc_role role, bool up)
 {
-    take_time(c, now_ns);
-    look(c);
+    advance_time(c, now_ns);
+    read_consensus_page(c);
     if (role == ROLE_CONSENSUS && up != c->facts.cluster.is_up)
         on_consensus_worker(c, up);
     else if (role == ROLE_HEALTHD && up != c->facts.healthd_up)
         on_healthd_worker(c, up);
     else if (role == ROLE_RPCD)
         on_rpcd_worker(c, up);
-    c->report.record_due_ns = now_ns;
-    run(c);
+    c->published.status_report_due_ns = now_ns;
+    decide_and_publish(c);
 }
 
 void conductor_note_rpcd_hang(struct conductor *c, uint64_t now_ns)
@@ -227,37 +227,37 @@ void conductor_set_rpcd_cut_off(struct conductor *c, uint64_t now_ns, bool is_cu
         return;
     if (is_cut_off)
         LOG_ERROR("rpcd has no channel to consensus, so this node cannot commit; retrying");
-    take_time(c, now_ns);
-    look(c);
+    advance_time(c, now_ns);
+    read_consensus_page(c);
     c->facts.rpcd.is_cut_off = is_cut_off;
-    run(c);
+    decide_and_publish(c);
 }
 
 void conductor_on_node(struct conductor *c, uint64_t now_ns, bool up, uint32_t incarnation)
 {
-    take_time(c, now_ns);
-    look(c);
-    op_node_take_process(&c->facts.node, up, incarnation);
-    end_node_on_process(c, up);
+    advance_time(c, now_ns);
+    read_consensus_page(c);
+    op_node_on_process(&c->facts.node, up, incarnation);
+    restart_node_on_process(c, up);
     if (up)
         tenure_note(&c->tenure, TENURE_REPAIRED, now_ns);
-    tell_process(c);
+    send_process_state(c);
     sequencer_on_process(&c->sequencer, up);
-    run(c);
+    decide_and_publish(c);
 }
 
 static uint64_t find_wake_ns(const struct conductor *c)
 {
-    return limit_shorter(limit_shorter(c->wait.until_ns, c->report.record_due_ns), sequencer_wake_ns(&c->sequencer));
+    return min_u64(min_u64(c->wait.until_ns, c->published.status_report_due_ns), sequencer_wake_ns(&c->sequencer));
 }
 
 uint64_t conductor_tick(struct conductor *c, uint64_t now_ns)
 {
     bool is_due = now_ns >= find_wake_ns(c) || c->sequencer.step == WORK_SUCCESSOR;
-    take_time(c, now_ns);
+    advance_time(c, now_ns);
     if (is_due) {
-        look(c);
-        run(c);
+        read_consensus_page(c);
+        decide_and_publish(c);
     }
     return find_wake_ns(c);
 }
@@ -265,25 +265,25 @@ uint64_t conductor_tick(struct conductor *c, uint64_t now_ns)
 void conductor_begin_shutdown(struct conductor *c, uint64_t now_ns)
 {
     struct facts *f = &c->facts;
-    take_time(c, now_ns);
-    look(c);
-    if (f->orders.is_shutting_down) {
+    advance_time(c, now_ns);
+    read_consensus_page(c);
+    if (f->controls.is_shutting_down) {
         sequencer_on_event(&c->sequencer, EVENT_NOT_NEEDED);
         return;
     }
     LOG_INFO("stopping OpConductor", LOG_S("server", f->opts->server_id),
              LOG_B("leader", cluster_is_led_here(&f->cluster)));
-    f->orders.is_shutting_down = true;
-    (void)carry_out_assessment(c);
-    report_page(c); /* before op-node is told to stop: see status_answers_leader() */
+    f->controls.is_shutting_down = true;
+    (void)conductor_reassess(c);
+    conductor_publish_page(c); /* before op-node is told to stop: see status_answers_leader() */
     /* Until consensus has run, op-node may as well be of another chain, or the leader's. */
-    if (facts_is_left_alone(f) || !f->cluster.is_told) {
+    if (facts_is_manual(f) || !f->cluster.has_reported) {
         sequencer_on_event(&c->sequencer, EVENT_CANCEL);
         c->io.stop_finished(c->io.ctx);
         return;
     }
-    carry_out_leaving(c, 0, 0);
-    (void)carry_out_assessment(c);
-    report_page(c);
-    report_record(c);
+    conductor_stop_and_transfer(c, 0, 0);
+    (void)conductor_reassess(c);
+    conductor_publish_page(c);
+    conductor_send_status_report(c);
 }

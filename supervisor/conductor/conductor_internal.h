@@ -15,29 +15,29 @@
 #include "supervisor/conductor/record_events.h"
 #include "supervisor/conductor/sequencer/sequencer.h"
 
-#define RESUMES_MAX 8
+#define PENDING_RESUMES_MAX 8
 
 /* Resume requests that wait for evidence about other sequencers (fence.h). */
-struct resumes {
-    uint64_t ids[RESUMES_MAX];
+struct pending_resumes {
+    uint64_t ids[PENDING_RESUMES_MAX];
     unsigned count;
     uint64_t asked_ns; /* when the first of them came */
 };
 
-#define ENDINGS_MAX 64
+#define EXIT_WAITERS_MAX 64
 
 /* Requests of rpcd that wait until the managed op-node has exited. */
-struct endings {
+struct exit_waiters {
     bool has_process;
     unsigned count;
-    uint64_t ids[ENDINGS_MAX];
+    uint64_t ids[EXIT_WAITERS_MAX];
 };
 
 /* publish_state.c */
-struct report {
-    struct page_supervisor last;   /* the last published status page */
-    struct msg_self_record record; /* the last record sent to the peers */
-    uint64_t record_due_ns;
+struct published {
+    struct page_supervisor page;            /* the last published status page */
+    struct msg_status_report status_report; /* the last record sent to the peers */
+    uint64_t status_report_due_ns;
 };
 
 struct conductor {
@@ -50,13 +50,13 @@ struct conductor {
     struct wait wait;             /* the last decision. The next one is due at its end */
     struct sequencer sequencer;
 
-    struct resumes resumes;
-    struct endings endings;
-    struct remedy_tried remedy_tried;
+    struct pending_resumes pending_resumes;
+    struct exit_waiters exit_waiters;
+    struct last_restart last_restart;
     struct hang_restarts hang_restarts;
     struct msg_question question; /* the last one from consensus, for a new healthd */
     struct page_supervisor status;
-    struct report report;
+    struct published published;
     struct event_history events;
     struct health_log health_log;
 };
@@ -69,46 +69,46 @@ static inline int conductor_send(struct conductor *c, enum proc_role to, enum ms
 
 static inline struct situation conductor_situation(const struct conductor *c)
 {
-    return (struct situation){&c->facts, &c->fence, &c->tenure, sequencer_doing(&c->sequencer)};
+    return (struct situation){&c->facts, &c->fence, &c->tenure, sequencer_summarize(&c->sequencer)};
 }
 
 /* ---- take_news.c: from the observers to those who act on it ---- */
-void news_take_leadership(struct conductor *c, struct leadership_news news);
-void news_take_health(struct conductor *c, const struct msg_health *h);
-void news_take_node_result(struct conductor *c, const struct chan_msg *msg);
-void news_learn(struct conductor *c, enum sequencer_news news);
+void conductor_apply_leadership(struct conductor *c, struct leadership_change news);
+void conductor_on_health(struct conductor *c, const struct msg_health *h);
+void conductor_on_node_result(struct conductor *c, const struct chan_msg *msg);
+void conductor_observe_sequencer(struct conductor *c, enum sequencer_observation news);
 /* The sequencer's port. */
-void news_take_outcome(void *ctx, const struct outcome *o);
+void conductor_on_outcome(void *ctx, const struct outcome *o);
 
 /* ---- carry_out.c ---- */
 /* Renews c->assessment and the sequencer's plan. Returns the situation that they are based on. */
-struct situation carry_out_assessment(struct conductor *c);
+struct situation conductor_reassess(struct conductor *c);
 /* Decides and acts until there is nothing left to do. */
-void carry_out_decisions(struct conductor *c);
-/* Stops the sequencer, and hands over to the best voter if this node leads and there is one. asked_verb is the operator
+void conductor_execute_decisions(struct conductor *c);
+/* Stops the sequencer, and hands over to the best voter if this node leads and there is one. admin_verb is the operator
  * request to answer at the end (0: none). */
-void carry_out_leaving(struct conductor *c, uint32_t asked_verb, uint64_t asked_id);
+void conductor_stop_and_transfer(struct conductor *c, uint32_t admin_verb, uint64_t admin_request_id);
 /* All zero for NULL. */
-struct msg_transfer carry_out_target(const struct page_server *target);
+struct msg_transfer conductor_make_transfer(const struct page_server *target);
 
 /* ---- end_node.c ---- */
-void end_node_on_time(struct conductor *c);
+void restart_node_on_time(struct conductor *c);
 /* rpcd holds a refusal back until it gets the answer to this request. */
-void end_node_on_refusal(struct conductor *c, uint64_t request_id);
-void end_node_on_process(struct conductor *c, bool is_up);
+void restart_node_on_failed_commit(struct conductor *c, uint64_t request_id);
+void restart_node_on_process(struct conductor *c, bool is_up);
 
 /* ---- publish_state.c ---- */
 /* Publishes the status page if anything changed. */
-void report_page(struct conductor *c);
+void conductor_publish_page(struct conductor *c);
 /* Sends this node's record to the peers when it changed, and at least five times a second. */
-void report_record(struct conductor *c);
+void conductor_send_status_report(struct conductor *c);
 
 /* ---- operator_requests.c ---- */
 void operator_on_message(struct conductor *c, const struct chan_msg *msg);
 /* Pauses and resumes this node as the fence says, and answers the resume requests that it has judged. */
 void operator_on_time(struct conductor *c);
 /* Takes what the orders in the log mean for this node. */
-void operator_on_orders(struct conductor *c, const struct own_orders *logged);
+void operator_on_orders(struct conductor *c, const struct halt_drain_state *logged);
 /* Completes an operator request after its handover, and answers it. Verb 0: only answers. */
 void operator_finish(struct conductor *c, uint32_t verb, uint64_t request_id, int rc, const char *text);
 

@@ -11,7 +11,7 @@
 
 static enum halt_effect track_halt(struct health_log *state, const struct facts *f)
 {
-    const uint64_t now_s = f->wall_ms / 1000, age_s = now_s - limit_shorter(now_s, f->node.health.unsafe_timestamp);
+    const uint64_t now_s = f->wall_ms / 1000, age_s = now_s - min_u64(now_s, f->node.health.unsafe_timestamp);
     const bool is_halted = facts_is_halted(f);
     if (!is_halted && (op_node_is_healthy(&f->node) || f->now_ns >= state->catch_up_until_ns)) {
         state->catch_up_until_ns = 0;
@@ -19,7 +19,7 @@ static enum halt_effect track_halt(struct health_log *state, const struct facts 
     }
     if (is_halted || age_s < state->lowest_age_s) {
         state->lowest_age_s = age_s;
-        state->catch_up_until_ns = f->now_ns + (f->verdict_check_ms + f->opts->unsafe_interval_ms) * MS_NS;
+        state->catch_up_until_ns = f->now_ns + (f->last_check_interval_ms + f->opts->unsafe_interval_ms) * MS_NS;
     }
     return is_halted ? HALT_EFFECT_STALE : HALT_EFFECT_CATCHING_UP;
 }
@@ -88,7 +88,7 @@ static void log_faults(const struct facts *f, uint32_t faults)
     LOG_ERROR("Sequencer is unhealthy", LOG_S("server", f->opts->server_id), LOG_S("err", text));
 }
 
-void health_log_verdict(struct health_log *state, const struct facts *f)
+void health_log_check(struct health_log *state, const struct facts *f)
 {
     const enum halt_effect effect = track_halt(state, f);
     const uint32_t faults = f->node.failing & ~find_expected(state, f, effect);

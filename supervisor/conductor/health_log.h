@@ -16,6 +16,6 @@ struct health_log {
 };
 
 /* Call it after each full health check. */
-void health_log_verdict(struct health_log *state, const struct facts *f);
+void health_log_check(struct health_log *state, const struct facts *f);
 
 #endif

@@ -20,7 +20,7 @@ static unsigned find_state(const struct page_supervisor *s, char *ret_text, size
 static void note_state(struct conductor *c)
 {
     char before_text[64], now_text[64];
-    unsigned before = find_state(&c->report.last, before_text, sizeof before_text);
+    unsigned before = find_state(&c->published.page, before_text, sizeof before_text);
     unsigned now = find_state(&c->status, now_text, sizeof now_text);
     if (now == before)
         return;
@@ -29,61 +29,61 @@ static void note_state(struct conductor *c)
     c->status.state_changes_total[now]++;
 }
 
-void report_page(struct conductor *c)
+void conductor_publish_page(struct conductor *c)
 {
     const struct facts *f = &c->facts;
     struct page_supervisor *s = &c->status;
     s->paused = facts_is_paused(f);
-    s->stopped = f->orders.stopped;
-    s->overridden = f->orders.overridden;
+    s->stopped = f->controls.stopped;
+    s->overridden = f->controls.overridden;
     s->node_managed = f->node.is_managed;
-    s->shutting_down = f->orders.is_shutting_down;
-    s->lets_go = sequencer_lets_go(&c->sequencer);
-    s->ends_refused = remedy_ends_refused(f);
+    s->shutting_down = f->controls.is_shutting_down;
+    s->denies_leadership = sequencer_is_stopping_as_leader(&c->sequencer);
+    s->kills_node_on_refusal = restart_policy_kills_on_failed_commit(f);
     s->leader = cluster_is_led_here(&f->cluster);
     /* Like in the Go op-conductor, op-node counts as healthy before its first check, but not after it has exited. */
     s->healthy = f->node.is_checked ? op_node_is_healthy(&f->node)
                                     : f->node.incarnation == 0 || f->node.sequencer != SEQUENCER_DOWN;
-    s->active = sequencer_as_told(f->node.sequencer);
+    s->active = sequencer_state_as_tristate(f->node.sequencer);
     s->ready_reason = c->assessment.readiness;
-    s->progress_deadline_ms = facts_late_ns(f) / MS_NS << f->deadline.timeouts;
+    s->progress_deadline_ms = facts_first_deadline_ns(f) / MS_NS << f->deadline.timeouts;
     s->replayed_blocks_total = c->sequencer.replayed_total;
     s->wait_reason = c->wait.reason;
-    if (memcmp(s, &c->report.last, sizeof *s) == 0)
+    if (memcmp(s, &c->published.page, sizeof *s) == 0)
         return;
     note_state(c);
-    c->report.last = *s;
+    c->published.page = *s;
     c->io.publish(c->io.ctx, s);
 }
 
-void report_record(struct conductor *c)
+void conductor_send_status_report(struct conductor *c)
 {
     const struct facts *f = &c->facts;
     const struct situation situation = conductor_situation(c);
-    const uint64_t interval_ns = PACE_REPORT_MS * MS_NS;
-    struct msg_self_record r = {
+    const uint64_t interval_ns = LIMIT_REPORT_INTERVAL_MS * MS_NS;
+    struct msg_status_report r = {
         .paused = facts_is_paused(f),
-        .pause_word = facts_pause_word(f),
-        .lifts_halt = f->orders.lifts_halt,
-        .asks_for_halt = pause_watch_sees_halt(&f->pause_watch),
+        .pause_state = facts_pause_state(f),
+        .resumed_halt_serial = f->controls.lifts_halt,
+        .saw_halt_by_pausing = pause_watch_sees_halt(&f->pause_watch),
         .sequencing = f->node.sequencer == SEQUENCER_RUNS || facts_is_building(f), /* healthd may be down */
-        .health_unknown = f->now_ns >= facts_verdict_ends_ns(f),
+        .health_unknown = f->now_ns >= facts_health_expires_ns(f),
         .unsafe_head = f->node.health.unsafe_head,
-        .wall_ms = c->report.record.wall_ms,
+        .wall_ms = c->published.status_report.wall_ms,
         .unsafe_origin = f->node.health.unsafe_origin,
         .derivation = {.local_safe = f->node.health.local_safe_head,
                        .current_l1 = f->node.health.el_syncing != NODE_YES ? f->node.health.derived_l1 : 0},
         .late_ms = c->status.progress_deadline_ms,
     };
-    self_report(&situation, &c->assessment, &r);
-    place_report(&f->place, &f->node.health, &r);
-    if (f->now_ns < c->report.record_due_ns && memcmp(&r, &c->report.record, sizeof r) == 0)
+    status_report_fill_ranking(&situation, &c->assessment, &r);
+    position_fill_report(&f->position, &f->node.health, &r);
+    if (f->now_ns < c->published.status_report_due_ns && memcmp(&r, &c->published.status_report, sizeof r) == 0)
         return;
     /* Consensus is pinged at multiples of this interval, too, so it wakes up only once for both. */
-    c->report.record_due_ns = f->now_ns - f->now_ns % interval_ns + interval_ns;
+    c->published.status_report_due_ns = f->now_ns - f->now_ns % interval_ns + interval_ns;
     if (!f->cluster.is_up)
         return;
     r.wall_ms = f->wall_ms;
-    c->report.record = r;
+    c->published.status_report = r;
     (void)conductor_send(c, ROLE_CONSENSUS, MSG_SELF_RECORD, 0, &r, -1);
 }

@@ -20,8 +20,8 @@ static void events_put(struct conductor *c, struct event_record *r)
 /* Compares `state` with the last one that was passed for this kind of record. 0: no state yet. */
 static bool has_changed(struct conductor *c, enum event_kind kind, uint64_t state)
 {
-    bool changed = c->events.told[kind] != state;
-    c->events.told[kind] = state;
+    bool changed = c->events.last_state[kind] != state;
+    c->events.last_state[kind] = state;
     return changed;
 }
 
@@ -51,7 +51,7 @@ static void record_health(struct conductor *c)
     const struct msg_health *h = &f->node.health;
     const bool is_healthy = op_node_is_healthy(&f->node);
     if (!f->node.is_checked) {
-        c->events.told[RECORDED_HEALTH] = 0;
+        c->events.last_state[RECORDED_HEALTH] = 0;
         return;
     }
     if (!has_changed(c, RECORDED_HEALTH, is_healthy ? 1 : 2 + h->reason))
@@ -68,12 +68,12 @@ static void record_health(struct conductor *c)
 static void record_node(struct conductor *c)
 {
     const struct facts *f = &c->facts;
-    bool is_known = c->events.told[RECORDED_SEQ_SEEN] != 0, has_permit = c->sequencer.permit.state == PERMIT_HELD;
-    enum node_tristate active = sequencer_as_told(f->node.sequencer);
+    bool is_known = c->events.last_state[RECORDED_SEQ_SEEN] != 0, has_permit = c->sequencer.permit.state == PERMIT_HELD;
+    enum node_tristate active = sequencer_state_as_tristate(f->node.sequencer);
     enum ready_reason ready = c->assessment.readiness;
     struct event_record r;
     if (has_changed(c, RECORDED_READY, (uint64_t)ready + 1)) {
-        r = event_record_make(RECORDED_READY, "", ready_reason_words(ready)->sentence);
+        r = event_record_make(RECORDED_READY, "", ready_reason_texts(ready)->sentence);
         r.code = (int32_t)ready;
         events_put(c, &r);
     }
@@ -116,15 +116,15 @@ static void record_membership(struct conductor *c)
 
 static void record_contacts(struct conductor *c)
 {
-    struct contact_news news[CLUSTER_SERVERS_MAX];
-    unsigned count = contacts_check(&c->contacts, &c->facts.cluster, c->facts.now_ns, news);
-    for (const struct contact_news *n = news; n < news + count; n++) {
+    struct contact_change changes[CLUSTER_SERVERS_MAX];
+    unsigned count = contacts_check(&c->contacts, &c->facts.cluster, c->facts.now_ns, changes);
+    for (const struct contact_change *n = changes; n < changes + count; n++) {
         struct event_record r = event_record_make(RECORDED_CONTACT, n->member->id, "");
         const struct log_attr peer = LOG_S("peer", n->member->id), address = LOG_S("address", n->member->addr);
-        r.code = !n->is_silent;
+        r.code = !n->is_unreachable;
         r.duration_us = n->silence_ns / 1000;
         events_put(c, &r);
-        if (n->is_silent)
+        if (n->is_unreachable)
             LOG_WARN("Another conductor is unreachable", peer, address, LOG_U("silent_ms", n->silence_ns / MS_NS));
         else
             LOG_INFO("Another conductor is reachable again", peer, address, LOG_U("silent_ms", n->silence_ns / MS_NS));
@@ -152,8 +152,7 @@ static void log_turn(struct conductor *c)
     if (waits && !c->events.waits_for_turn)
         LOG_INFO(
             "Delaying the sequencer start to avoid split brain, in case other servers have also formed a new cluster",
-            LOG_U("seconds",
-                  (c->wait.until_ns - limit_shorter(c->facts.now_ns, c->wait.until_ns)) / (1000 * MS_NS) + 1));
+            LOG_U("seconds", (c->wait.until_ns - min_u64(c->facts.now_ns, c->wait.until_ns)) / (1000 * MS_NS) + 1));
     c->events.waits_for_turn = waits;
 }
 
@@ -165,15 +164,15 @@ void events_note_repair(struct conductor *c, const struct msg_repair *m)
     events_put(c, &r);
 }
 
-void events_note_order(struct conductor *c, const struct order *m)
+void events_note_order(struct conductor *c, const struct order_command *m)
 {
-    static const char *const names[VERB_COUNT] = {[VERB_HALT] = "halt",
-                                                  [VERB_PAUSE_ALL] = "pause",
-                                                  [VERB_END_HALT] = "resume",
-                                                  [VERB_DRAIN] = "drain",
-                                                  [VERB_UNDRAIN] = "undrain"};
-    struct order order = *m;
-    if (order.verb >= VERB_COUNT || names[order.verb] == NULL)
+    static const char *const names[ORDER_VERB_COUNT] = {[ORDER_VERB_HALT] = "halt",
+                                                        [ORDER_VERB_HALT_BY_PAUSING] = "pause",
+                                                        [ORDER_VERB_END_HALT] = "resume",
+                                                        [ORDER_VERB_DRAIN] = "drain",
+                                                        [ORDER_VERB_UNDRAIN] = "undrain"};
+    struct order_command order = *m;
+    if (order.verb >= ORDER_VERB_COUNT || names[order.verb] == NULL)
         return;
     order.by[sizeof order.by - 1] = order.text[sizeof order.text - 1] = '\0';
     struct event_record r = event_record_make(RECORDED_ORDER, names[order.verb], order.text);
@@ -197,19 +196,19 @@ void events_record_changes(struct conductor *c)
 
 static void describe_inputs(const struct conductor *c, const struct decide_input *in, char *buf, size_t size)
 {
-    static const char *const standings[STANDING_COUNT] = {"outsider", "follower", "deposed", "cut-off", "leader"};
-    static const char *const orders[ORDER_COUNT] = {"sequence", "pause", "shutdown", "halt", "drain"};
+    static const char *const leaderships[LEADERSHIP_COUNT] = {"outsider", "follower", "deposed", "cut-off", "leader"};
+    static const char *const modes[MODE_COUNT] = {"sequence", "pause", "shutdown", "halt", "drain"};
     static const char *const sequencers[SEQUENCER_STATE_COUNT] = {"down", "idle", "unknown", "may-run", "runs"};
-    static const char *const works[WORK_COUNT] = {"none",       "export",     "start",    "stop",
+    static const char *const steps[WORK_COUNT] = {"none",       "export",     "start",    "stop",
                                                   "last-block", "stop-first", "transfer", "successor"};
-    static const char *const permits[DECIDE_PERMIT_COUNT] = {"none", "earned", "given"};
+    static const char *const permits[PERMIT_STATUS_COUNT] = {"none", "earned", "given"};
     uint64_t block_ns = c->facts.progress.block_ns;
 
     snprintf(buf, size,
              "leadership=%s order=%s sequencer=%s ready=\"%s\" work=%s permit=%s last-block-ms=%" PRIu64
              " start-failures=%u%s",
-             standings[in->standing], orders[in->order], sequencers[in->sequencer],
-             ready_reason_words(c->assessment.health.readiness)->sentence, works[c->sequencer.step],
+             leaderships[in->leadership], modes[in->mode], sequencers[in->sequencer],
+             ready_reason_texts(c->assessment.health.readiness)->sentence, steps[c->sequencer.step],
              permits[in->permit], block_ns != 0 ? (in->now_ns - block_ns) / MS_NS : 0, c->sequencer.start.failures,
              in->may_command ? "" : " healthd=down");
 }
@@ -223,7 +222,7 @@ void events_note_decision(struct conductor *c, const struct decide_input *in, co
         [DECIDE_STOP] = "stop",
         [DECIDE_TRANSFER] = "hand over",
         [DECIDE_PERMIT] = "permit",
-        [DECIDE_RESTART] = "restart the sequencer",
+        [DECIDE_START_ON_OWN_HEAD] = "restart the sequencer",
     };
     struct event_record r = event_record_make(RECORDED_DECISION, names[out->action], out->why);
 
@@ -239,9 +238,9 @@ void events_note_decision(struct conductor *c, const struct decide_input *in, co
 
 /* ---- operations ---- */
 
-static const char *describe_origin(const struct conductor *c, uint32_t asked_verb)
+static const char *describe_origin(const struct conductor *c, uint32_t admin_verb)
 {
-    switch (asked_verb) {
+    switch (admin_verb) {
     case ADMIN_TRANSFER:
     case ADMIN_TRANSFER_TO:
         return "requested by an operator";
@@ -251,7 +250,7 @@ static const char *describe_origin(const struct conductor *c, uint32_t asked_ver
     case ADMIN_STOP:
         return "an operator stops the conductor";
     default:
-        return c->facts.orders.is_shutting_down ? "op-conductor is shutting down" : "automatic";
+        return c->facts.controls.is_shutting_down ? "op-conductor is shutting down" : "automatic";
     }
 }
 
@@ -260,7 +259,7 @@ static struct event_record make_outcome(const struct conductor *c, enum event_ki
 {
     struct event_record r = event_record_make(kind, subject, o->text);
     r.code = o->rc;
-    r.duration_us = (c->facts.now_ns - o->work->begun_ns) / 1000;
+    r.duration_us = (c->facts.now_ns - o->operation->begun_ns) / 1000;
     return r;
 }
 
@@ -280,15 +279,15 @@ void events_note_sequencer(struct conductor *c, enum event_kind kind, const stru
 
 void events_note_transfer(struct conductor *c, const struct outcome *o)
 {
-    const char *id = o->work->handover.target.target_id;
+    const char *id = o->operation->transfer.target.target_id;
     struct event_record r = make_outcome(c, RECORDED_TRANSFER, *id != '\0' ? id : "the most up-to-date voter", o);
-    event_copy_text(r.detail, sizeof r.detail, describe_origin(c, o->work->handover.asked_verb));
+    event_copy_text(r.detail, sizeof r.detail, describe_origin(c, o->operation->transfer.admin_verb));
     events_put(c, &r);
 }
 
 void events_note_successor(struct conductor *c, const struct outcome *o)
 {
-    struct event_record r = make_outcome(c, RECORDED_TAKEN_OVER, o->work->handover.target.target_id, o);
+    struct event_record r = make_outcome(c, RECORDED_TAKEN_OVER, o->operation->transfer.target.target_id, o);
     events_put(c, &r);
 }
 
@@ -296,12 +295,12 @@ void events_note_successor(struct conductor *c, const struct outcome *o)
 
 static void add_evidence(struct event_record *r, const struct msg_head_event *m)
 {
-    char names[sizeof m->witnesses];
+    char names[sizeof m->attesting_voters];
     struct event_evidence *e = &r->evidence;
-    snprintf(names, sizeof names, "%.*s", (int)sizeof names - 1, m->witnesses);
-    event_copy_text(e->witnesses, sizeof e->witnesses, names);
-    while (e->witness_count < CLUSTER_SERVERS_MAX && m->evidence.witnesses[e->witness_count] != 0)
-        e->witness_count++;
+    snprintf(names, sizeof names, "%.*s", (int)sizeof names - 1, m->attesting_voters);
+    event_copy_text(e->attesting_voters, sizeof e->attesting_voters, names);
+    while (e->attesting_count < CLUSTER_SERVERS_MAX && m->evidence.attesting_voters[e->attesting_count] != 0)
+        e->attesting_count++;
     e->voters = m->evidence.voters;
     e->lost = m->evidence.lost;
     e->found = m->evidence.found;
@@ -311,7 +310,7 @@ static void add_evidence(struct event_record *r, const struct msg_head_event *m)
 void events_note_head(struct conductor *c, const struct msg_head_event *m)
 {
     static const char *const names[] = {
-        [HEAD_ABANDONED] = "left", [HEAD_AHEAD] = "ahead", [HEAD_ADOPTED] = "adopted", [HEAD_REWOUND] = "rewound"};
+        [HEAD_CONFLICT] = "left", [HEAD_AHEAD] = "ahead", [HEAD_ADOPTED] = "adopted", [HEAD_REWOUND] = "rewound"};
     char text[TEXT_SIZE];
 
     if (m->kind >= sizeof names / sizeof names[0])

@@ -13,9 +13,9 @@
 struct conductor;
 
 struct event_history {
-    uint64_t told[EVENT_KIND_COUNT];     /* the last recorded state of each kind; 0: none */
-    char leader_id[SERVER_ID_SIZE];      /* as last recorded */
-    bool is_clock_wrong, waits_for_turn; /* as last logged */
+    uint64_t last_state[EVENT_KIND_COUNT]; /* the last recorded state of each kind; 0: none */
+    char leader_id[SERVER_ID_SIZE];        /* as last recorded */
+    bool is_clock_wrong, waits_for_turn;   /* as last logged */
 };
 
 /* Records what changed since the last call. */
@@ -27,7 +27,7 @@ void events_note_sequencer(struct conductor *c, enum event_kind kind, const stru
 void events_note_transfer(struct conductor *c, const struct outcome *o);
 /* The wait for another node to sequence after a handover has ended. */
 void events_note_successor(struct conductor *c, const struct outcome *o);
-void events_note_order(struct conductor *c, const struct order *m);
+void events_note_order(struct conductor *c, const struct order_command *m);
 void events_note_repair(struct conductor *c, const struct msg_repair *m);
 void events_note_head(struct conductor *c, const struct msg_head_event *m);
 /* An operator's request to the supervisor, or its refusal. */

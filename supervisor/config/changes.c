@@ -9,7 +9,7 @@ enum change *changes_of(struct changes *changes, const char *flag_name)
     return &changes->of_flag[flag_find(flag_name, strlen(flag_name))];
 }
 
-static bool is_named(const struct flag *flag, const char *beginning)
+static bool has_name_prefix(const struct flag *flag, const char *beginning)
 {
     return strncmp(flag->name, beginning, strlen(beginning)) == 0;
 }
@@ -26,14 +26,14 @@ static const char *text_of(const struct options *opts, unsigned index)
 }
 
 /* What counts beside the flag's value. */
-static bool more_differs(const struct flag *flag, const struct options *a, const struct options *b)
+static bool derived_value_differs(const struct flag *flag, const struct options *a, const struct options *b)
 {
-    if (is_named(flag, "rpc.jwt-secret"))
+    if (has_name_prefix(flag, "rpc.jwt-secret"))
         return a->jwt_secret_count != b->jwt_secret_count ||
                memcmp(a->jwt_secrets, b->jwt_secrets, sizeof a->jwt_secrets) != 0;
-    if (is_named(flag, "engine.jwt-secret"))
+    if (has_name_prefix(flag, "engine.jwt-secret"))
         return memcmp(a->engine_secret, b->engine_secret, sizeof a->engine_secret) != 0;
-    return is_named(flag, "rpc.admin-socket") && a->admin_socket_given != b->admin_socket_given;
+    return has_name_prefix(flag, "rpc.admin-socket") && a->admin_socket_given != b->admin_socket_given;
 }
 
 static bool differs(unsigned index, const struct options *a, const struct options *b)
@@ -41,7 +41,7 @@ static bool differs(unsigned index, const struct options *a, const struct option
     const struct flag *flag = &flag_table[index];
     if ((flag->traits & FLAG_UNUSED) != 0)
         return false;
-    if (more_differs(flag, a, b))
+    if (derived_value_differs(flag, a, b))
         return true;
     if ((flag->traits & FLAG_RELOADS) != 0)
         return field_differs(flag, a, b);
@@ -55,12 +55,12 @@ static bool can_change_now(const struct flag *flag, const struct options *in_eff
     if ((flag->traits & FLAG_RELOADS) == 0)
         return false;
     /* A reload never opens the RPC. And a managed op-node that was started without a token would be locked out. */
-    if (is_named(flag, "rpc.jwt-secret"))
+    if (has_name_prefix(flag, "rpc.jwt-secret"))
         return wanted->jwt_secret_count > 0 && (in_effect->jwt_secret_count > 0 || in_effect->node_argv == NULL);
-    if (is_named(flag, "rpc.tls."))
+    if (has_name_prefix(flag, "rpc.tls."))
         return wanted->rpc_tls_cert[0] != '\0' || in_effect->rpc_tls_cert[0] == '\0';
     /* The limits of a witness were not checked, and may be 0. Nor was that of a check which is being turned off. */
-    if (is_named(flag, "healthcheck.execution-p2p-") && in_effect->el_p2p_enabled && !wanted->el_p2p_enabled)
+    if (has_name_prefix(flag, "healthcheck.execution-p2p-") && in_effect->el_p2p_enabled && !wanted->el_p2p_enabled)
         return false;
     return flag->group != GROUP_HEALTH || in_effect->raft_witness == wanted->raft_witness;
 }

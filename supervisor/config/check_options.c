@@ -292,7 +292,7 @@ static int check_health(const struct check *c)
                               "RollupBoostPartialHealthinessToleranceIntervalSeconds found to be defined. Either "
                               "define both of them or none. The flags are " BOOST_TOLERANCE "limit and " BOOST_TOLERANCE
                               "interval-seconds");
-    if (o->max_deadline_ms == 0 || o->max_deadline_ms > LIMIT_MEMORY_MS)
+    if (o->max_deadline_ms == 0 || o->max_deadline_ms > LIMIT_HISTORY_MS)
         return FAIL_CONFIG(c, "--failover.max-deadline must be above zero and at most 10m");
     if (o->min_deadline_ms > o->max_deadline_ms)
         return FAIL_CONFIG(c, "--failover.min-deadline must not exceed --failover.max-deadline, which is %gs",
@@ -353,7 +353,7 @@ static int check_command(const struct check *c)
         return FAIL_CONFIG(c,
                            "drop the op-node argument \"%.200s\": op-node must start as a stopped sequencer with the "
                            "conductor enabled",
-                           SHOWN(SECRET_BY_MISTAKE, bad));
+                           REDACTED(SECRET_BY_MISTAKE, bad));
     return 0;
 }
 
@@ -380,7 +380,7 @@ static int check_file_names(const struct check *c)
     for (unsigned i = 0; i < flag_count; i++) {
         const char *text = c->given->text[i];
         if (text != NULL && flag_secrecy(&flag_table[i]) == SECRET_OR_PATH &&
-            strcmp(SHOWN(SECRET_OR_PATH, text), HIDDEN) == 0 && access(text, F_OK) != 0)
+            strcmp(REDACTED(SECRET_OR_PATH, text), REDACTION_MARK) == 0 && access(text, F_OK) != 0)
             return FAIL_CONFIG(c, "--%s names no file that exists. Pass the file's path, not its contents",
                                flag_table[i].name);
     }
@@ -535,6 +535,6 @@ int options_check(struct options *opts, const struct given *given, char *err, si
     find_l1_proxy(&c);
     options_read_safe_lag(opts, given);
     options_read_sync_mode(opts, given);
-    options_find_slip(opts, given);
+    options_find_likely_mistake(opts, given);
     return 0;
 }

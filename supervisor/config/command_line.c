@@ -55,14 +55,14 @@ struct line {
 };
 
 /* Reads the flag at argv[0]; `rest` is the number of arguments left. Returns how many it used, 0 on error. */
-static int line_take_flag(struct line *line, int rest, char *const argv[])
+static int line_read_flag(struct line *line, int rest, char *const argv[])
 {
     const char *name = argv[0] + (argv[0][1] == '-' ? 2 : 1);
     size_t len = strcspn(name, "=");
     const char *value = name[len] == '=' ? name + len + 1 : NULL;
     int used = 1, index;
     if (len == 0 || *name == '-') {
-        snprintf(line->err, sizeof line->err, "bad flag syntax: %s", SHOWN(SECRET_BY_MISTAKE, argv[0]));
+        snprintf(line->err, sizeof line->err, "bad flag syntax: %s", REDACTED(SECRET_BY_MISTAKE, argv[0]));
         return 0;
     }
     if ((len == 4 && memcmp(name, "help", 4) == 0) || (len == 1 && *name == 'h')) {
@@ -82,9 +82,9 @@ static int line_take_flag(struct line *line, int rest, char *const argv[])
     if (index < 0 && len > strlen(OVERRIDE_PREFIX) && strncmp(name, OVERRIDE_PREFIX, strlen(OVERRIDE_PREFIX)) == 0)
         return value == NULL && rest > 1 && argv[1][0] != '-' ? 2 : 1;
     if (index < 0) {
-        char alone[2 * SHOWN_SIZE];
+        char alone[2 * REDACTED_SIZE];
         snprintf(alone, sizeof alone, "%.*s", (int)len, name);
-        snprintf(line->err, sizeof line->err, "flag provided but not defined: -%s", SHOWN(SECRET_BY_MISTAKE, alone));
+        snprintf(line->err, sizeof line->err, "flag provided but not defined: -%s", REDACTED(SECRET_BY_MISTAKE, alone));
         return 0;
     }
     if (value == NULL && flag_table[index].type == FLAG_BOOL) {
@@ -119,13 +119,13 @@ static int line_read(struct line *line, int argc, char *const argv[])
                 line->help = true;
                 return 0;
             }
-            snprintf(line->err, sizeof line->err, "unexpected argument \"%.200s\": %s", SHOWN(SECRET_OR_PATH, arg),
+            snprintf(line->err, sizeof line->err, "unexpected argument \"%.200s\": %s", REDACTED(SECRET_OR_PATH, arg),
                      after_bool && go_parse_bool(arg, &ignored) == 0
                          ? "a boolean flag takes its value with '=', as in --paused=false"
                          : "flags start with '-'; the op-node command comes after '--'");
             return OC_ESYNTAX;
         }
-        int used = line_take_flag(line, argc - i, argv + i);
+        int used = line_read_flag(line, argc - i, argv + i);
         if (used == 0)
             return OC_ESYNTAX;
         i += used;
@@ -156,14 +156,14 @@ static void env_read(struct given *given, char *const envp[])
 static void env_warn_unknown(struct options *opts, char *const envp[])
 {
     for (; envp != NULL && *envp != NULL; envp++) {
-        char hidden[sizeof opts->warnings[0].env_var];
+        char redacted[sizeof opts->warnings[0].env_var];
 
         if (!env_is_unknown(*envp))
             continue;
         /* Nothing tells which flag was meant, so only what is too short for a secret shows. */
         const bool is_short = strlen(*envp + strcspn(*envp, "=")) <= strlen("=false");
-        snprintf(hidden, sizeof hidden, "%.*s=" HIDDEN, (int)strcspn(*envp, "="), *envp);
-        options_warn(opts, is_short ? *envp : hidden, "Unknown env var");
+        snprintf(redacted, sizeof redacted, "%.*s=" REDACTION_MARK, (int)strcspn(*envp, "="), *envp);
+        options_warn(opts, is_short ? *envp : redacted, "Unknown env var");
     }
 }
 
@@ -172,7 +172,7 @@ static void env_warn_unknown(struct options *opts, char *const envp[])
 static void describe_bad_value(const struct flag *flag, enum given_by by, const char *value, const char *want,
                                char *err, size_t err_size)
 {
-    const char *type = flag_type_name(flag->type), *text = SHOWN(flag_secrecy(flag), value);
+    const char *type = flag_type_name(flag->type), *text = REDACTED(flag_secrecy(flag), value);
     char env[ENV_NAME_SIZE];
     if (by == GIVEN_BY_LINE) {
         snprintf(err, err_size,
@@ -208,7 +208,7 @@ static int values_store(struct options *opts, const struct given *given, struct 
         if (rc == 0) {
             describe_bad_value(flag, given->by[i], given->text[i], want, err, err_size);
             report->bad_flag = flag->name;
-            report->want = want;
+            report->expected = want;
         }
         rc = OC_ESYNTAX;
     }

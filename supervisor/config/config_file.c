@@ -34,13 +34,13 @@ static char **pick_own_variables(const struct env_file *file, char *const envp[]
     char **own = calloc(count_entries(envp) + 1, sizeof *own);
     for (size_t count = 0; own != NULL && *envp != NULL; envp++) {
         const int index = has_copies ? env_file_find(file, *envp) : -1;
-        if ((index < 0 || strcmp(file->entries[index], *envp) != 0) && !service_variable_is_injected(*envp, all))
+        if ((index < 0 || strcmp(file->entries[index], *envp) != 0) && !kubernetes_variable_is_injected(*envp, all))
             own[count++] = *envp;
     }
     return own;
 }
 
-static int join(char *const own_envp[], struct config_reading *reading)
+static int join(char *const own_envp[], struct config_snapshot *reading)
 {
     size_t count = count_entries(own_envp);
     reading->envp = calloc(count + reading->file.count + 1, sizeof *reading->envp);
@@ -83,8 +83,8 @@ static unsigned find_line(const struct env_file *file, const struct options *opt
     return index >= 0 && opts->given[flag] == file->entries[index] + strlen(name) + 1 ? file->lines[index] : 0;
 }
 
-void config_file_add_line(const struct config_file *c, const struct options *opts, const char *flag_name, char *message,
-                          size_t size)
+void config_file_append_line_number(const struct config_file *c, const struct options *opts, const char *flag_name,
+                                    char *message, size_t size)
 {
     const unsigned line = find_line(&c->at_start.file, opts, flag_name, message);
     const size_t len = strlen(message);
@@ -123,7 +123,7 @@ enum options_outcome config_file_start(struct config_file *c, int argc, char *co
         options_warn(ret_opts, "", "Configuration reloads will fail: %s", cause);
     }
     if (has_failed)
-        config_file_add_line(c, ret_opts, ret_report->bad_flag, ret_report->error, sizeof ret_report->error);
+        config_file_append_line_number(c, ret_opts, ret_report->bad_flag, ret_report->error, sizeof ret_report->error);
     if (file->bad_line == 0)
         return ret_report->outcome;
     /* What is missing may stand in that line. */
@@ -134,7 +134,7 @@ enum options_outcome config_file_start(struct config_file *c, int argc, char *co
     return ret_report->outcome;
 }
 
-void config_reading_free(struct config_reading *reading)
+void config_snapshot_free(struct config_snapshot *reading)
 {
     env_file_free(&reading->file);
     free(reading->envp);
@@ -143,7 +143,7 @@ void config_reading_free(struct config_reading *reading)
 
 void config_file_free(struct config_file *c)
 {
-    config_reading_free(&c->at_start);
+    config_snapshot_free(&c->at_start);
     free(c->own_envp);
     c->own_envp = NULL;
 }
@@ -169,7 +169,7 @@ static int read_strictly(const struct config_file *c, struct env_file *ret, char
 static void drop_quoted_value(const char *message, char *ret, size_t size)
 {
     const char *last = strrchr(message, '"');
-    snprintf(ret, size, "%.*s%s%s", (int)strcspn(message, "\""), message, last != NULL ? HIDDEN : "",
+    snprintf(ret, size, "%.*s%s%s", (int)strcspn(message, "\""), message, last != NULL ? REDACTION_MARK : "",
              last != NULL ? last + 1 : "");
 }
 
@@ -182,12 +182,12 @@ static void describe_error(const struct config_file *c, const struct env_file *f
     const int index = env_file_find(file, name);
     if (index >= 0)
         snprintf(error, error_size, "line %u of %s: --%s: %s", file->lines[index], c->path, report->bad_flag,
-                 report->want);
+                 report->expected);
     else
         drop_quoted_value(options_error_cause(report), error, error_size);
 }
 
-int config_file_read_again(const struct config_file *c, struct config_reading *ret, struct options *ret_opts,
+int config_file_read_again(const struct config_file *c, struct config_snapshot *ret, struct options *ret_opts,
                            char *error, size_t error_size)
 {
     struct options_report report;

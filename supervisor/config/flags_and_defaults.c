@@ -83,7 +83,7 @@ const struct flag flag_table[] = {
     {"raft.keep-bytes", FLAG_UINT, GROUP_RAFT, NEED_NO, "BYTES", "8589934592",
      "Retention cap: disk space for the payloads of blocks that are not yet safe, which are retained for replay to "
      "op-node. Less is used if disk space is low. With 0, only the window of raft.window-payloads is retained.",
-     FIELD(keep_bytes)},
+     FIELD(retention_cap_bytes)},
     {"raft.window-payloads", FLAG_UINT, GROUP_RAFT, NEED_NO, "N", "64",
      "Size of the window: the number of newest payloads that are retained even if they are safe or exceed "
      "raft.keep-bytes; at most 1024.", FIELD(window_payloads)},

@@ -73,7 +73,7 @@ const char *flag_group_title(enum flag_group group);
 enum secrecy flag_secrecy(const struct flag *flag);
 enum secrecy flag_secrecy_by_name(const char *name);
 /* What a message may show of a flag's value. */
-#define FLAG_SHOWN(name, value) SHOWN(flag_secrecy_by_name(name), (value))
+#define FLAG_SHOWN(name, value) REDACTED(flag_secrecy_by_name(name), (value))
 
 /* Checks `text` and stores it in the flag's field of `opts`, if it has one. Returns 0, OC_ESYNTAX or OC_ERANGE. On
  * error, *ret_want says which values are valid. */

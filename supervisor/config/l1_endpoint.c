@@ -16,7 +16,7 @@ static bool starts_with(const char *text, const char *prefix)
 }
 
 /* Why healthd cannot ask this URL. NULL: it can. */
-static const char *find_obstacle(const char *url)
+static const char *find_url_problem(const char *url)
 {
     if (!starts_with(url, "http://") && !starts_with(url, "https://") && !url_has_websocket_scheme(url))
         return "does not start with http://, https://, ws:// or wss://";
@@ -32,21 +32,21 @@ static const char *find_obstacle(const char *url)
 }
 
 /* op-node's built-in default is left out, because that is also the default address of our own RPC. */
-static void take_node_url(struct options *opts, const struct given *given)
+static void use_node_url(struct options *opts, const struct given *given)
 {
     const char *url = options_find_node_setting(opts, given->envp, CLIENT_L1_FLAG_LONG, NULL);
     for (unsigned kind = 0; kind < CLIENT_KIND_COUNT && url == NULL; kind++)
         if (opts->node_kind <= CLIENT_UNKNOWN || opts->node_kind == kind)
             url = options_find_node_setting(opts, given->envp, CLIENT_L1_FLAG, client_of(kind)->l1_variable);
-    const char *obstacle = url != NULL ? find_obstacle(url) : "is not in its command or in OP_NODE_L1_ETH_RPC";
-    opts->is_l1_from_node = obstacle == NULL;
-    if (obstacle == NULL)
+    const char *problem = url != NULL ? find_url_problem(url) : "is not in its command or in OP_NODE_L1_ETH_RPC";
+    opts->is_l1_from_node = problem == NULL;
+    if (problem == NULL)
         snprintf(opts->l1_rpc, sizeof opts->l1_rpc, "%s", url);
     else
         options_warn(opts, "",
                      "This node cannot ask L1 about reorgs, because op-node's L1 address %s. Set --l1.rpc to an "
                      "HTTP(S) or WebSocket URL of L1, or to none",
-                     obstacle);
+                     problem);
 }
 
 int options_read_l1(struct options *opts, const struct given *given, char *err, size_t err_size)
@@ -58,15 +58,15 @@ int options_read_l1(struct options *opts, const struct given *given, char *err, 
         url[len - 1] = '\0';
     if (*url == '\0') {
         if (opts->node_argv != NULL)
-            take_node_url(opts, given);
+            use_node_url(opts, given);
         return 0;
     }
     if (strcmp(url, "none") == 0)
         return 0;
-    const char *obstacle = find_obstacle(url);
-    if (obstacle != NULL) {
+    const char *problem = find_url_problem(url);
+    if (problem != NULL) {
         snprintf(err, err_size, "invalid config: --l1.rpc %s: give an HTTP(S) or WebSocket URL of L1, or none",
-                 obstacle);
+                 problem);
         return OC_ESYNTAX;
     }
     memcpy(opts->l1_rpc, url, strlen(url) + 1);
@@ -93,9 +93,9 @@ void options_log_l1(const struct options *opts)
     /* With an unescaped slash in the password, the credentials are taken for the host and the port. */
     const bool is_ambiguous = strchr(authority + strcspn(authority, "/?#"), '@') != NULL;
     const char *shown = is_ambiguous ? "" : url_server_is_address(&server) ? server.host : find_domain(server.host);
-    char scheme[sizeof "https"], host[sizeof HIDDEN + sizeof server.host];
+    char scheme[sizeof "https"], host[sizeof REDACTION_MARK + sizeof server.host];
     snprintf(scheme, sizeof scheme, "%.*s", (int)strcspn(url, ":"), url);
-    snprintf(host, sizeof host, "%s%s", shown != server.host ? HIDDEN : "", shown);
+    snprintf(host, sizeof host, "%s%s", shown != server.host ? REDACTION_MARK : "", shown);
     LOG_INFO(opts->is_l1_from_node ? "Using op-node's L1 endpoint and sharing its quota, because --l1.rpc is not set"
                                    : "Using the L1 endpoint from --l1.rpc",
              LOG_S("scheme", scheme), LOG_S("host", host), LOG_U("port", is_ambiguous ? 0 : server.port));

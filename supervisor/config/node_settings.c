@@ -69,5 +69,6 @@ void options_read_sync_mode(struct options *opts, const struct given *given)
     const char *mode = options_find_node_setting(opts, given->envp, CLIENT_SYNC_FLAG, CLIENT_SYNC_VARIABLE);
     opts->node_engine_sync =
         options_node_switch_is(opts, given->envp, CLIENT_ENGINE_SYNC_FLAG, CLIENT_ENGINE_SYNC_VARIABLE, true);
-    opts->node_needs_block = opts->node_engine_sync || (mode != NULL && strcasecmp(mode, CLIENT_SYNC_NEEDS_BLOCK) == 0);
+    opts->node_uses_el_sync =
+        opts->node_engine_sync || (mode != NULL && strcasecmp(mode, CLIENT_SYNC_NEEDS_BLOCK) == 0);
 }

@@ -45,7 +45,7 @@ struct options {
     uint64_t raft_priority;
     uint64_t window_payloads;
     uint64_t window_bytes;
-    uint64_t keep_bytes;
+    uint64_t retention_cap_bytes;
     uint64_t max_level; /* 0: not set */
 
     /* ---- the node and its health ---- */
@@ -79,7 +79,7 @@ struct options {
     /* ---- the managed op-node ---- */
     char *const *node_argv; /* what follows `--`, or command_words; NULL: op-node runs on its own */
     char **command_words;   /* of --node.command; owned */
-    bool node_needs_block;  /* see CLIENT_SYNC_NEEDS_BLOCK */
+    bool node_uses_el_sync; /* see CLIENT_SYNC_NEEDS_BLOCK */
     bool node_engine_sync;  /* see CLIENT_ENGINE_SYNC_FLAG */
     uint64_t node_stop_timeout_ms;
     uint64_t node_hang_timeout_ms; /* 0: never restart it for that */
@@ -123,7 +123,7 @@ struct options {
     /* What each flag of flag_table was set to when these options were parsed; NULL: not set. Borrowed. */
     const char *given[FLAG_COUNT_MAX];
 
-    const char *slipped_flag, *slip; /* a valid setting that nobody means, and why; NULL: none */
+    const char *mistaken_flag, *mistake; /* a valid setting that nobody means, and why; NULL: none */
     unsigned warning_count;
     struct options_warning warnings[OPTIONS_WARNINGS_MAX];
 };
@@ -137,10 +137,10 @@ enum options_outcome {
 
 struct options_report {
     enum options_outcome outcome;
-    bool is_check;               /* --check: judge the options, but start nothing. It has no variable */
-    char *out;                   /* text for stdout; owned; NULL: none */
-    char error[1024];            /* why the start failed */
-    const char *bad_flag, *want; /* if a value was refused: whose, and which values are valid; literals */
+    bool is_check;                   /* --check: judge the options, but start nothing. It has no variable */
+    char *out;                       /* text for stdout; owned; NULL: none */
+    char error[1024];                /* why the start failed */
+    const char *bad_flag, *expected; /* if a value was refused: whose, and which values are valid; literals */
 };
 
 /* Parses argv and envp, both NULL-terminated. The log options are set even on error, so that the error is logged in the

@@ -34,7 +34,7 @@ int options_check(struct options *opts, const struct given *given, char *err, si
 int options_read_members(struct options *opts, const struct given *given, char *err, size_t err_size);
 
 /* Sets opts->slip. */
-void options_find_slip(struct options *opts, const struct given *given);
+void options_find_likely_mistake(struct options *opts, const struct given *given);
 
 /* Reads --rpc.allowed-origins. Returns like options_check. */
 int options_read_origins(struct options *opts, const struct given *given, char *err, size_t err_size);

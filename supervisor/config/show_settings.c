@@ -50,7 +50,7 @@ static void show_text(const struct flag *flag, const char *text, char *ret)
 {
     /* The URL of a check that is off may be anything. */
     const bool is_no_url = flag_secrecy(flag) == SECRET_IN_URL && !url_is_ipc(text) && strstr(text, "://") == NULL;
-    hide_value(is_no_url ? SECRET_ALWAYS : flag_secrecy(flag), text, ret, VALUE_SIZE);
+    redact_value(is_no_url ? SECRET_ALWAYS : flag_secrecy(flag), text, ret, VALUE_SIZE);
 }
 
 static void show_members(const struct member_list *list, unsigned from, unsigned to, char *ret)
@@ -175,7 +175,7 @@ static void put_name(struct json *j, const struct summary *s, const char *name)
 {
     char text[ENV_NAME_SIZE];
     snprintf(text, sizeof text, "%.*s", (int)strcspn(name, "="), name);
-    const char *shown = SHOWN(SECRET_BY_MISTAKE, text); /* a pasted key that ends with '=' is taken for a name */
+    const char *shown = REDACTED(SECRET_BY_MISTAKE, text); /* a pasted key that ends with '=' is taken for a name */
     append(s->text, s->size, "%s%s", j->item_count == 0 ? s->title : ", ", shown);
     put_item(j, shown);
 }
@@ -206,7 +206,8 @@ static void put_variables(struct json *j, const struct summary *s, char *const b
 }
 
 /* Why a line of the file does nothing. NULL: it counts. */
-static const char *find_obstacle(const struct config_file *config, const struct options *wanted, const char *entry)
+static const char *explain_ignored_line(const struct config_file *config, const struct options *wanted,
+                                        const char *entry)
 {
     const char *value = strchr(entry, '=') + 1, *own = env_find(config->own_envp, entry);
     const int index = env_find_flag(entry);
@@ -225,17 +226,17 @@ static void put_notes(struct json *j, const struct config_file *config, const st
     if (config->path == NULL)
         put_item(j, "there is no --config: only the files with secrets and certificates were read again");
     for (size_t i = 0; i < file->count; i++) {
-        const char *entry = file->entries[i], *obstacle = find_obstacle(config, wanted, entry);
+        const char *entry = file->entries[i], *reason = explain_ignored_line(config, wanted, entry);
         char note[TEXT_SIZE];
-        if (obstacle == NULL)
+        if (reason == NULL)
             continue;
         snprintf(note, sizeof note, "line %u, %.*s, has no effect: %s", file->lines[i], (int)strcspn(entry, "="), entry,
-                 obstacle);
+                 reason);
         put_item(j, note);
     }
 }
 
-char *settings_show_reload(const struct config_file *config, const struct config_reading *reading,
+char *settings_show_reload(const struct config_file *config, const struct config_snapshot *reading,
                            const struct options *wanted, const struct changes *changes, char *ret_summary, size_t size)
 {
     struct summary s = {ret_summary, size, "changed: "};

@@ -16,7 +16,7 @@ static bool starts_with(const char *text, const char *prefix)
     return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
-static const char *judge_word(const char *word)
+static const char *find_mistake_in_word(const char *word)
 {
     if (starts_with(word, ENV_PREFIX) && strchr(word, '=') != NULL)
         return "continues into the next setting: remove the backslash at the end of its last line";
@@ -28,7 +28,7 @@ static const char *judge_word(const char *word)
     return NULL;
 }
 
-static const char *judge_value(const struct flag *flag, const char *text)
+static const char *find_mistake_in_value(const struct flag *flag, const char *text)
 {
     const enum secrecy secrecy = flag_secrecy(flag);
     if (secrecy == SECRET_ALWAYS || (flag->traits & FLAG_UNUSED) != 0) /* a command may have anything */
@@ -40,19 +40,19 @@ static const char *judge_value(const struct flag *flag, const char *text)
     return NULL;
 }
 
-static void note(struct options *opts, const char *flag_name, const char *slip)
+static void record_first_mistake(struct options *opts, const char *flag_name, const char *mistake)
 {
-    if (slip == NULL || opts->slipped_flag != NULL)
+    if (mistake == NULL || opts->mistaken_flag != NULL)
         return;
-    opts->slipped_flag = flag_name;
-    opts->slip = slip;
+    opts->mistaken_flag = flag_name;
+    opts->mistake = mistake;
 }
 
-void options_find_slip(struct options *opts, const struct given *given)
+void options_find_likely_mistake(struct options *opts, const struct given *given)
 {
     for (char *const *word = opts->command_words; word != NULL && *word != NULL; word++)
-        note(opts, "node.command", judge_word(*word));
+        record_first_mistake(opts, "node.command", find_mistake_in_word(*word));
     for (unsigned i = 0; i < flag_count; i++)
         if (given->text[i] != NULL)
-            note(opts, flag_table[i].name, judge_value(&flag_table[i], given->text[i]));
+            record_first_mistake(opts, flag_table[i].name, find_mistake_in_value(&flag_table[i], given->text[i]));
 }

@@ -58,7 +58,7 @@ void worker_settings_for_consensus(const struct options *opts, uint32_t incarnat
     ret->trailing_logs = opts->trailing_logs;
     ret->window_payloads = opts->window_payloads;
     ret->window_bytes = opts->window_bytes;
-    ret->keep_bytes = opts->keep_bytes;
+    ret->retention_cap_bytes = opts->retention_cap_bytes;
     ret->max_level = opts->max_level;
 }
 

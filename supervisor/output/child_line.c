@@ -51,7 +51,7 @@ static bool is_json_object(const char *text, size_t len)
 {
     struct json_cursor c = {.at = text, .end = text + len};
     struct json_span whole;
-    return json_take_value(&c, &whole) && whole.at[0] == '{' && c.at == c.end;
+    return json_consume_value(&c, &whole) && whole.at[0] == '{' && c.at == c.end;
 }
 
 static void write_json(struct output *out, const struct child_line_style *style, const char *line, size_t len)

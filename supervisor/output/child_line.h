@@ -19,7 +19,7 @@ struct child_line_style {
     const char *prefix;                  /* for other formats */
     enum log_level level;                /* for JSON formats: the level of a line that has none */
     const struct known_secrets *secrets; /* NULL: none */
-    struct node_log *kept;               /* gets every line, too; NULL: none */
+    struct node_log *node_log;           /* gets every line, too; NULL: none */
 };
 
 bool child_line_is_json(enum log_format format);

@@ -24,7 +24,7 @@ int child_output_open(struct child_output *p, struct output *out, const struct c
     p->out = out;
     p->style = style;
     p->used = 0;
-    p->last_words = (struct last_words){.tail_len = 0};
+    p->last_lines = (struct last_lines){.tail_len = 0};
     if (pipe2(fds, O_CLOEXEC) < 0)
         return -errno;
     (void)fcntl(fds[0], F_SETPIPE_SZ, PIPE_BYTES);
@@ -37,14 +37,14 @@ int child_output_open(struct child_output *p, struct output *out, const struct c
 /* `len` includes the newline. */
 static void forward(struct child_output *p, char *line, size_t len)
 {
-    static char shown[HIDE_TEXT_SIZE(CHILD_LINE_MAX_BYTES)];
+    static char shown[REDACT_TEXT_SIZE(CHILD_LINE_MAX_BYTES)];
     if (p->style->secrets != NULL)
-        known_secrets_cover(p->style->secrets, line, len);
-    len = hide_in_text(line, len, shown, sizeof shown);
+        known_secrets_redact(p->style->secrets, line, len);
+    len = redact_text(line, len, shown, sizeof shown);
     line = shown;
-    last_words_add(&p->last_words, line, len);
-    if (p->style->kept != NULL)
-        node_log_add(p->style->kept, clock_wall_ms(), NODE_LOG_LINE, line, len);
+    last_lines_add(&p->last_lines, line, len);
+    if (p->style->node_log != NULL)
+        node_log_add(p->style->node_log, clock_wall_ms(), NODE_LOG_LINE, line, len);
     child_line_write(p->out, p->style, line, len);
 }
 

@@ -15,7 +15,7 @@ struct child_output {
     const struct child_line_style *style;
     size_t used;
     char buf[CHILD_LINE_MAX_BYTES];
-    struct last_words last_words;
+    struct last_lines last_lines;
 };
 
 /* Creates the pipe. `out` and `style` are borrowed. The caller passes *ret_write_fd to the child and closes it after

@@ -11,7 +11,7 @@
 /* ---- keeping ---- */
 
 /* Drops the oldest lines to make room. */
-static void add_to_tail(struct last_words *w, const char *line, size_t len)
+static void add_to_tail(struct last_lines *w, const char *line, size_t len)
 {
     if (len >= LINE_BYTES)
         len = LINE_BYTES - 1;
@@ -27,32 +27,32 @@ static void add_to_tail(struct last_words *w, const char *line, size_t len)
     w->tail[w->tail_len++] = '\n';
 }
 
-static void keep_headline(struct last_words *w, const char *line, size_t len)
+static void remember_crash_line(struct last_lines *w, const char *line, size_t len)
 {
     static const char *const prefixes[] = {"panic: ", "fatal error: ", "unexpected fault address ", "crashed: "};
 
     for (size_t i = 0; i < sizeof prefixes / sizeof prefixes[0]; i++) {
         if (len >= strlen(prefixes[i]) && memcmp(line, prefixes[i], strlen(prefixes[i])) == 0)
-            snprintf(w->headline, sizeof w->headline, "%.*s", (int)len, line);
+            snprintf(w->crash_line, sizeof w->crash_line, "%.*s", (int)len, line);
     }
 }
 
-void last_words_add(struct last_words *w, const char *line, size_t len)
+void last_lines_add(struct last_lines *w, const char *line, size_t len)
 {
     while (len > 0 && (line[len - 1] == '\n' || line[len - 1] == '\r'))
         len--;
     if (len == 0)
         return;
     add_to_tail(w, line, len);
-    keep_headline(w, line, len);
+    remember_crash_line(w, line, len);
     snprintf(w->last, sizeof w->last, "%.*s", (int)len, line);
 }
 
-void last_words_copy(const struct last_words *w, char *ret, size_t size)
+void last_lines_copy(const struct last_lines *w, char *ret, size_t size)
 {
-    size_t headline_len = strlen(w->headline);
-    bool is_in_tail = headline_len == 0 || memmem(w->tail, w->tail_len, w->headline, headline_len) != NULL;
-    int n = snprintf(ret, size, "%s%s%.*s", is_in_tail ? "" : w->headline, is_in_tail ? "" : "\n", (int)w->tail_len,
+    size_t crash_line_len = strlen(w->crash_line);
+    bool is_in_tail = crash_line_len == 0 || memmem(w->tail, w->tail_len, w->crash_line, crash_line_len) != NULL;
+    int n = snprintf(ret, size, "%s%s%.*s", is_in_tail ? "" : w->crash_line, is_in_tail ? "" : "\n", (int)w->tail_len,
                      w->tail);
     size_t len = n < 0 ? 0 : (size_t)n < size ? (size_t)n : size - 1;
     while (len > 0 && ret[len - 1] == '\n')
@@ -76,7 +76,7 @@ static void put(char *ret, size_t size, size_t *len, char c)
 
 /* Copies a word up to a character of `stop`, or a quoted string without its quotes and escapes. The closing quote may
  * be missing, because the line may be cut. Returns the rest of the line. */
-static const char *take_word(const char *at, const char *stop, char *ret, size_t size)
+static const char *read_word(const char *at, const char *stop, char *ret, size_t size)
 {
     bool quoted = *at == '"';
     size_t len = 0;
@@ -96,19 +96,19 @@ static const char *take_word(const char *at, const char *stop, char *ret, size_t
 }
 
 /* Reads the next pair. Returns the rest of the line, or NULL if there is no pair. */
-static const char *take_pair(const char *at, struct pair *p)
+static const char *read_pair(const char *at, struct pair *p)
 {
     at += strspn(at, " {,");
     if (*at == '\0' || *at == '}')
         return NULL;
-    at = take_word(at, "=: ", p->key, sizeof p->key);
+    at = read_word(at, "=: ", p->key, sizeof p->key);
     if (*at != '=' && *at != ':')
         return NULL;
-    return take_word(at + 1, " ,}", p->value, sizeof p->value);
+    return read_word(at + 1, " ,}", p->value, sizeof p->value);
 }
 
 /* Copies the message from "LVL [time] the message   key=value". Returns the rest of the line, or NULL. */
-static const char *take_terminal_message(const char *line, char *ret, size_t size)
+static const char *read_terminal_message(const char *line, char *ret, size_t size)
 {
     const char *at = line;
     while (isupper((unsigned char)*at))
@@ -140,7 +140,7 @@ static void copy_plain(const char *line, char *ret, size_t size)
     ret[len] = '\0';
 }
 
-void last_words_extract(const char *line, char *ret, size_t size)
+void last_lines_extract_message(const char *line, char *ret, size_t size)
 {
     static const char *const causes[] = {"reason", "message", "err"};
     char plain[2 * VALUE_BYTES] = "", msg[VALUE_BYTES] = "", cause[VALUE_BYTES] = "";
@@ -148,10 +148,10 @@ void last_words_extract(const char *line, char *ret, size_t size)
     struct pair p;
 
     copy_plain(line, plain, sizeof plain);
-    const char *at = take_terminal_message(plain, msg, sizeof msg);
+    const char *at = read_terminal_message(plain, msg, sizeof msg);
     if (at == NULL)
         at = plain;
-    while ((at = take_pair(at, &p)) != NULL) {
+    while ((at = read_pair(at, &p)) != NULL) {
         if (strcmp(p.key, "msg") == 0 && msg[0] == '\0')
             snprintf(msg, sizeof msg, "%s", p.value);
         for (size_t i = 0; i < best; i++) {

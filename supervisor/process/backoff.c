@@ -3,21 +3,21 @@
 
 #include "shared/worker/worker.h"
 
-uint64_t backoff_on_death(struct backoff *b, bool was_ready, uint64_t ran_ms, uint64_t cap_ms, uint32_t jitter)
+uint64_t backoff_on_exit(struct backoff *b, bool was_ready, uint64_t ran_ms, uint64_t cap_ms, uint32_t jitter)
 {
     uint64_t delay_ms = BACKOFF_FIRST_MS;
     if (was_ready) {
         b->was_ever_ready = true;
         if (ran_ms >= (b->stable_ms != 0 ? b->stable_ms : BACKOFF_STABLE_MS))
-            b->deaths = 0;
+            b->exits = 0;
     } else if (b->failed_starts < UINT32_MAX) {
         b->failed_starts++;
     }
-    if (b->deaths < UINT32_MAX)
-        b->deaths++;
-    if (was_ready && b->deaths == 1)
+    if (b->exits < UINT32_MAX)
+        b->exits++;
+    if (was_ready && b->exits == 1)
         return 0;
-    uint32_t doublings = was_ready ? b->deaths - 2 : b->deaths - 1;
+    uint32_t doublings = was_ready ? b->exits - 2 : b->exits - 1;
     for (uint32_t i = 0; i < doublings && delay_ms < cap_ms; i++)
         delay_ms *= 2;
     delay_ms += delay_ms / 4 * (jitter % 1024) / 1024;

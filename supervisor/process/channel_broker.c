@@ -47,7 +47,7 @@ static void connect_peers(struct broker *b, uint64_t now_ns)
     p->attempt_ns = now_ns;
     const int rc = fd_make_socketpair(fds);
     if (rc < 0) {
-        if (log_repeat_note(&p->failure_log, (uint64_t)-rc, now_ns))
+        if (log_repeat_should_log(&p->failure_log, (uint64_t)-rc, now_ns))
             LOG_ERROR("Cannot connect rpcd to consensus; retrying", LOG_E(rc));
         return;
     }
@@ -72,10 +72,10 @@ void broker_on_peer_state(struct broker *b, const struct msg_peer_state *state, 
         return;
     }
     /* The end of a channel is not logged, because it usually means that consensus is exiting. */
-    if (p->is_reopened && log_repeat_note(&p->reopen_log, 0, now_ns))
+    if (p->is_reopened && log_repeat_should_log(&p->reopen_log, 0, now_ns))
         LOG_WARN("The channel between rpcd and consensus had ended, and was reopened");
     p->state = PEER_CHANNEL_OPEN;
-    p->missing_ns = 0;
+    p->missing_since_ns = 0;
 }
 
 uint64_t broker_tick(struct broker *b, uint64_t now_ns)
@@ -84,14 +84,14 @@ uint64_t broker_tick(struct broker *b, uint64_t now_ns)
     /* While consensus starts, it may read its log for minutes without answering. */
     if (p->state == PEER_CHANNEL_OPEN || b->consensus->child->state != LIFE_RUNNING ||
         b->rpcd->child->state != LIFE_RUNNING) {
-        p->missing_ns = 0;
+        p->missing_since_ns = 0;
         return UINT64_MAX;
     }
-    if (p->missing_ns == 0)
-        p->missing_ns = now_ns;
+    if (p->missing_since_ns == 0)
+        p->missing_since_ns = now_ns;
     const uint64_t due_ns = p->state == PEER_CHANNEL_NONE
                                 ? p->attempt_ns + REOPEN_PAUSE_NS
-                                : limit_longer(p->attempt_ns, p->missing_ns) + CONFIRM_LIMIT_NS;
+                                : max_u64(p->attempt_ns, p->missing_since_ns) + CONFIRM_LIMIT_NS;
     if (now_ns >= due_ns)
         connect_peers(b, now_ns);
     return now_ns + REOPEN_PAUSE_NS;
@@ -99,7 +99,7 @@ uint64_t broker_tick(struct broker *b, uint64_t now_ns)
 
 bool broker_is_rpcd_cut_off(const struct broker *b, uint64_t now_ns)
 {
-    return b->peers.missing_ns != 0 && now_ns >= b->peers.missing_ns + PACE_ANSWER_MS * MS_NS;
+    return b->peers.missing_since_ns != 0 && now_ns >= b->peers.missing_since_ns + LIMIT_RESPONSE_MS * MS_NS;
 }
 
 void broker_replace_admin_socket(struct broker *b, int fd)

@@ -21,9 +21,9 @@ enum peer_channel_state {
 struct peer_channel {
     enum peer_channel_state state;
     uint64_t serial;
-    uint64_t attempt_ns; /* of the last attempt to open it */
-    uint64_t missing_ns; /* since when both workers have run without an open channel; 0: they have not */
-    bool is_reopened;    /* these two processes have had an earlier one */
+    uint64_t attempt_ns;       /* of the last attempt to open it */
+    uint64_t missing_since_ns; /* since when both workers have run without an open channel; 0: they have not */
+    bool is_reopened;          /* these two processes have had an earlier one */
     struct log_repeat failure_log, reopen_log;
 };
 

@@ -52,7 +52,7 @@ static void send_signal(struct child *c, int sig)
 static void advance_stop(struct child *c, enum guardian_stage stage)
 {
     if (c->kind == LIFE_KIND_NODE)
-        guardian_ask(c->status_fd, stage, c->limits_ms[LIFE_TERMINATING]);
+        guardian_send_request(c->status_fd, stage, c->limits_ms[LIFE_TERMINATING]);
     else
         send_signal(c, stage == GUARDIAN_TERM ? SIGTERM : SIGKILL);
     send_signal(c, SIGCONT);
@@ -163,8 +163,8 @@ static void fail_start(struct child *c, uint64_t now_ns, int rc, const char *err
         child_event(c, now_ns, LIFE_EV_GIVE_UP);
         return;
     }
-    c->delay_ms = backoff_on_death(&c->backoff, false, 0, c->backoff_cap_ms, (uint32_t)now_ns);
-    child_event(c, now_ns, LIFE_EV_NO_FORK);
+    c->delay_ms = backoff_on_exit(&c->backoff, false, 0, c->backoff_cap_ms, (uint32_t)now_ns);
+    child_event(c, now_ns, LIFE_EV_SPAWN_FAILED);
 }
 
 static void spawn(struct child *c, uint64_t now_ns)
@@ -180,7 +180,7 @@ static void spawn(struct child *c, uint64_t now_ns)
     c->last_pid = 0;
     c->failure = (struct spawn_failure){0};
     c->final_code = 0;
-    c->fault = NULL;
+    c->kill_reason = NULL;
     c->wants_dump = false;
     c->report = (struct guardian_report){0};
     c->reason[0] = '\0';
@@ -230,7 +230,7 @@ static void act(struct child *c, uint64_t now_ns, enum life_event event, enum li
         break;
     case LIFE_ACT_KILL:
         LOG_WARN("Killing process", LOG_S("process", c->name), LOG_I("process_id", c->last_pid),
-                 LOG_S("reason", c->fault != NULL           ? c->fault
+                 LOG_S("reason", c->kill_reason != NULL     ? c->kill_reason
                                  : event == LIFE_EV_TIMEOUT ? "it took too long"
                                                             : "it must stop at once"));
         advance_stop(c, GUARDIAN_KILL);
@@ -277,12 +277,12 @@ static void release_process(struct child *c)
     c->pid = 0;
 }
 
-bool child_end_was_asked(const struct child *c)
+bool child_exit_was_requested(const struct child *c)
 {
-    return c->restart_asked || !c->wanted;
+    return c->restart_requested || !c->should_run;
 }
 
-void child_describe_end(const struct child *c, char *ret, size_t size)
+void child_describe_exit(const struct child *c, char *ret, size_t size)
 {
     char how[256];
     if (c->failure.err != 0)
@@ -291,10 +291,11 @@ void child_describe_end(const struct child *c, char *ret, size_t size)
         snprintf(how, sizeof how, "ended by signal %d (%s)", c->exit_signal, strsignal(c->exit_signal));
     else
         snprintf(how, sizeof how, "exit code %d", c->exit_code);
-    if (child_end_was_asked(c))
+    if (child_exit_was_requested(c))
         snprintf(ret, size, "%s, as asked", how);
     else
-        snprintf(ret, size, "%s%s%s", how, c->fault != NULL ? ": " : "", c->fault != NULL ? c->fault : "");
+        snprintf(ret, size, "%s%s%s", how, c->kill_reason != NULL ? ": " : "",
+                 c->kill_reason != NULL ? c->kill_reason : "");
 }
 
 /* Sets c->reason from the exit, unless the reason is known already. */
@@ -303,15 +304,15 @@ static void explain_failure(struct child *c)
     char how[256], last_line[LAST_LINE_BYTES];
     if (c->reason[0] != '\0')
         return;
-    child_describe_end(c, how, sizeof how);
-    last_words_extract(c->log.last_words.last, last_line, sizeof last_line);
+    child_describe_exit(c, how, sizeof how);
+    last_lines_extract_message(c->log.last_lines.last, last_line, sizeof last_line);
     snprintf(c->reason, sizeof c->reason, "%s: %s%s%s", c->name, how, last_line[0] != '\0' ? ": " : "", last_line);
 }
 
 static void decide_after_exit(struct child *c, uint64_t now_ns)
 {
     bool was_ready = c->ready_ns != 0;
-    bool asked = child_end_was_asked(c);
+    bool asked = child_exit_was_requested(c);
     int code = c->final_code != 0 ? c->final_code : c->exit_code;
     int sig = c->final_code != 0 ? 0 : c->exit_signal;
     if (asked) {
@@ -319,13 +320,13 @@ static void decide_after_exit(struct child *c, uint64_t now_ns)
         c->delay_ms = 0;
     } else {
         c->failures++;
-        c->delay_ms = backoff_on_death(&c->backoff, was_ready, was_ready ? (now_ns - c->ready_ns) / MS_NS : 0,
-                                       c->backoff_cap_ms, (uint32_t)now_ns);
+        c->delay_ms = backoff_on_exit(&c->backoff, was_ready, was_ready ? (now_ns - c->ready_ns) / MS_NS : 0,
+                                      c->backoff_cap_ms, (uint32_t)now_ns);
     }
     c->ready_ns = 0;
-    c->restart_asked = false;
-    if (!c->wanted) {
-        child_event(c, now_ns, LIFE_EV_REST);
+    c->restart_requested = false;
+    if (!c->should_run) {
+        child_event(c, now_ns, LIFE_EV_STAY_DOWN);
     } else if (!asked && is_final(c, c->failure.err, code, sig)) {
         explain_failure(c);
         c->exit_code = code;
@@ -355,7 +356,7 @@ void child_check_exit(struct child *c, uint64_t now_ns)
         c->exit_code = c->report.exit_code;
         c->exit_signal = c->report.exit_signal;
     } else if (c->has_lost_guardian) {
-        c->fault = "its guardian process was killed";
+        c->kill_reason = "its guardian process was killed";
     }
     child_event(c, now_ns, LIFE_EV_EXITED);
     decide_after_exit(c, now_ns);
@@ -365,56 +366,56 @@ void child_check_exit(struct child *c, uint64_t now_ns)
 
 void child_request_start(struct child *c)
 {
-    c->wanted = true;
-    c->start_asked = true;
-    c->stop_asked = false;
+    c->should_run = true;
+    c->start_requested = true;
+    c->stop_requested = false;
 }
 
 void child_request_stop(struct child *c)
 {
-    c->wanted = false;
-    c->start_asked = false;
-    c->restart_asked = false;
-    c->stop_asked = true;
+    c->should_run = false;
+    c->start_requested = false;
+    c->restart_requested = false;
+    c->stop_requested = true;
 }
 
 void child_request_restart(struct child *c)
 {
-    c->wanted = true;
-    c->start_asked = true; /* in case it is not running */
-    c->stop_asked = true;
-    c->restart_asked = true;
+    c->should_run = true;
+    c->start_requested = true; /* in case it is not running */
+    c->stop_requested = true;
+    c->restart_requested = true;
 }
 
 void child_request_kill(struct child *c, const char *why)
 {
-    if (c->fault == NULL && lifecycle_is_alive(c->state))
-        c->fault = why;
+    if (c->kill_reason == NULL && lifecycle_is_alive(c->state))
+        c->kill_reason = why;
 }
 
 void child_request_dump(struct child *c, const char *why)
 {
-    c->wants_dump |= c->fault == NULL;
+    c->wants_dump |= c->kill_reason == NULL;
     child_request_kill(c, why);
 }
 
 void child_tick(struct child *c, uint64_t now_ns)
 {
-    if (c->fault != NULL && c->wants_dump)
+    if (c->kill_reason != NULL && c->wants_dump)
         child_event(c, now_ns, LIFE_EV_HUNG);
-    if (c->fault != NULL && c->state != LIFE_KILLING && lifecycle_is_alive(c->state))
+    if (c->kill_reason != NULL && c->state != LIFE_KILLING && lifecycle_is_alive(c->state))
         child_event(c, now_ns, LIFE_EV_FAULT);
-    if (c->stop_asked) {
+    if (c->stop_requested) {
         bool alive = lifecycle_is_alive(c->state);
-        c->stop_asked = false;
+        c->stop_requested = false;
         /* A restart does not cancel a start that waits for its delay; the start happens below, at once. */
-        if (alive || !c->wanted)
+        if (alive || !c->should_run)
             child_event(c, now_ns, LIFE_EV_STOP);
         if (!alive)
-            c->restart_asked = false;
+            c->restart_requested = false;
     }
-    if (c->start_asked && !c->restart_asked) {
-        c->start_asked = false;
+    if (c->start_requested && !c->restart_requested) {
+        c->start_requested = false;
         child_event(c, now_ns, LIFE_EV_START);
     }
     if (now_ns >= c->deadline_ns)
@@ -423,14 +424,14 @@ void child_tick(struct child *c, uint64_t now_ns)
 
 uint64_t child_next_deadline(const struct child *c)
 {
-    bool due = (c->start_asked && !c->restart_asked) || c->stop_asked ||
-               (c->fault != NULL && c->state != LIFE_KILLING && lifecycle_is_alive(c->state));
+    bool due = (c->start_requested && !c->restart_requested) || c->stop_requested ||
+               (c->kill_reason != NULL && c->state != LIFE_KILLING && lifecycle_is_alive(c->state));
     return due ? 0 : c->deadline_ns;
 }
 
-bool child_is_at_rest(const struct child *c)
+bool child_is_down_for_good(const struct child *c)
 {
-    return (c->state == LIFE_DOWN || c->state == LIFE_FAILED) && !c->start_asked;
+    return (c->state == LIFE_DOWN || c->state == LIFE_FAILED) && !c->start_requested;
 }
 
 void child_fill_page(const struct child *c, struct page_child *ret)
@@ -441,6 +442,6 @@ void child_fill_page(const struct child *c, struct page_child *ret)
         .incarnation = c->incarnation,
         .restarts = c->incarnation > 0 ? c->incarnation - 1 : 0,
         .failures = c->failures,
-        .is_stopped = !c->wanted && c->incarnation > 0,
+        .is_stopped = !c->should_run && c->incarnation > 0,
     };
 }

@@ -53,16 +53,16 @@ struct child {
     uint64_t ready_ns;    /* when it became ready; 0: not yet */
     uint32_t incarnation;
     uint32_t failures; /* see struct page_child */
-    bool wanted;
+    bool should_run;
     struct backoff backoff;
     uint64_t delay_ms; /* before the next start */
 
     /* ---- requests, carried out by child_tick ---- */
-    bool start_asked;
-    bool stop_asked;
-    bool restart_asked; /* until it exits; that exit is not a crash */
-    const char *fault;  /* why it must be killed; a literal; NULL: it is fine */
-    bool wants_dump;    /* before it is killed */
+    bool start_requested;
+    bool stop_requested;
+    bool restart_requested;  /* until it exits; that exit is not a crash */
+    const char *kill_reason; /* why it must be killed; a literal; NULL: it is fine */
+    bool wants_dump;         /* before it is killed */
 
     /* ---- the process ---- */
     pid_t pid;      /* of the supervisor's child, which for op-node is the guardian; 0: none */
@@ -106,15 +106,15 @@ void child_tick(struct child *c, uint64_t now_ns);
 uint64_t child_next_deadline(const struct child *c);
 
 /* Whether the process ended because it was told to. */
-bool child_end_was_asked(const struct child *c);
+bool child_exit_was_requested(const struct child *c);
 /* How the process ended: "exit code 1", "ended by signal 9 (Killed): it does not answer", … */
-void child_describe_end(const struct child *c, char *ret, size_t size);
+void child_describe_exit(const struct child *c, char *ret, size_t size);
 
 /* Reaps the process if it has ended. */
 void child_check_exit(struct child *c, uint64_t now_ns);
 
 /* Whether the process has ended and will not be restarted. */
-bool child_is_at_rest(const struct child *c);
+bool child_is_down_for_good(const struct child *c);
 
 void child_fill_page(const struct child *c, struct page_child *ret);
 

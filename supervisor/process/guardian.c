@@ -21,7 +21,7 @@
 /* Does not contain "op-conductor", so that `pkill -9 op-conductor` spares the guardian. */
 #define PROCESS_NAME "oc-guardian"
 /* The kernel does not report that a process was adopted, so a stop looks for such processes this often. */
-#define LOOK_MS 20
+#define POLL_MS 20
 #define ARGUMENTS_MAX_BYTES (128 << 10)
 
 /* The guardian's descriptors. The first three are the command's. */
@@ -37,7 +37,7 @@ struct guardian {
     struct guardian_options options;
     int control_fd;
     bool has_supervisor;
-    enum guardian_stage stage, wanted;
+    enum guardian_stage stage, requested_stage;
     uint64_t stage_end_ns;
     int signal_fd, status_fd;
     struct process_tree tree;
@@ -59,10 +59,10 @@ static _Noreturn void fail(struct guardian *g, int rc)
     _exit(0);
 }
 
-static void want(struct guardian *g, enum guardian_stage stage)
+static void request_stage(struct guardian *g, enum guardian_stage stage)
 {
-    if (stage > g->wanted && stage <= GUARDIAN_KILL)
-        g->wanted = stage;
+    if (stage > g->requested_stage && stage <= GUARDIAN_KILL)
+        g->requested_stage = stage;
 }
 
 static void read_requests(struct guardian *g)
@@ -71,12 +71,12 @@ static void read_requests(struct guardian *g)
     ssize_t n;
     while ((n = read(g->control_fd, &request, sizeof request)) == (ssize_t)sizeof request) {
         g->options.stop_timeout_ms = request.stop_timeout_ms;
-        want(g, (enum guardian_stage)request.stage);
+        request_stage(g, (enum guardian_stage)request.stage);
     }
     if (n < 0 && errno == EAGAIN)
         return;
     g->has_supervisor = false;
-    want(g, GUARDIAN_TERM);
+    request_stage(g, GUARDIAN_TERM);
 }
 
 /* A conductor is killed and started again at once. Its old op-node is still stopping, and holds the ports and the
@@ -94,9 +94,9 @@ static void await_earlier_guardian(struct guardian *g)
             g->report.is_waiting = true;
             send_report(g);
         }
-        (void)poll(&(struct pollfd){.fd = g->control_fd, .events = POLLIN}, 1, LOOK_MS);
+        (void)poll(&(struct pollfd){.fd = g->control_fd, .events = POLLIN}, 1, POLL_MS);
         read_requests(g);
-        if (g->wanted != GUARDIAN_RUN)
+        if (g->requested_stage != GUARDIAN_RUN)
             fail(g, -ECANCELED);
     }
 }
@@ -151,7 +151,7 @@ static void read_status(struct guardian *g)
     send_report(g);
 }
 
-static void take_root_exit(struct guardian *g, const siginfo_t *end)
+static void handle_root_exit(struct guardian *g, const siginfo_t *end)
 {
     const int sig = end->si_code == CLD_EXITED ? 0 : end->si_status;
     read_status(g);
@@ -161,8 +161,8 @@ static void take_root_exit(struct guardian *g, const siginfo_t *end)
     g->report.exit_signal = sig;
     send_report(g);
     /* If somebody has asked a script to stop, op-node gets its time too. After a crash, the restart must not wait. */
-    if (g->wanted == GUARDIAN_RUN)
-        want(g, sig == SIGTERM || sig == SIGINT || sig == SIGHUP ? GUARDIAN_TERM : GUARDIAN_KILL);
+    if (g->requested_stage == GUARDIAN_RUN)
+        request_stage(g, sig == SIGTERM || sig == SIGINT || sig == SIGHUP ? GUARDIAN_TERM : GUARDIAN_KILL);
 }
 
 /* Returns whether any child is left. */
@@ -177,16 +177,16 @@ static bool reap(struct guardian *g)
         if (end.si_pid == 0)
             return true;
         if (g->tree.has_root && end.si_pid == g->tree.root)
-            take_root_exit(g, &end);
+            handle_root_exit(g, &end);
     }
 }
 
 static void advance_stop(struct guardian *g, uint64_t now_ns)
 {
     if (g->stage != GUARDIAN_RUN && now_ns >= g->stage_end_ns)
-        want(g, g->stage + 1);
-    const bool is_new = g->wanted != g->stage;
-    g->stage = g->wanted;
+        request_stage(g, g->stage + 1);
+    const bool is_new = g->requested_stage != g->stage;
+    g->stage = g->requested_stage;
     if (is_new)
         g->stage_end_ns = now_ns + (g->stage == GUARDIAN_TERM ? g->options.stop_timeout_ms : GUARDIAN_DUMP_MS) * MS_NS;
     if (g->stage == GUARDIAN_KILL) {
@@ -218,7 +218,7 @@ static _Noreturn void run_guardian(void *ctx)
         struct pollfd fds[] = {{.fd = g->has_supervisor ? FD_CONTROL : FD_LOG, .events = POLLIN},
                                {.fd = g->signal_fd, .events = POLLIN},
                                {.fd = g->status_fd, .events = POLLIN}};
-        (void)poll(fds, sizeof fds / sizeof fds[0], g->stage == GUARDIAN_RUN ? -1 : LOOK_MS);
+        (void)poll(fds, sizeof fds / sizeof fds[0], g->stage == GUARDIAN_RUN ? -1 : POLL_MS);
         if (g->has_supervisor)
             read_requests(g);
         else
@@ -253,7 +253,7 @@ int guardian_start(const struct spawn_spec *spec, const struct guardian_options 
     return rc;
 }
 
-void guardian_ask(int fd, enum guardian_stage stage, uint64_t stop_timeout_ms)
+void guardian_send_request(int fd, enum guardian_stage stage, uint64_t stop_timeout_ms)
 {
     const struct request request = {.stage = stage, .stop_timeout_ms = stop_timeout_ms};
     (void)send(fd, &request, sizeof request, MSG_NOSIGNAL);

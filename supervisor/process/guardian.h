@@ -33,7 +33,7 @@ struct guardian_report {
 /* Like spawn_process, but *ret describes the guardian. Its status_fd is for the two functions below. */
 int guardian_start(const struct spawn_spec *spec, const struct guardian_options *options, struct spawned *ret);
 /* GUARDIAN_RUN only changes the timeout. */
-void guardian_ask(int fd, enum guardian_stage stage, uint64_t stop_timeout_ms);
+void guardian_send_request(int fd, enum guardian_stage stage, uint64_t stop_timeout_ms);
 /* Replaces *report if there is a newer one. Returns false if no more will come. */
 bool guardian_read(int fd, struct guardian_report *report);
 

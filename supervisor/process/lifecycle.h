@@ -24,21 +24,21 @@
 enum life_kind { LIFE_KIND_WORKER, LIFE_KIND_NODE, LIFE_KIND_COUNT };
 
 enum life_event {
-    LIFE_EV_START,     /* start now */
-    LIFE_EV_NO_FORK,   /* the process could not be created */
-    LIFE_EV_EXEC_OK,   /* exec succeeded */
-    LIFE_EV_HELLO,     /* a worker sent a valid HELLO */
-    LIFE_EV_READY,     /* a worker sent READY, or op-node's RPC answered */
-    LIFE_EV_FAULT,     /* child_request_kill was called */
-    LIFE_EV_HUNG,      /* child_request_dump was called */
-    LIFE_EV_CHAN_END,  /* a worker closed its channel, so it is exiting */
-    LIFE_EV_STOP,      /* stop gracefully */
-    LIFE_EV_SKIP_WAIT, /* the operator asked to stop again: skip the wait */
-    LIFE_EV_TIMEOUT,   /* the state has lasted too long */
-    LIFE_EV_EXITED,    /* the process was reaped */
-    LIFE_EV_RETRY,     /* after the exit: restart after the delay */
-    LIFE_EV_REST,      /* after the exit: do not restart, as requested */
-    LIFE_EV_GIVE_UP,   /* a restart cannot help */
+    LIFE_EV_START,        /* start now */
+    LIFE_EV_SPAWN_FAILED, /* the process could not be created */
+    LIFE_EV_EXEC_OK,      /* exec succeeded */
+    LIFE_EV_HELLO,        /* a worker sent a valid HELLO */
+    LIFE_EV_READY,        /* a worker sent READY, or op-node's RPC answered */
+    LIFE_EV_FAULT,        /* child_request_kill was called */
+    LIFE_EV_HUNG,         /* child_request_dump was called */
+    LIFE_EV_CHAN_END,     /* a worker closed its channel, so it is exiting */
+    LIFE_EV_STOP,         /* stop gracefully */
+    LIFE_EV_SKIP_WAIT,    /* the operator asked to stop again: skip the wait */
+    LIFE_EV_TIMEOUT,      /* the state has lasted too long */
+    LIFE_EV_EXITED,       /* the process was reaped */
+    LIFE_EV_RETRY,        /* after the exit: restart after the delay */
+    LIFE_EV_STAY_DOWN,    /* after the exit: do not restart, as requested */
+    LIFE_EV_GIVE_UP,      /* a restart cannot help */
     LIFE_EVENT_COUNT
 };
 

@@ -19,7 +19,7 @@ static int find_program(struct op_node *n, const char *name, char *error, size_t
     if (rc < 0)
         snprintf(error, error_size,
                  "cannot run the op-node command \"%s\": %s; check --node.command or what follows '--'",
-                 SHOWN(SECRET_BY_MISTAKE, name), err_text(rc));
+                 REDACTED(SECRET_BY_MISTAKE, name), err_text(rc));
     return rc;
 }
 
@@ -58,12 +58,12 @@ int op_node_init(struct op_node *n, const struct options *opts, const struct rol
                      FLAG_SHOWN("node.user", opts->node_user));
             return rc;
         }
-        n->user.is_own = true;
+        n->user.is_dedicated = true;
     }
     n->envp = child_environment_build_node(envp, rpc_url, child_line_is_json(opts->log_format));
     static char own_head[] = CLIENT_SYNC_OWN_HEAD_ARGUMENT, no_engine_sync[] = "--" CLIENT_ENGINE_SYNC_FLAG "=false";
-    n->own_head_argv = add_argument(opts->node_argv, opts->node_engine_sync ? no_engine_sync : own_head);
-    if (n->envp == NULL || n->own_head_argv == NULL) {
+    n->argv_without_el_sync = add_argument(opts->node_argv, opts->node_engine_sync ? no_engine_sync : own_head);
+    if (n->envp == NULL || n->argv_without_el_sync == NULL) {
         snprintf(error, error_size, "out of memory");
         return -ENOMEM;
     }
@@ -73,7 +73,7 @@ int op_node_init(struct op_node *n, const struct options *opts, const struct rol
 
 void op_node_free(struct op_node *n)
 {
-    free(n->own_head_argv);
+    free(n->argv_without_el_sync);
     free(n->envp);
 }
 
@@ -84,12 +84,12 @@ int op_node_prepare(struct op_node *n, struct spawn_spec *spec, char *error, siz
     if (rc < 0)
         return rc;
     spec->path = n->path;
-    spec->argv = n->finds_own_head ? n->own_head_argv : n->argv;
-    n->finds_own_head = false;
+    spec->argv = n->disables_el_sync ? n->argv_without_el_sync : n->argv;
+    n->disables_el_sync = false;
     spec->envp = n->envp;
     spec->own_group = true;
     spec->death_signal = SIGTERM; /* in case the guardian is killed together with the supervisor */
-    spec->user = n->user.is_own ? &n->user.user : NULL;
+    spec->user = n->user.is_dedicated ? &n->user.user : NULL;
     spec->no_new_privs = true;
     return 0;
 }

@@ -9,9 +9,9 @@
 #include <limits.h>
 
 struct op_node {
-    char *const *argv;    /* borrowed from the options; NULL: op-node is not managed */
-    char **own_head_argv; /* with an argument that turns execution-layer sync off … */
-    bool finds_own_head;  /* … for the next start only */
+    char *const *argv;           /* borrowed from the options; NULL: op-node is not managed */
+    char **argv_without_el_sync; /* with an argument that turns execution-layer sync off … */
+    bool disables_el_sync;       /* … for the next start only */
     char **envp;
     const char *search_path; /* borrowed from the environment */
     struct role_user user;

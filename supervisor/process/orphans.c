@@ -22,7 +22,7 @@ int orphans_adopt(void)
     return 0;
 }
 
-void orphans_collect(orphans_is_own_fn is_own, void *ctx)
+void orphans_reap(orphans_is_own_fn is_own, void *ctx)
 {
     for (int i = 0; i < REAP_BATCH; i++) {
         siginfo_t info;

@@ -13,7 +13,7 @@ typedef bool (*orphans_is_own_fn)(void *ctx, pid_t pid);
 int orphans_adopt(void);
 
 /* Reaps children for which is_own returns false, if they have ended. Does not wait. */
-void orphans_collect(orphans_is_own_fn is_own, void *ctx);
+void orphans_reap(orphans_is_own_fn is_own, void *ctx);
 
 /* Sends SIGKILL to all children for which is_own returns false. Returns how many there were. */
 unsigned orphans_kill(orphans_is_own_fn is_own, void *ctx);

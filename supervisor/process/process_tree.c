@@ -103,8 +103,8 @@ static bool is_still_reading(struct process_tree *t, pid_t pid, const struct pro
         return false;
     for (const struct tree_process *p = all->processes; p < all->processes + all->count; p++)
         if (writes_to(p->pid, "fd/1", &input) || writes_to(p->pid, "fd/2", &input))
-            t->written_ns = now_ns;
-    return now_ns < t->written_ns + FORWARD_NS;
+            t->pipe_writer_seen_ns = now_ns;
+    return now_ns < t->pipe_writer_seen_ns + FORWARD_NS;
 }
 
 static bool was_resumed(pid_t pid)
@@ -143,12 +143,12 @@ static void resume(struct tree_process *p)
     p->state = PROCESS_RUNNING;
 }
 
-static void tell(const struct process_tree *t, struct tree_process *p, uint64_t now_ns)
+static void signal_process(const struct process_tree *t, struct tree_process *p, uint64_t now_ns)
 {
     (void)kill(p->pid, t->signal);
     resume(p);
-    p->state = PROCESS_TOLD;
-    p->told_ns = now_ns;
+    p->state = PROCESS_SIGNALLED;
+    p->signalled_ns = now_ns;
 }
 
 /* A second SIGTERM cuts op-node's graceful stop short. A start script may pass its own on, or not, and we cannot know
@@ -168,9 +168,9 @@ void process_tree_begin_stop(struct process_tree *t, int signal, uint64_t now_ns
     }
     struct tree_process *root = t->has_root ? find(&t->known, t->root) : NULL;
     if (root != NULL)
-        tell(t, root, now_ns);
+        signal_process(t, root, now_ns);
     /* bash ignores SIGQUIT. If its children are hidden, only the group leads to op-node. */
-    t->group_ns = signal == SIGQUIT && root != NULL && !may_inspect(t->root) ? now_ns + FORWARD_NS : 0;
+    t->group_signal_ns = signal == SIGQUIT && root != NULL && !may_inspect(t->root) ? now_ns + FORWARD_NS : 0;
 }
 
 static void advance(struct process_tree *t, const struct tree_process *now, const struct process_list *all,
@@ -180,21 +180,21 @@ static void advance(struct process_tree *t, const struct tree_process *now, cons
     struct tree_process *p = find(&t->known, now->pid);
     if (p == NULL && is_adopted && t->known.count < PROCESS_LIST_MAX)
         *(p = &t->known.processes[t->known.count++]) = *now;
-    if (p == NULL || p->state == PROCESS_TOLD)
+    if (p == NULL || p->state == PROCESS_SIGNALLED)
         return;
     if (is_adopted) {
         if (p->state == PROCESS_SUSPENDED || !is_still_reading(t, p->pid, all, now_ns))
-            tell(t, p, now_ns);
+            signal_process(t, p, now_ns);
         return;
     }
     const struct tree_process *parent = find(&t->known, now->parent);
     if (p->state != PROCESS_SUSPENDED || (parent != NULL && parent->state == PROCESS_SUSPENDED))
         return;
-    const bool is_parent_told = parent != NULL && parent->state == PROCESS_TOLD;
-    if (is_parent_told && now_ns < parent->told_ns + FORWARD_NS)
+    const bool is_parent_signalled = parent != NULL && parent->state == PROCESS_SIGNALLED;
+    if (is_parent_signalled && now_ns < parent->signalled_ns + FORWARD_NS)
         return;
-    if (is_parent_told && !is_handled_by_parent(t, now, all))
-        tell(t, p, now_ns);
+    if (is_parent_signalled && !is_handled_by_parent(t, now, all))
+        signal_process(t, p, now_ns);
     else
         resume(p);
 }
@@ -203,8 +203,8 @@ void process_tree_continue_stop(struct process_tree *t, uint64_t now_ns)
 {
     struct process_list all;
     signal_group(t, 0);
-    if (t->has_root && t->group_ns != 0 && now_ns >= t->group_ns) {
-        t->group_ns = 0;
+    if (t->has_root && t->group_signal_ns != 0 && now_ns >= t->group_signal_ns) {
+        t->group_signal_ns = 0;
         signal_group(t, t->signal);
         signal_group(t, SIGCONT);
     }

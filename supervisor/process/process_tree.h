@@ -16,9 +16,9 @@ struct tree_process {
     enum {
         PROCESS_RUNNING,   /* it gets the signal when its parent has exited */
         PROCESS_SUSPENDED, /* it gets the signal unless its parent turns out to handle the stop */
-        PROCESS_TOLD,
+        PROCESS_SIGNALLED,
     } state;
-    uint64_t told_ns;
+    uint64_t signalled_ns;
 };
 
 struct process_list {
@@ -34,9 +34,9 @@ struct process_tree {
     bool has_group; /* the group has members, so its number cannot belong to another one */
     /* The stop that is under way: */
     int signal;
-    struct process_list known; /* the processes at its beginning, and those that were adopted since */
-    uint64_t group_ns;         /* when the whole group gets the signal; 0: never */
-    uint64_t written_ns;       /* when a pipe between two processes last had a writer */
+    struct process_list known;    /* the processes at its beginning, and those that were adopted since */
+    uint64_t group_signal_ns;     /* when the whole group gets the signal; 0: never */
+    uint64_t pipe_writer_seen_ns; /* when a pipe between two processes last had a writer */
 };
 
 /* Together, these deliver the signal once to every process. Call the second one often, until the tree is gone. */

@@ -32,8 +32,8 @@ static bool may_change_users(void)
 
 static bool find(const char *name, struct role_user *ret)
 {
-    ret->is_own = user_find(name, &ret->user) == 0;
-    return ret->is_own;
+    ret->is_dedicated = user_find(name, &ret->user) == 0;
+    return ret->is_dedicated;
 }
 
 static bool may_write(const char *dir)
@@ -88,15 +88,15 @@ void role_users_find(const struct options *opts, struct role_users *ret)
     if (!has_all)
         LOG_WARN("Some processes share the user of op-conductor, because theirs do not exist",
                  LOG_S("users", CONSENSUS_USER ", " HEALTHD_USER ", " RPCD_USER ", " RELAY_USER ", " OP_NODE_USER));
-    if (ret->rpcd.is_own && geteuid() == 0 && !may_reach_programs(&ret->rpcd.user)) {
+    if (ret->rpcd.is_dedicated && geteuid() == 0 && !may_reach_programs(&ret->rpcd.user)) {
         memset(ret, 0, sizeof *ret);
         LOG_WARN(
             "All processes run as root, because other users cannot reach the programs: install them, or open their "
             "directory");
         return;
     }
-    if (ret->consensus.is_own && geteuid() == 0 && !may_use_storage(opts, &ret->consensus.user)) {
-        ret->consensus.is_own = false;
+    if (ret->consensus.is_dedicated && geteuid() == 0 && !may_use_storage(opts, &ret->consensus.user)) {
+        ret->consensus.is_dedicated = false;
         LOG_WARN("Consensus runs as root, because the user " CONSENSUS_USER
                  " cannot use its storage. To change that, stop "
                  "op-conductor and give the directory to this user (chown -R)",
@@ -106,7 +106,7 @@ void role_users_find(const struct options *opts, struct role_users *ret)
 
 int role_users_find_hook(struct role_user *ret, char *error, size_t error_size)
 {
-    ret->is_own = false;
+    ret->is_dedicated = false;
     if (!may_change_users() || find(HOOK_USER, ret) || find("nobody", ret))
         return 0;
     snprintf(error, error_size, "--hook.leader-change needs a user of its own: create the user " HOOK_USER);
@@ -124,5 +124,5 @@ const struct user *role_users_of_worker(const struct role_users *users, enum pro
                                 : role == ROLE_HEALTHD ? &users->healthd
                                 : role == ROLE_RELAY   ? &users->relay
                                                        : &users->rpcd;
-    return u->is_own ? &u->user : NULL;
+    return u->is_dedicated ? &u->user : NULL;
 }

@@ -10,7 +10,7 @@
 #include <stdbool.h>
 
 struct role_user {
-    bool is_own; /* false: the supervisor's user */
+    bool is_dedicated; /* false: the supervisor's user */
     struct user user;
 };
 

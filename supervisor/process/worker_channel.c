@@ -33,7 +33,7 @@ void worker_channel_init(struct worker_channel *w, enum proc_role role, size_t p
     };
 }
 
-static void hang_up(struct worker_channel *w)
+static void close_chan(struct worker_channel *w)
 {
     loop_remove(w->loop, &w->source);
     chan_close(w->chan);
@@ -113,7 +113,7 @@ static void on_socket(void *ctx, uint32_t events)
     int rc = chan_step(w->chan, on_message, w);
     if (rc >= 0)
         return;
-    hang_up(w);
+    close_chan(w);
     if (rc == OC_ECLOSED) {
         child_event(w->child, clock_mono_ns(), LIFE_EV_CHAN_END);
         return;
@@ -145,7 +145,7 @@ int worker_channel_open(struct worker_channel *w, int *ret_child_fd)
 
 void worker_channel_close(struct worker_channel *w)
 {
-    hang_up(w);
+    close_chan(w);
     page_close(w->page);
     w->page = NULL;
     fd_close(&w->page_fd);
@@ -175,7 +175,7 @@ void worker_channel_send_drain(struct worker_channel *w, uint64_t deadline_ns)
 
 /* ---- heartbeat ---- */
 
-_Static_assert(WORKER_CHANNEL_PING_EVERY_MS + WORKER_CHANNEL_PONG_LIMIT_RPCD_MS < PACE_ANSWER_MS,
+_Static_assert(WORKER_CHANNEL_PING_EVERY_MS + WORKER_CHANNEL_PONG_LIMIT_RPCD_MS < LIMIT_RESPONSE_MS,
                "a hung rpcd is replaced while op-node still waits for its commit");
 
 static uint64_t pong_limit_ns(const struct worker_channel *w)
@@ -185,11 +185,11 @@ static uint64_t pong_limit_ns(const struct worker_channel *w)
     return (w->role == ROLE_CONSENSUS ? WORKER_CHANNEL_PONG_LIMIT_CONSENSUS_MS : WORKER_CHANNEL_PONG_LIMIT_MS) * MS_NS;
 }
 
-static void check_heartbeat(struct worker_channel *w, uint64_t now_ns, uint64_t slept_ns)
+static void check_heartbeat(struct worker_channel *w, uint64_t now_ns, uint64_t overslept_ns)
 {
     if (w->ping_sent_ns == 0)
         return;
-    w->ping_sent_ns += slept_ns;
+    w->ping_sent_ns += overslept_ns;
     if (now_ns >= w->ping_sent_ns + pong_limit_ns(w))
         child_request_kill(w->child, "it does not answer");
 }
@@ -207,16 +207,16 @@ void worker_channel_ping(struct worker_channel *w, bool leads, uint64_t now_ns)
     w->next_ping_ns = now_ns - now_ns % every_ns + every_ns;
 }
 
-void worker_channel_tick(struct worker_channel *w, uint64_t now_ns, uint64_t slept_ns)
+void worker_channel_tick(struct worker_channel *w, uint64_t now_ns, uint64_t overslept_ns)
 {
     if (w->chan == NULL)
         return;
     if (w->child->state == LIFE_KILLING) {
-        hang_up(w);
+        close_chan(w);
         return;
     }
     if (w->child->state == LIFE_RUNNING)
-        check_heartbeat(w, now_ns, slept_ns);
+        check_heartbeat(w, now_ns, overslept_ns);
     loop_set_events(w->loop, &w->source, chan_want(w->chan) & POLLOUT ? EPOLLIN | EPOLLOUT : EPOLLIN);
 }
 

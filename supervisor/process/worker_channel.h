@@ -58,9 +58,9 @@ int worker_channel_send(struct worker_channel *w, enum msg_type type, uint64_t r
 
 /* Sends a PING if one is due. Call it in every turn of the loop. */
 void worker_channel_ping(struct worker_channel *w, bool leads, uint64_t now_ns);
-/* Checks the answers. Call it once per turn of the loop. `slept_ns` is how much later than planned the
+/* Checks the answers. Call it once per turn of the loop. `overslept_ns` is how much later than planned the
  * supervisor woke up; that time does not count against the worker. */
-void worker_channel_tick(struct worker_channel *w, uint64_t now_ns, uint64_t slept_ns);
+void worker_channel_tick(struct worker_channel *w, uint64_t now_ns, uint64_t overslept_ns);
 /* When these two must be called next. */
 uint64_t worker_channel_next_deadline(const struct worker_channel *w);
 

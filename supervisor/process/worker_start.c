@@ -107,7 +107,7 @@ void workers_free(struct workers *w)
         fd_close(&w->empty_dir_fd);
 }
 
-void workers_remember(struct workers *w, const struct page_consensus *page)
+void workers_remember_consensus(struct workers *w, const struct page_consensus *page)
 {
     const char *colon = strrchr(page->self_addr, ':');
     unsigned long port = colon != NULL ? strtoul(colon + 1, NULL, 10) : 0;

@@ -41,7 +41,7 @@ void workers_free(struct workers *w);
 /* Keeps what the next start of consensus needs from its last page. If the system picked the port, consensus must use
  * the same one again, because the other conductors know it. If the node was in a working cluster, consensus must not
  * form a new one, even if its disk is empty now. */
-void workers_remember(struct workers *w, const struct page_consensus *page);
+void workers_remember_consensus(struct workers *w, const struct page_consensus *page);
 
 /* Writes a worker's configuration to a sealed memory file. Returns its fd or a negative code. */
 int workers_make_config(const struct workers *w, const struct options *opts, const struct config_tls *rpc_tls,

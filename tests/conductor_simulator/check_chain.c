@@ -47,12 +47,12 @@ static uint64_t find_proposed_ms(struct host *h, uint64_t index)
 }
 
 /* A block that others may have seen goes only if L1 dropped what it was built on, or derives another one. */
-static void check_given_up(struct host *h, const struct proposal *p, uint32_t block, uint64_t since_ms)
+static void check_discarded(struct host *h, const struct proposal *p, uint32_t block, uint64_t since_ms)
 {
     struct world *w = h->world;
     struct sim_block *b = &w->blocks[block];
     bool is_acked = w->acked_at[b->id.number] == block;
-    b->was_given_up = true;
+    b->was_discarded = true;
     b->was_always_good = block_was_always_good(w, block, since_ms);
     if (b->was_fed && p->kind == PROPOSAL_REPLACE && b->was_always_good)
         world_fail(w, "%s replaces block %" PRIu64 ", which a follower was given", h->options.server_id, b->id.number);
@@ -84,7 +84,7 @@ void check_head_moved(struct host *h, uint64_t index, struct entry *e)
     if (!block_id_equal(id, &w->blocks[head].id))
         world_fail(w, "%s adopts a block that was never sealed", h->options.server_id);
     check_one_cluster(h);
-    if (p.kind == PROPOSAL_NAME_CHAIN && chain_id_is_known(&p.chain) && w->named_ms == 0) {
+    if (p.kind == PROPOSAL_SET_CHAIN_ID && chain_id_is_known(&p.chain) && w->named_ms == 0) {
         w->named_ms = w->now_ms;
         w->named_index = index;
     }
@@ -101,18 +101,18 @@ void check_head_moved(struct host *h, uint64_t index, struct entry *e)
     if (is_commit && w->has_chain && !block_is_ancestor(w, w->blocks[head].parent, before))
         world_fail(w, "%s commits block %" PRIu64 ", whose parent is not in the chain", h->options.server_id,
                    id->number);
-    if (is_commit && w->has_chain && w->blocks[head].is_astray && w->blocks[head].parent != before &&
-        !(w->blocks[before].is_astray && w->blocks[before].parent == w->blocks[head].parent))
+    if (is_commit && w->has_chain && w->blocks[head].is_off_consensus_chain && w->blocks[head].parent != before &&
+        !(w->blocks[before].is_off_consensus_chain && w->blocks[before].parent == w->blocks[head].parent))
         world_fail(w, "%s commits block %" PRIu64 " of a sequencer that was started on another head",
                    h->options.server_id, id->number);
     uint64_t since_ms = evidence_since_ms(w, find_proposed_ms(h, index));
     for (uint32_t old = before; !block_is_ancestor(w, old, head); old = w->blocks[old].parent)
-        check_given_up(h, &p, old, since_ms);
+        check_discarded(h, &p, old, since_ms);
     w->chain_head = head;
     if (is_commit) {
         check_orders_block(h);
         deadline_note_commit(h);
-        check_handover_note_commit(w);
+        check_transfer_note_commit(w);
     }
     if (is_commit && w->last_sent == 0) /* op-batcher has read the older blocks from the first sequencer */
         w->last_sent = w->blocks[head].parent;
@@ -140,7 +140,7 @@ static bool is_known_to_have(const struct opnode *o, uint64_t number)
 
 static bool is_beyond_doubt(const struct world *w, uint32_t block)
 {
-    return block_is_ancestor(w, block, w->chain_head) && !w->blocks[block].was_given_up &&
+    return block_is_ancestor(w, block, w->chain_head) && !w->blocks[block].was_discarded &&
            block_was_always_good(w, block, evidence_since_ms(w, w->now_ms));
 }
 
@@ -149,7 +149,7 @@ static bool may_need_old_block(const struct opnode *o)
 {
     const struct world *w = o->host->world;
     return w->like->takes == TAKES_ANY && (!is_beyond_doubt(w, o->head) || !opnode_is_executed(o) ||
-                                           later(o->astray_ms, o->lacked_ms) + KNOWN_MS > w->now_ms);
+                                           later(o->diverged_ms, o->lacked_ms) + KNOWN_MS > w->now_ms);
 }
 
 void check_posted(struct opnode *o, uint32_t block)
@@ -170,7 +170,7 @@ void check_posted(struct opnode *o, uint32_t block)
 void check_leaving(struct opnode *o)
 {
     if (!is_beyond_doubt(o->host->world, o->head))
-        o->astray_ms = o->host->world->now_ms;
+        o->diverged_ms = o->host->world->now_ms;
 }
 
 void check_reset(struct opnode *o)
@@ -179,7 +179,7 @@ void check_reset(struct opnode *o)
     world_log(w, o->host, "op-node is asked to reset");
     if (w->like->keeps_lost_origins)
         world_fail(w, "%s resets a client that a reset can ruin", o->host->options.server_id);
-    if (is_beyond_doubt(w, o->head) && o->astray_ms + KNOWN_MS <= w->now_ms)
+    if (is_beyond_doubt(w, o->head) && o->diverged_ms + KNOWN_MS <= w->now_ms)
         world_fail(w, "%s resets an op-node whose head is good and in the chain", o->host->options.server_id);
 }
 
@@ -203,13 +203,13 @@ static bool is_deposed(const struct host *h)
 
 /* A sequencer may run elsewhere to leave blocks that are dead or given up, or to show its origin after it went back to
  * the end of an epoch, or from a chain that is dead. */
-static bool may_start_astray(const struct world *w, uint32_t block, uint32_t ours)
+static bool may_start_off_head(const struct world *w, uint32_t block, uint32_t ours)
 {
     const struct sim_block *b = &w->blocks[block];
     if (block_is_ancestor(w, block, ours) && w->blocks[block_at(w, ours, b->id.number + 1)].origin != b->origin)
         return true;
     for (uint32_t own = block; !block_is_ancestor(w, own, ours); own = w->blocks[own].parent)
-        if (w->blocks[own].was_given_up)
+        if (w->blocks[own].was_discarded)
             return true;
     uint64_t since_ms = evidence_since_ms(w, w->now_ms);
     return !block_was_always_good(w, block, since_ms) || !block_was_always_good(w, ours, since_ms);
@@ -228,7 +228,7 @@ void check_started(struct opnode *o, struct host *caller)
 {
     struct host *h = o->host;
     struct world *w = h->world;
-    o->is_started_astray = false;
+    o->is_started_off_head = false;
     /* A leader with a wrong --node.rpc can start the kona-node of a host that has lost its disk and is in no cluster.
      * The start belongs to the caller's cluster. check_head_moved() checks the cluster that commits the blocks. */
     if (caller->cons.up)
@@ -245,11 +245,11 @@ void check_started(struct opnode *o, struct host *caller)
     /* Consensus may give the newest blocks up at that moment, too. Then the sequencer's next block is refused. */
     bool is_rewound = block_is_ancestor(w, ours, o->head) && h->node->head_changed_ms + START_MS > w->now_ms;
     /* Or it takes back the blocks that this start was meant to leave. */
-    bool is_taken_back = w->blocks[o->head].was_given_up && h->node->head_changed_ms + START_MS > w->now_ms;
+    bool is_taken_back = w->blocks[o->head].was_discarded && h->node->head_changed_ms + START_MS > w->now_ms;
     if ((w->late_duplicates && is_moved) || is_rewound || is_taken_back)
         return;
-    if (!may_start_astray(w, o->head, ours) && !is_overtaken(o))
+    if (!may_start_off_head(w, o->head, ours) && !is_overtaken(o))
         world_fail(w, "%s starts to sequence on %" PRIu64 ", the consensus head is %" PRIu64, h->options.server_id,
                    w->blocks[o->head].id.number, head->number);
-    o->is_started_astray = true;
+    o->is_started_off_head = true;
 }

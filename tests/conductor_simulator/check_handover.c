@@ -10,7 +10,7 @@
 #define STALE_MS 6000
 /* The conductor distrusts a worker that keeps ending, and a report from L1 stays evidence, for longer. */
 #define MEMORY_MS 15000
-#define FLAWS_REMEMBERED (FLAW(WORKER) | FLAW(L1) | FLAW(RESET) | FLAW(ASTRAY))
+#define FLAWS_REMEMBERED (FLAW(WORKER) | FLAW(L1) | FLAW(RESET) | FLAW(DIVERGED))
 /* Nobody can overlook these for long. */
 #define FLAWS_PLAIN (FLAW(FORBIDDEN) | FLAW(GONE) | FLAW(CONSENSUS))
 /* The conductor only knows the block time that it has measured. */
@@ -116,9 +116,9 @@ static void check_rate(const struct host *from)
     struct world *w = from->world;
     struct truth *t = &w->truth;
     uint64_t lasted_ms = w->now_ms - later(t->trouble_ms, t->fault_ms), tries = 1;
-    if (t->handover_ms < t->fault_ms)
-        t->trouble_handovers = 0;
-    t->handover_ms = w->now_ms;
+    if (t->transfer_ms < t->fault_ms)
+        t->trouble_transfers = 0;
+    t->transfer_ms = w->now_ms;
     for (uint64_t at_ms = 0, pause_ms = PAUSE_FIRST_MS; (at_ms += pause_ms) <= lasted_ms; tries++)
         pause_ms = earlier(2 * pause_ms, PAUSE_MAX_MS);
     /* Between two attempts at one block, the doubling deadline takes the place of the pause. */
@@ -126,8 +126,8 @@ static void check_rate(const struct host *from)
     while (deadline_normal_ms(w) * ((UINT64_C(2) << doublings) - 1) <= lasted_ms)
         doublings++;
     /* Raft may elect one that only passes leadership on. */
-    if (++t->trouble_handovers > tries * world_count_voters(w) + doublings + 1)
-        world_fail(w, "%" PRIu64 " handovers within %" PRIu64 " ms, and none has helped: %s", t->trouble_handovers,
+    if (++t->trouble_transfers > tries * world_count_voters(w) + doublings + 1)
+        world_fail(w, "%" PRIu64 " handovers within %" PRIu64 " ms, and none has helped: %s", t->trouble_transfers,
                    lasted_ms, w->playing);
 }
 
@@ -137,14 +137,14 @@ static bool is_overdue(const struct world *w)
     return w->now_ms + LATE_SLACK_MS >= earlier(w->truth.committed_ms, w->last_acked_ms) + deadline_normal_ms(w);
 }
 
-void check_handover_note_commit(struct world *w)
+void check_transfer_note_commit(struct world *w)
 {
     if (is_overdue(w))
         w->truth.overdue_ms = w->now_ms;
     w->truth.committed_ms = w->now_ms;
 }
 
-void check_handover(struct host *from, const struct host *to)
+void check_transfer(struct host *from, const struct host *to)
 {
     struct world *w = from->world;
     const struct truth *t = &w->truth;

@@ -55,7 +55,7 @@ static void check_halt_by_pauses(struct world *w)
             world_fail(w, "the chain is halted by pauses, but %s is not paused", h->options.server_id);
 }
 
-static void use_request(struct world *w, const struct order *order, const char *what)
+static void use_request(struct world *w, const struct order_command *order, const char *what)
 {
     if (w->orders.asked[order->verb] == 0)
         world_fail(w, "%s, but nobody asked for that", what);
@@ -67,34 +67,34 @@ void check_orders_applied(struct host *h, struct entry *e)
 {
     struct world *w = h->world;
     struct world_orders *o = &w->orders;
-    struct standing_orders logged;
+    struct orders logged;
     if (!proposal_read_orders(e, &logged))
         return;
-    const struct order *order = &logged.last;
+    const struct order_command *order = &logged.last;
     world_log(w, h, "order %u is committed: %s", (unsigned)order->verb, order->text);
     switch (order->verb) {
-    case VERB_HALT:
+    case ORDER_VERB_HALT:
         use_request(w, order, "a halt begins");
         o->halt = HALT_ORDERED;
         break;
-    case VERB_PREPARE:
+    case ORDER_VERB_PREPARE_HALT:
         o->halt = HALT_PREPARED;
         break;
-    case VERB_PAUSE_ALL:
+    case ORDER_VERB_HALT_BY_PAUSING:
         check_halt_by_pauses(w);
         o->halt = HALT_PAUSED;
         break;
-    case VERB_END_HALT:
+    case ORDER_VERB_END_HALT:
         if (o->halt == HALT_ORDERED || (o->halt == HALT_PAUSED && !o->was_resumed))
             use_request(w, order, "a halt ends");
         o->halt = HALT_NONE;
         break;
-    case VERB_DRAIN:
-    case VERB_UNDRAIN:
+    case ORDER_VERB_DRAIN:
+    case ORDER_VERB_UNDRAIN:
         use_request(w, order, "a drain begins or ends");
         for (struct host *named = w->hosts; named < w->hosts + w->host_count; named++)
             if (strcmp(named->options.server_id, order->text) == 0)
-                named->orders.is_drained = order->verb == VERB_DRAIN;
+                named->orders.is_drained = order->verb == ORDER_VERB_DRAIN;
         break;
     default:
         return;

@@ -16,10 +16,10 @@ struct host_orders {
 };
 
 struct world_orders {
-    enum halt_kind halt;        /* in the committed log */
-    unsigned asked[VERB_COUNT]; /* requests that no committed entry accounts for yet */
-    bool was_paused;            /* any member, ever */
-    bool was_resumed;           /* any member, since all were last paused */
+    enum halt_kind halt;              /* in the committed log */
+    unsigned asked[ORDER_VERB_COUNT]; /* requests that no committed entry accounts for yet */
+    bool was_paused;                  /* any member, ever */
+    bool was_resumed;                 /* any member, since all were last paused */
     /* The newest request, until it is answered with success. */
     const struct host *pending_at;
     uint64_t pending_id;

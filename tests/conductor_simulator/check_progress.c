@@ -12,7 +12,7 @@
 #define SETBACK_MS 1000
 /* A leader that is known to need time gets as long as L1 takes for a block. */
 #define NEEDS_TIME_MS 12000
-#define FLAWS_NEED_TIME (FLAW(RESET) | FLAW(ASTRAY) | FLAW(BEHIND))
+#define FLAWS_NEED_TIME (FLAW(RESET) | FLAW(DIVERGED) | FLAW(BEHIND))
 /* Between two tries of one node. */
 #define PAUSE_FIRST_MS 5000
 #define PAUSE_MAX_MS 15000

@@ -119,12 +119,12 @@ void check_acknowledged(struct host *h, uint32_t block, uint64_t index)
     else if (index > world_cluster_of(h)->committed_index)
         world_fail(w, "%s acknowledges entry %" PRIu64 ", which no leader found on a majority", h->options.server_id,
                    index);
-    if (!chain_record_has(state_record(h->node->state), &b->id))
+    if (!block_index_has(state_block_index(h->node->state), &b->id))
         world_fail(w, "%s acknowledges block %" PRIu64 ", which its record does not have", h->options.server_id,
                    b->id.number);
     /* It was committed, and the next leader gave it up before this one answered. That needs the same proof.
      * An entry that is only now being applied is not in chain_head yet, and may restore an unacknowledged block. */
-    if (index <= world_cluster_of(h)->agreement.max_applied && b->was_given_up &&
+    if (index <= world_cluster_of(h)->agreement.max_applied && b->was_discarded &&
         !block_is_ancestor(w, block, w->chain_head)) {
         if (b->was_always_good)
             world_fail(w, "%s acknowledges block %" PRIu64 ", which was given up although it was good",

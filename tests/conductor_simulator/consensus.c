@@ -52,7 +52,7 @@ void node_exit(struct node *n, int code)
     n->is_exiting = true;
 }
 
-void node_give_up_cluster(struct node *n)
+void node_discard_cluster(struct node *n)
 {
     world_fail(host_of(n->channels)->world, "a cluster makes way for another one");
 }
@@ -101,7 +101,7 @@ static void start_driver(struct host *h)
                                      .snapshot_interval_ms = 5000,
                                      .trailing_entries = dice_below(&w->dice, 30),
                                      .trailing_bytes = 1 << 16,
-                                     .turn = DRIVER_TURN_LAST,
+                                     .campaign_delay = CAMPAIGN_DELAY_LONG,
                                      .random_seed = dice_below(&w->dice, NEVER)};
     io.apply = on_apply;
     io.restore = on_restore;
@@ -181,7 +181,8 @@ void consensus_start(struct host *h)
     node_publish_changes(n);
     h->truth.consensus_start_ms = w->now_ms;
     world_log(w, h, "consensus starts");
-    if (chain_id_is_known(chain_record_id(state_record(n->state))) && !chain_id_is_known(&h->cons_page.body.chain))
+    if (chain_id_is_known(block_index_chain_id(state_block_index(n->state))) &&
+        !chain_id_is_known(&h->cons_page.body.chain))
         world_fail(w, "%s shows the head of its snapshot, but not which chain it is", h->options.server_id);
     connect_all(h);
     supervisor_tell_worker(h, ROLE_CONSENSUS, true);
@@ -208,7 +209,7 @@ void consensus_kill(struct host *h, bool peers_see_it)
     h->storage.hangs_until_ms = h->storage.vote_done_ms = h->storage.flush_ms = 0;
     peer_probe_cancel(n->members.probe);
     export_close(n);
-    survey_close(&n->formation.survey);
+    prober_close(&n->formation.prober);
     driver_close(n->driver);
     state_free(n->state);
     free(n);
@@ -232,8 +233,8 @@ void consensus_rpc_gone(struct host *h)
 {
     commit_drop_callers(h->node);
     log_wait_cancel(&h->node->waits, &h->node->adoption);
-    members_drop_callers(h->node);
-    order_drop_callers(h->node);
+    member_changes_drop_callers(h->node);
+    orders_drop_callers(h->node);
     export_drop_callers(h->node);
     wake(h);
 }
@@ -261,13 +262,13 @@ void consensus_deliver(struct host *h, struct packet *p)
 static void run_disk(struct host *h)
 {
     struct disk_job done;
-    while (h->node->driver != NULL && sim_disk_take(&h->storage.disk, h->world->now_ms, &done)) {
-        const struct storage_event event = {.kind = done.kind == DISK_APPEND    ? STORAGE_ENTRIES_DURABLE
-                                                    : done.kind == DISK_PUT_OFF ? STORAGE_SNAPSHOT_FAILED
-                                                                                : STORAGE_SNAPSHOT_DURABLE,
+    while (h->node->driver != NULL && sim_disk_next_done(&h->storage.disk, h->world->now_ms, &done)) {
+        const struct storage_event event = {.kind = done.kind == DISK_APPEND            ? STORAGE_ENTRIES_DURABLE
+                                                    : done.kind == DISK_SNAPSHOT_FAILED ? STORAGE_SNAPSHOT_FAILED
+                                                                                        : STORAGE_SNAPSHOT_DURABLE,
                                             .index = done.index,
                                             .snapshot = done.snapshot};
-        node_take_disk_event(h->node, &event);
+        node_on_disk_event(h->node, &event);
     }
 }
 
@@ -287,7 +288,7 @@ static void take_supervisor_letter(struct node *n, const struct chan_msg *msg)
         commit_set_permit(n, msg->body);
         break;
     case MSG_SELF_RECORD:
-        node_take_self_record(n, msg->body);
+        node_on_status_report(n, msg->body);
         break;
     case MSG_RELEASE_HOLD:
         n->storage->identity.fresh_bootstrap = false;
@@ -312,9 +313,9 @@ static void take_letters(struct host *h)
         struct chan_msg msg = {
             .type = l->type, .request_id = l->request_id, .body = l->body, .body_len = l->len, .fd = -1};
         if (l->type == MSG_MEMBER_OP)
-            members_request(h->node, &msg);
+            member_changes_request(h->node, &msg);
         else if (l->type == MSG_ORDER)
-            order_request(h->node, &msg);
+            orders_request(h->node, &msg);
         else if (l->type == MSG_ADOPT_HEAD)
             adopt_head_request(h->node, &msg);
         else

@@ -42,7 +42,7 @@ void describe(struct world *w)
         if (h->cons.up)
             world_log(w, h, "%s%s, head %u, placement %u, recovery %u, ready reason %u", h->lost ? "lost " : "",
                       h->cons_page.body.leader_ready ? "leader" : "follower", (unsigned)h->cons_page.body.head.number,
-                      (unsigned)h->cons_page.body.placement, (unsigned)h->cons_page.body.recovery.state,
+                      (unsigned)h->cons_page.body.head_position, (unsigned)h->cons_page.body.recovery.state,
                       (unsigned)h->sup_page.ready_reason);
     }
 }
@@ -74,9 +74,10 @@ static uint64_t find_end_of_faults(struct world *w, uint64_t begin)
         if (!h->cons.up || !block_is_good(w, h->opnode.head))
             continue;
         const bool may_be_old =
-            w->blocks[safe].was_given_up || w->blocks[safe].id.number <= w->unseen_number ||
-            chain_record_gave_up_unseen(state_record(h->node->state), &w->blocks[safe].id) != REWIND_NONE;
-        if (h->cons_page.body.placement == PLACED_DEAD || (may_be_old && !block_is_ancestor(w, safe, w->chain_head)))
+            w->blocks[safe].was_discarded || w->blocks[safe].id.number <= w->unseen_number ||
+            block_index_discard_reason_by_height(state_block_index(h->node->state), &w->blocks[safe].id) != REWIND_NONE;
+        if (h->cons_page.body.head_position == POSITION_ON_DISCARDED ||
+            (may_be_old && !block_is_ancestor(w, safe, w->chain_head)))
             w->l1.believed_ms = later(later(begin, w->operator.chose_ms), w->last_acked_ms) + LATE_MS;
     }
     begin = later(begin, later(w->l1.believed_ms, w->operator.chose_ms));

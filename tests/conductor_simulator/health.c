@@ -199,7 +199,7 @@ static void send_message(void *ctx, enum msg_type type, uint64_t request_id, con
 
 static void publish(void *ctx, const struct page_health *page)
 {
-    ((struct host *)ctx)->trouble = page->last.client.trouble;
+    ((struct host *)ctx)->trouble = page->last.client.fault;
 }
 
 void health_start(struct host *h)
@@ -265,7 +265,7 @@ void health_step(struct host *h)
     while ((l = channel_take(h->world, &h->channels[SUP_TO_HEALTH])) != NULL) {
         if (l->type == MSG_NODE_CMD && l->fd >= 0)
             h->last_verb = ((const struct msg_node_cmd *)l->body)->verb;
-        healthd_take(d->healthd, l->type, l->request_id, l->body, l->fd);
+        healthd_handle_message(d->healthd, l->type, l->request_id, l->body, l->fd);
         letter_free(l);
         is_news = true;
     }

@@ -12,14 +12,14 @@
 
 struct stored {
     struct stored *next;
-    struct storage_block is;
+    struct retention_read is;
 };
 
 /* A frame from another host: a question, or the answer to one. */
 struct frame_letter {
     bool is_answer;
     uint64_t from_id;
-    struct storage_block is;
+    struct retention_read is;
 };
 
 struct shelf {
@@ -28,7 +28,7 @@ struct shelf {
     struct stored *buckets[BUCKETS]; /* by number */
     uint64_t seen_index, seen_term;  /* of the log */
     uint64_t from;
-    struct kept_state state;
+    struct retention_status state;
     struct block_id reads[QUEUE_MAX];
     struct frame_letter letters[QUEUE_MAX];
     unsigned read_count, letter_count;
@@ -64,7 +64,7 @@ static struct shelf *shelf_of(const struct host *h)
             drop_below(s, &s->buckets[i], UINT64_MAX);
         for (unsigned i = 0; i < s->letter_count; i++)
             entry_unref(s->letters[i].is.entry);
-        *s = (struct shelf){.seed = w->seed, .raft_id = h->raft_id, .state.limit_bytes = KEEP_BYTES};
+        *s = (struct shelf){.seed = w->seed, .raft_id = h->raft_id, .state.cap_bytes = KEEP_BYTES};
     }
     s->used_ms = w->now_ms;
     return s;
@@ -120,7 +120,7 @@ int storage_enter_level(struct storage *s, unsigned level)
     return 0;
 }
 
-void storage_set_keep_rule(struct storage *storage, const struct keep_rule *rule)
+void retention_set_policy(struct storage *storage, const struct retention_policy *rule)
 {
     struct shelf *s = shelf_of(storage->host);
     for (uint64_t number = s->from; number < rule->from && number < s->from + BUCKETS; number++)
@@ -128,22 +128,22 @@ void storage_set_keep_rule(struct storage *storage, const struct keep_rule *rule
     s->from = rule->from;
 }
 
-struct kept_state storage_take_kept_state(struct storage *storage)
+struct retention_status retention_poll_status(struct storage *storage)
 {
     struct shelf *s = shelf_of(storage->host);
-    struct kept_state state = s->state;
+    struct retention_status state = s->state;
     s->state.lost_number = 0;
     return state;
 }
 
-bool storage_has_block(struct storage *storage, const struct block_id *block)
+bool retention_has_block(struct storage *storage, const struct block_id *block)
 {
     struct shelf *s = shelf_of(storage->host);
     follow_log(s, &storage->disk.log);
     return find(s, block) != NULL;
 }
 
-int storage_read_block(struct storage *storage, const struct block_id *block)
+int retention_read_block(struct storage *storage, const struct block_id *block)
 {
     struct shelf *s = shelf_of(storage->host);
     if (s->read_count == QUEUE_MAX)
@@ -153,7 +153,7 @@ int storage_read_block(struct storage *storage, const struct block_id *block)
     return 0;
 }
 
-int storage_keep_block(struct storage *storage, struct entry *e)
+int retention_store_block(struct storage *storage, struct entry *e)
 {
     struct shelf *s = shelf_of(storage->host);
     if (!s->is_on)
@@ -169,8 +169,8 @@ static void deliver_letters(struct shelf *s, struct host *h)
     for (unsigned i = 0; i < s->letter_count; i++) {
         const struct frame_letter *l = &s->letters[i];
         if (!l->is_answer)
-            events.wanted(events.ctx, l->from_id, &l->is.block);
-        else if (events.block(events.ctx, l->from_id, l->is.block.number, l->is.entry) != 0)
+            events.block_requested(events.ctx, l->from_id, &l->is.block);
+        else if (events.block_received(events.ctx, l->from_id, l->is.block.number, l->is.entry) != 0)
             world_fail(h->world, "%s refused an honest kept block", h->options.server_id);
         entry_unref(l->is.entry);
     }
@@ -178,10 +178,10 @@ static void deliver_letters(struct shelf *s, struct host *h)
 }
 
 /* The worker calls this in every turn, so the rest of this file's work is done here, too. */
-bool storage_take_block(struct storage *storage, struct storage_block *ret_block)
+bool retention_poll_read(struct storage *storage, struct retention_read *ret_block)
 {
     struct shelf *s = shelf_of(storage->host);
-    storage->host->node->config.keep_bytes = KEEP_BYTES;
+    storage->host->node->config.retention_cap_bytes = KEEP_BYTES;
     if (s->is_on)
         follow_log(s, &storage->disk.log);
     if (s->letter_count > 0)
@@ -189,7 +189,7 @@ bool storage_take_block(struct storage *storage, struct storage_block *ret_block
     if (s->read_count == 0)
         return false;
     const struct stored *b = find(s, &s->reads[0]);
-    *ret_block = (struct storage_block){.block = s->reads[0], .entry = b != NULL ? entry_ref(b->is.entry) : NULL};
+    *ret_block = (struct retention_read){.block = s->reads[0], .entry = b != NULL ? entry_ref(b->is.entry) : NULL};
     memmove(s->reads, s->reads + 1, --s->read_count * sizeof s->reads[0]);
     wake(storage->host);
     return true;
@@ -209,7 +209,7 @@ static void post(struct peers *p, uint64_t id, struct frame_letter letter)
     wake(world_find_id(p->host->world, id));
 }
 
-void peers_want_block(struct peers *p, uint64_t id, const struct block_id *block)
+void peers_request_block(struct peers *p, uint64_t id, const struct block_id *block)
 {
     post(p, id, (struct frame_letter){.is.block = *block});
 }

@@ -22,7 +22,7 @@ static const char USAGE[] =
     "  --expected-failures  runs the seeds in expected_failures.c, and checks that each fails as listed\n"
     "  --jobs        runs so many processes\n"
     "  --keep-going  goes on after a failure, and lists the failed seeds by message\n"
-    "  --like        the kind of all clients: " HABITS_NAMES ". op-node, the default, mixes in follow\n"
+    "  --like        the kind of all clients: " QUIRKS_NAMES ". op-node, the default, mixes in follow\n"
     "  --scenario    all seeds run this one from the table in scenarios.c, such as 'a drain'\n"
     "  --stable-l1   L1 has no reorgs or forks\n";
 
@@ -48,7 +48,7 @@ static bool parse(int argc, char **argv, struct run_options *o)
         else if (strcmp(argv[i], "--jobs") == 0 && i + 1 < argc)
             o->jobs = strtoull(argv[++i], NULL, 10);
         else if (strcmp(argv[i], "--like") == 0 && i + 1 < argc)
-            o->like = habits_find(argv[++i]);
+            o->like = quirks_find(argv[++i]);
         else if (strcmp(argv[i], "--scenario") == 0 && i + 1 < argc && scenarios_find(argv[i + 1]) != NULL)
             o->scenario = argv[++i];
         else if (strcmp(argv[i], "--keep-going") == 0)
@@ -67,7 +67,7 @@ static int run_expected_failures(void)
 {
     int exit_code = 0;
     for (const struct expected_failure *e = EXPECTED_FAILURES; e->client != NULL; e++) {
-        const struct run_options options = {.seeds = 1, .from = e->seed, .jobs = 1, .like = habits_find(e->client)};
+        const struct run_options options = {.seeds = 1, .from = e->seed, .jobs = 1, .like = quirks_find(e->client)};
         if (options.like == NULL) {
             fprintf(stderr, "expected_failures.c lists the unknown client '%s'\n", e->client);
             return 2;
@@ -80,7 +80,7 @@ static int run_expected_failures(void)
 
 int main(int argc, char **argv)
 {
-    struct run_options options = {.seeds = 100, .from = 1, .jobs = 1, .like = habits_find("op-node")};
+    struct run_options options = {.seeds = 100, .from = 1, .jobs = 1, .like = quirks_find("op-node")};
     const bool only_expected_failures = argc == 2 && strcmp(argv[1], "--expected-failures") == 0;
     if (!only_expected_failures && !parse(argc, argv, &options)) {
         fputs(USAGE, stderr);

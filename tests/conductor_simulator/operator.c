@@ -219,7 +219,7 @@ static const char *what_is_wrong(const struct operator* o)
         return m != NULL && m->role == MEMBER_VOTER ? NULL : "it is no voter";
     case MOVE_ADD_STANDBY:
     case MOVE_DEMOTE:
-        return m != NULL && m->role == MEMBER_STANDBY ? NULL : "it is no standby";
+        return m != NULL && m->role == MEMBER_NON_VOTER ? NULL : "it is no standby";
     default:
         return m == NULL ? NULL : "it is a member still";
     }
@@ -306,7 +306,7 @@ static void accept_loss(struct world *w, struct host *h)
         return;
     world_log(w, h, "operator accepts the loss");
     h->storage.disk.lost_term = h->storage.disk.lost_index = 0;
-    (void)driver_accept_loss(h->node->driver);
+    (void)driver_accept_lost_tail(h->node->driver);
     h->cons_wake_ms = h->due_ms = 0;
 }
 

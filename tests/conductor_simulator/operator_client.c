@@ -13,8 +13,8 @@ static bool is_asked_for(const struct host *h)
     if (h->managed || !h->health.up || !h->opnode.up || h->asks != &h->opnode)
         return false;
     /* While blocks come, one of them must give it a head. */
-    return h->trouble == TROUBLE_WEDGED || h->trouble == TROUBLE_STUCK || h->trouble == TROUBLE_GAP ||
-           (h->trouble == TROUBLE_NO_HEAD && opnode_awaits_block(&h->opnode) &&
+    return h->trouble == CLIENT_FAULT_WEDGED || h->trouble == CLIENT_FAULT_STUCK || h->trouble == CLIENT_FAULT_GAP ||
+           (h->trouble == CLIENT_FAULT_NO_HEAD && opnode_awaits_block(&h->opnode) &&
             w->now_ms > w->last_acked_ms + REACT_MS);
 }
 
@@ -27,7 +27,7 @@ void operator_restart_clients(struct world *w)
             h->trouble_ms = w->now_ms;
         } else if (w->now_ms >= h->trouble_ms + REACT_MS) {
             world_log(w, h, "operator restarts op-node, as doctor says");
-            h->opnode.finds_own_head = h->trouble == TROUBLE_NO_HEAD || h->trouble == TROUBLE_GAP;
+            h->opnode.finds_own_head = h->trouble == CLIENT_FAULT_NO_HEAD || h->trouble == CLIENT_FAULT_GAP;
             h->trouble_ms = 0;
             opnode_kill(&h->opnode, RESTART_MS, 0);
         }

@@ -20,7 +20,7 @@ static bool has_stayed_behind(const struct world *w, uint32_t block)
 {
     while (block != 0 && !block_is_good(w, block))
         block = w->blocks[block].parent;
-    return w->blocks[block].was_given_up && !block_is_ancestor(w, block, w->chain_head);
+    return w->blocks[block].was_discarded && !block_is_ancestor(w, block, w->chain_head);
 }
 
 /* Most op-nodes never saw that fork, so their L1 did not break. And the canonical block came too late to be the origin
@@ -124,11 +124,11 @@ static bool is_stranded(const struct world *w, const struct host *leader)
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
         const struct opnode *o = &h->opnode;
         const bool keeps_origin = o->next_origin != L1_NONE && w->l1.blocks[o->next_origin].parent == o->origin;
-        if (can_sequence(h) && !(o->follows_source && h->cons_page.body.placement == PLACED_DEAD &&
+        if (can_sequence(h) && !(o->follows_source && h->cons_page.body.head_position == POSITION_ON_DISCARDED &&
                                  (keeps_origin || (has_waited && h != leader)) && !block_is_good(w, o->head)))
             return false;
     }
-    return leader->opnode.up && leader->cons_page.body.placement == PLACED_DEAD &&
+    return leader->opnode.up && leader->cons_page.body.head_position == POSITION_ON_DISCARDED &&
            w->now_ms > w->last_acked_ms + STRANDED_MS;
 }
 
@@ -180,7 +180,7 @@ static void repair_rejected_starts(struct world *w)
 static bool has_returned(const struct world *w, const struct host *leader)
 {
     uint32_t head = leader->opnode.head;
-    bool is_late = leader->cons_page.body.placement == PLACED_DEAD, is_contradicted = false;
+    bool is_late = leader->cons_page.body.head_position == POSITION_ON_DISCARDED, is_contradicted = false;
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
         bool is_on_chain = world_is_voter(h) && !h->lost && !h->witness && h->opnode.up &&
                            h->opnode.hang_until_ms != NEVER && block_is_ancestor(w, h->opnode.head, w->chain_head);
@@ -225,7 +225,7 @@ static bool has_kept_refused(const struct world *w, const struct host *leader)
     return w->like->after_failed_commit == FAILED_GOES_ON && !leader->managed && can_sequence(leader) && w->has_chain &&
            head != w->chain_head && block_is_ancestor(w, w->chain_head, head) && block_is_good(w, head) &&
            !leader->opnode.active && !has_majority_on(w, head) &&
-           w->now_ms > later(w->last_acked_ms, leader->truth.since_ms[FLAW_ASTRAY]) + STRANDED_MS;
+           w->now_ms > later(w->last_acked_ms, leader->truth.since_ms[FLAW_DIVERGED]) + STRANDED_MS;
 }
 
 /* A new cluster does not begin below the newest block of all members. Only a standby has it, and cannot lead. */

@@ -45,7 +45,7 @@ static void carry_out(struct opnode *o, const struct admin_call *call)
 
 void opnode_call_actor(struct opnode *o, struct admin_call call)
 {
-    const struct habits *like = o->host->world->like;
+    const struct quirks *like = o->host->world->like;
     opnode_wake(o);
     if (opnode_is_committing(o) && like->admin_in_commit == ADMIN_WAITS) {
         if (o->call_count < OPNODE_CALLS_MAX)

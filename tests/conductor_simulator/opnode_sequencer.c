@@ -163,7 +163,7 @@ static void end_actors_commit(struct opnode *o)
 static void commit_done(struct opnode *o)
 {
     o->committed = o->built;
-    o->is_started_astray = false;
+    o->is_started_off_head = false;
     if (o->host->powered || o->host->sup.up) /* else the loss of power has ended the commit */
         gossip(o, o->built);
     if (opnode_has_actor(o))
@@ -221,7 +221,7 @@ static void seal(struct opnode *o)
         o->built = build_spoiled(o);
     } else if (o->built == 0) {
         o->built = block_new(w, o->head, opnode_head(o)->slot_ms + w->block_time_ms, o->job_origin);
-        w->blocks[o->built].is_astray = o->is_started_astray;
+        w->blocks[o->built].is_off_consensus_chain = o->is_started_off_head;
         w->blocks[o->built].job = o->job;
     }
     if (inserts_first) {

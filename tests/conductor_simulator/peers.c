@@ -53,7 +53,7 @@ void peers_send(struct peers *p, uint64_t id, const struct wire_msg *msg)
         world_fail(w, "messages between %s and %s multiply", p->host->options.server_id, to->options.server_id);
 }
 
-void peers_set_record(struct peers *p, const struct msg_self_record *record)
+void peers_set_status_report(struct peers *p, const struct msg_status_report *record)
 {
     struct world *w = p->host->world;
     unsigned self = p->host->index;
@@ -97,8 +97,8 @@ static void take_records(struct host *h)
     }
 }
 
-bool peers_get_record(const struct peers *p, uint64_t id, uint64_t now_ms, struct msg_self_record *ret_record,
-                      uint64_t *ret_age_ms)
+bool peers_get_status_report(const struct peers *p, uint64_t id, uint64_t now_ms, struct msg_status_report *ret_record,
+                             uint64_t *ret_age_ms)
 {
     unsigned of = (unsigned)((id - 1) % HOSTS_MAX);
     if (!p->told[of].valid || p->told[of].raft_id != id)
@@ -140,7 +140,7 @@ const char *peers_refusal(const struct peers *p, uint64_t id)
     return m != NULL && dial(p, m) != NULL ? "another storage or cluster" : "";
 }
 
-const char *peers_why_shut_out(const struct peers *p)
+const char *peers_exclusion_reason(const struct peers *p)
 {
     (void)p;
     return NULL; /* it is only shown to people */
@@ -169,14 +169,14 @@ bool peers_get_sender_cluster(const struct peers *p, uint8_t ret_cluster_id[CLUS
     return memcmp(ret_cluster_id, NONE, sizeof NONE) != 0;
 }
 
-enum other_cluster peers_cluster_beside(const struct peers *p, uint64_t now_ms)
+enum other_cluster peers_other_cluster(const struct peers *p, uint64_t now_ms)
 {
     if (p->other_cluster_ms == 0 || now_ms > p->other_cluster_ms + OTHER_CLUSTER_MS)
         return OTHER_CLUSTER_NONE;
     return p->is_other_cluster_newer ? OTHER_CLUSTER_NEWER : OTHER_CLUSTER_OLDER;
 }
 
-bool peers_is_wanted(const struct peers *p, uint64_t now_ms)
+bool peers_is_dialed_by_other_cluster(const struct peers *p, uint64_t now_ms)
 {
     return p->wanted_ms != 0 && now_ms < p->wanted_ms + OTHER_CLUSTER_MS;
 }
@@ -211,7 +211,7 @@ void peers_make_hello(const struct host *h, struct frame_hello *ret)
         return;
     memcpy(ret->address, h->node->advertised, sizeof ret->address);
     ret->membership_index = node_membership(h->node)->index;
-    if (node_cluster_counts(h->node))
+    if (node_cluster_is_established(h->node))
         memcpy(ret->cluster_id, h->storage.identity.cluster_id, sizeof ret->cluster_id);
 }
 

@@ -55,7 +55,7 @@ static void answer(struct rpc_commit *c, struct host *h, int rc)
 {
     bool is_awaited = !c->caller_gone && c->caller != 0;
     c->caller_gone = true;
-    if (is_awaited && rc != 0 && rc != OC_EGAP && h->rpc.up && h->sup_page.ends_refused != 0)
+    if (is_awaited && rc != 0 && rc != OC_EGAP && h->rpc.up && h->sup_page.kills_node_on_refusal != 0)
         end_node_first(h, c->caller, rc);
     else if (is_awaited)
         tell(h, c->caller, rc);
@@ -135,9 +135,9 @@ int rpc_leader(const struct host *h)
 {
     if (!h->rpc.up)
         return -1;
-    if (h->sup_page.shutting_down != 0 || h->sup_page.lets_go != 0) /* as status_answers_leader does */
+    if (h->sup_page.shutting_down != 0 || h->sup_page.denies_leadership != 0) /* as status_answers_leader does */
         return 0;
-    bool is_only = h->world->now_ms + NODE_ET_MS < h->cons_page.body.lease_end_ms + limit_silence_ms(NODE_ET_MS);
+    bool is_only = h->world->now_ms + NODE_ET_MS < h->cons_page.body.lease_end_ms + limit_leader_silence_ms(NODE_ET_MS);
     return h->sup_page.overridden != 0 || (page_is_fresh(h) && h->cons_page.body.leader_ready != 0 && is_only);
 }
 

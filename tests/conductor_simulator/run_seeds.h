@@ -11,7 +11,7 @@
 
 struct run_options {
     uint64_t seeds, from, jobs;
-    const struct habits *like;
+    const struct quirks *like;
     const char *scenario; /* NULL: each seed chooses one */
     bool keep_going, stable_l1, verbose;
 };

@@ -21,7 +21,7 @@
 #define BRING_BACK_MS 40000
 /* The other node may have to start first, and its health must be checked. A leader that is not ready waits ten seconds
  * for it. */
-#define HAND_OVER_MS 20000
+#define TRANSFER_MS 20000
 
 struct host *scenarios_find_other_sequencer(struct world *w, const struct host *leader)
 {
@@ -236,14 +236,14 @@ static void scenario_useless_leader(struct world *w)
     world_log(w, leader, "---- is of no use as a leader");
     world_wake(w);
     struct host *next = leader;
-    for (uint64_t end = w->now_ms + HAND_OVER_MS; next == NULL || next == leader || !next->opnode.active;) {
+    for (uint64_t end = w->now_ms + TRANSFER_MS; next == NULL || next == leader || !next->opnode.active;) {
         world_step(w);
         next = find_leader(w);
         if (w->now_ms <= end)
             continue;
         describe(w);
         world_fail(w, "%s leads %d ms after %s became useless", next != NULL ? next->options.server_id : "nobody",
-                   HAND_OVER_MS, leader->options.server_id);
+                   TRANSFER_MS, leader->options.server_id);
     }
     expect_progress(w, 2);
     faults_end(w, false);
@@ -486,7 +486,7 @@ static const struct scenario SCENARIOS[] = {
     {"a shared fault", scenario_shared_fault, 200, false},
     {"a stall of all", scenario_shared_stall, 100, false},
     {"the limit on the safe lag", scenario_safe_lag, 100, false},
-    {"planned handovers", scenario_planned_handovers, 200, false},
+    {"planned handovers", scenario_planned_transfers, 200, false},
     {"an ordered halt", scenario_ordered_halt, 100, false},
     {"a halt by pauses", scenario_halt_by_pauses, 100, false},
     {"an unpaused voter", scenario_unpaused_voter, 100, false},

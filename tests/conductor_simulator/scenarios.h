@@ -29,7 +29,7 @@ void scenario_slow_disks(struct world *w);
 void scenario_shared_fault(struct world *w);
 void scenario_shared_stall(struct world *w);
 void scenario_safe_lag(struct world *w);
-void scenario_planned_handovers(struct world *w);
+void scenario_planned_transfers(struct world *w);
 
 /* ---- scenarios_failover.c: gray failures and shared slowdowns ---- */
 void scenario_heavy_block(struct world *w);

@@ -102,7 +102,7 @@ void scenario_lost_blocks(struct world *w)
 static bool has_pruned(const struct world *w, uint64_t number)
 {
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
-        if (h->cons.up && h->cons_page.body.head.number <= number + h->cons_page.body.kept_count)
+        if (h->cons.up && h->cons_page.body.head.number <= number + h->cons_page.body.retained_count)
             return false;
     return true;
 }

@@ -97,9 +97,9 @@ void scenario_ordered_halt(struct world *w)
     /* Nobody stops the sequencer then, so consensus must reject its blocks. */
     if (dice_chance(&w->dice, 50))
         faults_hit(leader, HOST_SUPERVISOR_FREEZES, w->now_ms + 2 * w->block_time_ms);
-    operator_give_order(w, VERB_HALT, NULL);
+    operator_give_order(w, ORDER_VERB_HALT, NULL);
     expect_lasting_halt(w, HALT_ORDERED, away);
-    operator_give_order(w, VERB_END_HALT, NULL);
+    operator_give_order(w, ORDER_VERB_END_HALT, NULL);
     expect_progress(w, 3);
 }
 
@@ -160,7 +160,7 @@ void scenario_drain(struct world *w)
     struct host *drained = expect_calm(w);
     if (scenarios_find_other_sequencer(w, drained) == NULL)
         return;
-    operator_give_order(w, VERB_DRAIN, drained);
+    operator_give_order(w, ORDER_VERB_DRAIN, drained);
     run_ms(w, REACT_MS);
     for (unsigned round = 0; round < 3; round++) {
         expect_progress(w, 3);
@@ -171,7 +171,7 @@ void scenario_drain(struct world *w)
             if (drained->opnode.up && drained->opnode.active)
                 world_fail(w, "%s is drained, and sequences", drained->options.server_id);
     }
-    operator_give_order(w, VERB_UNDRAIN, drained);
+    operator_give_order(w, ORDER_VERB_UNDRAIN, drained);
     supervisor_admin(expect_calm(w), ADMIN_TRANSFER_TO, drained->options.server_id);
     run_ms(w, REACT_MS);
     if (w->truth.sequencer != drained)
@@ -182,12 +182,14 @@ void scenario_drain(struct world *w)
 
 static void give_any_order(struct world *w)
 {
-    static const enum order_verb VERBS[] = {VERB_HALT, VERB_END_HALT, VERB_DRAIN, VERB_UNDRAIN, VERB_PAUSE_ALL};
+    static const enum order_verb VERBS[] = {ORDER_VERB_HALT, ORDER_VERB_END_HALT, ORDER_VERB_DRAIN, ORDER_VERB_UNDRAIN,
+                                            ORDER_VERB_HALT_BY_PAUSING};
     const enum order_verb verb = VERBS[dice_below(&w->dice, sizeof VERBS / sizeof *VERBS)];
-    if (verb == VERB_PAUSE_ALL)
+    if (verb == ORDER_VERB_HALT_BY_PAUSING)
         operator_pause_all(w, NULL);
     else
-        (void)operator_send_order(w, verb, verb == VERB_DRAIN || verb == VERB_UNDRAIN ? faults_any_host(w) : NULL);
+        (void)operator_send_order(w, verb,
+                                  verb == ORDER_VERB_DRAIN || verb == ORDER_VERB_UNDRAIN ? faults_any_host(w) : NULL);
 }
 
 void scenario_orders_among_faults(struct world *w)
@@ -198,10 +200,10 @@ void scenario_orders_among_faults(struct world *w)
         faults_run(w, dice_below(&w->dice, 2000));
     }
     faults_end(w, false);
-    operator_give_order(w, VERB_END_HALT, NULL);
+    operator_give_order(w, ORDER_VERB_END_HALT, NULL);
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
         if (h->orders.is_drained)
-            operator_give_order(w, VERB_UNDRAIN, h);
+            operator_give_order(w, ORDER_VERB_UNDRAIN, h);
     expect_progress(w, 3);
     expect_good_chain(w);
 }

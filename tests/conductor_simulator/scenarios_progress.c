@@ -8,7 +8,7 @@
 #define LASTING_MS 36000
 /* Longer than any other difference must last. */
 #define BRIEF_MS 8000
-#define HANDOVERS 4
+#define TRANSFERS 4
 /* The failover delay of a node that has the same fault as leader for the second time. */
 #define REPEATED_MS UINT64_C(30000)
 
@@ -119,13 +119,13 @@ void scenario_single_fault(struct world *w)
 
 void scenario_slow_disks(struct world *w)
 {
-    struct host *leader = expect_calm(w), *heir = scenarios_find_other_sequencer(w, leader);
-    if (heir == NULL)
+    struct host *leader = expect_calm(w), *target = scenarios_find_other_sequencer(w, leader);
+    if (target == NULL)
         return;
     if (dice_chance(&w->dice, 50))
         faults_hit_all(w, HOST_SLOW_DISK, NEVER);
     else
-        faults_hit(heir, HOST_SLOW_DISK, NEVER);
+        faults_hit(target, HOST_SLOW_DISK, NEVER);
     run_ms(w, dice_below(&w->dice, BRIEF_MS));
     if (world_find_leader(w) != NULL)
         leader = world_find_leader(w);
@@ -231,7 +231,7 @@ void scenario_safe_lag(struct world *w)
 
 /* ---- planned handovers void no flashblock, and miss no slot ---- */
 
-static void plan_handover(struct world *w, struct host *leader, const struct host *heir)
+static void plan_transfer(struct world *w, struct host *leader, const struct host *target)
 {
     switch (dice_below(&w->dice, leader->options.boost_enabled ? 5 : 4)) {
     case 0:
@@ -240,7 +240,7 @@ static void plan_handover(struct world *w, struct host *leader, const struct hos
         break;
     case 1:
         w->playing = "a transfer to a named node";
-        supervisor_admin(leader, ADMIN_TRANSFER_TO, heir->options.server_id);
+        supervisor_admin(leader, ADMIN_TRANSFER_TO, target->options.server_id);
         break;
     case 2:
         w->playing = "a stop";
@@ -258,7 +258,7 @@ static void plan_handover(struct world *w, struct host *leader, const struct hos
 }
 
 /* Until the heir has committed two blocks. */
-static void watch_handover(struct world *w, const struct host *leader, uint64_t delay_ms)
+static void watch_transfer(struct world *w, const struct host *leader, uint64_t delay_ms)
 {
     uint64_t voided = w->voided_count, end_ms = w->now_ms + delay_ms + BRIEF_MS + 3 * w->block_time_ms;
     for (world_wake(w); w->truth.sequencer == leader || w->truth.blocks_in_a_row < 2; world_step(w)) {
@@ -273,17 +273,17 @@ static void watch_handover(struct world *w, const struct host *leader, uint64_t 
         world_fail(w, "flashblocks are void after %s", w->playing);
 }
 
-void scenario_planned_handovers(struct world *w)
+void scenario_planned_transfers(struct world *w)
 {
     uint64_t delays_ms[HOSTS_MAX] = {0};
-    for (uint64_t left = 1 + dice_below(&w->dice, HANDOVERS); left > 0; left--) {
-        struct host *leader = expect_calm(w), *heir = scenarios_find_other_sequencer(w, leader);
-        if (heir == NULL)
+    for (uint64_t left = 1 + dice_below(&w->dice, TRANSFERS); left > 0; left--) {
+        struct host *leader = expect_calm(w), *target = scenarios_find_other_sequencer(w, leader);
+        if (target == NULL)
             return;
         run_ms(w, dice_below(&w->dice, w->block_time_ms));
-        plan_handover(w, leader, heir);
+        plan_transfer(w, leader, target);
         bool is_degraded = leader->builder.partial_until_ms == NEVER;
-        watch_handover(w, leader, is_degraded ? delays_ms[leader->index] : 0);
+        watch_transfer(w, leader, is_degraded ? delays_ms[leader->index] : 0);
         if (is_degraded)
             delays_ms[leader->index] = later(REPEATED_MS, 2 * delays_ms[leader->index]);
         faults_end(w, false);

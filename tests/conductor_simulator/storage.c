@@ -34,7 +34,7 @@ static void wait_for_vote(struct storage *s)
     s->vote_done_ms = later(s->vote_done_ms, h->world->now_ms) + storage_write_ms(s);
     h->world->waited_ms = storage_write_ms(s);
     h->cons.frozen_until_ms = later(h->cons.frozen_until_ms, s->vote_done_ms);
-    h->world->network.deaf_until_ms[h->index] = h->cons.frozen_until_ms;
+    h->world->network.frozen_until_ms[h->index] = h->cons.frozen_until_ms;
 }
 
 /* All that has gathered during one write of a slow disk goes into the next. */

@@ -46,7 +46,7 @@ static int on_send(void *ctx, enum proc_role to, enum msg_type type, uint64_t re
         h->world->begin == BEGIN_LISTED && !h->world->was_resumed)
         world_fail(h->world, "%s starts its sequencer, and nobody has resumed an initial member", h->options.server_id);
     if (type == MSG_TRANSFER)
-        check_handover(h, find_name(h->world, ((const struct msg_transfer *)body)->target_id));
+        check_transfer(h, find_name(h->world, ((const struct msg_transfer *)body)->target_id));
     if (type == MSG_ADMIN_RESULT && h->refusal.caller != 0 && request_id == h->refusal.request_id)
         channel_send(h, SUP_TO_RPC, type, request_id, body, spec->body_bytes, -1);
     if (to != ROLE_RPCD)
@@ -137,7 +137,7 @@ void supervisor_start(struct host *h)
     memset(&h->sup_page, 0, sizeof h->sup_page);
     h->node_argv[0] = (char *)"op-node";
     h->options.node_argv = h->managed ? h->node_argv : NULL;
-    h->options.node_needs_block = h->managed && h->world->like->first_head == FIRST_HEAD_FROM_PAYLOAD;
+    h->options.node_uses_el_sync = h->managed && h->world->like->first_head == FIRST_HEAD_FROM_PAYLOAD;
     h->conductor = conductor_new(&h->options, &io, clock_mono_ns());
     if (h->conductor == NULL)
         abort();

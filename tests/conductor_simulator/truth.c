@@ -14,7 +14,7 @@
 #define SUSPICION_MS 36000
 
 /* These follow from a fault that was counted before. */
-#define FLAWS_LATER (FLAW(ASTRAY) | FLAW(BEHIND) | FLAW(HELD))
+#define FLAWS_LATER (FLAW(DIVERGED) | FLAW(BEHIND) | FLAW(HELD))
 
 const char *truth_name_flaw(enum flaw flaw)
 {
@@ -29,7 +29,7 @@ const char *truth_name_flaw(enum flaw flaw)
         [FLAW_CLOCK] = "a wrong clock",
         [FLAW_RESET] = "a reset",
         [FLAW_L1] = "a wrong view of L1",
-        [FLAW_ASTRAY] = "blocks outside the chain",
+        [FLAW_DIVERGED] = "blocks outside the chain",
         [FLAW_BEHIND] = "missing blocks",
         [FLAW_HELD] = "a safe lag at the limit",
         [FLAW_PEERS] = "no peers",
@@ -89,7 +89,7 @@ static unsigned find_place_flaws(const struct opnode *o)
     uint64_t number = opnode_head(o)->id.number;
     const struct sim_block *next = &w->blocks[block_at(w, w->chain_head, number + 1)];
     if (next->parent != o->head || next->id.number != number + 1)
-        return FLAW(ASTRAY);
+        return FLAW(DIVERGED);
     /* Nobody is given the newest block before it is acknowledged. */
     bool is_owed = next->acked_ms != 0 ? next->acked_ms + BEHIND_MS < w->now_ms : next != &w->blocks[w->chain_head];
     return flaw_if(is_owed || number + 1 < w->first_number, FLAW_BEHIND);
@@ -204,7 +204,7 @@ void truth_note_block(struct host *h)
     if (t->blocks_in_a_row < BLOCKS_IN_A_ROW)
         return;
     t->trouble_ms = w->now_ms;
-    t->trouble_handovers = 0;
+    t->trouble_transfers = 0;
 }
 
 void truth_note_gossip(struct host *h, bool is_received)

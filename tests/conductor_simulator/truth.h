@@ -24,7 +24,7 @@ enum flaw {
     FLAW_CLOCK,     /* op-node's clock is wrong */
     FLAW_RESET,     /* op-node resets, or is about to */
     FLAW_L1,        /* op-node's L1 is late, or on another branch */
-    FLAW_ASTRAY,    /* op-node has blocks that are not in the chain */
+    FLAW_DIVERGED,  /* op-node has blocks that are not in the chain */
     FLAW_BEHIND,    /* it lacks blocks that gossip or its conductor should have brought */
     FLAW_HELD,      /* it is at its limit on the safe lag */
     /* With one of these, it is able, and others may be better. */
@@ -75,7 +75,7 @@ struct truth {
     unsigned unable_hosts; /* since then; a bit for each */
     /* Trouble ends with some blocks in a row that are on time. */
     unsigned blocks_in_a_row;
-    uint64_t trouble_ms, trouble_handovers, handover_ms;
+    uint64_t trouble_ms, trouble_transfers, transfer_ms;
     uint64_t block_faults;             /* `faults` at the last block */
     uint64_t late_ms;                  /* the last time at which a block was overdue */
     uint64_t committed_ms, overdue_ms; /* when the last block was applied, and the last late one */
@@ -132,8 +132,8 @@ void deadline_note_commit(struct host *h);
 
 /* ---- check_handover.c ---- */
 /* No handover goes to a node that is no better. `to` is NULL if the leader names nobody. */
-void check_handover(struct host *from, const struct host *to);
+void check_transfer(struct host *from, const struct host *to);
 /* A new block is applied for the first time anywhere. */
-void check_handover_note_commit(struct world *w);
+void check_transfer_note_commit(struct world *w);
 
 #endif

@@ -294,7 +294,7 @@ static void choose_modes(struct world *w)
     static const unsigned FOLLOW_PERCENT[] = {0, 0, 0, 100, 100, 50};
     unsigned follow_percent = FOLLOW_PERCENT[dice_below(&w->dice, sizeof FOLLOW_PERCENT / sizeof *FOLLOW_PERCENT)];
     enum opnode_gaps gaps = (enum opnode_gaps)dice_below(&w->dice, GAPS_COUNT);
-    if (w->like != habits_find("op-node"))
+    if (w->like != quirks_find("op-node"))
         follow_percent = w->like->follows ? 100 : 0;
     if (w->like->takes == TAKES_HIGHER || (w->like->takes == TAKES_ANY && gaps == GAPS_ASK_PEERS))
         gaps = GAPS_CLIENT_SYNCS;
@@ -342,7 +342,7 @@ static void choose_checks(struct world *w)
     }
 }
 
-void world_init(struct world *w, uint64_t seed, const struct habits *like, bool is_formed, unsigned hosts_min,
+void world_init(struct world *w, uint64_t seed, const struct quirks *like, bool is_formed, unsigned hosts_min,
                 bool verbose)
 {
     static const uint64_t BLOCK_TIMES_MS[] = {200, 500, 1000, 2000};
@@ -353,7 +353,7 @@ void world_init(struct world *w, uint64_t seed, const struct habits *like, bool 
     w->host_count = 3 + (unsigned)(dice_chance(&w->dice, 50) ? 0 : dice_below(&w->dice, HOSTS_MAX - 2));
     w->host_count = (unsigned)later(w->host_count, hosts_min);
     w->block_time_ms = BLOCK_TIMES_MS[dice_below(&w->dice, 4)];
-    if (like == habits_find("kona") && w->block_time_ms < 1000) /* it knows only whole seconds */
+    if (like == quirks_find("kona") && w->block_time_ms < 1000) /* it knows only whole seconds */
         w->block_time_ms = 1000;
     w->blocks = malloc(BLOCKS_MAX * sizeof *w->blocks);
     w->acked_at = calloc(BLOCKS_MAX, sizeof *w->acked_at);
@@ -401,7 +401,7 @@ static bool is_awake(const struct world *w, const struct process *p)
 static void deliver(struct world *w)
 {
     struct packet *p;
-    while ((p = network_take(&w->network, w->now_ms)) != NULL) {
+    while ((p = network_next_arrived(&w->network, w->now_ms)) != NULL) {
         struct host *h = &w->hosts[p->to];
         w->running = h;
         if (h->cons.up)
@@ -484,11 +484,11 @@ static uint64_t find_next_event(struct world *w)
 {
     uint64_t due_ms = earlier(w->l1.next_ms, operator_due_ms(w));
     for (unsigned i = 0; i < w->host_count; i++) {
-        w->network.deaf_until_ms[i] = w->hosts[i].cons.frozen_until_ms;
+        w->network.frozen_until_ms[i] = w->hosts[i].cons.frozen_until_ms;
         due_ms = earlier(due_ms, w->hosts[i].due_ms);
     }
     for (const struct packet *p = w->network.packets; p != NULL; p = p->next)
-        due_ms = earlier(due_ms, later(p->at_ms, w->network.deaf_until_ms[p->to]));
+        due_ms = earlier(due_ms, later(p->at_ms, w->network.frozen_until_ms[p->to]));
     return due_ms;
 }
 

@@ -69,9 +69,9 @@ struct sim_block {
     uint64_t acked_ms; /* answered with success; 0: never */
     uint64_t job;      /* of the op-node that built it */
     bool was_fed;      /* to the op-node of a follower */
-    bool was_given_up;
-    bool was_always_good; /* until then */
-    bool is_astray;       /* its sequencer was started on another head than the consensus head */
+    bool was_discarded;
+    bool was_always_good;        /* until then */
+    bool is_off_consensus_chain; /* its sequencer was started on another head than the consensus head */
 };
 
 /* ---- channels of one host ---- */
@@ -135,7 +135,7 @@ struct peers {
     struct {
         bool valid;
         uint64_t at_ms, raft_id; /* raft_id: as who it said that */
-        struct msg_self_record record;
+        struct msg_status_report record;
     } told[HOSTS_MAX], coming[HOSTS_MAX]; /* by who says it */
     uint64_t coming_ms;                   /* of the next one of these */
     struct peer_probe *probes;
@@ -244,8 +244,8 @@ struct host {
     struct health *healthd;
     struct opnode *asks; /* its own op-node, or by mistake that of another host */
     uint64_t call_count;
-    enum client_trouble trouble; /* that doctor names … */
-    uint64_t trouble_ms;         /* … and since when the operator knows; 0: nothing to do */
+    enum client_fault trouble; /* that doctor names … */
+    uint64_t trouble_ms;       /* … and since when the operator knows; 0: nothing to do */
     /* rpcd */
     struct rpc_commit commits[COMMITS_MAX];
     unsigned commit_count;
@@ -285,7 +285,7 @@ struct operator
 
 struct world {
     uint64_t seed;
-    const struct habits *like; /* of all clients */
+    const struct quirks *like; /* of all clients */
     struct dice dice;
     bool verbose;
     uint64_t now_ms, ticks;
@@ -334,7 +334,7 @@ struct world {
 
 /* ---- world.c ---- */
 /* is_formed: the cluster exists from the start, whatever the seed would choose. */
-void world_init(struct world *w, uint64_t seed, const struct habits *like, bool is_formed, unsigned hosts_min,
+void world_init(struct world *w, uint64_t seed, const struct quirks *like, bool is_formed, unsigned hosts_min,
                 bool verbose);
 void world_free(struct world *w);
 /* To the next millisecond in which something happens … */

@@ -63,7 +63,7 @@ static void take_frame(struct calls *c, uint64_t member, struct input *in, uint6
     f.len = f.step == CALL_STEP_ASK || f.step == CALL_STEP_PIECE ? take_size(in) : 0;
     f.failure = f.step == CALL_STEP_FAILED ? (enum call_failure)(take_byte(in) % 4) : CALL_FAILURE_NONE;
     if (check(&f, &checked) == 0)
-        (void)calls_take_frame(c, member, &checked, now_ms);
+        (void)calls_on_frame(c, member, &checked, now_ms);
 }
 
 static void take_answer(struct calls *c, struct input *in)
@@ -84,7 +84,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         const uint8_t choice = take_byte(&in);
         const uint64_t member = choice / 8 % 3;
         if (choice % 8 == 0) {
-            calls_ask(&c, ++asked, member, BYTES, 10, now_ms);
+            calls_start(&c, ++asked, member, BYTES, 10, now_ms);
         } else if (choice % 8 == 1) {
             take_answer(&c, &in);
         } else if (choice % 8 == 2) {
@@ -96,7 +96,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         }
     }
     (void)calls_tick(&c, now_ms + CALL_LONGEST_MS);
-    if (c.asked != NULL || c.served != NULL || finished != asked)
+    if (c.outgoing != NULL || c.incoming != NULL || finished != asked)
         fail("not every call has ended once", asked, finished);
     return 0;
 }

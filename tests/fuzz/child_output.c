@@ -15,7 +15,7 @@ void output_write(struct output *o, const char *line, size_t len)
     (void)o;
     if (len == 0 || memchr(line, '\n', len) != line + len - 1)
         fail("not one line", len, 0);
-    if (is_json && (line[0] != '{' || !json_take_value(&cursor, NULL) || cursor.end - cursor.at > 1))
+    if (is_json && (line[0] != '{' || !json_consume_value(&cursor, NULL) || cursor.end - cursor.at > 1))
         fail("not a JSON object", len, 0);
 }
 
@@ -53,7 +53,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                                      {LOG_FMT_TEXT, "", "[op-node] ", LOG_INFO, NULL, NULL}};
     struct input in = {data, data + size};
     const struct child_line_style *style = &STYLES[take_byte(&in) % 3];
-    struct last_words words = {0};
+    struct last_lines words = {0};
     char text[300];
     is_json = child_line_is_json(style->format);
     while (in.at < in.end) {
@@ -63,14 +63,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         memcpy(line, in.at, len);
         line[len] = '\n';
         child_line_write(NULL, style, line, len + 1);
-        last_words_add(&words, line, len + 1);
+        last_lines_add(&words, line, len + 1);
         check_kept(line, len + 1);
         free(line);
         in.at = newline != NULL ? newline + 1 : in.end;
     }
-    last_words_copy(&words, text, sizeof text);
+    last_lines_copy(&words, text, sizeof text);
     check_text(text, sizeof text);
-    last_words_extract(words.last, text, 1 + size % sizeof text);
+    last_lines_extract_message(words.last, text, 1 + size % sizeof text);
     check_text(text, 1 + size % sizeof text);
     return 0;
 }

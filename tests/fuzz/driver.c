@@ -27,7 +27,7 @@ static struct membership make_membership(uint8_t bits)
     struct membership m = {.count = 1 + (bits & 3)};
     for (unsigned i = 0; i < m.count; i++) {
         m.members[i] =
-            (struct member){.id = i + 1, .role = ((bits >> (2 + i)) & 1) != 0 ? MEMBER_STANDBY : MEMBER_VOTER};
+            (struct member){.id = i + 1, .role = ((bits >> (2 + i)) & 1) != 0 ? MEMBER_NON_VOTER : MEMBER_VOTER};
         snprintf(m.members[i].address, sizeof m.members[i].address, "n%u@host:%u", i + 1, i + 1);
     }
     if ((bits & 0x80) != 0)
@@ -102,7 +102,7 @@ static void take_message(struct member_world *w, enum wire_kind kind, uint64_t f
     case WIRE_TIMEOUT_NOW:
         m.timeout_now.last_log_index = take_number(v.last_index);
         m.timeout_now.last_log_term = take_number(v.term);
-        m.timeout_now.asked = take_byte(&in) & 1;
+        m.timeout_now.by_operator = take_byte(&in) & 1;
         break;
     }
     (void)driver_receive(w->driver, w->now_ms, from, &m);
@@ -136,13 +136,13 @@ static void take_request(struct member_world *w, uint64_t id)
         break;
     case 2:
         (void)driver_member_set_role(w->driver, w->now_ms, id,
-                                     (take_byte(&in) & 1) != 0 ? MEMBER_VOTER : MEMBER_STANDBY);
+                                     (take_byte(&in) & 1) != 0 ? MEMBER_VOTER : MEMBER_NON_VOTER);
         break;
     case 3:
         (void)driver_catch_up_start(w->driver, w->now_ms, id);
         break;
     case 4:
-        driver_set_turn(w->driver, w->now_ms, (enum driver_turn)(take_byte(&in) % 3));
+        driver_set_campaign_delay(w->driver, w->now_ms, (enum campaign_delay)(take_byte(&in) % 3));
         break;
     default:
         (void)driver_transfer(w->driver, w->now_ms, id, true);
@@ -221,7 +221,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                      .trailing_entries = how & 3,
                                      .trailing_bytes = 1 << 20,
                                      .random_seed = 3,
-                                     .turn = DRIVER_TURN_FIRST};
+                                     .campaign_delay = CAMPAIGN_DELAY_NONE};
     struct entry *first = is_new ? NULL : make_change(1, (how & 4) != 0 ? 2 : 0);
     struct driver_recovered recovered = {.term = !is_new, .first_index = 1, .entries = &first, .entry_count = !is_new};
     member_start(&w, &options, &recovered);

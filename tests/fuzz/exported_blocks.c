@@ -9,7 +9,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct records *records;
+    struct payloads *records;
     char text[256];
     if (size < 2)
         return 0;

@@ -25,14 +25,14 @@ static void send_again(const struct frame *f)
             fail("a received message cannot be sent", f->kind, 0);
     } else if (f->kind == FRAME_HELLO) {
         frame_put_hello(&out, &f->hello);
-    } else if (f->kind == FRAME_RECORD) {
-        frame_put_record(&out, &f->record);
+    } else if (f->kind == FRAME_STATUS_REPORT) {
+        frame_put_report(&out, &f->report);
     } else if (f->kind == FRAME_REFUSE) {
         frame_put_refuse(&out, f->text);
-    } else if (f->kind == FRAME_WANT) {
-        frame_put_want(&out, &f->block);
+    } else if (f->kind == FRAME_BLOCK_REQUEST) {
+        frame_put_block_request(&out, &f->block);
     } else if (f->kind == FRAME_BLOCK) {
-        frame_put_block(&out, f->block.number, f->kept);
+        frame_put_block(&out, f->block.number, f->retained);
     } else if (f->kind == FRAME_CALL) {
         frame_put_call(&out, &f->call);
     }
@@ -63,7 +63,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             send_again(&f);
             if (f.kind <= WIRE_TIMEOUT_NOW)
                 wire_msg_clear(&f.msg);
-            entry_unref(f.kept);
+            entry_unref(f.retained);
         }
     }
     frame_receiver_free(r);

@@ -28,7 +28,7 @@ static void on_request(void *ctx, struct http_request *request)
     if ((mode & ANSWER_LATER) != 0 && waiting_count < sizeof waiting / sizeof waiting[0])
         waiting[waiting_count++] = request;
     else if ((mode & TAKE_BODY) != 0 && len > 0)
-        http_respond_take(request, 200, "text/plain", copy_exact(body, len), len);
+        http_respond_owned(request, 200, "text/plain", copy_exact(body, len), len);
     else
         http_respond(request, 200, "text/plain", body, len);
 }

@@ -43,7 +43,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (cursor.at < cursor.end && *cursor.at == '[' && json_walk_start(&batch, cursor)) {
         while (json_next(&batch) > 0)
             read_call(batch.value);
-    } else if (json_take_value(&cursor, &whole)) {
+    } else if (json_consume_value(&cursor, &whole)) {
         read_call(whole);
     }
     free(in);

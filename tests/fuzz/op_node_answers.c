@@ -14,12 +14,12 @@ static struct msg_health health;
 
 static void check_view(const struct l1_view *view)
 {
-    const uint8_t *confirmed = question_origin(&known.question, view->confirmed.number);
+    const uint8_t *confirmed = query_origin_hash(&known.query, view->confirmed.number);
     if (view->confirmed.number != 0 && (confirmed == NULL || memcmp(confirmed, view->confirmed.hash, HASH_SIZE) != 0))
         fail("a block is confirmed that is no origin", view->confirmed.number, 0);
-    if (view->lost.number != 0 && (confirmed == NULL || view->lost.number != view->confirmed.number + 1 ||
-                                   memcmp(view->lost.hash, view->instead, HASH_SIZE) == 0))
-        fail("an origin is lost without evidence", view->lost.number, view->confirmed.number);
+    if (view->replaced.number != 0 && (confirmed == NULL || view->replaced.number != view->confirmed.number + 1 ||
+                                       memcmp(view->replaced.hash, view->replacement_hash, HASH_SIZE) == 0))
+        fail("an origin is lost without evidence", view->replaced.number, view->confirmed.number);
 }
 
 static void on_l1(void *ctx, enum l1_endpoint state, uint64_t chain_id, const struct l1_view *view,
@@ -27,7 +27,7 @@ static void on_l1(void *ctx, enum l1_endpoint state, uint64_t chain_id, const st
 {
     (void)report;
     (void)ctx;
-    if (state == L1_ENDPOINT_ANSWERS && chain_id != known.question.l1_id)
+    if (state == L1_ENDPOINT_OK && chain_id != known.query.l1_id)
         fail("another network counts", chain_id, 0);
     check_view(view);
 }
@@ -36,7 +36,7 @@ static void ask_l1(struct input *in)
 {
     struct l1_watch *watch = l1_watch_new(NULL, "http://l1", on_l1, NULL);
     unsigned requests = 0;
-    l1_watch_ask(watch, &known.question);
+    l1_watch_set_query(watch, &known.query);
     (void)l1_watch_tick(watch, 1);
     while (op_node_answer(in))
         if (++requests > 7)
@@ -46,7 +46,7 @@ static void ask_l1(struct input *in)
 
 static void on_done(void *ctx, enum round_kind kind, const struct round_facts *facts)
 {
-    struct check_verdict verdict;
+    struct check_result verdict;
     struct boost_tolerance tolerance = {0};
     struct check_facts check = facts->check;
     (void)kind;
@@ -57,13 +57,13 @@ static void on_done(void *ctx, enum round_kind kind, const struct round_facts *f
     if (client_kind_detect(facts->user_agent, facts->version) == CLIENT_AUTO)
         fail("a client that was asked has no kind", 0, 0);
     if (facts->check.sync.ok)
-        node_facts_take_status(&known, &facts->status, &health);
+        node_facts_note_status(&known, &facts->status, &health);
     check_view(&health.facts.node_l1);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const enum round_kind KINDS[] = {ROUND_PROBE, ROUND_LIGHT, ROUND_PULSE, ROUND_FULL};
+    static const enum round_kind KINDS[] = {ROUND_PROBE, ROUND_LIGHT, ROUND_LIVENESS, ROUND_FULL};
     struct input in = {data, data + size};
     const uint8_t how = take_byte(&in);
     struct config_healthd config = {.supervisor_rpc = "http://s",
@@ -77,15 +77,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                     .boost_enabled = 1,
                                     .boost_next_enabled = (how & 8) != 0};
     log_set_level(LOG_LEVEL_COUNT);
-    known = (struct node_facts){.question = {.l1_id = 1, .first_origin = 1, .origin_count = 8}};
+    known = (struct node_facts){.query = {.l1_id = 1, .first_origin = 1, .origin_count = 8}};
     health = (struct msg_health){0};
     for (int i = 0; i < 8; i++)
-        memset(known.question.origins[i], 1 + i, HASH_SIZE);
+        memset(known.query.origins[i], 1 + i, HASH_SIZE);
     if ((how & ASKS_L1) != 0)
         ask_l1(&in);
     for (unsigned i = 0; i < ROUNDS_MAX && in.at < in.end; i++) {
         struct round *round =
-            round_start(NULL, &config, (how & KNOCKS) != 0 ? ROUND_KNOCK : KINDS[how & 3], 1000, on_done, &config);
+            round_start(NULL, &config, (how & KNOCKS) != 0 ? ROUND_PING : KINDS[how & 3], 1000, on_done, &config);
         if (round == NULL)
             abort();
         round_ask_identity(round, 1000);

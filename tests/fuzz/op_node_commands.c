@@ -43,7 +43,7 @@ static void submit(struct commands *c, uint8_t how)
                                      .record_count = has_blocks ? BLOCKS : 0,
                                      .client_kind = (uint32_t)(now_ns / MS_NS / 10 % CLIENT_KIND_COUNT),
                                      .needs_blocks = (how & 32) != 0,
-                                     .may_go_back = (how & 32) != 0};
+                                     .may_rewind = (how & 32) != 0};
     commands_submit(c, ++submitted, &cmd, has_blocks ? blocks : -1, now_ns);
 }
 

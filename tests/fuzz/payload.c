@@ -10,9 +10,9 @@ static void check_without_envelope_extra(const struct payload_view *view, size_t
 {
     struct payload_view shorter;
     size_t bare_len;
-    len -= view->header.envelope_extra_bytes;
+    len -= view->header.envelope_unknown_bytes;
     uint8_t *record = malloc(len);
-    payload_view_copy_without_envelope_extra(view, record);
+    payload_view_copy_without_envelope_unknown(view, record);
     if (payload_view_parse(record, len, &shorter) != 0)
         fail("a record is invalid without its envelope's unknown fields", len, 0);
     char *bare = payload_record_to_bare_json(&shorter, &bare_len);

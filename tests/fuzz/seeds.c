@@ -145,8 +145,8 @@ static void make_level_5(struct entry *first, const struct block_id *head, struc
 static void make_proposals(void)
 {
     const struct block_id a = make_block(10, 1), b = make_block(11, 1), c = make_block(11, 2), d = make_block(20, 1);
-    struct standing_orders halt = {0};
-    (void)orders_take(&halt, &(struct order){.verb = VERB_HALT, .by = "alice", .text = "why"}, 1);
+    struct orders halt = {0};
+    (void)orders_apply(&halt, &(struct order_command){.verb = ORDER_VERB_HALT, .by = "alice", .text = "why"}, 1);
     struct entry *orders = proposal_entry_new_orders(&halt);
     proposal_entry_seal(orders, &(struct proposal){.kind = PROPOSAL_ORDERS});
     struct entry *entries[] = {make_proposal(PROPOSAL_EXTEND, NULL, a, make_block(9, 1).hash, 8),
@@ -271,7 +271,8 @@ static void add_message(enum msg_type type, const void *body)
 static void add_sequencing_leader(void)
 {
     const struct block_id head = make_block(10, 1);
-    const struct msg_self_record fit = {.fitness = {.ability = ABILITY_FULL, .l1_timestamp = 1700000000}, .disk_ms = 1};
+    const struct msg_status_report fit = {.rank_inputs = {.eligibility = ELIGIBILITY_FULL, .l1_timestamp = 1700000000},
+                                          .disk_ms = 1};
     struct page_consensus page = {.state = RAFT_ROLE_LEADER,
                                   .leader_ready = 1,
                                   .lease_end_ms = UINT64_MAX,
@@ -280,14 +281,14 @@ static void add_sequencing_leader(void)
                                   .head_valid = 1,
                                   .head = head,
                                   .server_count = 2,
-                                  .servers = {{.id = "a", .addr = "a:1"}, {.id = "b", .addr = "b:1", .record = fit}}};
+                                  .servers = {{.id = "a", .addr = "a:1"}, {.id = "b", .addr = "b:1", .report = fit}}};
     const struct msg_health health = {.healthy = 1,
                                       .node_reachable = 1,
                                       .conductor_enabled = NODE_YES,
                                       .node_incarnation = 1,
                                       .is_full_check = 1,
                                       .checked_mono_ns = 1000000000,
-                                      .l1_timestamp = fit.fitness.l1_timestamp,
+                                      .l1_timestamp = fit.rank_inputs.l1_timestamp,
                                       .unsafe_head = head};
     const struct msg_leadership leadership = {
         .state = RAFT_ROLE_LEADER, .leader_ready = 1, .term = 1, .leader_id = "a", .head_valid = 1, .head = head};

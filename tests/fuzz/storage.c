@@ -121,7 +121,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     const struct identity_file identity = {.id = {.uuid = {1}, .name = "a"},
                                            .has_log = size > 0 && (data[0] & 1) != 0,
-                                           .version = size > 0 && (data[0] & 2) != 0 ? IDENTITY_VERSION_KEPT
+                                           .version = size > 0 && (data[0] & 2) != 0 ? IDENTITY_VERSION_RETENTION
                                                                                      : IDENTITY_VERSION_FIRST};
     const struct storage_options options = {.dir = path, .name = "a", .segment_bytes = SEGMENT_MIN_BYTES};
     struct input in = {data, data + size};

@@ -43,7 +43,7 @@ static struct entry *make_head(struct entry **parts, uint32_t count)
             uint64_t index;
             uint32_t bytes, crc;
         } items[PARTS_MAX];
-    } head = {.magic = 0x31575756, .version = STATE_SNAPSHOT_VERSION_PLAIN, .count = count};
+    } head = {.magic = 0x31575756, .version = STATE_SNAPSHOT_VERSION_WITHOUT_INDEX, .count = count};
     for (uint32_t i = 0; i < count; i++) {
         head.items[i].index = i + 1;
         head.items[i].bytes = (uint32_t)entry_len(parts[i]);

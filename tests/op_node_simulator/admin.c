@@ -126,7 +126,7 @@ static void start_if_leader(const struct question *q, struct json_span leads, co
 
 void admin_start_sequencer(struct sim *s, struct rpc_call *call, struct json_span params)
 {
-    const struct habits *like = s->cfg.like;
+    const struct quirks *like = s->cfg.like;
     struct question q = {.s = s, .call = call, .then = start_if_leader};
     if (waits(s, admin_start_sequencer, call, params) ||
         (!like->starts_unchecked && !rpc_param_hash(call, params, 0, q.hash)))

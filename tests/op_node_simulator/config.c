@@ -34,7 +34,7 @@ struct flag {
 
 static const struct flag FLAGS[] = {
     {"like", "OP_NODE_SIM_LIKE", KIND_LIKE, 0,
-     "whose habits it has: " HABITS_NAMES ". The last two read KONA_NODE_* or BASE_NODE_* instead of OP_NODE_*"},
+     "whose habits it has: " QUIRKS_NAMES ". The last two read KONA_NODE_* or BASE_NODE_* instead of OP_NODE_*"},
     {"name", "OP_NODE_SIM_NAME", KIND_STR, AT(name), "the node's name in the journal and the log"},
     {"data-dir", "OP_NODE_SIM_DATA_DIR", KIND_STR, AT(data_dir), "where blocks are kept (required)"},
     {"journal", "OP_NODE_SIM_JOURNAL", KIND_STR, AT(journal_path),
@@ -150,7 +150,7 @@ static int set_value(struct config *cfg, const struct flag *f, const char *value
     case KIND_SWITCH:
         return set_list(cfg->switches, &cfg->n_switches, CONFIG_SWITCHES_MAX, value);
     case KIND_LIKE:
-        cfg->like = habits_find(value);
+        cfg->like = quirks_find(value);
         return cfg->like != NULL ? 0 : -1;
     case KIND_FORK:
         if (strcmp(value, "ecotone") != 0 && strcmp(value, "isthmus") != 0)
@@ -217,7 +217,7 @@ static int parse_argument(struct config *cfg, int argc, char **argv, int *i)
     return 0;
 }
 
-static int read_variable(struct config *cfg, const struct flag *f, const struct habits *like)
+static int read_variable(struct config *cfg, const struct flag *f, const struct quirks *like)
 {
     char name[64];
     if (strncmp(f->env, OWN_PREFIX, strlen(OWN_PREFIX)) == 0)
@@ -232,10 +232,10 @@ static int read_variable(struct config *cfg, const struct flag *f, const struct 
 }
 
 /* like: whose variables count. NULL: only the one that names the kind. */
-static int parse(struct config *cfg, int argc, char **argv, const struct habits *like)
+static int parse(struct config *cfg, int argc, char **argv, const struct quirks *like)
 {
     *cfg = (struct config){
-        .like = habits_find("op-node"),
+        .like = quirks_find("op-node"),
         .name = "op-node-sim",
         .rpc_addr = "127.0.0.1",
         .conductor_timeout_ms = 1000,
@@ -266,8 +266,8 @@ int config_parse(struct config *cfg, int argc, char **argv)
         rc = parse(cfg, argc, argv, cfg->like);
     if (rc != 0)
         return rc;
-    if (cfg->sync_mode != NULL && (cfg->like == habits_find("op-node") || cfg->like == habits_find("elsync")))
-        cfg->like = habits_find(strcmp(cfg->sync_mode, "execution-layer") == 0 ? "elsync" : "op-node");
+    if (cfg->sync_mode != NULL && (cfg->like == quirks_find("op-node") || cfg->like == quirks_find("elsync")))
+        cfg->like = quirks_find(strcmp(cfg->sync_mode, "execution-layer") == 0 ? "elsync" : "op-node");
     if (cfg->like->url_enables_conductor)
         cfg->conductor_enabled = cfg->conductor_rpc != NULL;
     if (cfg->conductor_rpc == NULL)

@@ -14,7 +14,7 @@
 enum sim_fork { FORK_ECOTONE, FORK_ISTHMUS };
 
 struct config {
-    const struct habits *like;
+    const struct quirks *like;
     const char *name;
     const char *data_dir;
     const char *journal_path; /* NULL: journal.jsonl in data_dir */

@@ -189,7 +189,7 @@ void gossip_serve_range(struct gossip *g, struct http_request *req)
         at += 4 + record_len;
         free(record);
     }
-    http_respond_take(req, 200, "application/octet-stream", out, at);
+    http_respond_owned(req, 200, "application/octet-stream", out, at);
 }
 
 /* Reads the block at *at of an answer, and moves on. The record stays in the answer. */

@@ -12,7 +12,7 @@
     .repeats_are_fine = true, .hides_reasons = true, .override_asks = true, .accepts_wrong_hash = true,                \
     .resets_at_once = true, .ignores_max_safe_lag = true
 
-static const struct habits HABITS[] = {
+static const struct quirks QUIRKS[] = {
     {.name = "op-node", OP_NODE},
     {.name = "follow", OP_NODE, .follows = true},
     {.name = "elsync", OP_NODE, .first_head = FIRST_HEAD_FROM_PAYLOAD, .takes = TAKES_HIGHER},
@@ -45,10 +45,10 @@ static const struct habits HABITS[] = {
     },
 };
 
-const struct habits *habits_find(const char *name)
+const struct quirks *quirks_find(const char *name)
 {
-    for (size_t i = 0; i < sizeof HABITS / sizeof HABITS[0]; i++)
-        if (strcmp(HABITS[i].name, name) == 0)
-            return &HABITS[i];
+    for (size_t i = 0; i < sizeof QUIRKS / sizeof QUIRKS[0]; i++)
+        if (strcmp(QUIRKS[i].name, name) == 0)
+            return &QUIRKS[i];
     return NULL;
 }

@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define HABITS_NAMES "op-node, follow, elsync, kona or base"
+#define QUIRKS_NAMES "op-node, follow, elsync, kona or base"
 
 enum after_failed_commit {
     FAILED_SEALS_AGAIN, /* one more try at once, then the same block each second until it is stopped */
@@ -29,7 +29,7 @@ enum first_head {
 /* Which posted or gossiped blocks become the head. With the last two, the execution client may lack the parent. */
 enum takes { TAKES_NEXT, TAKES_HIGHER, TAKES_ANY };
 
-struct habits {
+struct quirks {
     const char *name;
     const char *user_agent, *version; /* in opp2p_self and optimism_version */
     const char *variable_prefix;
@@ -57,6 +57,6 @@ struct habits {
 };
 
 /* NULL: no such kind. */
-const struct habits *habits_find(const char *name);
+const struct quirks *quirks_find(const char *name);
 
 #endif

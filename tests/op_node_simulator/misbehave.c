@@ -156,7 +156,7 @@ static void act(struct sim *s, enum sim_switch sw, int64_t old)
         break;
     case SW_elsync:
         if (value)
-            s->cfg.like = habits_find("elsync");
+            s->cfg.like = quirks_find("elsync");
         break;
     case SW_fork:
         fork_newest(s, (uint64_t)(value > 0 ? value : 0));

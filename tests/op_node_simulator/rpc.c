@@ -72,7 +72,7 @@ static void finish_batch(struct rpc_batch *b)
     if (at > 0)
         out[at++] = '\n';
     if (b->req != NULL)
-        http_respond_take(b->req, 200, "application/json", out, at);
+        http_respond_owned(b->req, 200, "application/json", out, at);
     else
         free(out);
     b->req = NULL;

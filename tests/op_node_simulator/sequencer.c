@@ -251,16 +251,16 @@ static void insert(struct sequencer *q)
 static void gossip_and_go_on(struct sequencer *q)
 {
     struct sim *s = q->s;
-    enum after_failed_commit habit = s->cfg.like->after_failed_commit;
+    enum after_failed_commit quirk = s->cfg.like->after_failed_commit;
     gossip_send(s->gossip, &q->built.ref, q->built.record, q->built.len);
     /* If something else took its place meanwhile, the acknowledged block is the one that counts for op-node. */
-    if (habit == FAILED_SEALS_AGAIN || (habit == FAILED_REPEATS && has_built(q)))
+    if (quirk == FAILED_SEALS_AGAIN || (quirk == FAILED_REPEATS && has_built(q)))
         insert(q);
     drop_built(q);
     q->state = SEQ_IDLE;
     if (q->stopping)
         finish_stop(q);
-    else if (habit == FAILED_REPEATS) /* it was stopped and started during this commit */
+    else if (quirk == FAILED_REPEATS) /* it was stopped and started during this commit */
         answer_stop_calls(q);
     admin_serve_waiting(s);
     schedule(q);
@@ -281,18 +281,18 @@ static void on_acknowledged(struct sequencer *q, const char *by)
 
 static void on_commit_failed(struct sequencer *q, const char *text)
 {
-    enum after_failed_commit habit = q->s->cfg.like->after_failed_commit;
+    enum after_failed_commit quirk = q->s->cfg.like->after_failed_commit;
     uint64_t now = clock_mono_ms();
-    if (habit != FAILED_REPEATS || !q->is_refused || now >= q->failure_noted_ms + BACKOFF_MS) {
+    if (quirk != FAILED_REPEATS || !q->is_refused || now >= q->failure_noted_ms + BACKOFF_MS) {
         q->failure_noted_ms = now;
         journal_write_text(&q->s->journal, "commit_failed", &q->built.ref, "text", text);
         LOG_WARN("Failed to commit a block to the conductor", LOG_U("number", q->built.ref.number), LOG_S("err", text));
     }
     q->failed_count++;
     q->is_refused = true;
-    if (habit == FAILED_GOES_ON) {
+    if (quirk == FAILED_GOES_ON) {
         gossip_and_go_on(q);
-    } else if (habit == FAILED_REPEATS) {
+    } else if (quirk == FAILED_REPEATS) {
         set_timer(q, SEQ_RETRY, REPEAT_GAP_MS);
     } else if (q->stopping) {
         finish_stop(q);

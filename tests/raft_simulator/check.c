@@ -72,17 +72,17 @@ void sim_check_applied(struct sim *s, struct sim_node *n, uint64_t index, uint64
     struct driver_view v = driver_view(n->driver);
     if (v.state == RAFT_ROLE_LEADER && term == v.term)
         check_majority(s, n, index, term);
-    for (unsigned i = 0; i < n->asked_count;) {
-        if (n->asked[i].index != index) {
+    for (unsigned i = 0; i < n->pending_count;) {
+        if (n->pending[i].index != index) {
             i++;
             continue;
         }
-        if (n->asked[i].term == term) {
+        if (n->pending[i].term == term) {
             s->acknowledged_count++;
             if (index > s->max_acknowledged)
                 s->max_acknowledged = index;
         }
-        n->asked[i] = n->asked[--n->asked_count];
+        n->pending[i] = n->pending[--n->pending_count];
     }
 }
 
@@ -116,7 +116,7 @@ void sim_check_members(struct sim *s, struct sim_node *n)
 
 bool sim_claims_leadership(const struct sim *s, const struct sim_node *n)
 {
-    const uint64_t spare_ms = limit_silence_ms(SIM_ET_MS) - SIM_ET_MS;
+    const uint64_t spare_ms = limit_leader_silence_ms(SIM_ET_MS) - SIM_ET_MS;
     return n->driver != NULL && s->now_ms - spare_ms < driver_lease_end_ms(n->driver) &&
            driver_view(n->driver).leader_ready;
 }

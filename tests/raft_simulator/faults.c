@@ -32,7 +32,7 @@ void sim_plan_faults(struct sim *s)
     s->network.loss_percent = sim_chance(s, 30) ? 0 : (unsigned)sim_random(s, 15);
     s->network.slow_percent = sim_chance(s, 30) ? 0 : (unsigned)sim_random(s, 20);
     s->network.duplicate_percent = 1;
-    s->hides_disks = sim_chance(s, 20);
+    s->omits_disk_reports = sim_chance(s, 20);
     s->network.reorders = sim_chance(s, 30);
     s->network.late_permille = (unsigned)sim_random(s, 4);
     set_disk_delay(s, (unsigned)sim_random(s, 30));
@@ -128,8 +128,8 @@ void sim_inject_faults(struct sim *s)
     if (any->driver != NULL && sim_random(s, 100) == 0)
         driver_peer_progress(any->driver, s->now_ms, 1 + sim_random(s, s->node_count));
     if (any->driver != NULL && sim_random(s, 1000) == 0)
-        driver_set_turn(any->driver, s->now_ms,
-                        sim_chance(s, 70) ? DRIVER_TURN_FIRST : (enum driver_turn)sim_random(s, 3));
+        driver_set_campaign_delay(any->driver, s->now_ms,
+                                  sim_chance(s, 70) ? CAMPAIGN_DELAY_NONE : (enum campaign_delay)sim_random(s, 3));
     if (any->driver != NULL && s->now_ms % 500 == 0)
         driver_set_preferred(any->driver, s->now_ms / 500 % (s->node_count + 1));
     sim_change_members(s);

@@ -18,7 +18,7 @@ static bool has_leader_within(struct sim *s, uint64_t ms)
 }
 
 /* So many entries at the end of every log are in no snapshot. */
-static bool are_ends_loose(const struct sim *s)
+static bool are_tails_uncompacted(const struct sim *s)
 {
     for (unsigned i = 0; i < NODES; i++) {
         const struct sim_disk *d = &s->nodes[i].disk;
@@ -29,14 +29,14 @@ static bool are_ends_loose(const struct sim *s)
 }
 
 /* Commits some entries on all; then all stand still, and only the third knows the last ones. */
-static void lose_ends(struct sim *s)
+static void lose_tails(struct sim *s)
 {
     if (!has_leader_within(s, SOON_MS))
         sim_fail(s, "no first leader");
     do {
         sim_propose(s, sim_leader(s));
         sim_run_ms(s, 100, NULL);
-    } while (!are_ends_loose(s));
+    } while (!are_tails_uncompacted(s));
     for (unsigned i = 0; i < NODES; i++) {
         struct sim_node *n = &s->nodes[i];
         struct logcache *log = &n->disk.log;
@@ -61,12 +61,12 @@ static void check_nothing_is_lost(struct sim *s)
 }
 
 /* What was committed behind the longest log that is left may be something else from now on. */
-static void give_up(struct sim *s)
+static void accept_lost_tails(struct sim *s)
 {
     uint64_t last = 0;
     for (unsigned i = 0; i + 1 < NODES; i++) {
         struct driver *d = s->nodes[i].driver;
-        if (!driver_awaits_log_end_of(d, s->nodes[NODES - 1].id) || driver_accept_loss(d) != 0)
+        if (!driver_awaits_log_end_of(d, s->nodes[NODES - 1].id) || driver_accept_lost_tail(d) != 0)
             sim_fail(s, "node %u does not wait for the one that is away", i + 1);
         if (driver_view(d).last_index > last)
             last = driver_view(d).last_index;
@@ -80,18 +80,18 @@ static void give_up(struct sim *s)
 static void run(struct sim *s)
 {
     struct sim_node *away = &s->nodes[NODES - 1];
-    lose_ends(s);
+    lose_tails(s);
     check_nothing_is_lost(s); /* all are back soon */
-    lose_ends(s);
+    lose_tails(s);
     away->up_at_ms = UINT64_MAX;
     if (has_leader_within(s, LONG_MS))
         sim_fail(s, "a leader without what was acknowledged");
     away->up_at_ms = 0;
     check_nothing_is_lost(s);
-    lose_ends(s);
+    lose_tails(s);
     away->up_at_ms = UINT64_MAX;
     sim_run_ms(s, SOON_MS, NULL);
-    give_up(s);
+    accept_lost_tails(s);
     if (!has_leader_within(s, SOON_MS))
         sim_fail(s, "no leader, although the loss was accepted");
 }

@@ -47,7 +47,7 @@ static int change_any(struct sim *s, struct driver *d)
     struct member fresh;
     if (m == NULL) {
         sim_fill_member(&fresh, id);
-        fresh.role = sim_chance(s, 80) ? MEMBER_SPARE : MEMBER_STANDBY;
+        fresh.role = sim_chance(s, 80) ? MEMBER_SPARE : MEMBER_NON_VOTER;
         bool replaces = count_voters(now) > 2 && sim_chance(s, 40);
         return driver_member_add(d, s->now_ms, &fresh, replaces ? now->members[sim_random(s, now->count)].id : 0);
     }
@@ -55,17 +55,17 @@ static int change_any(struct sim *s, struct driver *d)
         if (count_voters(now) <= 2 && !sim_chance(s, 10))
             return -1;
         for (const struct member *other = now->members; other < now->members + now->count; other++)
-            if (other->role == MEMBER_STANDBY && sim_chance(s, 50))
+            if (other->role == MEMBER_NON_VOTER && sim_chance(s, 50))
                 return driver_member_swap(d, s->now_ms, id, other->id);
         return sim_chance(s, 50) ? driver_member_remove(d, s->now_ms, id)
-                                 : driver_member_set_role(d, s->now_ms, id, MEMBER_STANDBY);
+                                 : driver_member_set_role(d, s->now_ms, id, MEMBER_NON_VOTER);
     }
     if (sim_chance(s, 2))
         driver_catch_up_cancel(d);
     if (driver_catch_up_state(d, id) == CATCH_UP_FINISHED)
         return driver_member_set_role(d, s->now_ms, id, MEMBER_VOTER);
     if (m->role == MEMBER_SPARE && sim_chance(s, 30))
-        return driver_member_set_role(d, s->now_ms, id, MEMBER_STANDBY);
+        return driver_member_set_role(d, s->now_ms, id, MEMBER_NON_VOTER);
     return driver_catch_up_start(d, s->now_ms, id);
 }
 

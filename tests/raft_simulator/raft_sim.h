@@ -45,8 +45,8 @@ struct sim_node {
     /* proposals of the present life, not committed yet */
     struct {
         uint64_t index, term;
-    } asked[64];
-    unsigned asked_count;
+    } pending[64];
+    unsigned pending_count;
 };
 
 struct sim {
@@ -64,8 +64,8 @@ struct sim {
     struct agreement agreement;
     uint64_t max_acknowledged, acknowledged_count, changes_count;
     uint64_t fork;
-    uint64_t ready_term; /* the highest term that has had a ready leader */
-    bool hides_disks;    /* as an earlier release does: no node reports how slow its disk is */
+    uint64_t ready_term;     /* the highest term that has had a ready leader */
+    bool omits_disk_reports; /* as an earlier release does: no node reports how slow its disk is */
     bool verbose;
 };
 

@@ -12,7 +12,7 @@
 #define QUIET_MS 3000
 #define QUIET_MESSAGES_MAX 150 /* from one node to another in a second: 60 heartbeats or their answers */
 #define CHANGE_MS 1000
-#define STRANGER 99
+#define NEW_MEMBER_ID 99
 
 static void load_lightly(struct sim *s)
 {
@@ -120,7 +120,7 @@ static bool accept_losses(struct sim *s)
     bool was_any = false;
     for (unsigned i = 0; i < s->node_count; i++) {
         struct sim_node *n = &s->nodes[i];
-        if (n->driver == NULL || driver_accept_loss(n->driver) != 0)
+        if (n->driver == NULL || driver_accept_lost_tail(n->driver) != 0)
             continue;
         n->disk.lost_term = n->disk.lost_index = 0;
         was_any = true;
@@ -183,13 +183,13 @@ void sim_expect_complete(struct sim *s, const struct sim_node *leader)
 /* The leader still takes a change of the members, and it is committed. */
 static void expect_change(struct sim *s, const struct sim_node *leader)
 {
-    struct member stranger;
+    struct member new_member;
     for (unsigned i = 0; i < s->node_count; i++)
         if (driver_catch_up_state(leader->driver, i + 1) == CATCH_UP_RUNNING)
             return; /* with a dead one, for minutes */
-    sim_fill_member(&stranger, STRANGER);
-    stranger.role = MEMBER_SPARE;
-    int rc = driver_member_add(leader->driver, s->now_ms, &stranger, 0);
+    sim_fill_member(&new_member, NEW_MEMBER_ID);
+    new_member.role = MEMBER_SPARE;
+    int rc = driver_member_add(leader->driver, s->now_ms, &new_member, 0);
     if (rc != 0)
         sim_fail(s, "the leader takes no change of the members any more: %d", rc);
     sim_run_ms(s, CHANGE_MS, NULL);

@@ -37,7 +37,7 @@ void sim_disk_push(struct sim_disk *d, uint64_t now_ms, struct disk_job job)
     for (struct disk_job *j = d->jobs; j != NULL; j = j->next)
         if (j->kind == DISK_APPEND &&
             ((job.kind == DISK_TRUNCATE && j->index >= job.index) || job.kind == DISK_INSTALL))
-            j->disowned = true;
+            j->is_cancelled = true;
     struct disk_job *j = malloc(sizeof *j);
     if (j == NULL)
         abort();
@@ -100,30 +100,30 @@ static void perform(struct sim_disk *d, const struct disk_job *j)
         set_snapshot(d, j->snapshot);
         logcache_reset(&d->log, j->snapshot->index + 1);
         break;
-    case DISK_PUT_OFF:
+    case DISK_SNAPSHOT_FAILED:
         break;
     }
 }
 
-bool sim_disk_take(struct sim_disk *d, uint64_t now_ms, struct disk_job *ret)
+bool sim_disk_next_done(struct sim_disk *d, uint64_t now_ms, struct disk_job *ret)
 {
     while (d->jobs != NULL && d->jobs->done_ms <= now_ms) {
         struct disk_job *j = pop(d);
-        bool is_told = j->kind != DISK_TRUNCATE && !j->disowned;
+        bool is_reported = j->kind != DISK_TRUNCATE && !j->is_cancelled;
         if (j->kind == DISK_SNAPSHOT && dice_chance(d->dice, 10))
-            j->kind = DISK_PUT_OFF;
+            j->kind = DISK_SNAPSHOT_FAILED;
         perform(d, j);
         if (j->kind == DISK_INSTALL) {
             d->is_log_changed = true;
             d->is_installing = false;
         }
-        if (is_told) {
+        if (is_reported) {
             *ret = (struct disk_job){.kind = j->kind == DISK_INSTALL ? DISK_SNAPSHOT : j->kind, .index = j->index};
             if (j->snapshot != NULL)
                 ret->snapshot = snapshot_ref(j->snapshot);
         }
         job_free(j);
-        if (is_told)
+        if (is_reported)
             return true;
     }
     return false;

@@ -11,8 +11,14 @@
 
 struct disk_job {
     struct disk_job *next;
-    enum { DISK_APPEND, DISK_TRUNCATE, DISK_SNAPSHOT, DISK_INSTALL, DISK_PUT_OFF } kind; /* the last: only told */
-    bool disowned; /* cut off since: its completion is not told */
+    enum {
+        DISK_APPEND,
+        DISK_TRUNCATE,
+        DISK_SNAPSHOT,
+        DISK_INSTALL,
+        DISK_SNAPSHOT_FAILED
+    } kind;            /* the last: only told */
+    bool is_cancelled; /* cut off since: its completion is not told */
     uint64_t index;
     struct entry *entry;       /* DISK_APPEND; the disk takes a reference of its own */
     struct snapshot *snapshot; /* DISK_SNAPSHOT, DISK_INSTALL; likewise */
@@ -45,8 +51,8 @@ void sim_disk_push(struct sim_disk *d, uint64_t now_ms, struct disk_job job);
 void sim_disk_end_slowness(struct sim_disk *d, uint64_t now_ms);
 
 /* The next completion that the driver is to hear of: its kind is DISK_APPEND (index), DISK_SNAPSHOT or
- * DISK_PUT_OFF (a snapshot with a reference for the caller). False: there is none now. */
-bool sim_disk_take(struct sim_disk *d, uint64_t now_ms, struct disk_job *ret);
+ * DISK_SNAPSHOT_FAILED (a snapshot with a reference for the caller). False: there is none now. */
+bool sim_disk_next_done(struct sim_disk *d, uint64_t now_ms, struct disk_job *ret);
 
 /* Loses nothing that was done by now. */
 void sim_disk_crash(struct sim_disk *d, uint64_t now_ms);

@@ -89,11 +89,11 @@ void network_send(struct network *n, uint64_t now_ms, unsigned from, unsigned to
         *n->dice = before;
 }
 
-struct packet *network_take(struct network *n, uint64_t now_ms)
+struct packet *network_next_arrived(struct network *n, uint64_t now_ms)
 {
     for (struct packet **at = &n->packets; *at != NULL;) {
         struct packet *p = *at;
-        if (p->at_ms > now_ms || n->deaf_until_ms[p->to] > now_ms) {
+        if (p->at_ms > now_ms || n->frozen_until_ms[p->to] > now_ms) {
             at = &p->next;
             continue;
         }

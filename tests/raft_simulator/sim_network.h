@@ -27,7 +27,7 @@ struct network {
     unsigned loss_percent, slow_percent, duplicate_percent;
     unsigned late_permille; /* arrives seconds later */
     bool reorders;
-    uint64_t deaf_until_ms[NETWORK_NODES_MAX];                   /* its process stands still and reads nothing */
+    uint64_t frozen_until_ms[NETWORK_NODES_MAX];                 /* its process stands still and reads nothing */
     struct packet *packets;                                      /* in the order in which they were sent */
     uint64_t newest_ms[NETWORK_NODES_MAX][NETWORK_NODES_MAX][2]; /* of each connection: when the last one arrives */
     uint64_t second;
@@ -40,7 +40,7 @@ void network_send(struct network *n, uint64_t now_ms, unsigned from, unsigned to
 unsigned network_rate(const struct network *n, uint64_t now_ms);
 /* A packet that has arrived; NULL: none. The caller frees it, and its
  * entry or snapshot goes to driver_receive or is released by packet_free. */
-struct packet *network_take(struct network *n, uint64_t now_ms);
+struct packet *network_next_arrived(struct network *n, uint64_t now_ms);
 void packet_free(struct packet *p);
 void network_drop_all(struct network *n);
 /* All that is under way from or to that node. */

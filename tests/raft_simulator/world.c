@@ -23,7 +23,7 @@ static int on_save(void *ctx, uint64_t term, uint64_t voted_for)
     struct sim *s = n->sim;
     n->writes_until_ms = (n->writes_until_ms > s->now_ms ? n->writes_until_ms : s->now_ms) + n->disk.slow_ms;
     if (n->frozen_until_ms < n->writes_until_ms)
-        s->network.deaf_until_ms[n - s->nodes] = n->frozen_until_ms = n->writes_until_ms;
+        s->network.frozen_until_ms[n - s->nodes] = n->frozen_until_ms = n->writes_until_ms;
     driver_note_vote_written(n->driver, n->disk.slow_ms);
     return 0;
 }
@@ -101,7 +101,7 @@ static int on_check_snapshot(void *ctx, const struct snapshot *snapshot)
     return state_snapshot_check(n->state, snapshot);
 }
 
-static int on_take(void *ctx, struct snapshot *snapshot)
+static int on_take_snapshot(void *ctx, struct snapshot *snapshot)
 {
     struct sim_node *n = ctx;
     return state_snapshot_save(n->state, snapshot);
@@ -139,8 +139,8 @@ void sim_node_start(struct sim *s, struct sim_node *n)
                                      .trailing_entries = sim_random(s, 20),
                                      .trailing_bytes = 1 << 16,
                                      .random_seed = sim_random(s, UINT64_MAX),
-                                     .turn =
-                                         sim_chance(s, 85) ? DRIVER_TURN_FIRST : (enum driver_turn)sim_random(s, 3)};
+                                     .campaign_delay = sim_chance(s, 85) ? CAMPAIGN_DELAY_NONE
+                                                                         : (enum campaign_delay)sim_random(s, 3)};
     struct driver_io io = {.ctx = n,
                            .save_term_vote = on_save,
                            .append = on_append,
@@ -149,16 +149,16 @@ void sim_node_start(struct sim *s, struct sim_node *n)
                            .send = on_send,
                            .apply = on_apply,
                            .restore = on_restore,
-                           .take = on_take,
+                           .take_snapshot = on_take_snapshot,
                            .changed = on_changed,
                            .failed = on_failed,
-                           .check = on_check,
+                           .check_command = on_check,
                            .check_snapshot = on_check_snapshot};
     snprintf(options.self_address, sizeof options.self_address, "n%" PRIu64 "@host:%" PRIu64, n->id, n->id);
     if (s->verbose)
         printf("%7" PRIu64 " node %" PRIu64 " starts\n", s->now_ms, n->id);
     n->last_applied = 0;
-    n->asked_count = 0;
+    n->pending_count = 0;
     n->state = state_new(4 + (unsigned)sim_random(s, 60), 1 << 20);
     if (driver_open(&options, &io, &n->driver) != 0)
         sim_fail(s, "open");
@@ -201,8 +201,8 @@ static void deliver(struct sim *s)
 {
     struct packet *p;
     for (unsigned i = 0; i < s->node_count; i++)
-        s->network.deaf_until_ms[i] = s->nodes[i].frozen_until_ms;
-    while ((p = network_take(&s->network, s->now_ms)) != NULL) {
+        s->network.frozen_until_ms[i] = s->nodes[i].frozen_until_ms;
+    while ((p = network_next_arrived(&s->network, s->now_ms)) != NULL) {
         struct sim_node *n = &s->nodes[p->to];
         if (n->driver == NULL) {
             packet_free(p);
@@ -220,10 +220,10 @@ static void deliver(struct sim *s)
 static void run_disk(struct sim *s, struct sim_node *n)
 {
     struct disk_job done;
-    while (n->driver != NULL && sim_disk_take(&n->disk, s->now_ms, &done)) {
+    while (n->driver != NULL && sim_disk_next_done(&n->disk, s->now_ms, &done)) {
         if (done.kind == DISK_APPEND)
             driver_entries_durable(n->driver, s->now_ms, done.index);
-        else if (done.kind == DISK_PUT_OFF)
+        else if (done.kind == DISK_SNAPSHOT_FAILED)
             driver_snapshot_failed(n->driver, s->now_ms, done.snapshot);
         else
             driver_snapshot_durable(n->driver, s->now_ms, done.snapshot);
@@ -250,7 +250,7 @@ void sim_run_ms(struct sim *s, uint64_t ms, void (*every_ms)(struct sim *s))
             if (n->driver == NULL || n->frozen_until_ms > s->now_ms)
                 continue;
             run_disk(s, n);
-            if (s->now_ms % (SIM_ET_MS / 2) == 0 && !s->hides_disks)
+            if (s->now_ms % (SIM_ET_MS / 2) == 0 && !s->omits_disk_reports)
                 report_disk(s, n);
             if (driver_deadline_ms(n->driver) <= s->now_ms)
                 driver_tick(n->driver, s->now_ms);
@@ -280,24 +280,24 @@ struct sim_node *sim_leader(struct sim *s)
 
 uint64_t sim_propose(struct sim *s, struct sim_node *n)
 {
-    struct chain chain;
+    struct pending_chain chain;
     uint64_t index, term;
     struct driver_view v = driver_view(n->driver);
-    if (n->asked_count == sizeof n->asked / sizeof n->asked[0])
-        n->asked_count = 0; /* lost with an earlier leadership, most of them */
-    chain_init(&chain, state_record(n->state));
+    if (n->pending_count == sizeof n->pending / sizeof n->pending[0])
+        n->pending_count = 0; /* lost with an earlier leadership, most of them */
+    pending_chain_init(&chain, state_block_index(n->state));
     for (uint64_t i = v.applied_index + 1; i <= v.last_index; i++) {
         struct entry *e = driver_entry_at(n->driver, i);
         if (e != NULL && entry_type(e) == ENTRY_COMMAND)
-            chain_apply(&chain, e);
+            pending_chain_apply(&chain, e);
     }
-    bool has_head = chain_head(&chain) != NULL;
-    struct block_id head = has_head ? *chain_head(&chain) : (struct block_id){0};
-    const uint8_t *before = chain_hash(&chain, head.number - 1);
+    bool has_head = pending_chain_head(&chain) != NULL;
+    struct block_id head = has_head ? *pending_chain_head(&chain) : (struct block_id){0};
+    const uint8_t *before = pending_chain_hash(&chain, head.number - 1);
     struct entry *e;
     if (has_head && before != NULL && sim_chance(s, 5)) {
-        struct block_id rival = make_block(head.number, ++s->fork);
-        e = make_proposal(PROPOSAL_REPLACE, &head, rival, before, sim_random(s, 300));
+        struct block_id replacement = make_block(head.number, ++s->fork);
+        e = make_proposal(PROPOSAL_REPLACE, &head, replacement, before, sim_random(s, 300));
     } else {
         struct block_id next = make_block(has_head ? head.number + 1 : 100, ++s->fork);
         struct block_id wrong = make_block(head.number, 0);
@@ -312,8 +312,8 @@ uint64_t sim_propose(struct sim *s, struct sim_node *n)
         entry_unref(e);
         return 0;
     }
-    n->asked[n->asked_count].index = index;
-    n->asked[n->asked_count++].term = term;
+    n->pending[n->pending_count].index = index;
+    n->pending[n->pending_count++].term = term;
     return index;
 }
 

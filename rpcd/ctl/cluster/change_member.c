@@ -14,12 +14,12 @@ static bool explain_no_effect(const struct ctl_request *req, const struct conduc
                    now->membership_version == before->membership_version;
     const struct member_status *member = member_find(now, name);
     if (is_same && !member->exists)
-        cluster_say(req, "nothing to do: no member is called %s", name);
+        cluster_print_line(req, "nothing to do: no member is called %s", name);
     else if (is_same && strcmp(req->command, "add-nonvoter") == 0 && member->is_voter)
-        cluster_say(req, "nothing to do: %s is a voter and stays one (to change that: conductorctl demote %s)", name,
-                    name);
+        cluster_print_line(req, "nothing to do: %s is a voter and stays one (to change that: conductorctl demote %s)",
+                           name, name);
     else if (is_same)
-        cluster_say(req, "nothing to do: %s is a %s already", name, member_suffrage(member));
+        cluster_print_line(req, "nothing to do: %s is a %s already", name, member_suffrage(member));
     ctl_status_free(now);
     return is_same;
 }
@@ -64,24 +64,24 @@ static int change(const struct ctl_request *req, const char *params, const struc
     const cluster_goal_fn has_worked = find_goal(req, before);
     call_all(&call, 1);
     cJSON_Delete(call.result);
-    const bool is_open = call.failure == CALL_NOT_REACHED || call.reason == REASON_LEADERSHIP_LOST;
-    bool is_done = call.failure == CALL_FINE;
-    if (is_open && has_worked != NULL) {
+    const bool is_unconfirmed = call.failure == CALL_NOT_REACHED || call.reason == REASON_LEADERSHIP_LOST;
+    bool is_done = call.failure == CALL_SUCCEEDED;
+    if (is_unconfirmed && has_worked != NULL) {
         struct conductor_status *status = cluster_wait(req, has_worked, req->words[0], CLUSTER_SETTLE_MS);
         is_done = has_worked(status, req->words[0]);
         ctl_status_free(status);
     }
-    if (is_done && (is_open || !explain_no_effect(req, before) || req->is_json))
+    if (is_done && (is_unconfirmed || !explain_no_effect(req, before) || req->is_json))
         cluster_print_done(req);
     if (is_done)
         return CTL_OK;
     fprintf(stderr, "conductorctl: %s%s\n", call.problem,
-            is_open ? ". The change may still take effect: see conductorctl members" : "");
+            is_unconfirmed ? ". The change may still take effect: see conductorctl members" : "");
     if (call.needs_token)
         ctl_hint_secret(stderr);
     if (route_was_stale(&call))
         ctl_hint_leader(req);
-    return is_open ? CTL_REFUSED : call_exit_code(&call);
+    return is_unconfirmed ? CTL_REFUSED : call_exit_code(&call);
 }
 
 int ctl_change_member(const struct ctl_request *req)

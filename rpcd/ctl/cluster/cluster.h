@@ -17,7 +17,7 @@
 
 /* The leader's status, else that of the node asked, which may not have answered. route_check says why. The caller frees
  * it. */
-struct conductor_status *cluster_look(const struct ctl_request *req);
+struct conductor_status *cluster_fetch_status(const struct ctl_request *req);
 /* Polls that until `is_reached`, and returns the last one. */
 typedef bool (*cluster_goal_fn)(const struct conductor_status *status, const char *name);
 struct conductor_status *cluster_wait(const struct ctl_request *req, cluster_goal_fn is_reached, const char *name,
@@ -31,7 +31,7 @@ void cluster_explain_route(const char *lead_in, const struct conductor_status *s
 char *cluster_make_params(const char *first, const char *second, bool is_forced);
 uint64_t cluster_read_seconds_ms(const char *digits, uint64_t default_s);
 /* Prints a line for people: on stdout, or with --json on stderr. */
-__attribute__((format(printf, 2, 3))) void cluster_say(const struct ctl_request *req, const char *fmt, ...);
+__attribute__((format(printf, 2, 3))) void cluster_print_line(const struct ctl_request *req, const char *fmt, ...);
 /* Prints "done", or null with --json. */
 void cluster_print_done(const struct ctl_request *req);
 
@@ -53,7 +53,7 @@ void survey_send(struct survey *s);
 /* Asks every node that has not failed yet. */
 void survey_ask_all(struct survey *s, const char *method, const char *params, long timeout_ms);
 /* Decodes the answer of a node to conductor_status. The caller frees it. */
-struct conductor_status *survey_take_status(struct survey *s, unsigned node);
+struct conductor_status *survey_decode_status(struct survey *s, unsigned node);
 /* Names each node that failed, on stderr. Returns CTL_REFUSED if there is one. */
 int survey_explain(const struct survey *s, const char *command);
 /* Prints {"members": [{"node", "result", "error"}]}. */

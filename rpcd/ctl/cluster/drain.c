@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define HANDOVER_TIMEOUT_S 30
+#define TRANSFER_TIMEOUT_S 30
 
 static bool is_led_by_other(const struct conductor_status *status, const char *name)
 {
@@ -23,13 +23,13 @@ static bool is_decided(const struct conductor_status *status, const char *name)
 }
 
 /* The leader refuses by itself what is wrong in other ways. */
-static bool can_do_without(const struct conductor_status *status, const char *name)
+static bool may_drain(const struct conductor_status *status, const char *name)
 {
     const struct member_status *member = member_find(status, name);
-    return !status->is_leader || !member->is_voter || member->is_drained || preflight_has_other_eligible(status, name);
+    return !status->is_leader || !member->is_voter || member->is_drained || preflight_has_other_ready(status, name);
 }
 
-static int order(const struct ctl_request *req, const char *method)
+static int send_order(const struct ctl_request *req, const char *method)
 {
     cJSON *result = NULL;
     char *params = cluster_make_params(req->words[0], NULL, req->is_forced);
@@ -42,9 +42,9 @@ static int order(const struct ctl_request *req, const char *method)
 int ctl_drain(const struct ctl_request *req)
 {
     const char *name = req->words[0];
-    struct conductor_status *status = cluster_wait(req, can_do_without, name, req->is_forced ? 0 : CLUSTER_SETTLE_MS);
-    const bool is_allowed = req->is_forced || can_do_without(status, name);
-    const bool has_target = preflight_has_other_eligible(status, name);
+    struct conductor_status *status = cluster_wait(req, may_drain, name, req->is_forced ? 0 : CLUSTER_SETTLE_MS);
+    const bool is_allowed = req->is_forced || may_drain(status, name);
+    const bool has_target = preflight_has_other_ready(status, name);
     ctl_status_free(status);
     if (!is_allowed) {
         fprintf(stderr,
@@ -53,16 +53,16 @@ int ctl_drain(const struct ctl_request *req)
                 name);
         return CTL_REFUSED;
     }
-    int code = order(req, "conductor_drain");
+    int code = send_order(req, "conductor_drain");
     if (code != CTL_OK)
         return code;
     status =
-        cluster_wait(req, is_decided, name, has_target ? cluster_read_seconds_ms(req->timeout, HANDOVER_TIMEOUT_S) : 0);
+        cluster_wait(req, is_decided, name, has_target ? cluster_read_seconds_ms(req->timeout, TRANSFER_TIMEOUT_S) : 0);
     if (is_led_by_other(status, name)) {
-        cluster_say(req, "%s is drained, and %s leads. To end that: conductorctl undrain %s", name, status->leader_id,
-                    name);
+        cluster_print_line(req, "%s is drained, and %s leads. To end that: conductorctl undrain %s", name,
+                           status->leader_id, name);
     } else if (!has_target) {
-        cluster_say(req, "%s is drained. It may remain the leader until another voter is ready", name);
+        cluster_print_line(req, "%s is drained. It may remain the leader until another voter is ready", name);
     } else if (leads_paused(status, name) && status->halt.kind != HALT_NONE) {
         fprintf(stderr,
                 "conductorctl: %s is drained, but remains the leader, because it is paused and a halt is in force. "
@@ -90,7 +90,7 @@ int ctl_drain(const struct ctl_request *req)
 
 int ctl_undrain(const struct ctl_request *req)
 {
-    const int code = order(req, "conductor_undrain");
+    const int code = send_order(req, "conductor_undrain");
     if (code == CTL_OK)
         cluster_print_done(req);
     return code;

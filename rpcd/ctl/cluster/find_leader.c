@@ -15,7 +15,7 @@ static struct conductor_status *ask_leader(const struct ctl_request *req, struct
     if (call.member[0] == '\0' || own->is_leader || !own->can_forward)
         return NULL;
     call_all(&call, 1);
-    struct conductor_status *leaders = ctl_status_take(call.result);
+    struct conductor_status *leaders = ctl_status_from_json(call.result);
     if (leaders->is_leader)
         return leaders;
     route_note_failure(own, &call);
@@ -23,7 +23,7 @@ static struct conductor_status *ask_leader(const struct ctl_request *req, struct
     return NULL;
 }
 
-struct conductor_status *cluster_look(const struct ctl_request *req)
+struct conductor_status *cluster_fetch_status(const struct ctl_request *req)
 {
     struct conductor_status *own = NULL;
     (void)ctl_call_status(NULL, req->rpc, CALL_TIMEOUT_SHORT_MS, &own);
@@ -41,11 +41,11 @@ struct conductor_status *cluster_wait(const struct ctl_request *req, cluster_goa
     for (;;) {
         /* A look at a leader that hangs takes long, and ends with old news. So the last one begins after the time. */
         const bool is_last = clock_mono_ms() - begin_ms >= timeout_ms;
-        struct conductor_status *status = cluster_look(req);
+        struct conductor_status *status = cluster_fetch_status(req);
         if ((status->has_answered && is_reached(status, name)) || is_last)
             return status;
         ctl_status_free(status);
-        ctl_pause_ms(CLUSTER_POLL_MS);
+        ctl_sleep_ms(CLUSTER_POLL_MS);
     }
 }
 
@@ -66,7 +66,7 @@ void cluster_explain_route(const char *lead_in, const struct conductor_status *s
     fprintf(stderr, "conductorctl: %s%s\n", lead_in, text);
 }
 
-static int aim_at_leader(struct ctl_request *req, const struct conductor_status *own)
+static int resolve_leader(struct ctl_request *req, const struct conductor_status *own)
 {
     if (route_check(own, NULL) == ROUTE_OPEN)
         return CTL_OK;
@@ -86,7 +86,7 @@ void ctl_hint_leader(const struct ctl_request *req)
 {
     struct conductor_status *status = NULL;
     if (req->is_for_leader)
-        status = cluster_look(req);
+        status = cluster_fetch_status(req);
     else if (ctl_ask_status(NULL, req, CALL_TIMEOUT_LONG_MS, &status) != CTL_OK)
         return;
     if (req->is_for_leader || status->is_leader || !status->has_leader)
@@ -97,7 +97,7 @@ void ctl_hint_leader(const struct ctl_request *req)
     ctl_status_free(status);
 }
 
-static int aim_at_node(struct ctl_request *req, const struct conductor_status *own)
+static int resolve_node(struct ctl_request *req, const struct conductor_status *own)
 {
     const struct member_status *member = member_find(own, req->node);
     char why[PREFLIGHT_WHY_SIZE];
@@ -117,7 +117,7 @@ static int aim_at_node(struct ctl_request *req, const struct conductor_status *o
     return CTL_OK;
 }
 
-int ctl_aim(struct ctl_request *req)
+int ctl_resolve_target(struct ctl_request *req)
 {
     struct conductor_status *own = NULL;
     if (req->node == NULL && !req->is_for_leader)
@@ -126,11 +126,11 @@ int ctl_aim(struct ctl_request *req)
     int code = ctl_call_status(can_wait ? NULL : stderr, req->rpc, CALL_TIMEOUT_LONG_MS, &own);
     req->is_reached = code == CTL_OK;
     if (code == CTL_OK && req->is_for_leader)
-        code = aim_at_leader(req, own);
+        code = resolve_leader(req, own);
     else if (can_wait && own->member_count == 0) /* it may be starting */
         code = CTL_OK;
     else if (code == CTL_OK)
-        code = aim_at_node(req, own);
+        code = resolve_node(req, own);
     ctl_status_free(own);
     return code;
 }

@@ -38,7 +38,7 @@ static bool may_take_effect(const struct call *call)
 /* Whether another try would end the same way. */
 static bool is_final(const struct call *call)
 {
-    return call->failure != CALL_FINE && !may_take_effect(call) && !route_was_stale(call) &&
+    return call->failure != CALL_SUCCEEDED && !may_take_effect(call) && !route_was_stale(call) &&
            call->reason != REASON_IN_PROGRESS;
 }
 
@@ -76,7 +76,8 @@ static void explain_failure(const struct conductor_status *status, const struct 
 }
 
 /* `self` is the node that was asked. ret_leader gets the member that led. */
-static bool record(const struct ctl_request *req, const char *self, const char *params, char ret_leader[CTL_NAME_SIZE])
+static bool record_halt(const struct ctl_request *req, const char *self, const char *params,
+                        char ret_leader[CTL_NAME_SIZE])
 {
     struct call call = {.rpc = req->rpc, .params = params, .timeout_ms = CALL_TIMEOUT_LONG_MS};
     bool is_pending = false;
@@ -91,52 +92,53 @@ static bool record(const struct ctl_request *req, const char *self, const char *
             call.method = "conductor_halt";
             call_all(&call, 1);
             cJSON_Delete(call.result);
-            is_recorded = call.failure == CALL_FINE;
+            is_recorded = call.failure == CALL_SUCCEEDED;
             is_pending |= may_take_effect(&call);
         } else if (!is_recorded) {
             explain_failure(status, &call, is_pending);
         }
         ctl_status_free(status);
         if (is_recorded && was_halted)
-            cluster_say(req, "the chain was already halted");
+            cluster_print_line(req, "the chain was already halted");
         if (is_recorded || !can_try)
             return is_recorded;
         if (!is_final(&call))
-            ctl_pause_ms(RETRY_MS);
+            ctl_sleep_ms(RETRY_MS);
     }
 }
 
 /* Only a member's own status tells an op-node that has stopped from one that does not answer. */
-static bool is_in_doubt(const struct ctl_request *req, const char *self, const char *name, uint64_t end_ms)
+static bool is_sequencer_state_unknown(const struct ctl_request *req, const char *self, const char *name,
+                                       uint64_t end_ms)
 {
-    struct ctl_request aimed = *req;
-    aimed.node = strcmp(name, self) != 0 ? name : NULL;
+    struct ctl_request targeted = *req;
+    targeted.node = strcmp(name, self) != 0 ? name : NULL;
     for (;;) {
         struct conductor_status *own = NULL;
-        (void)ctl_ask_status(NULL, &aimed, CALL_TIMEOUT_SHORT_MS, &own);
+        (void)ctl_ask_status(NULL, &targeted, CALL_TIMEOUT_SHORT_MS, &own);
         const bool is_unknown = own->has_answered && own->sequencer_active == NODE_DONT_KNOW;
         ctl_status_free(own);
         if (!is_unknown || clock_mono_ms() >= end_ms)
             return is_unknown;
-        ctl_pause_ms(CLUSTER_POLL_MS);
+        ctl_sleep_ms(CLUSTER_POLL_MS);
     }
 }
 
 /* Returns how many there are. */
-static unsigned name_unseen(const struct ctl_request *req, const struct conductor_status *status)
+static unsigned print_unreachable_members(const struct ctl_request *req, const struct conductor_status *status)
 {
     unsigned count = 0;
     FOR_EACH_MEMBER (member, status) {
         char why[PREFLIGHT_WHY_SIZE];
         if (preflight_target(status, member->id, false, why))
             continue;
-        cluster_say(req, "not seen: %s. Stop its op-node, if that still sequences", why);
+        cluster_print_line(req, "not seen: %s. Stop its op-node, if that still sequences", why);
         count++;
     }
     return count;
 }
 
-static void print_outcome(const struct ctl_request *req, const struct conductor_status *status, bool has_doubt)
+static void print_outcome(const struct ctl_request *req, const struct conductor_status *status, bool is_state_unknown)
 {
     if (req->is_json) {
         cJSON *root = cJSON_CreateObject();
@@ -145,14 +147,15 @@ static void print_outcome(const struct ctl_request *req, const struct conductor_
         (void)cJSON_AddBoolToObject(root, "sequencing", conductor_status_find_sequencer(status) != NULL);
         ctl_print_json_line(root);
         cJSON_Delete(root);
-        (void)name_unseen(req, status);
+        (void)print_unreachable_members(req, status);
         return;
     }
     char halt[CTL_HALT_SIZE];
     ctl_describe_halt(&status->halt, halt, sizeof halt);
     printf("the chain is halted: %s\n", halt);
-    const unsigned unseen = name_unseen(req, status);
-    if (conductor_status_find_sequencer(status) == NULL && preflight_find_lost_sequencer(status) == NULL && !has_doubt)
+    const unsigned unseen = print_unreachable_members(req, status);
+    if (conductor_status_find_sequencer(status) == NULL && preflight_find_unreported_sequencer(status) == NULL &&
+        !is_state_unknown)
         printf("the sequencer has stopped%s\n", unseen > 0 ? " on the members that were seen" : "");
     if (status->consensus_head.is_known)
         printf("the last block is %" PRIu64 " %s\n", status->consensus_head.number, status->consensus_head.hash);
@@ -170,7 +173,7 @@ int ctl_halt(const struct ctl_request *req)
     }
     char *params = cluster_make_params(req->reason != NULL ? req->reason : "", NULL, false);
     snprintf(self, sizeof self, "%s", status->node);
-    const bool is_recorded = record(req, self, params, leader);
+    const bool is_recorded = record_halt(req, self, params, leader);
     free(params);
     ctl_status_free(status);
     if (!is_recorded)
@@ -178,30 +181,31 @@ int ctl_halt(const struct ctl_request *req)
     const uint64_t timeout_ms = cluster_read_seconds_ms(req->timeout, STOP_TIMEOUT_S);
     const uint64_t end_ms = clock_mono_ms() + timeout_ms;
     status = cluster_wait(req, has_stopped, NULL, timeout_ms);
-    const bool has_doubt = has_stopped(status, NULL) && is_in_doubt(req, self, leader, end_ms);
+    const bool is_state_unknown = has_stopped(status, NULL) && is_sequencer_state_unknown(req, self, leader, end_ms);
     if (is_ordered(status))
-        print_outcome(req, status, has_doubt);
-    const char *sequencer = conductor_status_find_sequencer(status), *lost = preflight_find_lost_sequencer(status);
+        print_outcome(req, status, is_state_unknown);
+    const char *sequencer = conductor_status_find_sequencer(status),
+               *unreported = preflight_find_unreported_sequencer(status);
     (void)fflush(stdout);
     if (!is_ordered(status))
         fprintf(stderr, "conductorctl: the halt was recorded, but it does not show now: see conductorctl status\n");
-    else if (lost != NULL)
+    else if (unreported != NULL)
         fprintf(stderr,
                 "conductorctl: the halt is recorded, but %s was sequencing when it last reported. Make sure that its "
                 "op-node has stopped: some clients continue without their conductor\n",
-                lost);
-    if (is_ordered(status) && sequencer != NULL && (lost == NULL || strcmp(lost, sequencer) != 0))
+                unreported);
+    if (is_ordered(status) && sequencer != NULL && (unreported == NULL || strcmp(unreported, sequencer) != 0))
         fprintf(stderr,
                 "conductorctl: no block is committed any more, but the sequencer of %s has not stopped: call "
                 "admin_stopSequencer on its op-node, or stop that\n",
                 sequencer);
-    if (has_doubt)
+    if (is_state_unknown)
         fprintf(
             stderr,
             "conductorctl: no block is committed any more, but the op-node of %s does not answer. Make sure that it "
             "has stopped: conductorctl node stop --node %s, if it is managed\n",
             leader, leader);
-    code = has_stopped(status, NULL) && lost == NULL && !has_doubt ? CTL_OK : CTL_REFUSED;
+    code = has_stopped(status, NULL) && unreported == NULL && !is_state_unknown ? CTL_OK : CTL_REFUSED;
     ctl_status_free(status);
     return code;
 }

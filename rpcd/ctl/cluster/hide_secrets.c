@@ -10,25 +10,25 @@
 /* Deeper than any answer of ours. */
 #define DEPTH_MAX 32
 
-static bool hide_in_item(const cJSON *parent, cJSON *item)
+static bool redact_item(const cJSON *parent, cJSON *item)
 {
     if (!cJSON_IsString(item) || item->valuestring[0] == '\0')
         return true;
     if (item->string != NULL && strcmp(item->string, "detail") == 0 &&
         strcmp(field_text(parent, "kind"), "process_down") == 0)
-        return cJSON_SetValuestring(item, HIDDEN) != NULL;
+        return cJSON_SetValuestring(item, REDACTION_MARK) != NULL;
     if (strstr(item->valuestring, "://") == NULL)
         return true;
     const size_t len = strlen(item->valuestring);
-    char *copy = malloc(HIDE_TEXT_SIZE(len));
+    char *copy = malloc(REDACT_TEXT_SIZE(len));
     if (copy != NULL)
-        hide_in_text(item->valuestring, len, copy, HIDE_TEXT_SIZE(len));
+        redact_text(item->valuestring, len, copy, REDACT_TEXT_SIZE(len));
     const bool is_set = copy != NULL && cJSON_SetValuestring(item, copy) != NULL;
     free(copy);
     return is_set;
 }
 
-bool hide_secrets(cJSON *tree)
+bool redact_secrets(cJSON *tree)
 {
     cJSON *parents[DEPTH_MAX] = {tree};
     unsigned depth = 1;
@@ -36,7 +36,7 @@ bool hide_secrets(cJSON *tree)
         if (item == NULL) {
             item = parents[--depth]->next;
         } else if (item->child == NULL) {
-            if (!hide_in_item(parents[depth - 1], item))
+            if (!redact_item(parents[depth - 1], item))
                 return false;
             item = item->next;
         } else if (depth < DEPTH_MAX) {

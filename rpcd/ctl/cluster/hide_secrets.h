@@ -5,9 +5,9 @@
 #include <cjson/cJSON.h>
 #include <stdbool.h>
 
-/* Passes all texts in a tree through hide_in_text: a member of an earlier release has not. Events of kind
+/* Passes all texts in a tree through redact_text: a member of an earlier release has not. Events of kind
  * "process_down" also lose their detail, which is what the process printed last, or its command. Returns false if the
  * tree may still hold secrets. */
-bool hide_secrets(cJSON *tree);
+bool redact_secrets(cJSON *tree);
 
 #endif

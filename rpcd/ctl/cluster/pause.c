@@ -29,7 +29,7 @@ static int switch_all(const struct ctl_request *req, bool is_resume)
     if (req->is_json)
         survey_print_json(&s);
     for (unsigned i = 0; i < s.count && !req->is_json; i++)
-        if (s.calls[i].failure == CALL_FINE)
+        if (s.calls[i].failure == CALL_SUCCEEDED)
             printf("%s: %s\n", s.names[i], is_resume ? "resumed" : "paused");
     code = survey_explain(&s, is_resume ? "resume" : "pause");
     survey_end(&s);
@@ -50,8 +50,8 @@ int ctl_pause(const struct ctl_request *req)
     if (code == CTL_OK && !req->is_all)
         cluster_print_done(req);
     else if (code == CTL_OK)
-        cluster_say(req,
-                    "a sequencer that is running continues, without failover. To stop the chain: conductorctl halt");
+        cluster_print_line(
+            req, "a sequencer that is running continues, without failover. To stop the chain: conductorctl halt");
     return code;
 }
 
@@ -62,20 +62,20 @@ static bool has_no_halt(const struct conductor_status *status, const char *unuse
 }
 
 /* Asks all members until none knows of a halt, because until then each may count as paused. */
-static void ask_until_told(struct survey *s)
+static void poll_until_halt_cleared(struct survey *s)
 {
     const uint64_t begin_ms = clock_mono_ms();
     for (;;) {
-        bool are_told = true;
+        bool is_cleared = true;
         survey_ask_all(s, "conductor_status", "[]", CALL_TIMEOUT_SHORT_MS);
         for (unsigned i = 0; i < s->count; i++) {
             struct conductor_status own;
             conductor_status_decode(s->calls[i].result, &own);
-            are_told &= own.halt.kind == HALT_NONE;
+            is_cleared &= own.halt.kind == HALT_NONE;
         }
-        if (are_told || clock_mono_ms() - begin_ms >= CLUSTER_SETTLE_MS)
+        if (is_cleared || clock_mono_ms() - begin_ms >= CLUSTER_SETTLE_MS)
             return;
-        ctl_pause_ms(CLUSTER_POLL_MS / 5);
+        ctl_sleep_ms(CLUSTER_POLL_MS / 5);
     }
 }
 
@@ -83,10 +83,10 @@ static void ask_until_told(struct survey *s)
 static int check_sequencers(const struct ctl_request *req)
 {
     struct survey s;
-    unsigned able = 0, paused = 0;
+    unsigned may_sequence = 0, paused = 0;
     if (survey_begin(NULL, req, &s) != CTL_OK)
         return CTL_OK; /* the halt has ended all the same */
-    ask_until_told(&s);
+    poll_until_halt_cleared(&s);
     for (unsigned i = 0; i < s.count; i++) {
         const struct member_status *member = member_find(s.status, s.names[i]);
         struct conductor_status own;
@@ -94,18 +94,18 @@ static int check_sequencers(const struct ctl_request *req)
         const enum ready_reason readiness = own.has_answered ? own.readiness : member->readiness;
         if (!own.has_answered && !member->is_reachable)
             continue;
-        able += !preflight_is_disabled(member, readiness) || own.sequencer_active == NODE_YES;
+        may_sequence += !preflight_is_disabled(member, readiness) || own.sequencer_active == NODE_YES;
         if (readiness != READY_PAUSED)
             continue;
-        cluster_say(req, "%s stays paused. To end that: conductorctl resume --node %s", s.names[i], s.names[i]);
+        cluster_print_line(req, "%s stays paused. To end that: conductorctl resume --node %s", s.names[i], s.names[i]);
         paused++;
     }
     survey_end(&s);
-    if (able == 0)
+    if (may_sequence == 0)
         fprintf(stderr, "conductorctl: THE CHAIN IS STILL STALLED: no voter may sequence. %s\n",
                 paused > 0 ? "Run conductorctl resume --all"
                            : "Undrain one, or restart one that is stopped or down (see conductorctl status)");
-    return able > 0 ? CTL_OK : CTL_REFUSED;
+    return may_sequence > 0 ? CTL_OK : CTL_REFUSED;
 }
 
 /* The resume itself can cause a failover, because a leader whose op-node is down transfers leadership as soon as it is
@@ -115,26 +115,26 @@ static int ask_leader_to_end_halt(const struct ctl_request *req)
     const uint64_t begin_ms = clock_mono_ms();
     for (;;) {
         const bool is_last = clock_mono_ms() - begin_ms >= ELECTION_MS;
-        struct ctl_request aimed = *req;
+        struct ctl_request targeted = *req;
         cJSON *result = NULL;
-        aimed.node = NULL;
-        aimed.is_for_leader = true;
-        if (ctl_aim(&aimed) != CTL_OK)
+        targeted.node = NULL;
+        targeted.is_for_leader = true;
+        if (ctl_resolve_target(&targeted) != CTL_OK)
             return CTL_REFUSED;
-        const int code = ctl_ask(is_last ? stderr : NULL, &aimed, "conductor_endHalt", "[]", &result);
+        const int code = ctl_ask(is_last ? stderr : NULL, &targeted, "conductor_endHalt", "[]", &result);
         cJSON_Delete(result);
         if (code == CTL_OK || is_last)
             return code;
-        ctl_pause_ms(CLUSTER_POLL_MS);
+        ctl_sleep_ms(CLUSTER_POLL_MS);
     }
 }
 
 static int end_halt(const struct ctl_request *req, const struct conductor_status *before)
 {
-    const bool is_by_pauses = before->halt.kind == HALT_PAUSED;
+    const bool is_halt_by_pausing = before->halt.kind == HALT_PAUSED;
     char text[CTL_HALT_SIZE];
     int code;
-    if (is_by_pauses && !before->is_leader) { /* the leader takes no call, but it hears of the resume */
+    if (is_halt_by_pausing && !before->is_leader) { /* the leader takes no call, but it hears of the resume */
         struct conductor_status *after = cluster_wait(req, has_no_halt, NULL, CLUSTER_SETTLE_MS);
         code = has_no_halt(after, NULL) ? CTL_OK : CTL_REFUSED;
         ctl_status_free(after);
@@ -144,10 +144,10 @@ static int end_halt(const struct ctl_request *req, const struct conductor_status
     ctl_describe_halt(&before->halt, text, sizeof text);
     if (code != CTL_OK) {
         fprintf(stderr, "conductorctl: the halt was not seen to end: %s.%s See conductorctl status\n", text,
-                is_by_pauses ? " It ends when a leader learns of this resume." : "");
+                is_halt_by_pausing ? " It ends when a leader learns of this resume." : "");
         return code;
     }
-    cluster_say(req, "the halt has ended. Its reason: %s", text);
+    cluster_print_line(req, "the halt has ended. Its reason: %s", text);
     return check_sequencers(req);
 }
 

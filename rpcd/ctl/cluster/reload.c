@@ -16,7 +16,7 @@ static bool print_list(const char *node, const char *label, const char *separato
     {
         if (!cJSON_IsString(item))
             continue;
-        field_make_plain(item->valuestring, false);
+        field_sanitize(item->valuestring, false);
         if (!has_any)
             print_prefix(node);
         printf("%s%s", has_any ? separator : label, item->valuestring);
@@ -54,7 +54,7 @@ static int reload_all(const struct ctl_request *req)
     if (req->is_json)
         survey_print_json(&s);
     for (unsigned i = 0; i < s.count && !req->is_json; i++)
-        if (s.calls[i].failure == CALL_FINE)
+        if (s.calls[i].failure == CALL_SUCCEEDED)
             print_outcome(s.names[i], s.calls[i].result);
     code = survey_explain(&s, "reload");
     survey_end(&s);

@@ -32,7 +32,7 @@ static void collect(struct survey *s, cJSON *members, const char *method, const 
     survey_ask_all(s, method, params, part == NULL ? CALL_TIMEOUT_SHORT_MS : EVENTS_TIMEOUT_MS);
     for (unsigned i = 0; i < s->count; i++) {
         const cJSON *result = part != NULL ? field_get(s->calls[i].result, part) : s->calls[i].result;
-        if (s->calls[i].failure == CALL_FINE && result != NULL)
+        if (s->calls[i].failure == CALL_SUCCEEDED && result != NULL)
             (void)cJSON_AddItemToObject(cJSON_GetArrayItem(members, (int)i), part != NULL ? part : "status",
                                         cJSON_Duplicate(result, true));
     }
@@ -57,7 +57,7 @@ static cJSON *make_report(const struct ctl_request *req, struct survey *s)
     for (unsigned i = 0; i < s->count; i++) {
         cJSON *entry = cJSON_GetArrayItem(members, (int)i);
         add_findings(entry);
-        if (s->calls[i].failure != CALL_FINE)
+        if (s->calls[i].failure != CALL_SUCCEEDED)
             (void)cJSON_AddStringToObject(entry, "error", s->calls[i].problem);
     }
     return root;
@@ -96,7 +96,8 @@ static int save(const struct ctl_request *req, const char *text)
     if (why != NULL)
         fprintf(stderr, "conductorctl: cannot write %s: %s\n", path, why);
     else
-        cluster_say(req, "wrote %s. It has no tokens, keys or output of op-node, but it names hosts and users", path);
+        cluster_print_line(req, "wrote %s. It has no tokens, keys or output of op-node, but it names hosts and users",
+                           path);
     return why == NULL ? CTL_OK : CTL_REFUSED;
 }
 
@@ -107,7 +108,7 @@ int ctl_report(const struct ctl_request *req)
     if (code != CTL_OK)
         return code;
     cJSON *report = make_report(req, &s);
-    char *text = hide_secrets(report) ? cJSON_Print(report) : NULL;
+    char *text = redact_secrets(report) ? cJSON_Print(report) : NULL;
     if (text == NULL)
         fprintf(stderr, "conductorctl: no report was written: out of memory, or an answer is nested too deeply\n");
     code = text != NULL ? save(req, text) : CTL_REFUSED;

@@ -13,7 +13,7 @@
 #define TIMEOUT_DEFAULT_S 120
 /* Longer than any block time. A leader that is late gives way much sooner by itself. */
 #define STALL_MS 30000
-#define GIVE_BACK_MS 10000
+#define TRANSFER_BACK_MS 10000
 /* Leadership that keeps coming back to the old leader must not keep us for ever. */
 #define TRANSFERS_MAX 3
 
@@ -46,62 +46,62 @@ static void catch_signals(void)
 }
 
 /* The request, aimed at a member. */
-static struct ctl_request aim(const struct rolling *r, const char *name)
+static struct ctl_request request_for_member(const struct rolling *r, const char *name)
 {
-    struct ctl_request aimed = *r->req;
-    aimed.node = strcmp(name, r->survey.names[r->survey.self]) != 0 ? name : NULL;
-    return aimed;
+    struct ctl_request targeted = *r->req;
+    targeted.node = strcmp(name, r->survey.names[r->survey.self]) != 0 ? name : NULL;
+    return targeted;
 }
 
 static struct conductor_status *ask_status(const struct rolling *r, const char *name)
 {
-    const struct ctl_request aimed = aim(r, name);
+    const struct ctl_request targeted = request_for_member(r, name);
     struct conductor_status *own = NULL;
-    (void)ctl_ask_status(NULL, &aimed, CALL_TIMEOUT_SHORT_MS, &own);
+    (void)ctl_ask_status(NULL, &targeted, CALL_TIMEOUT_SHORT_MS, &own);
     return own;
 }
 
-static bool order(FILE *err, const struct rolling *r, const char *name, const char *method, const char *params)
+static bool send_command(FILE *err, const struct rolling *r, const char *name, const char *method, const char *params)
 {
-    const struct ctl_request aimed = aim(r, name);
+    const struct ctl_request targeted = request_for_member(r, name);
     cJSON *result = NULL;
-    const int code = ctl_ask(err, &aimed, method, params, &result);
+    const int code = ctl_ask(err, &targeted, method, params, &result);
     cJSON_Delete(result);
     return code == CTL_OK;
 }
 
 /* Says what it waits for, but not twice in a row, nor for a wait that is over at once. */
-static void tell_wait(const struct rolling *r, const char *name, const char *why, uint64_t waited_ms,
-                      char told[PREFLIGHT_WHY_SIZE])
+static void print_wait_reason(const struct rolling *r, const char *name, const char *why, uint64_t waited_ms,
+                              char last_printed[PREFLIGHT_WHY_SIZE])
 {
-    if (waited_ms < CLUSTER_SETTLE_MS || strcmp(why, told) == 0)
+    if (waited_ms < CLUSTER_SETTLE_MS || strcmp(why, last_printed) == 0)
         return;
-    cluster_say(r->req, "%s: waiting: %s", name, why);
-    snprintf(told, PREFLIGHT_WHY_SIZE, "%s", why);
+    cluster_print_line(r->req, "%s: waiting: %s", name, why);
+    snprintf(last_printed, PREFLIGHT_WHY_SIZE, "%s", why);
 }
 
 /* ---- the steps: each returns whether to go on ---- */
 
-static bool wait_for_return(const struct rolling *r, const char *name, uint64_t incarnation)
+static bool wait_until_ready_again(const struct rolling *r, const char *name, uint64_t incarnation)
 {
     const uint64_t begin_ms = clock_mono_ms();
-    char why[PREFLIGHT_WHY_SIZE] = "", told[PREFLIGHT_WHY_SIZE] = "";
+    char why[PREFLIGHT_WHY_SIZE] = "", last_printed[PREFLIGHT_WHY_SIZE] = "";
     while (is_interrupted == 0) {
         struct conductor_status *own = ask_status(r, name);
-        const enum rolling_verdict verdict = rolling_check_return(own, incarnation, why);
+        const enum rolling_result result = rolling_check_restarted(own, incarnation, why);
         const uint64_t waited_ms = clock_mono_ms() - begin_ms;
         ctl_status_free(own);
-        if (verdict == ROLLING_GOOD) {
-            cluster_say(r->req, "%s: ready again after %.1f s", name, (double)waited_ms / 1e3);
+        if (result == ROLLING_GOOD) {
+            cluster_print_line(r->req, "%s: ready again after %.1f s", name, (double)waited_ms / 1e3);
             return true;
         }
-        if (verdict == ROLLING_BAD || waited_ms >= r->timeout_ms) {
+        if (result == ROLLING_BAD || waited_ms >= r->timeout_ms) {
             fprintf(stderr, "conductorctl: %s %s: %s. On that machine, see conductorctl node logs\n", name,
-                    verdict == ROLLING_BAD ? "failed to restart" : "did not become ready within --timeout", why);
+                    result == ROLLING_BAD ? "failed to restart" : "did not become ready within --timeout", why);
             return false;
         }
-        tell_wait(r, name, why, waited_ms, told);
-        ctl_pause_ms(CLUSTER_POLL_MS);
+        print_wait_reason(r, name, why, waited_ms, last_printed);
+        ctl_sleep_ms(CLUSTER_POLL_MS);
     }
     return false;
 }
@@ -120,11 +120,11 @@ static bool restart(struct rolling *r, struct rolling_member *m)
     }
     if (is_interrupted != 0)
         return false;
-    cluster_say(r->req, "%s: restarting op-node", m->name);
-    if (!order(stderr, r, m->name, "conductor_restartNode", "[]"))
+    cluster_print_line(r->req, "%s: restarting op-node", m->name);
+    if (!send_command(stderr, r, m->name, "conductor_restartNode", "[]"))
         return false;
     m->state = ROLLING_BEGUN;
-    if (!wait_for_return(r, m->name, incarnation))
+    if (!wait_until_ready_again(r, m->name, incarnation))
         return false;
     m->state = ROLLING_DONE;
     return true;
@@ -138,26 +138,26 @@ static bool leads(const struct conductor_status *status, const char *name)
 static bool can_lead(const struct conductor_status *status, const char *name)
 {
     return is_interrupted != 0 || leads(status, name) ||
-           (status->is_leader && member_is_eligible(member_find(status, name)));
+           (status->is_leader && member_is_ready(member_find(status, name)));
 }
 
 static bool transfer(FILE *err, const struct rolling *r, const struct conductor_status *status, const char *name)
 {
     char *params = cluster_make_params(name, member_find(status, name)->addr, false);
-    const bool is_done = order(err, r, status->leader_id, "conductor_transferLeaderToServer", params);
+    const bool is_done = send_command(err, r, status->leader_id, "conductor_transferLeaderToServer", params);
     free(params);
     if (is_done)
         ctl_status_free(cluster_wait(r->req, leads, name, CLUSTER_SETTLE_MS));
     return is_done;
 }
 
-static void give_back(const struct rolling *r, const char *name)
+static void transfer_back(const struct rolling *r, const char *name)
 {
     bool is_back = false;
     /* A leader that fails may be handing over by itself. */
     for (unsigned tries = 0; tries < TRANSFERS_MAX && !is_back && is_interrupted == 0; tries++) {
-        ctl_pause_ms(tries * CLUSTER_SETTLE_MS / 4);
-        struct conductor_status *status = cluster_wait(r->req, can_lead, name, GIVE_BACK_MS);
+        ctl_sleep_ms(tries * CLUSTER_SETTLE_MS / 4);
+        struct conductor_status *status = cluster_wait(r->req, can_lead, name, TRANSFER_BACK_MS);
         const bool is_able = can_lead(status, name) && is_interrupted == 0;
         is_back =
             leads(status, name) || (is_able && transfer(tries + 1 == TRANSFERS_MAX ? stderr : NULL, r, status, name));
@@ -166,7 +166,7 @@ static void give_back(const struct rolling *r, const char *name)
             break;
     }
     if (is_back)
-        cluster_say(r->req, "%s leads again; its op-node was not restarted", name);
+        cluster_print_line(r->req, "%s leads again; its op-node was not restarted", name);
     else
         fprintf(stderr,
                 "conductorctl: leadership was not transferred back. When that node is ready, run: conductorctl "
@@ -174,69 +174,69 @@ static void give_back(const struct rolling *r, const char *name)
                 name);
 }
 
-static bool prove(struct rolling *r, const struct rolling_step *step, const struct conductor_status *before)
+static bool run_grace_period(struct rolling *r, const struct rolling_step *step, const struct conductor_status *before)
 {
     const char *name = r->plan.members[step->member].name;
-    struct rolling_proof proof = {.leader = name,
-                                  .untouched = r->plan.members[step->untouched].name,
+    struct rolling_grace grace = {.leader = name,
+                                  .not_restarted = r->plan.members[step->not_restarted].name,
                                   .grace_ms = r->grace_ms,
                                   .stall_ms = STALL_MS};
-    enum rolling_verdict verdict = ROLLING_NOT_YET;
+    enum rolling_result result = ROLLING_NOT_YET;
     char why[PREFLIGHT_WHY_SIZE] = "";
     const uint64_t begin_ms = clock_mono_ms();
-    cluster_say(r->req, "%s: leads, and must %s for %" PRIu64 " s", name,
-                before->halt.kind != HALT_NONE ? "stay ready (the chain is halted)" : "commit blocks",
-                r->grace_ms / 1000);
-    while (verdict == ROLLING_NOT_YET && is_interrupted == 0) {
-        ctl_pause_ms(CLUSTER_POLL_MS);
-        struct conductor_status *status = cluster_look(r->req);
-        verdict = rolling_check_proof(&proof, status, clock_mono_ms() - begin_ms, why);
+    cluster_print_line(r->req, "%s: leads, and must %s for %" PRIu64 " s", name,
+                       before->halt.kind != HALT_NONE ? "stay ready (the chain is halted)" : "commit blocks",
+                       r->grace_ms / 1000);
+    while (result == ROLLING_NOT_YET && is_interrupted == 0) {
+        ctl_sleep_ms(CLUSTER_POLL_MS);
+        struct conductor_status *status = cluster_fetch_status(r->req);
+        result = rolling_check_grace(&grace, status, clock_mono_ms() - begin_ms, why);
         ctl_status_free(status);
     }
-    if (verdict == ROLLING_GOOD)
-        r->plan.proven = name;
-    if (verdict == ROLLING_BAD) {
+    if (result == ROLLING_GOOD)
+        r->plan.verified = name;
+    if (result == ROLLING_BAD) {
         fprintf(stderr, "conductorctl: %s failed in the grace period: %s\n", name, why);
-        give_back(r, proof.untouched);
+        transfer_back(r, grace.not_restarted);
     }
-    return verdict == ROLLING_GOOD;
+    return result == ROLLING_GOOD;
 }
 
-static bool take_step(struct rolling *r, const struct rolling_step *step, const struct conductor_status *status)
+static bool run_step(struct rolling *r, const struct rolling_step *step, const struct conductor_status *status)
 {
     struct rolling_member *m = &r->plan.members[step->member];
     if (step->action == ROLLING_RESTART)
         return restart(r, m);
-    if (step->action == ROLLING_PROVE)
-        return prove(r, step, status);
+    if (step->action == ROLLING_VERIFY)
+        return run_grace_period(r, step, status);
     if (r->transfers++ == TRANSFERS_MAX) {
         fprintf(stderr, "conductorctl: leadership keeps returning to %s\n", status->leader_id);
         return false;
     }
-    cluster_say(r->req, "%s: transferring leadership to %s", status->leader_id, m->name);
+    cluster_print_line(r->req, "%s: transferring leadership to %s", status->leader_id, m->name);
     /* If it failed, leadership may have moved meanwhile: choose anew. */
-    return !transfer(stderr, r, status, m->name) || prove(r, step, status);
+    return !transfer(stderr, r, status, m->name) || run_grace_period(r, step, status);
 }
 
-static void roll(struct rolling *r)
+static void run_steps(struct rolling *r)
 {
     uint64_t since_ms = clock_mono_ms();
-    char told[PREFLIGHT_WHY_SIZE] = "";
-    for (bool goes_on = true; goes_on && is_interrupted == 0;) {
-        struct conductor_status *status = cluster_look(r->req);
+    char last_printed[PREFLIGHT_WHY_SIZE] = "";
+    for (bool should_continue = true; should_continue && is_interrupted == 0;) {
+        struct conductor_status *status = cluster_fetch_status(r->req);
         const struct rolling_step step = rolling_choose(&r->plan, status);
         const uint64_t waited_ms = clock_mono_ms() - since_ms;
         if (step.action == ROLLING_FINISH || is_interrupted != 0) {
-            goes_on = false;
+            should_continue = false;
         } else if (step.action != ROLLING_WAIT) {
-            goes_on = take_step(r, &step, status);
+            should_continue = run_step(r, &step, status);
             since_ms = clock_mono_ms();
         } else if (waited_ms >= r->timeout_ms) {
             fprintf(stderr, "conductorctl: gave up after %" PRIu64 " s: %s\n", waited_ms / 1000, step.why);
-            goes_on = false;
+            should_continue = false;
         } else {
-            tell_wait(r, r->plan.members[step.member].name, step.why, waited_ms, told);
-            ctl_pause_ms(CLUSTER_POLL_MS);
+            print_wait_reason(r, r->plan.members[step.member].name, step.why, waited_ms, last_printed);
+            ctl_sleep_ms(CLUSTER_POLL_MS);
         }
         ctl_status_free(status);
     }
@@ -252,7 +252,7 @@ static unsigned count_state(const struct rolling *r, enum rolling_state state)
     return count;
 }
 
-static void sort_members(struct rolling *r)
+static void classify_members(struct rolling *r)
 {
     struct survey *s = &r->survey;
     survey_ask_all(s, "conductor_status", "[]", CALL_TIMEOUT_SHORT_MS);
@@ -261,14 +261,14 @@ static void sort_members(struct rolling *r)
     for (unsigned i = 0; i < s->count; i++) {
         struct rolling_member *m = &r->plan.members[i];
         *m = (struct rolling_member){.name = s->names[i], .state = ROLLING_SKIPPED};
-        struct conductor_status *own = survey_take_status(s, i);
+        struct conductor_status *own = survey_decode_status(s, i);
         if (own->has_answered)
-            rolling_sort(m, own);
+            rolling_classify(m, own);
         ctl_status_free(own);
-        if (s->calls[i].failure != CALL_FINE)
-            cluster_say(r->req, "%s: not reached: %s", m->name, s->calls[i].problem);
+        if (s->calls[i].failure != CALL_SUCCEEDED)
+            cluster_print_line(r->req, "%s: not reached: %s", m->name, s->calls[i].problem);
         else if (m->state != ROLLING_PENDING)
-            cluster_say(r->req, "%s: %s", m->name, m->why);
+            cluster_print_line(r->req, "%s: %s", m->name, m->why);
     }
 }
 
@@ -340,11 +340,11 @@ int ctl_rolling_restart(const struct ctl_request *req)
     int code = survey_begin(stderr, req, &r.survey);
     if (code != CTL_OK)
         return code;
-    sort_members(&r);
+    classify_members(&r);
     code = check_start(&r);
     if (code == CTL_OK) {
         catch_signals();
-        roll(&r);
+        run_steps(&r);
         if (is_interrupted != 0)
             fprintf(stderr, "conductorctl: interrupted. Nothing has to be undone, and leadership stays where it is\n");
         print_summary(&r);

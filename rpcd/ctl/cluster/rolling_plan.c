@@ -6,14 +6,14 @@
 #include <stdio.h>
 #include <string.h>
 
-__attribute__((format(printf, 3, 4))) static enum rolling_verdict
-tell(enum rolling_verdict verdict, char why[PREFLIGHT_WHY_SIZE], const char *fmt, ...)
+__attribute__((format(printf, 3, 4))) static enum rolling_result
+explain(enum rolling_result result, char why[PREFLIGHT_WHY_SIZE], const char *fmt, ...)
 {
     va_list args;
     va_start(args, fmt);
     vsnprintf(why, PREFLIGHT_WHY_SIZE, fmt, args);
     va_end(args);
-    return verdict;
+    return result;
 }
 
 /* ---- one member ---- */
@@ -24,35 +24,35 @@ uint64_t rolling_incarnation(const struct conductor_status *own)
 }
 
 /* These are an operator's choice, and hide how op-node is. */
-static bool is_set_aside(const struct conductor_status *own)
+static bool is_disabled_by_operator(const struct conductor_status *own)
 {
     return own->readiness == READY_PAUSED || own->readiness == READY_DRAINED || own->readiness == READY_STOPPED;
 }
 
-static enum rolling_verdict check_health(const struct conductor_status *own, char why[PREFLIGHT_WHY_SIZE])
+static enum rolling_result check_health(const struct conductor_status *own, char why[PREFLIGHT_WHY_SIZE])
 {
     const char *text = own->health_text, *colon = text[0] != '\0' ? ": " : "";
     if (own->readiness == READY_OK || own->readiness == READY_HELD_DOWN)
         return ROLLING_GOOD;
-    if (!is_set_aside(own))
-        return tell(ROLLING_NOT_YET, why, "not ready: %s%s%s", own->readiness_name, colon, text);
+    if (!is_disabled_by_operator(own))
+        return explain(ROLLING_NOT_YET, why, "not ready: %s%s%s", own->readiness_name, colon, text);
     /* While the chain is stalled, every head is old. */
     if (own->health != HEALTH_OK && own->health != HEALTH_UNSAFE_LAG)
-        return tell(ROLLING_NOT_YET, why, "not healthy: %s%s%s", own->health_name, colon, text);
+        return explain(ROLLING_NOT_YET, why, "not healthy: %s%s%s", own->health_name, colon, text);
     if (own->el_syncing == NODE_YES)
-        return tell(ROLLING_NOT_YET, why, "its execution client is syncing");
+        return explain(ROLLING_NOT_YET, why, "its execution client is syncing");
     if (own->health == HEALTH_UNSAFE_LAG && own->node_head.number + ROLLING_LAG_MAX_BLOCKS < own->consensus_head.number)
-        return tell(ROLLING_NOT_YET, why, "its op-node is behind");
+        return explain(ROLLING_NOT_YET, why, "its op-node is behind");
     return ROLLING_GOOD;
 }
 
-void rolling_sort(struct rolling_member *m, const struct conductor_status *own)
+void rolling_classify(struct rolling_member *m, const struct conductor_status *own)
 {
     const struct status_process *op_node = own->op_node;
     /* A paused witness does not say that it is one, but it has no client. */
     const bool is_witness =
-        own->readiness == READY_WITNESS ||
-        (op_node == NULL && is_set_aside(own) && !own->node_head.is_known && own->client.kind == CLIENT_AUTO);
+        own->readiness == READY_WITNESS || (op_node == NULL && is_disabled_by_operator(own) &&
+                                            !own->node_head.is_known && own->client.kind == CLIENT_AUTO);
     m->state = ROLLING_SKIPPED;
     m->is_ready = own->readiness == READY_OK || own->readiness == READY_HELD_DOWN;
     if (is_witness) {
@@ -66,23 +66,23 @@ void rolling_sort(struct rolling_member *m, const struct conductor_status *own)
     }
 }
 
-enum rolling_verdict rolling_check_return(const struct conductor_status *own, uint64_t incarnation,
-                                          char ret_why[PREFLIGHT_WHY_SIZE])
+enum rolling_result rolling_check_restarted(const struct conductor_status *own, uint64_t incarnation,
+                                            char ret_why[PREFLIGHT_WHY_SIZE])
 {
     const struct status_process *op_node = own->op_node;
     const uint64_t now = rolling_incarnation(own), head = own->consensus_head.number;
     if (!own->has_answered)
-        return tell(ROLLING_NOT_YET, ret_why, "its conductor does not answer");
+        return explain(ROLLING_NOT_YET, ret_why, "its conductor does not answer");
     if (op_node != NULL && op_node->state == LIFE_FAILED)
-        return tell(ROLLING_BAD, ret_why, "its op-node cannot be started");
+        return explain(ROLLING_BAD, ret_why, "its op-node cannot be started");
     if (now > incarnation + ROLLING_EXITS_MAX)
-        return tell(ROLLING_BAD, ret_why, "its op-node keeps exiting");
+        return explain(ROLLING_BAD, ret_why, "its op-node keeps exiting");
     if (now == incarnation || op_node == NULL || op_node->state != LIFE_RUNNING)
-        return tell(ROLLING_NOT_YET, ret_why, "its new op-node does not run yet");
+        return explain(ROLLING_NOT_YET, ret_why, "its new op-node does not run yet");
     if (check_health(own, ret_why) != ROLLING_GOOD)
         return ROLLING_NOT_YET;
     if (!own->node_head.is_known || own->node_head.number + ROLLING_LAG_MAX_BLOCKS < head)
-        return tell(ROLLING_NOT_YET, ret_why, "its op-node is not at the head yet");
+        return explain(ROLLING_NOT_YET, ret_why, "its op-node is not at the head yet");
     return ROLLING_GOOD;
 }
 
@@ -116,7 +116,7 @@ static unsigned find_target(const struct rolling_plan *plan, const struct conduc
         const struct member_status *member = member_find(status, m->name);
         const uint64_t rank =
             (m->state == ROLLING_DONE ? UINT64_C(2) << 32 : UINT64_C(1) << 32) + (uint32_t)member->priority;
-        if (m->state != ROLLING_PENDING && member_is_eligible(member) && rank > best_rank) {
+        if (m->state != ROLLING_PENDING && member_is_ready(member) && rank > best_rank) {
             best = i;
             best_rank = rank;
         }
@@ -124,16 +124,16 @@ static unsigned find_target(const struct rolling_plan *plan, const struct conduc
     return best;
 }
 
-static unsigned find_unproven(const struct rolling_plan *plan, const char *leader)
+static unsigned find_unverified(const struct rolling_plan *plan, const char *leader)
 {
     unsigned i = 0;
     while (i < plan->count && (strcmp(plan->members[i].name, leader) != 0 || plan->members[i].state != ROLLING_DONE))
         i++;
-    return plan->proven == NULL ? i : plan->count;
+    return plan->verified == NULL ? i : plan->count;
 }
 
 /* Then nobody is ready, and nobody has to be. */
-static bool sleeps(const struct conductor_status *status)
+static bool is_halted_by_pausing(const struct conductor_status *status)
 {
     return status->halt.kind == HALT_PAUSED && conductor_status_find_sequencer(status) == NULL;
 }
@@ -149,7 +149,7 @@ bool rolling_can_finish(const struct rolling_plan *plan, const struct conductor_
         last = m;
         ready++;
     }
-    if (sleeps(status) || ready > 1 || (last != NULL && last->state != ROLLING_PENDING))
+    if (is_halted_by_pausing(status) || ready > 1 || (last != NULL && last->state != ROLLING_PENDING))
         return true;
     if (last == NULL)
         snprintf(ret_why, PREFLIGHT_WHY_SIZE,
@@ -170,25 +170,25 @@ struct rolling_step rolling_choose(const struct rolling_plan *plan, const struct
     const char *leader = status->leader_id;
     unsigned pending = 0;
     const unsigned next = find_pending(plan, leader, &pending);
-    struct rolling_step step = {.action = ROLLING_WAIT, .member = next, .untouched = next};
+    struct rolling_step step = {.action = ROLLING_WAIT, .member = next, .not_restarted = next};
     if (pending == 0) {
         step.action = ROLLING_FINISH;
         return step;
     }
     const char *name = plan->members[next].name;
-    const unsigned target = find_target(plan, status), unproven = find_unproven(plan, leader);
+    const unsigned target = find_target(plan, status), unverified = find_unverified(plan, leader);
     const bool is_leader = strcmp(name, leader) == 0;
-    const bool is_asleep = sleeps(status);
+    const bool is_halted = is_halted_by_pausing(status);
     if (!status->is_leader) {
         snprintf(step.why, sizeof step.why, "no leader is reachable");
-    } else if (!is_asleep && (!preflight_has_other_eligible(status, name) || (is_leader && target == plan->count))) {
+    } else if (!is_halted && (!preflight_has_other_ready(status, name) || (is_leader && target == plan->count))) {
         snprintf(step.why, sizeof step.why, "no other voter is ready to sequence while %.128s restarts", name);
-    } else if (!is_asleep && is_leader) {
+    } else if (!is_halted && is_leader) {
         step.action = ROLLING_TRANSFER;
         step.member = target;
-    } else if (!is_asleep && pending == 1 && unproven < plan->count) {
-        step.action = ROLLING_PROVE;
-        step.member = unproven;
+    } else if (!is_halted && pending == 1 && unverified < plan->count) {
+        step.action = ROLLING_VERIFY;
+        step.member = unverified;
     } else {
         step.action = ROLLING_RESTART;
     }
@@ -198,22 +198,22 @@ struct rolling_step rolling_choose(const struct rolling_plan *plan, const struct
 /* ---- the grace period ---- */
 
 /* The new version may accept its own mistakes. So the op-node that was not restarted must take its blocks, too. */
-static enum rolling_verdict ask_untouched(const struct rolling_proof *p, const struct conductor_status *status,
-                                          uint64_t now_ms, char why[PREFLIGHT_WHY_SIZE])
+static enum rolling_result check_not_restarted(const struct rolling_grace *p, const struct conductor_status *status,
+                                               uint64_t now_ms, char why[PREFLIGHT_WHY_SIZE])
 {
-    const struct member_status *member = member_find(status, p->untouched);
-    if (member->readiness == READY_REFUSES)
-        return tell(ROLLING_BAD, why, "%s, whose op-node was not restarted, refuses a block", p->untouched);
+    const struct member_status *member = member_find(status, p->not_restarted);
+    if (member->readiness == READY_REJECTS_BLOCK)
+        return explain(ROLLING_BAD, why, "%s, whose op-node was not restarted, refuses a block", p->not_restarted);
     const uint64_t head = member->unsafe_head.number;
-    if (head >= p->goal || !member->exists)
+    if (head >= p->last_block || !member->exists)
         return ROLLING_GOOD;
     if (now_ms < p->grace_ms + p->stall_ms)
         return ROLLING_NOT_YET;
-    return tell(ROLLING_BAD, why, "%s, whose op-node was not restarted, does not follow it", p->untouched);
+    return explain(ROLLING_BAD, why, "%s, whose op-node was not restarted, does not follow it", p->not_restarted);
 }
 
-enum rolling_verdict rolling_check_proof(struct rolling_proof *p, const struct conductor_status *status,
-                                         uint64_t now_ms, char ret_why[PREFLIGHT_WHY_SIZE])
+enum rolling_result rolling_check_grace(struct rolling_grace *p, const struct conductor_status *status, uint64_t now_ms,
+                                        char ret_why[PREFLIGHT_WHY_SIZE])
 {
     const char *leader = status->leader_id;
     const bool is_seen = strcmp(leader, p->leader) == 0 && status->is_leader;
@@ -223,26 +223,26 @@ enum rolling_verdict rolling_check_proof(struct rolling_proof *p, const struct c
         p->head = status->consensus_head.number;
     }
     if (leader[0] != '\0' && strcmp(leader, p->leader) != 0 && status->is_leader)
-        return tell(ROLLING_BAD, ret_why, "it has lost leadership to %s", leader);
+        return explain(ROLLING_BAD, ret_why, "it has lost leadership to %s", leader);
     if (is_seen && status->term != p->term)
-        return tell(ROLLING_BAD, ret_why, "it had lost leadership meanwhile");
+        return explain(ROLLING_BAD, ret_why, "it had lost leadership meanwhile");
     if (is_seen && rolling_incarnation(status) != p->incarnation)
-        return tell(ROLLING_BAD, ret_why, "its op-node has exited");
+        return explain(ROLLING_BAD, ret_why, "its op-node has exited");
     const bool is_halted = status->halt.kind != HALT_NONE;
-    const bool does_well = is_seen && (is_halted ? check_health(status, ret_why) == ROLLING_GOOD
-                                                 : status->consensus_head.number > p->head);
-    if (does_well) {
+    const bool makes_progress = is_seen && (is_halted ? check_health(status, ret_why) == ROLLING_GOOD
+                                                      : status->consensus_head.number > p->head);
+    if (makes_progress) {
         p->head = status->consensus_head.number;
         p->progress_ms = now_ms;
     }
-    if (does_well && !is_halted && (p->goal == 0 || now_ms < p->grace_ms))
-        p->goal = p->head;
-    const enum rolling_verdict second =
-        is_seen && !is_halted ? ask_untouched(p, status, now_ms, ret_why) : ROLLING_GOOD;
-    if (second == ROLLING_BAD || (second == ROLLING_GOOD && does_well && now_ms >= p->grace_ms))
+    if (makes_progress && !is_halted && (p->last_block == 0 || now_ms < p->grace_ms))
+        p->last_block = p->head;
+    const enum rolling_result second =
+        is_seen && !is_halted ? check_not_restarted(p, status, now_ms, ret_why) : ROLLING_GOOD;
+    if (second == ROLLING_BAD || (second == ROLLING_GOOD && makes_progress && now_ms >= p->grace_ms))
         return second;
     if (now_ms - p->progress_ms >= p->stall_ms)
-        return tell(ROLLING_BAD, ret_why, "it has %s for %" PRIu64 " s",
-                    is_halted ? "not been ready" : "committed no block", (now_ms - p->progress_ms) / 1000);
+        return explain(ROLLING_BAD, ret_why, "it has %s for %" PRIu64 " s",
+                       is_halted ? "not been ready" : "committed no block", (now_ms - p->progress_ms) / 1000);
     return ROLLING_NOT_YET;
 }

@@ -29,7 +29,7 @@ struct rolling_plan {
     unsigned count;
     struct rolling_member members[CLUSTER_SERVERS_MAX + 1];
     const char *first_leader;
-    const char *proven; /* the member that has led through the grace period; NULL: none */
+    const char *verified; /* the member that has led through the grace period; NULL: none */
 };
 
 enum rolling_action {
@@ -37,20 +37,20 @@ enum rolling_action {
     ROLLING_WAIT,     /* for `why` to end */
     ROLLING_RESTART,  /* `member` */
     ROLLING_TRANSFER, /* to `member`, which must then prove itself */
-    ROLLING_PROVE,    /* `member` leads already */
+    ROLLING_VERIFY,   /* `member` leads already */
 };
 
 struct rolling_step {
     enum rolling_action action;
     unsigned member;
-    unsigned untouched; /* of a transfer or a proof: who leads again if it fails */
+    unsigned not_restarted; /* of a transfer or a proof: who leads again if it fails */
     char why[PREFLIGHT_WHY_SIZE];
 };
 
-enum rolling_verdict { ROLLING_GOOD, ROLLING_NOT_YET, ROLLING_BAD };
+enum rolling_result { ROLLING_GOOD, ROLLING_NOT_YET, ROLLING_BAD };
 
 /* Sets the state of a member from its own status. */
-void rolling_sort(struct rolling_member *m, const struct conductor_status *own);
+void rolling_classify(struct rolling_member *m, const struct conductor_status *own);
 /* Whether another voter could sequence during each restart. If not, ret_why gets the cause and the next step. */
 bool rolling_can_finish(const struct rolling_plan *plan, const struct conductor_status *status,
                         char ret_why[PREFLIGHT_WHY_SIZE]);
@@ -60,21 +60,21 @@ struct rolling_step rolling_choose(const struct rolling_plan *plan, const struct
 /* Counts the processes of the managed op-node. 0: there is none. */
 uint64_t rolling_incarnation(const struct conductor_status *own);
 /* Whether a member has a newer op-node than `incarnation`, which is checked and at the head.  */
-enum rolling_verdict rolling_check_return(const struct conductor_status *own, uint64_t incarnation,
-                                          char ret_why[PREFLIGHT_WHY_SIZE]);
+enum rolling_result rolling_check_restarted(const struct conductor_status *own, uint64_t incarnation,
+                                            char ret_why[PREFLIGHT_WHY_SIZE]);
 
 /* The grace period of a new leader. */
-struct rolling_proof {
-    const char *leader, *untouched;
+struct rolling_grace {
+    const char *leader, *not_restarted;
     uint64_t grace_ms, stall_ms;
     /* Start these at zero. */
     uint64_t term, incarnation, head;
-    uint64_t goal;        /* the last block of the grace period */
+    uint64_t last_block;  /* the last block of the grace period */
     uint64_t progress_ms; /* when the head last rose */
 };
 
 /* now_ms counts from the start of the grace period. */
-enum rolling_verdict rolling_check_proof(struct rolling_proof *p, const struct conductor_status *status,
-                                         uint64_t now_ms, char ret_why[PREFLIGHT_WHY_SIZE]);
+enum rolling_result rolling_check_grace(struct rolling_grace *p, const struct conductor_status *status, uint64_t now_ms,
+                                        char ret_why[PREFLIGHT_WHY_SIZE]);
 
 #endif

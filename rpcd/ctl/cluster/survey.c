@@ -32,7 +32,7 @@ int survey_begin(FILE *err, const struct ctl_request *req, struct survey *ret)
 void survey_prepare(struct survey *s, unsigned node, const char *method, const char *params, long timeout_ms)
 {
     struct call *call = &s->calls[node];
-    if (call->failure != CALL_FINE)
+    if (call->failure != CALL_SUCCEEDED)
         return;
     cJSON_Delete(call->result);
     call->result = NULL;
@@ -55,11 +55,11 @@ void survey_ask_all(struct survey *s, const char *method, const char *params, lo
     survey_send(s);
 }
 
-struct conductor_status *survey_take_status(struct survey *s, unsigned node)
+struct conductor_status *survey_decode_status(struct survey *s, unsigned node)
 {
     cJSON *json = s->calls[node].result;
     s->calls[node].result = NULL;
-    return ctl_status_take(json);
+    return ctl_status_from_json(json);
 }
 
 int survey_explain(const struct survey *s, const char *command)
@@ -68,7 +68,7 @@ int survey_explain(const struct survey *s, const char *command)
     (void)fflush(stdout);
     for (unsigned i = 0; i < s->count; i++) {
         const struct call *call = &s->calls[i];
-        if (call->failure == CALL_FINE)
+        if (call->failure == CALL_SUCCEEDED)
             continue;
         fprintf(stderr, "conductorctl: %s: %s%s\n", s->names[i],
                 call->failure == CALL_REFUSED ? "" : "not reached: ", call->problem);
@@ -89,7 +89,7 @@ void survey_print_json(const struct survey *s)
     cJSON *root = cJSON_CreateObject(), *list = cJSON_AddArrayToObject(root, "members");
     for (unsigned i = 0; i < s->count && list != NULL; i++) {
         const struct call *call = &s->calls[i];
-        const bool is_fine = call->failure == CALL_FINE;
+        const bool is_fine = call->failure == CALL_SUCCEEDED;
         cJSON *item = cJSON_CreateObject();
         (void)cJSON_AddStringToObject(item, "node", s->names[i]);
         (void)cJSON_AddItemToObject(item, "result", is_fine ? cJSON_Duplicate(call->result, true) : cJSON_CreateNull());

@@ -27,7 +27,7 @@ uint64_t cluster_read_seconds_ms(const char *digits, uint64_t default_s)
     return (seconds < SECONDS_MAX ? seconds : SECONDS_MAX) * 1000;
 }
 
-void cluster_say(const struct ctl_request *req, const char *fmt, ...)
+void cluster_print_line(const struct ctl_request *req, const char *fmt, ...)
 {
     FILE *out = req->is_json ? stderr : stdout;
     va_list args;

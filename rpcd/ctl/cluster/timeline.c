@@ -14,7 +14,7 @@
 struct reader {
     char name[CTL_NAME_SIZE];
     struct event_position position;
-    bool is_lost;
+    bool is_unreachable;
     char params[64];
 };
 
@@ -84,11 +84,11 @@ static void read_all(struct timeline *t, struct survey *s, bool is_first)
     survey_send(s);
     for (unsigned i = 0; i < count; i++) {
         const struct call *call = &s->calls[i];
-        const bool is_lost = call->failure != CALL_FINE;
-        if (!is_first && is_lost != readers[i]->is_lost)
-            fprintf(stderr, "conductorctl: %s: %s\n", s->names[i], is_lost ? call->problem : "reached again");
-        readers[i]->is_lost = is_lost;
-        if (!is_lost && event_position_advance(&readers[i]->position, call->result) != EVENTS_ASK_AGAIN)
+        const bool is_unreachable = call->failure != CALL_SUCCEEDED;
+        if (!is_first && is_unreachable != readers[i]->is_unreachable)
+            fprintf(stderr, "conductorctl: %s: %s\n", s->names[i], is_unreachable ? call->problem : "reached again");
+        readers[i]->is_unreachable = is_unreachable;
+        if (!is_unreachable && event_position_advance(&readers[i]->position, call->result) != EVENTS_ASK_AGAIN)
             lists[i] = cJSON_GetObjectItemCaseSensitive(call->result, "events");
     }
     cJSON *events = merge_events(lists, s->names, count);
@@ -98,17 +98,17 @@ static void read_all(struct timeline *t, struct survey *s, bool is_first)
 
 static int follow(struct timeline *t)
 {
-    bool was_lost = false;
+    bool was_unreachable = false;
     while (ctl_flush() == CTL_OK) {
         struct survey s;
-        ctl_pause_ms(FOLLOW_PERIOD_MS);
-        const int code = survey_begin(was_lost ? NULL : stderr, t->req, &s);
+        ctl_sleep_ms(FOLLOW_PERIOD_MS);
+        const int code = survey_begin(was_unreachable ? NULL : stderr, t->req, &s);
         if (code == CTL_REFUSED)
             return code;
-        if (code != CTL_OK && !was_lost)
+        if (code != CTL_OK && !was_unreachable)
             fprintf(stderr, "conductorctl: waiting for the conductor to come back\n");
-        was_lost = code != CTL_OK;
-        if (was_lost)
+        was_unreachable = code != CTL_OK;
+        if (was_unreachable)
             continue;
         read_all(t, &s, false);
         survey_end(&s);

@@ -6,16 +6,16 @@
 #include <string.h>
 
 /* What a member has just become, by a resume or a start, takes a moment to reach the leader. */
-#define NEWS_MS 1000
+#define REPORT_DELAY_MS 1000
 
 static bool is_reachable(const struct conductor_status *status, const char *name)
 {
     return member_find(status, name)->is_reachable;
 }
 
-static bool is_eligible(const struct conductor_status *status, const char *name)
+static bool is_ready(const struct conductor_status *status, const char *name)
 {
-    return member_is_eligible(member_find(status, name));
+    return member_is_ready(member_find(status, name));
 }
 
 /* With an address, the target need not be ready: runbooks move leadership to paused nodes that way. */
@@ -26,20 +26,20 @@ static int check_state(const struct ctl_request *req)
     char why[PREFLIGHT_WHY_SIZE];
     if (req->is_forced)
         return CTL_OK;
-    struct conductor_status *status = cluster_wait(req, needs_ready ? is_eligible : is_reachable, name, NEWS_MS);
-    const bool is_fit = !status->is_leader || preflight_target(status, name, needs_ready, why);
-    if (!is_fit && member_find(status, name)->is_drained)
+    struct conductor_status *status = cluster_wait(req, needs_ready ? is_ready : is_reachable, name, REPORT_DELAY_MS);
+    const bool is_suitable = !status->is_leader || preflight_target(status, name, needs_ready, why);
+    if (!is_suitable && member_find(status, name)->is_drained)
         fprintf(stderr, "conductorctl: refused: %s. First run: conductorctl undrain %s\n", why, name);
-    else if (!is_fit && member_find(status, name)->readiness == READY_WITNESS)
+    else if (!is_suitable && member_find(status, name)->readiness == READY_WITNESS)
         fprintf(stderr, "conductorctl: refused: %s is a witness, which never sequences. Name another voter\n", name);
-    else if (!is_fit)
+    else if (!is_suitable)
         fprintf(stderr, "conductorctl: refused: %s. To try anyway, add --force\n", why);
     ctl_status_free(status);
-    return is_fit ? CTL_OK : CTL_REFUSED;
+    return is_suitable ? CTL_OK : CTL_REFUSED;
 }
 
 /* So that the next command, to the same node, finds the new leader. */
-static void wait_for_news(const struct ctl_request *req)
+static void wait_for_new_leader(const struct ctl_request *req)
 {
     const uint64_t begin_ms = clock_mono_ms();
     for (bool is_known = req->node == NULL; !is_known && clock_mono_ms() - begin_ms < CLUSTER_SETTLE_MS;) {
@@ -48,16 +48,16 @@ static void wait_for_news(const struct ctl_request *req)
         is_known = own->has_leader && strcmp(own->leader_id, req->node) != 0 && (!own->is_leader || own->has_lease);
         ctl_status_free(own);
         if (!is_known)
-            ctl_pause_ms(CLUSTER_POLL_MS / 5);
+            ctl_sleep_ms(CLUSTER_POLL_MS / 5);
     }
 }
 
-static int hand_over(const struct ctl_request *req, const char *params)
+static int request_transfer(const struct ctl_request *req, const char *params)
 {
     cJSON *result = NULL;
     const int code = ctl_ask(stderr, req, req->method, params, &result);
     if (code == CTL_OK) {
-        wait_for_news(req);
+        wait_for_new_leader(req);
         ctl_print(req, result);
     }
     cJSON_Delete(result);
@@ -77,9 +77,9 @@ static void refresh_reasons(const struct ctl_request *req, struct conductor_stat
     struct survey s;
     if (!status->can_forward || survey_begin(NULL, req, &s) != CTL_OK)
         return;
-    survey_ask_all(&s, "conductor_status", "[]", NEWS_MS / 4);
+    survey_ask_all(&s, "conductor_status", "[]", REPORT_DELAY_MS / 4);
     for (unsigned i = 0; i < s.count; i++) {
-        struct conductor_status *own = survey_take_status(&s, i);
+        struct conductor_status *own = survey_decode_status(&s, i);
         for (unsigned k = 0; k < status->member_count; k++)
             if (own->has_answered && strcmp(status->members[k].id, s.names[i]) == 0)
                 status->members[k].readiness = own->readiness;
@@ -93,7 +93,7 @@ static int check_targets(const struct ctl_request *req, char ret_leader[CTL_NAME
 {
     char why[PREFLIGHT_WHY_SIZE];
     int code = CTL_REFUSED;
-    struct conductor_status *status = cluster_wait(req, has_target, NULL, req->is_forced ? 0 : NEWS_MS);
+    struct conductor_status *status = cluster_wait(req, has_target, NULL, req->is_forced ? 0 : REPORT_DELAY_MS);
     if (!req->is_forced)
         refresh_reasons(req, status);
     if (!status->is_leader)
@@ -122,7 +122,7 @@ static int transfer_to_best(const struct ctl_request *req)
         code = ctl_ask(stderr, req, req->method, "[]", &result);
     if (code != CTL_OK)
         return code;
-    wait_for_news(req);
+    wait_for_new_leader(req);
     struct conductor_status *status = cluster_wait(req, has_moved, old, CLUSTER_SETTLE_MS);
     code = has_moved(status, old) ? CTL_OK : CTL_REFUSED;
     if (code == CTL_OK)
@@ -163,13 +163,13 @@ int ctl_transfer(const struct ctl_request *req)
     } else if (req->word_count == 2 && strcmp(member->addr, req->words[1]) != 0) {
         fprintf(stderr, "conductorctl: refused: the address of %s is %s\n", name, member->addr);
     } else if (req->word_count == 1 && leads(req, name)) {
-        cluster_say(req, "nothing to do: %s leads already", name);
+        cluster_print_line(req, "nothing to do: %s leads already", name);
         if (req->is_json)
             cluster_print_done(req);
         code = CTL_OK;
     } else if (check_state(req) == CTL_OK) {
         char *params = cluster_make_params(name, member->addr, false);
-        code = hand_over(req, params);
+        code = request_transfer(req, params);
         free(params);
     }
     ctl_status_free(members);

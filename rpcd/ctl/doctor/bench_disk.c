@@ -77,27 +77,27 @@ uint64_t bench_election_ms(const char *option, uint64_t of_node_ms)
     return option != NULL ? strtoull(option, NULL, 10) : of_node_ms != 0 ? of_node_ms : BENCH_ELECTION_DEFAULT_MS;
 }
 
-static enum doctor_severity judge_blocks(const struct bench_result *r, uint64_t block_time_ms)
+static enum doctor_severity assess_for_block_time(const struct bench_result *r, uint64_t block_time_ms)
 {
     return r->p99_us / 1000 >= block_time_ms  ? DOCTOR_ERROR
            : r->p99_us / 250 >= block_time_ms ? DOCTOR_WARNING
                                               : DOCTOR_OK;
 }
 
-static bool delays_elections(const struct bench_result *r, const struct pace *pace)
+static bool delays_elections(const struct bench_result *r, const struct base_intervals *pace)
 {
-    return r->p50_us > limit_disk_ms(pace) * 1000;
+    return r->p50_us > limit_slow_disk_ms(pace) * 1000;
 }
 
-enum doctor_severity bench_judge(const struct bench_result *r, const struct pace *pace)
+enum doctor_severity bench_assess(const struct bench_result *r, const struct base_intervals *pace)
 {
-    const enum doctor_severity severity = judge_blocks(r, pace->block_ms);
+    const enum doctor_severity severity = assess_for_block_time(r, pace->block_ms);
     return severity == DOCTOR_OK && delays_elections(r, pace) ? DOCTOR_WARNING : severity;
 }
 
-static void print_text(const char *dir, const struct bench_result *r, const struct pace *pace)
+static void print_text(const char *dir, const struct bench_result *r, const struct base_intervals *pace)
 {
-    static const char *const verdicts[] = {
+    static const char *const assessments[] = {
         [DOCTOR_OK] = "good",
         [DOCTOR_WARNING] = "slow: one write in a hundred takes more than a quarter of a block time",
         [DOCTOR_ERROR] = "TOO SLOW: one write in a hundred takes longer than a block time"};
@@ -105,7 +105,7 @@ static void print_text(const char *dir, const struct bench_result *r, const stru
            "with a block every %" PRIu64 " ms: %s\n"
            "with an election timeout of %" PRIu64 " ms: %s\n",
            dir, (double)r->p50_us / 1e3, (double)r->p99_us / 1e3, pace->block_ms,
-           verdicts[judge_blocks(r, pace->block_ms)], pace->election_ms,
+           assessments[assess_for_block_time(r, pace->block_ms)], pace->election_ms,
            delays_elections(r, pace) ? "slow: the two writes of a vote take longer, and so does each failover"
                                      : "good");
 }
@@ -124,9 +124,9 @@ int ctl_bench_disk(const struct ctl_request *req)
 {
     static const size_t all_sizes[] = {4 << 10, BENCH_BLOCK_BYTES, WRITE_MAX_BYTES};
     const size_t *sizes = req->is_json ? all_sizes : &all_sizes[1], count = req->is_json ? 3 : 1;
-    const struct pace pace = {.block_ms = req->block_time != NULL ? strtoull(req->block_time, NULL, 10)
-                                                                  : BENCH_BLOCK_TIME_DEFAULT_MS,
-                              .election_ms = bench_election_ms(req->heartbeat_timeout, 0)};
+    const struct base_intervals pace = {.block_ms = req->block_time != NULL ? strtoull(req->block_time, NULL, 10)
+                                                                            : BENCH_BLOCK_TIME_DEFAULT_MS,
+                                        .election_ms = bench_election_ms(req->heartbeat_timeout, 0)};
     const char *dir = req->words[0];
     struct bench_result results[3];
     enum doctor_severity worst = DOCTOR_OK;
@@ -136,8 +136,8 @@ int ctl_bench_disk(const struct ctl_request *req)
             fprintf(stderr, "conductorctl: cannot write to %s: %s\n", dir, strerror(-rc));
             return CTL_REFUSED;
         }
-        if (bench_judge(&results[i], &pace) > worst)
-            worst = bench_judge(&results[i], &pace);
+        if (bench_assess(&results[i], &pace) > worst)
+            worst = bench_assess(&results[i], &pace);
     }
     if (req->is_json)
         print_json(sizes, results, count);

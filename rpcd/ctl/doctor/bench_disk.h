@@ -20,8 +20,8 @@ struct bench_result {
 /* Times durable writes of `bytes`, at most 1 MiB, for about a second. Leaves no file behind. Returns 0 or -errno. */
 int bench_measure(const char *dir, size_t bytes, struct bench_result *ret);
 /* Pure. A quarter of a block time leaves room for the network and for the disk's worse moments. The usual write
- * must also stay within limit_disk_ms. */
-enum doctor_severity bench_judge(const struct bench_result *r, const struct pace *pace);
+ * must also stay within limit_slow_disk_ms. */
+enum doctor_severity bench_assess(const struct bench_result *r, const struct base_intervals *pace);
 /* The election timeout: by --heartbeat-timeout unless that is NULL, else the node's unless that is 0, else the default.
  */
 uint64_t bench_election_ms(const char *option, uint64_t of_node_ms);

@@ -51,27 +51,27 @@ static struct call ask_member(const struct ctl_request *req, const char *name, c
     return call;
 }
 
-/* `word` is the name of a member, or a URL. */
+/* `name_or_url` is the name of a member, or a URL. */
 static void check_peer(struct doctor_report *r, const struct ctl_request *req, const struct conductor_status *status,
-                       const char *word)
+                       const char *name_or_url)
 {
-    const struct member_status *member = member_find(status, word);
+    const struct member_status *member = member_find(status, name_or_url);
     struct conductor_status *peer = NULL;
     if (member->is_self)
         return;
     if (member->exists) {
-        const struct call call = ask_member(req, word, "conductor_status");
-        if (call.failure != CALL_FINE) {
+        const struct call call = ask_member(req, name_or_url, "conductor_status");
+        if (call.failure != CALL_SUCCEEDED) {
             doctor_add(r, DOCTOR_ERROR, FINDING_RPC_UNREACHABLE,
                        "run conductorctl doctor on that machine, or give the URL of its RPC",
-                       "%s could not be asked: %s", word, call_cause(&call));
+                       "%s could not be asked: %s", name_or_url, call_cause(&call));
             return;
         }
-        peer = ctl_status_take(call.result);
+        peer = ctl_status_from_json(call.result);
     } else {
-        (void)ctl_call_status(stderr, word, CALL_TIMEOUT_MS, &peer);
+        (void)ctl_call_status(stderr, name_or_url, CALL_TIMEOUT_MS, &peer);
     }
-    doctor_check_peer(r, status, SHOWN(SECRET_IN_URL, word), peer);
+    doctor_check_peer(r, status, REDACTED(SECRET_IN_URL, name_or_url), peer);
     ctl_status_free(peer);
 }
 
@@ -138,15 +138,16 @@ static uint64_t find_block_time_ms(const struct ctl_request *req)
 static void check_disk(struct doctor_report *r, const struct ctl_request *req, const struct conductor_status *status)
 {
     struct bench_result bench;
-    const struct pace pace = {.block_ms = find_block_time_ms(req),
-                              .election_ms = bench_election_ms(req->heartbeat_timeout, status->election_timeout_ms)};
+    const struct base_intervals pace = {.block_ms = find_block_time_ms(req),
+                                        .election_ms =
+                                            bench_election_ms(req->heartbeat_timeout, status->election_timeout_ms)};
     int rc = bench_measure(req->dir, BENCH_BLOCK_BYTES, &bench);
     if (rc != 0)
         doctor_add(r, DOCTOR_ERROR, FINDING_DISK_UNWRITABLE,
                    "name a directory on the disk of the Raft log that this user can write to",
                    "cannot write to %.200s: %s", req->dir, strerror(-rc));
     else
-        doctor_add(r, bench_judge(&bench, &pace), FINDING_SLOW_DISK,
+        doctor_add(r, bench_assess(&bench, &pace), FINDING_SLOW_DISK,
                    "put --raft.storage.dir on a dedicated local disk with power-loss protection",
                    "writing 128 KiB to %.100s takes %.2f ms (median) and %.2f ms (99th percentile), with a block every "
                    "%" PRIu64 " ms and an election timeout of %" PRIu64 " ms",

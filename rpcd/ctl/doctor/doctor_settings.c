@@ -141,7 +141,8 @@ static void check_secrets(struct doctor_report *r, const struct doctor_settings 
 }
 
 /* Reports the members that have the same problem once, at the first of them. */
-static void check_unasked(struct doctor_report *r, const struct doctor_settings *members, unsigned count, unsigned at)
+static void check_unanswered(struct doctor_report *r, const struct doctor_settings *members, unsigned count,
+                             unsigned at)
 {
     struct sentence names = {""}, s = {""};
     if (members[at].answer != NULL)
@@ -179,7 +180,7 @@ void doctor_check_settings(struct doctor_report *r, const struct doctor_settings
             if (field_is(setting, "should_match") && find_first(members, count, name, NULL) == i)
                 differing += check_setting(r, members, count, name);
         }
-        check_unasked(r, members, count, i);
+        check_unanswered(r, members, count, i);
     }
     if (answered > 1 && differing == 0)
         doctor_pass(r, FINDING_SETTINGS_DIFFER, "%u of %u members were asked, and agree in the settings that matter",

@@ -61,7 +61,7 @@ static bool read_file(const char *path, BIO *ret)
     size_t len = file != NULL ? fread(data, 1, sizeof data, file) : 0;
     bool is_read = len > 0 && len < sizeof data && BIO_write(ret, data, (int)len) == (int)len;
     if (!is_read)
-        fprintf(stderr, "conductorctl: cannot read %s: %s\n", SHOWN(SECRET_OR_PATH, path),
+        fprintf(stderr, "conductorctl: cannot read %s: %s\n", REDACTED(SECRET_OR_PATH, path),
                 file == NULL ? strerror(errno)
                 : len == 0   ? "it is empty"
                              : "it is too large");
@@ -104,7 +104,7 @@ static bool make_files(const char *dir, const char *name, BIO *files[FILE_COUNT]
     ctl_service_setting("RPC_JWT_SECRET", secret_path, sizeof secret_path);
     bool is_made = cert != NULL && PEM_write_bio_X509(files[CERT], cert) == 1 &&
                    PEM_write_bio_PrivateKey(files[KEY], key, NULL, NULL, 0, NULL, NULL) == 1 &&
-                   pki_name_files(dir, "ca", &ca_files) && read_file(ca_files.cert, files[CA]) &&
+                   pki_build_paths(dir, "ca", &ca_files) && read_file(ca_files.cert, files[CA]) &&
                    (secret_path[0] == '\0' || read_file(secret_path, files[SECRET]));
     X509_free(cert);
     EVP_PKEY_free(key);

@@ -60,7 +60,7 @@ static bool list_hosts(const char *hosts, char *ret, size_t size)
 static bool open_ca(const char *dir, const char *rpc_dir, struct pki_ca *ret)
 {
     struct pki_files files;
-    if (!pki_name_files(rpc_dir, PKI_CA, &files))
+    if (!pki_build_paths(rpc_dir, PKI_CA, &files))
         return false;
     if (access(files.key, F_OK) != 0 && access(files.cert, F_OK) != 0) {
         struct pki_ca members;
@@ -85,7 +85,7 @@ int pki_issue_rpc(const char *name_and_hosts, const char *dir)
     snprintf(name, sizeof name, "%.*s", name_len, name_and_hosts); /* if it is cut, it is still too long */
     snprintf(rpc_dir, sizeof rpc_dir, "%s/rpc", dir);              /* likewise */
     if (!pki_check_name(name) || !list_hosts(name_and_hosts + name_len, hosts, sizeof hosts) ||
-        !pki_name_files(rpc_dir, name, &files) || !open_ca(dir, rpc_dir, &ca))
+        !pki_build_paths(rpc_dir, name, &files) || !open_ca(dir, rpc_dir, &ca))
         goto out;
     key = certificate_make_key();
     cert = key != NULL ? certificate_issue_for_hosts(name, hosts, key, ca.cert, ca.key) : NULL;

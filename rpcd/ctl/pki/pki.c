@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-bool pki_name_files(const char *dir, const char *name, struct pki_files *ret)
+bool pki_build_paths(const char *dir, const char *name, struct pki_files *ret)
 {
     if (snprintf(ret->key, sizeof ret->key, "%s/%s.key", dir, name) < (int)sizeof ret->key &&
         snprintf(ret->cert, sizeof ret->cert, "%s/%s.crt", dir, name) < (int)sizeof ret->cert)
@@ -21,7 +21,7 @@ bool pki_open_ca(const char *dir, struct pki_ca *ret)
 {
     struct pki_files files;
     *ret = (struct pki_ca){NULL, NULL};
-    if (!pki_name_files(dir, PKI_CA, &files))
+    if (!pki_build_paths(dir, PKI_CA, &files))
         return false;
     if (access(files.key, F_OK) != 0 && errno == ENOENT) {
         fprintf(stderr,
@@ -69,7 +69,7 @@ X509 *pki_issue(const struct pki_ca *ca, const char *name, EVP_PKEY *key)
 bool pki_make_ca(const char *dir, const char *title, const char *users)
 {
     struct pki_files files;
-    if (!pki_name_files(dir, PKI_CA, &files))
+    if (!pki_build_paths(dir, PKI_CA, &files))
         return false;
     (void)umask(S_IWGRP | S_IWOTH); /* the conductor must find its certificate here, whatever root's own umask is */
     if (mkdir(dir, S_IRWXU | S_IRGRP | S_IXGRP | S_IROTH | S_IXOTH) != 0 && errno != EEXIST) {
@@ -114,7 +114,7 @@ int ctl_pki_issue(const struct ctl_request *req)
     bool is_written = false;
     EVP_PKEY *key = NULL;
     X509 *cert = NULL;
-    if (!pki_open_ca(dir, &ca) || !pki_name_files(dir, name, &files))
+    if (!pki_open_ca(dir, &ca) || !pki_build_paths(dir, name, &files))
         goto out;
     key = certificate_make_key(); /* also when it is renewed: the old one may have been stolen */
     cert = key != NULL ? pki_issue(&ca, name, key) : NULL;

@@ -23,7 +23,7 @@ struct pki_ca {
 };
 
 /* These functions print why they fail. */
-bool pki_name_files(const char *dir, const char *name, struct pki_files *ret);
+bool pki_build_paths(const char *dir, const char *name, struct pki_files *ret);
 bool pki_open_ca(const char *dir, struct pki_ca *ret);
 void pki_close_ca(struct pki_ca *ca);
 /* title: its name. users: who needs its certificate, for the message. */

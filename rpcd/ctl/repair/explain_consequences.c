@@ -16,7 +16,7 @@ struct impact {
     size_t size;
 };
 
-#define SAY(o, ...) phrase_add((o)->out, (o)->size, __VA_ARGS__)
+#define APPEND(o, ...) phrase_add((o)->out, (o)->size, __VA_ARGS__)
 
 static void count_voters(struct impact *o, const char *leaving)
 {
@@ -27,41 +27,41 @@ static void count_voters(struct impact *o, const char *leaving)
         o->reachable += m->is_reachable;
         if (!m->is_reachable)
             phrase_list(o->unreachable, sizeof o->unreachable, ", ", m->id);
-        else if (member_is_eligible(m))
+        else if (member_is_ready(m))
             phrase_list(o->ready, sizeof o->ready, " or ", m->id);
     }
 }
 
-static void say_who_takes_over(struct impact *o)
+static void describe_successor(struct impact *o)
 {
     if (o->status->is_consensus_down)
-        SAY(o, " It is unknown who takes over: the consensus process of %s is down.", o->status->node);
+        APPEND(o, " It is unknown who takes over: the consensus process of %s is down.", o->status->node);
     else if (o->ready[0] == '\0')
-        SAY(o, " No other voter is ready: SEQUENCING STOPS until one is.");
+        APPEND(o, " No other voter is ready: SEQUENCING STOPS until one is.");
     else
-        SAY(o, " Sequencing continues on %s.", o->ready);
+        APPEND(o, " Sequencing continues on %s.", o->ready);
 }
 
-static void say_this_node_stops(struct impact *o, const struct conductor_status *status)
+static void describe_node_stop(struct impact *o, const struct conductor_status *status)
 {
     if (status->is_leader || status->sequencer_active == NODE_YES)
-        say_who_takes_over(o);
+        describe_successor(o);
     else
-        SAY(o, " It does not sequence now, so the chain is not affected.");
+        APPEND(o, " It does not sequence now, so the chain is not affected.");
 }
 
-static void say_margin(struct impact *o)
+static void describe_quorum_margin(struct impact *o)
 {
     unsigned needed = o->voters / 2 + 1;
-    SAY(o, " %u voter%s", o->voters, o->voters == 1 ? " remains" : "s remain");
+    APPEND(o, " %u voter%s", o->voters, o->voters == 1 ? " remains" : "s remain");
     if (o->reachable < o->voters)
-        SAY(o, ", but these are unreachable: %s", o->unreachable);
+        APPEND(o, ", but these are unreachable: %s", o->unreachable);
     if (o->reachable < needed)
-        SAY(o, ". NO BLOCK CAN BE COMMITTED and no member added or removed until the quorum is restored.");
+        APPEND(o, ". NO BLOCK CAN BE COMMITTED and no member added or removed until the quorum is restored.");
     else if (o->reachable == needed)
-        SAY(o, ". The chain stops if one more fails.");
+        APPEND(o, ". The chain stops if one more fails.");
     else
-        SAY(o, ". The chain survives the loss of %u more.", o->reachable - needed);
+        APPEND(o, ". The chain survives the loss of %u more.", o->reachable - needed);
 }
 
 static bool describe_member_change(struct impact *o, const struct conductor_status *status, const char *command,
@@ -69,12 +69,12 @@ static bool describe_member_change(struct impact *o, const struct conductor_stat
 {
     if (!member_find(status, id)->is_voter)
         return false;
-    SAY(o, "%s loses its vote%s.", id, strcmp(command, "remove") == 0 ? " and leaves the cluster" : "");
+    APPEND(o, "%s loses its vote%s.", id, strcmp(command, "remove") == 0 ? " and leaves the cluster" : "");
     if (strcmp(id, status->leader_id) == 0) {
-        SAY(o, " It is the leader.");
-        say_who_takes_over(o);
+        APPEND(o, " It is the leader.");
+        describe_successor(o);
     }
-    say_margin(o);
+    describe_quorum_margin(o);
     return true;
 }
 
@@ -83,47 +83,49 @@ static bool describe_head(struct impact *o, const struct ctl_request *req, const
 {
     const struct status_block *present = &status->consensus_head;
     const bool is_rewind = present->is_known && strtoull(req->words[0], NULL, 10) <= present->number;
-    SAY(o, "This moves the consensus head from block %" PRIu64 " to block %s. %s", present->number, req->words[0],
-        is_rewind ? "That is an UNSAFE REORG." : "If it does not build on the present head, that is an unsafe reorg.");
+    APPEND(o, "This moves the consensus head from block %" PRIu64 " to block %s. %s", present->number, req->words[0],
+           is_rewind ? "That is an UNSAFE REORG."
+                     : "If it does not build on the present head, that is an unsafe reorg.");
     return !is_rewind || req->is_forced || status->majority_head.is_known;
 }
 
 bool ctl_describe_impact(const struct ctl_request *req, const struct conductor_status *status, char *ret, size_t size)
 {
     struct impact o = {.status = status, .out = ret, .size = size};
-    const char *command = req->command, *word = req->word_count > 0 ? req->words[0] : "";
+    const char *command = req->command, *argument = req->word_count > 0 ? req->words[0] : "";
     bool is_member_change = strcmp(command, "remove") == 0 || strcmp(command, "demote") == 0;
     bool is_restart = strcmp(command, "node restart") == 0;
     ret[0] = '\0';
-    count_voters(&o, is_member_change ? word : status->node);
+    count_voters(&o, is_member_change ? argument : status->node);
     if (is_member_change)
-        return describe_member_change(&o, status, command, word);
+        return describe_member_change(&o, status, command, argument);
     if (strncmp(command, "adopt-head", strlen("adopt-head")) == 0)
         return describe_head(&o, req, status);
     if (strcmp(command, "restart") == 0) {
-        if (strcmp(word, "consensus") == 0 && status->is_leader)
-            SAY(&o, "%s leads. No block is committed until it or another node is elected.", status->node);
+        if (strcmp(argument, "consensus") == 0 && status->is_leader)
+            APPEND(&o, "%s leads. No block is committed until it or another node is elected.", status->node);
     } else if (strcmp(command, "halt") == 0) {
-        SAY(&o, "THIS STOPS THE CHAIN. No block is committed until somebody runs conductorctl resume, even if nodes "
-                "restart.");
+        APPEND(&o, "THIS STOPS THE CHAIN. No block is committed until somebody runs conductorctl resume, even if nodes "
+                   "restart.");
     } else if (strcmp(command, "accept-loss") == 0) {
-        SAY(&o, "Committed blocks that only the missing voters have may be reorged. Continue only if these voters "
-                "and their disks are permanently lost (conductorctl doctor names them).");
+        APPEND(&o, "Committed blocks that only the missing voters have may be reorged. Continue only if these voters "
+                   "and their disks are permanently lost (conductorctl doctor names them).");
     } else if (strcmp(command, "override") == 0) {
-        if (strcmp(word, "true") == 0)
-            SAY(&o,
+        if (strcmp(argument, "true") == 0)
+            APPEND(
+                &o,
                 "%s will claim to lead, regardless of Raft. If another node sequences as well, the chain forks (split "
                 "brain).",
                 status->node);
     } else if (strcmp(command, "stop") == 0) {
-        SAY(&o, "%s will not sequence until op-conductor is restarted. It keeps its vote.", status->node);
-        say_this_node_stops(&o, status);
+        APPEND(&o, "%s will not sequence until op-conductor is restarted. It keeps its vote.", status->node);
+        describe_node_stop(&o, status);
     } else if (status->op_node != NULL) { /* else it will be refused */
-        SAY(&o,
-            is_restart ? "This restarts op-node of %s."
-                       : "This stops op-node of %s until you run conductorctl node start.",
-            status->node);
-        say_this_node_stops(&o, status);
+        APPEND(&o,
+               is_restart ? "This restarts op-node of %s."
+                          : "This stops op-node of %s until you run conductorctl node start.",
+               status->node);
+        describe_node_stop(&o, status);
     }
     return ret[0] != '\0';
 }

@@ -8,7 +8,7 @@
 
 int ctl_run_offline_tool(const struct ctl_request *req)
 {
-    static const char *const places[] = {"", "/../libexec/op-conductor"};
+    static const char *const directories[] = {"", "/../libexec/op-conductor"};
     char self[PATH_MAX], path[PATH_MAX + 64], option[64];
     ssize_t n = readlink("/proc/self/exe", self, sizeof self - 1);
     char *slash = n > 0 ? memrchr(self, '/', (size_t)n) : NULL;
@@ -17,8 +17,8 @@ int ctl_run_offline_tool(const struct ctl_request *req)
     snprintf(option, sizeof option, "--%s", req->command);
     if (slash != NULL) {
         *slash = '\0';
-        for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
-            snprintf(path, sizeof path, "%s%s/op-conductor-consensus", self, places[i]);
+        for (size_t i = 0; i < sizeof directories / sizeof directories[0]; i++) {
+            snprintf(path, sizeof path, "%s%s/op-conductor-consensus", self, directories[i]);
             (void)execl(path, path, option, req->words[0], second, third, (char *)NULL);
         }
     }

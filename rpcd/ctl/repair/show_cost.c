@@ -59,7 +59,7 @@ int ctl_confirm_request(const struct ctl_request *req)
     else if (cost.method != NULL && impact[0] != '\0')
         fprintf(stderr, "The cost is unknown: %s\n", cost.problem);
     cJSON_Delete(cost.result);
-    return impact[0] == '\0' || ctl_confirm(req->command, impact, req->is_twice) ? CTL_OK : CTL_USAGE;
+    return impact[0] == '\0' || ctl_confirm(req->command, impact, req->must_confirm_twice) ? CTL_OK : CTL_USAGE;
 }
 
 int ctl_dry_run(const struct ctl_request *req)
@@ -70,7 +70,7 @@ int ctl_dry_run(const struct ctl_request *req)
     if (code != CTL_OK)
         return code;
     ask_cost(req, &cost);
-    if (cost.failure != CALL_FINE)
+    if (cost.failure != CALL_SUCCEEDED)
         fprintf(stderr, "conductorctl: nothing was changed, and the cost is unknown: %s\n", cost.problem);
     else if (req->is_json)
         ctl_print(req, cost.result);

@@ -77,7 +77,7 @@ static long perform(struct kube_client *c, struct outbound_request *request, con
     return c->reply.status;
 }
 
-static int take_response(struct kube_client *c, long status, cJSON **ret)
+static int parse_response(struct kube_client *c, long status, cJSON **ret)
 {
     cJSON *json = cJSON_Parse(c->reply.body);
     int rc = 0;
@@ -110,7 +110,7 @@ int kube_call(struct kube_client *c, const char *method, const char *group, cons
         .ca_file = ACCOUNT_DIR "ca.crt",
     };
     const long status = perform(c, &request, body);
-    return status == 0 ? -EIO : take_response(c, status, ret);
+    return status == 0 ? -EIO : parse_response(c, status, ret);
 }
 
 const char *kube_probe(struct kube_client *c, const char *address, unsigned port, const char *path)

@@ -25,7 +25,7 @@ struct guard {
     char last_line[LINE_SIZE];
 };
 
-static void say(struct guard *g, const char *line)
+static void print_if_changed(struct guard *g, const char *line)
 {
     char now[CTL_TIME_SIZE];
     if (strcmp(line, g->last_line) == 0)
@@ -46,13 +46,13 @@ static void report(struct guard *g, const struct rollout *r, const struct rollou
     for (unsigned i = 0; i < r->replicas && used < sizeof line; i++) {
         const struct rollout_pod *pod = &r->pods[i];
         const char *note = pod == plan->replace ? " (replacing it)" : rollout_is_outdated(r, pod) ? " (outdated)" : "";
-        const char *state = pod->is_standby ? "a standby" : states[pod->state];
+        const char *state = pod->is_non_voter ? "a standby" : states[pod->state];
         used += (size_t)snprintf(line + used, sizeof line - used, "; pod %u is %s%s", i, state, note);
     }
-    say(g, line);
+    print_if_changed(g, line);
 }
 
-static int patch(struct guard *g, const struct observation *o, const char *subresource, const char *body)
+static int patch(struct guard *g, const struct rollout_observation *o, const char *subresource, const char *body)
 {
     char path[128];
     snprintf(path, sizeof path, "statefulsets/%s%s", o->name, subresource);
@@ -60,7 +60,7 @@ static int patch(struct guard *g, const struct observation *o, const char *subre
 }
 
 /* Holding is always safe, so it is unconditional. */
-static int hold(struct guard *g, const struct observation *o)
+static int hold(struct guard *g, const struct rollout_observation *o)
 {
     char body[128];
     snprintf(body, sizeof body, "{\"spec\":{\"updateStrategy\":{\"rollingUpdate\":{\"partition\":%d}}}}",
@@ -68,7 +68,7 @@ static int hold(struct guard *g, const struct observation *o)
     return patch(g, o, "", body);
 }
 
-static int release(struct guard *g, const struct observation *o)
+static int release(struct guard *g, const struct rollout_observation *o)
 {
     char body[256];
     snprintf(body, sizeof body,
@@ -79,7 +79,7 @@ static int release(struct guard *g, const struct observation *o)
 }
 
 /* Holds the rollout, and keeps all guards from releasing it or replacing a pod. */
-static int lock(struct guard *g, const struct observation *o, int64_t until_s)
+static int lock(struct guard *g, const struct rollout_observation *o, int64_t until_s)
 {
     char body[256];
     snprintf(body, sizeof body,
@@ -91,14 +91,14 @@ static int lock(struct guard *g, const struct observation *o, int64_t until_s)
 
 /* No partition gives pod 0 the update while it protects pod 2. The StatefulSet controller takes the revision for the
  * pods below the partition from this field, and changes it only when a rollout is complete. */
-static int set_current_revision(struct guard *g, const struct observation *o, const char *revision)
+static int set_current_revision(struct guard *g, const struct rollout_observation *o, const char *revision)
 {
     char body[256];
     snprintf(body, sizeof body, "{\"status\":{\"currentRevision\":\"%s\"}}", revision);
     return patch(g, o, "/status", body);
 }
 
-static int replace(struct guard *g, const struct observation *o, const struct rollout_pod *pod, int64_t now_s)
+static int replace(struct guard *g, const struct rollout_observation *o, const struct rollout_pod *pod, int64_t now_s)
 {
     char path[128], body[128];
     snprintf(path, sizeof path, "pods/%s", pod->name);
@@ -107,7 +107,7 @@ static int replace(struct guard *g, const struct observation *o, const struct ro
     return rc < 0 ? rc : kube_call(&g->client, "DELETE", "api/v1", path, body, NULL);
 }
 
-static int guard_once(struct guard *g, const struct observation *o, int64_t now_s)
+static int guard_once(struct guard *g, const struct rollout_observation *o, int64_t now_s)
 {
     const struct rollout *r = &o->rollout;
     const struct rollout_plan plan = rollout_decide(r, now_s);
@@ -123,7 +123,7 @@ static int guard_once(struct guard *g, const struct observation *o, int64_t now_
     return r->is_held && !plan.is_held ? release(g, o) : 0;
 }
 
-static int prepare_once(struct guard *g, const struct observation *o, int64_t now_s)
+static int prepare_once(struct guard *g, const struct rollout_observation *o, int64_t now_s)
 {
     if (rollout_scaling_loses_quorum(&o->rollout, g->next_replicas)) {
         snprintf(g->client.error, sizeof g->client.error,
@@ -141,19 +141,19 @@ static int prepare_once(struct guard *g, const struct observation *o, int64_t no
 
 static int step(struct guard *g, const char *name)
 {
-    struct observation o;
+    struct rollout_observation o;
     int rc = rollout_observe(&g->client, name, &o);
     const int64_t now_s = (int64_t)(clock_wall_ms() / 1000);
     if (rc == -ENOENT) {
-        say(g, "The StatefulSet does not exist yet");
+        print_if_changed(g, "The StatefulSet does not exist yet");
         rc = 0;
     } else if (rc == 0 && o.is_manual) {
-        say(g, "Updates are NOT guarded, because an operator has set a partition or OnDelete");
+        print_if_changed(g, "Updates are NOT guarded, because an operator has set a partition or OnDelete");
     } else if (rc == 0) {
         rc = g->next_replicas != 0 ? prepare_once(g, &o, now_s) : guard_once(g, &o, now_s);
     }
     if (rc < 0 && rc != -EAGAIN)
-        say(g, g->client.error);
+        print_if_changed(g, g->client.error);
     rollout_free_observation(&o);
     return rc;
 }
@@ -167,7 +167,7 @@ static int repeat(struct guard *g, const char *name)
             worked_ms = clock_mono_ms();
         if (rc == 0 ? g->next_replicas != 0 : clock_mono_ms() - worked_ms > FAILING_MAX_MS)
             return rc;
-        ctl_pause_ms(POLL_MS);
+        ctl_sleep_ms(POLL_MS);
     }
 }
 

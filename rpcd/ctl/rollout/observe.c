@@ -64,7 +64,7 @@ static bool probe(struct kube_client *c, struct rollout_pod *pod, const cJSON *s
     snprintf(ready, sizeof ready, "%s", kube_probe(c, address, RPC_PORT, "/ready"));
     rollout_classify(pod, ready, "");
     if (pod->state != POD_READY && pod->has_ready_condition) { /* perhaps only a leadership transfer */
-        ctl_pause_ms(RETRY_MS);
+        ctl_sleep_ms(RETRY_MS);
         snprintf(ready, sizeof ready, "%s", kube_probe(c, address, RPC_PORT, "/ready"));
         rollout_classify(pod, ready, "");
     }
@@ -73,7 +73,7 @@ static bool probe(struct kube_client *c, struct rollout_pod *pod, const cJSON *s
     return pod->state != POD_UNREACHABLE;
 }
 
-static void read_pods(struct kube_client *c, struct observation *o)
+static void read_pods(struct kube_client *c, struct rollout_observation *o)
 {
     const cJSON *items = field_get(o->pods, "items"), *item = NULL;
     struct rollout_pod *pods = o->rollout.pods;
@@ -95,7 +95,7 @@ static void read_pods(struct kube_client *c, struct observation *o)
             pods[i].state = POD_READY;
 }
 
-static void read_set(struct observation *o)
+static void read_set(struct rollout_observation *o)
 {
     const cJSON *metadata = field_get(o->set, "metadata"), *spec = field_get(o->set, "spec");
     const cJSON *status = field_get(o->set, "status"), *strategy = field_get(spec, "updateStrategy");
@@ -115,10 +115,10 @@ static void read_set(struct observation *o)
     };
 }
 
-int rollout_observe(struct kube_client *c, const char *name, struct observation *ret)
+int rollout_observe(struct kube_client *c, const char *name, struct rollout_observation *ret)
 {
     char path[256];
-    *ret = (struct observation){.name = name};
+    *ret = (struct rollout_observation){.name = name};
     snprintf(path, sizeof path, "statefulsets/%s", name);
     int rc = kube_call(c, "GET", "apis/apps/v1", path, NULL, &ret->set);
     if (rc < 0)
@@ -136,7 +136,7 @@ int rollout_observe(struct kube_client *c, const char *name, struct observation 
     return rc;
 }
 
-void rollout_free_observation(struct observation *o)
+void rollout_free_observation(struct rollout_observation *o)
 {
     cJSON_Delete(o->set);
     cJSON_Delete(o->pods);

@@ -9,7 +9,7 @@
 #define ROLLOUT_HOLD_PARTITION 100
 #define ROLLOUT_LOCK_ANNOTATION "op-conductor/locked-until"
 
-struct observation {
+struct rollout_observation {
     cJSON *set, *pods; /* own all strings below */
     const char *name, *resource_version;
     bool is_manual; /* an operator has set a partition or OnDelete */
@@ -18,7 +18,7 @@ struct observation {
 };
 
 /* Returns 0, or a code of kube_call. Call rollout_free_observation in either case. */
-int rollout_observe(struct kube_client *c, const char *name, struct observation *ret);
-void rollout_free_observation(struct observation *o);
+int rollout_observe(struct kube_client *c, const char *name, struct rollout_observation *ret);
+void rollout_free_observation(struct rollout_observation *o);
 
 #endif

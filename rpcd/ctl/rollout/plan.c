@@ -16,11 +16,11 @@
 static bool has_reason(const char *ready, enum ready_reason reason)
 {
     char line[64];
-    snprintf(line, sizeof line, "not ready: %s\n", ready_reason_words(reason)->name);
+    snprintf(line, sizeof line, "not ready: %s\n", ready_reason_texts(reason)->name);
     return strcmp(ready, line) == 0;
 }
 
-static bool hears_a_peer(const char *metrics)
+static bool has_peer_contact(const char *metrics)
 {
     static const char name[] = "\nop_conductor_peer_contact_age_seconds{";
     for (const char *line = strstr(metrics, name); line != NULL; line = strstr(line + 1, name)) {
@@ -39,7 +39,8 @@ static enum pod_state find_state(const char *ready, const char *metrics)
     if (strstr(ready, "not ready: ") != ready)
         return POD_UNREACHABLE;
     if (has_reason(ready, READY_NO_LEADER) || has_reason(ready, READY_NOT_MEMBER) ||
-        has_reason(ready, READY_NO_CONSENSUS) || (strstr(metrics, "\nop_conductor_") != NULL && !hears_a_peer(metrics)))
+        has_reason(ready, READY_NO_CONSENSUS) ||
+        (strstr(metrics, "\nop_conductor_") != NULL && !has_peer_contact(metrics)))
         return POD_DOWN;
     if (has_reason(ready, READY_PAUSED) || has_reason(ready, READY_STOPPED) || has_reason(ready, READY_DRAINED) ||
         has_reason(ready, READY_HELD_DOWN))
@@ -50,7 +51,7 @@ static enum pod_state find_state(const char *ready, const char *metrics)
 void rollout_classify(struct rollout_pod *pod, const char *ready, const char *metrics)
 {
     pod->state = find_state(ready, metrics);
-    pod->is_standby = pod->state == POD_READY && strstr(metrics, "\nop_conductor_ready 0\n") != NULL;
+    pod->is_non_voter = pod->state == POD_READY && strstr(metrics, "\nop_conductor_ready 0\n") != NULL;
     pod->may_be_sequencing = pod->state != POD_DOWN && !has_reason(ready, READY_NODE_DOWN) &&
                              strstr(metrics, "\nop_conductor_sequencing 0\n") == NULL;
 }
@@ -115,10 +116,10 @@ static bool is_scaling_down(const struct rollout *r)
  * but the quorum needs both of the others. */
 static bool lacks_voters(const struct rollout *r)
 {
-    unsigned standbys = 0;
+    unsigned non_voters = 0;
     for (unsigned i = 0; i < r->replicas; i++)
-        standbys += r->pods[i].is_standby ? 1 : 0;
-    return standbys > 0 && r->replicas - standbys < VOTERS_MIN;
+        non_voters += r->pods[i].is_non_voter ? 1 : 0;
+    return non_voters > 0 && r->replicas - non_voters < VOTERS_MIN;
 }
 
 bool rollout_scaling_loses_quorum(const struct rollout *r, unsigned next_replicas)
@@ -152,7 +153,7 @@ static bool must_keep_revision(const struct rollout *r, const struct rollout_pod
 
 static bool can_spare(const struct rollout *r, const struct rollout_pod *pod, int64_t now_s)
 {
-    bool is_stalled = true, are_others_as_fit = true, has_successor = false;
+    bool is_stalled = true, are_others_as_healthy = true, has_successor = false;
     if (pod->state == POD_DOWN)
         return is_settled(r, pod, now_s);
     if (lacks_voters(r))
@@ -163,11 +164,11 @@ static bool can_spare(const struct rollout *r, const struct rollout_pod *pod, in
         is_stalled &= other->state < POD_IDLE && !other->may_be_sequencing;
         if (other == pod)
             continue;
-        are_others_as_fit &= other->state >= POD_IDLE || (other->state >= POD_VOTING && other->state >= pod->state);
+        are_others_as_healthy &= other->state >= POD_IDLE || (other->state >= POD_VOTING && other->state >= pod->state);
         has_successor |= other->state == POD_READY;
     }
     const bool needs_successor = pod->state == POD_READY || (pod->may_be_sequencing && pod->state != POD_IDLE);
-    return is_stalled || (are_others_as_fit && (has_successor || !needs_successor));
+    return is_stalled || (are_others_as_healthy && (has_successor || !needs_successor));
 }
 
 /* The sequencer is the last among equals: if all members are paused, stopping it would halt the chain. */

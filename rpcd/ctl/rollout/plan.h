@@ -28,7 +28,7 @@ struct rollout_pod {
     enum pod_state state;
     bool is_terminating;
     bool may_be_sequencing;
-    bool is_standby;          /* known only while the pod is ready */
+    bool is_non_voter;        /* known only while the pod is ready */
     bool has_ready_condition; /* Kubernetes' view, which lags behind `state` */
     bool predates_guard;      /* created by chart 0.2.0 or earlier */
     int64_t created_s;

@@ -18,7 +18,7 @@ static const char *text(const cJSON *object, const char *key)
 
 static void print_status(const cJSON *result)
 {
-    struct conductor_status *status = ctl_status_take(cJSON_Duplicate(result, true));
+    struct conductor_status *status = ctl_status_from_json(cJSON_Duplicate(result, true));
     ctl_print_status(stdout, status);
     ctl_status_free(status);
 }
@@ -50,21 +50,21 @@ static void print_settings(const cJSON *result)
     {
         if (!cJSON_IsString(item))
             continue;
-        field_make_plain(item->valuestring, false);
+        field_sanitize(item->valuestring, false);
         printf("%-*s %-8s %s\n", width, "(fingerprint of a secret)", "reload", item->valuestring);
     }
 }
 
 int ctl_flush(void)
 {
-    static bool is_told;
+    static bool is_reported;
     errno = 0; /* after an earlier failure, the reason is unknown */
     if (fflush(stdout) == 0 && !ferror(stdout))
         return CTL_OK;
-    if (errno != EPIPE && !is_told)
+    if (errno != EPIPE && !is_reported)
         fprintf(stderr, "conductorctl: cannot write the output%s%s\n", errno != 0 ? ": " : "",
                 errno != 0 ? strerror(errno) : "");
-    is_told = true;
+    is_reported = true;
     return CTL_REFUSED;
 }
 

@@ -12,7 +12,7 @@
 
 static void describe_member(const struct conductor_status *s, const struct member_status *m, char ret[STATE_SIZE])
 {
-    const struct member_verdict verdict = verdict_of_member(s, m);
+    const struct member_state verdict = verdict_member_state(s, m);
     const char *readiness = verdict.is_overruled ? verdict.text : m->readiness_name;
     const bool waits = m->is_self && s->wait != WAIT_NONE; /* only its own conductor knows what a leader waits for */
     if (!m->is_current)
@@ -61,7 +61,7 @@ static void print_halt(FILE *out, const struct conductor_status *s)
 
 static void print_notices(FILE *out, const struct conductor_status *s)
 {
-    if (s->outside_reason != REASON_NONE)
+    if (s->non_member_reason != REASON_NONE)
         fprintf(out, "this node is not a member, so what follows may be out of date: ask a member\n");
     if (s->halt.kind != HALT_NONE)
         print_halt(out, s);
@@ -74,7 +74,7 @@ int ctl_column_width(const struct conductor_status *status, bool is_address, int
 {
     uint64_t width = (uint64_t)least;
     FOR_EACH_MEMBER (m, status)
-        width = limit_longer(width, strlen(is_address ? m->addr : m->id));
+        width = max_u64(width, strlen(is_address ? m->addr : m->id));
     return (int)width;
 }
 
@@ -108,8 +108,8 @@ void ctl_print_cluster(FILE *out, const struct conductor_status *status)
     FOR_EACH_MEMBER (m, status) {
         char state[STATE_SIZE];
         describe_member(status, m, state);
-        width = limit_longer(width, strlen(state));
-        highest = limit_longer(highest, m->unsafe_head.number);
+        width = max_u64(width, strlen(state));
+        highest = max_u64(highest, m->unsafe_head.number);
     }
     print_notices(out, status);
     fprintf(out, "%u voter%s, %u needed; leader %s, term %" PRIu64 "\n", status->voters, status->voters == 1 ? "" : "s",

@@ -12,7 +12,7 @@
 #define FOLLOW_PERIOD_MS 300
 #define RECONNECT_PERIOD_MS 1000
 /* Beyond this number, the recorder drops some of the repeated events. */
-#define REPEATS_KEPT 8
+#define REPEATS_RECORDED 8
 
 static void format_duration(uint64_t us, char *ret, size_t size)
 {
@@ -68,7 +68,7 @@ void ctl_print_member_event(FILE *out, const cJSON *event, int width)
         fprintf(out, "%-*s  ", width, field_text(event, "node"));
     fprintf(out, "%-16s %s%s%s%s", kind, field_text(event, "what"), took[0] != '\0' ? "  [" : "", took,
             took[0] != '\0' ? "]" : "");
-    if (field_number(event, "repeats") > REPEATS_KEPT)
+    if (field_number(event, "repeats") > REPEATS_RECORDED)
         fprintf(out, "  (time %" PRIu64 " in a row)", field_number(event, "repeats"));
     fprintf(out, "\n");
     print_evidence(out, field_get(event, "evidence"), "lost");
@@ -88,7 +88,7 @@ void ctl_print_event(FILE *out, const cJSON *event)
 static bool show(const struct ctl_request *req, const cJSON *result, struct event_position *p)
 {
     const cJSON *event;
-    const enum events_verdict verdict = event_position_advance(p, result);
+    const enum events_progress verdict = event_position_advance(p, result);
     if (verdict == EVENTS_ASK_AGAIN)
         return true;
     cJSON_ArrayForEach(event, field_get(result, "events"))
@@ -129,7 +129,7 @@ int ctl_events(const struct ctl_request *req)
                      req->limit != NULL ? req->limit : EVENT_PAGE_LIMIT);
         else
             snprintf(params, sizeof params, "[null,%.20s]", req->limit != NULL ? req->limit : "null");
-        int code = ctl_call_again(req, params, req->is_follow && p.is_known, &is_lost, &result);
+        int code = ctl_poll_call(req, params, req->is_follow && p.is_known, &is_lost, &result);
         if (code != CTL_OK)
             return code;
         bool has_more = !is_lost && show(req, result, &p);
@@ -140,6 +140,6 @@ int ctl_events(const struct ctl_request *req)
             continue;
         if (!req->is_follow)
             return CTL_OK;
-        ctl_pause_ms(is_lost ? RECONNECT_PERIOD_MS : FOLLOW_PERIOD_MS);
+        ctl_sleep_ms(is_lost ? RECONNECT_PERIOD_MS : FOLLOW_PERIOD_MS);
     }
 }

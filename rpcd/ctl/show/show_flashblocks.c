@@ -16,14 +16,14 @@
 
 #define URL_SIZE 320
 
-struct followed {
+struct followed_relay {
     struct subscription client;
     char name[URL_SIZE];
     bool is_json;
-    bool is_away; /* and the user has been told */
+    bool is_outage_reported; /* and the user has been told */
 };
 
-static void print_summary(const struct followed *f, const cJSON *flashblock, size_t len)
+static void print_summary(const struct followed_relay *f, const cJSON *flashblock, size_t len)
 {
     char time[CTL_TIME_SIZE];
     ctl_format_time(clock_wall_ms(), time, sizeof time);
@@ -36,7 +36,7 @@ static void print_summary(const struct followed *f, const cJSON *flashblock, siz
 
 static void on_message(void *ctx, const uint8_t *payload, size_t len)
 {
-    const struct followed *f = ctx;
+    const struct followed_relay *f = ctx;
     char *line = strndup((const char *)payload, len);
     for (char *at = line; at != NULL && *at != '\0'; at++)
         if ((unsigned char)*at < ' ')
@@ -56,18 +56,18 @@ static void on_message(void *ctx, const uint8_t *payload, size_t len)
 
 static void on_event(void *ctx, enum subscription_event event, const char *reason)
 {
-    struct followed *f = ctx;
+    struct followed_relay *f = ctx;
     if (event == SUBSCRIPTION_CONNECTED)
         fprintf(stderr, "conductorctl: connected to %s\n", f->name);
-    else if (!f->is_away)
+    else if (!f->is_outage_reported)
         fprintf(stderr, "conductorctl: waiting for %s: %s\n", f->name, reason);
-    f->is_away = event != SUBSCRIPTION_CONNECTED;
+    f->is_outage_reported = event != SUBSCRIPTION_CONNECTED;
 }
 
 /* Merges the streams, as the websocket proxy does. Runs until Ctrl-C. */
 static int follow(char *const *urls, unsigned count, bool is_json)
 {
-    static struct followed all[CTL_WORDS_MAX];
+    static struct followed_relay all[CTL_WORDS_MAX];
     uv_loop_t *loop = uv_default_loop();
     ctl_exit_on_interrupt();
     (void)signal(SIGPIPE, SIG_IGN);
@@ -79,7 +79,7 @@ static int follow(char *const *urls, unsigned count, bool is_json)
             .on_event = on_event,
             .ctx = &all[i],
         };
-        hide_value(SECRET_IN_URL, urls[i], all[i].name, sizeof all[i].name);
+        redact_value(SECRET_IN_URL, urls[i], all[i].name, sizeof all[i].name);
         all[i].is_json = is_json;
         if (loop == NULL || subscription_start(&all[i].client, loop, &options) < 0) {
             fprintf(stderr, "conductorctl: out of memory or file descriptors\n");

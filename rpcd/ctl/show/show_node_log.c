@@ -101,7 +101,7 @@ int ctl_node_logs(const struct ctl_request *req)
             snprintf(params, sizeof params, "[%" PRIu64 "]", p.last);
         else
             snprintf(params, sizeof params, "[null,%.20s]", req->lines != NULL ? req->lines : "null");
-        int code = ctl_call_again(req, params, req->is_follow && p.is_known, &is_lost, &result);
+        int code = ctl_poll_call(req, params, req->is_follow && p.is_known, &is_lost, &result);
         if (code != CTL_OK)
             return code;
         bool has_more = !is_lost && show(req, result, &p);
@@ -111,6 +111,6 @@ int ctl_node_logs(const struct ctl_request *req)
         if (!has_more && !req->is_follow)
             return CTL_OK;
         if (!has_more)
-            ctl_pause_ms(FOLLOW_PERIOD_MS);
+            ctl_sleep_ms(FOLLOW_PERIOD_MS);
     }
 }

@@ -51,13 +51,13 @@ static void print_endpoints(FILE *out, const struct conductor_status *s)
     }
 }
 
-static void print_abilities(FILE *out, const struct conductor_status *s)
+static void print_eligibility(FILE *out, const struct conductor_status *s)
 {
     const char *label = "ability";
     FOR_EACH_MEMBER (m, s) {
-        if (!m->is_current || m->ability == ABILITY_UNTOLD)
+        if (!m->is_current || m->eligibility == ELIGIBILITY_UNREPORTED)
             continue;
-        fprintf(out, LABEL "%s: %s", label, m->id, status_name_of(NAMES_OF_ABILITY, m->ability));
+        fprintf(out, LABEL "%s: %s", label, m->id, status_name_of(NAMES_OF_ELIGIBILITY, m->eligibility));
         if (m->failures > 0)
             fprintf(out, ", failures in a row: %" PRIu64, m->failures);
         if (m->is_behind)
@@ -94,7 +94,7 @@ static void print_chain(FILE *out, const struct conductor_status *s)
 
 static void print_conductor(FILE *out, const struct conductor_status *s)
 {
-    const struct member_verdict own = verdict_of_member(s, s->self);
+    const struct member_state own = verdict_member_state(s, s->self);
     const bool is_overruled = s->readiness == READY_OK && s->self->exists && own.is_overruled,
                has_text = s->health_text[0] != '\0';
     fprintf(out, LABEL "%s (version %s)\n", "node", s->node, s->version);
@@ -121,7 +121,7 @@ void ctl_print_status(FILE *out, const struct conductor_status *s)
     ctl_print_cluster(out, s);
     fprintf(out, "\n");
     print_conductor(out, s);
-    print_abilities(out, s);
+    print_eligibility(out, s);
     print_chain(out, s);
     print_endpoints(out, s);
     fprintf(out, LABEL "%" PRIu64, "commits", s->commits);

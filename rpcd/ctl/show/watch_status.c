@@ -42,7 +42,7 @@ static void catch_signals(void)
 }
 
 /* Lets keys come one by one, unseen. Returns false if the input is no terminal. */
-static bool take_keys(struct termios *ret_before)
+static bool enable_key_input(struct termios *ret_before)
 {
     if (tcgetattr(STDIN_FILENO, ret_before) != 0)
         return false;
@@ -73,7 +73,7 @@ static bool refresh(const struct ctl_request *req, const char *method, const cha
 static void print_view(FILE *out, const char *rpc, const struct view *v)
 {
     const cJSON *events = field_get(v->events, "events");
-    fprintf(out, "op-conductor at %s   q ends\n%s\n", SHOWN(SECRET_IN_URL, rpc),
+    fprintf(out, "op-conductor at %s   q ends\n%s\n", REDACTED(SECRET_IN_URL, rpc),
             v->is_lost ? "DOES NOT ANSWER; this is what it said last" : "");
     struct conductor_status decoded;
     conductor_status_decode(v->status, &decoded);
@@ -116,7 +116,7 @@ int ctl_watch_status(const struct ctl_request *req)
     if (code != CTL_OK)
         return code;
     catch_signals();
-    const bool has_keys = take_keys(&before);
+    const bool has_keys = enable_key_input(&before);
     printf(SCREEN_BEGIN);
     do {
         v.is_lost = !refresh(req, "conductor_status", "[]", &v.status) ||

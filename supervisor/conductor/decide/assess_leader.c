@@ -7,15 +7,15 @@
 static bool is_far_behind(const struct situation *s)
 {
     const struct facts *f = s->facts;
-    const uint64_t next = limit_longer(op_node_reach(&f->node) + 1, s->doing.next_number); /* the status lags */
+    const uint64_t next = max_u64(op_node_usable_head(&f->node) + 1, s->sequencer.next_number); /* the status lags */
     return f->cluster.last.head.number >= next + EXPORT_BLOCKS_MAX && facts_can_catch_up(f);
 }
 
-static bool is_any_voter_within_safe_lag(const struct known_cluster *k, const struct rank_scale *scale)
+static bool is_any_voter_within_safe_lag(const struct known_cluster *k, const struct rank_baseline *baseline)
 {
     for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;)
-        if (rank_is_candidate(s) && rank_of(&s->record, scale).ability > ABILITY_MAYBE &&
-            s->record.safe_head.number >= scale->safe_needed)
+        if (rank_is_candidate(s) && rank_of(&s->report, baseline).eligibility > ELIGIBILITY_MAYBE &&
+            s->report.safe_head.number >= baseline->min_safe_head)
             return true;
     return false;
 }
@@ -29,24 +29,24 @@ static bool is_stuck_on_own_block(const struct facts *f)
     const uint64_t committed_ms = facts_cluster_wall_ms(f) - (f->now_ns - p->block_ns) / MS_NS;
     return committed_ms < f->node.health.unsafe_timestamp * 1000 + deadline_base_ms(&f->timing) + 1000 &&
            p->block_ns > f->cluster.since_ns && f->node.health.unsafe_head.number < p->head.number &&
-           f->node.health.status_ns > limit_longer(p->importing_ns, p->block_ns) + PACE_ANSWER_MS * MS_NS;
+           f->node.health.status_ns > max_u64(p->importing_ns, p->block_ns) + LIMIT_RESPONSE_MS * MS_NS;
 }
 
 static enum activity find_activity(const struct situation *s, const struct assessment *a)
 {
     const struct facts *f = s->facts;
     if (f->node.sequencer == SEQUENCER_RUNS && facts_is_at_safe_lag(f)) {
-        if (!is_any_voter_within_safe_lag(&f->cluster, &a->scale))
+        if (!is_any_voter_within_safe_lag(&f->cluster, &a->baseline))
             return ACTIVITY_AT_SAFE_LAG;
         if (f->now_ns < s->tenure->term.grace_ns) /* the batch that ends the stall may reach another voter first */
-            return ACTIVITY_EXCUSED;
+            return ACTIVITY_EXEMPT;
     }
     if (assessment_has(a, COND(COMMITS_HALTED)) ||
-        (!assessment_has(a, COND(MANUAL)) && !s->doing.has_permit && f->now_ns < a->fence.until_ns))
-        return ACTIVITY_EXCUSED;
+        (!assessment_has(a, COND(MANUAL)) && !s->sequencer.has_permit && f->now_ns < a->fence_wait.until_ns))
+        return ACTIVITY_EXEMPT;
     if (assessment_has(a, COND(NODE_UNRESPONSIVE) | COND(EL_UNRESPONSIVE)))
         return ACTIVITY_UNRESPONSIVE;
-    if (a->health.ability != ABILITY_FULL || assessment_has(a, COND(MANUAL) | COND(OFF_CHAIN) | COND(AHEAD)))
+    if (a->health.eligibility != ELIGIBILITY_FULL || assessment_has(a, COND(MANUAL) | COND(OFF_CHAIN) | COND(AHEAD)))
         return ACTIVITY_RECOVERING;
     return is_stuck_on_own_block(f) ? ACTIVITY_UNRESPONSIVE : ACTIVITY_BUILDING;
 }
@@ -55,24 +55,24 @@ static enum activity find_activity(const struct situation *s, const struct asses
  * This uses the members' clock if that is later, because a slow local clock is no excuse. */
 static uint64_t find_head_time_ns(const struct facts *f)
 {
-    const uint64_t now_ms = limit_longer(f->wall_ms, facts_cluster_wall_ms(f));
+    const uint64_t now_ms = max_u64(f->wall_ms, facts_cluster_wall_ms(f));
     const uint64_t head_ms = f->node.health.unsafe_timestamp * 1000;
-    const uint64_t same_second_ms = 1000 - limit_shorter(f->timing.pace.block_ms, 1000);
-    if (head_ms <= now_ms + LIMIT_WORKER_MS || f->node.health.unsafe_head.number > f->progress.head.number)
+    const uint64_t same_second_ms = 1000 - min_u64(f->timing.intervals.block_ms, 1000);
+    if (head_ms <= now_ms + LIMIT_WORKER_MARGIN_MS || f->node.health.unsafe_head.number > f->progress.head.number)
         return 0;
-    return f->now_ns + (limit_shorter(head_ms - now_ms, PACE_ANSWER_MS) + same_second_ms) * MS_NS;
+    return f->now_ns + (min_u64(head_ms - now_ms, LIMIT_RESPONSE_MS) + same_second_ms) * MS_NS;
 }
 
 static uint64_t find_from_ns(const struct situation *s, const struct assessment *a)
 {
     const struct facts *f = s->facts;
     const struct term *t = &s->tenure->term;
-    const uint64_t from_ns = limit_longer(limit_longer(t->from_ns, f->progress.block_ns), find_head_time_ns(f));
-    if (a->activity >= ACTIVITY_EXCUSED)
-        return limit_longer(from_ns, f->now_ns);
+    const uint64_t from_ns = max_u64(max_u64(t->from_ns, f->progress.block_ns), find_head_time_ns(f));
+    if (a->activity >= ACTIVITY_EXEMPT)
+        return max_u64(from_ns, f->now_ns);
     /* A cluster is being formed beside a sequencer that does not commit to it yet. */
-    if (facts_head(f) == NULL && f->node.sequencer == SEQUENCER_RUNS)
-        return limit_longer(from_ns, f->node.moved_ns + PACE_ANSWER_MS * MS_NS + facts_late_ns(f));
+    if (facts_consensus_head(f) == NULL && f->node.sequencer == SEQUENCER_RUNS)
+        return max_u64(from_ns, f->node.moved_ns + LIMIT_RESPONSE_MS * MS_NS + facts_first_deadline_ns(f));
     return from_ns;
 }
 
@@ -81,21 +81,21 @@ static void set_deadlines(const struct situation *s, struct assessment *a)
     const struct facts *f = s->facts;
     const struct term *t = &s->tenure->term;
     const uint64_t base_ns = deadline_base_ms(&f->timing) * MS_NS;
-    const uint64_t first_ns = a->activity == ACTIVITY_UNRESPONSIVE ? base_ns : facts_late_ns(f);
+    const uint64_t first_ns = a->activity == ACTIVITY_UNRESPONSIVE ? base_ns : facts_first_deadline_ns(f);
     const uint64_t start_ns = t->has_started ? 0 : f->timing.start_ms * MS_NS;
-    const uint64_t from_ns = a->from_ns + start_ns;
+    const uint64_t from_ns = a->deadline_from_ns + start_ns;
     uint64_t recovered_ns = t->recovering_ns + first_ns;
-    a->soft_ns = a->hard_ns = from_ns + (first_ns << f->deadline.timeouts);
+    a->soft_deadline_ns = a->hard_deadline_ns = from_ns + (first_ns << f->deadline.timeouts);
     /* After a long stall, the doubled deadline is minutes. A voter that was repaired meanwhile need not wait for a
      * leader that has already had its turn. */
     if (assessment_has(a, COND(HELD_DOWN)))
-        a->soft_ns = from_ns + first_ns;
+        a->soft_deadline_ns = from_ns + first_ns;
     if (a->activity == ACTIVITY_RECOVERING) {
-        a->soft_ns = from_ns + base_ns;
+        a->soft_deadline_ns = from_ns + base_ns;
         recovered_ns = UINT64_MAX;
     }
-    const uint64_t grace_ns = limit_longer(from_ns + LIMIT_TRY_MS * MS_NS, t->grace_ns);
-    a->hard_ns = limit_longer(a->hard_ns, limit_shorter(recovered_ns, grace_ns));
+    const uint64_t grace_ns = max_u64(from_ns + LIMIT_RECOVERY_MS * MS_NS, t->grace_ns);
+    a->hard_deadline_ns = max_u64(a->hard_deadline_ns, min_u64(recovered_ns, grace_ns));
 }
 
 static bool is_rejected(const struct situation *s, const struct assessment *a)
@@ -103,7 +103,7 @@ static bool is_rejected(const struct situation *s, const struct assessment *a)
     const struct facts *f = s->facts;
     const uint64_t future_ns = f->progress.future_ns;
     /* op-node also rejects starts while it resets. */
-    return (s->doing.start_refusals >= LIMIT_REFUSALS_IN_A_ROW && !assessment_has(a, COND(RESETTING))) ||
+    return (s->sequencer.rejected_starts >= LIMIT_REJECTED_STARTS && !assessment_has(a, COND(RESETTING))) ||
            (future_ns > f->cluster.since_ns && f->now_ns < future_ns + deadline_base_ms(&f->timing) * MS_NS);
 }
 
@@ -111,19 +111,20 @@ void assess_leader(const struct situation *s, struct assessment *a)
 {
     const struct facts *f = s->facts;
     const bool has_started = s->tenure->term.has_started;
-    a->fence = fence_hold_start(s->fence, f, !s->doing.has_tried_start && !is_far_behind(s));
+    a->fence_wait = fence_start_wait(s->fence, f, !s->sequencer.has_tried_start && !is_far_behind(s));
     a->activity = find_activity(s, a);
-    a->from_ns = find_from_ns(s, a);
+    a->deadline_from_ns = find_from_ns(s, a);
     set_deadlines(s, a);
     if (has_started && op_node_may_build(&f->node))
-        a->block_due_ns = a->soft_ns;
+        a->block_due_ns = a->soft_deadline_ns;
     /* Being elected earns a new attempt, but until it has begun, a voter that has not failed goes first. */
     a->conditions &= ~(COND(BACKOFF) | COND_IF(HELD_DOWN, has_started));
-    a->conditions |= COND_IF(LATE, f->now_ns >= a->soft_ns) | COND_IF(TIMED_OUT, f->now_ns >= a->hard_ns);
+    a->conditions |=
+        COND_IF(LATE, f->now_ns >= a->soft_deadline_ns) | COND_IF(TIMED_OUT, f->now_ns >= a->hard_deadline_ns);
     if (assessment_has(a, COND(DRAINED)))
         a->conditions |= facts_is_building(f) ? COND(WITHDRAWING) : COND(WITHDRAWN);
     else if (assessment_has(a, COND(MANUAL)))
-        a->conditions |= f->now_ns < a->hard_ns ? COND(WITHDRAWING) : COND(WITHDRAWN);
+        a->conditions |= f->now_ns < a->hard_deadline_ns ? COND(WITHDRAWING) : COND(WITHDRAWN);
     else
         a->conditions |= COND_IF(REJECTED, is_rejected(s, a));
 }

@@ -14,7 +14,7 @@ static bool is_as_old_as_the_chain(const struct facts *f)
 {
     if (cluster_is_led_here(&f->cluster) && !facts_is_halted_by_order(f))
         return facts_is_building(f) && !progress_falls_behind(&f->progress, f->now_ns);
-    return facts_head(f) != NULL && f->node.health.unsafe_head.number + 1 >= facts_head(f)->number;
+    return facts_consensus_head(f) != NULL && f->node.health.unsafe_head.number + 1 >= facts_consensus_head(f)->number;
 }
 
 static uint64_t check_clients(const struct facts *f)
@@ -28,7 +28,7 @@ static uint64_t check_clients(const struct facts *f)
     found |= COND_IF(NODE_UNRESPONSIVE, !op_node_answers(n));
     found |= COND_IF(EL_LOST_BLOCKS, op_node_fails(n, HEALTH_EL_LOST));
     found |= COND_IF(WEDGED, op_node_fails(n, HEALTH_WEDGED));
-    found |= COND_IF(CHECK_FAILS, !op_node_is_well_but_old(n));
+    found |= COND_IF(CHECK_FAILS, !op_node_is_healthy_except_age(n));
     if (op_node_fails(n, HEALTH_EL_GONE))
         found |= h->el_times_out ? COND(EL_UNRESPONSIVE) : COND(EL_EXITED);
     if (h->el_syncing == NODE_YES)
@@ -36,59 +36,60 @@ static uint64_t check_clients(const struct facts *f)
     return found;
 }
 
-static uint64_t check_head(const struct facts *f, const struct course *course)
+static uint64_t check_head(const struct facts *f, const struct recovery_action *recovery)
 {
     const struct op_node *n = &f->node;
-    uint64_t found = COND_IF(REWOUND, course->reason == READY_COMPARING);
-    found |= COND_IF(DIVERGED, course->reason == READY_OTHER_BRANCH);
-    if (facts_head(f) != NULL)
+    uint64_t found = COND_IF(REWOUND, recovery->reason == READY_AWAITS_EVIDENCE);
+    found |= COND_IF(DIVERGED, recovery->reason == READY_OTHER_BRANCH);
+    if (facts_consensus_head(f) != NULL)
         found |=
             COND_IF(RESETTING, !hash_is_known(n->health.unsafe_head.hash)) | COND_IF(NO_HEAD, op_node_needs_blocks(n));
-    found |= COND_IF(AHEAD, facts_is_ahead(f)) | COND_IF(OFF_CHAIN, f->place.placement != PLACED_ON_CHAIN);
-    if (f->place.placement == PLACED_LEFT) /* the blocks that it lacks are orphaned */
+    found |= COND_IF(AHEAD, facts_is_ahead(f)) | COND_IF(OFF_CHAIN, f->position.kind != POSITION_ON_CHAIN);
+    if (f->position.kind == POSITION_BELOW_ORPHANED) /* the blocks that it lacks are orphaned */
         return found;
     return found | COND_IF(STALE_HEAD, n->failing != 0 && !is_as_old_as_the_chain(f)) |
-           COND_IF(LAGGING, !facts_is_near(f));
+           COND_IF(LAGGING, !facts_is_within_window(f));
 }
 
-static uint64_t check_health(const struct situation *s, const struct course *course)
+static uint64_t check_health(const struct situation *s, const struct recovery_action *recovery)
 {
     const struct facts *f = s->facts;
     uint64_t found =
         COND_IF(WITNESS, f->opts->raft_witness) | COND_IF(NODE_EXITED, f->node.sequencer == SEQUENCER_DOWN);
-    if (!rpcd_health_serves(&f->rpcd, f->now_ns))
+    if (!rpcd_health_is_stable(&f->rpcd, f->now_ns))
         found |= f->rpcd.is_up ? COND(RPCD_UNSTABLE) : COND(RPCD_DOWN);
     found |= COND_IF(RPCD_DOWN, f->rpcd.is_cut_off);
     /* A leader's sequencer leaves orphaned blocks by itself, and its disk shows in its commits. */
     if (!cluster_is_led_here(&f->cluster))
-        found |= COND_IF(ORPHANED, f->place.placement == PLACED_DOOMED) |
+        found |= COND_IF(ORPHANED, f->position.kind == POSITION_ON_ORPHANED) |
                  COND_IF(DISK_HANGS, f->cluster.view.disk_ms > LIMIT_TRANSFER_MS);
-    found |= check_head(f, course) | (f->now_ns < facts_verdict_ends_ns(f) ? check_clients(f) : COND(UNCHECKED));
-    return found | COND_IF(REJECTS_BLOCK, s->doing.is_refused && (found & CONDS_PREVENT_IMPORT) == 0);
+    found |= check_head(f, recovery) | (f->now_ns < facts_health_expires_ns(f) ? check_clients(f) : COND(UNCHECKED));
+    return found | COND_IF(REJECTS_BLOCK, s->sequencer.rejects_replay && (found & CONDS_PREVENT_IMPORT) == 0);
 }
 
-static uint64_t check_orders(const struct situation *s)
+static uint64_t check_controls(const struct situation *s)
 {
     const struct facts *f = s->facts;
     /* A new cluster must see that a witness has no head to wait for. */
-    const bool is_new_witness = f->opts->raft_witness && f->orders.pause == PAUSE_UNSTARTED;
-    uint64_t found = COND_IF(STOPPED, f->orders.stopped || f->orders.is_shutting_down);
+    const bool is_new_witness = f->opts->raft_witness && f->controls.pause == PAUSE_UNTIL_CLUSTER_STARTS;
+    uint64_t found = COND_IF(STOPPED, f->controls.stopped || f->controls.is_shutting_down);
     found |= COND_IF(PAUSED, facts_is_paused(f) && !is_new_witness);
-    found |= COND_IF(DRAINED, facts_is_drained(f)) | COND_IF(MANUAL, facts_is_left_alone(f));
+    found |= COND_IF(DRAINED, facts_is_drained(f)) | COND_IF(MANUAL, facts_is_manual(f));
     found |= COND_IF(HALTED, facts_is_halted(f)) | COND_IF(COMMITS_HALTED, facts_is_halted_by_order(f));
-    return found | COND_IF(SPLIT_BRAIN, fence_sees_rival(s->fence, f));
+    return found | COND_IF(SPLIT_BRAIN, fence_sees_split_brain(s->fence, f));
 }
 
 static uint64_t check_cluster(const struct situation *s)
 {
     const struct facts *f = s->facts;
     const struct known_cluster *k = &f->cluster;
-    uint64_t found = COND_IF(REMOVED, k->view.outside[0] != '\0') | COND_IF(NO_CONSENSUS, !k->is_up);
+    uint64_t found = COND_IF(REMOVED, k->view.non_member_text[0] != '\0') | COND_IF(NO_CONSENSUS, !k->is_up);
     found |= COND_IF(NOT_MEMBER, k->view_valid && cluster_find_member(k, k->self_id) == NULL);
-    found |= COND_IF(NO_LEADER, limit_minus(f->now_ns, k->leaderless_ns) > limit_no_leader_ms(&f->timing.pace) * MS_NS);
+    found |= COND_IF(NO_LEADER,
+                     saturating_sub(f->now_ns, k->leaderless_ns) > limit_no_leader_ms(&f->timing.intervals) * MS_NS);
     /* After an operator's request, op-node may be about to stop. */
-    if (s->doing.step == WAIT_HANDOVER)
-        found |= s->tenure->term.leaves_for != 0 ? COND(FAILING_OVER) : COND(LEAVING);
+    if (s->sequencer.step == WAIT_TRANSFER)
+        found |= s->tenure->term.transfer_criteria != 0 ? COND(FAILING_OVER) : COND(LEAVING);
     /* The voter that passes leadership on may hear from this node before it hears from the sequencer. */
     return found | COND_IF(LEAVING, f->now_ns < s->tenure->leaving_until_ns);
 }
@@ -97,20 +98,20 @@ struct assessment assess(const struct situation *s)
 {
     const struct facts *f = s->facts;
     const bool leads = cluster_is_led_here(&f->cluster);
-    struct assessment a = {.course = course_of(f),
-                           .scale = rank_scale_of(&f->cluster.view, leads, &f->timing.pace),
-                           .gossip = s->doing.gossip};
-    a.scale.wall_ms = facts_cluster_wall_ms(f);
-    a.scale.safe_needed = facts_safe_needed(f);
-    a.conditions = check_health(s, &a.course) | check_orders(s) | check_cluster(s);
-    a.health = conditions_evaluate(a.conditions, SCOPE_HEALTH, ABILITY_NONE);
-    a.conditions |= tenure_penalty(s->tenure, a.health.ability, f->now_ns);
+    struct assessment a = {.recovery = recovery_action_of(f),
+                           .baseline = rank_baseline_of(&f->cluster.view, leads, &f->timing.intervals),
+                           .gossip = s->sequencer.gossip};
+    a.baseline.wall_ms = facts_cluster_wall_ms(f);
+    a.baseline.min_safe_head = facts_min_safe_head(f);
+    a.conditions = check_health(s, &a.recovery) | check_controls(s) | check_cluster(s);
+    a.health = conditions_evaluate(a.conditions, SCOPE_HEALTH, ELIGIBILITY_NONE);
+    a.conditions |= tenure_penalty(s->tenure, a.health.eligibility, f->now_ns);
     if (leads) {
         a.gossip = gossip_of_leader(&f->cluster);
         assess_leader(s, &a);
     }
     /* Blocks that arrive on time outweigh the health checks: only a fully eligible voter is then better. */
-    const enum ability floor = f->now_ns < a.block_due_ns ? ABILITY_SHAKY : ABILITY_NONE;
+    const enum eligibility floor = f->now_ns < a.block_due_ns ? ELIGIBILITY_DEGRADED : ELIGIBILITY_NONE;
     a.rank = conditions_evaluate(a.conditions, SCOPE_RANK, floor);
     a.peers = conditions_evaluate(a.conditions, SCOPE_PEERS, floor);
     a.readiness = conditions_evaluate(a.conditions, SCOPE_OPERATOR, floor).readiness;

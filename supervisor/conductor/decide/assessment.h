@@ -13,24 +13,24 @@ enum activity {
     ACTIVITY_BUILDING,     /* nothing is known to be wrong */
     ACTIVITY_UNRESPONSIVE, /* a client hangs, which slow blocks do not explain */
     ACTIVITY_RECOVERING,   /* op-node must first reset, catch up or be started by an operator */
-    ACTIVITY_EXCUSED,      /* any other leader would have to wait as well */
+    ACTIVITY_EXEMPT,       /* any other leader would have to wait as well */
     ACTIVITY_AT_SAFE_LAG,  /* the same, because every voter is at --sequencer.max-safe-lag */
 };
 
 struct assessment {
     uint64_t conditions;
-    struct course course;
+    struct recovery_action recovery;
     struct consequences health, rank, peers; /* see enum condition_scope */
     enum ready_reason readiness;             /* for operators */
     enum gossip_state gossip;
-    struct rank_scale scale;
+    struct rank_baseline baseline;
     /* Only for a leader: */
     enum activity activity;
-    struct wait fence;     /* see fence_hold_start() */
-    uint64_t from_ns;      /* the deadlines count from this time */
-    uint64_t soft_ns;      /* from then on, it yields to a voter that can build at once */
-    uint64_t hard_ns;      /* from then on, it yields to any voter that might build */
-    uint64_t block_due_ns; /* until then, its sequencer is working on a block; 0: it is not */
+    struct wait fence_wait;    /* see fence_start_wait() */
+    uint64_t deadline_from_ns; /* the deadlines count from this time */
+    uint64_t soft_deadline_ns; /* from then on, it yields to a voter that can build at once */
+    uint64_t hard_deadline_ns; /* from then on, it yields to any voter that might build */
+    uint64_t block_due_ns;     /* until then, its sequencer is working on a block; 0: it is not */
 };
 
 struct assessment assess(const struct situation *s);

@@ -71,11 +71,11 @@ enum condition_scope {
 
 struct consequences {
     enum ready_reason readiness;
-    enum ability ability;
+    enum eligibility eligibility;
     bool is_urgent; /* no further block will come, so a transfer does not wait for one */
 };
 
 /* health_floor limits how far the conditions of SCOPE_HEALTH lower the ability. */
-struct consequences conditions_evaluate(uint64_t conditions, enum condition_scope scope, enum ability health_floor);
+struct consequences conditions_evaluate(uint64_t conditions, enum condition_scope scope, enum eligibility health_floor);
 
 #endif

@@ -20,15 +20,16 @@ static struct decide_output act_after(const struct decide_input *in, const struc
 static struct decide_output keep_stopped(const struct decide_input *in, enum wait_reason idle, const char *why)
 {
     /* A conductor that has just started and finds a running sequencer leaves it alone until a leader is known. */
-    const uint64_t patience_ns[STANDING_COUNT] = {
-        [STANDING_OUTSIDER] = DECIDE_NEVER, [STANDING_CUT_OFF] = in->standing_since_ns + LIMIT_CONTACT_MS * MS_NS};
+    const uint64_t patience_ns[LEADERSHIP_COUNT] = {[LEADERSHIP_UNKNOWN] = DECIDE_NEVER,
+                                                    [LEADERSHIP_ENDED_WITH_WORKER] =
+                                                        in->leadership_since_ns + LIMIT_UNREACHABLE_MS * MS_NS};
     if (in->step != WAIT_START) {
         if (in->step != WAIT_NONE)
             return wait_for(in->step, DECIDE_NEVER);
         if (in->sequencer < SEQUENCER_MAY_RUN)
             return wait_for(idle, DECIDE_NEVER);
-        if (in->now_ns < patience_ns[in->standing])
-            return wait_for(WAIT_LEADER, patience_ns[in->standing]);
+        if (in->now_ns < patience_ns[in->leadership])
+            return wait_for(WAIT_LEADER, patience_ns[in->leadership]);
     }
     return in->may_command ? act_after(in, &in->stop, DECIDE_STOP, why) : wait_for(WAIT_OP_NODE, DECIDE_NEVER);
 }
@@ -36,49 +37,50 @@ static struct decide_output keep_stopped(const struct decide_input *in, enum wai
 /* ---- the leader ---- */
 
 /* A start or an adoption gives op-node the blocks of consensus, which L1 may have lost. */
-static struct decide_output join(const struct decide_input *in, enum decide_action action, const char *why)
+static struct decide_output start_or_adopt(const struct decide_input *in, enum decide_action action, const char *why)
 {
     if (!in->may_command)
         return wait_for(WAIT_OP_NODE, DECIDE_NEVER);
-    if (in->way == WAY_WAIT)
+    if (in->recovery == RECOVER_BY_WAITING)
         return wait_for(WAIT_EVIDENCE, DECIDE_NEVER);
-    if (in->way != WAY_JOIN && in->sequencer >= SEQUENCER_MAY_RUN)
+    if (in->recovery != RECOVER_BY_REPLAY && in->sequencer >= SEQUENCER_MAY_RUN)
         return act_after(in, &in->stop, DECIDE_STOP, "op-node must check its L1 origin");
-    if (in->way == WAY_OWN_HEAD)
-        return act_after(in, &in->start, DECIDE_RESTART, "op-node must check its L1 origin");
+    if (in->recovery == RECOVER_BY_OWN_HEAD_START)
+        return act_after(in, &in->start, DECIDE_START_ON_OWN_HEAD, "op-node must check its L1 origin");
     return act_after(in, &in->start, action, why);
 }
 
-static struct decide_output decide_staying(const struct decide_input *in)
+static struct decide_output decide_without_transfer(const struct decide_input *in)
 {
     const bool runs = in->sequencer == SEQUENCER_RUNS;
     if (in->step != WAIT_NONE)
         return wait_for(in->step, DECIDE_NEVER);
-    if (in->must_stop && in->sequencer >= SEQUENCER_MAY_RUN && in->may_command && in->order != ORDER_PAUSE)
+    if (in->must_stop && in->sequencer >= SEQUENCER_MAY_RUN && in->may_command && in->mode != MODE_MANUAL)
         return act_after(in, &in->stop, DECIDE_STOP, "op-node is building on blocks that consensus rejects");
     /* A sequencer that an operator started gets its permit, too. */
-    if (runs && in->permit == PERMIT_EARNED)
+    if (runs && in->permit == PERMIT_STATUS_GRANTABLE)
         return act(DECIDE_PERMIT, "the sequencer runs on the consensus head");
     /* If op-node does not say whether it sequences, a permit means that it does. */
-    if (in->sequencer > SEQUENCER_IDLE && in->permit == PERMIT_GIVEN)
+    if (in->sequencer > SEQUENCER_IDLE && in->permit == PERMIT_STATUS_HELD)
         return wait_for(in->block.reason, DECIDE_NEVER);
-    if (in->order == ORDER_PAUSE || (in->order == ORDER_DRAIN && !runs))
+    if (in->mode == MODE_MANUAL || (in->mode == MODE_DRAIN && !runs))
         return wait_for(WAIT_OPERATOR, DECIDE_NEVER);
-    return runs ? join(in, DECIDE_ADOPT, "the sequencer is already running") : join(in, DECIDE_START, "leading");
+    return runs ? start_or_adopt(in, DECIDE_ADOPT, "the sequencer is already running")
+                : start_or_adopt(in, DECIDE_START, "leading");
 }
 
 static void wake_for(struct wait *wait, const struct wait *other, uint64_t now_ns)
 {
     if (other->until_ns > now_ns)
-        wait->until_ns = limit_shorter(wait->until_ns, other->until_ns);
+        wait->until_ns = min_u64(wait->until_ns, other->until_ns);
 }
 
 static struct decide_output decide_leader(const struct decide_input *in)
 {
-    if (failover_is_due(&in->failover) && in->step != WAIT_BLOCK_END && in->step != WAIT_HANDOVER)
+    if (failover_is_due(&in->failover) && in->step != WAIT_BLOCK_END && in->step != WAIT_TRANSFER)
         return act(DECIDE_TRANSFER, in->failover.why);
-    struct decide_output out =
-        in->order == ORDER_HALT ? keep_stopped(in, WAIT_HALT, "an operator has halted the chain") : decide_staying(in);
+    struct decide_output out = in->mode == MODE_HALT ? keep_stopped(in, WAIT_HALT, "an operator has halted the chain")
+                                                     : decide_without_transfer(in);
     if (out.wait.reason == WAIT_NONE)
         out.wait.reason = in->failover.wait.reason;
     wake_for(&out.wait, &in->failover.wait, in->now_ns);
@@ -88,9 +90,9 @@ static struct decide_output decide_leader(const struct decide_input *in)
 
 struct decide_output decide_next(const struct decide_input *in)
 {
-    if (in->order == ORDER_SHUT_DOWN)
+    if (in->mode == MODE_SHUT_DOWN)
         return wait_for(in->step, DECIDE_NEVER);
-    if (in->standing == STANDING_LEADER)
+    if (in->leadership == LEADERSHIP_HERE)
         return decide_leader(in);
-    return in->order == ORDER_PAUSE ? wait_for(in->step, DECIDE_NEVER) : keep_stopped(in, WAIT_NONE, "not the leader");
+    return in->mode == MODE_MANUAL ? wait_for(in->step, DECIDE_NEVER) : keep_stopped(in, WAIT_NONE, "not the leader");
 }

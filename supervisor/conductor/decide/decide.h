@@ -11,44 +11,44 @@
 #define DECIDE_NEVER UINT64_MAX
 
 /* What this node is meant to do. */
-enum decide_order {
-    ORDER_SEQUENCE, /* when it leads */
-    ORDER_PAUSE,    /* paused or stopped */
-    ORDER_SHUT_DOWN,
-    ORDER_HALT,  /* only of a leader: it stops its sequencer, also one that an operator has started */
-    ORDER_DRAIN, /* it starts no sequencer. One that runs goes on until another node can take over */
-    ORDER_COUNT
+enum decide_mode {
+    MODE_SEQUENCE, /* when it leads */
+    MODE_MANUAL,   /* paused or stopped */
+    MODE_SHUT_DOWN,
+    MODE_HALT,  /* only of a leader: it stops its sequencer, also one that an operator has started */
+    MODE_DRAIN, /* it starts no sequencer. One that runs goes on until another node can take over */
+    MODE_COUNT
 };
 
-enum decide_permit {
-    NO_PERMIT,
-    PERMIT_EARNED, /* op-node was seen on the consensus head in this term */
-    PERMIT_GIVEN,  /* consensus has been told */
-    DECIDE_PERMIT_COUNT
+enum permit_status {
+    PERMIT_STATUS_NONE,
+    PERMIT_STATUS_GRANTABLE, /* op-node was seen on the consensus head in this term */
+    PERMIT_STATUS_HELD,      /* consensus has been told */
+    PERMIT_STATUS_COUNT
 };
 
 enum decide_action {
     DECIDE_NOTHING,
-    DECIDE_START,    /* bring op-node to the consensus head, then start its sequencer */
-    DECIDE_ADOPT,    /* the same for a sequencer that already runs */
-    DECIDE_STOP,     /* also cancels a start */
-    DECIDE_TRANSFER, /* stop the sequencer if it runs, then transfer leadership to the target */
-    DECIDE_PERMIT,   /* grant the permit that op-node has earned */
-    DECIDE_RESTART,  /* start the sequencer on op-node's own head: see WAY_OWN_HEAD */
+    DECIDE_START,             /* bring op-node to the consensus head, then start its sequencer */
+    DECIDE_ADOPT,             /* the same for a sequencer that already runs */
+    DECIDE_STOP,              /* also cancels a start */
+    DECIDE_TRANSFER,          /* stop the sequencer if it runs, then transfer leadership to the target */
+    DECIDE_PERMIT,            /* grant the permit that op-node has earned */
+    DECIDE_START_ON_OWN_HEAD, /* start the sequencer on op-node's own head: see RECOVER_BY_OWN_HEAD_START */
     DECIDE_ACTION_COUNT
 };
 
 struct decide_input {
     uint64_t now_ns;
-    enum standing standing;
-    uint64_t standing_since_ns;
-    enum decide_order order;
+    enum leadership leadership;
+    uint64_t leadership_since_ns;
+    enum decide_mode mode;
     enum sequencer_state sequencer;
     enum wait_reason step; /* see struct doing */
     bool may_command;
-    enum course_way way;
+    enum recovery_method recovery;
     bool must_stop; /* each further block of this leader's sequencer would do harm */
-    enum decide_permit permit;
+    enum permit_status permit;
     struct wait start, stop;  /* what a start or an adoption must wait for, and a stop */
     struct wait block;        /* what a running sequencer waits for, and when that may change */
     struct failover failover; /* only of a leader */

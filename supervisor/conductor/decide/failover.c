@@ -11,14 +11,14 @@ static const struct {
     uint64_t repeat_ms; /* and this long, doubling, if it has returned and the target was already tried */
     const char *why;
 } criteria[CRITERION_COUNT] = {
-    [CRITERION_ABILITY]    = {1, 0,               LIMIT_NOTICE_MS, NULL},
+    [CRITERION_ELIGIBILITY]    = {1, 0,               LIMIT_L1_NOTICE_MS, NULL},
     [CRITERION_PUBLISHING] = {0, 0,        LIMIT_BACKOFF_FIRST_MS, "no follower receives this node's blocks over P2P"},
-    [CRITERION_CHECKS]     = {1, 0,               LIMIT_NOTICE_MS, "this node fails more health checks than another voter"},
-    [CRITERION_HEAD]       = {0, 0,           4 * LIMIT_NOTICE_MS, "this node's unsafe head is stale and is not catching up"},
-    [CRITERION_L1]         = {1, LIMIT_NOTICE_MS, LIMIT_NOTICE_MS, "this node's L1 head is behind that of another voter"},
-    [CRITERION_SAFE]       = {1, LIMIT_NOTICE_MS, LIMIT_NOTICE_MS, "this node's safe head is stale, and another voter's is not"},
-    [CRITERION_BUILDER]    = {1, 0,               LIMIT_NOTICE_MS, "the builder of another voter is healthier"},
-    [CRITERION_DISK]       = {1, LIMIT_NOTICE_MS, LIMIT_NOTICE_MS, "this node's disk is slow, and another voter's is not"},
+    [CRITERION_CHECKS]     = {1, 0,               LIMIT_L1_NOTICE_MS, "this node fails more health checks than another voter"},
+    [CRITERION_HEAD]       = {0, 0,           4 * LIMIT_L1_NOTICE_MS, "this node's unsafe head is stale and is not catching up"},
+    [CRITERION_L1]         = {1, LIMIT_L1_NOTICE_MS, LIMIT_L1_NOTICE_MS, "this node's L1 head is behind that of another voter"},
+    [CRITERION_SAFE]       = {1, LIMIT_L1_NOTICE_MS, LIMIT_L1_NOTICE_MS, "this node's safe head is stale, and another voter's is not"},
+    [CRITERION_BUILDER]    = {1, 0,               LIMIT_L1_NOTICE_MS, "the builder of another voter is healthier"},
+    [CRITERION_DISK]       = {1, LIMIT_L1_NOTICE_MS, LIMIT_L1_NOTICE_MS, "this node's disk is slow, and another voter's is not"},
 };
 /* clang-format on */
 
@@ -27,16 +27,16 @@ static const struct {
 
 static const char *explain(const struct assessment *a, unsigned outranked)
 {
-    static const char *const by_ability[ABILITY_COUNT] = {
-        [ABILITY_NONE] = "this node cannot sequence, and another voter may be able to",
-        [ABILITY_TRIED] = "this node commits no blocks, and another voter may be able to",
-        [ABILITY_MAYBE] = "this node cannot build blocks now, and another voter can",
-        [ABILITY_SHAKY] = "this node is still building blocks but is not ready, and another voter is ready",
+    static const char *const by_eligibility[ELIGIBILITY_COUNT] = {
+        [ELIGIBILITY_NONE] = "this node cannot sequence, and another voter may be able to",
+        [ELIGIBILITY_HELD_DOWN] = "this node commits no blocks, and another voter may be able to",
+        [ELIGIBILITY_MAYBE] = "this node cannot build blocks now, and another voter can",
+        [ELIGIBILITY_DEGRADED] = "this node is still building blocks but is not ready, and another voter is ready",
     };
     const char *why = criteria[__builtin_ctz(outranked)].why;
     if (assessment_has(a, COND(DRAINED)))
         return "this node is drained";
-    return why != NULL ? why : by_ability[a->rank.ability];
+    return why != NULL ? why : by_eligibility[a->rank.eligibility];
 }
 
 /* ---- to whom ---- */
@@ -45,7 +45,7 @@ static const struct page_server *find_target(const struct situation *s, const st
                                              enum divergence tolerated, struct rank *ret_rank)
 {
     const struct rank_filter filter = {s->facts->cluster.self_id, "", tolerated, s->tenure->term.failed_targets};
-    return rank_find_best(&a->scale, &filter, ret_rank);
+    return rank_find_best(&a->baseline, &filter, ret_rank);
 }
 
 const struct page_server *failover_find_any_target(const struct situation *s, const struct assessment *a)
@@ -71,7 +71,7 @@ static const struct page_server *find_intermediary(const struct known_cluster *k
     for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;)
         unreachable |= (uint64_t)!rank_is_reachable(s) << (s - k->view.servers);
     for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;)
-        if (rank_is_reachable(s) && (s->record.failover.sequencers & unreachable) != 0)
+        if (rank_is_reachable(s) && (s->report.failover.sequencers & unreachable) != 0)
             return s;
     return NULL;
 }
@@ -80,30 +80,31 @@ static const struct page_server *find_intermediary(const struct known_cluster *k
 
 /* On a paused node, the operator controls the sequencer, unless the chain stalls. A new cluster is still being set up
  * until another node has led it. */
-static bool is_kept_by_operator(const struct facts *f, const struct assessment *a)
+static bool is_under_operator_control(const struct facts *f, const struct assessment *a)
 {
     const bool may_run = f->node.sequencer > SEQUENCER_IDLE && a->health.readiness != READY_NODE_DOWN;
     const bool is_new = f->cluster.last.fresh_bootstrap != 0 && !f->cluster.others_led;
     return (a->conditions & (COND(HALTED) | COND(DRAINED))) == COND(HALTED) ||
-           (assessment_has(a, COND(MANUAL)) && (is_new || (may_run && f->now_ns < a->hard_ns)));
+           (assessment_has(a, COND(MANUAL)) && (is_new || (may_run && f->now_ns < a->hard_deadline_ns)));
 }
 
 /* Reasons to stay for a moment, although another voter looks better. */
-static struct wait find_reprieve(const struct situation *s, const struct assessment *a)
+static struct wait find_grace_period(const struct situation *s, const struct assessment *a)
 {
     const struct facts *f = s->facts;
-    const bool is_chosen = f->cluster.last.asked != 0 && !assessment_has(a, COND(EL_LOST_BLOCKS));
+    const bool is_chosen = f->cluster.last.is_operator_choice != 0 && !assessment_has(a, COND(EL_LOST_BLOCKS));
     const uint64_t start_ns = f->cluster.since_ns + LIMIT_START_MS * MS_NS;
     const struct wait waits[] = {
-        {WAIT_BLOCK, is_chosen ? (s->tenure->term.has_started ? limit_shorter(start_ns, a->soft_ns) : start_ns) : 0},
-        {WAIT_HEALTH_CHECK, facts_first_check_ns(f)},
-        {WAIT_EVIDENCE, assessment_has(a, COND(REWOUND)) ? a->soft_ns : 0},
+        {WAIT_BLOCK, is_chosen ? (s->tenure->term.has_started ? min_u64(start_ns, a->soft_deadline_ns) : start_ns) : 0},
+        {WAIT_HEALTH_CHECK, facts_first_check_due_ns(f)},
+        {WAIT_EVIDENCE, assessment_has(a, COND(REWOUND)) ? a->soft_deadline_ns : 0},
         {WAIT_SAFE_HEAD, a->activity == ACTIVITY_AT_SAFE_LAG ? UINT64_MAX : 0}, /* each start builds one more block */
         /* Another leader would build on the old head, beside blocks that a quorum may have. */
-        {WAIT_ADOPTION, assessment_may_be_adopted(a) ? a->hard_ns : 0},
+        {WAIT_ADOPTION, assessment_may_be_adopted(a) ? a->hard_deadline_ns : 0},
     };
     /* An execution client may have finished syncing since the last health check, so a start is worth a try. */
-    if (conditions_evaluate(a->conditions & ~COND(EL_SYNCING), SCOPE_HEALTH, ABILITY_NONE).ability == ABILITY_NONE ||
+    if (conditions_evaluate(a->conditions & ~COND(EL_SYNCING), SCOPE_HEALTH, ELIGIBILITY_NONE).eligibility ==
+            ELIGIBILITY_NONE ||
         assessment_has(a, COND(DRAINED) | COND(REJECTED)))
         return (struct wait){0};
     /* A paused leader starts nothing, but an operator who chose it may be about to. */
@@ -119,11 +120,12 @@ static uint64_t find_delay_end_ns(const struct situation *s, const struct failov
         const int c = __builtin_ctz(outranked);
         const uint64_t since_ns =
             (t->term.outranked & CRITERION_BIT(c)) != 0 ? t->term.outranked_ns[c] : s->facts->now_ns;
-        uint64_t ms = limit_longer(criteria[c].checks * limit_settle_ms(&s->facts->timing.pace), criteria[c].delay_ms);
-        if (t->criteria[c].transfers > 0 && out->target->record.fitness.failures > 0)
-            ms = limit_longer(ms, limit_backoff_ms(t->criteria[c].transfers, criteria[c].repeat_ms, LIMIT_MEMORY_MS));
+        uint64_t ms =
+            max_u64(criteria[c].checks * limit_failover_delay_ms(&s->facts->timing.intervals), criteria[c].delay_ms);
+        if (t->criteria[c].transfers > 0 && out->target->report.rank_inputs.failures > 0)
+            ms = max_u64(ms, limit_backoff_ms(t->criteria[c].transfers, criteria[c].repeat_ms, LIMIT_HISTORY_MS));
         const uint64_t shared_ns = c == CRITERION_HEAD ? s->facts->progress.shared_until_ns : 0;
-        end_ns = limit_shorter(end_ns, limit_longer(since_ns + ms * MS_NS, shared_ns));
+        end_ns = min_u64(end_ns, max_u64(since_ns + ms * MS_NS, shared_ns));
     }
     return end_ns;
 }
@@ -131,13 +133,13 @@ static uint64_t find_delay_end_ns(const struct situation *s, const struct failov
 static struct wait find_wait(const struct situation *s, const struct assessment *a, const struct failover *out)
 {
     const struct term *t = &s->tenure->term;
-    struct wait waits[] = {find_reprieve(s, a), {WAIT_RETRY, t->urgent_retry_ns}, {WAIT_LASTING_FAULT, 0}};
+    struct wait waits[] = {find_grace_period(s, a), {WAIT_RETRY, t->urgent_retry_ns}, {WAIT_FAILOVER_DELAY, 0}};
     if (out->kind == TRANSFER_PLANNED) {
         /* A transfer is free before the sequencer has started. */
         const bool is_free =
-            !t->has_started && a->activity < ACTIVITY_EXCUSED && (out->outranked & ~CRITERIA_NOISY) != 0;
+            !t->has_started && a->activity < ACTIVITY_EXEMPT && (out->outranked & ~CRITERIA_NOISY) != 0;
         waits[1].until_ns = t->planned_retry_ns;
-        waits[2].until_ns = !is_free && a->rank.ability > ABILITY_MAYBE ? find_delay_end_ns(s, out) : 0;
+        waits[2].until_ns = !is_free && a->rank.eligibility > ELIGIBILITY_MAYBE ? find_delay_end_ns(s, out) : 0;
     }
     return wait_find_first(waits, sizeof waits / sizeof waits[0], s->facts->now_ns);
 }
@@ -148,10 +150,11 @@ static struct failover decide_indirect(const struct situation *s, const struct a
     const struct page_server *target = find_intermediary(&f->cluster);
     /* A new leader has not heard from every voter yet. */
     const uint64_t earliest_ns =
-        limit_longer(s->tenure->step_down_ns, f->cluster.since_ns + f->timing.pace.election_ms * MS_NS);
-    if (target == NULL || a->rank.ability > ABILITY_TRIED || assessment_has(a, COND(HALTED)) || f->now_ns < earliest_ns)
+        max_u64(s->tenure->step_down_ns, f->cluster.since_ns + f->timing.intervals.election_ms * MS_NS);
+    if (target == NULL || a->rank.eligibility > ELIGIBILITY_HELD_DOWN || assessment_has(a, COND(HALTED)) ||
+        f->now_ns < earliest_ns)
         return (struct failover){0};
-    struct failover out = {.outranked = CRITERION_BIT(CRITERION_ABILITY),
+    struct failover out = {.outranked = CRITERION_BIT(CRITERION_ELIGIBILITY),
                            .target = target,
                            .kind = TRANSFER_INDIRECT,
                            .why =
@@ -163,16 +166,16 @@ static struct failover decide_indirect(const struct situation *s, const struct a
 struct failover failover_decide(const struct situation *s, const struct assessment *a)
 {
     const struct facts *f = s->facts;
-    const struct rank own = self_rank(s, a);
+    const struct rank own = status_report_own_rank(s, a);
     struct rank best;
     struct failover out = {.target = find_target(s, a, find_tolerated(f, a), &best)};
-    if (is_kept_by_operator(f, a))
+    if (is_under_operator_control(f, a))
         return (struct failover){0};
     out.outranked = rank_outranks(&best, &own);
     if (out.outranked == 0)
         return decide_indirect(s, a);
     out.why = explain(a, out.outranked);
-    if (a->rank.is_urgent || (own.ability <= ABILITY_MAYBE && f->now_ns >= a->block_due_ns))
+    if (a->rank.is_urgent || (own.eligibility <= ELIGIBILITY_MAYBE && f->now_ns >= a->block_due_ns))
         out.kind = f->now_ns < s->tenure->step_down_ns ? TRANSFER_URGENT : TRANSFER_OR_STEP_DOWN;
     out.wait = find_wait(s, a, &out);
     return out;

@@ -14,13 +14,13 @@ static struct block_id find_replay_target(const struct facts *f, const struct as
     if (assessment_has(a, COND(PAUSED) | COND(EL_SYNCING)) || f->node.sequencer != SEQUENCER_IDLE || is_resetting ||
         !facts_can_catch_up(f))
         return (struct block_id){0};
-    if (cluster_is_led_here(&f->cluster) && a->course.may_go_back) /* its client cannot leave orphaned blocks itself */
+    if (cluster_is_led_here(&f->cluster) && a->recovery.may_rewind) /* its client cannot leave orphaned blocks itself */
         return f->cluster.view.last_good;
-    if (f->cluster.standing != STANDING_FOLLOWER || leader->record_age_ms > RECORD_MAX_AGE_MS ||
-        !course_gives_blocks(a->course.way) || leader->record.reason == READY_COMPARING)
+    if (f->cluster.leadership != LEADERSHIP_ELSEWHERE || leader->report_age_ms > LIMIT_REPORT_AGE_MS ||
+        !recovery_method_replays(a->recovery.method) || leader->report.reason == READY_AWAITS_EVIDENCE)
         return (struct block_id){0};
     /* The leader's report lags. A client that takes any block would rewind to it, and miss the next one again. */
-    return op_node_has(&f->node, HABIT_TAKES_ANY) ? f->cluster.view.head : leader->record.acknowledged;
+    return op_node_has_quirk(&f->node, QUIRK_ACCEPTS_ANY_BLOCK) ? f->cluster.view.head : leader->report.acknowledged;
 }
 
 /* A block that will not be published only lengthens the stall outside, unless users have seen its flashblocks. */
@@ -33,13 +33,13 @@ struct plan plan_make(const struct situation *s, const struct assessment *a)
 {
     const struct facts *f = s->facts;
     const struct msg_health *h = &f->node.health;
-    struct plan plan = {.course = a->course};
-    if (a->activity < ACTIVITY_EXCUSED && facts_head(f) != NULL && !a->rank.is_urgent &&
+    struct plan plan = {.recovery = a->recovery};
+    if (a->activity < ACTIVITY_EXEMPT && facts_consensus_head(f) != NULL && !a->rank.is_urgent &&
         is_block_worth_finishing(f->opts, a))
         plan.block_due_ns = a->block_due_ns;
-    if (s->doing.step != WAIT_NONE || !f->healthd_up || assessment_has(a, CONDS_NO_COMMANDS))
+    if (s->sequencer.step != WAIT_NONE || !f->healthd_up || assessment_has(a, CONDS_NO_COMMANDS))
         return plan;
     plan.replay_to = find_replay_target(f, a);
-    plan.may_reset = h->client.kind != CLIENT_AUTO && block_id_equal(&f->cluster.view.placed_head, &h->unsafe_head);
+    plan.may_reset = h->client.kind != CLIENT_AUTO && block_id_equal(&f->cluster.view.assessed_head, &h->unsafe_head);
     return plan;
 }

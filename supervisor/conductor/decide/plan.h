@@ -6,7 +6,7 @@
 #include "supervisor/conductor/decide/assessment.h"
 
 struct plan {
-    struct course course;
+    struct recovery_action recovery;
     bool may_reset;            /* a reset that the course demands can be sent now */
     struct block_id replay_to; /* the newest block that op-node may get; all zero: none */
     uint64_t block_due_ns;     /* see struct assessment */

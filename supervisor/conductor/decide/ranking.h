@@ -12,14 +12,14 @@
 
 /* What nodes are compared by, most important first. */
 enum criterion {
-    CRITERION_ABILITY,    /* see enum ability */
-    CRITERION_PUBLISHING, /* its blocks did not reach the followers over P2P */
-    CRITERION_CHECKS,     /* how many health checks fail that are not named below */
-    CRITERION_HEAD,       /* it is current or catching up, or it is behind, or on other blocks */
-    CRITERION_L1,         /* its L1 head is far behind that of another voter */
-    CRITERION_SAFE,       /* its safe head is old, and that of another voter is higher and not old */
-    CRITERION_BUILDER,    /* healthy, partial, unhealthy */
-    CRITERION_DISK,       /* too slow for the election timeout */
+    CRITERION_ELIGIBILITY, /* see enum eligibility */
+    CRITERION_PUBLISHING,  /* its blocks did not reach the followers over P2P */
+    CRITERION_CHECKS,      /* how many health checks fail that are not named below */
+    CRITERION_HEAD,        /* it is current or catching up, or it is behind, or on other blocks */
+    CRITERION_L1,          /* its L1 head is far behind that of another voter */
+    CRITERION_SAFE,        /* its safe head is old, and that of another voter is higher and not old */
+    CRITERION_BUILDER,     /* healthy, partial, unhealthy */
+    CRITERION_DISK,        /* too slow for the election timeout */
     CRITERION_COUNT
 };
 
@@ -29,8 +29,8 @@ enum criterion {
 enum divergence { DIVERGENCE_NONE, DIVERGENCE_BRANCH, DIVERGENCE_AHEAD };
 
 struct rank {
-    enum ability ability;
-    uint64_t flaws[CRITERION_COUNT]; /* lower is better */
+    enum eligibility eligibility;
+    uint64_t faults[CRITERION_COUNT]; /* lower is better */
     enum divergence divergence;
     /* These choose among equals, but are no reason to hand over: */
     bool is_deriving;     /* after a restart, op-node follows the head but builds nothing until it has reread L1 */
@@ -41,7 +41,7 @@ struct rank {
 };
 
 /* What ranks are measured against. */
-struct rank_scale {
+struct rank_baseline {
     const struct page_consensus *page;
     uint64_t ahead_of;          /* the head, or UINT64_MAX on a follower, where gossip may be faster than consensus */
     unsigned sequencers;        /* the number of candidates that may be able to build */
@@ -51,15 +51,16 @@ struct rank_scale {
     uint64_t fresh_safe_number; /* of any voter that does not find it old */
     uint64_t wall_ms;           /* the median of the members' clocks */
     uint64_t disk_max_ms;
-    uint64_t safe_needed; /* an op-node with a lower safe head builds nothing (safe_lag.h) */
+    uint64_t min_safe_head; /* an op-node with a lower safe head builds nothing (safe_lag.h) */
 };
 
 /* Whether it is a voter that could take over leadership now. */
 bool rank_is_reachable(const struct page_server *s);
 /* Whether it is also neither paused nor drained. */
 bool rank_is_candidate(const struct page_server *s);
-struct rank_scale rank_scale_of(const struct page_consensus *page, bool leads, const struct pace *pace);
-struct rank rank_of(const struct msg_self_record *record, const struct rank_scale *scale);
+struct rank_baseline rank_baseline_of(const struct page_consensus *page, bool leads,
+                                      const struct base_intervals *intervals);
+struct rank rank_of(const struct msg_status_report *report, const struct rank_baseline *baseline);
 /* The criteria on which `a` is better, as bits. 0: it is no better on the whole. Flaws count only between nodes that
  * are fully able: among the others, they do not tell who would build. */
 unsigned rank_outranks(const struct rank *a, const struct rank *b);
@@ -72,7 +73,7 @@ struct rank_filter {
 };
 
 /* The best voter that is heard, and may be able to build. NULL: there is none. */
-const struct page_server *rank_find_best(const struct rank_scale *scale, const struct rank_filter *filter,
+const struct page_server *rank_find_best(const struct rank_baseline *baseline, const struct rank_filter *filter,
                                          struct rank *ret_rank);
 
 #endif

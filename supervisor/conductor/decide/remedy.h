@@ -4,21 +4,21 @@
 
 #include "supervisor/conductor/observe/facts.h"
 
-enum remedy_kind {
-    REMEDY_KILL,
-    REMEDY_DUMP,  /* kill it after it has written a goroutine dump */
-    REMEDY_RESET, /* for an op-node that is not managed: reset its derivation pipeline */
+enum restart_kind {
+    RESTART_BY_KILL,
+    RESTART_BY_DUMP_AND_KILL, /* kill it after it has written a goroutine dump */
+    RESTART_DERIVATION_ONLY,  /* for an op-node that is not managed: reset its derivation pipeline */
 };
 
-struct remedy {
+struct restart_decision {
     const char *why;     /* a literal; NULL: op-node is left alone */
     bool finds_own_head; /* the next process must not wait for a block: see CLIENT_SYNC_OWN_HEAD_ARGUMENT */
-    enum remedy_kind kind;
+    enum restart_kind kind;
 };
 
 /* The last remedy for a trouble. If that has not helped, another one right away would not either. */
-struct remedy_tried {
-    enum client_trouble trouble;
+struct last_restart {
+    enum client_fault fault;
     struct block_id block; /* see client_report */
     uint64_t at_ns;
 };
@@ -29,10 +29,10 @@ struct hang_restarts {
     uint64_t last_ns;
 };
 
-struct remedy remedy_for_trouble(const struct facts *f, const struct remedy_tried *tried);
-struct remedy remedy_for_hang(const struct facts *f, const struct hang_restarts *restarts);
-struct hang_restarts remedy_count_hang(struct hang_restarts before, uint64_t now_ns);
+struct restart_decision restart_policy_for_fault(const struct facts *f, const struct last_restart *last);
+struct restart_decision restart_policy_for_hang(const struct facts *f, const struct hang_restarts *restarts);
+struct hang_restarts restart_policy_count_hang(struct hang_restarts before, uint64_t now_ns);
 /* Whether op-node must be gone before it may hear that a commit has failed. */
-bool remedy_ends_refused(const struct facts *f);
+bool restart_policy_kills_on_failed_commit(const struct facts *f);
 
 #endif

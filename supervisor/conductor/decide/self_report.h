@@ -5,8 +5,9 @@
 #include "supervisor/conductor/decide/assessment.h"
 
 /* How a leader ranks itself. */
-struct rank self_rank(const struct situation *s, const struct assessment *a);
+struct rank status_report_own_rank(const struct situation *s, const struct assessment *a);
 /* Fills in the readiness, the inputs of the ranking and of the failover policy, and the turn in an election. */
-void self_report(const struct situation *s, const struct assessment *a, struct msg_self_record *record);
+void status_report_fill_ranking(const struct situation *s, const struct assessment *a,
+                                struct msg_status_report *report);
 
 #endif

@@ -10,13 +10,13 @@ void tenure_begin(struct tenure *t, uint64_t now_ns)
 void tenure_end(struct tenure *t, uint64_t now_ns)
 {
     const uint64_t failure = t->term.conditions & (COND(TIMED_OUT) | COND(REJECTED));
-    if ((t->term.leaves_for | failure) == 0)
+    if ((t->term.transfer_criteria | failure) == 0)
         return;
     t->failures += t->failures < UINT8_MAX;
     t->failed_ns = now_ns;
     if (failure == 0) {
         for (unsigned c = 0; c < CRITERION_COUNT; c++)
-            t->criteria[c].transfers += t->term.leaves_for >> c & t->term.has_started;
+            t->criteria[c].transfers += t->term.transfer_criteria >> c & t->term.has_started;
         return;
     }
     /* Repeating a rejected start is harmless. But a sequencer that stalls may be at a maximum safe lag that the
@@ -32,12 +32,12 @@ void tenure_end(struct tenure *t, uint64_t now_ns)
 
 static void restart_deadlines(struct term *t, uint64_t from_ns)
 {
-    t->from_ns = t->building_ns = limit_longer(t->from_ns, from_ns);
+    t->from_ns = t->building_ns = max_u64(t->from_ns, from_ns);
 }
 
-static void forgive(struct tenure *t)
+static void clear_penalties(struct tenure *t)
 {
-    t->failed_as = ABILITY_UNTOLD;
+    t->failed_as = ELIGIBILITY_UNREPORTED;
     t->suspected_term = 0;
     memset(t->criteria, 0, sizeof t->criteria);
 }
@@ -46,7 +46,7 @@ void tenure_note(struct tenure *t, enum tenure_event event, uint64_t now_ns)
 {
     switch (event) {
     case TENURE_STARTED: /* only once, or a sequencer that is restarted again and again would never be late */
-        t->term.from_ns = limit_longer(t->term.from_ns, now_ns);
+        t->term.from_ns = max_u64(t->term.from_ns, now_ns);
         t->term.has_started = true;
         break;
     case TENURE_SUSPENDED:
@@ -55,21 +55,21 @@ void tenure_note(struct tenure *t, enum tenure_event event, uint64_t now_ns)
     case TENURE_CHOSEN:
         tenure_begin(t, now_ns);
         t->failures = 0;
-        forgive(t);
+        clear_penalties(t);
         break;
     case TENURE_HEAD_REPLACED: /* op-node pauses after a rejected commit */
-        restart_deadlines(&t->term, now_ns + PACE_ANSWER_MS * MS_NS);
-        t->failed_as = ABILITY_UNTOLD;
+        restart_deadlines(&t->term, now_ns + LIMIT_RESPONSE_MS * MS_NS);
+        t->failed_as = ELIGIBILITY_UNREPORTED;
         t->failures = 0;
         break;
     case TENURE_REPAIRED:
-        forgive(t);
+        clear_penalties(t);
         break;
     case TENURE_RETRY:
-        t->failed_as = ABILITY_UNTOLD;
+        t->failed_as = ELIGIBILITY_UNREPORTED;
         break;
     case TENURE_PROGRESSED:
-        t->term.grace_ns = now_ns + LIMIT_TRY_MS * MS_NS;
+        t->term.grace_ns = now_ns + LIMIT_RECOVERY_MS * MS_NS;
         break;
     }
 }
@@ -77,17 +77,17 @@ void tenure_note(struct tenure *t, enum tenure_event event, uint64_t now_ns)
 static void update_term(struct tenure *all, const struct facts *f, const struct assessment *a, unsigned outranked)
 {
     struct term *t = &all->term;
-    if (a->activity != ACTIVITY_BUILDING || a->from_ns > t->from_ns || assessment_has(a, COND(REJECTED)))
-        t->building_ns = limit_longer(a->from_ns, f->now_ns);
-    t->from_ns = a->from_ns;
+    if (a->activity != ACTIVITY_BUILDING || a->deadline_from_ns > t->from_ns || assessment_has(a, COND(REJECTED)))
+        t->building_ns = max_u64(a->deadline_from_ns, f->now_ns);
+    t->from_ns = a->deadline_from_ns;
     t->conditions = a->conditions;
     /* rpcd is running, so the end of its penalty must not pass for a repair. */
-    t->health = conditions_evaluate(a->conditions & ~COND(RPCD_UNSTABLE), SCOPE_HEALTH, ABILITY_NONE).ability;
+    t->health = conditions_evaluate(a->conditions & ~COND(RPCD_UNSTABLE), SCOPE_HEALTH, ELIGIBILITY_NONE).eligibility;
     t->if_replaced = f->deadline;
     t->inherited_timeouts = f->deadline.timeouts;
     if (a->activity == ACTIVITY_RECOVERING)
         t->recovering_ns = f->now_ns;
-    else if (f->progress.failed_ns <= a->from_ns) /* more time does not help a block whose commit fails */
+    else if (f->progress.failed_ns <= a->deadline_from_ns) /* more time does not help a block whose commit fails */
         t->if_replaced.timeouts += (a->conditions & (COND(TIMED_OUT) | COND(REJECTED))) == COND(TIMED_OUT);
     /* While all op-nodes derive lost blocks from L1, no other leader would be faster. */
     if (a->activity == ACTIVITY_AT_SAFE_LAG ||
@@ -102,35 +102,35 @@ static void update_term(struct tenure *all, const struct facts *f, const struct 
 }
 
 /* A transfer has helped once some leader has run without that fault for a while. */
-static void watch_leader(struct tenure *t, const struct facts *f, const struct rank_scale *scale)
+static void watch_leader(struct tenure *t, const struct facts *f, const struct rank_baseline *baseline)
 {
     const struct page_server *leader = cluster_find_member(&f->cluster, f->cluster.last.leader_id);
     if (leader == NULL)
         return;
-    const struct rank rank = rank_of(&leader->record, scale);
+    const struct rank rank = rank_of(&leader->report, baseline);
     for (unsigned c = 0; c < CRITERION_COUNT; c++) {
-        if (rank.flaws[c] != 0 || t->leader_term != f->cluster.last.term)
+        if (rank.faults[c] != 0 || t->leader_term != f->cluster.last.term)
             t->criteria[c].faulty_ns = f->now_ns;
-        if (f->now_ns >= t->criteria[c].faulty_ns + LIMIT_NOTICE_MS * MS_NS)
+        if (f->now_ns >= t->criteria[c].faulty_ns + LIMIT_L1_NOTICE_MS * MS_NS)
             t->criteria[c].transfers = 0;
     }
     t->leader_term = f->cluster.last.term;
-    if (f->now_ns >= t->criteria[CRITERION_PUBLISHING].faulty_ns + LIMIT_NOTICE_MS * MS_NS)
+    if (f->now_ns >= t->criteria[CRITERION_PUBLISHING].faulty_ns + LIMIT_L1_NOTICE_MS * MS_NS)
         t->suspected_term = 0;
 }
 
 void tenure_update(struct tenure *t, const struct facts *f, const struct assessment *a, unsigned outranked)
 {
     const struct progress *p = &f->progress;
-    watch_leader(t, f, &a->scale);
+    watch_leader(t, f, &a->baseline);
     if (p->steady_ns > t->failed_ns)
-        t->failed_as = ABILITY_UNTOLD;
-    if (p->steady_ns > t->failed_ns + LIMIT_MEMORY_MS * MS_NS)
+        t->failed_as = ELIGIBILITY_UNREPORTED;
+    if (p->steady_ns > t->failed_ns + LIMIT_HISTORY_MS * MS_NS)
         t->failures = 0;
     if (!cluster_is_led_here(&f->cluster))
         return;
     update_term(t, f, a, outranked);
-    if (p->in_a_row == LIMIT_BLOCKS_IN_A_ROW)
+    if (p->on_time_blocks == LIMIT_BLOCKS_IN_A_ROW)
         t->step_down_ns = t->failures = 0;
     if (a->gossip == GOSSIP_RECEIVED) {
         t->suspected_term = t->criteria[CRITERION_PUBLISHING].transfers = 0;
@@ -143,12 +143,12 @@ void tenure_update(struct tenure *t, const struct facts *f, const struct assessm
 void tenure_note_failed_transfer(struct tenure *t, unsigned position, uint64_t now_ns)
 {
     const uint32_t bit = UINT32_C(1) << position;
-    t->term.leaves_for = 0;
+    t->term.transfer_criteria = 0;
     t->term.failed_transfers += t->term.failed_transfers < UINT8_MAX;
     const unsigned count = t->term.failed_transfers;
     t->term.urgent_retry_ns = now_ns + limit_backoff_ms(count, LIMIT_RETRY_MS, LIMIT_TRANSFER_MS) * MS_NS;
     /* Each failed transfer interrupts the sequencer, so a leader that still builds tries less often. */
-    t->term.planned_retry_ns = now_ns + limit_backoff_ms(count, LIMIT_BACKOFF_FIRST_MS, LIMIT_MEMORY_MS) * MS_NS;
+    t->term.planned_retry_ns = now_ns + limit_backoff_ms(count, LIMIT_BACKOFF_FIRST_MS, LIMIT_HISTORY_MS) * MS_NS;
     /* A target that fails again was chosen because all had failed, so a new round begins. */
     t->term.failed_targets = (t->term.failed_targets & bit) != 0 ? bit : t->term.failed_targets | bit;
 }
@@ -162,7 +162,7 @@ void tenure_note_step_down(struct tenure *t, uint64_t now_ns)
     t->leaving_until_ns = now_ns + LIMIT_TRANSFER_MS * MS_NS;
 }
 
-uint64_t tenure_penalty(const struct tenure *t, enum ability health, uint64_t now_ns)
+uint64_t tenure_penalty(const struct tenure *t, enum eligibility health, uint64_t now_ns)
 {
     /* A node that is healthier than when it failed has lost the cause of that failure. */
     return health <= t->failed_as ? COND(HELD_DOWN) | COND_IF(BACKOFF, now_ns < t->retry_ns) : 0;

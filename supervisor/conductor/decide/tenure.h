@@ -12,12 +12,12 @@ struct term {
     uint64_t recovering_ns;                 /* the last time with ACTIVITY_RECOVERING */
     uint64_t building_ns;                   /* since when it has worked on the next block without an outage */
     uint64_t conditions;                    /* at the last decision */
-    enum ability health;                    /* likewise */
+    enum eligibility health;                /* likewise */
     uint64_t inherited_timeouts;            /* of earlier leaders, for the current block */
     struct deadline_state if_replaced;      /* the deadline that a successor would inherit */
     unsigned outranked;                     /* the criteria by which another voter is better */
     uint64_t outranked_ns[CRITERION_COUNT]; /* since when */
-    unsigned leaves_for;                    /* the criteria behind the automatic transfer in progress */
+    unsigned transfer_criteria;             /* the criteria behind the automatic transfer in progress */
     unsigned failed_transfers;
     uint64_t urgent_retry_ns, planned_retry_ns;
     uint32_t failed_targets; /* bits by position in the membership */
@@ -27,12 +27,12 @@ struct tenure {
     struct term term;
     unsigned failures; /* consecutive terms that ended in a failover */
     uint64_t failed_ns;
-    enum ability failed_as;    /* its health when it failed in the current stall; ABILITY_UNTOLD: it has not */
-    uint64_t retry_ns;         /* the end of its backoff */
-    uint64_t step_down_ns;     /* it does not step down again before then */
-    uint64_t leaving_until_ns; /* see COND_LEAVING */
-    uint64_t suspected_term;   /* see struct failover_report */
-    uint64_t leader_term;      /* the Raft term that `criteria` last saw */
+    enum eligibility failed_as; /* its health when it failed in the current stall; ELIGIBILITY_UNREPORTED: it has not */
+    uint64_t retry_ns;          /* the end of its backoff */
+    uint64_t step_down_ns;      /* it does not step down again before then */
+    uint64_t leaving_until_ns;  /* see COND_LEAVING */
+    uint64_t suspected_term;    /* see struct failover_report */
+    uint64_t leader_term;       /* the Raft term that `criteria` last saw */
     struct {
         unsigned transfers; /* planned transfers of this node that have not cured the fault for long */
         uint64_t faulty_ns; /* when the leader, whichever node that was, last had the fault or changed */
@@ -61,6 +61,6 @@ void tenure_note_failed_transfer(struct tenure *t, unsigned position, uint64_t n
 void tenure_note_step_down(struct tenure *t, uint64_t now_ns);
 
 /* COND_HELD_DOWN and COND_BACKOFF, if they apply to a node in that health. */
-uint64_t tenure_penalty(const struct tenure *t, enum ability health, uint64_t now_ns);
+uint64_t tenure_penalty(const struct tenure *t, enum eligibility health, uint64_t now_ns);
 
 #endif

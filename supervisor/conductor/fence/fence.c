@@ -5,22 +5,22 @@
 
 /* Only a node that does not sequence for its cluster can have a rival. Its cluster must have no blocks yet, be new, or
  * share servers with another cluster (conductorctl force-new-cluster). */
-static bool may_have_rival(const struct facts *f)
+static bool may_have_split_brain(const struct facts *f)
 {
     const struct msg_leadership *l = &f->cluster.last;
-    return (f->node.sequencer != SEQUENCER_RUNS || fence_doubts_sequencer(f)) &&
+    return (f->node.sequencer != SEQUENCER_RUNS || fence_sequencer_may_be_foreign(f)) &&
            (!l->head_valid || l->fresh_bootstrap != 0 || l->other_cluster != OTHER_CLUSTER_NONE);
 }
 
-static bool is_heard(const struct page_server *s)
+static bool has_recent_report(const struct page_server *s)
 {
-    return s->record_age_ms < LIMIT_LAST_GOSSIP_MS;
+    return s->report_age_ms < LIMIT_LAST_GOSSIP_MS;
 }
 
-static bool hears_all_members(const struct facts *f, uint64_t within_ms)
+static bool have_all_members_reported(const struct facts *f, uint64_t within_ms)
 {
     for (const struct page_server *s = NULL; (s = cluster_next_other(&f->cluster, s)) != NULL;)
-        if (s->record_age_ms >= within_ms)
+        if (s->report_age_ms >= within_ms)
             return false;
     return true;
 }
@@ -34,38 +34,39 @@ static bool may_be_ours(const struct facts *f)
 {
     const struct known_cluster *k = &f->cluster;
     /* While consensus refuses op-node's blocks, only foreign blocks can raise op-node's head. */
-    bool is_refused = fence_doubts_sequencer(f) && f->progress.failed_ns != 0 &&
-                      f->now_ns < f->progress.failed_ns + LIMIT_WATCH_MS * MS_NS;
+    bool is_refused = fence_sequencer_may_be_foreign(f) && f->progress.failed_ns != 0 &&
+                      f->now_ns < f->progress.failed_ns + LIMIT_QUIET_MS * MS_NS;
     bool ours = f->node.sequencer > SEQUENCER_IDLE && !is_refused;
     bool is_beyond = facts_is_ahead(f) && !cluster_is_led_elsewhere(k);
     for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;)
-        ours |= is_heard(s) ? s->record.sequencing != 0 : k->last.other_cluster == OTHER_CLUSTER_NONE && !is_beyond;
+        ours |= has_recent_report(s) ? s->report.sequencing != 0
+                                     : k->last.other_cluster == OTHER_CLUSTER_NONE && !is_beyond;
     return ours;
 }
 
-void fence_look_at_node(struct fence *fence, const struct facts *f, bool is_fed)
+void fence_observe_node(struct fence *fence, const struct facts *f, bool is_replaying)
 {
     const struct page_consensus *view = &f->cluster.view;
     const struct msg_health *h = &f->node.health;
     if (view->server_count == 0) /* without members, nobody can tell whose blocks these are */
         fence->foreign = (struct foreign_blocks){0};
     else if (h->node_reachable)
-        foreign_blocks_look(&fence->foreign, f->now_ns, h->unsafe_head.number,
-                            h->derived_l1 != 0 ? limit_longer(h->safe_head.number, h->local_safe_head.number) : 0,
-                            (is_fed && h->unsafe_head.number < view->head.number) || may_be_ours(f));
+        foreign_blocks_observe(&fence->foreign, f->now_ns, h->unsafe_head.number,
+                               h->derived_l1 != 0 ? max_u64(h->safe_head.number, h->local_safe_head.number) : 0,
+                               (is_replaying && h->unsafe_head.number < view->head.number) || may_be_ours(f));
 }
 
 /* When a paused member sequences above the consensus head, an operator does that by hand: a majority was down, or the
  * cluster is being formed beside a running sequencer. */
-void fence_look_at_members(struct fence *fence, const struct facts *f)
+void fence_observe_members(struct fence *fence, const struct facts *f)
 {
     const struct page_consensus *view = &f->cluster.view;
     uint64_t highest = 0;
     for (const struct page_server *s = NULL; (s = cluster_next_other(&f->cluster, s)) != NULL;) {
-        uint64_t number = s->record.unsafe_head.number;
+        uint64_t number = s->report.unsafe_head.number;
 
-        if (is_heard(s) && s->record.paused && s->record.sequencing &&
-            number > limit_longer(highest, view->head.number))
+        if (has_recent_report(s) && s->report.paused && s->report.sequencing &&
+            number > max_u64(highest, view->head.number))
             highest = number;
     }
     if (highest > fence->manual_number)
@@ -73,72 +74,72 @@ void fence_look_at_members(struct fence *fence, const struct facts *f)
     fence->manual_number = highest;
 }
 
-bool fence_sees_rival(const struct fence *fence, const struct facts *f)
+bool fence_sees_split_brain(const struct fence *fence, const struct facts *f)
 {
-    return may_have_rival(f) && foreign_blocks_show_rival(&fence->foreign, f->now_ns);
+    return may_have_split_brain(f) && foreign_blocks_show_split_brain(&fence->foreign, f->now_ns);
 }
 
-bool fence_knows_rival(const struct fence *fence, const struct facts *f)
+bool fence_any_member_sees_split_brain(const struct fence *fence, const struct facts *f)
 {
     bool is_told = false;
     for (const struct page_server *s = NULL; (s = cluster_next_other(&f->cluster, s)) != NULL;)
-        is_told |= is_heard(s) && s->record.reason == READY_RIVAL;
-    return fence_sees_rival(fence, f) || (is_told && may_have_rival(f));
+        is_told |= has_recent_report(s) && s->report.reason == READY_SPLIT_BRAIN;
+    return fence_sees_split_brain(fence, f) || (is_told && may_have_split_brain(f));
 }
 
 /* ---- when a sequencer may start ---- */
 
-uint64_t fence_watch_ends_ns(const struct fence *fence, const struct facts *f, uint64_t from_ns)
+uint64_t fence_quiet_period_end_ns(const struct fence *fence, const struct facts *f, uint64_t from_ns)
 {
     const struct known_cluster *k = &f->cluster;
-    const uint64_t watch_ns = LIMIT_WATCH_MS * MS_NS, last_ns = fence->foreign.last_ns;
-    if (!may_have_rival(f) || f->opts->raft_witness)
+    const uint64_t quiet_ns = LIMIT_QUIET_MS * MS_NS, last_ns = fence->foreign.last_ns;
+    if (!may_have_split_brain(f) || f->opts->raft_witness)
         return 0;
     /* The newer cluster starts first. The older one waits longer, and sees the new blocks. */
     if (k->last.other_cluster != OTHER_CLUSTER_NONE)
-        return limit_longer(last_ns, k->since_ns) + watch_ns * (k->last.other_cluster == OTHER_CLUSTER_NEWER ? 2 : 1);
+        return max_u64(last_ns, k->since_ns) + quiet_ns * (k->last.other_cluster == OTHER_CLUSTER_NEWER ? 2 : 1);
     if (k->view.server_count <= 1) /* while op-node sequences, the first blocks may be its own */
         return foreign_blocks_quiet_ns(&fence->foreign, from_ns) +
                (f->node.sequencer > SEQUENCER_IDLE ? LIMIT_LAST_GOSSIP_MS * MS_NS : 0);
-    if (!hears_all_members(f, UINT64_MAX))
-        return k->since_ns + watch_ns;
-    return last_ns != 0 ? last_ns + watch_ns : 0;
+    if (!have_all_members_reported(f, UINT64_MAX))
+        return k->since_ns + quiet_ns;
+    return last_ns != 0 ? last_ns + quiet_ns : 0;
 }
 
 /* A cluster without a head always watches. A silent member may have built the last block, and may still be sequencing.
  */
-static uint64_t first_watch_ends_ns(const struct fence *fence, const struct facts *f)
+static uint64_t first_quiet_period_end_ns(const struct fence *fence, const struct facts *f)
 {
     uint64_t ends_ns = foreign_blocks_quiet_ns(&fence->foreign, f->now_ns);
-    bool is_quiet = hears_all_members(f, LIMIT_LAST_GOSSIP_MS);
-    return is_quiet ? ends_ns : limit_longer(ends_ns, fence->foreign.moved_ns + LIMIT_WATCH_MS * MS_NS);
+    bool is_quiet = have_all_members_reported(f, LIMIT_LAST_GOSSIP_MS);
+    return is_quiet ? ends_ns : max_u64(ends_ns, fence->foreign.moved_ns + LIMIT_QUIET_MS * MS_NS);
 }
 
 uint64_t fence_turn_wait_ms(const char *server_id, uint64_t wall_ms)
 {
-    uint64_t round_ms = TURN_COUNT * LIMIT_WATCH_MS;
+    uint64_t round_ms = TURN_COUNT * LIMIT_QUIET_MS;
     uint64_t sum = 0;
     for (const char *p = server_id; *p != '\0'; p++)
         sum += (unsigned char)*p;
-    uint64_t since_ms = (wall_ms % round_ms + round_ms - sum % TURN_COUNT * LIMIT_WATCH_MS) % round_ms;
+    uint64_t since_ms = (wall_ms % round_ms + round_ms - sum % TURN_COUNT * LIMIT_QUIET_MS) % round_ms;
     return since_ms < LIMIT_TURN_OPEN_MS ? 0 : round_ms - since_ms;
 }
 
-struct wait fence_hold_start(const struct fence *fence, const struct facts *f, bool needs_turn)
+struct wait fence_start_wait(const struct fence *fence, const struct facts *f, bool needs_turn)
 {
-    const uint64_t rival_ns = LIMIT_RIVAL_MS * MS_NS;
+    const uint64_t split_brain_ns = LIMIT_SPLIT_BRAIN_MS * MS_NS;
     bool runs = f->node.sequencer == SEQUENCER_RUNS;
-    if (fence->manual_number > 0 && f->now_ns < fence->manual_ns + rival_ns)
-        return (struct wait){WAIT_OTHER_SEQUENCER, fence->manual_ns + rival_ns};
+    if (fence->manual_number > 0 && f->now_ns < fence->manual_ns + split_brain_ns)
+        return (struct wait){WAIT_OTHER_SEQUENCER, fence->manual_ns + split_brain_ns};
     /* In a cluster that has blocks, it is enough that the foreign ones have ended. They came from an operator who
      * sequenced by hand, or from a new cluster that was resumed while this one had no majority. */
-    if (!may_have_rival(f))
-        return facts_is_ahead(f) && !runs && foreign_blocks_show_rival(&fence->foreign, f->now_ns)
-                   ? (struct wait){WAIT_OTHER_SEQUENCER, fence->foreign.last_ns + rival_ns}
+    if (!may_have_split_brain(f))
+        return facts_is_ahead(f) && !runs && foreign_blocks_show_split_brain(&fence->foreign, f->now_ns)
+                   ? (struct wait){WAIT_OTHER_SEQUENCER, fence->foreign.last_ns + split_brain_ns}
                    : (struct wait){0};
-    uint64_t ends_ns = fence_watch_ends_ns(fence, f, f->now_ns);
-    if (facts_head(f) == NULL)
-        ends_ns = limit_longer(ends_ns, first_watch_ends_ns(fence, f));
+    uint64_t ends_ns = fence_quiet_period_end_ns(fence, f, f->now_ns);
+    if (facts_consensus_head(f) == NULL)
+        ends_ns = max_u64(ends_ns, first_quiet_period_end_ns(fence, f));
     if (ends_ns > f->now_ns)
         return (struct wait){WAIT_QUIET, ends_ns};
     if (!needs_turn || runs || f->cluster.view.server_count > 1)

@@ -23,18 +23,18 @@ struct fence {
 
 /* ---- watch ---- */
 
-/* Call this when healthd has looked at op-node. is_fed: this conductor gives it the blocks that it lacks. */
-void fence_look_at_node(struct fence *fence, const struct facts *f, bool is_fed);
+/* Call this when healthd has looked at op-node. is_replaying: this conductor gives it the blocks that it lacks. */
+void fence_observe_node(struct fence *fence, const struct facts *f, bool is_replaying);
 /* Call this when consensus's page was read. */
-void fence_look_at_members(struct fence *fence, const struct facts *f);
+void fence_observe_members(struct fence *fence, const struct facts *f);
 /* Whether this node's op-node receives the blocks of a rival … */
-bool fence_sees_rival(const struct fence *fence, const struct facts *f);
+bool fence_sees_split_brain(const struct fence *fence, const struct facts *f);
 /* … or that of any member does. */
-bool fence_knows_rival(const struct fence *fence, const struct facts *f);
+bool fence_any_member_sees_split_brain(const struct fence *fence, const struct facts *f);
 /* When this cluster has watched for long enough, if the watch begins at from_ns at the latest; 0: it need not. */
-uint64_t fence_watch_ends_ns(const struct fence *fence, const struct facts *f, uint64_t from_ns);
+uint64_t fence_quiet_period_end_ns(const struct fence *fence, const struct facts *f, uint64_t from_ns);
 /* What a start must wait for. needs_turn: it would be the first one, and not only bring blocks. */
-struct wait fence_hold_start(const struct fence *fence, const struct facts *f, bool needs_turn);
+struct wait fence_start_wait(const struct fence *fence, const struct facts *f, bool needs_turn);
 
 /* ---- order ---- */
 
@@ -46,25 +46,25 @@ uint64_t fence_turn_wait_ms(const char *server_id, uint64_t wall_ms);
 
 /* Whether this node's own sequencer may belong to another cluster: this cluster is new, and op-node has sequenced since
  * before this conductor started. Then it gets no permit. */
-bool fence_doubts_sequencer(const struct facts *f);
+bool fence_sequencer_may_be_foreign(const struct facts *f);
 /* Whether this server lost its disk and formed a new cluster, while its old cluster still runs. If its sequencer runs,
  * too, it must be stopped. */
-bool fence_is_left_over(const struct facts *f);
+bool fence_is_stray_bootstrap(const struct facts *f);
 
-struct hold {
+struct required_pause {
     enum pause pause;
     const char *why; /* for the log, if it differs from the present one */
 };
 
 /* The pause that this node must be in now. */
-struct hold fence_hold(const struct fence *fence, const struct facts *f);
+struct required_pause fence_required_pause(const struct fence *fence, const struct facts *f);
 
-struct resume_verdict {
-    bool is_open;        /* it takes more evidence */
+struct resume_answer {
+    bool is_pending;     /* it takes more evidence */
     const char *refusal; /* NULL: none */
 };
 
 /* The answer to an operator who has asked at asked_ns to end a pause. */
-struct resume_verdict fence_judge_resume(const struct fence *fence, const struct facts *f, uint64_t asked_ns);
+struct resume_answer fence_answer_resume(const struct fence *fence, const struct facts *f, uint64_t asked_ns);
 
 #endif

@@ -2,7 +2,7 @@
 
 #include "shared/base/time_limits.h"
 
-void foreign_blocks_look(struct foreign_blocks *b, uint64_t now_ns, uint64_t number, uint64_t derived, bool is_ours)
+void foreign_blocks_observe(struct foreign_blocks *b, uint64_t now_ns, uint64_t number, uint64_t derived, bool is_ours)
 {
     if (b->since_ns == 0) {
         b->since_ns = now_ns;
@@ -20,19 +20,19 @@ void foreign_blocks_look(struct foreign_blocks *b, uint64_t now_ns, uint64_t num
     b->moved_ns = now_ns;
     if (now_ns < b->ours_until_ns)
         return;
-    if (b->last_ns == 0 || now_ns > b->last_ns + (LIMIT_WATCH_MS + PACE_ANSWER_MS) * MS_NS)
+    if (b->last_ns == 0 || now_ns > b->last_ns + (LIMIT_QUIET_MS + LIMIT_RESPONSE_MS) * MS_NS)
         b->first_ns = now_ns;
     b->last_ns = now_ns;
     b->last_number = number;
 }
 
-bool foreign_blocks_show_rival(const struct foreign_blocks *b, uint64_t now_ns)
+bool foreign_blocks_show_split_brain(const struct foreign_blocks *b, uint64_t now_ns)
 {
     /* Blocks that arrive all at once only show that op-node has caught up. */
-    return b->last_ns >= b->first_ns + PACE_ANSWER_MS * MS_NS && now_ns < b->last_ns + LIMIT_RIVAL_MS * MS_NS;
+    return b->last_ns >= b->first_ns + LIMIT_RESPONSE_MS * MS_NS && now_ns < b->last_ns + LIMIT_SPLIT_BRAIN_MS * MS_NS;
 }
 
 uint64_t foreign_blocks_quiet_ns(const struct foreign_blocks *b, uint64_t from_ns)
 {
-    return limit_longer(b->last_ns, b->since_ns != 0 ? b->since_ns : from_ns) + LIMIT_WATCH_MS * MS_NS;
+    return max_u64(b->last_ns, b->since_ns != 0 ? b->since_ns : from_ns) + LIMIT_QUIET_MS * MS_NS;
 }

@@ -17,9 +17,9 @@ struct foreign_blocks {
 
 /* Notes op-node's unsafe head, and how far it has derived the chain from L1. Derived blocks have no sequencer: op-node
  * makes them by itself when the sequencing window has expired. is_ours: a member may be sequencing. */
-void foreign_blocks_look(struct foreign_blocks *b, uint64_t now_ns, uint64_t number, uint64_t derived, bool is_ours);
+void foreign_blocks_observe(struct foreign_blocks *b, uint64_t now_ns, uint64_t number, uint64_t derived, bool is_ours);
 /* Whether they show that a rival runs. */
-bool foreign_blocks_show_rival(const struct foreign_blocks *b, uint64_t now_ns);
+bool foreign_blocks_show_split_brain(const struct foreign_blocks *b, uint64_t now_ns);
 /* When op-node has been watched for long enough without one. The watch begins at from_ns if it has not begun yet. */
 uint64_t foreign_blocks_quiet_ns(const struct foreign_blocks *b, uint64_t from_ns);
 

@@ -1,13 +1,14 @@
 /* Holds a new cluster back until an operator wants it, and no other sequencer runs. */
 #include "supervisor/conductor/fence/fence.h"
 
-bool fence_doubts_sequencer(const struct facts *f)
+bool fence_sequencer_may_be_foreign(const struct facts *f)
 {
-    bool is_new = f->cluster.last.fresh_bootstrap != 0 || (f->orders.pause != PAUSE_NONE && facts_head(f) == NULL);
+    bool is_new =
+        f->cluster.last.fresh_bootstrap != 0 || (f->controls.pause != PAUSE_NONE && facts_consensus_head(f) == NULL);
     return is_new && !f->node.was_idle;
 }
 
-bool fence_is_left_over(const struct facts *f)
+bool fence_is_stray_bootstrap(const struct facts *f)
 {
     return f->cluster.last.fresh_bootstrap != 0 && f->cluster.last.other_cluster == OTHER_CLUSTER_NEWER;
 }
@@ -36,58 +37,58 @@ static bool may_start_with_cluster(const struct facts *f)
     bool needs_all = f->opts->listed.count > f->opts->listed.initial_count;
     bool is_resumed = k->last.is_unstarted == 0;
     for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;) {
-        bool is_heard = s->record_age_ms != UINT64_MAX;
-        is_resumed |= is_heard && !s->record.paused && member_list_find(&f->opts->listed, s->id) != NULL;
-        if (s->record.reason != READY_WITNESS)
+        bool is_heard = s->report_age_ms != UINT64_MAX;
+        is_resumed |= is_heard && !s->report.paused && member_list_find(&f->opts->listed, s->id) != NULL;
+        if (s->report.reason != READY_WITNESS)
             is_new_chain &=
-                is_heard ? is_all_safe(&s->record.unsafe_head, &s->record.safe_head) : s->is_placeholder && !needs_all;
+                is_heard ? is_all_safe(&s->report.unsafe_head, &s->report.safe_head) : s->is_placeholder && !needs_all;
     }
     return k->last.leader_id[0] != '\0' && (is_resumed || (f->opts->start_active && is_new_chain));
 }
 
-struct hold fence_hold(const struct fence *fence, const struct facts *f)
+struct required_pause fence_required_pause(const struct fence *fence, const struct facts *f)
 {
     const struct known_cluster *k = &f->cluster;
-    bool is_new = k->last.fresh_bootstrap != 0, was_resumed = f->orders.resumed_ns != 0;
-    switch (f->orders.pause) {
+    bool is_new = k->last.fresh_bootstrap != 0, was_resumed = f->controls.resumed_ns != 0;
+    switch (f->controls.pause) {
     case PAUSE_NONE:
         if (k->last.is_unstarted != 0 && !was_resumed)
-            return (struct hold){PAUSE_UNSTARTED, "not in a running cluster yet"};
+            return (struct required_pause){PAUSE_UNTIL_CLUSTER_STARTS, "not in a running cluster yet"};
         if (is_new && !was_resumed)
-            return (struct hold){PAUSE_HELD, "new cluster"};
+            return (struct required_pause){PAUSE_BY_FENCE, "new cluster"};
         /* An operator must decide which cluster is right. A rival that falls silent may come back. */
-        if (cluster_is_led_here(k) && fence_knows_rival(fence, f))
-            return (struct hold){PAUSE_HELD, NULL};
+        if (cluster_is_led_here(k) && fence_any_member_sees_split_brain(fence, f))
+            return (struct required_pause){PAUSE_BY_FENCE, NULL};
         break;
-    case PAUSE_HELD:
+    case PAUSE_BY_FENCE:
         if (!is_new && cluster_is_led_elsewhere(k))
-            return (struct hold){PAUSE_NONE, "member of another cluster"};
+            return (struct required_pause){PAUSE_NONE, "member of another cluster"};
         break;
-    case PAUSE_UNSTARTED:
-        if (may_start_with_cluster(f) && !fence_knows_rival(fence, f) && !old_cluster_runs(f))
-            return (struct hold){PAUSE_NONE, "its cluster starts"};
+    case PAUSE_UNTIL_CLUSTER_STARTS:
+        if (may_start_with_cluster(f) && !fence_any_member_sees_split_brain(fence, f) && !old_cluster_runs(f))
+            return (struct required_pause){PAUSE_NONE, "its cluster starts"};
         break;
-    case PAUSE_ASKED:
+    case PAUSE_BY_OPERATOR:
         break;
     }
-    return (struct hold){f->orders.pause, ""};
+    return (struct required_pause){f->controls.pause, ""};
 }
 
-struct resume_verdict fence_judge_resume(const struct fence *fence, const struct facts *f, uint64_t asked_ns)
+struct resume_answer fence_answer_resume(const struct fence *fence, const struct facts *f, uint64_t asked_ns)
 {
     /* The operator may have stopped the rival just before. So only a block that was built afterwards refuses the
      * request. Without one, the rival is forgotten, or this cluster's first block shows that it has taken over. */
     const uint64_t news_ns = asked_ns + LIMIT_LAST_GOSSIP_MS * MS_NS;
-    if (f->orders.pause == PAUSE_NONE)
-        return (struct resume_verdict){0};
-    if (fence_knows_rival(fence, f))
-        return (struct resume_verdict){
-            .is_open = fence->foreign.last_ns < news_ns && f->now_ns < news_ns + LIMIT_RIVAL_MS * MS_NS,
+    if (f->controls.pause == PAUSE_NONE)
+        return (struct resume_answer){0};
+    if (fence_any_member_sees_split_brain(fence, f))
+        return (struct resume_answer){
+            .is_pending = fence->foreign.last_ns < news_ns && f->now_ns < news_ns + LIMIT_SPLIT_BRAIN_MS * MS_NS,
             .refusal = "op-node receives blocks that no member of this cluster builds: another sequencer is running. "
                        "Add this server to that sequencer's cluster (run conductorctl add-voter there), or stop that "
                        "sequencer"};
-    return (struct resume_verdict){
-        .is_open = f->now_ns < fence_watch_ends_ns(fence, f, asked_ns),
+    return (struct resume_answer){
+        .is_pending = f->now_ns < fence_quiet_period_end_ns(fence, f, asked_ns),
         .refusal = old_cluster_runs(f)
                        ? "other servers of this server's old cluster are running: add this server there "
                          "(conductorctl add-voter). Only if that cluster has lost its majority for good, "

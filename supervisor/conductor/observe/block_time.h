@@ -11,6 +11,6 @@ struct block_time {
     uint64_t from_number, from_timestamp; /* where the present measurement began */
 };
 
-void block_time_take_head(struct block_time *t, uint64_t number, uint64_t timestamp);
+void block_time_on_head(struct block_time *t, uint64_t number, uint64_t timestamp);
 
 #endif

@@ -18,10 +18,10 @@ bool clock_compare(const struct page_consensus *page, const char *self_id, uint6
     for (unsigned i = 0; i < page->server_count && i < CLUSTER_SERVERS_MAX; i++) {
         const struct page_server *s = &page->servers[i];
 
-        if (strcmp(s->id, self_id) == 0 || s->record_age_ms > RECORD_MAX_AGE_MS || s->record.wall_ms == 0 ||
-            s->record.wall_ms > INT64_MAX / 2)
+        if (strcmp(s->id, self_id) == 0 || s->report_age_ms > LIMIT_REPORT_AGE_MS || s->report.wall_ms == 0 ||
+            s->report.wall_ms > INT64_MAX / 2)
             continue;
-        insert_sorted(offsets, count++, (int64_t)wall_ms - (int64_t)(s->record.wall_ms + s->record_age_ms));
+        insert_sorted(offsets, count++, (int64_t)wall_ms - (int64_t)(s->report.wall_ms + s->report_age_ms));
     }
     int64_t low = offsets[(count - 1) / 2], high = offsets[count / 2];
 
@@ -31,10 +31,10 @@ bool clock_compare(const struct page_consensus *page, const char *self_id, uint6
 
 bool clock_is_trusted(int64_t offset_ms, bool was_trusted)
 {
-    return (uint64_t)llabs(offset_ms) <= (was_trusted ? LIMIT_CLOCK_MS : RECORD_MAX_AGE_MS);
+    return (uint64_t)llabs(offset_ms) <= (was_trusted ? LIMIT_CLOCK_SKEW_MS : LIMIT_REPORT_AGE_MS);
 }
 
-void clock_take_page(struct clock_check *clock, const struct known_cluster *k, uint64_t wall_ms, uint64_t now_ns)
+void clock_check_on_page(struct clock_check *clock, const struct known_cluster *k, uint64_t wall_ms, uint64_t now_ns)
 {
     if (!k->view_valid)
         return;
@@ -42,26 +42,27 @@ void clock_take_page(struct clock_check *clock, const struct known_cluster *k, u
         clock->changed_ns = now_ns; /* without peers, nothing confirms the last verdict */
     } else if (clock_is_trusted(clock->offset_ms, !clock->is_wrong) == clock->is_wrong) {
         clock->is_wrong = !clock->is_wrong;
-        clock->healthd_knows = false;
+        clock->healthd_is_informed = false;
         clock->changed_ns = now_ns;
     }
-    if (now_ns >= clock->changed_ns + LIMIT_CONTACT_MS * MS_NS)
+    if (now_ns >= clock->changed_ns + LIMIT_UNREACHABLE_MS * MS_NS)
         clock->stays_wrong = clock->is_wrong;
 }
 
-void clock_take_healthd(struct clock_check *clock)
+void clock_check_on_healthd(struct clock_check *clock)
 {
-    clock->healthd_knows = !clock->is_wrong;
+    clock->healthd_is_informed = !clock->is_wrong;
 }
 
-void clock_note_told(struct clock_check *clock, uint64_t now_ns)
+void clock_check_note_informed(struct clock_check *clock, uint64_t now_ns)
 {
-    clock->healthd_knows = true;
-    clock->told_ns = now_ns;
+    clock->healthd_is_informed = true;
+    clock->informed_ns = now_ns;
 }
 
-bool clock_misled_healthd(const struct clock_check *clock, uint64_t now_ns)
+bool clock_check_taints_health(const struct clock_check *clock, uint64_t now_ns)
 {
     /* healthd repeats its check when it is told. A result that comes at once may be that of an earlier check. */
-    return clock->is_wrong && (!clock->healthd_knows || now_ns < clock->told_ns + LIMIT_WORKER_MS * MS_NS);
+    return clock->is_wrong &&
+           (!clock->healthd_is_informed || now_ns < clock->informed_ns + LIMIT_WORKER_MARGIN_MS * MS_NS);
 }

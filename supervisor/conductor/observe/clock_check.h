@@ -19,15 +19,15 @@ struct clock_check {
     /* is_wrong, once that has lasted. After this machine stood still or was cut off, it reads old records first, and
      * its clock seems to be ahead for a moment. */
     bool stays_wrong;
-    bool healthd_knows; /* it must, because a wrong clock makes op-node's blocks look old */
-    uint64_t told_ns;   /* when healthd was last told */
+    bool healthd_is_informed; /* it must, because a wrong clock makes op-node's blocks look old */
+    uint64_t informed_ns;     /* when healthd was last told */
 };
 
-void clock_take_page(struct clock_check *clock, const struct known_cluster *k, uint64_t wall_ms, uint64_t now_ns);
+void clock_check_on_page(struct clock_check *clock, const struct known_cluster *k, uint64_t wall_ms, uint64_t now_ns);
 /* healthd has started or ended. A new healthd trusts the clock until it is told otherwise. */
-void clock_take_healthd(struct clock_check *clock);
-void clock_note_told(struct clock_check *clock, uint64_t now_ns);
+void clock_check_on_healthd(struct clock_check *clock);
+void clock_check_note_informed(struct clock_check *clock, uint64_t now_ns);
 /* Whether a health check whose result arrives now may have used a wrong clock. */
-bool clock_misled_healthd(const struct clock_check *clock, uint64_t now_ns);
+bool clock_check_taints_health(const struct clock_check *clock, uint64_t now_ns);
 
 #endif

@@ -21,7 +21,7 @@ void cluster_read_page(struct known_cluster *k)
     if (k->has_had_head && !k->view.head_valid && !chain_id_is_known(&k->view.chain))
         k->view.chain = chain;
     /* Shared memory may hold garbage if consensus crashed: cap the count and terminate every string. */
-    k->view.server_count = (uint32_t)limit_shorter(k->view.server_count, CLUSTER_SERVERS_MAX);
+    k->view.server_count = (uint32_t)min_u64(k->view.server_count, CLUSTER_SERVERS_MAX);
     for (unsigned i = 0; i < k->view.server_count; i++) {
         k->view.servers[i].id[SERVER_ID_SIZE - 1] = '\0';
         k->view.servers[i].addr[SERVER_ADDR_SIZE - 1] = '\0';
@@ -34,11 +34,11 @@ void cluster_read_page(struct known_cluster *k)
 }
 
 /* Returns whether this node has led until now. */
-static bool depose(struct known_cluster *k, uint64_t now_ns)
+static bool end_leadership(struct known_cluster *k, uint64_t now_ns)
 {
     if (!cluster_is_led_here(k))
         return false;
-    k->standing = STANDING_DEPOSED;
+    k->leadership = LEADERSHIP_ENDED;
     k->since_ns = now_ns;
     return true;
 }
@@ -50,51 +50,51 @@ static bool has_lost_leader(const struct known_cluster *k)
     return *k->last.leader_id == '\0' && cluster_member_or_blank(k, k->leader_id)->suffrage == SUFFRAGE_VOTER;
 }
 
-struct leadership_news cluster_take_leadership(struct known_cluster *k, const struct msg_leadership *m, uint64_t now_ns)
+struct leadership_change cluster_on_leadership(struct known_cluster *k, const struct msg_leadership *m, uint64_t now_ns)
 {
-    struct leadership_news news = {0};
+    struct leadership_change change = {0};
     bool is_new_term = m->term != k->last.term;
     if (is_new_term)
         k->had_lost_leader = has_lost_leader(k);
-    k->is_told = true;
+    k->has_reported = true;
     k->last = *m;
     k->last.leader_id[SERVER_ID_SIZE - 1] = '\0';
-    k->leaderless_ns = limit_shorter(k->leaderless_ns, now_ns);
+    k->leaderless_ns = min_u64(k->leaderless_ns, now_ns);
     if (*k->last.leader_id != '\0') {
         k->leaderless_ns = UINT64_MAX;
         memcpy(k->leader_id, k->last.leader_id, sizeof k->leader_id);
     }
     if (m->leader_ready == 0 || is_new_term)
-        news.is_lost = depose(k, now_ns);
+        change.is_lost = end_leadership(k, now_ns);
     if (cluster_is_led_elsewhere(k)) {
-        k->standing = STANDING_FOLLOWER;
+        k->leadership = LEADERSHIP_ELSEWHERE;
         k->others_led = true;
     } else if (m->leader_ready != 0 && !cluster_is_led_here(k)) {
-        k->standing = STANDING_LEADER;
+        k->leadership = LEADERSHIP_HERE;
         k->since_ns = now_ns;
-        news.is_won = true;
-    } else if (k->standing == STANDING_FOLLOWER) {
-        k->standing = STANDING_OUTSIDER;
+        change.is_won = true;
+    } else if (k->leadership == LEADERSHIP_ELSEWHERE) {
+        k->leadership = LEADERSHIP_UNKNOWN;
     }
-    return news;
+    return change;
 }
 
-struct leadership_news cluster_take_worker(struct known_cluster *k, bool is_up, uint64_t now_ns)
+struct leadership_change cluster_on_worker(struct known_cluster *k, bool is_up, uint64_t now_ns)
 {
-    struct leadership_news news = {0};
+    struct leadership_change change = {0};
     k->is_up = is_up;
     k->leaderless_ns = now_ns;
     if (is_up)
-        return news;
-    news.is_lost = depose(k, now_ns);
-    k->standing = k->standing > STANDING_FOLLOWER ? STANDING_CUT_OFF : STANDING_OUTSIDER;
+        return change;
+    change.is_lost = end_leadership(k, now_ns);
+    k->leadership = k->leadership > LEADERSHIP_ELSEWHERE ? LEADERSHIP_ENDED_WITH_WORKER : LEADERSHIP_UNKNOWN;
     memset(&k->last, 0, sizeof k->last);
-    return news;
+    return change;
 }
 
-struct leadership_news cluster_take_transfer(struct known_cluster *k, uint64_t now_ns)
+struct leadership_change cluster_on_transfer(struct known_cluster *k, uint64_t now_ns)
 {
-    return (struct leadership_news){.is_lost = depose(k, now_ns)};
+    return (struct leadership_change){.is_lost = end_leadership(k, now_ns)};
 }
 
 bool cluster_is_led_elsewhere(const struct known_cluster *k)
@@ -115,7 +115,7 @@ const struct page_server *cluster_next_reporting(const struct known_cluster *k, 
 {
     do
         s = cluster_next_other(k, s);
-    while (s != NULL && s->record_age_ms > RECORD_MAX_AGE_MS);
+    while (s != NULL && s->report_age_ms > LIMIT_REPORT_AGE_MS);
     return s;
 }
 
@@ -129,7 +129,7 @@ const struct page_server *cluster_find_member(const struct known_cluster *k, con
 
 const struct page_server *cluster_member_or_blank(const struct known_cluster *k, const char *id)
 {
-    static const struct page_server blank = {.suffrage = SUFFRAGE_NONVOTER, .record_age_ms = UINT64_MAX};
+    static const struct page_server blank = {.suffrage = SUFFRAGE_NONVOTER, .report_age_ms = UINT64_MAX};
     const struct page_server *member = cluster_find_member(k, id);
     return member != NULL ? member : &blank;
 }

@@ -9,13 +9,13 @@
 #include <stdint.h>
 
 /* This node's place in the cluster. */
-enum standing {
-    STANDING_OUTSIDER, /* nobody is known to lead, and this node has not led last */
-    STANDING_FOLLOWER, /* another node leads */
-    STANDING_DEPOSED,  /* this node led last, and nobody is known to lead now */
-    STANDING_CUT_OFF,  /* as DEPOSED, but only because its consensus worker ended */
-    STANDING_LEADER,
-    STANDING_COUNT
+enum leadership {
+    LEADERSHIP_UNKNOWN,           /* nobody is known to lead, and this node has not led last */
+    LEADERSHIP_ELSEWHERE,         /* another node leads */
+    LEADERSHIP_ENDED,             /* this node led last, and nobody is known to lead now */
+    LEADERSHIP_ENDED_WITH_WORKER, /* as DEPOSED, but only because its consensus worker ended */
+    LEADERSHIP_HERE,
+    LEADERSHIP_COUNT
 };
 
 struct known_cluster {
@@ -26,30 +26,30 @@ struct known_cluster {
     bool view_valid;
     bool has_had_head;
     struct msg_leadership last; /* its newest message, with the head of the page */
-    enum standing standing;
+    enum leadership leadership;
     uint64_t since_ns;              /* when this node last won or lost leadership */
     uint64_t leaderless_ns;         /* since when no leader is known; UINT64_MAX: one is known */
-    bool is_told;                   /* consensus has run since this process started */
+    bool has_reported;              /* consensus has run since this process started */
     bool others_led;                /* another node has led since this process started */
     bool had_lost_leader;           /* when the current term began */
     char leader_id[SERVER_ID_SIZE]; /* the last known leader, which may be this node */
 };
 
 /* Both can happen between two messages, in this order. */
-struct leadership_news {
+struct leadership_change {
     bool is_lost, is_won;
 };
 
 void cluster_read_page(struct known_cluster *k);
-struct leadership_news cluster_take_leadership(struct known_cluster *k, const struct msg_leadership *m,
+struct leadership_change cluster_on_leadership(struct known_cluster *k, const struct msg_leadership *m,
                                                uint64_t now_ns);
-struct leadership_news cluster_take_worker(struct known_cluster *k, bool is_up, uint64_t now_ns);
+struct leadership_change cluster_on_worker(struct known_cluster *k, bool is_up, uint64_t now_ns);
 /* A transfer has succeeded. Consensus reports the new leader only later. */
-struct leadership_news cluster_take_transfer(struct known_cluster *k, uint64_t now_ns);
+struct leadership_change cluster_on_transfer(struct known_cluster *k, uint64_t now_ns);
 
 static inline bool cluster_is_led_here(const struct known_cluster *k)
 {
-    return k->standing == STANDING_LEADER;
+    return k->leadership == LEADERSHIP_HERE;
 }
 
 /* Whether another node is known to lead. */

@@ -6,32 +6,32 @@
 /* Two block times, and one and a half times the excess of a slow block. */
 static uint64_t allow_for(const struct deadline_settings *s, uint64_t block_ms)
 {
-    return (s->pace.block_ms + 3 * block_ms) / 2 + s->pace.election_ms + 2 * s->disk_ms;
+    return (s->intervals.block_ms + 3 * block_ms) / 2 + s->intervals.election_ms + 2 * s->disk_ms;
 }
 
 /* The remembered duration decays to the block time with the chain's height, so that a stall does not erase it. */
 static uint64_t decayed_ms(const struct deadline_state *d, const struct deadline_settings *s, uint64_t height)
 {
-    const uint64_t lifetime = limit_longer(LIMIT_MEMORY_MS / s->pace.block_ms, 1);
-    const uint64_t age = limit_longer(height, d->slow_number) - limit_shorter(height, d->slow_number);
-    const uint64_t excess_ms = limit_minus(limit_shorter(d->slow_ms, s->max_ms), s->pace.block_ms);
-    return s->pace.block_ms + excess_ms * limit_minus(lifetime, age) / lifetime;
+    const uint64_t lifetime = max_u64(LIMIT_HISTORY_MS / s->intervals.block_ms, 1);
+    const uint64_t age = max_u64(height, d->slow_number) - min_u64(height, d->slow_number);
+    const uint64_t excess_ms = saturating_sub(min_u64(d->slow_ms, s->max_ms), s->intervals.block_ms);
+    return s->intervals.block_ms + excess_ms * saturating_sub(lifetime, age) / lifetime;
 }
 
 uint64_t deadline_base_ms(const struct deadline_settings *s)
 {
-    return limit_longer(allow_for(s, s->pace.block_ms), s->min_ms);
+    return max_u64(allow_for(s, s->intervals.block_ms), s->min_ms);
 }
 
 uint64_t deadline_first_ms(const struct deadline_state *d, const struct deadline_settings *s)
 {
-    return limit_longer(deadline_base_ms(s), limit_shorter(allow_for(s, decayed_ms(d, s, d->head.number)), s->max_ms));
+    return max_u64(deadline_base_ms(s), min_u64(allow_for(s, decayed_ms(d, s, d->head.number)), s->max_ms));
 }
 
 void deadline_merge(struct deadline_state *d, const struct deadline_settings *s, const struct deadline_state *other)
 {
     if (block_id_equal(&d->head, &other->head))
-        d->timeouts = limit_shorter(limit_longer(d->timeouts, other->timeouts), TIMEOUTS_MAX);
+        d->timeouts = min_u64(max_u64(d->timeouts, other->timeouts), TIMEOUTS_MAX);
     if (decayed_ms(other, s, d->head.number) > decayed_ms(d, s, d->head.number)) {
         d->slow_ms = other->slow_ms;
         d->slow_number = other->slow_number;
@@ -48,20 +48,20 @@ static uint64_t duration_after_timeout_ms(const struct deadline_state *d, const 
     /* The last leader would have finished a build this short, so an outage has ended. It counts only a little, in case
      * it keeps recurring. */
     if (build_ms < first_ms << (d->timeouts - 1))
-        build_ms = limit_shorter(build_ms, first_ms);
-    if (build_ms > s->start_ms + s->pace.election_ms)
+        build_ms = min_u64(build_ms, first_ms);
+    if (build_ms > s->start_ms + s->intervals.election_ms)
         return build_ms + decayed_ms(d, s, d->head.number);
-    return limit_minus(build_ms, s->start_ms) + s->pace.block_ms;
+    return saturating_sub(build_ms, s->start_ms) + s->intervals.block_ms;
 }
 
-void deadline_take_head(struct deadline_state *d, const struct deadline_settings *s, const struct block_id *head,
-                        uint64_t build_ms)
+void deadline_on_head(struct deadline_state *d, const struct deadline_settings *s, const struct block_id *head,
+                      uint64_t build_ms)
 {
     struct deadline_state sample = {.slow_number = head->number};
-    build_ms = limit_shorter(build_ms, deadline_first_ms(d, s) << d->timeouts);
+    build_ms = min_u64(build_ms, deadline_first_ms(d, s) << d->timeouts);
     if (d->timeouts > 0)
         sample.slow_ms = duration_after_timeout_ms(d, s, build_ms);
-    else if (build_ms > 2 * s->pace.block_ms)
+    else if (build_ms > 2 * s->intervals.block_ms)
         sample.slow_ms = build_ms;
     d->head = *head;
     d->timeouts = 0;

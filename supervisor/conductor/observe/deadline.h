@@ -7,7 +7,7 @@
 #include "shared/proto/failover_report.h"
 
 struct deadline_settings {
-    struct pace pace;
+    struct base_intervals intervals;
     uint64_t disk_ms;        /* one write on the fastest other voter: no leader could commit sooner */
     uint64_t start_ms;       /* what a slow status adds to each start of the sequencer */
     uint64_t min_ms, max_ms; /* --failover.min-deadline and --failover.max-deadline */
@@ -19,8 +19,8 @@ uint64_t deadline_base_ms(const struct deadline_settings *s);
 uint64_t deadline_first_ms(const struct deadline_state *d, const struct deadline_settings *s);
 
 /* build_ms: how long this node worked on the new head without an outage; 0 if it did not build it. */
-void deadline_take_head(struct deadline_state *d, const struct deadline_settings *s, const struct block_id *head,
-                        uint64_t build_ms);
+void deadline_on_head(struct deadline_state *d, const struct deadline_settings *s, const struct block_id *head,
+                      uint64_t build_ms);
 void deadline_merge(struct deadline_state *d, const struct deadline_settings *s, const struct deadline_state *other);
 
 #endif

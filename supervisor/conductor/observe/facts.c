@@ -5,18 +5,18 @@ static void update_timing(struct facts *f)
     uint64_t disk_ms = UINT64_MAX;
     for (const struct page_server *s = NULL; (s = cluster_next_reporting(&f->cluster, s)) != NULL;)
         if (s->suffrage == SUFFRAGE_VOTER)
-            disk_ms = limit_shorter(disk_ms, limit_shorter(s->record.disk_ms, LIMIT_TRY_MS));
-    f->timing = (struct deadline_settings){facts_pace(f), disk_ms != UINT64_MAX ? disk_ms : 0,
-                                           limit_statuses_ms(f->node.health.client.status_ms), f->opts->min_deadline_ms,
-                                           f->opts->max_deadline_ms};
+            disk_ms = min_u64(disk_ms, min_u64(s->report.disk_ms, LIMIT_RECOVERY_MS));
+    f->timing = (struct deadline_settings){facts_intervals(f), disk_ms != UINT64_MAX ? disk_ms : 0,
+                                           limit_status_calls_ms(f->node.health.client.status_ms),
+                                           f->opts->min_deadline_ms, f->opts->max_deadline_ms};
 }
 
 void facts_init(struct facts *f, const struct options *opts, uint64_t now_ns)
 {
     f->opts = opts;
     f->now_ns = f->cluster.since_ns = f->cluster.leaderless_ns = f->rpcd.down_ns = now_ns;
-    f->orders.pause = opts->paused ? PAUSE_ASKED : PAUSE_NONE;
-    f->orders.word = WORD_NONE;
+    f->controls.pause = opts->paused ? PAUSE_BY_OPERATOR : PAUSE_NONE;
+    f->controls.pause_state = PAUSE_STATE_INITIAL;
     f->cluster.self_id = opts->server_id;
     f->node.is_managed = opts->node_argv != NULL;
     f->node.sequencer = f->node.is_managed || opts->raft_witness ? SEQUENCER_DOWN : SEQUENCER_UNKNOWN;
@@ -25,14 +25,14 @@ void facts_init(struct facts *f, const struct options *opts, uint64_t now_ns)
     update_timing(f);
 }
 
-uint64_t facts_take_time(struct facts *f, uint64_t now_ns, uint64_t wall_ms)
+uint64_t facts_advance_time(struct facts *f, uint64_t now_ns, uint64_t wall_ms)
 {
     uint64_t passed_ns = now_ns - f->now_ns;
     f->now_ns = now_ns;
     f->wall_ms = wall_ms;
-    if (passed_ns <= LIMIT_STANDSTILL_MS * MS_NS)
+    if (passed_ns <= LIMIT_SUSPENSION_MS * MS_NS)
         return 0;
-    f->node.verdict_ns += passed_ns;
+    f->node.checked_ns += passed_ns;
     f->rpcd.down_ns += passed_ns;
     return passed_ns;
 }
@@ -40,20 +40,20 @@ uint64_t facts_take_time(struct facts *f, uint64_t now_ns, uint64_t wall_ms)
 static void update_deadline(struct facts *f, uint64_t building_ns)
 {
     const struct progress *p = &f->progress;
-    const uint64_t built_ns = limit_minus(p->block_ns, f->cluster.view.burst_ms * MS_NS);
-    const uint64_t build_ns = cluster_is_led_here(&f->cluster) ? limit_minus(built_ns, building_ns) : 0;
+    const uint64_t built_ns = saturating_sub(p->block_ns, f->cluster.view.burst_ms * MS_NS);
+    const uint64_t build_ns = cluster_is_led_here(&f->cluster) ? saturating_sub(built_ns, building_ns) : 0;
     if (!block_id_equal(&f->deadline.head, &p->head))
-        deadline_take_head(&f->deadline, &f->timing, &p->head, build_ns / MS_NS);
+        deadline_on_head(&f->deadline, &f->timing, &p->head, build_ns / MS_NS);
     for (const struct page_server *s = NULL; (s = cluster_next_reporting(&f->cluster, s)) != NULL;)
-        deadline_merge(&f->deadline, &f->timing, &s->record.failover.deadline);
+        deadline_merge(&f->deadline, &f->timing, &s->report.failover.deadline);
 }
 
 static void watch_imports(struct facts *f)
 {
     uint64_t lowest = UINT64_MAX;
     for (const struct page_server *s = NULL; (s = cluster_next_reporting(&f->cluster, s)) != NULL;)
-        if (s->record.fitness.ability == ABILITY_FULL)
-            lowest = limit_shorter(lowest, s->record.unsafe_head.number);
+        if (s->report.rank_inputs.eligibility == ELIGIBILITY_FULL)
+            lowest = min_u64(lowest, s->report.unsafe_head.number);
     if (lowest != f->progress.head.number)
         f->progress.importing_ns = f->now_ns;
 }
@@ -63,45 +63,45 @@ void facts_read_page(struct facts *f, uint64_t building_ns)
     cluster_read_page(&f->cluster);
     update_timing(f);
     if (f->cluster.view_valid)
-        progress_take_page(&f->progress, &f->cluster.view, facts_late_ns(f), f->now_ns);
-    progress_take_time(&f->progress, f->timing.pace.block_ms * MS_NS, f->now_ns);
+        progress_on_page(&f->progress, &f->cluster.view, facts_first_deadline_ns(f), f->now_ns);
+    progress_on_time(&f->progress, f->timing.intervals.block_ms * MS_NS, f->now_ns);
     update_deadline(f, building_ns);
     watch_imports(f);
-    clock_take_page(&f->clock, &f->cluster, f->wall_ms, f->now_ns);
-    facts_update_place(f);
+    clock_check_on_page(&f->clock, &f->cluster, f->wall_ms, f->now_ns);
+    facts_update_position(f);
 }
 
-void facts_update_place(struct facts *f)
+void facts_update_position(struct facts *f)
 {
-    place_update(&f->place, &f->node.health, &f->cluster.view, f->now_ns);
+    position_update(&f->position, &f->node.health, &f->cluster.view, f->now_ns);
 }
 
-struct op_node_news facts_take_health(struct facts *f, const struct msg_health *h)
+struct op_node_changes facts_on_health(struct facts *f, const struct msg_health *h)
 {
-    const struct op_node_news news =
-        op_node_take_health(&f->node, h, facts_head(f), clock_misled_healthd(&f->clock, f->now_ns), f->now_ns);
+    const struct op_node_changes changes = op_node_on_health(
+        &f->node, h, facts_consensus_head(f), clock_check_taints_health(&f->clock, f->now_ns), f->now_ns);
     uint64_t now_s = f->wall_ms / 1000;
     bool is_old = op_node_fails(&f->node, HEALTH_UNSAFE_LAG) && facts_is_building(f);
-    if (news.has_verdict) {
-        f->lag_blocks = limit_minus(f->cluster.last.head.number, h->unsafe_head.number);
-        f->verdict_check_ms = f->opts->health_interval_ms;
-        progress_take_age(&f->progress, is_old ? limit_minus(now_s, h->unsafe_timestamp) : 0, f->now_ns);
+    if (changes.has_full_check) {
+        f->lag_blocks = saturating_sub(f->cluster.last.head.number, h->unsafe_head.number);
+        f->last_check_interval_ms = f->opts->health_interval_ms;
+        progress_on_age(&f->progress, is_old ? saturating_sub(now_s, h->unsafe_timestamp) : 0, f->now_ns);
     }
-    if (news.is_taken)
-        safe_lag_take_health(&f->safe_lag, f->opts->max_safe_lag, h);
-    if (news.has_left_blocks)
-        place_note_back(&f->place, h, f->now_ns);
-    return news;
+    if (changes.is_accepted)
+        safe_lag_on_health(&f->safe_lag, f->opts->max_safe_lag, h);
+    if (changes.has_abandoned_blocks)
+        position_note_rewind(&f->position, h, f->now_ns);
+    return changes;
 }
 
-void facts_take_healthd(struct facts *f, bool is_up)
+void facts_on_healthd(struct facts *f, bool is_up)
 {
     f->healthd_up = is_up;
-    clock_take_healthd(&f->clock);
+    clock_check_on_healthd(&f->clock);
     if (is_up)
         return;
-    op_node_take_healthd_down(&f->node);
-    place_forget_back(&f->place); /* the next healthd could not show that L1 has changed since */
+    op_node_on_healthd_down(&f->node);
+    position_forget_rewind(&f->position); /* the next healthd could not show that L1 has changed since */
 }
 
 /* ---- what follows from several of them ---- */
@@ -111,14 +111,14 @@ uint64_t facts_cluster_wall_ms(const struct facts *f)
     return f->wall_ms - (uint64_t)f->clock.offset_ms;
 }
 
-struct pace facts_pace(const struct facts *f)
+struct base_intervals facts_intervals(const struct facts *f)
 {
     uint64_t block_ms = f->node.block_time.ms != 0 ? f->node.block_time.ms : f->node.health.block_time_ms;
-    return (struct pace){block_ms != 0 ? block_ms : PACE_USUAL_BLOCK_MS, f->opts->election_timeout_ms,
-                         f->opts->health_interval_ms};
+    return (struct base_intervals){block_ms != 0 ? block_ms : DEFAULT_BLOCK_TIME_MS, f->opts->election_timeout_ms,
+                                   f->opts->health_interval_ms};
 }
 
-uint64_t facts_late_ns(const struct facts *f)
+uint64_t facts_first_deadline_ns(const struct facts *f)
 {
     return deadline_first_ms(&f->deadline, &f->timing) * MS_NS;
 }
@@ -126,60 +126,61 @@ uint64_t facts_late_ns(const struct facts *f)
 bool facts_is_building(const struct facts *f)
 {
     return cluster_is_led_here(&f->cluster) && op_node_may_build(&f->node) &&
-           f->progress.block_ns > f->cluster.since_ns && f->now_ns < f->progress.block_ns + facts_late_ns(f);
+           f->progress.block_ns > f->cluster.since_ns && f->now_ns < f->progress.block_ns + facts_first_deadline_ns(f);
 }
 
-uint64_t facts_verdict_ends_ns(const struct facts *f)
+uint64_t facts_health_expires_ns(const struct facts *f)
 {
-    struct pace pace = facts_pace(f);
-    pace.check_ms = limit_longer(pace.check_ms, f->verdict_check_ms);
-    return f->node.is_checked ? f->node.verdict_ns + limit_verdict_ms(&pace) * MS_NS : 0;
+    struct base_intervals intervals = facts_intervals(f);
+    intervals.check_ms = max_u64(intervals.check_ms, f->last_check_interval_ms);
+    return f->node.is_checked ? f->node.checked_ns + limit_health_age_ms(&intervals) * MS_NS : 0;
 }
 
-uint64_t facts_first_check_ns(const struct facts *f)
+uint64_t facts_first_check_due_ns(const struct facts *f)
 {
-    bool is_unknown = f->now_ns >= facts_verdict_ends_ns(f) && f->node.sequencer != SEQUENCER_RUNS;
+    bool is_unknown = f->now_ns >= facts_health_expires_ns(f) && f->node.sequencer != SEQUENCER_RUNS;
     return is_unknown ? f->cluster.since_ns + LIMIT_CLIENT_MS * MS_NS : 0;
 }
 
-const struct block_id *facts_head(const struct facts *f)
+const struct block_id *facts_consensus_head(const struct facts *f)
 {
     return f->cluster.last.head_valid ? &f->cluster.last.head : NULL;
 }
 
 bool facts_is_ahead(const struct facts *f)
 {
-    return facts_head(f) != NULL && f->node.health.unsafe_head.number > facts_head(f)->number;
+    return facts_consensus_head(f) != NULL && f->node.health.unsafe_head.number > facts_consensus_head(f)->number;
 }
 
-static uint64_t count_lacking(const struct facts *f)
+static uint64_t count_missing_blocks(const struct facts *f)
 {
-    return limit_minus(f->cluster.last.head.number, op_node_reach(&f->node));
+    return saturating_sub(f->cluster.last.head.number, op_node_usable_head(&f->node));
 }
 
-bool facts_is_near(const struct facts *f)
+bool facts_is_within_window(const struct facts *f)
 {
     /* When payloads are large, fewer of them may be kept. If nearly nothing is kept, the chain is only new here:
      * op-node's head is reported late, so op-node would seem to lag. */
     const struct page_consensus *view = &f->cluster.view;
-    bool is_kept = count_lacking(f) <= view->replay_depth || view->kept_bytes < f->opts->window_bytes / 2;
-    return count_lacking(f) <= f->opts->window_payloads && is_kept;
+    bool is_retained =
+        count_missing_blocks(f) <= view->replay_depth || view->retained_bytes < f->opts->window_bytes / 2;
+    return count_missing_blocks(f) <= f->opts->window_payloads && is_retained;
 }
 
 bool facts_can_catch_up(const struct facts *f)
 {
-    return count_lacking(f) <= f->cluster.view.replay_depth || facts_is_near(f);
+    return count_missing_blocks(f) <= f->cluster.view.replay_depth || facts_is_within_window(f);
 }
 
-uint64_t facts_safe_needed(const struct facts *f)
+uint64_t facts_min_safe_head(const struct facts *f)
 {
-    return safe_lag_needed(&f->safe_lag, f->opts->max_safe_lag, f->cluster.last.head.number);
+    return safe_lag_min_safe_head(&f->safe_lag, f->opts->max_safe_lag, f->cluster.last.head.number);
 }
 
 bool facts_is_at_safe_lag(const struct facts *f)
 {
     const struct block_id *safe = &f->node.health.safe_head;
-    return hash_is_known(safe->hash) && safe->number < facts_safe_needed(f);
+    return hash_is_known(safe->hash) && safe->number < facts_min_safe_head(f);
 }
 
 struct ownership facts_ownership(const struct facts *f)
@@ -192,39 +193,39 @@ bool facts_may_command(const struct facts *f)
     return f->healthd_up && facts_ownership(f).may_command;
 }
 
-static bool is_cluster_paused(const struct orders *o)
+static bool is_cluster_paused(const struct controls *o)
 {
-    return halt_is_by_pauses(o->logged.halt) && o->logged.halt_serial != o->lifts_halt;
+    return halt_is_by_pausing(o->orders.halt) && o->orders.halt_serial != o->lifts_halt;
 }
 
 bool facts_is_paused(const struct facts *f)
 {
-    return f->orders.pause != PAUSE_NONE || is_cluster_paused(&f->orders);
+    return f->controls.pause != PAUSE_NONE || is_cluster_paused(&f->controls);
 }
 
 bool facts_is_halted(const struct facts *f)
 {
-    return facts_is_halted_by_order(f) || is_cluster_paused(&f->orders) || pause_watch_sees_halt(&f->pause_watch);
+    return facts_is_halted_by_order(f) || is_cluster_paused(&f->controls) || pause_watch_sees_halt(&f->pause_watch);
 }
 
 bool facts_is_halted_by_order(const struct facts *f)
 {
-    return f->orders.logged.halt == HALT_ORDERED;
+    return f->controls.orders.halt == HALT_ORDERED;
 }
 
 bool facts_is_drained(const struct facts *f)
 {
-    return f->orders.logged.is_drained != 0;
+    return f->controls.orders.is_drained != 0;
 }
 
-enum pause_word facts_pause_word(const struct facts *f)
+enum pause_state facts_pause_state(const struct facts *f)
 {
     const bool is_aside =
-        f->orders.pause != PAUSE_NONE || f->orders.stopped || f->opts->raft_witness || facts_is_drained(f);
-    return is_aside && f->orders.word != WORD_PAUSE ? WORD_ASIDE : f->orders.word;
+        f->controls.pause != PAUSE_NONE || f->controls.stopped || f->opts->raft_witness || facts_is_drained(f);
+    return is_aside && f->controls.pause_state != PAUSE_STATE_PAUSED ? PAUSE_STATE_INACTIVE : f->controls.pause_state;
 }
 
-bool facts_is_left_alone(const struct facts *f)
+bool facts_is_manual(const struct facts *f)
 {
-    return facts_is_paused(f) || f->orders.stopped;
+    return facts_is_paused(f) || f->controls.stopped;
 }

@@ -17,75 +17,76 @@
 
 enum pause {
     PAUSE_NONE,
-    PAUSE_ASKED,     /* by an operator */
-    PAUSE_HELD,      /* by the conductor: the cluster is new, or another sequencer is running */
-    PAUSE_UNSTARTED, /* by the conductor: nobody has told the initial members to start the chain */
+    PAUSE_BY_OPERATOR,          /* by an operator */
+    PAUSE_BY_FENCE,             /* by the conductor: the cluster is new, or another sequencer is running */
+    PAUSE_UNTIL_CLUSTER_STARTS, /* by the conductor: nobody has told the initial members to start the chain */
 };
 
 /* What this node has been told to do. */
-struct orders {
+struct controls {
     enum pause pause;
     bool stopped, overridden, is_shutting_down;
     uint64_t resumed_ns; /* 0: never */
-    enum pause_word word;
-    struct own_orders logged; /* those of the whole cluster. They stay while consensus is down */
-    uint64_t lifts_halt;      /* see msg_self_record */
-    uint64_t freed_ns;        /* when the logged orders last ceased to keep this node from sequencing */
+    enum pause_state pause_state;
+    struct halt_drain_state orders; /* those of the whole cluster. They stay while consensus is down */
+    uint64_t lifts_halt;            /* see msg_status_report */
+    uint64_t unbarred_ns;           /* when the logged orders last ceased to keep this node from sequencing */
 };
 
 struct facts {
     const struct options *opts;
     uint64_t now_ns, wall_ms; /* when the current event arrived */
     bool healthd_up;
-    struct orders orders;
+    struct controls controls;
     struct known_cluster cluster;
     struct pause_watch pause_watch;
     struct progress progress;
     struct deadline_state deadline;
     struct deadline_settings timing;
     struct op_node node;
-    uint64_t lag_blocks;       /* of op-node behind the consensus head, at the last health check */
-    uint64_t verdict_check_ms; /* --healthcheck.interval at the last health check: a reload may have cut it since */
+    uint64_t lag_blocks; /* of op-node behind the consensus head, at the last health check */
+    uint64_t
+        last_check_interval_ms; /* --healthcheck.interval at the last health check: a reload may have cut it since */
     struct safe_lag safe_lag;
-    struct place place;
-    struct rpcd_life rpcd;
+    struct op_node_position position;
+    struct rpcd_health rpcd;
     struct clock_check clock;
 };
 
 void facts_init(struct facts *f, const struct options *opts, uint64_t now_ns);
 /* Moves on to the next event. Returns for how long this process stood still before it; 0: it did not. That time does
  * not count against anybody, because the messages of the workers still wait in their channels. */
-uint64_t facts_take_time(struct facts *f, uint64_t now_ns, uint64_t wall_ms);
+uint64_t facts_advance_time(struct facts *f, uint64_t now_ns, uint64_t wall_ms);
 /* building_ns: since when this node, if it leads, has worked on the next block without an outage. */
 void facts_read_page(struct facts *f, uint64_t building_ns);
 /* Call it when op-node's head may have changed. */
-void facts_update_place(struct facts *f);
-struct op_node_news facts_take_health(struct facts *f, const struct msg_health *h);
-void facts_take_healthd(struct facts *f, bool is_up);
+void facts_update_position(struct facts *f);
+struct op_node_changes facts_on_health(struct facts *f, const struct msg_health *h);
+void facts_on_healthd(struct facts *f, bool is_up);
 
 /* ---- what follows from several of them ---- */
 
 /* The median of the members' clocks, which stays right if this machine's is wrong. */
 uint64_t facts_cluster_wall_ms(const struct facts *f);
-struct pace facts_pace(const struct facts *f);
+struct base_intervals facts_intervals(const struct facts *f);
 /* The progress deadline for the first attempt at a block. */
-uint64_t facts_late_ns(const struct facts *f);
+uint64_t facts_first_deadline_ns(const struct facts *f);
 /* Whether this node leads, and has committed a block that recently. */
 bool facts_is_building(const struct facts *f);
 /* When the last health check gets too old to count; 0: there is none. */
-uint64_t facts_verdict_ends_ns(const struct facts *f);
+uint64_t facts_health_expires_ns(const struct facts *f);
 /* Until when a new leader waits for its first health check; 0: it does not. */
-uint64_t facts_first_check_ns(const struct facts *f);
+uint64_t facts_first_check_due_ns(const struct facts *f);
 /* The consensus head. Without one, this is NULL and cluster.last.head is all zero. */
-const struct block_id *facts_head(const struct facts *f);
+const struct block_id *facts_consensus_head(const struct facts *f);
 /* Whether op-node is above the consensus head. */
 bool facts_is_ahead(const struct facts *f);
 /* Whether consensus still has the blocks that op-node lacks … */
 bool facts_can_catch_up(const struct facts *f);
 /* … and whether they are few enough to take over at once. */
-bool facts_is_near(const struct facts *f);
+bool facts_is_within_window(const struct facts *f);
 /* With a lower safe head, an op-node builds nothing on purpose (safe_lag.h) … */
-uint64_t facts_safe_needed(const struct facts *f);
+uint64_t facts_min_safe_head(const struct facts *f);
 /* … and whether this node's has one. */
 bool facts_is_at_safe_lag(const struct facts *f);
 struct ownership facts_ownership(const struct facts *f);
@@ -99,8 +100,8 @@ bool facts_is_halted(const struct facts *f);
 bool facts_is_halted_by_order(const struct facts *f);
 bool facts_is_drained(const struct facts *f);
 /* What this node tells its peers about its pause. */
-enum pause_word facts_pause_word(const struct facts *f);
+enum pause_state facts_pause_state(const struct facts *f);
 /* Whether an operator controls the sequencer, or wants none. */
-bool facts_is_left_alone(const struct facts *f);
+bool facts_is_manual(const struct facts *f);
 
 #endif

@@ -11,27 +11,27 @@ static bool is_missing(const struct gossip *g)
 void gossip_reset(struct gossip *g, const struct known_cluster *k)
 {
     /* A follower may not have applied the previous leader's last block yet. */
-    *g = (struct gossip){.term = k->last.term, .explained = k->view.head.number + 1};
+    *g = (struct gossip){.term = k->last.term, .accounted_number = k->view.head.number + 1};
 }
 
-void gossip_take_head(struct gossip *g, uint64_t number, uint64_t now_ns)
+void gossip_on_head(struct gossip *g, uint64_t number, uint64_t now_ns)
 {
-    if (number > g->explained)
-        *g =
-            (struct gossip){.term = g->term, .explained = number, .works_until_ns = now_ns + LIMIT_NO_BLOCK_MS * MS_NS};
+    if (number > g->accounted_number)
+        *g = (struct gossip){
+            .term = g->term, .accounted_number = number, .works_until_ns = now_ns + LIMIT_NO_BLOCK_MS * MS_NS};
 }
 
-void gossip_take_replay(struct gossip *g, const struct msg_node_result *result, uint64_t target, bool is_current,
-                        uint64_t now_ns)
+void gossip_on_replay(struct gossip *g, const struct msg_node_result *result, uint64_t target, bool is_current,
+                      uint64_t now_ns)
 {
     const uint64_t head = result->head.number;
-    gossip_take_head(g, limit_minus(head, result->posted_count), now_ns);
-    const uint64_t missed = limit_minus(target, g->explained);
-    g->explained += missed;
+    gossip_on_head(g, saturating_sub(head, result->posted_count), now_ns);
+    const uint64_t missed = saturating_sub(target, g->accounted_number);
+    g->accounted_number += missed;
     /* An op-node that is too busy for a replay is also too busy for gossip. */
     if (result->rc != NODE_OK) {
         g->missed_blocks = g->probe_ns = 0;
-        g->misses = (unsigned)limit_shorter(g->misses, 1);
+        g->misses = (unsigned)min_u64(g->misses, 1);
         return;
     }
     if (missed == 0 || (now_ns < g->probe_ns && is_current))
@@ -44,7 +44,7 @@ void gossip_take_replay(struct gossip *g, const struct msg_node_result *result, 
         g->probe_ns = now_ns + LIMIT_NO_BLOCK_MS * MS_NS;
     } else if (is_missing(g)) {
         /* If replay always came first, a repair of gossip would go unnoticed. */
-        g->probe_ns = now_ns + LIMIT_NOTICE_MS * MS_NS;
+        g->probe_ns = now_ns + LIMIT_L1_NOTICE_MS * MS_NS;
     }
 }
 
@@ -53,7 +53,7 @@ uint64_t gossip_wait_ns(const struct gossip *g, uint64_t interval_ns, uint64_t n
     if (now_ns < g->probe_ns)
         return 0;
     const uint64_t usual_ns = LIMIT_GOSSIP_MS * MS_NS;
-    return g->misses > 0 ? limit_longer(usual_ns, interval_ns + usual_ns / 2) : usual_ns;
+    return g->misses > 0 ? max_u64(usual_ns, interval_ns + usual_ns / 2) : usual_ns;
 }
 
 enum gossip_state gossip_of_follower(const struct gossip *g, uint64_t block_ns)
@@ -67,11 +67,11 @@ enum gossip_state gossip_of_leader(const struct known_cluster *k)
 {
     unsigned missing = 0, undecided = 0;
     for (const struct page_server *s = NULL; (s = cluster_next_reporting(k, s)) != NULL;) {
-        const struct msg_self_record *r = &s->record;
+        const struct msg_status_report *r = &s->report;
         const uint64_t state = r->failover.gossip_term == k->last.term ? r->failover.gossip : GOSSIP_UNKNOWN;
         if (state == GOSSIP_RECEIVED)
             return GOSSIP_RECEIVED;
-        missing += state == GOSSIP_MISSING && (r->fitness.failing & HEALTH_BIT(HEALTH_PEERS)) == 0;
+        missing += state == GOSSIP_MISSING && (r->rank_inputs.failing & HEALTH_BIT(HEALTH_PEERS)) == 0;
         undecided += state == GOSSIP_UNKNOWN && r->reason == READY_OK;
     }
     return missing > 0 && undecided == 0 ? GOSSIP_MISSING : GOSSIP_UNKNOWN;

@@ -9,21 +9,21 @@
 #include "supervisor/conductor/observe/cluster.h"
 
 struct gossip {
-    uint64_t term;           /* the evidence is about this term's leader */
-    uint64_t explained;      /* blocks up to this number were replayed or counted, or are from an earlier leader */
-    uint64_t works_until_ns; /* op-node got a block by itself, which counts for commits before then */
-    uint64_t probe_ns;       /* until then, blocks are replayed without waiting for gossip */
-    unsigned misses;         /* consecutive replays that op-node needed */
-    uint64_t missed_blocks;  /* in those replays */
+    uint64_t term;             /* the evidence is about this term's leader */
+    uint64_t accounted_number; /* blocks up to this number were replayed or counted, or are from an earlier leader */
+    uint64_t works_until_ns;   /* op-node got a block by itself, which counts for commits before then */
+    uint64_t probe_ns;         /* until then, blocks are replayed without waiting for gossip */
+    unsigned misses;           /* consecutive replays that op-node needed */
+    uint64_t missed_blocks;    /* in those replays */
 };
 
 /* Starts over after a change of leader or a rewind. */
 void gossip_reset(struct gossip *g, const struct known_cluster *k);
 /* op-node has this head, and no replay is in progress. */
-void gossip_take_head(struct gossip *g, uint64_t number, uint64_t now_ns);
+void gossip_on_head(struct gossip *g, uint64_t number, uint64_t now_ns);
 /* A replay up to block `target` has ended. is_current: neither the chain nor this op-node is catching up. */
-void gossip_take_replay(struct gossip *g, const struct msg_node_result *result, uint64_t target, bool is_current,
-                        uint64_t now_ns);
+void gossip_on_replay(struct gossip *g, const struct msg_node_result *result, uint64_t target, bool is_current,
+                      uint64_t now_ns);
 /* How long gossip may take for the next block. interval_ns is the time between the last two commits. */
 uint64_t gossip_wait_ns(const struct gossip *g, uint64_t interval_ns, uint64_t now_ns);
 /* What a follower reports. block_ns is the time of the last commit. */

@@ -2,40 +2,40 @@
 
 #include <string.h>
 
-void contacts_note_standstill(struct contacts *contacts, uint64_t passed_ns)
+void contacts_note_suspension(struct contacts *contacts, uint64_t passed_ns)
 {
     for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++)
-        contacts->of[i].heard_ns += passed_ns;
+        contacts->of[i].last_contact_ns += passed_ns;
 }
 
 static bool check_member(struct member_contact *m, const struct page_server *s, uint64_t now_ns,
-                         struct contact_news *ret)
+                         struct contact_change *ret)
 {
-    uint64_t age_ns = limit_shorter(s->contact_age_ms, now_ns / MS_NS) * MS_NS;
+    uint64_t age_ns = min_u64(s->contact_age_ms, now_ns / MS_NS) * MS_NS;
     if (strcmp(m->id, s->id) != 0) { /* a new member gets the full time, too */
-        *m = (struct member_contact){.heard_ns = now_ns};
+        *m = (struct member_contact){.last_contact_ns = now_ns};
         memcpy(m->id, s->id, sizeof m->id);
     }
-    *ret = (struct contact_news){s, age_ns > LIMIT_CONTACT_MS * MS_NS, now_ns - m->heard_ns};
-    const bool was_silent = m->is_silent;
-    if (ret->is_silent) {
-        m->is_silent |= ret->silence_ns > LIMIT_CONTACT_MS * MS_NS;
+    *ret = (struct contact_change){s, age_ns > LIMIT_UNREACHABLE_MS * MS_NS, now_ns - m->last_contact_ns};
+    const bool was_unreachable = m->is_unreachable;
+    if (ret->is_unreachable) {
+        m->is_unreachable |= ret->silence_ns > LIMIT_UNREACHABLE_MS * MS_NS;
     } else {
-        m->is_silent = false;
-        m->heard_ns = now_ns - age_ns;
+        m->is_unreachable = false;
+        m->last_contact_ns = now_ns - age_ns;
     }
-    return m->is_silent != was_silent;
+    return m->is_unreachable != was_unreachable;
 }
 
 /* The connection to a member that hangs or is cut off may stay open. So only its silence counts. */
 unsigned contacts_check(struct contacts *contacts, const struct known_cluster *k, uint64_t now_ns,
-                        struct contact_news ret[CLUSTER_SERVERS_MAX])
+                        struct contact_change ret[CLUSTER_SERVERS_MAX])
 {
     unsigned count = 0;
     if (!k->view_valid || !k->is_up) { /* without consensus, no member can be heard */
         for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++)
-            if (!contacts->of[i].is_silent)
-                contacts->of[i].heard_ns = now_ns;
+            if (!contacts->of[i].is_unreachable)
+                contacts->of[i].last_contact_ns = now_ns;
         return 0;
     }
     for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;)

@@ -7,21 +7,21 @@
 struct contacts {
     struct member_contact {
         char id[SERVER_ID_SIZE];
-        uint64_t heard_ns;
-        bool is_silent;
+        uint64_t last_contact_ns;
+        bool is_unreachable;
     } of[CLUSTER_SERVERS_MAX]; /* in the order of consensus's page */
 };
 
-struct contact_news {
+struct contact_change {
     const struct page_server *member;
-    bool is_silent;
+    bool is_unreachable;
     uint64_t silence_ns;
 };
 
 /* Returns for how many members it has changed since the last call. */
 unsigned contacts_check(struct contacts *contacts, const struct known_cluster *k, uint64_t now_ns,
-                        struct contact_news ret[CLUSTER_SERVERS_MAX]);
+                        struct contact_change ret[CLUSTER_SERVERS_MAX]);
 /* This process stood still for passed_ns. This time does not count as silence of the other members. */
-void contacts_note_standstill(struct contacts *contacts, uint64_t passed_ns);
+void contacts_note_suspension(struct contacts *contacts, uint64_t passed_ns);
 
 #endif

@@ -7,7 +7,7 @@
     [SEQUENCER_##state] = {SEQUENCER_##down, SEQUENCER_##up,      SEQUENCER_##idle, \
                            SEQUENCER_##runs, SEQUENCER_##silence, SEQUENCER_##unclear}
 
-static const enum sequencer_state states[SEQUENCER_STATE_COUNT][NEWS_COUNT] = {
+static const enum sequencer_state states[SEQUENCER_STATE_COUNT][OBSERVED_COUNT] = {
     /*  state  | NODE_DOWN NODE_UP  IDLE  RUNS  SILENCE  UNCLEAR */
     ROW(DOWN,    DOWN,     UNKNOWN, DOWN, DOWN, DOWN,    DOWN),
     ROW(IDLE,    DOWN,     UNKNOWN, IDLE, RUNS, UNKNOWN, MAY_RUN),
@@ -18,39 +18,39 @@ static const enum sequencer_state states[SEQUENCER_STATE_COUNT][NEWS_COUNT] = {
 #undef ROW
 /* clang-format on */
 
-enum sequencer_state sequencer_learn(enum sequencer_state state, enum sequencer_news news)
+enum sequencer_state sequencer_state_next(enum sequencer_state state, enum sequencer_observation news)
 {
     return states[state][news];
 }
 
-enum sequencer_news sequencer_read(uint32_t active)
+enum sequencer_observation sequencer_observation_of(uint32_t active)
 {
-    return active == NODE_YES ? NEWS_RUNS : active == NODE_NO ? NEWS_IDLE : NEWS_SILENCE;
+    return active == NODE_YES ? OBSERVED_RUNNING : active == NODE_NO ? OBSERVED_IDLE : OBSERVED_NO_ANSWER;
 }
 
-enum node_tristate sequencer_as_told(enum sequencer_state state)
+enum node_tristate sequencer_state_as_tristate(enum sequencer_state state)
 {
     return state == SEQUENCER_RUNS ? NODE_YES : state <= SEQUENCER_IDLE ? NODE_NO : NODE_DONT_KNOW;
 }
 
-void op_node_learn(struct op_node *n, enum sequencer_news news)
+void op_node_observe_sequencer(struct op_node *n, enum sequencer_observation news)
 {
-    n->sequencer = sequencer_learn(n->sequencer, news);
+    n->sequencer = sequencer_state_next(n->sequencer, news);
     n->was_idle |= n->sequencer <= SEQUENCER_IDLE;
 }
 
 /* ---- health ---- */
 
-static void take_verdict(struct op_node *n, uint64_t now_ns)
+static void store_full_check(struct op_node *n, uint64_t now_ns)
 {
     const struct msg_health *h = &n->health;
     n->is_checked = true;
     n->failing = h->healthy != 0 ? 0 : h->failing | HEALTH_BIT(h->reason);
-    n->verdict_ns = now_ns;
+    n->checked_ns = now_ns;
 }
 
 /* Whether a head is lower than before, or another block of the same height. Number 0: the head is not known. */
-static bool went_back(struct block_id *high, const struct block_id *now)
+static bool detect_rewind(struct block_id *high, const struct block_id *now)
 {
     bool back = now->number <= high->number && !block_id_equal(now, high);
     if (now->number == 0)
@@ -59,53 +59,53 @@ static bool went_back(struct block_id *high, const struct block_id *now)
     return back;
 }
 
-static void compare_heads(struct op_node *n, const struct block_id *head, uint64_t now_ns, struct op_node_news *news)
+static void compare_heads(struct op_node *n, const struct block_id *head, uint64_t now_ns, struct op_node_changes *news)
 {
     const struct msg_health *h = &n->health;
-    bool node_back = went_back(&n->high, &h->unsafe_head);
-    bool client_back = h->is_full_check && went_back(&n->el_high, &h->el_head);
+    bool node_back = detect_rewind(&n->last_head, &h->unsafe_head);
+    bool client_back = h->is_full_check && detect_rewind(&n->last_el_head, &h->el_head);
     bool was_unreachable = n->was_unreachable;
     n->was_unreachable = !h->node_reachable;
     if (!h->node_reachable)
         return;
     news->may_be_new = was_unreachable && !n->is_managed;
-    news->went_back = node_back;
-    news->client_went_back = client_back;
+    news->has_rewound = node_back;
+    news->el_has_rewound = client_back;
     if (client_back)
-        n->client_doubted_ns = now_ns + LIMIT_NO_BLOCK_MS * MS_NS;
+        n->el_rewound_until_ns = now_ns + LIMIT_NO_BLOCK_MS * MS_NS;
     else if (h->is_full_check && head != NULL && h->el_head.number >= head->number)
-        n->client_doubted_ns = 0;
+        n->el_rewound_until_ns = 0;
 }
 
 /* What --l1.rpc shows does not depend on op-node. */
-static void take_endpoint(struct chain_facts *known, const struct chain_facts *news)
+static void copy_l1_endpoint(struct chain_facts *known, const struct chain_facts *news)
 {
     known->endpoint_state = news->endpoint_state;
     known->endpoint_id = news->endpoint_id;
     known->endpoint = news->endpoint;
 }
 
-struct op_node_news op_node_take_health(struct op_node *n, const struct msg_health *h, const struct block_id *head,
-                                        bool doubts_age, uint64_t now_ns)
+struct op_node_changes op_node_on_health(struct op_node *n, const struct msg_health *h, const struct block_id *head,
+                                         bool is_clock_suspect, uint64_t now_ns)
 {
-    struct op_node_news news = {0};
-    take_endpoint(&n->health.facts, &h->facts);
+    struct op_node_changes news = {0};
+    copy_l1_endpoint(&n->health.facts, &h->facts);
     n->health.endpoint = h->endpoint;
     /* healthd may not have looked yet, or at a managed op-node that has exited since. A witness has none. */
     if (h->checked_mono_ns == 0 || n->sequencer == SEQUENCER_DOWN ||
         (n->is_managed && h->node_incarnation != n->incarnation))
         return news;
-    news.is_taken = true;
+    news.is_accepted = true;
     n->has_answered |= h->node_reachable != 0;
-    news.has_left_blocks = h->left_count > n->health.left_count;
+    news.has_abandoned_blocks = h->rewind_count > n->health.rewind_count;
     if (h->is_identified != 0 && chain_id_differs(&h->facts.chain, &n->health.facts.chain))
         n->block_time = (struct block_time){0};
-    block_time_take_head(&n->block_time, h->unsafe_head.number, h->unsafe_timestamp);
+    block_time_on_head(&n->block_time, h->unsafe_head.number, h->unsafe_timestamp);
     if (h->unsafe_head.number > n->health.unsafe_head.number)
         n->moved_ns = now_ns;
     const struct chain_facts known = n->health.facts;
-    const bool has_l1_again = h->l1_timestamp > n->l1_timestamp + LIMIT_NOTICE_MS / 1000;
-    n->l1_timestamp = limit_longer(n->l1_timestamp, h->l1_timestamp);
+    const bool has_l1_again = h->l1_timestamp > n->l1_timestamp + LIMIT_L1_NOTICE_MS / 1000;
+    n->l1_timestamp = max_u64(n->l1_timestamp, h->l1_timestamp);
     const uint32_t kind = n->health.client.kind;
     n->health = *h;
     if (h->client.kind == CLIENT_AUTO)
@@ -117,37 +117,37 @@ struct op_node_news op_node_take_health(struct op_node *n, const struct msg_heal
     n->health.text[TEXT_SIZE - 1] = '\0';
     if (h->reason >= HEALTH_REASON_COUNT)
         n->health.reason = HEALTH_UNKNOWN;
-    news.has_verdict = h->is_full_check && !(doubts_age && h->reason == HEALTH_UNSAFE_LAG);
+    news.has_full_check = h->is_full_check && !(is_clock_suspect && h->reason == HEALTH_UNSAFE_LAG);
     uint32_t failed = n->failing & ~HEALTH_BITS_OF_PROGRESS;
-    if (news.has_verdict)
-        take_verdict(n, now_ns);
+    if (news.has_full_check)
+        store_full_check(n, now_ns);
     news.has_recovered = (failed & ~n->failing) != 0 || has_l1_again;
     compare_heads(n, head, now_ns, &news);
     return news;
 }
 
-void op_node_take_process(struct op_node *n, bool is_up, uint32_t incarnation)
+void op_node_on_process(struct op_node *n, bool is_up, uint32_t incarnation)
 {
     n->incarnation = incarnation;
     n->is_checked = n->has_answered = false;
-    n->high = n->el_high = (struct block_id){0};
-    n->client_doubted_ns = 0;
+    n->last_head = n->last_el_head = (struct block_id){0};
+    n->el_rewound_until_ns = 0;
     /* A new op-node does not sequence, but this counts only after op-node has confirmed it. */
-    op_node_learn(n, is_up ? NEWS_NODE_UP : NEWS_NODE_DOWN);
+    op_node_observe_sequencer(n, is_up ? OBSERVED_NODE_UP : OBSERVED_NODE_DOWN);
 }
 
-void op_node_take_result(struct op_node *n, const struct msg_node_result *result)
+void op_node_on_result(struct op_node *n, const struct msg_node_result *result)
 {
     /* The answer to a stop has only a hash. */
     if (result->verb != NODE_CMD_STOP && result->rc != NODE_BAD_HASH && result->head.number != 0)
         n->health.unsafe_head = result->head;
 }
 
-void op_node_take_healthd_down(struct op_node *n)
+void op_node_on_healthd_down(struct op_node *n)
 {
-    n->health.left_count = 0; /* the next healthd counts from zero */
+    n->health.rewind_count = 0; /* the next healthd counts from zero */
     if (n->health.facts.endpoint_state != L1_ENDPOINT_NONE)
-        n->health.facts.endpoint_state = L1_ENDPOINT_SILENT;
+        n->health.facts.endpoint_state = L1_ENDPOINT_UNREACHABLE;
     /* The last health check still counts for a while, but the sequencer may start or stop. */
-    op_node_learn(n, NEWS_SILENCE);
+    op_node_observe_sequencer(n, OBSERVED_NO_ANSWER);
 }

@@ -18,21 +18,21 @@ enum sequencer_state {
     SEQUENCER_STATE_COUNT
 };
 
-enum sequencer_news {
-    NEWS_NODE_DOWN,
-    NEWS_NODE_UP,
-    NEWS_IDLE,
-    NEWS_RUNS,
-    NEWS_SILENCE, /* op-node does not answer, or healthd is down */
-    NEWS_UNCLEAR, /* it was told to start or to stop, and the result is not known */
-    NEWS_COUNT
+enum sequencer_observation {
+    OBSERVED_NODE_DOWN,
+    OBSERVED_NODE_UP,
+    OBSERVED_IDLE,
+    OBSERVED_RUNNING,
+    OBSERVED_NO_ANSWER,      /* op-node does not answer, or healthd is down */
+    OBSERVED_UNKNOWN_RESULT, /* it was told to start or to stop, and the result is not known */
+    OBSERVED_COUNT
 };
 
-enum sequencer_state sequencer_learn(enum sequencer_state state, enum sequencer_news news);
+enum sequencer_state sequencer_state_next(enum sequencer_state state, enum sequencer_observation observation);
 /* Converts op-node's answer to admin_sequencerActive (enum node_tristate). */
-enum sequencer_news sequencer_read(uint32_t active);
+enum sequencer_observation sequencer_observation_of(uint32_t active);
 /* Converts the state for the status page. */
-enum node_tristate sequencer_as_told(enum sequencer_state state);
+enum node_tristate sequencer_state_as_tristate(enum sequencer_state state);
 
 struct op_node {
     bool is_managed;
@@ -43,35 +43,36 @@ struct op_node {
     /* The last full check: */
     bool is_checked;  /* there was one of this op-node */
     uint32_t failing; /* see msg_health */
-    uint64_t verdict_ns;
-    struct block_id high, el_high; /* the last heads of op-node and its execution client, to notice when they go back */
+    uint64_t checked_ns;
+    struct block_id last_head,
+        last_el_head; /* the last heads of op-node and its execution client, to notice when they go back */
     bool was_unreachable;
-    bool has_answered;          /* this process has, so it is no longer starting */
-    uint64_t client_doubted_ns; /* the execution client has lost its head, so no permit is given until then */
-    uint64_t moved_ns;          /* when op-node's unsafe head last rose; 0: never */
-    uint64_t l1_timestamp;      /* of the newest L1 head that it has reported */
+    bool has_answered;            /* this process has, so it is no longer starting */
+    uint64_t el_rewound_until_ns; /* the execution client has lost its head, so no permit is given until then */
+    uint64_t moved_ns;            /* when op-node's unsafe head last rose; 0: never */
+    uint64_t l1_timestamp;        /* of the newest L1 head that it has reported */
     struct block_time block_time;
 };
 
 /* What a report has shown. */
-struct op_node_news {
-    bool is_taken; /* false: it says nothing about this op-node */
-    bool has_verdict;
+struct op_node_changes {
+    bool is_accepted; /* false: it says nothing about this op-node */
+    bool has_full_check;
     bool has_recovered; /* it reaches L1 again, or passes a check that does not depend on the chain's progress */
     bool may_be_new;    /* another process may have taken op-node's place */
-    bool went_back, client_went_back;
-    bool has_left_blocks; /* see msg_health.left_count */
+    bool has_rewound, el_has_rewound;
+    bool has_abandoned_blocks; /* see msg_health.left_count */
 };
 
-/* head: of consensus; NULL: none. doubts_age: the check may have used a wrong clock. */
-struct op_node_news op_node_take_health(struct op_node *n, const struct msg_health *h, const struct block_id *head,
-                                        bool doubts_age, uint64_t now_ns);
+/* head: of consensus; NULL: none. is_clock_suspect: the check may have used a wrong clock. */
+struct op_node_changes op_node_on_health(struct op_node *n, const struct msg_health *h, const struct block_id *head,
+                                         bool is_clock_suspect, uint64_t now_ns);
 /* The managed op-node was spawned or has exited. */
-void op_node_take_process(struct op_node *n, bool is_up, uint32_t incarnation);
+void op_node_on_process(struct op_node *n, bool is_up, uint32_t incarnation);
 /* A command has read op-node's head. */
-void op_node_take_result(struct op_node *n, const struct msg_node_result *result);
-void op_node_take_healthd_down(struct op_node *n);
-void op_node_learn(struct op_node *n, enum sequencer_news news);
+void op_node_on_result(struct op_node *n, const struct msg_node_result *result);
+void op_node_on_healthd_down(struct op_node *n);
+void op_node_observe_sequencer(struct op_node *n, enum sequencer_observation observation);
 
 /* Returns false when op-node did not answer the last health check. */
 static inline bool op_node_answers(const struct op_node *n)
@@ -95,9 +96,9 @@ static inline bool op_node_may_build(const struct op_node *n)
     return n->sequencer >= SEQUENCER_MAY_RUN && n->health.node_gone == 0;
 }
 
-static inline bool op_node_has(const struct op_node *n, uint32_t habits)
+static inline bool op_node_has_quirk(const struct op_node *n, uint32_t quirks)
 {
-    return client_has(n->health.client.kind, habits);
+    return client_has(n->health.client.kind, quirks);
 }
 
 /* Whether it has no head, or one that its execution client lacks, and blocks would help. */
@@ -107,7 +108,7 @@ static inline bool op_node_needs_blocks(const struct op_node *n)
 }
 
 /* The number of the newest block that op-node could build on. */
-static inline uint64_t op_node_reach(const struct op_node *n)
+static inline uint64_t op_node_usable_head(const struct op_node *n)
 {
     return op_node_needs_blocks(n) ? n->health.client.needs_from - 1 : n->health.unsafe_head.number;
 }
@@ -118,7 +119,7 @@ static inline bool op_node_fails(const struct op_node *n, enum health_reason che
 }
 
 /* Whether all checks pass, except perhaps that of the head's age. */
-static inline bool op_node_is_well_but_old(const struct op_node *n)
+static inline bool op_node_is_healthy_except_age(const struct op_node *n)
 {
     return (n->failing & ~HEALTH_BIT(HEALTH_UNSAFE_LAG)) == 0;
 }

@@ -10,14 +10,14 @@ struct ownership op_node_owner_find(const struct chain_facts *own, const struct 
     if (strcmp(leader_id, self_id) == 0)
         return o;
     for (const struct page_server *s = page->servers; s < page->servers + page->server_count; s++) {
-        const struct chain_facts *theirs = &s->record.facts;
-        bool is_shared = own->node_id != 0 && own->node_id == theirs->node_id && s->record_age_ms < RECORD_MAX_AGE_MS;
+        const struct chain_facts *theirs = &s->report.facts;
+        bool is_shared = own->node_id != 0 && own->node_id == theirs->node_id && s->report_age_ms < LIMIT_REPORT_AGE_MS;
         if (strcmp(s->id, self_id) == 0)
             continue;
         if (is_shared)
             o.reason = READY_SHARED_NODE;
         /* A node that has just started hears of the leader before it hears the leader's report, and knows the chain. */
-        bool is_unheard = own->node_id != 0 && s->record_age_ms == UINT64_MAX;
+        bool is_unheard = own->node_id != 0 && s->report_age_ms == UINT64_MAX;
         if (strcmp(s->id, leader_id) == 0 && (is_shared || is_unheard))
             o.may_command = false;
         is_doubted |= chain_id_differs(&theirs->chain, &own->chain);

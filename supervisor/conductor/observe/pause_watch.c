@@ -12,11 +12,11 @@ static const enum watched_sequencer next[][SEQUENCER_STATE_COUNT] = {
 _Static_assert(CLUSTER_SERVERS_MAX <= 32, "a set of members fits into 32 bits");
 
 /* Returns the other voters that currently report this state, with a bit for each position in the membership. */
-static uint32_t find_voters(const struct known_cluster *k, enum pause_word word)
+static uint32_t find_voters(const struct known_cluster *k, enum pause_state pause_state)
 {
     uint32_t voters = 0;
     for (const struct page_server *s = NULL; (s = cluster_next_reporting(k, s)) != NULL;)
-        if (s->suffrage == SUFFRAGE_VOTER && record_pause_word(&s->record) == word)
+        if (s->suffrage == SUFFRAGE_VOTER && status_report_pause_state(&s->report) == pause_state)
             voters |= UINT32_C(1) << (s - k->view.servers);
     return voters;
 }
@@ -25,14 +25,14 @@ static uint32_t find_voters(const struct known_cluster *k, enum pause_word word)
  * halt is complete. Otherwise a short freeze of the only unpaused voter would turn any later stop into a halt. */
 static bool is_cancelled(const struct pause_watch *w, const struct known_cluster *k)
 {
-    return find_voters(k, WORD_RESUME) != 0 ||
-           (!pause_watch_sees_halt(w) && (find_voters(k, WORD_NONE) & ~w->seen_paused) != 0);
+    return find_voters(k, PAUSE_STATE_RESUMED) != 0 ||
+           (!pause_watch_sees_halt(w) && (find_voters(k, PAUSE_STATE_INITIAL) & ~w->seen_paused) != 0);
 }
 
-void pause_watch_look(struct pause_watch *w, const struct known_cluster *k, enum pause_word word,
-                      const struct op_node *node)
+void pause_watch_update(struct pause_watch *w, const struct known_cluster *k, enum pause_state pause_state,
+                        const struct op_node *node)
 {
-    if (!cluster_is_led_here(k) || word != WORD_PAUSE || k->last.orders.halt > HALT_PREPARED) {
+    if (!cluster_is_led_here(k) || pause_state != PAUSE_STATE_PAUSED || k->last.halt_drain.halt > HALT_PREPARED) {
         *w = (struct pause_watch){0};
         return;
     }
@@ -43,5 +43,5 @@ void pause_watch_look(struct pause_watch *w, const struct known_cluster *k, enum
         w->seen_paused = 0;
     }
     w->all_were_paused = (w->all_were_paused || k->view.are_all_paused != 0) && !is_cancelled(w, k);
-    w->seen_paused = w->all_were_paused ? w->seen_paused | find_voters(k, WORD_PAUSE) : 0;
+    w->seen_paused = w->all_were_paused ? w->seen_paused | find_voters(k, PAUSE_STATE_PAUSED) : 0;
 }

@@ -17,8 +17,8 @@ struct pause_watch {
 };
 
 /* word: this node's own. */
-void pause_watch_look(struct pause_watch *w, const struct known_cluster *k, enum pause_word word,
-                      const struct op_node *node);
+void pause_watch_update(struct pause_watch *w, const struct known_cluster *k, enum pause_state pause_state,
+                        const struct op_node *node);
 
 static inline bool pause_watch_sees_halt(const struct pause_watch *w)
 {

@@ -1,6 +1,6 @@
 #include "supervisor/conductor/observe/progress.h"
 
-void progress_take_page(struct progress *p, const struct page_consensus *page, uint64_t late_ns, uint64_t now_ns)
+void progress_on_page(struct progress *p, const struct page_consensus *page, uint64_t late_ns, uint64_t now_ns)
 {
     if (page->commits_failed_total > p->failed_commits)
         p->failed_ns = now_ns;
@@ -20,32 +20,32 @@ void progress_take_page(struct progress *p, const struct page_consensus *page, u
     bool is_block =
         page->head.number > p->head.number || (page->head.number == p->head.number && page->commits_total > p->commits);
     if (!is_block || p->moved_ns > p->block_ns + late_ns)
-        p->in_a_row = 0;
+        p->on_time_blocks = 0;
     if (is_block) {
         if (p->slow_after_ns != p->block_ns || page->head.number > p->head.number + 1)
             p->slow_blocks = 0;
-        p->interval_ns = limit_shorter(p->moved_ns - p->block_ns, late_ns);
+        p->interval_ns = min_u64(p->moved_ns - p->block_ns, late_ns);
         p->block_ns = p->moved_ns;
-        p->in_a_row += p->in_a_row < LIMIT_BLOCKS_IN_A_ROW;
+        p->on_time_blocks += p->on_time_blocks < LIMIT_BLOCKS_IN_A_ROW;
     }
-    if (p->in_a_row == LIMIT_BLOCKS_IN_A_ROW)
+    if (p->on_time_blocks == LIMIT_BLOCKS_IN_A_ROW)
         p->steady_ns = p->block_ns;
     p->head = page->head;
     p->commits = page->commits_total;
 }
 
-void progress_take_age(struct progress *p, uint64_t age_s, uint64_t now_ns)
+void progress_on_age(struct progress *p, uint64_t age_s, uint64_t now_ns)
 {
-    if (age_s == 0 && p->slow_blocks == 0 && p->in_a_row > 1) /* this leader has caught up */
+    if (age_s == 0 && p->slow_blocks == 0 && p->on_time_blocks > 1) /* this leader has caught up */
         p->shared_until_ns = 0;
     /* A pause or a rewind makes the head older at once. The way back is measured from there. */
-    if (p->age_s != 0 && age_s >= p->age_s && p->in_a_row > 1)
+    if (p->age_s != 0 && age_s >= p->age_s && p->on_time_blocks > 1)
         return;
     p->age_s = age_s;
-    p->younger_ns = now_ns;
+    p->age_set_ns = now_ns;
 }
 
-void progress_take_time(struct progress *p, uint64_t block_time_ns, uint64_t now_ns)
+void progress_on_time(struct progress *p, uint64_t block_time_ns, uint64_t now_ns)
 {
     if (now_ns <= p->block_ns + 2 * block_time_ns)
         return;
@@ -53,17 +53,17 @@ void progress_take_time(struct progress *p, uint64_t block_time_ns, uint64_t now
     p->slow_after_ns = p->block_ns;
 }
 
-void progress_forget_leader(struct progress *p, uint64_t block_time_ns, uint64_t now_ns)
+void progress_on_leader_change(struct progress *p, uint64_t block_time_ns, uint64_t now_ns)
 {
     /* L1 is slow for all nodes. The leader is replaced, and its successor is just as slow. Trying the others as well
      * would cost a block or two each, so the next trial waits. */
     if (p->slow_blocks > 0 || p->interval_ns > block_time_ns + block_time_ns / 8)
         p->shared_until_ns = now_ns + LIMIT_SHARED_SLOWDOWN_MS * MS_NS;
-    p->age_s = p->slow_blocks = p->in_a_row = 0;
+    p->age_s = p->slow_blocks = p->on_time_blocks = 0;
 }
 
 bool progress_falls_behind(const struct progress *p, uint64_t now_ns)
 {
     /* One heavy block can delay two commits: its own while it is built, and the next one while it is imported. */
-    return p->age_s != 0 && (p->slow_blocks > 2 || now_ns >= p->younger_ns + LIMIT_TRY_MS * MS_NS);
+    return p->age_s != 0 && (p->slow_blocks > 2 || now_ns >= p->age_set_ns + LIMIT_RECOVERY_MS * MS_NS);
 }

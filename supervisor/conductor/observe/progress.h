@@ -11,7 +11,7 @@ struct progress {
     uint64_t block_ns;                   /* when it last rose */
     uint64_t interval_ns;                /* between the last two blocks, at most the progress deadline */
     uint64_t importing_ns;               /* since then, there are eligible followers, and all have the head */
-    unsigned in_a_row;                   /* so often it has risen without being late, up to LIMIT_BLOCKS_IN_A_ROW */
+    unsigned on_time_blocks;             /* so often it has risen without being late, up to LIMIT_BLOCKS_IN_A_ROW */
     uint64_t steady_ns;                  /* when it last rose at the end of a full row */
     uint64_t failed_commits, failed_ns;  /* commits that failed here, and when the last one did */
     uint64_t own_commits, own_commit_ns; /* commits that succeeded here, and when the last one did */
@@ -21,17 +21,17 @@ struct progress {
     unsigned slow_blocks;     /* consecutive blocks that took over two block times, including the current one */
     uint64_t slow_after_ns;   /* block_ns when the last of them was counted */
     uint64_t shared_until_ns; /* until then, slow blocks are not held against this leader */
-    uint64_t younger_ns;      /* when it reached that */
+    uint64_t age_set_ns;      /* when it reached that */
 };
 
 /* late_ns: a longer pause ends a row of blocks. */
-void progress_take_page(struct progress *p, const struct page_consensus *page, uint64_t late_ns, uint64_t now_ns);
+void progress_on_page(struct progress *p, const struct page_consensus *page, uint64_t late_ns, uint64_t now_ns);
 /* The age of op-node's head at a health check. 0: it is not too old, or this node does not build it. */
-void progress_take_age(struct progress *p, uint64_t age_s, uint64_t now_ns);
-/* Counts slow blocks. Call it after progress_take_page(). */
-void progress_take_time(struct progress *p, uint64_t block_time_ns, uint64_t now_ns);
+void progress_on_age(struct progress *p, uint64_t age_s, uint64_t now_ns);
+/* Counts slow blocks. Call it after progress_on_page(). */
+void progress_on_time(struct progress *p, uint64_t block_time_ns, uint64_t now_ns);
 /* Leadership has changed, and a leader is judged only by its own blocks. */
-void progress_forget_leader(struct progress *p, uint64_t block_time_ns, uint64_t now_ns);
+void progress_on_leader_change(struct progress *p, uint64_t block_time_ns, uint64_t now_ns);
 /* Whether this node's blocks are too old, and it does not catch up. */
 bool progress_falls_behind(const struct progress *p, uint64_t now_ns);
 

@@ -5,10 +5,10 @@
 
 static uint64_t count_lag(uint64_t head_number, const struct block_id *safe_head)
 {
-    return hash_is_known(safe_head->hash) ? limit_minus(head_number, safe_head->number) : 0;
+    return hash_is_known(safe_head->hash) ? saturating_sub(head_number, safe_head->number) : 0;
 }
 
-void safe_lag_take_health(struct safe_lag *l, uint64_t limit, const struct msg_health *h)
+void safe_lag_on_health(struct safe_lag *l, uint64_t limit, const struct msg_health *h)
 {
     bool has_risen = h->unsafe_head.number > l->number;
     l->number = h->unsafe_head.number;
@@ -22,7 +22,7 @@ void safe_lag_take_health(struct safe_lag *l, uint64_t limit, const struct msg_h
         l->is_disproved = false;
 }
 
-uint64_t safe_lag_needed(const struct safe_lag *l, uint64_t limit, uint64_t head_number)
+uint64_t safe_lag_min_safe_head(const struct safe_lag *l, uint64_t limit, uint64_t head_number)
 {
-    return limit != 0 && !l->is_disproved ? limit_minus(head_number + 1, limit) : 0;
+    return limit != 0 && !l->is_disproved ? saturating_sub(head_number + 1, limit) : 0;
 }

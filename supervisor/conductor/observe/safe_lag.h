@@ -12,8 +12,8 @@ struct safe_lag {
 };
 
 /* limit: the flag; 0 for none. */
-void safe_lag_take_health(struct safe_lag *l, uint64_t limit, const struct msg_health *h);
+void safe_lag_on_health(struct safe_lag *l, uint64_t limit, const struct msg_health *h);
 /* The lowest safe head with which op-node builds on that head. */
-uint64_t safe_lag_needed(const struct safe_lag *l, uint64_t limit, uint64_t head_number);
+uint64_t safe_lag_min_safe_head(const struct safe_lag *l, uint64_t limit, uint64_t head_number);
 
 #endif

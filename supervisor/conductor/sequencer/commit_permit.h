@@ -16,27 +16,27 @@
 enum permit_state {
     PERMIT_NONE,
     PERMIT_HELD,
-    PERMIT_IN_DOUBT,    /* suspended: the head of op-node or its execution client went back */
-    PERMIT_GIVING_BACK, /* suspended: op-node left acknowledged blocks, and gets them back */
+    PERMIT_SUSPENDED, /* suspended: the head of op-node or its execution client went back */
+    PERMIT_RESTORING, /* suspended: op-node left acknowledged blocks, and gets them back */
     PERMIT_STATE_COUNT
 };
 
 enum permit_event {
-    PERMIT_ON_HEAD,   /* op-node was seen on the consensus head */
-    PERMIT_WENT_BACK, /* the head of op-node or its execution client went back */
-    PERMIT_REFUSED,   /* consensus refused a payload */
-    PERMIT_REWOUND,   /* consensus gave blocks up */
-    PERMIT_ENDED,     /* op-node no longer sequences, or may be another process */
-    PERMIT_NEW_TERM,  /* leadership changed, or the consensus worker ended */
+    PERMIT_ON_HEAD,         /* op-node was seen on the consensus head */
+    PERMIT_NODE_REWOUND,    /* the head of op-node or its execution client went back */
+    PERMIT_COMMIT_REJECTED, /* consensus refused a payload */
+    PERMIT_HEAD_REWOUND,    /* consensus gave blocks up */
+    PERMIT_ENDED,           /* op-node no longer sequences, or may be another process */
+    PERMIT_NEW_TERM,        /* leadership changed, or the consensus worker ended */
     PERMIT_EVENT_COUNT
 };
 
 struct permit {
     enum permit_state state;
-    uint64_t held_ns;        /* when it was last HELD; 0: never */
-    uint64_t refused_ns;     /* when consensus last refused a payload */
-    uint64_t unexplained_ns; /* when it first did: only a later status shows where op-node went, and why */
-    uint64_t left_number;    /* in GIVING_BACK: the lowest block that op-node left */
+    uint64_t held_ns;            /* when it was last HELD; 0: never */
+    uint64_t last_rejection_ns;  /* when consensus last refused a payload */
+    uint64_t first_rejection_ns; /* when it first did: only a later status shows where op-node went, and why */
+    uint64_t first_missing;      /* in GIVING_BACK: the lowest block that op-node left */
 };
 
 enum permit_state permit_next(enum permit_state state, enum permit_event event);

@@ -10,22 +10,22 @@
 
 void sequencer_reset_node(struct sequencer *q)
 {
-    struct msg_node_cmd cmd = bring_command(q, NODE_CMD_RESET, LIMIT_START_MS);
+    struct msg_node_cmd cmd = sequencer_make_command(q, NODE_CMD_RESET, LIMIT_START_MS);
     cmd.head = q->facts->node.health.unsafe_origin;
     (void)sequencer_send(q, ROLE_HEALTHD, MSG_NODE_CMD, ++q->request_count, &cmd, -1);
 }
 
-void leave_on_time(struct sequencer *q)
+void reset_derivation_on_time(struct sequencer *q)
 {
     const struct facts *f = q->facts;
     const struct msg_health *h = &f->node.health;
-    if (!q->plan.course.must_reset) {
+    if (!q->plan.recovery.must_reset) {
         q->reset_from_l1 = q->reset_from_l1_s = q->resets = 0;
         return;
     }
     if (h->l1_head.number < q->reset_from_l1 || h->l1_timestamp < q->reset_from_l1_s || !q->plan.may_reset)
         return;
-    q->reset_from_l1 = h->l1_head.number + limit_shorter(RESET_AGAIN_L1_BLOCKS << q->resets, L1_FINALITY_BLOCKS);
+    q->reset_from_l1 = h->l1_head.number + min_u64(RESET_AGAIN_L1_BLOCKS << q->resets, L1_FINALITY_BLOCKS);
     q->reset_from_l1_s = h->l1_timestamp + (LIMIT_RESET_AGAIN_S << q->resets);
     q->resets += q->resets < RESET_DOUBLINGS_MAX;
     LOG_INFO("Unsafe head conflicts with canonical L1; resetting op-node's derivation pipeline",
@@ -33,15 +33,15 @@ void leave_on_time(struct sequencer *q)
     sequencer_reset_node(q);
 }
 
-void leave_on_rewound(struct sequencer *q)
+void sequencer_on_rewind(struct sequencer *q)
 {
     (void)sequencer_send(q, ROLE_HEALTHD, MSG_NODE_CMD, 0, &(struct msg_node_cmd){.verb = NODE_CMD_CANCEL}, -1);
     replay_cancel(q);
-    permit_on_event(q, PERMIT_REWOUND, "consensus discarded blocks");
+    permit_on_event(q, PERMIT_HEAD_REWOUND, "consensus discarded blocks");
     q->start = (struct retry){0};
-    if (!sequencer_is_starting(q->step) || q->work.verb == NODE_CMD_RESTART)
+    if (!sequencer_is_starting(q->step) || q->operation.verb == NODE_CMD_RESTART)
         return;
-    if (q->work.verb == NODE_CMD_ADOPT)
+    if (q->operation.verb == NODE_CMD_ADOPT)
         sequencer_on_event(q, EVENT_CANCEL);
     else /* it would start on the old head */
         sequencer_stop(q);

@@ -11,7 +11,7 @@ void replay_watch_gossip(struct sequencer *q)
     if (q->gossip.term != f->cluster.last.term || !op_node_answers(&f->node))
         gossip_reset(&q->gossip, &f->cluster);
     else if (number > q->replay.target)
-        gossip_take_head(&q->gossip, number, f->now_ns);
+        gossip_on_head(&q->gossip, number, f->now_ns);
 }
 
 static bool is_overdue(const struct sequencer *q)
@@ -31,7 +31,8 @@ void replay_on_time(struct sequencer *q)
     const struct block_id *has = &f->node.health.unsafe_head, *newest = &q->plan.replay_to;
     if (!block_id_equal(&replay->posted_above, has)) /* op-node has moved on */
         replay->posted_above = (struct block_id){0};
-    if (has->number >= replay->awaited.number || bring_is_needed(q) || newest->number < replay->awaited.number) {
+    if (has->number >= replay->awaited.number || missing_blocks_head_is_unusable(q) ||
+        newest->number < replay->awaited.number) {
         replay->awaited = *newest;
         replay->awaited_ns = f->now_ns;
     }
@@ -40,11 +41,11 @@ void replay_on_time(struct sequencer *q)
         replay->applied = *newest;
     newest = replay->applied.number > replay->awaited.number ? &replay->applied : &replay->awaited;
     if (newest->number == 0 || f->cluster.view.head.number < newest->number || f->now_ns < replay->not_before_ns ||
-        !(bring_is_needed(q) || is_overdue(q)))
+        !(missing_blocks_head_is_unusable(q) || is_overdue(q)))
         return;
-    const struct msg_export body = {.above_number = bring_above(q, newest->number, replay->failures),
+    const struct msg_export body = {.above_number = missing_blocks_above(q, newest->number, replay->failures),
                                     .up_to = *newest,
-                                    .deadline_mono_ns = sequencer_after(q, PACE_ANSWER_MS),
+                                    .deadline_mono_ns = sequencer_after(q, LIMIT_RESPONSE_MS),
                                     .is_local = 1};
     replay->request_id = ++q->request_count;
     replay->not_before_ns = body.deadline_mono_ns; /* in case no answer comes */
@@ -56,7 +57,7 @@ void replay_on_export_result(struct sequencer *q, const struct chan_msg *msg)
     const struct facts *f = q->facts;
     struct replay *replay = &q->replay;
     const struct msg_export_result *res = msg->body;
-    struct msg_node_cmd cmd = bring_command(q, NODE_CMD_FOLLOW, LIMIT_CLIENT_MS);
+    struct msg_node_cmd cmd = sequencer_make_command(q, NODE_CMD_FOLLOW, LIMIT_CLIENT_MS);
     cmd.head_valid = res->head_valid;
     cmd.head = res->head;
     cmd.record_count = res->record_count;
@@ -73,7 +74,7 @@ void replay_on_export_result(struct sequencer *q, const struct chan_msg *msg)
     /* A few large blocks also fill an export, and those must still count as missed by gossip. */
     replay->is_backlog = res->is_partial != 0 && res->record_count >= EXPORT_BLOCKS_MAX;
     replay->posted_from = f->node.health.unsafe_head.number;
-    replay->not_before_ns = cmd.deadline_mono_ns + PACE_ANSWER_MS * MS_NS;
+    replay->not_before_ns = cmd.deadline_mono_ns + LIMIT_RESPONSE_MS * MS_NS;
     (void)sequencer_send(q, ROLE_HEALTHD, MSG_NODE_CMD, replay->request_id, &cmd, msg->fd);
 }
 
@@ -82,7 +83,7 @@ static void note_gossip(struct sequencer *q, const struct msg_node_result *res)
     const struct facts *f = q->facts;
     const uint64_t now_s = facts_cluster_wall_ms(f) / 1000, probe_ns = q->gossip.probe_ns;
     const bool is_fresh = now_s <= f->node.health.unsafe_timestamp + LIMIT_FRESH_MS / 1000;
-    gossip_take_replay(&q->gossip, res, q->replay.target, is_fresh && !q->replay.is_backlog, f->now_ns);
+    gossip_on_replay(&q->gossip, res, q->replay.target, is_fresh && !q->replay.is_backlog, f->now_ns);
     if (probe_ns <= f->now_ns && q->gossip.probe_ns > f->now_ns)
         LOG_WARN("op-node is not receiving blocks over P2P in time; replaying them from consensus. If this repeats, "
                  "check its peers and the leader's signer",
@@ -94,7 +95,7 @@ void replay_on_result(struct sequencer *q, const struct msg_node_result *res)
     struct replay *replay = &q->replay;
     bool has_moved = res->head.number > replay->posted_from; /* a client may need longer for many blocks */
     note_gossip(q, res);
-    if (has_moved && res->rc != NODE_BAD_HASH && !bring_is_needed(q))
+    if (has_moved && res->rc != NODE_BAD_HASH && !missing_blocks_head_is_unusable(q))
         replay->failures = 0;
     if (res->rc != NODE_TIMEOUT && res->rc != NODE_STUCK) /* it took them, or did not even look at them */
         replay->posted_above = (struct block_id){0};
@@ -104,7 +105,7 @@ void replay_on_result(struct sequencer *q, const struct msg_node_result *res)
         return;
     }
     /* Until healthd and consensus have looked again, the need seems to remain. */
-    replay->not_before_ns = bring_is_needed(q) ? sequencer_after(q, PACE_REPORT_MS) : 0;
+    replay->not_before_ns = missing_blocks_head_is_unusable(q) ? sequencer_after(q, LIMIT_REPORT_INTERVAL_MS) : 0;
     q->replayed_total += res->posted_count;
 }
 
@@ -114,11 +115,11 @@ void replay_cancel(struct sequencer *q)
     gossip_reset(&q->gossip, &q->facts->cluster);
 }
 
-bool replay_is_refused(const struct sequencer *q)
+bool replay_is_rejected(const struct sequencer *q)
 {
     const struct facts *f = q->facts;
     const struct msg_health *h = &f->node.health;
     return h->unsafe_head.number != 0 && block_id_equal(&h->unsafe_head, &q->replay.posted_above) &&
-           h->checked_mono_ns >= q->replay.posted_ns + LIMIT_TAKE_MS * MS_NS && h->derived_l1 > q->replay.posted_l1 &&
+           h->checked_mono_ns >= q->replay.posted_ns + LIMIT_IMPORT_MS * MS_NS && h->derived_l1 > q->replay.posted_l1 &&
            f->cluster.last.head.number > h->unsafe_head.number;
 }

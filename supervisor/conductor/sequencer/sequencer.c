@@ -1,58 +1,59 @@
 /* Passes what has happened on to the part that it concerns. */
 #include "supervisor/conductor/sequencer/sequencer_internal.h"
 
-struct doing sequencer_doing(const struct sequencer *q)
+struct sequencer_summary sequencer_summarize(const struct sequencer *q)
 {
     static const enum wait_reason steps[WORK_COUNT] = {
         [WORK_EXPORT] = WAIT_START,         [WORK_START] = WAIT_START,         [WORK_STOP] = WAIT_STOP,
-        [WORK_LAST_BLOCK] = WAIT_BLOCK_END, [WORK_STOP_FIRST] = WAIT_HANDOVER, [WORK_TRANSFER] = WAIT_HANDOVER,
-        [WORK_SUCCESSOR] = WAIT_HANDOVER,
+        [WORK_LAST_BLOCK] = WAIT_BLOCK_END, [WORK_STOP_FIRST] = WAIT_TRANSFER, [WORK_TRANSFER] = WAIT_TRANSFER,
+        [WORK_SUCCESSOR] = WAIT_TRANSFER,
     };
-    return (struct doing){
+    return (struct sequencer_summary){
         .step = steps[q->step],
         .has_permit = q->permit.state == PERMIT_HELD,
-        .gives_back = q->permit.state == PERMIT_GIVING_BACK,
-        .unexplained_ns = q->permit.state == PERMIT_GIVING_BACK ? q->permit.unexplained_ns : 0,
-        .next_number = q->permit.left_number,
-        .is_refused = replay_is_refused(q),
+        .is_restoring_blocks = q->permit.state == PERMIT_RESTORING,
+        .first_rejection_ns = q->permit.state == PERMIT_RESTORING ? q->permit.first_rejection_ns : 0,
+        .next_number = q->permit.first_missing,
+        .rejects_replay = replay_is_rejected(q),
         .has_tried_start = q->has_ever_started || q->start.failures != 0,
-        .start_refusals = q->start.refusals,
+        .rejected_starts = q->start.rejections,
         .gossip = gossip_of_follower(&q->gossip, q->facts->progress.block_ns),
         .start_retry_ns = q->start.not_before_ns,
         .stop_retry_ns = q->stop.not_before_ns,
     };
 }
 
-bool sequencer_lets_go(const struct sequencer *q)
+bool sequencer_is_stopping_as_leader(const struct sequencer *q)
 {
     return (q->step == WORK_STOP || q->step == WORK_STOP_FIRST) && sequencer_leads(q);
 }
 
 bool sequencer_follow_plan(struct sequencer *q)
 {
-    leave_on_time(q);
+    reset_derivation_on_time(q);
     replay_on_time(q);
-    return handover_on_plan(q);
+    return last_block_step_check_deadline(q);
 }
 
 void sequencer_start(struct sequencer *q, enum node_verb verb)
 {
-    work_begin(q, verb == NODE_CMD_RESTART ? EVENT_WANT_RESTART : EVENT_WANT_START, &(struct work){.verb = verb});
+    operation_begin(q, verb == NODE_CMD_RESTART ? EVENT_WANT_RESTART : EVENT_WANT_START,
+                    &(struct operation){.verb = verb});
 }
 
 void sequencer_stop(struct sequencer *q)
 {
-    work_begin(q, EVENT_WANT_STOP, &(struct work){0});
+    operation_begin(q, EVENT_WANT_STOP, &(struct operation){0});
 }
 
 bool sequencer_grant_permit(struct sequencer *q)
 {
-    handover_open_relay(q);
+    sequencer_open_relay(q);
     permit_grant(q, q->facts->node.health.checked_mono_ns);
     return q->permit.state == PERMIT_HELD;
 }
 
-void sequencer_ask_check(struct sequencer *q)
+void sequencer_request_check(struct sequencer *q)
 {
     const struct msg_node_cmd check = {.verb = NODE_CMD_CHECK, .deadline_mono_ns = sequencer_after(q, LIMIT_START_MS)};
     (void)sequencer_send(q, ROLE_HEALTHD, MSG_NODE_CMD, ++q->request_count, &check, -1);
@@ -60,34 +61,34 @@ void sequencer_ask_check(struct sequencer *q)
 
 void sequencer_on_leadership(struct sequencer *q, bool is_won)
 {
-    work_reset_logs(q);
+    operation_reset_logs(q);
     q->start = q->stop = (struct retry){0};
-    q->is_ahead = q->closes_relay = false;
+    q->is_ahead = q->is_closing_relay = false;
     permit_on_event(q, PERMIT_NEW_TERM, "");
     sequencer_on_event(q, is_won ? EVENT_NEW_TERM : EVENT_FORBIDDEN);
 }
 
 void sequencer_on_resume(struct sequencer *q)
 {
-    sequencer_ask_check(q); /* an operator may have started or stopped the sequencer during the pause */
+    sequencer_request_check(q); /* an operator may have started or stopped the sequencer during the pause */
     q->start = (struct retry){0};
     q->stop.not_before_ns = 0;
 }
 
-void sequencer_on_node(struct sequencer *q, const struct op_node_news *news)
+void sequencer_on_node(struct sequencer *q, const struct op_node_changes *changes)
 {
-    if (q->facts->node.sequencer <= SEQUENCER_IDLE || news->may_be_new)
+    if (q->facts->node.sequencer <= SEQUENCER_IDLE || changes->may_be_new)
         permit_on_event(q, PERMIT_ENDED, "");
-    if (news->went_back)
-        permit_on_event(q, PERMIT_WENT_BACK, "op-node rewound its unsafe head");
-    if (news->client_went_back)
-        permit_on_event(q, PERMIT_WENT_BACK, "the execution client rewound its head");
+    if (changes->has_rewound)
+        permit_on_event(q, PERMIT_NODE_REWOUND, "op-node rewound its unsafe head");
+    if (changes->el_has_rewound)
+        permit_on_event(q, PERMIT_NODE_REWOUND, "the execution client rewound its head");
 }
 
 void sequencer_on_process(struct sequencer *q, bool is_up)
 {
     q->start.not_before_ns = 0;
-    sequencer_on_node(q, &(struct op_node_news){0});
+    sequencer_on_node(q, &(struct op_node_changes){0});
     if (!is_up)
         sequencer_on_event(q, EVENT_NODE_DOWN);
 }
@@ -95,15 +96,15 @@ void sequencer_on_process(struct sequencer *q, bool is_up)
 void sequencer_on_head_event(struct sequencer *q, const struct msg_head_event *m)
 {
     if (m->kind == HEAD_REWOUND)
-        leave_on_rewound(q);
-    else if ((m->kind == HEAD_ABANDONED || m->kind == HEAD_AHEAD) && sequencer_leads(q) &&
+        sequencer_on_rewind(q);
+    else if ((m->kind == HEAD_CONFLICT || m->kind == HEAD_AHEAD) && sequencer_leads(q) &&
              m->term == q->facts->cluster.last.term)
-        permit_on_refusal(q, m);
+        permit_on_rejection(q, m);
 }
 
 void sequencer_on_export_result(struct sequencer *q, const struct chan_msg *msg)
 {
-    if (work_awaiting(q, msg->request_id) == WORK_EXPORT)
+    if (operation_step_awaiting(q, msg->request_id) == WORK_EXPORT)
         start_on_export_result(q, msg);
     else if (msg->request_id == q->replay.request_id)
         replay_on_export_result(q, msg);
@@ -111,20 +112,20 @@ void sequencer_on_export_result(struct sequencer *q, const struct chan_msg *msg)
 
 bool sequencer_awaits(const struct sequencer *q, uint64_t request_id)
 {
-    return work_awaiting(q, request_id) != WORK_NONE;
+    return operation_step_awaiting(q, request_id) != WORK_NONE;
 }
 
 void sequencer_on_node_result(struct sequencer *q, uint64_t request_id, const struct msg_node_result *result)
 {
-    const struct work_result r = {.text = *result->text != '\0' ? result->text : "op-node gave no reason",
+    const struct step_result r = {.text = *result->text != '\0' ? result->text : "op-node gave no reason",
                                   .node = result};
-    switch (work_awaiting(q, request_id)) {
+    switch (operation_step_awaiting(q, request_id)) {
     case WORK_START:
         start_on_result(q, &r);
         break;
     case WORK_STOP:
     case WORK_STOP_FIRST:
-        handover_on_stop_result(q, &r);
+        stop_step_on_result(q, &r);
         break;
     default:
         if (request_id == q->replay.request_id)

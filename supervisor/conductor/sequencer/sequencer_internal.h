@@ -5,10 +5,10 @@
 #include "supervisor/conductor/sequencer/sequencer.h"
 
 /* How a step of the work ended. */
-struct work_result {
+struct step_result {
     int rc;
     const char *text;
-    bool is_excused;                    /* the pause before the next try does not grow */
+    bool keeps_backoff;                 /* the pause before the next try does not grow */
     const struct msg_node_result *node; /* op-node's answer; NULL: none */
     struct msg_node_cmd start;          /* after an export: the command for op-node … */
     int start_fd;                       /* … and the payloads that op-node may lack; -1: none */
@@ -17,7 +17,7 @@ struct work_result {
 static inline int sequencer_send(struct sequencer *q, enum proc_role to, enum msg_type type, uint64_t request_id,
                                  const void *body, int fd)
 {
-    return q->port.send(q->port.ctx, to, type, request_id, body, fd);
+    return q->io.send(q->io.ctx, to, type, request_id, body, fd);
 }
 
 static inline bool sequencer_leads(const struct sequencer *q)
@@ -31,63 +31,63 @@ static inline uint64_t sequencer_after(const struct sequencer *q, uint64_t ms)
 }
 
 /* ---- sequencer_steps.c ---- */
-/* Begins `work`. The event is one of EVENT_WANT_*. */
-void work_begin(struct sequencer *q, enum sequencer_event event, const struct work *work);
+/* Begins `operation`. The event is one of EVENT_WANT_*. */
+void operation_begin(struct sequencer *q, enum sequencer_event event, const struct operation *operation);
 /* Passes an event to the state table and carries out the action. Nothing else changes the step. */
-void work_handle(struct sequencer *q, enum sequencer_event event, const struct work_result *r);
+void operation_handle(struct sequencer *q, enum sequencer_event event, const struct step_result *r);
 /* Sends the request of the current step. */
-void work_request(struct sequencer *q, enum proc_role to, enum msg_type type, const void *body, int fd,
-                  uint64_t deadline_ns);
+void operation_request(struct sequencer *q, enum proc_role to, enum msg_type type, const void *body, int fd,
+                       uint64_t deadline_ns);
 /* The step that awaits the answer to this request, or WORK_NONE. */
-enum sequencer_work work_awaiting(const struct sequencer *q, uint64_t request_id);
+enum sequencer_work operation_step_awaiting(const struct sequencer *q, uint64_t request_id);
 /* node: op-node's answer, or NULL. */
-void work_report(struct sequencer *q, enum outcome_kind kind, const struct msg_node_result *node);
-void work_report_failure(struct sequencer *q, enum outcome_kind kind, const struct work_result *r);
+void operation_report(struct sequencer *q, enum outcome_kind kind, const struct msg_node_result *node);
+void operation_report_failure(struct sequencer *q, enum outcome_kind kind, const struct step_result *r);
 /* The next attempt is logged even if it repeats an earlier one. */
-void work_reset_logs(struct sequencer *q);
-void work_log_begin(struct sequencer *q, const char *what);
-void work_log_failure(struct sequencer *q, const char *what, const char *err);
+void operation_reset_logs(struct sequencer *q);
+void operation_log_begin(struct sequencer *q, const char *what);
+void operation_log_failure(struct sequencer *q, const char *what, const char *err);
 
 /* ---- bring_blocks.c ---- */
 /* Whether op-node's head, whatever its number, is not one to build on. */
-bool bring_is_needed(const struct sequencer *q);
+bool missing_blocks_head_is_unusable(const struct sequencer *q);
 /* For msg_export.above_number, if op-node is to reach `target`. failures: of earlier tries. */
-uint64_t bring_above(const struct sequencer *q, uint64_t target, unsigned failures);
+uint64_t missing_blocks_above(const struct sequencer *q, uint64_t target, unsigned failures);
 /* A command to healthd, with all that it must know about the client. */
-struct msg_node_cmd bring_command(const struct sequencer *q, enum node_verb verb, uint64_t timeout_ms);
+struct msg_node_cmd sequencer_make_command(const struct sequencer *q, enum node_verb verb, uint64_t timeout_ms);
 
 /* ---- start_sequencer.c ---- */
 void start_request_export(struct sequencer *q);
 void start_request_own_head(struct sequencer *q);
 void start_on_export_result(struct sequencer *q, const struct chan_msg *msg);
-void start_on_result(struct sequencer *q, const struct work_result *r);
-void start_fail(struct sequencer *q, const struct work_result *r);
+void start_on_result(struct sequencer *q, const struct step_result *r);
+void start_fail(struct sequencer *q, const struct step_result *r);
 
 /* ---- stop_and_hand_over.c ---- */
-void handover_request_last_block(struct sequencer *q);
+void last_block_step_request(struct sequencer *q);
 /* This node's sequencer goes on, so its flashblocks count again. */
-void handover_open_relay(struct sequencer *q);
-void handover_request_stop(struct sequencer *q);
-void handover_on_stop_result(struct sequencer *q, const struct work_result *r);
-void handover_fail_stop(struct sequencer *q, const struct work_result *r);
-void handover_request_transfer(struct sequencer *q);
-void handover_fail(struct sequencer *q, const struct work_result *r);
+void sequencer_open_relay(struct sequencer *q);
+void stop_step_request(struct sequencer *q);
+void stop_step_on_result(struct sequencer *q, const struct step_result *r);
+void stop_step_fail(struct sequencer *q, const struct step_result *r);
+void transfer_step_request(struct sequencer *q);
+void transfer_step_fail(struct sequencer *q, const struct step_result *r);
 /* Ends the wait for the last block if none is coming. Returns whether it has. */
-bool handover_on_plan(struct sequencer *q);
-void handover_await_successor(struct sequencer *q);
+bool last_block_step_check_deadline(struct sequencer *q);
+void successor_step_poll(struct sequencer *q);
 
 /* ---- commit_permit.c ---- */
 /* Updates the permit, and tells consensus. `why` is logged when the permit is suspended. */
 void permit_on_event(struct sequencer *q, enum permit_event event, const char *why);
 /* Suspends the permit because consensus refused a payload. */
-void permit_on_refusal(struct sequencer *q, const struct msg_head_event *m);
-/* Grants the permit because a check that began at looked_ns found op-node on the consensus head. Does nothing if
+void permit_on_rejection(struct sequencer *q, const struct msg_head_event *m);
+/* Grants the permit because a check that began at checked_ns found op-node on the consensus head. Does nothing if
  * consensus refused a payload after that. */
-void permit_grant(struct sequencer *q, uint64_t looked_ns);
+void permit_grant(struct sequencer *q, uint64_t checked_ns);
 
 /* ---- leave_blocks.c ---- */
-void leave_on_time(struct sequencer *q);
-void leave_on_rewound(struct sequencer *q);
+void reset_derivation_on_time(struct sequencer *q);
+void sequencer_on_rewind(struct sequencer *q);
 
 /* ---- replay.c ---- */
 void replay_watch_gossip(struct sequencer *q);
@@ -100,6 +100,6 @@ void replay_on_result(struct sequencer *q, const struct msg_node_result *res);
 void replay_cancel(struct sequencer *q);
 /* Whether op-node has got the next block of consensus, and has not imported it. An op-node that hangs rejects nothing,
  * so it must have read a new L1 block since. */
-bool replay_is_refused(const struct sequencer *q);
+bool replay_is_rejected(const struct sequencer *q);
 
 #endif

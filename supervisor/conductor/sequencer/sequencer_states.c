@@ -29,12 +29,14 @@ static const enum sequencer_action actions[EVENT_COUNT][WORK_COUNT] = {
 #undef ROW
 /* clang-format on */
 
-struct sequencer_move sequencer_find_move(enum sequencer_work work, enum sequencer_event event)
+struct sequencer_transition sequencer_find_transition(enum sequencer_work step, enum sequencer_event event)
 {
-    struct sequencer_move move = {.action = actions[event][work], .next = work};
-    if (move.action >= DO_EXPORT)
-        move.next =
-            move.action < DO_FINISH ? (enum sequencer_work)(WORK_EXPORT + (move.action - DO_EXPORT)) : WORK_NONE;
-    move.is_unclear = work == WORK_START && move.next != WORK_START && event != EVENT_DONE && event != EVENT_FAILED;
-    return move;
+    struct sequencer_transition transition = {.action = actions[event][step], .next = step};
+    if (transition.action >= DO_EXPORT)
+        transition.next = transition.action < DO_FINISH
+                              ? (enum sequencer_work)(WORK_EXPORT + (transition.action - DO_EXPORT))
+                              : WORK_NONE;
+    transition.is_result_unknown =
+        step == WORK_START && transition.next != WORK_START && event != EVENT_DONE && event != EVENT_FAILED;
+    return transition;
 }

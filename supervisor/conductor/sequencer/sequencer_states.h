@@ -60,18 +60,18 @@ enum sequencer_action {
     DO_COUNT
 };
 
-struct sequencer_move {
+struct sequencer_transition {
     enum sequencer_action action;
     enum sequencer_work next;
-    bool is_unclear; /* op-node may still start the sequencer, although its answer is no longer awaited */
+    bool is_result_unknown; /* op-node may still start the sequencer, although its answer is no longer awaited */
 };
 
-struct sequencer_move sequencer_find_move(enum sequencer_work work, enum sequencer_event event);
+struct sequencer_transition sequencer_find_transition(enum sequencer_work step, enum sequencer_event event);
 
 /* Whether a start or an adoption is under way. */
-static inline bool sequencer_is_starting(enum sequencer_work work)
+static inline bool sequencer_is_starting(enum sequencer_work step)
 {
-    return work == WORK_EXPORT || work == WORK_START;
+    return step == WORK_EXPORT || step == WORK_START;
 }
 
 #endif

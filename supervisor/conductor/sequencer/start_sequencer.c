@@ -13,63 +13,64 @@ void start_request_export(struct sequencer *q)
     const struct block_id *node = &f->node.health.unsafe_head, *head = &f->cluster.last.head;
     /* If op-node has another block at the height of the head, it needs the payload of the head, too. */
     const bool is_forked = node->number == head->number && !block_id_equal(node, head);
-    if (bring_is_needed(q))
-        body.above_number = bring_above(q, head->number, q->start.failures);
+    if (missing_blocks_head_is_unusable(q))
+        body.above_number = missing_blocks_above(q, head->number, q->start.failures);
     else if (op_node_is_reached(&f->node))
-        body.above_number = limit_minus(node->number, is_forked);
+        body.above_number = saturating_sub(node->number, is_forked);
     /* op-node needs the blocks that it left, even if its last known head is above them. */
-    if (q->permit.state == PERMIT_GIVING_BACK)
-        body.above_number = limit_shorter(body.above_number, limit_minus(q->permit.left_number, 1));
-    if (q->work.verb != NODE_CMD_ADOPT)
-        work_log_begin(q, "starting sequencer");
-    work_request(q, ROLE_CONSENSUS, MSG_EXPORT, &body, -1, body.deadline_mono_ns);
+    if (q->permit.state == PERMIT_RESTORING)
+        body.above_number = min_u64(body.above_number, saturating_sub(q->permit.first_missing, 1));
+    if (q->operation.verb != NODE_CMD_ADOPT)
+        operation_log_begin(q, "starting sequencer");
+    operation_request(q, ROLE_CONSENSUS, MSG_EXPORT, &body, -1, body.deadline_mono_ns);
 }
 
 void start_request_own_head(struct sequencer *q)
 {
     const struct facts *f = q->facts;
-    struct msg_node_cmd cmd = bring_command(q, NODE_CMD_RESTART, LIMIT_START_MS);
+    struct msg_node_cmd cmd = sequencer_make_command(q, NODE_CMD_RESTART, LIMIT_START_MS);
     cmd.head_valid = 1;
     cmd.head = f->node.health.unsafe_head;
-    q->work.l1_head = f->node.health.facts.node_l1.head;
+    q->operation.l1_head = f->node.health.facts.node_l1.head;
     LOG_INFO(
         "Starting the sequencer on op-node's own head so that it checks its L1 origin. Blocks built there are rejected",
         LOG_U("number", cmd.head.number), LOG_U("consensus", f->cluster.last.head.number));
-    work_request(q, ROLE_HEALTHD, MSG_NODE_CMD, &cmd, -1, cmd.deadline_mono_ns);
+    operation_request(q, ROLE_HEALTHD, MSG_NODE_CMD, &cmd, -1, cmd.deadline_mono_ns);
 }
 
-void start_fail(struct sequencer *q, const struct work_result *r)
+void start_fail(struct sequencer *q, const struct step_result *r)
 {
-    work_report_failure(q, OUTCOME_START, r);
-    q->start.failures += !r->is_excused;
-    q->start.refusals = r->node != NULL && r->node->rc == NODE_REFUSED ? q->start.refusals + 1 : 0;
-    q->start.not_before_ns = sequencer_after(q, limit_backoff_ms(q->start.failures, LIMIT_RETRY_MS, PACE_ANSWER_MS));
-    work_log_failure(q, q->work.verb == NODE_CMD_ADOPT ? "adopt sequencer" : "start sequencer", r->text);
+    operation_report_failure(q, OUTCOME_START, r);
+    q->start.failures += !r->keeps_backoff;
+    q->start.rejections = r->node != NULL && r->node->rc == NODE_REFUSED ? q->start.rejections + 1 : 0;
+    q->start.not_before_ns = sequencer_after(q, limit_backoff_ms(q->start.failures, LIMIT_RETRY_MS, LIMIT_RESPONSE_MS));
+    operation_log_failure(q, q->operation.verb == NODE_CMD_ADOPT ? "adopt sequencer" : "start sequencer", r->text);
 }
 
 void start_on_export_result(struct sequencer *q, const struct chan_msg *msg)
 {
     const struct facts *f = q->facts;
     const struct msg_export_result *res = msg->body;
-    uint64_t payloads = limit_shorter(res->record_count, WINDOW_PAYLOADS_MAX);
+    uint64_t payloads = min_u64(res->record_count, WINDOW_PAYLOADS_MAX);
     int rc = res->rc == 0 && res->term != f->cluster.last.term ? OC_ESTALE : res->rc;
-    struct work_result r = {
+    struct step_result r = {
         .rc = rc,
         .text = err_text(rc),
-        .is_excused = rc == OC_ENOTLEADER || rc == OC_ETRANSFER || rc == OC_ESTALE,
-        .start = bring_command(q, res->is_partial != 0 ? NODE_CMD_FOLLOW : q->work.verb,
-                               LIMIT_START_MS + payloads * LIMIT_POST_MS),
+        .keeps_backoff = rc == OC_ENOTLEADER || rc == OC_ETRANSFER || rc == OC_ESTALE,
+        .start = sequencer_make_command(q, res->is_partial != 0 ? NODE_CMD_FOLLOW : q->operation.verb,
+                                        LIMIT_START_MS + payloads * LIMIT_POST_MS),
         .start_fd = msg->fd,
     };
     r.start.head_valid = res->head_valid;
     r.start.head = res->head;
     r.start.record_count = msg->fd >= 0 ? res->record_count : 0;
-    q->work.is_partial = res->is_partial != 0;
-    enum course_way way = q->plan.course.way;
+    q->operation.is_partial = res->is_partial != 0;
+    enum recovery_method method = q->plan.recovery.method;
     if (rc != 0)
-        work_handle(q, EVENT_FAILED, &r);
-    else if (way == WAY_JOIN || (way == WAY_REJOIN && q->work.verb != NODE_CMD_ADOPT))
-        work_handle(q, EVENT_DONE, &r);
+        operation_handle(q, EVENT_FAILED, &r);
+    else if (method == RECOVER_BY_REPLAY ||
+             (method == RECOVER_BY_STOP_AND_REPLAY && q->operation.verb != NODE_CMD_ADOPT))
+        operation_handle(q, EVENT_DONE, &r);
     else /* op-node has rewound meanwhile */
         sequencer_on_event(q, EVENT_CANCEL);
 }
@@ -88,15 +89,15 @@ static void note_ahead(struct sequencer *q, const struct msg_node_result *res)
 
 static void note_start(struct sequencer *q, const struct msg_node_result *res)
 {
-    work_reset_logs(q);
-    work_report(q, OUTCOME_START, res);
+    operation_reset_logs(q);
+    operation_report(q, OUTCOME_START, res);
     q->start = (struct retry){0};
     q->is_ahead = false;
     q->has_ever_started = true;
-    permit_grant(q, q->work.begun_ns);
-    LOG_INFO(q->work.verb == NODE_CMD_ADOPT ? "sequencer is already running on the consensus head"
-             : res->rc == NODE_OK           ? "started sequencer"
-                                            : "sequencer was already running",
+    permit_grant(q, q->operation.begun_ns);
+    LOG_INFO(q->operation.verb == NODE_CMD_ADOPT ? "sequencer is already running on the consensus head"
+             : res->rc == NODE_OK                ? "started sequencer"
+                                                 : "sequencer was already running",
              LOG_S("server", q->facts->opts->server_id), LOG_U("number", res->head.number),
              LOG_HASH("hash", res->head.hash), LOG_U("posted", res->posted_count), LOG_U("took_us", res->duration_us));
 }
@@ -107,33 +108,33 @@ static bool has_succeeded(const struct sequencer *q, const struct msg_node_resul
     case NODE_OK:
         return true;
     case NODE_ALREADY:
-        return q->work.verb != NODE_CMD_RESTART;
+        return q->operation.verb != NODE_CMD_RESTART;
     case NODE_AHEAD:
         /* A running sequencer commits blocks during its adoption. So its head may be above the exported one, and still
          * be the current consensus head. */
-        return q->work.is_partial ||
-               (q->work.verb == NODE_CMD_ADOPT && block_id_equal(&q->facts->cluster.last.head, &res->head));
+        return q->operation.is_partial ||
+               (q->operation.verb == NODE_CMD_ADOPT && block_id_equal(&q->facts->cluster.last.head, &res->head));
     default:
         return false;
     }
 }
 
-void start_on_result(struct sequencer *q, const struct work_result *r)
+void start_on_result(struct sequencer *q, const struct step_result *r)
 {
     const struct msg_node_result *res = r->node;
     if (!has_succeeded(q, res)) {
         if (res->rc == NODE_AHEAD)
             note_ahead(q, res);
-        work_handle(q, EVENT_FAILED, r);
+        operation_handle(q, EVENT_FAILED, r);
         return;
     }
-    if (q->work.verb == NODE_CMD_RESTART) {
-        work_report(q, OUTCOME_OWN_HEAD, res);
-    } else if (q->work.is_partial) {
-        q->permit.left_number = res->head.number + 1; /* the next decision asks for more */
-        work_report(q, OUTCOME_REPLAYED, res);
+    if (q->operation.verb == NODE_CMD_RESTART) {
+        operation_report(q, OUTCOME_OWN_HEAD, res);
+    } else if (q->operation.is_partial) {
+        q->permit.first_missing = res->head.number + 1; /* the next decision asks for more */
+        operation_report(q, OUTCOME_REPLAYED, res);
     } else {
         note_start(q, res);
     }
-    work_handle(q, EVENT_DONE, r);
+    operation_handle(q, EVENT_DONE, r);
 }

@@ -14,7 +14,7 @@
 #define NOW 100000
 
 struct voice {
-    struct msg_self_record record;
+    struct msg_status_report record;
     uint64_t age_ms;
     bool is_unknown, is_away;
     enum member_role role;
@@ -25,7 +25,7 @@ static struct {
     struct membership members;
     struct voice voices[3]; /* by id, from SELF on */
     struct driver_view view;
-    enum driver_turn turn;
+    enum campaign_delay turn;
     uint64_t heir_id;
 } f;
 
@@ -43,8 +43,8 @@ const struct membership *node_membership(const struct node *n)
     return &f.members;
 }
 
-bool peers_get_record(const struct peers *p, uint64_t id, uint64_t now_ms, struct msg_self_record *ret_record,
-                      uint64_t *ret_age_ms)
+bool peers_get_status_report(const struct peers *p, uint64_t id, uint64_t now_ms, struct msg_status_report *ret_record,
+                             uint64_t *ret_age_ms)
 {
     const struct voice *v = &f.voices[id - SELF];
     (void)p, (void)now_ms;
@@ -59,7 +59,7 @@ bool driver_is_followed_by(const struct driver *d, uint64_t peer_id)
     return !f.voices[peer_id - SELF].is_away;
 }
 
-void driver_set_turn(struct driver *d, uint64_t now_ms, enum driver_turn turn)
+void driver_set_campaign_delay(struct driver *d, uint64_t now_ms, enum campaign_delay turn)
 {
     (void)d, (void)now_ms;
     f.turn = turn;
@@ -104,7 +104,7 @@ static void test_a_leader_that_nobody_starts(void **state)
 {
     (void)state;
     assert_int_equal(find_heir(NOW), 3);
-    assert_int_equal(f.turn, DRIVER_TURN_LAST);
+    assert_int_equal(f.turn, CAMPAIGN_DELAY_LONG);
     f.view.transferring = true;
     assert_int_equal(find_heir(NOW), 0);
     f.view = (struct driver_view){.state = RAFT_ROLE_FOLLOWER};
@@ -116,11 +116,11 @@ static void test_a_supervisor_that_speaks(void **state)
     (void)state;
     f.voices[0].age_ms = 1000;
     assert_int_equal(find_heir(NOW), 0);
-    assert_int_equal(f.turn, DRIVER_TURN_FIRST);
+    assert_int_equal(f.turn, CAMPAIGN_DELAY_NONE);
     f.voices[0].age_ms = UINT64_MAX;
     f.voices[0].is_unknown = true; /* it has only just started this worker */
     assert_int_equal(find_heir(NOW), 0);
-    assert_int_equal(f.turn, DRIVER_TURN_FIRST);
+    assert_int_equal(f.turn, CAMPAIGN_DELAY_NONE);
 }
 
 /* Nothing is wrong with the chain; but should it lose leadership, it asks for it last. */
@@ -129,7 +129,7 @@ static void test_a_sequencer_that_goes_on(void **state)
     (void)state;
     f.voices[0].record.sequencing = 1;
     assert_int_equal(find_heir(NOW), 0);
-    assert_int_equal(f.turn, DRIVER_TURN_LAST);
+    assert_int_equal(f.turn, CAMPAIGN_DELAY_LONG);
     assert_int_equal(find_heir(NOW + 10000), 3);
 }
 
@@ -147,7 +147,7 @@ static void test_only_who_is_ready(void **state)
     heir->is_away = true;
     assert_int_equal(find_heir(NOW), 0);
     *heir = ready;
-    f.members.members[2].role = MEMBER_STANDBY;
+    f.members.members[2].role = MEMBER_NON_VOTER;
     assert_int_equal(find_heir(NOW), 0);
 }
 

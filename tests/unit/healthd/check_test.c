@@ -56,8 +56,8 @@ static const struct rule_case number_cases[] = {
     {"unsafe head one second too old", HEALTH_UNSAFE_LAG, FACT(unsafe_timestamp, NOW - 11), NONE},
     {"unsafe head from the future", HEALTH_OK, FACT(unsafe_timestamp, NOW + 500), NONE},
     {"unsafe head never set", HEALTH_UNSAFE_LAG, FACT(unsafe_timestamp, 0), NONE},
-    {"head stands still for exactly the interval", HEALTH_OK, FACT(head_still_s, 10), NONE},
-    {"head stands still for longer", HEALTH_UNSAFE_LAG, FACT(head_still_s, 11), NONE},
+    {"head stands still for exactly the interval", HEALTH_OK, FACT(head_unchanged_s, 10), NONE},
+    {"head stands still for longer", HEALTH_UNSAFE_LAG, FACT(head_unchanged_s, 11), NONE},
     {"a wider interval", HEALTH_OK, FACT(unsafe_timestamp, NOW - 20), LIMIT(unsafe_interval_ms, 20000)},
     {"interval 0 and a head of this second", HEALTH_OK, FACT(unsafe_timestamp, NOW), LIMIT(unsafe_interval_ms, 0)},
     {"interval 0 and a head of the last second", HEALTH_UNSAFE_LAG, FACT(unsafe_timestamp, NOW - 1),
@@ -78,7 +78,7 @@ static void test_numbers_at_their_boundaries(void **state)
         struct check_facts facts = all_good;
         struct config_healthd config = all_rules;
         struct boost_tolerance tolerance = {0};
-        struct check_verdict v;
+        struct check_result v;
         if (c->fact_offset != SIZE_MAX)
             memcpy((char *)&facts + c->fact_offset, &c->fact_value, sizeof c->fact_value);
         if (c->limit_offset != SIZE_MAX)
@@ -94,7 +94,7 @@ static enum health_reason evaluate(const struct config_healthd *config, const st
                                    char text[TEXT_SIZE])
 {
     struct boost_tolerance tolerance = {0};
-    struct check_verdict v;
+    struct check_result v;
     check_evaluate(config, facts, &tolerance, &v);
     memcpy(text, v.text, sizeof v.text);
     return v.reason;
@@ -127,7 +127,7 @@ static void test_a_distrusted_clock(void **state)
     assert_int_equal(evaluate(&all_rules, &f, text), HEALTH_OK);
     f.wall_s -= 7200;
     assert_int_equal(evaluate(&all_rules, &f, text), HEALTH_OK);
-    f.head_still_s = 11;
+    f.head_unchanged_s = 11;
     assert_int_equal(evaluate(&all_rules, &f, text), HEALTH_UNSAFE_LAG);
     assert_non_null(strstr(text, "ahead of this machine's clock"));
 }
@@ -138,7 +138,7 @@ static void test_only_an_old_head(void **state)
     struct boost_tolerance tolerance = {0};
     struct config_healthd config = all_rules;
     struct check_facts f = all_good;
-    struct check_verdict v;
+    struct check_result v;
     (void)state;
     check_evaluate(&config, &f, &tolerance, &v);
     assert_int_equal(v.failing, 0);
@@ -319,7 +319,7 @@ static void test_partial_boost_is_tolerated_per_bucket(void **state)
                                 .unsafe_timestamp = cases[i].wall_s,
                                 .peers = {.ok = true},
                                 .boost = BOOST_PARTIAL};
-        struct check_verdict v;
+        struct check_result v;
         check_evaluate(&config, &f, &tolerance, &v);
         if (v.reason != cases[i].want)
             fail_msg("case %zu: got %d, want %d", i, v.reason, cases[i].want);

@@ -295,7 +295,7 @@ static void test_the_engine_api_takes_it_and_a_reset_shows_it(void **state)
     use_engine(b);
     move(el, 101);
     move(b->node, 101);
-    expect_large(b, NODE_UNAWARE);
+    expect_large(b, NODE_BLOCK_UNSEEN);
     assert_int_equal(fake_node_calls(el, FAKE_EXECUTE), 3);
     assert_int_equal(fake_node_head(el).number, 104);
     assert_int_equal(fake_node_tokens(el), 6); /* no other call has one, although the server is the same */
@@ -310,10 +310,10 @@ static void test_no_reset_where_it_harms_or_a_restart_is_at_hand(void **state)
     move(el, 101);
     move(b->node, 101);
     b->kind = CLIENT_KONA;
-    expect_large(b, NODE_UNAWARE);
+    expect_large(b, NODE_BLOCK_UNSEEN);
     b->kind = CLIENT_OP_NODE;
     b->config.node_managed = 1;
-    expect_large(b, NODE_UNAWARE);
+    expect_large(b, NODE_BLOCK_UNSEEN);
     assert_int_equal(fake_node_calls(b->node, FAKE_RESET), 0);
 }
 

@@ -77,8 +77,8 @@ static void test_a_client_that_keeps_a_refused_block_has_a_caveat(void **state)
 {
     (void)state;
     for (enum client_kind kind = CLIENT_OP_NODE; kind < CLIENT_KIND_COUNT; kind++) {
-        const bool keeps = client_has(kind, HABIT_GOSSIPS_REFUSED | HABIT_REPEATS_REFUSED);
-        assert_int_equal(keeps, !client_has(kind, HABIT_DROPS_REFUSED));
+        const bool keeps = client_has(kind, QUIRK_GOSSIPS_REFUSED | QUIRK_REPEATS_REFUSED);
+        assert_int_equal(keeps, !client_has(kind, QUIRK_DROPS_REFUSED));
         assert_int_equal(keeps, *client_of(kind)->caveat != '\0');
     }
 }
@@ -90,22 +90,22 @@ static void test_errors(void **state)
         int code;
         enum client_error meaning;
     } rows[] = {
-        {"sequencer already running", -32000, CLIENT_SAYS_RUNNING},
-        {"Sequencer Already Started", -32603, CLIENT_SAYS_RUNNING},
-        {"sequencer not running", -32000, CLIENT_SAYS_STOPPED},
-        {"sequencer already stopped", -32000, CLIENT_SAYS_STOPPED},
-        {"block hash does not match: head X, received Y", -32000, CLIENT_SAYS_OTHER_HEAD},
-        {"no prestate, cannot determine if sequencer start is safe", -32000, CLIENT_SAYS_OTHER_HEAD},
-        {"sequencer is not the leader, aborting", -32000, CLIENT_SAYS_NOT_LEADER},
-        {"sequencer leader check failed: timeout", -32000, CLIENT_SAYS_NOT_LEADER},
-        {"", -32002, CLIENT_SAYS_NOT_LEADER},
-        {"cannot add duplicate payload", -32000, CLIENT_SAYS_KNOWN_BLOCK},
-        {"payload has bad block hash: X", -32000, CLIENT_SAYS_BAD_HASH},
-        {"Method not found", -32000, CLIENT_SAYS_NO_METHOD},
-        {"the method does not exist/is not available", -32601, CLIENT_SAYS_NO_METHOD},
-        {"Internal error", -32603, CLIENT_SAYS_NO_REASON},
-        {"out of order", -32000, CLIENT_SAYS_NOTHING},
-        {"", 0, CLIENT_SAYS_NOTHING},
+        {"sequencer already running", -32000, CLIENT_ERROR_RUNNING},
+        {"Sequencer Already Started", -32603, CLIENT_ERROR_RUNNING},
+        {"sequencer not running", -32000, CLIENT_ERROR_STOPPED},
+        {"sequencer already stopped", -32000, CLIENT_ERROR_STOPPED},
+        {"block hash does not match: head X, received Y", -32000, CLIENT_ERROR_OTHER_HEAD},
+        {"no prestate, cannot determine if sequencer start is safe", -32000, CLIENT_ERROR_OTHER_HEAD},
+        {"sequencer is not the leader, aborting", -32000, CLIENT_ERROR_NOT_LEADER},
+        {"sequencer leader check failed: timeout", -32000, CLIENT_ERROR_NOT_LEADER},
+        {"", -32002, CLIENT_ERROR_NOT_LEADER},
+        {"cannot add duplicate payload", -32000, CLIENT_ERROR_KNOWN_BLOCK},
+        {"payload has bad block hash: X", -32000, CLIENT_ERROR_BAD_HASH},
+        {"Method not found", -32000, CLIENT_ERROR_NO_METHOD},
+        {"the method does not exist/is not available", -32601, CLIENT_ERROR_NO_METHOD},
+        {"Internal error", -32603, CLIENT_ERROR_GENERIC},
+        {"out of order", -32000, CLIENT_ERROR_UNRECOGNIZED},
+        {"", 0, CLIENT_ERROR_UNRECOGNIZED},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)

@@ -14,8 +14,8 @@ static struct node_status at(uint64_t number)
 
 static uint64_t needs_after(struct client_watch *w, struct client_report *r, uint64_t ms)
 {
-    client_watch_take_status(w, &BLANK, THEN + ms * MS_NS, r);
-    client_watch_take_el(w, 70, false, THEN + ms * MS_NS, r);
+    client_watch_note_status(w, &BLANK, THEN + ms * MS_NS, r);
+    client_watch_note_el(w, 70, false, THEN + ms * MS_NS, r);
     return r->needs_from;
 }
 
@@ -28,14 +28,14 @@ static void test_only_a_process_that_never_had_a_head_needs_a_block(void **state
     assert_int_equal(needs_after(&w, &r, 0), 0);
     assert_int_equal(needs_after(&w, &r, CLIENT_BLANK_MS - 1), 0);
     assert_int_equal(needs_after(&w, &r, CLIENT_BLANK_MS), 71);
-    assert_int_equal(r.trouble, TROUBLE_NONE);
+    assert_int_equal(r.fault, CLIENT_FAULT_NONE);
     assert_int_equal(needs_after(&w, &r, CLIENT_NO_HEAD_MS), 71);
-    assert_int_equal(r.trouble, TROUBLE_NO_HEAD);
-    client_watch_take_status(&w, &head, THEN + 20000 * MS_NS, &r);
+    assert_int_equal(r.fault, CLIENT_FAULT_NO_HEAD);
+    client_watch_note_status(&w, &head, THEN + 20000 * MS_NS, &r);
     assert_int_equal(r.needs_from, 0);
     assert_int_equal(needs_after(&w, &r, 30000), 0); /* it resets */
     assert_int_equal(needs_after(&w, &r, 90000), 0);
-    client_watch_doubt(&w);
+    client_watch_note_possible_restart(&w);
     assert_int_equal(needs_after(&w, &r, 100000), 0);
     assert_int_equal(needs_after(&w, &r, 100000 + CLIENT_BLANK_MS), 71);
     r.kind = CLIENT_KONA; /* it only hides its head */
@@ -58,7 +58,7 @@ static void test_lacking_blocks_are_needed_only_where_they_can_be_brought(void *
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct client_report r = {.kind = rows[i].kind, .has_engine = rows[i].has_engine, .needs_from = 5};
-        client_watch_take_el(&(struct client_watch){.has_had_head = true}, rows[i].el_number, rows[i].el_lacks, THEN,
+        client_watch_note_el(&(struct client_watch){.has_had_head = true}, rows[i].el_number, rows[i].el_lacks, THEN,
                              &r);
         if (r.needs_from != rows[i].needs_from)
             fail_msg("row %zu", i);
@@ -96,28 +96,28 @@ static void test_which_status_is_filled_in(void **state)
 static void test_what_a_result_does_to_a_trouble(void **state)
 {
     static const struct {
-        enum client_trouble before;
+        enum client_fault before;
         enum node_verb verb;
         enum node_rc rc;
-        enum client_trouble after;
+        enum client_fault after;
     } rows[] = {
-        {TROUBLE_NONE, NODE_CMD_TAKEOVER, NODE_NO_HEAD, TROUBLE_NO_HEAD},
-        {TROUBLE_NONE, NODE_CMD_FOLLOW, NODE_TOO_LARGE, TROUBLE_TOO_LARGE},
-        {TROUBLE_NONE, NODE_CMD_FOLLOW, NODE_STUCK, TROUBLE_STUCK},
-        {TROUBLE_NONE, NODE_CMD_FOLLOW, NODE_TIMEOUT, TROUBLE_NONE},
-        {TROUBLE_TOO_LARGE, NODE_CMD_FOLLOW, NODE_UNAWARE, TROUBLE_UNAWARE},
-        {TROUBLE_TOO_LARGE, NODE_CMD_FOLLOW, NODE_TIMEOUT, TROUBLE_TOO_LARGE},
-        {TROUBLE_TOO_LARGE, NODE_CMD_STOP, NODE_OK, TROUBLE_TOO_LARGE},
-        {TROUBLE_TOO_LARGE, NODE_CMD_FOLLOW, NODE_OK, TROUBLE_NONE},
-        {TROUBLE_NO_HEAD, NODE_CMD_TAKEOVER, NODE_OK, TROUBLE_NONE},
-        {TROUBLE_WEDGED, NODE_CMD_FOLLOW, NODE_OK, TROUBLE_WEDGED},
-        {TROUBLE_WEDGED, NODE_CMD_FOLLOW, NODE_TOO_LARGE, TROUBLE_WEDGED},
+        {CLIENT_FAULT_NONE, NODE_CMD_TAKEOVER, NODE_NO_HEAD, CLIENT_FAULT_NO_HEAD},
+        {CLIENT_FAULT_NONE, NODE_CMD_FOLLOW, NODE_TOO_LARGE, CLIENT_FAULT_TOO_LARGE},
+        {CLIENT_FAULT_NONE, NODE_CMD_FOLLOW, NODE_STUCK, CLIENT_FAULT_STUCK},
+        {CLIENT_FAULT_NONE, NODE_CMD_FOLLOW, NODE_TIMEOUT, CLIENT_FAULT_NONE},
+        {CLIENT_FAULT_TOO_LARGE, NODE_CMD_FOLLOW, NODE_BLOCK_UNSEEN, CLIENT_FAULT_BLOCK_UNSEEN},
+        {CLIENT_FAULT_TOO_LARGE, NODE_CMD_FOLLOW, NODE_TIMEOUT, CLIENT_FAULT_TOO_LARGE},
+        {CLIENT_FAULT_TOO_LARGE, NODE_CMD_STOP, NODE_OK, CLIENT_FAULT_TOO_LARGE},
+        {CLIENT_FAULT_TOO_LARGE, NODE_CMD_FOLLOW, NODE_OK, CLIENT_FAULT_NONE},
+        {CLIENT_FAULT_NO_HEAD, NODE_CMD_TAKEOVER, NODE_OK, CLIENT_FAULT_NONE},
+        {CLIENT_FAULT_WEDGED, NODE_CMD_FOLLOW, NODE_OK, CLIENT_FAULT_WEDGED},
+        {CLIENT_FAULT_WEDGED, NODE_CMD_FOLLOW, NODE_TOO_LARGE, CLIENT_FAULT_WEDGED},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct client_report r = {.trouble = rows[i].before};
-        client_watch_take_result(&(struct msg_node_result){.verb = rows[i].verb, .rc = rows[i].rc}, &r);
-        if (r.trouble != rows[i].after)
+        struct client_report r = {.fault = rows[i].before};
+        client_watch_note_result(&(struct msg_node_result){.verb = rows[i].verb, .rc = rows[i].rc}, &r);
+        if (r.fault != rows[i].after)
             fail_msg("row %zu", i);
     }
 }
@@ -125,10 +125,10 @@ static void test_what_a_result_does_to_a_trouble(void **state)
 static void test_an_unsafe_head_alone_is_no_head_to_start_on(void **state)
 {
     const struct node_status s = at(7);
-    struct client_report r = {.trouble = TROUBLE_NO_HEAD};
+    struct client_report r = {.fault = CLIENT_FAULT_NO_HEAD};
     (void)state;
-    client_watch_take_status(&(struct client_watch){0}, &s, THEN, &r);
-    assert_int_equal(r.trouble, TROUBLE_NO_HEAD);
+    client_watch_note_status(&(struct client_watch){0}, &s, THEN, &r);
+    assert_int_equal(r.fault, CLIENT_FAULT_NO_HEAD);
 }
 
 static void test_a_gap_is_a_trouble_while_nothing_fills_it(void **state)
@@ -137,34 +137,35 @@ static void test_a_gap_is_a_trouble_while_nothing_fills_it(void **state)
     struct client_watch w = {0};
     struct client_report r = {.kind = CLIENT_OP_NODE};
     (void)state;
-    client_watch_take_el(&w, 50, true, THEN, &r);
-    client_watch_take_el(&w, 51, true, THEN + limit_ns, &r); /* it syncs */
-    assert_int_equal(r.trouble, TROUBLE_NONE);
-    client_watch_take_el(&w, 51, true, THEN + 2 * limit_ns, &r);
-    assert_int_equal(r.trouble, TROUBLE_GAP);
+    client_watch_note_el(&w, 50, true, THEN, &r);
+    client_watch_note_el(&w, 51, true, THEN + limit_ns, &r); /* it syncs */
+    assert_int_equal(r.fault, CLIENT_FAULT_NONE);
+    client_watch_note_el(&w, 51, true, THEN + 2 * limit_ns, &r);
+    assert_int_equal(r.fault, CLIENT_FAULT_GAP);
     assert_int_equal(r.block.number, 51);
-    client_watch_take_el(&w, 60, false, THEN + 3 * limit_ns, &r);
-    assert_int_equal(r.trouble, TROUBLE_NONE);
+    client_watch_note_el(&w, 60, false, THEN + 3 * limit_ns, &r);
+    assert_int_equal(r.fault, CLIENT_FAULT_NONE);
 }
 
 static void test_what_a_status_does_to_a_trouble(void **state)
 {
     static const struct {
         uint64_t block, head; /* 0: none */
-        enum client_trouble before;
+        enum client_fault before;
         bool stays;
     } rows[] = {
-        {0, 0, TROUBLE_NO_HEAD, true},     {0, 1, TROUBLE_NO_HEAD, false},     {71, 0, TROUBLE_UNAWARE, true},
-        {71, 70, TROUBLE_TOO_LARGE, true}, {71, 71, TROUBLE_TOO_LARGE, false}, {0, 71, TROUBLE_WEDGED, true},
-        {71, 71, TROUBLE_STUCK, true},     {71, 70, TROUBLE_STUCK, false},
+        {0, 0, CLIENT_FAULT_NO_HEAD, true},       {0, 1, CLIENT_FAULT_NO_HEAD, false},
+        {71, 0, CLIENT_FAULT_BLOCK_UNSEEN, true}, {71, 70, CLIENT_FAULT_TOO_LARGE, true},
+        {71, 71, CLIENT_FAULT_TOO_LARGE, false},  {0, 71, CLIENT_FAULT_WEDGED, true},
+        {71, 71, CLIENT_FAULT_STUCK, true},       {71, 70, CLIENT_FAULT_STUCK, false},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct node_status s = rows[i].head != 0 ? at(rows[i].head) : BLANK;
         s.safe_head = s.unsafe_head;
-        struct client_report r = {.trouble = rows[i].before, .block = at(rows[i].block).unsafe_head};
-        client_watch_take_status(&(struct client_watch){0}, &s, THEN, &r);
-        if (r.trouble != (rows[i].stays ? rows[i].before : TROUBLE_NONE))
+        struct client_report r = {.fault = rows[i].before, .block = at(rows[i].block).unsafe_head};
+        client_watch_note_status(&(struct client_watch){0}, &s, THEN, &r);
+        if (r.fault != (rows[i].stays ? rows[i].before : CLIENT_FAULT_NONE))
             fail_msg("row %zu", i);
     }
 }
@@ -211,14 +212,14 @@ static void test_only_silence_that_was_seen_counts(void **state)
     struct client_watch w = {0};
     struct client_report r = {0};
     (void)state;
-    client_watch_take_answer(&w, 100000 * MS_NS, &r);
+    client_watch_note_answer(&w, 100000 * MS_NS, &r);
     for (size_t i = 0; i < sizeof checks / sizeof checks[0]; i++) {
-        const struct silent_check check = {checks[i].begun_s * 1000 * MS_NS, 2000, checks[i].is_evidence};
-        client_watch_take_silence(&w, &check, checks[i].ended_s * 1000 * MS_NS, &r);
+        const struct unanswered_check check = {checks[i].begun_s * 1000 * MS_NS, 2000, checks[i].is_evidence};
+        client_watch_note_silence(&w, &check, checks[i].ended_s * 1000 * MS_NS, &r);
         if (r.silent_ms != checks[i].silent_s * 1000)
             fail_msg("%s: %u ms", checks[i].what, (unsigned)r.silent_ms);
     }
-    client_watch_take_answer(&w, 903000 * MS_NS, &r);
+    client_watch_note_answer(&w, 903000 * MS_NS, &r);
     assert_int_equal(r.silent_ms, 0);
 }
 

@@ -70,7 +70,7 @@ void submit(struct bench *b, uint64_t id, enum node_verb verb, const struct bloc
 {
     struct msg_node_cmd cmd = {.verb = verb,
                                .record_count = records,
-                               .left_count = b->left_count,
+                               .rewind_count = b->left_count,
                                .client_kind = b->kind,
                                .needs_blocks = b->needs_blocks};
     uint64_t now_ns = clock_mono_ns();

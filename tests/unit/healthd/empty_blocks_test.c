@@ -38,8 +38,8 @@ static void test_which_sequences_warn(void **state)
             const char kind = rows[row].blocks[i];
             number = kind == '<' ? 50 : number + (kind != '=');
             const struct block_sample block = {number, kind == 'u' || kind == 'd' ? 3 : kind != '?', kind == 'd'};
-            if (empty_blocks_take_block(&e, &block, i * EMPTY_BLOCKS_POLL_MS * MS_NS))
-                empty_blocks_take_pool(&e, (uint64_t)(rows[row].pool[i] - '0'));
+            if (empty_blocks_note_block(&e, &block, i * EMPTY_BLOCKS_POLL_MS * MS_NS))
+                empty_blocks_note_pool(&e, (uint64_t)(rows[row].pool[i] - '0'));
         }
         if (empty_blocks_count(&e) != rows[row].count)
             fail_msg("%s: %" PRIu64 " empty blocks", rows[row].name, empty_blocks_count(&e));
@@ -52,11 +52,11 @@ static unsigned count_polls_in_ten_minutes(uint64_t transactions, bool is_reject
     unsigned polls = 0;
     for (uint64_t second = 1; second <= 600; second++) {
         const uint64_t now_ns = second * 1000 * MS_NS;
-        if (!empty_blocks_take_block(&e, &(struct block_sample){second, transactions, false}, now_ns))
+        if (!empty_blocks_note_block(&e, &(struct block_sample){second, transactions, false}, now_ns))
             continue;
         polls++;
         if (is_rejected)
-            empty_blocks_take_rejection(&e, now_ns);
+            empty_blocks_note_rejection(&e, now_ns);
     }
     assert_int_equal(empty_blocks_count(&e), 0);
     return polls;

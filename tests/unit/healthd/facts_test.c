@@ -89,7 +89,7 @@ static int teardown(void **state)
 static void check(void)
 {
     const unsigned before = b.full_checks;
-    healthd_take(b.healthd, MSG_NODE_CMD, 0, &(struct msg_node_cmd){.verb = NODE_CMD_CHECK}, -1);
+    healthd_handle_message(b.healthd, MSG_NODE_CMD, 0, &(struct msg_node_cmd){.verb = NODE_CMD_CHECK}, -1);
     RUN_UNTIL(b.full_checks > before);
 }
 
@@ -132,7 +132,7 @@ static void test_the_ancestor_is_asked_for_at_once(void **state)
 {
     (void)state;
     check();
-    healthd_take(b.healthd, MSG_HEALTH_QUESTION, 0, &(struct msg_question){.ancestor_number = 90}, -1);
+    healthd_handle_message(b.healthd, MSG_HEALTH_QUESTION, 0, &(struct msg_question){.ancestor_number = 90}, -1);
     RUN_UNTIL(b.health.facts.ancestor.number == 90);
     assert_memory_equal(b.health.facts.ancestor.hash, fake_block(90).hash, HASH_SIZE);
     fake_node_set_branch(b.node, 0, 90);
@@ -147,14 +147,14 @@ static void test_going_back_after_a_crash_of_the_client_says_nothing(void **stat
     check();
     fake_node_set_head(b.node, &head);
     check();
-    assert_int_equal(b.health.left_count, 1);
+    assert_int_equal(b.health.rewind_count, 1);
     fake_node_set_mood(b.node, FAKE_BLOCK, FAKE_RESULT, "{\"number\":\"0x5a\",\"hash\":" HASH "}");
     check();
     head = fake_block(90);
     fake_node_set_head(b.node, &head);
     check();
     assert_int_equal(b.health.unsafe_head.number, 90);
-    assert_int_equal(b.health.left_count, 1);
+    assert_int_equal(b.health.rewind_count, 1);
 }
 
 static void test_another_process_has_left_nothing(void **state)
@@ -167,7 +167,7 @@ static void test_another_process_has_left_nothing(void **state)
     fake_node_set_head(b.node, &head);
     fake_node_set_mood(b.node, FAKE_SYNC, FAKE_NORMAL, NULL);
     RUN_UNTIL(b.health.unsafe_head.number == 95);
-    assert_int_equal(b.health.left_count, 0);
+    assert_int_equal(b.health.rewind_count, 0);
 }
 
 static void test_a_bad_hash_is_a_fact_until_blocks_are_given_up(void **state)
@@ -180,11 +180,11 @@ static void test_a_bad_hash_is_a_fact_until_blocks_are_given_up(void **state)
     int fd = fake_export(101, 102);
     (void)state;
     fake_node_set_mood(b.node, FAKE_POST, FAKE_ERROR, "payload has bad block hash: X, actual block hash is: Y");
-    healthd_take(b.healthd, MSG_NODE_CMD, 1, &feed, fd);
+    healthd_handle_message(b.healthd, MSG_NODE_CMD, 1, &feed, fd);
     fd_close(&fd);
     RUN_UNTIL(b.results == 1);
     assert_int_equal(b.health.facts.invalid.number, 101);
-    healthd_take(b.healthd, MSG_NODE_CMD, 0, &(struct msg_node_cmd){.verb = NODE_CMD_CANCEL}, -1);
+    healthd_handle_message(b.healthd, MSG_NODE_CMD, 0, &(struct msg_node_cmd){.verb = NODE_CMD_CANCEL}, -1);
     check();
     assert_int_equal(b.health.facts.invalid.number, 0);
     assert_int_equal(b.results, 1);
@@ -200,10 +200,10 @@ static void test_a_witness_asks_only_l1(void **state)
     fake_node_url(b.node, b.config.l1_rpc, sizeof b.config.l1_rpc);
     b.config.is_witness = 1;
     start();
-    healthd_take(b.healthd, MSG_HEALTH_QUESTION, 0, &question, -1);
-    RUN_UNTIL(b.health.facts.endpoint_state == L1_ENDPOINT_ANSWERS);
+    healthd_handle_message(b.healthd, MSG_HEALTH_QUESTION, 0, &question, -1);
+    RUN_UNTIL(b.health.facts.endpoint_state == L1_ENDPOINT_OK);
     assert_int_equal(b.health.facts.endpoint_id, 1);
-    assert_int_equal(b.health.facts.endpoint.lost.number, 97);
+    assert_int_equal(b.health.facts.endpoint.replaced.number, 97);
     assert_int_equal(fake_node_calls(b.node, FAKE_SYNC), 0);
 }
 
@@ -240,7 +240,7 @@ static void test_a_client_that_cannot_say_its_kind_yet_is_asked_again(void **sta
     assert_int_equal(b.health.client.kind, CLIENT_KONA);
     /* After a restart it cannot say it again, but it is the same program. */
     fake_node_set_mood(b.node, FAKE_SELF, FAKE_NO_REASON, NULL);
-    healthd_take(b.healthd, MSG_NODE_EVENT, 0, &(struct msg_node_event){.up = 1, .node_incarnation = 2}, -1);
+    healthd_handle_message(b.healthd, MSG_NODE_EVENT, 0, &(struct msg_node_event){.up = 1, .node_incarnation = 2}, -1);
     check();
     assert_int_equal(fake_node_calls(b.node, FAKE_SELF), 3);
     assert_int_equal(b.health.client.kind, CLIENT_KONA);
@@ -266,7 +266,7 @@ static void test_the_pulse_only_knocks_where_a_status_is_slow(void **state)
     /* A check that hangs keeps the other checks away, so only the pulse calls. */
     fake_node_set_mood(b.node, FAKE_SYNC, FAKE_HANGS, NULL);
     const unsigned statuses = fake_node_calls(b.node, FAKE_SYNC), knocks = fake_node_calls(b.node, FAKE_VERSION);
-    healthd_take(b.healthd, MSG_NODE_CMD, 0, &(struct msg_node_cmd){.verb = NODE_CMD_CHECK}, -1);
+    healthd_handle_message(b.healthd, MSG_NODE_CMD, 0, &(struct msg_node_cmd){.verb = NODE_CMD_CHECK}, -1);
     RUN_UNTIL(fake_node_calls(b.node, FAKE_VERSION) >= knocks + 4); /* longer than op-node may take */
     assert_int_equal(fake_node_calls(b.node, FAKE_SYNC), statuses + 1);
     assert_true(b.health.node_reachable && b.health.healthy);
@@ -284,12 +284,12 @@ static void test_a_wedged_client_is_unhealthy_until_it_answers_a_stop(void **sta
     assert_int_equal(fake_node_calls(b.node, FAKE_STOP), 0); /* it may not be ours to command */
     const struct msg_node_cmd stop = {
         .verb = NODE_CMD_STOP, .deadline_mono_ns = clock_mono_ns() + 100 * MS, .client_kind = CLIENT_BASE};
-    healthd_take(b.healthd, MSG_NODE_CMD, 1, &stop, -1);
+    healthd_handle_message(b.healthd, MSG_NODE_CMD, 1, &stop, -1);
     RUN_UNTIL(b.health.reason == HEALTH_WEDGED);
-    assert_int_equal(b.health.client.trouble, TROUBLE_WEDGED);
+    assert_int_equal(b.health.client.fault, CLIENT_FAULT_WEDGED);
     fake_node_set_mood(b.node, FAKE_STOP, FAKE_NORMAL, NULL);
     RUN_UNTIL(b.health.healthy);
-    assert_int_equal(b.health.client.trouble, TROUBLE_NONE);
+    assert_int_equal(b.health.client.fault, CLIENT_FAULT_NONE);
 }
 
 static void test_a_block_that_is_too_large_is_a_trouble_until_op_node_has_it(void **state)
@@ -302,15 +302,15 @@ static void test_a_block_that_is_too_large_is_a_trouble_until_op_node_has_it(voi
     int fd = fake_export(101, 101);
     (void)state;
     fake_node_set_too_large(b.node, 101);
-    healthd_take(b.healthd, MSG_NODE_CMD, 1, &feed, fd);
+    healthd_handle_message(b.healthd, MSG_NODE_CMD, 1, &feed, fd);
     fd_close(&fd);
     RUN_UNTIL(b.results == 1);
     assert_int_equal(b.result.rc, NODE_TOO_LARGE);
     check();
-    assert_int_equal(b.health.client.trouble, TROUBLE_TOO_LARGE);
+    assert_int_equal(b.health.client.fault, CLIENT_FAULT_TOO_LARGE);
     assert_int_equal(b.health.client.block.number, 101);
     fake_node_set_head(b.node, &feed.head);
-    RUN_UNTIL(b.health.client.trouble == TROUBLE_NONE);
+    RUN_UNTIL(b.health.client.fault == CLIENT_FAULT_NONE);
 }
 
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)

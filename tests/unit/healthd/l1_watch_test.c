@@ -19,7 +19,7 @@
 #define COUNT(rows) (sizeof(rows) / sizeof((rows)[0]))
 #define DAY_MS UINT64_C(86400000)
 
-enum { FIRST = 11001, NEWEST = FIRST + ORIGINS_ASKED_MAX - 1, HEAD = NEWEST + 4 };
+enum { FIRST = 11001, NEWEST = FIRST + ORIGINS_NEWEST_MAX - 1, HEAD = NEWEST + 4 };
 
 static struct {
     /* The endpoint. */
@@ -127,7 +127,7 @@ static unsigned pass(uint64_t ms)
             cJSON_Delete(result);
             continue;
         }
-        b.now_ms = limit_shorter(wake_ms, end_ms);
+        b.now_ms = min_u64(wake_ms, end_ms);
         if (wake_ms > end_ms)
             return b.requests - before;
     }
@@ -158,7 +158,7 @@ static void tell_origins(uint64_t newest, unsigned count)
     b.question.origin_count = count;
     for (unsigned i = 0; i < count; i++)
         memcpy(b.question.origins[i], block(b.question.first_origin + i, 0).hash, HASH_SIZE);
-    l1_watch_ask(b.watch, &b.question);
+    l1_watch_set_query(b.watch, &b.question);
 }
 
 static int teardown(void **state)
@@ -180,7 +180,7 @@ static int setup(void **state)
     log_set_level(LOG_TRACE);
     log_set_sink(on_line, NULL);
     b.watch = l1_watch_new(NULL, "http://user:" KEY "@" KEY ".invalid/v2/" KEY "?key=" KEY, on_change, NULL);
-    tell_origins(NEWEST, ORIGINS_ASKED_MAX);
+    tell_origins(NEWEST, ORIGINS_NEWEST_MAX);
     return 0;
 }
 
@@ -188,29 +188,29 @@ static int setup(void **state)
 static unsigned check(void)
 {
     b.now_ms += L1_PAUSE_MS;
-    b.question.l1_news++;
-    l1_watch_ask(b.watch, &b.question);
+    b.question.reorg_fingerprint++;
+    l1_watch_set_query(b.watch, &b.question);
     return pass(0);
 }
 
 static void suspect_reorg(void)
 {
     b.question.suspects_reorg = 1;
-    l1_watch_ask(b.watch, &b.question);
+    l1_watch_set_query(b.watch, &b.question);
 }
 
 static void expect_view(uint64_t confirmed, uint64_t lost)
 {
-    assert_int_equal(b.state, L1_ENDPOINT_ANSWERS);
+    assert_int_equal(b.state, L1_ENDPOINT_OK);
     assert_int_equal(b.view.confirmed.number, confirmed);
-    assert_int_equal(b.view.lost.number, lost);
-    assert_int_equal(hash_is_known(b.view.instead), lost != 0);
+    assert_int_equal(b.view.replaced.number, lost);
+    assert_int_equal(hash_is_known(b.view.replacement_hash), lost != 0);
     if (confirmed != 0)
         assert_memory_equal(b.view.confirmed.hash, block(confirmed, 0).hash, HASH_SIZE);
     if (lost == 0)
         return;
-    assert_memory_equal(b.view.lost.hash, block(lost, 0).hash, HASH_SIZE);
-    assert_memory_equal(b.view.instead, block(lost, b.forks_at).hash, HASH_SIZE);
+    assert_memory_equal(b.view.replaced.hash, block(lost, 0).hash, HASH_SIZE);
+    assert_memory_equal(b.view.replacement_hash, block(lost, b.forks_at).hash, HASH_SIZE);
 }
 
 /* ---- the budget ---- */
@@ -229,22 +229,22 @@ static const struct cluster {
 /* Returns the longest time for which the reported head was outdated. */
 static uint64_t run_chain(const struct cluster *c, uint64_t for_ms)
 {
-    const uint64_t step_ms = limit_shorter(b.block_ms / 2, 1000);
+    const uint64_t step_ms = min_u64(b.block_ms / 2, 1000);
     uint64_t current_ms = 0, worst_ms = 0, dice = 1;
     for (uint64_t ms = 0; ms < for_ms; ms += step_ms) {
         dice = dice * 6364136223846793005U + 1;
-        const uint64_t heard_ms = (ms - limit_shorter(ms, c->news_delay_ms)) / c->poll_ms * c->poll_ms;
+        const uint64_t heard_ms = (ms - min_u64(ms, c->news_delay_ms)) / c->poll_ms * c->poll_ms;
         const uint64_t heard = HEAD + heard_ms / b.block_ms;
-        b.head = HEAD + (ms - limit_shorter(ms, (dice >> 63) * c->endpoint_jitter_ms)) / b.block_ms;
-        if (b.question.l1_number != limit_longer(heard, b.view.head.number) || ms % 12000 == 0) {
-            b.question.l1_number = limit_longer(heard, b.view.head.number);
+        b.head = HEAD + (ms - min_u64(ms, (dice >> 63) * c->endpoint_jitter_ms)) / b.block_ms;
+        if (b.question.l1_number != max_u64(heard, b.view.head.number) || ms % 12000 == 0) {
+            b.question.l1_number = max_u64(heard, b.view.head.number);
             tell_origins(c->is_halted ? NEWEST : heard - c->confirmations, 8);
         }
         (void)pass(step_ms);
-        assert_int_equal(b.state, L1_ENDPOINT_ANSWERS);
+        assert_int_equal(b.state, L1_ENDPOINT_OK);
         assert_int_not_equal(b.view.confirmed.number, 0);
         current_ms = b.view.head.number >= b.head ? ms : current_ms;
-        worst_ms = limit_longer(worst_ms, ms - current_ms);
+        worst_ms = max_u64(worst_ms, ms - current_ms);
     }
     return worst_ms;
 }
@@ -278,7 +278,7 @@ static void test_a_reorg_does_not_wait_for_the_budget(void **state)
         expect_view(b.forks_at - 1, b.forks_at);
         assert_int_equal(b.view.head.number, b.head);
         b.question.l1_number = ++b.head;
-        l1_watch_ask(b.watch, &b.question);
+        l1_watch_set_query(b.watch, &b.question);
     }
 }
 
@@ -303,7 +303,7 @@ static void test_linked_heads_need_no_second_request(void **state)
 static void test_no_confirmation_outlives_a_reorg(void **state)
 {
     for (uint64_t head = NEWEST; head < HEAD + 5; head++) {
-        for (uint64_t origin = NEWEST; origin <= limit_shorter(head, HEAD); origin++) {
+        for (uint64_t origin = NEWEST; origin <= min_u64(head, HEAD); origin++) {
             (void)setup(state);
             tell_origins(origin, 8);
             (void)pass(0);
@@ -400,7 +400,7 @@ static void test_another_network_does_not_count(void **state)
     b.hangs = true;
     suspect_reorg();
     (void)pass(L1_PAUSE_MS + L1_PERIOD_MS + L1_WATCH_GRACE_MS);
-    assert_int_equal(b.state, L1_ENDPOINT_SILENT);
+    assert_int_equal(b.state, L1_ENDPOINT_UNREACHABLE);
 }
 
 static void test_a_block_that_it_lacks_is_not_lost(void **state)
@@ -420,7 +420,7 @@ static void test_a_block_that_it_lacks_is_not_lost(void **state)
 static void test_without_origins_it_only_reads_the_head(void **state)
 {
     (void)state;
-    l1_watch_ask(b.watch, &(struct msg_question){0});
+    l1_watch_set_query(b.watch, &(struct msg_question){0});
     assert_int_equal(pass(0), 2);
     expect_view(0, 0);
 }
@@ -461,7 +461,7 @@ static void test_a_result_expires_if_the_answers_are_useless(void **state)
         expect_view(NEWEST - 1, NEWEST);
         assert_int_equal(b.chain_id, 1);
         (void)pass(1);
-        assert_int_equal(b.state, L1_ENDPOINT_SILENT);
+        assert_int_equal(b.state, L1_ENDPOINT_UNREACHABLE);
         assert_memory_equal(&b.view, &(struct l1_view){0}, sizeof b.view);
         assert_int_equal(b.lines, lines + !b.hangs);
     }

@@ -49,12 +49,12 @@ static void test_a_reset_is_one_call_and_wakes_nothing(void **state)
 static void test_nothing_is_done_to_an_op_node_that_has_moved(void **state)
 {
     struct bench *b = *state;
-    assert_int_equal(command(b, NODE_CMD_RESET, 101), NODE_LEFT_BLOCKS);
-    assert_int_equal(command(b, NODE_CMD_RESTART, 101), NODE_LEFT_BLOCKS);
+    assert_int_equal(command(b, NODE_CMD_RESET, 101), NODE_REWOUND);
+    assert_int_equal(command(b, NODE_CMD_RESTART, 101), NODE_REWOUND);
     assert_int_equal(last(b)->head.number, 100);
     fake_node_set_blank(b->node, true); /* it resets already */
-    assert_int_equal(command(b, NODE_CMD_RESET, 100), NODE_LEFT_BLOCKS);
-    assert_int_equal(command(b, NODE_CMD_RESTART, 100), NODE_LEFT_BLOCKS);
+    assert_int_equal(command(b, NODE_CMD_RESET, 100), NODE_REWOUND);
+    assert_int_equal(command(b, NODE_CMD_RESTART, 100), NODE_REWOUND);
     assert_int_equal(fake_node_calls(b->node, FAKE_RESET) + fake_node_calls(b->node, FAKE_START), 0);
 }
 
@@ -140,19 +140,19 @@ static void test_blocks_that_it_leaves_meanwhile_are_not_posted_again(void **sta
     run_until_called(b, FAKE_POST);
     fake_node_set_head(b->node, &lower);
     run_until(b, 1);
-    assert_int_equal(last(b)->rc, NODE_LEFT_BLOCKS);
+    assert_int_equal(last(b)->rc, NODE_REWOUND);
     assert_int_equal(last(b)->head.number, 95);
     assert_true(last(b)->posted_count < 6);
-    assert_int_equal(last(b)->taken.number, 0);
+    assert_int_equal(last(b)->first_posted.number, 0);
 }
 
 static void test_nothing_is_posted_if_it_went_back_since_the_command_was_made(void **state)
 {
     struct bench *b = *state;
-    commands_note_left(b->commands, 1);
+    commands_note_rewinds(b->commands, 1);
     submit_blocks(b, 1, NODE_CMD_FOLLOW, 101, 103);
     run_until(b, 1);
-    assert_int_equal(last(b)->rc, NODE_LEFT_BLOCKS);
+    assert_int_equal(last(b)->rc, NODE_REWOUND);
     assert_int_equal(fake_node_calls(b->node, FAKE_POST), 0);
     b->left_count = 1;
     submit_blocks(b, 2, NODE_CMD_FOLLOW, 101, 103);
@@ -169,8 +169,8 @@ static void test_a_reset_right_after_a_post_names_the_block(void **state)
     run_until_called(b, FAKE_POST);
     fake_node_set_blank(b->node, true);
     run_until(b, 1);
-    assert_int_equal(last(b)->rc, NODE_LEFT_BLOCKS);
-    assert_int_equal(last(b)->taken.number, 101);
+    assert_int_equal(last(b)->rc, NODE_REWOUND);
+    assert_int_equal(last(b)->first_posted.number, 101);
 }
 
 static void test_no_block_at_or_below_its_head_is_posted(void **state)

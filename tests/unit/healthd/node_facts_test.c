@@ -19,9 +19,9 @@ static struct block_id block(uint64_t number, uint8_t fork)
 static void ask(uint64_t first, uint64_t count)
 {
     struct msg_question q = {.first_origin = first, .origin_count = count};
-    for (uint64_t i = 0; i < count && i < ORIGINS_ASKED_MAX; i++)
+    for (uint64_t i = 0; i < count && i < ORIGINS_NEWEST_MAX; i++)
         memcpy(q.origins[i], block(first + i, 1).hash, HASH_SIZE);
-    node_facts_take_question(&facts, &q, &health);
+    node_facts_set_query(&facts, &q, &health);
 }
 
 static void see_l1(uint64_t number, uint8_t fork, uint8_t parent_fork)
@@ -30,14 +30,14 @@ static void see_l1(uint64_t number, uint8_t fork, uint8_t parent_fork)
     memset(status.l1_parent_hash, 0, HASH_SIZE);
     if (parent_fork != 0)
         memcpy(status.l1_parent_hash, block(number - 1, parent_fork).hash, HASH_SIZE);
-    node_facts_take_status(&facts, &status, &health);
+    node_facts_note_status(&facts, &status, &health);
 }
 
 /* 0: it resets, and has no head. */
 static void see_head(uint64_t number)
 {
     status.unsafe_head = number != 0 ? block(number, 1) : (struct block_id){0};
-    node_facts_take_status(&facts, &status, &health);
+    node_facts_note_status(&facts, &status, &health);
 }
 
 /* op-node is on block 119, and has seen the L1 heads 26 to 28. */
@@ -79,14 +79,14 @@ static void test_the_next_l1_head(void **state)
         const struct l1_view *v = &health.facts.node_l1;
         (void)setup(state);
         see_l1(rows[i].number, rows[i].fork, rows[i].parent_fork);
-        if (health.facts.l1_broke_at != (rows[i].breaks ? rows[i].number : 0) || v->head.number != rows[i].head ||
-            v->confirmed.number != rows[i].confirmed || v->lost.number != rows[i].lost)
+        if (health.facts.l1_reorg_number != (rows[i].breaks ? rows[i].number : 0) || v->head.number != rows[i].head ||
+            v->confirmed.number != rows[i].confirmed || v->replaced.number != rows[i].lost)
             fail_msg("%s: confirmed %u, lost %u", rows[i].what, (unsigned)v->confirmed.number,
-                     (unsigned)v->lost.number);
+                     (unsigned)v->replaced.number);
         if (rows[i].lost == 0)
             continue;
-        assert_memory_equal(v->lost.hash, block(rows[i].lost, 1).hash, HASH_SIZE);
-        assert_memory_equal(v->instead, block(rows[i].lost, 2).hash, HASH_SIZE);
+        assert_memory_equal(v->replaced.hash, block(rows[i].lost, 1).hash, HASH_SIZE);
+        assert_memory_equal(v->replacement_hash, block(rows[i].lost, 2).hash, HASH_SIZE);
     }
 }
 
@@ -95,10 +95,10 @@ static void test_l1_returns_to_its_old_branch(void **state)
     (void)state;
     see_l1(28, 2, 1);
     see_l1(29, 2, 2);
-    assert_int_equal(health.facts.node_l1.lost.number, 28);
+    assert_int_equal(health.facts.node_l1.replaced.number, 28);
     assert_memory_equal(health.facts.node_l1.parent_hash, block(28, 2).hash, HASH_SIZE);
     see_l1(30, 1, 1);
-    assert_int_equal(health.facts.node_l1.lost.number, 0);
+    assert_int_equal(health.facts.node_l1.replaced.number, 0);
     assert_int_equal(health.facts.node_l1.confirmed.number, 29);
 }
 
@@ -108,11 +108,11 @@ static void test_old_heads_are_forgotten_and_not_mixed_up(void **state)
     for (uint64_t number = 29; number <= 172 + L1_HEADS_MAX; number++)
         see_l1(number, 1, 1);
     assert_int_equal(health.facts.node_l1.confirmed.number, 0);
-    assert_int_equal(health.facts.node_l1.lost.number, 0);
+    assert_int_equal(health.facts.node_l1.replaced.number, 0);
     ask(170, 10);
     assert_int_equal(health.facts.node_l1.confirmed.number, 179);
     ask(170, UINT64_MAX); /* more than a question can hold */
-    assert_int_equal(health.facts.node_l1.confirmed.number, 170 + ORIGINS_ASKED_MAX - 1);
+    assert_int_equal(health.facts.node_l1.confirmed.number, 170 + ORIGINS_NEWEST_MAX - 1);
     ask(0, 0);
     assert_int_equal(health.facts.node_l1.confirmed.number, 0);
 }
@@ -124,7 +124,7 @@ static void test_a_break_outlasts_the_reset(void **state)
     see_l1(29, 2, 2);
     see_head(0);
     see_head(111);
-    assert_int_equal(health.facts.l1_broke_at, 28);
+    assert_int_equal(health.facts.l1_reorg_number, 28);
 }
 
 static void test_it_went_back(void **state)
@@ -132,26 +132,26 @@ static void test_it_went_back(void **state)
     (void)state;
     see_head(0);
     see_head(119); /* a reset that kept the head */
-    assert_int_equal(health.left_count, 0);
+    assert_int_equal(health.rewind_count, 0);
     see_head(0);
     see_head(111);
     see_head(111);
-    assert_int_equal(health.left_count, 1);
-    assert_int_equal(health.left_head.number, 119);
-    assert_int_equal(health.left_for.number, 111);
+    assert_int_equal(health.rewind_count, 1);
+    assert_int_equal(health.rewound_from.number, 119);
+    assert_int_equal(health.rewound_to.number, 111);
 }
 
 static void test_a_client_that_may_have_lost_blocks_did_not_leave_them(void **state)
 {
     (void)state;
-    facts.may_have_lost = true;
+    facts.may_have_lost_blocks = true;
     see_head(119);
     see_head(111);
     see_head(107);
-    assert_int_equal(health.left_count, 0);
+    assert_int_equal(health.rewind_count, 0);
     see_head(115);
     see_head(111);
-    assert_int_equal(health.left_count, 1);
+    assert_int_equal(health.rewind_count, 1);
 }
 
 static void test_the_ancestor_is_that_of_one_head(void **state)
@@ -161,7 +161,7 @@ static void test_the_ancestor_is_that_of_one_head(void **state)
     see_head(119);
     assert_int_equal(health.facts.ancestor.number, 110);
     status.unsafe_head = block(119, 2);
-    node_facts_take_status(&facts, &status, &health);
+    node_facts_note_status(&facts, &status, &health);
     assert_int_equal(health.facts.ancestor.number, 0);
 }
 
@@ -178,10 +178,10 @@ static void test_breaks_and_skips_are_counted(void **state)
     };
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         (void)setup(state);
-        uint64_t jumps = health.l1_jumps;
+        uint64_t jumps = health.l1_discontinuity_count;
         for (unsigned k = 0; k < 2; k++) /* each status repeats the head */
             see_l1(rows[i].number, rows[i].fork, rows[i].parent_fork);
-        if (health.l1_breaks != rows[i].breaks || health.l1_jumps - jumps != rows[i].jumps)
+        if (health.l1_reorg_count != rows[i].breaks || health.l1_discontinuity_count - jumps != rows[i].jumps)
             fail_msg("row %zu", i);
     }
 }
@@ -190,16 +190,16 @@ static void test_it_leaves_a_block_that_no_status_has_shown(void **state)
 {
     const struct block_id none = {0}, next = block(120, 1);
     (void)state;
-    node_facts_note_taken(&facts, &none);
+    node_facts_note_posted(&facts, &none);
     see_head(119);
-    assert_int_equal(health.left_count, 0);
-    node_facts_note_taken(&facts, &next);
-    node_facts_note_taken(&facts, &none);
+    assert_int_equal(health.rewind_count, 0);
+    node_facts_note_posted(&facts, &next);
+    node_facts_note_posted(&facts, &none);
     see_head(0);
     see_head(119);
-    assert_int_equal(health.left_count, 1);
-    assert_int_equal(health.left_head.number, 120);
-    assert_int_equal(health.left_for.number, 119);
+    assert_int_equal(health.rewind_count, 1);
+    assert_int_equal(health.rewound_from.number, 120);
+    assert_int_equal(health.rewound_to.number, 119);
 }
 
 #define T(name) cmocka_unit_test_setup(name, setup)

@@ -30,7 +30,8 @@ static void by_user_and_group(void **state)
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
-        assert_int_equal(peer_is_welcome(rows[i].uid, rows[i].gid, groups, rows[i].groups, 900, 900), rows[i].want);
+        assert_int_equal(admin_peer_is_allowed(rows[i].uid, rows[i].gid, groups, rows[i].groups, 900, 900),
+                         rows[i].want);
 }
 
 static void of_a_real_socket(void **state)
@@ -38,12 +39,12 @@ static void of_a_real_socket(void **state)
     int own[2], none[2];
     (void)state;
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, own), 0);
-    assert_int_equal(peer_set_owner(own[0]), 0);
-    assert_null(peer_refuse(own[0]));
+    assert_int_equal(admin_set_socket_owner(own[0]), 0);
+    assert_null(admin_check_peer(own[0]));
     close(own[0]);
     close(own[1]);
     assert_int_equal(pipe(none), 0);
-    assert_non_null(peer_refuse(none[0])); /* unknown is not welcome */
+    assert_non_null(admin_check_peer(none[0])); /* unknown is not welcome */
     close(none[0]);
     close(none[1]);
 }

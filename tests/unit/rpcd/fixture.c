@@ -68,7 +68,7 @@ static void take_commit(struct fixture *f, struct chan_msg *msg)
         return;
     result.rc = f->commit_rc;
     result.stamps = c->stamps;
-    result.stamps.taken = result.stamps.proposed = result.stamps.quorum = result.stamps.applied = clock_mono_ns();
+    result.stamps.copied = result.stamps.proposed = result.stamps.quorum = result.stamps.applied = clock_mono_ns();
     if (result.rc == OC_ECONFLICT)
         snprintf(result.text, sizeof result.text, "the block conflicts");
     CHECK(chan_send(f->cons, MSG_COMMIT_RESULT, msg->request_id, &result, -1) == 0);
@@ -449,7 +449,7 @@ void fixture_set_raft(struct fixture *f, uint32_t state, bool ready, const char 
     snprintf(f->body_cons.servers[1].id, SERVER_ID_SIZE, "seq-1");
     snprintf(f->body_cons.servers[1].addr, SERVER_ADDR_SIZE, "10.0.0.2:50050");
     f->body_cons.servers[1].suffrage = SUFFRAGE_NONVOTER;
-    f->body_cons.servers[1].record_age_ms = UINT64_MAX;
+    f->body_cons.servers[1].report_age_ms = UINT64_MAX;
     f->body_cons.servers[1].contact_age_ms = UINT64_MAX;
     if (f->page_cons != NULL)
         page_publish(f->page_cons, &f->body_cons, clock_mono_ns());

@@ -41,7 +41,7 @@ static void play(int commit_rc, bool ends_refused)
 {
     pthread_mutex_lock(&f.lock);
     f.commit_rc = commit_rc;
-    f.body_sup.ends_refused = ends_refused;
+    f.body_sup.kills_node_on_refusal = ends_refused;
     pthread_mutex_unlock(&f.lock);
     fixture_publish_supervisor(&f);
 }

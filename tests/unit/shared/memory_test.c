@@ -53,7 +53,7 @@ static int be_looked_into(const void *arg)
     (void)prctl(PR_SET_DUMPABLE, 1, 0, 0, 0);
     (void)prctl(PR_SET_PTRACER, PR_SET_PTRACER_ANY, 0, 0, 0); /* where Yama would do our work */
     if (*(const bool *)arg)
-        memory_hide();
+        memory_forbid_dumps();
     return run(look_into, &self);
 }
 
@@ -69,7 +69,7 @@ static int offer(const void *arg)
 {
     char text[16] = "";
     (void)arg;
-    memory_offer();
+    memory_raise_oom_score();
     int fd = open("/proc/self/oom_score_adj", O_RDONLY);
     return read(fd, text, sizeof text - 1) > 0 ? atoi(text) / 10 : 0;
 }

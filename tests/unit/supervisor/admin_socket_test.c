@@ -150,7 +150,7 @@ static void where_it_is_put(void **state)
 
         opts->admin_socket_given = rows[i].is_given;
         snprintf(opts->admin_socket, sizeof opts->admin_socket, "%s", rows[i].asked);
-        admin_socket_choose(opts, envp, got, sizeof got);
+        admin_socket_choose_path(opts, envp, got, sizeof got);
         assert_string_equal(got, rows[i].want);
         free(opts);
     }

@@ -34,7 +34,7 @@ static bool is_sent(void)
 {
     for (unsigned i = 0; i < 5; i++) {
         now_ns += PERIOD_NS;
-        int fd = certificate_files_take_new(&files, now_ns);
+        int fd = certificate_files_poll(&files, now_ns);
         if (fd >= 0) {
             fd_close(&fd);
             return true;
@@ -67,7 +67,7 @@ static int setup(void **state)
     write_file(opts.tls_cert, "first");
     write_file(opts.tls_key, "key");
     write_file(opts.tls_ca, "ca");
-    files = (struct certificate_files){.is_used = false};
+    files = (struct certificate_files){.is_tls_enabled = false};
     assert_int_equal(certificate_files_init(&files, &opts, error, sizeof error), 0);
     expect_in_use("first");
     return 0;
@@ -90,7 +90,7 @@ static void test_refused_files_are_not_used(void **state)
     write_file(opts.tls_cert, "wrong one");
     assert_true(is_sent());
     answer(false);
-    assert_true(files.is_refused);
+    assert_true(files.is_rejected);
     expect_in_use("first");
     assert_false(is_sent());
 }

@@ -24,7 +24,7 @@ static struct side {
 } caller, member;
 
 static struct {
-    uint64_t now_ms, random, tickets[2 * CALLS_SERVED_MAX];
+    uint64_t now_ms, random, tickets[2 * CALLS_INCOMING_MAX];
     unsigned served, finished, outcomes[CALL_OUTCOME_COUNT], loses_one_in;
     size_t answer_bytes, most_on_wire;
     bool lacks_rpcd;
@@ -100,7 +100,7 @@ static void deliver(struct side *from, uint64_t from_id, struct side *to)
         return;
     for (unsigned i = 0; i < from->sent; i++) {
         bytes += from->wire[i].frame.len;
-        assert_int_equal(calls_take_frame(&to->calls, from_id, &from->wire[i].frame, t.now_ms), 0);
+        assert_int_equal(calls_on_frame(&to->calls, from_id, &from->wire[i].frame, t.now_ms), 0);
     }
     t.most_on_wire = bytes > t.most_on_wire ? bytes : t.most_on_wire;
     from->sent = 0;
@@ -121,7 +121,7 @@ static void run_for(uint64_t ms)
 
 static void ask(void)
 {
-    calls_ask(&caller.calls, 9, MEMBER, REQUEST, t.now_ms);
+    calls_start(&caller.calls, 9, MEMBER, REQUEST, t.now_ms);
 }
 
 static int setup(void **state)
@@ -160,7 +160,7 @@ static void answers_of_all_sizes_arrive(void **state)
         answer(t.tickets[i], sizes[i]);
         run_for(2 + sizes[i] / CALLS_WINDOW_BYTES + 1);
         assert_int_equal(t.outcomes[CALL_ANSWERED], i + 1);
-        assert_null(member.calls.served);
+        assert_null(member.calls.incoming);
     }
 }
 
@@ -200,7 +200,7 @@ static void a_member_that_has_hung_carries_out_nothing_old(void **state)
         run_for(rounds);
         member.is_deaf = true;
         run_for(CALLS_SILENCE_MS + 1);
-        assert_int_equal(t.outcomes[rounds == 0 ? CALL_SILENT : CALL_LOST], 1);
+        assert_int_equal(t.outcomes[rounds == 0 ? CALL_UNREACHABLE : CALL_LOST], 1);
         run_for(CALLS_FORGET_MS);
         member.is_deaf = false;
         run_for(10);
@@ -217,7 +217,7 @@ static void a_caller_that_has_hung_sends_nothing_old(void **state)
     caller.is_deaf = false;
     deliver(&member, MEMBER, &caller);
     run_for(10);
-    assert_true(t.served == 0 && t.outcomes[CALL_SILENT] == 1);
+    assert_true(t.served == 0 && t.outcomes[CALL_UNREACHABLE] == 1);
 }
 
 static void a_restart_is_noticed_at_the_next_poll(void **state)
@@ -271,9 +271,9 @@ static void calls_under_way_are_limited(void **state)
     run_for(2);
     assert_int_equal(t.served, CALLS_IN_FLIGHT_MAX + 1);
     member.sent = 0;
-    for (unsigned i = 0; i <= CALLS_SERVED_MAX - CALLS_IN_FLIGHT_MAX; i++)
+    for (unsigned i = 0; i <= CALLS_INCOMING_MAX - CALLS_IN_FLIGHT_MAX; i++)
         assert_int_equal(
-            calls_take_frame(&member.calls, 100 + i, &(struct frame_call){.step = CALL_STEP_OPEN, .id = 999}, t.now_ms),
+            calls_on_frame(&member.calls, 100 + i, &(struct frame_call){.step = CALL_STEP_OPEN, .id = 999}, t.now_ms),
             0);
     assert_int_equal(member.wire[member.sent - 2].frame.step, CALL_STEP_READY);
     assert_int_equal(member.wire[member.sent - 1].frame.failure, CALL_FAILURE_BUSY);
@@ -284,7 +284,7 @@ static void lost_frames_never_run_a_call_twice(void **state)
     (void)state;
     t.loses_one_in = 8;
     for (unsigned i = 0; i < 100; i++) {
-        const unsigned silent = t.outcomes[CALL_SILENT];
+        const unsigned silent = t.outcomes[CALL_UNREACHABLE];
         t.served = 0;
         ask();
         for (bool is_answered = false; t.finished == i; run_for(10))
@@ -293,7 +293,7 @@ static void lost_frames_never_run_a_call_twice(void **state)
                 is_answered = true;
             }
         run_for(CALLS_FORGET_MS);
-        assert_true(t.served <= (t.outcomes[CALL_SILENT] > silent ? 0 : 1));
+        assert_true(t.served <= (t.outcomes[CALL_UNREACHABLE] > silent ? 0 : 1));
     }
     assert_true(t.outcomes[CALL_ANSWERED] > 70 && t.finished == 100);
 }
@@ -303,19 +303,19 @@ static void frames_that_contradict_a_call_are_refused(void **state)
     struct frame_call f = {.step = CALL_STEP_PIECE, .id = 1, .total = 1, .bytes = (const uint8_t *)"ask", .len = 1};
     (void)state;
     ask();
-    assert_int_equal(calls_take_frame(&caller.calls, MEMBER + 1, &f, t.now_ms), 0); /* not its call */
+    assert_int_equal(calls_on_frame(&caller.calls, MEMBER + 1, &f, t.now_ms), 0); /* not its call */
     assert_int_equal(t.finished, 0);
-    assert_int_equal(calls_take_frame(&caller.calls, MEMBER, &f, t.now_ms), OC_EPROTO); /* nothing was asked yet */
+    assert_int_equal(calls_on_frame(&caller.calls, MEMBER, &f, t.now_ms), OC_EPROTO); /* nothing was asked yet */
     ask();
     run_for(2);
     f = (struct frame_call){.step = CALL_STEP_ASK, .id = 2, .bytes = (const uint8_t *)"ask", .len = 3};
-    assert_int_equal(calls_take_frame(&member.calls, CALLER, &f, t.now_ms), OC_EPROTO);
+    assert_int_equal(calls_on_frame(&member.calls, CALLER, &f, t.now_ms), OC_EPROTO);
     f = (struct frame_call){.step = CALL_STEP_MORE, .id = 2};
-    assert_int_equal(calls_take_frame(&member.calls, CALLER, &f, t.now_ms), OC_EPROTO);
+    assert_int_equal(calls_on_frame(&member.calls, CALLER, &f, t.now_ms), OC_EPROTO);
     f = (struct frame_call){.step = CALL_STEP_WORKING, .id = 2, .total = 10};
-    assert_int_equal(calls_take_frame(&caller.calls, MEMBER, &f, t.now_ms), 0);
+    assert_int_equal(calls_on_frame(&caller.calls, MEMBER, &f, t.now_ms), 0);
     f.total = 11;
-    assert_int_equal(calls_take_frame(&caller.calls, MEMBER, &f, t.now_ms), OC_EPROTO);
+    assert_int_equal(calls_on_frame(&caller.calls, MEMBER, &f, t.now_ms), OC_EPROTO);
     assert_true(t.served == 1 && t.finished == 2 && t.outcomes[CALL_ANSWERED] == 0);
 }
 

@@ -16,7 +16,7 @@
 #include <cmocka.h>
 
 #define TX_BYTES 5000
-#define RECORD_BYTES 8192
+#define REPORT_BYTES 8192
 #define FILE_BYTES (UINT64_C(64) << 10)
 #define PLENTY (UINT64_C(1) << 30)
 #define SECOND_FILE "00000000000000000002.kept" /* blocks 9 to 15 */
@@ -29,7 +29,7 @@ static const struct fixture *_Atomic full_disk; /* is full while it has more tha
 
 int posix_fallocate(int fd, off_t offset, off_t len)
 {
-    if (full_disk != NULL && files_count(full_disk, KEPT_SUFFIX) > 1)
+    if (full_disk != NULL && files_count(full_disk, RETAINED_SUFFIX) > 1)
         return ENOSPC;
     return fallocate(fd, 0, offset, len) == 0 ? 0 : errno;
 }
@@ -39,7 +39,7 @@ static int open_with(struct fixture *f, uint64_t segment_bytes)
     const struct storage_options options = {.dir = f->dir,
                                             .name = "a",
                                             .segment_bytes = segment_bytes,
-                                            .start_retention = keeper_start,
+                                            .start_retention = retention_start,
                                             .peek = state_peek_block};
     fixture_close(f);
     assert_int_equal(storage_open(&options, &f->storage, f->text), 0);
@@ -49,7 +49,7 @@ static int open_with(struct fixture *f, uint64_t segment_bytes)
     if (rc != 0)
         return rc;
     assert_int_equal(storage_start(f->storage), 0);
-    WAIT_FOR(!storage_take_kept_state(f->storage).is_loading);
+    WAIT_FOR(!retention_poll_status(f->storage).is_loading);
     return 0;
 }
 
@@ -97,18 +97,18 @@ static struct fixture *fill(void **state)
     assert_int_equal(storage_enter_level(f->storage, 3), 0);
     append(f, 2, 40);
     save_snapshot(f, 40, false);
-    assert_int_equal(files_count(f, KEPT_SUFFIX), 5);
+    assert_int_equal(files_count(f, RETAINED_SUFFIX), 5);
     return f;
 }
 
 static bool can_read_as(struct fixture *f, uint64_t number, uint64_t fork, size_t tx_bytes)
 {
     const struct block_id block = make_block(number, fork);
-    struct storage_block read;
-    assert_int_equal(storage_read_block(f->storage, &block), 0);
-    WAIT_FOR(storage_take_block(f->storage, &read));
+    struct retention_read read;
+    assert_int_equal(retention_read_block(f->storage, &block), 0);
+    WAIT_FOR(retention_poll_read(f->storage, &read));
     assert_true(block_id_equal(&read.block, &block));
-    assert_int_equal(storage_has_block(f->storage, &block), read.entry != NULL);
+    assert_int_equal(retention_has_block(f->storage, &block), read.entry != NULL);
     if (read.entry == NULL)
         return false;
     struct entry *e = make_entry(number, fork, tx_bytes);
@@ -127,10 +127,10 @@ static void assert_lacks(struct fixture *f, uint64_t from, uint64_t to)
             fail_msg("block %u", (unsigned)i);
 }
 
-static void set_rule(struct fixture *f, struct keep_rule rule, unsigned files_left)
+static void set_rule(struct fixture *f, struct retention_policy rule, unsigned files_left)
 {
-    storage_set_keep_rule(f->storage, &rule);
-    WAIT_FOR(files_count(f, KEPT_SUFFIX) <= files_left);
+    retention_set_policy(f->storage, &rule);
+    WAIT_FOR(files_count(f, RETAINED_SUFFIX) <= files_left);
 }
 
 static uint32_t stored_version(const struct fixture *f)
@@ -148,7 +148,7 @@ static void blocks_outlive_the_log_and_a_restart(void **state)
     assert_false(can_read_as(f, 20, 2, TX_BYTES));
     restart(f);
     assert_lacks(f, 0, 0);
-    assert_int_equal(storage_take_kept_state(f->storage).block_bytes, 39 * RECORD_BYTES);
+    assert_int_equal(retention_poll_status(f->storage).block_bytes, 39 * REPORT_BYTES);
     assert_true(storage_disk_bytes(f->storage) >= 6 * FILE_BYTES);
     append(f, 41, 50);
     save_snapshot(f, 50, false);
@@ -162,9 +162,9 @@ static void below_level_3_nothing_is_kept(void **state)
     restart(f);
     append(f, 2, 40);
     save_snapshot(f, 40, false);
-    assert_int_equal(storage_keep_block(f->storage, e), OC_EVERSION);
+    assert_int_equal(retention_store_block(f->storage, e), OC_EVERSION);
     entry_unref(e);
-    assert_int_equal(files_count(f, KEPT_SUFFIX), 0);
+    assert_int_equal(files_count(f, RETAINED_SUFFIX), 0);
     assert_int_equal(stored_version(f), 1);
     assert_lacks(f, 2, 36);
 }
@@ -172,27 +172,27 @@ static void below_level_3_nothing_is_kept(void **state)
 static void safe_blocks_go_and_cost_no_alert(void **state)
 {
     struct fixture *f = fill(state);
-    set_rule(f, (struct keep_rule){.from = 22, .floor = 38, .head = 40, .max_bytes = PLENTY}, 3);
-    struct kept_state kept = storage_take_kept_state(f->storage);
+    set_rule(f, (struct retention_policy){.from = 22, .window_from = 38, .head = 40, .max_bytes = PLENTY}, 3);
+    struct retention_status kept = retention_poll_status(f->storage);
     assert_int_equal(kept.lost_number, 15);
-    assert_int_equal(kept.capped_number, 0);
+    assert_int_equal(kept.evicted_number, 0);
     assert_lacks(f, 2, 15);
 }
 
 static void the_cap_takes_the_oldest_but_not_the_floor(void **state)
 {
     struct fixture *f = fill(state);
-    set_rule(f, (struct keep_rule){.from = 1, .floor = 25, .head = 40, .max_bytes = 4 * FILE_BYTES}, 4);
-    assert_int_equal(storage_take_kept_state(f->storage).capped_number, 8);
+    set_rule(f, (struct retention_policy){.from = 1, .window_from = 25, .head = 40, .max_bytes = 4 * FILE_BYTES}, 4);
+    assert_int_equal(retention_poll_status(f->storage).evicted_number, 8);
     assert_lacks(f, 2, 8);
-    set_rule(f, (struct keep_rule){.from = 1, .floor = 25, .head = 40, .max_bytes = 1}, 2);
+    set_rule(f, (struct retention_policy){.from = 1, .window_from = 25, .head = 40, .max_bytes = 1}, 2);
     assert_lacks(f, 2, 22);
 }
 
 static void files_above_the_head_go(void **state)
 {
     struct fixture *f = fill(state);
-    set_rule(f, (struct keep_rule){.from = 1, .floor = 20, .head = 20, .max_bytes = PLENTY}, 3);
+    set_rule(f, (struct retention_policy){.from = 1, .window_from = 20, .head = 20, .max_bytes = PLENTY}, 3);
     assert_lacks(f, 23, 36);
 }
 
@@ -204,30 +204,30 @@ static void a_full_disk_costs_kept_blocks_and_no_entry(void **state)
     append(f, 41, 60);
     full_disk = NULL;
     assert_lacks(f, 2, 29);
-    assert_int_equal(storage_take_kept_state(f->storage).capped_number, 0); /* no rule has wanted them */
+    assert_int_equal(retention_poll_status(f->storage).evicted_number, 0); /* no rule has wanted them */
 }
 
 static void the_limit_leaves_room_on_the_disk(void **state)
 {
     const uint64_t mib = 1 << 20, segment = 64 * mib;
     (void)state;
-    assert_int_equal(kept_limit_bytes(8192 * mib, 0, 100000 * mib, segment), 8192 * mib);
-    assert_int_equal(kept_limit_bytes(8192 * mib, 0, UINT64_MAX, segment), 8192 * mib);
-    assert_int_equal(kept_limit_bytes(8192 * mib, 0, 1256 * mib, segment), 500 * mib);
-    assert_int_equal(kept_limit_bytes(8192 * mib, 500 * mib, 756 * mib, segment), 500 * mib);
-    assert_int_equal(kept_limit_bytes(8192 * mib, 100 * mib, 100 * mib, segment), 0);
+    assert_int_equal(retention_compute_cap(8192 * mib, 0, 100000 * mib, segment), 8192 * mib);
+    assert_int_equal(retention_compute_cap(8192 * mib, 0, UINT64_MAX, segment), 8192 * mib);
+    assert_int_equal(retention_compute_cap(8192 * mib, 0, 1256 * mib, segment), 500 * mib);
+    assert_int_equal(retention_compute_cap(8192 * mib, 500 * mib, 756 * mib, segment), 500 * mib);
+    assert_int_equal(retention_compute_cap(8192 * mib, 100 * mib, 100 * mib, segment), 0);
 }
 
 static void damage_costs_only_the_blocks_that_it_hits(void **state)
 {
     struct fixture *f = fill(state);
-    file_change(f, SECOND_FILE, RECORD_BYTES + 6, "header", 6);
-    file_change(f, SECOND_FILE, 2 * RECORD_BYTES + 5000, "payload", 7);
+    file_change(f, SECOND_FILE, REPORT_BYTES + 6, "header", 6);
+    file_change(f, SECOND_FILE, 2 * REPORT_BYTES + 5000, "payload", 7);
     assert_lacks(f, 10, 11);
-    assert_int_equal(storage_take_kept_state(f->storage).damaged_total, 2);
+    assert_int_equal(retention_poll_status(f->storage).damaged_total, 2);
     restart(f);
     assert_lacks(f, 10, 11);
-    assert_int_equal(truncate(file_path(f, SECOND_FILE), RECORD_BYTES + 100), 0);
+    assert_int_equal(truncate(file_path(f, SECOND_FILE), REPORT_BYTES + 100), 0);
     assert_lacks(f, 10, 15);
     restart(f);
     assert_lacks(f, 10, 15);
@@ -242,9 +242,9 @@ static void a_fetched_block_fills_the_gap_for_good(void **state)
     file_change(f, SECOND_FILE, 5000, "payload", 7);
     assert_lacks(f, 9, 9);
     struct entry *e = make_entry(9, 1, TX_BYTES);
-    assert_int_equal(storage_keep_block(f->storage, e), 0);
+    assert_int_equal(retention_store_block(f->storage, e), 0);
     entry_unref(e);
-    WAIT_FOR(!storage_take_kept_state(f->storage).is_writing);
+    WAIT_FOR(!retention_poll_status(f->storage).is_writing);
     assert_lacks(f, 0, 0);
     restart(f); /* finds the damaged copy, too */
     assert_lacks(f, 0, 0);
@@ -260,7 +260,7 @@ static void a_truncated_entry_is_gone(void **state)
     assert_true(can_read_as(f, 42, 2, TX_BYTES));
     for (uint64_t i = 42; i <= 50; i++)
         assert_false(can_read_as(f, i, 1, TX_BYTES));
-    assert_int_equal(storage_take_kept_state(f->storage).damaged_total, 0);
+    assert_int_equal(retention_poll_status(f->storage).damaged_total, 0);
 }
 
 static void of_two_blocks_with_one_hash_the_later_one_counts(void **state)
@@ -296,8 +296,8 @@ static void a_start_reads_only_the_end_of_the_log(void **state)
         append_entry(f, i, make_entry(i, 1, 300000));
     append(f, 111, 130);
     save_snapshot(f, 115, false);
-    file_change(f, LOG, DISK_BLOCK + 18 * RECORD_BYTES + 5000, "payload", 7);
-    file_change(f, LOG, DISK_BLOCK + 19 * RECORD_BYTES + 6, "header", 6);
+    file_change(f, LOG, DISK_BLOCK + 18 * REPORT_BYTES + 5000, "payload", 7);
+    file_change(f, LOG, DISK_BLOCK + 19 * REPORT_BYTES + 6, "header", 6);
     assert_int_equal(open_with(f, file_bytes), 0);
     assert_int_equal(f->recovered.first_index, 107);
     assert_int_equal(f->recovered.entry_count, 24);
@@ -307,7 +307,7 @@ static void a_start_reads_only_the_end_of_the_log(void **state)
     assert_int_equal(open_with(f, file_bytes), 0);
     assert_int_equal(f->recovered.entry_count, 15);
     /* Entries that the snapshot does not replace are checked as before. */
-    file_change(f, LOG, DISK_BLOCK + 106 * RECORD_BYTES + 10 * segment_record_bytes(301000) + 5000, "payload", 7);
+    file_change(f, LOG, DISK_BLOCK + 106 * REPORT_BYTES + 10 * segment_record_bytes(301000) + 5000, "payload", 7);
     assert_int_equal(open_with(f, file_bytes), OC_ECORRUPT);
 }
 
@@ -315,31 +315,34 @@ static void a_start_reads_only_the_end_of_the_log(void **state)
 static void quarantined_files_stay_and_are_evicted_first(void **state)
 {
     struct fixture *f = fill(state);
-    struct keep_rule rule = {
-        .from = 9, .floor = 22, .head = 22, .max_bytes = PLENTY, .quarantines = {{.blocks = {23, 40}, .index = 41}}};
+    struct retention_policy rule = {.from = 9,
+                                    .window_from = 22,
+                                    .head = 22,
+                                    .max_bytes = PLENTY,
+                                    .quarantines = {{.blocks = {23, 40}, .index = 41}}};
     restart(f);
     set_rule(f, rule, 4);
     assert_lacks(f, 2, 8);
-    assert_int_equal(storage_take_kept_state(f->storage).quarantine_bytes, 2 * FILE_BYTES);
-    rule.head = rule.floor = 90;
+    assert_int_equal(retention_poll_status(f->storage).quarantine_bytes, 2 * FILE_BYTES);
+    rule.head = rule.window_from = 90;
     rule.max_bytes = 2 * FILE_BYTES;
     set_rule(f, rule, 2);
     for (uint64_t number = 9; number <= 36; number++)
         assert_int_equal(can_read_as(f, number, 1, TX_BYTES), number <= 22);
-    assert_int_equal(storage_take_kept_state(f->storage).capped_number, 0);
+    assert_int_equal(retention_poll_status(f->storage).evicted_number, 0);
 }
 
 static bool is_indexed(struct fixture *f, uint64_t number)
 {
     const struct block_id block = make_block(number, 1);
-    return storage_has_block(f->storage, &block);
+    return retention_has_block(f->storage, &block);
 }
 
 static void damage_is_found_without_a_reader(void **state)
 {
     struct fixture *f = fill(state);
     append_entry(f, 41, make_entry(41, 1, 300000)); /* an intact one that is verified in several pieces */
-    file_change(f, SECOND_FILE, RECORD_BYTES + 4500, "rot", 3);
+    file_change(f, SECOND_FILE, REPORT_BYTES + 4500, "rot", 3);
     WAIT_FOR(!is_indexed(f, 10));
     assert_int_equal(unlink(file_path(f, "00000000000000000003.kept")), 0);
     WAIT_FOR(!is_indexed(f, 16));
@@ -347,7 +350,7 @@ static void damage_is_found_without_a_reader(void **state)
     WAIT_FOR(!is_indexed(f, 37));
     for (uint64_t number = 2; number <= 41; number++)
         assert_int_equal(is_indexed(f, number), number != 10 && number != 37 && (number < 16 || number > 22));
-    assert_int_equal(storage_take_kept_state(f->storage).damaged_total, 3);
+    assert_int_equal(retention_poll_status(f->storage).damaged_total, 3);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)

@@ -170,7 +170,7 @@ static void sizes(void **state)
     check_view(f, &r, 0, 2);
     /* Cut short meanwhile: an error, not zeros. */
     assert_int_equal(ftruncate(fd, BLOCK), 0);
-    r.have = 0;
+    r.filled = 0;
     assert_int_equal(segment_reader_view(&r, 0, 2 * BLOCK, &bytes), OC_ERANGE);
     segment_reader_close(&r);
     close(fd);

@@ -17,14 +17,14 @@ static void the_next_buffer_is_made_ahead(void **state)
 {
     struct entry *first = make(MIB);
     (void)state;
-    assert_int_equal(entry_lacked_spare_bytes(), MIB);
+    assert_int_equal(entry_missing_spare_bytes(), MIB);
     entry_make_spare();
-    assert_int_equal(entry_lacked_spare_bytes(), 0);
+    assert_int_equal(entry_missing_spare_bytes(), 0);
     struct entry *second = entry_new_announced(ENTRY_COMMAND, 1, MIB - ENTRY_HEADER_BYTES);
-    assert_int_equal(entry_room(second, 0), entry_len(second)); /* it has all its memory */
-    assert_int_equal(entry_lacked_spare_bytes(), MIB);
+    assert_int_equal(entry_writable_bytes(second, 0), entry_len(second)); /* it has all its memory */
+    assert_int_equal(entry_missing_spare_bytes(), MIB);
     entry_unref(first);
-    assert_int_equal(entry_lacked_spare_bytes(), 0);
+    assert_int_equal(entry_missing_spare_bytes(), 0);
     entry_unref(second);
 }
 
@@ -36,8 +36,8 @@ static void buffers_of_an_old_size_make_room(void **state)
     entry_unref(make(3 * MIB));
     struct entry *old = entry_new_announced(ENTRY_COMMAND, 1, MIB - ENTRY_HEADER_BYTES);
     struct entry *recent = entry_new_announced(ENTRY_COMMAND, 1, 3 * MIB - ENTRY_HEADER_BYTES);
-    assert_true(entry_room(old, 0) < entry_len(old));
-    assert_int_equal(entry_room(recent, 0), entry_len(recent));
+    assert_true(entry_writable_bytes(old, 0) < entry_len(old));
+    assert_int_equal(entry_writable_bytes(recent, 0), entry_len(recent));
     entry_unref(old);
     entry_unref(recent);
 }

@@ -20,37 +20,37 @@ static const struct membership FIVE = {.count = 5,
                                                    {D, MEMBER_VOTER, "d@h:4"},
                                                    {E, MEMBER_VOTER, "e@h:5"}}};
 
-static struct sighting sighting_of(char letter, uint64_t id)
+static struct probe_result sighting_of(char letter, uint64_t id)
 {
-    static const struct sighting table[] = {
-        ['?'] = {.kind = SIGHTING_UNASKED},
-        ['-'] = {.kind = SIGHTING_ABSENT},
-        ['~'] = {.kind = SIGHTING_ABSENT, .told = {LIST_ID, 0, 5}}, /* it had blocks */
-        ['0'] = {.kind = SIGHTING_EMPTY, .told = {LIST_ID, 0, 0}},  /* supports nobody */
-        ['a'] = {.kind = SIGHTING_EMPTY, .told = {LIST_ID, A, 0}},  /* supports a */
-        ['b'] = {.kind = SIGHTING_EMPTY, .told = {LIST_ID, B, 0}},
-        ['x'] = {.kind = SIGHTING_EMPTY, .told = {LIST_ID + 1, B, 0}},
-        ['n'] = {.kind = SIGHTING_EMPTY, .raft_id = NEW_ID, .told = {LIST_ID, 0, 0}},
-        ['u'] = {.kind = SIGHTING_EMPTY, .raft_id = NEW_ID}, /* has no list */
-        ['1'] = {.kind = SIGHTING_ALONE, .raft_id = NEW_ID},
-        ['o'] = {.kind = SIGHTING_MEMBER, .cluster_id = {OURS}, .told = {LIST_ID, 0, 0}},
-        ['O'] = {.kind = SIGHTING_MEMBER, .cluster_id = {OURS}, .told = {LIST_ID, 0, 5}},
-        ['R'] = {.kind = SIGHTING_MEMBER, .cluster_id = {OURS}, .raft_id = NEW_ID, .told = {LIST_ID, 0, 5}},
-        ['t'] = {.kind = SIGHTING_MEMBER, .cluster_id = {THEIRS}, .raft_id = NEW_ID, .told = {LIST_ID, 0, 0}},
-        ['T'] = {.kind = SIGHTING_MEMBER, .cluster_id = {THEIRS}, .told = {LIST_ID, 0, 5}},
+    static const struct probe_result table[] = {
+        ['?'] = {.kind = PROBED_UNKNOWN},
+        ['-'] = {.kind = PROBED_ABSENT},
+        ['~'] = {.kind = PROBED_ABSENT, .announced = {LIST_ID, 0, 5}}, /* it had blocks */
+        ['0'] = {.kind = PROBED_EMPTY, .announced = {LIST_ID, 0, 0}},  /* supports nobody */
+        ['a'] = {.kind = PROBED_EMPTY, .announced = {LIST_ID, A, 0}},  /* supports a */
+        ['b'] = {.kind = PROBED_EMPTY, .announced = {LIST_ID, B, 0}},
+        ['x'] = {.kind = PROBED_EMPTY, .announced = {LIST_ID + 1, B, 0}},
+        ['n'] = {.kind = PROBED_EMPTY, .raft_id = NEW_ID, .announced = {LIST_ID, 0, 0}},
+        ['u'] = {.kind = PROBED_EMPTY, .raft_id = NEW_ID}, /* has no list */
+        ['1'] = {.kind = PROBED_ALONE, .raft_id = NEW_ID},
+        ['o'] = {.kind = PROBED_MEMBER, .cluster_id = {OURS}, .announced = {LIST_ID, 0, 0}},
+        ['O'] = {.kind = PROBED_MEMBER, .cluster_id = {OURS}, .announced = {LIST_ID, 0, 5}},
+        ['R'] = {.kind = PROBED_MEMBER, .cluster_id = {OURS}, .raft_id = NEW_ID, .announced = {LIST_ID, 0, 5}},
+        ['t'] = {.kind = PROBED_MEMBER, .cluster_id = {THEIRS}, .raft_id = NEW_ID, .announced = {LIST_ID, 0, 0}},
+        ['T'] = {.kind = PROBED_MEMBER, .cluster_id = {THEIRS}, .announced = {LIST_ID, 0, 5}},
     };
-    struct sighting s = table[(unsigned char)letter];
+    struct probe_result s = table[(unsigned char)letter];
     s.raft_id += id;
     return s;
 }
 
-static const struct founding_view *view_of_b(const char *letters)
+static const struct bootstrap_view *view_of_b(const char *letters)
 {
-    static struct sighting seen[5];
-    static struct founding_view v = {.list = &LIST, .self = &seen[1]};
+    static struct probe_result seen[5];
+    static struct bootstrap_view v = {.list = &LIST, .self = &seen[1]};
     for (unsigned i = 0; i < COUNT(seen); i++) {
         seen[i] = sighting_of(letters[i], A + i);
-        v.seen[i] = &seen[i];
+        v.probed[i] = &seen[i];
     }
     return &v;
 }
@@ -65,7 +65,7 @@ static void a_founder_needs_an_empty_majority_and_no_cluster(void **state)
     struct reason why;
     (void)state;
     for (size_t i = 0; i < COUNT(cases); i++)
-        if (founding_choose(view_of_b(cases[i].seen), &why) != cases[i].founder_id ||
+        if (bootstrap_choose_node(view_of_b(cases[i].seen), &why) != cases[i].founder_id ||
             why.code != reason_from_text(REASON_OF_MEMBERSHIP, why.text))
             fail_msg("%s: %s", cases[i].seen, why.text);
 }
@@ -75,12 +75,12 @@ static void a_majority_waits_a_moment_for_the_rest(void **state)
     static const char *const never[] = {"aba--", "-b-bb", "xbx--", "b0b--"};
     struct membership m;
     (void)state;
-    assert_true(founding_is_due(view_of_b("bbb--"), 1000, 1000));
-    assert_false(founding_is_due(view_of_b("-bb--"), 1000, 2000));
-    assert_true(founding_is_due(view_of_b("-bb--"), 1000, 5000));
+    assert_true(bootstrap_is_due(view_of_b("bbb--"), 1000, 1000));
+    assert_false(bootstrap_is_due(view_of_b("-bb--"), 1000, 2000));
+    assert_true(bootstrap_is_due(view_of_b("-bb--"), 1000, 5000));
     for (size_t i = 0; i < COUNT(never); i++)
-        assert_false(founding_is_due(view_of_b(never[i]), 1000, 99000));
-    founding_make_membership(view_of_b("-bb00"), &m);
+        assert_false(bootstrap_is_due(view_of_b(never[i]), 1000, 99000));
+    bootstrap_make_membership(view_of_b("-bb00"), &m);
     assert_int_equal(configuration_count_voters(&m), 3);
     assert_true(identity_is_placeholder(&m.members[0]));
     assert_int_equal(m.members[2].id, C);
@@ -99,27 +99,27 @@ static void a_log_is_left_only_when_its_cluster_is_dead(void **state)
     (void)state;
     for (size_t i = 0; i < COUNT(cases); i++) {
         m.count = cases[i].voters;
-        if (founding_must_give_way(view_of_b(cases[i].seen), &m) != cases[i].gives_way)
+        if (bootstrap_must_discard_cluster(view_of_b(cases[i].seen), &m) != cases[i].gives_way)
             fail_msg("%s of %u voters", cases[i].seen, m.count);
     }
-    assert_true(founding_was_needless(view_of_b("ooT--")));
-    assert_false(founding_was_needless(view_of_b("oot--")));
-    assert_false(founding_was_needless(view_of_b("OoT--")));
-    assert_false(founding_was_needless(view_of_b("?oT--")));
-    assert_false(founding_was_needless(view_of_b("oOT--")));
-    assert_true(founding_has_lost_majority(view_of_b("TOTT-"), &FIVE));
+    assert_true(bootstrap_was_redundant(view_of_b("ooT--")));
+    assert_false(bootstrap_was_redundant(view_of_b("oot--")));
+    assert_false(bootstrap_was_redundant(view_of_b("OoT--")));
+    assert_false(bootstrap_was_redundant(view_of_b("?oT--")));
+    assert_false(bootstrap_was_redundant(view_of_b("oOT--")));
+    assert_true(bootstrap_has_lost_quorum(view_of_b("TOTT-"), &FIVE));
 }
 
 static void a_server_that_is_not_listed_keeps_its_blocks(void **state)
 {
-    const struct sighting with_blocks = sighting_of('O', NEW_ID), without = sighting_of('o', NEW_ID);
-    struct founding_view v = *view_of_b("TTT--");
+    const struct probe_result with_blocks = sighting_of('O', NEW_ID), without = sighting_of('o', NEW_ID);
+    struct bootstrap_view v = *view_of_b("TTT--");
     (void)state;
     v.self = &with_blocks;
-    assert_false(founding_was_needless(&v));
-    assert_false(founding_must_give_way(&v, &FIVE));
+    assert_false(bootstrap_was_redundant(&v));
+    assert_false(bootstrap_must_discard_cluster(&v, &FIVE));
     v.self = &without;
-    assert_true(founding_was_needless(&v));
+    assert_true(bootstrap_was_redundant(&v));
 }
 
 static void a_leader_takes_in_only_who_belongs(void **state)
@@ -136,8 +136,8 @@ static void a_leader_takes_in_only_who_belongs(void **state)
                  {C, 2, 'u', REPAIR_NONE},   {D, 3, 'O', REPAIR_JOIN},   {D, 3, 'T', REPAIR_NONE},
                  {D, 4, '-', REPAIR_LEAVE}};
     struct membership m = FIVE;
-    struct sighting seen;
-    struct repair_input in = {.list = &LIST, .membership = &m, .cluster_id = cluster_id, .seen = &seen};
+    struct probe_result seen;
+    struct repair_input in = {.list = &LIST, .membership = &m, .cluster_id = cluster_id, .probed = &seen};
     (void)state;
     for (size_t i = 0; i < COUNT(cases); i++) {
         m.count = cases[i].members;
@@ -152,7 +152,7 @@ static void a_leader_takes_in_only_who_belongs(void **state)
     assert_int_equal(repair_choose(&in, REPAIR_LEAVE_MS - 1), REPAIR_NONE);
     in.has_stopped = true;
     assert_int_equal(repair_choose(&in, 0), REPAIR_LEAVE);
-    m.members[3].role = MEMBER_STANDBY;
+    m.members[3].role = MEMBER_NON_VOTER;
     assert_int_equal(repair_choose(&in, REPAIR_LEAVE_MS), REPAIR_NONE);
     in.is_connected = true;
     m.members[3].role = MEMBER_SPARE;

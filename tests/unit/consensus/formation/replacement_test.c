@@ -14,21 +14,21 @@
 static struct member_condition parse_member(char role, char condition)
 {
     struct member_condition m = {.role = role == 'V'   ? MEMBER_VOTER
-                                         : role == 'S' ? MEMBER_STANDBY
+                                         : role == 'S' ? MEMBER_NON_VOTER
                                                        : MEMBER_SPARE,
                                  .is_optional = condition == 'o',
                                  .is_drained = condition == 'd',
                                  .out_of_sync_ms = condition == 'x'   ? AFTER_MS
                                                    : condition == 'l' ? AFTER_MS - 1
                                                                       : 0,
-                                 .report = {.priority = condition == '+', .fitness.ability = ABILITY_FULL}};
-    m.report.fitness.failing = condition == 'a'   ? HEALTH_BIT(HEALTH_UNSAFE_LAG)
-                               : condition == 'u' ? HEALTH_BIT(HEALTH_PEERS)
-                                                  : 0;
-    m.report.reason = m.report.fitness.failing != 0 ? READY_UNHEALTHY
-                      : condition == 'w'            ? READY_WITNESS
-                      : condition == 'p'            ? READY_PAUSED
-                                                    : READY_OK;
+                                 .report = {.priority = condition == '+', .rank_inputs.eligibility = ELIGIBILITY_FULL}};
+    m.report.rank_inputs.failing = condition == 'a'   ? HEALTH_BIT(HEALTH_UNSAFE_LAG)
+                                   : condition == 'u' ? HEALTH_BIT(HEALTH_PEERS)
+                                                      : 0;
+    m.report.reason = m.report.rank_inputs.failing != 0 ? READY_UNHEALTHY
+                      : condition == 'w'                ? READY_WITNESS
+                      : condition == 'p'                ? READY_PAUSED
+                                                        : READY_OK;
     return m;
 }
 

@@ -5,23 +5,23 @@
 static int setup(void **state)
 {
     (void)members_setup(state);
-    history_enter_level_5(record);
-    history_adopt(record, 130);
-    history_extend(record, 131, 140, 1);
+    history_enter_level_5(block_index);
+    history_adopt(block_index, 130);
+    history_extend(block_index, 131, 140, 1);
     return 0;
 }
 
 static bool has(uint64_t number)
 {
     const struct block_id block = make_block(number, 1);
-    return chain_history_has(record, &block);
+    return block_index_history_has(block_index, &block);
 }
 
 static void reload(void)
 {
-    struct entry *part = chain_record_save(record);
-    chain_record_free(record);
-    assert_int_equal(chain_record_load(part, &record), 0);
+    struct entry *part = block_index_save(block_index);
+    block_index_free(block_index);
+    assert_int_equal(block_index_load(part, &block_index), 0);
     entry_unref(part);
 }
 
@@ -31,34 +31,35 @@ static void a_descendant_keeps_the_history_and_hides_it_from_the_evidence_rules(
     reload();
     for (uint64_t number = FIRST_BLOCK; number <= 140; number++) {
         assert_int_equal(has(number), number <= HEAD_BLOCK || number >= 130);
-        assert_int_equal(chain_history_adoption_of(record, number) != NULL, number > HEAD_BLOCK && number <= 130);
-        assert_int_equal(chain_record_hash(record, number) != NULL, number >= 130);
+        assert_int_equal(block_index_adopted_range_of(block_index, number) != NULL,
+                         number > HEAD_BLOCK && number <= 130);
+        assert_int_equal(block_index_hash(block_index, number) != NULL, number >= 130);
     }
-    assert_int_equal(chain_record_epoch_back(record, 4)->first, 130);
-    assert_null(chain_record_epoch_back(record, 5));
+    assert_int_equal(block_index_recent_epoch(block_index, 4)->first, 130);
+    assert_null(block_index_recent_epoch(block_index, 5));
 }
 
 static void below_level_5_the_index_begins_anew_as_in_earlier_releases(void **state)
 {
     (void)members_setup(state);
-    history_adopt(record, 130);
-    assert_int_equal(chain_history_first(record), 130);
+    history_adopt(block_index, 130);
+    assert_int_equal(block_index_history_first(block_index), 130);
 }
 
 static void a_rewind_below_the_adoption_lowers_the_marks_and_quarantines_the_rest(void **state)
 {
     (void)state;
-    chain_record_raise_marks(record, (struct safe_marks){.safe = 115, .finalized = 105});
-    history_move(record, make_block(110, 1), REWIND_OPERATOR);
-    history_extend(record, 111, 150, 2);
+    block_index_raise_marks(block_index, (struct safe_marks){.safe = 115, .finalized = 105});
+    history_move(block_index, make_block(110, 1), REWIND_OPERATOR);
+    history_extend(block_index, 111, 150, 2);
     reload();
-    assert_int_equal(chain_record_first(record), FIRST_BLOCK - 1);
-    assert_int_equal(chain_record_marks(record).safe, 110);
-    assert_int_equal(chain_record_marks(record).finalized, 105);
-    assert_int_equal(chain_record_quarantines(record)->blocks.first, 111);
-    assert_int_equal(chain_record_quarantines(record)->blocks.last, 140);
-    assert_memory_equal(chain_record_discarded_hash(record, 119), make_block(119, 1).hash, HASH_SIZE);
-    assert_null(chain_record_discarded_hash(record, 125));
+    assert_int_equal(block_index_first(block_index), FIRST_BLOCK - 1);
+    assert_int_equal(block_index_marks(block_index).safe, 110);
+    assert_int_equal(block_index_marks(block_index).finalized, 105);
+    assert_int_equal(block_index_quarantines(block_index)->blocks.first, 111);
+    assert_int_equal(block_index_quarantines(block_index)->blocks.last, 140);
+    assert_memory_equal(block_index_discarded_hash(block_index, 119), make_block(119, 1).hash, HASH_SIZE);
+    assert_null(block_index_discarded_hash(block_index, 125));
 }
 
 static void a_head_inside_the_adopted_range_needs_its_ancestry(void **state)
@@ -68,36 +69,37 @@ static void a_head_inside_the_adopted_range_needs_its_ancestry(void **state)
     members.of[0].head = inside;
     for (unsigned fork = 0; fork < 3; fork++) {
         members.of[0].facts.ancestor = fork != 0 ? make_block(HEAD_BLOCK, fork) : (struct block_id){0};
-        assert_int_equal(members_judge((struct head_case){.ordered = &inside, .is_forced = true}).keeps_history,
-                         fork == 1);
+        assert_int_equal(
+            members_validate((struct head_input){.requested_head = &inside, .is_forced = true}).keeps_history,
+            fork == 1);
     }
-    history_adopt(record, 125);
+    history_adopt(block_index, 125);
     assert_true(has(HEAD_BLOCK) && has(125) && !has(130));
-    assert_null(chain_history_adoption_back(record, 1));
+    assert_null(block_index_recent_adopted_range(block_index, 1));
 }
 
 static void adoptions_have_a_cap(void **state)
 {
     uint64_t number = 140;
     (void)state;
-    for (unsigned i = 0; i < 2 * RECORD_ADOPTIONS_MAX; i++)
-        history_adopt(record, number += 3);
+    for (unsigned i = 0; i < 2 * BLOCK_INDEX_ADOPTED_RANGES_MAX; i++)
+        history_adopt(block_index, number += 3);
     reload();
-    assert_int_equal(chain_history_first(record), number - UINT64_C(3) * RECORD_ADOPTIONS_MAX);
-    history_adopt(record, number += RECORD_BLOCKS_MAX - 1);
+    assert_int_equal(block_index_history_first(block_index), number - UINT64_C(3) * BLOCK_INDEX_ADOPTED_RANGES_MAX);
+    history_adopt(block_index, number += BLOCK_INDEX_BLOCKS_MAX - 1);
     reload();
     assert_true(has(number));
-    history_adopt(record, UINT64_MAX);
-    assert_int_equal(chain_history_first(record), UINT64_MAX);
+    history_adopt(block_index, UINT64_MAX);
+    assert_int_equal(block_index_history_first(block_index), UINT64_MAX);
 }
 
 static void a_snapshot_cannot_put_the_head_into_a_gap(void **state)
 {
-    struct entry *part = chain_record_save(record);
-    struct chain_record *loaded;
+    struct entry *part = block_index_save(block_index);
+    struct block_index *loaded;
     (void)state;
     entry_payload(part)[entry_len(part) - sizeof(uint64_t)] = 141;
-    assert_int_equal(chain_record_load(part, &loaded), OC_ECORRUPT);
+    assert_int_equal(block_index_load(part, &loaded), OC_ECORRUPT);
     entry_unref(part);
 }
 
@@ -110,8 +112,8 @@ static void an_entry_cannot_mark_blocks_above_its_own(void **state)
     const struct block_id head = make_block(140, 1);
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct entry *e = proposal_entry_new_bare(PROPOSAL_NAME_CHAIN);
-        struct proposal p = {.kind = PROPOSAL_NAME_CHAIN,
+        struct entry *e = proposal_entry_new_bare(PROPOSAL_SET_CHAIN_ID);
+        struct proposal p = {.kind = PROPOSAL_SET_CHAIN_ID,
                              .expected_valid = true,
                              .expected = head,
                              .block = head,

@@ -5,7 +5,7 @@ enum { LOST = 28, LAST_GOOD = 111 };
 
 /* ---- by hash ---- */
 
-static void report_l1(struct member_head *m, char what)
+static void report_l1(struct member_report *m, char what)
 {
     struct l1_view view = make_view(L1_HEAD, LOST, 2);
     switch (what) {
@@ -43,20 +43,20 @@ static void report_l1(struct member_head *m, char what)
         view.confirmed = make_l1_block(LOST - 2, 1);
         break;
     case 'h': /* contradicts a hash that the chain does not have */
-        view.lost = make_l1_block(LOST, 3);
+        view.replaced = make_l1_block(LOST, 3);
         break;
     case 'z': /* names no other block */
-        memset(view.instead, 0, HASH_SIZE);
+        memset(view.replacement_hash, 0, HASH_SIZE);
         break;
     default: /* R: proves the reorg. So do the letters below, but for one thing */
         break;
     }
     member_asks_l1(m, view);
-    m->is_heard = what != 's';
-    m->voter = what != 'n';
+    m->is_recent = what != 's';
+    m->is_voter = what != 'n';
     m->facts.endpoint_id += what == 'i';
     if (what == 'x')
-        m->facts.endpoint_state = L1_ENDPOINT_SILENT;
+        m->facts.endpoint_state = L1_ENDPOINT_UNREACHABLE;
     if (what == 'f')
         m->facts.chain = OTHER_CHAIN;
     if (what == 't') /* twins: they have one op-node */
@@ -64,7 +64,7 @@ static void report_l1(struct member_head *m, char what)
     if (what == 'W') { /* a witness */
         m->head = (struct block_id){0};
         m->facts.chain = (struct chain_id){0};
-        m->facts.node_id = m->answers = 0;
+        m->facts.node_id = m->is_node_up = 0;
     }
 }
 
@@ -73,7 +73,7 @@ static struct head_verdict judge_l1(const char *reports)
     members_open((unsigned)strlen(reports));
     for (unsigned i = 0; i < members.count; i++)
         report_l1(&members.of[i], reports[i]);
-    return members_judge((struct head_case){0});
+    return members_validate((struct head_input){0});
 }
 
 static void a_majority_names_the_same_other_hash(void **state)
@@ -122,7 +122,7 @@ static void an_endpoint_that_hangs_on_the_old_branch_has_no_veto(void **state)
     (void)state;
     (void)judge_l1("oos");
     member_asks_l1(&members.of[1], make_view(L1_HEAD - 2, 0, 1));
-    assert_int_equal(members_judge((struct head_case){0}).evidence.kind, EVIDENCE_L1_HASH);
+    assert_int_equal(members_validate((struct head_input){0}).evidence.kind, EVIDENCE_L1_HASH);
 }
 
 static void an_endpoint_keeps_its_veto_between_two_checks_of_a_fast_l1(void **state)
@@ -133,9 +133,9 @@ static void an_endpoint_keeps_its_veto_between_two_checks_of_a_fast_l1(void **st
     member_asks_l1(&members.of[1], make_view(L1_HEAD, 0, 1));
     members.of[1].endpoint_timestamp = 1000;
     members.of[0].l1_timestamp = 1004;
-    assert_int_equal(members_judge((struct head_case){0}).evidence.kind, EVIDENCE_NONE);
+    assert_int_equal(members_validate((struct head_input){0}).evidence.kind, EVIDENCE_NONE);
     members.of[0].l1_timestamp = 1009;
-    assert_int_equal(members_judge((struct head_case){0}).evidence.kind, EVIDENCE_L1_HASH);
+    assert_int_equal(members_validate((struct head_input){0}).evidence.kind, EVIDENCE_L1_HASH);
 }
 
 static void an_endpoint_that_agrees_and_claims_too_high_a_head_has_no_veto(void **state)
@@ -143,11 +143,11 @@ static void an_endpoint_that_agrees_and_claims_too_high_a_head_has_no_veto(void 
     (void)state;
     (void)judge_l1("RRR");
     members.of[2].facts.endpoint.head.number += 100;
-    const struct head_verdict v = members_judge((struct head_case){0});
+    const struct head_verdict v = members_validate((struct head_input){0});
     assert_int_equal(v.evidence.kind, EVIDENCE_L1_HASH);
     assert_false(v.must_wait);
-    members.of[1].is_heard = false; /* the one that is left may really hang */
-    assert_int_equal(members_judge((struct head_case){0}).evidence.kind, EVIDENCE_NONE);
+    members.of[1].is_recent = false; /* the one that is left may really hang */
+    assert_int_equal(members_validate((struct head_input){0}).evidence.kind, EVIDENCE_NONE);
 }
 
 static void the_evidence_names_those_who_count(void **state)
@@ -156,17 +156,17 @@ static void the_evidence_names_those_who_count(void **state)
     const struct head_verdict v = judge_l1("cRnRsW");
     (void)state;
     assert_int_equal(v.evidence.voters, 5);
-    assert_memory_equal(v.evidence.witnesses, WITNESSES, sizeof WITNESSES);
+    assert_memory_equal(v.evidence.attesting_voters, WITNESSES, sizeof WITNESSES);
 }
 
 /* The only member with a good provider is down. But the chain has built on the L1 block 29. */
 static void an_endpoint_below_an_origin_of_the_chain_is_stuck(void **state)
 {
     (void)state;
-    members.of[2].is_heard = false;
+    members.of[2].is_recent = false;
     for (unsigned i = 0; i < 2; i++)
         member_asks_l1(&members.of[i], make_view(27, 27, 2));
-    assert_int_equal(members_judge((struct head_case){0}).evidence.kind, EVIDENCE_NONE);
+    assert_int_equal(members_validate((struct head_input){0}).evidence.kind, EVIDENCE_NONE);
 }
 
 static void l1_can_return_to_its_old_branch(void **state)
@@ -175,17 +175,17 @@ static void l1_can_return_to_its_old_branch(void **state)
     (void)judge_l1("ooo");
     for (unsigned i = 0; i < 2; i++) /* op-node notices that later */
         member_asks_l1(&members.of[i], make_view(L1_HEAD, 0, 1));
-    assert_int_equal(members_judge((struct head_case){0}).evidence.kind, EVIDENCE_NONE);
+    assert_int_equal(members_validate((struct head_input){0}).evidence.kind, EVIDENCE_NONE);
 }
 
 static void a_report_is_used_up_by_the_rewind(void **state)
 {
     (void)state;
     const struct head_verdict v = judge_l1("RRR");
-    history_move(record, v.head, REWIND_L1_REORG);
-    assert_int_equal(members_judge((struct head_case){0}).evidence.kind, EVIDENCE_NONE);
-    history_extend(record, LAST_GOOD + 1, 120, 2);
-    assert_int_equal(members_judge((struct head_case){0}).evidence.kind, EVIDENCE_NONE);
+    history_move(block_index, v.head, REWIND_L1_REORG);
+    assert_int_equal(members_validate((struct head_input){0}).evidence.kind, EVIDENCE_NONE);
+    history_extend(block_index, LAST_GOOD + 1, 120, 2);
+    assert_int_equal(members_validate((struct head_input){0}).evidence.kind, EVIDENCE_NONE);
 }
 
 static void a_reorg_that_touches_no_origin_costs_nothing(void **state)
@@ -193,7 +193,7 @@ static void a_reorg_that_touches_no_origin_costs_nothing(void **state)
     (void)state;
     for (unsigned i = 0; i < 3; i++)
         member_asks_l1(&members.of[i], make_view(L1_HEAD, 30, 2));
-    assert_int_equal(members_judge((struct head_case){0}).evidence.kind, EVIDENCE_NONE);
+    assert_int_equal(members_validate((struct head_input){0}).evidence.kind, EVIDENCE_NONE);
 }
 
 /* A chart may give everybody another network. */
@@ -202,7 +202,7 @@ static void the_oldest_origin_cannot_be_proven_lost(void **state)
     (void)state;
     for (unsigned i = 0; i < 3; i++)
         member_asks_l1(&members.of[i], make_view(L1_HEAD, FIRST_BLOCK / EPOCH_BLOCKS, 2));
-    assert_int_equal(members_judge((struct head_case){0}).evidence.kind, EVIDENCE_NONE);
+    assert_int_equal(members_validate((struct head_input){0}).evidence.kind, EVIDENCE_NONE);
 }
 
 /* ---- by the sequencer ---- */
@@ -210,14 +210,14 @@ static void the_oldest_origin_cannot_be_proven_lost(void **state)
 /* Capitals went back to the last good block. The op-node has: b, the new L1 head and nothing else; p, its parent; g, an
  * older block of that branch; o, another L1 head; a, one that is far ahead; c, the new head, and all origins on the way
  * there. q: like b, but its endpoint confirms the origin; s: silent; t: twins; w: a witness with the new head. */
-static void report_op_node(struct member_head *m, char letter)
+static void report_op_node(struct member_report *m, char letter)
 {
     char what = (char)(letter | 0x20);
     if (letter != what)
-        member_goes_back(m, LAST_GOOD);
+        member_rewinds(m, LAST_GOOD);
     uint64_t head = what == 'p' ? L1_HEAD - 1 : what == 'g' ? L1_HEAD - 2 : what == 'a' ? L1_HEAD + 2 : L1_HEAD;
     m->facts.node_l1 = make_blind_view(head, what == 'o' || what == 'a' ? 1 : 2);
-    m->facts.l1_broke_at = L1_HEAD;
+    m->facts.l1_reorg_number = L1_HEAD;
     if (what == 'c')
         m->facts.node_l1.confirmed = make_l1_block(29, 1);
     if (what == 'q')
@@ -226,7 +226,7 @@ static void report_op_node(struct member_head *m, char letter)
         member_asks_l1(m, m->facts.node_l1);
         m->facts.node_l1 = (struct l1_view){0};
     }
-    m->is_heard = what != 's';
+    m->is_recent = what != 's';
     if (what == 't')
         m->facts.node_id = 9;
 }
@@ -240,7 +240,7 @@ static void report_op_nodes(const char *reports)
 
 static struct head_verdict judge_rebuilt(uint64_t parent, struct block_id origin)
 {
-    return members_judge((struct head_case){.rebuilt = {make_block(parent, 1), origin}});
+    return members_validate((struct head_input){.rebuilt = {make_block(parent, 1), origin}});
 }
 
 static void the_leader_builds_another_block(void **state)
@@ -262,10 +262,10 @@ static void the_leader_builds_another_block(void **state)
         const struct head_verdict stays = judge_rebuilt(LAST_GOOD, make_l1_block(LOST - 1, 1));
         /* op-node may have met the origin on another branch than that of the L1 head which it reports. */
         for (unsigned k = 0; k < members.count; k++)
-            members.of[k].facts.l1_broke_at = LOST - 1;
+            members.of[k].facts.l1_reorg_number = LOST - 1;
         const struct head_verdict unsure = judge_rebuilt(LAST_GOOD, make_l1_block(LOST, 2));
         if (named.evidence.kind != (rows[i].with_new_origin ? EVIDENCE_NEW_ORIGIN : EVIDENCE_NONE) ||
-            stays.evidence.kind != (rows[i].without ? EVIDENCE_WENT_BACK : EVIDENCE_NONE) ||
+            stays.evidence.kind != (rows[i].without ? EVIDENCE_REWOUND : EVIDENCE_NONE) ||
             unsure.evidence.kind != stays.evidence.kind)
             fail_msg("%s: %u, %u, %u", rows[i].reports, named.evidence.kind, stays.evidence.kind, unsure.evidence.kind);
         if (!rows[i].with_new_origin)
@@ -292,7 +292,7 @@ static void the_leaders_block_names_the_same_hash_as_an_endpoint(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         report_op_nodes("Bbs");
-        members.of[0].facts.l1_broke_at = 0;
+        members.of[0].facts.l1_reorg_number = 0;
         members.of[1].facts.node_l1 = (struct l1_view){0};
         report_l1(&members.of[1], rows[i].endpoint);
         const struct head_verdict v = judge_rebuilt(LAST_GOOD, make_l1_block(LOST, rows[i].fork));
@@ -306,9 +306,9 @@ static void without_another_origin_a_majority_must_have_seen_a_break(void **stat
 {
     (void)state;
     report_op_nodes("BBB");
-    members.of[1].facts.l1_broke_at = 0;
-    assert_int_equal(judge_rebuilt(LAST_GOOD, make_l1_block(LOST - 1, 1)).evidence.kind, EVIDENCE_WENT_BACK);
-    members.of[2].facts.l1_broke_at = LOST - 1; /* an earlier reorg */
+    members.of[1].facts.l1_reorg_number = 0;
+    assert_int_equal(judge_rebuilt(LAST_GOOD, make_l1_block(LOST - 1, 1)).evidence.kind, EVIDENCE_REWOUND);
+    members.of[2].facts.l1_reorg_number = LOST - 1; /* an earlier reorg */
     assert_int_equal(judge_rebuilt(LAST_GOOD, make_l1_block(LOST - 1, 1)).evidence.kind, EVIDENCE_NONE);
 }
 
@@ -334,8 +334,8 @@ static void a_new_origin_needs_the_leaders_own_break_or_a_repeat(void **state)
                                             .origin = make_l1_block(rows[i].origin, rows[i].origin == LOST ? 2 : 1),
                                             .is_repeated = rows[i].is_repeated};
         report_op_nodes(rows[i].reports);
-        members.of[0].facts.l1_broke_at = rows[i].broke_at;
-        if (members_judge((struct head_case){.rebuilt = block}).evidence.kind != rows[i].want)
+        members.of[0].facts.l1_reorg_number = rows[i].broke_at;
+        if (members_validate((struct head_input){.rebuilt = block}).evidence.kind != rows[i].want)
             fail_msg("row %zu", i);
     }
 }
@@ -353,7 +353,7 @@ static void lower_heads_alone_prove_nothing(void **state)
 {
     (void)state;
     report_op_nodes("BBB");
-    assert_int_equal(members_judge((struct head_case){0}).evidence.kind, EVIDENCE_NONE);
+    assert_int_equal(members_validate((struct head_input){0}).evidence.kind, EVIDENCE_NONE);
     /* L1 still has the origin: the clients have only lost their blocks. */
     assert_int_equal(judge_rebuilt(LAST_GOOD, make_l1_block(LOST, 1)).evidence.kind, EVIDENCE_NONE);
     assert_int_equal(judge_rebuilt(LAST_GOOD, (struct block_id){0}).evidence.kind, EVIDENCE_NONE);
@@ -366,7 +366,7 @@ static void l1_takes_no_half_epoch(void **state)
     (void)state;
     report_op_nodes("bbb");
     for (unsigned i = 0; i < 3; i++)
-        member_goes_back(&members.of[i], 113);
+        member_rewinds(&members.of[i], 113);
     assert_int_equal(judge_rebuilt(113, make_l1_block(LOST, 2)).evidence.kind, EVIDENCE_NONE);
     assert_int_equal(judge_rebuilt(113, make_l1_block(LOST + 1, 2)).evidence.kind, EVIDENCE_NONE);
 }
@@ -375,8 +375,8 @@ static void following_an_earlier_verdict_is_no_new_evidence(void **state)
 {
     (void)state;
     report_op_nodes("BBB");
-    history_move(record, make_block(LAST_GOOD, 1), REWIND_L1_REORG);
-    history_extend(record, LAST_GOOD + 1, 113, 2);
+    history_move(block_index, make_block(LAST_GOOD, 1), REWIND_L1_REORG);
+    history_extend(block_index, LAST_GOOD + 1, 113, 2);
     assert_int_equal(judge_rebuilt(LAST_GOOD, make_l1_block(LOST - 1, 1)).evidence.kind, EVIDENCE_NONE);
 }
 
@@ -384,9 +384,9 @@ static void an_l1_head_below_the_origin_says_nothing_about_it(void **state)
 {
     (void)state;
     report_op_nodes("BBB");
-    history_move(record, make_block(115, 1), REWIND_OPERATOR); /* so that they are not stuck */
+    history_move(block_index, make_block(115, 1), REWIND_OPERATOR); /* so that they are not stuck */
     for (unsigned i = 0; i < 3; i++) {
-        members.of[i].went_back_from = make_block(115, 1);
+        members.of[i].rewound_from = make_block(115, 1);
         members.of[i].facts.node_l1 = make_blind_view(LOST - 1, 1);
     }
     assert_int_equal(judge_rebuilt(LAST_GOOD, make_l1_block(LOST - 1, 1)).evidence.kind, EVIDENCE_NONE);
@@ -400,16 +400,16 @@ enum { DEEP = 91, DEEP_ORIGIN = DEEP / EPOCH_BLOCKS };
 static void report_back_to(const char *reports, uint64_t number)
 {
     report_op_nodes(reports);
-    for (struct member_head *m = members.of; m < members.of + members.count; m++) {
-        if (hash_is_known(m->went_back.hash))
-            m->head = m->went_back = make_block(number, 1);
+    for (struct member_report *m = members.of; m < members.of + members.count; m++) {
+        if (hash_is_known(m->rewound_to.hash))
+            m->head = m->rewound_to = make_block(number, 1);
         m->origin = make_l1_block(m->head.number / EPOCH_BLOCKS, 1);
     }
 }
 
 static uint32_t find_evidence(void)
 {
-    return members_judge((struct head_case){0}).evidence.kind;
+    return members_validate((struct head_input){0}).evidence.kind;
 }
 
 static void a_majority_went_back_below_the_record(void **state)
@@ -419,8 +419,8 @@ static void a_majority_went_back_below_the_record(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof PROOFS / sizeof PROOFS[0]; i++) {
         report_back_to(PROOFS[i], DEEP);
-        const struct head_verdict v = members_judge((struct head_case){0});
-        if (v.evidence.kind != EVIDENCE_WENT_BACK)
+        const struct head_verdict v = members_validate((struct head_input){0});
+        if (v.evidence.kind != EVIDENCE_REWOUND)
             fail_msg("%s proves nothing", PROOFS[i]);
         assert_int_equal(v.reason, REWIND_L1_REORG);
         assert_block(v.head, make_block(DEEP, 1));
@@ -438,7 +438,7 @@ static void below_the_record_all_must_name_one_block(void **state)
 {
     (void)state;
     report_back_to("BBb", DEEP);
-    members.of[1].head = members.of[1].went_back = make_block(DEEP - EPOCH_BLOCKS, 1);
+    members.of[1].head = members.of[1].rewound_to = make_block(DEEP - EPOCH_BLOCKS, 1);
     assert_int_equal(find_evidence(), EVIDENCE_NONE);
 }
 
@@ -448,17 +448,17 @@ static void below_the_record_it_takes_a_break_or_an_endpoint_without_the_origins
         uint64_t broke_at, endpoint_state, endpoint_id;
         enum evidence_kind want;
     } rows[] = {
-        {DEEP_ORIGIN + 1, L1_ENDPOINT_NONE, 0, EVIDENCE_WENT_BACK},
+        {DEEP_ORIGIN + 1, L1_ENDPOINT_NONE, 0, EVIDENCE_REWOUND},
         {DEEP_ORIGIN, L1_ENDPOINT_NONE, 0, EVIDENCE_NONE},
-        {0, L1_ENDPOINT_OTHER_CHAIN, 1, EVIDENCE_WENT_BACK},
+        {0, L1_ENDPOINT_OTHER_CHAIN, 1, EVIDENCE_REWOUND},
         {0, L1_ENDPOINT_OTHER_CHAIN, 2, EVIDENCE_NONE}, /* another network */
-        {0, L1_ENDPOINT_SILENT, 1, EVIDENCE_NONE},
+        {0, L1_ENDPOINT_UNREACHABLE, 1, EVIDENCE_NONE},
     };
     struct chain_facts *facts = &members.of[1].facts;
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         report_back_to("BBb", DEEP);
-        facts->l1_broke_at = rows[i].broke_at;
+        facts->l1_reorg_number = rows[i].broke_at;
         facts->endpoint_state = rows[i].endpoint_state;
         facts->endpoint_id = rows[i].endpoint_id;
         if (find_evidence() != rows[i].want)
@@ -470,7 +470,7 @@ static void it_ends_where_the_record_knows_the_next_origin(void **state)
 {
     (void)state;
     report_back_to("BBB", FIRST_BLOCK - 2);
-    assert_int_equal(find_evidence(), EVIDENCE_WENT_BACK);
+    assert_int_equal(find_evidence(), EVIDENCE_REWOUND);
     report_back_to("BBB", FIRST_BLOCK - 1);
     assert_int_equal(find_evidence(), EVIDENCE_NONE);
 }
@@ -479,9 +479,9 @@ static void op_nodes_that_lagged_may_have_left_from_below_the_record(void **stat
 {
     (void)state;
     report_back_to("BBb", DEEP);
-    members.of[1].went_back_from = make_block(DEEP + 2, 1);
-    assert_int_equal(find_evidence(), EVIDENCE_WENT_BACK);
-    members.of[1].went_back_from = make_block(HEAD_BLOCK, 2); /* no block of the chain */
+    members.of[1].rewound_from = make_block(DEEP + 2, 1);
+    assert_int_equal(find_evidence(), EVIDENCE_REWOUND);
+    members.of[1].rewound_from = make_block(HEAD_BLOCK, 2); /* no block of the chain */
     assert_int_equal(find_evidence(), EVIDENCE_NONE);
 }
 
@@ -489,9 +489,9 @@ static void going_back_below_the_record_is_used_up_by_the_rewind(void **state)
 {
     (void)state;
     report_back_to("BBB", DEEP);
-    history_move(record, make_block(DEEP, 1), REWIND_L1_REORG);
+    history_move(block_index, make_block(DEEP, 1), REWIND_L1_REORG);
     assert_int_equal(find_evidence(), EVIDENCE_NONE);
-    history_extend(record, DEEP + 1, HEAD_BLOCK, 2);
+    history_extend(block_index, DEEP + 1, HEAD_BLOCK, 2);
     assert_int_equal(find_evidence(), EVIDENCE_NONE);
 }
 
@@ -500,11 +500,11 @@ static void op_nodes_that_are_on_the_chain_again_are_no_witnesses(void **state)
 {
     (void)state;
     report_back_to("BBB", DEEP);
-    history_move(record, make_block(125, 2), REWIND_L1_REORG);
-    history_extend(record, 126, 127, 2);
-    assert_true(chain_record_first(record) > HEAD_BLOCK);
+    history_move(block_index, make_block(125, 2), REWIND_L1_REORG);
+    history_extend(block_index, 126, 127, 2);
+    assert_true(block_index_first(block_index) > HEAD_BLOCK);
     members.of[0].head = make_block(127, 2);
-    assert_int_equal(find_evidence(), EVIDENCE_WENT_BACK); /* the other two are still a majority */
+    assert_int_equal(find_evidence(), EVIDENCE_REWOUND); /* the other two are still a majority */
     members.of[1].head = make_block(127, 2);
     assert_int_equal(find_evidence(), EVIDENCE_NONE);
 }

@@ -17,14 +17,14 @@
 struct block_id make_l1_block(uint64_t number, uint64_t fork);
 
 /* It also knows the hash of the first block's parent. The caller frees it. */
-struct chain_record *make_history(uint64_t first, unsigned count);
+struct block_index *make_history(uint64_t first, unsigned count);
 /* Adds the blocks from `first` to `last` of that fork. They build on the same fork of L1. */
-void history_extend(struct chain_record *r, uint64_t first, uint64_t last, uint64_t fork);
+void history_extend(struct block_index *r, uint64_t first, uint64_t last, uint64_t fork);
 /* Moves the head without a commit. */
-void history_move(struct chain_record *r, struct block_id head, enum rewind_reason reason);
-void history_name(struct chain_record *r, const struct chain_id *id);
-void history_enter_level_5(struct chain_record *r);
+void history_move(struct block_index *r, struct block_id head, enum rewind_reason reason);
+void history_name(struct block_index *r, const struct chain_id *id);
+void history_enter_level_5(struct block_index *r);
 /* Adopts a descendant of fork 1. */
-void history_adopt(struct chain_record *r, uint64_t number);
+void history_adopt(struct block_index *r, uint64_t number);
 
 #endif

@@ -2,25 +2,25 @@
 
 const struct chain_id OUR_CHAIN = {.l1_id = 1, .l2_id = 10, .genesis = {7}};
 const struct chain_id OTHER_CHAIN = {.l1_id = 1, .l2_id = 10, .genesis = {8}};
-struct chain_record *record;
-struct member_heads members;
+struct block_index *block_index;
+struct member_reports members;
 
 void members_open(unsigned count)
 {
-    chain_record_free(record);
-    record = make_history(FIRST_BLOCK, HEAD_BLOCK - FIRST_BLOCK + 1);
-    history_name(record, &OUR_CHAIN);
-    members = (struct member_heads){.count = count};
+    block_index_free(block_index);
+    block_index = make_history(FIRST_BLOCK, HEAD_BLOCK - FIRST_BLOCK + 1);
+    history_name(block_index, &OUR_CHAIN);
+    members = (struct member_reports){.count = count};
     for (unsigned i = 0; i < count; i++)
-        members.of[i] = (struct member_head){.id = 1 + i,
-                                             .address = i == 0 ? "self@host:1" : "other@host:2",
-                                             .is_self = i == 0,
-                                             .voter = true,
-                                             .is_heard = true,
-                                             .has_told = true,
-                                             .answers = true,
-                                             .head = make_block(HEAD_BLOCK, 1),
-                                             .facts = {.chain = OUR_CHAIN, .node_id = 50 + i}};
+        members.of[i] = (struct member_report){.id = 1 + i,
+                                               .address = i == 0 ? "self@host:1" : "other@host:2",
+                                               .is_self = i == 0,
+                                               .is_voter = true,
+                                               .is_recent = true,
+                                               .is_head_known = true,
+                                               .is_node_up = true,
+                                               .head = make_block(HEAD_BLOCK, 1),
+                                               .facts = {.chain = OUR_CHAIN, .node_id = 50 + i}};
 }
 
 int members_setup(void **state)
@@ -33,8 +33,8 @@ int members_setup(void **state)
 int members_teardown(void **state)
 {
     (void)state;
-    chain_record_free(record);
-    record = NULL;
+    block_index_free(block_index);
+    block_index = NULL;
     return 0;
 }
 
@@ -51,31 +51,31 @@ struct l1_view make_view(uint64_t head, uint64_t lost, uint64_t fork)
     struct l1_view view = make_blind_view(head, lost != 0 ? fork : 1);
     view.confirmed = make_l1_block(lost != 0 ? lost - 1 : head < newest ? head : newest, 1);
     if (lost != 0) {
-        view.lost = make_l1_block(lost, 1);
-        memcpy(view.instead, make_l1_block(lost, fork).hash, HASH_SIZE);
+        view.replaced = make_l1_block(lost, 1);
+        memcpy(view.replacement_hash, make_l1_block(lost, fork).hash, HASH_SIZE);
     }
     return view;
 }
 
-void member_asks_l1(struct member_head *m, struct l1_view view)
+void member_asks_l1(struct member_report *m, struct l1_view view)
 {
-    m->facts.endpoint_state = L1_ENDPOINT_ANSWERS;
+    m->facts.endpoint_state = L1_ENDPOINT_OK;
     m->facts.endpoint_id = OUR_CHAIN.l1_id;
     m->facts.endpoint = view;
 }
 
-void member_goes_back(struct member_head *m, uint64_t number)
+void member_rewinds(struct member_report *m, uint64_t number)
 {
-    m->went_back_from = m->head;
-    m->head = m->went_back = make_block(number, 1);
+    m->rewound_from = m->head;
+    m->head = m->rewound_to = make_block(number, 1);
 }
 
-struct head_verdict members_judge(struct head_case c)
+struct head_verdict members_validate(struct head_input c)
 {
     struct head_verdict v;
-    c.record = record;
+    c.block_index = block_index;
     c.members = &members;
-    member_heads_weigh(&members, record);
-    judge_head(&c, &v);
+    member_reports_evaluate(&members, block_index);
+    validate_head_move(&c, &v);
     return v;
 }

@@ -9,8 +9,8 @@
 enum { FIRST_BLOCK = 100, HEAD_BLOCK = 119, L1_HEAD = 32 };
 
 extern const struct chain_id OUR_CHAIN, OTHER_CHAIN;
-extern struct chain_record *record;
-extern struct member_heads members;
+extern struct block_index *block_index;
+extern struct member_reports members;
 
 /* Begins anew with so many voters. */
 void members_open(unsigned count);
@@ -21,10 +21,10 @@ int members_teardown(void **state);
 struct l1_view make_view(uint64_t head, uint64_t lost, uint64_t fork);
 /* The same from an op-node that has seen nothing but that head. */
 struct l1_view make_blind_view(uint64_t head, uint64_t fork);
-void member_asks_l1(struct member_head *m, struct l1_view view);
-void member_goes_back(struct member_head *m, uint64_t number);
+void member_asks_l1(struct member_report *m, struct l1_view view);
+void member_rewinds(struct member_report *m, uint64_t number);
 /* Weighs the members, and judges them with whatever else the case has. */
-struct head_verdict members_judge(struct head_case c);
+struct head_verdict members_validate(struct head_input c);
 
 #define MEMBERS_TEST(f) cmocka_unit_test_setup_teardown(f, members_setup, members_teardown)
 

@@ -5,8 +5,8 @@
 
 static bool are_majority(member_set set)
 {
-    member_heads_weigh(&members, record);
-    return member_heads_are_majority(&members, set);
+    member_reports_evaluate(&members, block_index);
+    return member_reports_have_quorum(&members, set);
 }
 
 static void a_majority_is_more_than_half_of_the_configured_voters(void **state)
@@ -18,7 +18,7 @@ static void a_majority_is_more_than_half_of_the_configured_voters(void **state)
             assert_int_equal(are_majority((1u << some) - 1), 2 * some > voters);
             /* It does not get smaller when the others are silent. */
             for (unsigned i = some; i < voters; i++)
-                members.of[i].is_heard = false;
+                members.of[i].is_recent = false;
             assert_int_equal(are_majority(EVERYBODY), 2 * some > voters);
         }
     }
@@ -42,10 +42,10 @@ static void whose_word_counts(void **state)
     for (size_t r = 0; r < sizeof rows / sizeof rows[0]; r++) {
         members_open((unsigned)strlen(rows[r].members));
         for (unsigned i = 0; i < members.count; i++) {
-            struct member_head *m = &members.of[i];
+            struct member_report *m = &members.of[i];
             char who = rows[r].members[i];
-            m->voter = strchr("nx", who) == NULL;
-            m->is_heard = strchr("sD", who) == NULL;
+            m->is_voter = strchr("nx", who) == NULL;
+            m->is_recent = strchr("sD", who) == NULL;
             if (who == 'f')
                 m->facts.chain = OTHER_CHAIN;
             if (strchr("uw", who) != NULL)
@@ -58,8 +58,8 @@ static void whose_word_counts(void **state)
         if (are_majority(EVERYBODY) != rows[r].is_majority)
             fail_msg("%s: the majority is wrong", rows[r].members);
         for (unsigned i = 0; i < members.count; i++)
-            if (members.of[i].counts != (rows[r].count[i] == '1') ||
-                members.of[i].is_foreign != (rows[r].members[i] == 'f'))
+            if (members.of[i].counts_for_quorum != (rows[r].count[i] == '1') ||
+                members.of[i].is_on_other_chain != (rows[r].members[i] == 'f'))
                 fail_msg("%s: member %u", rows[r].members, i);
     }
 }
@@ -72,9 +72,9 @@ static void a_shared_op_node_speaks_through_this_node(void **state)
     members.of[0].facts.node_id = members.of[2].facts.node_id;
     assert_false(are_majority(1 | 2));
     assert_true(are_majority(2 | 4));
-    assert_ptr_equal(member_heads_self(&members), &members.of[2]);
+    assert_ptr_equal(member_reports_self(&members), &members.of[2]);
     members.count = 2;
-    assert_null(member_heads_self(&members));
+    assert_null(member_reports_self(&members));
 }
 
 static void any_difference_makes_a_chain_foreign(void **state)
@@ -83,9 +83,9 @@ static void any_difference_makes_a_chain_foreign(void **state)
     members.of[0].facts.chain.l1_id++;
     members.of[1].facts.chain.l2_id++;
     members.of[2].facts.chain.genesis[HASH_SIZE - 1]++;
-    member_heads_weigh(&members, record);
+    member_reports_evaluate(&members, block_index);
     for (unsigned i = 0; i < 3; i++)
-        assert_true(members.of[i].is_foreign);
+        assert_true(members.of[i].is_on_other_chain);
 }
 
 /* o, f: an op-node of our or another chain that stands on a block of the record; O, F: one that does not; u: unknown.
@@ -104,14 +104,14 @@ static void which_chain_it_is_until_the_record_names_it(void **state)
     (void)state;
     for (size_t r = 0; r < sizeof rows / sizeof rows[0]; r++) {
         members_open(3);
-        chain_record_free(record);
-        record = make_history(FIRST_BLOCK, rows[r].blocks);
+        block_index_free(block_index);
+        block_index = make_history(FIRST_BLOCK, rows[r].blocks);
         for (unsigned i = 0; i < 3; i++) {
             char who = rows[r].members[i];
             members.of[i].facts.chain = who == 'u' ? NONE : strchr("oO", who) != NULL ? OUR_CHAIN : OTHER_CHAIN;
             members.of[i].head = make_block(110, strchr("OF", who) != NULL ? 2 : 1);
         }
-        member_heads_weigh(&members, record);
+        member_reports_evaluate(&members, block_index);
         if (memcmp(&members.chain, rows[r].chain, sizeof NONE) != 0)
             fail_msg("%s", rows[r].members);
     }
@@ -119,22 +119,22 @@ static void which_chain_it_is_until_the_record_names_it(void **state)
 
 static void the_highest_l1_head_is_that_of_a_source_that_counts(void **state)
 {
-    struct member_head *m = &members.of[1];
+    struct member_report *m = &members.of[1];
     (void)state;
     members.of[0].facts.node_l1 = make_view(30, 0, 1);
     member_asks_l1(m, make_view(31, 0, 1));
-    member_heads_weigh(&members, record);
+    member_reports_evaluate(&members, block_index);
     assert_int_equal(members.l1_number, 31);
-    assert_non_null(member_heads_endpoint(&members, m));
+    assert_non_null(member_reports_endpoint(&members, m));
     m->facts.endpoint_id++;
     members.of[2].facts.node_l1 = make_view(9000, 0, 1);
     members.of[2].facts.chain = OTHER_CHAIN;
-    member_heads_weigh(&members, record);
+    member_reports_evaluate(&members, block_index);
     assert_int_equal(members.l1_number, 30);
-    assert_null(member_heads_endpoint(&members, m));
+    assert_null(member_reports_endpoint(&members, m));
     m->facts.endpoint_id--;
-    m->facts.endpoint_state = L1_ENDPOINT_SILENT;
-    assert_null(member_heads_endpoint(&members, m));
+    m->facts.endpoint_state = L1_ENDPOINT_UNREACHABLE;
+    assert_null(member_reports_endpoint(&members, m));
 }
 
 int main(void)

@@ -6,7 +6,7 @@ static struct proposal example(enum proposal_kind kind)
 {
     struct proposal p = {.kind = kind, .expected_valid = true, .expected = make_block(119, 1), .proposer = 7};
     p.block = make_block(kind == PROPOSAL_MOVE ? 111 : 119, 1);
-    if (kind == PROPOSAL_NAME_CHAIN) {
+    if (kind == PROPOSAL_SET_CHAIN_ID) {
         p.chain = OUR_CHAIN;
         return p;
     }
@@ -15,7 +15,7 @@ static struct proposal example(enum proposal_kind kind)
                                    .voters = 3,
                                    .lost = make_l1_block(28, 1),
                                    .found = make_l1_block(28, 2),
-                                   .witnesses = {4, UINT64_MAX - 1}};
+                                   .attesting_voters = {4, UINT64_MAX - 1}};
     return p;
 }
 
@@ -39,7 +39,7 @@ static enum proposal_result offer_bare(const struct proposal *p)
 static void the_entry_stores_the_evidence_or_the_name(void **state)
 {
     (void)state;
-    for (enum proposal_kind kind = PROPOSAL_MOVE; kind <= PROPOSAL_NAME_CHAIN; kind++) {
+    for (enum proposal_kind kind = PROPOSAL_MOVE; kind <= PROPOSAL_SET_CHAIN_ID; kind++) {
         struct proposal p = example(kind), read;
         assert_int_equal(proposal_kind_level(kind), 3);
         assert_int_equal(offer(&p, proposal_entry_new_bare(kind), &read), PROPOSAL_ACCEPTED);
@@ -55,7 +55,7 @@ static void the_entry_stores_the_evidence_or_the_name(void **state)
 
 static void it_holds_only_on_the_head_that_was_judged(void **state)
 {
-    struct proposal move = example(PROPOSAL_MOVE), name = example(PROPOSAL_NAME_CHAIN);
+    struct proposal move = example(PROPOSAL_MOVE), name = example(PROPOSAL_SET_CHAIN_ID);
     (void)state;
     move.block = make_block(500, 2);
     assert_int_equal(offer_bare(&move), PROPOSAL_ACCEPTED);
@@ -73,21 +73,21 @@ static void malformed_ones_are_invalid(void **state)
     assert_int_equal(offer(&p, proposal_entry_new(sizeof p.evidence + 1), &read), PROPOSAL_INVALID);
     p.reason = REWIND_NONE;
     assert_int_equal(offer_bare(&p), PROPOSAL_INVALID);
-    p = example(PROPOSAL_NAME_CHAIN);
+    p = example(PROPOSAL_SET_CHAIN_ID);
     assert_int_equal(offer(&p, proposal_entry_new(sizeof p.evidence), &read), PROPOSAL_INVALID);
     p.block = make_block(111, 1); /* a name moves no head */
     assert_int_equal(offer_bare(&p), PROPOSAL_INVALID);
-    p = example(PROPOSAL_NAME_CHAIN);
+    p = example(PROPOSAL_SET_CHAIN_ID);
     p.reason = REWIND_OPERATOR;
     assert_int_equal(offer_bare(&p), PROPOSAL_INVALID);
     p.kind = PROPOSAL_ORDERS + 1;
-    assert_int_equal(offer_bare(&p), PROPOSAL_LATER);
+    assert_int_equal(offer_bare(&p), PROPOSAL_TOO_NEW);
 }
 
 static void no_part_of_one_is_valid(void **state)
 {
     (void)state;
-    for (enum proposal_kind kind = PROPOSAL_MOVE; kind <= PROPOSAL_NAME_CHAIN; kind++) {
+    for (enum proposal_kind kind = PROPOSAL_MOVE; kind <= PROPOSAL_SET_CHAIN_ID; kind++) {
         struct proposal p = example(kind);
         struct entry *e = proposal_entry_new_bare(kind);
         proposal_entry_seal(e, &p);
@@ -99,7 +99,7 @@ static void no_part_of_one_is_valid(void **state)
 
 static void only_a_move_removes_payloads(void **state)
 {
-    const struct proposal move = example(PROPOSAL_MOVE), name = example(PROPOSAL_NAME_CHAIN);
+    const struct proposal move = example(PROPOSAL_MOVE), name = example(PROPOSAL_SET_CHAIN_ID);
     (void)state;
     assert_true(proposal_displaces(&move, &move.expected));
     assert_false(proposal_displaces(&move, &move.block));

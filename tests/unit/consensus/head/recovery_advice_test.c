@@ -42,11 +42,14 @@ static int setup(void **state)
 static uint64_t after(uint64_t ms)
 {
     now_ms += ms;
-    const struct head_case heads = {
-        .record = record, .members = &members, .rebuilt = rebuilt, .has_stood_still = now_ms >= LIMIT_RETURN_MS};
-    const struct head_verdict verdict = members_judge(heads);
+    const struct head_input heads = {.block_index = block_index,
+                                     .members = &members,
+                                     .rebuilt = rebuilt,
+                                     .is_long_stall = now_ms >= LIMIT_READOPT_MS};
+    const struct head_verdict verdict = members_validate(heads);
     recovery_advise(
-        &(struct recovery_case){.heads = &heads, .verdict = &verdict, .now_ms = now_ms, .knows_marks = knows_marks},
+        &(struct recovery_input){
+            .head_input = &heads, .verdict = &verdict, .now_ms = now_ms, .are_marks_known = knows_marks},
         &watch, &advice);
     assert_true(advice.state == RECOVERY_REFUSED || advice.is_advised == (advice.state == RECOVERY_LOST));
     return advice.state;
@@ -112,15 +115,15 @@ static void any_possible_source_forbids_the_advice(void **state)
 {
     enum { SAFE, RETAINED, SILENT, NODE_DOWN, RESETTING, SILENT_STANDBY, STANDBY, MARKS_FORGOTTEN, COUNT };
     for (unsigned source = 0; source < COUNT; source++) {
-        struct member_head *m = &members.of[2];
+        struct member_report *m = &members.of[2];
         (void)setup(state);
         assert_int_equal(exhaust_l1(), RECOVERY_LOST);
-        chain_record_raise_marks(record, (struct safe_marks){.safe = source == SAFE ? 106 : 105});
+        block_index_raise_marks(block_index, (struct safe_marks){.safe = source == SAFE ? 106 : 105});
         m->retained_from = source == RETAINED ? 106 : 107;
-        m->is_heard = source != SILENT && source != SILENT_STANDBY;
-        m->voter = source != SILENT_STANDBY && source != STANDBY;
+        m->is_recent = source != SILENT && source != SILENT_STANDBY;
+        m->is_voter = source != SILENT_STANDBY && source != STANDBY;
         m->head = make_block(source == STANDBY ? HEAD_BLOCK : 105, 1);
-        m->answers = source != NODE_DOWN;
+        m->is_node_up = source != NODE_DOWN;
         m->derivation.current_l1 *= source != RESETTING;
         knows_marks = source != MARKS_FORGOTTEN;
         if (after(1) != RECOVERY_STUCK)
@@ -131,12 +134,12 @@ static void any_possible_source_forbids_the_advice(void **state)
 static void a_refused_block_is_discarded_only_above_the_safe_mark(void **state)
 {
     (void)state;
-    members.of[1].refuses = members.of[2].refuses = true;
+    members.of[1].rejects_next_block = members.of[2].rejects_next_block = true;
     assert_true(after(0) == RECOVERY_REFUSED && advice.is_advised);
     members.of[0].head = members.of[0].safe_head = make_block(110, 1); /* the stuck quorum cannot raise the mark */
     assert_true(after(0) == RECOVERY_REFUSED && !advice.is_advised);
     members.of[0].safe_head = make_block(100, 1);
-    chain_record_raise_marks(record, (struct safe_marks){.safe = 106});
+    block_index_raise_marks(block_index, (struct safe_marks){.safe = 106});
     assert_true(after(0) == RECOVERY_REFUSED && !advice.is_advised);
 }
 
@@ -156,9 +159,9 @@ static void a_lagging_op_node_suggests_a_reorg_only_if_nothing_else_explains_it(
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         (void)setup(state);
         put_all(rows[i].head, 112);
-        members.of[2].is_heard = false;
+        members.of[2].is_recent = false;
         members.of[0].facts.node_l1.confirmed = make_l1_block(rows[i].confirmed_l1, 1);
-        chain_record_raise_marks(record, (struct safe_marks){.safe = rows[i].safe});
+        block_index_raise_marks(block_index, (struct safe_marks){.safe = rows[i].safe});
         if (after(20000) != RECOVERY_CATCHING_UP || exhaust_l1() != rows[i].want || advice.head.number != rows[i].head)
             fail_msg("row %zu", i);
     }
@@ -168,17 +171,17 @@ static void an_op_node_that_saw_a_reorg_is_named_unless_it_is_contradicted(void 
 {
     (void)state;
     put_all(HEAD_BLOCK, 100);
-    member_goes_back(&members.of[1], 111);
-    members.of[1].facts.l1_broke_at = L1_HEAD;
+    member_rewinds(&members.of[1], 111);
+    members.of[1].facts.l1_reorg_number = L1_HEAD;
     assert_int_equal(after(10000), RECOVERY_NONE); /* a quorum is on the head, as in a halt */
-    members.of[2].is_heard = false;
+    members.of[2].is_recent = false;
     assert_int_equal(after(0), RECOVERY_UNPROVEN);
     assert_block(advice.head, make_block(111, 1));
     members.of[0].facts.node_l1 = make_view(L1_HEAD, 0, 1);
     assert_int_equal(after(0), RECOVERY_NONE);
     members.of[0].facts.node_l1 = make_view(L1_HEAD - 2, 0, 1); /* stuck before the reorg */
     assert_int_equal(after(0), RECOVERY_UNPROVEN);
-    chain_record_raise_marks(record, (struct safe_marks){.safe = 112, .finalized = 112});
+    block_index_raise_marks(block_index, (struct safe_marks){.safe = 112, .finalized = 112});
     assert_int_equal(after(0), RECOVERY_NONE);
 }
 
@@ -199,21 +202,21 @@ static void a_member_with_a_stale_log_suspects_no_reorg(void **state)
 {
     (void)state;
     put_all(HEAD_BLOCK, 100);
-    members.of[2].is_heard = false;
+    members.of[2].is_recent = false;
     members.of[0].head = members.of[0].safe_head = make_block(110, 2);
     assert_int_equal(after(10000), RECOVERY_UNPROVEN);
     members.of[1].applied_index = 1;
     assert_int_equal(after(0), RECOVERY_NONE);
-    members.of[1].is_heard = false;
+    members.of[1].is_recent = false;
     assert_int_equal(after(0), RECOVERY_NONE);
 }
 
 static void a_block_that_only_one_has_derived_is_named(void **state)
 {
-    struct member_head *other = &members.of[1];
+    struct member_report *other = &members.of[1];
     (void)state;
     put_all(HEAD_BLOCK, 100);
-    members.of[2].is_heard = false;
+    members.of[2].is_recent = false;
     other->head = other->derivation.local_safe = make_block(110, 2);
     assert_int_equal(after(9999), RECOVERY_NONE);
     assert_int_equal(after(1), RECOVERY_UNPROVEN);
@@ -222,7 +225,7 @@ static void a_block_that_only_one_has_derived_is_named(void **state)
     other->facts.ancestor = make_block(HEAD_BLOCK, 2);
     assert_int_equal(after(0), RECOVERY_UNPROVEN);
     assert_block(advice.head, other->head);
-    other->answers = false;
+    other->is_node_up = false;
     assert_int_equal(after(0), RECOVERY_NONE);
 }
 
@@ -231,9 +234,9 @@ static void a_discarded_head_is_named_again_only_if_l1_has_lost_the_new_branch(v
     static const enum rewind_reason REASONS[] = {REWIND_OPERATOR, REWIND_L1_REORG};
     for (size_t i = 0; i < 2; i++) {
         (void)setup(state);
-        history_move(record, make_block(111, 1), REASONS[i]);
-        history_extend(record, 112, 121, 2);
-        members.of[0].answers = members.of[2].is_heard = false;
+        history_move(block_index, make_block(111, 1), REASONS[i]);
+        history_extend(block_index, 112, 121, 2);
+        members.of[0].is_node_up = members.of[2].is_recent = false;
         members.of[1].head = members.of[1].safe_head = make_block(115, 1);
         assert_int_equal(after(60000), RECOVERY_NONE);
         assert_int_equal(after(60000), RECOVERY_NONE); /* its L1 endpoint is stuck on the old fork */
@@ -243,7 +246,7 @@ static void a_discarded_head_is_named_again_only_if_l1_has_lost_the_new_branch(v
     members.of[1].safe_head = members.of[1].head; /* it derives the discarded blocks from an L1 that advances */
     assert_int_equal(after(0), RECOVERY_UNPROVEN);
     members.of[1].safe_head = make_block(111, 1);
-    members.of[1].facts.node_l1.lost = make_l1_block(28, 2);
+    members.of[1].facts.node_l1.replaced = make_l1_block(28, 2);
     assert_int_equal(after(0), RECOVERY_UNPROVEN);
 }
 

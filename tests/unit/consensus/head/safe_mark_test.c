@@ -20,9 +20,9 @@ static uint64_t update(uint64_t l1_head)
         members.of[i].facts.node_l1 = make_blind_view(l1_head, 1);
         members.of[i].l1_timestamp = l1_head * l1_block_ms / 1000;
     }
-    member_heads_weigh(&members, record);
-    chain_record_raise_marks(record, safe_marks_find(record, &members));
-    prune_mark_update(&mark, record, &members);
+    member_reports_evaluate(&members, block_index);
+    block_index_raise_marks(block_index, safe_marks_find(block_index, &members));
+    prune_mark_update(&mark, block_index, &members);
     return mark.number;
 }
 
@@ -50,14 +50,14 @@ static void it_takes_the_word_of_a_majority(void **state)
         for (unsigned i = 0; i < 3; i++)
             *(is_final ? &members.of[i].facts.finalized : &members.of[i].safe_head) =
                 make_block(rows[r / 2].heads[i], i == 2 && last == 'o' ? 2 : 1);
-        members.of[2].is_heard = last != 's';
+        members.of[2].is_recent = last != 's';
         members.of[2].facts.chain = last == 'f' ? OTHER_CHAIN : OUR_CHAIN;
         if (last == 't')
             members.of[2].facts.node_id = members.of[0].facts.node_id;
         if (update(L1_HEAD) != (is_final ? rows[r / 2].want : 0) || update(LATER) != rows[r / 2].want ||
-            chain_record_marks(record).finalized != (is_final ? rows[r / 2].want : 0))
+            block_index_marks(block_index).finalized != (is_final ? rows[r / 2].want : 0))
             fail_msg("row %zu: safe %u, final %u", r / 2, (unsigned)mark.number,
-                     (unsigned)chain_record_marks(record).finalized);
+                     (unsigned)block_index_marks(block_index).finalized);
     }
 }
 
@@ -95,9 +95,9 @@ static void one_member_cannot_cut_the_margin_short(void **state)
     (void)update(L1_HEAD);
     members.of[0].facts.node_l1 = make_blind_view(9000, 1);
     members.of[0].l1_timestamp = 9000 * L1_SLOT_S;
-    member_heads_weigh(&members, record);
-    chain_record_raise_marks(record, safe_marks_find(record, &members));
-    prune_mark_update(&mark, record, &members);
+    member_reports_evaluate(&members, block_index);
+    block_index_raise_marks(block_index, safe_marks_find(block_index, &members));
+    prune_mark_update(&mark, block_index, &members);
     assert_int_equal(mark.number, 0);
 }
 
@@ -119,11 +119,11 @@ static void new_blocks_in_place_of_safe_ones_are_not_safe(void **state)
     members.of[0].facts.finalized = members.of[1].facts.finalized = make_block(113, 1);
     (void)update(L1_HEAD);
     assert_int_equal(update(LATER), 115);
-    history_move(record, make_block(107, 1), REWIND_OPERATOR);
+    history_move(block_index, make_block(107, 1), REWIND_OPERATOR);
     (void)update(LATER);
-    history_extend(record, 108, 120, 2);
+    history_extend(block_index, 108, 120, 2);
     assert_int_equal(update(LATER + 100), 107);
-    assert_int_equal(chain_record_marks(record).finalized, 107);
+    assert_int_equal(block_index_marks(block_index).finalized, 107);
 }
 
 static void one_op_node_silences_the_alarm_and_prunes_nothing(void **state)
@@ -132,7 +132,7 @@ static void one_op_node_silences_the_alarm_and_prunes_nothing(void **state)
     members.of[0].safe_head = members.of[0].facts.finalized = make_block(115, 1);
     (void)update(L1_HEAD);
     assert_int_equal(update(LATER), 0);
-    assert_int_equal(chain_record_marks(record).safe, 0);
+    assert_int_equal(block_index_marks(block_index).safe, 0);
     assert_int_equal(mark.claimed, 115);
 }
 
@@ -140,8 +140,8 @@ static void nothing_is_pruned_before_its_mark_is_replicated(void **state)
 {
     (void)state;
     members.of[0].facts.finalized = members.of[1].facts.finalized = make_block(113, 1);
-    member_heads_weigh(&members, record);
-    prune_mark_update(&mark, record, &members);
+    member_reports_evaluate(&members, block_index);
+    prune_mark_update(&mark, block_index, &members);
     assert_int_equal(mark.number, 0);
 }
 
@@ -150,7 +150,7 @@ static void safe_blocks_from_before_the_first_commit_count(void **state)
     (void)state;
     report_safe(50);
     (void)update(L1_HEAD);
-    assert_int_equal(chain_record_marks(record).safe, 50);
+    assert_int_equal(block_index_marks(block_index).safe, 50);
 }
 
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, members_teardown)

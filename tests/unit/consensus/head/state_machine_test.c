@@ -136,31 +136,32 @@ static struct entry *make_random(const struct state_machine *w, uint64_t random,
 static void windows_and_tail_accept_the_same(void **state)
 {
     (void)state;
-    static struct chain chain;
+    static struct pending_chain chain;
     struct state_machine *small = state_new(1, 1), *large = state_new(64, 1 << 20);
-    unsigned results[PROPOSAL_LATER + 1] = {0};
+    unsigned results[PROPOSAL_TOO_NEW + 1] = {0};
     uint64_t random = 5;
-    struct chain_record *empty = chain_record_new();
-    chain_init(&chain, empty);
+    struct block_index *empty = block_index_new();
+    pending_chain_init(&chain, empty);
     for (uint64_t i = 1; i < 10000; i++) {
         random = random * 6364136223846793005u + 1442695040888963407u;
         struct entry *e = make_random(large, random >> 24, i);
         enum proposal_result result = state_apply(large, i, e);
         assert_int_equal(state_apply(small, i, e), result);
-        assert_int_equal(chain_apply(&chain, e), result);
+        assert_int_equal(pending_chain_apply(&chain, e), result);
         entry_unref(e);
         results[result]++;
         if (state_head(large) == NULL)
             continue;
         assert_memory_equal(state_head(small), state_head(large), sizeof(struct block_id));
-        assert_memory_equal(chain_head(&chain), state_head(large), sizeof(struct block_id));
+        assert_memory_equal(pending_chain_head(&chain), state_head(large), sizeof(struct block_id));
         for (unsigned k = 0; k < chain.count; k++) {
             uint64_t number = chain.head.number - k;
-            assert_memory_equal(chain_hash(&chain, number), chain_record_hash(state_record(large), number), HASH_SIZE);
+            assert_memory_equal(pending_chain_hash(&chain, number), block_index_hash(state_block_index(large), number),
+                                HASH_SIZE);
         }
     }
-    assert_true(results[PROPOSAL_ACCEPTED] > 1000 && results[PROPOSAL_REFUSED] > 500 && results[PROPOSAL_LATER] > 50);
-    chain_record_free(empty);
+    assert_true(results[PROPOSAL_ACCEPTED] > 1000 && results[PROPOSAL_REFUSED] > 500 && results[PROPOSAL_TOO_NEW] > 50);
+    block_index_free(empty);
     state_free(small);
     state_free(large);
 }
@@ -337,7 +338,7 @@ static void what_a_later_version_may_know_is_no_nonsense(void **state)
 {
     (void)state;
     struct state_machine *w = state_new(8, 1 << 20);
-    static struct chain t;
+    static struct pending_chain t;
     static const struct {
         size_t at;
         uint8_t value;
@@ -346,19 +347,19 @@ static void what_a_later_version_may_know_is_no_nonsense(void **state)
     } rows[] = {
         {0, 0, OC_ECORRUPT, PROPOSAL_INVALID}, /* the magic */
         {4, 0, OC_ECORRUPT, PROPOSAL_INVALID}, /* the version */
-        {4, PROPOSAL_VERSION + 1, OC_EVERSION, PROPOSAL_LATER},
+        {4, PROPOSAL_VERSION + 1, OC_EVERSION, PROPOSAL_TOO_NEW},
         {6, 0, OC_ECORRUPT, PROPOSAL_INVALID},               /* the kind */
         {6, PROPOSAL_REWIND, OC_ECORRUPT, PROPOSAL_INVALID}, /* which has no record */
-        {6, PROPOSAL_ORDERS + 1, OC_EVERSION, PROPOSAL_LATER},
+        {6, PROPOSAL_ORDERS + 1, OC_EVERSION, PROPOSAL_TOO_NEW},
         {PROPOSAL_HEADER_BYTES, 0, OC_ECORRUPT, PROPOSAL_INVALID},
-        {PROPOSAL_HEADER_BYTES + 4, PAYLOAD_RECORD_V2 + 1, OC_EVERSION, PROPOSAL_LATER}, /* the record's version */
+        {PROPOSAL_HEADER_BYTES + 4, PAYLOAD_RECORD_V2 + 1, OC_EVERSION, PROPOSAL_TOO_NEW}, /* the record's version */
     };
     for (unsigned i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct entry *e = make_proposal(PROPOSAL_EXTEND, NULL, make_block(10, 1), no_parent, 30);
         entry_payload(e)[rows[i].at] = rows[i].value;
         assert_int_equal(proposal_check(entry_payload(e), entry_len(e)), rows[i].rc);
-        chain_init(&t, state_record(w));
-        assert_int_equal(chain_apply(&t, e), rows[i].result);
+        pending_chain_init(&t, state_block_index(w));
+        assert_int_equal(pending_chain_apply(&t, e), rows[i].result);
         assert_int_equal(apply(w, i + 1, e), rows[i].result);
     }
     /* Bytes that only op-node would look at. */
@@ -375,19 +376,19 @@ static void what_a_later_version_may_know_is_no_nonsense(void **state)
 static void tail_sees_what_is_not_applied(void **state)
 {
     (void)state;
-    static struct chain t;
+    static struct pending_chain t;
     struct state_machine *w = state_new(8, 1 << 20);
     struct block_id a = extend(w, 1, 1, 10), b = extend(w, 2, 1, 10), c = make_block(102, 1), d = make_block(101, 7);
-    chain_init(&t, state_record(w));
+    pending_chain_init(&t, state_block_index(w));
     struct entry *e1 = make_proposal(PROPOSAL_EXTEND, &b, c, b.hash, 10);
     struct entry *e2 = make_proposal(PROPOSAL_REPLACE, &c, d, a.hash, 10);
-    assert_int_equal(chain_apply(&t, e1), PROPOSAL_ACCEPTED);
-    assert_int_equal(chain_apply(&t, e1), PROPOSAL_REFUSED);
-    assert_memory_equal(chain_head(&t), &c, sizeof c);
-    assert_int_equal(chain_apply(&t, e2), PROPOSAL_ACCEPTED);
-    assert_memory_equal(chain_head(&t), &d, sizeof d);
-    assert_null(chain_hash(&t, 102));
-    assert_true(chain_has(&t, a.number, a.hash));
+    assert_int_equal(pending_chain_apply(&t, e1), PROPOSAL_ACCEPTED);
+    assert_int_equal(pending_chain_apply(&t, e1), PROPOSAL_REFUSED);
+    assert_memory_equal(pending_chain_head(&t), &c, sizeof c);
+    assert_int_equal(pending_chain_apply(&t, e2), PROPOSAL_ACCEPTED);
+    assert_memory_equal(pending_chain_head(&t), &d, sizeof d);
+    assert_null(pending_chain_hash(&t, 102));
+    assert_true(pending_chain_has(&t, a.number, a.hash));
     assert_memory_equal(state_head(w), &b, sizeof b);
     entry_unref(e1);
     entry_unref(e2);

@@ -17,8 +17,8 @@ static struct node node;
 static uint64_t now_ms, next_index;
 static struct {
     bool has[NUMBERS];
-    struct kept_state state;
-    struct keep_rule rule;
+    struct retention_status state;
+    struct retention_policy rule;
     unsigned stored, reads;
 } disk;
 static struct {
@@ -42,35 +42,35 @@ struct entry *driver_entry_at(const struct driver *d, uint64_t index)
     return NULL;
 }
 
-void storage_set_keep_rule(struct storage *s, const struct keep_rule *rule)
+void retention_set_policy(struct storage *s, const struct retention_policy *rule)
 {
     (void)s;
     disk.rule = *rule;
 }
 
-struct kept_state storage_take_kept_state(struct storage *s)
+struct retention_status retention_poll_status(struct storage *s)
 {
-    struct kept_state state = disk.state;
+    struct retention_status state = disk.state;
     (void)s;
     disk.state.lost_number = 0;
     return state;
 }
 
-bool storage_has_block(struct storage *s, const struct block_id *block)
+bool retention_has_block(struct storage *s, const struct block_id *block)
 {
     const struct block_id ours = make_block(block->number, 1);
     (void)s;
     return block->number < NUMBERS && disk.has[block->number] && block_id_equal(block, &ours);
 }
 
-int storage_read_block(struct storage *s, const struct block_id *block)
+int retention_read_block(struct storage *s, const struct block_id *block)
 {
     (void)s, (void)block;
     disk.reads++;
     return 0;
 }
 
-int storage_keep_block(struct storage *s, struct entry *e)
+int retention_store_block(struct storage *s, struct entry *e)
 {
     struct block_id block;
     (void)s;
@@ -93,7 +93,7 @@ unsigned peers_announced_level(const struct peers *p, uint64_t id)
     return 3;
 }
 
-void peers_want_block(struct peers *p, uint64_t id, const struct block_id *block)
+void peers_request_block(struct peers *p, uint64_t id, const struct block_id *block)
 {
     (void)p;
     sent.id = id;
@@ -125,7 +125,7 @@ static void apply(struct entry *e)
 static void tick(uint64_t later_ms)
 {
     now_ms += later_ms;
-    kept_tick(&node, now_ms);
+    retained_tick(&node, now_ms);
     fetch_tick(&node, now_ms);
 }
 
@@ -140,7 +140,7 @@ static void lose(uint64_t from, uint64_t to)
 
 static int answer(uint64_t from_id, uint64_t number, struct entry *e)
 {
-    int rc = fetch_take_block(&node, from_id, number, e);
+    int rc = fetch_on_payload(&node, from_id, number, e);
     entry_unref(e);
     tick(0);
     return rc;
@@ -149,9 +149,9 @@ static int answer(uint64_t from_id, uint64_t number, struct entry *e)
 static void enter_level_3(void)
 {
     const struct block_id head = make_block(HEAD, 1);
-    struct entry *e = proposal_entry_new_bare(PROPOSAL_NAME_CHAIN);
+    struct entry *e = proposal_entry_new_bare(PROPOSAL_SET_CHAIN_ID);
     proposal_entry_seal(
-        e, &(struct proposal){.kind = PROPOSAL_NAME_CHAIN, .expected_valid = true, .expected = head, .block = head});
+        e, &(struct proposal){.kind = PROPOSAL_SET_CHAIN_ID, .expected_valid = true, .expected = head, .block = head});
     apply(e);
     tick(1);
 }
@@ -159,10 +159,10 @@ static void enter_level_3(void)
 static int setup(void **state)
 {
     (void)state;
-    node = (struct node){.raft_id = SELF, .state = state_new(4, 1 << 20), .config.keep_bytes = LIMIT};
+    node = (struct node){.raft_id = SELF, .state = state_new(4, 1 << 20), .config.retention_cap_bytes = LIMIT};
     memset(&disk, 0, sizeof disk);
     memset(&sent, 0, sizeof sent);
-    disk.state = (struct kept_state){.limit_bytes = LIMIT, .step_bytes = STEP};
+    disk.state = (struct retention_status){.cap_bytes = LIMIT, .step_bytes = STEP};
     for (uint64_t number = 1; number <= HEAD; number++) {
         apply(make_entry(number, 1, 1));
         disk.has[number] = true;
@@ -181,7 +181,7 @@ static void below_level_3_there_is_only_the_window(void **state)
 {
     (void)state;
     lose(1, 20);
-    assert_int_equal(kept_count(&node), 4);
+    assert_int_equal(retained_count(&node), 4);
     assert_int_equal(sent.wanted + disk.rule.head, 0);
     assert_non_null(window_at(&node.state->window, 0)->record);
 }
@@ -191,19 +191,20 @@ static void the_rule_follows_the_safe_block_and_the_window(void **state)
     (void)state;
     node.prune.number = 10;
     enter_level_3();
-    assert_int_equal(kept_count(&node), HEAD);
-    assert_memory_equal(&disk.rule, (&(struct keep_rule){.from = 11, .head = HEAD, .floor = 27, .max_bytes = LIMIT}),
+    assert_int_equal(retained_count(&node), HEAD);
+    assert_memory_equal(&disk.rule,
+                        (&(struct retention_policy){.from = 11, .head = HEAD, .window_from = 27, .max_bytes = LIMIT}),
                         sizeof disk.rule);
     lose(1, 10);
-    assert_int_equal(kept_count(&node), 20);
+    assert_int_equal(retained_count(&node), 20);
     assert_int_equal(sent.wanted, 0);
     node.prune.number = HEAD;
     tick(1);
     assert_int_equal(disk.rule.from, 27);
-    node.prune.number = node.config.keep_bytes = 0;
+    node.prune.number = node.config.retention_cap_bytes = 0;
     tick(1);
     assert_int_equal(disk.rule.from, 27);
-    assert_false(kept_is_capped(&node));
+    assert_false(retained_is_capped(&node));
 }
 
 static void the_window_holds_what_the_disk_lacks_until_it_is_stored(void **state)
@@ -215,7 +216,7 @@ static void the_window_holds_what_the_disk_lacks_until_it_is_stored(void **state
     assert_int_equal(disk.stored, 1);
     tick(1);
     assert_int_equal(window_oldest_held(&node.state->window)->block.number, HEAD);
-    assert_int_equal(kept_count(&node), HEAD);
+    assert_int_equal(retained_count(&node), HEAD);
 }
 
 static void the_count_follows_the_head(void **state)
@@ -224,13 +225,13 @@ static void the_count_follows_the_head(void **state)
     enter_level_3();
     apply(make_entry(HEAD + 1, 1, 1));
     tick(1);
-    assert_int_equal(kept_count(&node), HEAD + 1);
+    assert_int_equal(retained_count(&node), HEAD + 1);
     apply(make_rewind(state_head(node.state), make_block(12, 1), REWIND_L1_REORG));
     tick(1);
-    assert_int_equal(kept_count(&node), 12);
+    assert_int_equal(retained_count(&node), 12);
     apply(make_adopt(state_head(node.state), make_block(20, 2)));
     tick(1);
-    assert_int_equal(kept_count(&node), 0);
+    assert_int_equal(retained_count(&node), 0);
     assert_int_equal(sent.wanted, 0);
 }
 
@@ -238,14 +239,14 @@ static void a_reached_cap_is_an_alert_and_fetches_nothing(void **state)
 {
     (void)state;
     enter_level_3();
-    disk.state.capped_number = 9;
+    disk.state.evicted_number = 9;
     disk.state.file_bytes = LIMIT - STEP / 2;
     lose(1, 9);
-    assert_true(kept_is_capped(&node));
+    assert_true(retained_is_capped(&node));
     assert_int_equal(sent.wanted, 0);
     node.prune.number = 9;
     tick(1);
-    assert_false(kept_is_capped(&node));
+    assert_false(retained_is_capped(&node));
     disk.state.file_bytes = LIMIT;
     lose(27, 27); /* the floor has no cap */
     assert_int_equal(sent.wanted, 1);
@@ -256,7 +257,7 @@ static void it_asks_the_leader_last_and_then_ever_more_rarely(void **state)
     (void)state;
     enter_level_3();
     lose(1, 20);
-    assert_true(sent.id == FOLLOWER && sent.number == 20 && fetch_may_bring(&node, 5));
+    assert_true(sent.id == FOLLOWER && sent.number == 20 && fetch_is_expected(&node, 5));
     assert_int_equal(answer(LEADER, 20, NULL), 0); /* it was not asked */
     tick(1);
     assert_int_equal(sent.wanted, 1);
@@ -265,7 +266,7 @@ static void it_asks_the_leader_last_and_then_ever_more_rarely(void **state)
     assert_true(sent.id == LEADER && sent.wanted == 2);
     tick(fetch_deadline_ms(&node) - now_ms); /* no answer */
     tick(1);
-    assert_false(fetch_may_bring(&node, 5));
+    assert_false(fetch_is_expected(&node, 5));
     for (unsigned ms = 0; ms < 60000; ms++) {
         tick(1);
         assert_int_equal(answer(sent.id, 20, NULL), 0);
@@ -280,9 +281,9 @@ static void it_fetches_down_to_the_safe_block(void **state)
     enter_level_3();
     lose(1, 20);
     for (unsigned round = 0; round < 3; round++, tick(10))
-        for (uint64_t number = kept_first(&node) - 1, last = sent.number; number >= last; number--)
+        for (uint64_t number = retained_first(&node) - 1, last = sent.number; number >= last; number--)
             assert_int_equal(answer(FOLLOWER, number, make_entry(number, 1, 1)), 0);
-    assert_int_equal(kept_first(&node), 4);
+    assert_int_equal(retained_first(&node), 4);
     assert_int_equal(sent.wanted, 17);
     assert_int_equal(fetch_deadline_ms(&node), UINT64_MAX);
 }
@@ -304,7 +305,7 @@ static void only_the_block_of_the_record_is_stored(void **state)
     enter_level_3();
     lose(1, 20);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        while (node.fetch.state != FETCH_ASKING)
+        while (node.fetch.state != FETCH_REQUESTING)
             tick(100);
         assert_int_equal(answer(sent.id, rows[i].number, rows[i].entry), rows[i].rc);
         assert_int_equal(disk.stored, 0);
@@ -314,19 +315,19 @@ static void only_the_block_of_the_record_is_stored(void **state)
 static void it_gives_only_blocks_of_the_chain_and_few_at_a_time(void **state)
 {
     const struct block_id head = make_block(HEAD, 1), old = make_block(15, 1);
-    struct storage_block read = {.block = old, .entry = make_entry(15, 1, 1)};
+    struct retention_read read = {.block = old, .entry = make_entry(15, 1, 1)};
     (void)state;
     enter_level_3();
-    give_take_wish(&node, FOLLOWER, &head);
+    serve_on_request(&node, FOLLOWER, &head);
     assert_int_equal(sent.given, 1);
     for (unsigned i = 0; i < 100; i++)
-        give_take_wish(&node, FOLLOWER, &old);
+        serve_on_request(&node, FOLLOWER, &old);
     assert_int_equal(disk.reads, FETCH_BLOCKS_MAX);
-    give_take_read(&node, &read);
+    serve_on_disk_read(&node, &read);
     assert_int_equal(sent.given, 2);
     apply(make_rewind(&head, make_block(12, 1), REWIND_L1_REORG));
-    give_take_read(&node, &read);
-    give_take_wish(&node, LEADER, &old);
+    serve_on_disk_read(&node, &read);
+    serve_on_request(&node, LEADER, &old);
     assert_int_equal(sent.given, 2);
     assert_int_equal(sent.denied, 100 - FETCH_BLOCKS_MAX + 2);
     entry_unref(read.entry);
@@ -355,8 +356,8 @@ static void from_level_3_on_a_snapshot_has_the_record_and_the_head(void **state)
     assert_true(state_snapshot_level(s) == 3 && s->part_count == 3);
     assert_int_equal(state_snapshot_check(other, s), 0);
     assert_int_equal(state_snapshot_restore(other, s), 0);
-    assert_true(chain_record_has(state_record(other), &(struct block_id[]){make_block(1, 1)}[0]));
-    assert_int_equal(chain_record_level(state_record(other)), 3);
+    assert_true(block_index_has(state_block_index(other), &(struct block_id[]){make_block(1, 1)}[0]));
+    assert_int_equal(block_index_level(state_block_index(other)), 3);
     assert_int_equal(window_count(&other->window), 4);
     assert_int_equal(window_bytes(&other->window), window_bytes(&node.state->window));
     assert_int_equal(window_oldest_held(&other->window)->block.number, HEAD);
@@ -394,7 +395,7 @@ static void an_adoption_leaves_the_payloads_below_it(void **state)
     struct entry *e = proposal_entry_new_bare(PROPOSAL_MOVE);
     (void)state;
     enter_level_3();
-    chain_record_apply(state_record(node.state), 1, &(struct proposal){.kind = PROPOSAL_ORDERS});
+    block_index_apply(state_block_index(node.state), 1, &(struct proposal){.kind = PROPOSAL_ORDERS});
     proposal_entry_seal(e, &(struct proposal){.kind = PROPOSAL_MOVE,
                                               .expected_valid = true,
                                               .expected = make_block(HEAD, 1),
@@ -405,21 +406,21 @@ static void an_adoption_leaves_the_payloads_below_it(void **state)
     apply(e);
     apply(make_entry(36, 1, 1));
     tick(1);
-    assert_int_equal(kept_count(&node), HEAD + 1);
+    assert_int_equal(retained_count(&node), HEAD + 1);
     assert_int_equal(disk.rule.from, 1);
     assert_int_equal(sent.wanted, 0);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        node.self_head = make_block(rows[i].op_node, 1);
-        assert_int_equal(kept_replay_depth(&node), rows[i].depth);
+        node.op_node_head = make_block(rows[i].op_node, 1);
+        assert_int_equal(retained_replay_depth(&node), rows[i].depth);
     }
     lose(20, 20);
     assert_int_equal(sent.wanted, 1);
-    node.self_head = make_block(5, 1); /* it can still get the blocks up to the damaged one */
-    assert_int_equal(kept_replay_depth(&node), 31);
+    node.op_node_head = make_block(5, 1); /* it can still get the blocks up to the damaged one */
+    assert_int_equal(retained_replay_depth(&node), 31);
     node.recovery.watch.highest = make_block(19, 1); /* the report is about the cluster's highest op-node */
-    assert_int_equal(kept_report(&node), 21);
-    node.recovery.watch.highest = node.self_head;
-    assert_int_equal(kept_report(&node), 6);
+    assert_int_equal(retained_first_to_report(&node), 21);
+    node.recovery.watch.highest = node.op_node_head;
+    assert_int_equal(retained_first_to_report(&node), 6);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)

@@ -29,25 +29,25 @@ int call(const struct side *s)
     return fd;
 }
 
-void say(int fd, const struct frame_out *what)
+void send_frame(int fd, const struct frame_out *what)
 {
     (void)!write(fd, what->header, FRAME_HEADER_BYTES);
     if (what->payload_len)
         (void)!write(fd, what->payload, what->payload_len);
 }
 
-void say_msg(int fd, const struct wire_msg *msg)
+void send_raft_msg(int fd, const struct wire_msg *msg)
 {
     assert_int_equal(frame_put_msg(&out, msg), 0);
-    say(fd, &out);
+    send_frame(fd, &out);
 }
 
-void greet(int fd, const struct frame_hello *who, enum frame_purpose purpose)
+void send_hello(int fd, const struct frame_hello *who, enum frame_purpose purpose)
 {
     struct frame_hello h = *who;
     h.purpose = purpose;
     frame_put_hello(&out, &h);
-    say(fd, &out);
+    send_frame(fd, &out);
 }
 
 bool is_closed(int fd)

@@ -6,10 +6,10 @@
 
 /* A connection to that side. */
 int call(const struct side *s);
-void say(int fd, const struct frame_out *what);
-void say_msg(int fd, const struct wire_msg *msg);
+void send_frame(int fd, const struct frame_out *what);
+void send_raft_msg(int fd, const struct wire_msg *msg);
 /* That hello, for this purpose. */
-void greet(int fd, const struct frame_hello *who, enum frame_purpose purpose);
+void send_hello(int fd, const struct frame_hello *who, enum frame_purpose purpose);
 /* Reads what is there. */
 bool is_closed(int fd);
 

@@ -78,11 +78,11 @@ struct snapshot *frame_make_snapshot(size_t len)
     s->membership.index = 44;
     s->membership.count = 2;
     s->membership.members[0] = (struct member){.id = 11, .role = MEMBER_VOTER, .address = "seq-0@10.0.0.1:50050"};
-    s->membership.members[1] = (struct member){.id = 12, .role = MEMBER_STANDBY, .address = "seq-1@[::1]:50050"};
+    s->membership.members[1] = (struct member){.id = 12, .role = MEMBER_NON_VOTER, .address = "seq-1@[::1]:50050"};
     return s;
 }
 
-static const struct frame_token TOKEN = {{UINT64_MAX - 1, 5}};
+static const struct frame_challenge TOKEN = {{UINT64_MAX - 1, 5}};
 
 static struct frame_hello make_hello(void)
 {
@@ -96,15 +96,15 @@ static struct frame_hello make_hello(void)
                             .name = "seq-0",
                             .address = "host.example:50050",
                             .version = "v1.2.3",
-                            .token = TOKEN,
+                            .challenge = TOKEN,
                             .features = FEATURE_CALLS | 0x80000000u};
     h.raft_id = identity_raft_id(h.name, h.storage_uuid);
     return h;
 }
 
-static const struct frame_record RECORD = {.valid = true,
+static const struct frame_report RECORD = {.valid = true,
                                            .age_ms = 17,
-                                           .record = {.reason = READY_LAGGING,
+                                           .report = {.reason = READY_LAGGING,
                                                       .paused = 1,
                                                       .sequencing = 0,
                                                       .health_unknown = 1,
@@ -142,7 +142,7 @@ static struct wire_msg make_msg(enum example which)
         m.kind = WIRE_TIMEOUT_NOW;
         m.timeout_now.last_log_index = 10;
         m.timeout_now.last_log_term = 7;
-        m.timeout_now.asked = 1;
+        m.timeout_now.by_operator = 1;
         break;
     case EX_SNAPSHOT:
     case EX_SNAPSHOT_EMPTY:
@@ -188,7 +188,7 @@ void frame_encode(enum example which, struct bytes *b)
     else if (which == EX_REFUSE)
         frame_put_refuse(&out, "because");
     else if (which == EX_RECORD)
-        frame_put_record(&out, &RECORD);
+        frame_put_report(&out, &RECORD);
     else if (which == EX_PROGRESS)
         frame_put_progress(&out);
     else
@@ -200,18 +200,18 @@ void frame_check_same(enum example which, struct frame *f)
 {
     const struct frame_hello hello = make_hello();
     if (which >= EX_HELLO) {
-        static const unsigned kinds[] = {FRAME_HELLO, FRAME_REFUSE, FRAME_RECORD, FRAME_PROGRESS, FRAME_PROOF};
+        static const unsigned kinds[] = {FRAME_HELLO, FRAME_REFUSE, FRAME_STATUS_REPORT, FRAME_PROGRESS, FRAME_PROOF};
         assert_int_equal(f->kind, kinds[which - EX_HELLO]);
         if (which == EX_HELLO)
             assert_memory_equal(&f->hello, &hello, sizeof hello);
         if (which == EX_REFUSE)
             assert_string_equal(f->text, "because");
         if (which == EX_PROOF)
-            assert_memory_equal(&f->token, &TOKEN, sizeof TOKEN);
+            assert_memory_equal(&f->challenge, &TOKEN, sizeof TOKEN);
         if (which == EX_RECORD) {
-            assert_true(f->record.valid);
-            assert_int_equal(f->record.age_ms, RECORD.age_ms);
-            assert_memory_equal(&f->record.record, &RECORD.record, sizeof RECORD.record);
+            assert_true(f->report.valid);
+            assert_int_equal(f->report.age_ms, RECORD.age_ms);
+            assert_memory_equal(&f->report.report, &RECORD.report, sizeof RECORD.report);
         }
         return;
     }

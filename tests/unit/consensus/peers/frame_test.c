@@ -199,11 +199,11 @@ static void test_a_hello_may_end_before_its_token(void **state)
     struct frame f;
     (void)state;
     frame_encode(EX_HELLO, &wire);
-    wire.len -= sizeof(struct frame_token) + sizeof(struct frame_formation) + FEATURES_BYTES;
+    wire.len -= sizeof(struct frame_challenge) + sizeof(struct frame_formation) + FEATURES_BYTES;
     seal_payload(wire.data, wire.len);
     assert_int_equal(frame_decode_one(&wire, SIZE_MAX, &f), 1);
     assert_string_equal(f.hello.version, "v1.2.3");
-    assert_int_equal(f.hello.token.half[0] | f.hello.token.half[1], 0);
+    assert_int_equal(f.hello.challenge.half[0] | f.hello.challenge.half[1], 0);
 }
 
 /* The beginning of a snapshot, then its first chunk with one field of the header changed. */
@@ -298,27 +298,27 @@ static void a_record_of_the_previous_version_has_no_priority(void **state)
 {
     (void)state;
     struct frame_out out;
-    struct frame_record r = {.record = {.went_back_from.number = 5, .priority = 7}};
-    frame_put_record(&out, &r);
-    assert_int_equal(frame_get_record(out.small, out.payload_len, &r), 0);
-    assert_int_equal(r.record.priority, 7);
-    assert_int_equal(frame_get_record(out.small, 232, &r), 0);
-    assert_int_equal(r.record.went_back_from.number, 5);
-    assert_int_equal(r.record.priority, 0);
+    struct frame_report r = {.report = {.rewound_from.number = 5, .priority = 7}};
+    frame_put_report(&out, &r);
+    assert_int_equal(frame_get_report(out.small, out.payload_len, &r), 0);
+    assert_int_equal(r.report.priority, 7);
+    assert_int_equal(frame_get_report(out.small, 232, &r), 0);
+    assert_int_equal(r.report.rewound_from.number, 5);
+    assert_int_equal(r.report.priority, 0);
 }
 
 /* Fails if struct chain_facts gets a field that frame.c does not know. */
 static void a_record_carries_every_fact(void **state)
 {
     struct frame_out out = {.payload_len = 0};
-    struct frame_record sent = {.valid = true}, got;
+    struct frame_report sent = {.valid = true}, got;
     (void)state;
-    for (size_t i = 0; i < sizeof sent.record.facts; i++)
-        ((uint8_t *)&sent.record.facts)[i] = (uint8_t)(1 + i % 251);
-    sent.record.facts.endpoint_state = L1_ENDPOINT_ANSWERS;
-    frame_put_record(&out, &sent);
-    assert_int_equal(frame_get_record(out.small, out.payload_len, &got), 0);
-    assert_memory_equal(&got.record.facts, &sent.record.facts, sizeof sent.record.facts);
+    for (size_t i = 0; i < sizeof sent.report.facts; i++)
+        ((uint8_t *)&sent.report.facts)[i] = (uint8_t)(1 + i % 251);
+    sent.report.facts.endpoint_state = L1_ENDPOINT_OK;
+    frame_put_report(&out, &sent);
+    assert_int_equal(frame_get_report(out.small, out.payload_len, &got), 0);
+    assert_memory_equal(&got.report.facts, &sent.report.facts, sizeof sent.report.facts);
 }
 
 /* Fails if struct failover_report gets a field that frame.c does not know. */
@@ -326,32 +326,32 @@ static void a_record_carries_the_failover_report(void **state)
 {
     static const struct failover_report none;
     struct frame_out out = {.payload_len = 0};
-    struct frame_record sent = {.valid = true, .record.unacknowledged.number = 9}, got;
+    struct frame_report sent = {.valid = true, .report.unacknowledged.number = 9}, got;
     (void)state;
     for (size_t i = 0; i < sizeof none; i++)
-        ((uint8_t *)&sent.record.failover)[i] = (uint8_t)(1 + i);
-    frame_put_record(&out, &sent);
-    assert_int_equal(frame_get_record(out.small, out.payload_len, &got), 0);
-    assert_int_equal(got.record.failover.gossip, GOSSIP_UNKNOWN); /* a value of a later release */
-    sent.record.failover.gossip = GOSSIP_MISSING;
-    frame_put_record(&out, &sent);
-    assert_int_equal(frame_get_record(out.small, out.payload_len, &got), 0);
-    assert_memory_equal(&got.record.failover, &sent.record.failover, sizeof none);
-    assert_int_equal(frame_get_record(out.small, out.payload_len - sizeof sent.record.endpoint - sizeof none, &got), 0);
-    assert_memory_equal(&got.record.failover, &none, sizeof none);
-    assert_int_equal(got.record.unacknowledged.number, 9);
+        ((uint8_t *)&sent.report.failover)[i] = (uint8_t)(1 + i);
+    frame_put_report(&out, &sent);
+    assert_int_equal(frame_get_report(out.small, out.payload_len, &got), 0);
+    assert_int_equal(got.report.failover.gossip, GOSSIP_UNKNOWN); /* a value of a later release */
+    sent.report.failover.gossip = GOSSIP_MISSING;
+    frame_put_report(&out, &sent);
+    assert_int_equal(frame_get_report(out.small, out.payload_len, &got), 0);
+    assert_memory_equal(&got.report.failover, &sent.report.failover, sizeof none);
+    assert_int_equal(frame_get_report(out.small, out.payload_len - sizeof sent.report.endpoint - sizeof none, &got), 0);
+    assert_memory_equal(&got.report.failover, &none, sizeof none);
+    assert_int_equal(got.report.unacknowledged.number, 9);
 }
 
 static void a_record_carries_the_endpoint_report(void **state)
 {
     struct frame_out out = {.payload_len = 0};
-    struct frame_record sent = {.valid = true, .record.endpoint = {1700000000, -32005}}, got;
+    struct frame_report sent = {.valid = true, .report.endpoint = {1700000000, -32005}}, got;
     (void)state;
-    frame_put_record(&out, &sent);
-    assert_int_equal(frame_get_record(out.small, out.payload_len, &got), 0);
-    assert_memory_equal(&got.record.endpoint, &sent.record.endpoint, sizeof sent.record.endpoint);
-    assert_int_equal(frame_get_record(out.small, out.payload_len - sizeof sent.record.endpoint, &got), 0);
-    assert_int_equal(got.record.endpoint.quota_code, 0);
+    frame_put_report(&out, &sent);
+    assert_int_equal(frame_get_report(out.small, out.payload_len, &got), 0);
+    assert_memory_equal(&got.report.endpoint, &sent.report.endpoint, sizeof sent.report.endpoint);
+    assert_int_equal(frame_get_report(out.small, out.payload_len - sizeof sent.report.endpoint, &got), 0);
+    assert_int_equal(got.report.endpoint.quota_code, 0);
 }
 
 int main(void)

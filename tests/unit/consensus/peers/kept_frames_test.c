@@ -29,8 +29,8 @@ static void a_block_is_asked_for_and_comes(void **state)
     (void)state;
     memset(entry_payload(e), 5, entry_len(e));
     connect_at(4);
-    peers_want_block(a.peers, b.self.raft_id, &BLOCK);
-    assert_true(run_until(&b.wanted, 1, WAIT_MS));
+    peers_request_block(a.peers, b.self.raft_id, &BLOCK);
+    assert_true(run_until(&b.block_requests, 1, WAIT_MS));
     assert_true(block_id_equal(&b.block, &BLOCK) && b.from == a.self.raft_id);
     peers_send_block(b.peers, a.self.raft_id, BLOCK.number, e);
     assert_true(run_until(&a.blocks, 1, WAIT_MS));
@@ -45,10 +45,10 @@ static void a_member_of_level_2_is_not_asked(void **state)
 {
     (void)state;
     connect_at(2);
-    peers_want_block(a.peers, b.self.raft_id, &BLOCK);
+    peers_request_block(a.peers, b.self.raft_id, &BLOCK);
     peers_send(a.peers, b.self.raft_id, &(struct wire_msg){.kind = WIRE_APPEND, .term = 1}); /* comes behind it */
     assert_true(run_until(&b.received[WIRE_APPEND], 1, WAIT_MS));
-    assert_int_equal(b.wanted, 0);
+    assert_int_equal(b.block_requests, 0);
 }
 
 static void a_bad_header_is_refused_before_it_takes_memory(void **state)
@@ -61,11 +61,11 @@ static void a_bad_header_is_refused_before_it_takes_memory(void **state)
     } rows[] = {{false, FRAMES_ALL, 8, HASH_SIZE - 1},
                 {false, FRAMES_ALL, 9, 1},
                 {false, FRAMES_ALL, 6, 8},
-                {false, FRAMES_GREETING, 6, 0},
+                {false, FRAMES_HELLO, 6, 0},
                 {true, FRAMES_ALL, 11, 3},
                 {true, FRAMES_ALL, 6, 8},
                 {true, FRAMES_SMALL, 9, 1},
-                {true, FRAMES_GREETING, 9, 1}};
+                {true, FRAMES_HELLO, 9, 1}};
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct frame_receiver *r = frame_receiver_new();
@@ -74,7 +74,7 @@ static void a_bad_header_is_refused_before_it_takes_memory(void **state)
         if (rows[i].is_block)
             frame_put_block(&out, BLOCK.number, NULL);
         else
-            frame_put_want(&out, &BLOCK);
+            frame_put_block_request(&out, &BLOCK);
         out.header[rows[i].at] = rows[i].value;
         seal(out.header);
         frame_receiver_limit(r, rows[i].scope);

@@ -57,7 +57,7 @@ static void on_progress(void *ctx, uint64_t id)
 static void on_wanted(void *ctx, uint64_t from, const struct block_id *block)
 {
     struct side *s = ctx;
-    s->wanted++;
+    s->block_requests++;
     s->from = from;
     s->block = *block;
 }
@@ -89,8 +89,8 @@ void side_open(struct side *s, const char *name, uint8_t storage, uint8_t cluste
                                         .added_elsewhere = on_taken_in,
                                         .gone = on_gone,
                                         .progress = on_progress,
-                                        .wanted = on_wanted,
-                                        .block = on_block,
+                                        .block_requested = on_wanted,
+                                        .block_received = on_block,
                                         .call = on_call};
     char text[64];
     memset(s, 0, sizeof *s);

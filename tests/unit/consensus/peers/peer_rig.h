@@ -17,7 +17,7 @@ struct side {
     char host_port[SERVER_ADDR_SIZE];
     unsigned connected, gone, progress, added_elsewhere;
     unsigned received[8]; /* by wire kind */
-    unsigned wanted, blocks, calls;
+    unsigned block_requests, blocks, calls;
     struct block_id block; /* of the last of those */
     size_t block_bytes;
     uint64_t from;

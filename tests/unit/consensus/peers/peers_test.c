@@ -119,7 +119,8 @@ static unsigned count_records(bool changes)
     unsigned sent = 0;
     side_open(&a, "a", 1, 1, 0);
     for (uint64_t now_ms = start_ms; now_ms < start_ms + 9900; now_ms += 50) {
-        peers_set_record(a.peers, &(struct msg_self_record){.wall_ms = now_ms, .disk_ms = changes ? now_ms : 0});
+        peers_set_status_report(a.peers,
+                                &(struct msg_status_report){.wall_ms = now_ms, .disk_ms = changes ? now_ms : 0});
         const uint64_t due_ms = peers_deadline_ms(a.peers);
         peers_tick(a.peers, now_ms);
         sent += peers_deadline_ms(a.peers) != due_ms;
@@ -130,30 +131,30 @@ static unsigned count_records(bool changes)
 static void test_early_records_keep_the_pace(void **state)
 {
     (void)state;
-    assert_int_equal(count_records(true), 10000 / PACE_REPORT_MS);
+    assert_int_equal(count_records(true), 10000 / LIMIT_REPORT_INTERVAL_MS);
 }
 
 static void test_a_record_without_news_goes_out_less_often(void **state)
 {
     (void)state;
-    assert_int_equal(count_records(false), 10000 / PACE_REPEAT_MS);
+    assert_int_equal(count_records(false), 10000 / LIMIT_REPORT_REPEAT_MS);
 }
 
 static void test_records_are_exchanged(void **state)
 {
-    struct msg_self_record record = {.reason = READY_PAUSED, .paused = 1, .unsafe_head = {.number = 77}}, got;
+    struct msg_status_report record = {.reason = READY_PAUSED, .paused = 1, .unsafe_head = {.number = 77}}, got;
     uint64_t age = 0;
     (void)state;
     connect_both();
-    assert_false(peers_get_record(b.peers, a.self.raft_id, clock_mono_ms(), &got, &age));
-    peers_set_record(a.peers, &record);
-    for (unsigned i = 0; i < 50 && !peers_get_record(b.peers, a.self.raft_id, clock_mono_ms(), &got, &age); i++)
+    assert_false(peers_get_status_report(b.peers, a.self.raft_id, clock_mono_ms(), &got, &age));
+    peers_set_status_report(a.peers, &record);
+    for (unsigned i = 0; i < 50 && !peers_get_status_report(b.peers, a.self.raft_id, clock_mono_ms(), &got, &age); i++)
         run_for(100);
-    assert_true(peers_get_record(b.peers, a.self.raft_id, clock_mono_ms(), &got, &age));
+    assert_true(peers_get_status_report(b.peers, a.self.raft_id, clock_mono_ms(), &got, &age));
     assert_in_range(got.wall_ms + age, clock_wall_ms() - 10000, clock_wall_ms() + 10000); /* set when it is sent */
     record.wall_ms = got.wall_ms;
     assert_memory_equal(&got, &record, sizeof got);
-    assert_true(peers_get_record(a.peers, a.self.raft_id, clock_mono_ms() + 500, &got, &age));
+    assert_true(peers_get_status_report(a.peers, a.self.raft_id, clock_mono_ms() + 500, &got, &age));
     assert_true(age >= 500);
     assert_true(peers_contact_ms(b.peers, a.self.raft_id) > 0);
 }

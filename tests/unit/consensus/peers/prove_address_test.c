@@ -21,11 +21,11 @@
 
 static int callers[CALLERS];
 
-static void prove(int fd, struct frame_token token)
+static void prove(int fd, struct frame_challenge token)
 {
     static struct frame_out out;
     frame_put_proof(&out, &token);
-    say(fd, &out);
+    send_frame(fd, &out);
 }
 
 static unsigned count_heard(const struct side *s)
@@ -38,7 +38,7 @@ static unsigned count_heard(const struct side *s)
 
 /* Says on two connections to b what only a member may say, each word on one of its own, for the first may end it.
  * is_heard: b must hear all of them. */
-static void say_all_as(const struct frame_hello *who, const struct frame_token *token, bool is_heard)
+static void say_all_as(const struct frame_hello *who, const struct frame_challenge *token, bool is_heard)
 {
     struct snapshot *s = snapshot_new();
     struct wire_msg words[] = {
@@ -56,10 +56,10 @@ static void say_all_as(const struct frame_hello *who, const struct frame_token *
     s->membership = both();
     for (unsigned i = 0; i < COUNT; i++) {
         int fd = call(&b);
-        greet(fd, who, i < FIRST_LOG ? PURPOSE_CONTROL : PURPOSE_LOG);
+        send_hello(fd, who, i < FIRST_LOG ? PURPOSE_CONTROL : PURPOSE_LOG);
         if (token)
             prove(fd, *token);
-        say_msg(fd, &words[i]);
+        send_raft_msg(fd, &words[i]);
         run_for(10);
         for (unsigned ms = 0; is_heard && count_heard(&b) <= i && ms < WAIT_MS; ms++)
             run_for(1);
@@ -71,10 +71,10 @@ static void say_all_as(const struct frame_hello *who, const struct frame_token *
 
 static void nobody_is_heard_under_a_members_name(void **state)
 {
-    const struct frame_token none = {.half = {0}}, wrong = {.half = {1, 2}};
-    struct frame_record record = {.valid = true};
+    const struct frame_challenge none = {.half = {0}}, wrong = {.half = {1, 2}};
+    struct frame_report record = {.valid = true};
     static struct frame_out out;
-    struct msg_self_record got;
+    struct msg_status_report got;
     uint64_t age;
     (void)state;
     connect_both();
@@ -84,11 +84,11 @@ static void nobody_is_heard_under_a_members_name(void **state)
     say_all_as(&a.self, &wrong, false);
     assert_int_equal(count_heard(&b), 0);
     callers[0] = call(&b);
-    greet(callers[0], &a.self, PURPOSE_CONTROL);
-    frame_put_record(&out, &record);
-    say(callers[0], &out);
+    send_hello(callers[0], &a.self, PURPOSE_CONTROL);
+    frame_put_report(&out, &record);
+    send_frame(callers[0], &out);
     run_for(20);
-    assert_false(peers_get_record(b.peers, a.self.raft_id, clock_mono_ms(), &got, &age));
+    assert_false(peers_get_status_report(b.peers, a.self.raft_id, clock_mono_ms(), &got, &age));
     close(callers[0]);
     assert_int_equal(a.gone + b.gone, 0);
 }
@@ -114,9 +114,9 @@ static struct frame_hello be_dialed_by_b(void)
 static void only_the_whole_token_counts(void **state)
 {
     (void)state;
-    struct frame_token right = be_dialed_by_b().token;
+    struct frame_challenge right = be_dialed_by_b().challenge;
     for (unsigned half = 0; half < 2; half++) {
-        struct frame_token wrong = right;
+        struct frame_challenge wrong = right;
         wrong.half[half] ^= UINT64_C(1) << 63;
         say_all_as(&a.self, &wrong, false);
     }
@@ -133,13 +133,13 @@ static void bytes_of_a_member_that_does_not_answer_are_no_sign_of_life(void **st
     static struct frame_out out;
     struct wire_msg m = {.kind = WIRE_APPEND, .term = 9, .append = {.entry = entry_new(ENTRY_COMMAND, 9, 100000)}};
     (void)state;
-    struct frame_token token = be_dialed_by_b().token;
+    struct frame_challenge token = be_dialed_by_b().challenge;
     int fd = call(&b);
-    greet(fd, &a.self, PURPOSE_LOG);
+    send_hello(fd, &a.self, PURPOSE_LOG);
     prove(fd, token);
     assert_int_equal(frame_put_msg(&out, &m), 0);
     out.payload_len /= 2;
-    say(fd, &out);
+    send_frame(fd, &out);
     run_for(50);
     assert_false(is_closed(fd));
     assert_int_equal(b.progress, 0);
@@ -155,17 +155,17 @@ static void a_token_is_told_at_the_members_address_only(void **state)
     static const enum frame_purpose purposes[] = {PURPOSE_PROBE, PURPOSE_CONTROL, PURPOSE_LOG};
     (void)state;
     struct frame_hello told = be_dialed_by_b();
-    assert_true(told.token.half[0] && told.token.half[1]);
+    assert_true(told.challenge.half[0] && told.challenge.half[1]);
     struct frame_hello stranger = {.proposal_level = 1, .name = "stranger"};
     stranger.raft_id = identity_raft_id(stranger.name, stranger.storage_uuid);
     for (unsigned i = 0; i < 3; i++) {
         struct frame_hello hello;
         int fd = call(&b);
-        greet(fd, i == 0 ? &a.self : &stranger, purposes[i]);
+        send_hello(fd, i == 0 ? &a.self : &stranger, purposes[i]);
         run_for(20);
         read_hello(fd, &hello);
         assert_int_equal(hello.raft_id, b.self.raft_id);
-        assert_int_equal(hello.token.half[0] | hello.token.half[1], 0);
+        assert_int_equal(hello.challenge.half[0] | hello.challenge.half[1], 0);
         assert_int_equal(hello.cluster_id[0], 7);
         assert_int_equal(hello.cluster_id[CLUSTER_ID_BYTES - 1], 0);
         close(fd);
@@ -200,11 +200,11 @@ static void a_stranger_that_becomes_a_member_has_to_prove_it(void **state)
     side_open(&b, "seq-1", 2, 7, 0);
     struct membership m = both();
     callers[0] = call(&b);
-    greet(callers[0], &a.self, PURPOSE_CONTROL);
-    say_msg(callers[0], &vote);
+    send_hello(callers[0], &a.self, PURPOSE_CONTROL);
+    send_raft_msg(callers[0], &vote);
     assert_true(run_until(&b.received[WIRE_REQUEST_VOTE], 1, WAIT_MS));
     peers_sync(b.peers, &m, false);
-    say_msg(callers[0], &vote);
+    send_raft_msg(callers[0], &vote);
     run_for(50);
     assert_int_equal(b.received[WIRE_REQUEST_VOTE], 1);
     assert_true(is_closed(callers[0]));
@@ -256,17 +256,17 @@ static void a_member_is_asked_at_once_when_it_comes(void **state)
     listen_as_a(0);
     struct membership m = both();
     int first = call(&a); /* the kernel drops whoever comes after it */
-    greet(first, &b.self, PURPOSE_PROBE);
+    send_hello(first, &b.self, PURPOSE_PROBE);
     peers_sync(b.peers, &m, false);
     run_for(1200);
     close(answer(&hello));
     close(first);
     uint64_t start = clock_mono_ms();
     callers[0] = call(&b);
-    greet(callers[0], &a.self, PURPOSE_CONTROL);
+    send_hello(callers[0], &a.self, PURPOSE_CONTROL);
     int fd = answer(&hello);
     assert_in_range(clock_mono_ms() - start, 0, 500);
-    assert_int_not_equal(hello.token.half[0], 0);
+    assert_int_not_equal(hello.challenge.half[0], 0);
     close(fd);
     close(callers[0]);
     close_listener();
@@ -280,9 +280,9 @@ static void wrong_tokens_do_no_harm(void **state)
     for (unsigned round = 0; round < 4; round++) {
         for (unsigned i = 0; i < CALLERS; i++) {
             struct frame_hello h = i % 2 ? a.self : b.self;
-            h.token = (struct frame_token){{i + 1, round}};
+            h.challenge = (struct frame_challenge){{i + 1, round}};
             callers[i] = call(i % 2 ? &b : &a);
-            greet(callers[i], &h, PURPOSE_CONTROL + i / 2 % 2);
+            send_hello(callers[i], &h, PURPOSE_CONTROL + i / 2 % 2);
             run_for(1);
         }
         check_heard_soon();
@@ -308,7 +308,7 @@ static bool is_found_where_it_calls_from(const char *host, bool knows_key)
     peers_sync(b.peers, &m, false);
     h.cluster_id[CLUSTER_ID_BYTES - 1] ^= !knows_key;
     int fd = call(&b);
-    greet(fd, &h, PURPOSE_CONTROL);
+    send_hello(fd, &h, PURPOSE_CONTROL);
     bool is_found = run_until(&b.connected, 1, SOON_MS);
     close(fd);
     side_close(&a);

@@ -84,7 +84,7 @@ static void strangers_take_no_members_place(void **state)
         struct frame_hello h = make_stranger(i);
         callers[i] = call(&b);
         if (i % 3)
-            greet(callers[i], &h, PURPOSE_CONTROL + i % 2);
+            send_hello(callers[i], &h, PURPOSE_CONTROL + i % 2);
         run_for(1);
     }
     peers_sync(a.peers, &m, false);
@@ -125,7 +125,7 @@ static void a_members_name_ends_no_connection_of_it(void **state)
     unsigned connected = a.connected;
     for (unsigned i = 0; i < CALLERS; i++) {
         callers[i] = call(&b);
-        greet(callers[i], &a.self, PURPOSE_CONTROL + i % 2);
+        send_hello(callers[i], &a.self, PURPOSE_CONTROL + i % 2);
         run_for(1);
     }
     check_both_ways_work();
@@ -138,7 +138,7 @@ static void a_members_name_ends_no_connection_of_it(void **state)
 /* He was there first, and talks; then the member starts. */
 static void a_members_name_does_not_keep_it_out(void **state)
 {
-    struct frame_record record = {.valid = true};
+    struct frame_report record = {.valid = true};
     (void)state;
     side_open(&a, "seq-0", 1, 7, 0);
     side_open(&b, "seq-1", 2, 7, 0);
@@ -146,11 +146,11 @@ static void a_members_name_does_not_keep_it_out(void **state)
     peers_sync(b.peers, &m, false);
     for (unsigned i = 0; i < 20; i++) {
         callers[i] = call(&b);
-        greet(callers[i], &a.self, PURPOSE_CONTROL + i % 2);
+        send_hello(callers[i], &a.self, PURPOSE_CONTROL + i % 2);
         run_for(1);
-        frame_put_record(&out, &record);
+        frame_put_report(&out, &record);
         if (i % 2 == 0)
-            say(callers[i], &out);
+            send_frame(callers[i], &out);
         run_for(1);
     }
     peers_sync(a.peers, &m, false);
@@ -172,7 +172,7 @@ static void a_members_name_does_not_keep_it_alive(void **state)
     assert_true(run_until(&b.gone, 1, WAIT_MS));
     unsigned progress = b.progress;
     callers[0] = call(&b);
-    greet(callers[0], &dead, PURPOSE_LOG);
+    send_hello(callers[0], &dead, PURPOSE_LOG);
     announce(callers[0], LARGEST);
     for (unsigned i = 0; i < 5; i++) {
         (void)!write(callers[0], zeros, sizeof zeros);
@@ -195,7 +195,7 @@ static void an_announcement_takes_no_memory(void **state)
         struct frame_hello h = make_stranger(i);
         callers[i] = call(&b);
         if (i % 4) /* the others say nothing of themselves */
-            greet(callers[i], i % 4 == 1 ? &a.self : &h, PURPOSE_LOG);
+            send_hello(callers[i], i % 4 == 1 ? &a.self : &h, PURPOSE_LOG);
         run_for(1);
         announce(callers[i], LARGEST);
         run_for(1);
@@ -222,7 +222,7 @@ static void strangers_together_have_a_limit(void **state)
         struct frame_hello h = make_stranger(i);
         size_t sent = 0;
         callers[i] = call(&b);
-        greet(callers[i], &h, PURPOSE_LOG);
+        send_hello(callers[i], &h, PURPOSE_LOG);
         announce(callers[i], LARGEST);
         while (sent < each) {
             ssize_t n = send(callers[i], zeros, sizeof zeros, MSG_DONTWAIT);
@@ -260,7 +260,7 @@ static void a_dialed_address_is_a_stranger(void **state)
     for (unsigned i = 0; i < COUNT; i++) {
         callers[i] = answer(&hello);
         if (i >= COUNT / 2)
-            greet(callers[i], &b.self, hello.purpose);
+            send_hello(callers[i], &b.self, hello.purpose);
         run_for(1);
         announce(callers[i], LARGEST);
         run_for(10);
@@ -276,7 +276,7 @@ static void a_dialed_address_is_a_stranger(void **state)
     other.cluster_id[0]++;
     for (unsigned i = 0; i < 2; i++) {
         callers[i] = answer(&hello);
-        greet(callers[i], &other, hello.purpose);
+        send_hello(callers[i], &other, hello.purpose);
         run_for(20);
         assert_true(is_closed(callers[i]));
     }

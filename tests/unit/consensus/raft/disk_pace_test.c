@@ -89,7 +89,7 @@ static void old_writes_are_forgotten(void **state)
     struct world *w = start(1, 0);
     (void)state;
     assert_int_equal(write_entries(w, 5, 400), 400);
-    advance(w, LIMIT_DISK_MEMORY_MS);
+    advance(w, LIMIT_DISK_SAMPLE_AGE_MS);
     assert_int_equal(driver_disk_ms(w->driver, w->now), 0);
     assert_int_equal(write_entries(w, 1, 2), 0);
     end(w);

@@ -26,7 +26,7 @@ static void a_sole_voter_leads_in_a_new_term(void **state)
     settle(w);
     assert_true(driver_view(w->driver).leader_ready);
     assert_int_equal(driver_member_remove(w->driver, w->now, SELF), OC_ERANGE);
-    assert_int_equal(driver_member_set_role(w->driver, w->now, SELF, MEMBER_STANDBY), OC_ERANGE);
+    assert_int_equal(driver_member_set_role(w->driver, w->now, SELF, MEMBER_NON_VOTER), OC_ERANGE);
     assert_int_equal(driver_member_add(w->driver, w->now, &(struct member){2, MEMBER_SPARE, "n2@host:2"}, 0), 0);
     assert_int_equal(driver_member_add(w->driver, w->now, &(struct member){3, MEMBER_SPARE, "n3@host:3"}, 0),
                      OC_ECHANGING);
@@ -292,7 +292,7 @@ static void a_guest_votes_once(void **state)
     (void)state;
     struct world *w = start(3, 0);
     struct membership m = members(3);
-    m.members[0].role = MEMBER_STANDBY;
+    m.members[0].role = MEMBER_NON_VOTER;
     struct entry *e = configuration_to_entry(&m, 2);
     struct wire_msg demotion = append(2, 1, 1, e);
     assert_int_equal(receive(w, 2, demotion), 0);

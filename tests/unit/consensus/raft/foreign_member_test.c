@@ -88,7 +88,7 @@ static void a_useless_configuration_is_refused(void **state)
             fail_msg("a member at \"%s\"", addresses[i]);
     }
     m = members(1);
-    m.members[0].role = MEMBER_STANDBY; /* nobody votes */
+    m.members[0].role = MEMBER_NON_VOTER; /* nobody votes */
     assert_int_equal(receive_entry(w, change_to(&m)), OC_EPROTO);
     assert_int_equal(driver_view(w->driver).membership->count, 3);
     assert_int_equal(w->failures, 0);
@@ -100,9 +100,9 @@ static void a_swap_changes_only_one_vote(void **state)
     (void)state;
     struct world *w = start(3, 0);
     struct membership m = members(4);
-    m.members[3].role = MEMBER_STANDBY;
+    m.members[3].role = MEMBER_NON_VOTER;
     assert_int_equal(receive_entry(w, change_to(&m)), 0);
-    m.members[2].role = MEMBER_STANDBY;
+    m.members[2].role = MEMBER_NON_VOTER;
     m.members[3].role = MEMBER_VOTER;
     assert_int_equal(receive_entry(w, change_to(&m)), OC_EPROTO);
     m.members[3].role = m.members[1].role = MEMBER_SPARE;
@@ -120,7 +120,7 @@ static void servers_come_and_go_one_at_a_time(void **state)
     struct membership m = members(5);
     assert_int_equal(receive_entry(w, change_to(&m)), OC_EPROTO); /* two more */
     m = members(3);
-    m.members[1].role = m.members[2].role = MEMBER_STANDBY; /* two without a vote */
+    m.members[1].role = m.members[2].role = MEMBER_NON_VOTER; /* two without a vote */
     assert_int_equal(receive_entry(w, change_to(&m)), OC_EPROTO);
     m = members(4);
     m.members[1] = m.members[3]; /* one goes, two come */
@@ -170,7 +170,7 @@ static void an_unreadable_snapshot_replaces_nothing(void **state)
     assert_int_equal(receive_snapshot(w, 50, &bad), OC_EPROTO);
     bad = m;
     for (unsigned i = 0; i < 3; i++)
-        bad.members[i].role = MEMBER_STANDBY;
+        bad.members[i].role = MEMBER_NON_VOTER;
     assert_int_equal(receive_snapshot(w, 50, &bad), OC_EPROTO);
     assert_int_equal(receive_snapshot(w, UINT64_C(1) << 61, &m), OC_EPROTO); /* no log gets there */
     assert_null(w->written);

@@ -90,7 +90,7 @@ static void a_vote_is_durable_before_it_is_sent(void **state)
 {
     struct world *w = start_with_vote();
     (void)state;
-    w->driver->guest_vote.granting = true;
+    w->driver->relaxed_vote.granting = true;
     expect_abort(w, 3, vote(5, 3, 1, 1, false), "a vote is durable");
 }
 

@@ -92,8 +92,8 @@ static void a_voter_that_stays_away_is_waited_for(void **state)
     assert_int_equal(receive(w, 2, vote(2, 2, 3, 1, false)), 0);
     assert_int_equal(count_sent(w, WIRE_VOTE_RESULT, 2), 0);
     /* Until a person decides. */
-    assert_int_equal(driver_accept_loss(w->driver), 0);
-    assert_int_equal(driver_accept_loss(w->driver), OC_EUNKNOWN);
+    assert_int_equal(driver_accept_lost_tail(w->driver), 0);
+    assert_int_equal(driver_accept_lost_tail(w->driver), OC_EUNKNOWN);
     assert_int_equal(receive(w, 2, vote(2, 2, 3, 1, false)), 0);
     assert_int_equal(count_sent(w, WIRE_VOTE_RESULT, 2), 1);
     assert_true(is_elected(w, 3 * ET));
@@ -106,7 +106,7 @@ static void who_does_not_ask_tells_who_does(void **state)
     (void)state;
     struct world *w = start(0, 0);
     struct membership m = members(3);
-    m.members[0].role = MEMBER_STANDBY;
+    m.members[0].role = MEMBER_NON_VOTER;
     struct entry *first = configuration_to_entry(&m, 1);
     assert_int_equal(receive(w, 2, append(1, 0, 0, first)), 0);
     settle(w);

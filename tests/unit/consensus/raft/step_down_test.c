@@ -24,9 +24,9 @@ static struct world *start_stuck_leader(void)
     for (unsigned i = 0; i < 2; i++)
         assert_int_equal(driver_barrier(w->driver, w->now, &index, &term), 0);
     settle(w);
-    assert_false(driver_is_stuck(w->driver, w->now, 3));
+    assert_false(driver_is_replication_overdue(w->driver, w->now, 3));
     run_with_answers(w, ET, COMMITTED);
-    assert_true(driver_is_stuck(w->driver, w->now, 3));
+    assert_true(driver_is_replication_overdue(w->driver, w->now, 3));
     w->sent_count = 0;
     return w;
 }

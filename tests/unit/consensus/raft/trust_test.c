@@ -221,7 +221,7 @@ static void a_demoted_server_votes_until_that_is_committed(void **state)
     for (unsigned i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct world *w = start(rows[i].voters, 0);
         struct membership demoted = members(rows[i].voters);
-        demoted.members[0].role = MEMBER_STANDBY;
+        demoted.members[0].role = MEMBER_NON_VOTER;
         assert_int_equal(receive(w, 2, append(2, 1, 1, entry_new(ENTRY_BARRIER, 2, 8))), 0);
         assert_int_equal(receive(w, 2, append(2, 2, 2, entry_new(ENTRY_BARRIER, 2, 8))), 0);
         assert_int_equal(receive(w, 2, append(2, 3, 2, change_to(2, &demoted))), 0);

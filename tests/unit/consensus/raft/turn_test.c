@@ -13,13 +13,13 @@
 static void others_are_let_ask_first(void **state)
 {
     static const struct {
-        enum driver_turn turn;
+        enum campaign_delay turn;
         unsigned quiet, asks_by; /* in election timeouts since the leader is not known */
-    } rows[] = {{DRIVER_TURN_FIRST, 1, 2}, {DRIVER_TURN_LATER, 2, 4}, {DRIVER_TURN_LAST, 6, 8}};
+    } rows[] = {{CAMPAIGN_DELAY_NONE, 1, 2}, {CAMPAIGN_DELAY_SHORT, 2, 4}, {CAMPAIGN_DELAY_LONG, 6, 8}};
     (void)state;
     for (unsigned i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct world *w = start(3, 0);
-        driver_set_turn(w->driver, w->now, rows[i].turn);
+        driver_set_campaign_delay(w->driver, w->now, rows[i].turn);
         advance(w, rows[i].quiet * ET - 5);
         assert_int_equal(count_sent(w, WIRE_REQUEST_VOTE, 2), 0);
         advance(w, (rows[i].asks_by - rows[i].quiet) * ET + 10);
@@ -33,11 +33,11 @@ static void an_earlier_turn_is_taken_at_once(void **state)
 {
     (void)state;
     struct world *w = start(3, 0);
-    driver_set_turn(w->driver, w->now, DRIVER_TURN_LAST);
+    driver_set_campaign_delay(w->driver, w->now, CAMPAIGN_DELAY_LONG);
     advance(w, 2 * ET - 5);
-    driver_set_turn(w->driver, w->now, DRIVER_TURN_LATER); /* its grace is not over either */
+    driver_set_campaign_delay(w->driver, w->now, CAMPAIGN_DELAY_SHORT); /* its grace is not over either */
     assert_int_equal(count_sent(w, WIRE_REQUEST_VOTE, 2), 0);
-    driver_set_turn(w->driver, w->now, DRIVER_TURN_FIRST);
+    driver_set_campaign_delay(w->driver, w->now, CAMPAIGN_DELAY_NONE);
     advance(w, 4);
     assert_true(count_sent(w, WIRE_REQUEST_VOTE, 2) > 0);
     end(w);
@@ -49,7 +49,7 @@ static void a_paused_node_does_not_ask_early(void **state)
     (void)state;
     struct world *w = start(3, 0);
     assert_int_equal(receive(w, 2, append(2, 1, 1, NULL)), 0);
-    driver_set_turn(w->driver, w->now, DRIVER_TURN_LAST);
+    driver_set_campaign_delay(w->driver, w->now, CAMPAIGN_DELAY_LONG);
     driver_peer_gone(w->driver, w->now, 2);
     advance(w, 60);
     assert_int_equal(driver_view(w->driver).leader_id, 0);
@@ -66,7 +66,7 @@ static void a_transfer_waits_for_no_turn(void **state)
     (void)state;
     struct world *w = start(3, 0);
     assert_int_equal(receive(w, 2, append(2, 1, 1, NULL)), 0);
-    driver_set_turn(w->driver, w->now, DRIVER_TURN_LAST);
+    driver_set_campaign_delay(w->driver, w->now, CAMPAIGN_DELAY_LONG);
     struct wire_msg m = {.kind = WIRE_TIMEOUT_NOW, .term = 2, .version = 1};
     m.timeout_now.last_log_index = 1;
     m.timeout_now.last_log_term = 1;

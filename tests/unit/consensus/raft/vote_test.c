@@ -33,7 +33,7 @@ static void a_guest_votes_in_a_term_that_it_knows(void **state)
     (void)state;
     struct world *w = start(0, 0);
     struct membership m = members(3);
-    m.members[0].role = MEMBER_STANDBY;
+    m.members[0].role = MEMBER_NON_VOTER;
     struct entry *first = configuration_to_entry(&m, 1);
     assert_int_equal(receive(w, 2, append(5, 0, 0, first)), 0);
     settle(w);

@@ -24,7 +24,7 @@ static struct {
     struct msg_commit_result answer;
     uint64_t peer_wall_ms, round_trip_age_ms; /* of both followers */
 } played;
-static struct chain_record *history;
+static struct block_index *history;
 
 /* ---- in place of the rest of the worker ---- */
 
@@ -64,21 +64,21 @@ int node_propose(struct node *n, struct entry *e, struct proposal *p, uint64_t *
     return 0;
 }
 
-void leader_view_take(const struct node *n, struct leader_view *ret)
+void leader_view_build(const struct node *n, struct leader_view *ret)
 {
     (void)n;
-    chain_init(&ret->chain, history);
-    ret->members = (struct member_heads){.count = 3, .voters = 3};
+    pending_chain_init(&ret->chain, history);
+    ret->members = (struct member_reports){.count = 3, .voters = 3};
     for (unsigned i = 0; i < 3; i++)
-        ret->members.of[i] = (struct member_head){.id = i, .voter = true};
+        ret->members.of[i] = (struct member_report){.id = i, .is_voter = true};
     ret->is_halted = false;
 }
 
-bool peers_get_record(const struct peers *p, uint64_t id, uint64_t now_ms, struct msg_self_record *ret_record,
-                      uint64_t *ret_age_ms)
+bool peers_get_status_report(const struct peers *p, uint64_t id, uint64_t now_ms, struct msg_status_report *ret_record,
+                             uint64_t *ret_age_ms)
 {
     (void)p, (void)id, (void)now_ms;
-    *ret_record = (struct msg_self_record){.wall_ms = played.peer_wall_ms};
+    *ret_record = (struct msg_status_report){.wall_ms = played.peer_wall_ms};
     *ret_age_ms = 0;
     return true;
 }
@@ -97,8 +97,8 @@ int driver_barrier(struct driver *d, uint64_t now_ms, uint64_t *ret_index, uint6
     return 0;
 }
 
-void move_head_on_refused(struct node *n, const struct leader_view *v, const struct block_id *refused,
-                          const struct rebuilt_block *block, uint64_t received_ns)
+void move_head_on_rejected_block(struct node *n, const struct leader_view *v, const struct block_id *refused,
+                                 const struct rebuilt_block *block, uint64_t received_ns)
 {
     (void)n, (void)v, (void)refused, (void)block, (void)received_ns;
 }
@@ -168,9 +168,9 @@ static void success_is_told_when_it_is_applied(void **state)
     request();
     assert_int_equal(played.proposals, 1);
     commit_on_durable(&node, INDEX); /* here, not on the others' disks */
-    log_wait_applied(&node.waits, INDEX - 1, TERM, PROPOSAL_ACCEPTED, 0);
+    log_wait_on_applied(&node.waits, INDEX - 1, TERM, PROPOSAL_ACCEPTED, 0);
     assert_int_equal(played.answers, 0);
-    log_wait_applied(&node.waits, INDEX, TERM, PROPOSAL_ACCEPTED, 0);
+    log_wait_on_applied(&node.waits, INDEX, TERM, PROPOSAL_ACCEPTED, 0);
     assert_answer(0);
 }
 
@@ -178,7 +178,7 @@ static void another_leaders_entry_is_no_success(void **state)
 {
     (void)state;
     request();
-    log_wait_applied(&node.waits, INDEX, TERM + 1, PROPOSAL_ACCEPTED, 0);
+    log_wait_on_applied(&node.waits, INDEX, TERM + 1, PROPOSAL_ACCEPTED, 0);
     assert_answer(OC_ELOST);
 }
 
@@ -186,7 +186,7 @@ static void a_head_that_moved_is_no_success(void **state)
 {
     (void)state;
     request();
-    log_wait_applied(&node.waits, INDEX, TERM, PROPOSAL_REFUSED, 0);
+    log_wait_on_applied(&node.waits, INDEX, TERM, PROPOSAL_REFUSED, 0);
     assert_answer(OC_ECONFLICT);
 }
 
@@ -194,10 +194,10 @@ static void a_lost_term_is_told_at_once(void **state)
 {
     (void)state;
     request();
-    log_wait_view(&node.waits, &played.view);
+    log_wait_on_view(&node.waits, &played.view);
     assert_int_equal(played.answers, 0);
     played.view.term++; /* leads again, and its log may have lost the entry meanwhile */
-    log_wait_view(&node.waits, &played.view);
+    log_wait_on_view(&node.waits, &played.view);
     assert_answer(OC_ELOST);
 }
 
@@ -210,7 +210,7 @@ static void every_commit_is_answered_by_its_deadline(void **state)
     assert_int_equal(played.answers, 0);
     log_wait_tick(&node.waits, deadline_ns);
     assert_answer(OC_EDEADLINE);
-    log_wait_applied(&node.waits, INDEX, TERM, PROPOSAL_ACCEPTED, 0); /* nobody waits any more */
+    log_wait_on_applied(&node.waits, INDEX, TERM, PROPOSAL_ACCEPTED, 0); /* nobody waits any more */
     assert_int_equal(played.answers, 1);
 }
 
@@ -239,7 +239,7 @@ static void the_relay_closes_before_the_last_block_is_answered(void **state)
     last_block_request(&node, &(struct msg_last_block){.term = TERM, .is_wanted = 1});
     request();
     assert_int_equal(last_block_relay_opens_ms(&node.last_block, TERM), 0);
-    log_wait_applied(&node.waits, INDEX, TERM, PROPOSAL_ACCEPTED, 0);
+    log_wait_on_applied(&node.waits, INDEX, TERM, PROPOSAL_ACCEPTED, 0);
     assert_answer(0);
     assert_true(played.is_relay_closed);
     assert_int_equal(played.last_blocks, 1);
@@ -253,7 +253,7 @@ static void a_refused_block_is_not_the_last(void **state)
     (void)state;
     last_block_request(&node, &(struct msg_last_block){.term = TERM, .is_wanted = 1});
     request();
-    log_wait_applied(&node.waits, INDEX, TERM, PROPOSAL_REFUSED, 0);
+    log_wait_on_applied(&node.waits, INDEX, TERM, PROPOSAL_REFUSED, 0);
     assert_false(played.is_relay_closed);
     assert_int_equal(played.last_blocks, 0);
 }
@@ -313,7 +313,7 @@ int main(void)
     the_window = state_new(1, 1);
     history = make_history(HEAD, 1);
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
-    chain_record_free(history);
+    block_index_free(history);
     state_free(the_window);
     return failed;
 }

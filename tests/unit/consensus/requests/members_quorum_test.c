@@ -19,7 +19,7 @@ static struct membership make_members(const char *letters, uint32_t *ret_alive)
     for (unsigned i = 0; i < m.count; i++) {
         bool is_voter = letters[i] == 'V' || letters[i] == 'v', is_alive = letters[i] < 'a';
         m.members[i].id = i + 1;
-        m.members[i].role = is_voter ? MEMBER_VOTER : MEMBER_STANDBY;
+        m.members[i].role = is_voter ? MEMBER_VOTER : MEMBER_NON_VOTER;
         snprintf(m.members[i].address, sizeof m.members[i].address, "%c@host:%u", 'a' + (int)i, i + 1);
         *ret_alive |= (uint32_t)is_alive << i;
     }

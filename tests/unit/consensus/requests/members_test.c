@@ -114,11 +114,11 @@ uint64_t peers_contact_ms(const struct peers *p, uint64_t id)
     return clock_mono_ms();
 }
 
-bool peers_get_record(const struct peers *p, uint64_t id, uint64_t now_ms, struct msg_self_record *ret_record,
-                      uint64_t *ret_age_ms)
+bool peers_get_status_report(const struct peers *p, uint64_t id, uint64_t now_ms, struct msg_status_report *ret_record,
+                             uint64_t *ret_age_ms)
 {
     (void)p, (void)id, (void)now_ms;
-    *ret_record = (struct msg_self_record){.sequencing = 1, .late_ms = f.late_ms};
+    *ret_record = (struct msg_status_report){.sequencing = 1, .late_ms = f.late_ms};
     *ret_age_ms = 0;
     return true;
 }
@@ -176,16 +176,16 @@ static void ask(enum member_verb verb, const char *id, bool is_forced)
     struct chan_msg msg = {.type = MSG_MEMBER_OP, .request_id = 1, .body = &op, .body_len = sizeof op, .fd = -1};
     snprintf(op.id, sizeof op.id, "%s", id);
     snprintf(op.addr, sizeof op.addr, "host:%d", id[0] - 'a' + 1);
-    members_request(&f.node, &msg);
+    member_changes_request(&f.node, &msg);
     for (uint64_t end = clock_mono_ns() + HEARTBEAT_NS; clock_mono_ns() < end;) /* the others must be heard once more */
-        members_tick(&f.node, clock_mono_ns());
-    members_tick(&f.node, clock_mono_ns()); /* the loop may have stood still until then */
+        member_changes_tick(&f.node, clock_mono_ns());
+    member_changes_tick(&f.node, clock_mono_ns()); /* the loop may have stood still until then */
 }
 
 static void run_s(unsigned seconds)
 {
     for (uint64_t end = clock_mono_ns() + seconds * SECOND_NS; clock_mono_ns() < end && f.answers == 0;)
-        members_tick(&f.node, clock_mono_ns());
+        member_changes_tick(&f.node, clock_mono_ns());
 }
 
 static void a_committed_change_is_told(void **state)
@@ -193,11 +193,11 @@ static void a_committed_change_is_told(void **state)
     (void)state;
     ask(MEMBER_REMOVE, "b", false);
     assert_int_equal(f.submitted, 1);
-    log_wait_applied(&f.node.waits, 19, 7, PROPOSAL_ACCEPTED, 0);
-    members_on_view(&f.node);
+    log_wait_on_applied(&f.node.waits, 19, 7, PROPOSAL_ACCEPTED, 0);
+    member_changes_on_view(&f.node);
     assert_int_equal(f.answers, 0);
-    log_wait_applied(&f.node.waits, 20, 7, PROPOSAL_ACCEPTED, 0);
-    members_on_view(&f.node);
+    log_wait_on_applied(&f.node.waits, 20, 7, PROPOSAL_ACCEPTED, 0);
+    member_changes_on_view(&f.node);
     assert_int_equal(f.answers, 1);
     assert_int_equal(f.answer.rc, 0);
 }
@@ -209,9 +209,9 @@ static void a_lost_change_is_no_success(void **state)
     ask(MEMBER_REMOVE, "b", false);
     f.term = 9;
     f.latest.index = 21;
-    log_wait_applied(&f.node.waits, 20, 8, PROPOSAL_ACCEPTED, 0);
-    log_wait_applied(&f.node.waits, 21, 8, PROPOSAL_ACCEPTED, 0);
-    members_on_view(&f.node);
+    log_wait_on_applied(&f.node.waits, 20, 8, PROPOSAL_ACCEPTED, 0);
+    log_wait_on_applied(&f.node.waits, 21, 8, PROPOSAL_ACCEPTED, 0);
+    member_changes_on_view(&f.node);
     assert_int_equal(f.answers, 1);
     assert_int_equal(f.answer.rc, OC_ELOST);
 }
@@ -230,7 +230,7 @@ static void a_majority_stays_alive(void **state)
     ask(MEMBER_DEMOTE, "b", false);
     f.silent = 0; /* it is back */
     for (uint64_t end = clock_mono_ns() + HEARTBEAT_NS; clock_mono_ns() < end;)
-        members_tick(&f.node, clock_mono_ns());
+        member_changes_tick(&f.node, clock_mono_ns());
     assert_int_equal(f.submitted, 1);
 }
 
@@ -239,13 +239,13 @@ static void a_replacement_needs_a_quorum_without_the_replaced_voter(void **state
     const struct msg_member_op op = {
         .verb = MEMBER_ADD_VOTER, .deadline_mono_ns = UINT64_MAX, .id = "d", .addr = "host:4"};
     (void)state;
-    f.latest.members[f.latest.count++] = (struct member){.id = 4, .role = MEMBER_STANDBY, .address = "d@host:4"};
+    f.latest.members[f.latest.count++] = (struct member){.id = 4, .role = MEMBER_NON_VOTER, .address = "d@host:4"};
     f.silent = 1 << 1;
-    members_repair(&f.node, &op, 4, 3);
+    member_changes_start_repair(&f.node, &op, 4, 3);
     run_s(1);
     assert_int_equal(f.submitted, 0);
     f.silent = 1 << 2;
-    members_tick(&f.node, clock_mono_ns());
+    member_changes_tick(&f.node, clock_mono_ns());
     assert_int_equal(f.submitted, 1);
 }
 
@@ -266,7 +266,7 @@ static void add_a_voter_again(void)
     ask(MEMBER_ADD_VOTER, "c", false);
     assert_non_null(f.on_probe);
     f.on_probe(&f.node, 0, &(struct frame_hello){.raft_id = 3, .name = "c"}, NULL);
-    members_tick(&f.node, clock_mono_ns());
+    member_changes_tick(&f.node, clock_mono_ns());
     assert_int_equal(f.answers, 0);
 }
 
@@ -275,7 +275,7 @@ static void a_job_waits_for_the_change_before_it(void **state)
     (void)state;
     add_a_voter_again();
     f.committed = f.latest;
-    members_on_view(&f.node);
+    member_changes_on_view(&f.node);
     assert_int_equal(f.answers, 1);
     assert_int_equal(f.answer.rc, 0);
     assert_int_equal(f.submitted, 0);
@@ -285,7 +285,7 @@ static void it_fails_if_that_change_is_not_committed_in_time(void **state)
 {
     (void)state;
     add_a_voter_again();
-    members_tick(&f.node, clock_mono_ns() + 60 * SECOND_NS);
+    member_changes_tick(&f.node, clock_mono_ns() + 60 * SECOND_NS);
     assert_int_equal(f.answers, 1);
     assert_int_equal(f.answer.rc, OC_EDEADLINE);
     assert_string_equal(f.answer.text, "timed out enqueuing operation");
@@ -294,7 +294,7 @@ static void it_fails_if_that_change_is_not_committed_in_time(void **state)
 static void run_until_submitted(void)
 {
     for (uint64_t end = clock_mono_ns() + 5 * SECOND_NS; clock_mono_ns() < end && f.submitted == 0;)
-        members_tick(&f.node, clock_mono_ns());
+        member_changes_tick(&f.node, clock_mono_ns());
     assert_int_equal(f.submitted, 1);
 }
 

@@ -47,7 +47,7 @@ int node_propose(struct node *n, struct entry *e, struct proposal *p, uint64_t *
     (void)n;
     assert_true(proposal_kind_level(p->kind) <= played.level);
     proposal_entry_seal(e, p);
-    assert_int_equal(proposal_accept(e, chain_head(&view.chain), &played.proposal), PROPOSAL_ACCEPTED);
+    assert_int_equal(proposal_accept(e, pending_chain_head(&view.chain), &played.proposal), PROPOSAL_ACCEPTED);
     entry_unref(played.pending);
     played.pending = e;
     played.proposals++;
@@ -92,38 +92,38 @@ static int setup(void **state)
     log_set_level(LOG_LEVEL_COUNT);
     played.raft = (struct driver_view){.state = RAFT_ROLE_LEADER, .leader_ready = true};
     played.level = 3;
-    played.start_ms = node.head_changed_ms = node.self_moved_ms = clock_mono_ms();
+    played.start_ms = node.head_changed_ms = node.op_node_advanced_ms = clock_mono_ms();
     node.state = state_new(1, 1);
     return members_setup(state);
 }
 
 static void take_view(void)
 {
-    chain_init(&view.chain, record);
+    pending_chain_init(&view.chain, block_index);
     if (played.pending != NULL)
-        (void)chain_apply(&view.chain, played.pending);
+        (void)pending_chain_apply(&view.chain, played.pending);
     view.members = members;
-    member_heads_weigh(&view.members, record);
-    node.self_head = SELF->head;
+    member_reports_evaluate(&view.members, block_index);
+    node.op_node_head = SELF->head;
 }
 
 /* Returns how many entries were proposed so far. */
 static unsigned look(uint64_t passed_ms)
 {
     take_view();
-    move_head_look(&node, &view, played.start_ms + passed_ms);
+    move_head_review(&node, &view, played.start_ms + passed_ms);
     return played.proposals;
 }
 
 static void refuse_child(const struct rebuilt_block *block, uint64_t received_ns)
 {
     const struct block_id refused = make_block(block->parent.number + 1, 2);
-    move_head_on_refused(&node, &view, &refused, block, received_ns);
+    move_head_on_rejected_block(&node, &view, &refused, block, received_ns);
 }
 
 static void apply_pending(void)
 {
-    chain_record_apply(record, 1, &played.proposal);
+    block_index_apply(block_index, 1, &played.proposal);
     entry_unref(played.pending);
     played.pending = NULL;
 }
@@ -146,20 +146,20 @@ static void the_rewind_comes_when_the_leaders_op_node_has_left(void **state)
 {
     (void)state;
     prove_a_reorg();
-    member_goes_back(&members.of[1], 111);
-    member_goes_back(&members.of[2], 111);
+    member_rewinds(&members.of[1], 111);
+    member_rewinds(&members.of[2], 111);
     assert_int_equal(look(900000), 0);
-    assert_int_equal(node.head_watch.placement, PLACED_DOOMED);
-    member_goes_back(SELF, 111);
+    assert_int_equal(node.rewind.head_position, POSITION_ON_ORPHANED);
+    member_rewinds(SELF, 111);
     assert_int_equal(look(900000), 1);
     assert_int_equal(played.proposal.kind, PROPOSAL_MOVE);
     assert_int_equal(played.proposal.evidence.kind, EVIDENCE_L1_HASH);
-    assert_int_equal(played.proposal.evidence.witnesses[1], 3);
+    assert_int_equal(played.proposal.evidence.attesting_voters[1], 3);
     assert_block(played.proposal.block, make_block(111, 1));
     assert_int_equal(look(900000), 1); /* not again while it is pending */
     apply_pending();
     assert_int_equal(look(900000), 1);
-    assert_int_equal(node.head_watch.placement, PLACED_ON_CHAIN);
+    assert_int_equal(node.rewind.head_position, POSITION_ON_CHAIN);
 }
 
 /* The placement must not change with each L1 block: the supervisor counts how long it has lasted. */
@@ -169,8 +169,8 @@ static void it_waits_for_witnesses_that_lack_the_newest_l1_block(void **state)
     prove_a_reorg();
     SELF->facts.node_l1 = make_blind_view(L1_HEAD + 1, 1);
     assert_int_equal(look(0), 0);
-    assert_int_equal(node.head_watch.placement, PLACED_DOOMED);
-    member_goes_back(SELF, 111);
+    assert_int_equal(node.rewind.head_position, POSITION_ON_ORPHANED);
+    member_rewinds(SELF, 111);
     assert_int_equal(look(900000), 0);
     member_asks_l1(&members.of[1], make_view(L1_HEAD + 1, 28, 2));
     assert_int_equal(look(900000), 1);
@@ -185,20 +185,20 @@ static void every_member_judges_but_only_a_ready_leader_proposes(void **state)
     };
     (void)state;
     prove_a_reorg();
-    member_goes_back(SELF, 111);
+    member_rewinds(SELF, 111);
     for (size_t i = 0; i < sizeof OTHERS / sizeof OTHERS[0]; i++) {
         played.raft = OTHERS[i];
         assert_int_equal(look(0), 0);
-        assert_int_equal(node.head_watch.placement, PLACED_LEFT);
+        assert_int_equal(node.rewind.head_position, POSITION_BELOW_ORPHANED);
     }
 }
 
 static void time_proves_nothing_and_an_operator_is_told(void **state)
 {
     (void)state;
-    members.of[1].answers = members.of[2].is_heard = false;
+    members.of[1].is_node_up = members.of[2].is_recent = false;
     member_asks_l1(SELF, make_view(L1_HEAD, 28, 2));
-    member_goes_back(SELF, 111);
+    member_rewinds(SELF, 111);
     assert_int_equal(look(1000), 0);
     assert_int_equal(node.recovery.advice.state, RECOVERY_NONE);
     assert_int_equal(look(86400000), 0);
@@ -212,11 +212,11 @@ static void a_block_from_before_op_node_went_back_is_no_evidence(void **state)
     (void)state;
     for (unsigned i = 0; i < 2; i++)
         members.of[i].facts.node_l1 = make_blind_view(L1_HEAD, 2);
-    member_goes_back(SELF, 111);
-    SELF->facts.l1_broke_at = L1_HEAD;
+    member_rewinds(SELF, 111);
+    SELF->facts.l1_reorg_number = L1_HEAD;
     take_view();
     refuse_child(&block, 1000); /* nobody knows on which branch of L1 it was built */
-    node.head_watch.went_back_ns = 2000;
+    node.rewind.rewound_ns = 2000;
     assert_int_equal(look(0), 0);
     refuse_child(&block, 3000);
     assert_int_equal(played.proposals, 1);
@@ -229,10 +229,10 @@ static void a_refused_block_keeps_the_supervisors_word_on_a_repeat(void **state)
     for (unsigned is_repeated = 0; is_repeated < 2; is_repeated++) {
         (void)setup(state);
         SELF->facts.node_l1 = members.of[1].facts.node_l1 = make_blind_view(L1_HEAD, 2);
-        member_goes_back(SELF, 111);
+        member_rewinds(SELF, 111);
         take_view();
-        node.head_watch.went_back_ns = 2000;
-        node.head_watch.rebuilt.is_repeated = is_repeated;
+        node.rewind.rewound_ns = 2000;
+        node.rewind.rebuilt.is_repeated = is_repeated;
         refuse_child(&block, 3000);
         assert_int_equal(played.proposals, is_repeated);
     }
@@ -262,7 +262,7 @@ static void no_member_gets_an_entry_that_it_does_not_know(void **state)
         played.level = rows[i].level;
         if (rows[i].is_back) {
             prove_a_reorg();
-            member_goes_back(SELF, 111);
+            member_rewinds(SELF, 111);
         } else {
             go_on_without_consensus();
         }
@@ -278,7 +278,7 @@ static void a_higher_head_is_adopted_when_nobody_else_sequences(void **state)
     (void)state;
     go_on_without_consensus();
     assert_int_equal(look(9999), 0);
-    node.self_moved_ms += 9000;
+    node.op_node_advanced_ms += 9000;
     assert_int_equal(look(13999), 0);
     node.commits.is_paused = true;
     assert_int_equal(look(14000), 0);
@@ -299,7 +299,8 @@ static void the_block_that_was_refused_for_a_gap_is_adopted_at_once(void **state
         const struct block_id refused = make_block(125, (uint8_t)rows[i].refused_branch);
         (void)setup(state);
         take_view();
-        move_head_on_refused(&node, &view, &refused, &(struct rebuilt_block){.parent = make_block(124, 1)}, 1000);
+        move_head_on_rejected_block(&node, &view, &refused, &(struct rebuilt_block){.parent = make_block(124, 1)},
+                                    1000);
         go_on_without_consensus();
         for (unsigned m = 0; m < 3; m++)
             members.of[m].facts.ancestor = make_block(HEAD_BLOCK, (uint8_t)rows[i].ancestor_branch);
@@ -323,7 +324,7 @@ static void no_adoption_replaces_a_pending_block(void **state)
 static void blocks_that_l1_lost_come_back_only_after_a_minute(void **state)
 {
     (void)state;
-    history_move(record, make_block(111, 1), REWIND_L1_REORG);
+    history_move(block_index, make_block(111, 1), REWIND_L1_REORG);
     for (unsigned i = 0; i < 3; i++) {
         members.of[i].safe_head = make_block(115, 1);
         members.of[i].facts.ancestor = make_block(111, 1);
@@ -339,7 +340,7 @@ static void refused_blocks_go_only_with_the_flag(void **state)
         node.config.drop_refused = flag;
         for (unsigned i = 1; i < 3; i++) {
             members.of[i].head = make_block(114, 1);
-            members.of[i].refuses = true;
+            members.of[i].rejects_next_block = true;
         }
         assert_int_equal(look(0), 0);
         assert_block(node.recovery.advice.head, make_block(114, 1));
@@ -361,8 +362,8 @@ static void a_block_with_a_bad_hash_goes_at_once(void **state)
 static void the_chain_is_named_when_all_members_can_read_that(void **state)
 {
     (void)state;
-    chain_record_free(record);
-    record = make_history(FIRST_BLOCK, HEAD_BLOCK - FIRST_BLOCK + 1);
+    block_index_free(block_index);
+    block_index = make_history(FIRST_BLOCK, HEAD_BLOCK - FIRST_BLOCK + 1);
     for (unsigned i = 0; i < 3; i++)
         members.of[i].facts.chain = (struct chain_id){0};
     played.level = 2;
@@ -378,8 +379,8 @@ static void the_chain_is_named_when_all_members_can_read_that(void **state)
     for (unsigned i = 0; i < 3; i++)
         members.of[i].facts.chain = OTHER_CHAIN;
     assert_int_equal(look(0), 2);
-    assert_memory_equal(chain_record_id(record), &OUR_CHAIN, sizeof OUR_CHAIN);
-    assert_block(*chain_record_head(record), make_block(HEAD_BLOCK, 1));
+    assert_memory_equal(block_index_chain_id(block_index), &OUR_CHAIN, sizeof OUR_CHAIN);
+    assert_block(*block_index_head(block_index), make_block(HEAD_BLOCK, 1));
 }
 
 static void healthd_is_asked_when_there_is_news(void **state)
@@ -392,22 +393,22 @@ static void healthd_is_asked_when_there_is_news(void **state)
     assert_int_equal(played.question.first_origin, 25);
     assert_int_equal(played.question.origin_count, 5);
     assert_memory_equal(played.question.origins[4], make_l1_block(29, 1).hash, HASH_SIZE);
-    uint64_t news = played.question.l1_news;
+    uint64_t news = played.question.reorg_fingerprint;
     members.of[2].facts.node_l1 = make_blind_view(L1_HEAD, 1);
     SELF->head = make_block(HEAD_BLOCK + 1, 1);
     (void)look(0);
     assert_int_equal(played.question.l1_number, L1_HEAD);
-    assert_int_equal(played.question.l1_news, news); /* a new block is no sign of a reorg */
-    members.of[2].facts.l1_broke_at = L1_HEAD;
+    assert_int_equal(played.question.reorg_fingerprint, news); /* a new block is no sign of a reorg */
+    members.of[2].facts.l1_reorg_number = L1_HEAD;
     (void)look(0);
-    assert_true(played.question.l1_news != news);
+    assert_true(played.question.reorg_fingerprint != news);
     assert_int_equal(played.question.ancestor_number, 0); /* gossip is often faster */
     (void)look(1000);
     assert_int_equal(played.question.ancestor_number, HEAD_BLOCK);
-    history_extend(record, HEAD_BLOCK + 1, 4000, 1);
+    history_extend(block_index, HEAD_BLOCK + 1, 4000, 1);
     (void)look(1000);
-    assert_int_equal(played.question.origin_count, ORIGINS_ASKED_MAX);
-    assert_int_equal(played.question.first_origin, 1001 - ORIGINS_ASKED_MAX);
+    assert_int_equal(played.question.origin_count, ORIGINS_NEWEST_MAX);
+    assert_int_equal(played.question.first_origin, 1001 - ORIGINS_NEWEST_MAX);
 }
 
 static bool suspects_reorg(uint64_t stalled_ms)
@@ -434,20 +435,20 @@ static void only_a_possible_reorg_suspends_the_l1_budget(void **state)
 static void an_op_node_that_went_back_suspends_the_l1_budget_only_briefly(void **state)
 {
     (void)state;
-    member_goes_back(&members.of[2], 111);
+    member_rewinds(&members.of[2], 111);
     assert_true(suspects_reorg(0));
-    members.of[2].answers = false;
+    members.of[2].is_node_up = false;
     assert_false(suspects_reorg(0));
-    members.of[2].answers = true;
+    members.of[2].is_node_up = true;
     members.of[1].head = make_block(111, 1);
     view.is_halted = true;
     assert_false(suspects_reorg(60000));
     view.is_halted = false;
     assert_true(suspects_reorg(0));
     const uint64_t last = HEAD_BLOCK + L1_FINALITY_BLOCKS * EPOCH_BLOCKS;
-    history_extend(record, HEAD_BLOCK + 1, last, 1);
+    history_extend(block_index, HEAD_BLOCK + 1, last, 1);
     assert_true(suspects_reorg(0));
-    history_extend(record, last + 1, last + 1, 1);
+    history_extend(block_index, last + 1, last + 1, 1);
     assert_false(suspects_reorg(0));
 }
 
@@ -456,20 +457,20 @@ static void a_deep_reorg_is_narrowed_down_and_proven(void **state)
     enum { NEWEST = 7000, LOST = 1000, STRIDE_START = LOST - LOST % ORIGINS_STRIDE };
     const struct msg_question *q = &played.question;
     (void)state;
-    history_extend(record, HEAD_BLOCK + 1, (uint64_t)NEWEST * EPOCH_BLOCKS, 1);
+    history_extend(block_index, HEAD_BLOCK + 1, (uint64_t)NEWEST * EPOCH_BLOCKS, 1);
     (void)look(0);
-    const uint64_t news = q->l1_news;
+    const uint64_t news = q->reorg_fingerprint;
     assert_block(q->older[0], make_l1_block(NEWEST + 1 - ORIGINS_DEPTH_MAX, 1));
     assert_block(q->older[2], make_l1_block(STRIDE_START, 1));
     member_asks_l1(SELF, (struct l1_view){.head = make_l1_block(NEWEST, 2), .confirmed = q->older[2]});
     (void)look(0);
-    assert_true(q->l1_news != news);
+    assert_true(q->reorg_fingerprint != news);
     for (unsigned i = 0; i <= ORIGINS_STRIDE; i++)
         assert_block(q->older[2 + i], make_l1_block(STRIDE_START + i, 1));
     assert_in_range(q->first_origin - q->older[q->older_count - 1].number, 1, ORIGINS_STRIDE);
     for (unsigned i = 0; i < 2; i++)
         member_asks_l1(&members.of[i], make_view(NEWEST, LOST, 2));
-    const struct head_verdict verdict = members_judge((struct head_case){0});
+    const struct head_verdict verdict = members_validate((struct head_input){0});
     assert_int_equal(verdict.evidence.kind, EVIDENCE_L1_HASH);
     assert_int_equal(verdict.head.number, LOST * EPOCH_BLOCKS - 1);
 }
@@ -479,24 +480,24 @@ static void a_block_from_an_earlier_reorg_does_not_speak_against_the_next(void *
     const struct rebuilt_block block = {.parent = make_block(111, 1), .origin = make_l1_block(28, 1)};
     (void)state;
     SELF->facts.node_l1 = make_blind_view(L1_HEAD, 2);
-    member_goes_back(SELF, 111);
+    member_rewinds(SELF, 111);
     take_view();
     refuse_child(&block, 1000);
-    assert_int_equal(node.head_watch.placement, PLACED_ON_CHAIN);
-    move_head_take_own_report(&node, &(struct msg_self_record){.unsafe_head = make_block(112, 1)}, played.start_ms);
+    assert_int_equal(node.rewind.head_position, POSITION_ON_CHAIN);
+    move_head_on_status_report(&node, &(struct msg_status_report){.unsafe_head = make_block(112, 1)}, played.start_ms);
     assert_int_equal(look(0), 0); /* it has gone back again */
-    assert_int_equal(node.head_watch.placement, PLACED_IN_DOUBT);
+    assert_int_equal(node.rewind.head_position, POSITION_REWOUND);
 }
 
 static void a_derived_head_need_not_stand_still(void **state)
 {
-    struct msg_self_record own = {.unsafe_head = make_block(125, 1), .facts.node_l1.head.number = L1_HEAD};
+    struct msg_status_report own = {.unsafe_head = make_block(125, 1), .facts.node_l1.head.number = L1_HEAD};
     (void)state;
     go_on_without_consensus();
-    move_head_take_own_report(&node, &own, played.start_ms + 20000);
+    move_head_on_status_report(&node, &own, played.start_ms + 20000);
     assert_int_equal(look(20000), 0);
     own.safe_head = own.unsafe_head;
-    move_head_take_own_report(&node, &own, played.start_ms + 20000);
+    move_head_on_status_report(&node, &own, played.start_ms + 20000);
     assert_int_equal(look(20000), 1);
 }
 
@@ -505,10 +506,10 @@ static void no_safe_block_is_dropped_for_a_fault_of_the_clients(void **state)
     for (unsigned is_bad_hash = 0; is_bad_hash < 2; is_bad_hash++) {
         (void)setup(state);
         node.config.drop_refused = 1;
-        chain_record_raise_marks(record, (struct safe_marks){.safe = 115});
+        block_index_raise_marks(block_index, (struct safe_marks){.safe = 115});
         for (unsigned i = 1; i < 3; i++) {
             members.of[i].head = make_block(114, 1);
-            members.of[i].refuses = true;
+            members.of[i].rejects_next_block = true;
             members.of[i].facts.invalid = is_bad_hash ? make_block(115, 1) : (struct block_id){0};
         }
         assert_int_equal(look(0), 0);
@@ -519,24 +520,24 @@ static void no_safe_block_is_dropped_for_a_fault_of_the_clients(void **state)
 static void the_floor_does_not_restrict_evidence_from_l1(void **state)
 {
     (void)state;
-    chain_record_raise_marks(record, (struct safe_marks){.safe = 118, .finalized = 115});
+    block_index_raise_marks(block_index, (struct safe_marks){.safe = 118, .finalized = 115});
     prove_a_reorg();
-    member_goes_back(SELF, 111);
+    member_rewinds(SELF, 111);
     assert_int_equal(look(0), 1);
     apply_pending();
-    assert_int_equal(chain_record_marks(record).safe, 111);
+    assert_int_equal(block_index_marks(block_index).safe, 111);
 }
 
 static void marks_get_an_entry_of_their_own_only_while_no_block_comes(void **state)
 {
     (void)state;
     played.level = 5;
-    history_enter_level_5(record);
+    history_enter_level_5(block_index);
     SELF->safe_head = members.of[1].safe_head = make_block(110, 1);
     assert_int_equal(look(4999), 0);
     assert_int_equal(look(5000), 1);
     apply_pending();
-    assert_int_equal(chain_record_marks(record).safe, 110);
+    assert_int_equal(block_index_marks(block_index).safe, 110);
     assert_int_equal(look(900000), 1);
 }
 
@@ -546,7 +547,7 @@ static void a_rewind_says_which_blocks_were_never_acknowledged(void **state)
     for (unsigned was_acknowledged = 0; was_acknowledged < 2; was_acknowledged++) {
         (void)setup(state);
         played.level = 5;
-        history_enter_level_5(record);
+        history_enter_level_5(block_index);
         acknowledgements_add(&node.commits.acknowledgements, 0, head.hash);
         acknowledgements_answer(&node.commits.acknowledgements, 0, head.hash, was_acknowledged);
         members.of[1].facts.invalid = members.of[2].facts.invalid = head;

@@ -23,7 +23,7 @@ static X509 *make(const char *name, const char *others)
 static void expect(X509 *own, X509 *certificate, const char *wanted, const char *why_not_a, size_t row)
 {
     struct member_names members = {.count = 0};
-    const struct names_judge judge = {own, "me", &members};
+    const struct names_verifier judge = {own, "me", &members};
     for (size_t i = 0; i < sizeof MEMBERS / sizeof *MEMBERS; i++)
         assert_true(member_names_add(&members, MEMBERS[i]));
     for (unsigned i = 0; i < members.count; i++) {

@@ -121,7 +121,7 @@ static int make_config(const struct cnode *n)
         .trailing_logs = 8,
         .window_payloads = 64,
         .window_bytes = 64u << 20,
-        .keep_bytes = 1u << 30,
+        .retention_cap_bytes = 1u << 30,
     };
     snprintf(config.common.build_id, sizeof config.common.build_id, "%s", build_id());
     snprintf(config.common.server_id, sizeof config.common.server_id, "%s", n->name);
@@ -521,7 +521,7 @@ static int ask_transfer(struct cluster *c, unsigned i, const char *target, struc
 
 int node_transfer(struct cluster *c, unsigned i, const char *target)
 {
-    return ask_transfer(c, i, target, (struct msg_transfer){.timeout_ms = 5000, .asked = 1});
+    return ask_transfer(c, i, target, (struct msg_transfer){.timeout_ms = 5000, .is_operator_choice = 1});
 }
 
 int node_step_down(struct cluster *c, unsigned i, const char *target)

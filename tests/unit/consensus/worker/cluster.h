@@ -32,7 +32,7 @@ struct cnode {
     struct page_reader *page;
     bool is_ready;
     struct msg_leadership leadership;
-    struct msg_self_record record;
+    struct msg_status_report record;
     /* The newest answer of each kind, and how many came. */
     unsigned commit_answers, member_answers, export_answers, transfer_answers, payload_answers;
     struct msg_commit_result commit;

@@ -36,7 +36,7 @@ static void measure(unsigned leader, size_t bytes, unsigned count)
     for (unsigned i = 0; i < count; i++) {
         extend(leader, bytes);
         const struct commit_stamps *s = &cluster.nodes[leader].commit.stamps;
-        ms[i] = (double)(s->applied - s->taken) / 1e6;
+        ms[i] = (double)(s->applied - s->copied) / 1e6;
     }
     qsort(ms, count, sizeof ms[0], compare);
     printf("commit %7zu bytes: p50 %.2f ms, max %.2f ms (n=%u)\n", bytes, ms[count / 2], ms[count - 1], count);
@@ -71,7 +71,7 @@ static void test_bootstrap(void **state)
 static bool is_told(struct cluster *c, void *ctx)
 {
     (void)ctx;
-    return node_page(c, 0).servers[0].record.paused == c->nodes[0].record.paused;
+    return node_page(c, 0).servers[0].report.paused == c->nodes[0].record.paused;
 }
 
 static void set_paused(bool is_paused)
@@ -250,14 +250,14 @@ static void test_transfer(void **state)
         assert_int_equal(cluster_wait_leader(&cluster, LEADER_MS, (int)leader), target);
         printf("transfer to %s: %.1f ms until its leadership was reported\n", cluster.nodes[target].name,
                ms_since(start));
-        assert_int_equal(cluster.nodes[target].leadership.asked, 1);
+        assert_int_equal(cluster.nodes[target].leadership.is_operator_choice, 1);
         leader = target;
         extend(leader, 10000);
     }
     /* Nobody was named. */
     assert_int_equal(node_transfer(&cluster, leader, ""), 0);
     leader = cluster_wait_leader(&cluster, LEADER_MS, (int)leader);
-    assert_int_equal(cluster.nodes[leader].leadership.asked, 0);
+    assert_int_equal(cluster.nodes[leader].leadership.is_operator_choice, 0);
     extend(leader, 10000);
 }
 

@@ -184,7 +184,7 @@ static void test_hung_follower(void **state)
     for (unsigned i = 0; i < 60; i++) {
         leader = extend_by_two(5000000);
         const struct commit_stamps *s = &cluster.nodes[leader].commit.stamps;
-        double ms = (double)(s->applied - s->taken) / 1e6;
+        double ms = (double)(s->applied - s->copied) / 1e6;
         worst_ms = ms > worst_ms ? ms : worst_ms;
     }
     long after = rss_kb(cluster.nodes[leader].pid);
@@ -204,8 +204,8 @@ static bool sees_records(struct cluster *c, void *ctx)
     for (unsigned i = 0; i < 3; i++) {
         struct page_consensus page = node_page(c, i);
         for (unsigned k = 0; k < 3; k++)
-            if (page.servers[k].record_age_ms > 3000 || page.servers[k].contact_age_ms > 3000 ||
-                page.servers[k].record.unsafe_head.number != 4242)
+            if (page.servers[k].report_age_ms > 3000 || page.servers[k].contact_age_ms > 3000 ||
+                page.servers[k].report.unsafe_head.number != 4242)
                 return false;
     }
     return true;

@@ -30,7 +30,7 @@ static struct frame_out out;
 static struct {
     int log, control, listener;
     unsigned port;
-    struct frame_token token;        /* as told there */
+    struct frame_challenge token;    /* as told there */
     struct frame_receiver *receiver; /* of control */
     struct frame_hello self, other;
 } leader;
@@ -108,7 +108,7 @@ static void hear_token(void)
     disconnect_leader();
     leader.control = fd;
     leader.receiver = frame_receiver_new();
-    leader.token = await(FRAME_HELLO).hello.token;
+    leader.token = await(FRAME_HELLO).hello.challenge;
     close(leader.control);
     frame_receiver_free(leader.receiver);
 }

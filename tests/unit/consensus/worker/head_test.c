@@ -29,8 +29,8 @@ static bool have_all_told(struct cluster *c, void *ctx)
     for (unsigned hearer = 0; hearer < 3; hearer++) {
         struct page_consensus page = node_page(c, hearer);
         for (unsigned i = 0; i < 3; i++) {
-            const struct msg_self_record *heard = &page.servers[i].record, *said = &c->nodes[i].record;
-            if (page.servers[i].record_age_ms == UINT64_MAX ||
+            const struct msg_status_report *heard = &page.servers[i].report, *said = &c->nodes[i].record;
+            if (page.servers[i].report_age_ms == UINT64_MAX ||
                 !block_id_equal(&heard->unsafe_head, &said->unsafe_head) ||
                 memcmp(&heard->facts, &said->facts, sizeof said->facts) != 0)
                 return false;
@@ -97,7 +97,7 @@ static void test_acknowledged_blocks_stay(void **state)
         expect_commit(0, &other, OC_ECONFLICT);
         cluster_run(&cluster, 50, NULL, NULL);
         assert_int_equal(n->head_events, before + 1);
-        assert_int_equal(n->head_event.kind, HEAD_ABANDONED);
+        assert_int_equal(n->head_event.kind, HEAD_CONFLICT);
         assert_int_equal(n->head_event.from_number, other.id.number);
         assert_memory_equal(&n->head_event.head, &tip.id, sizeof tip.id);
     }
@@ -121,17 +121,17 @@ static bool all_rewound(struct cluster *c, void *ctx)
 static void tell_of_l1(unsigned i, uint64_t lost)
 {
     struct chain_facts *facts = &cluster.nodes[i].record.facts;
-    facts->endpoint_state = L1_ENDPOINT_ANSWERS;
+    facts->endpoint_state = L1_ENDPOINT_OK;
     facts->endpoint = (struct l1_view){.head = {lost + 1, {0xee}},
                                        .confirmed = {lost - 1, {(uint8_t)(lost - 1)}},
-                                       .lost = {lost, {(uint8_t)lost}},
-                                       .instead = {0xef}};
+                                       .replaced = {lost, {(uint8_t)lost}},
+                                       .replacement_hash = {0xef}};
 }
 
 static bool names_last_good(struct cluster *c, void *ctx)
 {
     const struct page_consensus page = node_page(c, *(const unsigned *)ctx);
-    return page.placement == PLACED_DOOMED && block_id_equal(&page.last_good, &tip.id);
+    return page.head_position == POSITION_ON_ORPHANED && block_id_equal(&page.last_good, &tip.id);
 }
 
 /* Puts an epoch of two blocks on the chain, and lets L1 take it away. Returns its first block; the tip is below it. */
@@ -168,8 +168,8 @@ static struct block lose_an_epoch(unsigned leader, uint64_t l1_number)
         assert_memory_equal(event->lost_l1.hash, l1_hash, HASH_SIZE);
         assert_int_equal(event->evidence.kind, EVIDENCE_L1_HASH);
         assert_int_equal(event->evidence.found.hash[0], 0xef);
-        assert_non_null(strstr(event->witnesses, cluster.nodes[other].name));
-        assert_null(strstr(event->witnesses, cluster.nodes[(leader + 2) % 3].name));
+        assert_non_null(strstr(event->attesting_voters, cluster.nodes[other].name));
+        assert_null(strstr(event->attesting_voters, cluster.nodes[(leader + 2) % 3].name));
     }
     for (unsigned i = 0; i < 3; i++)
         cluster.nodes[i].record.facts = (struct chain_facts){0};

@@ -37,13 +37,13 @@ static void grow(unsigned blocks, size_t bytes)
 static bool keeps_all(struct cluster *c, void *ctx)
 {
     const struct page_consensus page = node_page(c, *(unsigned *)ctx);
-    return page.kept_count == count && block_id_equal(&page.head, &chain[count - 1].id);
+    return page.retained_count == count && block_id_equal(&page.head, &chain[count - 1].id);
 }
 
 static void wait_for_all(unsigned i)
 {
     if (!cluster_run(&cluster, WAIT_MS, keeps_all, &i))
-        fail_msg("seq-%u keeps %u of %u blocks", i, (unsigned)node_page(&cluster, i).kept_count, count);
+        fail_msg("seq-%u keeps %u of %u blocks", i, (unsigned)node_page(&cluster, i).retained_count, count);
 }
 
 static void assert_record(int fd, uint64_t offset, const struct block *b)
@@ -84,7 +84,7 @@ static bool has_level_3(struct cluster *c, void *ctx)
 {
     (void)ctx;
     for (unsigned i = 0; i < 3; i++)
-        if (node_page(c, i).kept_limit_bytes <= (64 << 20)) /* the window's */
+        if (node_page(c, i).retained_limit_bytes <= (64 << 20)) /* the window's */
             return false;
     return true;
 }
@@ -104,7 +104,7 @@ static void every_member_gives_all_blocks_in_batches(void **state)
         assert_in_range(batches, 4, 4 + (clock_mono_ms() - begun_ms) / BATCH_MAX_MS);
         assert_int_equal(node_get_payload(&cluster, i, chain[2].id.number), 0);
         assert_record(cluster.nodes[i].result_fd, 0, &chain[2]);
-        assert_int_equal(node_page(&cluster, i).kept_is_capped, 0);
+        assert_int_equal(node_page(&cluster, i).retained_is_capped, 0);
     }
 }
 
@@ -151,7 +151,7 @@ static void a_damaged_block_is_fetched_again(void **state)
     grow(1, 1000);
     wait_for_all(i);
     export_all(i);
-    assert_int_equal(node_page(&cluster, i).kept_damaged_total, 1);
+    assert_int_equal(node_page(&cluster, i).retained_damaged_total, 1);
 }
 
 static void an_emptied_member_fetches_all_and_keeps_them(void **state)
@@ -174,7 +174,7 @@ static void an_emptied_member_fetches_all_and_keeps_them(void **state)
 static bool has_reported(struct cluster *c, void *ctx)
 {
     unsigned i = *(unsigned *)ctx;
-    return node_page(c, i).servers[0].record.unsafe_head.number == c->nodes[i].record.unsafe_head.number;
+    return node_page(c, i).servers[0].report.unsafe_head.number == c->nodes[i].record.unsafe_head.number;
 }
 
 static void given_up_blocks_are_not_given(void **state)

@@ -54,21 +54,21 @@ static void frames_may_grow(void **state)
     static struct frame_out out;
     struct frame_hello hello = {
         .purpose = PURPOSE_LOG, .proposal_level = 9, .membership_index = 7, .name = "seq-0", .version = "v9.9.9"};
-    struct frame_record record = {.valid = true, .record = {.reason = READY_LAGGING, .unsafe_head = {.number = 5}}};
+    struct frame_report record = {.valid = true, .report = {.reason = READY_LAGGING, .unsafe_head = {.number = 5}}};
     struct frame f;
     (void)state;
     hello.raft_id = identity_raft_id(hello.name, hello.storage_uuid);
     frame_put_hello(&out, &hello);
     receive_grown(&out, &f);
     assert_memory_equal(&f.hello, &hello, sizeof hello);
-    frame_put_record(&out, &record);
+    frame_put_report(&out, &record);
     receive_grown(&out, &f);
-    assert_int_equal(f.record.record.reason, READY_LAGGING);
-    assert_int_equal(f.record.record.unsafe_head.number, 5);
-    record.record.reason = READY_REASON_COUNT;
-    frame_put_record(&out, &record);
+    assert_int_equal(f.report.report.reason, READY_LAGGING);
+    assert_int_equal(f.report.report.unsafe_head.number, 5);
+    record.report.reason = READY_REASON_COUNT;
+    frame_put_report(&out, &record);
     receive_grown(&out, &f);
-    assert_int_equal(f.record.record.reason, READY_UNKNOWN);
+    assert_int_equal(f.report.report.reason, READY_UNKNOWN);
 }
 
 static void append(struct storage *s, uint64_t index, struct entry *e)

@@ -70,7 +70,7 @@ bool have_all_reported(struct cluster *c, void *ctx)
     struct page_consensus page = node_page(c, 0);
     (void)ctx;
     for (unsigned i = 0; i < page.server_count; i++)
-        if (page.servers[i].record_age_ms == UINT64_MAX)
+        if (page.servers[i].report_age_ms == UINT64_MAX)
             return false;
     return page.server_count == 3;
 }
@@ -90,7 +90,7 @@ void extend(unsigned leader, size_t bytes)
     const struct msg_commit_result *result = &cluster.nodes[leader].commit;
     assert_int_equal(result->head_valid, 1);
     assert_memory_equal(&result->head, &next.id, sizeof next.id);
-    assert_true(result->stamps.taken <= result->stamps.proposed);
+    assert_true(result->stamps.copied <= result->stamps.proposed);
     assert_true(result->stamps.proposed <= result->stamps.applied);
     advance(next);
 }

@@ -168,9 +168,9 @@ static void only_names_that_nobody_can_take_are_ours(void **state)
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
-        if (web_host_is_ours(rows[i].host, "seq-1.example.com", "conductor.internal:50050") != rows[i].is_ours)
+        if (web_host_is_trusted(rows[i].host, "seq-1.example.com", "conductor.internal:50050") != rows[i].is_ours)
             fail_msg("%s", rows[i].host);
-    assert_false(web_host_is_ours("evil.example", "", ""));
+    assert_false(web_host_is_trusted("evil.example", "", ""));
 }
 
 int main(void)

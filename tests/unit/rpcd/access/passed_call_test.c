@@ -10,7 +10,7 @@
 #define NOW_MS UINT64_C(1800000000000)
 #define CALL "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"conductor_pause\"}"
 
-static const struct passed_call PAUSE = {"b", ACCESS_ALL, "a \"b\"", NOW_MS, 7, {CALL, sizeof CALL - 1}, false};
+static const struct forwarded_call PAUSE = {"b", ACCESS_ALL, "a \"b\"", NOW_MS, 7, {CALL, sizeof CALL - 1}, false};
 static uint8_t data[CALL_REQUEST_MAX_BYTES];
 
 /* Each letter is a secret. */
@@ -32,7 +32,7 @@ static struct call_keys keys_of(const char *letters)
 
 static size_t write_pause(const struct call_keys *keys)
 {
-    const int len = passed_call_write(&PAUSE, keys, data);
+    const int len = forwarded_call_encode(&PAUSE, keys, data);
     assert_true(len > 0);
     return (size_t)len;
 }
@@ -66,50 +66,51 @@ static void a_member_with_secrets_wants_one_of_them(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const struct call_keys from = keys_of(rows[i].from), to = keys_of(rows[i].to);
-        struct passed_call got;
-        const char *problem = passed_call_read(data, write_pause(&from), &to, "b", NOW_MS, &got);
+        struct forwarded_call got;
+        const char *problem = forwarded_call_decode(data, write_pause(&from), &to, "b", NOW_MS, &got);
         if (rows[i].problem != NULL) {
             assert_true(problem != NULL && strstr(problem, rows[i].problem) != NULL);
             continue;
         }
         assert_null(problem);
         assert_string_equal(got.who, PAUSE.who);
-        assert_true(got.access == ACCESS_ALL && got.number == 7 && json_span_is(got.call, CALL));
+        assert_true(got.access == ACCESS_ALL && got.nonce == 7 && json_span_is(got.call, CALL));
     }
 }
 
 static void a_call_is_for_one_member_one_minute_and_one_time(void **state)
 {
-    static struct passed_history history;
+    static struct forwarded_history history;
     const struct call_keys keys = keys_of("x"), none = keys_of("");
     const size_t len = write_pause(&keys);
-    struct passed_call got;
+    struct forwarded_call got;
     (void)state;
-    assert_non_null(passed_call_read(data, len, &keys, "c", NOW_MS, &got));
-    assert_null(passed_call_read(data, len, &keys, "b", NOW_MS + 60000, &got));
-    assert_null(passed_call_read(data, len, &keys, "b", NOW_MS - 60000, &got));
-    assert_non_null(passed_call_read(data, len, &keys, "b", NOW_MS + 60001, &got));
-    assert_non_null(passed_call_read(data, len, &keys, "b", NOW_MS - 60001, &got));
-    assert_null(passed_call_read(data, len, &none, "b", 0, &got)); /* without tokens, a wrong clock stops nothing */
-    assert_true(passed_call_is_new(&history, data, len, &keys));
+    assert_non_null(forwarded_call_decode(data, len, &keys, "c", NOW_MS, &got));
+    assert_null(forwarded_call_decode(data, len, &keys, "b", NOW_MS + 60000, &got));
+    assert_null(forwarded_call_decode(data, len, &keys, "b", NOW_MS - 60000, &got));
+    assert_non_null(forwarded_call_decode(data, len, &keys, "b", NOW_MS + 60001, &got));
+    assert_non_null(forwarded_call_decode(data, len, &keys, "b", NOW_MS - 60001, &got));
+    assert_null(
+        forwarded_call_decode(data, len, &none, "b", 0, &got)); /* without tokens, a wrong clock stops nothing */
+    assert_true(forwarded_call_is_new(&history, data, len, &keys));
     data[JWT_MAC_BYTES] ^= 1; /* the unused signature */
-    assert_false(passed_call_is_new(&history, data, len, &keys));
+    assert_false(forwarded_call_is_new(&history, data, len, &keys));
     data[len - 3] ^= 1;
-    assert_true(passed_call_is_new(&history, data, len, &keys));
+    assert_true(forwarded_call_is_new(&history, data, len, &keys));
 }
 
 static void every_byte_is_signed(void **state)
 {
     const struct call_keys keys = keys_of("x"), none = keys_of("");
     const size_t len = write_pause(&keys);
-    struct passed_call got;
+    struct forwarded_call got;
     (void)state;
     for (size_t i = 0; i < len; i++) {
-        const bool is_unused = i >= JWT_MAC_BYTES && i < PASSED_CALL_SIGNATURES_BYTES;
+        const bool is_unused = i >= JWT_MAC_BYTES && i < FORWARDED_CALL_SIGNATURES_BYTES;
         data[i] ^= 1;
-        assert_int_equal(passed_call_read(data, len, &keys, "b", NOW_MS, &got) == NULL, is_unused);
+        assert_int_equal(forwarded_call_decode(data, len, &keys, "b", NOW_MS, &got) == NULL, is_unused);
         data[i] ^= 1;
-        assert_non_null(passed_call_read(data, i, &none, "b", NOW_MS, &got));
+        assert_non_null(forwarded_call_decode(data, i, &none, "b", NOW_MS, &got));
     }
 }
 
@@ -117,14 +118,14 @@ static void a_call_that_does_not_fit_is_not_cut(void **state)
 {
     static char text[CALL_REQUEST_MAX_BYTES];
     const struct call_keys keys = keys_of("x");
-    struct passed_call p = PAUSE;
+    struct forwarded_call p = PAUSE;
     const size_t room = CALL_REQUEST_MAX_BYTES - 1 - (write_pause(&keys) - PAUSE.call.len);
     (void)state;
     memset(text, ' ', sizeof text);
     p.call = (struct json_span){text, room};
-    assert_int_equal(passed_call_write(&p, &keys, data), CALL_REQUEST_MAX_BYTES - 1);
+    assert_int_equal(forwarded_call_encode(&p, &keys, data), CALL_REQUEST_MAX_BYTES - 1);
     p.call.len++;
-    assert_int_equal(passed_call_write(&p, &keys, data), OC_ERANGE);
+    assert_int_equal(forwarded_call_encode(&p, &keys, data), OC_ERANGE);
 }
 
 static void a_token_signs_with_its_own_secret_only(void **state)
@@ -136,7 +137,7 @@ static void a_token_signs_with_its_own_secret_only(void **state)
     for (unsigned i = 0; i < 4; i++) {
         const struct call_keys want = keys_of(i % 2 == 0 ? "x" : "y");
         const struct caller caller = show(&c, i % 2 == 0 ? 'x' : 'y', i >= 2, 0, &problem);
-        assert_true(caller.access == ACCESS_ALL && !caller.is_local_only);
+        assert_true(caller.access == ACCESS_ALL && !caller.is_managed_node);
         assert_memory_equal(&caller.keys, &want, sizeof want);
         assert_int_equal(show(&c, 'z', i >= 2, 0, &problem).access, 0);
         assert_int_equal(show(&c, i % 2 == 0 ? 'x' : 'y', true, 61, &problem).access, 0);
@@ -145,7 +146,7 @@ static void a_token_signs_with_its_own_secret_only(void **state)
     char header[RPC_TOKEN_SIZE + 8];
     snprintf(header, sizeof header, "Bearer %s", c.node_token);
     const struct caller node = credentials_check(&c, header, 0, &problem);
-    assert_true(node.access != 0 && node.is_local_only && node.keys.count == 0);
+    assert_true(node.access != 0 && node.is_managed_node && node.keys.count == 0);
 }
 
 static void new_secrets_replace_the_old_but_never_open_the_port(void **state)

@@ -73,7 +73,7 @@ static void targets_of_a_transfer(void **state)
     for (size_t i = 0; i < COUNT(rows); i++) {
         char text[512], why[PREFLIGHT_WHY_SIZE] = "";
         snprintf(text, sizeof text, "{" LED_BY("a") ",'servers':[" READY("a") ",%s]}", rows[i].b);
-        struct conductor_status *status = ctl_status_take(parse(text));
+        struct conductor_status *status = ctl_status_from_json(parse(text));
         assert_int_equal(preflight_target(status, "b", true, why), rows[i].by_name == NULL);
         assert_has(i, why, rows[i].by_name);
         assert_int_equal(preflight_target(status, "b", false, why), rows[i].with_address == NULL);
@@ -84,18 +84,18 @@ static void targets_of_a_transfer(void **state)
 
 static void who_else_is_ready_and_who_sequences(void **state)
 {
-    struct conductor_status *status = ctl_status_take(parse(
+    struct conductor_status *status = ctl_status_from_json(parse(
         CLUSTER(LED_BY("a"), READY("a"), SILENT("b"), SERVER("c", "'suffrage':1,", "10", "'ready_reason':'ready'"))));
     (void)state;
-    assert_false(preflight_has_other_eligible(status, "a"));
-    assert_true(preflight_has_other_eligible(status, "b"));
+    assert_false(preflight_has_other_ready(status, "a"));
+    assert_true(preflight_has_other_ready(status, "b"));
     assert_null(conductor_status_find_sequencer(status)); /* what b said is old */
-    assert_string_equal(preflight_find_lost_sequencer(status), "b");
+    assert_string_equal(preflight_find_unreported_sequencer(status), "b");
     ctl_status_free(status);
-    status = ctl_status_take(
+    status = ctl_status_from_json(
         parse(CLUSTER(LED_BY("a"), READY("a"), READY("b"), SERVER("c", "", "10", "'sequencing':true"))));
     assert_string_equal(conductor_status_find_sequencer(status), "c");
-    assert_null(preflight_find_lost_sequencer(status));
+    assert_null(preflight_find_unreported_sequencer(status));
     ctl_status_free(status);
 }
 
@@ -123,7 +123,7 @@ static void a_transfer_without_a_name(void **state)
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         char why[PREFLIGHT_WHY_SIZE] = "";
-        struct conductor_status *status = ctl_status_take(parse(rows[i][0]));
+        struct conductor_status *status = ctl_status_from_json(parse(rows[i][0]));
         if (preflight_transfer(status, why) != (rows[i][1] == NULL))
             fail_msg("row %zu: %s", i, why);
         assert_has(i, why, rows[i][1]);
@@ -140,13 +140,13 @@ static void why_the_leader_is_not_reached(void **state)
         enum call_failure failure;
         enum route route;
     } rows[] = {
-        {ALL_READY(LED_BY("a") ",'leader_ready':true"), NULL, "a leads now", "try again", CALL_FINE, ROUTE_OPEN},
-        {ALL_READY(LED_BY("a")), NULL, "no quorum", "Start the voters", CALL_FINE, ROUTE_OPEN},
-        {ALL_READY(FOLLOWS("")), NULL, "needs a quorum", "start the voters", CALL_FINE, ROUTE_NO_LEADER},
-        {"{'node':'b','role':'unknown'}", NULL, "process is down", "another member", CALL_FINE, ROUTE_NO_LEADER},
-        {NULL, NULL, "does not answer", "another member", CALL_FINE, ROUTE_NO_LEADER},
-        {"{'node':'b','servers':[]}", NULL, "not in a cluster", "on a member", CALL_FINE, ROUTE_NOT_MEMBER},
-        {ALL_READY(LED_BY("a") ",'outside':'it was removed'"), NULL, "a is not a member", "on a member", CALL_FINE,
+        {ALL_READY(LED_BY("a") ",'leader_ready':true"), NULL, "a leads now", "try again", CALL_SUCCEEDED, ROUTE_OPEN},
+        {ALL_READY(LED_BY("a")), NULL, "no quorum", "Start the voters", CALL_SUCCEEDED, ROUTE_OPEN},
+        {ALL_READY(FOLLOWS("")), NULL, "needs a quorum", "start the voters", CALL_SUCCEEDED, ROUTE_NO_LEADER},
+        {"{'node':'b','role':'unknown'}", NULL, "process is down", "another member", CALL_SUCCEEDED, ROUTE_NO_LEADER},
+        {NULL, NULL, "does not answer", "another member", CALL_SUCCEEDED, ROUTE_NO_LEADER},
+        {"{'node':'b','servers':[]}", NULL, "not in a cluster", "on a member", CALL_SUCCEEDED, ROUTE_NOT_MEMBER},
+        {ALL_READY(LED_BY("a") ",'outside':'it was removed'"), NULL, "a is not a member", "on a member", CALL_SUCCEEDED,
          ROUTE_NOT_MEMBER},
         {ALL_READY(FOLLOWS("a")), "a is not connected", "leader: a is not connected", "another member",
          CALL_NOT_REACHED, ROUTE_NO_LEADER},
@@ -154,13 +154,13 @@ static void why_the_leader_is_not_reached(void **state)
          "run this there", CALL_REFUSED, ROUTE_REJECTED},
         {ALL_READY(FOLLOWS("a")), "a runs an earlier release", "the leader runs an earlier", "run this there",
          CALL_NOT_REACHED, ROUTE_UNSUPPORTED},
-        {ALL_READY("'node':'b','leader':{'id':'a'}"), NULL, "b is not the leader", "a leads", CALL_FINE,
+        {ALL_READY("'node':'b','leader':{'id':'a'}"), NULL, "b is not the leader", "a leads", CALL_SUCCEEDED,
          ROUTE_UNSUPPORTED},
     };
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         char text[ROUTE_TEXT_SIZE];
-        struct conductor_status *status = ctl_status_take(parse(rows[i].status));
+        struct conductor_status *status = ctl_status_from_json(parse(rows[i].status));
         struct call call = {.failure = rows[i].failure};
         if (rows[i].problem != NULL) {
             snprintf(call.problem, sizeof call.problem, "%s", rows[i].problem);
@@ -186,7 +186,7 @@ static void status_says_what_a_halt_means(void **state)
     };
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
-        struct conductor_status *status = ctl_status_take(parse(rows[i][0]));
+        struct conductor_status *status = ctl_status_from_json(parse(rows[i][0]));
         char *text = NULL;
         size_t len;
         FILE *out = open_memstream(&text, &len);
@@ -222,12 +222,12 @@ static void a_rolling_restart_that_cannot_finish(void **state)
         struct rolling_plan plan = {.count = 3, .first_leader = "a"};
         char why[PREFLIGHT_WHY_SIZE] = "";
         for (unsigned k = 0; k < 3; k++) {
-            struct conductor_status *own = ctl_status_take(parse(rows[i].own[k]));
+            struct conductor_status *own = ctl_status_from_json(parse(rows[i].own[k]));
             plan.members[k].name = names[k];
-            rolling_sort(&plan.members[k], own);
+            rolling_classify(&plan.members[k], own);
             ctl_status_free(own);
         }
-        struct conductor_status *status = ctl_status_take(parse(rows[i].status));
+        struct conductor_status *status = ctl_status_from_json(parse(rows[i].status));
         if (rolling_can_finish(&plan, status, why) != (rows[i].why == NULL))
             fail_msg("row %zu: %s", i, why);
         assert_has(i, why, rows[i].why);
@@ -250,7 +250,7 @@ static void a_removal_is_seen(void **state)
     };
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
-        struct conductor_status *status = ctl_status_take(parse(rows[i].status));
+        struct conductor_status *status = ctl_status_from_json(parse(rows[i].status));
         assert_int_equal(confirmed_removed(status, rows[i].name), rows[i].is_removed);
         ctl_status_free(status);
     }
@@ -272,7 +272,7 @@ static void other_changes_of_members_are_seen(void **state)
     };
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
-        struct conductor_status *status = ctl_status_take(parse(rows[i].status));
+        struct conductor_status *status = ctl_status_from_json(parse(rows[i].status));
         assert_int_equal(confirmed_voter(status, rows[i].name), rows[i].is_voter);
         assert_int_equal(confirmed_nonvoter(status, rows[i].name), rows[i].is_standby);
         ctl_status_free(status);
@@ -281,7 +281,7 @@ static void other_changes_of_members_are_seen(void **state)
 
 static void clocks_are_compared_at_one_moment(void **state)
 {
-    struct conductor_status *status = ctl_status_take(
+    struct conductor_status *status = ctl_status_from_json(
         parse(CLUSTER(LED_BY("a"), SERVER("a", "", "100", "'wall_ms':50000"), SERVER("b", "", "300", "'wall_ms':47800"),
                       SERVER("c", "", "9000", "'wall_ms':1"))));
     (void)state;
@@ -292,7 +292,7 @@ static void clocks_are_compared_at_one_moment(void **state)
 
 static void status_shows_orders(void **state)
 {
-    struct conductor_status *status = ctl_status_take(parse(CLUSTER(
+    struct conductor_status *status = ctl_status_from_json(parse(CLUSTER(
         LED_BY("a") ",'halt':{'kind':'ordered','reason':'exploit\\u001b','by':'alice','wall_ms':1},'drained':['b']",
         READY("a"), SERVER("b", "'drained':true,", "10", "'ready_reason':'paused'"), READY("c"))));
     char *text = NULL;
@@ -330,14 +330,14 @@ static void a_report_has_no_output_of_a_process(void **state)
     cJSON *tree = parse("{'m':[{'e':[{'kind':'process_down','detail':'SECRET'},{'kind':'decision','detail':'kept'}],"
                         "'none':[]},['http://h/SECRET']],'last':'http://u:SECRET@h'}");
     (void)state;
-    assert_true(hide_secrets(tree));
+    assert_true(redact_secrets(tree));
     char *text = cJSON_PrintUnformatted(tree);
     assert_null(strstr(text, "SECRET"));
     assert_non_null(strstr(text, "kept"));
     free(text);
     cJSON_Delete(tree);
     tree = parse("[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[['http://h/SECRET']]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]");
-    assert_false(hide_secrets(tree));
+    assert_false(redact_secrets(tree));
     cJSON_Delete(tree);
 }
 
@@ -364,8 +364,8 @@ static void members_are_sorted_before_the_start(void **state)
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct rolling_member m = {0};
-        struct conductor_status *own = ctl_status_take(parse(rows[i].own));
-        rolling_sort(&m, own);
+        struct conductor_status *own = ctl_status_from_json(parse(rows[i].own));
+        rolling_classify(&m, own);
         if (m.state != rows[i].state)
             fail_msg("row %zu: state %d: %s", i, (int)m.state, m.why);
         assert_has(i, m.why, rows[i].why);
@@ -377,7 +377,7 @@ static void an_op_node_is_back(void **state)
 {
     static const struct {
         const char *own;
-        enum rolling_verdict verdict;
+        enum rolling_result verdict;
         const char *why;
     } rows[] = {
         {OWN("", "ready"), ROLLING_GOOD, NULL},
@@ -397,8 +397,8 @@ static void an_op_node_is_back(void **state)
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         char why[PREFLIGHT_WHY_SIZE] = "";
-        struct conductor_status *own = ctl_status_take(parse(rows[i].own));
-        if (rolling_check_return(own, 1, why) != rows[i].verdict)
+        struct conductor_status *own = ctl_status_from_json(parse(rows[i].own));
+        if (rolling_check_restarted(own, 1, why) != rows[i].verdict)
             fail_msg("row %zu: %s", i, why);
         assert_has(i, why, rows[i].why);
         ctl_status_free(own);
@@ -425,7 +425,7 @@ static void the_next_step(void **state)
         {"pdd", "b", ALL_READY(LED_BY("b")), ROLLING_RESTART, 0},
         {"ddd", "b", ALL_READY(LED_BY("b")), ROLLING_FINISH, 3},
         /* Leadership has moved by itself. */
-        {"pdd", NULL, ALL_READY(LED_BY("c")), ROLLING_PROVE, 2},
+        {"pdd", NULL, ALL_READY(LED_BY("c")), ROLLING_VERIFY, 2},
         {"pdp", NULL, ALL_READY(LED_BY("b")), ROLLING_RESTART, 2},
         {"pdp", NULL, ALL_READY(LED_BY("c")), ROLLING_RESTART, 0},
         {"ppp", NULL, ALL_READY("'node':'a','leader':{'id':''}"), ROLLING_WAIT, 1},
@@ -446,16 +446,16 @@ static void the_next_step(void **state)
     static const char letters[] = "pbdsu";
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
-        struct rolling_plan plan = {.count = 3, .first_leader = "a", .proven = rows[i].proven};
+        struct rolling_plan plan = {.count = 3, .first_leader = "a", .verified = rows[i].proven};
         for (unsigned k = 0; k < 3; k++)
             plan.members[k] = (struct rolling_member){
                 .name = names[k], .state = (enum rolling_state)(strchr(letters, rows[i].states[k]) - letters)};
-        struct conductor_status *status = ctl_status_take(parse(rows[i].status));
+        struct conductor_status *status = ctl_status_from_json(parse(rows[i].status));
         const struct rolling_step step = rolling_choose(&plan, status);
         if (step.action != rows[i].action || step.member != rows[i].member)
             fail_msg("row %zu: action %d, member %u: %s", i, (int)step.action, step.member, step.why);
-        if (step.action == ROLLING_TRANSFER || step.action == ROLLING_PROVE)
-            assert_int_equal(step.untouched, 0);
+        if (step.action == ROLLING_TRANSFER || step.action == ROLLING_VERIFY)
+            assert_int_equal(step.not_restarted, 0);
         ctl_status_free(status);
     }
 }
@@ -469,7 +469,7 @@ static void the_grace_period(void **state)
     static const struct {
         const char *status; /* after AT("70", "") at time 0 */
         uint64_t now_ms;
-        enum rolling_verdict verdict;
+        enum rolling_result verdict;
         const char *why;
     } rows[] = {
         {AT("71", ""), 4999, ROLLING_NOT_YET, NULL},
@@ -492,12 +492,12 @@ static void the_grace_period(void **state)
     };
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
-        struct rolling_proof proof = {.leader = "b", .untouched = "a", .grace_ms = 5000, .stall_ms = 8000};
+        struct rolling_grace proof = {.leader = "b", .not_restarted = "a", .grace_ms = 5000, .stall_ms = 8000};
         char why[PREFLIGHT_WHY_SIZE] = "";
-        struct conductor_status *first = ctl_status_take(parse(AT("70", ""))),
-                                *status = ctl_status_take(parse(rows[i].status));
-        assert_int_equal(rolling_check_proof(&proof, first, 0, why), ROLLING_NOT_YET);
-        if (rolling_check_proof(&proof, status, rows[i].now_ms, why) != rows[i].verdict)
+        struct conductor_status *first = ctl_status_from_json(parse(AT("70", ""))),
+                                *status = ctl_status_from_json(parse(rows[i].status));
+        assert_int_equal(rolling_check_grace(&proof, first, 0, why), ROLLING_NOT_YET);
+        if (rolling_check_grace(&proof, status, rows[i].now_ms, why) != rows[i].verdict)
             fail_msg("row %zu: %s", i, why);
         assert_has(i, why, rows[i].why);
         ctl_status_free(first);

@@ -94,7 +94,7 @@ static void before_something_dangerous(void **state)
         int argc = 1;
         for (; argc < 5 && rows[i].words[argc - 1] != NULL; argc++)
             argv[argc] = (char *)(uintptr_t)rows[i].words[argc - 1];
-        struct conductor_status *status = ctl_status_take(parse(rows[i].status));
+        struct conductor_status *status = ctl_status_from_json(parse(rows[i].status));
         assert_int_equal(ctl_parse(argc, argv, "http://x", &req), CTL_OK);
         assert_true(req.is_dangerous);
         assert_int_equal(ctl_describe_impact(&req, status, text, sizeof text), rows[i].is_asked);
@@ -129,7 +129,7 @@ static void a_higher_head_of_a_fork(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const struct ctl_request req = {.words = {(char *)(uintptr_t)rows[i].number, (char *)(uintptr_t)rows[i].hash}};
-        struct conductor_status *status = ctl_status_take(parse(rows[i].status));
+        struct conductor_status *status = ctl_status_from_json(parse(rows[i].status));
         const char *why = ctl_check_ancestry(&req, status, rows[i].at_wanted, rows[i].at_head);
         if ((why == NULL) != (rows[i].says == NULL) || (why != NULL && strstr(why, rows[i].says) == NULL))
             fail_msg("row %zu: %s", i, why != NULL ? why : "no objection");
@@ -246,7 +246,7 @@ static void doctor_finds(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct doctor_report *r = calloc(1, sizeof *r);
-        struct conductor_status *status = ctl_status_take(parse(rows[i].status));
+        struct conductor_status *status = ctl_status_from_json(parse(rows[i].status));
         doctor_check_node(r, status);
         doctor_check_cluster(r, status);
         doctor_check_l1(r, status);

@@ -35,7 +35,7 @@ static void look(const struct client_report *client, bool is_managed, uint64_t l
                                     share(&s, roles[2], &consensus, sizeof consensus)};
     status_put_json(&s, &json);
     char *text = text_finish(&json, &len);
-    struct conductor_status *status = ctl_status_take(cJSON_ParseWithLength(text, len));
+    struct conductor_status *status = ctl_status_from_json(cJSON_ParseWithLength(text, len));
     assert_true(status->has_answered);
     report.count = 0;
     doctor_check_client(&report, status);
@@ -108,24 +108,24 @@ static void test_large_blocks_are_mentioned_where_gas_allows_them(void **state)
 static void test_each_trouble_has_a_way_out(void **state)
 {
     static const struct {
-        enum client_trouble trouble;
+        enum client_fault trouble;
         bool is_managed, has_engine;
         enum doctor_severity severity;
         const char *text, *remedy;
     } rows[] = {
-        {TROUBLE_WEDGED, false, false, DOCTOR_ERROR, "rejected or failing block", "restart op-node"},
-        {TROUBLE_WEDGED, true, false, DOCTOR_ERROR, "rejected or failing block", "conductorctl node restart"},
-        {TROUBLE_STUCK, false, false, DOCTOR_ERROR, "does not import it", "restart op-node"},
-        {TROUBLE_NO_HEAD, false, false, DOCTOR_ERROR, "no head", "--syncmode=consensus-layer"},
-        {TROUBLE_TOO_LARGE, false, false, DOCTOR_ERROR, "block 71,", "--engine.jwt-secret"},
-        {TROUBLE_TOO_LARGE, false, false, DOCTOR_ERROR, "2900000 bytes", "and restart them"},
-        {TROUBLE_TOO_LARGE, false, true, DOCTOR_ERROR, "block 71,", "why --engine.rpc"},
-        {TROUBLE_UNAWARE, false, true, DOCTOR_WARNING, "block 71,", "restart op-node"},
+        {CLIENT_FAULT_WEDGED, false, false, DOCTOR_ERROR, "rejected or failing block", "restart op-node"},
+        {CLIENT_FAULT_WEDGED, true, false, DOCTOR_ERROR, "rejected or failing block", "conductorctl node restart"},
+        {CLIENT_FAULT_STUCK, false, false, DOCTOR_ERROR, "does not import it", "restart op-node"},
+        {CLIENT_FAULT_NO_HEAD, false, false, DOCTOR_ERROR, "no head", "--syncmode=consensus-layer"},
+        {CLIENT_FAULT_TOO_LARGE, false, false, DOCTOR_ERROR, "block 71,", "--engine.jwt-secret"},
+        {CLIENT_FAULT_TOO_LARGE, false, false, DOCTOR_ERROR, "2900000 bytes", "and restart them"},
+        {CLIENT_FAULT_TOO_LARGE, false, true, DOCTOR_ERROR, "block 71,", "why --engine.rpc"},
+        {CLIENT_FAULT_BLOCK_UNSEEN, false, true, DOCTOR_WARNING, "block 71,", "restart op-node"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const struct client_report client = {.kind = CLIENT_OP_NODE,
-                                             .trouble = rows[i].trouble,
+                                             .fault = rows[i].trouble,
                                              .block = {71, {1}},
                                              .block_bytes = 2900000,
                                              .has_engine = rows[i].has_engine};

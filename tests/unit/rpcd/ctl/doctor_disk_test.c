@@ -25,7 +25,7 @@ static void test_members(void **state)
             "{\"id\":\"b\",\"contact_age_ms\":1,\"record\":{\"disk_ms\":%u,\"age_ms\":%u}},{\"id\":\"c\",\"record\":"
             "null}]}",
             cases[i].election_ms, cases[i].own_ms, cases[i].other_ms, cases[i].other_age_ms);
-        struct conductor_status *status = ctl_status_take(cJSON_Parse(json));
+        struct conductor_status *status = ctl_status_from_json(cJSON_Parse(json));
         assert_true(status->has_answered);
         report.count = 0;
         doctor_check_disks(&report, status);
@@ -42,10 +42,11 @@ static void test_measurement(void **state)
 {
     const struct bench_result slow = {.p50_us = 300000, .p99_us = 310000}, uneven = {.p50_us = 900, .p99_us = 310000};
     (void)state;
-    assert_int_equal(bench_judge(&slow, &(struct pace){.block_ms = 2000, .election_ms = 300}), DOCTOR_WARNING);
-    assert_int_equal(bench_judge(&slow, &(struct pace){.block_ms = 2000, .election_ms = 600}), DOCTOR_OK);
-    assert_int_equal(bench_judge(&slow, &(struct pace){.block_ms = 200, .election_ms = 300}), DOCTOR_ERROR);
-    assert_int_equal(bench_judge(&uneven, &(struct pace){.block_ms = 2000, .election_ms = 300}), DOCTOR_OK);
+    assert_int_equal(bench_assess(&slow, &(struct base_intervals){.block_ms = 2000, .election_ms = 300}),
+                     DOCTOR_WARNING);
+    assert_int_equal(bench_assess(&slow, &(struct base_intervals){.block_ms = 2000, .election_ms = 600}), DOCTOR_OK);
+    assert_int_equal(bench_assess(&slow, &(struct base_intervals){.block_ms = 200, .election_ms = 300}), DOCTOR_ERROR);
+    assert_int_equal(bench_assess(&uneven, &(struct base_intervals){.block_ms = 2000, .election_ms = 300}), DOCTOR_OK);
     assert_int_equal(bench_election_ms("700", 500), 700);
     assert_int_equal(bench_election_ms(NULL, 500), 500);
 }

@@ -27,16 +27,16 @@ static int make_cluster(void **state)
                                    .head = {90, {1}},
                                    .leader_id = "a",
                                    .chain = {1, 10, {0xab}},
-                                   .kept_count = 70,
-                                   .kept_bytes = 7000000,
-                                   .kept_limit_bytes = 8000000};
+                                   .retained_count = 70,
+                                   .retained_bytes = 7000000,
+                                   .retained_limit_bytes = 8000000};
     for (unsigned i = 0; i < 3; i++) {
         page.servers[i].id[0] = (char)('a' + i);
         page.servers[i].level = 3;
         page.servers[i].is_connected = 1;
-        page.servers[i].record.facts = (struct chain_facts){.chain = page.chain,
+        page.servers[i].report.facts = (struct chain_facts){.chain = page.chain,
                                                             .node_id = 1 + i,
-                                                            .endpoint_state = L1_ENDPOINT_ANSWERS,
+                                                            .endpoint_state = L1_ENDPOINT_OK,
                                                             .endpoint_id = 1,
                                                             .endpoint.head = {500, {5}}};
     }
@@ -75,7 +75,7 @@ static void look(void)
     metrics_put_pages(&s, &cpu, &numbers);
     metrics = finish(&numbers);
     char *text = finish(&json);
-    struct conductor_status *status = ctl_status_take(cJSON_Parse(text));
+    struct conductor_status *status = ctl_status_from_json(cJSON_Parse(text));
     assert_true(status->has_answered);
     report.count = 0;
     doctor_check_evidence(&report, status);
@@ -129,12 +129,12 @@ static void a_sound_cluster_has_no_finding(void **state)
 static void a_missing_endpoint_is_only_advice(void **state)
 {
     (void)state;
-    a->record.facts.endpoint_state = c->record.facts.endpoint_state = L1_ENDPOINT_NONE;
+    a->report.facts.endpoint_state = c->report.facts.endpoint_state = L1_ENDPOINT_NONE;
     expect_one("l1-rpc", DOCTOR_OK, "These do not: a, c");
     expect_part(report.findings[0].advice, "--l1.rpc");
     assert_string_equal(report.findings[0].fix, "");
     assert_int_equal(doctor_exit_code(doctor_worst(&report)), CTL_OK);
-    a->record.facts.endpoint_state = L1_ENDPOINT_ANSWERS;
+    a->report.facts.endpoint_state = L1_ENDPOINT_OK;
     c->level = 2; /* it cannot tell */
     expect_findings(0);
 }
@@ -142,37 +142,37 @@ static void a_missing_endpoint_is_only_advice(void **state)
 static void a_useless_endpoint_is_named(void **state)
 {
     (void)state;
-    a->record.facts.endpoint_state = L1_ENDPOINT_SILENT;
+    a->report.facts.endpoint_state = L1_ENDPOINT_UNREACHABLE;
     expect_one("l1-endpoint", DOCTOR_WARNING, "of a does not answer");
     expect_part(metrics, "\nop_conductor_l1_endpoint{state=\"silent\"} 1\n");
-    a->record.facts.endpoint_state = L1_ENDPOINT_OTHER_CHAIN;
+    a->report.facts.endpoint_state = L1_ENDPOINT_OTHER_CHAIN;
     expect_one("l1-endpoint", DOCTOR_WARNING, "of a has none of the L1 blocks");
-    a->record.facts.endpoint_id = 11155111;
+    a->report.facts.endpoint_id = 11155111;
     expect_one("l1-endpoint", DOCTOR_WARNING, "its chain id is 11155111, not 1");
     expect_part(metrics, "\nop_conductor_l1_endpoint{state=\"other_chain\"} 1\n");
-    a->record.endpoint.quota_code = -32005;
+    a->report.endpoint.quota_code = -32005;
     expect_one("l1-endpoint", DOCTOR_WARNING, "of a reports an exceeded rate limit or quota (code -32005)");
 }
 
 static void an_endpoint_is_stuck_behind_fresh_reports_of_this_chain(void **state)
 {
     (void)state;
-    a->record.facts.endpoint.head.number = 495;
+    a->report.facts.endpoint.head.number = 495;
     expect_findings(0);
-    a->record.facts.endpoint.head.number = 494;
+    a->report.facts.endpoint.head.number = 494;
     expect_one("l1-endpoint", DOCTOR_WARNING, "of a is stuck at block 494, 6 behind");
     expect_part(metrics, "\nop_conductor_l1_endpoint_lag_blocks 6\n");
-    b->record_age_ms = c->record_age_ms = 4000;
+    b->report_age_ms = c->report_age_ms = 4000;
     expect_findings(0);
-    a->record.facts.node_l1.head.number = 500;
+    a->report.facts.node_l1.head.number = 500;
     expect_one("l1-endpoint", DOCTOR_WARNING, "6 behind");
-    a->record.endpoint.head_timestamp = 1000; /* a fast L1 */
-    a->record.fitness.l1_timestamp = 1006;
+    a->report.endpoint.head_timestamp = 1000; /* a fast L1 */
+    a->report.rank_inputs.l1_timestamp = 1006;
     expect_findings(0);
     expect_part(metrics, "\nop_conductor_l1_endpoint_lag_blocks 0\n");
-    a->record.fitness.l1_timestamp = 1030;
+    a->report.rank_inputs.l1_timestamp = 1030;
     expect_findings(0);
-    a->record.fitness.l1_timestamp++;
+    a->report.rank_inputs.l1_timestamp++;
     expect_one("l1-endpoint", DOCTOR_WARNING, "6 behind");
     expect_part(metrics, "\nop_conductor_l1_endpoint_lag_seconds 31\n");
 }
@@ -180,14 +180,14 @@ static void an_endpoint_is_stuck_behind_fresh_reports_of_this_chain(void **state
 static void a_foreign_op_node_is_named(void **state)
 {
     (void)state;
-    b->record.facts.chain = (struct chain_id){0};
+    b->report.facts.chain = (struct chain_id){0};
     expect_findings(0);
-    b->record.reason = READY_OTHER_CHAIN;
+    b->report.reason = READY_OTHER_CHAIN;
     expect_one("other-chain", DOCTOR_ERROR, "op-node of b follows another chain");
-    b->record.reason = READY_UNHEALTHY;
-    b->record.facts.chain = (struct chain_id){5, 420, {0xcd}};
-    b->record.facts.node_l1.head.number = 9000; /* makes no endpoint look stuck */
-    b->record.facts.endpoint_state = L1_ENDPOINT_NONE;
+    b->report.reason = READY_UNHEALTHY;
+    b->report.facts.chain = (struct chain_id){5, 420, {0xcd}};
+    b->report.facts.node_l1.head.number = 9000; /* makes no endpoint look stuck */
+    b->report.facts.endpoint_state = L1_ENDPOINT_NONE;
     b->suffrage = SUFFRAGE_NONVOTER;
     expect_one("other-chain", DOCTOR_ERROR, "id 420 on L1 5, genesis 0xcd00");
 }
@@ -195,11 +195,11 @@ static void a_foreign_op_node_is_named(void **state)
 static void a_shared_op_node_is_named_once(void **state)
 {
     (void)state;
-    a->record.facts.node_id = c->record.facts.node_id = 0;
+    a->report.facts.node_id = c->report.facts.node_id = 0;
     expect_findings(0);
-    c->record.reason = READY_SHARED_NODE;
+    c->report.reason = READY_SHARED_NODE;
     expect_one("shared-node", DOCTOR_ERROR, "c and another member share");
-    a->record.facts.node_id = c->record.facts.node_id = 7;
+    a->report.facts.node_id = c->report.facts.node_id = 7;
     expect_one("shared-node", DOCTOR_ERROR, "a, c share one op-node");
     expect_part(report.findings[0].fix, "p2p key");
 }
@@ -207,14 +207,14 @@ static void a_shared_op_node_is_named_once(void **state)
 static void a_blind_witness_leaves_no_majority_after_a_failure(void **state)
 {
     (void)state;
-    c->record.reason = READY_WITNESS;
+    c->report.reason = READY_WITNESS;
     expect_findings(0);
-    c->record.facts.endpoint_state = L1_ENDPOINT_NONE;
+    c->report.facts.endpoint_state = L1_ENDPOINT_NONE;
     expect_findings(2);
     assert_string_equal(report.findings[0].check, "l1-majority");
     assert_int_equal(report.findings[0].severity, DOCTOR_WARNING);
     page.servers[3] = page.servers[4] = *a;
-    page.servers[3].record.facts.node_id = page.servers[4].record.facts.node_id = 0;
+    page.servers[3].report.facts.node_id = page.servers[4].report.facts.node_id = 0;
     page.server_count = 5;
     expect_one("l1-rpc", DOCTOR_OK, "These do not: c");
 }
@@ -222,7 +222,7 @@ static void a_blind_witness_leaves_no_majority_after_a_failure(void **state)
 static void a_reached_cap_is_named(void **state)
 {
     (void)state;
-    page.kept_is_capped = 1;
+    page.retained_is_capped = 1;
     expect_one("kept-blocks", DOCTOR_WARNING, "only the newest 70 blocks, because its limit is 8 MB");
     expect_part(metrics, "\nop_conductor_kept_capped 1\n");
     expect_part(printed, "at the limit");
@@ -245,7 +245,7 @@ static void an_unproven_reorg_gets_its_check_and_its_command(void **state)
 
 static void a_known_cause_gets_no_advice_for_another(void **state)
 {
-    struct conductor_status *status = ctl_status_take(
+    struct conductor_status *status = ctl_status_from_json(
         cJSON_Parse("{\"node\":\"a\",\"role\":\"leader\",\"leader_ready\":true,\"leader\":{\"id\":\"a\"},\"unsafe_"
                     "head\":{\"number\":14},\"servers\":["
                     "{\"id\":\"a\",\"record\":{\"sequencing\":true,\"ready_reason\":\"other_branch\","

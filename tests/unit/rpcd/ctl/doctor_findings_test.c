@@ -46,7 +46,7 @@ static void expect_part(const char *text, const char *part)
 /* problems: the checks of all findings that are not "ok". next: a part of "TEXT; FIX" of the next step. */
 static void expect(const char *json, const char *problems, const char *next)
 {
-    struct conductor_status *status = ctl_status_take(parse(json));
+    struct conductor_status *status = ctl_status_from_json(parse(json));
     char found[2048] = "";
     report.count = 0;
     struct doctor_report *all = doctor_check_status(status);
@@ -54,7 +54,7 @@ static void expect(const char *json, const char *problems, const char *next)
     for (; all != NULL && report.count < all->count; report.count++)
         report.findings[report.count] = all->findings[report.count];
     free(all);
-    const bool may_be_halted = status->halt.kind != HALT_NONE || status->outside_reason != REASON_NONE;
+    const bool may_be_halted = status->halt.kind != HALT_NONE || status->non_member_reason != REASON_NONE;
     ctl_status_free(status);
     for (const struct doctor_finding *f = report.findings; f < report.findings + report.count; f++) {
         assert_true(strlen(f->fix) < sizeof f->fix - 1); /* it is not cut */
@@ -89,9 +89,9 @@ static void a_standby_is_named_when_it_would_help(void **state)
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
-        struct conductor_status *status = ctl_status_take(parse(rows[i][0]));
+        struct conductor_status *status = ctl_status_from_json(parse(rows[i][0]));
         report.count = 0;
-        doctor_check_standby(&report, status);
+        doctor_check_non_voters(&report, status);
         ctl_status_free(status);
         assert_int_equal(report.count, rows[i][1][0] != '\0');
         expect_part(report.findings[0].fix, rows[i][1]);
@@ -104,7 +104,7 @@ static void the_feature_level_is_not_judged_without_a_leader(void **state)
     static const char *const rows[] = {"{'node':'a','role':'follower'," AT_LEVEL_2, "{" WELL AT_LEVEL_2};
     (void)state;
     for (size_t has_leader = 0; has_leader < 2; has_leader++) {
-        struct conductor_status *status = ctl_status_take(parse(rows[has_leader]));
+        struct conductor_status *status = ctl_status_from_json(parse(rows[has_leader]));
         bool is_judged = false;
         report.count = 0;
         doctor_check_cluster(&report, status);
@@ -189,8 +189,8 @@ static void the_cause_comes_first(void **state)
            "health waits", "op-batcher");
 }
 
-#define AGED(id, fitness)                                                                                              \
-    VOTER(id, "", "'ready_reason':'unhealthy','fitness':{" fitness "'ability':'full','failing':['unsafe_lag']}")
+#define AGED(id, rank_inputs)                                                                                          \
+    VOTER(id, "", "'ready_reason':'unhealthy','fitness':{" rank_inputs "'ability':'full','failing':['unsafe_lag']}")
 #define CATCHES_UP(a, leader)                                                                                          \
     "{" FOLLOWS "'health_reason':'unsafe_lag'," SERVERS(AGED("a", a), AGED("b", leader), AGED("c", "")) "}"
 

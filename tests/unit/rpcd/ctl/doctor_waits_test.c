@@ -38,9 +38,10 @@ static int make_cluster(void **state)
     for (unsigned i = 0; i < 3; i++) {
         page.servers[i].id[0] = (char)('a' + i);
         page.servers[i].is_connected = 1;
-        page.servers[i].record.fitness = (struct fitness){.ability = ABILITY_FULL, .l1_timestamp = L1_TIME_S};
+        page.servers[i].report.rank_inputs =
+            (struct rank_inputs){.eligibility = ELIGIBILITY_FULL, .l1_timestamp = L1_TIME_S};
     }
-    a->record.sequencing = 1;
+    a->report.sequencing = 1;
     return 0;
 }
 
@@ -83,7 +84,7 @@ static void look(void)
     json = finish(&answer);
     metrics_put_pages(&s, &(struct metrics_cpu){0}, &numbers);
     metrics = finish(&numbers);
-    struct conductor_status *status = ctl_status_take(cJSON_Parse(json));
+    struct conductor_status *status = ctl_status_from_json(cJSON_Parse(json));
     assert_true(status->has_answered);
     report.count = 0;
     doctor_check_halt(&report, status);
@@ -140,12 +141,12 @@ static void test_a_leader_that_commits_waits_for_nothing(void **state)
 static void test_every_reason_is_shown(void **state)
 {
     (void)state;
-    a->record.sequencing = 0;
+    a->report.sequencing = 0;
     for (own.wait_reason = WAIT_NONE + 1; own.wait_reason < WAIT_REASON_COUNT; own.wait_reason++) {
         const uint64_t reason = own.wait_reason;
-        const struct wait_reason_words *words = wait_reason_words(reason);
+        const struct wait_reason_texts *words = wait_reason_texts(reason);
         const bool passes = reason == WAIT_START || reason == WAIT_STOP || reason == WAIT_BLOCK_END ||
-                            reason == WAIT_HANDOVER || reason == WAIT_BLOCK;
+                            reason == WAIT_TRANSFER || reason == WAIT_BLOCK;
         char part[256];
         own.paused = reason == WAIT_OPERATOR;
         page.halt.kind = reason == WAIT_HALT ? HALT_ORDERED : HALT_NONE;
@@ -178,9 +179,9 @@ static void test_a_standstill_is_explained(void **state)
     own.wait_reason = WAIT_BETTER_VOTER;
     health.last.reason = HEALTH_UNSAFE_LAG;
     failed.count = 7;
-    a->record.fitness.ability = ABILITY_TRIED;
-    b->record.fitness.ability = ABILITY_UNTOLD;
-    c->record_age_ms = LIMIT_CONTACT_MS + 1;
+    a->report.rank_inputs.eligibility = ELIGIBILITY_HELD_DOWN;
+    b->report.rank_inputs.eligibility = ELIGIBILITY_UNREPORTED;
+    c->report_age_ms = LIMIT_UNREACHABLE_MS + 1;
     expect_part(expect("waits")->fix, "--sequencer.max-safe-lag, give the conductor that flag too");
     expect_part(expect("waits")->text,
                 "40 blocks behind. Health: unsafe_lag. Failed commits: 7. Ability of the voters: "
@@ -202,7 +203,7 @@ static void test_an_unreadable_commit(void **state)
     failed_commits_add_unreadable(&failed, "127.0.0.1", "a \"reason\"", now_ms);
     assert_int_equal(expect("commits")->severity, DOCTOR_WARNING);
     expect_part(metrics, "\nop_conductor_commits_failed_total 1\n");
-    page.head_changed_ms = now_ms - LIMIT_TRY_MS - 1;
+    page.head_changed_ms = now_ms - LIMIT_RECOVERY_MS - 1;
     assert_int_equal(expect("commits")->severity, DOCTOR_ERROR);
     expect_part(verdict.text, "unreadable commit from 127.0.0.1");
     expect_part(expect("commits")->text, "a \"reason\"");
@@ -214,7 +215,7 @@ static void test_a_new_cluster_gets_one_advice_about_a_rival(void **state)
 {
     (void)state;
     own.wait_reason = WAIT_OTHER_SEQUENCER;
-    own.ready_reason = READY_RIVAL;
+    own.ready_reason = READY_SPLIT_BRAIN;
     assert_null(find("waits"));
     expect_part(expect("readiness")->fix, "add-voter");
 }
@@ -222,7 +223,7 @@ static void test_a_new_cluster_gets_one_advice_about_a_rival(void **state)
 static void test_a_reason_of_a_later_release(void **state)
 {
     struct conductor_status *status =
-        ctl_status_take(cJSON_Parse("{\"waits_for\":\"new\",\"waits_for_text\":\"some\\u001bthing\"}"));
+        ctl_status_from_json(cJSON_Parse("{\"waits_for\":\"new\",\"waits_for_text\":\"some\\u001bthing\"}"));
     (void)state;
     report.count = 0;
     doctor_check_waits(&report, status);
@@ -236,22 +237,22 @@ static void test_a_follower_sees_that_the_leader_does_not_sequence(void **state)
     (void)state;
     page.state = RAFT_ROLE_FOLLOWER;
     page.leader_id[0] = 'b';
-    a->record.sequencing = 0;
+    a->report.sequencing = 0;
     own.wait_reason = WAIT_STOP; /* that is not the leader's reason */
     expect_part(expect("leader")->text, "b leads, but does not sequence");
     expect_part(printed, "leads, ready, not sequencing ");
     expect_part(verdict.text, "b leads, but its sequencer is not running");
-    b->record.sequencing = 1;
+    b->report.sequencing = 1;
     assert_null(find("leader"));
 }
 
 static void test_the_ranking(void **state)
 {
     (void)state;
-    b->record.fitness =
-        (struct fitness){ABILITY_DOUBTED, 2, 1u << HEALTH_PEERS | 1u << HEALTH_EL_LOST | 1u << 31, 1, 5};
-    b->record.disk_ms = 300;
-    c->record.fitness.ability = ABILITY_UNTOLD;
+    b->report.rank_inputs = (struct rank_inputs){ELIGIBILITY_RECENTLY_FAILED, 2,
+                                                 1u << HEALTH_PEERS | 1u << HEALTH_EL_LOST | 1u << 31, 1, 5};
+    b->report.disk_ms = 300;
+    c->report.rank_inputs.eligibility = ELIGIBILITY_UNREPORTED;
     look();
     expect_part(json, "\"fitness\":{\"ability\":\"doubted\",\"failures\":2,\"failing\":[\"peers\",\"el_lost\"],"
                       "\"is_behind\":true,\"l1_timestamp\":5},\"disk_ms\":300");
@@ -260,7 +261,8 @@ static void test_the_ranking(void **state)
                 "ability        a: full, disk 0 ms\n"
                 "               b: doubted, failures in a row: 2, behind, fails peers, fails el_lost, disk 300 "
                 "ms\nunsafe head");
-    for (c->record.fitness.ability++; c->record.fitness.ability < ABILITY_COUNT; c->record.fitness.ability++) {
+    for (c->report.rank_inputs.eligibility++; c->report.rank_inputs.eligibility < ELIGIBILITY_COUNT;
+         c->report.rank_inputs.eligibility++) {
         look();
         assert_null(strstr(json, "(null)"));
     }
@@ -269,19 +271,19 @@ static void test_the_ranking(void **state)
 static void test_a_member_that_is_behind_on_l1(void **state)
 {
     (void)state;
-    b->record.fitness.l1_timestamp -= LIMIT_NOTICE_MS / 1000;
+    b->report.rank_inputs.l1_timestamp -= LIMIT_L1_NOTICE_MS / 1000;
     assert_null(find("l1-behind"));
-    c->record.fitness.l1_timestamp++;
+    c->report.rank_inputs.l1_timestamp++;
     assert_string_equal(expect("l1-behind")->text, "the L1 head of op-node on b is 31 s behind that on c");
     c->suffrage = SUFFRAGE_NONVOTER;
     assert_null(find("l1-behind"));
     c->suffrage = SUFFRAGE_VOTER;
-    c->record.reason = READY_OTHER_CHAIN;
+    c->report.reason = READY_OTHER_CHAIN;
     assert_null(find("l1-behind"));
-    c->record.reason = READY_OK;
-    b->record_age_ms = LIMIT_CONTACT_MS + 1;
+    c->report.reason = READY_OK;
+    b->report_age_ms = LIMIT_UNREACHABLE_MS + 1;
     assert_null(find("l1-behind"));
-    b->record_age_ms = b->record.fitness.l1_timestamp = 0; /* as of a witness */
+    b->report_age_ms = b->report.rank_inputs.l1_timestamp = 0; /* as of a witness */
     assert_null(find("l1-behind"));
 }
 
@@ -289,7 +291,7 @@ static void test_a_node_that_is_held_back(void **state)
 {
     (void)state;
     own.ready_reason = READY_HELD_DOWN;
-    a->record.fitness.failures = 3;
+    a->report.rank_inputs.failures = 3;
     expect_part(expect("readiness")->text, "gave up leadership 3 times in a row");
     expect_part(expect("readiness")->fix, "five consecutive blocks");
 }
@@ -298,14 +300,14 @@ static void follow_b(void)
 {
     page.state = RAFT_ROLE_FOLLOWER;
     page.leader_id[0] = 'b';
-    a->record.sequencing = 0;
-    b->record.sequencing = 1;
+    a->report.sequencing = 0;
+    b->report.sequencing = 1;
 }
 
 static void test_unpublished_blocks(void **state)
 {
     (void)state;
-    a->record.failover = b->record.failover = c->record.failover = (struct failover_report){.gossip = GOSSIP_MISSING};
+    a->report.failover = b->report.failover = c->report.failover = (struct failover_report){.gossip = GOSSIP_MISSING};
     assert_string_equal(expect("gossip")->code, "blocks_not_published");
     expect_part(metrics, "\nop_conductor_gossip_missing 0\n");
     follow_b();
@@ -322,11 +324,11 @@ static void test_one_member_with_bad_gossip(void **state)
 {
     (void)state;
     follow_b();
-    a->record.failover.gossip = GOSSIP_MISSING;
+    a->report.failover.gossip = GOSSIP_MISSING;
     assert_string_equal(expect("gossip")->code, "gossip_missing");
     assert_int_equal(verdict.level, VERDICT_WARN);
     expect_part(metrics, "\nop_conductor_gossip_missing 1\n");
-    a->record.failover = (struct failover_report){.gossip = GOSSIP_RECEIVED, .suspected_term = 3};
+    a->report.failover = (struct failover_report){.gossip = GOSSIP_RECEIVED, .suspected_term = 3};
     assert_string_equal(expect("gossip")->code, "publishing_suspected");
     assert_int_equal(verdict.level, VERDICT_WARN);
     expect_part(metrics, "\nop_conductor_publishing_suspected 1\n");
@@ -336,11 +338,11 @@ static void test_a_follower_sees_empty_blocks(void **state)
 {
     (void)state;
     follow_b();
-    b->record.failover.empty_blocks = 31;
+    b->report.failover.empty_blocks = 31;
     expect_part(expect("empty-blocks")->text, "b has built about 31 consecutive empty blocks");
     assert_int_equal(verdict.level, VERDICT_WARN);
     expect_part(metrics, "\nop_conductor_empty_blocks 31\n");
-    b->record_age_ms = LIMIT_CONTACT_MS + 1;
+    b->report_age_ms = LIMIT_UNREACHABLE_MS + 1;
     assert_null(find("empty-blocks"));
     expect_part(metrics, "\nop_conductor_empty_blocks 0\n");
 }
@@ -357,9 +359,9 @@ static void test_a_stall_within_the_progress_deadline(void **state)
     health.last.block_time_ms = 20000;
     assert_null(find("leader"));
     health.last.block_time_ms = 2000;
-    a->record.sequencing = 0; /* as just after a halt */
+    a->report.sequencing = 0; /* as just after a halt */
     assert_null(find("leader"));
-    a->record.failover.deadline.timeouts = 4;
+    a->report.failover.deadline.timeouts = 4;
     assert_string_equal(expect("leader")->code, "chain_stalled");
     expect_part(metrics, "\nop_conductor_progress_timeouts 4\n");
 }
@@ -367,8 +369,8 @@ static void test_a_stall_within_the_progress_deadline(void **state)
 static void test_clocks_that_disagree(void **state)
 {
     (void)state;
-    a->record.wall_ms = b->record.wall_ms = 1000000;
-    c->record.wall_ms = 1300000;
+    a->report.wall_ms = b->report.wall_ms = 1000000;
+    c->report.wall_ms = 1300000;
     page.future_blocks_total = 2;
     expect_part(expect("clock")->text, "the clock of c is 300.0 s ahead");
     expect_part(metrics, "\nop_conductor_future_blocks_rejected_total 2\n");

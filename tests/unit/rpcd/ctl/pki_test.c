@@ -84,7 +84,7 @@ static void both_ends_accept_a_member(void **state)
     char name[CERTIFICATE_NAME_MAX + 1];
     (void)state;
     assert_int_equal(run("issue", "sequencer-1", dir), CTL_OK);
-    assert_true(pki_name_files(dir, "sequencer-1", &files) && pki_open_ca(dir, &ca) && pki_open_ca(other_dir, &other));
+    assert_true(pki_build_paths(dir, "sequencer-1", &files) && pki_open_ca(dir, &ca) && pki_open_ca(other_dir, &other));
     X509 *cert = read_certificate(&files);
     for (size_t i = 0; i < sizeof purposes / sizeof purposes[0]; i++) {
         assert_int_equal(verify(cert, ca.cert, purposes[i]), X509_V_OK);
@@ -113,7 +113,7 @@ static void a_renewed_certificate_has_a_new_key(void **state)
 {
     struct pki_files files;
     (void)state;
-    assert_true(pki_name_files(dir, "renewed", &files));
+    assert_true(pki_build_paths(dir, "renewed", &files));
     assert_int_equal(run("issue", "renewed", dir), CTL_OK);
     X509 *before = read_certificate(&files);
     assert_int_equal(chmod(files.key, 0640), 0);
@@ -151,7 +151,7 @@ static void what_is_refused(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
         assert_int_equal(run("issue", names[i], other_dir), CTL_REFUSED);
-    assert_true(pki_name_files(other_dir, "\xff", &files));
+    assert_true(pki_build_paths(other_dir, "\xff", &files));
     assert_int_equal(access(files.key, F_OK), -1);
     assert_int_equal(run("init", other_dir, NULL), CTL_REFUSED);
     assert_int_equal(run("init", "/nonexistent/dir", NULL), CTL_REFUSED);

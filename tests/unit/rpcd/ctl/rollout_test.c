@@ -29,7 +29,7 @@ static struct rollout parse(const char *text)
         }
         pod->may_be_sequencing |= *text == '*';
         pod->predates_guard |= *text == '<';
-        pod->is_standby |= *text == '~';
+        pod->is_non_voter |= *text == '~';
         pod->is_terminating |= *text == '-';
         pod->has_ready_condition ^= *text == '!';
         pod->changed_s = *text == '+' ? NOW_S : *text == '>' ? 600 : pod->changed_s;

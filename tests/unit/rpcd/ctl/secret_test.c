@@ -38,10 +38,10 @@ static void the_user_is_named_in_one_header(void **state)
     char header[128];
     (void)state;
     assert_int_equal(setenv("SUDO_USER", "alice\r\nX: y", 1), 0);
-    ctl_name_user(header, sizeof header);
+    ctl_format_user_header(header, sizeof header);
     assert_string_equal(header, "X-Conductor-User: alice??X: y");
     assert_int_equal(setenv("SUDO_USER", "", 1), 0);
-    ctl_name_user(header, sizeof header);
+    ctl_format_user_header(header, sizeof header);
     assert_true(strlen(header) > strlen("X-Conductor-User: "));
 }
 

@@ -116,7 +116,7 @@ static void test_commit_verdict(void **state)
         bool is_fresh, ready, transferring, has_channel;
         uint32_t role;
         const char *leader;
-        enum commit_verdict verdict;
+        enum commit_action verdict;
     } cases[] = {
         {true, true, false, true, RAFT_ROLE_LEADER, "me", COMMIT_SEND},
         {true, true, false, false, RAFT_ROLE_LEADER, "me", COMMIT_HOLD},
@@ -136,7 +136,7 @@ static void test_commit_verdict(void **state)
         struct page_consensus page = {
             .state = cases[i].role, .leader_ready = cases[i].ready, .transferring = cases[i].transferring};
         snprintf(page.leader_id, sizeof page.leader_id, "%s", cases[i].leader);
-        if (commit_judge(cases[i].is_fresh ? &page : NULL, cases[i].has_channel, "me") != cases[i].verdict)
+        if (commit_choose_action(cases[i].is_fresh ? &page : NULL, cases[i].has_channel, "me") != cases[i].verdict)
             fail_msg("row %zu", i);
     }
 }

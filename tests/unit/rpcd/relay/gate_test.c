@@ -37,12 +37,12 @@ static void silence_is_a_fault_only_while_sequencing(void **state)
     struct page_supervisor supervisor = {.active = NODE_YES, .children[CHILD_RELAY].state = LIFE_RUNNING};
     struct page_relay relay = {.is_connected = 1, .last_message_ms = 1};
     (void)state;
-    assert_int_equal(flashblocks_judge(&supervisor, &relay, 60000), FLASHBLOCKS_STANDBY);
+    assert_int_equal(flashblocks_assess(&supervisor, &relay, 60000), FLASHBLOCKS_STANDBY);
     relay.forwards_since_ms = 60000;
-    assert_int_equal(flashblocks_judge(&supervisor, &relay, 61000), FLASHBLOCKS_FORWARDING);
-    assert_int_equal(flashblocks_judge(&supervisor, &relay, 66000), FLASHBLOCKS_SILENT);
+    assert_int_equal(flashblocks_assess(&supervisor, &relay, 61000), FLASHBLOCKS_FORWARDING);
+    assert_int_equal(flashblocks_assess(&supervisor, &relay, 66000), FLASHBLOCKS_SILENT);
     supervisor.active = NODE_NO;
-    assert_int_equal(flashblocks_judge(&supervisor, &relay, 66000), FLASHBLOCKS_FORWARDING);
+    assert_int_equal(flashblocks_assess(&supervisor, &relay, 66000), FLASHBLOCKS_FORWARDING);
 }
 
 int main(void)

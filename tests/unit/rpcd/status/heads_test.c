@@ -42,14 +42,14 @@ static void forks(void **state)
     c.server_count = 2;
     snprintf(c.servers[0].id, sizeof c.servers[0].id, "b");
     snprintf(c.servers[1].id, sizeof c.servers[1].id, "a");
-    c.servers[1].record.safe_head = (struct block_id){70, {1}};
-    c.servers[1].record.unsafe_origin = (struct block_id){50, {1}};
+    c.servers[1].report.safe_head = (struct block_id){70, {1}};
+    c.servers[1].report.unsafe_origin = (struct block_id){50, {1}};
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         snprintf(c.leader_id, sizeof c.leader_id, "a");
-        c.servers[0].record.safe_head = rows[i].safe_head;
-        c.servers[0].record.unsafe_origin = rows[i].unsafe_origin;
-        c.servers[0].record_age_ms = rows[i].age_ms;
-        c.servers[1].record_age_ms = rows[i].leader_age_ms;
+        c.servers[0].report.safe_head = rows[i].safe_head;
+        c.servers[0].report.unsafe_origin = rows[i].unsafe_origin;
+        c.servers[0].report_age_ms = rows[i].age_ms;
+        c.servers[1].report_age_ms = rows[i].leader_age_ms;
         if (heads_are_forked(&c, &c.servers[0]) != rows[i].want)
             fail_msg("row %zu", i);
         assert_false(heads_are_forked(&c, &c.servers[1]));

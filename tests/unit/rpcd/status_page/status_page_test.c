@@ -30,10 +30,10 @@ static void make_cluster(struct page_consensus *c)
     for (unsigned i = 0; i < 3; i++) {
         snprintf(c->servers[i].id, sizeof c->servers[i].id, "%s", names[i]);
         snprintf(c->servers[i].addr, sizeof c->servers[i].addr, "10.0.0.%u:50050", i + 1);
-        c->servers[i].record.unsafe_head.number = 99;
+        c->servers[i].report.unsafe_head.number = 99;
         c->servers[i].is_connected = 1;
     }
-    c->servers[0].record.sequencing = 1;
+    c->servers[0].report.sequencing = 1;
 }
 
 static cJSON *json;
@@ -84,17 +84,17 @@ static void test_the_decoder_reads_only_keys_that_exist(void **state)
     (void)state;
     make_cluster(&c);
     c.halt.kind = HALT_ORDERED;
-    c.chain = c.servers[0].record.facts.chain = (struct chain_id){1, 10, {0xab}};
+    c.chain = c.servers[0].report.facts.chain = (struct chain_id){1, 10, {0xab}};
     c.recovery.state = RECOVERY_STUCK;
     c.quarantines[0].index = 1;
-    c.servers[0].record.fitness.ability = ABILITY_FULL;
-    c.outside_reason = REASON_REMOVED;
-    snprintf(c.outside, sizeof c.outside, "a sentence that nobody matches");
+    c.servers[0].report.rank_inputs.eligibility = ELIGIBILITY_FULL;
+    c.non_member_reason = REASON_REMOVED;
+    snprintf(c.non_member_text, sizeof c.non_member_text, "a sentence that nobody matches");
     summarize(&c, &(struct page_supervisor){.relay_port = 1}, &v);
     assert_true(decoded.flashblocks.is_configured && decoded.halt.kind == HALT_ORDERED && decoded.chain.is_known);
     assert_true(decoded.recovery.state == RECOVERY_STUCK && decoded.discarded_count == 1);
-    assert_true(decoded.client.kind == CLIENT_OP_NODE && decoded.self->ability == ABILITY_FULL);
-    assert_int_equal(decoded.outside_reason, REASON_REMOVED);
+    assert_true(decoded.client.kind == CLIENT_OP_NODE && decoded.self->eligibility == ELIGIBILITY_FULL);
+    assert_int_equal(decoded.non_member_reason, REASON_REMOVED);
     if (decoded.missing_key != NULL || decoded.invalid_key != NULL)
         fail_msg("%s", decoded.missing_key != NULL ? decoded.missing_key : decoded.invalid_key);
     cJSON_DeleteItemFromObject(json, "term");
@@ -165,11 +165,11 @@ static void test_verdict(void **state)
         c.servers[2].is_drained = rows[i].in.drained_c;
         c.transferring = rows[i].in.transferring;
         for (unsigned k = 0; k < 3 && rows[i].in.leader_head != 0; k++)
-            c.servers[k].record.unsafe_head.number = rows[i].in.leader_head;
-        c.servers[0].record.sequencing = !rows[i].in.idle_leader;
-        c.servers[0].record.reason = rows[i].in.reason_a;
-        c.servers[1].record.reason = rows[i].in.reason_b;
-        c.servers[2].record.reason = rows[i].in.reason_c;
+            c.servers[k].report.unsafe_head.number = rows[i].in.leader_head;
+        c.servers[0].report.sequencing = !rows[i].in.idle_leader;
+        c.servers[0].report.reason = rows[i].in.reason_a;
+        c.servers[1].report.reason = rows[i].in.reason_b;
+        c.servers[2].report.reason = rows[i].in.reason_c;
         c.servers[1].contact_age_ms = rows[i].in.contact_b;
         c.servers[2].contact_age_ms = rows[i].in.contact_c;
         c.servers[1].suffrage = rows[i].in.standby_b ? SUFFRAGE_NONVOTER : SUFFRAGE_VOTER;
@@ -186,7 +186,7 @@ static void expect_state(const struct page_consensus *c, const char *state, enum
 {
     struct verdict v;
     summarize(c, &(struct page_supervisor){0}, &v);
-    assert_string_equal(verdict_of_member(&decoded, &decoded.members[0]).text, state);
+    assert_string_equal(verdict_member_state(&decoded, &decoded.members[0]).text, state);
     assert_int_equal(v.level, level);
 }
 
@@ -205,9 +205,9 @@ static void test_each_moment_of_a_lost_quorum(void **state)
     c.state = RAFT_ROLE_FOLLOWER;
     c.leader_id[0] = '\0';
     expect_state(&c, "no leader", VERDICT_BAD);
-    c.servers[1].contact_age_ms = c.servers[2].contact_age_ms = LIMIT_CONTACT_MS + 1;
+    c.servers[1].contact_age_ms = c.servers[2].contact_age_ms = LIMIT_UNREACHABLE_MS + 1;
     expect_state(&c, "no quorum", VERDICT_BAD);
-    assert_string_equal(verdict_of_member(&decoded, &decoded.members[1]).text, "unreachable");
+    assert_string_equal(verdict_member_state(&decoded, &decoded.members[1]).text, "unreachable");
 }
 
 /* The longest names everywhere must be cut, not overrun. */
@@ -220,7 +220,7 @@ static void test_verdict_of_long_names(void **state)
     c.server_count = CLUSTER_SERVERS_MAX;
     for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++) {
         memset(c.servers[i].id, 'x', sizeof c.servers[i].id - 1);
-        c.servers[i].record.reason = READY_CONDUCTOR_DISABLED;
+        c.servers[i].report.reason = READY_CONDUCTOR_DISABLED;
         c.servers[i].is_connected = 1;
     }
     memcpy(c.leader_id, c.servers[0].id, sizeof c.leader_id);

@@ -119,7 +119,7 @@ static void records_reach_the_file_at_once_and_the_next_run(void **state)
     struct event_file *copy;
     struct stat st;
     (void)state;
-    assert_string_equal(recorder_before(rec), "first start");
+    assert_string_equal(recorder_describe_previous_run(rec), "first start");
     put(rec, 1); /* before there is anybody to copy it */
     put(rec, 2);
     copy = event_file_start(recorder_fd(rec), path);
@@ -134,7 +134,7 @@ static void records_reach_the_file_at_once_and_the_next_run(void **state)
     recorder_free(rec);
     rec = recorder_new(path);
     expect(rec, 3, 2, 4);
-    assert_string_equal(recorder_before(rec), "the previous run did not shut down cleanly");
+    assert_string_equal(recorder_describe_previous_run(rec), "the previous run did not shut down cleanly");
     event_file_stop(copy);
     copy = event_file_start(recorder_fd(rec), path);
     put(rec, 4);
@@ -146,7 +146,7 @@ static void records_reach_the_file_at_once_and_the_next_run(void **state)
     recorder_free(rec);
     rec = recorder_new(path);
     expect(rec, 6, 3, 7);
-    assert_string_equal(recorder_before(rec), "the previous run shut down cleanly");
+    assert_string_equal(recorder_describe_previous_run(rec), "the previous run shut down cleanly");
     recorder_free(rec);
     assert_int_equal(warnings, 0);
 }
@@ -166,11 +166,11 @@ static void a_tool_leaves_its_event_while_the_server_is_stopped(void **state)
     r.kind = RECORDED_OPERATOR;
     r.count = 33;
     snprintf(storage_dir, sizeof storage_dir, "%s/test///", dir);
-    event_file_note(storage_dir, &r);
+    event_file_append(storage_dir, &r);
     assert_true(slot_is(3, 33));
     rec = recorder_new(path);
     expect(rec, 3, 3, 4);
-    assert_string_equal(recorder_before(rec), "the previous run shut down cleanly");
+    assert_string_equal(recorder_describe_previous_run(rec), "the previous run shut down cleanly");
     struct event_reader *reader = reader_of(rec);
     assert_int_equal(event_reader_get(reader, 1, &r), 0); /* what was before is kept */
     event_reader_close(reader);

@@ -84,13 +84,13 @@ static void what_differs_is_kept_apart(void **state)
     };
 
     (void)state;
-    for (unsigned i = 0; i < RECORDER_SAME_MAX; i++) {
+    for (unsigned i = 0; i < RECORDER_REPEATS_MAX; i++) {
         for (size_t k = 0; k < sizeof rows / sizeof rows[0]; k++) {
             put((i + 1) * SECOND_NS, rows[k].kind, rows[k].subject, rows[k].text, rows[k].code);
             assert_int_equal(newest().repeats, i + 1);
         }
     }
-    assert_int_equal(event_reader_newest(reader), RECORDER_SAME_MAX * (sizeof rows / sizeof rows[0]));
+    assert_int_equal(event_reader_newest(reader), RECORDER_REPEATS_MAX * (sizeof rows / sizeof rows[0]));
 }
 
 static void a_pause_ends_the_count(void **state)
@@ -99,7 +99,7 @@ static void a_pause_ends_the_count(void **state)
     for (unsigned i = 0; i < 10; i++)
         put(SECOND_NS + i, RECORDED_READY, "", "ready", 0);
     assert_int_equal(event_reader_newest(reader), 8);
-    put(2 * SECOND_NS + RECORDER_SAME_PAUSE_NS, RECORDED_READY, "", "ready", 0);
+    put(2 * SECOND_NS + RECORDER_REPEAT_RESET_NS, RECORDED_READY, "", "ready", 0);
     assert_int_equal(event_reader_newest(reader), 9);
     assert_int_equal(newest().repeats, 1);
 }

@@ -66,7 +66,7 @@ static void handle(void *ctx, struct http_request *req)
         len = strtoul(http_request_query(req), NULL, 10);
         char *body = malloc(len + 1);
         memset(body, 'b', len);
-        http_respond_take(req, 200, "text/plain", body, len);
+        http_respond_owned(req, 200, "text/plain", body, len);
     } else if (strcmp(path, "/later") == 0 || strcmp(path, "/held") == 0) {
         answer_later(req, strcmp(path, "/held") == 0);
     } else if (strcmp(path, "/never") == 0) {

@@ -306,7 +306,7 @@ static void test_who_is_on_this_machine(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         const struct sockaddr_storage peer = address(cases[i].peer), to = address(cases[i].own);
-        if (http_peer_is_here(&peer, &to) != cases[i].is_here)
+        if (http_peer_is_local(&peer, &to) != cases[i].is_here)
             fail_msg("%s to %s", cases[i].peer, cases[i].own);
     }
 }

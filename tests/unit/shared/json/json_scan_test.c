@@ -42,7 +42,7 @@ static void test_skip_value(void **state)
         char *exact = len > 0 ? realloc(copy, len) : copy;
         struct json_cursor c = {.at = exact, .end = exact + len};
         struct json_span span;
-        int used = json_take_value(&c, &span) ? (int)(c.at - exact) : -1;
+        int used = json_consume_value(&c, &span) ? (int)(c.at - exact) : -1;
         if (used != cases[i].used)
             fail_msg("%s: used %d, expected %d", cases[i].text, used, cases[i].used);
         free(exact);
@@ -61,10 +61,10 @@ static void test_every_byte_of_a_string_counts(void **state)
                 text[0] = text[len + 1] = '"';
                 text[1 + place] = (char)byte;
                 for (int is_strict = 0; is_strict < 2; is_strict++) {
-                    struct json_cursor c = {.at = text, .end = text + len + 2, .takes_bad_utf8 = !is_strict};
+                    struct json_cursor c = {.at = text, .end = text + len + 2, .accepts_invalid_utf8 = !is_strict};
                     /* An escape needs one of its letters behind it, not an a. */
                     bool is_good = byte >= 0x20 && byte != '\\' && (byte < 0x80 || !is_strict);
-                    assert_int_equal(json_take_value(&c, NULL), is_good);
+                    assert_int_equal(json_consume_value(&c, NULL), is_good);
                     if (is_good)
                         assert_int_equal(c.at - text, byte == '"' ? place + 2 : len + 2);
                 }
@@ -83,7 +83,7 @@ static void test_depth_is_limited(void **state)
             text[depth] = '1';
             memset(text + depth + 1, ']', depth);
             struct json_cursor c = {.at = text, .end = text + 2 * depth + 1, .depth_max = limits[i][0]};
-            assert_int_equal(json_take_value(&c, NULL), depth == limits[i][1]);
+            assert_int_equal(json_consume_value(&c, NULL), depth == limits[i][1]);
         }
     }
 }
@@ -104,8 +104,8 @@ static void test_utf8(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         for (int is_strict = 0; is_strict < 2; is_strict++) {
             struct json_cursor c = {
-                .at = rows[i].text, .end = rows[i].text + strlen(rows[i].text), .takes_bad_utf8 = !is_strict};
-            assert_int_equal(json_take_value(&c, NULL), rows[i].is_good || !is_strict);
+                .at = rows[i].text, .end = rows[i].text + strlen(rows[i].text), .accepts_invalid_utf8 = !is_strict};
+            assert_int_equal(json_consume_value(&c, NULL), rows[i].is_good || !is_strict);
         }
     }
 }

@@ -234,7 +234,7 @@ static void test_unknown_fields_come_back(void **state)
     uint8_t *record = record_from_json(json, strlen(json), &len, &rc, text);
     assert_non_null(record);
     assert_int_equal(payload_view_parse(record, len, &view), 0);
-    assert_true(view.header.extra_bytes > 0);
+    assert_true(view.header.payload_unknown_bytes > 0);
     char *back = payload_record_to_json(&view, &json_len);
     assert_non_null(strstr(back, "\"newRoot\":\"0x12\""));
     assert_non_null(strstr(back, "\"list\" : [1, {\"a\":[]}, \"\\u00e9\xc3\xa9\", -1.5e3, null, true ]"));
@@ -302,7 +302,7 @@ static char *make_field(size_t len)
 
 static void test_unknown_fields_count_against_the_block_limit(void **state)
 {
-    const size_t v1_max = PAYLOAD_RECORD_V1_EXTRA_MAX_BYTES, left = PAYLOAD_SSZ_MAX_BYTES - (619 - 32);
+    const size_t v1_max = PAYLOAD_RECORD_V1_UNKNOWN_MAX_BYTES, left = PAYLOAD_SSZ_MAX_BYTES - (619 - 32);
     const struct {
         size_t in_payload, in_envelope;
         int want;

@@ -110,7 +110,7 @@ static void test_header_tells_the_block(void **state)
     assert_int_equal(view.header.block_number, 0x8954400);
     assert_int_equal(view.header.timestamp, 0x6930b5ff);
     assert_int_equal(view.header.flags, PAYLOAD_HAS_BEACON_ROOT);
-    assert_int_equal(view.header.extra_bytes, 0);
+    assert_int_equal(view.header.payload_unknown_bytes, 0);
     assert_memory_equal(view.header.block_hash, hash, 32);
     assert_memory_equal(view.header.parent_hash, parent, 32);
     assert_memory_equal(view.header.parent_beacon_root, root, 32);

@@ -14,7 +14,7 @@ static void a_begun_message_is_finished_and_the_others_are_filtered(void **state
     const uint8_t *first, *second;
     (void)state;
     assert_int_equal(backlog_init(&b, has_tag, &tag), 0);
-    struct backlog_place begun = backlog_enter(&b), waiting = backlog_enter(&b);
+    struct backlog_cursor begun = backlog_cursor_open(&b), waiting = backlog_cursor_open(&b);
     assert_int_equal(backlog_add(&b, (const uint8_t *)"old", 3, 1, 0), 0);
     assert_int_equal(backlog_peek(&begun, &first), 5);
     assert_int_equal(backlog_peek(&waiting, &second), 5);
@@ -27,8 +27,8 @@ static void a_begun_message_is_finished_and_the_others_are_filtered(void **state
     assert_memory_equal(first, "old", 3);
     assert_int_equal(backlog_peek(&waiting, &second), 5);
     assert_memory_equal(second, "\x81\x03new", 5);
-    backlog_leave(&begun);
-    backlog_leave(&waiting);
+    backlog_cursor_close(&begun);
+    backlog_cursor_close(&waiting);
     backlog_free(&b);
 }
 
@@ -37,7 +37,7 @@ static void only_what_waits_makes_a_client_slow(void **state)
     struct backlog b;
     (void)state;
     assert_int_equal(backlog_init(&b, NULL, NULL), 0);
-    struct backlog_place p = backlog_enter(&b);
+    struct backlog_cursor p = backlog_cursor_open(&b);
     assert_false(backlog_is_too_slow(&p, 60000));
     assert_int_equal(backlog_add(&b, (const uint8_t *)"", 0, 0, 60000), 0);
     assert_false(backlog_is_too_slow(&p, 60000 + BACKLOG_MAX_AGE_MS));
@@ -45,7 +45,7 @@ static void only_what_waits_makes_a_client_slow(void **state)
     for (uint64_t i = 0; i < BACKLOG_MAX_BYTES / 64; i++) /* empty messages need memory, too */
         assert_int_equal(backlog_add(&b, (const uint8_t *)"", 0, 0, 60000), 0);
     assert_true(backlog_is_too_slow(&p, 60000));
-    backlog_leave(&p);
+    backlog_cursor_close(&p);
     backlog_free(&b);
 }
 

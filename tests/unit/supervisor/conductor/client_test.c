@@ -22,7 +22,7 @@ static void follow_with(enum client_kind kind)
     fake_workers_up(f);
     fake_set_head(f, 10);
     struct page_server *leader = fake_add_server(f, "b", READY_OK);
-    leader->record.unsafe_head = leader->record.acknowledged = fake_block(10);
+    leader->report.unsafe_head = leader->report.acknowledged = fake_block(10);
     f->consensus.replay_depth = 10;
     fake_publish(f);
     fake_leadership(f, 1, false, "b");
@@ -71,7 +71,7 @@ static void test_a_refusal_waits_until_the_client_has_exited(void **state)
 {
     (void)state;
     lead_with(CLIENT_KONA);
-    assert_true(f->page.ends_refused);
+    assert_true(f->page.kills_node_on_refusal);
     ask_to_end(7);
     ask_to_end(8);
     fake_run_ms(f, 5000);
@@ -100,7 +100,7 @@ static void test_other_clients_may_hear_a_refusal(void **state)
 {
     (void)state;
     lead_with(CLIENT_OP_NODE);
-    assert_false(f->page.ends_refused);
+    assert_false(f->page.kills_node_on_refusal);
     ask_to_end(7);
     assert_int_equal(fake_take(f, MSG_ADMIN_RESULT).request_id, 7);
     assert_int_equal(f->node_kills, 0);
@@ -115,8 +115,8 @@ static void test_who_is_ended_before_a_refusal(void **state)
             facts.node.health.client.kind = kind;
             facts.node.sequencer = SEQUENCER_RUNS;
             facts.node.is_managed = i % 2;
-            facts.orders.overridden = i / 2;
-            assert_int_equal(remedy_ends_refused(&facts), kind == CLIENT_KONA && i == 1);
+            facts.controls.overridden = i / 2;
+            assert_int_equal(restart_policy_kills_on_failed_commit(&facts), kind == CLIENT_KONA && i == 1);
         }
 }
 
@@ -126,24 +126,24 @@ static void test_which_trouble_gets_a_restart(void **state)
 {
     enum twist { PLAIN, FOREIGN, OLD_NEWS, PAUSED, STOPPED, FOLLOWS, OWN_MODE };
     static const struct {
-        enum client_trouble trouble;
+        enum client_fault trouble;
         enum twist twist;
         bool is_killed, finds_own_head;
     } rows[] = {
-        {TROUBLE_NONE, PLAIN, false, false},      {TROUBLE_TOO_LARGE, PLAIN, false, false},
-        {TROUBLE_WEDGED, PLAIN, true, false},     {TROUBLE_WEDGED, FOLLOWS, true, false},
-        {TROUBLE_WEDGED, FOREIGN, false, false},  {TROUBLE_WEDGED, OLD_NEWS, false, false},
-        {TROUBLE_WEDGED, PAUSED, false, false},   {TROUBLE_WEDGED, STOPPED, false, false},
-        {TROUBLE_UNAWARE, PLAIN, true, true},     {TROUBLE_UNAWARE, OWN_MODE, true, false},
-        {TROUBLE_NO_HEAD, PLAIN, true, true},     {TROUBLE_NO_HEAD, OWN_MODE, false, false},
-        {TROUBLE_NO_HEAD, FOLLOWS, false, false}, {TROUBLE_STUCK, FOLLOWS, true, false},
-        {TROUBLE_GAP, PLAIN, true, true},         {TROUBLE_GAP, OWN_MODE, true, false},
+        {CLIENT_FAULT_NONE, PLAIN, false, false},       {CLIENT_FAULT_TOO_LARGE, PLAIN, false, false},
+        {CLIENT_FAULT_WEDGED, PLAIN, true, false},      {CLIENT_FAULT_WEDGED, FOLLOWS, true, false},
+        {CLIENT_FAULT_WEDGED, FOREIGN, false, false},   {CLIENT_FAULT_WEDGED, OLD_NEWS, false, false},
+        {CLIENT_FAULT_WEDGED, PAUSED, false, false},    {CLIENT_FAULT_WEDGED, STOPPED, false, false},
+        {CLIENT_FAULT_BLOCK_UNSEEN, PLAIN, true, true}, {CLIENT_FAULT_BLOCK_UNSEEN, OWN_MODE, true, false},
+        {CLIENT_FAULT_NO_HEAD, PLAIN, true, true},      {CLIENT_FAULT_NO_HEAD, OWN_MODE, false, false},
+        {CLIENT_FAULT_NO_HEAD, FOLLOWS, false, false},  {CLIENT_FAULT_STUCK, FOLLOWS, true, false},
+        {CLIENT_FAULT_GAP, PLAIN, true, true},          {CLIENT_FAULT_GAP, OWN_MODE, true, false},
     };
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const enum twist twist = rows[i].twist;
         (void)teardown(state);
         f = fake_new("a", twist != FOREIGN);
-        f->opts.node_needs_block = twist != OWN_MODE;
+        f->opts.node_uses_el_sync = twist != OWN_MODE;
         (twist == FOLLOWS || twist == STOPPED ? follow_with : lead_with)(CLIENT_UNKNOWN);
         if (twist == OLD_NEWS) {
             conductor_on_node(f->c, f->now_ns, false, 1);
@@ -153,7 +153,7 @@ static void test_which_trouble_gets_a_restart(void **state)
             fake_admin(f, 1, twist == PAUSED ? ADMIN_PAUSE : ADMIN_STOP, "");
         f->consensus.replay_depth = 10;
         fake_publish(f);
-        f->more.client.trouble = rows[i].trouble;
+        f->more.client.fault = rows[i].trouble;
         fake_heads(f, 10, 10, NODE_NO);
         fake_run_ms(f, 1000);
         if (f->node_kills != rows[i].is_killed || f->finds_own_head != rows[i].finds_own_head)
@@ -166,20 +166,20 @@ static void test_a_restart_that_has_not_helped_is_not_repeated_soon(void **state
 {
     static struct facts facts;
     struct client_report *client = &facts.node.health.client;
-    struct remedy_tried tried = {.block = fake_block(7), .at_ns = f->now_ns};
+    struct last_restart tried = {.block = fake_block(7), .at_ns = f->now_ns};
     (void)state;
     facts_init(&facts, &f->opts, f->now_ns);
     facts.node.is_managed = true;
-    *client = (struct client_report){.trouble = tried.trouble = TROUBLE_STUCK, .block = tried.block};
+    *client = (struct client_report){.fault = tried.fault = CLIENT_FAULT_STUCK, .block = tried.block};
     facts.now_ns += LIMIT_BACKOFF_MAX_MS * MS_NS - 1;
-    assert_null(remedy_for_trouble(&facts, &tried).why);
+    assert_null(restart_policy_for_fault(&facts, &tried).why);
     client->block = fake_block(8);
-    assert_non_null(remedy_for_trouble(&facts, &tried).why);
-    *client = (struct client_report){.trouble = tried.trouble = TROUBLE_WEDGED, .block = tried.block};
-    assert_non_null(remedy_for_trouble(&facts, &tried).why); /* that one always helps */
-    client->trouble = tried.trouble = TROUBLE_STUCK;
+    assert_non_null(restart_policy_for_fault(&facts, &tried).why);
+    *client = (struct client_report){.fault = tried.fault = CLIENT_FAULT_WEDGED, .block = tried.block};
+    assert_non_null(restart_policy_for_fault(&facts, &tried).why); /* that one always helps */
+    client->fault = tried.fault = CLIENT_FAULT_STUCK;
     facts.now_ns++;
-    assert_non_null(remedy_for_trouble(&facts, &tried).why);
+    assert_non_null(restart_policy_for_fault(&facts, &tried).why);
 }
 
 static void test_which_unmanaged_client_is_reset_for_a_gap(void **state)
@@ -201,7 +201,7 @@ static void test_which_unmanaged_client_is_reset_for_a_gap(void **state)
             fake_admin(f, 1, ADMIN_PAUSE, "");
         f->consensus.replay_depth = rows[i].replay_depth;
         fake_publish(f);
-        f->more.client.trouble = TROUBLE_GAP;
+        f->more.client.fault = CLIENT_FAULT_GAP;
         fake_heads(f, 10, 10, NODE_NO);
         fake_run_ms(f, 1000);
         if (count_commands(NODE_CMD_RESET) != rows[i].resets)
@@ -226,7 +226,7 @@ static void test_which_hang_gets_a_restart(void **state)
         if (twist == PAUSED)
             fake_admin(f, 1, ADMIN_PAUSE, "");
         if (twist == OVERRIDDEN)
-            fake_say(f, MSG_ADMIN, &(struct msg_admin){.verb = ADMIN_OVERRIDE, .flag = 1});
+            fake_deliver(f, MSG_ADMIN, &(struct msg_admin){.verb = ADMIN_OVERRIDE, .flag = 1});
         f->consensus.commits_total += twist == COMMITS;
         fake_publish(f);
         const struct msg_health silent = {.reason = HEALTH_NODE_UNREACHABLE,
@@ -235,7 +235,7 @@ static void test_which_hang_gets_a_restart(void **state)
                                           .is_full_check = 1,
                                           .checked_mono_ns = f->now_ns,
                                           .client.silent_ms = twist == SHORT ? 59999 : 60000};
-        fake_say(f, MSG_HEALTH, &silent);
+        fake_deliver(f, MSG_HEALTH, &silent);
         fake_run_ms(f, 1000);
         if (f->node_kills != (twist == PLAIN) || f->node_dumps != f->node_kills)
             fail_msg("twist %d: %u kills, %u dumps", twist, f->node_kills, f->node_dumps);
@@ -254,12 +254,12 @@ static void test_restarts_for_hangs_back_off(void **state)
     facts.node.health.client.silent_ms = 60000;
     for (size_t i = 0; i < sizeof pauses_s / sizeof pauses_s[0]; i++) {
         uint64_t waited_s = 0;
-        for (; waited_s < 1000 && remedy_for_hang(&facts, &restarts).why == NULL; waited_s++)
+        for (; waited_s < 1000 && restart_policy_for_hang(&facts, &restarts).why == NULL; waited_s++)
             facts.now_ns += 1000 * MS_NS;
         assert_int_equal(waited_s, pauses_s[i]);
-        restarts = remedy_count_hang(restarts, facts.now_ns);
+        restarts = restart_policy_count_hang(restarts, facts.now_ns);
     }
-    assert_int_equal(remedy_count_hang(restarts, facts.now_ns + 3600000 * MS_NS).count, 1);
+    assert_int_equal(restart_policy_count_hang(restarts, facts.now_ns + 3600000 * MS_NS).count, 1);
 }
 
 static void test_a_wedged_client_cannot_lead(void **state)
@@ -267,10 +267,10 @@ static void test_a_wedged_client_cannot_lead(void **state)
     (void)state;
     follow_with(CLIENT_BASE);
     stay(1000, 10, NODE_NO);
-    assert_int_equal(f->record.fitness.ability, ABILITY_FULL);
+    assert_int_equal(f->record.rank_inputs.eligibility, ELIGIBILITY_FULL);
     f->more.failing = HEALTH_BIT(HEALTH_WEDGED);
     stay(1000, 10, NODE_NO);
-    assert_int_equal(f->record.fitness.ability, ABILITY_NONE);
+    assert_int_equal(f->record.rank_inputs.eligibility, ELIGIBILITY_NONE);
     assert_int_not_equal(f->record.reason, READY_OK);
 }
 
@@ -293,7 +293,7 @@ static void test_who_is_stopped_at_a_gap(void **state)
             adopt.body.node_cmd.head = fake_block(head);
             fake_node_result(f, &adopt, NODE_AHEAD, NODE_YES);
         }
-        if (count_commands(NODE_CMD_STOP) != !client_has(kind, HABIT_DROPS_REFUSED))
+        if (count_commands(NODE_CMD_STOP) != !client_has(kind, QUIRK_DROPS_REFUSED))
             fail_msg("%s: %u stops", client_of(kind)->name, count_commands(NODE_CMD_STOP));
     }
 }
@@ -304,14 +304,14 @@ static void test_a_leader_on_doomed_blocks_is_stopped_and_led_back(void **state)
     lead_with(CLIENT_KONA);
     f->consensus.replay_depth = 10;
     f->consensus.last_good = fake_block(7);
-    fake_place(f, PLACED_DOOMED, 10);
+    fake_set_position(f, POSITION_ON_ORPHANED, 10);
     stay(250, 10, NODE_YES);
     const struct fake_sent stop = expect_command(NODE_CMD_STOP);
     assert_int_equal(stop.body.node_cmd.client_kind, CLIENT_KONA);
     fake_expect_none(f, MSG_EXPORT);
     fake_node_result(f, &stop, NODE_OK, NODE_NO);
     stay(250, 10, NODE_NO);
-    assert_true(answer_export(5, 7).may_go_back);
+    assert_true(answer_export(5, 7).may_rewind);
     assert_int_equal(count_commands(NODE_CMD_RESET) + count_commands(NODE_CMD_TAKEOVER), 0);
 }
 
@@ -326,13 +326,13 @@ static void test_a_leader_leaves_a_block_only_if_nobody_else_can_have_it(void **
         (void)teardown(state);
         f = fake_new("a", rows[i].is_managed);
         follow_with(CLIENT_KONA);
-        f->consensus.servers[1].record.unsafe_head = fake_block(rows[i].other);
+        f->consensus.servers[1].report.unsafe_head = fake_block(rows[i].other);
         stay(LIMIT_LAST_GOSSIP_MS + 500, rows[i].own, NODE_NO);
         f->consensus.term = 2;
         fake_publish(f);
         fake_leadership(f, 2, true, "a");
         fake_export_result(f, fake_take(f, MSG_EXPORT).request_id, 0);
-        if (expect_command(NODE_CMD_TAKEOVER).body.node_cmd.may_go_back != rows[i].may_go_back)
+        if (expect_command(NODE_CMD_TAKEOVER).body.node_cmd.may_rewind != rows[i].may_go_back)
             fail_msg("row %zu", i);
     }
 }
@@ -342,7 +342,7 @@ static void test_a_pause_leaves_it_running(void **state)
     (void)state;
     lead_with(CLIENT_KONA);
     fake_admin(f, 1, ADMIN_PAUSE, "");
-    fake_place(f, PLACED_DOOMED, 10);
+    fake_set_position(f, POSITION_ON_ORPHANED, 10);
     stay(2000, 10, NODE_YES);
     assert_int_equal(count_commands(NODE_CMD_STOP), 0);
 }
@@ -353,10 +353,10 @@ static void test_a_follower_on_dead_blocks_gets_posts_and_no_reset(void **state)
 {
     (void)state;
     follow_with(CLIENT_KONA);
-    fake_place(f, PLACED_DEAD, 10);
+    fake_set_position(f, POSITION_ON_DISCARDED, 10);
     stay(250, 10, NODE_NO);
     assert_int_equal(f->record.reason, READY_OTHER_BRANCH);
-    assert_true(answer_export(8, 10).may_go_back);
+    assert_true(answer_export(8, 10).may_rewind);
     assert_int_equal(count_commands(NODE_CMD_RESET), 0);
 }
 
@@ -366,9 +366,9 @@ static void test_a_follower_whose_execution_client_lacks_blocks_gets_them(void *
     follow_with(CLIENT_OP_NODE);
     f->more.client.needs_from = 7;
     stay(250, 10, NODE_NO);
-    assert_int_equal(f->record.fitness.ability, ABILITY_MAYBE);
+    assert_int_equal(f->record.rank_inputs.eligibility, ELIGIBILITY_MAYBE);
     const struct msg_node_cmd cmd = answer_export(6, 10);
-    assert_true(cmd.needs_blocks && !cmd.may_go_back);
+    assert_true(cmd.needs_blocks && !cmd.may_rewind);
 }
 
 static void test_which_blocks_are_brought(void **state)
@@ -377,19 +377,19 @@ static void test_which_blocks_are_brought(void **state)
         const char *what;
         uint64_t own, needs_from, kept, failures, above;
         enum client_kind kind;
-        enum placement placement;
+        enum head_position placement;
     } rows[] = {
-        {"those above its head", 97, 0, 64, 3, 97, CLIENT_OP_NODE, PLACED_ON_CHAIN},
-        {"no old one without a need", 97, 0, 64, 3, 97, CLIENT_KONA, PLACED_ON_CHAIN},
-        {"those that its client lacks", 100, 91, 64, 3, 90, CLIENT_OP_NODE, PLACED_ON_CHAIN},
-        {"at least the head", 0, 101, 64, 0, 99, CLIENT_OP_NODE, PLACED_ON_CHAIN},
-        {"it cannot be led", 100, 0, 64, 3, 100, CLIENT_OP_NODE, PLACED_DEAD},
-        {"one more", 97, 0, 64, 0, 96, CLIENT_KONA, PLACED_DEAD},
-        {"from below the head", 120, 0, 64, 0, 98, CLIENT_KONA, PLACED_ELSEWHERE},
-        {"more after failures", 97, 0, 64, 3, 89, CLIENT_KONA, PLACED_DEAD},
-        {"up to a limit", 97, 0, 64, 1000, 65, CLIENT_KONA, PLACED_DEAD},
-        {"only kept ones", 97, 0, 5, 3, 95, CLIENT_KONA, PLACED_DEAD},
-        {"none below the genesis block", 3, 0, 200, 5, 0, CLIENT_KONA, PLACED_DEAD},
+        {"those above its head", 97, 0, 64, 3, 97, CLIENT_OP_NODE, POSITION_ON_CHAIN},
+        {"no old one without a need", 97, 0, 64, 3, 97, CLIENT_KONA, POSITION_ON_CHAIN},
+        {"those that its client lacks", 100, 91, 64, 3, 90, CLIENT_OP_NODE, POSITION_ON_CHAIN},
+        {"at least the head", 0, 101, 64, 0, 99, CLIENT_OP_NODE, POSITION_ON_CHAIN},
+        {"it cannot be led", 100, 0, 64, 3, 100, CLIENT_OP_NODE, POSITION_ON_DISCARDED},
+        {"one more", 97, 0, 64, 0, 96, CLIENT_KONA, POSITION_ON_DISCARDED},
+        {"from below the head", 120, 0, 64, 0, 98, CLIENT_KONA, POSITION_DIVERGED},
+        {"more after failures", 97, 0, 64, 3, 89, CLIENT_KONA, POSITION_ON_DISCARDED},
+        {"up to a limit", 97, 0, 64, 1000, 65, CLIENT_KONA, POSITION_ON_DISCARDED},
+        {"only kept ones", 97, 0, 5, 3, 95, CLIENT_KONA, POSITION_ON_DISCARDED},
+        {"none below the genesis block", 3, 0, 200, 5, 0, CLIENT_KONA, POSITION_ON_DISCARDED},
     };
     static struct facts facts;
     static struct sequencer q = {.facts = &facts};
@@ -400,9 +400,9 @@ static void test_which_blocks_are_brought(void **state)
         facts.node.health.unsafe_head = fake_block(rows[i].own);
         facts.node.health.client = (struct client_report){.kind = rows[i].kind, .needs_from = rows[i].needs_from};
         facts.cluster.view.replay_depth = rows[i].kept;
-        facts.place.placement = rows[i].placement;
-        q.plan.course = course_of(&facts);
-        if (bring_above(&q, 100, (unsigned)rows[i].failures) != rows[i].above)
+        facts.position.kind = rows[i].placement;
+        q.plan.recovery = recovery_action_of(&facts);
+        if (missing_blocks_above(&q, 100, (unsigned)rows[i].failures) != rows[i].above)
             fail_msg("%s", rows[i].what);
     }
 }

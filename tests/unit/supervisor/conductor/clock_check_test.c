@@ -23,8 +23,8 @@ static struct page_server *add(const char *id)
 static void add_clock(const char *id, int64_t ahead_ms, uint64_t age_ms)
 {
     struct page_server *s = add(id);
-    s->record.wall_ms = (uint64_t)((int64_t)(WALL - age_ms) + ahead_ms);
-    s->record_age_ms = age_ms;
+    s->report.wall_ms = (uint64_t)((int64_t)(WALL - age_ms) + ahead_ms);
+    s->report_age_ms = age_ms;
 }
 
 static int64_t offset(void)
@@ -42,7 +42,7 @@ static void test_clock_offset(void **state)
     add_clock("self", 5 * hour, 0);
     assert_int_equal(offset(), 0);
     add_clock("silent", hour, 1600);
-    add("old")->record_age_ms = UINT64_MAX;
+    add("old")->report_age_ms = UINT64_MAX;
     add("without");
     assert_int_equal(offset(), 0);
     /* two clocks: either may be wrong */
@@ -51,7 +51,7 @@ static void test_clock_offset(void **state)
     /* three clocks: the odd one is wrong */
     add_clock("b", 30, 100);
     assert_int_equal(offset(), -30);
-    page.servers[page.server_count - 1].record.wall_ms += (uint64_t)hour;
+    page.servers[page.server_count - 1].report.wall_ms += (uint64_t)hour;
     assert_int_equal(offset(), -hour);
     /* four clocks, two against two: either pair may be wrong */
     add_clock("c", -20, 0);

@@ -137,7 +137,7 @@ static void tell_records(void)
 {
     for (int i = 0; i < NODES; i++) {
         for (int k = 0; k < NODES; k++)
-            sim->nodes[i].f.consensus.servers[k].record = sim->nodes[k].f.record;
+            sim->nodes[i].f.consensus.servers[k].report = sim->nodes[k].f.record;
         fake_set_head(&sim->nodes[i].f, sim->head);
     }
 }
@@ -179,7 +179,7 @@ static void commit(struct sim_node *n)
 {
     fake_set_head(&n->f, ++sim->head);
     if (n->wants_last_block)
-        fake_say(&n->f, MSG_LAST_BLOCK_DONE, &(struct msg_last_block){.term = sim->term, .is_wanted = 1});
+        fake_deliver(&n->f, MSG_LAST_BLOCK_DONE, &(struct msg_last_block){.term = sim->term, .is_wanted = 1});
     n->wants_last_block = false;
 }
 

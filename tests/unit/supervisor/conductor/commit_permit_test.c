@@ -17,13 +17,13 @@ static void test_every_state(void **state)
             /* The permit is granted only when op-node was seen on the consensus head. */
             assert_int_equal(now == PERMIT_HELD, event == PERMIT_ON_HEAD);
             /* Giving back ends when the permit is granted or ends, or when consensus gives the blocks up. */
-            assert_int_equal(now == PERMIT_GIVING_BACK,
-                             event == PERMIT_REFUSED || (before == PERMIT_GIVING_BACK && event == PERMIT_WENT_BACK));
+            assert_int_equal(now == PERMIT_RESTORING, event == PERMIT_COMMIT_REJECTED ||
+                                                          (before == PERMIT_RESTORING && event == PERMIT_NODE_REWOUND));
             assert_true((event != PERMIT_ENDED && event != PERMIT_NEW_TERM) || now == PERMIT_NONE);
             /* A permit that was not granted cannot be in doubt. */
-            assert_int_equal(now == PERMIT_IN_DOUBT,
-                             (event == PERMIT_WENT_BACK && (before == PERMIT_HELD || before == PERMIT_IN_DOUBT)) ||
-                                 (event == PERMIT_REWOUND && before != PERMIT_NONE));
+            assert_int_equal(now == PERMIT_SUSPENDED,
+                             (event == PERMIT_NODE_REWOUND && (before == PERMIT_HELD || before == PERMIT_SUSPENDED)) ||
+                                 (event == PERMIT_HEAD_REWOUND && before != PERMIT_NONE));
         }
     }
 }

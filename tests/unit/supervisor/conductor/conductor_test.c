@@ -40,7 +40,7 @@ static void test_a_wrong_clock(void **state)
     (void)state;
     fake_workers_up(f);
     struct page_server *b = fake_add_server(f, "b", READY_OK), *c = fake_add_server(f, "c", READY_OK);
-    b->record.wall_ms = c->record.wall_ms = f->now_ns / 1000000 + 1700000000000 - 3600000;
+    b->report.wall_ms = c->report.wall_ms = f->now_ns / 1000000 + 1700000000000 - 3600000;
     fake_publish(f);
     fake_run_ms(f, 300);
     assert_int_equal(fake_take(f, MSG_CLOCK).body.clock.is_trusted, 0);
@@ -58,12 +58,12 @@ static void test_a_wrong_clock(void **state)
     fake_lag(f);
     assert_int_equal(f->page.healthy, 0);
     /* The clock does not become right when the peers fall silent. */
-    b->record_age_ms = c->record_age_ms = 5000;
+    b->report_age_ms = c->report_age_ms = 5000;
     fake_publish(f);
     fake_run_ms(f, 300);
     fake_expect_none(f, MSG_CLOCK);
-    b->record_age_ms = c->record_age_ms = 0;
-    b->record.wall_ms = c->record.wall_ms = f->now_ns / 1000000 + 1700000000000;
+    b->report_age_ms = c->report_age_ms = 0;
+    b->report.wall_ms = c->report.wall_ms = f->now_ns / 1000000 + 1700000000000;
     fake_publish(f);
     fake_run_ms(f, 300);
     assert_int_equal(fake_take(f, MSG_CLOCK).body.clock.is_trusted, 1);
@@ -265,10 +265,10 @@ static void test_unhealthy_leader_hands_over(void **state)
     f->more.failing = HEALTH_BIT(HEALTH_PEERS);
     build_blocks(5, 1000);
     assert_int_equal(f->sent_count, 0);
-    f->consensus.servers[1].record.reason = READY_OK;
+    f->consensus.servers[1].report.reason = READY_OK;
     build_blocks(2, 1000);
     assert_int_equal(f->sent_count, 0);
-    assert_int_equal(f->page.wait_reason, WAIT_LASTING_FAULT);
+    assert_int_equal(f->page.wait_reason, WAIT_FAILOVER_DELAY);
     fake_run_ms(f, 1100);
     end_block();
     struct fake_sent s = stop_for_transfer();
@@ -284,7 +284,7 @@ static void test_unhealthy_leader_hands_over(void **state)
     fake_run_ms(f, 2000);
     assert_int_equal(f->sent_count, 0);
     fake_health(f, true, NODE_NO);
-    assert_int_equal(f->record.fitness.failures, 1); /* this only orders the candidates */
+    assert_int_equal(f->record.rank_inputs.failures, 1); /* this only orders the candidates */
     assert_int_equal(f->record.reason, READY_OK);
 }
 
@@ -297,7 +297,7 @@ static void test_a_hanging_op_node_is_not_waited_for(void **state)
     (void)state;
     lead_beside(READY_OK);
     fake_run_ms(f, 2500);
-    fake_say(f, MSG_HEALTH, &h);
+    fake_deliver(f, MSG_HEALTH, &h);
     fake_run_ms(f, 1799); /* its first block may still come */
     assert_int_equal(f->sent_count, 0);
     fake_run_ms(f, 1);
@@ -440,18 +440,18 @@ static void test_only_the_first_start_is_a_handover(void **state)
     (void)state;
     fake_workers_up(f);
     fake_become_sequencing_leader(f);
-    uint64_t first_us = f->page.last_handover_us;
+    uint64_t first_us = f->page.last_takeover_us;
     fake_run_ms(f, 5000);
     restart_op_node();
     assert_int_equal(f->page.starts_ok_total, 2);
-    assert_int_equal(f->page.last_handover_us, first_us);
+    assert_int_equal(f->page.last_takeover_us, first_us);
 
     /* A resume that finds the sequencer running begins no handover. */
     fake_admin(f, 1, ADMIN_PAUSE, "");
     fake_admin(f, 2, ADMIN_RESUME, "");
     fake_run_ms(f, 5000);
     restart_op_node();
-    assert_int_equal(f->page.last_handover_us, first_us);
+    assert_int_equal(f->page.last_takeover_us, first_us);
 
     /* A resume that has to start the sequencer begins one. */
     fake_admin(f, 3, ADMIN_PAUSE, "");
@@ -459,8 +459,8 @@ static void test_only_the_first_start_is_a_handover(void **state)
     fake_run_ms(f, 5000);
     fake_admin(f, 4, ADMIN_RESUME, "");
     restart_op_node();
-    assert_int_equal(f->page.last_handover_us, 50000);
-    assert_int_equal(f->page.handovers.sum_us, first_us + 50000);
+    assert_int_equal(f->page.last_takeover_us, 50000);
+    assert_int_equal(f->page.takeovers.sum_us, first_us + 50000);
 }
 
 static void test_a_start_that_fails_is_given_away(void **state)

@@ -7,12 +7,12 @@
 
 #include <cmocka.h>
 
-static const struct deadline_settings defaults = {.pace = {.block_ms = 1000, .election_ms = 300}, .max_ms = 30000};
+static const struct deadline_settings defaults = {.intervals = {.block_ms = 1000, .election_ms = 300}, .max_ms = 30000};
 
 /* Returns the deadline for the following block. */
 static uint64_t commit(struct deadline_state *d, uint64_t number, uint64_t build_ms)
 {
-    deadline_take_head(d, &defaults, &(struct block_id){.number = number}, build_ms);
+    deadline_on_head(d, &defaults, &(struct block_id){.number = number}, build_ms);
     return deadline_first_ms(d, &defaults) << d->timeouts;
 }
 

@@ -20,21 +20,21 @@ static unsigned take(unsigned *code, unsigned count)
 /* Returns false for a code above the last. */
 static bool make_input(unsigned code, struct decide_input *in)
 {
-    static const enum wait_reason steps[] = {WAIT_NONE, WAIT_START, WAIT_STOP, WAIT_BLOCK_END, WAIT_HANDOVER};
+    static const enum wait_reason steps[] = {WAIT_NONE, WAIT_START, WAIT_STOP, WAIT_BLOCK_END, WAIT_TRANSFER};
     static const struct failover verdicts[] = {
         {.why = ""},
-        {.outranked = 1, .why = "outranked", .wait = {WAIT_LASTING_FAULT, LATER}},
+        {.outranked = 1, .why = "outranked", .wait = {WAIT_FAILOVER_DELAY, LATER}},
         {.outranked = 1, .why = "outranked"}};
     *in = (struct decide_input){.now_ns = NOW};
-    in->standing = take(&code, STANDING_COUNT);
-    in->standing_since_ns = take(&code, 2) != 0 ? NOW : 0;
-    in->order = take(&code, ORDER_COUNT);
+    in->leadership = take(&code, LEADERSHIP_COUNT);
+    in->leadership_since_ns = take(&code, 2) != 0 ? NOW : 0;
+    in->mode = take(&code, MODE_COUNT);
     in->sequencer = take(&code, SEQUENCER_STATE_COUNT);
     in->step = steps[take(&code, 5)];
     in->may_command = take(&code, 2);
-    in->way = take(&code, WAY_COUNT);
+    in->recovery = take(&code, RECOVER_BY_COUNT);
     in->must_stop = take(&code, 2);
-    in->permit = take(&code, DECIDE_PERMIT_COUNT);
+    in->permit = take(&code, PERMIT_STATUS_COUNT);
     in->start = take(&code, 2) != 0 ? (struct wait){WAIT_QUIET, LATER} : (struct wait){0};
     in->stop = (struct wait){WAIT_RETRY, take(&code, 2) != 0 ? LATER : NOW};
     in->block = take(&code, 2) != 0 ? (struct wait){WAIT_BLOCK, LATER} : (struct wait){WAIT_NONE, NOW};
@@ -44,30 +44,33 @@ static bool make_input(unsigned code, struct decide_input *in)
 
 static bool is_allowed(const struct decide_input *in, enum decide_action action)
 {
-    bool leads = in->standing == STANDING_LEADER && in->order != ORDER_SHUT_DOWN;
-    bool commands = in->order != ORDER_PAUSE && in->order != ORDER_SHUT_DOWN && in->may_command;
+    bool leads = in->leadership == LEADERSHIP_HERE && in->mode != MODE_SHUT_DOWN;
+    bool commands = in->mode != MODE_MANUAL && in->mode != MODE_SHUT_DOWN && in->may_command;
     bool may_start = leads && commands && in->step == WAIT_NONE && in->start.until_ns <= NOW;
-    if (leads && in->order == ORDER_HALT && action != DECIDE_TRANSFER && action != DECIDE_NOTHING)
+    if (leads && in->mode == MODE_HALT && action != DECIDE_TRANSFER && action != DECIDE_NOTHING)
         return action == DECIDE_STOP && commands && in->stop.until_ns <= NOW &&
                (in->step == WAIT_START || (in->step == WAIT_NONE && in->sequencer >= SEQUENCER_MAY_RUN));
     switch (action) {
     case DECIDE_START:
-        return may_start && in->order == ORDER_SEQUENCE && in->sequencer != SEQUENCER_RUNS &&
-               course_gives_blocks(in->way);
+        return may_start && in->mode == MODE_SEQUENCE && in->sequencer != SEQUENCER_RUNS &&
+               recovery_method_replays(in->recovery);
     case DECIDE_ADOPT:
-        return may_start && in->sequencer == SEQUENCER_RUNS && in->way == WAY_JOIN && in->permit == NO_PERMIT;
-    case DECIDE_RESTART:
-        return may_start && in->order == ORDER_SEQUENCE && in->sequencer < SEQUENCER_MAY_RUN && in->way == WAY_OWN_HEAD;
+        return may_start && in->sequencer == SEQUENCER_RUNS && in->recovery == RECOVER_BY_REPLAY &&
+               in->permit == PERMIT_STATUS_NONE;
+    case DECIDE_START_ON_OWN_HEAD:
+        return may_start && in->mode == MODE_SEQUENCE && in->sequencer < SEQUENCER_MAY_RUN &&
+               in->recovery == RECOVER_BY_OWN_HEAD_START;
     case DECIDE_STOP:
         if (!leads && in->step == WAIT_START)
             return commands && in->stop.until_ns <= NOW;
         return commands && in->stop.until_ns <= NOW && in->step == WAIT_NONE && in->sequencer >= SEQUENCER_MAY_RUN &&
-               (leads ? in->must_stop || (in->way != WAY_JOIN && in->permit != PERMIT_GIVEN)
-                      : in->standing != STANDING_OUTSIDER);
+               (leads ? in->must_stop || (in->recovery != RECOVER_BY_REPLAY && in->permit != PERMIT_STATUS_HELD)
+                      : in->leadership != LEADERSHIP_UNKNOWN);
     case DECIDE_TRANSFER:
-        return leads && failover_is_due(&in->failover) && in->step != WAIT_BLOCK_END && in->step != WAIT_HANDOVER;
+        return leads && failover_is_due(&in->failover) && in->step != WAIT_BLOCK_END && in->step != WAIT_TRANSFER;
     case DECIDE_PERMIT:
-        return leads && in->step == WAIT_NONE && in->sequencer == SEQUENCER_RUNS && in->permit == PERMIT_EARNED;
+        return leads && in->step == WAIT_NONE && in->sequencer == SEQUENCER_RUNS &&
+               in->permit == PERMIT_STATUS_GRANTABLE;
     default:
         return true;
     }
@@ -76,17 +79,17 @@ static bool is_allowed(const struct decide_input *in, enum decide_action action)
 /* Returns the rule that the decision breaks, or NULL. */
 static const char *find_broken_rule(const struct decide_input *in, const struct decide_output *out)
 {
-    bool leads = in->standing == STANDING_LEADER && in->order != ORDER_SHUT_DOWN;
-    bool builds = in->sequencer > SEQUENCER_IDLE && in->permit == PERMIT_GIVEN && in->block.reason == WAIT_NONE;
-    bool is_deposed = in->standing == STANDING_FOLLOWER || in->standing == STANDING_DEPOSED ||
-                      (in->standing == STANDING_CUT_OFF && in->standing_since_ns == 0);
+    bool leads = in->leadership == LEADERSHIP_HERE && in->mode != MODE_SHUT_DOWN;
+    bool builds = in->sequencer > SEQUENCER_IDLE && in->permit == PERMIT_STATUS_HELD && in->block.reason == WAIT_NONE;
+    bool is_deposed = in->leadership == LEADERSHIP_ELSEWHERE || in->leadership == LEADERSHIP_ENDED ||
+                      (in->leadership == LEADERSHIP_ENDED_WITH_WORKER && in->leadership_since_ns == 0);
     if (!is_allowed(in, out->action))
         return "the action is not allowed";
     if (is_allowed(in, DECIDE_TRANSFER) && out->action != DECIDE_TRANSFER)
         return "a handover that is due comes first";
     if (!leads && is_allowed(in, DECIDE_STOP) && (is_deposed || in->step == WAIT_START) != (out->action == DECIDE_STOP))
         return "a sequencer is stopped when its node is known not to lead";
-    if (leads && (in->must_stop || in->order == ORDER_HALT) && is_allowed(in, DECIDE_STOP) &&
+    if (leads && (in->must_stop || in->mode == MODE_HALT) && is_allowed(in, DECIDE_STOP) &&
         out->action != DECIDE_STOP && out->action != DECIDE_TRANSFER)
         return "a sequencer whose blocks do harm is stopped";
     if (out->action != DECIDE_NOTHING)
@@ -124,10 +127,10 @@ static void test_the_eight_cases_of_the_go_conductor(void **state)
     for (unsigned i = 0; i < 8; i++) {
         unsigned leader = i / 4, healthy = i / 2 % 2, active = i % 2;
         const struct decide_input in = {.now_ns = NOW,
-                                        .standing = leader ? STANDING_LEADER : STANDING_FOLLOWER,
+                                        .leadership = leader ? LEADERSHIP_HERE : LEADERSHIP_ELSEWHERE,
                                         .sequencer = active ? SEQUENCER_RUNS : SEQUENCER_IDLE,
                                         .may_command = true,
-                                        .permit = leader && active ? PERMIT_GIVEN : NO_PERMIT,
+                                        .permit = leader && active ? PERMIT_STATUS_HELD : PERMIT_STATUS_NONE,
                                         .failover = {.outranked = leader && !healthy, .why = "unhealthy"}};
         assert_int_equal(decide_next(&in).action, actions[leader][healthy][active]);
     }

@@ -11,14 +11,14 @@
 
 #define TB(name) cmocka_unit_test_setup_teardown(name, setup_building, teardown)
 
-static struct msg_self_record *report_of(unsigned position)
+static struct msg_status_report *report_of(unsigned position)
 {
-    return &f->consensus.servers[position].record;
+    return &f->consensus.servers[position].report;
 }
 
-static void add_voter(enum ready_reason reason, enum ability ability)
+static void add_voter(enum ready_reason reason, enum eligibility ability)
 {
-    fake_add_server(f, "c", reason)->record.fitness.ability = ability;
+    fake_add_server(f, "c", reason)->report.rank_inputs.eligibility = ability;
 }
 
 static void report_gossip(unsigned position, enum gossip_state gossip)
@@ -31,7 +31,7 @@ static void report_gossip(unsigned position, enum gossip_state gossip)
 static unsigned blocks_until_transfer(void)
 {
     unsigned blocks = 0;
-    for (; blocks < 100 && f->page.wait_reason != WAIT_BLOCK_END && f->page.wait_reason != WAIT_HANDOVER; blocks++)
+    for (; blocks < 100 && f->page.wait_reason != WAIT_BLOCK_END && f->page.wait_reason != WAIT_TRANSFER; blocks++)
         build_blocks(1, 1000);
     return blocks;
 }
@@ -117,7 +117,7 @@ static void no_block_is_due_before_the_timestamp_of_the_head(void **state)
 static void a_leader_is_suspected_only_if_every_follower_misses_its_blocks(void **state)
 {
     (void)state;
-    add_voter(READY_OK, ABILITY_FULL);
+    add_voter(READY_OK, ELIGIBILITY_FULL);
     report_gossip(1, GOSSIP_MISSING);
     assert_int_equal(blocks_until_transfer(), 100);
     report_gossip(2, GOSSIP_RECEIVED);
@@ -139,8 +139,8 @@ static void a_suspected_leader_finishes_a_block_that_has_flashblocks(void **stat
 static void the_last_suspected_sequencer_stays(void **state)
 {
     (void)state;
-    add_voter(READY_OK, ABILITY_FULL);
-    report_of(0)->fitness.ability = ABILITY_FULL;
+    add_voter(READY_OK, ELIGIBILITY_FULL);
+    report_of(0)->rank_inputs.eligibility = ELIGIBILITY_FULL;
     for (unsigned i = 1; i <= 2; i++) {
         report_gossip(i, GOSSIP_MISSING);
         report_of(i)->failover.suspected_term = i;
@@ -152,7 +152,7 @@ static void the_last_suspected_sequencer_stays(void **state)
 static void a_broken_leader_transfers_to_the_witness_that_hears_a_sequencer(void **state)
 {
     (void)state;
-    add_voter(READY_WITNESS, ABILITY_NONE);
+    add_voter(READY_WITNESS, ELIGIBILITY_NONE);
     f->consensus.servers[1].contact_age_ms = UINT64_MAX;
     stay(10000, 13, NODE_YES);
     assert_int_equal(f->sent_count, 0);
@@ -160,7 +160,7 @@ static void a_broken_leader_transfers_to_the_witness_that_hears_a_sequencer(void
     stay(250, 13, NODE_YES);
     const struct fake_sent transfer = stop_for_transfer();
     assert_string_equal(transfer.body.transfer.target_id, "c");
-    assert_int_equal(f->record.fitness.ability, ABILITY_NONE);
+    assert_int_equal(f->record.rank_inputs.eligibility, ELIGIBILITY_NONE);
     fake_transfer_result(f, transfer.request_id, OC_EDEADLINE);
     stay(4000, 13, NODE_NO);
     fake_expect_none(f, MSG_TRANSFER);
@@ -184,7 +184,7 @@ static void three_slow_blocks_in_a_row_move_a_stale_leader(void **state)
 static void an_operator_replaces_a_transfer_that_waits_for_a_block(void **state)
 {
     (void)state;
-    add_voter(READY_OK, ABILITY_FULL);
+    add_voter(READY_OK, ELIGIBILITY_FULL);
     f->opts.min_deadline_ms = 30000;
     f->more.failing = HEALTH_BIT(HEALTH_PEERS);
     stay(15000, 13, NODE_YES);
@@ -209,8 +209,8 @@ static void a_successor_that_is_slow_too_stays_for_five_minutes(void **state)
 static void a_voter_that_is_still_deriving_comes_last(void **state)
 {
     (void)state;
-    add_voter(READY_OK, ABILITY_FULL);
-    report_of(2)->fitness.failures = 1;
+    add_voter(READY_OK, ELIGIBILITY_FULL);
+    report_of(2)->rank_inputs.failures = 1;
     report_of(2)->safe_head = fake_block(9);
     report_of(2)->derivation.current_l1 = 90;
     report_of(1)->derivation.current_l1 = 10;

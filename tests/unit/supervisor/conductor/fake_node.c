@@ -23,7 +23,7 @@ static int on_send(void *ctx, enum proc_role to, enum msg_type type, uint64_t re
     if (f->down[to])
         return OC_ECLOSED;
     if (type == MSG_SELF_RECORD) {
-        f->record = *(const struct msg_self_record *)body;
+        f->record = *(const struct msg_status_report *)body;
         f->records++;
         return 0;
     }
@@ -94,7 +94,7 @@ static void on_record(void *ctx, uint64_t now_ns, struct event_record *record)
 {
     struct fake_node *f = ctx;
     record->mono_ns = now_ns;
-    f->story[f->story_count++ % FAKE_STORY_MAX] = *record;
+    f->events[f->event_count++ % FAKE_EVENTS_MAX] = *record;
 }
 
 void fake_open(struct fake_node *f, const char *id, bool managed)
@@ -195,11 +195,11 @@ void fake_run_ms(struct fake_node *f, uint64_t ms)
     (void)conductor_tick(f->c, f->now_ns);
 }
 
-const struct event_record *fake_told(const struct fake_node *f, enum event_kind kind)
+const struct event_record *fake_last_event(const struct fake_node *f, enum event_kind kind)
 {
-    for (size_t i = f->story_count; i > 0 && i + FAKE_STORY_MAX > f->story_count; i--) {
-        if (f->story[(i - 1) % FAKE_STORY_MAX].kind == kind)
-            return &f->story[(i - 1) % FAKE_STORY_MAX];
+    for (size_t i = f->event_count; i > 0 && i + FAKE_EVENTS_MAX > f->event_count; i--) {
+        if (f->events[(i - 1) % FAKE_EVENTS_MAX].kind == kind)
+            return &f->events[(i - 1) % FAKE_EVENTS_MAX];
     }
     return NULL;
 }
@@ -242,7 +242,7 @@ static void deliver(struct fake_node *f, enum msg_type type, uint64_t request_id
     assert_int_equal(conductor_on_message(f->c, f->now_ns, &msg), 0);
 }
 
-void fake_say(struct fake_node *f, enum msg_type type, const void *body)
+void fake_deliver(struct fake_node *f, enum msg_type type, const void *body)
 {
     struct msg_health health;
     if (type == MSG_HEALTH) {
@@ -262,10 +262,10 @@ struct block_id fake_block(uint64_t number)
     return block;
 }
 
-void fake_place(struct fake_node *f, enum placement placement, uint64_t number)
+void fake_set_position(struct fake_node *f, enum head_position placement, uint64_t number)
 {
-    f->consensus.placement = placement;
-    f->consensus.placed_head = fake_block(number);
+    f->consensus.head_position = placement;
+    f->consensus.assessed_head = fake_block(number);
     fake_publish(f);
 }
 
@@ -274,7 +274,7 @@ struct page_server *fake_add_server(struct fake_node *f, const char *id, enum re
     struct page_server *s = &f->consensus.servers[f->consensus.server_count++];
     snprintf(s->id, sizeof s->id, "%s", id);
     snprintf(s->addr, sizeof s->addr, "%s:50050", id);
-    s->record.reason = reason;
+    s->report.reason = reason;
     fake_publish(f);
     return s;
 }
@@ -309,7 +309,7 @@ void fake_health(struct fake_node *f, bool healthy, enum node_tristate active)
                            .is_full_check = 1,
                            .checked_mono_ns = f->now_ns,
                            .unsafe_head = f->consensus.head};
-    fake_say(f, MSG_HEALTH, &m);
+    fake_deliver(f, MSG_HEALTH, &m);
 }
 
 void fake_heads(struct fake_node *f, uint64_t unsafe_number, uint64_t el_number, enum node_tristate active)
@@ -325,14 +325,14 @@ void fake_heads(struct fake_node *f, uint64_t unsafe_number, uint64_t el_number,
     m.unsafe_head = fake_block(unsafe_number);
     m.el_head = fake_block(el_number);
     m.derived_l1 = f->derived_l1;
-    fake_say(f, MSG_HEALTH, &m);
+    fake_deliver(f, MSG_HEALTH, &m);
 }
 
 void fake_conflict(struct fake_node *f, uint64_t from_number, bool is_ahead)
 {
     struct msg_head_event m = {.term = f->consensus.term,
                                .from_number = from_number,
-                               .kind = is_ahead ? HEAD_AHEAD : HEAD_ABANDONED,
+                               .kind = is_ahead ? HEAD_AHEAD : HEAD_CONFLICT,
                                .head = f->consensus.head};
     deliver(f, MSG_HEAD_EVENT, 0, &m);
 }
@@ -348,7 +348,7 @@ void fake_lag(struct fake_node *f)
                            .is_full_check = 1,
                            .checked_mono_ns = f->now_ns,
                            .unsafe_head = f->consensus.head};
-    fake_say(f, MSG_HEALTH, &m);
+    fake_deliver(f, MSG_HEALTH, &m);
 }
 
 void fake_export_result(struct fake_node *f, uint64_t request_id, int rc)
@@ -417,5 +417,5 @@ void fake_end_block(struct fake_node *f)
     fake_expect_none(f, MSG_NODE_CMD);
     fake_expect_none(f, MSG_TRANSFER);
     fake_set_head(f, f->consensus.head.number + 1);
-    fake_say(f, MSG_LAST_BLOCK_DONE, &s.body.last_block);
+    fake_deliver(f, MSG_LAST_BLOCK_DONE, &s.body.last_block);
 }

@@ -8,7 +8,7 @@
 #include <stddef.h>
 
 #define FAKE_SENT_MAX 64
-#define FAKE_STORY_MAX 64
+#define FAKE_EVENTS_MAX 64
 #define FAKE_WALL_MS UINT64_C(1700000000000) /* the wall clock when time is 0 */
 
 struct fake_sent {
@@ -23,7 +23,7 @@ struct fake_sent {
         struct msg_transfer transfer;
         struct msg_last_block last_block;
         struct msg_admin_result admin_result;
-        struct msg_self_record record;
+        struct msg_status_report record;
         struct msg_node_event node_event;
         struct msg_clock clock;
         struct msg_question question;
@@ -38,11 +38,11 @@ struct fake_node {
     bool down[16]; /* by role: sends fail */
     struct fake_sent sent[FAKE_SENT_MAX];
     size_t sent_count;
-    struct event_record story[FAKE_STORY_MAX]; /* the event record, as a ring buffer */
-    size_t story_count;
-    struct msg_self_record record; /* the newest record for the peers */
-    uint64_t derived_l1;           /* how far op-node has read L1 */
-    struct msg_health more;        /* what fake_heads reports besides the heads */
+    struct event_record events[FAKE_EVENTS_MAX]; /* the event record, as a ring buffer */
+    size_t event_count;
+    struct msg_status_report record; /* the newest record for the peers */
+    uint64_t derived_l1;             /* how far op-node has read L1 */
+    struct msg_health more;          /* what fake_heads reports besides the heads */
     unsigned records, publishes, stop_finished, node_starts, node_stops, node_restarts, node_kills, node_dumps,
         worker_restarts;
     bool finds_own_head; /* of the last kill */
@@ -76,11 +76,11 @@ void fake_expect_none(struct fake_node *f, enum msg_type type);
 unsigned fake_count(const struct fake_node *f, enum msg_type type);
 
 /* Returns the newest event of that kind, or NULL if the ring has none. */
-const struct event_record *fake_told(const struct fake_node *f, enum event_kind kind);
+const struct event_record *fake_last_event(const struct fake_node *f, enum event_kind kind);
 
 /* ---- messages from workers ---- */
 /* A report of health counts as made now, unless it says when. */
-void fake_say(struct fake_node *f, enum msg_type type, const void *body);
+void fake_deliver(struct fake_node *f, enum msg_type type, const void *body);
 void fake_leadership(struct fake_node *f, uint64_t term, bool ready, const char *leader_id);
 void fake_health(struct fake_node *f, bool healthy, enum node_tristate active);
 /* A health check that finds the head too old. */
@@ -95,7 +95,7 @@ void fake_heads(struct fake_node *f, uint64_t unsafe_number, uint64_t el_number,
 /* The block of that number, as fake_set_head and fake_heads make it. */
 struct block_id fake_block(uint64_t number);
 /* Consensus says on its page where op-node's head of that number stands. */
-void fake_place(struct fake_node *f, enum placement placement, uint64_t number);
+void fake_set_position(struct fake_node *f, enum head_position position, uint64_t number);
 /* Consensus refused a payload. */
 void fake_conflict(struct fake_node *f, uint64_t from_number, bool is_ahead);
 void fake_export_result(struct fake_node *f, uint64_t request_id, int rc);

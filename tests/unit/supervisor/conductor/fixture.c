@@ -25,7 +25,7 @@ int setup_building(void **state)
 {
     (void)setup(state);
     lead_beside(READY_OK);
-    f->consensus.servers[1].record.fitness.ability = ABILITY_FULL;
+    f->consensus.servers[1].report.rank_inputs.eligibility = ELIGIBILITY_FULL;
     build_blocks(3, 1000);
     return 0;
 }

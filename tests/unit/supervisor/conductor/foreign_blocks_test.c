@@ -43,9 +43,9 @@ static void looks(void **state)
         for (const char *look = rows[i].looks; *look != '\0'; look++, now += 500 * MS) {
             number += *look == 'f' || *look == 'F' || *look == 'd';
             derived = *look == 'd' || *look == 'c' ? number : derived;
-            foreign_blocks_look(&r, now, number, derived, *look < 'a');
+            foreign_blocks_observe(&r, now, number, derived, *look < 'a');
         }
-        if (foreign_blocks_show_rival(&r, now) != rows[i].is_seen)
+        if (foreign_blocks_show_split_brain(&r, now) != rows[i].is_seen)
             fail_msg("\"%s\": not %d", rows[i].looks, rows[i].is_seen);
     }
 }
@@ -55,32 +55,32 @@ static void a_restart_is_no_stranger(void **state)
 {
     struct foreign_blocks r = {0};
     (void)state;
-    foreign_blocks_look(&r, 1000 * MS, 100, 0, false);
-    foreign_blocks_look(&r, 2000 * MS, 0, 0, false);
-    foreign_blocks_look(&r, 3000 * MS, 60, 0, false);
-    foreign_blocks_look(&r, 4000 * MS, 100, 0, false);
-    assert_false(foreign_blocks_show_rival(&r, 4000 * MS));
-    foreign_blocks_look(&r, 5000 * MS, 101, 0, false);
-    foreign_blocks_look(&r, 6000 * MS, 102, 0, false);
-    assert_true(foreign_blocks_show_rival(&r, 6000 * MS));
+    foreign_blocks_observe(&r, 1000 * MS, 100, 0, false);
+    foreign_blocks_observe(&r, 2000 * MS, 0, 0, false);
+    foreign_blocks_observe(&r, 3000 * MS, 60, 0, false);
+    foreign_blocks_observe(&r, 4000 * MS, 100, 0, false);
+    assert_false(foreign_blocks_show_split_brain(&r, 4000 * MS));
+    foreign_blocks_observe(&r, 5000 * MS, 101, 0, false);
+    foreign_blocks_observe(&r, 6000 * MS, 102, 0, false);
+    assert_true(foreign_blocks_show_split_brain(&r, 6000 * MS));
 }
 
 static void watching(void **state)
 {
     struct foreign_blocks r = {0};
     (void)state;
-    assert_int_equal(foreign_blocks_quiet_ns(&r, 5000 * MS), 5000 * MS + LIMIT_WATCH_MS * MS);
-    foreign_blocks_look(&r, 6000 * MS, 1, 0, false);
-    assert_int_equal(foreign_blocks_quiet_ns(&r, 9000 * MS), 6000 * MS + LIMIT_WATCH_MS * MS);
-    foreign_blocks_look(&r, 8000 * MS, 2, 0, false); /* op-node may only have caught up */
-    assert_int_equal(foreign_blocks_quiet_ns(&r, 9000 * MS), 8000 * MS + LIMIT_WATCH_MS * MS);
+    assert_int_equal(foreign_blocks_quiet_ns(&r, 5000 * MS), 5000 * MS + LIMIT_QUIET_MS * MS);
+    foreign_blocks_observe(&r, 6000 * MS, 1, 0, false);
+    assert_int_equal(foreign_blocks_quiet_ns(&r, 9000 * MS), 6000 * MS + LIMIT_QUIET_MS * MS);
+    foreign_blocks_observe(&r, 8000 * MS, 2, 0, false); /* op-node may only have caught up */
+    assert_int_equal(foreign_blocks_quiet_ns(&r, 9000 * MS), 8000 * MS + LIMIT_QUIET_MS * MS);
 }
 
 /* The turns are far enough apart for the other clusters to see a block. */
 static void turns(void **state)
 {
     static const char *const NAMES[] = {"sequencer-1", "sequencer-2", "sequencer-3", "sequencer-4", "sequencer-5"};
-    uint64_t round_ms = 5 * LIMIT_WATCH_MS, begin_ms = 1700000000123;
+    uint64_t round_ms = 5 * LIMIT_QUIET_MS, begin_ms = 1700000000123;
     uint64_t last_ms = 0;
     unsigned last = 0, starts = 0;
     (void)state;
@@ -90,7 +90,7 @@ static void turns(void **state)
             assert_int_equal(fence_turn_wait_ms(NAMES[i], t + wait_ms), 0);
             if (wait_ms > 0)
                 continue;
-            assert_true(starts == 0 || i == last || t - last_ms > LIMIT_WATCH_MS - LIMIT_TURN_OPEN_MS);
+            assert_true(starts == 0 || i == last || t - last_ms > LIMIT_QUIET_MS - LIMIT_TURN_OPEN_MS);
             starts += starts == 0 || i != last;
             last = i;
             last_ms = t;

@@ -13,18 +13,18 @@ static void test_the_block_ends_then_the_sequencer_stops_then_leadership_moves(v
 {
     (void)state;
     fake_admin(f, 9, ADMIN_TRANSFER_TO, "b");
-    fake_say(f, MSG_LAST_BLOCK_DONE, &(struct msg_last_block){.term = 7}); /* of another term */
+    fake_deliver(f, MSG_LAST_BLOCK_DONE, &(struct msg_last_block){.term = 7}); /* of another term */
     fake_run_ms(f, 1000);
     assert_int_equal(f->page.wait_reason, WAIT_BLOCK_END);
-    assert_false(f->page.lets_go); /* op-node must still commit */
+    assert_false(f->page.denies_leadership); /* op-node must still commit */
     end_block();
-    assert_true(f->page.lets_go);
+    assert_true(f->page.denies_leadership);
     const struct fake_sent s = stop_for_transfer();
     assert_false(s.body.transfer.steps_down);
     fake_transfer_result(f, s.request_id, 0);
     assert_int_equal(fake_take(f, MSG_ADMIN_RESULT).body.admin_result.rc, 0);
     fake_expect_none(f, MSG_LAST_BLOCK); /* the relay stays closed */
-    assert_int_equal(f->record.fitness.failures, 0);
+    assert_int_equal(f->record.rank_inputs.failures, 0);
 }
 
 static void test_the_wait_ends_when_the_block_is_late(void **state)
@@ -76,7 +76,7 @@ static void test_a_shutdown_waits_for_the_block(void **state)
     end_block();
     fake_transfer_result(f, stop_for_transfer().request_id, 0);
     assert_int_equal(f->stop_finished, 0);
-    f->consensus.servers[1].record.sequencing = 1;
+    f->consensus.servers[1].report.sequencing = 1;
     stay(250, 14, NODE_NO);
     assert_int_equal(f->stop_finished, 1);
 }
@@ -89,7 +89,7 @@ static void test_a_request_joins_the_handover_that_is_under_way(void **state)
     fake_admin(f, 9, ADMIN_STOP, "");
     assert_int_equal(fake_count(f, MSG_LAST_BLOCK), 1);
     end_block();
-    f->consensus.servers[1].record.sequencing = 1;
+    f->consensus.servers[1].report.sequencing = 1;
     fake_publish(f);
     fake_transfer_result(f, stop_for_transfer().request_id, 0);
     assert_int_equal(fake_take(f, MSG_ADMIN_RESULT).request_id, 9);
@@ -101,7 +101,7 @@ static void test_an_heir_that_falls_ill_meanwhile_is_replaced(void **state)
     (void)state;
     fake_add_server(f, "c", READY_OK);
     fake_admin(f, 9, ADMIN_TRANSFER, "");
-    f->consensus.servers[1].record.fitness.ability = ABILITY_NONE;
+    f->consensus.servers[1].report.rank_inputs.eligibility = ELIGIBILITY_NONE;
     stay(250, 13, NODE_YES);
     end_block();
     assert_string_equal(stop_for_transfer().body.transfer.target_id, "c");
@@ -122,10 +122,10 @@ static void test_it_is_called_off_when_nobody_is_better_any_more(void **state)
     f->more.failing = HEALTH_BIT(HEALTH_PEERS);
     build_blocks(3, 1000);
     const struct fake_sent asked = fake_take(f, MSG_LAST_BLOCK);
-    f->consensus.servers[1].record.fitness.ability = ABILITY_NONE;
+    f->consensus.servers[1].report.rank_inputs.eligibility = ELIGIBILITY_NONE;
     stay(250, 16, NODE_YES);
     assert_false(fake_take(f, MSG_LAST_BLOCK).body.last_block.is_wanted);
-    fake_say(f, MSG_LAST_BLOCK_DONE, &asked.body.last_block); /* it was on its way */
+    fake_deliver(f, MSG_LAST_BLOCK_DONE, &asked.body.last_block); /* it was on its way */
     build_blocks(1, 750);
     assert_int_equal(f->sent_count, 0);
 }

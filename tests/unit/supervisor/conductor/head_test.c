@@ -72,7 +72,7 @@ static void test_the_same_height_is_not_the_same_block(void **state)
                            .unsafe_head = {.number = 10, .hash = {7}}};
     (void)state;
     fake_heads(f, 10, 10, NODE_YES);
-    fake_say(f, MSG_HEALTH, &m);
+    fake_deliver(f, MSG_HEALTH, &m);
     expect_permit(false);
 }
 
@@ -113,7 +113,7 @@ static void test_unreachable_ends_it(void **state)
                            .checked_mono_ns = f->now_ns,
                            .unsafe_head = f->consensus.head};
     (void)state;
-    fake_say(f, MSG_HEALTH, &m);
+    fake_deliver(f, MSG_HEALTH, &m);
     fake_expect_none(f, MSG_PERMIT);
     fake_heads(f, 10, 10, NODE_YES);
     /* fake_take() returns the newest first: the permit was withdrawn, then granted again */

@@ -12,9 +12,9 @@
 #define LATE_MS 2300
 #define FAILS(check) HEALTH_BIT(HEALTH_##check)
 
-static struct fitness *other(void)
+static struct rank_inputs *other(void)
 {
-    return &f->consensus.servers[1].record.fitness;
+    return &f->consensus.servers[1].report.rank_inputs;
 }
 
 static void expect_stepping_down(void)
@@ -39,7 +39,7 @@ static void test_a_late_leader_gives_way_although_all_looks_well(void **state)
     stay(LATE_MS - 50, 13, NODE_YES);
     expect_staying(WAIT_NONE);
     fake_run_ms(f, 50);
-    assert_int_equal(f->page.wait_reason, WAIT_HANDOVER);
+    assert_int_equal(f->page.wait_reason, WAIT_TRANSFER);
     expect_stepping_down();
 }
 
@@ -72,7 +72,7 @@ static void test_a_fault_that_all_share_moves_nothing_and_slows_nothing(void **s
 static void test_slow_disks_of_the_others_earn_time(void **state)
 {
     (void)state;
-    f->consensus.servers[1].record.disk_ms = 500;
+    f->consensus.servers[1].report.disk_ms = 500;
     stay(LATE_MS + 1000 - 50, 13, NODE_YES);
     expect_staying(WAIT_NONE);
     fake_run_ms(f, 50);
@@ -82,10 +82,10 @@ static void test_slow_disks_of_the_others_earn_time(void **state)
 static void test_a_late_leader_stays_until_somebody_is_better(void **state)
 {
     (void)state;
-    other()->ability = ABILITY_TRIED;
+    other()->eligibility = ELIGIBILITY_HELD_DOWN;
     stay(20000, 13, NODE_YES);
     expect_staying(WAIT_BETTER_VOTER);
-    other()->ability = ABILITY_MAYBE;
+    other()->eligibility = ELIGIBILITY_MAYBE;
     stay(250, 13, NODE_YES);
     expect_stepping_down();
 }
@@ -93,7 +93,7 @@ static void test_a_late_leader_stays_until_somebody_is_better(void **state)
 static void test_a_voter_on_another_branch_gets_its_turn_in_the_end(void **state)
 {
     (void)state;
-    f->consensus.servers[1].record.reason = READY_OTHER_BRANCH;
+    f->consensus.servers[1].report.reason = READY_OTHER_BRANCH;
     stay(9750, 13, NODE_YES);
     expect_staying(WAIT_BETTER_VOTER);
     stay(250, 13, NODE_YES);
@@ -113,7 +113,7 @@ static void test_a_witness_hands_over_at_once(void **state)
 static void test_after_a_failed_transfer_the_next_voter_is_asked(void **state)
 {
     (void)state;
-    fake_add_server(f, "c", READY_OK)->record = f->consensus.servers[1].record;
+    fake_add_server(f, "c", READY_OK)->report = f->consensus.servers[1].report;
     stay(LATE_MS, 13, NODE_YES);
     fake_transfer_result(f, stop_for_transfer().request_id, OC_EDEADLINE);
     fake_expect_none(f, MSG_TRANSFER);
@@ -130,10 +130,10 @@ static void test_a_leader_that_comes_back_does_not_step_down_again_at_once(void 
     fake_leadership(f, 3, true, "a");
     const struct fake_sent again = fake_take(f, MSG_TRANSFER);
     assert_false(again.body.transfer.steps_down);
-    other()->ability = ABILITY_NONE;
+    other()->eligibility = ELIGIBILITY_NONE;
     fake_transfer_result(f, again.request_id, OC_EDEADLINE);
     stay(5000, 13, NODE_NO);
-    other()->ability = ABILITY_FULL;
+    other()->eligibility = ELIGIBILITY_FULL;
     stay(250, 13, NODE_NO);
     assert_true(fake_take(f, MSG_TRANSFER).body.transfer.steps_down);
 }
@@ -142,7 +142,7 @@ static void test_a_leader_that_comes_back_does_not_step_down_again_at_once(void 
 static uint64_t lead_without_start(enum node_rc rc, bool is_asked)
 {
     uint64_t ms = 0;
-    other()->ability = ABILITY_MAYBE;
+    other()->eligibility = ELIGIBILITY_MAYBE;
     fake_leadership(f, 2, false, "b");
     const struct fake_sent stop = expect_command(NODE_CMD_STOP);
     fake_node_result(f, &stop, NODE_OK, NODE_NO);
@@ -150,15 +150,15 @@ static uint64_t lead_without_start(enum node_rc rc, bool is_asked)
     fake_heads(f, 13, 13, NODE_NO);
     f->consensus.term = 3;
     fake_publish(f);
-    fake_say(f, MSG_LEADERSHIP,
-             &(struct msg_leadership){.state = RAFT_ROLE_LEADER,
-                                      .leader_ready = 1,
-                                      .term = 3,
-                                      .asked = is_asked,
-                                      .head_valid = 1,
-                                      .head = f->consensus.head,
-                                      .leader_id = "a"});
-    for (; f->page.wait_reason != WAIT_HANDOVER && ms < 20000; ms += 250) {
+    fake_deliver(f, MSG_LEADERSHIP,
+                 &(struct msg_leadership){.state = RAFT_ROLE_LEADER,
+                                          .leader_ready = 1,
+                                          .term = 3,
+                                          .is_operator_choice = is_asked,
+                                          .head_valid = 1,
+                                          .head = f->consensus.head,
+                                          .leader_id = "a"});
+    for (; f->page.wait_reason != WAIT_TRANSFER && ms < 20000; ms += 250) {
         if (fake_count(f, MSG_EXPORT) > 0) {
             fake_export_result(f, fake_take(f, MSG_EXPORT).request_id, 0);
             const struct fake_sent start = expect_command(NODE_CMD_TAKEOVER);
@@ -193,16 +193,16 @@ static void test_a_voter_whose_disk_hangs_is_not_fully_able(void **state)
     fake_leadership(f, 2, false, "b");
     f->consensus.disk_ms = 1000;
     stay(250, 13, NODE_NO);
-    assert_int_equal(f->record.fitness.ability, ABILITY_FULL);
+    assert_int_equal(f->record.rank_inputs.eligibility, ELIGIBILITY_FULL);
     f->consensus.disk_ms = 1001;
     stay(250, 13, NODE_NO);
-    assert_int_equal(f->record.fitness.ability, ABILITY_MAYBE);
+    assert_int_equal(f->record.rank_inputs.eligibility, ELIGIBILITY_MAYBE);
 }
 
 static void reach_the_limit(void)
 {
     f->opts.max_safe_lag = 10;
-    f->consensus.servers[1].record.safe_head = f->more.safe_head = fake_block(3);
+    f->consensus.servers[1].report.safe_head = f->more.safe_head = fake_block(3);
     other()->failing = FAILS(SAFE_LAG);
 }
 
@@ -210,7 +210,7 @@ static void test_a_leader_that_is_alone_at_the_limit_gives_way(void **state)
 {
     (void)state;
     reach_the_limit();
-    f->consensus.servers[1].record.safe_head = fake_block(12);
+    f->consensus.servers[1].report.safe_head = fake_block(12);
     other()->failing = 0;
     stay(LATE_MS, 13, NODE_YES);
     expect_stepping_down();
@@ -225,7 +225,7 @@ static void test_at_the_limit_neither_a_flaw_nor_an_earlier_batch_moves_leadersh
     expect_staying(WAIT_SAFE_HEAD);
     f->more.failing = 0;
     stay(1000, 13, NODE_YES);
-    f->consensus.servers[1].record.safe_head = fake_block(12);
+    f->consensus.servers[1].report.safe_head = fake_block(12);
     other()->failing = 0;
     stay(12000, 13, NODE_YES);
     expect_staying(WAIT_SAFE_HEAD);
@@ -237,8 +237,8 @@ static void test_a_voter_at_the_limit_is_no_better_than_a_leader_that_builds(voi
 {
     (void)state;
     reach_the_limit();
-    f->consensus.servers[0].record.safe_head = f->more.safe_head = fake_block(13);
-    f->consensus.servers[0].record.fitness.ability = ABILITY_FULL;
+    f->consensus.servers[0].report.safe_head = f->more.safe_head = fake_block(13);
+    f->consensus.servers[0].report.rank_inputs.eligibility = ELIGIBILITY_FULL;
     f->more.failing = FAILS(PEERS);
     build_blocks(8, 1000);
     expect_staying(WAIT_NONE);
@@ -271,12 +271,12 @@ static void test_the_limit_on_the_safe_lag_holds(void **state)
 static void test_a_leader_that_catches_up_stays_and_one_that_falls_behind_goes(void **state)
 {
     (void)state;
-    other()->ability = ABILITY_NONE;
+    other()->eligibility = ELIGIBILITY_NONE;
     stay(100000, 13, NODE_YES);
     f->more.failing = FAILS(UNSAFE_LAG);
     other()->failing = FAILS(UNSAFE_LAG);
     build_blocks(1, 500);
-    other()->ability = ABILITY_FULL;
+    other()->eligibility = ELIGIBILITY_FULL;
     build_blocks(60, 500);
     expect_staying(WAIT_NONE);
     build_blocks(10, 1100);
@@ -300,7 +300,7 @@ static void test_a_blind_leader_goes(void **state)
     (void)state;
     other()->l1_timestamp = 31;
     build_blocks(30, 1000);
-    expect_staying(WAIT_LASTING_FAULT);
+    expect_staying(WAIT_FAILOVER_DELAY);
     build_blocks(2, 1000);
     end_block();
 }
@@ -308,8 +308,9 @@ static void test_a_blind_leader_goes(void **state)
 static void test_a_blind_heir_comes_last(void **state)
 {
     (void)state;
-    fake_add_server(f, "c", READY_OK)->record.fitness = (struct fitness){.ability = ABILITY_FULL, .l1_timestamp = 31};
-    f->consensus.servers[1].record.priority = 9;
+    fake_add_server(f, "c", READY_OK)->report.rank_inputs =
+        (struct rank_inputs){.eligibility = ELIGIBILITY_FULL, .l1_timestamp = 31};
+    f->consensus.servers[1].report.priority = 9;
     stay(LATE_MS, 13, NODE_YES);
     assert_string_equal(stop_for_transfer().body.transfer.target_id, "c");
 }
@@ -319,7 +320,7 @@ static void test_a_stale_503_does_not_slow_a_failover(void **state)
 {
     (void)state;
     other()->failing = FAILS(BOOST_UNHEALTHY);
-    f->consensus.servers[1].record.reason = READY_UNHEALTHY;
+    f->consensus.servers[1].report.reason = READY_UNHEALTHY;
     f->more.failing = FAILS(EL_GONE);
     stay(250, 13, NODE_YES);
     expect_stepping_down();
@@ -344,9 +345,9 @@ static void test_who_goes_later_in_an_election(void **state)
     fake_leadership(f, 2, false, "b");
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         f->more.failing = rows[i].own;
-        c->record.fitness = (struct fitness){.ability = ABILITY_FULL, .failing = rows[i].others};
+        c->report.rank_inputs = (struct rank_inputs){.eligibility = ELIGIBILITY_FULL, .failing = rows[i].others};
         stay(250, 13, NODE_NO);
-        assert_int_equal(f->record.goes_later, rows[i].goes_later);
+        assert_int_equal(f->record.campaigns_later, rows[i].goes_later);
     }
 }
 

@@ -49,16 +49,16 @@ static unsigned count_commands(enum node_verb verb)
 
 static void go_back_to_7(enum node_tristate active)
 {
-    f->more.left_count++;
-    f->more.left_head = fake_block(10);
-    f->more.left_for = fake_block(7);
+    f->more.rewind_count++;
+    f->more.rewound_from = fake_block(10);
+    f->more.rewound_to = fake_block(7);
     fake_heads(f, 7, 7, active);
 }
 
 static void rewind_to_7(void)
 {
     fake_set_head(f, 7);
-    fake_say(f, MSG_HEAD_EVENT, &(struct msg_head_event){.kind = HEAD_REWOUND, .term = 1, .block = fake_block(7)});
+    fake_deliver(f, MSG_HEAD_EVENT, &(struct msg_head_event){.kind = HEAD_REWOUND, .term = 1, .block = fake_block(7)});
 }
 
 /* ---- resets ---- */
@@ -66,11 +66,11 @@ static void rewind_to_7(void)
 static void test_no_reset_serves_to_find_out(void **state)
 {
     (void)state;
-    f->more.facts.l1_broke_at = 50;
-    f->consensus.servers[1].record.reason = READY_COMPARING;
+    f->more.facts.l1_reorg_number = 50;
+    f->consensus.servers[1].report.reason = READY_AWAITS_EVIDENCE;
     stay(5000, 10, NODE_NO);
     go_back_to_7(NODE_NO);
-    fake_place(f, PLACED_IN_DOUBT, 7);
+    fake_set_position(f, POSITION_REWOUND, 7);
     for (uint64_t l1 = 51; l1 < 55; l1++) {
         set_l1_head(l1);
         stay(12000, 7, NODE_NO);
@@ -81,7 +81,7 @@ static void test_no_reset_serves_to_find_out(void **state)
 static void test_dead_blocks_get_a_reset_until_they_are_left(void **state)
 {
     (void)state;
-    fake_place(f, PLACED_DEAD, 10);
+    fake_set_position(f, POSITION_ON_DISCARDED, 10);
     stay(5000, 10, NODE_NO);
     assert_int_equal(f->record.reason, READY_OTHER_BRANCH);
     assert_int_equal(expect_command(NODE_CMD_RESET).body.node_cmd.head.number, 45);
@@ -108,16 +108,16 @@ static void test_the_pause_between_resets_doubles(void **state)
     static const uint64_t PAUSES_L1_BLOCKS[] = {2, 4, 8, 16, 32, 64, 128, 128, 128};
     uint64_t l1 = 50;
     (void)state;
-    fake_place(f, PLACED_DEAD, 10);
+    fake_set_position(f, POSITION_ON_DISCARDED, 10);
     assert_int_equal(count_resets_at(l1), 1);
     for (size_t i = 0; i < sizeof PAUSES_L1_BLOCKS / sizeof PAUSES_L1_BLOCKS[0]; i++) {
         l1 += PAUSES_L1_BLOCKS[i];
         assert_int_equal(count_resets_at(l1 - 1), 0);
         assert_int_equal(count_resets_at(l1), 1);
     }
-    fake_place(f, PLACED_ON_CHAIN, 10);
+    fake_set_position(f, POSITION_ON_CHAIN, 10);
     assert_int_equal(count_resets_at(l1), 0);
-    fake_place(f, PLACED_DEAD, 10); /* the next reorg begins with the shortest pause */
+    fake_set_position(f, POSITION_ON_DISCARDED, 10); /* the next reorg begins with the shortest pause */
     assert_int_equal(count_resets_at(l1), 1);
     assert_int_equal(count_resets_at(l1 + 1), 0);
     assert_int_equal(count_resets_at(l1 + 2), 1);
@@ -129,7 +129,7 @@ static void test_a_fast_l1_does_not_shorten_the_longest_pause(void **state)
     (void)state;
     f->more.l1_timestamp = l1_s + 1;
     stay(500, 10, NODE_NO);
-    fake_place(f, PLACED_DEAD, 10);
+    fake_set_position(f, POSITION_ON_DISCARDED, 10);
     for (unsigned i = 0; i < 12; i++) {
         for (unsigned is_due = i == 0; is_due < 2; is_due++) {
             f->sent_count = 0;
@@ -138,7 +138,7 @@ static void test_a_fast_l1_does_not_shorten_the_longest_pause(void **state)
             stay(500, 10, NODE_NO);
             assert_int_equal(count_commands(NODE_CMD_RESET), is_due);
         }
-        l1_s += limit_shorter(UINT64_C(3) << i, 128 * L1_SLOT_S);
+        l1_s += min_u64(UINT64_C(3) << i, 128 * L1_SLOT_S);
     }
 }
 
@@ -146,7 +146,7 @@ static void test_a_stopped_conductor_resets_nothing(void **state)
 {
     (void)state;
     fake_admin(f, 1, ADMIN_STOP, "");
-    fake_place(f, PLACED_DEAD, 10);
+    fake_set_position(f, POSITION_ON_DISCARDED, 10);
     stay(2000, 10, NODE_NO);
     assert_int_equal(count_commands(NODE_CMD_RESET), 0);
 }
@@ -157,11 +157,11 @@ static void test_a_leader_has_30_s_to_leave_them(void **state)
 {
     (void)state;
     fake_add_server(f, "b", READY_OK);
-    fake_place(f, PLACED_DOOMED, 10);
+    fake_set_position(f, POSITION_ON_ORPHANED, 10);
     fake_heads(f, 10, 10, NODE_YES);
     for (uint64_t number = 11; number < 40; number++) {
         build_blocks(1, 1000);
-        fake_place(f, PLACED_DOOMED, number);
+        fake_set_position(f, POSITION_ON_ORPHANED, number);
     }
     fake_run_ms(f, 250);
     (void)expect_command(NODE_CMD_RESET);
@@ -173,13 +173,13 @@ static void test_a_leader_has_30_s_to_leave_them(void **state)
 static void test_a_leader_on_dead_blocks_is_restarted_once_for_each_l1_head(void **state)
 {
     (void)state;
-    fake_place(f, PLACED_DEAD, 10);
+    fake_set_position(f, POSITION_ON_DISCARDED, 10);
     rewind_to_7();
     for (uint64_t l1 = 51; l1 < 53; l1++) {
         struct fake_sent s = expect_command(NODE_CMD_STOP);
-        assert_true(f->page.lets_go); /* or op-node would seal the refused block for ever, and not stop */
+        assert_true(f->page.denies_leadership); /* or op-node would seal the refused block for ever, and not stop */
         fake_node_result(f, &s, NODE_OK, NODE_NO);
-        assert_false(f->page.lets_go);
+        assert_false(f->page.denies_leadership);
         s = expect_command(NODE_CMD_RESTART);
         assert_int_equal(s.body.node_cmd.head.number, 10);
         fake_node_result(f, &s, NODE_OK, NODE_YES);
@@ -200,10 +200,10 @@ static void test_doubt_holds_up_a_handover_for_3_s(void **state)
     (void)state;
     fake_add_server(f, "b", READY_OK);
     go_back_to_7(NODE_YES);
-    fake_place(f, PLACED_IN_DOUBT, 7);
+    fake_set_position(f, POSITION_REWOUND, 7);
     stay(2750, 7, NODE_YES);
-    assert_int_equal(f->record.reason, READY_COMPARING);
-    assert_int_equal(f->record.went_back.number, 7);
+    assert_int_equal(f->record.reason, READY_AWAITS_EVIDENCE);
+    assert_int_equal(f->record.rewound_to.number, 7);
     fake_expect_none(f, MSG_NODE_CMD);
     stay(500, 7, NODE_YES);
     (void)expect_command(NODE_CMD_STOP);
@@ -215,13 +215,13 @@ static void test_doubt_does_not_delay_a_failover(void **state)
     (void)state;
     fake_add_server(f, "b", READY_OK);
     go_back_to_7(NODE_YES);
-    fake_place(f, PLACED_IN_DOUBT, 7);
-    fake_say(f, MSG_HEALTH,
-             &(struct msg_health){.reason = HEALTH_NODE_UNREACHABLE,
-                                  .node_gone = 1,
-                                  .conductor_enabled = NODE_DONT_KNOW,
-                                  .sequencer_active = NODE_DONT_KNOW,
-                                  .is_full_check = 1});
+    fake_set_position(f, POSITION_REWOUND, 7);
+    fake_deliver(f, MSG_HEALTH,
+                 &(struct msg_health){.reason = HEALTH_NODE_UNREACHABLE,
+                                      .node_gone = 1,
+                                      .conductor_enabled = NODE_DONT_KNOW,
+                                      .sequencer_active = NODE_DONT_KNOW,
+                                      .is_full_check = 1});
     assert_string_equal(fake_take(f, MSG_TRANSFER).body.transfer.target_id, "b");
 }
 
@@ -229,7 +229,7 @@ static void test_without_proof_it_gets_the_blocks_back_in_the_end(void **state)
 {
     (void)state;
     go_back_to_7(NODE_YES);
-    fake_place(f, PLACED_IN_DOUBT, 7);
+    fake_set_position(f, POSITION_REWOUND, 7);
     stay(29750, 7, NODE_YES);
     fake_expect_none(f, MSG_EXPORT);
     stay(500, 7, NODE_YES);
@@ -242,10 +242,10 @@ static void test_a_skip_of_l1_brings_the_blocks_back_early(void **state)
 {
     (void)state;
     go_back_to_7(NODE_YES);
-    fake_place(f, PLACED_IN_DOUBT, 7);
+    fake_set_position(f, POSITION_REWOUND, 7);
     stay(12000, 7, NODE_YES);
     fake_expect_none(f, MSG_EXPORT);
-    f->more.l1_jumps++;
+    f->more.l1_discontinuity_count++;
     set_l1_head(53);
     stay(250, 7, NODE_YES);
     fake_expect_none(f, MSG_EXPORT);
@@ -257,12 +257,13 @@ static void test_a_skip_of_l1_brings_the_blocks_back_early(void **state)
 static void test_with_proof_it_goes_on_from_there(void **state)
 {
     (void)state;
-    fake_add_server(f, "b", READY_OK)->record.fitness.ability = ABILITY_MAYBE; /* on the blocks that must go */
+    fake_add_server(f, "b", READY_OK)->report.rank_inputs.eligibility =
+        ELIGIBILITY_MAYBE; /* on the blocks that must go */
     go_back_to_7(NODE_YES);
-    fake_place(f, PLACED_LEFT, 7);
+    fake_set_position(f, POSITION_BELOW_ORPHANED, 7);
     stay(5000, 7, NODE_YES);
     fake_expect_none(f, MSG_EXPORT);
-    fake_place(f, PLACED_ON_CHAIN, 7);
+    fake_set_position(f, POSITION_ON_CHAIN, 7);
     rewind_to_7();
     (void)expect_command(NODE_CMD_CANCEL);
     stay(250, 7, NODE_YES);
@@ -302,7 +303,7 @@ static void test_many_blocks_come_in_parts_and_the_start_comes_last(void **state
     struct fake_sent s;
     (void)state;
     f->consensus.replay_depth = 1000;
-    f->consensus.servers[1].record.reason = READY_LAGGING;
+    f->consensus.servers[1].report.reason = READY_LAGGING;
     fake_set_head(f, 1010);
     win(10);
     for (uint64_t has = 10; has < 810; has += 200) {
@@ -346,10 +347,10 @@ static void test_a_start_says_how_often_op_node_had_gone_back(void **state)
 {
     (void)state;
     go_back_to_7(NODE_NO);
-    fake_place(f, PLACED_ON_CHAIN, 7);
+    fake_set_position(f, POSITION_ON_CHAIN, 7);
     win(7);
     answer_export(7, 10);
-    assert_int_equal(expect_command(NODE_CMD_TAKEOVER).body.node_cmd.left_count, 1);
+    assert_int_equal(expect_command(NODE_CMD_TAKEOVER).body.node_cmd.rewind_count, 1);
 }
 
 /* ---- an op-node that is not ours ---- */
@@ -370,7 +371,7 @@ static void test_a_foreign_op_node_gets_no_commands(void **state)
 static void test_the_leaders_op_node_is_not_stopped_by_a_follower(void **state)
 {
     (void)state;
-    f->more.facts.node_id = f->consensus.servers[1].record.facts.node_id = 5;
+    f->more.facts.node_id = f->consensus.servers[1].report.facts.node_id = 5;
     stay(2000, 10, NODE_YES);
     assert_int_equal(f->record.reason, READY_SHARED_NODE);
     conductor_begin_shutdown(f->c, f->now_ns);
@@ -380,10 +381,10 @@ static void test_the_leaders_op_node_is_not_stopped_by_a_follower(void **state)
 static void test_one_that_two_followers_share_is_neither_fed_nor_reset(void **state)
 {
     (void)state;
-    f->more.facts.node_id = fake_add_server(f, "c", READY_OK)->record.facts.node_id = 5;
-    f->consensus.servers[1].record.acknowledged = fake_block(10);
+    f->more.facts.node_id = fake_add_server(f, "c", READY_OK)->report.facts.node_id = 5;
+    f->consensus.servers[1].report.acknowledged = fake_block(10);
     stay(3000, 7, NODE_NO);
-    fake_place(f, PLACED_DEAD, 7);
+    fake_set_position(f, POSITION_ON_DISCARDED, 7);
     stay(1000, 7, NODE_NO);
     assert_int_equal(f->record.reason, READY_SHARED_NODE);
     assert_int_equal(f->sent_count, 0);
@@ -420,13 +421,13 @@ static void test_op_node_stays_foreign_while_consensus_restarts(void **state)
 static void test_a_new_healthd_gets_the_last_question(void **state)
 {
     (void)state;
-    fake_say(f, MSG_QUESTION, &(struct msg_question){.l1_news = 1, .first_origin = 45});
+    fake_deliver(f, MSG_QUESTION, &(struct msg_question){.reorg_fingerprint = 1, .first_origin = 45});
     assert_int_equal(fake_take(f, MSG_HEALTH_QUESTION).body.question.first_origin, 45);
-    f->more.facts.endpoint_state = L1_ENDPOINT_ANSWERS;
+    f->more.facts.endpoint_state = L1_ENDPOINT_OK;
     stay(500, 10, NODE_NO);
-    assert_int_equal(f->record.facts.endpoint_state, L1_ENDPOINT_ANSWERS);
+    assert_int_equal(f->record.facts.endpoint_state, L1_ENDPOINT_OK);
     fake_worker(f, ROLE_HEALTHD, false);
-    assert_int_equal(f->record.facts.endpoint_state, L1_ENDPOINT_SILENT); /* nobody would let its word expire */
+    assert_int_equal(f->record.facts.endpoint_state, L1_ENDPOINT_UNREACHABLE); /* nobody would let its word expire */
     fake_worker(f, ROLE_HEALTHD, true);
     assert_int_equal(fake_take(f, MSG_HEALTH_QUESTION).body.question.first_origin, 45);
 }
@@ -438,25 +439,25 @@ static void test_a_failed_try_is_forgotten_when_the_head_goes_back(void **state)
     (void)state;
     stay(4500, 10, NODE_YES);
     fake_leadership(f, 2, false, "b");
-    assert_int_equal(f->record.fitness.ability, ABILITY_MAYBE);
+    assert_int_equal(f->record.rank_inputs.eligibility, ELIGIBILITY_MAYBE);
     rewind_to_7();
-    assert_int_equal(f->record.fitness.ability, ABILITY_FULL);
+    assert_int_equal(f->record.rank_inputs.eligibility, ELIGIBILITY_FULL);
 }
 
 static void test_that_op_node_went_back_is_forgotten_when_healthd_ends(void **state)
 {
     (void)state;
     go_back_to_7(NODE_NO);
-    fake_place(f, PLACED_IN_DOUBT, 7);
+    fake_set_position(f, POSITION_REWOUND, 7);
     stay(500, 7, NODE_NO);
-    assert_int_equal(f->record.went_back.number, 7);
-    assert_int_equal(f->record.went_back_from.number, 10);
+    assert_int_equal(f->record.rewound_to.number, 7);
+    assert_int_equal(f->record.rewound_from.number, 10);
     fake_worker(f, ROLE_HEALTHD, false);
     fake_worker(f, ROLE_HEALTHD, true);
-    f->more.left_count = 0;
+    f->more.rewind_count = 0;
     stay(500, 7, NODE_NO);
-    assert_false(hash_is_known(f->record.went_back.hash));
-    assert_false(hash_is_known(f->record.went_back_from.hash));
+    assert_false(hash_is_known(f->record.rewound_to.hash));
+    assert_false(hash_is_known(f->record.rewound_from.hash));
 }
 
 #define TL(name) cmocka_unit_test_setup_teardown(name, setup_leader, teardown)

@@ -29,7 +29,7 @@ static void test_the_table(void **state)
         {"the leader's", "b", 10, 10, 10, 1, 1, 0, READY_SHARED_NODE, false},
         {"shared, and leads", "a", 10, 10, 10, 1, 1, 0, READY_OK, true},
         {"shared with a follower", "c", 10, 10, 10, 1, 1, 0, READY_SHARED_NODE, true},
-        {"was another's long ago", "b", 10, 10, 10, 1, 1, RECORD_MAX_AGE_MS, READY_OK, true},
+        {"was another's long ago", "b", 10, 10, 10, 1, 1, LIMIT_REPORT_AGE_MS, READY_OK, true},
         {"neither says who it is", "b", 10, 10, 10, 0, 0, 0, READY_OK, true},
         {"may be that of a leader that has not reported", "b", 10, 10, 0, 1, 0, NEVER, READY_OK, false},
         {"a follower has not reported", "c", 10, 10, 0, 1, 0, NEVER, READY_OK, true},
@@ -39,9 +39,9 @@ static void test_the_table(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const struct chain_facts own = {.chain.l2_id = rows[i].own_chain, .node_id = rows[i].own_id};
         page.chain.l2_id = rows[i].chain;
-        page.servers[0].record.facts = own;
-        page.servers[1].record.facts = (struct chain_facts){.chain.l2_id = rows[i].b_chain, .node_id = rows[i].b_id};
-        page.servers[1].record_age_ms = rows[i].b_age_ms;
+        page.servers[0].report.facts = own;
+        page.servers[1].report.facts = (struct chain_facts){.chain.l2_id = rows[i].b_chain, .node_id = rows[i].b_id};
+        page.servers[1].report_age_ms = rows[i].b_age_ms;
         struct ownership o = op_node_owner_find(&own, &page, "a", rows[i].leader);
         if (o.reason != rows[i].reason || o.may_command != rows[i].may_command)
             fail_msg("%s: reason %d, may command %d", rows[i].what, (int)o.reason, o.may_command);

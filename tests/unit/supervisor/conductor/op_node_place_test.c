@@ -10,7 +10,7 @@
 #define S UINT64_C(1000000000)
 #define THEN (500 * S)
 
-static struct place place;
+static struct op_node_position place;
 static struct msg_health health;
 static struct page_consensus page;
 
@@ -23,21 +23,21 @@ static struct block_id block(uint64_t number)
 static int setup(void **state)
 {
     (void)state;
-    place = (struct place){0};
+    place = (struct op_node_position){0};
     health = (struct msg_health){.node_reachable = 1,
                                  .unsafe_head = block(7),
-                                 .left_head = block(10),
-                                 .left_for = block(7),
+                                 .rewound_from = block(10),
+                                 .rewound_to = block(7),
                                  .facts.node_l1.head = block(50)};
-    page = (struct page_consensus){.placed_head = block(10)};
-    place_note_back(&place, &health, THEN);
+    page = (struct page_consensus){.assessed_head = block(10)};
+    position_note_rewind(&place, &health, THEN);
     return 0;
 }
 
-static struct msg_self_record report(void)
+static struct msg_status_report report(void)
 {
-    struct msg_self_record record = {0};
-    place_report(&place, &health, &record);
+    struct msg_status_report record = {0};
+    position_fill_report(&place, &health, &record);
     return record;
 }
 
@@ -45,37 +45,37 @@ static void test_a_placement_is_about_one_head(void **state)
 {
     static const struct {
         uint64_t placement, placed, head;
-        enum placement want;
+        enum head_position want;
     } rows[] = {
-        {PLACED_ON_CHAIN, 10, 7, PLACED_IN_DOUBT}, /* it must not get the blocks back meanwhile */
-        {PLACED_DOOMED, 10, 7, PLACED_IN_DOUBT},
-        {PLACED_ON_CHAIN, 7, 7, PLACED_ON_CHAIN},
-        {PLACED_LEFT, 7, 7, PLACED_LEFT},
-        {PLACED_DOOMED, 10, 11, PLACED_DOOMED}, /* on top of it */
-        {PLACED_DEAD, 10, 5, PLACED_ON_CHAIN},  /* no reset for a head that it has left */
-        {PLACED_DEAD, 10, 0, PLACED_DEAD},      /* it resets, and has no head */
-        {99, 10, 10, PLACED_ON_CHAIN},          /* the page may hold garbage */
+        {POSITION_ON_CHAIN, 10, 7, POSITION_REWOUND}, /* it must not get the blocks back meanwhile */
+        {POSITION_ON_ORPHANED, 10, 7, POSITION_REWOUND},
+        {POSITION_ON_CHAIN, 7, 7, POSITION_ON_CHAIN},
+        {POSITION_BELOW_ORPHANED, 7, 7, POSITION_BELOW_ORPHANED},
+        {POSITION_ON_ORPHANED, 10, 11, POSITION_ON_ORPHANED},  /* on top of it */
+        {POSITION_ON_DISCARDED, 10, 5, POSITION_ON_CHAIN},     /* no reset for a head that it has left */
+        {POSITION_ON_DISCARDED, 10, 0, POSITION_ON_DISCARDED}, /* it resets, and has no head */
+        {99, 10, 10, POSITION_ON_CHAIN},                       /* the page may hold garbage */
     };
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         (void)setup(state);
-        page.placement = rows[i].placement;
-        page.placed_head = block(rows[i].placed);
+        page.head_position = rows[i].placement;
+        page.assessed_head = block(rows[i].placed);
         health.unsafe_head = block(rows[i].head);
-        place_update(&place, &health, &page, THEN);
-        if (place.placement != rows[i].want)
-            fail_msg("row %zu: %d", i, (int)place.placement);
+        position_update(&place, &health, &page, THEN);
+        if (place.kind != rows[i].want)
+            fail_msg("row %zu: %d", i, (int)place.kind);
     }
 }
 
 static void test_that_it_went_back_expires(void **state)
 {
     (void)state;
-    place_update(&place, &health, &page, THEN + 60 * S);
-    assert_int_equal(report().went_back.number, 7);
-    assert_int_equal(report().went_back_from.number, 10);
-    place_update(&place, &health, &page, THEN + 120 * S);
-    assert_false(hash_is_known(report().went_back.hash));
-    assert_int_equal(report().went_back_ns, 0);
+    position_update(&place, &health, &page, THEN + 60 * S);
+    assert_int_equal(report().rewound_to.number, 7);
+    assert_int_equal(report().rewound_from.number, 10);
+    position_update(&place, &health, &page, THEN + 120 * S);
+    assert_false(hash_is_known(report().rewound_to.hash));
+    assert_int_equal(report().rewound_ns, 0);
 }
 
 static void test_a_silent_op_node_is_no_evidence(void **state)
@@ -87,7 +87,7 @@ static void test_a_silent_op_node_is_no_evidence(void **state)
     health.node_reachable = 0;
     assert_int_equal(report().facts.node_l1.head.number, 0);
     assert_int_equal(report().facts.ancestor.number, 0);
-    assert_int_equal(report().went_back.number, 0);
+    assert_int_equal(report().rewound_to.number, 0);
     assert_int_equal(report().facts.endpoint.head.number, 51); /* --l1.rpc does not need it */
 }
 
@@ -107,16 +107,16 @@ static void test_a_skip_ends_the_word_of_its_block_and_a_break_ends_all(void **s
 {
     (void)state;
     health.facts.node_l1.head = block(51);
-    place_update(&place, &health, &page, THEN + S);
-    assert_int_equal(report().went_back_ns, THEN);
-    health.l1_jumps++;
-    place_update(&place, &health, &page, THEN + S);
-    assert_int_equal(report().went_back_ns, 0);
-    assert_int_equal(report().went_back.number, 7);
-    health.l1_breaks++;
-    place_update(&place, &health, &page, THEN + S);
-    assert_false(hash_is_known(report().went_back.hash));
-    assert_int_equal(place.placement, PLACED_ON_CHAIN);
+    position_update(&place, &health, &page, THEN + S);
+    assert_int_equal(report().rewound_ns, THEN);
+    health.l1_discontinuity_count++;
+    position_update(&place, &health, &page, THEN + S);
+    assert_int_equal(report().rewound_ns, 0);
+    assert_int_equal(report().rewound_to.number, 7);
+    health.l1_reorg_count++;
+    position_update(&place, &health, &page, THEN + S);
+    assert_false(hash_is_known(report().rewound_to.hash));
+    assert_int_equal(place.kind, POSITION_ON_CHAIN);
 }
 
 static void test_a_repeat_is_the_same_block_on_a_later_head_of_one_branch(void **state)
@@ -130,18 +130,18 @@ static void test_a_repeat_is_the_same_block_on_a_later_head_of_one_branch(void *
     };
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         (void)setup(state);
-        assert_false(report().went_back_again);
-        place_update(&place, &health, &page, THEN + rows[i].passed_s * S);
-        health.left_for = block(rows[i].left_for);
+        assert_false(report().is_rewind_repeated);
+        position_update(&place, &health, &page, THEN + rows[i].passed_s * S);
+        health.rewound_to = block(rows[i].left_for);
         health.facts.node_l1.head = block(rows[i].l1_head);
-        health.l1_jumps = health.l1_breaks = rows[i].l1_breaks;
+        health.l1_discontinuity_count = health.l1_reorg_count = rows[i].l1_breaks;
         for (unsigned k = 0; k < 2; k++) { /* once more on that L1 head changes nothing */
-            place_note_back(&place, &health, THEN + rows[i].passed_s * S);
-            if ((report().went_back_again != 0) != rows[i].want)
+            position_note_rewind(&place, &health, THEN + rows[i].passed_s * S);
+            if ((report().is_rewind_repeated != 0) != rows[i].want)
                 fail_msg("row %zu, time %u", i, k);
         }
-        health.l1_jumps++;
-        assert_false(report().went_back_again);
+        health.l1_discontinuity_count++;
+        assert_false(report().is_rewind_repeated);
     }
 }
 
@@ -158,10 +158,10 @@ static void test_when_going_back_once_more_would_prove_more(void **state)
     health.unsafe_origin = block(45);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         health.facts.node_l1.head = block(rows[i].l1_head);
-        health.l1_jumps = rows[i].l1_jumps;
-        health.facts.l1_broke_at = rows[i].broke_at;
+        health.l1_discontinuity_count = rows[i].l1_jumps;
+        health.facts.l1_reorg_number = rows[i].broke_at;
         place.is_repeated = rows[i].is_repeated;
-        if (place_is_outdated(&place, &health) != rows[i].want)
+        if (position_is_rewind_outdated(&place, &health) != rows[i].want)
             fail_msg("row %zu", i);
     }
 }

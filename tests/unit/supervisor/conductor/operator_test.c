@@ -29,7 +29,7 @@ static void test_failed_transfer_resumes_here(void **state)
     s = fake_take(f, MSG_ADMIN_RESULT);
     assert_int_equal(s.request_id, 9);
     assert_int_equal(s.body.admin_result.rc, OC_EDEADLINE);
-    assert_int_equal(f->page.asked_transfers_failed_total, 1);
+    assert_int_equal(f->page.requested_transfers_failed_total, 1);
     assert_int_equal(f->page.transfers_failed_total, 0);
     s = fake_take(f, MSG_EXPORT);
     fake_export_result(f, s.request_id, 0);
@@ -86,7 +86,7 @@ static void test_op_node_found_silent_while_it_is_stopped(void **state)
     assert_int_equal(fake_take(f, MSG_NODE_CMD).body.node_cmd.verb, NODE_CMD_STOP);
     fake_run_ms(f, 100);
     fake_expect_none(f, MSG_TRANSFER);
-    fake_say(f, MSG_HEALTH, &h);
+    fake_deliver(f, MSG_HEALTH, &h);
     fake_transfer_result(f, fake_take(f, MSG_TRANSFER).request_id, 0);
     assert_int_equal(fake_take(f, MSG_ADMIN_RESULT).body.admin_result.rc, 0);
 }
@@ -118,7 +118,7 @@ static void test_paused_does_nothing_by_itself(void **state)
     fake_admin(f, 4, ADMIN_PAUSE, "");
     fake_node_result(f, &s, NODE_OK, NODE_NO);
     f->sent_count = 0;
-    f->consensus.servers[1].record.paused = 1; /* no other voter can take over */
+    f->consensus.servers[1].report.paused = 1; /* no other voter can take over */
     fake_publish(f);
     fake_leadership(f, 3, true, "a");
     fake_run_ms(f, 10);
@@ -212,7 +212,7 @@ static void test_shutdown_of_a_leader(void **state)
     fake_leadership(f, 2, false, "b");
     fake_run_ms(f, 50);
     assert_int_equal(f->stop_finished, 0);
-    f->consensus.servers[1].record.sequencing = 1;
+    f->consensus.servers[1].report.sequencing = 1;
     fake_publish(f);
     fake_run_ms(f, 50);
     assert_int_equal(f->stop_finished, 1);
@@ -322,12 +322,12 @@ static void hand_over_and_recover(void)
     build_blocks(3, 1000);
     end_block();
     const struct fake_sent transfer = stop_for_transfer();
-    assert_int_equal(f->record.fitness.ability, ABILITY_MAYBE); /* or the target could transfer back */
+    assert_int_equal(f->record.rank_inputs.eligibility, ELIGIBILITY_MAYBE); /* or the target could transfer back */
     fake_transfer_result(f, transfer.request_id, 0);
     fake_leadership(f, 2, false, "b");
     fake_set_head(f, f->consensus.head.number + 1);
     fake_health(f, true, NODE_NO);
-    assert_int_equal(f->record.fitness.failures, 1);
+    assert_int_equal(f->record.rank_inputs.failures, 1);
     f->sent_count = 0;
 }
 
@@ -338,9 +338,9 @@ static void get_leadership(uint32_t asked)
                                .term = 3,
                                .leader_id = "a",
                                .head_valid = 1,
-                               .asked = asked,
+                               .is_operator_choice = asked,
                                .head = f->consensus.head};
-    fake_say(f, MSG_LEADERSHIP, &m);
+    fake_deliver(f, MSG_LEADERSHIP, &m);
 }
 
 /* A past failure orders the candidates. It is no proof that another voter is better. */
@@ -379,7 +379,7 @@ static void test_fresh_bootstrap_waits_for_resume(void **state)
     fake_workers_up(f);
     fake_health(f, true, NODE_NO);
     f->consensus.term = 1;
-    fake_say(f, MSG_LEADERSHIP, &m);
+    fake_deliver(f, MSG_LEADERSHIP, &m);
     fake_run_ms(f, 5000);
     assert_int_equal(f->page.paused, 1);
     assert_int_equal(f->record.reason, READY_PAUSED);
@@ -402,7 +402,7 @@ static void test_fresh_bootstrap_waits_for_resume(void **state)
     (void)fake_take(f, MSG_PERMIT);
     /* A message that consensus sent before it was released does not pause the node again. Consensus is released again.
      */
-    fake_say(f, MSG_LEADERSHIP, &m);
+    fake_deliver(f, MSG_LEADERSHIP, &m);
     assert_int_equal(f->page.paused, 0);
     (void)fake_take(f, MSG_RELEASE_HOLD);
 }
@@ -426,7 +426,7 @@ static void lead_a_new_cluster(enum node_tristate sequences)
         .state = RAFT_ROLE_LEADER, .leader_ready = 1, .term = 1, .leader_id = "a", .fresh_bootstrap = 1};
     f->consensus.term = 1;
     fake_workers_up(f);
-    fake_say(f, MSG_LEADERSHIP, &m);
+    fake_deliver(f, MSG_LEADERSHIP, &m);
     fake_heads(f, 100, 100, sequences);
 }
 
@@ -446,7 +446,7 @@ static void test_no_resume_beside_another_sequencer(void **state)
     assert_int_equal(s.request_id, 5);
     assert_int_equal(s.body.admin_result.rc, OC_ECONFLICT);
     assert_int_equal(f->page.paused, 1);
-    assert_int_equal(f->record.reason, READY_RIVAL);
+    assert_int_equal(f->record.reason, READY_SPLIT_BRAIN);
     fake_expect_none(f, MSG_RELEASE_HOLD);
     fake_expect_none(f, MSG_EXPORT);
     /* When the other sequencer is gone, an operator can resume this cluster. */
@@ -557,12 +557,12 @@ static void test_start_active_needs_a_new_chain(void **state)
     fake_workers_up(f);
     struct page_server *b = fake_add_server(f, "b", READY_PAUSED);
     for (size_t i = 0; i < sizeof reports / sizeof *reports; i++) {
-        b->record_age_ms = reports[i].age_ms;
-        b->record.unsafe_head = reports[i].head;
+        b->report_age_ms = reports[i].age_ms;
+        b->report.unsafe_head = reports[i].head;
         fake_publish(f);
-        fake_say(f, MSG_LEADERSHIP, &formed);
+        fake_deliver(f, MSG_LEADERSHIP, &formed);
         health.checked_mono_ns = f->now_ns;
-        fake_say(f, MSG_HEALTH, &health);
+        fake_deliver(f, MSG_HEALTH, &health);
         assert_int_equal(f->page.paused, reports[i].stays_paused);
     }
 }

@@ -26,7 +26,7 @@ static void watch_ms(uint64_t ms, unsigned blocks)
     for (uint64_t i = 0; i < ms / 500; i++) {
         fake_run_ms(f, 500);
         number += blocks;
-        f->consensus.servers[1].record.unsafe_head.number = number;
+        f->consensus.servers[1].report.unsafe_head.number = number;
         fake_publish(f);
         fake_heads(f, number, number, NODE_NO);
     }
@@ -40,7 +40,7 @@ static void lead_anew(enum other_cluster other_cluster)
     f->consensus.term = 1;
     fake_publish(f);
     fake_heads(f, number, number, NODE_YES);
-    fake_say(f, MSG_LEADERSHIP, &m);
+    fake_deliver(f, MSG_LEADERSHIP, &m);
     fake_run_ms(f, 1000);
 }
 
@@ -93,13 +93,13 @@ static void nothing_starts_beside_a_members_sequencer(void **state)
 {
     struct page_server *b = &f->consensus.servers[1];
     (void)state;
-    b->record.paused = b->record.sequencing = 1;
+    b->report.paused = b->report.sequencing = 1;
     fake_publish(f);
     watch_ms(5000, 1);
     fake_leadership(f, 7, true, "a");
     watch_ms(5000, 1);
     fake_expect_none(f, MSG_EXPORT);
-    b->record_age_ms = 60000; /* b's conductor is down, but its op-node continues */
+    b->report_age_ms = 60000; /* b's conductor is down, but its op-node continues */
     fake_publish(f);
     watch_ms(5000, 1);
     fake_expect_none(f, MSG_EXPORT);
@@ -112,7 +112,7 @@ static void a_members_sequencer_that_stands_still_is_not_waited_for(void **state
 {
     struct page_server *b = &f->consensus.servers[1];
     (void)state;
-    b->record.paused = b->record.sequencing = 1;
+    b->report.paused = b->report.sequencing = 1;
     fake_publish(f);
     watch_ms(5000, 1);
     fake_leadership(f, 7, true, "a");
@@ -127,7 +127,7 @@ static void a_members_sequencer_that_stands_still_is_not_waited_for(void **state
 static void blocks_beyond_the_head_are_a_strangers(void **state)
 {
     (void)state;
-    f->consensus.servers[1].record_age_ms = 60000;
+    f->consensus.servers[1].report_age_ms = 60000;
     fake_set_head(f, 10);
     fake_leadership(f, 7, false, "");
     watch_ms(3000, 1);
@@ -141,11 +141,11 @@ static void blocks_beyond_the_head_are_a_strangers(void **state)
 static void a_leaders_blocks_may_come_before_its_word(void **state)
 {
     (void)state;
-    f->consensus.servers[1].record.sequencing = 1;
+    f->consensus.servers[1].report.sequencing = 1;
     fake_set_head(f, 10);
     fake_leadership(f, 7, false, "b");
     watch_ms(3000, 1);
-    f->consensus.servers[1].record_age_ms = 60000;
+    f->consensus.servers[1].report_age_ms = 60000;
     fake_set_head(f, number - 1);
     fake_leadership(f, 8, true, "a");
     (void)fake_take(f, MSG_EXPORT);
@@ -156,7 +156,7 @@ static void ask_to_resume_beside_a_rival(void)
     fake_heads(f, number, number, NODE_NO);
     lead_anew(OTHER_CLUSTER_NONE);
     watch_ms(5000, 1);
-    assert_int_equal(f->record.reason, READY_RIVAL);
+    assert_int_equal(f->record.reason, READY_SPLIT_BRAIN);
     fake_admin(f, 5, ADMIN_RESUME, "");
     watch_ms(1500, 1); /* these may have been on their way */
     fake_expect_none(f, MSG_ADMIN_RESULT);

@@ -11,11 +11,13 @@
 /* p: paused by a call; a: active since its start; r: resumed; -: silent; o, O: an earlier release, active and paused */
 static void describe(struct page_server *s, char state)
 {
-    static const enum pause_word words[] = {
-        ['p'] = WORD_PAUSE, ['a'] = WORD_NONE, ['r'] = WORD_RESUME, ['-'] = WORD_RESUME};
-    s->record_age_ms = state == '-' ? RECORD_MAX_AGE_MS + 1 : 0;
-    s->record.paused = state == 'p' || state == 'O';
-    s->record.pause_word = words[(unsigned char)state];
+    static const enum pause_state words[] = {['p'] = PAUSE_STATE_PAUSED,
+                                             ['a'] = PAUSE_STATE_INITIAL,
+                                             ['r'] = PAUSE_STATE_RESUMED,
+                                             ['-'] = PAUSE_STATE_RESUMED};
+    s->report_age_ms = state == '-' ? LIMIT_REPORT_AGE_MS + 1 : 0;
+    s->report.paused = state == 'p' || state == 'O';
+    s->report.pause_state = words[(unsigned char)state];
 }
 
 /* A step is four characters: the leader, its two followers, and its sequencer (Runs, Idle, Down, May run, Gone). */
@@ -26,7 +28,7 @@ static bool play(const char *steps)
                                                   ['D'] = SEQUENCER_DOWN,
                                                   ['M'] = SEQUENCER_MAY_RUN,
                                                   ['G'] = SEQUENCER_MAY_RUN};
-    static struct known_cluster k = {.self_id = "0", .view_valid = true, .standing = STANDING_LEADER};
+    static struct known_cluster k = {.self_id = "0", .view_valid = true, .leadership = LEADERSHIP_HERE};
     struct pause_watch w = {0};
     k.view.server_count = 3;
     for (const char *at = steps;; at += 5) {
@@ -36,7 +38,7 @@ static bool play(const char *steps)
         }
         k.view.are_all_paused = strspn(at, "pO-") == 3;
         const struct op_node node = {.sequencer = states[(unsigned char)at[3]], .health.node_gone = at[3] == 'G'};
-        pause_watch_look(&w, &k, (enum pause_word)k.view.servers[0].record.pause_word, &node);
+        pause_watch_update(&w, &k, (enum pause_state)k.view.servers[0].report.pause_state, &node);
         if (at[4] == '\0')
             return pause_watch_sees_halt(&w);
     }

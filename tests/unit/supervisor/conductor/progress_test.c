@@ -33,10 +33,11 @@ static void test_rows_of_blocks(void **state)
             page.head.number -= rows[i].seconds[s] == 'w';
             if (rows[i].seconds[s] == 'r')
                 page.head.hash[0]++;
-            progress_take_page(&p, &page, LATE, (s + 1) * S);
+            progress_on_page(&p, &page, LATE, (s + 1) * S);
         }
-        if (p.in_a_row != rows[i].in_a_row || p.block_ns != rows[i].block_s * S || p.steady_ns != rows[i].steady_s * S)
-            fail_msg("\"%s\": %u in a row", rows[i].seconds, p.in_a_row);
+        if (p.on_time_blocks != rows[i].in_a_row || p.block_ns != rows[i].block_s * S ||
+            p.steady_ns != rows[i].steady_s * S)
+            fail_msg("\"%s\": %u in a row", rows[i].seconds, p.on_time_blocks);
     }
 }
 
@@ -45,27 +46,27 @@ static void test_the_page_says_when_unless_that_is_in_the_future(void **state)
     struct progress p = {0};
     (void)state;
     page.head_changed_ms = 4900;
-    progress_take_page(&p, &page, LATE, 5 * S);
+    progress_on_page(&p, &page, LATE, 5 * S);
     assert_int_equal(p.block_ns, 4900 * MS_NS);
     page.head.number++;
     page.head_changed_ms = UINT64_MAX;
-    progress_take_page(&p, &page, LATE, 6 * S);
+    progress_on_page(&p, &page, LATE, 6 * S);
     assert_int_equal(p.block_ns, 6 * S);
 }
 
 static void test_an_old_head_must_get_younger(void **state)
 {
-    struct progress p = {.in_a_row = LIMIT_BLOCKS_IN_A_ROW};
+    struct progress p = {.on_time_blocks = LIMIT_BLOCKS_IN_A_ROW};
     (void)state;
-    progress_take_age(&p, 100, 10 * S);
-    progress_take_age(&p, 99, 20 * S);
-    progress_take_age(&p, 99, 30 * S);
+    progress_on_age(&p, 100, 10 * S);
+    progress_on_age(&p, 99, 20 * S);
+    progress_on_age(&p, 99, 30 * S);
     assert_false(progress_falls_behind(&p, 32 * S - 1));
     assert_true(progress_falls_behind(&p, 32 * S));
-    p.in_a_row = 1; /* after a pause, the way back begins anew */
-    progress_take_age(&p, 200, 33 * S);
+    p.on_time_blocks = 1; /* after a pause, the way back begins anew */
+    progress_on_age(&p, 200, 33 * S);
     assert_false(progress_falls_behind(&p, 44 * S));
-    progress_take_age(&p, 0, 44 * S);
+    progress_on_age(&p, 0, 44 * S);
     assert_false(progress_falls_behind(&p, 900 * S));
 }
 
@@ -73,8 +74,8 @@ static void test_the_successor_of_a_slow_leader_stays(void **state)
 {
     struct progress punctual = {.interval_ns = S + S / 20}, slow = {.interval_ns = S + S / 2};
     (void)state;
-    progress_forget_leader(&punctual, S, 10 * S);
-    progress_forget_leader(&slow, S, 10 * S);
+    progress_on_leader_change(&punctual, S, 10 * S);
+    progress_on_leader_change(&slow, S, 10 * S);
     assert_int_equal(punctual.shared_until_ns, 0);
     assert_int_equal(slow.shared_until_ns, 310 * S);
 }
@@ -85,17 +86,17 @@ static void test_the_block_time(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof times_ms / sizeof times_ms[0]; i++)
         for (uint64_t first = 100; first < 105; first++) {
-            const uint64_t ms = times_ms[i], step = limit_longer(1000 / ms, 1); /* one check a second */
+            const uint64_t ms = times_ms[i], step = max_u64(1000 / ms, 1); /* one check a second */
             struct block_time t = {0};
-            block_time_take_head(&t, 0, 5); /* the genesis block may be of any age */
+            block_time_on_head(&t, 0, 5); /* the genesis block may be of any age */
             for (uint64_t n = first; n < 400; n += step) {
-                block_time_take_head(&t, n, 1000 + n * ms / 1000);
+                block_time_on_head(&t, n, 1000 + n * ms / 1000);
                 assert_in_range(t.ms, n == first ? 0 : ms, ms);
             }
             const uint64_t measured_ms = t.ms;
             assert_int_equal(measured_ms, ms);
-            block_time_take_head(&t, 0, 0); /* a reset, and a rewind */
-            block_time_take_head(&t, 50, 1000 + 50 * ms / 1000);
+            block_time_on_head(&t, 0, 0); /* a reset, and a rewind */
+            block_time_on_head(&t, 50, 1000 + 50 * ms / 1000);
             assert_int_equal(t.ms, measured_ms);
         }
 }
@@ -106,7 +107,7 @@ static void test_the_block_time_may_change(void **state)
     uint64_t timestamp = 1000;
     (void)state;
     for (uint64_t n = 1; n < 1130; n++)
-        block_time_take_head(&t, n, timestamp += n < 1000 ? 2 : 1);
+        block_time_on_head(&t, n, timestamp += n < 1000 ? 2 : 1);
     assert_int_equal(t.ms, 1000);
 }
 

@@ -10,9 +10,9 @@
 #define L1_NOW 1000
 #define FAILS(check) HEALTH_BIT(HEALTH_##check)
 
-static const struct pace pace = {.block_ms = 1000, .election_ms = 300, .check_ms = 1000};
-static const struct msg_self_record fit = {.fitness = {.ability = ABILITY_FULL, .l1_timestamp = L1_NOW},
-                                           .unsafe_head.number = 100};
+static const struct base_intervals pace = {.block_ms = 1000, .election_ms = 300, .check_ms = 1000};
+static const struct msg_status_report fit = {.rank_inputs = {.eligibility = ELIGIBILITY_FULL, .l1_timestamp = L1_NOW},
+                                             .unsafe_head.number = 100};
 static struct page_consensus page;
 
 static void reset(void)
@@ -21,26 +21,26 @@ static void reset(void)
         .head_valid = 1,
         .head.number = 100,
         .server_count = 3,
-        .servers = {{.id = "a", .record = fit}, {.id = "b", .record = fit}, {.id = "c", .record = fit}}};
+        .servers = {{.id = "a", .report = fit}, {.id = "b", .report = fit}, {.id = "c", .report = fit}}};
 }
 
-static unsigned outranks(const struct msg_self_record *a, const struct msg_self_record *b)
+static unsigned outranks(const struct msg_status_report *a, const struct msg_status_report *b)
 {
-    const struct rank_scale scale = rank_scale_of(&page, true, &pace);
+    const struct rank_baseline scale = rank_baseline_of(&page, true, &pace);
     const struct rank x = rank_of(a, &scale), y = rank_of(b, &scale);
     return rank_outranks(&x, &y);
 }
 
 /* A fully able node that has a flaw on each of these grounds. */
-static struct msg_self_record flawed(unsigned grounds)
+static struct msg_status_report flawed(unsigned grounds)
 {
-    struct msg_self_record r = fit;
-    r.fitness.failing |= (grounds & CRITERION_BIT(CRITERION_CHECKS)) != 0 ? FAILS(PEERS) : 0;
+    struct msg_status_report r = fit;
+    r.rank_inputs.failing |= (grounds & CRITERION_BIT(CRITERION_CHECKS)) != 0 ? FAILS(PEERS) : 0;
     r.failover.suspected_term = grounds & CRITERION_BIT(CRITERION_PUBLISHING);
-    r.fitness.is_behind = (grounds & CRITERION_BIT(CRITERION_HEAD)) != 0;
-    r.fitness.l1_timestamp -= (grounds & CRITERION_BIT(CRITERION_L1)) != 0 ? 31 : 30;
-    r.fitness.failing |= (grounds & CRITERION_BIT(CRITERION_BUILDER)) != 0 ? FAILS(BOOST_PARTIAL) : 0;
-    r.fitness.failing |= (grounds & CRITERION_BIT(CRITERION_SAFE)) != 0 ? FAILS(SAFE_LAG) : 0;
+    r.rank_inputs.is_behind = (grounds & CRITERION_BIT(CRITERION_HEAD)) != 0;
+    r.rank_inputs.l1_timestamp -= (grounds & CRITERION_BIT(CRITERION_L1)) != 0 ? 31 : 30;
+    r.rank_inputs.failing |= (grounds & CRITERION_BIT(CRITERION_BUILDER)) != 0 ? FAILS(BOOST_PARTIAL) : 0;
+    r.rank_inputs.failing |= (grounds & CRITERION_BIT(CRITERION_SAFE)) != 0 ? FAILS(SAFE_LAG) : 0;
     r.disk_ms = (grounds & CRITERION_BIT(CRITERION_DISK)) != 0 ? 151 : 150;
     return r;
 }
@@ -50,10 +50,10 @@ static void test_every_pair_of_flaws(void **state)
 {
     (void)state;
     reset();
-    page.servers[0].record.safe_head.number = fit.safe_head.number + 1;
+    page.servers[0].report.safe_head.number = fit.safe_head.number + 1;
     for (unsigned a = 0; a < CRITERION_BIT(CRITERION_COUNT); a += 2)
         for (unsigned b = 0; b < CRITERION_BIT(CRITERION_COUNT); b += 2) {
-            const struct msg_self_record x = flawed(a), y = flawed(b);
+            const struct msg_status_report x = flawed(a), y = flawed(b);
             bool is_better = a != b && (b & CRITERION_BIT(__builtin_ctz(a ^ b))) != 0;
             assert_int_equal(outranks(&x, &y), is_better ? b & ~a : 0);
         }
@@ -63,13 +63,13 @@ static void test_ability_comes_first_and_flaws_count_only_among_the_able(void **
 {
     (void)state;
     reset();
-    for (enum ability a = ABILITY_NONE; a < ABILITY_COUNT; a++)
-        for (enum ability b = ABILITY_NONE; b < ABILITY_COUNT; b++) {
-            struct msg_self_record bad = flawed(~0U), good = fit;
-            bad.fitness.ability = a;
-            good.fitness.ability = b;
-            assert_int_equal(outranks(&bad, &good), a > b ? CRITERION_BIT(CRITERION_ABILITY) : 0);
-            assert_int_equal(outranks(&good, &bad) != 0, b > a || b == ABILITY_FULL);
+    for (enum eligibility a = ELIGIBILITY_NONE; a < ELIGIBILITY_COUNT; a++)
+        for (enum eligibility b = ELIGIBILITY_NONE; b < ELIGIBILITY_COUNT; b++) {
+            struct msg_status_report bad = flawed(~0U), good = fit;
+            bad.rank_inputs.eligibility = a;
+            good.rank_inputs.eligibility = b;
+            assert_int_equal(outranks(&bad, &good), a > b ? CRITERION_BIT(CRITERION_ELIGIBILITY) : 0);
+            assert_int_equal(outranks(&good, &bad) != 0, b > a || b == ELIGIBILITY_FULL);
         }
 }
 
@@ -89,9 +89,9 @@ static void test_failed_checks(void **state)
     (void)state;
     reset();
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct msg_self_record a = fit, b = fit;
-        a.fitness.failing = rows[i].better;
-        b.fitness.failing = rows[i].worse;
+        struct msg_status_report a = fit, b = fit;
+        a.rank_inputs.failing = rows[i].better;
+        b.rank_inputs.failing = rows[i].worse;
         if (outranks(&a, &b) != rows[i].grounds || outranks(&b, &a) != 0)
             fail_msg("row %zu", i);
     }
@@ -99,14 +99,14 @@ static void test_failed_checks(void **state)
 
 static void test_an_old_safe_head_counts_if_it_is_lower(void **state)
 {
-    struct msg_self_record *newer = &page.servers[0].record, lower = fit;
+    struct msg_status_report *newer = &page.servers[0].report, lower = fit;
     (void)state;
     reset();
     newer->safe_head.number = lower.safe_head.number + 1;
     assert_int_equal(outranks(newer, &lower), 0);
-    lower.fitness.failing = FAILS(SAFE_LAG);
+    lower.rank_inputs.failing = FAILS(SAFE_LAG);
     assert_int_equal(outranks(newer, &lower), CRITERION_BIT(CRITERION_SAFE));
-    newer->fitness.failing = FAILS(SAFE_LAG); /* a batch has only reached it first */
+    newer->rank_inputs.failing = FAILS(SAFE_LAG); /* a batch has only reached it first */
     assert_int_equal(outranks(newer, &lower), 0);
 }
 
@@ -116,7 +116,7 @@ static void test_no_heir_that_does_not_follow(void **state)
     struct rank rank;
     (void)state;
     reset();
-    const struct rank_scale scale = rank_scale_of(&page, true, &pace);
+    const struct rank_baseline scale = rank_baseline_of(&page, true, &pace);
     const struct rank_filter filter = {.self_id = "a", .other_id = "", .tolerated = DIVERGENCE_AHEAD};
     assert_string_equal(rank_find_best(&scale, &filter, &rank)->id, "b");
     page.servers[1].is_absent = 1;
@@ -126,24 +126,26 @@ static void test_no_heir_that_does_not_follow(void **state)
 /* It says nothing of L1, which must not count as a flaw. */
 static void test_an_earlier_release(void **state)
 {
-    static const enum ability abilities[READY_REASON_COUNT] = {
-        [READY_OK] = ABILITY_FULL,           [READY_HELD_DOWN] = ABILITY_DOUBTED, [READY_UNKNOWN] = ABILITY_MAYBE,
-        [READY_UNHEALTHY] = ABILITY_MAYBE,   [READY_LAGGING] = ABILITY_MAYBE,     [READY_COMPARING] = ABILITY_MAYBE,
-        [READY_OTHER_BRANCH] = ABILITY_MAYBE};
+    static const enum eligibility abilities[READY_REASON_COUNT] = {
+        [READY_OK] = ELIGIBILITY_FULL,           [READY_HELD_DOWN] = ELIGIBILITY_RECENTLY_FAILED,
+        [READY_UNKNOWN] = ELIGIBILITY_MAYBE,     [READY_UNHEALTHY] = ELIGIBILITY_MAYBE,
+        [READY_LAGGING] = ELIGIBILITY_MAYBE,     [READY_AWAITS_EVIDENCE] = ELIGIBILITY_MAYBE,
+        [READY_OTHER_BRANCH] = ELIGIBILITY_MAYBE};
     (void)state;
     reset();
-    const struct rank_scale scale = rank_scale_of(&page, true, &pace);
+    const struct rank_baseline scale = rank_baseline_of(&page, true, &pace);
     for (uint32_t reason = 0; reason < READY_REASON_COUNT; reason++) {
-        const struct rank r = rank_of(&(struct msg_self_record){.reason = reason}, &scale);
-        assert_int_equal(r.ability, abilities[reason] != ABILITY_UNTOLD ? abilities[reason] : ABILITY_NONE);
-        assert_int_equal(r.flaws[CRITERION_L1], 0);
+        const struct rank r = rank_of(&(struct msg_status_report){.reason = reason}, &scale);
+        assert_int_equal(r.eligibility,
+                         abilities[reason] != ELIGIBILITY_UNREPORTED ? abilities[reason] : ELIGIBILITY_NONE);
+        assert_int_equal(r.faults[CRITERION_L1], 0);
     }
 }
 
 /* The name of the best voter besides "a"; '-': none. */
 static char find_best(struct rank_filter filter)
 {
-    const struct rank_scale scale = rank_scale_of(&page, true, &pace);
+    const struct rank_baseline scale = rank_baseline_of(&page, true, &pace);
     struct rank rank;
     filter.self_id = "a";
     if (filter.other_id == NULL)
@@ -155,11 +157,11 @@ static char find_best(struct rank_filter filter)
 static void test_who_is_never_chosen(void **state)
 {
     const struct page_server rows[] = {
-        {.id = "b", .record = fit, .suffrage = SUFFRAGE_NONVOTER},
-        {.id = "b", .record = fit, .contact_age_ms = RECORD_MAX_AGE_MS + 1},
-        {.id = "b", .record = fit, .record_age_ms = RECORD_MAX_AGE_MS + 1},
-        {.id = "b", .record.paused = 1},
-        {.id = "b", .record.fitness.ability = ABILITY_NONE},
+        {.id = "b", .report = fit, .suffrage = SUFFRAGE_NONVOTER},
+        {.id = "b", .report = fit, .contact_age_ms = LIMIT_REPORT_AGE_MS + 1},
+        {.id = "b", .report = fit, .report_age_ms = LIMIT_REPORT_AGE_MS + 1},
+        {.id = "b", .report.paused = 1},
+        {.id = "b", .report.rank_inputs.eligibility = ELIGIBILITY_NONE},
     };
     (void)state;
     reset();
@@ -177,7 +179,7 @@ static void test_who_is_never_chosen(void **state)
 /* Each step outweighs all before it. */
 static void test_the_choice_among_equals(void **state)
 {
-    struct msg_self_record *b = &page.servers[1].record, *c = &page.servers[2].record;
+    struct msg_status_report *b = &page.servers[1].report, *c = &page.servers[2].report;
     struct rank_filter filter = {.tolerated = DIVERGENCE_AHEAD};
     (void)state;
     reset();
@@ -190,14 +192,14 @@ static void test_the_choice_among_equals(void **state)
     assert_int_equal(find_best(filter), 'c');
     b->wall_ms = 1500;
     assert_int_equal(find_best(filter), 'b');
-    b->fitness.failures = 1;
+    b->rank_inputs.failures = 1;
     assert_int_equal(find_best(filter), 'c');
     assert_int_equal(outranks(b, c) | outranks(c, b), 0); /* none of that is a reason to hand over */
     c->disk_ms = 1000;
     assert_int_equal(find_best(filter), 'b');
     filter.failed_targets = 1U << 1;
     assert_int_equal(find_best(filter), 'c');
-    c->fitness.ability = ABILITY_DOUBTED;
+    c->rank_inputs.eligibility = ELIGIBILITY_RECENTLY_FAILED;
     assert_int_equal(find_best(filter), 'b');
 }
 
@@ -205,21 +207,23 @@ static void test_voters_that_may_be_able_take_turns(void **state)
 {
     (void)state;
     reset();
-    page.servers[1].record.fitness = (struct fitness){.ability = ABILITY_MAYBE, .failures = 1, .l1_timestamp = L1_NOW};
-    page.servers[2].record.fitness = (struct fitness){.ability = ABILITY_MAYBE, .failing = FAILS(PEERS)};
+    page.servers[1].report.rank_inputs =
+        (struct rank_inputs){.eligibility = ELIGIBILITY_MAYBE, .failures = 1, .l1_timestamp = L1_NOW};
+    page.servers[2].report.rank_inputs =
+        (struct rank_inputs){.eligibility = ELIGIBILITY_MAYBE, .failing = FAILS(PEERS)};
     assert_int_equal(find_best((struct rank_filter){.tolerated = DIVERGENCE_AHEAD}), 'c');
 }
 
 static void test_a_voter_on_other_blocks(void **state)
 {
-    struct msg_self_record *b = &page.servers[1].record;
+    struct msg_status_report *b = &page.servers[1].report;
     (void)state;
     reset();
     b->unsafe_head.number = 101;
-    assert_int_equal(outranks(&fit, b), CRITERION_BIT(CRITERION_ABILITY));
-    const struct rank_scale of_follower = rank_scale_of(&page, false, &pace);
-    assert_int_equal(rank_of(b, &of_follower).ability, ABILITY_FULL); /* gossip may be faster than consensus */
-    page.servers[2].record.fitness.ability = ABILITY_TRIED;
+    assert_int_equal(outranks(&fit, b), CRITERION_BIT(CRITERION_ELIGIBILITY));
+    const struct rank_baseline of_follower = rank_baseline_of(&page, false, &pace);
+    assert_int_equal(rank_of(b, &of_follower).eligibility, ELIGIBILITY_FULL); /* gossip may be faster than consensus */
+    page.servers[2].report.rank_inputs.eligibility = ELIGIBILITY_HELD_DOWN;
     assert_int_equal(find_best((struct rank_filter){.tolerated = DIVERGENCE_AHEAD}), 'b');
     assert_int_equal(find_best((struct rank_filter){.tolerated = DIVERGENCE_BRANCH}), 'c');
     b->unsafe_head.number = 100;
@@ -233,8 +237,8 @@ static void test_without_a_head_the_highest_goes_first(void **state)
     (void)state;
     reset();
     page.head_valid = 0;
-    page.servers[2].record = flawed(~0U);
-    page.servers[2].record.unsafe_head.number = 101;
+    page.servers[2].report = flawed(~0U);
+    page.servers[2].report.unsafe_head.number = 101;
     assert_int_equal(find_best((struct rank_filter){.tolerated = DIVERGENCE_AHEAD}), 'c');
 }
 

@@ -23,10 +23,10 @@ static void test_an_op_node_dies_right_after_its_start(void **state)
     (void)state;
     lead_beside(READY_OK);
     build_blocks(1, 100);
-    fake_say(f, MSG_HEALTH, &h);
+    fake_deliver(f, MSG_HEALTH, &h);
     assert_int_equal(f->sent_count, 0);
     h.node_gone = 1;
-    fake_say(f, MSG_HEALTH, &h);
+    fake_deliver(f, MSG_HEALTH, &h);
     assert_string_equal(fake_take(f, MSG_TRANSFER).body.transfer.target_id, "b");
     fake_expect_none(f, MSG_NODE_CMD); /* op-node could not answer a stop */
 }
@@ -54,12 +54,12 @@ static void test_a_shorter_interval_voids_no_check(void **state)
     const struct msg_health h = {.healthy = 1, .node_reachable = 1, .is_full_check = 1, .checked_mono_ns = 1000 * MS};
     (void)state;
     facts_init(facts, &opts, 1000 * MS);
-    (void)facts_take_health(facts, &h);
-    const uint64_t ends_ns = facts_verdict_ends_ns(facts);
+    (void)facts_on_health(facts, &h);
+    const uint64_t ends_ns = facts_health_expires_ns(facts);
     opts.health_interval_ms = 1000;
-    assert_int_equal(facts_verdict_ends_ns(facts), ends_ns);
-    (void)facts_take_health(facts, &h);
-    assert_in_range(facts_verdict_ends_ns(facts), 1, ends_ns - 1);
+    assert_int_equal(facts_health_expires_ns(facts), ends_ns);
+    (void)facts_on_health(facts, &h);
+    assert_in_range(facts_health_expires_ns(facts), 1, ends_ns - 1);
     free(facts);
 }
 
@@ -73,7 +73,7 @@ static const struct situation situation = {.facts = &in, .fence = &fence, .tenur
 
 static struct assessment assess_now(void)
 {
-    in.timing.pace = facts_pace(&in);
+    in.timing.intervals = facts_intervals(&in);
     return assess(&situation);
 }
 
@@ -91,7 +91,7 @@ static int make_fit(void **state)
     in.node.sequencer = SEQUENCER_IDLE;
     in.node.is_checked = in.rpcd.is_up = true;
     in.cluster.leaderless_ns = UINT64_MAX;
-    in.node.verdict_ns = 900 * MS;
+    in.node.checked_ns = 900 * MS;
     in.node.health = (struct msg_health){
         .conductor_enabled = NODE_YES, .node_reachable = 1, .el_syncing = NODE_NO, .unsafe_head = {.number = 90}};
     in.cluster.last.head_valid = 1;
@@ -105,7 +105,7 @@ static void test_reasons_of_the_node(void **state)
     assert_int_equal(assess_now().rank.readiness, READY_OK);
     in.cluster.last.head.number = 154;
     assert_int_equal(assess_now().rank.readiness, READY_OK);
-    tenure = (struct tenure){.failures = 1, .failed_as = ABILITY_FULL};
+    tenure = (struct tenure){.failures = 1, .failed_as = ELIGIBILITY_FULL};
     assert_int_equal(assess_now().rank.readiness, READY_HELD_DOWN);
     /* From here on, each reason takes precedence over the ones before. */
     in.cluster.last.head.number = 155;
@@ -152,14 +152,14 @@ static void test_an_old_head_of_the_whole_chain(void **state)
     in.cluster.last.head.number = 102; /* the chain continues, but this op-node does not follow */
     assert_int_equal(assess_now().rank.readiness, READY_UNHEALTHY);
     in.cluster.last.head.number = 100;
-    tenure = (struct tenure){.failures = 1, .failed_as = ABILITY_FULL};
+    tenure = (struct tenure){.failures = 1, .failed_as = ELIGIBILITY_FULL};
     assert_int_equal(assess_now().rank.readiness, READY_HELD_DOWN);
     in.node.failing |= HEALTH_BIT(HEALTH_PEERS);
     assert_int_equal(assess_now().rank.readiness, READY_UNHEALTHY);
     in.node.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
-    in.cluster.standing = STANDING_LEADER; /* it is this node that stands still */
+    in.cluster.leadership = LEADERSHIP_HERE; /* it is this node that stands still */
     assert_int_equal(assess_now().rank.readiness, READY_UNHEALTHY);
-    in.cluster.standing = STANDING_OUTSIDER;
+    in.cluster.leadership = LEADERSHIP_UNKNOWN;
     in.cluster.last.head_valid = 0;
     assert_int_equal(assess_now().rank.readiness, READY_UNHEALTHY);
 }
@@ -167,15 +167,15 @@ static void test_an_old_head_of_the_whole_chain(void **state)
 static void test_doubt_explains_an_old_head_but_no_other_fault(void **state)
 {
     (void)state;
-    in.place.placement = PLACED_IN_DOUBT;
-    assert_int_equal(assess_now().rank.readiness, READY_COMPARING);
+    in.position.kind = POSITION_REWOUND;
+    assert_int_equal(assess_now().rank.readiness, READY_AWAITS_EVIDENCE);
     in.node.failing = HEALTH_BIT(HEALTH_PEERS);
     assert_int_equal(assess_now().rank.readiness, READY_UNHEALTHY);
     in.node.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
-    assert_int_equal(assess_now().rank.readiness, READY_COMPARING);
-    in.cluster.standing = STANDING_LEADER;
+    assert_int_equal(assess_now().rank.readiness, READY_AWAITS_EVIDENCE);
+    in.cluster.leadership = LEADERSHIP_HERE;
     in.node.failing |= HEALTH_BIT(HEALTH_EL_LOST);
-    in.now_ns = in.node.verdict_ns = in.place.went_back_ns = 4000 * MS;
+    in.now_ns = in.node.checked_ns = in.position.rewound_ns = 4000 * MS;
     assert_int_equal(assess_now().rank.readiness, READY_UNHEALTHY);
 }
 
@@ -212,14 +212,14 @@ static void test_reasons_of_the_cluster(void **state)
 
     (void)state;
     in.cluster.view_valid = true;
-    in.now_ns = in.node.verdict_ns = 10000 * MS;
+    in.now_ns = in.node.checked_ns = 10000 * MS;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         in.cluster.is_up = rows[i].consensus_up;
         in.cluster.view.server_count = rows[i].is_member; /* both names are empty */
         in.cluster.leaderless_ns = rows[i].leaderless_ms != 0 ? in.now_ns - rows[i].leaderless_ms * MS : UINT64_MAX;
         opts.election_timeout_ms = rows[i].election_ms;
         if (assess_now().readiness != rows[i].want)
-            fail_msg("row %zu: %s", i, ready_reason_words(assess_now().readiness)->sentence);
+            fail_msg("row %zu: %s", i, ready_reason_texts(assess_now().readiness)->sentence);
     }
 }
 
@@ -245,7 +245,7 @@ static void test_a_node_that_is_cut_off(void **state)
     fake_run_ms(f, 500);
     fake_health(f, true, NODE_NO);
     assert_int_equal(f->page.ready_reason, READY_NO_LEADER);
-    assert_int_equal(fake_told(f, RECORDED_READY)->code, READY_NO_LEADER);
+    assert_int_equal(fake_last_event(f, RECORDED_READY)->code, READY_NO_LEADER);
     assert_int_equal(f->record.reason, READY_OK);
     fake_leadership(f, 4, false, "b");
     assert_int_equal(f->page.ready_reason, READY_OK);
@@ -313,11 +313,11 @@ static void test_a_window_of_large_payloads(void **state)
     fake_leadership(f, 1, false, "b");
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         f->consensus.replay_depth = rows[i].count;
-        f->consensus.kept_bytes = rows[i].bytes;
+        f->consensus.retained_bytes = rows[i].bytes;
         fake_publish(f);
         fake_heads(f, 1000 - rows[i].lag, 1000 - rows[i].lag, NODE_NO);
         if (f->record.reason != rows[i].want)
-            fail_msg("row %zu: %s", i, ready_reason_words(f->record.reason)->sentence);
+            fail_msg("row %zu: %s", i, ready_reason_texts(f->record.reason)->sentence);
     }
 }
 
@@ -343,11 +343,11 @@ static void test_the_life_of_rpcd(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct rpcd_life life = {.is_up = true};
+        struct rpcd_health life = {.is_up = true};
 
         for (unsigned k = 0; k < 8 && rows[i].changes[k] != 0; k++)
             rpcd_health_note(&life, k % 2 == 1, rows[i].changes[k] * MS);
-        if (rpcd_health_serves(&life, rows[i].at * MS) != rows[i].serves)
+        if (rpcd_health_is_stable(&life, rows[i].at * MS) != rows[i].serves)
             fail_msg("row %zu", i);
     }
 }
@@ -385,8 +385,8 @@ static void test_one_late_record_is_no_wrong_clock(void **state)
     (void)state;
     fake_workers_up(f);
     struct page_server *b = fake_add_server(f, "b", READY_OK);
-    b->record.wall_ms = FAKE_WALL_MS + f->now_ns / MS - 3400;
-    for (b->record_age_ms = 0; b->record_age_ms < 6000; b->record_age_ms += 250) {
+    b->report.wall_ms = FAKE_WALL_MS + f->now_ns / MS - 3400;
+    for (b->report_age_ms = 0; b->report_age_ms < 6000; b->report_age_ms += 250) {
         fake_publish(f);
         fake_run_ms(f, 250);
         assert_false(f->c->facts.clock.stays_wrong);

@@ -32,14 +32,14 @@ static int teardown(void **state)
 
 static const struct event_record *told(enum event_kind kind)
 {
-    const struct event_record *r = fake_told(&f, kind);
+    const struct event_record *r = fake_last_event(&f, kind);
     assert_non_null(r);
     return r;
 }
 
 static size_t position(const struct event_record *r)
 {
-    return (size_t)(r - f.story);
+    return (size_t)(r - f.events);
 }
 
 static void taking_over_is_told_in_order(void **state)
@@ -70,14 +70,14 @@ static void nothing_new_is_not_told_again(void **state)
 {
     (void)state;
     fake_become_sequencing_leader(&f);
-    size_t before = f.story_count;
+    size_t before = f.event_count;
     for (unsigned i = 0; i < 20; i++) {
         fake_health(&f, true, NODE_YES);
         fake_set_head(&f, 11 + i);
         fake_leadership(&f, 1, true, "a");
         fake_run_ms(&f, 500);
     }
-    assert_int_equal(f.story_count, before);
+    assert_int_equal(f.event_count, before);
 }
 
 static void health_flips_are_told_with_their_reason(void **state)
@@ -206,9 +206,9 @@ static void membership_changes_are_told_once(void **state)
     const struct event_record *r = told(RECORDED_MEMBERSHIP);
     assert_int_equal(r->count, 9);
     assert_string_equal(r->detail, "a voter, b standby");
-    size_t before = f.story_count;
+    size_t before = f.event_count;
     fake_run_ms(&f, 1000);
-    assert_int_equal(f.story_count, before);
+    assert_int_equal(f.event_count, before);
 }
 
 static void set_silence_ms(uint64_t ms)
@@ -224,14 +224,14 @@ static void a_silent_member_is_told_once_and_its_return_too(void **state)
     set_silence_ms(100);
     fake_run_ms(&f, 3000);
     set_silence_ms(1900);
-    assert_null(fake_told(&f, RECORDED_CONTACT));
+    assert_null(fake_last_event(&f, RECORDED_CONTACT));
     set_silence_ms(2600);
     const struct event_record *r = told(RECORDED_CONTACT);
     assert_string_equal(r->subject, "b");
     assert_int_equal(r->code, 0);
-    size_t before = f.story_count;
+    size_t before = f.event_count;
     set_silence_ms(UINT64_MAX);
-    assert_int_equal(f.story_count, before);
+    assert_int_equal(f.event_count, before);
     fake_run_ms(&f, 5000);
     set_silence_ms(10);
     r = told(RECORDED_CONTACT);
@@ -244,19 +244,19 @@ static void nobody_is_called_silent_by_one_who_did_not_listen(void **state)
 {
     (void)state;
     set_silence_ms(UINT64_MAX);
-    assert_null(fake_told(&f, RECORDED_CONTACT));
+    assert_null(fake_last_event(&f, RECORDED_CONTACT));
     set_silence_ms(10);
     f.consensus.servers[1].contact_age_ms = 20000;
     fake_publish(&f);
     f.now_ns += UINT64_C(20000000000); /* without a tick */
     fake_run_ms(&f, 300);
-    assert_null(fake_told(&f, RECORDED_CONTACT));
+    assert_null(fake_last_event(&f, RECORDED_CONTACT));
     set_silence_ms(10);
     fake_worker(&f, ROLE_CONSENSUS, false);
     fake_run_ms(&f, 4000);
     fake_worker(&f, ROLE_CONSENSUS, true);
     set_silence_ms(UINT64_MAX);
-    assert_null(fake_told(&f, RECORDED_CONTACT));
+    assert_null(fake_last_event(&f, RECORDED_CONTACT));
 }
 
 static void a_shutdown_waits_for_the_other_and_tells_so(void **state)
@@ -270,7 +270,7 @@ static void a_shutdown_waits_for_the_other_and_tells_so(void **state)
     s = fake_take(&f, MSG_TRANSFER);
     fake_transfer_result(&f, s.request_id, 0);
     assert_string_equal(told(RECORDED_TRANSFER)->detail, "op-conductor is shutting down");
-    f.consensus.servers[1].record.sequencing = 1;
+    f.consensus.servers[1].report.sequencing = 1;
     fake_publish(&f);
     fake_run_ms(&f, 100);
     assert_int_equal(told(RECORDED_TAKEN_OVER)->code, 0);
@@ -294,15 +294,15 @@ static void a_rewind_is_told_with_its_evidence(void **state)
 {
     struct msg_head_event m = {.kind = HEAD_REWOUND, .evidence = {EVIDENCE_L1_HASH, 3, {55, {1}}, {55, {2}}, {11, 12}}};
     (void)state;
-    memset(m.witnesses, 'w', sizeof m.witnesses);
+    memset(m.attesting_voters, 'w', sizeof m.attesting_voters);
     events_note_head(f.c, &m);
     const struct event_record *r = told(RECORDED_HEAD);
     assert_string_equal(event_evidence_name(r), "l1_hash");
     assert_true(block_id_equal(&r->evidence.lost, &m.evidence.lost));
     assert_true(block_id_equal(&r->evidence.found, &m.evidence.found));
-    assert_int_equal(r->evidence.witness_count, 2);
+    assert_int_equal(r->evidence.attesting_count, 2);
     assert_int_equal(r->evidence.voters, 3);
-    assert_int_equal(strlen(r->detail), sizeof m.witnesses - 1);
+    assert_int_equal(strlen(r->detail), sizeof m.attesting_voters - 1);
     m.evidence.kind = EVIDENCE_NONE;
     events_note_head(f.c, &m);
     assert_false(event_has_evidence(told(RECORDED_HEAD)));
@@ -346,9 +346,9 @@ static void set_halt(enum halt_kind kind)
 {
     f.opts.unsafe_interval_ms = 10000;
     fake_set_head(&f, 10);
-    fake_say(&f, MSG_LEADERSHIP,
-             &(struct msg_leadership){
-                 .term = 1, .leader_id = "b", .orders = {.halt = kind, .halt_serial = 1, .counts_on_it = 1}});
+    fake_deliver(&f, MSG_LEADERSHIP,
+                 &(struct msg_leadership){
+                     .term = 1, .leader_id = "b", .halt_drain = {.halt = kind, .halt_serial = 1, .was_unresumed = 1}});
 }
 
 /* Clears the log, and reports one health check per second. */
@@ -369,7 +369,7 @@ static void run_checks(unsigned count, uint32_t failing, uint64_t unsafe, uint64
     for (unsigned i = 0; i < count; i++) {
         fake_run_ms(&f, 1000);
         fake_publish(&f);
-        fake_say(&f, MSG_HEALTH, &h);
+        fake_deliver(&f, MSG_HEALTH, &h);
         f.sent_count = 0;
     }
 }

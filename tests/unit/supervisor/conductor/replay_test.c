@@ -13,7 +13,7 @@ static uint64_t blocks_per_export;
 static void acknowledge(uint64_t number)
 {
     fake_set_head(f, number);
-    leader->record.unsafe_head = leader->record.acknowledged = f->consensus.head;
+    leader->report.unsafe_head = leader->report.acknowledged = f->consensus.head;
     fake_set_head(f, number + 1);
     fake_run_ms(f, 200);
 }
@@ -135,7 +135,7 @@ static void the_report_overtakes_the_commit_index(void **state)
 {
     (void)state;
     acknowledge(14);
-    leader->record.acknowledged = fake_block(16);
+    leader->report.acknowledged = fake_block(16);
     check_after(1000, 7);
     expect_feeding(7, 14, 7);
 }
@@ -159,7 +159,7 @@ static void from_the_genesis_block_on(void **state)
     (void)state;
     fake_run_ms(f, 1000);
     m.checked_mono_ns = f->now_ns;
-    fake_say(f, MSG_HEALTH, &m);
+    fake_deliver(f, MSG_HEALTH, &m);
     expect_feeding(0, 10, 10);
 }
 
@@ -177,11 +177,11 @@ static void not_after_a_pause(void **state)
 static void not_while_the_leader_waits_for_evidence(void **state)
 {
     (void)state;
-    leader->record.reason = READY_COMPARING;
+    leader->report.reason = READY_AWAITS_EVIDENCE;
     check_after(1000, 7);
     check_after(1000, 7);
     fake_expect_none(f, MSG_EXPORT);
-    leader->record.reason = READY_OK;
+    leader->report.reason = READY_OK;
     check_after(0, 7);
     check_after(1000, 7);
     expect_feeding(7, 10, 3);
@@ -189,7 +189,7 @@ static void not_while_the_leader_waits_for_evidence(void **state)
 
 static void go_back_from_10(void)
 {
-    f->more = (struct msg_health){.left_count = 1, .left_head = fake_block(10), .left_for = fake_block(7)};
+    f->more = (struct msg_health){.rewind_count = 1, .rewound_from = fake_block(10), .rewound_to = fake_block(7)};
     check_after(0, 7);
 }
 
@@ -198,7 +198,7 @@ static void not_what_it_left_itself_for_a_while(void **state)
     (void)state;
     go_back_from_10();
     check_after(1000, 7); /* also before consensus has heard of it */
-    fake_place(f, PLACED_IN_DOUBT, 7);
+    fake_set_position(f, POSITION_REWOUND, 7);
     for (unsigned i = 0; i < 28; i++)
         check_after(1000, 7);
     assert_int_equal(f->sent_count, 0);
@@ -211,7 +211,7 @@ static void at_once_if_l1_still_has_what_it_left(void **state)
 {
     (void)state;
     go_back_from_10();
-    fake_place(f, PLACED_ON_CHAIN, 7);
+    fake_set_position(f, POSITION_ON_CHAIN, 7);
     check_after(0, 7);
     check_after(1000, 7);
     expect_feeding(7, 10, 3);
@@ -220,7 +220,7 @@ static void at_once_if_l1_still_has_what_it_left(void **state)
 static void never_blocks_that_must_go(void **state)
 {
     (void)state;
-    fake_place(f, PLACED_LEFT, 7);
+    fake_set_position(f, POSITION_BELOW_ORPHANED, 7);
     for (unsigned i = 0; i < 40; i++)
         check_after(1000, 7);
     assert_int_equal(f->sent_count, 0);
@@ -230,7 +230,7 @@ static void not_from_an_export_that_a_rewind_has_overtaken(void **state)
 {
     (void)state;
     check_after(1000, 7);
-    fake_say(f, MSG_HEAD_EVENT, &(struct msg_head_event){.kind = HEAD_REWOUND, .block = fake_block(7)});
+    fake_deliver(f, MSG_HEAD_EVENT, &(struct msg_head_event){.kind = HEAD_REWOUND, .block = fake_block(7)});
     assert_int_equal(fake_take(f, MSG_NODE_CMD).body.node_cmd.verb, NODE_CMD_CANCEL);
     answer_export(7, 10);
     fake_expect_none(f, MSG_NODE_CMD);
@@ -275,7 +275,7 @@ static void it_refuses_them(void **state)
     assert_int_equal(f->record.reason, READY_OK); /* or it stands still */
     f->derived_l1++;
     check_after(0, 7);
-    assert_int_equal(f->record.reason, READY_REFUSES);
+    assert_int_equal(f->record.reason, READY_REJECTS_BLOCK);
     check_after(0, 8);
     assert_int_equal(f->record.reason, READY_OK);
 }
@@ -286,14 +286,14 @@ static void too_old_but_as_good_as_any(void **state)
     (void)state;
     f->more.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
     struct page_server *c = fake_add_server(f, "c", READY_UNHEALTHY);
-    c->record.fitness = (struct fitness){.ability = ABILITY_FULL, .is_behind = 1};
+    c->report.rank_inputs = (struct rank_inputs){.eligibility = ELIGIBILITY_FULL, .is_behind = 1};
     check_after(0, 7);
     assert_int_equal(f->record.reason, READY_UNHEALTHY);
-    assert_int_equal(f->record.fitness.ability, ABILITY_FULL);
-    assert_false(f->record.goes_later);
-    c->record.fitness.is_behind = 0;
+    assert_int_equal(f->record.rank_inputs.eligibility, ELIGIBILITY_FULL);
+    assert_false(f->record.campaigns_later);
+    c->report.rank_inputs.is_behind = 0;
     check_after(0, 7);
-    assert_true(f->record.goes_later);
+    assert_true(f->record.campaigns_later);
 }
 
 #define TF(name) cmocka_unit_test_setup_teardown(name, setup_follower, teardown)

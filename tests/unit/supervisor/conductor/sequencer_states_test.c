@@ -12,22 +12,23 @@ static void test_what_is_known(void **state)
 {
     (void)state;
     for (enum sequencer_state s = 0; s < SEQUENCER_STATE_COUNT; s++) {
-        enum sequencer_state idle = sequencer_learn(s, NEWS_IDLE), runs = sequencer_learn(s, NEWS_RUNS);
+        enum sequencer_state idle = sequencer_state_next(s, OBSERVED_IDLE),
+                             runs = sequencer_state_next(s, OBSERVED_RUNNING);
 
         /* op-node's answer counts, unless its process is gone. */
         assert_int_equal(idle, s == SEQUENCER_DOWN ? SEQUENCER_DOWN : SEQUENCER_IDLE);
         assert_int_equal(runs, s == SEQUENCER_DOWN ? SEQUENCER_DOWN : SEQUENCER_RUNS);
-        assert_int_equal(sequencer_learn(s, NEWS_NODE_DOWN), SEQUENCER_DOWN);
-        assert_int_equal(sequencer_learn(s, NEWS_NODE_UP), SEQUENCER_UNKNOWN);
-        for (enum sequencer_news n = NEWS_SILENCE; n < NEWS_COUNT; n++) {
-            enum sequencer_state next = sequencer_learn(s, n);
+        assert_int_equal(sequencer_state_next(s, OBSERVED_NODE_DOWN), SEQUENCER_DOWN);
+        assert_int_equal(sequencer_state_next(s, OBSERVED_NODE_UP), SEQUENCER_UNKNOWN);
+        for (enum sequencer_observation n = OBSERVED_NO_ANSWER; n < OBSERVED_COUNT; n++) {
+            enum sequencer_state next = sequencer_state_next(s, n);
 
             /* Without an answer, the sequencer is not known to run or to be idle. If it may run, that stays so. */
             assert_true(next != SEQUENCER_RUNS && next != SEQUENCER_IDLE);
             assert_int_equal(next == SEQUENCER_DOWN, s == SEQUENCER_DOWN);
             assert_true(s < SEQUENCER_MAY_RUN || next == SEQUENCER_MAY_RUN);
             /* After a command without a clear answer, the sequencer may run. */
-            assert_true(n == NEWS_SILENCE || s == SEQUENCER_DOWN || next == SEQUENCER_MAY_RUN);
+            assert_true(n == OBSERVED_NO_ANSWER || s == SEQUENCER_DOWN || next == SEQUENCER_MAY_RUN);
         }
     }
 }
@@ -43,7 +44,7 @@ static bool waits_for(enum sequencer_work work, enum sequencer_event down)
 
 static void check_cell(enum sequencer_work work, enum sequencer_event event)
 {
-    const struct sequencer_move move = sequencer_find_move(work, event);
+    const struct sequencer_transition move = sequencer_find_transition(work, event);
     enum sequencer_action action = move.action;
     bool is_wish = event <= EVENT_WANT_HANDOVER;
     assert_in_range(action, DO_NEVER, DO_COUNT - 1);
@@ -70,7 +71,7 @@ static void check_cell(enum sequencer_work work, enum sequencer_event event)
     if (work == WORK_LAST_BLOCK && event != EVENT_CANCEL && event != EVENT_NOT_NEEDED)
         assert_true(move.next == WORK_LAST_BLOCK || move.next == WORK_STOP_FIRST);
     /* A start whose result is not known may still succeed. */
-    assert_int_equal(move.is_unclear,
+    assert_int_equal(move.is_result_unknown,
                      work == WORK_START && move.next != WORK_START && event != EVENT_DONE && event != EVENT_FAILED);
 }
 
@@ -97,11 +98,11 @@ static void test_the_ways_through(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct sequencer_move move = sequencer_find_move(WORK_NONE, rows[i].want);
+        struct sequencer_transition move = sequencer_find_transition(WORK_NONE, rows[i].want);
 
         assert_int_equal(move.action, rows[i].actions[0]);
         for (unsigned k = 1; rows[i].actions[k - 1] != DO_FINISH; k++) {
-            move = sequencer_find_move(move.next, EVENT_DONE);
+            move = sequencer_find_transition(move.next, EVENT_DONE);
             assert_int_equal(move.action, rows[i].actions[k]);
         }
     }

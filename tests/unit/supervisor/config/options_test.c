@@ -477,7 +477,7 @@ static void test_config_pack(void **state)
     assert_int_equal(cons->bind_port, 50050);
     assert_int_equal(cons->bootstrap, 1);
     assert_int_equal(cons->election_timeout_ms, 300);
-    assert_int_equal(cons->keep_bytes, UINT64_C(8) << 30);
+    assert_int_equal(cons->retention_cap_bytes, UINT64_C(8) << 30);
     worker_settings_for_healthd(&p.opts, 1, health);
     assert_int_equal(health->common.role, ROLE_HEALTHD);
     assert_string_equal(health->node_rpc, "http://127.0.0.1:8547");

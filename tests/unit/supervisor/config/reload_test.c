@@ -55,7 +55,7 @@ static enum options_outcome start(const char *environment, const char *argument)
 static const char *reload(void)
 {
     static char text[TEXT_SIZE];
-    static struct config_reading reading;
+    static struct config_snapshot reading;
     static struct options wanted, next;
     struct changes changes;
     if (config_file_read_again(&config, &reading, &wanted, text, sizeof text) == 0) {
@@ -64,7 +64,7 @@ static const char *reload(void)
         opts = next;
     }
     options_free(&wanted);
-    config_reading_free(&reading);
+    config_snapshot_free(&reading);
     return text;
 }
 

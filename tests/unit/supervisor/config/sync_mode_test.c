@@ -28,10 +28,10 @@ static void test_each_form_can_be_turned_off(void **state)
         struct op_node node;
         snprintf(line, sizeof line, REQUIRED "-- /bin/true %s", rows[i].args);
         assert_int_equal(parse_line(&parsed, line, rows[i].env), OPTIONS_RUN);
-        assert_int_equal(parsed.opts.node_needs_block, rows[i].off != NULL);
+        assert_int_equal(parsed.opts.node_uses_el_sync, rows[i].off != NULL);
         assert_int_equal(
             op_node_init(&node, &parsed.opts, &(struct role_user){0}, (char *[]){NULL}, "", error, sizeof error), 0);
-        char **last = node.own_head_argv;
+        char **last = node.argv_without_el_sync;
         while (last[1] != NULL)
             last++;
         if (rows[i].off != NULL)

@@ -25,7 +25,7 @@ static void say(const char *text, char *ret, size_t size)
     assert_int_equal(fd_write_all(fd, text, strlen(text)), 0);
     fd_close(&fd);
     child_output_close(&pipe);
-    last_words_copy(&pipe.last_words, ret, size);
+    last_lines_copy(&pipe.last_lines, ret, size);
     output_free(out);
     fd_close(&null_fd);
 }
@@ -79,7 +79,7 @@ static void of_much_the_newest_lines_are_kept(void **state)
     (void)state;
     say(text, got, sizeof got);
     /* Whole lines, as many as there is room for. */
-    assert_int_equal(strlen(got), sizeof((struct last_words *)NULL)->tail / 10 * 10 - 1);
+    assert_int_equal(strlen(got), sizeof((struct last_lines *)NULL)->tail / 10 * 10 - 1);
     assert_int_equal(strncmp(got, "line 0969\nline 0970\n", 20), 0);
     assert_string_equal(got + strlen(got) - 9, "line 0999");
     free(text);

@@ -5,7 +5,7 @@
 static void check(const char *line, const char *expected)
 {
     char text[256];
-    last_words_extract(line, text, sizeof text);
+    last_lines_extract_message(line, text, sizeof text);
     assert_string_equal(text, expected);
 }
 
@@ -56,9 +56,9 @@ static void cut_lines_and_small_places(void **state)
     (void)state;
     check("t=1 lvl=crit msg=Stops reason=\"cut in the mid", "Stops: cut in the mid");
     check("t=1 lvl=crit msg=\"cut \\", "cut \\");
-    last_words_extract("t=1 lvl=crit msg=Stops reason=here", text, sizeof text);
+    last_lines_extract_message("t=1 lvl=crit msg=Stops reason=here", text, sizeof text);
     assert_string_equal(text, "Stops: ");
-    last_words_extract("anything", text, 1);
+    last_lines_extract_message("anything", text, 1);
     assert_string_equal(text, "");
 }
 

@@ -12,18 +12,18 @@ static void first_restart_is_immediate_then_grows(void **state)
     struct backoff b = {0};
     (void)state;
     for (size_t i = 0; i < sizeof want / sizeof want[0]; i++)
-        assert_int_equal(backoff_on_death(&b, true, 50, 5000, 0), want[i]);
+        assert_int_equal(backoff_on_exit(&b, true, 50, 5000, 0), want[i]);
     /* A stable run makes the next one the first again. */
-    assert_int_equal(backoff_on_death(&b, true, BACKOFF_STABLE_MS, 5000, 0), 0);
-    assert_int_equal(backoff_on_death(&b, true, 50, 5000, 0), 100);
+    assert_int_equal(backoff_on_exit(&b, true, BACKOFF_STABLE_MS, 5000, 0), 0);
+    assert_int_equal(backoff_on_exit(&b, true, 50, 5000, 0), 100);
 }
 
 static void failed_starts_wait_from_the_first(void **state)
 {
     struct backoff b = {0};
     (void)state;
-    assert_int_equal(backoff_on_death(&b, false, 0, 5000, 0), 100);
-    assert_int_equal(backoff_on_death(&b, false, 0, 5000, 0), 200);
+    assert_int_equal(backoff_on_exit(&b, false, 0, 5000, 0), 100);
+    assert_int_equal(backoff_on_exit(&b, false, 0, 5000, 0), 200);
     assert_int_equal(b.failed_starts, 2);
     assert_false(b.was_ever_ready);
 }
@@ -32,11 +32,11 @@ static void jitter_adds_at_most_a_quarter(void **state)
 {
     (void)state;
     for (uint32_t jitter = 0; jitter < 5000; jitter += 7) {
-        struct backoff b = {.deaths = 3};
-        uint64_t ms = backoff_on_death(&b, false, 0, 100000, jitter);
+        struct backoff b = {.exits = 3};
+        uint64_t ms = backoff_on_exit(&b, false, 0, 100000, jitter);
         assert_in_range(ms, 800, 1000);
-        b = (struct backoff){.deaths = 40};
-        assert_int_equal(backoff_on_death(&b, false, 0, 3000, jitter), 3000);
+        b = (struct backoff){.exits = 40};
+        assert_int_equal(backoff_on_exit(&b, false, 0, 3000, jitter), 3000);
     }
 }
 
@@ -45,7 +45,7 @@ static void cap_of_zero_is_no_delay(void **state)
     struct backoff b = {0};
     (void)state;
     for (int i = 0; i < 5; i++)
-        assert_int_equal(backoff_on_death(&b, true, 0, 0, 9), 0);
+        assert_int_equal(backoff_on_exit(&b, true, 0, 0, 9), 0);
 }
 
 static void final_exits(void **state)
