@@ -2,8 +2,8 @@ include(raft/libraft_check.cmake)
 
 # One library for each layer, so that tests and simulators can take the rooms they need.
 # Raft, the unsafe head and the disk: no sockets, no loop.
-file(GLOB OC_CONSENSUS_CORE_SOURCES CONFIGURE_DEPENDS entries/*.c raft/*.c head/*.c recovery/*.c disk/*.c
-     disk/retention/*.c)
+file(GLOB OC_CONSENSUS_CORE_SOURCES CONFIGURE_DEPENDS entries/*.c raft/*.c state/*.c rules/*.c recovery/*.c
+     disk/*.c disk/retention/*.c)
 list(FILTER OC_CONSENSUS_CORE_SOURCES EXCLUDE REGEX "/libraft_probe\\.c$")
 add_library(oc_consensus_core STATIC ${OC_CONSENSUS_CORE_SOURCES})
 target_link_libraries(oc_consensus_core PUBLIC oc_shared PRIVATE PkgConfig::RAFT Threads::Threads)
@@ -14,13 +14,14 @@ target_link_libraries(oc_consensus_peers PUBLIC oc_consensus_core oc_tls PkgConf
 
 # What the worker does between its loop (node.c), its channels, its disk and its peers: the simulator of whole
 # conductors runs it with simulated ones.
-file(GLOB OC_CONSENSUS_REQUESTS_SOURCES CONFIGURE_DEPENDS requests/*.c kept/*.c)
+file(GLOB OC_CONSENSUS_REQUESTS_SOURCES CONFIGURE_DEPENDS core/*.c commit/*.c rewind/*.c membership/*.c transfer/*.c
+     halt/*.c backfill/*.c export/*.c)
 add_library(oc_consensus_node STATIC ${OC_CONSENSUS_REQUESTS_SOURCES} node_callbacks.c node_state.c publish_status.c silent_supervisor.c)
 target_link_libraries(oc_consensus_node PUBLIC oc_consensus_core PkgConfig::UV)
 
 file(GLOB OC_CONSENSUS_OFFLINE_SOURCES CONFIGURE_DEPENDS offline/*.c)
 file(GLOB OC_CONSENSUS_FORMATION_SOURCES CONFIGURE_DEPENDS formation/*.c)
 add_executable(op-conductor-consensus ${OC_CONSENSUS_OFFLINE_SOURCES} ${OC_CONSENSUS_FORMATION_SOURCES}
-               check_settings.c dispatch_messages.c load_certificates.c main.c node.c pass_calls.c)
+               check_settings.c dispatch_messages.c load_certificates.c main.c node.c forward_calls.c)
 target_link_libraries(op-conductor-consensus PRIVATE oc_consensus_node oc_consensus_peers oc_loop oc_sandbox)
 install(TARGETS op-conductor-consensus DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/op-conductor)

@@ -1,11 +1,11 @@
 #include "consensus/dispatch_messages.h"
 
 #include "consensus/disk/event_file.h"
+#include "consensus/forward_calls.h"
 #include "consensus/load_certificates.h"
 #include "consensus/node.h"
-#include "consensus/pass_calls.h"
-#include "consensus/requests/adopt_head.h"
-#include "consensus/requests/cost_request.h"
+#include "consensus/rewind/adopt_head.h"
+#include "consensus/rewind/cost_request.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/log.h"
@@ -19,7 +19,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Holds the answers to all requests that rpcd may have under way (rpcd/pending_requests.h). */
+/* Holds the answers to all requests that rpcd may have under way (rpcd/core/pending_requests.h). */
 #define RPCD_QUEUE_BYTES ((size_t)1 << 20)
 #define RING_MAX_BYTES ((size_t)256 << 20)
 

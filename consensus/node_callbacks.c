@@ -1,10 +1,10 @@
 /* The callbacks of Raft and of the peers. */
 #include "consensus/node.h"
 
+#include "consensus/core/leader_view.h"
 #include "consensus/entries/level.h"
-#include "consensus/head/state_snapshot.h"
-#include "consensus/requests/leader_view.h"
-#include "consensus/requests/report_move.h"
+#include "consensus/rewind/report_move.h"
+#include "consensus/state/state_snapshot.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/log.h"

@@ -1,9 +1,9 @@
 /* The worker's state, and one turn of its loop without the loop itself. */
 #include "consensus/node.h"
 
+#include "consensus/core/leader_view.h"
 #include "consensus/entries/identity.h"
 #include "consensus/entries/level.h"
-#include "consensus/requests/leader_view.h"
 #include "consensus/silent_supervisor.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"

@@ -6,6 +6,7 @@
 #include "consensus/node.h"
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
+#include "shared/base/min_max.h"
 #include "shared/shm/page_contents.h"
 
 #include <stdio.h>

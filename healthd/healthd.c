@@ -7,6 +7,7 @@
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
 #include "shared/base/log_repeat.h"
+#include "shared/base/min_max.h"
 
 #include <stdlib.h>
 

@@ -1,6 +1,6 @@
 #include "rpcd/admit_request.h"
 
-#include "rpcd/access/web_page.h"
+#include "rpcd/access/web_origins.h"
 #include "rpcd/status_page/status_page.h"
 #include "shared/base/clock.h"
 

@@ -2,7 +2,7 @@
 #ifndef OC_RPCD_ADMIT_REQUEST_H
 #define OC_RPCD_ADMIT_REQUEST_H
 
-#include "rpcd/rpcd.h"
+#include "rpcd/core/rpcd.h"
 
 /* Returns the caller. If it may do nothing, it has answered the request: with a refusal, or
  * to a browser's preflight. Everybody may do everything over the admin socket, which checks its users itself, and while

@@ -7,6 +7,7 @@
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/log.h"
+#include "shared/base/min_max.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 #ifndef OC_RPCD_HTTP_SERVERS_H
 #define OC_RPCD_HTTP_SERVERS_H
 
-#include "rpcd/rpcd.h"
+#include "rpcd/core/rpcd.h"
 
 /* Creates the two HTTP servers. Returns 0 or -ENOMEM. */
 int http_servers_init(struct rpcd *app);

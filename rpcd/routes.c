@@ -1,10 +1,10 @@
 #include "rpcd/routes.h"
 
 #include "rpcd/admit_request.h"
+#include "rpcd/core/rpcd.h"
 #include "rpcd/methods/commit_calls.h"
 #include "rpcd/metrics/call_metrics.h"
 #include "rpcd/probes.h"
-#include "rpcd/rpcd.h"
 #include "rpcd/status_page/status_page.h"
 #include "shared/base/log.h"
 

@@ -2,7 +2,7 @@
 #ifndef OC_RPCD_ROUTES_H
 #define OC_RPCD_ROUTES_H
 
-#include "rpcd/rpcd.h"
+#include "rpcd/core/rpcd.h"
 
 /* The request handlers of the two HTTP servers. ctx: struct rpcd. */
 void routes_on_rpc(void *ctx, struct http_request *req);

@@ -2,7 +2,7 @@
 #ifndef OC_RPCD_RPC_TLS_H
 #define OC_RPCD_RPC_TLS_H
 
-#include "rpcd/rpcd.h"
+#include "rpcd/core/rpcd.h"
 #include "shared/http/server.h"
 #include "shared/tls/own_certificate.h"
 

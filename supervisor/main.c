@@ -1,7 +1,7 @@
 /* op-conductor: reads the options, sets up the log and runs the supervisor. */
 #include "shared/base/fd.h"
 #include "shared/base/log.h"
-#include "shared/worker/memory.h"
+#include "shared/worker/memory_policy.h"
 #include "supervisor/check/check.h"
 #include "supervisor/config/config_file.h"
 #include "supervisor/output/standard_output.h"

@@ -3,8 +3,8 @@
 #define OC_SUPERVISOR_RELOAD_H
 
 #include "shared/shm/page_contents.h"
-#include "supervisor/certificate_files.h"
 #include "supervisor/config/config_file.h"
+#include "supervisor/process/certificate_files.h"
 
 #define RELOAD_WAITING_MAX 8
 

@@ -3,10 +3,10 @@
 #define OC_SUPERVISOR_RUNTIME_INTERNAL_H
 
 #include "supervisor/admin_socket.h"
-#include "supervisor/certificate_files.h"
 #include "supervisor/conductor/conductor.h"
 #include "supervisor/event_recorder.h"
 #include "supervisor/leader_hook.h"
+#include "supervisor/process/certificate_files.h"
 #include "supervisor/process/channel_broker.h"
 #include "supervisor/process/child.h"
 #include "supervisor/process/op_node.h"

@@ -5,7 +5,7 @@
 #include "shared/base/fd.h"
 #include "shared/base/log.h"
 #include "shared/events/event_ring.h"
-#include "supervisor/check_kernel.h"
+#include "supervisor/check/check_kernel.h"
 #include "supervisor/open_port.h"
 #include "supervisor/process/orphans.h"
 

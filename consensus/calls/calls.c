@@ -1,5 +1,7 @@
 #include "consensus/calls/calls.h"
 
+#include "shared/base/min_max.h"
+
 int calls_on_frame(struct calls *c, uint64_t member, const struct frame_call *f, uint64_t now_ms)
 {
     return f->step <= CALL_STEP_CLOSE ? incoming_calls_on_frame(c, member, f, now_ms)

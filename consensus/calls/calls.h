@@ -44,7 +44,7 @@ struct calls {
     struct incoming_call *incoming;
 };
 
-/* ---- this node calls (ask_member.c) ---- */
+/* ---- this node calls (outgoing_calls.c) ---- */
 
 /* Ends with exactly one io.finish, unless outgoing_calls_drop_all comes first. len: 1 to CALL_REQUEST_MAX_BYTES. */
 void calls_start(struct calls *c, uint64_t request_id, uint64_t member, const uint8_t *request, size_t len,

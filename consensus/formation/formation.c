@@ -2,7 +2,7 @@
 
 #include "consensus/disk/was_member_file.h"
 #include "consensus/dispatch_messages.h"
-#include "consensus/formation/founding.h"
+#include "consensus/formation/auto_bootstrap.h"
 #include "consensus/node.h"
 #include "shared/base/clock.h"
 #include "shared/base/log.h"

@@ -1,10 +1,10 @@
 /* Forms a cluster and keeps it whole, without an operator. A server without a leader or a block looks for the listed
- * ones (founding.h). A leader takes in the servers that belong to its cluster (repair.h). Both believe only what they
- * hear at an address from their own list or configuration (survey.h). */
+ * ones (auto_bootstrap.h). A leader takes in the servers that belong to its cluster (repair.h). Both believe only what
+ * they hear at an address from their own list or configuration (prober.h). */
 #ifndef OC_CONSENSUS_FORMATION_FORMATION_H
 #define OC_CONSENSUS_FORMATION_FORMATION_H
 
-#include "consensus/formation/survey.h"
+#include "consensus/formation/prober.h"
 #include "shared/proto/reason_codes.h"
 
 struct member;

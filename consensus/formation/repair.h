@@ -2,7 +2,7 @@
 #ifndef OC_CONSENSUS_FORMATION_REPAIR_H
 #define OC_CONSENSUS_FORMATION_REPAIR_H
 
-#include "consensus/formation/sighting.h"
+#include "consensus/formation/probe_result.h"
 #include "shared/config/member_list.h"
 
 /* An optional member leaves after this silence. To leave too early costs little, because it returns by itself. */

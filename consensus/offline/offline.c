@@ -1,8 +1,8 @@
 #include "consensus/offline/offline.h"
 
 #include "consensus/disk/identity_file.h"
-#include "consensus/head/state_snapshot.h"
 #include "consensus/recovery/discard_cost.h"
+#include "consensus/state/state_snapshot.h"
 #include "shared/base/control_char.h"
 #include "shared/base/err.h"
 

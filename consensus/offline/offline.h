@@ -3,7 +3,7 @@
 #define OC_CONSENSUS_OFFLINE_OFFLINE_H
 
 #include "consensus/disk/storage.h"
-#include "consensus/head/state_machine.h"
+#include "consensus/state/state_machine.h"
 
 enum { EXIT_DONE = 0, EXIT_NOT_DONE = 1, EXIT_USAGE = 2 };
 

@@ -17,7 +17,7 @@
 
 #include "consensus/entries/identity.h"
 #include "consensus/raft/driver.h"
-#include "shared/proto/call_bodies.h"
+#include "shared/proto/forwarded_calls.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -104,7 +104,7 @@ struct frame_hello {
     char name[SERVER_ID_SIZE];
     char address[SERVER_ADDR_SIZE];   /* host:port, as advertised */
     char version[VERSION_SIZE];       /* of its op-conductor, for people */
-    struct frame_challenge challenge; /* for the server at the dialed address (see prove_address.c) */
+    struct frame_challenge challenge; /* for the server at the dialed address (see address_challenge.c) */
     struct frame_formation formation;
     uint32_t features; /* enum frame_feature; 0 from an older version */
     bool lacks_proof;  /* not a field: the hello has ended before the token */

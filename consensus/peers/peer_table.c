@@ -4,6 +4,7 @@
 
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
+#include "shared/base/min_max.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -4,7 +4,7 @@
  * on the connection that it dialed.
  *
  * Queues have a size limit. Messages that do not fit are dropped; Raft sends them again. Nothing is accepted before a
- * valid hello. A connection under a member's name also needs a proof (prove_address.c). */
+ * valid hello. A connection under a member's name also needs a proof (address_challenge.c). */
 #ifndef OC_CONSENSUS_PEERS_PEERS_H
 #define OC_CONSENSUS_PEERS_PEERS_H
 

@@ -149,7 +149,7 @@ bool conn_check_hello(const struct peers *p, const struct frame_hello *h, char *
 /* Limits how often refusals are logged, because a refused conductor tries again and again. */
 bool conn_may_log_refusal(const struct conn *c);
 
-/* ---- prove_address.c ---- */
+/* ---- address_challenge.c ---- */
 /* Returns false when there are no random numbers. */
 bool peer_make_challenge(struct peer *peer);
 /* Sends back all tokens that came under the dialed member's name. */

@@ -134,7 +134,7 @@ struct driver_recovered {
     uint64_t first_index;
     struct entry **entries; /* contiguous */
     unsigned entry_count;
-    /* Where the log ended before it lost its last entries (see lost_log_end.c). 0, 0: it lost none. The index may be
+    /* Where the log ended before it lost its last entries (see lost_log_tail.c). 0, 0: it lost none. The index may be
      * LOG_END_UNKNOWN. */
     uint64_t lost_tail_term, lost_tail_index;
 };

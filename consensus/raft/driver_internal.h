@@ -230,7 +230,7 @@ bool driver_may_disrupt(const struct driver *d, uint64_t candidate);
 /* Whether to vote although the core would not: this server is not a voter in its configuration, or stepped down. */
 bool driver_grants_relaxed_vote(const struct driver *d, const struct wire_msg *m);
 
-/* ---- lost_log_end.c ---- */
+/* ---- lost_log_tail.c ---- */
 /* The log on disk now ends here. It may be as long again as before it lost its end. */
 void driver_note_durable(struct driver *d, uint64_t term, uint64_t index);
 /* Remembers where a peer's log ends, from its vote request. */
@@ -266,7 +266,7 @@ void driver_repeat_timeout_now(struct driver *d, uint64_t from, const struct wir
 /* The end of the log without the entries of that term that are not committed. */
 uint64_t driver_last_needed_index(const struct driver *d, uint64_t term);
 
-/* ---- disk_pace.c ---- */
+/* ---- disk_latency.c ---- */
 void driver_note_entries_written(struct driver *d);
 /* How long the voters that an election needs take for a write. */
 uint64_t driver_voters_disk_ms(const struct driver *d);

@@ -3,6 +3,7 @@
  */
 #include "consensus/raft/driver_internal.h"
 #include "shared/base/err.h"
+#include "shared/base/min_max.h"
 #include "shared/base/time_limits.h"
 
 #include <errno.h>

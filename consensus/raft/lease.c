@@ -19,6 +19,7 @@
  *   release  a TimeoutNow. Any follower ignores it, because its log does not end there.
  */
 #include "consensus/raft/driver_internal.h"
+#include "shared/base/min_max.h"
 #include "shared/base/time_limits.h"
 
 #include <stdlib.h>

@@ -4,6 +4,7 @@
  */
 #include "consensus/raft/driver_internal.h"
 #include "shared/base/err.h"
+#include "shared/base/min_max.h"
 #include "shared/base/time_limits.h"
 
 uint64_t driver_last_needed_index(const struct driver *d, uint64_t term)

@@ -1,6 +1,7 @@
 #include "consensus/recovery/discard_cost.h"
 
-#include "consensus/head/safe_mark.h"
+#include "consensus/rules/safe_mark.h"
+#include "shared/base/min_max.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

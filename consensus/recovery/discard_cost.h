@@ -3,7 +3,7 @@
 #ifndef OC_CONSENSUS_RECOVERY_DISCARD_COST_H
 #define OC_CONSENSUS_RECOVERY_DISCARD_COST_H
 
-#include "consensus/head/member_heads.h"
+#include "consensus/rules/member_reports.h"
 #include "shared/proto/recovery.h"
 
 struct discard_input {

@@ -1,6 +1,7 @@
 #include "consensus/recovery/recovery_advice.h"
 
 #include "consensus/recovery/unproven_reorg.h"
+#include "shared/base/min_max.h"
 
 /* Only a voter can sequence, so the blocks of a non-voter do not end a stall. */
 static struct block_id find_highest(const struct head_input *c)

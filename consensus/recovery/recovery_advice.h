@@ -4,8 +4,8 @@
 #ifndef OC_CONSENSUS_RECOVERY_RECOVERY_ADVICE_H
 #define OC_CONSENSUS_RECOVERY_RECOVERY_ADVICE_H
 
-#include "consensus/head/judge_head.h"
 #include "consensus/recovery/discard_cost.h"
+#include "consensus/rules/validate_head_move.h"
 
 /* A counter's value at some time, from which its speed follows. */
 struct progress_sample {

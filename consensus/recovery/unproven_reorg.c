@@ -1,8 +1,9 @@
 #include "consensus/recovery/unproven_reorg.h"
 
-#include "consensus/head/l1_evidence.h"
-#include "consensus/head/placement.h"
-#include "consensus/head/safe_mark.h"
+#include "consensus/rules/head_position.h"
+#include "consensus/rules/l1_evidence.h"
+#include "consensus/rules/safe_mark.h"
+#include "shared/base/min_max.h"
 
 /* What the members say for and against the consensus head. */
 struct support {

@@ -3,7 +3,7 @@
 #ifndef OC_CONSENSUS_RECOVERY_UNPROVEN_REORG_H
 #define OC_CONSENSUS_RECOVERY_UNPROVEN_REORG_H
 
-#include "consensus/head/judge_head.h"
+#include "consensus/rules/validate_head_move.h"
 
 /* Returns that op-node's head; all zero: there is none. stall_l1: L1's height when the stall began; 0: only
  * direct evidence counts. */

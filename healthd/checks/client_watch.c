@@ -1,5 +1,6 @@
 #include "healthd/checks/client_watch.h"
 
+#include "shared/base/min_max.h"
 #include "shared/clients/client_kinds.h"
 
 /* A status may wait behind those of other callers. */

@@ -5,6 +5,7 @@
 #include "healthd/checks/node_facts.h"
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
+#include "shared/base/min_max.h"
 #include "shared/proto/health_text.h"
 
 #include <stdio.h>

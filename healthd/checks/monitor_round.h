@@ -2,7 +2,7 @@
 #ifndef OC_HEALTHD_CHECKS_MONITOR_ROUND_H
 #define OC_HEALTHD_CHECKS_MONITOR_ROUND_H
 
-#include "healthd/checks/check.h"
+#include "healthd/checks/health_rules.h"
 #include "healthd/rpc/jsonrpc.h"
 #include "healthd/rpc/node_status.h"
 

@@ -2,6 +2,7 @@
 #include "healthd/commands/op_node_commands_internal.h"
 
 #include "healthd/commands/engine_api.h"
+#include "shared/base/min_max.h"
 #include "shared/payload/hex.h"
 #include "shared/payload/json.h"
 

@@ -4,9 +4,9 @@
 #ifndef OC_HEALTHD_COMMANDS_OP_NODE_COMMANDS_INTERNAL_H
 #define OC_HEALTHD_COMMANDS_OP_NODE_COMMANDS_INTERNAL_H
 
-#include "healthd/commands/catch_up.h"
 #include "healthd/commands/op_node_commands.h"
 #include "healthd/commands/payloads.h"
+#include "healthd/commands/replay_step.h"
 #include "healthd/rpc/jsonrpc.h"
 
 enum stage {
@@ -87,7 +87,7 @@ void command_call_now(struct commands *c, enum stage stage, uint64_t now_ns);
 void command_call_later(struct commands *c, enum stage stage, uint64_t at_ns);
 void command_retry_or_fail(struct commands *c, enum node_rc rc, const char *text, enum stage again, uint64_t now_ns);
 
-/* ---- op_node_starts.c ---- */
+/* ---- op_node_start_stop.c ---- */
 bool command_can_start_directly(const struct commands *c);
 void command_on_start(struct commands *c, const struct rpc_answer *a, uint64_t now_ns);
 void command_on_stop(struct commands *c, const struct rpc_answer *a, uint64_t now_ns);

@@ -1,4 +1,4 @@
-/* Carries out one command: decides from each answer which call comes next. op_node_starts.c takes the answers to
+/* Carries out one command: decides from each answer which call comes next. op_node_start_stop.c takes the answers to
  * starts and stops. */
 #include "healthd/commands/op_node_commands_internal.h"
 

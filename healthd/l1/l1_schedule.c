@@ -1,6 +1,6 @@
 #include "healthd/l1/l1_schedule.h"
 
-#include "shared/base/time_limits.h"
+#include "shared/base/min_max.h"
 
 /* The budget is four requests per three L1 blocks, but between 9,600 and 44,300 a day. */
 #define COST_MIN_MS 1950

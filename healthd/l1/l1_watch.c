@@ -5,6 +5,7 @@
 #include "healthd/l1/l1_schedule.h"
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
+#include "shared/base/min_max.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,8 +1,8 @@
 #include "healthd/rpc/jsonrpc.h"
 
 #include "shared/base/err.h"
-#include "shared/base/hide.h"
 #include "shared/base/known_secrets.h"
+#include "shared/base/redact.h"
 #include "shared/base/url.h"
 #include "shared/json/json_scan.h"
 #include "shared/payload/hex.h"

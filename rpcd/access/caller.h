@@ -7,7 +7,7 @@
 
 #include <stdbool.h>
 
-/* Made from the secrets. They sign the calls that are passed on to other members (passed_call.h). */
+/* Made from the secrets. They sign the calls that are passed on to other members (forwarded_call.h). */
 struct call_keys {
     unsigned count;
     uint8_t key[JWT_SECRETS_MAX][JWT_MAC_BYTES];

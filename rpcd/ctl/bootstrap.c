@@ -1,7 +1,7 @@
 /* conductorctl bootstrap: forms a cluster from a list of running conductors. */
 #include "rpcd/ctl/conductorctl.h"
 #include "shared/base/clock.h"
-#include "shared/base/hide.h"
+#include "shared/base/redact.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -5,7 +5,7 @@
 #include "rpcd/fields/json_field.h"
 #include "rpcd/rpc/jsonrpc.h"
 #include "rpcd/rpc/method_table.h"
-#include "shared/base/hide.h"
+#include "shared/base/redact.h"
 #include "shared/base/url.h"
 #include "shared/outbound/outbound.h"
 

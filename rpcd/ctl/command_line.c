@@ -1,7 +1,7 @@
 /* Parses conductorctl's command line into a request. */
 #include "rpcd/ctl/command_lookup.h"
 #include "rpcd/ctl/option_table.h"
-#include "shared/base/hide.h"
+#include "shared/base/redact.h"
 
 #include <stdarg.h>
 #include <stdio.h>

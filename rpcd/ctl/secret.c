@@ -3,7 +3,7 @@
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/rpc/method_table.h"
 #include "shared/base/clock.h"
-#include "shared/base/hide.h"
+#include "shared/base/redact.h"
 
 #include <string.h>
 #include <sys/stat.h>

@@ -1,7 +1,7 @@
 /* Reads the configuration of this machine's op-conductor.service. */
 #include "rpcd/ctl/conductorctl.h"
 #include "shared/config/env_file.h"
-#include "shared/config/service_variables.h"
+#include "shared/config/kubernetes_variables.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* conductorctl wait-ready: waits until this node can take over, or leads. */
 #include "rpcd/ctl/conductorctl.h"
 #include "shared/base/clock.h"
-#include "shared/base/hide.h"
+#include "shared/base/redact.h"
 #include "shared/proto/ready_reason.h"
 
 #include <inttypes.h>

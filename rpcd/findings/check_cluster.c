@@ -1,5 +1,5 @@
 /* Checks the leader, the quorum and the Raft log, as one node sees them. */
-#include "rpcd/findings/expected.h"
+#include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/findings.h"
 #include "rpcd/report/phrase.h"
 

@@ -1,5 +1,5 @@
 /* Reports what operators have done to the whole cluster: halts, drains, and pausing every sequencer. */
-#include "rpcd/findings/expected.h"
+#include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/findings.h"
 
 #include <stdio.h>

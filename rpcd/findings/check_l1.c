@@ -1,5 +1,5 @@
 /* Checks whether batches reach L1, what the op-nodes see of L1, and whether they are on the same branch. */
-#include "rpcd/findings/expected.h"
+#include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/findings.h"
 
 #include <inttypes.h>

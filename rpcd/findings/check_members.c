@@ -1,6 +1,7 @@
 /* Checks each member by its connection and its last status report. */
-#include "rpcd/findings/expected.h"
+#include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/findings.h"
+#include "shared/base/min_max.h"
 
 #include <inttypes.h>
 #include <stdio.h>

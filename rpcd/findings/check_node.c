@@ -1,5 +1,5 @@
 /* Checks the node that was asked: its processes, its op-node and its local settings. */
-#include "rpcd/findings/expected.h"
+#include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/findings.h"
 #include "rpcd/report/status_names.h"
 #include "shared/tls/expiry.h"

@@ -3,6 +3,7 @@
  * that is named is a dry run. */
 #include "rpcd/findings/findings.h"
 #include "rpcd/report/phrase.h"
+#include "shared/base/min_max.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* Explains why a node does not act: what it waits for, and whether it is in hold-down. */
-#include "rpcd/findings/expected.h"
+#include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/findings.h"
 #include "rpcd/report/phrase.h"
 #include "rpcd/report/status_names.h"

@@ -1,13 +1,14 @@
 #include "rpcd/methods/commit_calls.h"
 
-#include "rpcd/channels.h"
+#include "rpcd/core/channels.h"
+#include "rpcd/core/rpcd.h"
 #include "rpcd/methods/decode_payload.h"
 #include "rpcd/methods/methods.h"
 #include "rpcd/methods/refuse_commit.h"
 #include "rpcd/metrics/call_metrics.h"
-#include "rpcd/rpcd.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
+#include "shared/base/min_max.h"
 #include "shared/payload/size_limits.h"
 
 #include <stdio.h>

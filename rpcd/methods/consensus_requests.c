@@ -1,7 +1,7 @@
 /* Requests to consensus other than commits: changes of the membership and of the head, and their cost. */
-#include "rpcd/channels.h"
+#include "rpcd/core/channels.h"
+#include "rpcd/core/rpcd.h"
 #include "rpcd/methods/methods.h"
-#include "rpcd/rpcd.h"
 #include "rpcd/status/recovery_json.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"

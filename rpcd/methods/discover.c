@@ -1,7 +1,7 @@
 /* rpc.discover: the methods that this conductor serves, as an OpenRPC document. */
+#include "rpcd/core/rpcd.h"
 #include "rpcd/methods/methods.h"
 #include "rpcd/methods/openrpc_file.h"
-#include "rpcd/rpcd.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /* conductor_nodeLogs: the newest output of the managed op-node, which the supervisor keeps. It may contain secrets, so
  * only the admin socket serves it. */
-#include "rpcd/channels.h"
+#include "rpcd/core/channels.h"
+#include "rpcd/core/rpcd.h"
 #include "rpcd/methods/methods.h"
-#include "rpcd/rpcd.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 

@@ -1,7 +1,7 @@
 /* Forwards methods to op-node or the execution client, most of them only while this node leads. Parameters and results
  * are not changed. */
+#include "rpcd/core/rpcd.h"
 #include "rpcd/methods/methods.h"
-#include "rpcd/rpcd.h"
 #include "shared/base/err.h"
 
 #include <ctype.h>

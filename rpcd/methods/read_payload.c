@@ -1,8 +1,8 @@
 #include "rpcd/methods/read_payload.h"
 
-#include "rpcd/channels.h"
+#include "rpcd/core/channels.h"
+#include "rpcd/core/rpcd.h"
 #include "rpcd/methods/methods.h"
-#include "rpcd/rpcd.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/fd.h"

@@ -1,7 +1,7 @@
 #include "rpcd/methods/refuse_commit.h"
 
-#include "rpcd/channels.h"
-#include "rpcd/rpcd.h"
+#include "rpcd/core/channels.h"
+#include "rpcd/core/rpcd.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 

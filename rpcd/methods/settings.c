@@ -1,7 +1,7 @@
 /* conductor_settings and conductor_reload. The supervisor has the settings, and writes the result. */
-#include "rpcd/channels.h"
+#include "rpcd/core/channels.h"
+#include "rpcd/core/rpcd.h"
 #include "rpcd/methods/methods.h"
-#include "rpcd/rpcd.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/fd.h"

@@ -1,6 +1,6 @@
 /* Methods that are answered from the shared pages, without asking another process, and the table of all handlers. */
+#include "rpcd/core/rpcd.h"
 #include "rpcd/methods/methods.h"
-#include "rpcd/rpcd.h"
 #include "rpcd/status/events_json.h"
 #include "rpcd/status/status.h"
 

@@ -1,7 +1,7 @@
 /* Methods that the supervisor carries out. */
-#include "rpcd/channels.h"
+#include "rpcd/core/channels.h"
+#include "rpcd/core/rpcd.h"
 #include "rpcd/methods/methods.h"
-#include "rpcd/rpcd.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 

@@ -4,7 +4,7 @@
 
 /* ---- the buckets of all histograms: upper bounds in seconds, or in bytes for sizes ---- */
 
-/* The supervisor counts into these buckets too, so their bounds are in shared/shm/duration_counts.h. */
+/* The supervisor counts into these buckets too, so their bounds are in shared/shm/page_histogram.h. */
 const struct histogram_buckets buckets_of_calls = {PAGE_BUCKET_COUNT, {PAGE_BUCKET_BOUNDS}};
 const struct histogram_buckets buckets_of_commits = {9, {.001, .0025, .005, .01, .025, .05, .1, .25, .5}};
 const struct histogram_buckets buckets_of_commit_stages = {

@@ -3,7 +3,7 @@
 #define OC_RPCD_METRICS_HISTOGRAM_H
 
 #include "rpcd/status/text_buffer.h"
-#include "shared/shm/duration_counts.h"
+#include "shared/shm/page_histogram.h"
 
 #include <stdint.h>
 

@@ -2,8 +2,8 @@
 #include "rpcd/relay/relay.h"
 
 #include "shared/base/clock.h"
-#include "shared/base/hide.h"
 #include "shared/base/log.h"
+#include "shared/base/redact.h"
 #include "shared/base/url.h"
 #include "shared/payload/size_limits.h"
 

@@ -1,5 +1,7 @@
 #include "rpcd/status/heads.h"
 
+#include "shared/base/min_max.h"
+
 #include <string.h>
 
 bool heads_is_known(const struct block_id *block)

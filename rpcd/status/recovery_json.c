@@ -2,6 +2,7 @@
 
 #include "rpcd/report/status_names.h"
 #include "rpcd/status/status.h"
+#include "shared/base/min_max.h"
 #include "shared/payload/hex.h"
 
 #include <inttypes.h>

@@ -7,6 +7,7 @@
 #include "rpcd/status/status.h"
 
 #include "shared/base/clock.h"
+#include "shared/base/min_max.h"
 #include "shared/payload/hex.h"
 #include "shared/proto/ready_reason.h"
 #include "shared/proto/wait_reason.h"

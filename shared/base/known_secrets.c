@@ -1,6 +1,6 @@
 #include "shared/base/known_secrets.h"
 
-#include "shared/base/hide.h"
+#include "shared/base/redact.h"
 
 #include <stdbool.h>
 #include <stdio.h>

@@ -5,6 +5,8 @@
 #ifndef OC_SHARED_BASE_TIME_LIMITS_H
 #define OC_SHARED_BASE_TIME_LIMITS_H
 
+#include "shared/base/min_max.h"
+
 #include <stdint.h>
 
 #define MS_NS UINT64_C(1000000)
@@ -42,22 +44,6 @@ struct base_intervals {
 #define LIMIT_SUSPENSION_MS (5 * LIMIT_REPORT_INTERVAL_MS)
 /* A clock that differs by more is wrong. It is trusted again within LIMIT_REPORT_AGE_MS. */
 #define LIMIT_CLOCK_SKEW_MS UINT64_C(2000)
-
-static inline uint64_t max_u64(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
-static inline uint64_t min_u64(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
-/* a - b, but at least 0. */
-static inline uint64_t saturating_sub(uint64_t a, uint64_t b)
-{
-    return a - min_u64(a, b);
-}
 
 /* The pause after so many failures in a row. It doubles with each. */
 static inline uint64_t limit_backoff_ms(unsigned failures, uint64_t first_ms, uint64_t max_ms)

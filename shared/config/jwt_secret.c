@@ -2,7 +2,7 @@
 
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
-#include "shared/base/hide.h"
+#include "shared/base/redact.h"
 #include "shared/payload/hex.h"
 
 #include <ctype.h>

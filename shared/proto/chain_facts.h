@@ -1,5 +1,5 @@
 /* What a member knows about the chain and about L1, and what consensus makes of it. Members report facts and never
- * conclusions: consensus/head/judge_head.h draws those. In all of these structs, zero means "not known". */
+ * conclusions: consensus/rules/validate_head_move.h draws those. In all of these structs, zero means "not known". */
 #ifndef OC_SHARED_PROTO_CHAIN_FACTS_H
 #define OC_SHARED_PROTO_CHAIN_FACTS_H
 

@@ -11,7 +11,8 @@
 
 enum halt_kind {
     HALT_NONE,
-    /* In the next two, every member counts as paused, until one of them is resumed (consensus/head/judge_pauses.h). */
+    /* In the next two, every member counts as paused, until one of them is resumed (consensus/rules/halt_by_pausing.h).
+     */
     HALT_PREPARED, /* operators have paused all members. The chain still runs, so people are shown no halt */
     HALT_PAUSED,   /* and then the sequencer has stopped */
     HALT_ORDERED,  /* no commit is accepted */

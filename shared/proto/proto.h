@@ -2,7 +2,7 @@
 #ifndef OC_SHARED_PROTO_PROTO_H
 #define OC_SHARED_PROTO_PROTO_H
 
-#include "shared/proto/call_bodies.h"
+#include "shared/proto/forwarded_calls.h"
 #include "shared/proto/message_bodies.h"
 #include "shared/proto/recovery.h"
 

@@ -4,7 +4,7 @@
 #define OC_SHARED_SHM_PAGE_CONTENTS_H
 
 #include "shared/proto/recovery.h"
-#include "shared/shm/duration_counts.h"
+#include "shared/shm/page_histogram.h"
 
 #include <stddef.h>
 #include <stdint.h>
@@ -90,7 +90,7 @@ struct page_consensus {
     uint64_t tls_refused_total;     /* connections of other conductors */
     uint64_t level, highest_level;  /* what the cluster uses, and what this release knows */
     struct halt halt;
-    uint64_t are_all_paused; /* only a leader knows: see consensus/head/judge_pauses.h */
+    uint64_t are_all_paused; /* only a leader knows: see consensus/rules/halt_by_pausing.h */
     uint64_t membership_version;
     uint8_t cluster_id[8];            /* the part of the id that is not secret */
     char self_addr[SERVER_ADDR_SIZE]; /* this node's advertised address */

@@ -1,5 +1,5 @@
 /* The CPU time, memory and files that a process uses. Each process publishes its own in its shared page (page.h),
- * because it cannot read those of the others (shared/worker/memory.h). */
+ * because it cannot read those of the others (shared/worker/memory_policy.h). */
 #ifndef OC_SHARED_SHM_PROCESS_USAGE_H
 #define OC_SHARED_SHM_PROCESS_USAGE_H
 

@@ -5,7 +5,7 @@
 #include "shared/base/log.h"
 #include "shared/config/worker_config.h"
 #include "shared/worker/crash.h"
-#include "shared/worker/memory.h"
+#include "shared/worker/memory_policy.h"
 
 #include <errno.h>
 #include <fcntl.h>

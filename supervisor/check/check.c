@@ -1,8 +1,8 @@
 #include "supervisor/check/check.h"
 
 #include "shared/base/log.h"
-#include "supervisor/certificate_files.h"
-#include "supervisor/check_kernel.h"
+#include "supervisor/check/check_kernel.h"
+#include "supervisor/process/certificate_files.h"
 #include "supervisor/process/op_node.h"
 
 #include <stdio.h>

@@ -11,10 +11,10 @@ int check_run(struct options *opts, const struct config_file *config, const stru
 
 /* The steps return 0, or a negative code with a message in `error`. */
 
-/* check_places.c: the addresses and paths that a start would take. */
+/* check_ports_and_paths.c: the addresses and paths that a start would take. */
 int check_ports_and_paths(const struct options *opts, char *error, size_t error_size);
 
-/* ask_worker.c: lets a worker judge its configuration. `error` is empty if the worker has printed the cause. */
+/* check_in_worker.c: lets a worker judge its configuration. `error` is empty if the worker has printed the cause. */
 int check_in_worker(struct workers *workers, enum proc_role role, char *error, size_t error_size);
 /* Logs warnings, too. */
 int check_contradictions(const struct options *opts, char *const envp[], char *error, size_t error_size);

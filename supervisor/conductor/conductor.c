@@ -3,6 +3,7 @@
 
 #include "shared/base/err.h"
 #include "shared/base/log.h"
+#include "shared/base/min_max.h"
 #include "supervisor/conductor/conductor_internal.h"
 
 #include <stdlib.h>

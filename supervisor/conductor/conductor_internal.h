@@ -8,7 +8,7 @@
 
 #include "supervisor/conductor/conductor.h"
 #include "supervisor/conductor/decide/decide.h"
-#include "supervisor/conductor/decide/remedy.h"
+#include "supervisor/conductor/decide/restart_policy.h"
 #include "supervisor/conductor/decide/tenure.h"
 #include "supervisor/conductor/health_log.h"
 #include "supervisor/conductor/observe/member_contact.h"
@@ -72,7 +72,7 @@ static inline struct situation conductor_situation(const struct conductor *c)
     return (struct situation){&c->facts, &c->fence, &c->tenure, sequencer_summarize(&c->sequencer)};
 }
 
-/* ---- take_news.c: from the observers to those who act on it ---- */
+/* ---- worker_updates.c: from the observers to those who act on it ---- */
 void conductor_apply_leadership(struct conductor *c, struct leadership_change news);
 void conductor_on_health(struct conductor *c, const struct msg_health *h);
 void conductor_on_node_result(struct conductor *c, const struct chan_msg *msg);
@@ -80,7 +80,7 @@ void conductor_observe_sequencer(struct conductor *c, enum sequencer_observation
 /* The sequencer's port. */
 void conductor_on_outcome(void *ctx, const struct outcome *o);
 
-/* ---- carry_out.c ---- */
+/* ---- execute_decisions.c ---- */
 /* Renews c->assessment and the sequencer's plan. Returns the situation that they are based on. */
 struct situation conductor_reassess(struct conductor *c);
 /* Decides and acts until there is nothing left to do. */
@@ -91,7 +91,7 @@ void conductor_stop_and_transfer(struct conductor *c, uint32_t admin_verb, uint6
 /* All zero for NULL. */
 struct msg_transfer conductor_make_transfer(const struct page_server *target);
 
-/* ---- end_node.c ---- */
+/* ---- restart_op_node.c ---- */
 void restart_node_on_time(struct conductor *c);
 /* rpcd holds a refusal back until it gets the answer to this request. */
 void restart_node_on_failed_commit(struct conductor *c, uint64_t request_id);

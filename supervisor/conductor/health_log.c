@@ -1,6 +1,7 @@
 #include "supervisor/conductor/health_log.h"
 
 #include "shared/base/log.h"
+#include "shared/base/min_max.h"
 #include "shared/proto/health_text.h"
 
 #include <stdio.h>

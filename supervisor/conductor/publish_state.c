@@ -2,7 +2,7 @@
 #include "supervisor/conductor/conductor_internal.h"
 
 #include "shared/base/log.h"
-#include "supervisor/conductor/decide/self_report.h"
+#include "supervisor/conductor/decide/status_report.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,6 +1,7 @@
 #include "supervisor/conductor/record_events.h"
 
 #include "shared/base/log.h"
+#include "shared/base/min_max.h"
 #include "shared/proto/ready_reason.h"
 #include "supervisor/conductor/conductor_internal.h"
 

@@ -1,7 +1,7 @@
 #include "supervisor/config/config_file.h"
 
 #include "shared/base/err.h"
-#include "shared/config/service_variables.h"
+#include "shared/config/kubernetes_variables.h"
 #include "supervisor/config/env.h"
 #include "supervisor/config/options_internal.h"
 

@@ -2,7 +2,7 @@
 #ifndef OC_SUPERVISOR_CONFIG_FLAGS_AND_DEFAULTS_H
 #define OC_SUPERVISOR_CONFIG_FLAGS_AND_DEFAULTS_H
 
-#include "shared/base/hide.h"
+#include "shared/base/redact.h"
 #include "supervisor/config/options.h"
 
 #include <stddef.h>
@@ -39,7 +39,7 @@ enum flag_group {
 enum flag_need { NEED_NO, NEED_YES, NEED_UNLESS_WITNESS };
 
 enum flag_trait {
-    FLAG_RELOADS = 1, /* a reload applies it; changes.c has the exceptions */
+    FLAG_RELOADS = 1, /* a reload applies it; reload_changes.c has the exceptions */
     FLAG_MATCHES = 2, /* all members should have the same value */
     FLAG_UNUSED = 4,  /* its value changes nothing */
     /* What of its value may be secret: see enum secrecy. */

@@ -3,8 +3,8 @@
 #include "supervisor/config/options_internal.h"
 
 #include "shared/base/err.h"
-#include "shared/base/hide.h"
 #include "shared/base/log.h"
+#include "shared/base/redact.h"
 #include "shared/base/url.h"
 
 #include <stdio.h>

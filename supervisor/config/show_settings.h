@@ -2,8 +2,8 @@
 #ifndef OC_SUPERVISOR_CONFIG_SHOW_SETTINGS_H
 #define OC_SUPERVISOR_CONFIG_SHOW_SETTINGS_H
 
-#include "supervisor/config/changes.h"
 #include "supervisor/config/config_file.h"
+#include "supervisor/config/reload_changes.h"
 
 /* The two results are JSON objects, which the caller frees. NULL when out of memory. */
 char *settings_show(const struct options *opts);

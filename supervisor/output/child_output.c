@@ -3,7 +3,7 @@
 
 #include "shared/base/clock.h"
 #include "shared/base/fd.h"
-#include "shared/base/hide.h"
+#include "shared/base/redact.h"
 
 #include <errno.h>
 #include <fcntl.h>

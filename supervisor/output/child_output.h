@@ -4,7 +4,7 @@
 #define OC_SUPERVISOR_OUTPUT_CHILD_OUTPUT_H
 
 #include "supervisor/output/child_line.h"
-#include "supervisor/output/last_words.h"
+#include "supervisor/output/last_lines.h"
 
 #include <stdbool.h>
 #include <stddef.h>

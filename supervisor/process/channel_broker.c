@@ -3,6 +3,7 @@
 
 #include "shared/base/fd.h"
 #include "shared/base/log.h"
+#include "shared/base/min_max.h"
 
 #include <sys/socket.h>
 

@@ -6,7 +6,7 @@
 #include "shared/base/fd.h"
 #include "shared/base/log.h"
 #include "shared/worker/worker.h"
-#include "supervisor/output/last_words.h"
+#include "supervisor/output/last_lines.h"
 #include "supervisor/process/pid_fd.h"
 
 #include <errno.h>

@@ -1,8 +1,8 @@
 # Whole conductors. Some objects stand in for the product's (see world.h), so they come before the libraries.
 file(GLOB OC_CONDUCTOR_SIM_SOURCES CONFIGURE_DEPENDS *.c ${CMAKE_SOURCE_DIR}/consensus/formation/*.c)
 add_executable(conductor_sim ${OC_CONDUCTOR_SIM_SOURCES} ${CMAKE_SOURCE_DIR}/tests/l1_attributes.c
-                             ${CMAKE_SOURCE_DIR}/tests/op_node_simulator/habits.c
-                             ${CMAKE_SOURCE_DIR}/tests/unit/consensus/head/make_record.c)
+                             ${CMAKE_SOURCE_DIR}/tests/op_node_simulator/quirks.c
+                             ${CMAKE_SOURCE_DIR}/tests/unit/consensus/state/make_record.c)
 target_link_libraries(conductor_sim PRIVATE oc_consensus_node oc_consensus_peers oc_simulation oc_conductor
                                             oc_healthd oc_shared)
 set_target_properties(conductor_sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)

@@ -1,6 +1,6 @@
 /* The invariants about the chain, and about what a conductor does to op-node. They go by the canonical L1 and by what
  * op-node really has, never by the product's evidence. */
-#include "consensus/head/proposal.h"
+#include "consensus/state/proposal.h"
 #include "shared/base/err.h"
 #include "tests/conductor_simulator/world.h"
 

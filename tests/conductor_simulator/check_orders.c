@@ -1,6 +1,6 @@
 #include "tests/conductor_simulator/check_orders.h"
 
-#include "consensus/head/proposal.h"
+#include "consensus/state/proposal.h"
 #include "tests/conductor_simulator/world.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 /* The consensus worker of one host: the real one, with a simulated loop and channels. */
 #include "consensus/dispatch_messages.h"
 #include "consensus/entries/level.h"
-#include "consensus/requests/adopt_head.h"
+#include "consensus/rewind/adopt_head.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/ipc/ring.h"

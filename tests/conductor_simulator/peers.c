@@ -2,7 +2,7 @@
  * is refused there by a server with another storage, or of another cluster. */
 #include "consensus/entries/identity.h"
 #include "consensus/entries/level.h"
-#include "consensus/head/proposal.h"
+#include "consensus/state/proposal.h"
 #include "tests/conductor_simulator/world.h"
 
 #include <stdio.h>

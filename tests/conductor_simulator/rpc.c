@@ -1,10 +1,10 @@
 /* A model of rpcd: it holds a commit while no leader is known, sends it to consensus and answers it, by the rules of
  * rpcd/methods/commit_calls.c and refuse_commit.c. */
-#include "consensus/head/proposal.h"
+#include "consensus/state/proposal.h"
 #include "shared/base/err.h"
 #include "tests/conductor_simulator/world.h"
 #include "tests/l1_attributes.h"
-#include "tests/unit/consensus/head/make_record.h"
+#include "tests/unit/consensus/state/make_record.h"
 
 #include <endian.h>
 #include <string.h>

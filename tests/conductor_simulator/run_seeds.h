@@ -2,7 +2,7 @@
 #ifndef OC_TESTS_SIMULATION_RUN_SEEDS_H
 #define OC_TESTS_SIMULATION_RUN_SEEDS_H
 
-#include "tests/op_node_simulator/habits.h"
+#include "tests/op_node_simulator/quirks.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -49,7 +49,7 @@ void scenario_unpaused_voter(struct world *w);
 void scenario_drain(struct world *w);
 void scenario_orders_among_faults(struct world *w);
 
-/* ---- scenarios_standby.c: --raft.replace-voter-after ---- */
+/* ---- scenarios_non_voter.c: --raft.replace-voter-after ---- */
 void scenario_dead_voter(struct world *w);
 void scenario_interrupted_replacement(struct world *w);
 void scenario_replacements_among_faults(struct world *w);

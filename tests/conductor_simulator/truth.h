@@ -130,7 +130,7 @@ void deadline_note_transfer(struct host *from);
 /* Call it before committed_ms is updated. */
 void deadline_note_commit(struct host *h);
 
-/* ---- check_handover.c ---- */
+/* ---- check_transfers.c ---- */
 /* No handover goes to a node that is no better. `to` is NULL if the leader names nobody. */
 void check_transfer(struct host *from, const struct host *to);
 /* A new block is applied for the first time anywhere. */

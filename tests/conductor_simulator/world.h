@@ -10,7 +10,7 @@
  *   shared/base/clock.h, shared/shm/page.h                        stubs.c
  *   consensus/node.c, consensus/dispatch_messages.h               consensus.c
  *   consensus/disk/storage.h, consensus/disk/was_member_file.h    storage.c
- *   consensus/disk/keeper.h                                       kept_blocks.c
+ *   consensus/disk/retention/retention.h                                       kept_blocks.c
  *   consensus/peers/peers.h                                       peers.c, peer_probe.c
  *   shared/outbound/outbound.h, healthd/main.c                                health.c
  */
@@ -25,7 +25,7 @@
 #include "tests/conductor_simulator/l1.h"
 #include "tests/conductor_simulator/opnode.h"
 #include "tests/conductor_simulator/truth.h"
-#include "tests/op_node_simulator/habits.h"
+#include "tests/op_node_simulator/quirks.h"
 #include "tests/raft_simulator/agreement.h"
 #include "tests/raft_simulator/dice.h"
 #include "tests/raft_simulator/sim_disk.h"

@@ -22,7 +22,7 @@ endfunction()
 add_custom_target(fuzz)
 oc_add_fuzz_target(authorization PRODUCT rpcd/access/credentials.c rpcd/access/token.c LIBS oc_jwt)
 oc_add_fuzz_target(calls LIBS oc_consensus_peers)
-oc_add_fuzz_target(child_output PRODUCT supervisor/output/child_line.c supervisor/output/last_words.c
+oc_add_fuzz_target(child_output PRODUCT supervisor/output/child_line.c supervisor/output/last_lines.c
                                         supervisor/output/node_log.c LIBS oc_shared)
 oc_add_fuzz_target(conductor LIBS oc_conductor)
 oc_add_fuzz_target(configuration LIBS oc_consensus_peers)
@@ -35,16 +35,16 @@ oc_add_fuzz_target(frame SOURCES no_checksums.c LIBS oc_consensus_peers)
 oc_add_fuzz_target(http LIBS oc_http llhttp)
 oc_add_fuzz_target(jsonrpc PRODUCT rpcd/rpc/jsonrpc.c rpcd/rpc/method_table.c LIBS oc_shared)
 oc_add_fuzz_target(op_node_answers SOURCES op_node_http.c
-                   PRODUCT healthd/checks/check.c healthd/rpc/jsonrpc.c healthd/l1/l1_heads.c healthd/l1/l1_watch.c
+                   PRODUCT healthd/checks/health_rules.c healthd/rpc/jsonrpc.c healthd/l1/l1_heads.c healthd/l1/l1_watch.c
                            healthd/checks/forks.c healthd/checks/monitor_round.c healthd/checks/node_facts.c healthd/rpc/node_status.c
                            healthd/l1/l1_errors.c healthd/l1/l1_schedule.c
                    LIBS oc_shared PkgConfig::CJSON)
 oc_add_fuzz_target(op_node_commands SOURCES op_node_http.c ../unit/healthd/fake_blocks.c
-                   PRODUCT healthd/commands/catch_up.c healthd/commands/engine_api.c healthd/rpc/jsonrpc.c healthd/rpc/node_status.c
-                           healthd/commands/op_node_calls.c healthd/commands/op_node_starts.c
+                   PRODUCT healthd/commands/replay_step.c healthd/commands/engine_api.c healthd/rpc/jsonrpc.c healthd/rpc/node_status.c
+                           healthd/commands/op_node_calls.c healthd/commands/op_node_start_stop.c
                            healthd/commands/op_node_commands.c healthd/commands/op_node_steps.c healthd/commands/payloads.c
                    LIBS oc_shared PkgConfig::CJSON PkgConfig::CMOCKA)
-oc_add_fuzz_target(passed_call PRODUCT rpcd/access/caller.c rpcd/access/passed_call.c rpcd/rpc/jsonrpc.c
+oc_add_fuzz_target(passed_call PRODUCT rpcd/access/caller.c rpcd/access/forwarded_call.c rpcd/rpc/jsonrpc.c
                                        rpcd/rpc/method_table.c LIBS oc_jwt)
 oc_add_fuzz_target(outbound LIBS oc_outbound)
 oc_add_fuzz_target(payload LIBS oc_consensus_core)
@@ -53,7 +53,7 @@ oc_add_fuzz_target(websocket LIBS oc_websocket)
 oc_add_fuzz_target(window SOURCES no_checksums.c LIBS oc_consensus_core)
 
 set(unit ${CMAKE_SOURCE_DIR}/tests/unit/consensus)
-add_executable(fuzz_seeds EXCLUDE_FROM_ALL seeds.c no_checksums.c ${unit}/disk/storage_support.c ${unit}/head/make_record.c
+add_executable(fuzz_seeds EXCLUDE_FROM_ALL seeds.c no_checksums.c ${unit}/disk/storage_support.c ${unit}/state/make_record.c
                                            ${unit}/peers/frame_examples.c ${CMAKE_SOURCE_DIR}/tests/l1_attributes.c)
 target_link_libraries(fuzz_seeds PRIVATE oc_consensus_peers PkgConfig::CMOCKA)
 set_target_properties(fuzz_seeds PROPERTIES OUTPUT_NAME seeds RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/targets)

@@ -2,7 +2,7 @@
  * chooses the format of the log. */
 #include "shared/json/json_scan.h"
 #include "supervisor/output/child_line.h"
-#include "supervisor/output/last_words.h"
+#include "supervisor/output/last_lines.h"
 #include "supervisor/output/node_log.h"
 #include "tests/fuzz/target.h"
 

@@ -1,5 +1,5 @@
 /* A call that another member's rpcd has passed on. */
-#include "rpcd/access/passed_call.h"
+#include "rpcd/access/forwarded_call.h"
 #include "rpcd/rpc/jsonrpc.h"
 #include "tests/fuzz/target.h"
 

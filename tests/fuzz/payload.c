@@ -1,6 +1,6 @@
 /* A block as op-node sends it. The first byte: 'S' as SSZ, 'R' a record of ours, 'P' a proposal of the log,
  * 'T' JSON for a buffer that may be too small, otherwise JSON. */
-#include "consensus/head/proposal.h"
+#include "consensus/state/proposal.h"
 #include "shared/payload/json.h"
 #include "shared/payload/record.h"
 #include "tests/fuzz/target.h"

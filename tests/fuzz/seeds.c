@@ -4,15 +4,15 @@
 #include "consensus/disk/identity_file.h"
 #include "consensus/disk/segment.h"
 #include "consensus/disk/term_and_vote.h"
-#include "consensus/head/state_snapshot.h"
+#include "consensus/state/state_snapshot.h"
 #include "shared/proto/proto.h"
 #include "shared/shm/page_contents.h"
 #include "tests/fuzz/conductor_input.h"
 #include "tests/fuzz/storage_input.h"
 #include "tests/l1_attributes.h"
 #include "tests/unit/consensus/disk/storage_support.h"
-#include "tests/unit/consensus/head/make_record.h"
 #include "tests/unit/consensus/peers/frame_examples.h"
+#include "tests/unit/consensus/state/make_record.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,7 +1,7 @@
 /* What a member can bring into the replicated state, and then everybody who reads it. The first byte: 'S' a snapshot
  * with a valid head, 'H' one with any head, 'K' entries whose payloads are released, otherwise entries of the log. Then
  * the parts, each behind its length. */
-#include "consensus/head/state_snapshot.h"
+#include "consensus/state/state_snapshot.h"
 #include "shared/payload/json.h"
 #include "tests/fuzz/target.h"
 

@@ -4,7 +4,7 @@ add_library(oc_sim_core STATIC ${OC_SIM_CORE})
 set_source_files_properties(blake2b.c PROPERTIES COMPILE_OPTIONS -O2) # every node hashes every payload
 target_link_libraries(oc_sim_core PUBLIC oc_shared)
 
-add_executable(op-node-sim admin.c config.c derivation.c flashblocks.c gossip.c habits.c head.c journal.c main.c misbehave.c
+add_executable(op-node-sim admin.c config.c derivation.c flashblocks.c gossip.c quirks.c head.c journal.c main.c misbehave.c
                rpc.c rpc_el.c rpc_engine.c rpc_l1.c rpc_node.c sequencer.c)
 target_link_libraries(op-node-sim PRIVATE oc_sim_core oc_outbound oc_websocket PkgConfig::CJSON PkgConfig::CRYPTO PkgConfig::UV)
 

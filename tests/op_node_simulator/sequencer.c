@@ -1,5 +1,5 @@
 /* The block production cycle: wait for the slot, seal, commit (two tries within the conductor's
- * timeout, 50 ms apart; after a failure 1 s of backoff), gossip, adopt. That is op-node's; habits.h has the others.
+ * timeout, 50 ms apart; after a failure 1 s of backoff), gossip, adopt. That is op-node's; quirks.h has the others.
  */
 #include "tests/op_node_simulator/sequencer.h"
 

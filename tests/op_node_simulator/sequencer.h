@@ -1,5 +1,5 @@
 /* The sequencer: builds a block on the head, seals it in its slot, commits it to the conductor, and
- * only then gossips and adopts it, as op-node does. habits.h says what other clients do.
+ * only then gossips and adopts it, as op-node does. quirks.h says what other clients do.
  */
 #ifndef OC_SIM_SEQUENCER_H
 #define OC_SIM_SEQUENCER_H

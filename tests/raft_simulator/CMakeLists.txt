@@ -4,14 +4,14 @@ target_link_libraries(oc_simulation PUBLIC oc_consensus_core)
 
 # The Raft driver in a simulated cluster: some hundreds of seeds as a test, any number by hand.
 add_library(raft_world OBJECT recovery.c check.c faults.c members.c world.c
-                              ${CMAKE_SOURCE_DIR}/tests/unit/consensus/head/make_record.c)
+                              ${CMAKE_SOURCE_DIR}/tests/unit/consensus/state/make_record.c)
 target_link_libraries(raft_world PUBLIC oc_simulation)
 add_executable(raft_sim main.c)
 add_test(NAME unit.raft_sim COMMAND $<TARGET_FILE:raft_sim> --seeds 150 --from 1)
 
 # Logs that lost their ends, in the same simulator.
-add_executable(lost_log_end lost_log_end.c)
-add_test(NAME unit.raft_sim_lost_end COMMAND $<TARGET_FILE:lost_log_end> 50)
+add_executable(lost_log_tail lost_log_tail.c)
+add_test(NAME unit.raft_sim_lost_tail COMMAND $<TARGET_FILE:lost_log_tail> 50)
 
 # Faults that last: slow disks, long round trips, and a leader whose entries are lost.
 add_executable(lasting_faults lasting_faults.c)
@@ -21,7 +21,7 @@ add_test(NAME unit.raft_sim_lasting_faults COMMAND $<TARGET_FILE:lasting_faults>
 add_executable(lease_faults lease_faults.c)
 add_test(NAME unit.raft_sim_lease COMMAND $<TARGET_FILE:lease_faults> 10)
 
-foreach(name raft_sim lost_log_end lasting_faults lease_faults)
+foreach(name raft_sim lost_log_tail lasting_faults lease_faults)
   target_link_libraries(${name} PRIVATE raft_world)
   add_dependencies(simulators ${name})
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)

@@ -3,8 +3,8 @@
 #ifndef OC_TESTS_SIMULATION_AGREEMENT_H
 #define OC_TESTS_SIMULATION_AGREEMENT_H
 
-#include "consensus/head/state_machine.h"
 #include "consensus/raft/driver.h"
+#include "consensus/state/state_machine.h"
 
 #include <stdbool.h>
 #include <stddef.h>

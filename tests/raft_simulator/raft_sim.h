@@ -3,8 +3,8 @@
 #ifndef OC_TESTS_SIM_H
 #define OC_TESTS_SIM_H
 
-#include "consensus/head/state_machine.h"
 #include "consensus/raft/driver.h"
+#include "consensus/state/state_machine.h"
 #include "tests/raft_simulator/agreement.h"
 #include "tests/raft_simulator/dice.h"
 #include "tests/raft_simulator/sim_disk.h"

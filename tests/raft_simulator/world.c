@@ -1,10 +1,10 @@
 /* Nodes, network and time of the simulator. */
-#include "consensus/head/chain.h"
+#include "consensus/state/pending_chain.h"
 #include "raft_sim.h"
-#include "tests/unit/consensus/head/make_record.h"
+#include "tests/unit/consensus/state/make_record.h"
 
 #include "consensus/entries/configuration.h"
-#include "consensus/head/state_snapshot.h"
+#include "consensus/state/state_snapshot.h"
 #include "shared/base/err.h"
 
 #include <inttypes.h>

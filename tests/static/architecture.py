@@ -79,11 +79,11 @@ MAY_KNOW = {
 }
 # The circles. A request's handler works on its worker's state, and answers through its channels.
 UPWARDS = {
-    "supervisor/check": {"supervisor/certificate_files.h", "supervisor/check_kernel.h"},
+    "supervisor/check": {"supervisor/process/certificate_files.h", "supervisor/check/check_kernel.h"},
     "consensus/requests": {"consensus/node.h", "consensus/dispatch_messages.h"},
     "consensus/formation": {"consensus/node.h", "consensus/dispatch_messages.h"},
     "consensus/kept": {"consensus/node.h"},
-    "rpcd/methods": {"rpcd/rpcd.h", "rpcd/channels.h"},
+    "rpcd/methods": {"rpcd/core/rpcd.h", "rpcd/core/channels.h"},
 }
 # These only look and judge: they send nothing, log nothing and read no clock.
 PURE = re.compile(r"supervisor/conductor/(observe|fence|decide)/")

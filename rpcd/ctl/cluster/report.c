@@ -1,6 +1,6 @@
 /* conductorctl report: writes what a bug report needs of all members into one file. */
 #include "rpcd/ctl/cluster/cluster.h"
-#include "rpcd/ctl/cluster/hide_secrets.h"
+#include "rpcd/ctl/cluster/redact_secrets.h"
 #include "rpcd/ctl/event_position.h"
 #include "rpcd/findings/findings.h"
 #include "shared/base/clock.h"

@@ -1,4 +1,4 @@
-/* Pure: the decisions of a rolling restart. rolling.c makes the calls. */
+/* Pure: the decisions of a rolling restart. rolling_restart.c makes the calls. */
 #ifndef OC_RPCD_CTL_CLUSTER_ROLLING_PLAN_H
 #define OC_RPCD_CTL_CLUSTER_ROLLING_PLAN_H
 

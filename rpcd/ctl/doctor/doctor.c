@@ -4,7 +4,7 @@
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/ctl/doctor/bench_disk.h"
 #include "rpcd/fields/json_field.h"
-#include "shared/base/hide.h"
+#include "shared/base/redact.h"
 #include "shared/proto/message_bodies.h"
 
 #include <inttypes.h>

@@ -3,7 +3,7 @@
  * The new member's key is made here and not kept. The CA's key stays here. */
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/ctl/pki/pki.h"
-#include "shared/base/hide.h"
+#include "shared/base/redact.h"
 #include "shared/config/worker_config.h"
 #include "shared/payload/hex.h"
 

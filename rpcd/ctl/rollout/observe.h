@@ -2,7 +2,7 @@
 #ifndef OC_RPCD_CTL_ROLLOUT_OBSERVE_H
 #define OC_RPCD_CTL_ROLLOUT_OBSERVE_H
 
-#include "rpcd/ctl/rollout/client.h"
+#include "rpcd/ctl/rollout/kube_client.h"
 #include "rpcd/ctl/rollout/plan.h"
 
 /* Above all ordinals. Any other partition is the operator's. */

@@ -3,7 +3,7 @@
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/fields/json_field.h"
 #include "shared/base/clock.h"
-#include "shared/base/hide.h"
+#include "shared/base/redact.h"
 #include "shared/base/url.h"
 #include "shared/outbound/subscription.h"
 #include "shared/payload/size_limits.h"

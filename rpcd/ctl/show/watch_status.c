@@ -1,7 +1,7 @@
 /* conductorctl status --watch: the status and the newest events on the whole screen, four times a second. */
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/fields/json_field.h"
-#include "shared/base/hide.h"
+#include "shared/base/redact.h"
 
 #include <poll.h>
 #include <signal.h>

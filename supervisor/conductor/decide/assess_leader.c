@@ -1,6 +1,7 @@
 /* Finds a leader's progress deadlines, and whether it has missed them. */
 #include "supervisor/conductor/decide/assessment.h"
 
+#include "shared/base/min_max.h"
 #include "supervisor/conductor/decide/tenure.h"
 
 /* Then the next command only replays blocks, and starts nothing. */

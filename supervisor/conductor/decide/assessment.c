@@ -1,5 +1,6 @@
 #include "supervisor/conductor/decide/assessment.h"
 
+#include "shared/base/min_max.h"
 #include "supervisor/conductor/decide/tenure.h"
 #include "supervisor/conductor/observe/gossip.h"
 

@@ -4,8 +4,8 @@
 #define OC_SUPERVISOR_CONDUCTOR_DECIDE_ASSESSMENT_H
 
 #include "supervisor/conductor/decide/conditions.h"
-#include "supervisor/conductor/decide/course.h"
 #include "supervisor/conductor/decide/ranking.h"
+#include "supervisor/conductor/decide/recovery_action.h"
 #include "supervisor/conductor/decide/situation.h"
 
 /* What a leader spends its time on. This selects its deadlines. */

@@ -1,5 +1,7 @@
 #include "supervisor/conductor/decide/conditions.h"
 
+#include "shared/base/min_max.h"
+
 /* clang-format off */
 #define ROW(name, scope, readiness, cap, urgent) [COND_##name] = {SCOPE_##scope, {READY_##readiness, ELIGIBILITY_##cap, urgent}}
 

@@ -1,5 +1,7 @@
 #include "supervisor/conductor/decide/decide.h"
 
+#include "shared/base/min_max.h"
+
 static struct decide_output act(enum decide_action action, const char *why)
 {
     return (struct decide_output){action, why, {WAIT_NONE, DECIDE_NEVER}};

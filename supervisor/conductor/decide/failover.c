@@ -1,6 +1,7 @@
 #include "supervisor/conductor/decide/failover.h"
 
-#include "supervisor/conductor/decide/self_report.h"
+#include "shared/base/min_max.h"
+#include "supervisor/conductor/decide/status_report.h"
 #include "supervisor/conductor/decide/tenure.h"
 #include "supervisor/conductor/decide/wait.h"
 

@@ -1,5 +1,7 @@
 #include "supervisor/conductor/decide/ranking.h"
 
+#include "shared/base/min_max.h"
+
 #include <string.h>
 
 #define BUILDER_DOWN (HEALTH_BIT(HEALTH_BOOST_UNREACHABLE) | HEALTH_BIT(HEALTH_BOOST_UNHEALTHY))

@@ -1,5 +1,7 @@
 #include "supervisor/conductor/decide/tenure.h"
 
+#include "shared/base/min_max.h"
+
 #include <string.h>
 
 void tenure_begin(struct tenure *t, uint64_t now_ns)

@@ -1,6 +1,8 @@
 /* The watch for other sequencers, and the order among clusters. */
 #include "supervisor/conductor/fence/fence.h"
 
+#include "shared/base/min_max.h"
+
 #define TURN_COUNT UINT64_C(5)
 
 /* Only a node that does not sequence for its cluster can have a rival. Its cluster must have no blocks yet, be new, or

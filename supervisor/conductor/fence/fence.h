@@ -2,9 +2,9 @@
  * lost disk, a needless --raft.bootstrap or force-new-cluster, and may know nothing of the first. Three rules, all
  * pure:
  *
- *   hold   A new cluster does nothing until an operator resumes it.                                          hold.c
- *   watch  No sequencer starts while op-node receives blocks that no member builds.                          fence.c
- *   order  Clusters that could start at the same moment go one after the other, so that the watch can work.  fence.c
+ *   hold   A new cluster does nothing until an operator resumes it. automatic_pause.c watch  No sequencer starts while
+ * op-node receives blocks that no member builds.                          fence.c order  Clusters that could start at
+ * the same moment go one after the other, so that the watch can work.  fence.c
  *
  * All this catches mistakes, and proves nothing. Without gossip, clusters do not see each other. A block signer would
  * not close that gap: a second cluster has the same credentials, and op-batcher posts even unsigned blocks to L1. */

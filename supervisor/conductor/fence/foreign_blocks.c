@@ -1,5 +1,6 @@
 #include "supervisor/conductor/fence/foreign_blocks.h"
 
+#include "shared/base/min_max.h"
 #include "shared/base/time_limits.h"
 
 void foreign_blocks_observe(struct foreign_blocks *b, uint64_t now_ns, uint64_t number, uint64_t derived, bool is_ours)

@@ -1,6 +1,6 @@
 #include "supervisor/conductor/observe/block_time.h"
 
-#include "shared/base/time_limits.h"
+#include "shared/base/min_max.h"
 
 #include <stdbool.h>
 

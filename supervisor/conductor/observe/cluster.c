@@ -1,5 +1,7 @@
 #include "supervisor/conductor/observe/cluster.h"
 
+#include "shared/base/min_max.h"
+
 #include <string.h>
 
 /* Most of the page is room for more servers. So this copies as many as last time, and all only if there are more. */

@@ -1,5 +1,7 @@
 #include "supervisor/conductor/observe/facts.h"
 
+#include "shared/base/min_max.h"
+
 static void update_timing(struct facts *f)
 {
     uint64_t disk_ms = UINT64_MAX;

@@ -1,5 +1,7 @@
 #include "supervisor/conductor/observe/gossip.h"
 
+#include "shared/base/min_max.h"
+
 /* The leader may commit a fifth before the reports reach it. */
 #define BLOCKS_NEEDED 4
 

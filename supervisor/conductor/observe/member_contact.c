@@ -1,5 +1,7 @@
 #include "supervisor/conductor/observe/member_contact.h"
 
+#include "shared/base/min_max.h"
+
 #include <string.h>
 
 void contacts_note_suspension(struct contacts *contacts, uint64_t passed_ns)

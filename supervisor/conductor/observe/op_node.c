@@ -1,5 +1,7 @@
 #include "supervisor/conductor/observe/op_node.h"
 
+#include "shared/base/min_max.h"
+
 /* ---- the sequencer ---- */
 
 /* clang-format off */

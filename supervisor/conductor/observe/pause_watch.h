@@ -1,6 +1,6 @@
-/* The leader watches for both steps of a halt by pauses (consensus/head/judge_pauses.h): all members are paused, and
- * then its sequencer stops while op-node runs on. This catches the halts that the log has not been prepared for: in a
- * cluster of one, after a member has restarted or died between the steps, and below the level of orders. Pure. */
+/* The leader watches for both steps of a halt by pauses (consensus/rules/halt_by_pausing.h): all members are paused,
+ * and then its sequencer stops while op-node runs on. This catches the halts that the log has not been prepared for: in
+ * a cluster of one, after a member has restarted or died between the steps, and below the level of orders. Pure. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_OBSERVE_PAUSE_WATCH_H
 #define OC_SUPERVISOR_CONDUCTOR_OBSERVE_PAUSE_WATCH_H
 

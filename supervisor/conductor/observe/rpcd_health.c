@@ -1,5 +1,6 @@
 #include "supervisor/conductor/observe/rpcd_health.h"
 
+#include "shared/base/min_max.h"
 #include "shared/base/time_limits.h"
 
 void rpcd_health_note(struct rpcd_health *rpcd, bool is_up, uint64_t now_ns)

@@ -1,5 +1,7 @@
 #include "supervisor/conductor/observe/safe_lag.h"
 
+#include "shared/base/min_max.h"
+
 /* Each start builds one block beyond the limit, and the blocks that were brought before it may show late. */
 #define BEYOND_MAX 3
 

@@ -1,6 +1,7 @@
 #include "supervisor/conductor/sequencer/commit_permit.h"
 
 #include "shared/base/log.h"
+#include "shared/base/min_max.h"
 #include "supervisor/conductor/sequencer/sequencer_internal.h"
 
 /* clang-format off */

@@ -48,7 +48,7 @@ void operation_reset_logs(struct sequencer *q);
 void operation_log_begin(struct sequencer *q, const char *what);
 void operation_log_failure(struct sequencer *q, const char *what, const char *err);
 
-/* ---- bring_blocks.c ---- */
+/* ---- missing_blocks.c ---- */
 /* Whether op-node's head, whatever its number, is not one to build on. */
 bool missing_blocks_head_is_unusable(const struct sequencer *q);
 /* For msg_export.above_number, if op-node is to reach `target`. failures: of earlier tries. */
@@ -63,7 +63,7 @@ void start_on_export_result(struct sequencer *q, const struct chan_msg *msg);
 void start_on_result(struct sequencer *q, const struct step_result *r);
 void start_fail(struct sequencer *q, const struct step_result *r);
 
-/* ---- stop_and_hand_over.c ---- */
+/* ---- stop_and_transfer.c ---- */
 void last_block_step_request(struct sequencer *q);
 /* This node's sequencer goes on, so its flashblocks count again. */
 void sequencer_open_relay(struct sequencer *q);
@@ -85,7 +85,7 @@ void permit_on_rejection(struct sequencer *q, const struct msg_head_event *m);
  * consensus refused a payload after that. */
 void permit_grant(struct sequencer *q, uint64_t checked_ns);
 
-/* ---- leave_blocks.c ---- */
+/* ---- reset_derivation.c ---- */
 void reset_derivation_on_time(struct sequencer *q);
 void sequencer_on_rewind(struct sequencer *q);
 

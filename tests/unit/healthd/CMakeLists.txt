@@ -1,6 +1,6 @@
 if(TARGET oc_healthd)
-  oc_add_unit_test(health_check SOURCES check_test.c LIBS oc_healthd)
-  oc_add_unit_test(health_catch_up SOURCES catch_up_test.c fake_blocks.c LIBS oc_healthd)
+  oc_add_unit_test(health_rules SOURCES health_rules_test.c LIBS oc_healthd)
+  oc_add_unit_test(health_replay_step SOURCES replay_step_test.c fake_blocks.c LIBS oc_healthd)
   oc_add_unit_test(health_client_kinds SOURCES client_kinds_test.c LIBS oc_healthd)
   oc_add_unit_test(health_client_watch SOURCES client_watch_test.c LIBS oc_healthd)
   oc_add_unit_test(health_node_facts SOURCES node_facts_test.c LIBS oc_healthd)

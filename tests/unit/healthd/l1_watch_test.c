@@ -5,6 +5,7 @@
 #include "healthd/rpc/jsonrpc.h"
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
+#include "shared/base/min_max.h"
 #include "shared/payload/hex.h"
 
 #include <inttypes.h>

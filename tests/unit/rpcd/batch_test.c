@@ -8,9 +8,9 @@
 
 #include "http_helper.h"
 
+#include "rpcd/core/rpcd.h"
 #include "rpcd/metrics/call_metrics.h"
 #include "rpcd/routes.h"
-#include "rpcd/rpcd.h"
 #include "tests/listen.h"
 
 #include <stdio.h>

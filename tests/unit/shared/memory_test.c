@@ -1,7 +1,7 @@
 /* Who can look into the memory of a process, and when the kernel kills it: tried from child processes. */
 #include "testing.h"
 
-#include "shared/worker/memory.h"
+#include "shared/worker/memory_policy.h"
 
 #include <errno.h>
 #include <fcntl.h>

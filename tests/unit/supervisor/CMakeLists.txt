@@ -5,24 +5,24 @@ target_compile_definitions(config_options PRIVATE JWT_SECRET_FILE="${CMAKE_CURRE
 oc_add_unit_test(config_reload SOURCES config/reload_test.c LIBS oc_conductor)
 target_compile_definitions(config_reload PRIVATE JWT_SECRET_FILE="${CMAKE_CURRENT_SOURCE_DIR}/config/jwt.hex")
 
-foreach(name clock_check commit_permit course deadline decide foreign_blocks op_node_owner op_node_place progress ranking
-             pause_watch sequencer_states tenure)
+foreach(name clock_check commit_permit recovery_action deadline decide foreign_blocks op_node_owner op_node_position progress
+             ranking pause_watch sequencer_states tenure)
   oc_add_unit_test(conductor_${name} SOURCES conductor/${name}_test.c LIBS oc_conductor)
 endforeach()
 add_library(conductor_fake_node STATIC conductor/fake_node.c conductor/fixture.c)
 target_link_libraries(conductor_fake_node PUBLIC oc_conductor PkgConfig::CMOCKA)
-foreach(name client cluster conductor failover replay handover head lateness leave_blocks operator other_cluster
+foreach(name client cluster conductor failover replay transfer head lateness orphaned_blocks operator other_cluster
              readiness record_events)
   oc_add_unit_test(conductor_${name} SOURCES conductor/${name}_test.c LIBS conductor_fake_node)
 endforeach()
 
-foreach(name backoff broker child_environment lifecycle spawn)
+foreach(name backoff broker certificate_files child_environment lifecycle spawn)
   oc_add_unit_test(process_${name} SOURCES process/${name}_test.c LIBS oc_supervisor)
 endforeach()
-foreach(name child_last_words child_line last_words node_log standard_output)
+foreach(name child_last_lines child_line last_lines node_log standard_output)
   oc_add_unit_test(output_${name} SOURCES output/${name}_test.c LIBS oc_supervisor)
 endforeach()
-foreach(name admin_socket certificate_files leader_hook open_port service_manager)
+foreach(name admin_socket leader_hook open_port service_manager)
   oc_add_unit_test(supervisor_${name} SOURCES ${name}_test.c LIBS oc_supervisor)
 endforeach()
 

@@ -1,6 +1,6 @@
 /* The decisions of consensus/formation/. Servers a, b and c are initial members, d and e optional ones. A case gives
  * one letter for each, which says how it is seen. */
-#include "consensus/formation/founding.h"
+#include "consensus/formation/auto_bootstrap.h"
 #include "consensus/formation/repair.h"
 
 #include <setjmp.h>

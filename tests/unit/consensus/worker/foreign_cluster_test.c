@@ -4,8 +4,8 @@
 #include "three_voters.h"
 
 #include "consensus/entries/configuration.h"
-#include "consensus/head/proposal.h"
 #include "consensus/peers/frame.h"
+#include "consensus/state/proposal.h"
 #include "shared/worker/worker.h"
 
 #include <arpa/inet.h>

@@ -5,7 +5,7 @@
 
 #include "consensus/disk/storage.h"
 #include "consensus/entries/identity.h"
-#include "consensus/head/state_snapshot.h"
+#include "consensus/state/state_snapshot.h"
 #include "shared/base/err.h"
 #include "shared/worker/worker.h"
 #include "tests/unit/consensus/peers/frame_seal.h"

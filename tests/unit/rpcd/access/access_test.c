@@ -1,6 +1,6 @@
 /* Who may do what: tokens, the Authorization header, and the names that a browser may use. */
 #include "rpcd/access/credentials.h"
-#include "rpcd/access/web_page.h"
+#include "rpcd/access/web_origins.h"
 #include "shared/base/err.h"
 #include "tests/unit/testing.h"
 

@@ -6,8 +6,8 @@
 
 #include <cmocka.h>
 
-#include "rpcd/ctl/cluster/hide_secrets.h"
 #include "rpcd/ctl/cluster/merge_events.h"
+#include "rpcd/ctl/cluster/redact_secrets.h"
 #include "rpcd/ctl/cluster/rolling_plan.h"
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/ctl/leader_route.h"

@@ -2,7 +2,7 @@
  */
 #include "fixture.h"
 
-#include "supervisor/conductor/decide/remedy.h"
+#include "supervisor/conductor/decide/restart_policy.h"
 #include "supervisor/conductor/sequencer/sequencer_internal.h"
 #include "tests/unit/testing.h"
 

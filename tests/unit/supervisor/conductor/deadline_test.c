@@ -1,5 +1,5 @@
 /* The adaptive progress deadline, at 1 s blocks. */
-#include "supervisor/conductor/observe/deadline.h"
+#include "supervisor/conductor/observe/progress_deadline.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

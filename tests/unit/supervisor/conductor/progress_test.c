@@ -1,4 +1,5 @@
 /* What counts as progress of the chain, and how long a block takes. */
+#include "shared/base/min_max.h"
 #include "supervisor/conductor/observe/block_time.h"
 #include "supervisor/conductor/observe/progress.h"
 

@@ -1,0 +1,37 @@
+#include "consensus/backfill/serve_payloads.h"
+
+#include "consensus/node.h"
+
+static bool has_room_for(const struct payload_requests *w, uint64_t member_id)
+{
+    unsigned own = 0;
+    for (unsigned i = 0; i < w->count; i++)
+        own += w->list[i].member_id == member_id;
+    return w->count < PAYLOAD_REQUESTS_MAX && own < FETCH_BLOCKS_MAX;
+}
+
+void serve_on_request(struct node *n, uint64_t from_id, const struct block_id *block)
+{
+    struct payload_requests *w = &n->payload_requests;
+    struct entry *e = NULL;
+    if (block_index_history_has(state_block_index(n->state), block) && has_room_for(w, from_id) &&
+        retained_read(n, block, &e) == 0) {
+        w->list[w->count].member_id = from_id;
+        w->list[w->count++].block = *block;
+        return;
+    }
+    peers_send_block(n->peers, from_id, block->number, e);
+    entry_unref(e);
+}
+
+void serve_on_disk_read(struct node *n, const struct retention_read *read)
+{
+    struct payload_requests *w = &n->payload_requests;
+    struct entry *e = block_index_history_has(state_block_index(n->state), &read->block) ? read->entry : NULL;
+    for (unsigned i = 0; i < w->count; i++)
+        if (block_id_equal(&w->list[i].block, &read->block)) {
+            peers_send_block(n->peers, w->list[i].member_id, read->block.number, e);
+            memmove(&w->list[i], &w->list[i + 1], (--w->count - i) * sizeof w->list[0]);
+            return;
+        }
+}

@@ -1,0 +1,95 @@
+/* Verifies retained payloads in the background. They are normally read only after all execution clients have lost
+ * blocks, which is too late to find damage. A damaged payload leaves the index, and the loop fetches it again. */
+#include "consensus/disk/retention/retained_record.h"
+#include "consensus/disk/retention/retention_internal.h"
+#include "shared/base/clock.h"
+#include "shared/base/min_max.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define ROUND_MS 1000
+/* A round reads 512 KiB or eight records, so that commits keep the disk. A pass over 8 GiB takes about five hours. */
+#define ROUND_BYTES ((uint64_t)512 << 10)
+#define REPORT_MIN_BYTES ((uint64_t)64 << 10)
+#define SUSPECT_SPEEDUP 16
+
+uint64_t retention_read_ctime(const struct retention *r, uint64_t serial)
+{
+    char name[NUMBERED_NAME_SIZE];
+    struct stat st;
+    disk_file_name(serial, RETAINED_SUFFIX, name);
+    if (fstatat(r->dir_fd, name, &st, 0) != 0)
+        return UINT64_MAX;
+    return (uint64_t)st.st_ctim.tv_sec * 1000 * MS_NS + (uint64_t)st.st_ctim.tv_nsec;
+}
+
+/* Deleting, truncating or overwriting a file shows in its ctime, without a read. */
+static void find_suspects(struct retention *r)
+{
+    for (size_t i = 0; i < r->index.count; i++) {
+        const uint64_t serial = r->index.files[i].serial;
+        if (r->index.files[i].log_first != 0)
+            continue;
+        pthread_mutex_unlock(&r->mutex);
+        const uint64_t changed_ns = retention_read_ctime(r, serial);
+        pthread_mutex_lock(&r->mutex);
+        struct retained_file *f = retained_index_file(&r->index, serial);
+        if (f != NULL && f->changed_ns != changed_ns) {
+            f->changed_ns = changed_ns;
+            f->unverified = f->count;
+            f->is_suspect = true;
+        }
+    }
+}
+
+/* Of the suspects, the one that changed last goes first. NULL: the pass is complete. */
+static struct retained_file *choose_file(const struct retained_index *x)
+{
+    struct retained_file *next = NULL;
+    for (size_t i = x->count; i-- > 0;) {
+        struct retained_file *f = &x->files[i];
+        if (f->unverified > 0 &&
+            (next == NULL || (f->is_suspect && (!next->is_suspect || f->changed_ns > next->changed_ns))))
+            next = f;
+    }
+    return next;
+}
+
+static void begin_round(struct retention *r)
+{
+    r->scrubbed_ms = clock_mono_ms();
+    r->scrub_spent_bytes -= min_u64(r->scrub_spent_bytes, ROUND_BYTES);
+    for (size_t i = choose_file(&r->index) == NULL ? r->index.count : 0; i-- > 0;) {
+        r->index.files[i].unverified = r->index.files[i].count;
+        r->index.files[i].is_suspect = false;
+    }
+    find_suspects(r);
+}
+
+static void verify_next(struct retention *r, struct retained_file *f)
+{
+    const struct retained_item item = f->items[--f->unverified];
+    const struct retained_file file = *f;
+    const uint64_t bytes = (uint64_t)item.len * DISK_BLOCK;
+    r->scrub_spent_bytes += max_u64(bytes, REPORT_MIN_BYTES) / (f->is_suspect ? SUSPECT_SPEEDUP : 1);
+    pthread_mutex_unlock(&r->mutex);
+    const int fd = retention_open_file(r, &file);
+    const int rc = fd < 0 ? fd : retained_record_verify(fd, r->salt, (uint64_t)item.at * DISK_BLOCK, bytes);
+    if (fd >= 0)
+        close(fd);
+    pthread_mutex_lock(&r->mutex);
+    (void)retention_note_damage(r, file.serial, &item, rc);
+}
+
+bool retention_scrub(struct retention *r)
+{
+    if (r->is_enabled && clock_mono_ms() - r->scrubbed_ms >= ROUND_MS) {
+        begin_round(r);
+        return true;
+    }
+    struct retained_file *f = r->scrub_spent_bytes < ROUND_BYTES ? choose_file(&r->index) : NULL;
+    if (f != NULL)
+        verify_next(r, f);
+    return f != NULL;
+}

@@ -1,0 +1,133 @@
+#include "consensus/formation/auto_bootstrap.h"
+
+#include "shared/base/crc32c.h"
+
+#include <stdio.h>
+
+/* How long a majority waits for the other initial members. They may be about to start, and know of a cluster.
+ * A server that lists only itself waits as long for a cluster that wants it. */
+#define LATECOMERS_MS 3000
+
+uint64_t bootstrap_list_id(const struct member_list *list)
+{
+    uint32_t crc = 0;
+    for (unsigned i = 0; i < list->initial_count; i++) {
+        crc = crc32c(crc, list->members[i].name, strlen(list->members[i].name) + 1);
+        crc = crc32c(crc, list->members[i].address, strlen(list->members[i].address) + 1);
+    }
+    return (uint64_t)list->initial_count << 32 | crc;
+}
+
+static bool is_majority(const struct bootstrap_view *v, unsigned count)
+{
+    return count > v->list->initial_count / 2;
+}
+
+/* The majorities of different lists need not share a server. */
+static bool is_willing(const struct bootstrap_view *v, const struct probe_result *s)
+{
+    return s->kind == PROBED_EMPTY && s->announced.list_id == v->self->announced.list_id;
+}
+
+/* Whether a cluster exists, or may exist. One that was seen with blocks still exists when it falls silent. */
+static bool may_have_cluster(const struct bootstrap_view *v, struct reason *ret_why)
+{
+    bool is_open = false;
+    for (unsigned i = 0; i < v->list->count; i++) {
+        const struct probe_result *s = v->probed[i];
+        is_open |= s->kind == PROBED_UNKNOWN;
+        if (s->kind == PROBED_MEMBER || s->kind == PROBED_ALONE || s->announced.height > 0) {
+            reason_set(ret_why, REASON_AWAITING_JOIN, OUTSIDE_NOT_ADDED " %s's cluster adds it",
+                       v->list->members[i].name);
+            return true;
+        }
+    }
+    reason_set(ret_why, REASON_DISCOVERING, OUTSIDE_LOOKS);
+    return is_open;
+}
+
+/* The founder is the first server of the list that sees an empty majority itself. */
+uint64_t bootstrap_choose_node(const struct bootstrap_view *v, struct reason *ret_why)
+{
+    unsigned willing = 0;
+    uint64_t founder_id = 0;
+    if (may_have_cluster(v, ret_why))
+        return 0;
+    for (unsigned i = v->list->initial_count; i-- > 0;) {
+        const struct probe_result *s = v->probed[i];
+        if (!is_willing(v, s))
+            reason_set(ret_why, REASON_TOO_FEW_MEMBERS, OUTSIDE_TOO_FEW ". %.60s: %.150s", v->list->members[i].name,
+                       s->kind == PROBED_ABSENT ? s->problem : "its --raft.initial-members differs");
+        else if (s == v->self || s->announced.founder_id != 0)
+            founder_id = s->raft_id;
+        willing += is_willing(v, s);
+    }
+    if (!is_majority(v, willing))
+        return 0;
+    reason_set(ret_why, REASON_AWAITING_BOOTSTRAP, OUTSIDE_NO_AGREEMENT " to form a cluster");
+    return founder_id;
+}
+
+bool bootstrap_is_due(const struct bootstrap_view *v, uint64_t chosen_ms, uint64_t now_ms)
+{
+    unsigned supporters = 0;
+    for (unsigned i = 0; i < v->list->initial_count; i++)
+        supporters += is_willing(v, v->probed[i]) && v->probed[i]->announced.founder_id == v->self->raft_id;
+    return v->self->announced.founder_id == v->self->raft_id &&
+           ((supporters == v->list->initial_count && supporters > 1) ||
+            (is_majority(v, supporters) && now_ms >= chosen_ms + LATECOMERS_MS));
+}
+
+void bootstrap_make_membership(const struct bootstrap_view *v, struct membership *ret)
+{
+    *ret = (struct membership){.count = v->list->initial_count};
+    for (unsigned i = 0; i < ret->count; i++) {
+        const struct listed_member *listed = &v->list->members[i];
+        struct member *m = &ret->members[i];
+        m->role = MEMBER_VOTER;
+        m->id = is_willing(v, v->probed[i]) ? v->probed[i]->raft_id : identity_placeholder_id(listed->name);
+        (void)identity_format_address(listed->name, listed->address, m->address, sizeof m->address);
+    }
+}
+
+static bool is_in_cluster_of(const struct probe_result *s, const struct probe_result *other)
+{
+    return s->kind == PROBED_MEMBER && identity_is_same_cluster(s->cluster_id, other->cluster_id);
+}
+
+bool bootstrap_has_lost_quorum(const struct bootstrap_view *v, const struct membership *m)
+{
+    unsigned voters = configuration_count_voters(m), left = voters;
+    for (unsigned i = 0; i < v->list->count; i++) {
+        const struct probe_result *s = v->probed[i];
+        const struct member *named = identity_find_name(m, v->list->members[i].name);
+        if (s == v->self || named == NULL || named->role != MEMBER_VOTER || is_in_cluster_of(s, v->self))
+            continue;
+        left -= s->kind == PROBED_MEMBER || (s->kind == PROBED_EMPTY && s->raft_id != named->id);
+    }
+    return left <= voters / 2;
+}
+
+/* A log with blocks may hold the only copy of an acknowledged one. Another cluster tells only its height, which does
+ * not show that it continues this chain. So such a log stays for an operator. */
+static bool may_leave_log(const struct bootstrap_view *v)
+{
+    return v->self->announced.height == 0;
+}
+
+bool bootstrap_was_redundant(const struct bootstrap_view *v)
+{
+    bool has_elder = false;
+    for (unsigned i = 0; i < v->list->count; i++) {
+        const struct probe_result *s = v->probed[i];
+        if (s->kind == PROBED_UNKNOWN || (s->announced.height > 0 && is_in_cluster_of(s, v->self)))
+            return false;
+        has_elder |= s->kind == PROBED_MEMBER && s->announced.height > 0;
+    }
+    return may_leave_log(v) && has_elder;
+}
+
+bool bootstrap_must_discard_cluster(const struct bootstrap_view *v, const struct membership *m)
+{
+    return may_leave_log(v) && bootstrap_has_lost_quorum(v, m);
+}

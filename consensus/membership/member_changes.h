@@ -1,0 +1,71 @@
+/* Adds, demotes and removes members. To add a voter, the leader asks it for its identity, adds it as a spare, lets it
+ * catch up with the log, and then gives it its vote. So a spare is always meant to vote, and the next leader can finish
+ * the job. Requests run one at a time, and each has a deadline. Repeating a request that took effect succeeds.
+ */
+#ifndef OC_CONSENSUS_MEMBERSHIP_MEMBER_CHANGES_H
+#define OC_CONSENSUS_MEMBERSHIP_MEMBER_CHANGES_H
+
+#include "consensus/core/log_wait.h"
+#include "consensus/transfer/last_block.h"
+#include "shared/ipc/chan.h"
+
+#define MEMBER_OPS_MAX 8 /* waiting or running; more are refused */
+
+struct node;
+struct peer_probe;
+
+enum member_step {
+    STEP_PROBE,   /* ask the server at this address for its identity */
+    STEP_DECIDE,  /* compare with the configuration */
+    STEP_ADD,     /* in place of old_id, if there is one */
+    STEP_SWAP,    /* demote replaced_id, and make the standby a spare */
+    STEP_CONNECT, /* wait until it is connected */
+    STEP_CATCH_UP,
+    STEP_PROMOTE,
+    STEP_LAST_BLOCK, /* a leader that gives up its vote finishes its block first */
+    STEP_DEMOTE,
+    STEP_REMOVE,
+};
+
+struct member_job {
+    enum member_step step;
+    bool is_repair;      /* no operator asked for it */
+    uint64_t request_id; /* 0: nobody waits for the answer */
+    struct msg_member_op op;
+    uint64_t term;      /* in which this server leads; 0 before STEP_DECIDE */
+    uint64_t target_id; /* raft ids */
+    uint64_t old_id;
+    uint64_t replaced_id;
+    struct member added;
+    uint64_t connected_ms;    /* when the job last did not wait for a connection to the server */
+    uint64_t quorum_check_ms; /* when check_quorum began to wait; 0: it does not */
+    uint64_t block_due_ms;    /* when STEP_LAST_BLOCK stops waiting; 0: it has not begun */
+};
+
+struct member_changes {
+    struct member_job jobs[MEMBER_OPS_MAX]; /* the first one runs */
+    unsigned count;
+    uint64_t next_poll_ns;
+    /* Of the first job: */
+    struct peer_probe *probe;
+    struct last_block last_block;
+    struct log_wait change; /* submitted, but not committed yet */
+    bool is_committed;      /* the change was committed */
+    char text[TEXT_SIZE];   /* why it failed */
+};
+
+/* Handles MEMBER_OP from rpcd; answers later, or at once if it refuses the request. */
+void member_changes_request(struct node *n, const struct chan_msg *msg);
+/* Begins a change that the leader has decided on itself. No other job may run. raft_id: of the server to add.
+ * replaced_id: the member whose vote that server, a standby, takes; 0: none. */
+void member_changes_start_repair(struct node *n, const struct msg_member_op *op, uint64_t raft_id,
+                                 uint64_t replaced_id);
+/* Sends MEMBER_RESULT to rpcd. text: NULL or empty for the error code's own text. */
+void core_reply(struct node *n, uint64_t request_id, int rc, const char *text);
+/* rpcd is gone: the running job goes on without an answer, and the waiting ones are dropped. */
+void member_changes_drop_callers(struct node *n);
+void member_changes_on_view(struct node *n);
+void member_changes_tick(struct node *n, uint64_t now_ns);
+uint64_t member_changes_deadline_ns(const struct node *n); /* UINT64_MAX: none */
+
+#endif

@@ -1,0 +1,74 @@
+/* How long durable writes take, here and on the other voters, and how long an election may therefore take. */
+#include "consensus/raft/driver_internal.h"
+#include "shared/base/min_max.h"
+#include "shared/base/time_limits.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static int compare_shortest_first(const void *a, const void *b)
+{
+    const uint64_t *x = a, *y = b;
+    return (*x > *y) - (*x < *y);
+}
+
+static void add_write(struct driver *d, uint64_t took_ms)
+{
+    if (d->now_ms > d->disk.measured_ms + LIMIT_DISK_SAMPLE_AGE_MS)
+        memset(d->disk.took_ms, 0, sizeof d->disk.took_ms);
+    d->disk.took_ms[d->disk.count++ % DISK_WRITE_SAMPLES] = took_ms;
+    d->disk.measured_ms = d->now_ms;
+}
+
+void driver_note_vote_written(struct driver *d, uint64_t took_ms)
+{
+    add_write(d, took_ms);
+    d->vote.took_ms = took_ms;
+}
+
+/* Entries that are reported together were one batch. It counts as one write, because the leader waits that long for
+ * any of them. */
+void driver_note_entries_written(struct driver *d)
+{
+    add_write(d, d->now_ms > d->disk.began_ms ? d->now_ms - d->disk.began_ms : 0);
+    d->disk.began_ms = d->now_ms; /* the next write begins when this one ends */
+}
+
+uint64_t driver_disk_ms(const struct driver *d, uint64_t now_ms)
+{
+    uint64_t sorted_ms[DISK_WRITE_SAMPLES];
+    memcpy(sorted_ms, d->disk.took_ms, sizeof sorted_ms);
+    qsort(sorted_ms, DISK_WRITE_SAMPLES, sizeof *sorted_ms, compare_shortest_first);
+    const uint64_t usual_ms =
+        now_ms <= d->disk.measured_ms + LIMIT_DISK_SAMPLE_AGE_MS ? sorted_ms[DISK_WRITE_SAMPLES / 2] : 0;
+    const bool is_writing = d->installing == NULL && d->raft.last_stored < d->log.last && now_ms > d->disk.began_ms;
+    return max_u64(usual_ms, is_writing ? now_ms - d->disk.began_ms : 0);
+}
+
+void driver_set_peer_disk(struct driver *d, uint64_t peer_id, uint64_t disk_ms)
+{
+    driver_peer(d, peer_id)->disk_ms = disk_ms;
+}
+
+uint64_t driver_voters_disk_ms(const struct driver *d)
+{
+    uint64_t disks_ms[CLUSTER_SERVERS_MAX] = {0};
+    size_t others = 0;
+    for (unsigned i = 0; i < d->latest.count; i++) {
+        const struct member *m = &d->latest.members[i];
+        const struct driver_peer *p = driver_find_peer(d, m->id);
+        if (m->role == MEMBER_VOTER && m->id != d->options.self_id)
+            disks_ms[others++] = p != NULL ? p->disk_ms : 0;
+    }
+    qsort(disks_ms, others, sizeof *disks_ms, compare_shortest_first);
+    /* A candidate needs the votes of the fastest half. One of these may be the leader that is lost. A voter that has
+     * not written lately, or runs an earlier release, reports nothing: it may be as slow as this server just was. */
+    const size_t needed = others > 0 ? min_u64((others + 1) / 2, others - 1) : 0;
+    return max_u64(disks_ms[needed], d->vote.took_ms);
+}
+
+uint64_t driver_election_ms(const struct driver *d)
+{
+    const unsigned failed = d->vote.terms_in_a_row > 0 ? d->vote.terms_in_a_row - 1 : 0;
+    return limit_election_ms(d->options.election_timeout_ms, driver_voters_disk_ms(d), failed);
+}

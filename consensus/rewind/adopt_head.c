@@ -1,0 +1,129 @@
+#include "consensus/rewind/adopt_head.h"
+
+#include "consensus/core/leader_view.h"
+#include "consensus/membership/member_changes.h"
+#include "consensus/node.h"
+#include "consensus/rewind/cost_request.h"
+#include "shared/base/clock.h"
+#include "shared/base/err.h"
+#include "shared/base/log.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+/* Just after a start, no member has asked its execution client yet what a higher block builds on. */
+#define ANCESTRY_NS UINT64_C(4000000000)
+#define ANCESTRY_LOOK_NS UINT64_C(100000000)
+
+static void finish(void *ctx, struct log_wait *w, int rc)
+{
+    struct node *n = ctx;
+    if (rc == OC_EDEADLINE)
+        core_reply(n, w->request_id, OC_EUNCONFIRMED, NULL);
+    else if (rc == 0 && w->result != PROPOSAL_ACCEPTED)
+        core_reply(n, w->request_id, OC_ECONFLICT, "the unsafe head has changed meanwhile: check it again");
+    else
+        core_reply(n, w->request_id, rc, NULL);
+}
+
+static void try_order(struct node *n, uint64_t request_id);
+
+static void try_again(void *ctx, struct log_wait *w, int rc)
+{
+    if (rc == OC_EDEADLINE)
+        try_order(ctx, w->request_id);
+    else
+        core_reply(ctx, w->request_id, rc, NULL);
+}
+
+/* Returns false if the order has waited long enough. */
+static bool wait_for_ancestry(struct node *n, uint64_t request_id)
+{
+    uint64_t again_ns = clock_mono_ns() + ANCESTRY_LOOK_NS;
+    if (again_ns >= n->rewind.adopt_request_ns + ANCESTRY_NS || again_ns >= n->rewind.adopt_request.deadline_mono_ns)
+        return false;
+    n->adoption = (struct log_wait){
+        .request_id = request_id, .term = node_view(n).term, .deadline_ns = again_ns, .done = try_again, .ctx = n};
+    log_wait_start(&n->waits, &n->adoption);
+    return true;
+}
+
+static void judge(struct node *n, const struct leader_view *leader, struct msg_cost_result *priced,
+                  struct head_verdict *verdict)
+{
+    const struct msg_adopt_head *req = &n->rewind.adopt_request;
+    const struct recovery_advice *advice = &n->recovery.advice;
+    const struct discard_cost *cost = &priced->cost;
+    move_head_assess(n, leader, clock_mono_ms()); /* a report may have withdrawn the advice since the last look */
+    cost_find(n, &(struct msg_cost){.operation = DISCARD_ADOPT_HEAD, .head = req->head}, priced);
+    validate_head_move(&(struct head_input){.block_index = leader->chain.block_index,
+                                            .members = &leader->members,
+                                            .requested_head = &req->head,
+                                            .is_forced = req->is_forced != 0 || advice_recommends_head(n, &req->head)},
+                       verdict);
+    const uint64_t state = block_id_equal(&advice->head, &req->head) ? advice->state : RECOVERY_NONE;
+    if (state == RECOVERY_REFUSED)
+        verdict->reason = REWIND_INVALID;
+    if (state == RECOVERY_UNPROVEN) /* then the other op-nodes must leave the blocks, too */
+        verdict->reason = REWIND_L1_REORG;
+    const size_t len = strlen(verdict->text);
+    if (verdict->rc == OC_ECONFLICT && req->head.number <= block_index_head(leader->chain.block_index)->number)
+        snprintf(verdict->text + len, sizeof verdict->text - len,
+                 ": %s%" PRIu64 " acknowledged blocks would be discarded (safe: %" PRIu64 ", finalized: %" PRIu64
+                 ", recoverable: %" PRIu64 "). %sTo discard them, use --force",
+                 cost->bound == COST_AT_LEAST ? "at least " : "", cost->count, cost->safe_count, cost->finalized_count,
+                 cost->recoverable_count,
+                 state == RECOVERY_CATCHING_UP || state == RECOVERY_STUCK ? "Waiting may recover them. " : "");
+}
+
+static void try_order(struct node *n, uint64_t request_id)
+{
+    const struct msg_adopt_head *req = &n->rewind.adopt_request;
+    struct log_wait *w = &n->adoption;
+    struct leader_view leader;
+    struct head_verdict verdict = {0};
+    struct msg_cost_result priced;
+    int rc = node_check_leader(n);
+    if (rc == 0 && !node_view(n).leader_ready)
+        rc = OC_ETRANSFER;
+    if (rc != 0)
+        goto out;
+    leader_view_build(n, &leader);
+    const struct block_id before =
+        pending_chain_head(&leader.chain) != NULL ? *pending_chain_head(&leader.chain) : (struct block_id){0};
+    if (block_id_equal(&before, &req->head))
+        goto out; /* it is the head already */
+    judge(n, &leader, &priced, &verdict);
+    rc = verdict.rc;
+    if (verdict.must_wait && wait_for_ancestry(n, request_id))
+        return;
+    /* The judge has not seen pending entries. They may put blocks in the way. */
+    if (rc == 0 && verdict.evidence.kind == EVIDENCE_DESCENDS && leader.chain.count > 0)
+        rc = OC_ETRANSFER;
+    if (rc == 0)
+        rc = move_head_propose(n, &leader, &verdict, &w->index, &w->term);
+    if (rc != 0)
+        goto out;
+    LOG_WARN("Adopting the unsafe head that an operator has chosen", LOG_U("number", req->head.number),
+             LOG_HASH("hash", req->head.hash), LOG_U("instead_of", before.number), LOG_HASH("its_hash", before.hash),
+             LOG_S("cost", priced.cost.text));
+    w->request_id = request_id;
+    w->deadline_ns = req->deadline_mono_ns;
+    w->done = finish;
+    w->ctx = n;
+    log_wait_start(&n->waits, w);
+    return;
+out:
+    core_reply(n, request_id, rc, verdict.text);
+}
+
+void adopt_head_request(struct node *n, const struct chan_msg *msg)
+{
+    if (n->adoption.is_waiting) {
+        core_reply(n, msg->request_id, OC_EFULL, NULL);
+        return;
+    }
+    n->rewind.adopt_request = *(const struct msg_adopt_head *)msg->body;
+    n->rewind.adopt_request_ns = clock_mono_ns();
+    try_order(n, msg->request_id);
+}

@@ -1,0 +1,63 @@
+#include "consensus/rewind/cost_request.h"
+
+#include "consensus/core/leader_view.h"
+#include "consensus/dispatch_messages.h"
+#include "consensus/node.h"
+#include "shared/base/err.h"
+
+#include <stdio.h>
+
+static void fail(struct msg_cost_result *result, int rc, const char *text)
+{
+    result->rc = rc;
+    snprintf(result->cost.text, sizeof result->cost.text, "%s", text);
+}
+
+static void check_head(const struct node *n, const struct discard_input *c, struct msg_cost_result *result)
+{
+    const struct block_id *present = block_index_head(c->block_index);
+    struct head_verdict verdict;
+    if (present != NULL && block_id_equal(present, &c->head))
+        return;
+    validate_head_move(
+        &(struct head_input){.block_index = c->block_index, .members = c->members, .requested_head = &c->head},
+        &verdict);
+    if (verdict.rc == OC_EUNKNOWN)
+        fail(result, verdict.rc, verdict.text);
+    result->needs_force = verdict.rc == OC_ECONFLICT && !advice_recommends_head(n, &c->head);
+}
+
+void cost_find(const struct node *n, const struct msg_cost *req, struct msg_cost_result *result)
+{
+    const struct driver_view view = node_view(n);
+    const struct member *member = identity_find_name(view.membership, req->member);
+    struct leader_view v;
+    leader_view_build(n, &v);
+    /* The lost tail may be of a later term, and then no longer than what is left. */
+    const bool is_counted = view.lost_index > view.last_index && view.lost_index - view.last_index < UINT32_MAX;
+    const struct discard_input c = {.operation = (enum discard_operation)req->operation,
+                                    .block_index = v.chain.block_index,
+                                    .members = &v.members,
+                                    .is_l1_exhausted = n->recovery.watch.is_l1_exhausted,
+                                    .head = req->operation == DISCARD_LOG_TAIL ? v.chain.head : req->head,
+                                    .lost_entries = is_counted ? view.lost_index - view.last_index : UINT64_MAX,
+                                    .member_id = member != NULL ? member->id : 0};
+    memset(result, 0, sizeof *result);
+    if (c.operation == DISCARD_ADOPT_HEAD)
+        check_head(n, &c, result);
+    else if (c.operation == DISCARD_MEMBER && member == NULL)
+        fail(result, OC_EUNKNOWN, "no member has that name");
+    else if (c.operation == DISCARD_LOG_TAIL && view.lost_index == 0)
+        fail(result, OC_EUNKNOWN, "nothing is missing from the raft log of this node");
+    if (result->rc == 0)
+        discard_cost_find(&c, &result->cost);
+}
+
+void cost_request(struct node *n, const struct chan_msg *msg)
+{
+    struct msg_cost req = *(const struct msg_cost *)msg->body;
+    struct msg_cost_result result;
+    req.member[sizeof req.member - 1] = '\0';
+    cost_find(n, &req, &result);
+    channels_send_rpcd(n->channels, MSG_COST_RESULT, msg->request_id, &result, -1);
+}

@@ -1,0 +1,14 @@
+/* Prices destructive operations by the current state of this node (discard_cost.h). */
+#ifndef OC_CONSENSUS_REWIND_COST_REQUEST_H
+#define OC_CONSENSUS_REWIND_COST_REQUEST_H
+
+#include "consensus/recovery/discard_cost.h"
+#include "shared/ipc/chan.h"
+
+struct node;
+
+void cost_find(const struct node *n, const struct msg_cost *req, struct msg_cost_result *ret_result);
+/* Handles COST from rpcd. */
+void cost_request(struct node *n, const struct chan_msg *msg);
+
+#endif

@@ -1,0 +1,106 @@
+#include "consensus/rewind/evidence_query.h"
+
+#include "consensus/core/leader_view.h"
+#include "consensus/dispatch_messages.h"
+#include "consensus/node.h"
+#include "shared/base/crc32c.h"
+#include "shared/base/min_max.h"
+
+static void list_origins(const struct block_index *record, struct msg_question *q)
+{
+    const struct epoch *newest = block_index_recent_epoch(record, 0), *e;
+    while (q->origin_count < ORIGINS_NEWEST_MAX && (e = block_index_recent_epoch(record, q->origin_count)) != NULL &&
+           hash_is_known(e->origin.hash) && e->origin.number + q->origin_count == newest->origin.number) {
+        q->first_origin = e->origin.number;
+        q->origin_count++;
+    }
+    for (size_t i = 0; i < q->origin_count && (e = block_index_recent_epoch(record, i)) != NULL; i++)
+        memcpy(q->origins[q->origin_count - 1 - i], e->origin.hash, HASH_SIZE);
+}
+
+static void list_older_origins(const struct block_index *record, uint64_t confirmed, struct msg_question *q)
+{
+    const uint64_t newest = q->first_origin + q->origin_count - 1;
+    const struct epoch *oldest = block_index_epoch_of(record, block_index_first(record));
+    if (q->origin_count < ORIGINS_NEWEST_MAX || oldest == NULL)
+        return;
+    uint64_t number = max_u64(oldest->origin.number, newest - min_u64(newest, ORIGINS_DEPTH_MAX - 1));
+    while (number < q->first_origin && q->older_count < ORIGINS_OLDER_MAX) {
+        const struct epoch *e = block_index_recent_epoch(record, newest - number);
+        const bool is_known = e != NULL && e->origin.number == number && hash_is_known(e->origin.hash);
+        if (is_known)
+            q->older[q->older_count++] = e->origin;
+        const bool takes_next = !is_known || number / ORIGINS_STRIDE == confirmed / ORIGINS_STRIDE;
+        number += takes_next ? 1 : ORIGINS_STRIDE - number % ORIGINS_STRIDE;
+    }
+}
+
+/* Any sign of a reorg, and a stride of older origins that healthd has not searched yet. */
+static uint64_t sum_up_news(const struct member_reports *members, uint64_t stride)
+{
+    uint32_t sum = crc32c(0, &stride, sizeof stride);
+    for (const struct member_report *m = members->of; m < members->of + members->count; m++) {
+        sum = crc32c(sum, &m->rewound_from, sizeof m->rewound_from);
+        sum = crc32c(sum, &m->facts.l1_reorg_number, sizeof m->facts.l1_reorg_number);
+        sum = crc32c(sum, m->facts.endpoint.replacement_hash, HASH_SIZE);
+    }
+    return sum;
+}
+
+/* A source that is stuck on an abandoned fork must not suspend every member's request budget for ever. */
+static bool shows_reorg(const struct leader_view *v, const struct l1_view *view)
+{
+    return view->head.number + L1_FINALITY_BLOCKS >= v->members.l1_number &&
+           block_index_epoch_by_origin(v->chain.block_index, &view->replaced) != NULL;
+}
+
+/* Once the chain has moved on by many origins, an op-node that went back is merely behind, perhaps for days. */
+static bool has_just_gone_back(const struct block_index *record, const struct member_report *m)
+{
+    const struct epoch *old = block_index_recent_epoch(record, L1_FINALITY_BLOCKS);
+    return member_has_live_node(m) && block_id_equal(&m->head, &m->rewound_to) &&
+           (old == NULL || m->rewound_from.number >= old->first);
+}
+
+/* The evidence rules and the recovery advice ignore an endpoint that is two blocks behind, which on a fast L1 is
+ * normal within the budget. These are the situations in which they need it. No block waits for them during a halt, so
+ * only L1 itself can raise a suspicion then. */
+static bool suspects_reorg(const struct leader_view *v, bool is_stalled)
+{
+    const struct block_id *head = block_index_head(v->chain.block_index);
+    member_set live = 0, on_head = 0;
+    for (unsigned i = 0; i < v->members.count && head != NULL; i++) {
+        const struct member_report *m = &v->members.of[i];
+        if (!m->counts_for_quorum && !m->is_self)
+            continue;
+        const bool went_back = !v->is_halted && has_just_gone_back(v->chain.block_index, m);
+        if (went_back || shows_reorg(v, &m->facts.endpoint) || shows_reorg(v, &m->facts.node_l1))
+            return true;
+        live |= (member_set)member_has_live_node(m) << i;
+        on_head |= (member_set)(member_has_live_node(m) && block_id_equal(&m->head, head)) << i;
+    }
+    return is_stalled && !v->is_halted && live != on_head && !member_reports_have_quorum(&v->members, on_head);
+}
+
+void evidence_query_send(struct node *n, const struct leader_view *v, uint64_t now_ms)
+{
+    const struct block_id *head = block_index_head(v->chain.block_index);
+    const struct member_report *self = member_reports_self(&v->members);
+    const uint64_t confirmed = self != NULL ? self->facts.endpoint.confirmed.number : 0;
+    struct msg_question q = {.l1_id = v->members.chain.l1_id,
+                             .l1_number = v->members.l1_number,
+                             .suspects_reorg = suspects_reorg(v, now_ms >= n->head_changed_ms + LIMIT_QUIET_MS)};
+    /* Gossip is often faster than the news of a commit. So only a head that stays ahead is worth a question. */
+    if (head != NULL && n->op_node_head.number > head->number && now_ms >= n->head_changed_ms + LIMIT_RESPONSE_MS)
+        q.ancestor_number = head->number;
+    const struct block_range *adopted = block_index_adopted_range_of(v->chain.block_index, n->op_node_head.number);
+    if (adopted != NULL && n->op_node_head.number < adopted->last)
+        q.ancestor_number = adopted->first - 1;
+    list_origins(v->chain.block_index, &q);
+    list_older_origins(v->chain.block_index, confirmed, &q);
+    q.reorg_fingerprint = sum_up_news(&v->members, confirmed < q.first_origin ? confirmed / ORIGINS_STRIDE : 0);
+    if (memcmp(&q, &n->rewind.query, sizeof q) == 0)
+        return;
+    n->rewind.query = q;
+    channels_send_supervisor(n->channels, MSG_QUESTION, 0, &q, -1);
+}

@@ -1,0 +1,94 @@
+#include "consensus/rewind/report_move.h"
+
+#include "consensus/dispatch_messages.h"
+#include "consensus/node.h"
+#include "shared/base/log.h"
+#include "shared/base/min_max.h"
+
+#include <stdio.h>
+
+static void name_witnesses(const struct node *n, struct msg_head_event *event)
+{
+    char name[SERVER_ID_SIZE];
+    size_t len = 0;
+    for (unsigned i = 0; i < CLUSTER_SERVERS_MAX && event->evidence.attesting_voters[i] != 0 && len < TEXT_SIZE; i++) {
+        node_server_name(n, event->evidence.attesting_voters[i], name);
+        len += (size_t)snprintf(event->attesting_voters + len, TEXT_SIZE - len, "%s%s", i > 0 ? ", " : "",
+                                name[0] != '\0' ? name : "a former member");
+    }
+}
+
+bool report_move_prepare(const struct node *n, struct entry *e, struct msg_head_event *ret)
+{
+    const struct block_index *record = state_block_index(n->state);
+    const struct block_id *head = block_index_head(record);
+    struct proposal p;
+    if (head == NULL || proposal_accept(e, head, &p) != PROPOSAL_ACCEPTED || p.kind < PROPOSAL_ADOPT ||
+        p.kind == PROPOSAL_SET_CHAIN_ID || (p.block.number > head->number && !hash_is_known(p.evidence.lost.hash)))
+        return false;
+    /* Below another block than the chain has, more blocks may differ. */
+    bool is_other = block_index_history_contradicts(record, &p.block);
+    *ret = (struct msg_head_event){.kind = HEAD_REWOUND,
+                                   .reason = p.reason,
+                                   .term = node_view(n).term,
+                                   .from_number =
+                                       p.block.number > head->number ? head->number : p.block.number + !is_other,
+                                   .head = *head,
+                                   .block = p.block,
+                                   .evidence = p.evidence};
+    const uint64_t count = head->number + 1 - ret->from_number;
+    ret->acknowledged_count = count - min_u64(p.unacknowledged, count);
+    name_witnesses(n, ret);
+    const struct epoch *epoch = block_index_epoch_of(record, ret->from_number);
+    if (epoch == NULL)
+        return true;
+    ret->first.number = ret->from_number;
+    memcpy(ret->first.hash, block_index_hash(record, ret->from_number), HASH_SIZE);
+    ret->lost_l1 = epoch->origin;
+    return true;
+}
+
+static const char *reason_text(uint32_t reason)
+{
+    static const char *const texts[REWIND_REASON_COUNT] = {
+        [REWIND_NONE] = "unknown",
+        [REWIND_L1_REORG] = "L1 reorg",
+        [REWIND_BAD_HASH] = "the hash of a block does not match its contents",
+        [REWIND_INVALID] = "most execution clients reject a block",
+        [REWIND_MAJORITY] = "most op-nodes have a different block",
+        [REWIND_OPERATOR] = "an operator has chosen another head",
+    };
+    return texts[reason < REWIND_REASON_COUNT ? reason : REWIND_NONE];
+}
+
+void report_move_rewind(struct node *n, const struct msg_head_event *event)
+{
+    uint64_t blocks = event->head.number + 1 - event->from_number;
+    LOG_WARN(event->acknowledged_count > 0
+                 ? "Gave up blocks of the unsafe chain (unsafe reorg: committed blocks were discarded)"
+                 : "Discarded blocks that were never acknowledged",
+             LOG_S("reason", reason_text(event->reason)), LOG_U("blocks", blocks),
+             LOG_U("new_head", event->block.number), LOG_HASH("hash", event->block.hash),
+             LOG_U("old_head", event->head.number), LOG_HASH("old_hash", event->head.hash),
+             LOG_U("l1_block", event->lost_l1.number), LOG_HASH("l1_hash", event->lost_l1.hash),
+             LOG_S("witnesses", event->attesting_voters));
+    n->rewinds_total += event->acknowledged_count > 0;
+    n->rewound_blocks_total += event->acknowledged_count;
+    publish_page(n); /* the supervisor reads it when it gets the message */
+    channels_send_supervisor(n->channels, MSG_HEAD_EVENT, 0, event, -1);
+}
+
+void report_move_adoption(struct node *n, const struct block_id *before, const struct head_verdict *verdict)
+{
+    struct msg_head_event event = {.kind = HEAD_ADOPTED,
+                                   .term = node_view(n).term,
+                                   .from_number = before->number,
+                                   .head = *before,
+                                   .block = verdict->head,
+                                   .evidence = verdict->evidence};
+    name_witnesses(n, &event);
+    LOG_WARN("The chain advanced outside consensus: adopting the head that a quorum reports",
+             LOG_U("number", event.block.number), LOG_HASH("hash", event.block.hash),
+             LOG_S("witnesses", event.attesting_voters));
+    channels_send_supervisor(n->channels, MSG_HEAD_EVENT, 0, &event, -1);
+}

@@ -1,0 +1,222 @@
+#include "consensus/rules/l1_evidence.h"
+
+#include "shared/base/time_limits.h"
+
+#include <stddef.h>
+
+/* Whether that view has this epoch's origin: it has confirmed it, or a later origin of the chain. */
+static bool view_confirms(const struct block_index *r, const struct l1_view *view, const struct epoch *e)
+{
+    return view->confirmed.number >= e->origin.number && block_index_epoch_by_origin(r, &view->confirmed) != NULL;
+}
+
+/* Members ask at different moments, so one may lack the newest block. */
+static bool is_stuck(const struct head_input *c, const struct l1_view *view)
+{
+    return view->head.number + 1 < c->members->l1_number;
+}
+
+/* On a fast L1, a healthy endpoint looks stuck between two checks. If the op-nodes' provider then jumps to a fork, they
+ * would discard good blocks before the next check could contradict them. */
+static bool is_between_checks(const struct head_input *c, const struct member_report *m)
+{
+    return m->endpoint_timestamp != 0 && m->endpoint_timestamp + LIMIT_L1_CHECK_LAG_S >= c->members->l1_timestamp;
+}
+
+/* An endpoint that has an opinion is newer than op-node, which may ask only every 12 s. */
+static const struct l1_view *view_of(const struct head_input *c, const struct member_report *m, const struct epoch *e)
+{
+    const struct l1_view *endpoint = member_reports_endpoint(c->members, m);
+    if (endpoint != NULL && view_confirms(c->block_index, endpoint, e) && is_between_checks(c, m))
+        return endpoint;
+    bool has_opinion = endpoint != NULL && !is_stuck(c, endpoint) &&
+                       (view_confirms(c->block_index, endpoint, e) ||
+                        block_index_epoch_by_origin(c->block_index, &endpoint->replaced) != NULL);
+    return has_opinion ? endpoint : &m->facts.node_l1;
+}
+
+/* The epoch that begins right above this block of the chain; NULL: none does. */
+static const struct epoch *epoch_above(const struct block_index *r, const struct block_id *block)
+{
+    const struct epoch *e = block_index_has(r, block) ? block_index_epoch_of(r, block->number + 1) : NULL;
+    return e != NULL && e->is_start_known != 0 && e->first == block->number + 1 ? e : NULL;
+}
+
+/* Only from blocks that the chain still has: else it has merely followed an earlier verdict. */
+static bool went_back_to(const struct block_index *r, const struct member_report *m, const struct block_id *block)
+{
+    return hash_is_known(block->hash) && block_id_equal(&m->rewound_to, block) &&
+           (block_index_has(r, &m->rewound_from) || m->rewound_from.number < block_index_first(r));
+}
+
+/* Whether this node's op-node has left that epoch and has built a block in its place, on an L1 head that is current. */
+static bool has_rebuilt(const struct head_input *c, const struct member_report *m, const struct epoch *e)
+{
+    const struct rebuilt_block *block = &c->rebuilt;
+    return m->is_self && e != NULL && e == epoch_above(c->block_index, &block->parent) &&
+           hash_is_known(block->origin.hash) && !block_id_equal(&block->origin, &e->origin) &&
+           went_back_to(c->block_index, m, &block->parent) && !view_confirms(c->block_index, view_of(c, m, e), e) &&
+           !is_stuck(c, &m->facts.node_l1);
+}
+
+/* ---- by hash ---- */
+
+static void find_by_hash(const struct head_input *c, const struct l1_view *claim, struct head_verdict *v)
+{
+    const struct epoch *e = block_index_epoch_by_origin(c->block_index, &claim->replaced);
+    const uint8_t *last_good =
+        e != NULL && e->is_start_known != 0 ? block_index_hash(c->block_index, e->first - 1) : NULL;
+    bool is_current = false;
+    if (last_good == NULL || !hash_is_known(claim->replacement_hash) ||
+        memcmp(claim->replacement_hash, claim->replaced.hash, HASH_SIZE) == 0)
+        return;
+    *v = (struct head_verdict){.evidence = {.kind = EVIDENCE_L1_HASH, .lost = e->origin, .found = e->origin},
+                               .reason = REWIND_L1_REORG,
+                               .head.number = e->first - 1};
+    memcpy(v->head.hash, last_good, HASH_SIZE);
+    memcpy(v->evidence.found.hash, claim->replacement_hash, HASH_SIZE);
+    for (unsigned i = 0; i < c->members->count; i++) {
+        const struct l1_view *view = view_of(c, &c->members->of[i], e);
+        if (has_rebuilt(c, &c->members->of[i], e) && block_id_equal(&c->rebuilt.origin, &v->evidence.found))
+            v->attesting_voters |= 1u << i;
+        if (!block_id_equal(&view->replaced, &e->origin) ||
+            memcmp(view->replacement_hash, claim->replacement_hash, HASH_SIZE) != 0 ||
+            view->confirmed.number + 1 != e->origin.number ||
+            block_index_epoch_by_origin(c->block_index, &view->confirmed) == NULL || is_stuck(c, view))
+            continue;
+        v->attesting_voters |= 1u << i;
+        is_current |= c->members->of[i].counts_for_quorum && view->head.number >= c->members->l1_number;
+    }
+    v->must_wait = !is_current;
+}
+
+/* An endpoint that claims too high a head makes all others look stuck. If it agrees with them, they do not need it. */
+static void find_without(const struct head_input *c, const struct member_report *claimant, struct head_verdict *v)
+{
+    const struct l1_view *claim = member_reports_endpoint(c->members, claimant);
+    if (claim == NULL || claim->head.number < c->members->l1_number || !hash_is_known(claim->replacement_hash))
+        return;
+    struct member_reports others = *c->members;
+    struct head_input without = *c;
+    ptrdiff_t position = claimant - c->members->of;
+    others.of[position].is_recent = false;
+    member_reports_evaluate(&others, c->block_index);
+    without.members = &others;
+    find_by_hash(&without, claim, v);
+    v->attesting_voters &= ~(1u << position);
+}
+
+void l1_evidence_by_hash(const struct head_input *c, const struct member_report *claimant, struct head_verdict *v)
+{
+    find_by_hash(c, &claimant->facts.endpoint, v);
+    if (!member_reports_have_quorum(c->members, v->attesting_voters))
+        find_by_hash(c, &claimant->facts.node_l1, v);
+    if (!member_reports_have_quorum(c->members, v->attesting_voters))
+        find_without(c, claimant, v);
+}
+
+/* ---- by the sequencer ---- */
+
+/* Whether both views have the same block at this height or above. */
+static bool share_head(const struct l1_view *a, const struct l1_view *b, uint64_t number)
+{
+    const struct l1_view *low = a->head.number < b->head.number ? a : b, *high = low == a ? b : a;
+    bool is_parent =
+        low->head.number + 1 == high->head.number && memcmp(low->head.hash, high->parent_hash, HASH_SIZE) == 0;
+    return low->head.number >= number && hash_is_known(low->head.hash) &&
+           (is_parent || block_id_equal(&a->head, &b->head));
+}
+
+void l1_evidence_by_sequencer(const struct head_input *c, const struct member_report *claimant, struct head_verdict *v)
+{
+    const struct rebuilt_block *block = &c->rebuilt;
+    const struct l1_view *own = &claimant->facts.node_l1;
+    const struct epoch *e = epoch_above(c->block_index, &block->parent);
+    if (!has_rebuilt(c, claimant, e))
+        return;
+    bool has_other = block->origin.number == e->origin.number;
+    /* Else op-node may have its head from one branch, and have met another one since. */
+    bool is_named = has_other && (claimant->facts.l1_reorg_number >= e->origin.number || block->is_repeated);
+    *v = (struct head_verdict){.evidence = {.kind = is_named ? EVIDENCE_NEW_ORIGIN : EVIDENCE_REWOUND,
+                                            .lost = e->origin,
+                                            .found = is_named ? block->origin : own->head},
+                               .reason = REWIND_L1_REORG,
+                               .head = block->parent};
+    for (unsigned i = 0; i < c->members->count; i++) {
+        const struct member_report *m = &c->members->of[i];
+        const struct l1_view *endpoint = member_reports_endpoint(c->members, m);
+        bool shares = share_head(own, &m->facts.node_l1, e->origin.number) ||
+                      (endpoint != NULL && share_head(own, endpoint, e->origin.number));
+        const struct l1_view *view = view_of(c, m, e);
+        bool confirms = view_confirms(c->block_index, view, e);
+        v->must_wait |= m->counts_for_quorum && confirms && view->head.number > own->head.number;
+        bool has_left = went_back_to(c->block_index, m, &block->parent) &&
+                        (has_other || m->facts.l1_reorg_number >= e->origin.number);
+        if (shares && !confirms && (is_named || has_left))
+            v->attesting_voters |= 1u << i;
+    }
+}
+
+/* ---- below the record ---- */
+
+bool l1_evidence_is_below_index(const struct block_index *r, const struct block_id *block)
+{
+    const struct epoch *e = block_index_epoch_of(r, block->number + 1);
+    return block_index_head(r) != NULL && block->number < block_index_head(r)->number &&
+           (e == NULL || !hash_is_known(e->origin.hash));
+}
+
+void l1_evidence_below_index(const struct head_input *c, const struct member_report *claimant, struct head_verdict *v)
+{
+    const struct l1_view *own = &claimant->facts.node_l1;
+    uint64_t next_origin = claimant->origin.number + 1;
+    if (!l1_evidence_is_below_index(c->block_index, &claimant->head) || is_stuck(c, own))
+        return;
+    *v = (struct head_verdict){.evidence = {.kind = EVIDENCE_REWOUND, .lost.number = next_origin, .found = own->head},
+                               .reason = REWIND_L1_REORG,
+                               .head = claimant->head};
+    for (unsigned i = 0; i < c->members->count; i++) {
+        const struct member_report *m = &c->members->of[i];
+        const struct chain_facts *f = &m->facts;
+        bool has_no_origin = f->endpoint_state == L1_ENDPOINT_OTHER_CHAIN && f->endpoint_id == c->members->chain.l1_id;
+        bool confirms = block_index_epoch_by_origin(c->block_index, &f->endpoint.confirmed) != NULL ||
+                        block_index_epoch_by_origin(c->block_index, &f->node_l1.confirmed) != NULL;
+        /* A member that is on the chain again has used its report up: the record may have begun anew since. */
+        if (went_back_to(c->block_index, m, &claimant->head) && !block_index_has(c->block_index, &m->head) &&
+            share_head(own, &f->node_l1, next_origin) && !confirms &&
+            (f->l1_reorg_number >= next_origin || has_no_origin))
+            v->attesting_voters |= 1u << i;
+    }
+}
+
+bool l1_evidence_confirms_head(const struct head_input *c, const struct member_report *m)
+{
+    const struct block_id *head = block_index_head(c->block_index);
+    const struct epoch *e = head != NULL ? block_index_epoch_of(c->block_index, head->number) : NULL;
+    return e != NULL && hash_is_known(e->origin.hash) && view_confirms(c->block_index, view_of(c, m, e), e);
+}
+
+bool l1_evidence_shows_orphaned(const struct head_input *c, const struct member_report *m, uint64_t number)
+{
+    const struct epoch *e = block_index_epoch_of(c->block_index, number);
+    if (e == NULL)
+        return false;
+    const struct l1_view *view = view_of(c, m, e);
+    const struct epoch *lost = block_index_epoch_by_origin(c->block_index, &view->replaced);
+    return lost != NULL && lost->first <= number && !is_stuck(c, view);
+}
+
+bool l1_evidence_lacks_next_origin(const struct head_input *c, const struct member_report *m)
+{
+    const struct epoch *e = epoch_above(c->block_index, &m->head);
+    if (e == NULL || !hash_is_known(e->origin.hash))
+        return false;
+    bool builds_on_it = m->is_self && block_id_equal(&c->rebuilt.origin, &e->origin);
+    return !builds_on_it && !view_confirms(c->block_index, view_of(c, m, e), e);
+}
+
+bool l1_evidence_may_explain_rewind(const struct head_input *c, const struct member_report *m)
+{
+    return went_back_to(c->block_index, m, &m->head) &&
+           (l1_evidence_is_below_index(c->block_index, &m->head) || l1_evidence_lacks_next_origin(c, m));
+}

@@ -1,0 +1,105 @@
+#include "consensus/rules/member_reports.h"
+
+bool member_reports_have_quorum(const struct member_reports *m, member_set set)
+{
+    unsigned count = 0;
+    for (unsigned i = 0; i < m->count; i++)
+        count += (set >> i & 1) != 0 && m->of[i].counts_for_quorum;
+    return count > m->voters / 2;
+}
+
+const struct member_report *member_reports_self(const struct member_reports *m)
+{
+    for (unsigned i = 0; i < m->count; i++)
+        if (m->of[i].is_self)
+            return &m->of[i];
+    return NULL;
+}
+
+const struct l1_view *member_reports_endpoint(const struct member_reports *m, const struct member_report *member)
+{
+    const struct chain_facts *f = &member->facts;
+    bool is_right = m->chain.l1_id == 0 || f->endpoint_id == m->chain.l1_id;
+    return f->endpoint_state == L1_ENDPOINT_OK && is_right ? &f->endpoint : NULL;
+}
+
+/* The chain of the op-nodes that stand on its blocks, if they agree. Before the first block: that of a majority. */
+static struct chain_id find_chain(const struct member_reports *m, const struct block_index *record)
+{
+    struct chain_id found = {0};
+    if (chain_id_is_known(block_index_chain_id(record)))
+        return *block_index_chain_id(record);
+    for (const struct member_report *a = m->of; a < m->of + m->count; a++) {
+        unsigned same = 0;
+        for (const struct member_report *b = m->of; b < m->of + m->count; b++)
+            same += b->is_voter && b->is_recent && memcmp(&a->facts.chain, &b->facts.chain, sizeof found) == 0;
+        bool has_say = block_index_head(record) != NULL ? block_index_has(record, &a->head) : same > m->voters / 2;
+        if (!has_say || !a->is_recent || !chain_id_is_known(&a->facts.chain))
+            continue;
+        if (chain_id_differs(&found, &a->facts.chain))
+            return (struct chain_id){0};
+        found = a->facts.chain;
+    }
+    return found;
+}
+
+/* An op-node that several voters share speaks through this node, or else through the first of them. */
+static bool is_echo(const struct member_reports *m, const struct member_report *a)
+{
+    for (const struct member_report *b = m->of; b < m->of + m->count; b++)
+        if (a != b && a->facts.node_id != 0 && a->facts.node_id == b->facts.node_id && b->is_voter && b->is_recent &&
+            !a->is_self && (b->is_self || b < a))
+            return true;
+    return false;
+}
+
+void member_reports_evaluate(struct member_reports *m, const struct block_index *record)
+{
+    const struct epoch *newest = block_index_recent_epoch(record, 0);
+    m->voters = 0;
+    m->l1_timestamp = 0;
+    m->l1_number = newest != NULL ? newest->origin.number : 0;
+    for (unsigned i = 0; i < m->count; i++)
+        m->voters += m->of[i].is_voter;
+    m->chain = find_chain(m, record);
+    for (struct member_report *a = m->of; a < m->of + m->count; a++) {
+        const struct l1_view *endpoint = member_reports_endpoint(m, a);
+        a->derived = a->derivation.local_safe.number > a->safe_head.number ? a->derivation.local_safe : a->safe_head;
+        a->is_on_other_chain = chain_id_differs(&m->chain, &a->facts.chain);
+        a->counts_for_quorum = a->is_voter && a->is_recent && !a->is_on_other_chain && !is_echo(m, a);
+        if (a->counts_for_quorum && a->facts.node_l1.head.number > m->l1_number)
+            m->l1_number = a->facts.node_l1.head.number;
+        if (a->counts_for_quorum && a->l1_timestamp > m->l1_timestamp)
+            m->l1_timestamp = a->l1_timestamp;
+        if (a->counts_for_quorum && endpoint != NULL && a->endpoint_timestamp > m->l1_timestamp)
+            m->l1_timestamp = a->endpoint_timestamp;
+        if (a->counts_for_quorum && endpoint != NULL && endpoint->head.number > m->l1_number)
+            m->l1_number = endpoint->head.number;
+    }
+}
+
+bool member_has_live_node(const struct member_report *m)
+{
+    return m->is_recent && m->is_node_up && !m->is_on_other_chain && hash_is_known(m->head.hash);
+}
+
+bool member_has_derived_past(const struct member_reports *all, const struct member_report *m, uint64_t l1_number)
+{
+    return l1_number != 0 && m->derivation.current_l1 > l1_number && m->facts.node_l1.head.number >= all->l1_number;
+}
+
+bool member_is_on_discarded(const struct member_report *m, const struct block_index *record)
+{
+    return !block_index_history_has(record, &m->head) &&
+           (block_index_discard_reason(record, &m->head) != REWIND_NONE ||
+            block_index_discard_reason_by_height(record, &m->head) != REWIND_NONE ||
+            block_index_discard_reason(record, &m->derived) != REWIND_NONE ||
+            block_index_discard_reason(record, &m->facts.ancestor) != REWIND_NONE);
+}
+
+bool member_is_on_chain(const struct member_report *m, const struct block_index *record)
+{
+    return member_has_live_node(m) && !block_index_history_contradicts(record, &m->head) &&
+           !block_index_history_contradicts(record, &m->facts.ancestor) &&
+           (block_index_history_has(record, &m->facts.ancestor) || !member_is_on_discarded(m, record));
+}

@@ -1,0 +1,33 @@
+#include "consensus/rules/quorum_clock.h"
+
+#include "shared/base/min_max.h"
+#include "shared/base/time_limits.h"
+
+/* After a freeze or a partition, old reports arrive from all voters at once. They look fresh and agree on a time in the
+ * past. Only a recent round trip shows that no such backlog is left. */
+static uint64_t estimate_ms(const struct voter_clock *v)
+{
+    const bool is_current = v->age_ms <= LIMIT_UNREACHABLE_MS && v->round_trip_age_ms <= LIMIT_UNREACHABLE_MS;
+    return is_current && v->wall_ms != 0 && v->wall_ms <= INT64_MAX ? v->wall_ms + v->age_ms : 0;
+}
+
+uint64_t quorum_clock_find_ms(const struct voter_clock *voters, unsigned count)
+{
+    uint64_t found_ms = 0;
+    for (unsigned i = 0; i < count; i++) {
+        const uint64_t latest_ms = estimate_ms(&voters[i]);
+        unsigned agreeing = 0;
+        for (unsigned j = 0; j < count; j++) {
+            const uint64_t ms = estimate_ms(&voters[j]);
+            agreeing += ms != 0 && ms <= latest_ms && latest_ms - ms <= LIMIT_CLOCK_SKEW_MS;
+        }
+        if (agreeing > count / 2)
+            found_ms = max_u64(found_ms, latest_ms);
+    }
+    return found_ms;
+}
+
+bool quorum_clock_is_future(uint64_t quorum_ms, uint64_t timestamp_s)
+{
+    return quorum_ms != 0 && timestamp_s > (quorum_ms + LIMIT_FUTURE_MS) / 1000;
+}

@@ -1,0 +1,100 @@
+#include "consensus/rules/safe_mark.h"
+
+#include "consensus/entries/level.h"
+#include "shared/base/min_max.h"
+
+typedef uint64_t (*number_fn)(const struct block_index *record, const struct member_report *m);
+
+/* The index lacks the blocks from before the cluster's first commit, and adopted ones. Such a block counts if the
+ * op-node's unsafe head is in the index, because both are on one chain. */
+static uint64_t number_on_chain(const struct block_index *record, const struct member_report *m,
+                                const struct block_id *block)
+{
+    const bool is_ancestor = block_index_history_hash(record, block->number) == NULL &&
+                             block->number < m->head.number && block_index_history_has(record, &m->head);
+    return is_ancestor || block_index_history_has(record, block) ? block->number : 0;
+}
+
+static uint64_t finalized_of(const struct block_index *record, const struct member_report *m)
+{
+    return number_on_chain(record, m, &m->facts.finalized);
+}
+
+static uint64_t safe_of(const struct block_index *record, const struct member_report *m)
+{
+    return number_on_chain(record, m, &m->safe_head);
+}
+
+static uint64_t l1_head_of(const struct block_index *record, const struct member_report *m)
+{
+    (void)record;
+    return m->facts.node_l1.head.number;
+}
+
+static uint64_t l1_time_of(const struct block_index *record, const struct member_report *m)
+{
+    return l1_head_of(record, m) != 0 ? m->l1_timestamp : 0;
+}
+
+/* The highest number that a quorum has reached; 0: none. */
+static uint64_t find_reached(const struct block_index *record, const struct member_reports *members,
+                             number_fn number_of)
+{
+    uint64_t numbers[CLUSTER_SERVERS_MAX], best = 0;
+    for (unsigned i = 0; i < members->count; i++)
+        numbers[i] = number_of(record, &members->of[i]);
+    for (unsigned candidate = 0; candidate < members->count; candidate++) {
+        member_set reached = 0;
+        for (unsigned i = 0; i < members->count; i++)
+            reached |= (member_set)(numbers[i] >= numbers[candidate]) << i;
+        if (numbers[candidate] > best && member_reports_have_quorum(members, reached))
+            best = numbers[candidate];
+    }
+    return best;
+}
+
+struct safe_marks safe_marks_find(const struct block_index *record, const struct member_reports *members)
+{
+    struct safe_marks marks = block_index_marks(record);
+    marks.finalized = max_u64(marks.finalized, find_reached(record, members, finalized_of));
+    marks.safe = max_u64(max_u64(marks.safe, marks.finalized), find_reached(record, members, safe_of));
+    return marks;
+}
+
+void safe_marks_attach(const struct pending_chain *chain, const struct member_reports *members, unsigned level,
+                       struct proposal *p)
+{
+    p->has_marks = level >= LEVEL_SAFE_MARKS && block_index_level(chain->block_index) >= LEVEL_ORDERS;
+    /* The reports were checked against the applied chain. After a move, the same heights may hold other blocks. */
+    if (p->has_marks && !chain->has_pending_move && p->kind != PROPOSAL_MOVE && p->kind != PROPOSAL_REPLACE)
+        p->marks = safe_marks_find(chain->block_index, members);
+    p->marks.safe = min_u64(p->marks.safe, p->block.number);
+    p->marks.finalized = min_u64(p->marks.finalized, p->block.number);
+}
+
+void prune_mark_update(struct prune_mark *mark, const struct block_index *record, const struct member_reports *members)
+{
+    const struct block_id *head = block_index_head(record);
+    const struct safe_marks stored = block_index_marks(record);
+    const uint64_t safe = find_reached(record, members, safe_of), l1_number = find_reached(record, members, l1_head_of);
+    if (head == NULL)
+        return;
+    if (safe != 0 && l1_number != 0) {
+        const uint64_t l1_s = find_reached(record, members, l1_time_of);
+        mark->next = min_u64(mark->next, safe);
+        if (mark->next > mark->number && l1_number >= mark->next_l1 + SAFE_MARGIN_L1_BLOCKS &&
+            l1_s >= mark->next_l1_s + LIMIT_SAFE_MARGIN_S)
+            mark->number = mark->next;
+        if (mark->next <= mark->number) {
+            mark->next = safe;
+            mark->next_l1 = l1_number;
+            mark->next_l1_s = l1_s;
+        }
+    }
+    mark->number = min_u64(max_u64(mark->number, stored.finalized), stored.safe);
+    mark->next = min_u64(mark->next, head->number);
+    mark->claimed = min_u64(max_u64(mark->claimed, stored.safe), head->number);
+    for (const struct member_report *m = members->of; m < members->of + members->count; m++)
+        if (m->counts_for_quorum)
+            mark->claimed = max_u64(mark->claimed, safe_of(record, m));
+}

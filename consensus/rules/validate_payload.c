@@ -1,0 +1,181 @@
+#include "consensus/rules/validate_payload.h"
+#include "shared/base/err.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+__attribute__((format(printf, 4, 5))) static void answer(struct payload_verdict *v, enum payload_action what, int rc,
+                                                         const char *format, ...)
+{
+    va_list args;
+    v->action = what;
+    v->rc = rc;
+    va_start(args, format);
+    vsnprintf(v->text, sizeof v->text, format, args);
+    va_end(args);
+}
+
+static void propose(const struct payload_input *in, struct payload_verdict *v, enum payload_action what)
+{
+    const struct block_id *head = pending_chain_head(in->chain);
+    v->action = what;
+    v->proposal.kind = what == PAYLOAD_EXTEND ? PROPOSAL_EXTEND : PROPOSAL_REPLACE;
+    v->proposal.expected_valid = head != NULL;
+    if (head != NULL)
+        v->proposal.expected = *head;
+    v->proposal.block = in->block;
+}
+
+/* Whether op-node was seen on the consensus head in this term. */
+static bool is_permitted(const struct payload_input *in)
+{
+    return in->permit.granted && in->permit.term == in->term;
+}
+
+/* Whether it was seen there before it sent this block. Only then may the block replace others, or be one that was given
+ * up: if L1 returns to its old branch, op-node may build the same block again. */
+static bool may_replace(const struct payload_input *in)
+{
+    return is_permitted(in) && in->received_ns > in->permit.granted_ns;
+}
+
+/* Whether the blocks from `number` on were acknowledged: the worst answer among them. */
+static enum acknowledgement worst_displaced(const struct payload_input *in, uint64_t number)
+{
+    enum acknowledgement worst = ACK_NEVER;
+    for (const uint8_t *hash; worst != ACK_YES && (hash = pending_chain_hash(in->chain, number)) != NULL; number++) {
+        enum acknowledgement s = acknowledgements_get(in->acknowledgements, in->term, hash);
+        if (s < worst)
+            worst = s;
+    }
+    return worst;
+}
+
+/* Whether the chain has a block of this height. The oldest hash does not count: it may only be a parent's. */
+static bool is_recorded(const struct payload_input *in, const struct block_id *head)
+{
+    return in->block.number == head->number || pending_chain_hash(in->chain, in->block.number - 1) != NULL;
+}
+
+/* The block is at or below the head's height, and the chain does not have it. */
+static void judge_conflicting(const struct payload_input *in, struct payload_verdict *v, const struct block_id *head)
+{
+    if (!is_recorded(in, head)) {
+        answer(v, PAYLOAD_CONFLICT, OC_ECONFLICT,
+               "payload %" PRIu64 " is older than all retained blocks (the unsafe head is %" PRIu64 ")",
+               in->block.number, head->number);
+        return;
+    }
+    if (!pending_chain_has(in->chain, in->block.number - 1, in->parent_hash)) {
+        answer(v, PAYLOAD_CONFLICT, OC_ECONFLICT,
+               "payload %" PRIu64 " is on another branch: the chain of the unsafe head %" PRIu64 " does not have its "
+               "parent",
+               in->block.number, head->number);
+        return;
+    }
+    switch (worst_displaced(in, in->block.number)) {
+    case ACK_NEVER:
+        if (may_replace(in))
+            propose(in, v, PAYLOAD_REPLACE);
+        else
+            answer(v, PAYLOAD_CONFLICT, OC_ECONFLICT,
+                   "payload %" PRIu64 " would replace an earlier one, but op-node has not been seen on the unsafe head "
+                   "%" PRIu64 " yet",
+                   in->block.number, head->number);
+        return;
+    case ACK_PENDING:
+        answer(v, PAYLOAD_RETRY, OC_ENOTYET, "another payload in the place of %" PRIu64 " is still being committed",
+               in->block.number);
+        return;
+    default:
+        answer(v, PAYLOAD_CONFLICT, OC_ECONFLICT,
+               "payload %" PRIu64 " conflicts with acknowledged blocks up to the unsafe head %" PRIu64,
+               in->block.number, head->number);
+        return;
+    }
+}
+
+/* Only the leader whose op-node sequences may extend the head. The permit shows this earlier than is_idle does, and
+ * also while the health worker is down. */
+static void judge_extension(const struct payload_input *in, struct payload_verdict *v)
+{
+    if (in->is_idle && !is_permitted(in))
+        answer(v, PAYLOAD_RETRY, OC_ENOTYET,
+               "payload %" PRIu64 " is refused: this node leads, but its op-node does not sequence", in->block.number);
+    else
+        propose(in, v, PAYLOAD_EXTEND);
+}
+
+/* The first head of a cluster: no member may have a higher one. For a member that is down, its last report counts.
+ * Only a new chain does not wait for members that have never started. */
+static void judge_first(const struct payload_input *in, struct payload_verdict *v)
+{
+    for (unsigned i = 0; i < in->members->count; i++) {
+        const struct member_report *m = &in->members->of[i];
+        if (m->is_on_other_chain)
+            continue;
+        if (!m->is_head_known && !(m->is_placeholder && in->block.number == 1)) {
+            answer(v, PAYLOAD_RETRY, OC_ENOTYET,
+                   "there is no unsafe head yet, and not all members have reported theirs. To decide without them, use "
+                   "conductorctl adopt-head");
+            return;
+        }
+        if (m->head.number > 0 && (in->block.number == 0 || in->block.number - 1 < m->head.number)) {
+            answer(v, PAYLOAD_REJECT, OC_ECONFLICT,
+                   "there is no unsafe head yet, and payload %" PRIu64 " is not above the head of a member, %" PRIu64,
+                   in->block.number, m->head.number);
+            return;
+        }
+    }
+    judge_extension(in, v);
+}
+
+/* OC_EGAP lets the block go out, so that consensus can adopt it. That would bring back a parent that was given up. */
+static void judge_gap(const struct payload_input *in, struct payload_verdict *v, const struct block_id *head)
+{
+    struct block_id parent = {.number = in->block.number - 1};
+    memcpy(parent.hash, in->parent_hash, HASH_SIZE);
+    enum rewind_reason gone = block_index_discard_reason(in->chain->block_index, &parent);
+    if (gone != REWIND_NONE && gone != REWIND_OPERATOR)
+        answer(v, PAYLOAD_GAP, OC_ECONFLICT, "payload %" PRIu64 " builds on a block that was discarded",
+               in->block.number);
+    else
+        answer(v, PAYLOAD_GAP, OC_EGAP, "payload %" PRIu64 " leaves a gap after the unsafe head %" PRIu64,
+               in->block.number, head->number);
+}
+
+void validate_payload(const struct payload_input *in, struct payload_verdict *v)
+{
+    const struct block_id *head = pending_chain_head(in->chain);
+    enum rewind_reason gone = block_index_discard_reason(in->chain->block_index, &in->block);
+    bool is_same =
+        head != NULL && is_recorded(in, head) && pending_chain_has(in->chain, in->block.number, in->block.hash);
+    memset(v, 0, sizeof *v);
+    if (in->transferring)
+        answer(v, PAYLOAD_RETRY, OC_ETRANSFER, "%s", err_text(OC_ETRANSFER));
+    else if (!in->leader_ready)
+        answer(v, PAYLOAD_RETRY, OC_ENOTLEADER, "%s", err_text(OC_ENOTLEADER));
+    else if (in->is_halted && !is_same)
+        answer(v, PAYLOAD_REJECT, OC_EHALTED, "%s: see conductorctl status", err_text(OC_EHALTED));
+    else if (in->is_new_cluster && !is_permitted(in))
+        answer(v, PAYLOAD_RETRY, OC_ENOTYET,
+               "this cluster is new, and its op-node may sequence for another one. If not, and conductorctl "
+               "status shows no halt, use conductorctl resume");
+    else if (gone != REWIND_NONE && gone != REWIND_OPERATOR && !may_replace(in)) /* an operator may want it again */
+        answer(v, PAYLOAD_REJECT, OC_ECONFLICT, "payload %" PRIu64 " was discarded", in->block.number);
+    else if (head == NULL)
+        judge_first(in, v);
+    else if (is_same)
+        v->action = PAYLOAD_DUPLICATE;
+    else if (in->block.number <= head->number)
+        judge_conflicting(in, v, head);
+    else if (in->block.number - 1 > head->number)
+        judge_gap(in, v, head);
+    else if (memcmp(in->parent_hash, head->hash, HASH_SIZE) == 0)
+        judge_extension(in, v);
+    else
+        answer(v, PAYLOAD_CONFLICT, OC_ECONFLICT, "payload %" PRIu64 " does not build on the unsafe head %" PRIu64,
+               in->block.number, head->number);
+}

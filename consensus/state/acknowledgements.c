@@ -1,0 +1,55 @@
+#include "consensus/state/acknowledgements.h"
+
+#include <string.h>
+
+/* Returns ACKNOWLEDGEMENTS_MAX if the block is not in the list. */
+static unsigned find(const struct acknowledgements *a, uint64_t term, const uint8_t hash[HASH_SIZE])
+{
+    for (unsigned i = 0; a->term == term && i < ACKNOWLEDGEMENTS_MAX; i++)
+        if (a->blocks[i].state != ACK_YES && memcmp(a->blocks[i].hash, hash, HASH_SIZE) == 0)
+            return i;
+    return ACKNOWLEDGEMENTS_MAX;
+}
+
+void acknowledgements_add(struct acknowledgements *a, uint64_t term, const uint8_t hash[HASH_SIZE])
+{
+    if (a->term != term)
+        *a = (struct acknowledgements){.term = term};
+    if (find(a, term, hash) == ACKNOWLEDGEMENTS_MAX) {
+        /* The oldest block makes room. From then on it counts as acknowledged. */
+        a->blocks[a->next].waiting = 0;
+        a->blocks[a->next].state = ACK_PENDING;
+        memcpy(a->blocks[a->next].hash, hash, HASH_SIZE);
+        a->next = (a->next + 1) % ACKNOWLEDGEMENTS_MAX;
+    }
+    acknowledgements_add_caller(a, term, hash);
+}
+
+void acknowledgements_add_caller(struct acknowledgements *a, uint64_t term, const uint8_t hash[HASH_SIZE])
+{
+    unsigned i = find(a, term, hash);
+    if (i == ACKNOWLEDGEMENTS_MAX)
+        return;
+    a->blocks[i].waiting++;
+    a->blocks[i].state = ACK_PENDING;
+}
+
+void acknowledgements_answer(struct acknowledgements *a, uint64_t term, const uint8_t hash[HASH_SIZE], bool success)
+{
+    unsigned i = find(a, success ? a->term : term, hash); /* op-node may retry the block in a later term */
+    if (i == ACKNOWLEDGEMENTS_MAX)
+        return;
+    if (a->blocks[i].waiting > 0)
+        a->blocks[i].waiting--;
+    if (success)
+        a->blocks[i].state = ACK_YES;
+    else
+        a->blocks[i].state = a->blocks[i].waiting > 0 ? ACK_PENDING : ACK_NEVER;
+}
+
+enum acknowledgement acknowledgements_get(const struct acknowledgements *a, uint64_t term,
+                                          const uint8_t hash[HASH_SIZE])
+{
+    unsigned i = find(a, term, hash);
+    return i < ACKNOWLEDGEMENTS_MAX ? a->blocks[i].state : ACK_YES;
+}

@@ -1,0 +1,128 @@
+#include "consensus/state/orders.h"
+
+#include <endian.h>
+#include <string.h>
+
+_Static_assert(sizeof(struct orders) == 2984, "layout of the orders");
+
+/* Returns CLUSTER_SERVERS_MAX if the name is not there. */
+static unsigned find_place(const struct orders *o, const char *name)
+{
+    unsigned i = 0;
+    while (i < CLUSTER_SERVERS_MAX && strcmp(o->drained[i], name) != 0)
+        i++;
+    return i;
+}
+
+bool orders_is_drained(const struct orders *o, const char *name)
+{
+    return name[0] != '\0' && find_place(o, name) < CLUSTER_SERVERS_MAX;
+}
+
+/* A second halt changes nothing, so that it cannot hide who has ordered the first one, and why. */
+static enum order_effect set_halt(struct orders *o, enum halt_kind kind, const struct order_command *order,
+                                  uint64_t wall_ms)
+{
+    if (kind == HALT_NONE ? o->halt.kind == HALT_NONE : o->halt.kind >= kind)
+        return ORDER_REDUNDANT;
+    if (o->halt.kind != HALT_PREPARED || kind != HALT_PAUSED) { /* else a resume may be on its way */
+        memset(&o->halt, 0, sizeof o->halt);
+        memset(o->unresumed_ids, 0, sizeof o->unresumed_ids);
+    }
+    if (kind == HALT_NONE)
+        return ORDER_APPLIED;
+    o->halt.kind = kind;
+    if (o->halt.serial == 0)
+        o->halt.serial = o->serial + 1;
+    o->halt.wall_ms = wall_ms;
+    memcpy(o->halt.by, order->by, sizeof o->halt.by);
+    memcpy(o->halt.reason, order->text, sizeof o->halt.reason);
+    return ORDER_APPLIED;
+}
+
+static enum order_effect set_drained(struct orders *o, const char *name, bool is_drained)
+{
+    const size_t len = strlen(name);
+    if (orders_is_drained(o, name) == is_drained)
+        return ORDER_REDUNDANT;
+    const unsigned place = find_place(o, is_drained ? "" : name);
+    if (place == CLUSTER_SERVERS_MAX || len == 0 || len >= SERVER_ID_SIZE)
+        return ORDER_INVALID;
+    memset(o->drained[place], 0, SERVER_ID_SIZE);
+    memcpy(o->drained[place], name, is_drained ? len : 0);
+    return ORDER_APPLIED;
+}
+
+static enum order_effect change(struct orders *o, const struct order_command *order, uint64_t wall_ms)
+{
+    switch (order->verb) {
+    case ORDER_VERB_NOOP:
+        return o->serial == 0 ? ORDER_APPLIED : ORDER_REDUNDANT;
+    case ORDER_VERB_HALT:
+        return set_halt(o, HALT_ORDERED, order, wall_ms);
+    case ORDER_VERB_PREPARE_HALT:
+        return set_halt(o, HALT_PREPARED, order, wall_ms);
+    case ORDER_VERB_HALT_BY_PAUSING:
+        return set_halt(o, HALT_PAUSED, order, wall_ms);
+    case ORDER_VERB_END_HALT:
+        return set_halt(o, HALT_NONE, order, wall_ms);
+    case ORDER_VERB_DRAIN:
+    case ORDER_VERB_UNDRAIN:
+        return set_drained(o, order->text, order->verb == ORDER_VERB_DRAIN);
+    default:
+        return ORDER_INVALID;
+    }
+}
+
+enum order_effect orders_apply(struct orders *o, const struct order_command *order, uint64_t wall_ms)
+{
+    const enum order_effect effect = change(o, order, wall_ms);
+    if (effect == ORDER_APPLIED) {
+        o->serial++;
+        o->last = *order;
+    }
+    return effect;
+}
+
+struct halt_drain_state orders_for_member(const struct orders *o, uint64_t raft_id, const char *name)
+{
+    struct halt_drain_state own = {
+        .halt = (uint32_t)o->halt.kind, .halt_serial = o->halt.serial, .is_drained = orders_is_drained(o, name)};
+    for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++)
+        own.was_unresumed |= o->unresumed_ids[i] == raft_id;
+    return own;
+}
+
+/* Also converts back. */
+static void convert(struct orders *o)
+{
+    o->serial = htole64(o->serial);
+    o->halt.kind = htole64(o->halt.kind);
+    o->halt.serial = htole64(o->halt.serial);
+    o->halt.wall_ms = htole64(o->halt.wall_ms);
+    o->last.verb = htole64(o->last.verb);
+    for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++)
+        o->unresumed_ids[i] = htole64(o->unresumed_ids[i]);
+}
+
+void orders_write(const struct orders *o, uint8_t *to)
+{
+    struct orders stored = *o;
+    convert(&stored);
+    memcpy(to, &stored, sizeof stored);
+}
+
+#define ENDS(text) ((text)[sizeof(text) - 1] == '\0')
+
+bool orders_read(const uint8_t *from, struct orders *ret)
+{
+    memcpy(ret, from, sizeof *ret);
+    convert(ret);
+    for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++)
+        if (!ENDS(ret->drained[i]))
+            return false;
+    return ret->serial != 0 && ret->serial != UINT64_MAX && ret->halt.kind < HALT_KIND_COUNT &&
+           (ret->halt.kind == HALT_NONE) == (ret->halt.serial == 0) && ret->halt.serial <= ret->serial &&
+           ret->last.verb < ORDER_VERB_COUNT && ENDS(ret->halt.by) && ENDS(ret->halt.reason) && ENDS(ret->last.by) &&
+           ENDS(ret->last.text);
+}

@@ -1,0 +1,259 @@
+/* The first part is a head with one item for each block of the window, oldest first. From version 3 on, the record of
+ * the chain comes next, and from version 4 on the newest entry with orders. Then there is one part for each item that
+ * is not released: the payload of its entry (proposal header and record). All integers are little-endian. */
+#include "consensus/state/state_snapshot.h"
+
+#include "consensus/entries/level.h"
+#include "shared/base/crc32c.h"
+#include "shared/base/err.h"
+#include "shared/base/min_max.h"
+
+#include <endian.h>
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#define SNAPSHOT_MAGIC 0x31575756u
+
+struct head_item {
+    uint64_t index;
+    uint32_t bytes, crc; /* of the entry. Released: crc is 0 */
+};
+
+struct head {
+    uint32_t magic;
+    uint16_t version, zero;
+    uint32_t count;
+    uint32_t crc; /* of all items; the seed is their count */
+};
+_Static_assert(sizeof(struct head_item) == 16 && sizeof(struct head) == 16, "layout of the head");
+_Static_assert(WINDOW_PAYLOADS_MAX + 2 < SNAPSHOT_PARTS_MAX && WINDOW_PAYLOADS_MAX <= BLOCK_INDEX_BLOCKS_MIN &&
+                   WINDOW_BYTES_MAX + ENTRY_PAYLOAD_MAX_BYTES + sizeof(struct head) +
+                           (size_t)WINDOW_PAYLOADS_MAX * (sizeof(struct head_item) + PROPOSAL_HEADER_BYTES) <=
+                       SNAPSHOT_MAX_BYTES,
+               "every window fits into a snapshot");
+
+/* Where the items begin that the record has. A faulty leader may have replaced a block by one with another parent. */
+static unsigned first_recorded(const struct state_machine *sm)
+{
+    unsigned first = sm->window.count;
+    while (first > 0 && block_index_has(sm->block_index, &window_at(&sm->window, first - 1)->block))
+        first--;
+    return first;
+}
+
+static struct entry *make_head(const struct state_machine *sm, unsigned first, uint16_t version)
+{
+    unsigned count = sm->window.count - first;
+    struct entry *e = entry_new(ENTRY_COMMAND, 0, sizeof(struct head) + count * sizeof(struct head_item));
+    if (e == NULL)
+        return NULL;
+    uint8_t *items = entry_payload(e) + sizeof(struct head);
+    for (unsigned i = 0; i < count; i++) {
+        const struct window_item *s = window_at(&sm->window, first + i);
+        size_t bytes = s->entry != NULL ? entry_len(s->entry) : PROPOSAL_HEADER_BYTES + s->record_len;
+        struct head_item item = {.index = htole64(s->index),
+                                 .bytes = htole32((uint32_t)bytes),
+                                 .crc = htole32(s->entry != NULL ? entry_crc(s->entry) : 0)};
+        memcpy(items + i * sizeof item, &item, sizeof item);
+    }
+    const struct head head = {.magic = htole32(SNAPSHOT_MAGIC),
+                              .version = htole16(version),
+                              .count = htole32(count),
+                              .crc = htole32(crc32c(count, items, count * sizeof(struct head_item)))};
+    memcpy(entry_payload(e), &head, sizeof head);
+    return e;
+}
+
+/* Takes over the reference. */
+static int add_new_part(struct snapshot *s, struct entry *part)
+{
+    int rc = part != NULL ? snapshot_add_part(s, part) : -ENOMEM;
+    entry_unref(part);
+    return rc;
+}
+
+int state_snapshot_save(const struct state_machine *sm, struct snapshot *s)
+{
+    bool has_record = block_index_level(sm->block_index) >= LEVEL_RETAINED_PAYLOADS;
+    unsigned first = has_record ? first_recorded(sm) : 0;
+    uint16_t version = has_record ? (uint16_t)block_index_level(sm->block_index) : STATE_SNAPSHOT_VERSION_WITHOUT_INDEX;
+    int rc = add_new_part(s, make_head(sm, first, version));
+    if (rc == 0 && has_record)
+        rc = add_new_part(s, block_index_save(sm->block_index));
+    if (rc == 0 && sm->orders_entry != NULL)
+        rc = snapshot_add_part(s, sm->orders_entry);
+    for (unsigned i = first > sm->window.released ? first : sm->window.released; i < sm->window.count && rc == 0; i++)
+        rc = snapshot_add_part(s, window_at(&sm->window, i)->entry);
+    return rc;
+}
+
+/* Returns 0 if the part is no head. */
+static unsigned version_of(struct entry *part)
+{
+    struct head head;
+    if (entry_len(part) < sizeof head)
+        return 0;
+    memcpy(&head, entry_payload(part), sizeof head);
+    return le32toh(head.magic) == SNAPSHOT_MAGIC ? le16toh(head.version) : 0;
+}
+
+unsigned state_snapshot_level(const struct snapshot *s)
+{
+    unsigned version = s->part_count > 0 ? version_of(s->parts[0]) : 0;
+    return version < LEVEL_RETAINED_PAYLOADS ? LEVEL_COMMON : (unsigned)min_u64(version, STATE_SNAPSHOT_VERSION);
+}
+
+/* How many parts come before those of the items. */
+static unsigned count_leading_parts(const struct snapshot *s)
+{
+    unsigned level = state_snapshot_level(s);
+    return 1u + (level >= LEVEL_RETAINED_PAYLOADS) + (level >= LEVEL_ORDERS);
+}
+
+/* Checks the head against the parts. Returns the number of items or a negative code. */
+static int check_head(const struct snapshot *s)
+{
+    struct head head;
+    unsigned version = s->part_count > 0 ? version_of(s->parts[0]) : 0;
+    if (version == 0)
+        return OC_ECORRUPT;
+    memcpy(&head, entry_payload(s->parts[0]), sizeof head);
+    if (head.zero != 0)
+        return OC_ECORRUPT;
+    if (version > STATE_SNAPSHOT_VERSION || version < STATE_SNAPSHOT_VERSION_WITHOUT_INDEX)
+        return OC_EVERSION;
+    uint32_t count = le32toh(head.count);
+    size_t bytes = count * sizeof(struct head_item);
+    const unsigned leading = count_leading_parts(s);
+    bool has_its_parts = version == STATE_SNAPSHOT_VERSION_WITHOUT_INDEX
+                             ? count == s->part_count - leading
+                             : s->part_count >= leading && s->part_count - leading <= count;
+    if (count > WINDOW_PAYLOADS_MAX || !has_its_parts || entry_len(s->parts[0]) != sizeof head + bytes ||
+        le32toh(head.crc) != crc32c(count, entry_payload(s->parts[0]) + sizeof head, bytes))
+        return OC_ECORRUPT;
+    return (int)count;
+}
+
+static struct head_item item_of(const struct snapshot *s, unsigned i)
+{
+    struct head_item item;
+    memcpy(&item, entry_payload(s->parts[0]) + sizeof(struct head) + i * sizeof item, sizeof item);
+    return (struct head_item){.index = le64toh(item.index), .bytes = le32toh(item.bytes), .crc = le32toh(item.crc)};
+}
+
+/* Checks that the part is the item's, and that it can follow the window's head. */
+static int decode_part(const struct state_machine *sm, const struct head_item *item, struct entry *e,
+                       struct proposal *p)
+{
+    const struct block_id *before = state_head(sm);
+    if (entry_len(e) != item->bytes || entry_crc(e) != item->crc)
+        return OC_ECORRUPT;
+    int rc = proposal_decode(entry_payload(e), entry_len(e), p);
+    if (rc == 0 && p->kind == PROPOSAL_ORDERS)
+        return OC_ECORRUPT;
+    if (rc != 0 || before == NULL)
+        return rc;
+    bool linked = p->kind != PROPOSAL_EXTEND || memcmp(p->parent_hash, before->hash, HASH_SIZE) == 0;
+    return p->kind < PROPOSAL_ADOPT && p->block.number == before->number + 1 && linked ? 0 : OC_ECORRUPT;
+}
+
+/* The record gets only what the payloads tell. */
+static int restore_plain(struct state_machine *sm, const struct snapshot *s, unsigned count)
+{
+    for (unsigned i = 0; i < count; i++) {
+        struct head_item item = item_of(s, i);
+        struct proposal p;
+        int rc = decode_part(sm, &item, s->parts[i + 1], &p);
+        if (rc != 0)
+            return rc;
+        block_index_apply(sm->block_index, item.index, &p);
+        window_push(&sm->window, item.index, &p, s->parts[i + 1]);
+    }
+    return 0;
+}
+
+static int restore_with_record(struct state_machine *sm, const struct snapshot *s, unsigned count)
+{
+    struct block_index *record;
+    int rc = block_index_load(s->parts[1], &record);
+    if (rc != 0)
+        return rc;
+    block_index_free(sm->block_index);
+    sm->block_index = record;
+    const struct block_id *head = block_index_head(record);
+    const bool has_orders = state_snapshot_level(s) >= LEVEL_ORDERS;
+    if (block_index_level(record) != state_snapshot_level(s) || (has_orders && !state_set_orders(sm, s->parts[2])))
+        return OC_ECORRUPT;
+    if (head == NULL) /* orders may come before the first block */
+        return has_orders && count == 0 ? 0 : OC_ECORRUPT;
+    if (count == 0 || head->number - block_index_first(record) < count - 1)
+        return OC_ECORRUPT;
+    for (unsigned i = 0; i < count; i++) {
+        struct head_item item = item_of(s, i);
+        struct entry *e =
+            count - i <= s->part_count - count_leading_parts(s) ? s->parts[s->part_count - (count - i)] : NULL;
+        struct block_id block = {.number = head->number - (count - 1 - i)};
+        memcpy(block.hash, block_index_hash(record, block.number), HASH_SIZE);
+        struct proposal p = {.block = block, .record_len = item.bytes - PROPOSAL_HEADER_BYTES};
+        if (item.bytes < PROPOSAL_HEADER_BYTES || item.bytes > ENTRY_PAYLOAD_MAX_BYTES)
+            return OC_ECORRUPT;
+        rc = e != NULL ? decode_part(sm, &item, e, &p) : 0;
+        if (rc != 0 || !block_id_equal(&p.block, &block))
+            return rc != 0 ? rc : OC_ECORRUPT;
+        window_push(&sm->window, item.index, &p, e);
+    }
+    return 0;
+}
+
+int state_snapshot_restore(struct state_machine *sm, const struct snapshot *s)
+{
+    int count = check_head(s);
+    if (count < 0)
+        return count;
+    struct state_machine *fresh = state_new(sm->window.limit, sm->window.limit_bytes);
+    if (fresh == NULL)
+        return -ENOMEM;
+    int rc = state_snapshot_level(s) >= LEVEL_RETAINED_PAYLOADS ? restore_with_record(fresh, s, (unsigned)count)
+                                                                : restore_plain(fresh, s, (unsigned)count);
+    if (rc == 0) {
+        struct state_machine old = *sm;
+        *sm = *fresh;
+        *fresh = old;
+    }
+    state_free(fresh);
+    return rc;
+}
+
+int state_snapshot_check(const struct state_machine *sm, const struct snapshot *s)
+{
+    struct state_machine *scratch = state_new(WINDOW_PAYLOADS_MAX, SIZE_MAX);
+    if (scratch == NULL)
+        return -ENOMEM;
+    int rc = state_snapshot_restore(scratch, s);
+    /* A cluster that has a head never loses it, nor does it go back to earlier orders. */
+    if (rc == 0 && ((sm->window.count > 0 && scratch->window.count == 0) || scratch->orders.serial < sm->orders.serial))
+        rc = OC_ECORRUPT;
+    uint64_t before = 0;
+    for (unsigned i = 0; i < scratch->window.count && rc == 0; i++) {
+        const struct window_item *item = window_at(&scratch->window, i);
+        if (item->index <= before || item->index > s->index)
+            rc = OC_ECORRUPT;
+        else if (item->entry != NULL)
+            rc = proposal_check(entry_payload(item->entry), entry_len(item->entry));
+        before = item->index;
+    }
+    state_free(scratch);
+    return rc;
+}
+
+bool state_is_too_new(struct entry *e, char ret_text[TEXT_SIZE])
+{
+    if (entry_type(e) != ENTRY_COMMAND)
+        return false;
+    unsigned version = version_of(e);
+    if (version == 0)
+        return proposal_is_too_new(entry_payload(e), entry_len(e), ret_text);
+    snprintf(ret_text, TEXT_SIZE, "has version %u, and this release reads up to %d", version, STATE_SNAPSHOT_VERSION);
+    return version > STATE_SNAPSHOT_VERSION;
+}

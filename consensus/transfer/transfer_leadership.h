@@ -1,0 +1,27 @@
+/* Transfers leadership at the supervisor's request, and waits until another node leads. With steps_down, this
+ * node ends its term even if the transfer fails, and waits only for that. */
+#ifndef OC_CONSENSUS_TRANSFER_TRANSFER_LEADERSHIP_H
+#define OC_CONSENSUS_TRANSFER_TRANSFER_LEADERSHIP_H
+
+#include "consensus/raft/driver.h"
+#include "shared/ipc/chan.h"
+
+struct node;
+
+struct transfer {
+    bool is_active, has_started; /* begun: driver_transfer has succeeded */
+    bool is_operator_target;     /* an operator chose the target */
+    bool steps_down;             /* see struct msg_transfer */
+    bool has_stepped_down;
+    uint64_t target_id; /* 0: the most up-to-date voter */
+    uint64_t request_id, deadline_ns;
+    uint64_t start_deadline_ns, next_check_ns; /* when to give up unless has_started, and when to look next */
+};
+
+/* Handles TRANSFER from the supervisor; answers now or later. */
+void transfer_request(struct node *n, const struct chan_msg *msg);
+void transfer_on_view(struct node *n, const struct driver_view *view);
+void transfer_tick(struct node *n, uint64_t now_ns);
+uint64_t transfer_deadline_ns(const struct transfer *t); /* UINT64_MAX: none */
+
+#endif

@@ -1,0 +1,174 @@
+#include "healthd/checks/health_rules.h"
+
+#include "shared/base/time_limits.h"
+#include "shared/proto/health_text.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+/* The text starts with the error message of the Go op-conductor, because alerts match it. */
+__attribute__((format(printf, 3, 4))) static void fail(struct check_result *v, enum health_reason reason,
+                                                       const char *format, ...)
+{
+    va_list args;
+    v->failing |= HEALTH_BIT(reason);
+    if (v->reason != HEALTH_OK)
+        return;
+    int used = snprintf(v->text, sizeof v->text, "%s: ", health_reason_text(reason));
+    v->reason = reason;
+    va_start(args, format);
+    vsnprintf(v->text + used, sizeof v->text - (size_t)used, format, args);
+    va_end(args);
+}
+
+/* Returns 0 if this machine's clock is wrong, or if the block is from the future. */
+static uint64_t age_s(const struct check_facts *f, uint64_t timestamp)
+{
+    return !f->wall_distrusted && f->wall_s > timestamp ? f->wall_s - timestamp : 0;
+}
+
+/* The timestamp is 0 while op-node has no such head: after its start, and for a moment during a reset. */
+static void check_age(struct check_result *v, enum health_reason reason, const char *which, uint64_t timestamp,
+                      uint64_t seconds, uint64_t limit_ms)
+{
+    if (seconds <= limit_ms / 1000)
+        return;
+    if (timestamp == 0)
+        fail(v, reason, "op-node has no %s head yet", which);
+    else
+        fail(v, reason, "the %s head is %llu s old, more than %llu s", which, (unsigned long long)seconds,
+             (unsigned long long)limit_ms / 1000);
+}
+
+/* Also looks at how long the head has not moved, which works even if the clock is wrong. */
+static void check_unsafe_head(const struct config_healthd *config, const struct check_facts *f, struct check_result *v)
+{
+    uint64_t lag = age_s(f, f->unsafe_timestamp);
+    if (f->unsafe_timestamp > f->wall_s + 1 && f->head_unchanged_s > config->unsafe_interval_ms / 1000) {
+        fail(v, HEALTH_UNSAFE_LAG,
+             "the unsafe head has not moved for %llu s, and is %llu s ahead of this machine's clock",
+             (unsigned long long)f->head_unchanged_s, (unsigned long long)(f->unsafe_timestamp - f->wall_s));
+        return;
+    }
+    check_age(v, HEALTH_UNSAFE_LAG, "unsafe", f->unsafe_timestamp,
+              lag > f->head_unchanged_s ? lag : f->head_unchanged_s, config->unsafe_interval_ms);
+}
+
+static bool tolerate_partial(const struct config_healthd *config, uint64_t wall_s, struct boost_tolerance *t)
+{
+    uint64_t interval_s = config->boost_tolerance_interval_ms / 1000;
+    if (interval_s == 0)
+        return false;
+    if (t->bucket != wall_s / interval_s) {
+        t->bucket = wall_s / interval_s;
+        t->count = 0;
+    }
+    if (t->count >= config->boost_tolerance_limit)
+        return false;
+    t->count++;
+    return true;
+}
+
+static enum health_reason check_boost(const struct config_healthd *config, const struct check_facts *f,
+                                      struct boost_tolerance *t)
+{
+    switch (f->boost) {
+    case BOOST_HEALTHY:
+        return HEALTH_OK;
+    case BOOST_PARTIAL:
+        return tolerate_partial(config, f->wall_s, t) ? HEALTH_OK : HEALTH_BOOST_PARTIAL;
+    case BOOST_UNHEALTHY:
+        return HEALTH_BOOST_UNHEALTHY;
+    default:
+        return HEALTH_BOOST_UNREACHABLE;
+    }
+}
+
+static void check_peers(const struct config_healthd *config, const struct check_facts *f, struct check_result *v)
+{
+    if (!f->peers.ok)
+        fail(v, HEALTH_NODE_UNREACHABLE, "opp2p_peerStats: %s", f->peers.text);
+    else if (f->peer_count < config->min_peer_count)
+        fail(v, HEALTH_PEERS, "%llu peers are connected, fewer than %llu", (unsigned long long)f->peer_count,
+             (unsigned long long)config->min_peer_count);
+    if (config->el_p2p_enabled && !f->el_peers.ok)
+        fail(v, HEALTH_EL_PEERS_ERROR, "execution client's peers: %s", f->el_peers.text);
+    else if (config->el_p2p_enabled && f->el_peer_count < config->el_p2p_min_peer_count)
+        fail(v, HEALTH_EL_PEERS, "the execution client has %llu peers, fewer than %llu",
+             (unsigned long long)f->el_peer_count, (unsigned long long)config->el_p2p_min_peer_count);
+}
+
+static void check_builder(const struct config_healthd *config, const struct check_facts *f,
+                          struct boost_tolerance *tolerance, struct check_result *v)
+{
+    /* An old head makes the builder's look old, too. That must not use up the tolerance. */
+    struct boost_tolerance copy = *tolerance;
+    enum health_reason reason =
+        check_boost(config, f, (v->failing & HEALTH_BIT(HEALTH_UNSAFE_LAG)) != 0 ? &copy : tolerance);
+    if (reason == HEALTH_OK)
+        return;
+    v->failing |= HEALTH_BIT(reason);
+    if (v->reason != HEALTH_OK)
+        return;
+    v->reason = reason;
+    snprintf(v->text, sizeof v->text, "%s", health_reason_text(reason));
+}
+
+bool check_lost_blocks(struct check_el_head *head, uint64_t node_number, uint64_t el_number, uint64_t now_ns)
+{
+    if (node_number != head->node_number || el_number != head->last_number)
+        head->unchanged_since_ns = now_ns;
+    bool is_lower = el_number < head->number && el_number < node_number;
+    /* The client takes a block, crashes and loses it, all between two looks. It is then one block behind for good. */
+    uint64_t slack = head->is_exact || now_ns >= head->unchanged_since_ns + LIMIT_IMPORT_MS * MS_NS ? 0 : 1;
+    bool is_behind = el_number != UINT64_MAX && el_number + slack < node_number;
+    bool stays_behind = is_behind && head->is_behind && el_number + slack < head->node_number;
+    if (el_number != UINT64_MAX && !is_lower)
+        head->number = el_number;
+    if (stays_behind || (is_lower && head->lost_count > 0))
+        head->lost_count = 2;
+    else
+        head->lost_count = is_lower || is_behind;
+    head->is_behind = is_behind;
+    head->node_number = node_number;
+    head->last_number = el_number;
+    return check_is_loss_confirmed(head);
+}
+
+bool check_is_loss_confirmed(const struct check_el_head *head)
+{
+    return head->lost_count >= 2;
+}
+
+void check_evaluate(const struct config_healthd *config, const struct check_facts *f, struct boost_tolerance *tolerance,
+                    struct check_result *v)
+{
+    *v = (struct check_result){.reason = HEALTH_OK};
+    if (!f->sync.ok && f->hang_ms >= LIMIT_CLIENT_MS) {
+        fail(v, HEALTH_NODE_UNREACHABLE, "op-node hangs: it has answered no call for %llu s",
+             (unsigned long long)f->hang_ms / 1000);
+        v->failing |= HEALTH_BIT(HEALTH_NODE_HANGS);
+        return;
+    }
+    if (!f->sync.ok) {
+        fail(v, HEALTH_NODE_UNREACHABLE, "optimism_syncStatus: %s", f->sync.text);
+        return;
+    }
+    if (config->supervisor_rpc[0] != '\0' && !f->supervisor.ok)
+        fail(v, HEALTH_SUPERVISOR_UNREACHABLE, "supervisor_syncStatus: %s", f->supervisor.text);
+    if (f->el_gone) {
+        fail(v, HEALTH_EL_GONE, "%s", f->el_text);
+    } else if (f->el_lost) {
+        fail(v, HEALTH_EL_LOST, "the execution client has lost blocks that op-node has");
+    }
+    if (f->is_wedged)
+        fail(v, HEALTH_WEDGED,
+             "op-node is stuck on a block and does not respond to admin_stopSequencer. It builds nothing until it is "
+             "restarted");
+    check_unsafe_head(config, f, v);
+    if (config->safe_enabled)
+        check_age(v, HEALTH_SAFE_LAG, "safe", f->safe_timestamp, age_s(f, f->safe_timestamp), config->safe_interval_ms);
+    check_peers(config, f, v);
+    if (config->boost_enabled || config->boost_next_enabled)
+        check_builder(config, f, tolerance, v);
+}

@@ -1,0 +1,195 @@
+#include "healthd/commands/replay_step.h"
+
+#include "shared/base/min_max.h"
+#include "shared/clients/client_kinds.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+__attribute__((format(printf, 3, 4))) static void fail(struct replay_step *s, enum node_rc rc, const char *format, ...)
+{
+    va_list args;
+    s->action = REPLAY_FAIL;
+    s->rc = rc;
+    va_start(args, format);
+    vsnprintf(s->text, sizeof s->text, format, args);
+    va_end(args);
+}
+
+/* ---- the records ---- */
+
+/* NULL: the records do not have that block. They are without a gap. */
+static const struct payload_record_header *find(const struct replay_input *c, uint64_t number, size_t *ret_index)
+{
+    size_t count = payloads_count(c->records);
+    uint64_t first = count > 0 ? payloads_get(c->records, 0)->header.block_number : 0;
+    if (number < first || number - first >= count)
+        return NULL;
+    *ret_index = (size_t)(number - first);
+    return &payloads_get(c->records, *ret_index)->header;
+}
+
+static bool is_parent(const struct replay_input *c, const struct block_id *block)
+{
+    size_t index;
+    const struct payload_record_header *child = find(c, block->number + 1, &index);
+    return child != NULL && memcmp(child->parent_hash, block->hash, HASH_SIZE) == 0;
+}
+
+/* Brings the blocks from that number to the head. */
+static void send_from(const struct replay_input *c, enum replay_action action, uint64_t number, struct replay_step *s)
+{
+    const struct block_id *head = &c->cmd->head;
+    size_t first = 0, last = 0;
+    const struct payload_record_header *newest = find(c, head->number, &last);
+    if (find(c, number, &first) == NULL || newest == NULL)
+        fail(s, NODE_GAP,
+             "op-node's unsafe head is %" PRIu64 " and the consensus head is %" PRIu64
+             ", but payloads between them are missing",
+             replay_own_head(c).number, head->number);
+    else if (memcmp(newest->block_hash, head->hash, HASH_SIZE) != 0)
+        fail(s, NODE_MISMATCH, "the payloads do not lead to the consensus head %" PRIu64, head->number);
+    else
+        *s = (struct replay_step){.action = action, .first_needed = first, .needed_end = last + 1};
+}
+
+/* The way from `at` to the head, for a client that only goes forwards. */
+static void replay_forwards(const struct replay_input *c, enum replay_action action, const struct block_id *at,
+                            struct replay_step *s)
+{
+    const struct block_id *head = &c->cmd->head;
+    if (at->number == head->number) {
+        fail(s, NODE_MISMATCH, "op-node has a different block at the height of the consensus head %" PRIu64,
+             head->number);
+    } else if (at->number > head->number) {
+        fail(s, NODE_AHEAD, "op-node's unsafe head %" PRIu64 " is above the consensus head %" PRIu64, at->number,
+             head->number);
+    } else {
+        send_from(c, action, at->number + 1, s);
+        if (s->action == action && !is_parent(c, at))
+            fail(s, NODE_MISMATCH, "op-node's unsafe head %" PRIu64 " does not lead to the consensus head %" PRIu64,
+                 at->number, head->number);
+    }
+}
+
+/* ---- where op-node stands ---- */
+
+static bool has_quirk(const struct replay_input *c, enum client_quirk quirk)
+{
+    return client_has(c->cmd->client_kind, quirk);
+}
+
+struct block_id replay_own_head(const struct replay_input *c)
+{
+    return !hash_is_known(c->own.hash) && has_quirk(c, QUIRK_OMITS_HEAD) ? c->el.latest : c->own;
+}
+
+/* Whether op-node's head is a block that its execution client could not execute. */
+static bool el_lacks_blocks(const struct replay_input *c)
+{
+    const struct block_id *latest = &c->el.latest;
+    if (!hash_is_known(latest->hash) || !hash_is_known(c->own.hash))
+        return false;
+    if (has_quirk(c, QUIRK_ACCEPTS_ANY_BLOCK))
+        return latest->number <= c->own.number && !block_id_equal(latest, &c->own);
+    /* op-node may show a block a moment before its client does. One that lacks a parent is at least two ahead. */
+    return latest->number + 1 < c->own.number;
+}
+
+static bool must_query_el(const struct replay_input *c)
+{
+    bool starts = c->cmd->verb == NODE_CMD_TAKEOVER || c->cmd->verb == NODE_CMD_START;
+    if (c->cmd->needs_blocks != 0 || c->too_large != 0 || has_quirk(c, QUIRK_ACCEPTS_ANY_BLOCK))
+        return true;
+    return starts && hash_is_known(c->own.hash) && (!c->cmd->head_valid || block_id_equal(&c->own, &c->cmd->head));
+}
+
+/* op-node has no head until it gets a block that its execution client can execute. */
+static void plan_first_head(const struct replay_input *c, struct replay_step *s)
+{
+    const struct block_id *latest = &c->el.latest;
+    if (c->cmd->needs_blocks == 0 || !hash_is_known(latest->hash))
+        return;
+    if (c->cmd->head_valid && (block_id_equal(latest, &c->cmd->head) || is_parent(c, latest)))
+        send_from(c, REPLAY_POST, min_u64(latest->number + 1, c->cmd->head.number), s);
+    if (s->action != REPLAY_POST)
+        fail(s, NODE_NO_HEAD,
+             "op-node has no unsafe head, and consensus has no payload to replay on top of block %" PRIu64,
+             latest->number);
+}
+
+/* Such a client can also be led back, and off a branch. But an old block is a reorg to it. So it gets the blocks from
+ * exactly where its execution client leaves the chain, and leaves blocks only if they are known to be astray. */
+static void plan_for_any_block_client(const struct replay_input *c, const struct block_id *own, struct replay_step *s)
+{
+    const struct block_id *head = &c->cmd->head;
+    const struct block_id *at = hash_is_known(c->el.lower.hash) ? &c->el.lower
+                                : el_lacks_blocks(c)            ? &c->el.latest
+                                                                : own;
+    bool has_gap = el_lacks_blocks(c) || (c->cmd->needs_blocks != 0 && own->number < head->number);
+    /* Then the next command brings more. */
+    bool is_gossip_ahead = own->number > head->number && (at->number > head->number || block_id_equal(at, head));
+    size_t index;
+    if (c->cmd->verb == NODE_CMD_ADOPT && own->number <= head->number)
+        fail(s, NODE_MISMATCH, "op-node sequences, but not on the consensus head %" PRIu64, head->number);
+    else if (c->cmd->verb == NODE_CMD_ADOPT || (c->cmd->may_rewind == 0 && (!has_gap || is_gossip_ahead)))
+        replay_forwards(c, REPLAY_POST, own, s);
+    else if (at->number > head->number)
+        *s = (struct replay_step){.action = REPLAY_QUERY_EL, .number = head->number};
+    else if (block_id_equal(at, head))
+        send_from(c, REPLAY_POST, head->number, s);
+    else if (!is_parent(c, at) && find(c, at->number, &index) != NULL && at->number > 0)
+        *s = (struct replay_step){.action = REPLAY_QUERY_EL, .number = at->number - 1};
+    else
+        replay_forwards(c, REPLAY_POST, at, s);
+}
+
+static void plan_large_block(const struct replay_input *c, struct replay_step *s)
+{
+    const struct block_id *latest = &c->el.latest;
+    bool is_there = c->has_imported || block_id_equal(latest, &c->cmd->head);
+    if (!is_there && !c->has_engine)
+        fail(s, NODE_TOO_LARGE, "block %" PRIu64 " is too large for op-node's RPC, and there is no --engine.rpc",
+             c->too_large);
+    else if (!is_there)
+        send_from(c, REPLAY_IMPORT, is_parent(c, latest) ? max_u64(latest->number + 1, c->too_large) : c->too_large, s);
+    else
+        fail(s, NODE_BLOCK_UNSEEN,
+             "the execution client imported the large block %" PRIu64 ", but op-node has not seen it yet",
+             c->too_large);
+}
+
+static void plan_el_import(const struct replay_input *c, struct replay_step *s)
+{
+    if (!c->has_engine || !c->cmd->head_valid)
+        fail(s, NODE_GAP, "op-node's unsafe head is %" PRIu64 ", but its execution client has only block %" PRIu64,
+             c->own.number, c->el.latest.number);
+    else
+        replay_forwards(c, REPLAY_IMPORT, c->el.latest.number < c->cmd->head.number ? &c->el.latest : &c->own, s);
+}
+
+void replay_decide(const struct replay_input *c, struct replay_step *s)
+{
+    const struct block_id own = replay_own_head(c);
+    *s = (struct replay_step){.action = REPLAY_WAIT};
+    if (!c->el.is_asked && must_query_el(c))
+        *s = (struct replay_step){.action = REPLAY_QUERY_EL, .number = REPLAY_LATEST_BLOCK};
+    else if (!hash_is_known(own.hash))
+        plan_first_head(c, s);
+    else if (!el_lacks_blocks(c) && (!c->cmd->head_valid || block_id_equal(&own, &c->cmd->head)))
+        s->action = REPLAY_AT_HEAD;
+    else if (has_quirk(c, QUIRK_ACCEPTS_ANY_BLOCK) && c->cmd->head_valid)
+        plan_for_any_block_client(c, &own, s);
+    else if (el_lacks_blocks(c))
+        plan_el_import(c, s);
+    else
+        replay_forwards(c, REPLAY_POST, &own, s);
+    if (s->action == REPLAY_POST && payloads_get(c->records, s->first_needed)->header.block_number == c->too_large)
+        plan_large_block(c, s);
+    /* It would derive the blocks that are not kept, but only after a restart. */
+    if (s->action == REPLAY_FAIL && s->rc == NODE_GAP && c->cmd->needs_blocks != 0 && el_lacks_blocks(c) &&
+        has_quirk(c, QUIRK_RETRIES_FOREVER))
+        s->rc = NODE_STUCK;
+}

@@ -1,0 +1,40 @@
+/* The state of rpcd: its event loop and everything that runs on it. */
+#ifndef OC_RPCD_CORE_RPCD_H
+#define OC_RPCD_CORE_RPCD_H
+
+#include "rpcd/access/credentials.h"
+#include "rpcd/access/forwarded_call.h"
+#include "rpcd/access/web_origins.h"
+#include "rpcd/rpc/calls.h"
+#include "rpcd/status/status.h"
+#include "rpcd/status_page/event_stream.h"
+#include "shared/outbound/outbound.h"
+#include "shared/worker/worker.h"
+
+struct channels;
+struct commits;
+struct payload_readers;
+
+struct rpcd {
+    uv_loop_t loop;
+    struct client_queue client_queue;
+    struct worker worker;
+    struct config_rpcd config;
+    struct status status;
+    struct event_stream event_stream;
+    struct credentials credentials;
+    struct forwarded_history forwarded_history;
+    unsigned forwarded_in_flight; /* calls to other members that are under way */
+    struct web_origins origins;
+    struct refusals refusals;
+    struct rpc_service rpc;
+    struct channels *channels;
+    struct commits *commits;
+    struct payload_readers *payload_readers;
+    struct metrics *metrics;
+    struct http_server *rpc_server;
+    struct http_server *metrics_server;
+    struct outbound *client;
+};
+
+#endif

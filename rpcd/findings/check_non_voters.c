@@ -1,0 +1,67 @@
+/* Names a standby whose promotion would improve the cluster's fault tolerance. */
+#include "rpcd/findings/expected_symptoms.h"
+#include "rpcd/findings/findings.h"
+
+#include <stdio.h>
+
+static bool can_take_over(const struct conductor_status *s, const struct member_status *m)
+{
+    return m->is_current && !m->is_drained && expected_ready(s, m);
+}
+
+static const struct member_status *find_non_voter(const struct conductor_status *s, bool may_be_witness)
+{
+    const struct member_status *best = NULL, *witness = NULL;
+    FOR_EACH_MEMBER (m, s) {
+        if (m->is_voter || m->is_drained || !m->is_current)
+            continue;
+        if (can_take_over(s, m) && (best == NULL || m->priority > best->priority))
+            best = m;
+        if (may_be_witness && m->readiness == READY_WITNESS)
+            witness = m;
+    }
+    return best != NULL ? best : witness;
+}
+
+/* An unreachable voter is demoted first, because a promotion alone would raise the quorum. A reachable one is demoted
+ * last, because its vote still counts. */
+void doctor_check_non_voters(struct doctor_report *r, const struct conductor_status *s)
+{
+    const struct member_status *unreachable = NULL, *unready = NULL;
+    unsigned ready = 0;
+    char fix[DOCTOR_FIX_SIZE];
+    FOR_EACH_MEMBER (m, s) {
+        if (!m->is_voter)
+            continue;
+        if (can_take_over(s, m) || (m->is_current && m->readiness == READY_PAUSED)) /* a resume is the simpler fix */
+            ready++;
+        else if (!m->is_reachable)
+            unreachable = m;
+        else if (unready == NULL || unready->is_leader || (unready->readiness == READY_WITNESS && !m->is_leader))
+            unready = m;
+    }
+    const struct member_status *non_voter = find_non_voter(s, ready >= 2);
+    if (non_voter == NULL || !s->has_leader || s->reachable_voters < s->quorum) /* no change could be committed */
+        return;
+    if (s->voters % 2 == 0) {
+        snprintf(fix, sizeof fix, "run conductorctl add-voter %.128s", non_voter->id);
+        doctor_add(r, DOCTOR_WARNING, FINDING_STANDBY_AVAILABLE, fix, "standby %s could become voter number %u",
+                   non_voter->id, s->voters + 1);
+    } else if (unreachable != NULL) {
+        snprintf(fix, sizeof fix,
+                 "%srun conductorctl demote %.128s && conductorctl add-voter %.128s. From feature level 5 on, "
+                 "--raft.replace-voter-after does this automatically",
+                 !s->is_leader ? "if the leader cannot reach that voter either, "
+                 : ready > 0   ? "unless that voter returns soon, "
+                               : "",
+                 unreachable->id, non_voter->id);
+        doctor_add(r, DOCTOR_WARNING, FINDING_STANDBY_AVAILABLE, fix,
+                   "standby %s could replace the unreachable voter %s", non_voter->id, unreachable->id);
+    } else if (ready < 2 && unready != NULL) {
+        snprintf(fix, sizeof fix, "run conductorctl add-voter %.128s && conductorctl demote %.128s", non_voter->id,
+                 unready->id);
+        doctor_add(r, DOCTOR_WARNING, FINDING_STANDBY_AVAILABLE, fix,
+                   "standby %s is ready to sequence, and could replace voter %s, which is not", non_voter->id,
+                   unready->id);
+    }
+}

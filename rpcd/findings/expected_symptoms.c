@@ -1,0 +1,74 @@
+#include "rpcd/findings/expected_symptoms.h"
+
+#include "shared/base/min_max.h"
+
+struct sequencer_counts expected_count_sequencers(const struct conductor_status *s)
+{
+    struct sequencer_counts count = {0};
+    FOR_EACH_MEMBER (m, s) {
+        if (!m->is_voter || m->readiness == READY_WITNESS)
+            continue;
+        count.drained += m->is_drained;
+        count.undrained += !m->is_drained;
+        if (m->is_drained || !m->is_current || m->readiness == READY_STOPPED || m->readiness == READY_NODE_DOWN)
+            continue;
+        count.available++;
+        count.paused += m->readiness == READY_PAUSED;
+    }
+    return count;
+}
+
+/* Without a leader, the chain would stall with or without the drains. */
+bool expected_stall_by_drain(const struct conductor_status *s)
+{
+    const struct sequencer_counts count = expected_count_sequencers(s);
+    return count.drained > 0 && (count.undrained == 0 || (count.available == 0 && s->has_leader)) &&
+           conductor_status_find_sequencer(s) == NULL;
+}
+
+/* During a halt by pausing, a sequencer that was started by hand still commits. */
+bool expected_no_blocks(const struct conductor_status *s)
+{
+    return s->halt.kind == HALT_ORDERED ||
+           (s->halt.kind == HALT_PAUSED && conductor_status_find_sequencer(s) == NULL) || expected_stall_by_drain(s);
+}
+
+/* A leader that has missed its deadline loses ELIGIBILITY_FULL, one that gains no ground reports is_behind, and one
+ * that waits at --sequencer.max-safe-lag fails HEALTH_SAFE_LAG. */
+static bool can_build(const struct member_status *leader)
+{
+    return leader->is_current && leader->eligibility == ELIGIBILITY_FULL && !leader->is_behind &&
+           (leader->readiness == READY_OK || leader->readiness == READY_UNHEALTHY) &&
+           (leader->failing & HEALTH_BIT(HEALTH_SAFE_LAG)) == 0;
+}
+
+/* This ignores the progress deadline, which can grow to minutes. Just after a halt, the head is as old as the halt, so
+ * a leader that is still starting its sequencer is not overdue unless it replaces a late one. */
+bool expected_block_is_overdue(const struct conductor_status *s)
+{
+    const bool is_starting = can_build(s->leader) && !s->leader->is_sequencing && s->leader->timeouts == 0;
+    return !is_starting && s->head_unchanged_ms > max_u64(LIMIT_RECOVERY_MS, 2 * s->block_time_ms);
+}
+
+/* A follower may trail a leader that builds at full speed, but not one that has caught up. */
+bool expected_catch_up(const struct conductor_status *s, const struct member_status *m)
+{
+    const struct member_status *leader = s->leader;
+    const bool makes_progress = can_build(leader) && !expected_block_is_overdue(s);
+    return makes_progress && (m->failing & HEALTH_BIT(HEALTH_UNSAFE_LAG)) != 0 &&
+           (!m->is_behind || (leader->failing & HEALTH_BIT(HEALTH_UNSAFE_LAG)) != 0);
+}
+
+bool expected_ready(const struct conductor_status *s, const struct member_status *m)
+{
+    if (m->readiness == READY_UNHEALTHY)
+        return (expected_no_blocks(s) || expected_catch_up(s, m)) && m->failing != 0 &&
+               (m->failing & ~HEALTH_BITS_OF_AGE) == 0;
+    return m->readiness == READY_OK || m->readiness == READY_DRAINED ||
+           (m->readiness == READY_PAUSED && s->halt.kind == HALT_PAUSED);
+}
+
+bool expected_stale_heads(const struct member_status *m)
+{
+    return m->readiness == READY_NODE_DOWN || member_op_node_hangs(m);
+}

@@ -1,0 +1,60 @@
+/* Orders for the whole cluster: halts and drains. Consensus writes them into the log. */
+#include "rpcd/core/channels.h"
+#include "rpcd/core/rpcd.h"
+#include "rpcd/methods/methods.h"
+#include "shared/base/clock.h"
+#include "shared/base/err.h"
+#include "shared/events/event_record.h"
+
+#include <string.h>
+
+#define TIMEOUT_NS UINT64_C(5000000000)
+/* Consensus gets a deadline this much before rpcd's own, so that its error message arrives in time. */
+#define MARGIN_NS UINT64_C(500000000)
+/* A longer reason is cut, not refused: in an emergency, the halt matters. */
+#define TEXT_MAX_BYTES 16384
+
+static void reply_failure(struct rpc_call *call, int rc)
+{
+    if (rc == OC_EDEADLINE || rc == OC_ECLOSED)
+        rpc_reply_outcome(call, OC_EUNCONFIRMED,
+                          "the consensus process has not answered the request. " UNCONFIRMED_TEXT);
+    else
+        rpc_reply_outcome(call, rc, "");
+}
+
+static void on_answer(void *ctx, int rc, const void *body, int *fd)
+{
+    struct msg_member_result result;
+    (void)fd;
+    if (rc < 0) {
+        reply_failure(ctx, rc);
+        return;
+    }
+    memcpy(&result, body, sizeof result);
+    result.text[sizeof result.text - 1] = '\0';
+    rpc_reply_outcome(ctx, result.rc, result.text);
+}
+
+void submit_order(struct rpc_call *call)
+{
+    static const enum order_verb verbs[METHOD_COUNT] = {[METHOD_HALT] = ORDER_VERB_HALT,
+                                                        [METHOD_END_HALT] = ORDER_VERB_END_HALT,
+                                                        [METHOD_DRAIN] = ORDER_VERB_DRAIN,
+                                                        [METHOD_UNDRAIN] = ORDER_VERB_UNDRAIN};
+    const uint64_t deadline_ns = clock_mono_ns() + TIMEOUT_NS;
+    struct msg_order m = {.order.verb = verbs[call->msg.method->id],
+                          .is_forced = rpc_arg_flag(call, 1),
+                          .deadline_mono_ns = deadline_ns - MARGIN_NS};
+    char text[TEXT_MAX_BYTES] = "";
+    if (call->args.count > 0 &&
+        !rpc_arg_string(call, 0, text, m.order.verb == ORDER_VERB_HALT ? sizeof text : SERVER_ID_SIZE))
+        return;
+    for (char *at = text; (at = strchr(at, '\n')) != NULL;)
+        *at = ' ';
+    event_copy_text(m.order.text, sizeof m.order.text, text);
+    event_copy_text(m.order.by, sizeof m.order.by, call->who);
+    int rc = channels_request(call->app->channels, ROLE_CONSENSUS, MSG_ORDER, &m, -1, deadline_ns, on_answer, call);
+    if (rc < 0)
+        reply_failure(call, rc);
+}

@@ -1,0 +1,219 @@
+#include "shared/base/redact.h"
+
+#include <ctype.h>
+#include <string.h>
+
+#define KEY_MIN_CHARS 32
+#define DNS_LABEL_MAX_CHARS 63
+#define SCHEME_MAX_CHARS 5
+#define EXTENSION_MAX_CHARS 4
+#define SCHEME_END "://"
+#define SCHEME_END_LEN (sizeof SCHEME_END - 1)
+
+struct out {
+    char *text;
+    size_t size, len;
+};
+
+static void put(struct out *out, const char *at, const char *end)
+{
+    const size_t free_bytes = out->size - 1 - out->len,
+                 len = (size_t)(end - at) < free_bytes ? (size_t)(end - at) : free_bytes;
+    memcpy(out->text + out->len, at, len);
+    out->len += len;
+    out->text[out->len] = '\0';
+}
+
+static void put_text(struct out *out, const char *text)
+{
+    put(out, text, text + strlen(text));
+}
+
+/* The first of these characters, or `end`. */
+static const char *find(const char *at, const char *end, const char *characters)
+{
+    while (at < end && strchr(characters, *at) == NULL)
+        at++;
+    return at;
+}
+
+/* Where a long row of letters and digits begins, or `end`. The host names of clouds have such rows, too. */
+static const char *find_key(const char *at, const char *end)
+{
+    for (const char *next = at; at < end; at = next + (next < end)) {
+        for (next = at; next < end && isalnum((unsigned char)*next);)
+            next++;
+        const bool is_label = next - at <= DNS_LABEL_MAX_CHARS && next < end && (*next == '-' || *next == '.');
+        if (next - at >= KEY_MIN_CHARS && !is_label)
+            return at;
+    }
+    return end;
+}
+
+/* Whether this is only a host and maybe a port. Anything else after a colon may be a password that was cut short. */
+static bool is_host_and_port(const char *at, const char *end)
+{
+    if (find_key(at, end) < end)
+        return false;
+    const char *host_end = at < end && *at == '[' ? find(at, end, "]") : find(at, end, ":");
+    const char *port = find(host_end, end, ":");
+    for (; at < end; at++)
+        if (at > port ? !isdigit((unsigned char)*at) : !isalnum((unsigned char)*at) && find(at, at + 1, ".-_:[]%") > at)
+            return false;
+    return true;
+}
+
+/* Paths that the OP Stack uses everywhere. */
+static bool is_well_known_path(const char *at, const char *end)
+{
+    static const char *const paths[] = {"", "/", "/ws", "/healthz"};
+    for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++)
+        if ((size_t)(end - at) == strlen(paths[i]) && memcmp(at, paths[i], strlen(paths[i])) == 0)
+            return true;
+    return false;
+}
+
+/* `at` is behind the scheme. */
+static void put_url(struct out *out, const char *at, const char *end)
+{
+    const char *user_end = memrchr(at, '@', (size_t)(end - at)), *path = find(at, end, "/?#");
+    const char *host = user_end != NULL ? user_end + 1 : at;
+    if (host > path || !is_host_and_port(host, path)) { /* such as a password with a slash, or a key with an @ */
+        put_text(out, REDACTION_MARK);
+        return;
+    }
+    const char *query = find(path, end, "?#");
+    put(out, host, is_well_known_path(path, query) ? query : path);
+    if (!is_well_known_path(path, query))
+        put_text(out, "/" REDACTION_MARK);
+}
+
+/* ---- values ---- */
+
+static bool is_plain_path(const char *value)
+{
+    const bool has_start =
+        (*value == '/' && value[1] != '/') || strncmp(value, "./", 2) == 0 || strncmp(value, "../", 3) == 0;
+    return has_start && strpbrk(value, "= \t\r\n") == NULL && strstr(value, SCHEME_END) == NULL;
+}
+
+bool redact_looks_like_path(const char *value)
+{
+    const char *dot = strrchr(value, '.');
+    return is_plain_path(value) || (dot != NULL && strlen(dot + 1) <= EXTENSION_MAX_CHARS && strchr(dot, '/') == NULL);
+}
+
+/* Where a secret may begin in a value that should have none, or `end`. */
+static const char *find_possible_secret(const char *value, const char *end)
+{
+    const char *scheme = strstr(value, SCHEME_END), *stop = find_key(value, end);
+    const char *url = scheme != NULL ? scheme + SCHEME_END_LEN : NULL, *user_end = strchr(value, '@');
+    if (user_end != NULL && (url == NULL || url > user_end))
+        return value;
+    for (; url != NULL && url < stop;
+         url = (scheme = strstr(url, SCHEME_END)) != NULL ? scheme + SCHEME_END_LEN : NULL) {
+        const char *url_end = find(url, end, ","), *path = find(url, url_end, "/");
+        if (user_end != NULL || !is_host_and_port(url, path) || !is_well_known_path(path, url_end))
+            stop = url;
+    }
+    /* An open quote swallows the next lines or flags. */
+    for (const char *at = value; at < stop; at++)
+        if ((*at == ' ' && at[1] == '-') || (iscntrl((unsigned char)*at) && at[strspn(at, " \t\r\n")] != '\0'))
+            return at + 1;
+    return stop;
+}
+
+static void put_plain_value(struct out *out, const char *value, const char *end)
+{
+    const char *secret = is_plain_path(value) ? end : find_possible_secret(value, end);
+    put(out, value, secret);
+    if (secret < end)
+        put_text(out, REDACTION_MARK);
+}
+
+static void put_url_value(struct out *out, const char *value, const char *end)
+{
+    const char *scheme_end = value;
+    while (scheme_end - value < SCHEME_MAX_CHARS && isalpha((unsigned char)*scheme_end))
+        scheme_end++;
+    const bool has_scheme = strncmp(scheme_end, SCHEME_END, SCHEME_END_LEN) == 0;
+    const char *rest = has_scheme ? scheme_end + SCHEME_END_LEN : value;
+    put(out, value, rest);
+    if (is_plain_path(value)) /* of a Unix socket */
+        put(out, value, end);
+    else if (strstr(rest, SCHEME_END) != NULL && !has_scheme)
+        put_text(out, REDACTION_MARK);
+    else
+        put_url(out, rest, end);
+}
+
+static bool may_be_file_name(const char *value, const char *end)
+{
+    return is_plain_path(value) ||
+           (find_possible_secret(value, end) == end &&
+            (redact_looks_like_path(value) || (end - value < KEY_MIN_CHARS && strpbrk(value, "/?") == NULL)));
+}
+
+const char *redact_value(enum secrecy secrecy, const char *value, char *ret, size_t size)
+{
+    struct out out = {ret, size, 0};
+    const char *end = value + strlen(value);
+    *ret = '\0';
+    if (secrecy == SECRET_BY_MISTAKE || value == end)
+        put_plain_value(&out, value, end);
+    else if (secrecy == SECRET_IN_URL)
+        put_url_value(&out, value, end);
+    else
+        put_text(&out, secrecy == SECRET_OR_PATH && may_be_file_name(value, end) ? value : REDACTION_MARK);
+    return ret;
+}
+
+/* ---- texts ---- */
+
+/* A text may pass here twice: in a worker, and in the supervisor. */
+static bool ends_with_mark(const char *url, const char *end)
+{
+    return (size_t)(end - url) >= strlen(REDACTION_MARK) &&
+           memcmp(end - strlen(REDACTION_MARK), REDACTION_MARK, strlen(REDACTION_MARK)) == 0;
+}
+
+/* In a list. */
+static bool is_next_url(const char *at, const char *end)
+{
+    const char *scheme_end = at + 1;
+    while (*at == ',' && scheme_end < end && scheme_end - at <= SCHEME_MAX_CHARS && isalpha((unsigned char)*scheme_end))
+        scheme_end++;
+    return *at == ',' && (size_t)(end - scheme_end) >= SCHEME_END_LEN &&
+           memcmp(scheme_end, SCHEME_END, SCHEME_END_LEN) == 0;
+}
+
+/* Go writes & as \u0026. Any other backslash escapes what ends the URL. */
+static const char *find_url_end(const char *url, const char *end)
+{
+    const char *at = url;
+    while (at < end && !is_next_url(at, end) && (unsigned char)*at > ' ' && *at != '"' &&
+           (*at != '\\' || (end - at > 1 && at[1] == 'u')))
+        at++;
+    const bool is_bracketed = memchr(url, '[', (size_t)(at - url)) != NULL;
+    while (at > url && strchr(is_bracketed ? ").,:;'>" : ").,:;'>]", at[-1]) != NULL && !ends_with_mark(url, at))
+        at--;
+    return at;
+}
+
+size_t redact_text(const char *text, size_t len, char *ret, size_t size)
+{
+    static const char peer[] = "enode" SCHEME_END; /* its key is public, and operators need it */
+    struct out out = {ret, size, 0};
+    const char *at = text, *end = text + len;
+    for (const char *url; (url = memmem(at, (size_t)(end - at), SCHEME_END, SCHEME_END_LEN)) != NULL;) {
+        url += SCHEME_END_LEN;
+        put(&out, at, url);
+        at = url;
+        if ((size_t)(url - text) >= strlen(peer) && memcmp(url - strlen(peer), peer, strlen(peer)) == 0)
+            continue;
+        at = find_url_end(url, end);
+        put_url(&out, url, at);
+    }
+    put(&out, at, end);
+    return out.len;
+}

@@ -1,0 +1,91 @@
+#include "supervisor/conductor/decide/restart_policy.h"
+
+/* The first block of a cluster waits for the heads of all members. Else a follower may as well be syncing on purpose.
+ */
+static bool is_head_awaited(const struct facts *f)
+{
+    return cluster_is_led_here(&f->cluster) || (cluster_is_led_elsewhere(&f->cluster) &&
+                                                facts_consensus_head(f) == NULL && op_node_usable_head(&f->node) > 0);
+}
+
+static bool may_act(const struct facts *f)
+{
+    const struct op_node *n = &f->node;
+    return n->sequencer != SEQUENCER_DOWN && (!n->is_managed || n->health.node_incarnation == n->incarnation) &&
+           !facts_is_manual(f) && !f->controls.is_shutting_down;
+}
+
+/* The execution client crashes and loses its last block. op-node keeps sending the one after it, and ignores a replay
+ * at or below its own head. After a restart or a reset, op-node has its client's head, and takes the replay. */
+static struct restart_decision decide_for_gap(const struct facts *f)
+{
+    static const char why[] = "the execution client lacks blocks that op-node does not send again";
+    const struct op_node *n = &f->node;
+    /* If the blocks are not retained, only a sync from peers can bring them. */
+    if (n->health.client.block.number + f->cluster.view.replay_depth < f->cluster.view.head.number)
+        return (struct restart_decision){0};
+    if (n->is_managed)
+        return (struct restart_decision){.why = why, .finds_own_head = f->opts->node_uses_el_sync};
+    if (n->health.client.kind == CLIENT_AUTO || op_node_has_quirk(n, QUIRK_RESET_HARMS) || !facts_may_command(f))
+        return (struct restart_decision){0};
+    return (struct restart_decision){.why = why, .kind = RESTART_DERIVATION_ONLY};
+}
+
+struct restart_decision restart_policy_for_fault(const struct facts *f, const struct last_restart *last)
+{
+    const struct client_report *client = &f->node.health.client;
+    bool is_same = client->fault == last->fault && block_id_equal(&client->block, &last->block);
+    if (is_same && client->fault != CLIENT_FAULT_WEDGED && f->now_ns < last->at_ns + LIMIT_BACKOFF_MAX_MS * MS_NS)
+        return (struct restart_decision){0};
+    if (!may_act(f) || (!f->node.is_managed && client->fault != CLIENT_FAULT_GAP))
+        return (struct restart_decision){0};
+    switch (client->fault) {
+    case CLIENT_FAULT_WEDGED:
+        return (struct restart_decision){.why =
+                                             "op-node is stuck on a block and does not respond to admin_stopSequencer"};
+    case CLIENT_FAULT_STUCK:
+        return (struct restart_decision){.why = "op-node no longer accepts blocks"};
+    case CLIENT_FAULT_BLOCK_UNSEEN:
+        return (struct restart_decision){
+            .why = "op-node needs a restart to see the large block that its execution client imported",
+            .finds_own_head = f->opts->node_uses_el_sync};
+    case CLIENT_FAULT_NO_HEAD:
+        if (f->opts->node_uses_el_sync && is_head_awaited(f))
+            return (struct restart_decision){
+                .why = "op-node needs a block to find its head, and there is none to replay", .finds_own_head = true};
+        return (struct restart_decision){0};
+    case CLIENT_FAULT_GAP:
+        return decide_for_gap(f);
+    default:
+        return (struct restart_decision){0};
+    }
+}
+
+struct restart_decision restart_policy_for_hang(const struct facts *f, const struct hang_restarts *restarts)
+{
+    const struct op_node *n = &f->node;
+    const uint64_t timeout_ms = f->opts->node_hang_timeout_ms;
+    const uint64_t backoff_ms = limit_backoff_ms(restarts->count + 1, timeout_ms, LIMIT_HANG_BACKOFF_MAX_MS);
+    if (timeout_ms == 0 || !n->is_managed || !n->has_answered || !may_act(f) || n->health.client.silent_ms < timeout_ms)
+        return (struct restart_decision){0};
+    /* It may build blocks although its RPC server is dead. After an override, it does so without commits. */
+    if (f->controls.overridden ||
+        (f->progress.own_commit_ns != 0 && (f->now_ns - f->progress.own_commit_ns) / MS_NS < timeout_ms))
+        return (struct restart_decision){0};
+    if (restarts->count > 0 && f->now_ns < restarts->last_ns + backoff_ms * MS_NS)
+        return (struct restart_decision){0};
+    return (struct restart_decision){.why = "op-node hangs: it has answered no call for --node.hang-timeout",
+                                     .kind = RESTART_BY_DUMP_AND_KILL};
+}
+
+struct hang_restarts restart_policy_count_hang(struct hang_restarts before, uint64_t now_ns)
+{
+    const bool is_recent = now_ns < before.last_ns + LIMIT_HISTORY_MS * MS_NS;
+    return (struct hang_restarts){.count = is_recent ? before.count + 1 : 1, .last_ns = now_ns};
+}
+
+/* After an override, an operator wants blocks although no commit can succeed. */
+bool restart_policy_kills_on_failed_commit(const struct facts *f)
+{
+    return f->node.is_managed && op_node_has_quirk(&f->node, QUIRK_GOSSIPS_REFUSED) && !f->controls.overridden;
+}

@@ -1,0 +1,79 @@
+#include "supervisor/conductor/decide/status_report.h"
+
+#include "supervisor/conductor/decide/tenure.h"
+
+/* So many blocks may be on their way to op-node. Catching up with more could cost a slot. */
+#define LAG_MAX_BLOCKS 2
+
+/* A follower that depends on replay lags on purpose while it tests gossip (observe/gossip.h). */
+static bool is_current(const struct facts *f)
+{
+    return f->lag_blocks <= LAG_MAX_BLOCKS;
+}
+
+static void fill_rank_inputs(const struct situation *s, const struct assessment *a, struct msg_status_report *r)
+{
+    const struct facts *f = s->facts;
+    r->failover.suspected_term = s->tenure->suspected_term;
+    r->safe_head = f->node.health.safe_head;
+    r->disk_ms = f->cluster.view.disk_ms;
+    r->rank_inputs = (struct rank_inputs){
+        .eligibility = a->rank.eligibility,
+        .failures = s->tenure->failures,
+        .failing = assessment_has(a, COND(UNCHECKED)) ? 0 : f->node.failing,
+        .is_behind = op_node_fails(&f->node, HEALTH_UNSAFE_LAG) && !is_current(f),
+        .l1_timestamp = f->node.health.l1_timestamp,
+    };
+    if (facts_is_at_safe_lag(f))
+        r->rank_inputs.failing |= HEALTH_BIT(HEALTH_SAFE_LAG);
+    if (!cluster_is_led_here(&f->cluster))
+        return;
+    r->rank_inputs.is_behind = progress_falls_behind(&f->progress, f->now_ns);
+    /* Without fresh blocks, rollup-boost only says that the head is old, and it does so at a different time on each
+     * node.
+     */
+    if (s->tenure->term.has_started && (!facts_is_building(f) || op_node_fails(&f->node, HEALTH_UNSAFE_LAG)))
+        r->rank_inputs.failing &= ~HEALTH_BITS_BUILDER;
+}
+
+struct rank status_report_own_rank(const struct situation *s, const struct assessment *a)
+{
+    struct msg_status_report report = {0};
+    struct rank_baseline baseline = a->baseline;
+    baseline.min_safe_head = 0; /* the next batch may come in time, and otherwise the deadline passes */
+    fill_rank_inputs(s, a, &report);
+    return rank_of(&report, &baseline);
+}
+
+/* A voter that is still deriving blocks from L1 is not worth two elections. */
+static uint64_t find_sequencers(const struct known_cluster *k)
+{
+    const enum eligibility needed =
+        k->view.recovery.state == RECOVERY_CATCHING_UP ? ELIGIBILITY_FULL : ELIGIBILITY_MAYBE;
+    uint64_t positions = 0;
+    for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;)
+        if (rank_is_candidate(s) && s->report.rank_inputs.eligibility >= needed)
+            positions |= UINT64_C(1) << (s - k->view.servers);
+    return positions;
+}
+
+void status_report_fill_ranking(const struct situation *s, const struct assessment *a, struct msg_status_report *r)
+{
+    const struct facts *f = s->facts;
+    /* An election is for the time when the last leader is gone. */
+    const struct rank_filter others = {f->cluster.self_id, f->cluster.leader_id, DIVERGENCE_AHEAD, 0};
+    struct rank best;
+    r->failover = (struct failover_report){.deadline = f->deadline,
+                                           .gossip = a->gossip,
+                                           .gossip_term = f->cluster.last.term,
+                                           .sequencers = find_sequencers(&f->cluster),
+                                           .empty_blocks = f->node.health.empty_blocks};
+    fill_rank_inputs(s, a, r);
+    r->reason = a->peers.readiness;
+    r->rank_inputs.eligibility = a->peers.eligibility;
+    const struct rank own = rank_of(r, &a->baseline);
+    (void)rank_find_best(&a->baseline, &others, &best);
+    r->campaigns_later = own.eligibility <= ELIGIBILITY_MAYBE || rank_outranks(&best, &own) != 0;
+    if (!r->campaigns_later && is_current(f))
+        r->priority = f->opts->raft_priority;
+}

@@ -1,0 +1,70 @@
+#include "supervisor/conductor/observe/op_node_position.h"
+
+void position_note_rewind(struct op_node_position *p, const struct msg_health *h, uint64_t now_ns)
+{
+    p->is_repeated = block_id_equal(&p->rewound_to, &h->rewound_to) && p->l1_breaks == h->l1_reorg_count &&
+                     (p->is_repeated || !block_id_equal(&p->l1_head, &h->facts.node_l1.head));
+    p->l1_head = h->facts.node_l1.head;
+    p->rewound_to = h->rewound_to;
+    p->rewound_from = h->rewound_from;
+    p->rewound_ns = now_ns;
+    p->l1_jumps = h->l1_discontinuity_count;
+    p->l1_breaks = h->l1_reorg_count;
+}
+
+void position_forget_rewind(struct op_node_position *p)
+{
+    p->rewound_to = p->rewound_from = (struct block_id){0};
+}
+
+void position_note_own_head_start(struct op_node_position *p, const struct block_id *l1_head)
+{
+    p->own_head_start_l1 = *l1_head;
+}
+
+void position_update(struct op_node_position *p, const struct msg_health *h, const struct page_consensus *page,
+                     uint64_t now_ns)
+{
+    enum head_position kind =
+        page->head_position <= POSITION_DIVERGED ? (enum head_position)page->head_position : POSITION_ON_CHAIN;
+    /* On another branch of L1, the blocks may be good again. If they are not, op-node leaves them again. */
+    if (now_ns >= p->rewound_ns + LIMIT_REWIND_EVIDENCE_MS * MS_NS || h->l1_reorg_count != p->l1_breaks)
+        position_forget_rewind(p);
+    /* Consensus hears of a lower head a moment later. Until then, op-node must not get the blocks back. */
+    if (hash_is_known(h->unsafe_head.hash) && !block_id_equal(&page->assessed_head, &h->unsafe_head)) {
+        if (block_id_equal(&h->unsafe_head, &p->rewound_to))
+            kind = POSITION_REWOUND;
+        else if (h->unsafe_head.number <= page->assessed_head.number)
+            kind = POSITION_ON_CHAIN;
+    }
+    if (kind != p->kind)
+        p->since_ns = now_ns;
+    p->kind = kind;
+}
+
+bool position_is_rewind_outdated(const struct op_node_position *p, const struct msg_health *h)
+{
+    bool is_weak = !p->is_repeated && h->facts.l1_reorg_number <= h->unsafe_origin.number;
+    return h->l1_discontinuity_count != p->l1_jumps ||
+           (is_weak && !block_id_equal(&p->l1_head, &h->facts.node_l1.head));
+}
+
+void position_fill_report(const struct op_node_position *p, const struct msg_health *h, struct msg_status_report *r)
+{
+    r->facts = h->facts;
+    r->endpoint = h->endpoint;
+    if (h->node_reachable == 0) {
+        r->facts.node_l1 = (struct l1_view){0};
+        r->facts.ancestor = (struct block_id){0};
+        return;
+    }
+    /* A new process's head must not vouch for the old one's chain: the cluster would take that name for good. */
+    if (h->is_identified == 0 && r->reason != READY_OTHER_CHAIN)
+        r->facts.chain = (struct chain_id){0};
+    r->rewound_to = p->rewound_to;
+    r->rewound_from = p->rewound_from;
+    if (hash_is_known(p->rewound_to.hash) && h->l1_discontinuity_count == p->l1_jumps) {
+        r->rewound_ns = p->rewound_ns;
+        r->is_rewind_repeated = p->is_repeated;
+    }
+}

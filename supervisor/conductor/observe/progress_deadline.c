@@ -1,0 +1,71 @@
+#include "supervisor/conductor/observe/progress_deadline.h"
+
+#include "shared/base/min_max.h"
+
+/* This allows for days, and keeps the shifted deadline within 64 bits. */
+#define TIMEOUTS_MAX 20
+
+/* Two block times, and one and a half times the excess of a slow block. */
+static uint64_t allow_for(const struct deadline_settings *s, uint64_t block_ms)
+{
+    return (s->intervals.block_ms + 3 * block_ms) / 2 + s->intervals.election_ms + 2 * s->disk_ms;
+}
+
+/* The remembered duration decays to the block time with the chain's height, so that a stall does not erase it. */
+static uint64_t decayed_ms(const struct deadline_state *d, const struct deadline_settings *s, uint64_t height)
+{
+    const uint64_t lifetime = max_u64(LIMIT_HISTORY_MS / s->intervals.block_ms, 1);
+    const uint64_t age = max_u64(height, d->slow_number) - min_u64(height, d->slow_number);
+    const uint64_t excess_ms = saturating_sub(min_u64(d->slow_ms, s->max_ms), s->intervals.block_ms);
+    return s->intervals.block_ms + excess_ms * saturating_sub(lifetime, age) / lifetime;
+}
+
+uint64_t deadline_base_ms(const struct deadline_settings *s)
+{
+    return max_u64(allow_for(s, s->intervals.block_ms), s->min_ms);
+}
+
+uint64_t deadline_first_ms(const struct deadline_state *d, const struct deadline_settings *s)
+{
+    return max_u64(deadline_base_ms(s), min_u64(allow_for(s, decayed_ms(d, s, d->head.number)), s->max_ms));
+}
+
+void deadline_merge(struct deadline_state *d, const struct deadline_settings *s, const struct deadline_state *other)
+{
+    if (block_id_equal(&d->head, &other->head))
+        d->timeouts = min_u64(max_u64(d->timeouts, other->timeouts), TIMEOUTS_MAX);
+    if (decayed_ms(other, s, d->head.number) > decayed_ms(d, s, d->head.number)) {
+        d->slow_ms = other->slow_ms;
+        d->slow_number = other->slow_number;
+    }
+}
+
+/* All nodes import a heavy block for 3 s. The leader times out after 2.3 s, and its successor needs only the remaining
+ * 0.7 s. So a successor's time is added to the remembered duration, or every such block would cost a transfer. After
+ * a real hang it commits almost at once, and a series of hangs must not add up to a slow block. */
+static uint64_t duration_after_timeout_ms(const struct deadline_state *d, const struct deadline_settings *s,
+                                          uint64_t build_ms)
+{
+    const uint64_t first_ms = deadline_first_ms(d, s);
+    /* The last leader would have finished a build this short, so an outage has ended. It counts only a little, in case
+     * it keeps recurring. */
+    if (build_ms < first_ms << (d->timeouts - 1))
+        build_ms = min_u64(build_ms, first_ms);
+    if (build_ms > s->start_ms + s->intervals.election_ms)
+        return build_ms + decayed_ms(d, s, d->head.number);
+    return saturating_sub(build_ms, s->start_ms) + s->intervals.block_ms;
+}
+
+void deadline_on_head(struct deadline_state *d, const struct deadline_settings *s, const struct block_id *head,
+                      uint64_t build_ms)
+{
+    struct deadline_state sample = {.slow_number = head->number};
+    build_ms = min_u64(build_ms, deadline_first_ms(d, s) << d->timeouts);
+    if (d->timeouts > 0)
+        sample.slow_ms = duration_after_timeout_ms(d, s, build_ms);
+    else if (build_ms > 2 * s->intervals.block_ms)
+        sample.slow_ms = build_ms;
+    d->head = *head;
+    d->timeouts = 0;
+    deadline_merge(d, s, &sample);
+}

@@ -1,0 +1,37 @@
+/* Which blocks op-node needs. A leader's start and a follower's replay ask the same. */
+#include "shared/base/min_max.h"
+#include "supervisor/conductor/sequencer/sequencer_internal.h"
+
+/* Nothing shows where a branch began. So after each failure, twice as many older blocks come along. */
+#define OLDER_DOUBLINGS_MAX 5
+
+bool missing_blocks_head_is_unusable(const struct sequencer *q)
+{
+    return op_node_needs_blocks(&q->facts->node) || q->plan.recovery.may_rewind;
+}
+
+uint64_t missing_blocks_above(const struct sequencer *q, uint64_t target, unsigned failures)
+{
+    const struct facts *f = q->facts;
+    const uint64_t reach = op_node_usable_head(&f->node), head = f->cluster.view.head.number;
+    if (!missing_blocks_head_is_unusable(q) || target == 0)
+        return reach;
+    uint64_t above = min_u64(reach, target - 1);
+    const uint64_t older = saturating_sub(above, saturating_sub(head, f->cluster.view.replay_depth));
+    if (op_node_has_quirk(&f->node, QUIRK_ACCEPTS_ANY_BLOCK))
+        above -= min_u64(UINT64_C(1) << min_u64(failures, OLDER_DOUBLINGS_MAX), older);
+    return above;
+}
+
+struct msg_node_cmd sequencer_make_command(const struct sequencer *q, enum node_verb verb, uint64_t timeout_ms)
+{
+    const struct facts *f = q->facts;
+    if (verb != NODE_CMD_STOP)
+        timeout_ms += limit_status_calls_ms(f->node.health.client.status_ms);
+    return (struct msg_node_cmd){.verb = verb,
+                                 .deadline_mono_ns = sequencer_after(q, timeout_ms),
+                                 .rewind_count = f->node.health.rewind_count,
+                                 .client_kind = f->node.health.client.kind,
+                                 .needs_blocks = op_node_needs_blocks(&f->node),
+                                 .may_rewind = q->plan.recovery.may_rewind};
+}

@@ -1,0 +1,49 @@
+/* Makes op-node leave blocks that L1 has no place for, and ends all work on blocks that consensus has given up. */
+#include "supervisor/conductor/sequencer/sequencer_internal.h"
+
+#include "shared/base/log.h"
+#include "shared/base/min_max.h"
+
+/* op-node begins a reset when it hears of the next L1 block, so only the one after that shows that it has not helped.
+ * The pause doubles, because each reset makes derivation begin anew, and that may be op-node's only way out. */
+#define RESET_AGAIN_L1_BLOCKS UINT64_C(2)
+#define RESET_DOUBLINGS_MAX 9
+
+void sequencer_reset_node(struct sequencer *q)
+{
+    struct msg_node_cmd cmd = sequencer_make_command(q, NODE_CMD_RESET, LIMIT_START_MS);
+    cmd.head = q->facts->node.health.unsafe_origin;
+    (void)sequencer_send(q, ROLE_HEALTHD, MSG_NODE_CMD, ++q->request_count, &cmd, -1);
+}
+
+void reset_derivation_on_time(struct sequencer *q)
+{
+    const struct facts *f = q->facts;
+    const struct msg_health *h = &f->node.health;
+    if (!q->plan.recovery.must_reset) {
+        q->reset_from_l1 = q->reset_from_l1_s = q->resets = 0;
+        return;
+    }
+    if (h->l1_head.number < q->reset_from_l1 || h->l1_timestamp < q->reset_from_l1_s || !q->plan.may_reset)
+        return;
+    q->reset_from_l1 = h->l1_head.number + min_u64(RESET_AGAIN_L1_BLOCKS << q->resets, L1_FINALITY_BLOCKS);
+    q->reset_from_l1_s = h->l1_timestamp + (LIMIT_RESET_AGAIN_S << q->resets);
+    q->resets += q->resets < RESET_DOUBLINGS_MAX;
+    LOG_INFO("Unsafe head conflicts with canonical L1; resetting op-node's derivation pipeline",
+             LOG_U("number", h->unsafe_head.number), LOG_U("origin", h->unsafe_origin.number));
+    sequencer_reset_node(q);
+}
+
+void sequencer_on_rewind(struct sequencer *q)
+{
+    (void)sequencer_send(q, ROLE_HEALTHD, MSG_NODE_CMD, 0, &(struct msg_node_cmd){.verb = NODE_CMD_CANCEL}, -1);
+    replay_cancel(q);
+    permit_on_event(q, PERMIT_HEAD_REWOUND, "consensus discarded blocks");
+    q->start = (struct retry){0};
+    if (!sequencer_is_starting(q->step) || q->operation.verb == NODE_CMD_RESTART)
+        return;
+    if (q->operation.verb == NODE_CMD_ADOPT)
+        sequencer_on_event(q, EVENT_CANCEL);
+    else /* it would start on the old head */
+        sequencer_stop(q);
+}

@@ -1,0 +1,194 @@
+/* Stops the sequencer, and hands leadership to another node. */
+#include "supervisor/conductor/sequencer/sequencer_internal.h"
+
+#include "shared/base/err.h"
+#include "shared/base/log.h"
+#include "shared/base/min_max.h"
+
+/* ---- the last block ---- */
+
+void sequencer_transfer(struct sequencer *q, const struct transfer *transfer)
+{
+    struct transfer *running = &q->operation.transfer;
+    if (q->step >= WORK_LAST_BLOCK && q->step <= WORK_TRANSFER) { /* it serves the new request, too */
+        operation_report_failure(q, OUTCOME_DROPPED, &(struct step_result){.rc = OC_ETRANSFER, .text = ""});
+        running->admin_verb = transfer->admin_verb;
+        running->admin_request_id = transfer->admin_request_id;
+        return;
+    }
+    sequencer_on_event(q, EVENT_CANCEL);
+    bool is_planned = transfer->kind == TRANSFER_PLANNED && q->facts->now_ns < q->plan.block_due_ns;
+    operation_begin(q, is_planned ? EVENT_WANT_PLANNED : EVENT_WANT_HANDOVER,
+                    &(struct operation){.transfer = *transfer});
+}
+
+void sequencer_set_target(struct sequencer *q, const struct msg_transfer *target)
+{
+    struct transfer *h = &q->operation.transfer;
+    if (h->target.is_operator_choice == 0)
+        h->target = *target;
+}
+
+void last_block_step_request(struct sequencer *q)
+{
+    const struct facts *f = q->facts;
+    const struct msg_last_block body = {.term = f->cluster.last.term, .is_wanted = 1};
+    q->is_closing_relay = true;
+    operation_request(q, ROLE_CONSENSUS, MSG_LAST_BLOCK, &body, -1, q->plan.block_due_ns);
+}
+
+void sequencer_on_last_block(struct sequencer *q, const struct msg_last_block *m)
+{
+    if (q->step != WORK_LAST_BLOCK || m->term != q->facts->cluster.last.term)
+        return;
+    q->operation.begun_ns = q->facts->now_ns;
+    sequencer_on_event(q, EVENT_DONE);
+}
+
+void sequencer_open_relay(struct sequencer *q)
+{
+    if (q->is_closing_relay)
+        (void)sequencer_send(q, ROLE_CONSENSUS, MSG_LAST_BLOCK, 0, &(struct msg_last_block){0}, -1);
+    q->is_closing_relay = false;
+}
+
+/* ---- stop ---- */
+
+/* op-node answers when its commit has ended. A handover does not wait for that at the cost of a block. */
+static uint64_t stop_timeout_ms(const struct sequencer *q)
+{
+    if (q->step != WORK_STOP_FIRST)
+        return LIMIT_CLIENT_MS;
+    if (q->operation.transfer.kind != TRANSFER_PLANNED)
+        return LIMIT_URGENT_STOP_MS;
+    return min_u64(facts_intervals(q->facts).block_ms + LIMIT_WORKER_MARGIN_MS, LIMIT_CLIENT_MS);
+}
+
+void stop_step_request(struct sequencer *q)
+{
+    const struct facts *f = q->facts;
+    const struct msg_node_cmd cmd = sequencer_make_command(q, NODE_CMD_STOP, stop_timeout_ms(q));
+    /* If op-node does not answer, its sequencer is stopped later, when it answers again. While the conductor is paused,
+     * the operator controls the sequencer. */
+    bool must_stop = f->node.sequencer >= SEQUENCER_MAY_RUN && op_node_answers(&f->node) && facts_may_command(f) &&
+                     !facts_is_paused(f);
+    if (q->step == WORK_STOP_FIRST && !must_stop) {
+        sequencer_on_event(q, EVENT_DONE);
+        return;
+    }
+    operation_log_begin(q, "stopping sequencer");
+    operation_request(q, ROLE_HEALTHD, MSG_NODE_CMD, &cmd, -1, cmd.deadline_mono_ns);
+}
+
+void stop_step_on_result(struct sequencer *q, const struct step_result *r)
+{
+    const struct msg_node_result *res = r->node;
+    if (res->rc == NODE_OK || res->rc == NODE_ALREADY) {
+        q->stop = (struct retry){0};
+        operation_reset_logs(q);
+        operation_report(q, OUTCOME_STOP, res);
+        LOG_INFO("stopped sequencer", LOG_S("server", q->facts->opts->server_id), LOG_HASH("hash", res->head.hash),
+                 LOG_U("took_us", res->duration_us));
+        operation_handle(q, EVENT_DONE, r);
+        return;
+    }
+    if (q->step == WORK_STOP_FIRST) {
+        operation_report_failure(q, OUTCOME_STOP, r);
+        LOG_WARN("failed to stop sequencer, transferring leadership anyway", LOG_S("err", r->text));
+    }
+    operation_handle(q, EVENT_FAILED, r);
+}
+
+void stop_step_fail(struct sequencer *q, const struct step_result *r)
+{
+    operation_report_failure(q, OUTCOME_STOP, r);
+    q->stop.not_before_ns = sequencer_after(q, limit_backoff_ms(++q->stop.failures, LIMIT_RETRY_MS, LIMIT_START_MS));
+    operation_log_failure(q, "stop sequencer", r->text);
+}
+
+/* ---- transfer ---- */
+
+void transfer_step_request(struct sequencer *q)
+{
+    struct transfer *h = &q->operation.transfer;
+    if (!h->has_target || !sequencer_leads(q)) {
+        sequencer_on_event(q, EVENT_NOT_NEEDED);
+        return;
+    }
+    uint64_t disk_ms = 0;
+    /* An operator wants that very node, and a true answer. Otherwise a slow disk is not worth the wait. */
+    if (h->admin_verb != 0)
+        disk_ms = cluster_member_or_blank(&q->facts->cluster, h->target.target_id)->report.disk_ms;
+    else
+        h->target.steps_down = h->kind == TRANSFER_OR_STEP_DOWN;
+    h->target.timeout_ms = (uint32_t)limit_transfer_ms(disk_ms);
+    LOG_INFO("transferring leadership", LOG_S("server", q->facts->opts->server_id), LOG_S("to", h->target.target_id));
+    operation_request(q, ROLE_CONSENSUS, MSG_TRANSFER, &h->target, -1, sequencer_after(q, h->target.timeout_ms));
+}
+
+void transfer_step_fail(struct sequencer *q, const struct step_result *r)
+{
+    operation_report_failure(q, OUTCOME_TRANSFER, r);
+    operation_log_failure(q, "transfer leadership", r->text);
+}
+
+void sequencer_on_transfer_result(struct sequencer *q, const struct chan_msg *msg)
+{
+    const struct facts *f = q->facts;
+    struct msg_transfer_result res = *(const struct msg_transfer_result *)msg->body;
+    const struct step_result r = {.rc = res.rc, .text = *res.text != '\0' ? res.text : err_text(res.rc)};
+    res.text[TEXT_SIZE - 1] = '\0';
+    if (operation_step_awaiting(q, msg->request_id) != WORK_TRANSFER)
+        return;
+    if (res.rc != 0) {
+        operation_handle(q, EVENT_FAILED, &r);
+        return;
+    }
+    q->operation.transfer.has_stepped_down = res.stepped_down != 0;
+    operation_report(q, OUTCOME_TRANSFER, NULL);
+    if (res.stepped_down == 0)
+        LOG_INFO("transferred leadership", LOG_S("server", f->opts->server_id),
+                 LOG_S("to", q->operation.transfer.target.target_id),
+                 LOG_U("took_us", (f->now_ns - q->operation.begun_ns) / 1000));
+    bool ends = f->controls.is_shutting_down || q->operation.transfer.admin_verb == ADMIN_STOP;
+    operation_handle(q, ends && !facts_is_halted(f) ? EVENT_DONE : EVENT_NOT_NEEDED, &r);
+}
+
+/* ---- time ---- */
+
+static bool has_successor(const struct known_cluster *k)
+{
+    for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;)
+        if (s->report_age_ms < LIMIT_RESPONSE_MS && s->report.sequencing)
+            return true;
+    return false;
+}
+
+bool last_block_step_check_deadline(struct sequencer *q)
+{
+    if (q->step != WORK_LAST_BLOCK)
+        return false;
+    /* An automatic transfer lets a slow block finish. An operator or a service manager does not wait that long. */
+    const uint64_t patience_ns = sequencer_transfer_is_requested(q) ? LIMIT_RECOVERY_MS * MS_NS : UINT64_MAX;
+    q->operation.deadline_ns =
+        q->operation.begun_ns + min_u64(facts_first_deadline_ns(q->facts) << q->facts->deadline.timeouts, patience_ns);
+    if (q->facts->now_ns < min_u64(q->plan.block_due_ns, q->operation.deadline_ns))
+        return false;
+    q->operation.transfer.kind = TRANSFER_OR_STEP_DOWN;
+    sequencer_on_event(q, EVENT_TIMEOUT);
+    return true;
+}
+
+void successor_step_poll(struct sequencer *q)
+{
+    if (has_successor(&q->facts->cluster)) {
+        operation_report(q, OUTCOME_SUCCESSOR, NULL);
+        sequencer_on_event(q, EVENT_DONE);
+    } else if (q->facts->now_ns >= q->operation.deadline_ns) {
+        operation_report_failure(
+            q, OUTCOME_SUCCESSOR,
+            &(struct step_result){.rc = OC_EDEADLINE, .text = "no other node started sequencing in time"});
+        LOG_WARN("Leadership was transferred, but no other node started sequencing in time");
+        sequencer_on_event(q, EVENT_TIMEOUT);
+    }
+}

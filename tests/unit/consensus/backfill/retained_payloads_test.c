@@ -1,0 +1,445 @@
+/* What a member keeps, asks for, takes and gives, with a made-up disk and made-up peers. The chain has the blocks 1 to
+ * 30, and the window four of them. */
+#include "consensus/node.h"
+#include "consensus/state/state_snapshot.h"
+#include "shared/base/err.h"
+#include "tests/unit/consensus/state/make_record.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+enum { SELF = 1, LEADER, FOLLOWER };
+enum { HEAD = 30, NUMBERS = 64, LIMIT = 1000, STEP = 100 };
+
+static struct node node;
+static uint64_t now_ms, next_index;
+static struct {
+    bool has[NUMBERS];
+    struct retention_status state;
+    struct retention_policy rule;
+    unsigned stored, reads;
+} disk;
+static struct {
+    uint64_t id, number;
+    unsigned wanted, given, denied;
+} sent;
+
+/* ---- in place of the rest of the worker ---- */
+
+struct driver_view node_view(const struct node *n)
+{
+    static const struct membership members = {.count = 3, .members = {{.id = SELF}, {.id = LEADER}, {.id = FOLLOWER}}};
+    (void)n;
+    return (struct driver_view){
+        .membership = &members, .leader_id = LEADER, .applied_index = next_index, .durable_index = next_index};
+}
+
+struct entry *driver_entry_at(const struct driver *d, uint64_t index)
+{
+    (void)d, (void)index;
+    return NULL;
+}
+
+void retention_set_policy(struct storage *s, const struct retention_policy *rule)
+{
+    (void)s;
+    disk.rule = *rule;
+}
+
+struct retention_status retention_poll_status(struct storage *s)
+{
+    struct retention_status state = disk.state;
+    (void)s;
+    disk.state.lost_number = 0;
+    return state;
+}
+
+bool retention_has_block(struct storage *s, const struct block_id *block)
+{
+    const struct block_id ours = make_block(block->number, 1);
+    (void)s;
+    return block->number < NUMBERS && disk.has[block->number] && block_id_equal(block, &ours);
+}
+
+int retention_read_block(struct storage *s, const struct block_id *block)
+{
+    (void)s, (void)block;
+    disk.reads++;
+    return 0;
+}
+
+int retention_store_block(struct storage *s, struct entry *e)
+{
+    struct block_id block;
+    (void)s;
+    assert_true(state_peek_block(entry_payload(e), entry_len(e), &block));
+    disk.has[block.number] = true;
+    disk.stored++;
+    disk.state.changes++;
+    return 0;
+}
+
+bool peers_is_connected(const struct peers *p, uint64_t id)
+{
+    (void)p, (void)id;
+    return true;
+}
+
+unsigned peers_announced_level(const struct peers *p, uint64_t id)
+{
+    (void)p, (void)id;
+    return 3;
+}
+
+void peers_request_block(struct peers *p, uint64_t id, const struct block_id *block)
+{
+    (void)p;
+    sent.id = id;
+    sent.number = block->number;
+    sent.wanted++;
+}
+
+void peers_send_block(struct peers *p, uint64_t id, uint64_t number, struct entry *e)
+{
+    (void)p, (void)id, (void)number;
+    sent.given += e != NULL;
+    sent.denied += e == NULL;
+}
+
+/* ---- the tests ---- */
+
+static struct entry *make_entry(uint64_t number, uint64_t fork, uint64_t parent_fork)
+{
+    const struct block_id parent = make_block(number - 1, parent_fork);
+    return make_proposal(PROPOSAL_EXTEND, number > 1 ? &parent : NULL, make_block(number, fork), parent.hash, 100);
+}
+
+static void apply(struct entry *e)
+{
+    assert_int_equal(state_apply(node.state, ++next_index, e), PROPOSAL_ACCEPTED);
+    entry_unref(e);
+}
+
+static void tick(uint64_t later_ms)
+{
+    now_ms += later_ms;
+    retained_tick(&node, now_ms);
+    fetch_tick(&node, now_ms);
+}
+
+static void lose(uint64_t from, uint64_t to)
+{
+    for (uint64_t i = from; i <= to; i++)
+        disk.has[i] = false;
+    disk.state.lost_number = to;
+    disk.state.changes++;
+    tick(1);
+}
+
+static int answer(uint64_t from_id, uint64_t number, struct entry *e)
+{
+    int rc = fetch_on_payload(&node, from_id, number, e);
+    entry_unref(e);
+    tick(0);
+    return rc;
+}
+
+static void enter_level_3(void)
+{
+    const struct block_id head = make_block(HEAD, 1);
+    struct entry *e = proposal_entry_new_bare(PROPOSAL_SET_CHAIN_ID);
+    proposal_entry_seal(
+        e, &(struct proposal){.kind = PROPOSAL_SET_CHAIN_ID, .expected_valid = true, .expected = head, .block = head});
+    apply(e);
+    tick(1);
+}
+
+static int setup(void **state)
+{
+    (void)state;
+    node = (struct node){.raft_id = SELF, .state = state_new(4, 1 << 20), .config.retention_cap_bytes = LIMIT};
+    memset(&disk, 0, sizeof disk);
+    memset(&sent, 0, sizeof sent);
+    disk.state = (struct retention_status){.cap_bytes = LIMIT, .step_bytes = STEP};
+    for (uint64_t number = 1; number <= HEAD; number++) {
+        apply(make_entry(number, 1, 1));
+        disk.has[number] = true;
+    }
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    state_free(node.state);
+    return 0;
+}
+
+static void below_level_3_there_is_only_the_window(void **state)
+{
+    (void)state;
+    lose(1, 20);
+    assert_int_equal(retained_count(&node), 4);
+    assert_int_equal(sent.wanted + disk.rule.head, 0);
+    assert_non_null(window_at(&node.state->window, 0)->record);
+}
+
+static void the_rule_follows_the_safe_block_and_the_window(void **state)
+{
+    (void)state;
+    node.prune.number = 10;
+    enter_level_3();
+    assert_int_equal(retained_count(&node), HEAD);
+    assert_memory_equal(&disk.rule,
+                        (&(struct retention_policy){.from = 11, .head = HEAD, .window_from = 27, .max_bytes = LIMIT}),
+                        sizeof disk.rule);
+    lose(1, 10);
+    assert_int_equal(retained_count(&node), 20);
+    assert_int_equal(sent.wanted, 0);
+    node.prune.number = HEAD;
+    tick(1);
+    assert_int_equal(disk.rule.from, 27);
+    node.prune.number = node.config.retention_cap_bytes = 0;
+    tick(1);
+    assert_int_equal(disk.rule.from, 27);
+    assert_false(retained_is_capped(&node));
+}
+
+static void the_window_holds_what_the_disk_lacks_until_it_is_stored(void **state)
+{
+    (void)state;
+    disk.has[28] = false;
+    enter_level_3();
+    assert_int_equal(window_oldest_held(&node.state->window)->block.number, 28);
+    assert_int_equal(disk.stored, 1);
+    tick(1);
+    assert_int_equal(window_oldest_held(&node.state->window)->block.number, HEAD);
+    assert_int_equal(retained_count(&node), HEAD);
+}
+
+static void the_count_follows_the_head(void **state)
+{
+    (void)state;
+    enter_level_3();
+    apply(make_entry(HEAD + 1, 1, 1));
+    tick(1);
+    assert_int_equal(retained_count(&node), HEAD + 1);
+    apply(make_rewind(state_head(node.state), make_block(12, 1), REWIND_L1_REORG));
+    tick(1);
+    assert_int_equal(retained_count(&node), 12);
+    apply(make_adopt(state_head(node.state), make_block(20, 2)));
+    tick(1);
+    assert_int_equal(retained_count(&node), 0);
+    assert_int_equal(sent.wanted, 0);
+}
+
+static void a_reached_cap_is_an_alert_and_fetches_nothing(void **state)
+{
+    (void)state;
+    enter_level_3();
+    disk.state.evicted_number = 9;
+    disk.state.file_bytes = LIMIT - STEP / 2;
+    lose(1, 9);
+    assert_true(retained_is_capped(&node));
+    assert_int_equal(sent.wanted, 0);
+    node.prune.number = 9;
+    tick(1);
+    assert_false(retained_is_capped(&node));
+    disk.state.file_bytes = LIMIT;
+    lose(27, 27); /* the floor has no cap */
+    assert_int_equal(sent.wanted, 1);
+}
+
+static void it_asks_the_leader_last_and_then_ever_more_rarely(void **state)
+{
+    (void)state;
+    enter_level_3();
+    lose(1, 20);
+    assert_true(sent.id == FOLLOWER && sent.number == 20 && fetch_is_expected(&node, 5));
+    assert_int_equal(answer(LEADER, 20, NULL), 0); /* it was not asked */
+    tick(1);
+    assert_int_equal(sent.wanted, 1);
+    assert_int_equal(answer(FOLLOWER, 20, NULL), 0);
+    tick(1);
+    assert_true(sent.id == LEADER && sent.wanted == 2);
+    tick(fetch_deadline_ms(&node) - now_ms); /* no answer */
+    tick(1);
+    assert_false(fetch_is_expected(&node, 5));
+    for (unsigned ms = 0; ms < 60000; ms++) {
+        tick(1);
+        assert_int_equal(answer(sent.id, 20, NULL), 0);
+    }
+    assert_in_range(sent.wanted, 10, 20);
+}
+
+static void it_fetches_down_to_the_safe_block(void **state)
+{
+    (void)state;
+    node.prune.number = 3;
+    enter_level_3();
+    lose(1, 20);
+    for (unsigned round = 0; round < 3; round++, tick(10))
+        for (uint64_t number = retained_first(&node) - 1, last = sent.number; number >= last; number--)
+            assert_int_equal(answer(FOLLOWER, number, make_entry(number, 1, 1)), 0);
+    assert_int_equal(retained_first(&node), 4);
+    assert_int_equal(sent.wanted, 17);
+    assert_int_equal(fetch_deadline_ms(&node), UINT64_MAX);
+}
+
+static void only_the_block_of_the_record_is_stored(void **state)
+{
+    const struct block_id parent = make_block(19, 1);
+    struct entry *broken = make_entry(20, 1, 1);
+    (void)state;
+    entry_payload(broken)[entry_len(broken) - 104] ^= 0x40; /* where its transaction begins */
+    const struct {
+        uint64_t number;
+        struct entry *entry;
+        int rc;
+    } rows[] = {{19, make_entry(19, 1, 1), 0}, /* not asked for */
+                {20, make_entry(19, 1, 1), 0}, {20, make_entry(20, 2, 1), 0},
+                {20, make_entry(20, 1, 2), 0}, {20, make_adopt(&parent, make_block(20, 1)), 0},
+                {20, broken, OC_ECORRUPT}};
+    enter_level_3();
+    lose(1, 20);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        while (node.fetch.state != FETCH_REQUESTING)
+            tick(100);
+        assert_int_equal(answer(sent.id, rows[i].number, rows[i].entry), rows[i].rc);
+        assert_int_equal(disk.stored, 0);
+    }
+}
+
+static void it_gives_only_blocks_of_the_chain_and_few_at_a_time(void **state)
+{
+    const struct block_id head = make_block(HEAD, 1), old = make_block(15, 1);
+    struct retention_read read = {.block = old, .entry = make_entry(15, 1, 1)};
+    (void)state;
+    enter_level_3();
+    serve_on_request(&node, FOLLOWER, &head);
+    assert_int_equal(sent.given, 1);
+    for (unsigned i = 0; i < 100; i++)
+        serve_on_request(&node, FOLLOWER, &old);
+    assert_int_equal(disk.reads, FETCH_BLOCKS_MAX);
+    serve_on_disk_read(&node, &read);
+    assert_int_equal(sent.given, 2);
+    apply(make_rewind(&head, make_block(12, 1), REWIND_L1_REORG));
+    serve_on_disk_read(&node, &read);
+    serve_on_request(&node, LEADER, &old);
+    assert_int_equal(sent.given, 2);
+    assert_int_equal(sent.denied, 100 - FETCH_BLOCKS_MAX + 2);
+    entry_unref(read.entry);
+}
+
+/* ---- snapshots ---- */
+
+static struct snapshot *save(void)
+{
+    struct snapshot *s = snapshot_new();
+    assert_int_equal(state_snapshot_save(node.state, s), 0);
+    s->index = next_index;
+    return s;
+}
+
+static void from_level_3_on_a_snapshot_has_the_record_and_the_head(void **state)
+{
+    struct state_machine *other = state_new(4, 1 << 20);
+    struct snapshot *s = save();
+    (void)state;
+    assert_true(state_snapshot_level(s) == 2 && s->part_count == 5);
+    assert_int_equal(entry_payload(s->parts[0])[4], 2);
+    snapshot_unref(s);
+    enter_level_3();
+    s = save();
+    assert_true(state_snapshot_level(s) == 3 && s->part_count == 3);
+    assert_int_equal(state_snapshot_check(other, s), 0);
+    assert_int_equal(state_snapshot_restore(other, s), 0);
+    assert_true(block_index_has(state_block_index(other), &(struct block_id[]){make_block(1, 1)}[0]));
+    assert_int_equal(block_index_level(state_block_index(other)), 3);
+    assert_int_equal(window_count(&other->window), 4);
+    assert_int_equal(window_bytes(&other->window), window_bytes(&node.state->window));
+    assert_int_equal(window_oldest_held(&other->window)->block.number, HEAD);
+    snapshot_unref(s);
+    state_free(other);
+}
+
+static void its_parts_must_fit_each_other(void **state)
+{
+    (void)state;
+    enter_level_3();
+    struct snapshot *s = save();
+    apply(make_entry(HEAD + 1, 1, 1));
+    disk.has[HEAD + 1] = true;
+    tick(1);
+    struct snapshot *later = save();
+    for (unsigned i = 0; i < 3; i++) {
+        struct entry *own = s->parts[i];
+        s->parts[i] = later->parts[i];
+        assert_int_equal(state_snapshot_check(node.state, s), OC_ECORRUPT);
+        s->parts[i] = own;
+    }
+    s->part_count = 1;
+    assert_int_equal(state_snapshot_check(node.state, s), OC_ECORRUPT);
+    s->part_count = 3;
+    snapshot_unref(s);
+    snapshot_unref(later);
+}
+
+static void an_adoption_leaves_the_payloads_below_it(void **state)
+{
+    static const struct {
+        uint64_t op_node, depth;
+    } rows[] = {{5, 36}, {HEAD - 1, 36}, {HEAD, 1}, {33, 1}, {35, 1}, {36, 1}};
+    struct entry *e = proposal_entry_new_bare(PROPOSAL_MOVE);
+    (void)state;
+    enter_level_3();
+    block_index_apply(state_block_index(node.state), 1, &(struct proposal){.kind = PROPOSAL_ORDERS});
+    proposal_entry_seal(e, &(struct proposal){.kind = PROPOSAL_MOVE,
+                                              .expected_valid = true,
+                                              .expected = make_block(HEAD, 1),
+                                              .block = make_block(35, 1),
+                                              .reason = REWIND_MAJORITY,
+                                              .has_marks = true,
+                                              .keeps_history = true});
+    apply(e);
+    apply(make_entry(36, 1, 1));
+    tick(1);
+    assert_int_equal(retained_count(&node), HEAD + 1);
+    assert_int_equal(disk.rule.from, 1);
+    assert_int_equal(sent.wanted, 0);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        node.op_node_head = make_block(rows[i].op_node, 1);
+        assert_int_equal(retained_replay_depth(&node), rows[i].depth);
+    }
+    lose(20, 20);
+    assert_int_equal(sent.wanted, 1);
+    node.op_node_head = make_block(5, 1); /* it can still get the blocks up to the damaged one */
+    assert_int_equal(retained_replay_depth(&node), 31);
+    node.recovery.watch.highest = make_block(19, 1); /* the report is about the cluster's highest op-node */
+    assert_int_equal(retained_first_to_report(&node), 21);
+    node.recovery.watch.highest = node.op_node_head;
+    assert_int_equal(retained_first_to_report(&node), 6);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(below_level_3_there_is_only_the_window),
+        TEST(the_rule_follows_the_safe_block_and_the_window),
+        TEST(the_window_holds_what_the_disk_lacks_until_it_is_stored),
+        TEST(the_count_follows_the_head),
+        TEST(a_reached_cap_is_an_alert_and_fetches_nothing),
+        TEST(it_asks_the_leader_last_and_then_ever_more_rarely),
+        TEST(it_fetches_down_to_the_safe_block),
+        TEST(only_the_block_of_the_record_is_stored),
+        TEST(it_gives_only_blocks_of_the_chain_and_few_at_a_time),
+        TEST(from_level_3_on_a_snapshot_has_the_record_and_the_head),
+        TEST(its_parts_must_fit_each_other),
+        TEST(an_adoption_leaves_the_payloads_below_it),
+    };
+    return cmocka_run_group_tests_name("kept_blocks", tests, NULL, NULL);
+}

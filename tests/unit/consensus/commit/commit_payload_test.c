@@ -1,0 +1,319 @@
+/* What a commit is answered, and when. Log, judgement's surroundings and channels are played here. */
+#include "consensus/commit/commit_payload.h"
+#include "consensus/core/leader_view.h"
+#include "consensus/core/log_wait.h"
+#include "consensus/dispatch_messages.h"
+#include "consensus/node.h"
+#include "shared/base/clock.h"
+#include "shared/base/err.h"
+#include "tests/unit/consensus/state/make_history.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+enum { TERM = 5, INDEX = 11, HEAD = 100, REQUEST = 77 };
+#define MINUTE_NS UINT64_C(60000000000)
+
+static struct {
+    struct driver_view view;
+    unsigned proposals, answers, last_blocks;
+    bool is_relay_closed; /* by the page, before any answer */
+    struct msg_commit_result answer;
+    uint64_t peer_wall_ms, round_trip_age_ms; /* of both followers */
+} played;
+static struct block_index *history;
+
+/* ---- in place of the rest of the worker ---- */
+
+struct driver_view node_view(const struct node *n)
+{
+    (void)n;
+    return played.view;
+}
+
+const struct storage_identity *storage_identity(const struct storage *s)
+{
+    static const struct storage_identity RESUMED;
+    (void)s;
+    return &RESUMED;
+}
+
+unsigned node_level(const struct node *n)
+{
+    (void)n;
+    return 5;
+}
+
+int node_check_leader(const struct node *n)
+{
+    (void)n;
+    return played.view.state == RAFT_ROLE_LEADER ? 0 : OC_ENOTLEADER;
+}
+
+int node_propose(struct node *n, struct entry *e, struct proposal *p, uint64_t *ret_index, uint64_t *ret_term)
+{
+    (void)n;
+    (void)p;
+    entry_unref(e);
+    played.proposals++;
+    *ret_index = INDEX;
+    *ret_term = TERM;
+    return 0;
+}
+
+void leader_view_build(const struct node *n, struct leader_view *ret)
+{
+    (void)n;
+    pending_chain_init(&ret->chain, history);
+    ret->members = (struct member_reports){.count = 3, .voters = 3};
+    for (unsigned i = 0; i < 3; i++)
+        ret->members.of[i] = (struct member_report){.id = i, .is_voter = true};
+    ret->is_halted = false;
+}
+
+bool peers_get_status_report(const struct peers *p, uint64_t id, uint64_t now_ms, struct msg_status_report *ret_record,
+                             uint64_t *ret_age_ms)
+{
+    (void)p, (void)id, (void)now_ms;
+    *ret_record = (struct msg_status_report){.wall_ms = played.peer_wall_ms};
+    *ret_age_ms = 0;
+    return true;
+}
+
+uint64_t driver_round_trip_age_ms(const struct driver *d, uint64_t now_ms, uint64_t id)
+{
+    (void)d, (void)now_ms, (void)id;
+    return played.round_trip_age_ms;
+}
+
+int driver_barrier(struct driver *d, uint64_t now_ms, uint64_t *ret_index, uint64_t *ret_term)
+{
+    (void)d, (void)now_ms;
+    *ret_index = INDEX;
+    *ret_term = TERM;
+    return 0;
+}
+
+void move_head_on_rejected_block(struct node *n, const struct leader_view *v, const struct block_id *refused,
+                                 const struct rebuilt_block *block, uint64_t received_ns)
+{
+    (void)n, (void)v, (void)refused, (void)block, (void)received_ns;
+}
+
+void channels_send_supervisor(struct channels *l, enum msg_type type, uint64_t request_id, const void *body, int fd)
+{
+    (void)l, (void)request_id, (void)body, (void)fd;
+    played.last_blocks += type == MSG_LAST_BLOCK_DONE;
+}
+
+void publish_page(struct node *n)
+{
+    played.is_relay_closed = played.answers == 0 && last_block_relay_opens_ms(&n->last_block, TERM) > clock_mono_ms();
+}
+
+void channels_send_rpcd(struct channels *l, enum msg_type type, uint64_t request_id, const void *body, int fd)
+{
+    (void)l;
+    (void)fd;
+    assert_int_equal(type, MSG_COMMIT_RESULT);
+    assert_int_equal(request_id, REQUEST);
+    memcpy(&played.answer, body, sizeof played.answer);
+    played.answers++;
+}
+
+/* ---- the tests ---- */
+
+static struct node node;
+static struct state_machine *the_window;
+static uint64_t deadline_ns;
+
+static int setup(void **state)
+{
+    memset(&played, 0, sizeof played);
+    node = (struct node){.state = the_window};
+    played.view = (struct driver_view){.state = RAFT_ROLE_LEADER, .term = TERM, .leader_ready = true};
+    deadline_ns = clock_mono_ns() + MINUTE_NS;
+    (void)state;
+    return 0;
+}
+
+static void request_number(uint64_t number)
+{
+    struct block_id block = make_block(number, 1);
+    uint8_t record[4096];
+    const struct ring_view ring = {.base = record, .bytes = sizeof record};
+    const struct msg_commit body = {.len = make_record_len(10), .deadline_mono_ns = deadline_ns, .block = block};
+    struct chan_msg msg = {.type = MSG_COMMIT, .request_id = REQUEST, .body = &body, .body_len = sizeof body, .fd = -1};
+    make_record(record, block.number, block.hash, make_block(number - 1, 1).hash, 10);
+    commit_request(&node, &msg, &ring);
+}
+
+static void request(void)
+{
+    request_number(HEAD + 1);
+}
+
+static void assert_answer(int rc)
+{
+    assert_int_equal(played.answers, 1);
+    assert_int_equal(played.answer.rc, rc);
+}
+
+static void success_is_told_when_it_is_applied(void **state)
+{
+    (void)state;
+    request();
+    assert_int_equal(played.proposals, 1);
+    commit_on_durable(&node, INDEX); /* here, not on the others' disks */
+    log_wait_on_applied(&node.waits, INDEX - 1, TERM, PROPOSAL_ACCEPTED, 0);
+    assert_int_equal(played.answers, 0);
+    log_wait_on_applied(&node.waits, INDEX, TERM, PROPOSAL_ACCEPTED, 0);
+    assert_answer(0);
+}
+
+static void another_leaders_entry_is_no_success(void **state)
+{
+    (void)state;
+    request();
+    log_wait_on_applied(&node.waits, INDEX, TERM + 1, PROPOSAL_ACCEPTED, 0);
+    assert_answer(OC_ELOST);
+}
+
+static void a_head_that_moved_is_no_success(void **state)
+{
+    (void)state;
+    request();
+    log_wait_on_applied(&node.waits, INDEX, TERM, PROPOSAL_REFUSED, 0);
+    assert_answer(OC_ECONFLICT);
+}
+
+static void a_lost_term_is_told_at_once(void **state)
+{
+    (void)state;
+    request();
+    log_wait_on_view(&node.waits, &played.view);
+    assert_int_equal(played.answers, 0);
+    played.view.term++; /* leads again, and its log may have lost the entry meanwhile */
+    log_wait_on_view(&node.waits, &played.view);
+    assert_answer(OC_ELOST);
+}
+
+static void every_commit_is_answered_by_its_deadline(void **state)
+{
+    (void)state;
+    request();
+    assert_int_equal(log_wait_deadline_ns(node.waits), deadline_ns);
+    log_wait_tick(&node.waits, deadline_ns - 1);
+    assert_int_equal(played.answers, 0);
+    log_wait_tick(&node.waits, deadline_ns);
+    assert_answer(OC_EDEADLINE);
+    log_wait_on_applied(&node.waits, INDEX, TERM, PROPOSAL_ACCEPTED, 0); /* nobody waits any more */
+    assert_int_equal(played.answers, 1);
+}
+
+static void what_comes_too_late_is_not_proposed(void **state)
+{
+    (void)state;
+    deadline_ns = clock_mono_ns() - 1;
+    request();
+    assert_answer(OC_EDEADLINE);
+    assert_int_equal(played.proposals, 0);
+}
+
+static void only_a_leader_takes_any(void **state)
+{
+    (void)state;
+    played.view.state = RAFT_ROLE_FOLLOWER;
+    played.view.leader_ready = false;
+    request();
+    assert_answer(OC_ENOTLEADER);
+    assert_int_equal(played.proposals, 0);
+}
+
+static void the_relay_closes_before_the_last_block_is_answered(void **state)
+{
+    (void)state;
+    last_block_request(&node, &(struct msg_last_block){.term = TERM, .is_wanted = 1});
+    request();
+    assert_int_equal(last_block_relay_opens_ms(&node.last_block, TERM), 0);
+    log_wait_on_applied(&node.waits, INDEX, TERM, PROPOSAL_ACCEPTED, 0);
+    assert_answer(0);
+    assert_true(played.is_relay_closed);
+    assert_int_equal(played.last_blocks, 1);
+    assert_int_equal(last_block_relay_opens_ms(&node.last_block, TERM + 1), 0);
+    last_block_request(&node, &(struct msg_last_block){.term = TERM});
+    assert_int_equal(last_block_relay_opens_ms(&node.last_block, TERM), 0);
+}
+
+static void a_refused_block_is_not_the_last(void **state)
+{
+    (void)state;
+    last_block_request(&node, &(struct msg_last_block){.term = TERM, .is_wanted = 1});
+    request();
+    log_wait_on_applied(&node.waits, INDEX, TERM, PROPOSAL_REFUSED, 0);
+    assert_false(played.is_relay_closed);
+    assert_int_equal(played.last_blocks, 0);
+}
+
+#define EARLY_WALL_MS 1000000 /* 202 s before the timestamp of the block after the head */
+
+static void a_future_block_is_rejected_and_counted(void **state)
+{
+    (void)state;
+    played.peer_wall_ms = EARLY_WALL_MS;
+    request();
+    assert_answer(OC_ERANGE);
+    assert_non_null(strstr(played.answer.text, "payload 101 is 202 s ahead"));
+    assert_int_equal(played.proposals, 0);
+    assert_int_equal(node.commits.future_total, 1);
+}
+
+static void only_a_new_block_that_fits_counts_as_future(void **state)
+{
+    (void)state;
+    played.peer_wall_ms = EARLY_WALL_MS;
+    request_number(HEAD);
+    assert_int_equal(played.answers, 0); /* the retry waits for its barrier */
+    request_number(HEAD + 2);
+    assert_answer(OC_EGAP);
+    assert_int_equal(node.commits.future_total, 0);
+}
+
+static void delayed_reports_reject_no_block(void **state)
+{
+    (void)state;
+    played.peer_wall_ms = EARLY_WALL_MS;
+    played.round_trip_age_ms = 202000;
+    request();
+    assert_int_equal(played.proposals, 1);
+    assert_true(node.commits.next_clock_warning_ms > clock_mono_ms());
+}
+
+#define T(f) cmocka_unit_test_setup(f, setup)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        T(success_is_told_when_it_is_applied),
+        T(another_leaders_entry_is_no_success),
+        T(a_head_that_moved_is_no_success),
+        T(a_lost_term_is_told_at_once),
+        T(every_commit_is_answered_by_its_deadline),
+        T(what_comes_too_late_is_not_proposed),
+        T(only_a_leader_takes_any),
+        T(the_relay_closes_before_the_last_block_is_answered),
+        T(a_refused_block_is_not_the_last),
+        T(a_future_block_is_rejected_and_counted),
+        T(only_a_new_block_that_fits_counts_as_future),
+        T(delayed_reports_reject_no_block),
+    };
+    the_window = state_new(1, 1);
+    history = make_history(HEAD, 1);
+    int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    block_index_free(history);
+    state_free(the_window);
+    return failed;
+}

@@ -1,0 +1,357 @@
+/* What an operator is told of a change of members: only the driver, the peers and the clock are made up. */
+#include "consensus/dispatch_messages.h"
+#include "consensus/entries/identity.h"
+#include "consensus/membership/member_changes.h"
+#include "consensus/node.h"
+#include "shared/base/clock.h"
+#include "shared/base/err.h"
+
+#include <errno.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#define SELF 1
+#define HEARTBEAT_NS UINT64_C(5000000)
+#define SECOND_NS UINT64_C(1000000000)
+
+static struct {
+    struct node node;
+    struct membership latest, committed; /* committed.index 0: the latest one is committed */
+    peer_probe_fn on_probe;
+    uint64_t term, late_ms;
+    bool leads;
+    uint32_t silent; /* by place */
+    unsigned submitted, answers;
+    struct msg_member_result answer;
+} f;
+
+/* ---- in place of what members.c stands on ---- */
+
+struct driver_view node_view(const struct node *n)
+{
+    (void)n;
+    return (struct driver_view){.state = f.leads ? RAFT_ROLE_LEADER : RAFT_ROLE_FOLLOWER,
+                                .term = f.term,
+                                .membership = &f.latest,
+                                .committed_membership = f.committed.index != 0 ? &f.committed : &f.latest};
+}
+
+const struct membership *node_membership(const struct node *n)
+{
+    return node_view(n).membership;
+}
+
+int node_check_leader(const struct node *n)
+{
+    (void)n;
+    return f.leads ? 0 : OC_ENOTLEADER;
+}
+
+const struct storage_identity *storage_identity(const struct storage *s)
+{
+    static const struct storage_identity NOBODY;
+    (void)s;
+    return &NOBODY;
+}
+
+int driver_member_remove(struct driver *d, uint64_t now_ms, uint64_t id)
+{
+    (void)d, (void)now_ms, (void)id;
+    f.submitted++;
+    f.latest.index = 20;
+    return 0;
+}
+
+int driver_member_set_role(struct driver *d, uint64_t now_ms, uint64_t id, enum member_role role)
+{
+    (void)role;
+    return driver_member_remove(d, now_ms, id);
+}
+
+int driver_member_add(struct driver *d, uint64_t now_ms, const struct member *added, uint64_t old_id)
+{
+    (void)added;
+    return driver_member_remove(d, now_ms, old_id);
+}
+
+int driver_member_swap(struct driver *d, uint64_t now_ms, uint64_t demoted_id, uint64_t standby_id)
+{
+    (void)standby_id;
+    return driver_member_remove(d, now_ms, demoted_id);
+}
+
+void driver_catch_up_cancel(struct driver *d)
+{
+    (void)d;
+}
+
+int driver_renew_address(struct driver *d, uint64_t now_ms)
+{
+    (void)d, (void)now_ms;
+    return -EEXIST;
+}
+
+int driver_catch_up_start(struct driver *d, uint64_t now_ms, uint64_t id)
+{
+    (void)d, (void)now_ms, (void)id;
+    return 0;
+}
+
+enum catch_up_state driver_catch_up_state(const struct driver *d, uint64_t id)
+{
+    (void)d, (void)id;
+    return CATCH_UP_FINISHED;
+}
+
+uint64_t peers_contact_ms(const struct peers *p, uint64_t id)
+{
+    (void)p, (void)id;
+    return clock_mono_ms();
+}
+
+bool peers_get_status_report(const struct peers *p, uint64_t id, uint64_t now_ms, struct msg_status_report *ret_record,
+                             uint64_t *ret_age_ms)
+{
+    (void)p, (void)id, (void)now_ms;
+    *ret_record = (struct msg_status_report){.sequencing = 1, .late_ms = f.late_ms};
+    *ret_age_ms = 0;
+    return true;
+}
+
+bool peers_is_connected(const struct peers *p, uint64_t id)
+{
+    (void)p;
+    return (f.silent >> (id - 1) & 1) == 0;
+}
+
+struct peer_probe *peer_probe_start(struct peers *p, const char *host_port, uint64_t timeout_ms, peer_probe_fn done,
+                                    void *ctx)
+{
+    (void)p, (void)host_port, (void)timeout_ms, (void)ctx;
+    f.on_probe = done;
+    return (struct peer_probe *)&f; /* anything but NULL */
+}
+
+void peer_probe_cancel(struct peer_probe *probe)
+{
+    (void)probe;
+}
+
+void channels_send_rpcd(struct channels *l, enum msg_type type, uint64_t request_id, const void *body, int fd)
+{
+    (void)l, (void)request_id, (void)fd;
+    assert_int_equal(type, MSG_MEMBER_RESULT);
+    f.answers++;
+    memcpy(&f.answer, body, sizeof f.answer);
+}
+
+/* ---- the tests ---- */
+
+static int setup(void **state)
+{
+    (void)state;
+    memset(&f, 0, sizeof f);
+    f.node.raft_id = SELF;
+    f.node.is_started = true;
+    f.term = 7;
+    f.late_ms = 10000;
+    f.leads = true;
+    f.latest = (struct membership){.index = 10, .count = 3};
+    for (unsigned i = 0; i < 3; i++) {
+        f.latest.members[i] = (struct member){.id = i + 1, .role = MEMBER_VOTER};
+        snprintf(f.latest.members[i].address, sizeof f.latest.members[i].address, "%c@host:%u", 'a' + (int)i, i + 1);
+    }
+    return 0;
+}
+
+static void ask(enum member_verb verb, const char *id, bool is_forced)
+{
+    struct msg_member_op op = {
+        .verb = verb, .is_forced = is_forced, .deadline_mono_ns = clock_mono_ns() + 60 * SECOND_NS};
+    struct chan_msg msg = {.type = MSG_MEMBER_OP, .request_id = 1, .body = &op, .body_len = sizeof op, .fd = -1};
+    snprintf(op.id, sizeof op.id, "%s", id);
+    snprintf(op.addr, sizeof op.addr, "host:%d", id[0] - 'a' + 1);
+    member_changes_request(&f.node, &msg);
+    for (uint64_t end = clock_mono_ns() + HEARTBEAT_NS; clock_mono_ns() < end;) /* the others must be heard once more */
+        member_changes_tick(&f.node, clock_mono_ns());
+    member_changes_tick(&f.node, clock_mono_ns()); /* the loop may have stood still until then */
+}
+
+static void run_s(unsigned seconds)
+{
+    for (uint64_t end = clock_mono_ns() + seconds * SECOND_NS; clock_mono_ns() < end && f.answers == 0;)
+        member_changes_tick(&f.node, clock_mono_ns());
+}
+
+static void a_committed_change_is_told(void **state)
+{
+    (void)state;
+    ask(MEMBER_REMOVE, "b", false);
+    assert_int_equal(f.submitted, 1);
+    log_wait_on_applied(&f.node.waits, 19, 7, PROPOSAL_ACCEPTED, 0);
+    member_changes_on_view(&f.node);
+    assert_int_equal(f.answers, 0);
+    log_wait_on_applied(&f.node.waits, 20, 7, PROPOSAL_ACCEPTED, 0);
+    member_changes_on_view(&f.node);
+    assert_int_equal(f.answers, 1);
+    assert_int_equal(f.answer.rc, 0);
+}
+
+/* It hung, others elected a leader, whose entry stands in that place; and it leads again already. */
+static void a_lost_change_is_no_success(void **state)
+{
+    (void)state;
+    ask(MEMBER_REMOVE, "b", false);
+    f.term = 9;
+    f.latest.index = 21;
+    log_wait_on_applied(&f.node.waits, 20, 8, PROPOSAL_ACCEPTED, 0);
+    log_wait_on_applied(&f.node.waits, 21, 8, PROPOSAL_ACCEPTED, 0);
+    member_changes_on_view(&f.node);
+    assert_int_equal(f.answers, 1);
+    assert_int_equal(f.answer.rc, OC_ELOST);
+}
+
+static void a_majority_stays_alive(void **state)
+{
+    (void)state;
+    f.silent = 1 << 2;
+    ask(MEMBER_REMOVE, "b", false);
+    assert_int_equal(f.answers, 0); /* who was just restarted has a moment */
+    run_s(5);
+    assert_int_equal(f.answers, 1);
+    assert_int_equal(f.answer.rc, OC_ERANGE);
+    assert_non_null(strstr(f.answer.text, "remove c"));
+    f.answers = 0;
+    ask(MEMBER_DEMOTE, "b", false);
+    f.silent = 0; /* it is back */
+    for (uint64_t end = clock_mono_ns() + HEARTBEAT_NS; clock_mono_ns() < end;)
+        member_changes_tick(&f.node, clock_mono_ns());
+    assert_int_equal(f.submitted, 1);
+}
+
+static void a_replacement_needs_a_quorum_without_the_replaced_voter(void **state)
+{
+    const struct msg_member_op op = {
+        .verb = MEMBER_ADD_VOTER, .deadline_mono_ns = UINT64_MAX, .id = "d", .addr = "host:4"};
+    (void)state;
+    f.latest.members[f.latest.count++] = (struct member){.id = 4, .role = MEMBER_NON_VOTER, .address = "d@host:4"};
+    f.silent = 1 << 1;
+    member_changes_start_repair(&f.node, &op, 4, 3);
+    run_s(1);
+    assert_int_equal(f.submitted, 0);
+    f.silent = 1 << 2;
+    member_changes_tick(&f.node, clock_mono_ns());
+    assert_int_equal(f.submitted, 1);
+}
+
+static void unless_it_is_forced(void **state)
+{
+    (void)state;
+    f.silent = 1 << 2;
+    ask(MEMBER_REMOVE, "b", true);
+    assert_int_equal(f.submitted, 1);
+}
+
+/* An earlier request has made "c" a voter, but no majority has stored that yet. */
+static void add_a_voter_again(void)
+{
+    f.committed = f.latest;
+    f.committed.members[2].role = MEMBER_SPARE;
+    f.latest.index = 15;
+    ask(MEMBER_ADD_VOTER, "c", false);
+    assert_non_null(f.on_probe);
+    f.on_probe(&f.node, 0, &(struct frame_hello){.raft_id = 3, .name = "c"}, NULL);
+    member_changes_tick(&f.node, clock_mono_ns());
+    assert_int_equal(f.answers, 0);
+}
+
+static void a_job_waits_for_the_change_before_it(void **state)
+{
+    (void)state;
+    add_a_voter_again();
+    f.committed = f.latest;
+    member_changes_on_view(&f.node);
+    assert_int_equal(f.answers, 1);
+    assert_int_equal(f.answer.rc, 0);
+    assert_int_equal(f.submitted, 0);
+}
+
+static void it_fails_if_that_change_is_not_committed_in_time(void **state)
+{
+    (void)state;
+    add_a_voter_again();
+    member_changes_tick(&f.node, clock_mono_ns() + 60 * SECOND_NS);
+    assert_int_equal(f.answers, 1);
+    assert_int_equal(f.answer.rc, OC_EDEADLINE);
+    assert_string_equal(f.answer.text, "timed out enqueuing operation");
+}
+
+static void run_until_submitted(void)
+{
+    for (uint64_t end = clock_mono_ns() + 5 * SECOND_NS; clock_mono_ns() < end && f.submitted == 0;)
+        member_changes_tick(&f.node, clock_mono_ns());
+    assert_int_equal(f.submitted, 1);
+}
+
+static void the_leader_leaves_after_its_block(void **state)
+{
+    (void)state;
+    ask(MEMBER_DEMOTE, "a", true);
+    assert_int_equal(f.submitted, 0);
+    assert_int_equal(f.node.members.last_block.term, f.term);
+    f.node.members.last_block.committed_ms = clock_mono_ms();
+    run_until_submitted();
+}
+
+static void the_leader_leaves_if_its_block_is_late(void **state)
+{
+    (void)state;
+    f.late_ms = 20;
+    ask(MEMBER_REMOVE, "a", false);
+    run_until_submitted();
+}
+
+static void the_relay_stays_open_without_a_quorum_for_the_change(void **state)
+{
+    (void)state;
+    f.silent = 1 << 2;
+    ask(MEMBER_REMOVE, "a", false);
+    assert_int_equal(f.node.members.last_block.term, 0);
+}
+
+static void the_leader_stays_if_a_voter_fails_during_its_block(void **state)
+{
+    (void)state;
+    ask(MEMBER_REMOVE, "a", false);
+    f.silent = 1 << 2;
+    f.node.members.last_block.committed_ms = clock_mono_ms();
+    run_s(5);
+    assert_int_equal(f.answer.rc, OC_ERANGE);
+    assert_int_equal(f.submitted, 0);
+    assert_int_equal(f.node.members.last_block.committed_ms, 0);
+}
+
+#define T(name) cmocka_unit_test_setup(name, setup)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        T(a_committed_change_is_told),
+        T(a_lost_change_is_no_success),
+        T(a_majority_stays_alive),
+        T(unless_it_is_forced),
+        T(a_replacement_needs_a_quorum_without_the_replaced_voter),
+        T(the_leader_leaves_after_its_block),
+        T(the_leader_leaves_if_its_block_is_late),
+        T(the_relay_stays_open_without_a_quorum_for_the_change),
+        T(the_leader_stays_if_a_voter_fails_during_its_block),
+        T(a_job_waits_for_the_change_before_it),
+        T(it_fails_if_that_change_is_not_committed_in_time),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

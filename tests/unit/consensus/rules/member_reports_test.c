@@ -1,0 +1,151 @@
+/* Whose word counts, and which chain the cluster has. */
+#include "tests/unit/consensus/rules/make_members.h"
+
+#define EVERYBODY UINT32_MAX
+
+static bool are_majority(member_set set)
+{
+    member_reports_evaluate(&members, block_index);
+    return member_reports_have_quorum(&members, set);
+}
+
+static void a_majority_is_more_than_half_of_the_configured_voters(void **state)
+{
+    (void)state;
+    for (unsigned voters = 1; voters <= CLUSTER_SERVERS_MAX; voters++) {
+        for (unsigned some = 0; some <= voters; some++) {
+            members_open(voters);
+            assert_int_equal(are_majority((1u << some) - 1), 2 * some > voters);
+            /* It does not get smaller when the others are silent. */
+            for (unsigned i = some; i < voters; i++)
+                members.of[i].is_recent = false;
+            assert_int_equal(are_majority(EVERYBODY), 2 * some > voters);
+        }
+    }
+}
+
+/* v: a voter; s: a silent one; n: no voter; f: its op-node is foreign; u: it does not say who it is; w: a witness;
+ * d, D, x: a voter, a silent voter and a member without vote that all have the same op-node. */
+static void whose_word_counts(void **state)
+{
+    static const struct {
+        const char *members, *count;
+        bool is_majority;
+    } rows[] = {
+        {"vvv", "111", true},    {"vvs", "110", true},   {"vss", "100", false},   {"vnn", "100", true},
+        {"vsnn", "1000", false}, {"vvf", "110", true},   {"vff", "100", false},   {"fvv", "011", true},
+        {"uuu", "111", true},    {"vws", "110", true},   {"wws", "110", true},    {"dds", "100", false},
+        {"sdd", "010", false},   {"ddd", "100", false},  {"vdd", "110", true},    {"vDd", "101", true},
+        {"vxd", "101", true},    {"ddvv", "1011", true}, {"ddvs", "1010", false},
+    };
+    (void)state;
+    for (size_t r = 0; r < sizeof rows / sizeof rows[0]; r++) {
+        members_open((unsigned)strlen(rows[r].members));
+        for (unsigned i = 0; i < members.count; i++) {
+            struct member_report *m = &members.of[i];
+            char who = rows[r].members[i];
+            m->is_voter = strchr("nx", who) == NULL;
+            m->is_recent = strchr("sD", who) == NULL;
+            if (who == 'f')
+                m->facts.chain = OTHER_CHAIN;
+            if (strchr("uw", who) != NULL)
+                m->facts = (struct chain_facts){0};
+            if (who == 'w')
+                m->head = (struct block_id){0};
+            if (strchr("dDx", who) != NULL)
+                m->facts.node_id = 9;
+        }
+        if (are_majority(EVERYBODY) != rows[r].is_majority)
+            fail_msg("%s: the majority is wrong", rows[r].members);
+        for (unsigned i = 0; i < members.count; i++)
+            if (members.of[i].counts_for_quorum != (rows[r].count[i] == '1') ||
+                members.of[i].is_on_other_chain != (rows[r].members[i] == 'f'))
+                fail_msg("%s: member %u", rows[r].members, i);
+    }
+}
+
+static void a_shared_op_node_speaks_through_this_node(void **state)
+{
+    (void)state;
+    members.of[0].is_self = false;
+    members.of[2].is_self = true;
+    members.of[0].facts.node_id = members.of[2].facts.node_id;
+    assert_false(are_majority(1 | 2));
+    assert_true(are_majority(2 | 4));
+    assert_ptr_equal(member_reports_self(&members), &members.of[2]);
+    members.count = 2;
+    assert_null(member_reports_self(&members));
+}
+
+static void any_difference_makes_a_chain_foreign(void **state)
+{
+    (void)state;
+    members.of[0].facts.chain.l1_id++;
+    members.of[1].facts.chain.l2_id++;
+    members.of[2].facts.chain.genesis[HASH_SIZE - 1]++;
+    member_reports_evaluate(&members, block_index);
+    for (unsigned i = 0; i < 3; i++)
+        assert_true(members.of[i].is_on_other_chain);
+}
+
+/* o, f: an op-node of our or another chain that stands on a block of the record; O, F: one that does not; u: unknown.
+ */
+static void which_chain_it_is_until_the_record_names_it(void **state)
+{
+    static const struct chain_id NONE;
+    static const struct {
+        const char *members;
+        unsigned blocks;
+        const struct chain_id *chain;
+    } rows[] = {
+        {"oFF", 20, &OUR_CHAIN}, {"uuo", 20, &OUR_CHAIN}, {"uFF", 20, &NONE}, {"oof", 20, &NONE},
+        {"FOO", 0, &OUR_CHAIN},  {"OFu", 0, &NONE},       {"Ouu", 0, &NONE},
+    };
+    (void)state;
+    for (size_t r = 0; r < sizeof rows / sizeof rows[0]; r++) {
+        members_open(3);
+        block_index_free(block_index);
+        block_index = make_history(FIRST_BLOCK, rows[r].blocks);
+        for (unsigned i = 0; i < 3; i++) {
+            char who = rows[r].members[i];
+            members.of[i].facts.chain = who == 'u' ? NONE : strchr("oO", who) != NULL ? OUR_CHAIN : OTHER_CHAIN;
+            members.of[i].head = make_block(110, strchr("OF", who) != NULL ? 2 : 1);
+        }
+        member_reports_evaluate(&members, block_index);
+        if (memcmp(&members.chain, rows[r].chain, sizeof NONE) != 0)
+            fail_msg("%s", rows[r].members);
+    }
+}
+
+static void the_highest_l1_head_is_that_of_a_source_that_counts(void **state)
+{
+    struct member_report *m = &members.of[1];
+    (void)state;
+    members.of[0].facts.node_l1 = make_view(30, 0, 1);
+    member_asks_l1(m, make_view(31, 0, 1));
+    member_reports_evaluate(&members, block_index);
+    assert_int_equal(members.l1_number, 31);
+    assert_non_null(member_reports_endpoint(&members, m));
+    m->facts.endpoint_id++;
+    members.of[2].facts.node_l1 = make_view(9000, 0, 1);
+    members.of[2].facts.chain = OTHER_CHAIN;
+    member_reports_evaluate(&members, block_index);
+    assert_int_equal(members.l1_number, 30);
+    assert_null(member_reports_endpoint(&members, m));
+    m->facts.endpoint_id--;
+    m->facts.endpoint_state = L1_ENDPOINT_UNREACHABLE;
+    assert_null(member_reports_endpoint(&members, m));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        MEMBERS_TEST(a_majority_is_more_than_half_of_the_configured_voters),
+        MEMBERS_TEST(whose_word_counts),
+        MEMBERS_TEST(a_shared_op_node_speaks_through_this_node),
+        MEMBERS_TEST(any_difference_makes_a_chain_foreign),
+        MEMBERS_TEST(which_chain_it_is_until_the_record_names_it),
+        MEMBERS_TEST(the_highest_l1_head_is_that_of_a_source_that_counts),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
