@@ -1,15 +1,21 @@
-/* Names and ids are not secret. So a member has to prove that it is reachable at its address in the configuration. Each
- * server makes a random token for each member. It sends the token only to that member's address, in the hello of the
- * connections that it dials. The member sends the token back on the connections that it dials itself. Only then is its
- * hello answered.
+/* Authenticates members without TLS. Names and Raft IDs are not secret, so a peer that claims to be a member must prove
+ * that it receives the traffic sent to that member's configured address:
  *
- * An attacker can send a member wrong tokens under our name. The member sends back all tokens that it got, and we
- * ignore the wrong ones. An attacker who can read the traffic between members is not kept out.
+ * 1. This server generates a random challenge for each member. It sends the challenge only to that member's address, in
+ *    the hello of the connections that it dials.
+ * 2. The member echoes the challenge in a FRAME_PROOF on the connections that it dials to this server.
+ * 3. Only after that proof does this server answer the member's hello and accept its frames.
  *
- * A server that is not in our configuration may be in a newer one. Then it knows the cluster's key.
+ * An attacker can send the member false challenges under this server's name. The member therefore echoes every
+ * challenge that it has received, and this server ignores the wrong ones. The scheme does not stop an attacker who can
+ * read the traffic between members.
  *
- * A server that joins reads old configurations first, in which members may have old addresses. So it asks for no proof
- * until it is in the configuration itself. */
+ * A server that is missing from this server's configuration may be a member of a newer one. It is accepted if its hello
+ * contains the cluster key, the secret half of the cluster ID.
+ *
+ * A joining server first reads old configurations, which may list outdated addresses. It therefore requires no proofs
+ * until it has appeared in a configuration itself.
+ */
 #include "consensus/peers/peers_internal.h"
 
 #include <string.h>
@@ -70,7 +76,8 @@ bool conn_check_proof(struct conn *c, const struct frame_challenge *challenge)
     if (peer == NULL || !is_same(challenge, &peer->challenge))
         return false;
     c->is_proven = true;
-    peer->their_challenge = c->hello.challenge; /* lets this server prove a later connection at once */
+    /* Remember the member's challenge, so that a later dial can echo it immediately. */
+    peer->their_challenge = c->hello.challenge;
     return true;
 }
 
@@ -84,7 +91,9 @@ void peers_close_unproven(struct peers *p)
         struct peer *peer = peers_find(p, c->hello.raft_id);
         if (peer != NULL)
             peer->their_challenge =
-                c->hello.challenge; /* probably genuine: then this server's next connection is proven at once */
+                /* The challenge is probably genuine. Remembering it lets this server's next dial be proven
+                 * immediately. */
+                c->hello.challenge;
         conn_close(c);
     }
 }

@@ -1,16 +1,17 @@
-/* Finds a server whose host name still leads to its old address. A restarted pod has a new address at once, but name
- * servers keep the old one for a while.
+/* Finds a server whose host name still resolves to its old IP address. A restarted pod has a new address immediately,
+ * but DNS servers cache the old one for a while.
  *
- * A server is probably at the address from which it calls. Two servers that have both moved cannot call each other, so
- * members also tell each other where they reach the others. These are only hints, because addresses may be translated:
- * the name is always tried first. */
+ * A server can probably be reached at the source address of its incoming connections. Two servers that have both moved
+ * cannot connect to each other at all, so members also report at which addresses they reach the other members. Both
+ * sources are only hints, because addresses may be translated. The host name is always tried first.
+ */
 #include "consensus/peers/peers_internal.h"
 
 #include <netinet/in.h>
 #include <stdio.h>
 #include <string.h>
 
-#define HINT_LIFETIME_MS 5000 /* a server that is not reached calls again within this time */
+#define HINT_LIFETIME_MS 5000 /* A running server reconnects or reports within this time, which renews the hint. */
 #define IPV4_AT 12
 
 static const struct frame_ip IPV4_PREFIX = {{[10] = 0xff, [11] = 0xff}};
@@ -37,7 +38,7 @@ static void make_address(const struct frame_ip *ip, uint16_t port, struct sockad
         memcpy(ret, &v6, sizeof v6);
 }
 
-/* Replaces the hint for this name, or else the oldest one. */
+/* Stores a hint, replacing the existing hint for the same host and port, or else the oldest hint. */
 static void note(struct peers *p, const char *host_port, const struct frame_ip *ip, uint64_t now_ms)
 {
     struct address_hint *place = p->hints;
@@ -49,8 +50,9 @@ static void note(struct peers *p, const char *host_port, const struct frame_ip *
     place->received_ms = now_ms;
 }
 
-/* Whoever is dialed learns the cluster's key and the member's token. So the caller needs a certificate, or must know
- * the key already. A server without a cluster has nothing to give away, and listens to anybody in any case. */
+/* Dialing a hint reveals the cluster key and the member's address challenge to that address. A caller therefore
+ * provides a hint only if it has a trusted certificate or already has the key. A server without a cluster has no secret
+ * to protect, and accepts any caller anyway. */
 void hint_note_caller(const struct conn *c)
 {
     struct peers *p = c->peers;
@@ -91,7 +93,7 @@ bool hint_find(const struct peers *p, const char *host_port, const struct sockad
     char host[SERVER_ADDR_SIZE];
     struct frame_ip unused;
     uint16_t port;
-    /* An IP address in the configuration is never out of date. */
+    /* Hints apply only to host names, because a literal IP address cannot be a stale DNS answer. */
     if (host_port_split(host_port, host, sizeof host, &port) != NULL || uv_inet_pton(AF_INET, host, &unused) == 0 ||
         uv_inet_pton(AF_INET6, host, &unused) == 0)
         return false;

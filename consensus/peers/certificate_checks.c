@@ -1,5 +1,6 @@
-/* Holds each server to the name in its certificate. Which name that is depends on who else is a member (see
- * consensus/tls/names.h). So it is checked at the hello, and again when the members change. */
+/* Checks that each peer's certificate is for the server that the peer claims to be. Which server a certificate is for
+ * depends on the names of the other members (see consensus/tls/names.h), so the check runs at the hello and again
+ * whenever the membership changes. */
 #include "consensus/peers/peers_internal.h"
 
 #include "shared/base/log.h"
@@ -29,7 +30,9 @@ static bool has_own_name(const struct conn *c, const struct member_names *names,
     return c->tls == NULL || tls_stream_check_peer_name(c->tls, c->peers->certificates, c->hello.name, names, reason);
 }
 
-/* `names` include a newcomer. If the members' certificates list its name, adding it would shut them out. */
+/* Returns whether the certificates of this server and its connected members stay valid for `names`, which include a new
+ * server. A member's certificate that also lists the new name could become ambiguous, which would disconnect that
+ * member. */
 static bool keeps_members_valid(const struct peers *p, const struct member_names *names, char reason[NAMES_REASON_SIZE])
 {
     for (const struct peer *peer = p->list; peer != NULL; peer = peer->next)
@@ -49,7 +52,8 @@ bool conn_check_certificate(const struct conn *c, char *text, size_t text_size)
     if (m == NULL || identity_parse_address(m->address, name, NULL) != 0)
         snprintf(name, sizeof name, "%s", c->hello.name);
     peers_find_names(p, &names);
-    /* Anybody can claim a member's id under another name, for which he has a certificate. */
+    /* Any certificate holder could send a member's Raft ID together with its own name, so the name in the hello must be
+     * the member's configured name. */
     if (strcmp(name, c->hello.name) != 0)
         snprintf(text, text_size, "its certificate is not for server %s", name);
     else if (!has_own_name(c, &names, reason))
@@ -62,7 +66,8 @@ bool conn_check_certificate(const struct conn *c, char *text, size_t text_size)
     return false;
 }
 
-/* Only accepted connections show a member's current certificate: after a renewal it dials again, but we do not. */
+/* Only accepted connections show a member's current certificate, because a member redials after a renewal, while the
+ * connections dialed by this server stay open. */
 bool peers_check_renewal(const struct peers *p, const struct certificates *certificates, char *text, size_t text_size)
 {
     char reason[NAMES_REASON_SIZE];
@@ -94,6 +99,6 @@ void peers_close_misnamed(struct peers *p)
         LOG_WARN("Closed a connection to another conductor, because of the names in its certificate",
                  LOG_S("server", c->hello.name), LOG_S("address", c->address), LOG_S("it_is", reason));
         conn_end(c, UV_ECONNABORTED);
-        c = p->conns; /* its owner may have closed others */
+        c = p->conns; /* Restart the scan, because the `down` callback may have closed other connections. */
     }
 }

@@ -1,4 +1,5 @@
-/* One connection between two conductors: hello, then frames (see peers.h). */
+/* One connection between two conductors: the exchange of hellos, and then the dispatch of received frames (see
+ * peers.h). */
 #include "consensus/peers/peers_internal.h"
 
 #include "shared/base/clock.h"
@@ -25,8 +26,8 @@ static void note_cluster(const struct conn *c)
     if (!c->dialed && c->purpose == PURPOSE_LOG && identity_has_cluster(h->cluster_id) &&
         !identity_is_same_cluster(p->cluster_id, h->cluster_id))
         p->dialed_by_other_cluster_ms = c->received_ms;
-    /* An accepted connection proves nothing. But a server that is alone dials no others, so it must rely on what they
-     * claim. */
+    /* Evidence of another cluster normally counts only on a dialed connection, because anyone can connect and claim a
+     * cluster ID. The only member of a cluster dials nobody, so it must rely on accepted connections. */
     if (!identity_has_cluster(p->cluster_id) || !identity_has_cluster(h->cluster_id) ||
         identity_is_same_cluster(p->cluster_id, h->cluster_id) || (!c->dialed && p->membership.count != 1))
         return;
@@ -36,7 +37,8 @@ static void note_cluster(const struct conn *c)
                                     : memcmp(h->cluster_id, p->self.cluster_id, CLUSTER_NAME_BYTES) > 0;
 }
 
-/* Whether the server has an older configuration of this cluster, and is not in the newer one. */
+/* Returns whether the sender of the hello was removed: it has an older configuration of this cluster, and is missing
+ * from this server's newer one. */
 static bool was_removed(const struct peers *p, const struct frame_hello *h)
 {
     return identity_find_id(&p->membership, h->raft_id) == NULL && h->membership_index > 0 &&
@@ -61,9 +63,9 @@ bool conn_check_hello(const struct peers *p, const struct frame_hello *h, char *
     }
     if (p->is_uncommitted)
         return true;
-    /* A member's name with another storage: its disk was emptied. But if its configuration is newer than ours, it may
-     * have been added again. Then accept it: it may be the leader, and the only server that can send us that
-     * configuration. */
+    /* A member's name with a different storage ID means that the member has lost its storage. But if the sender's
+     * configuration is newer than this server's, the sender may have been added again. It must then be accepted,
+     * because it may be the leader, and the only source of that configuration. */
     bool is_other = m != NULL && m->id != h->raft_id && h->membership_index <= p->membership.index;
     if (is_other || (m == NULL && strcmp(p->self.name, h->name) == 0)) {
         snprintf(text, text_size, "server %s is known with another storage, so the leader has to add it again",
@@ -78,7 +80,7 @@ bool conn_check_hello(const struct peers *p, const struct frame_hello *h, char *
     return true;
 }
 
-/* ---- life ---- */
+/* ---- opening and closing ---- */
 
 static void on_closed(uv_handle_t *handle)
 {
@@ -112,7 +114,8 @@ void conn_end(struct conn *c, int rc)
     if (c->down != NULL)
         c->down(c, rc, NULL);
     if (was_up && !c->dialed && c->purpose == PURPOSE_CONTROL) {
-        /* If our own dialer waits for its next try, this is the only sign that the peer went away. */
+        /* While the dialer for this peer is waiting to retry, the end of the accepted connection is the only sign that
+         * the peer has exited. */
         struct peer *peer = peers_find(c->peers, c->hello.raft_id);
         if (peer != NULL)
             dialer_retry_now(&peer->control, true);
@@ -146,7 +149,7 @@ void conn_start_hello(struct conn *c)
         conn_echo_challenges(c);
 }
 
-/* ---- what arrives ---- */
+/* ---- receiving ---- */
 
 bool conn_may_log_refusal(const struct conn *c)
 {
@@ -157,7 +160,8 @@ bool conn_may_log_refusal(const struct conn *c)
     return true;
 }
 
-/* A server of another cluster gets a hello instead of the reason, so that it learns of this cluster. */
+/* Refuses an accepted connection and sends the reason. A server of another cluster gets a hello instead, so that it
+ * detects this cluster. */
 static void refuse(struct conn *c, const char *text)
 {
     struct frame_out out = {.payload_len = 0};
@@ -176,7 +180,8 @@ static void refuse(struct conn *c, const char *text)
 static void begin(struct conn *c)
 {
     c->is_up = true;
-    /* Only the side that dialed sends entries and snapshots. */
+    /* Entries and snapshots are allowed only on an accepted log connection, because only the dialing side sends
+     * them. */
     frame_receiver_limit(c->receiver, !c->dialed && c->purpose == PURPOSE_LOG ? FRAMES_ALL : FRAMES_SMALL);
     if (!c->dialed) {
         send_hello(c);
@@ -216,10 +221,10 @@ static int on_hello(struct conn *c, const struct frame_hello *h)
         refuse(c, text);
         return 0;
     }
-    c->is_proven = c->tls != NULL && peer != NULL; /* by its certificate */
+    c->is_proven = c->tls != NULL && peer != NULL; /* With TLS, the certificate proves the member's identity. */
     if (peer != NULL) {
         peer->is_plain &= c->tls == NULL;
-        /* The member is back: do not wait for our own next try. */
+        /* The member is reachable again, so dial it without waiting for the backoff. */
         dialer_retry_now(&peer->control, false);
         dialer_retry_now(&peer->log, false);
     }
@@ -246,7 +251,8 @@ static void on_status_report(struct conn *c, const struct frame_report *report)
     }
 }
 
-/* Reports a sign of life, unless the member's address is silent: bytes of a process that has ended may still arrive. */
+/* Reports to the owner that a peer is alive, and returns whether it did. Nothing is reported unless the dialed control
+ * connection is up, because buffered bytes can still arrive from a process that has exited. */
 static bool report_progress(const struct peer *peer)
 {
     if (peer == NULL || peer->control.state != DIAL_UP)
@@ -255,15 +261,16 @@ static bool report_progress(const struct peer *peer)
     return true;
 }
 
-/* Earlier releases name no duration. They withhold their vote according to their own election timeout, which may be
- * shorter than ours while an operator changes it node by node. */
+/* Earlier releases send no duration in a lease grant, so it is derived from the election timeout in their hello. That
+ * timeout determines how long they withhold their vote, and may be shorter than this server's during a rolling change
+ * of the setting. */
 static void complete_lease_grant(const struct conn *c, struct wire_msg *m)
 {
     if (m->kind == WIRE_APPEND_RESULT && wire_msg_is_lease(m) && m->append_result.grant_ms == 0)
         m->append_result.grant_ms = limit_leader_silence_ms(c->hello.election_timeout_ms);
 }
 
-/* Only members get and give kept blocks. */
+/* Handles a request for a retained payload, or the answer to one. Such frames from non-members are ignored. */
 static int on_retained(const struct conn *c, const struct frame *f)
 {
     const struct peers_events *events = &c->peers->events;
@@ -275,7 +282,7 @@ static int on_retained(const struct conn *c, const struct frame *f)
     return 0;
 }
 
-/* Only members that have proven who they are pass calls on. */
+/* Handles a frame of a forwarded call. It is ignored unless the sender has proven that it is a member. */
 static int on_call(const struct conn *c, const struct frame_call *call)
 {
     const struct peers_events *events = &c->peers->events;
@@ -304,7 +311,8 @@ static int on_frame(struct conn *c, struct frame *f)
         }
         return OC_EPROTO;
     }
-    if (f->kind == FRAME_PROOF) /* not needed: it was sent twice, or the server is not a member here */
+    /* A proof on an established connection is either a duplicate or was not required, so it is ignored. */
+    if (f->kind == FRAME_PROOF)
         return 0;
     if (f->kind == FRAME_HELLO || f->kind == FRAME_REFUSE || c->purpose == PURPOSE_PROBE ||
         is_log_kind != (c->purpose == PURPOSE_LOG))
@@ -326,13 +334,14 @@ static int on_frame(struct conn *c, struct frame *f)
         p->sender = c;
         int rc = p->events.receive(p->events.ctx, c->hello.raft_id, &f->msg);
         p->sender = NULL;
-        f->msg.kind = 0; /* receive() took over the contents */
+        f->msg.kind = 0; /* The callback has taken ownership of the entry or snapshot. */
         return rc;
     }
     return 0;
 }
 
-/* A part of a payload arrived. The rest may take long, and both sides must know that the other is alive. */
+/* Handles the arrival of part of a large payload. The rest may take longer than a Raft timeout, so the progress is
+ * reported both to the owner and to the sender. */
 static void note_progress(struct conn *c)
 {
     struct frame_out out = {.payload_len = 0};

@@ -1,6 +1,6 @@
-/* Limits the number of accepted connections and the memory that they take. A new connection is always accepted. If
- * there are too many of its class, the one that was silent for the longest time is closed. So strangers never push out
- * a member. Nor does a server that only claims a member's name. */
+/* Limits the number of accepted connections and the memory that they use. Each class of connection has its own limit.
+ * When a class is full, the new connection is accepted and the one that has been idle longest is closed. Neither a
+ * non-member nor a server that only claims a member's name can therefore evict a member's connection. */
 #include "consensus/peers/peers_internal.h"
 
 #include "shared/base/err.h"
@@ -9,20 +9,23 @@
 #include <netinet/in.h>
 #include <string.h>
 
-#define IDLE_TIMEOUT_MS 10000 /* a control connection carries a record every REPORT_REPEAT_MS */
+/* A healthy control connection is never idle this long, because it carries a status report every REPORT_REPEAT_MS. */
+#define IDLE_TIMEOUT_MS 10000
 
-/* A member makes a few handshakes when it starts. One takes up to 1 ms of this process's time. */
+/* The rate limit for TLS handshakes, each of which takes up to 1 ms of CPU time. A member needs only a few, when it
+ * starts. */
 #define HANDSHAKE_PERIOD_MS 100
 #define HANDSHAKES_PER_PERIOD 10
 
 enum conn_class {
-    CLASS_HANDSHAKE,  /* must show a certificate first */
-    CLASS_NON_MEMBER, /* no hello yet, not a member, or a probe */
-    CLASS_CLAIMED,    /* under a member's id, without proof */
+    CLASS_HANDSHAKE,  /* The TLS handshake is not complete. */
+    CLASS_NON_MEMBER, /* A non-member, a probe, or a connection without a hello yet. */
+    CLASS_CLAIMED,    /* The hello claims a member's ID, but the proof is missing. */
     CLASS_MEMBER,
 };
 
-/* One limit for all handshakes and one for all strangers together. The others apply to each member and purpose. */
+/* The first two limits apply to all connections of their class together. The other two apply separately to each member
+ * and connection purpose. */
 static const unsigned MAX_CONNS[] = {
     [CLASS_HANDSHAKE] = 128, [CLASS_NON_MEMBER] = 128, [CLASS_CLAIMED] = 8, [CLASS_MEMBER] = 2};
 
@@ -50,15 +53,16 @@ void conn_enforce_limit(struct conn *c)
         if (other == c || other->dialed || !is_same_class(c, other))
             continue;
         count++;
-        if (idlest == NULL || other->received_ms <= idlest->received_ms) /* if equal, the older one */
+        /* In a tie the older connection is chosen, which comes later in the list. */
+        if (idlest == NULL || other->received_ms <= idlest->received_ms)
             idlest = other;
     }
     if (idlest != NULL && count > MAX_CONNS[class_of(c)])
         conn_close(idlest);
 }
 
-/* If the payloads that are arriving take more than max_bytes, closes the connection that was silent for the longest
- * time. Returns false if that is c itself, which the caller has to close. */
+/* If partially received payloads use more than max_bytes, closes the connection with such a payload that has been idle
+ * longest. Returns false if that connection is `c`, which the caller must then close. */
 static bool enforce_buffer_limit(const struct conn *c, bool only_non_members, size_t max_bytes)
 {
     struct conn *idlest = NULL;
@@ -111,7 +115,8 @@ static bool is_idle(const struct conn *c, uint64_t now_ms)
 {
     if (!c->is_up)
         return now_ms - c->opened_ms > HELLO_TIMEOUT_MS;
-    /* Only a leader sends entries, so silence means nothing, unless it began in the middle of a payload. */
+    /* A member's log connection is normally idle, because only a leader sends entries. It times out only if it stops in
+     * the middle of a payload. */
     bool may_be_idle =
         c->purpose == PURPOSE_LOG && class_of(c) != CLASS_NON_MEMBER && frame_receiver_buffered_bytes(c->receiver) == 0;
     return !may_be_idle && now_ms - c->received_ms > IDLE_TIMEOUT_MS;

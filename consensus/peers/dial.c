@@ -1,4 +1,5 @@
-/* Keeps one connection to one member up: wait, look up the name, connect, exchange hellos, and again. */
+/* A dialer maintains one outgoing connection to one member. It waits for its backoff, resolves the host name, connects
+ * and exchanges hellos, and starts over when the connection fails. */
 #include "consensus/peers/peers_internal.h"
 
 #include "shared/base/clock.h"
@@ -29,7 +30,9 @@ void dialer_close(struct dialer *d)
     d->is_suspect = false;
 }
 
-/* Call it when a dial failed. A late answer is no evidence: a link may be slow. Raft's own timeout notices silence. */
+/* Call this after a failed dial. If the dial followed a broken control connection, it reports that the peer's process
+ * has exited. A slow answer alone is not reported, because the link may be slow, and Raft's election timeout detects a
+ * silent peer. */
 static void report_gone(struct dialer *d)
 {
     struct peers *p = d->peer->peers;
@@ -45,14 +48,16 @@ static void wait_and_retry(struct dialer *d, uint64_t delay_ms)
     d->deadline_ms = clock_mono_ms() + delay_ms;
 }
 
-/* Whether a hint is worth a try when the present dial fails. After a hint, the name gets its turn again. */
+/* Finds an address hint to try if the current dial fails. Returns false if the current dial already uses a hint, so
+ * that hints alternate with the host name. */
 static bool find_hint(const struct dialer *d, struct sockaddr_storage *ret_addr)
 {
     return d->hint.ss_family == AF_UNSPEC &&
            hint_find(d->peer->peers, d->peer->host_port, &d->addr, clock_mono_ms(), ret_addr);
 }
 
-/* After a failed dial: follows a hint at once, or looks the name up again later. */
+/* Schedules the next dial after a failure: immediately if there is an address hint, and otherwise after delay_ms, with
+ * a new DNS lookup. */
 static void try_elsewhere(struct dialer *d, uint64_t delay_ms)
 {
     bool has_hint = find_hint(d, &d->hint);
@@ -67,7 +72,7 @@ static void try_elsewhere(struct dialer *d, uint64_t delay_ms)
 static void dial_failed(struct dialer *d, int rc)
 {
     if (d->hint.ss_family != AF_UNSPEC)
-        rc = d->last_rc; /* only what happens at its name is worth a line */
+        rc = d->last_rc; /* A failure at a hinted address is not logged. */
     if (rc != d->last_rc && d->purpose == PURPOSE_CONTROL)
         LOG_INFO("Cannot reach another conductor", LOG_S("peer", d->peer->name), LOG_S("address", d->peer->host_port),
                  LOG_S("err", rc > OC_ERR_BASE && rc < OC_ERR_LAST ? err_text(rc) : uv_strerror(rc)));
@@ -91,8 +96,9 @@ static void note_refusal(struct peer *peer, const char *what, const char *reason
 static void refused(struct dialer *d, const char *text)
 {
     note_refusal(d->peer, "Another conductor refuses this one, or its address belongs to another server", text);
-    try_elsewhere(d, RETRY_REFUSED_MS); /* the member may have moved, and another server may have its address */
-    report_gone(d);                     /* whatever answers there now, the lost process is gone */
+    /* The member may have moved, and another server may now have its old address. */
+    try_elsewhere(d, RETRY_REFUSED_MS);
+    report_gone(d); /* A refusal after a broken connection also means that the previous process has exited. */
 }
 
 static void on_down(struct conn *c, int rc, const char *refusal)
@@ -193,7 +199,7 @@ static void on_lookup(void *ctx, int rc, const struct sockaddr *addr, unsigned c
     if (rc == 0) {
         memset(&d->addr, 0, sizeof d->addr);
         memcpy(&d->addr, addr, addr->sa_family == AF_INET6 ? sizeof(struct sockaddr_in6) : sizeof(struct sockaddr_in));
-    } /* else dial the last known address: a majority must not depend on a name server */
+    } /* If the lookup failed, the last known address is dialed, so that the quorum does not depend on a DNS server. */
     d->addr_known = rc == 0;
     dial_addr(d);
 }
@@ -211,7 +217,8 @@ static void dial(struct dialer *d)
         return;
     }
     d->state = DIAL_LOOKUP;
-    /* name_lookup_start may call on_lookup, which sets a later state */
+    /* name_lookup_start may call on_lookup synchronously, which advances the state. The state must therefore be set
+     * before this call. */
     struct name_lookup *l = name_lookup_start(d->peer->peers->loop, host, port, d->attempt, on_lookup, d);
     if (l != NULL)
         d->lookup = l;
@@ -220,7 +227,8 @@ static void dial(struct dialer *d)
 void dialer_retry_now(struct dialer *d, bool is_suspect)
 {
     uint64_t now_ms = clock_mono_ms();
-    /* The peer can be reached again, but TCP repeats a lost request to connect only after a second: start over. */
+    /* TCP retransmits a lost SYN only after a second. If a connection attempt has been pending for a while, starting a
+     * new one is faster. */
     if (d->state == DIAL_HELLO && !d->conn->is_connected && now_ms - d->conn->opened_ms > RETRY_MAX_MS) {
         hang_up(d);
         try_elsewhere(d, 0);
@@ -228,7 +236,7 @@ void dialer_retry_now(struct dialer *d, bool is_suspect)
     if (d->state != DIAL_WAIT)
         return;
     d->is_suspect |= is_suspect;
-    d->deadline_ms = now_ms; /* peers_tick will dial: the caller may be inside a callback */
+    d->deadline_ms = now_ms; /* The next peers_tick dials, because the caller may be inside a connection callback. */
 }
 
 void dialer_renew(struct dialer *d)
@@ -239,7 +247,8 @@ void dialer_renew(struct dialer *d)
     wait_and_retry(d, 0);
 }
 
-/* An address that was given up often does not answer at all. Neither it nor a wrong hint may hold up the other. */
+/* Returns whether the current dial should be aborted. A stale address often does not answer at all, so the TCP connect
+ * gets only HINT_CONNECT_TIMEOUT_MS if there is both a resolved address and a hint to try. */
 static bool is_overdue(const struct dialer *d, uint64_t now_ms)
 {
     struct sockaddr_storage unused;

@@ -1,5 +1,5 @@
-/* Sends with TLS. Payloads are encrypted piece by piece when the socket takes them. So they wait without a copy, and
- * the other side decrypts the first piece while the next one is encrypted. */
+/* Sends data over TLS. A payload is encrypted piece by piece, as fast as the socket accepts it. Queued payloads
+ * therefore need no copy, and the receiver decrypts one piece while the sender encrypts the next. */
 #include "consensus/peers/peers_internal.h"
 
 #include <stdlib.h>
@@ -7,7 +7,8 @@
 #include <sys/socket.h>
 
 #define PIECE_BYTES ((size_t)128 << 10)
-/* After so many bytes, other connections get their turn. */
+/* After encrypting this many bytes for one connection, return to the event loop so that other connections are
+ * served. */
 #define YIELD_AFTER_BYTES ((size_t)1 << 20)
 
 struct unencrypted {
@@ -16,11 +17,11 @@ struct unencrypted {
     void *arg;
     const uint8_t *payload;
     size_t payload_len;
-    size_t head_len; /* 0: sent */
+    size_t head_len; /* The length of `head`, or 0 once the head has been encrypted. */
     uint8_t head[];
 };
 
-/* Encrypted bytes that the socket did not take at once. */
+/* Encrypted bytes that the socket did not accept immediately, and their write request. */
 struct leftover {
     uv_write_t write;
     uint8_t bytes[];
@@ -28,7 +29,8 @@ struct leftover {
 
 static void encrypt(struct conn *c);
 
-/* Makes the next read fail, which ends the connection: TLS cannot leave out a part. */
+/* Shuts the socket down, so that the next read fails and ends the connection. A TLS stream cannot continue after some
+ * of its bytes were dropped. */
 static void shut_down_socket(struct conn *c)
 {
     uv_os_fd_t fd;
@@ -47,7 +49,8 @@ static void on_written(uv_write_t *req, int status)
         conn_end(c, status);
 }
 
-/* Sends the output of TLS. Returns whether all of it is sent. Otherwise on_written continues. */
+/* Writes the pending TLS output to the socket. Returns true if everything was written immediately. Otherwise, the rest
+ * is queued and on_written resumes the encryption. */
 static bool send_output(struct conn *c, bool must_yield)
 {
     size_t len;
@@ -79,7 +82,7 @@ static void forget_first(struct conn *c)
     free(u);
 }
 
-/* Encrypts the next piece of the first message. Returns 0 or a negative code. */
+/* Encrypts the next piece of the oldest queued message. Returns 0 or a negative error code. */
 static int encrypt_piece(struct conn *c, size_t *ret_bytes)
 {
     struct unencrypted *u = c->unencrypted;
@@ -100,8 +103,9 @@ static void encrypt(struct conn *c)
     size_t encrypted_bytes = 0, bytes;
     if (c->is_encrypting)
         return;
-    c->is_encrypting = true;              /* release() may write more */
-    bool is_sent = send_output(c, false); /* of TLS itself, while the socket was full */
+    c->is_encrypting = true; /* The flag prevents recursion, because a release callback may queue more data. */
+    /* First send any TLS protocol messages that accumulated while the socket was full. */
+    bool is_sent = send_output(c, false);
     while (is_sent && c->unencrypted != NULL && !c->is_closed) {
         if (encrypt_piece(c, &bytes) != 0) {
             shut_down_socket(c);

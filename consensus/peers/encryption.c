@@ -1,8 +1,9 @@
-/* TLS on the connections to the other conductors (see consensus/tls/).
+/* Runs TLS on the connections to other conductors (see consensus/tls/).
  *
- * With TLS, a connection without it is refused, unless plain ones are allowed for a while, so that a running cluster
- * can change over. Then the first byte tells what an accepted connection uses, and a dial that fails with TLS is
- * repeated without. */
+ * Once certificates are configured, plaintext connections are refused, unless the operator allows them while migrating
+ * a running cluster. The first byte of an accepted connection shows whether it uses TLS. During a migration, a dial
+ * whose TLS handshake fails is repeated in plaintext.
+ */
 #include "consensus/peers/peers_internal.h"
 
 #include "shared/base/err.h"
@@ -14,7 +15,7 @@
 #define NO_TLS_TEXT                                                                                                    \
     "this conductor accepts only TLS: set --consensus.tls.cert, --consensus.tls.key and --consensus.tls.ca"
 
-/* Returns rc. */
+/* Counts and logs a connection that is refused because of TLS. Returns rc unchanged. */
 static int refuse_connection(struct conn *c, int rc, const char *reason)
 {
     c->peers->tls_refused_total++;
@@ -52,10 +53,11 @@ int conn_choose_tls(struct conn *c, const uint8_t *at, size_t n)
     return conn_process_bytes(c, n);
 }
 
-/* Tells the side that dialed why there is no connection. Returns 0 if the connection is closed by then. */
+/* Handles a TLS error. If it occurred while dialing, closes the connection, reports the reason to its owner and returns
+ * 0. Otherwise, returns a negative code, and the caller closes the connection. */
 static int fail(struct conn *c)
 {
-    conn_flush_encrypted(c); /* an alert for the other side */
+    conn_flush_encrypted(c); /* Send the TLS alert to the peer. */
     if (!c->dialed || c->is_up)
         return refuse_connection(c, OC_EPROTO, tls_stream_error(c->tls));
     conn_fail(c, tls_stream_error(c->tls));
@@ -101,7 +103,8 @@ void peers_set_certificates(struct peers *p, struct certificates *certificates, 
     certificates_free(p->certificates);
     p->certificates = certificates;
     p->allows_plain = allows_plain;
-    /* The members see our new certificate, and show theirs. So a change of the CA ends no connection in use. */
+    /* Redial all members, so that they see the new certificate now and show their own. When they later stop trusting
+     * the old CA, no connection in use depends on it. */
     for (struct peer *peer = p->list; peer != NULL; peer = peer->next) {
         dialer_renew(&peer->control);
         dialer_renew(&peer->log);
@@ -110,7 +113,9 @@ void peers_set_certificates(struct peers *p, struct certificates *certificates, 
         next = c->next;
         if (c->dialed || c->tls == NULL || tls_stream_is_trusted(c->tls, certificates))
             continue;
-        if (tls_stream_is_ready(c->tls)) /* else it would go on with the old certificates */
+        /* An unfinished handshake is closed too, because it would complete with the old certificates, but that is not
+         * logged. */
+        if (tls_stream_is_ready(c->tls))
             LOG_WARN("Closed a connection to another conductor, because its certificate is no longer trusted",
                      LOG_S("server", c->hello.name), LOG_S("address", c->address));
         conn_close(c);

@@ -1,4 +1,4 @@
-/* Reads and writes frames (see frame.h). Each structure is described once, for both directions. */
+/* Encodes and decodes frames (see frame.h). One function describes the layout of each structure for both directions. */
 #include "consensus/peers/frame.h"
 
 #include "consensus/peers/frame_fields.h"
@@ -8,11 +8,11 @@
 #include <endian.h>
 #include <string.h>
 
-/* ---- fields, one after the other ---- */
+/* ---- primitive fields ---- */
 
 struct layout {
     uint8_t *at;
-    bool is_writing; /* false: reading */
+    bool is_writing; /* True when encoding, and false when decoding. */
 };
 
 static void bytes(struct layout *l, void *data, size_t len)
@@ -45,7 +45,7 @@ static void u64(struct layout *l, uint64_t *value)
     *value = le64toh(*value);
 }
 
-/* A string in an array of fixed size, padded with zeros. */
+/* Encodes or decodes a string in a fixed-size field that is padded with zeros. */
 static void text(struct layout *l, char *value, size_t size)
 {
     if (l->is_writing) {
@@ -60,7 +60,7 @@ static bool is_terminated(const char *s, size_t size)
     return memchr(s, '\0', size) != NULL;
 }
 
-/* ---- what frames are made of ---- */
+/* ---- structure layouts ---- */
 
 static void header_fields(struct layout *l, struct frame_fields *f)
 {
@@ -133,7 +133,7 @@ static void report_fields(struct layout *l, uint32_t *valid, struct frame_report
     u64(l, &r->report.wall_ms);
 }
 
-/* Older versions do not send these. */
+/* Older releases end their status report before these fields. */
 static void report_origin_fields(struct layout *l, struct msg_status_report *r)
 {
     u64(l, &r->unsafe_origin.number);
@@ -232,7 +232,7 @@ static void member_fields(struct layout *l, struct member *m)
     m->role = (enum member_role)role;
 }
 
-/* All messages but entries and snapshots fit into the header. */
+/* Maps the fields of a Raft message to or from the frame header. Only entries and snapshots also need a payload. */
 static void msg_fields(bool is_writing, struct frame_fields *f, struct wire_msg *m)
 {
 #define FIELD(field, member) (is_writing ? (void)(f->field = m->member) : (void)(m->member = f->field))
@@ -280,7 +280,7 @@ static void msg_fields(bool is_writing, struct frame_fields *f, struct wire_msg 
 #undef FLAG
 }
 
-/* ---- writing ---- */
+/* ---- encoding ---- */
 
 static void finish(struct frame_out *out, struct frame_fields f, const uint8_t *payload, size_t len,
                    uint32_t payload_crc)
@@ -297,7 +297,7 @@ static void finish(struct frame_out *out, struct frame_fields f, const uint8_t *
     out->payload_len = len;
 }
 
-/* The payload was laid out in out->small. */
+/* Completes a frame whose payload has been encoded into out->small. */
 static void finish_small(struct frame_out *out, struct frame_fields f, const struct layout *l)
 {
     size_t len = (size_t)(l->at - out->small);
@@ -434,7 +434,7 @@ void frame_put_call(struct frame_out *out, const struct frame_call *call)
     finish(out, f, call->bytes, call->len, call->len > 0 ? crc32c(0, call->bytes, call->len) : 0);
 }
 
-/* ---- reading ---- */
+/* ---- decoding ---- */
 
 static struct layout reader(const uint8_t *data)
 {
@@ -511,16 +511,17 @@ int frame_get_report(const uint8_t *data, size_t len, struct frame_report *ret)
     if (len >= end)
         endpoint_fields(&l, &ret->report.endpoint);
     if (ret->report.failover.gossip > GOSSIP_MISSING)
-        ret->report.failover.gossip = GOSSIP_UNKNOWN; /* from a later version */
+        ret->report.failover.gossip = GOSSIP_UNKNOWN;
     if (ret->report.pause_state >= PAUSE_STATE_COUNT)
-        ret->report.pause_state = PAUSE_STATE_UNREPORTED; /* from a later version */
+        ret->report.pause_state = PAUSE_STATE_UNREPORTED;
     if (ret->report.rank_inputs.eligibility >= ELIGIBILITY_COUNT)
-        ret->report.rank_inputs.eligibility = ELIGIBILITY_UNREPORTED; /* from a later version */
+        ret->report.rank_inputs.eligibility = ELIGIBILITY_UNREPORTED;
     if (ret->report.facts.endpoint_state >= L1_ENDPOINT_COUNT)
-        ret->report.facts.endpoint_state = L1_ENDPOINT_UNREACHABLE; /* from a later version */
+        ret->report.facts.endpoint_state = L1_ENDPOINT_UNREACHABLE;
     ret->valid = valid == 1;
     if (ret->report.reason >= READY_REASON_COUNT)
-        ret->report.reason = READY_UNKNOWN; /* from a later version: not ready in any case */
+        /* A readiness reason from a later release still means that the member is not ready. */
+        ret->report.reason = READY_UNKNOWN;
     return valid > 1 || ret->report.paused > 1 || ret->report.sequencing > 1 || ret->report.health_unknown > 1
                ? OC_EPROTO
                : 0;
@@ -548,7 +549,7 @@ int frame_get_membership(const uint8_t *data, size_t len, struct membership *ret
 
 int frame_get_call(const struct frame_fields *f, const uint8_t *payload, struct frame_call *ret)
 {
-    /* The largest values of each step. */
+    /* The maximum of each field for each call step. A field that the step does not use must be 0. */
     static const struct {
         uint64_t len, offset, total, failure;
     } MOST[] = {

@@ -1,17 +1,19 @@
-/* The protocol between conductors. A frame is a header and at most one payload, with checksums, little-endian. Each
- * kind limits the size of its payload. Frames with an unknown kind, a value out of range, or an unused field that is
- * set are refused. Pure.
+/* The wire protocol between conductors. This module only encodes and decodes, and does no I/O. A frame consists of a
+ * header and at most one payload, each with a checksum. Integers are little-endian. Each kind of frame has its own
+ * limit on the payload size. A frame is rejected if its kind is unknown, a value is out of range, or an unused field is
+ * set.
  *
  * A snapshot is sent part by part, and each part in chunks {a: snapshot index, b: bytes sent before, c: part, d: bytes
- * of the part}. A chunk's payload checksum includes the part's chunks before it, so the last one is the part's
- * checksum.
+ * of the part}. A chunk's payload checksum also covers the earlier chunks of the same part, so the last chunk carries
+ * the checksum of the whole part.
  *
- * docs/formats.md says what may change between releases. HELLO and RECORD may grow at their end, and a receiver ignores
- * what it does not know. It reads an unknown reason for not being ready as READY_UNKNOWN.
+ * docs/formats.md says what may change between releases. A hello or status report may gain fields at its end, which an
+ * older receiver ignores. An unknown readiness reason is decoded as READY_UNKNOWN. The header has this layout:
  *
  *   0 magic u32 | 4 version u8 | 5 kind u8 | 6 flags u8 | 7 library message version u8
  *   8 payload bytes u32 | 12 payload crc u32 | 16 term u64 | 24 a | 32 b | 40 c | 48 d (u64 each)
- *  56 e u32 | 60 f u16 | 62 entry type u8 | 63 zero u8 | 64 zero u32 | 68 header crc u32 */
+ *  56 e u32 | 60 f u16 | 62 entry type u8 | 63 zero u8 | 64 zero u32 | 68 header crc u32
+ */
 #ifndef OC_CONSENSUS_PEERS_FRAME_H
 #define OC_CONSENSUS_PEERS_FRAME_H
 
@@ -24,29 +26,37 @@
 #include <stdint.h>
 
 #define FRAME_HEADER_BYTES 72
-#define FRAME_MAGIC 0x3157434fu /* "OCW1" */
+#define FRAME_MAGIC 0x3157434fu /* "OCW1" in ASCII. */
 #define FRAME_VERSION 1
-#define FRAME_CHUNK_BYTES ((size_t)256 << 10)   /* the largest chunk of a snapshot */
-#define FRAME_SMALL_MAX_BYTES ((size_t)8 << 10) /* the largest payload that is neither an entry nor a chunk */
+#define FRAME_CHUNK_BYTES ((size_t)256 << 10) /* The maximum size of a snapshot chunk. */
+/* The maximum size of a payload that is neither an entry nor a snapshot chunk. */
+#define FRAME_SMALL_MAX_BYTES ((size_t)8 << 10)
 
-/* Kinds 1 to 6 are those of enum wire_kind. */
+/* The kinds of frame. The values 1 to 6 are the Raft messages of enum wire_kind. */
 enum frame_kind {
-    FRAME_SNAPSHOT = WIRE_INSTALL_SNAPSHOT, /* announces a snapshot; chunks follow */
+    FRAME_SNAPSHOT = WIRE_INSTALL_SNAPSHOT, /* Announces a snapshot, whose chunks follow. */
     FRAME_CHUNK = 16,
     FRAME_HELLO,
     FRAME_REFUSE,
     FRAME_STATUS_REPORT,
-    FRAME_PROGRESS,      /* the sender is still receiving a payload from the other side */
-    FRAME_PROOF,         /* the token that the other side sent to this server's address */
-    FRAME_BLOCK_REQUEST, /* level 3: asks for a kept block {a: number}; the payload is its hash */
-    FRAME_BLOCK, /* level 3: the answer {a: number}; the payload is its entry, or empty if the sender lacks it */
-    FRAME_CALL,  /* FEATURE_CALLS: {a: id, b: offset, c: total, e: step, f: failure}; see struct frame_call */
+    FRAME_PROGRESS, /* The sender is still receiving a large payload from the peer. */
+    FRAME_PROOF,    /* Echoes an address challenge (see address_challenge.c). */
+    /* From feature level 3: requests a retained payload {a: block number}. The frame's payload is the block hash. */
+    FRAME_BLOCK_REQUEST,
+    /* From feature level 3: answers a block request {a: block number}. The frame's payload is the block's log entry, or
+     * empty if the sender lacks it. */
+    FRAME_BLOCK,
+    /* With FEATURE_CALLS: one step of a forwarded call {a: id, b: offset, c: total, e: step, f: failure}. See struct
+     * frame_call. */
+    FRAME_CALL,
 };
 
-/* What a server can do whatever the cluster's level. Unknown bits are ignored. */
+/* Capability bits that a server announces in its hello, independently of the cluster's feature level. Unknown bits are
+ * ignored. */
 enum frame_feature { FEATURE_CALLS = 1 };
 
-/* The steps of a call that is passed on (consensus/calls/calls.h). The caller sends those up to CLOSE. */
+/* The steps of a forwarded call (consensus/calls/calls.h). The calling member sends the steps up to CALL_STEP_CLOSE,
+ * and the called member sends the others. */
 enum call_step {
     CALL_STEP_OPEN = 1,
     CALL_STEP_ASK,
@@ -63,70 +73,77 @@ enum call_failure { CALL_FAILURE_NONE, CALL_FAILURE_BUSY, CALL_FAILURE_NO_RPCD, 
 
 struct frame_call {
     enum call_step step;
-    enum call_failure failure; /* FAILED */
-    uint64_t id;               /* chosen by the caller */
-    uint64_t offset;           /* MORE, PIECE: in the answer */
-    uint64_t total;            /* WORKING, PIECE: bytes of the answer; 0: there is none yet */
-    const uint8_t *bytes;      /* ASK, PIECE. Borrowed: from a receiver, until it gets more bytes */
+    enum call_failure failure; /* The reason, in CALL_STEP_FAILED. */
+    uint64_t id;               /* The call's ID, which the calling member chooses. */
+    uint64_t offset;           /* The byte offset within the answer, in CALL_STEP_MORE and CALL_STEP_PIECE. */
+    uint64_t total; /* The size of the answer, or 0 if there is none yet, in CALL_STEP_WORKING and CALL_STEP_PIECE. */
+    /* The request in CALL_STEP_ASK, or part of the answer in CALL_STEP_PIECE. In a received frame, the pointer is valid
+     * until the frame_receiver gets more bytes. */
+    const uint8_t *bytes;
     size_t len;
 };
 
-/* 128 random bits. All zero: no token. */
+/* An address challenge of 128 random bits (see address_challenge.c). All zeros means that there is no challenge. */
 struct frame_challenge {
     uint64_t half[2];
 };
 
-/* What a connection is for: urgent messages, entries and snapshots, or only asking an address which server uses it. */
+/* A control connection carries urgent messages, a log connection carries entries and snapshots, and a probe only asks
+ * which server listens at an address. */
 enum frame_purpose { PURPOSE_CONTROL = 1, PURPOSE_LOG, PURPOSE_PROBE };
 
-/* What a server tells those that look for a cluster (see consensus/formation/). All zero from an older version. */
+/* The part of a hello that initial members use to form a cluster (see consensus/formation/). It is all zeros if the
+ * sender's release predates these fields. */
 struct frame_formation {
-    uint64_t list_id;    /* a checksum of its --raft.initial-members; 0: it has none */
-    uint64_t founder_id; /* the raft id of the server that it wants to form the cluster; 0: nobody */
-    uint64_t height;     /* rises with its unsafe head; 0: it has no block */
+    uint64_t list_id; /* A checksum of the sender's --raft.initial-members, or 0 if that flag is unset. */
+    /* The Raft ID of the server that the sender has chosen to bootstrap the cluster, or 0 for none. */
+    uint64_t founder_id;
+    uint64_t height; /* A number that increases with the sender's unsafe head, or 0 if the sender has no block. */
 };
 
-/* IPv4 is written as ::ffff:10.0.0.1. */
+/* An IPv6 address. An IPv4 address is stored in its mapped form, such as ::ffff:10.0.0.1. */
 struct frame_ip {
     uint8_t bytes[16];
 };
 
-/* The first frame in each direction. */
+/* The first frame that each side sends on a connection, which describes the sender. */
 struct frame_hello {
-    uint32_t purpose; /* enum frame_purpose */
+    uint32_t purpose; /* A value of enum frame_purpose. */
     uint32_t election_timeout_ms;
     uint64_t raft_id;
-    uint64_t process_nonce;    /* random, new with every start of the process */
-    uint64_t membership_index; /* of the newest configuration in its log; 0: none */
-    uint32_t proposal_level;   /* the highest level that it is willing to use (see level.h); at least 1 */
+    uint64_t process_nonce;    /* A random number that changes whenever the process restarts. */
+    uint64_t membership_index; /* The log index of the sender's newest configuration, or 0 if it has none. */
+    uint32_t proposal_level;   /* The highest feature level that the sender will use (see level.h), at least 1. */
     uint8_t storage_uuid[STORAGE_UUID_BYTES];
-    uint8_t cluster_id[CLUSTER_ID_BYTES]; /* all zero: none yet */
+    uint8_t cluster_id[CLUSTER_ID_BYTES]; /* All zeros if the sender has no cluster yet. */
     char name[SERVER_ID_SIZE];
-    char address[SERVER_ADDR_SIZE];   /* host:port, as advertised */
-    char version[VERSION_SIZE];       /* of its op-conductor, for people */
-    struct frame_challenge challenge; /* for the server at the dialed address (see address_challenge.c) */
+    char address[SERVER_ADDR_SIZE];   /* The sender's advertised host:port. */
+    char version[VERSION_SIZE];       /* The sender's op-conductor version, for display only. */
+    struct frame_challenge challenge; /* The challenge that the dialed server must echo (see address_challenge.c). */
     struct frame_formation formation;
-    uint32_t features; /* enum frame_feature; 0 from an older version */
-    bool lacks_proof;  /* not a field: the hello has ended before the token */
+    uint32_t features; /* Bits of enum frame_feature, or 0 from an older release. */
+    bool lacks_proof;  /* Not sent on the wire. The decoder sets it if the hello ends before the challenge. */
 };
 
 #define FRAME_LACKS_PROOF_TEXT                                                                                         \
     "runs release 0.1.0-alpha, which cannot share a cluster with later ones: upgrade it, and keep its storage"
 
-/* A member's self record, sent about five times a second. It also shows that a control connection is alive. */
+/* The frame that carries a member's status report, up to about five times a second. It also serves as the keepalive of
+ * the control connection. */
 struct frame_report {
-    bool valid; /* false: its supervisor has not sent one yet */
+    bool valid; /* False if the sender's supervisor has not produced a report yet. */
     uint32_t age_ms;
     struct msg_status_report report;
     struct {
-        uint64_t id; /* 0: unused */
+        uint64_t id; /* The member's Raft ID, or 0 in an unused slot. */
         struct frame_ip ip;
-    } reached[CLUSTER_SERVERS_MAX]; /* where it reaches the other members (see address_hints.c) */
+        /* The addresses at which the sender reaches the other members (see address_hints.c). */
+    } reached[CLUSTER_SERVERS_MAX];
 };
 
 /* ---- sending ---- */
 
-/* One frame to send. The payload is borrowed from the message or stored in `small`. */
+/* An encoded frame. `payload` points either into the source message, which must outlive it, or into `small`. */
 struct frame_out {
     uint8_t header[FRAME_HEADER_BYTES];
     const uint8_t *payload;
@@ -134,16 +151,17 @@ struct frame_out {
     uint8_t small[FRAME_SMALL_MAX_BYTES];
 };
 
-/* Writes a Raft message, of a snapshot only the announcement. Returns 0, or OC_ERANGE if the snapshot is too large. */
+/* Encodes a Raft message. For a snapshot, only the announcement is encoded. Returns 0, or OC_ERANGE if the snapshot is
+ * too large. */
 int frame_put_msg(struct frame_out *out, const struct wire_msg *msg);
 
-/* How far a snapshot has been sent. Starts as all zero. */
+/* The position in a snapshot that is being sent. Initialize it with zeros. */
 struct frame_cursor {
-    unsigned part; /* part_count: everything was sent */
+    unsigned part; /* The current part. It equals the snapshot's part_count once everything is sent. */
     size_t in_part, total;
-    uint32_t crc; /* of the part so far */
+    uint32_t crc; /* The checksum of the current part's bytes sent so far. */
 };
-/* Writes the next chunk, which must exist, and advances the cursor. */
+/* Encodes the next chunk of the snapshot and advances the cursor, which must not be at the end. */
 void frame_put_chunk(struct frame_out *out, const struct snapshot *s, struct frame_cursor *at);
 void frame_put_hello(struct frame_out *out, const struct frame_hello *hello);
 void frame_put_refuse(struct frame_out *out, const char *text);
@@ -151,40 +169,43 @@ void frame_put_report(struct frame_out *out, const struct frame_report *report);
 void frame_put_progress(struct frame_out *out);
 void frame_put_proof(struct frame_out *out, const struct frame_challenge *challenge);
 void frame_put_block_request(struct frame_out *out, const struct block_id *block);
-void frame_put_block(struct frame_out *out, uint64_t number, struct entry *e); /* e may be NULL */
+/* `e` is NULL if this server lacks the block. */
+void frame_put_block(struct frame_out *out, uint64_t number, struct entry *e);
 void frame_put_call(struct frame_out *out, const struct frame_call *call);
 
 /* ---- receiving ---- */
 
 struct frame {
-    unsigned kind;       /* enum wire_kind or enum frame_kind */
-    struct wire_msg msg; /* kinds 1 to 6; the receiver owns the entry or snapshot */
+    unsigned kind;       /* A value of enum wire_kind or enum frame_kind. */
+    struct wire_msg msg; /* The Raft message, for kinds 1 to 6. The caller owns its entry or snapshot. */
     union {
         struct frame_hello hello;
         struct frame_report report;
-        char text[TEXT_SIZE];             /* of REFUSE */
-        struct frame_challenge challenge; /* of PROOF */
-        struct block_id block;            /* of WANT. BLOCK has only the number */
+        char text[TEXT_SIZE];             /* The reason, in FRAME_REFUSE. */
+        struct frame_challenge challenge; /* The echoed challenge, in FRAME_PROOF. */
+        struct block_id block;            /* The block, in FRAME_BLOCK_REQUEST. FRAME_BLOCK sets only the number. */
         struct frame_call call;
     };
-    struct entry *retained; /* of BLOCK, or NULL; the receiver owns it */
+    struct entry *retained; /* The retained payload in FRAME_BLOCK, or NULL. The caller owns it. */
 };
 
-/* Puts frames together from a byte stream. Payloads go straight to their final buffer. */
+/* Reassembles frames from a byte stream. Payloads are read directly into their final buffer. */
 struct frame_receiver;
-struct frame_receiver *frame_receiver_new(void); /* NULL: out of memory */
+struct frame_receiver *frame_receiver_new(void); /* Returns NULL if out of memory. */
 void frame_receiver_free(struct frame_receiver *r);
-/* Sets which frames may come next. Others are refused by their header, before their payload takes memory. */
+/* Restricts the kinds of frame that may arrive next. Other kinds are rejected on their header, before memory is
+ * allocated for their payload. */
 enum frame_scope { FRAMES_ALL, FRAMES_HELLO, FRAMES_SMALL };
 void frame_receiver_limit(struct frame_receiver *r, enum frame_scope scope);
-/* Returns where the next bytes go, and how many fit there: never 0. */
+/* Returns the buffer for the next received bytes. *ret_capacity is its size, which is never 0. */
 uint8_t *frame_receiver_buffer(struct frame_receiver *r, size_t *ret_capacity);
-/* Processes n bytes that were put there. Returns 1 with a frame, 0 if more bytes are needed, or a negative code, after
- * which the stream is unusable. A snapshot becomes one frame, which is complete with its last chunk. */
+/* Processes n bytes that the caller has written to frame_receiver_buffer. Returns 1 if *ret_frame holds a complete
+ * frame, 0 if more bytes are needed, or a negative code, after which the stream is unusable. A snapshot is returned as
+ * one frame when its last chunk arrives. */
 int frame_receiver_advance(struct frame_receiver *r, size_t n, struct frame *ret_frame);
-/* After OC_EVERSION: the protocol version of the other side. */
+/* Returns the peer's protocol version, after frame_receiver_advance has failed with OC_EVERSION. */
 unsigned frame_receiver_version(const struct frame_receiver *r);
-/* The memory that an incomplete entry or snapshot takes. */
+/* Returns the memory used by a partially received entry or snapshot. */
 size_t frame_receiver_buffered_bytes(const struct frame_receiver *r);
 
 #endif

@@ -1,4 +1,4 @@
-/* Puts frames together from an untrusted byte stream (see frame.h). */
+/* Reassembles frames from an untrusted byte stream (see frame.h). */
 #include "consensus/peers/frame.h"
 
 #include "consensus/peers/frame_fields.h"
@@ -16,16 +16,16 @@ struct frame_receiver {
     bool in_payload;
     struct frame_fields fields;
     size_t payload_have;
-    uint32_t crc;         /* of the payload so far */
-    struct entry *target; /* the payload goes behind its first target_at bytes; NULL: into `small` */
+    uint32_t crc;         /* The checksum of the payload bytes received so far. */
+    struct entry *target; /* The entry that receives the payload at offset target_at, or NULL if `small` receives it. */
     size_t target_at;
-    struct entry *entry; /* being received */
+    struct entry *entry; /* The log entry or retained payload that is being received, or NULL. */
     /* The snapshot that is being received, and its announcement. */
     struct wire_msg install;
     struct snapshot *snapshot;
-    uint64_t snapshot_bytes; /* as announced */
+    uint64_t snapshot_bytes; /* The snapshot's total size, according to its announcement. */
     size_t snapshot_have;
-    struct entry *part; /* being received */
+    struct entry *part; /* The snapshot part that is being received, or NULL. */
     size_t part_have;
     uint32_t part_crc;
     uint8_t small[FRAME_SMALL_MAX_BYTES];
@@ -51,7 +51,7 @@ void frame_receiver_limit(struct frame_receiver *r, enum frame_scope scope)
     r->scope = scope;
 }
 
-/* Where the payload's next bytes go. */
+/* Returns the address at which the next payload bytes are stored. */
 static uint8_t *payload_end(struct frame_receiver *r)
 {
     return (r->target != NULL ? entry_payload(r->target) + r->target_at : r->small) + r->payload_have;
@@ -83,13 +83,13 @@ size_t frame_receiver_buffered_bytes(const struct frame_receiver *r)
     return parts + (r->in_payload && r->target != NULL ? r->payload_have : 0);
 }
 
-/* Whether the flags, the payload's length, and the fields that determine memory are valid for the kind. */
+/* Returns whether the header's flags, payload length and allocation sizes are valid for its kind. */
 static bool is_allowed(const struct frame_fields *f)
 {
     static const struct {
         bool exists;
         uint8_t flags;
-        uint32_t least, most; /* bytes of payload */
+        uint32_t least, most; /* The minimum and maximum payload size. */
     } KINDS[] = {
         [WIRE_REQUEST_VOTE] = {true, FLAG_DISRUPT | FLAG_PRE_VOTE, 0, 0},
         [WIRE_VOTE_RESULT] = {true, FLAG_GRANTED | FLAG_PRE_VOTE, 0, 0},
@@ -140,7 +140,8 @@ static bool is_in_scope(const struct frame_receiver *r)
     return true;
 }
 
-/* Prepares a part of the snapshot for the next chunk. At most one part takes memory before its bytes have arrived. */
+/* Validates a chunk's header and directs its payload into the current snapshot part. Parts are allocated one at a time,
+ * so an announcement alone cannot make this server allocate a whole snapshot. */
 static int begin_chunk(struct frame_receiver *r)
 {
     const struct frame_fields *f = &r->fields;
@@ -204,7 +205,7 @@ static int begin_snapshot(struct frame_receiver *r)
     return 0;
 }
 
-/* Returns 1 with the snapshot if all its data has arrived, else 0. */
+/* If the whole snapshot has arrived, stores it in *ret and returns 1. Returns 0 otherwise. */
 static int end_snapshot(struct frame_receiver *r, struct frame *ret)
 {
     if (r->snapshot_have < r->snapshot_bytes)
@@ -239,7 +240,8 @@ static struct entry *take_entry(struct frame_receiver *r)
     return e;
 }
 
-/* The frame has arrived. Returns 1 with it, 0 for a part of a snapshot, or a negative code. */
+/* Decodes a completely received frame. Returns 1 with the frame in *ret, 0 if the frame belongs to a snapshot that is
+ * still incomplete, or a negative code. */
 static int complete(struct frame_receiver *r, struct frame *ret)
 {
     const struct frame_fields *f = &r->fields;

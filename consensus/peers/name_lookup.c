@@ -1,4 +1,4 @@
-/* Resolves host names without blocking the loop. */
+/* Resolves host names without blocking the event loop. */
 #include "consensus/peers/peers_internal.h"
 
 #include <netinet/in.h>
@@ -8,7 +8,7 @@
 
 struct name_lookup {
     uv_getaddrinfo_t req;
-    name_lookup_fn done; /* NULL: cancelled */
+    name_lookup_fn done; /* The callback, or NULL if the lookup was cancelled. */
     void *ctx;
     unsigned attempt;
     char host[SERVER_ADDR_SIZE];
@@ -16,8 +16,8 @@ struct name_lookup {
     struct name_lookup *next;
 };
 
-/* Cancelled, but still running. They are taken up again, or a name that gets no answer would soon occupy all threads.
- */
+/* The lookups that were cancelled but are still running in libuv's thread pool. A new lookup of the same name reuses
+ * one of them. Otherwise, retries of a name that never resolves would soon occupy every thread. */
 static struct name_lookup *abandoned;
 
 static void unlist(const struct name_lookup *l)

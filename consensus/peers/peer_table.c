@@ -1,4 +1,4 @@
-/* The table of members, with the data that each has sent about itself. */
+/* The table of the other members, with their connections and their latest status reports. */
 #include "consensus/entries/level.h"
 #include "consensus/peers/peers_internal.h"
 
@@ -10,9 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define REPORT_EARLY_MS 50 /* records may go out this early, which saves a wake-up */
-/* Payloads that are arriving may take this many times the memory of this node's own window. Strangers get half of
- * it. */
+#define REPORT_EARLY_MS 50 /* A status report may be sent this much ahead of time, which saves a wake-up. */
+/* Partially received payloads may use this multiple of the window's size limit, and at least BUFFERED_MIN_BYTES.
+ * Non-members may use half of that memory. */
 #define BUFFERED_WINDOWS 4
 #define BUFFERED_MIN_BYTES ((size_t)256 << 20)
 #define CALL_QUEUE_MAX_BYTES ((size_t)64 << 10)
@@ -30,7 +30,8 @@ static void send_reports(struct peers *p, uint64_t now_ms)
     struct frame_out out = {.payload_len = 0};
     struct frame_report report = p->report;
     report.age_ms = report.valid ? (uint32_t)(now_ms - p->report_ms) : 0;
-    /* If this process was frozen, the supervisor's report has waited in the channel, and age_ms does not show that. */
+    /* Recompute the timestamp, because the supervisor's report may have waited in the channel while this process was
+     * frozen. age_ms omits that wait, so the original timestamp would look like clock skew to the receiver. */
     report.report.wall_ms = clock_wall_ms() - report.age_ms;
     hint_put_reached(p, &report);
     frame_put_report(&out, &report);
@@ -49,7 +50,8 @@ void peers_tick(struct peers *p, uint64_t now_ms)
     }
     if (now_ms + REPORT_EARLY_MS < p->next_report_ms)
         return;
-    /* An early record does not bring the next one forward: with heartbeats, every one would be early. */
+    /* Schedule the next report from the time at which this one was due. Heartbeats wake the loop often enough to send
+     * every report early, which would otherwise raise the report rate. */
     p->last_report_due_ms = now_ms > p->next_report_ms ? now_ms : p->next_report_ms;
     p->next_report_ms = p->last_report_due_ms + REPORT_REPEAT_MS;
     send_reports(p, now_ms);
@@ -95,12 +97,13 @@ static void add_new(struct peers *p)
 {
     for (unsigned i = 0; i < p->membership.count; i++) {
         const struct member *m = &p->membership.members[i];
-        /* By name, because old configurations have this server with its old storage. */
+        /* This server is recognized by its name, because an old configuration may list it with the Raft ID of its
+         * previous storage. */
         if (m == identity_find_name(&p->membership, p->self.name) || peers_find(p, m->id) != NULL)
             continue;
         struct peer *peer = calloc(1, sizeof *peer);
         if (peer == NULL)
-            return; /* the next call will try again */
+            return; /* The next peers_sync tries again. */
         peer->peers = p;
         peer->id = m->id;
         if (identity_parse_address(m->address, peer->name, peer->host_port) || !peer_make_challenge(peer)) {
@@ -198,7 +201,7 @@ void peers_send(struct peers *p, uint64_t id, const struct wire_msg *msg)
     struct peer *peer = peers_find(p, id);
     bool is_log = conn_is_log_msg(msg);
     struct dialer *d = peer != NULL ? (is_log ? &peer->log : &peer->control) : NULL;
-    /* A heartbeat keeps a member from electing another leader. So only send it if the log can be sent, too. */
+    /* A heartbeat keeps the member from electing another leader, so it is sent only while entries can be sent too. */
     if (peer != NULL && msg->kind == WIRE_APPEND && peer->log.state != DIAL_UP)
         return;
     if (d != NULL && d->state == DIAL_UP) {
@@ -207,7 +210,8 @@ void peers_send(struct peers *p, uint64_t id, const struct wire_msg *msg)
     }
     if (is_log)
         return;
-    /* The server is not configured here (yet), or is still being dialed: answer on the connection that it dialed. */
+    /* The server is not in this server's configuration yet, or is still being dialed. Reply on the control connection
+     * that it opened. */
     for (struct conn *c = p->conns; c != NULL; c = c->next)
         if (!c->dialed && c->is_up && c->purpose == PURPOSE_CONTROL && c->hello.raft_id == id) {
             conn_send_msg(c, msg);

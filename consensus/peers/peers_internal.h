@@ -1,4 +1,4 @@
-/* Shared by the files of this folder. */
+/* The structures and functions that only the files of consensus/peers/ share. */
 #ifndef OC_CONSENSUS_PEERS_PEERS_INTERNAL_H
 #define OC_CONSENSUS_PEERS_PEERS_INTERNAL_H
 
@@ -11,7 +11,8 @@
 #define TLS_READ_BYTES ((size_t)128 << 10)
 
 struct conn;
-/* `up`: the hellos were exchanged. `down`: the connection ended, or was refused with a text. It is closed already. */
+/* The `up` callback runs when the hellos have been exchanged. The `down` callback runs after the connection has been
+ * closed, and `refusal` is the reason if the connection was refused, or NULL otherwise. */
 typedef void (*conn_up_fn)(struct conn *c);
 typedef void (*conn_down_fn)(struct conn *c, int rc, const char *refusal);
 
@@ -20,28 +21,28 @@ struct conn {
     struct conn *next;
     uv_tcp_t tcp;
     uv_connect_t connect;
-    struct frame_ip ip;                                 /* of the other side */
-    char address[64];                                   /* of the other side, for the log */
-    struct tls_stream *tls;                             /* NULL: without TLS, or not started yet */
-    struct unencrypted *unencrypted, *last_unencrypted; /* what waits to be sent with TLS */
+    struct frame_ip ip;                                 /* The peer's IP address. */
+    char address[64];                                   /* The peer's address as text, for log messages. */
+    struct tls_stream *tls;                             /* NULL on a plaintext connection, and before TLS starts. */
+    struct unencrypted *unencrypted, *last_unencrypted; /* The queue of messages that are waiting for encryption. */
     size_t unencrypted_bytes;
-    bool is_encrypting; /* a caller is doing it, or the socket is full */
+    bool is_encrypting; /* Encryption is in progress, or is waiting for the socket to drain. */
     struct frame_receiver *receiver;
-    struct frame_hello hello; /* of the other side */
+    struct frame_hello hello; /* The hello that the peer sent. */
     enum frame_purpose purpose;
-    struct peer *dialed_peer; /* the member that was dialed; NULL: accepted, or a probe */
+    struct peer *dialed_peer; /* The dialed member, or NULL for an accepted connection or a probe. */
     bool dialed, is_closed;
-    bool uses_tls;     /* dialed with TLS */
-    bool has_tcp;      /* the other side accepted the connection */
-    bool is_connected; /* frames can be sent: with TLS, the handshake is done */
-    bool has_begun;    /* accepted, and the first bytes have arrived */
-    bool is_proven;    /* accepted, and the other side proved to be the member in its hello */
-    bool is_up;        /* the hellos were exchanged */
+    bool uses_tls;     /* The connection was dialed with TLS. */
+    bool has_tcp;      /* The TCP connect has succeeded. */
+    bool is_connected; /* A dialed connection can send frames, because TCP and any TLS handshake are complete. */
+    bool has_begun;    /* The first bytes have arrived on an accepted connection. */
+    bool is_proven;    /* The peer of an accepted connection has proven to be the member that its hello names. */
+    bool is_up;        /* The hellos have been exchanged. */
     uint64_t opened_ms, received_ms, progress_ms;
     conn_up_fn up;
     conn_down_fn down;
     void *owner;
-    /* The snapshot that is being sent, in chunks. */
+    /* The snapshot that is being sent in chunks, or NULL, and the progress of sending it. */
     struct snapshot *snapshot;
     struct frame_cursor snapshot_at;
     unsigned chunks_in_flight;
@@ -54,20 +55,21 @@ struct dialer {
     struct peer *peer;
     enum frame_purpose purpose;
     enum dial_state state;
-    uint64_t deadline_ms; /* in the states WAIT and HELLO */
-    bool is_suspect;      /* a control connection broke: if this dial fails, the peer counts as gone */
+    uint64_t deadline_ms; /* When to dial in DIAL_WAIT, or when to time out in DIAL_HELLO. */
+    bool is_suspect;      /* A control connection broke, so a failure of this dial means that the peer has exited. */
     uint64_t backoff_ms;
     unsigned attempt;
-    uint64_t nonce; /* of the process it reached last */
+    uint64_t nonce; /* The process_nonce in the last hello from the member. */
     struct name_lookup *lookup;
     struct conn *conn;
-    struct sockaddr_storage addr; /* of the last dial */
-    bool addr_known;              /* the next dial needs no look-up */
-    struct sockaddr_storage hint; /* dialed instead of addr; AF_UNSPEC: this dial follows no hint */
+    struct sockaddr_storage addr; /* The member's last resolved or working address. */
+    bool addr_known;              /* The next dial needs no DNS lookup. */
+    struct sockaddr_storage hint; /* The hinted address to dial instead of `addr`, or AF_UNSPEC for none. */
     int last_rc;
 };
 
-/* The TLS handshakes that one host, or all strangers together, began in the current period. */
+/* Counts the TLS handshakes in the current rate-limit period, either for one member's host or for all other hosts
+ * together. */
 struct handshake_budget {
     uint64_t period;
     unsigned count;
@@ -77,20 +79,21 @@ struct peer {
     struct peer *next;
     struct peers *peers;
     uint64_t id;
-    bool is_plain;                      /* dial without TLS next */
-    struct handshake_budget handshakes; /* of its host */
+    bool is_plain;                      /* The next dial uses plaintext. */
+    struct handshake_budget handshakes; /* The handshakes that came from the member's host. */
     char name[SERVER_ID_SIZE];
     char host_port[SERVER_ADDR_SIZE];
-    struct frame_challenge challenge;       /* sent to its address; it has to send this back */
-    struct frame_challenge their_challenge; /* the last token that it sent, to be sent back */
+    /* The challenge that is sent to the member's address, and that the member must echo. */
+    struct frame_challenge challenge;
+    struct frame_challenge their_challenge; /* The member's last challenge, which this server echoes. */
     struct dialer control, log;
     struct frame_report report;
     uint64_t report_ms, received_ms;
-    char version[VERSION_SIZE]; /* from the last hello at its address, as is proposal_level */
-    uint32_t proposal_level;    /* 0: it was never connected */
+    char version[VERSION_SIZE]; /* The version in the member's last hello on a dialed connection. */
+    uint32_t proposal_level;    /* The feature level in the member's last hello, or 0 if it was never connected. */
     bool timeout_warned;
-    bool refuses_us;         /* it gave `refusal` as its reason, or is in another cluster */
-    char refusal[TEXT_SIZE]; /* the last one logged */
+    bool refuses_us;         /* The member refused this server's last dial, or is in another cluster. */
+    char refusal[TEXT_SIZE]; /* The last refusal reason that was logged. */
 };
 
 struct address_hint {
@@ -102,107 +105,119 @@ struct address_hint {
 struct peers {
     uv_loop_t *loop;
     uv_tcp_t listener;
-    bool has_unaccepted; /* memory was lacking. libuv reports no further connection until this one is accepted */
+    /* A connection could not be accepted for lack of memory. libuv reports no further connections until that one is
+     * accepted. */
+    bool has_unaccepted;
     struct peers_events events;
-    struct certificates *certificates; /* NULL: no TLS */
-    const struct member_list *listed;  /* borrowed; NULL: none */
-    bool allows_plain;                 /* connections without TLS as well */
+    struct certificates *certificates; /* NULL if TLS is off. */
+    const struct member_list *listed;  /* The list borrowed from peers_set_listed, or NULL. */
+    bool allows_plain;                 /* Plaintext connections are allowed although TLS is on. */
     uint64_t tls_refused_total;
-    struct handshake_budget handshakes; /* of hosts where no member is */
-    uint8_t tls_bytes[TLS_READ_BYTES];  /* encrypted bytes that have just arrived */
+    struct handshake_budget handshakes; /* The handshakes from all hosts that run no member. */
+    uint8_t tls_bytes[TLS_READ_BYTES];  /* The read buffer for ciphertext, which all connections share. */
     struct frame_hello self;
-    uint8_t cluster_id[CLUSTER_ID_BYTES]; /* with its key, even while `self` does not announce it */
+    /* The cluster ID and key, which are set even while `self` does not announce them. */
+    uint8_t cluster_id[CLUSTER_ID_BYTES];
     struct membership membership;
-    bool is_uncommitted; /* `membership` is not known to be committed */
+    bool is_uncommitted; /* `membership` is not known to be committed. */
     struct peer *list;
     struct conn *conns;
-    size_t buffered_max_bytes; /* limit for all payloads that are arriving */
+    size_t buffered_max_bytes; /* The memory limit for all partially received payloads together. */
     uint64_t refusal_logged_ms;
-    bool has_joined; /* this server has been in a configuration */
+    bool has_joined; /* This server has appeared in a configuration. */
     struct frame_report report;
-    uint64_t report_ms, next_report_ms, last_report_due_ms; /* when it was set, is due, and was due last */
-    uint64_t other_cluster_ms; /* when another cluster of these servers last sent a hello; 0: never */
+    /* When this server's status report was last set, is next due, and was last due. */
+    uint64_t report_ms, next_report_ms, last_report_due_ms;
+    uint64_t other_cluster_ms; /* When a peer's hello last showed another cluster, or 0 if none has. */
     bool is_other_cluster_newer;
     uint64_t
-        dialed_by_other_cluster_ms; /* when a server of another cluster last dialed this one as its member; 0: never */
-    const struct conn *sender;      /* during events.receive */
+        /* When a server of another cluster last opened a log connection to this one, or 0 if none has. */
+        dialed_by_other_cluster_ms;
+    const struct conn *sender; /* The connection whose message events.receive is handling, or NULL. */
     struct address_hint hints[2 * CLUSTER_SERVERS_MAX];
 };
 
 struct peer *peers_find(const struct peers *p, uint64_t id);
 
 /* ---- connection.c ---- */
-struct conn *conn_new(struct peers *p, bool dialed); /* NULL: out of memory */
+struct conn *conn_new(struct peers *p, bool dialed); /* Returns NULL if out of memory. */
 /* Sends the hello on a dialed connection that has just been established. */
 void conn_start_hello(struct conn *c);
-/* Processes n new bytes in the receiver's buffer. After a negative code the caller ends the connection. */
+/* Processes n new bytes in the frame receiver's buffer. After a negative code, the caller must end the connection. */
 int conn_process_bytes(struct conn *c, size_t n);
-/* Closes a connection that failed or that the other side closed. Calls `down`. */
+/* Closes a connection that failed or that the peer closed, and calls its `down` callback. */
 void conn_end(struct conn *c, int rc);
-/* Closes a dialed connection that was refused, by this side or the other. Calls `down`. */
+/* Closes a dialed connection that either side has refused, and passes the reason to its `down` callback. */
 void conn_fail(struct conn *c, const char *reason);
-/* Closes a connection without calling `down`. What was written before still goes out. */
+/* Closes a connection without calling its `down` callback. Data that the socket has already accepted is still sent. */
 void conn_close(struct conn *c);
 void conn_send_small(struct conn *c, const struct frame_out *out);
 /* Checks a hello against the configuration. Returns false, with the reason in text, if the server must be refused. */
 bool conn_check_hello(const struct peers *p, const struct frame_hello *h, char *text, size_t text_size);
-/* Limits how often refusals are logged, because a refused conductor tries again and again. */
+/* Returns whether a refusal may be logged now. The messages are rate-limited, because a refused conductor keeps
+ * retrying. */
 bool conn_may_log_refusal(const struct conn *c);
 
 /* ---- address_challenge.c ---- */
-/* Returns false when there are no random numbers. */
+/* Generates the address challenge for a member. Returns false if no random numbers are available. */
 bool peer_make_challenge(struct peer *peer);
-/* Sends back all tokens that came under the dialed member's name. */
+/* On a dialed connection, echoes every challenge that has arrived under the dialed member's name. */
 void conn_echo_challenges(struct conn *c);
-/* Sends back a new token on the dialed connections that still wait for a hello. */
+/* Echoes a newly received challenge on those dialed connections to the member that are still waiting for its hello. */
 void peer_echo_challenge(const struct peer *peer, const struct frame_challenge *challenge);
-/* Whether the connection was accepted under a member's name and still lacks the proof. */
+/* Returns whether an accepted connection claims a member's ID and has not proven that claim yet. */
 bool conn_must_prove(const struct conn *c);
 bool conn_check_proof(struct conn *c, const struct frame_challenge *challenge);
-/* Whether the connection was accepted from a server that is not a proven member and does not know the cluster's key. */
+/* Returns whether an accepted connection comes from a server that is not a proven member and has not sent the cluster
+ * key. */
 bool conn_is_non_member(const struct conn *c);
-/* Reports a stranger that leads another cluster with this server as a member. */
+/* Calls events.added_elsewhere if a frame of this kind shows that the non-member leads another cluster which lists this
+ * server. */
 void conn_check_added_elsewhere(const struct conn *c, unsigned kind);
-/* After a change of the configuration: closes connections that now need a proof. The other side will dial again. */
+/* Closes the connections that need a proof because the configuration has changed. Their peers will redial and send
+ * one. */
 void peers_close_unproven(struct peers *p);
 
 /* ---- encryption.c ---- */
-/* Returns 0 or a negative code. */
+/* Starts the TLS handshake. Returns 0 or a negative error code. */
 int conn_start_tls(struct conn *c);
-/* For an accepted connection: takes its first n bytes, in the receiver's buffer, with or without TLS. Returns like
- * conn_process_bytes. */
+/* Detects from the first n bytes of an accepted connection whether it uses TLS, and processes those bytes, which are in
+ * the frame receiver's buffer. Returns the same codes as conn_process_bytes. */
 int conn_choose_tls(struct conn *c, const uint8_t *at, size_t n);
-/* Like conn_process_bytes, for n new bytes in the peers' tls_bytes. */
+/* Decrypts and processes n new bytes in peers.tls_bytes. Returns the same codes as conn_process_bytes. */
 int conn_process_encrypted(struct conn *c, size_t n);
-/* Checks that the server in the hello shows its own certificate. Returns false with the reason in text. */
+/* Checks that the peer's certificate is for the server that its hello names. If not, returns false with the reason in
+ * `text`. */
 bool conn_check_certificate(const struct conn *c, char *text, size_t text_size);
-/* Ends the connections whose certificate is no longer for the server in their hello. */
+/* Ends each connection whose certificate is no longer valid for the server that its hello names. */
 void peers_close_misnamed(struct peers *p);
-/* Whether a dialed connection failed because of TLS, and may be tried again without. */
+/* Returns whether a dialed connection failed during the TLS handshake, and may be retried in plaintext. */
 bool conn_lacks_tls(const struct conn *c);
 
 /* ---- encrypted_writes.c ---- */
-/* Like conn_write, with TLS. */
+/* The implementation of conn_write for a TLS connection. */
 void conn_write_encrypted(struct conn *c, const void *head, size_t head_len, const void *payload, size_t payload_len,
                           void (*release)(void *arg), void *arg);
-/* Sends what TLS itself has to say, such as its part of the handshake. */
+/* Sends pending TLS protocol messages, such as those of the handshake. */
 void conn_flush_encrypted(struct conn *c);
-/* Releases what is not sent yet. */
+/* Releases the queued messages that have not been encrypted yet. */
 void conn_drop_unencrypted(struct conn *c);
 
 /* ---- connection_limits.c ---- */
-/* Whether the server at this address may begin a TLS handshake now. A handshake takes much more time than to refuse it,
- * so strangers get few. */
+/* Returns whether the host at this address may start a TLS handshake now, and counts the attempt. A handshake costs far
+ * more CPU time than refusing the connection, so all hosts without a member share one small budget. */
 bool peers_allow_handshake(struct peers *p, const struct sockaddr *from, uint64_t now_ms);
-/* Closes another connection if there are too many like this one. Call it after accept, hello and proof. */
+/* If the class of `c` has too many connections, closes the one that has been idle longest. Call it whenever the class
+ * may have changed: after the accept, the hello and the proof. */
 void conn_enforce_limit(struct conn *c);
-/* Limits the memory for payloads that are arriving. OC_EFULL: the caller has to close this connection. */
+/* Enforces the memory limit for partially received payloads. Returns 0, or OC_EFULL if the caller must close this
+ * connection. */
 int conn_limit_buffered(const struct conn *c);
-/* Closes accepted connections that sent no hello or have gone silent. */
+/* Closes the accepted connections that have not completed their hello in time, or have been idle for too long. */
 void peers_close_idle(struct peers *p, uint64_t now_ms);
 
 /* ---- send_queue.c ---- */
-/* Whether a message belongs on the log connection: entries and snapshots do. */
+/* Returns whether a message carries an entry or snapshot, and therefore belongs on the log connection. */
 bool conn_is_log_msg(const struct wire_msg *msg);
 void conn_send_msg(struct conn *c, const struct wire_msg *msg);
 void conn_send_block(struct conn *c, uint64_t number, struct entry *e);
@@ -211,40 +226,43 @@ void conn_forget_snapshot(struct conn *c);
 /* ---- socket_io.c ---- */
 /* Accepts the connection that libuv has reported. */
 void peers_accept(struct peers *p);
-/* is_plain: without TLS, although there are certificates. NULL: it has failed at once, with *ret_rc. */
+/* Dials an address. With is_plain, the connection uses plaintext even if TLS is on. Returns NULL, with the error in
+ * *ret_rc, if the dial fails immediately. */
 struct conn *conn_dial(struct peers *p, const struct sockaddr *addr, bool is_plain, enum frame_purpose purpose,
                        conn_up_fn up, conn_down_fn down, void *owner, int *ret_rc);
-/* Sends head, which is copied, and then payload, which must stay valid until release(arg) is called. That happens
- * exactly once, also on failure. release may be NULL. */
+/* Sends `head`, which is copied, followed by `payload`, which must stay valid until release(arg) is called. `release`
+ * is called exactly once, even on failure, and may be NULL. */
 void conn_write(struct conn *c, const void *head, size_t head_len, const void *payload, size_t payload_len,
                 void (*release)(void *arg), void *arg);
 size_t conn_queued_bytes(const struct conn *c);
 
 /* ---- name_lookup.c ---- */
-/* `addr` is NULL when rc is not 0. `count`: how many addresses the name has. */
+/* Receives a lookup's result. `addr` is NULL if rc is not 0, and `count` is the number of addresses that the name
+ * has. */
 typedef void (*name_lookup_fn)(void *ctx, int rc, const struct sockaddr *addr, unsigned count);
-/* `attempt` selects one of the name's addresses. Returns a handle to cancel, or NULL if `done` was called already. */
+/* Resolves a host name. `attempt` selects one of the name's addresses, round-robin. Returns a handle for
+ * name_lookup_cancel, or NULL if `done` has already been called. */
 struct name_lookup *name_lookup_start(uv_loop_t *loop, const char *host, uint16_t port, unsigned attempt,
                                       name_lookup_fn done, void *ctx);
-void name_lookup_cancel(struct name_lookup *l); /* accepts NULL; no callback follows */
+void name_lookup_cancel(struct name_lookup *l); /* Cancels a lookup, which may be NULL, without calling its callback. */
 
 /* ---- address_hints.c ---- */
-/* How long a dial waits for TCP if there is a hint to try instead. */
+/* How long a dial waits for the TCP connect if there is another address to try. */
 #define HINT_CONNECT_TIMEOUT_MS 500
 struct frame_ip hint_ip_of(const struct sockaddr *addr);
-/* Notes where an accepted connection comes from, if its hello can be believed. */
+/* Stores the source address of an accepted connection as a hint, if its hello is trustworthy. */
 void hint_note_caller(const struct conn *c);
 void hint_put_reached(const struct peers *p, struct frame_report *report);
 void hint_note_reached(struct peers *p, const struct frame_report *report, uint64_t now_ms);
-/* Gets another address than `tried` at which the server may be. Returns false if none is known. */
+/* Finds a hint for host_port that differs from the address `tried`. Returns false if there is none. */
 bool hint_find(const struct peers *p, const char *host_port, const struct sockaddr_storage *tried, uint64_t now_ms,
                struct sockaddr_storage *ret_addr);
 
 /* ---- dial.c ---- */
 void dialer_close(struct dialer *d);
-/* Ends the wait for the next dial. With is_suspect, the peer counts as gone if that dial fails. */
+/* Skips the backoff before the next dial. If is_suspect is true and that dial fails, the peer is reported as exited. */
 void dialer_retry_now(struct dialer *d, bool is_suspect);
-/* Replaces the connection. This is no sign that the peer is gone. */
+/* Closes the connection and redials, without reporting the peer as exited. */
 void dialer_renew(struct dialer *d);
 void dialer_tick(struct dialer *d, uint64_t now_ms);
 uint64_t dialer_deadline_ms(const struct dialer *d);

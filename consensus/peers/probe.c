@@ -1,4 +1,5 @@
-/* Asks an address which server uses it, before that server is added to the configuration (see peers.h). */
+/* A probe connects to an address and reads the hello, to identify a server before it is added to the configuration (see
+ * peers.h). */
 #include "consensus/peers/peers_internal.h"
 
 #include "shared/base/clock.h"
@@ -10,12 +11,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A starting conductor answers RPC shortly before its consensus worker listens. */
+/* How long a refused connection is retried. A starting conductor answers RPC calls shortly before its consensus worker
+ * listens. */
 #define REFUSED_TIMEOUT_MS 1500
 #define REFUSED_RETRY_MS 50
 
 struct peer_probe {
-    uv_timer_t timer; /* starts the work from the loop; then the deadline, or the next try */
+    uv_timer_t timer; /* Starts the probe from the event loop, and later fires for the next retry or the deadline. */
     struct peers *peers;
     peer_probe_fn done;
     void *ctx;
@@ -24,11 +26,12 @@ struct peer_probe {
     uint64_t timeout_ms;
     uint64_t begun_ms;
     struct sockaddr_storage addr;
-    unsigned attempt, address_count; /* which of the addresses of its name is tried */
+    /* The index of the address being tried, and the number of addresses that the host name has. */
+    unsigned attempt, address_count;
     struct name_lookup *lookup;
     struct conn *conn;
-    bool is_plain;  /* dial without TLS */
-    bool is_hinted; /* addr is a hint */
+    bool is_plain;  /* The next dial uses plaintext. */
+    bool is_hinted; /* `addr` came from an address hint instead of DNS. */
 };
 
 static void on_timer_closed(uv_handle_t *handle)
@@ -78,7 +81,8 @@ static void on_retry(uv_timer_t *timer)
 
 static void on_start(uv_timer_t *timer);
 
-/* The server was not at this address. Returns whether the probe goes on: at the name's next one, or at a hint. */
+/* Moves on to the host name's next address, or else to an address hint. Returns false if there is nothing left to
+ * try. */
 static bool try_elsewhere(struct peer_probe *b)
 {
     if (b->attempt + 1 < b->address_count)
@@ -103,7 +107,8 @@ static void on_up(struct conn *c)
         answer(b, 0, &hello, "");
 }
 
-/* The texts match those of Go's dialer, which operators and their tools know. */
+/* Retries or fails the probe after its connection has failed. The error texts match those of Go's dialer, which
+ * operators and their tools expect. */
 static void on_down(struct conn *c, int rc, const char *refusal)
 {
     struct peer_probe *b = c->owner;
@@ -180,7 +185,8 @@ static void on_start(uv_timer_t *timer)
         refuse(b, OC_ESYNTAX, "dial tcp: address %.150s: %s", b->host_port, reason);
         return;
     }
-    /* This may call on_lookup, which may end the probe. Its memory stays valid until its timer is closed. */
+    /* name_lookup_start may call on_lookup synchronously, which may end the probe. `b` stays valid until its timer's
+     * close callback runs. */
     struct name_lookup *l = name_lookup_start(b->peers->loop, b->host, port, b->attempt, on_lookup, b);
     if (l != NULL)
         b->lookup = l;

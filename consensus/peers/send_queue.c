@@ -1,4 +1,5 @@
-/* Sends on one connection: small frames, entries without a copy, snapshots in chunks. */
+/* Queues frames on one connection, up to a size limit. Small frames are copied, entries are sent without a copy, and
+ * snapshots are sent in chunks. */
 #include "consensus/peers/peers_internal.h"
 
 #include "shared/base/log.h"
@@ -7,11 +8,14 @@
 #include <string.h>
 
 #define LOG_QUEUE_MAX_BYTES ((size_t)64 << 20)
-#define BLOCK_QUEUE_MAX_BYTES ((size_t)8 << 20) /* a kept block leaves the rest to entries */
+/* Retained payloads may fill only this much of the log queue, which leaves the rest for entries. */
+#define BLOCK_QUEUE_MAX_BYTES ((size_t)8 << 20)
 #define CONTROL_QUEUE_MAX_BYTES ((size_t)1 << 20)
-#define ANSWER_QUEUE_MAX_BYTES ((size_t)64 << 10) /* on accepted connections, whose other side may never read */
+/* The limit on accepted control connections, whose peer may never read. */
+#define ANSWER_QUEUE_MAX_BYTES ((size_t)64 << 10)
 
-/* Chunks of a snapshot that go out in one turn of the loop. More would make commits wait. */
+/* The maximum number of snapshot chunks in flight. Sending more in one iteration of the event loop would delay
+ * commits. */
 #define SNAPSHOT_AHEAD_CHUNKS 4
 
 void conn_send_small(struct conn *c, const struct frame_out *out)
@@ -26,7 +30,7 @@ void conn_send_small(struct conn *c, const struct frame_out *out)
     conn_write(c, bytes, FRAME_HEADER_BYTES + out->payload_len, NULL, 0, NULL, NULL);
 }
 
-/* A payload that is being written: an entry or a chunk of a snapshot. */
+/* Holds the reference to an entry or snapshot while its bytes are being written. */
 struct in_flight {
     struct conn *conn;
     struct entry *entry;
@@ -46,7 +50,7 @@ static void on_sent(void *arg)
         pump(w.conn);
 }
 
-/* Takes over the reference to e or s. */
+/* Sends a frame whose payload belongs to the entry `e` or the snapshot `s`, and takes ownership of that reference. */
 static void send_payload(struct conn *c, const struct frame_out *out, struct entry *e, struct snapshot *s)
 {
     struct in_flight *w = malloc(sizeof *w);
@@ -83,7 +87,7 @@ void conn_send_block(struct conn *c, uint64_t number, struct entry *e)
         conn_send_small(c, &out);
 }
 
-/* Queues the next chunks of the snapshot. on_sent goes on from there. */
+/* Queues the next chunks of the snapshot. on_sent calls this function again whenever a write completes. */
 static void pump(struct conn *c)
 {
     struct frame_out out = {.payload_len = 0};
@@ -133,7 +137,8 @@ void conn_send_msg(struct conn *c, const struct wire_msg *msg)
             conn_send_small(c, &out);
         return;
     }
-    /* While a snapshot is being sent, send nothing else: the snapshot makes it obsolete. */
+    /* While a snapshot is being sent, entries and further snapshots are dropped. Raft resends whatever the peer still
+     * lacks afterwards. */
     if (c->snapshot != NULL)
         return;
     if (msg->kind == WIRE_APPEND)

@@ -1,4 +1,4 @@
-/* The sockets below the connections (TCP, libuv). */
+/* The TCP layer of the peer connections: listening, accepting, connecting, reading and writing with libuv. */
 #include "consensus/peers/peers_internal.h"
 
 #include "shared/base/err.h"
@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define BACKLOG 512 /* large, because members share it with everybody else who connects */
-/* After this long without an acknowledgement, TCP considers the other host gone. */
+#define BACKLOG 512 /* The listen backlog is large, because members share it with anyone else who connects. */
+/* TCP drops the connection if sent data stays unacknowledged for this long. */
 #define USER_TIMEOUT_MS 5000
 
 struct send {
@@ -195,7 +195,7 @@ void conn_write(struct conn *c, const void *head, size_t head_len, const void *p
         conn_write_encrypted(c, head, head_len, payload, payload_len, release, arg);
         return;
     }
-    /* Small frames can usually be written at once, which saves a turn of the loop. */
+    /* A small frame can usually be written immediately, which saves an iteration of the event loop. */
     if (!c->is_closed && release == NULL && !payload_len) {
         uv_buf_t buf = {.base = (char *)(uintptr_t)head, .len = head_len};
         int n = uv_try_write((uv_stream_t *)&c->tcp, &buf, 1);

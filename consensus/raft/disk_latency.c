@@ -1,4 +1,5 @@
-/* How long durable writes take, here and on the other voters, and how long an election may therefore take. */
+/* Measures the latency of durable writes on this server, and records the latency that the other voters report. A vote
+ * is written to disk before it is sent, so these latencies determine how long an election must be allowed to take. */
 #include "consensus/raft/driver_internal.h"
 #include "shared/base/min_max.h"
 #include "shared/base/time_limits.h"
@@ -26,12 +27,12 @@ void driver_note_vote_written(struct driver *d, uint64_t took_ms)
     d->vote.took_ms = took_ms;
 }
 
-/* Entries that are reported together were one batch. It counts as one write, because the leader waits that long for
- * any of them. */
+/* Entries that become durable together were written as one batch. The batch counts as one write, because the leader
+ * waited that long for each of its entries. */
 void driver_note_entries_written(struct driver *d)
 {
     add_write(d, d->now_ms > d->disk.began_ms ? d->now_ms - d->disk.began_ms : 0);
-    d->disk.began_ms = d->now_ms; /* the next write begins when this one ends */
+    d->disk.began_ms = d->now_ms; /* The next write begins when the previous one ends. */
 }
 
 uint64_t driver_disk_ms(const struct driver *d, uint64_t now_ms)
@@ -61,8 +62,9 @@ uint64_t driver_voters_disk_ms(const struct driver *d)
             disks_ms[others++] = p != NULL ? p->disk_ms : 0;
     }
     qsort(disks_ms, others, sizeof *disks_ms, compare_shortest_first);
-    /* A candidate needs the votes of the fastest half. One of these may be the leader that is lost. A voter that has
-     * not written lately, or runs an earlier release, reports nothing: it may be as slow as this server just was. */
+    /* A candidate needs votes from half of the other voters. One of the fastest voters may be the failed leader, so the
+     * latency of the next slower voter counts. A voter reports no latency if it has not written recently or runs an
+     * earlier release, so the duration of this server's own last vote write serves as a lower bound. */
     const size_t needed = others > 0 ? min_u64((others + 1) / 2, others - 1) : 0;
     return max_u64(disks_ms[needed], d->vote.took_ms);
 }

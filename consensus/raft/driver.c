@@ -1,4 +1,4 @@
-/* Opens, starts and closes the driver, and shows its state. */
+/* Opens, starts and closes the driver, and answers queries about its state. */
 #include "consensus/entries/identity.h"
 #include "consensus/raft/driver_internal.h"
 #include "shared/base/err.h"
@@ -7,7 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* When the core sends a snapshot again: later than SNAPSHOT_RESEND_MS, or send.c would hold it back. */
+/* The time after which libraft resends a snapshot. It must exceed SNAPSHOT_RESEND_MS, or send.c would suppress the
+ * resend. */
 #define SNAPSHOT_TIMEOUT_MS 3000
 
 int driver_open(const struct driver_options *options, const struct driver_io *io, struct driver **ret_driver)
@@ -24,7 +25,7 @@ int driver_open(const struct driver_options *options, const struct driver_io *io
     libraft_disable_tracing(&d->raft);
     raft_seed(&d->raft, (unsigned)(options->random_seed ^ options->random_seed >> 32));
     raft_set_election_timeout(&d->raft, options->election_timeout_ms);
-    raft_set_heartbeat_timeout(&d->raft, 0); /* driver_tick decides when the leader ticks */
+    raft_set_heartbeat_timeout(&d->raft, 0); /* driver_tick schedules the heartbeats instead. */
     raft_set_pre_vote(&d->raft, true);
     raft_set_install_snapshot_timeout(&d->raft, SNAPSHOT_TIMEOUT_MS);
     raft_set_max_inflight_entries(&d->raft, 32);
@@ -84,7 +85,8 @@ void driver_leave(struct driver *d)
     d->io.changed(d->io.ctx);
 }
 
-/* The core reads only terms and configurations. The entries themselves stay in our cache. */
+/* Passes the recovered state to libraft, which reads only the entries' terms and configurations. The entries stay in
+ * the driver's log cache, and `batch` is a dummy allocation that libraft may free in place of their memory. */
 static int start_libraft(struct driver *d, const struct driver_recovered *r, struct raft_entry *entries, void *batch)
 {
     struct raft_snapshot_metadata metadata;
@@ -113,12 +115,12 @@ static int start_libraft(struct driver *d, const struct driver_recovered *r, str
     d->last_state = RAFT_FOLLOWER;
     int rv = driver_step(d, &event);
     if (rv != 0)
-        return r->entry_count > 0 ? OC_ECORRUPT : -ENOMEM; /* the core has freed the token */
+        return r->entry_count > 0 ? OC_ECORRUPT : -ENOMEM; /* libraft has already freed `batch`. */
     raft_free(batch);
     return 0;
 }
 
-/* Loads the recovered log, and finds the newest configuration in it. */
+/* Moves the recovered entries into the log cache, and finds the newest configuration among them and the snapshot. */
 static int load_log(struct driver *d, const struct driver_recovered *r, struct membership *ret_newest)
 {
     int rc = 0;
@@ -138,9 +140,9 @@ static int load_log(struct driver *d, const struct driver_recovered *r, struct m
     return rc;
 }
 
-/* The core makes a sole voter leader at once, in its old term. But in that term the server may have sent entries to
- * standbys before its own disk had them, and lost them in a crash. Another entry must not get the same term and index.
- * So the server votes for itself in a new term. */
+/* Makes a sole voter start in a new term. libraft would make it leader immediately, in its old term. But in that term
+ * the server may have sent entries to non-voters, and crashed before its own disk had them. It would then create
+ * different entries with the same term and index, which violates Log Matching (section 3.5). */
 static int begin_term_of_sole_voter(struct driver *d, struct driver_recovered *r, const struct membership *m)
 {
     if (r->term == 0 || !configuration_has_sole_voter(m, d->options.self_id))
@@ -217,7 +219,8 @@ bool driver_is_ready(const struct driver *d)
     return driver_is_leader(d) && d->ready_term == term && d->lease.exclusive_term == term;
 }
 
-/* The core of a non-voter never forgets its leader. So the driver does that. */
+/* On a non-voter, libraft never clears the current leader, because a non-voter never campaigns. The driver therefore
+ * treats the leader as unknown after two election timeouts without contact. */
 static bool leader_is_forgotten(const struct driver *d)
 {
     return !driver_is_voter(d, d->options.self_id) &&
@@ -268,7 +271,7 @@ struct driver_view driver_view(const struct driver *d)
     v.leader_ready = driver_is_ready(d);
     v.transferring = driver_is_leader(d) && raft_transferee(&d->raft) != 0;
     v.by_operator = driver_is_leader(d) && d->by_operator_term == v.term;
-    /* After a follower has voted in a new term, the core still names the leader of the old one. */
+    /* After a follower has voted in a new term, libraft still reports the leader of the old term. */
     if (driver_is_leader(d) || d->leader_contact_term == v.term)
         v.leader_id = driver_leader_id(d);
     return v;

@@ -1,6 +1,9 @@
-/* The Raft driver: wraps the Raft library ("the core") and adds our own rules. It does no I/O and reads no clock: disk,
- * network and state machine are callbacks in struct driver_io, and the time is an argument. So the simulator runs the
- * production code. Not thread-safe.
+/* The Raft driver wraps libraft and adds this project's rules for elections, leases and message validation. The driver
+ * does no I/O and reads no clock: the disk, the network and the state machine are callbacks in struct driver_io, and
+ * the time is an argument. The simulators can therefore run the production code. The driver is not thread-safe.
+ *
+ * A "server" is a conductor in its role as a Raft server. Section numbers in this folder refer to Diego Ongaro's
+ * dissertation, "Consensus: Bridging Theory and Practice".
  */
 #ifndef OC_CONSENSUS_RAFT_DRIVER_H
 #define OC_CONSENSUS_RAFT_DRIVER_H
@@ -17,10 +20,12 @@
 enum wire_kind {
     WIRE_REQUEST_VOTE = 1,
     WIRE_VOTE_RESULT,
-    WIRE_APPEND, /* at most one entry: the core mishandles a CHANGE that is not the first one */
+    /* Carries at most one entry, because libraft mishandles a configuration that is not first in a batch. */
+    WIRE_APPEND,
     WIRE_APPEND_RESULT,
     WIRE_INSTALL_SNAPSHOT,
-    WIRE_TIMEOUT_NOW, /* with last_log_index 0, which matches no voter's log: the sender has ceased to lead */
+    /* With last_log_index 0, which matches no voter's log, this is a step-down notice: the sender no longer leads. */
+    WIRE_TIMEOUT_NOW,
 };
 
 struct wire_msg {
@@ -40,102 +45,109 @@ struct wire_msg {
             uint64_t prev_log_index, prev_log_term;
             union {
                 uint64_t leader_commit;
-                uint64_t round_trip_ms; /* in a lease request */
+                uint64_t round_trip_ms; /* In a lease request: the leader's measured round trip to the receiver. */
             };
-            struct entry *entry;      /* NULL: a heartbeat. driver_io.send borrows it, driver_receive takes it over. */
-            uint32_t is_leader_ready; /* in a lease request */
+            /* The log entry, or NULL in a heartbeat. driver_io.send borrows it, and driver_receive takes ownership. */
+            struct entry *entry;
+            /* In a lease request: whether the sender is a ready leader (driver_view.leader_ready). */
+            uint32_t is_leader_ready;
         } append;
         struct {
             uint64_t rejected, last_log_index;
-            uint64_t grant_ms, has_other_grant; /* in a lease grant */
+            /* In a lease grant: its duration, and whether the sender has an unexpired grant to another server. */
+            uint64_t grant_ms, has_other_grant;
             uint32_t features;
             uint16_t capacity;
         } append_result;
         struct {
-            struct snapshot *snapshot; /* driver_io.send borrows it, driver_receive takes it over */
+            struct snapshot *snapshot; /* driver_io.send borrows the snapshot, and driver_receive takes ownership. */
             uint64_t conf_index;
         } install;
         struct {
             uint64_t last_log_index, last_log_term;
-            uint8_t by_operator; /* an operator chose this target */
+            uint8_t by_operator; /* Whether an operator chose the receiver as the transfer target. */
         } timeout_now;
     };
-    uint8_t version; /* of the library's message */
+    uint8_t version; /* The version of libraft's message struct. */
 };
 
 /* Releases the message's entry or snapshot, and clears the message. */
 void wire_msg_clear(struct wire_msg *m);
 
-/* No log reaches this index. A message with such an index requests, grants or releases the leader lease (lease.c). */
+/* No real log reaches this index. A message with a log index at or above it requests, grants or releases the leader
+ * lease (lease.c). */
 #define LEASE_INDEX_BASE (UINT64_C(1) << 61)
 bool wire_msg_is_lease(const struct wire_msg *m);
 
-/* ---- callbacks. They must not call the driver, except for driver_limit_log, driver_note_vote_written and those
- * under "state" below. ---- */
+/* The driver's callbacks. A callback must not call into the driver, except for driver_limit_log,
+ * driver_note_vote_written and the queries at the end of this header. */
 
 struct driver_io {
     void *ctx;
-    /* Term and vote must be durable when this returns. A negative code stops the driver for good. */
+    /* Writes the term and the vote, which must be durable on return. A negative code stops the driver permanently. */
     int (*save_term_vote)(void *ctx, uint64_t term, uint64_t voted_for);
-    /* Queues an entry for writing. driver_entries_durable reports that it is written. Takes its own reference. */
+    /* Queues an entry for writing, and takes its own reference to the entry. The owner calls driver_entries_durable
+     * once the entry is on disk. */
     void (*append)(void *ctx, uint64_t index, struct entry *e);
-    /* Queues the removal of from_index and everything after it. Pending appends of these entries must no longer be
-     * reported as durable. */
+    /* Queues the removal of the entry at from_index and all later entries. Pending appends of those entries must no
+     * longer be reported as durable. */
     void (*truncate)(void *ctx, uint64_t from_index);
-    /* Queues the write of a snapshot, and then the removal of log entries below keep_from (of the whole log if
-     * `install` is set). driver_snapshot_durable reports success. driver_snapshot_failed reports failure, only without
-     * `install`. Takes its own reference. */
+    /* Queues the write of a snapshot, followed by the removal of the log entries below keep_from, or of the whole log
+     * if `install` is set. The callback takes its own reference to the snapshot. The owner reports success with
+     * driver_snapshot_durable. It may report failure with driver_snapshot_failed only if `install` is not set. */
     void (*save_snapshot)(void *ctx, struct snapshot *s, uint64_t keep_from, bool install);
     /* Sends the message, or drops it if the peer is not connected or its queue is full. */
     void (*send)(void *ctx, uint64_t peer_id, const struct wire_msg *msg);
-    /* Gives the state machine every committed entry of every type, in order. A negative code stops the driver, so that
-     * no snapshot claims that the entry was applied. */
+    /* Applies a committed entry to the state machine. It is called for entries of every type, in log order. A negative
+     * code stops the driver, so that no snapshot can claim to contain the entry. */
     int (*apply)(void *ctx, uint64_t index, uint64_t term, struct entry *e);
-    /* Replaces the state with the snapshot's. A negative code stops the driver. */
+    /* Replaces the state machine's state with the snapshot's. A negative code stops the driver. */
     int (*restore)(void *ctx, const struct snapshot *s);
-    /* Adds the present state to an empty snapshot. A negative code: no snapshot this time. */
+    /* Adds the state machine's current state to an empty snapshot. A negative code postpones the snapshot. */
     int (*take_snapshot)(void *ctx, struct snapshot *s);
-    /* Something in driver_view changed: term, state, leader, membership or readiness. Also called when the
-     * lease is given up, before any peer learns of that. */
+    /* Reports a change of the term, role, leader, membership or readiness in driver_view. It is also called when this
+     * server releases its lease, before the release is sent to any peer. */
     void (*changed)(void *ctx);
-    /* The driver stopped for good. Called once; `why` is for the log. */
+    /* Reports, once, that the driver has stopped permanently. `why` is a message for the log. */
     void (*failed)(void *ctx, int rc, const char *why);
-    /* Whether the state machine can use a command or a snapshot from another member. Called before anything is stored.
-     * If the code is negative, the driver drops the message. */
+    /* Both callbacks check whether the state machine can decode a command or snapshot from another member, before
+     * anything is stored. A negative code makes the driver drop the message. */
     int (*check_command)(void *ctx, struct entry *command);
     int (*check_snapshot)(void *ctx, const struct snapshot *s);
 };
 
-/* How soon a server asks for votes after the leader is lost. A leadership transfer does not wait for this. */
+/* How long a server delays its campaign after the leader is lost, so that better candidates win first. The delay does
+ * not apply to the target of a leadership transfer. */
 enum campaign_delay {
-    CAMPAIGN_DELAY_NONE,  /* at once: it is ready to sequence */
-    CAMPAIGN_DELAY_SHORT, /* after those: it is not ready, or a witness, and would only pass leadership on */
-    CAMPAIGN_DELAY_LONG,  /* after all others: it is paused, and would lead without sequencing */
+    CAMPAIGN_DELAY_NONE,  /* For a node that is ready to sequence. */
+    CAMPAIGN_DELAY_SHORT, /* For a witness or a node that is not ready, which would only transfer leadership again. */
+    CAMPAIGN_DELAY_LONG,  /* For a paused, stopped or drained node, which would lead without sequencing. */
 };
 
 struct driver_options {
     uint64_t self_id;
     char self_address[MEMBER_ADDRESS_SIZE];
     unsigned election_timeout_ms;
-    uint64_t snapshot_threshold; /* entries */
+    uint64_t snapshot_threshold; /* The number of applied entries that triggers a snapshot. */
     uint64_t snapshot_threshold_bytes;
-    uint64_t snapshot_interval_ms; /* also take one after this time if entries were applied; 0: do not */
-    uint64_t trailing_entries;     /* how many entries before a snapshot to keep for slow followers … */
-    uint64_t trailing_bytes;       /* … and their maximum size */
+    /* The time after which any applied entry triggers a snapshot, or 0 for no such limit. */
+    uint64_t snapshot_interval_ms;
+    uint64_t trailing_entries; /* The number of snapshotted entries that stay in the log for slow followers. */
+    uint64_t trailing_bytes;   /* The maximum total size of the trailing entries. */
     uint64_t random_seed;
-    enum campaign_delay campaign_delay; /* until driver_set_campaign_delay */
+    enum campaign_delay campaign_delay; /* The initial value, which driver_set_campaign_delay changes. */
 };
 
-/* What was found on disk. */
+/* The Raft state that was read from disk at startup. */
 struct driver_recovered {
     uint64_t term;
     uint64_t voted_for;
-    struct snapshot *snapshot; /* NULL: none */
+    struct snapshot *snapshot; /* The newest snapshot, or NULL if there is none. */
     uint64_t first_index;
-    struct entry **entries; /* contiguous */
+    struct entry **entries; /* The log, without gaps, starting at first_index. */
     unsigned entry_count;
-    /* Where the log ended before it lost its last entries (see lost_log_tail.c). 0, 0: it lost none. The index may be
-     * LOG_END_UNKNOWN. */
+    /* The term and index at which the log ended before it lost its tail (see lost_log_tail.c). Both are 0 if no entries
+     * were lost. The index may be LOG_END_UNKNOWN. */
     uint64_t lost_tail_term, lost_tail_index;
 };
 
@@ -143,116 +155,131 @@ struct driver;
 
 int driver_open(const struct driver_options *options, const struct driver_io *io, struct driver **ret_driver);
 void driver_close(struct driver *d);
-/* Takes over the references to the snapshot and the entries, but not the array of entries. */
+/* Takes ownership of the references to the recovered snapshot and entries, but not of the array of entries. */
 int driver_start(struct driver *d, uint64_t now_ms, const struct driver_recovered *recovered);
 
-/* ---- inputs; now_ms is monotonic ---- */
+/* ---- inputs (now_ms is always monotonic time) ---- */
 
-/* Takes over msg's entry or snapshot. Returns 0, or why the connection should be closed: OC_EPROTO or OC_ETERM if no
- * correct member sends such a message, OC_EUNKNOWN if the message was ignored because the sender is not a member. */
+/* Processes a message from a peer, and takes ownership of its entry or snapshot. Returns 0, or a reason to close the
+ * connection: OC_EPROTO or OC_ETERM if no correct member would send the message, or OC_EUNKNOWN if the message was
+ * ignored because the sender is not a member. */
 int driver_receive(struct driver *d, uint64_t now_ms, uint64_t from_id, struct wire_msg *msg);
-/* Call at driver_deadline_ms or later; cheap when early. */
+/* Runs the election and heartbeat timers. Call it at driver_deadline_ms or later. An earlier call is cheap and does
+ * nothing. */
 void driver_tick(struct driver *d, uint64_t now_ms);
 uint64_t driver_deadline_ms(const struct driver *d);
 void driver_entries_durable(struct driver *d, uint64_t now_ms, uint64_t index);
-/* Takes over the caller's reference. */
+/* Reports that a snapshot passed to driver_io.save_snapshot is on disk. Takes ownership of the caller's reference. */
 void driver_snapshot_durable(struct driver *d, uint64_t now_ms, struct snapshot *s);
-/* A snapshot of our own state could not be written: the driver takes another one later. Takes over the caller's
- * reference. */
+/* Reports that a snapshot of this server's own state could not be written. The driver takes another one later. Takes
+ * ownership of the caller's reference. */
 void driver_snapshot_failed(struct driver *d, uint64_t now_ms, struct snapshot *s);
-void driver_peer_gone(struct driver *d, uint64_t now_ms, uint64_t peer_id);     /* its process has ended */
-void driver_peer_progress(struct driver *d, uint64_t now_ms, uint64_t peer_id); /* part of a long message arrived */
+/* Reports that the peer's process has exited. */
+void driver_peer_gone(struct driver *d, uint64_t now_ms, uint64_t peer_id);
+/* Reports that a large message to or from the peer is still being transmitted, which shows that the peer is alive. */
+void driver_peer_progress(struct driver *d, uint64_t now_ms, uint64_t peer_id);
 void driver_peer_connected(struct driver *d, uint64_t now_ms, uint64_t peer_id);
-/* If the new turn is earlier and has come already, the driver asks for the votes that it had held back. */
+/* Sets the campaign delay. If the new delay is shorter and has already elapsed, the driver starts the campaign that it
+ * had been delaying. */
 void driver_set_campaign_delay(struct driver *d, uint64_t now_ms, enum campaign_delay campaign_delay);
-/* When the leader is lost, this server gives that voter a short head start. 0: none. */
+/* Sets the voter that gets a short head start over this server when the leader is lost. An ID of 0 means none. */
 void driver_set_preferred(struct driver *d, uint64_t id);
-/* What that member reports as its driver_disk_ms. 0: not known. */
+/* Records the write latency (driver_disk_ms) that a member has reported. 0 means unknown. */
 void driver_set_peer_disk(struct driver *d, uint64_t peer_id, uint64_t disk_ms);
-/* Call it from save_term_vote: the driver cannot see how long that call blocks. */
+/* Records how long the write of the term and vote took. Call it from driver_io.save_term_vote, because the driver has
+ * no clock to measure that blocking call. */
 void driver_note_vote_written(struct driver *d, uint64_t took_ms);
 
-/* Lowers snapshot_threshold_bytes and trailing_bytes of the options to these. */
+/* Lowers the options snapshot_threshold_bytes and trailing_bytes to the given values. Higher values are ignored. */
 void driver_limit_log(struct driver *d, uint64_t threshold_bytes, uint64_t trailing_bytes);
 
-/* Stops the driver for good, for example because the disk failed. */
+/* Stops the driver permanently, for example because the disk failed. */
 void driver_fail(struct driver *d, int rc, const char *why);
 
 /* ---- requests ---- */
 
-/* Takes over the caller's reference if it returns 0. The entry is committed when apply() gets *ret_index with
- * *ret_term. Errors: OC_ENOTLEADER, OC_ETRANSFER, OC_ESHUTDOWN, OC_EFULL (this server's disk is too far behind),
- * -ENOMEM. */
+/* Appends an entry to the log as leader, and takes ownership of the caller's reference on success. The entry is
+ * committed when driver_io.apply is called with *ret_index and *ret_term. Returns 0, OC_ENOTLEADER, OC_ETRANSFER,
+ * OC_ESHUTDOWN, -ENOMEM, or OC_EFULL if too many entries are waiting for this server's disk. */
 int driver_propose(struct driver *d, uint64_t now_ms, struct entry *e, uint64_t *ret_index, uint64_t *ret_term);
-/* Proposes an entry that changes nothing. */
+/* Proposes a no-op entry. Returns the same codes as driver_propose. */
 int driver_barrier(struct driver *d, uint64_t now_ms, uint64_t *ret_index, uint64_t *ret_term);
-/* One server at a time: add one without a vote, change a role, or remove one. The added server takes the place of
- * old_id, unless that is 0. Errors: OC_ENOTLEADER, OC_ECHANGING, OC_EUNKNOWN, -EEXIST, OC_ERANGE (the last voter; or
- * this leader itself, with only one other voter: transfer leadership first). */
+/* These three functions change one server of the configuration: they add a non-voter, change a role, or remove a
+ * member. An added server replaces the member old_id, unless old_id is 0. They return 0, OC_ENOTLEADER, OC_ECHANGING,
+ * OC_EUNKNOWN, -EEXIST or OC_ERANGE. OC_ERANGE includes a change that would leave no voter, or that would take this
+ * leader's vote and leave a single voter. In the latter case, transfer leadership first. */
 int driver_member_add(struct driver *d, uint64_t now_ms, const struct member *added, uint64_t old_id);
 int driver_member_set_role(struct driver *d, uint64_t now_ms, uint64_t id, enum member_role role);
 int driver_member_remove(struct driver *d, uint64_t now_ms, uint64_t id);
-/* Makes a voter or spare a standby, and a standby a spare. Only the demotion changes the set of voters, so this is
- * still a single-server change. Needs LEVEL_VOTER_SWAP. */
+/* In one entry, demotes a voter or spare to MEMBER_NON_VOTER, and turns another MEMBER_NON_VOTER into a MEMBER_SPARE.
+ * Only the demotion can change the set of voters, so this is still a single-server change. It requires
+ * LEVEL_VOTER_SWAP. */
 int driver_member_swap(struct driver *d, uint64_t now_ms, uint64_t demoted_id, uint64_t standby_id);
-/* If this server is the only voter, changes its address in the configuration to the one in its options. -EEXIST:
- * nothing to do. */
+/* If this server is the only voter, updates its address in the configuration to options.self_address. Returns -EEXIST
+ * if there are other voters or the address is up to date. */
 int driver_renew_address(struct driver *d, uint64_t now_ms);
-/* Lets a member catch up with the log. Do this before you promote it. */
+/* Starts replicating the log to a non-voter, so that it is up to date before its promotion (section 4.2.1). */
 int driver_catch_up_start(struct driver *d, uint64_t now_ms, uint64_t id);
 void driver_catch_up_cancel(struct driver *d);
-enum catch_up_state { CATCH_UP_NONE, CATCH_UP_RUNNING, CATCH_UP_FINISHED }; /* NONE also if it was too slow */
+/* A catch-up that was aborted for being too slow is also reported as CATCH_UP_NONE. */
+enum catch_up_state { CATCH_UP_NONE, CATCH_UP_RUNNING, CATCH_UP_FINISHED };
 enum catch_up_state driver_catch_up_state(const struct driver *d, uint64_t id);
-/* id 0: the most up-to-date voter. `by_operator`: an operator chose this target; the target is told so. The transfer
- * runs while driver_view().transferring is true. Errors: OC_ENOTLEADER, OC_ETRANSFER, OC_EUNKNOWN. */
+/* Starts a leadership transfer to the voter `id`, or to the most up-to-date voter if `id` is 0. `by_operator` tells the
+ * target that an operator chose it. The transfer is in progress while driver_view().transferring is true. Returns 0,
+ * OC_ENOTLEADER, OC_ETRANSFER or OC_EUNKNOWN. */
 int driver_transfer(struct driver *d, uint64_t now_ms, uint64_t id, bool by_operator);
-/* Ends this leader's term at once, also during a transfer. That voter is asked to stand with the log that it has; if it
- * cannot win, or target_id is 0, the most up-to-date one. Entries that are not committed may be lost. Errors:
- * OC_ENOTLEADER, OC_EUNKNOWN (there is no other voter). */
+/* Makes this leader step down immediately, even during a transfer, and asks the voter target_id to campaign with the
+ * log that it has. If target_id is 0 or cannot win, the most up-to-date voter is asked instead. Uncommitted entries may
+ * be lost. Returns 0, OC_ENOTLEADER, or OC_EUNKNOWN if there is no other voter. */
 int driver_step_down(struct driver *d, uint64_t now_ms, uint64_t target_id);
 
-/* An operator confirms that the lost end of this server's log is gone for good. The server then votes and leads with
- * what it has. OC_EUNKNOWN: nothing is missing. */
+/* Records an operator's decision that this server's lost log tail cannot be recovered. From then on, the server votes
+ * and leads with its remaining log. Returns OC_EUNKNOWN if no lost tail is restricting the server. */
 int driver_accept_lost_tail(struct driver *d);
 
-/* ---- state ---- */
+/* ---- queries ---- */
 
 struct driver_view {
     enum raft_role state;
-    bool leader_ready; /* leader, has applied an entry of its own term, and all earlier leaders' leases have ended */
+    /* This server leads, has applied an entry of its own term, and all earlier leaders' leases have ended. */
+    bool leader_ready;
     bool transferring;
-    bool by_operator; /* leader because an operator transferred leadership to this server */
+    bool by_operator; /* This server leads because an operator transferred leadership to it. */
     uint64_t term;
-    uint64_t leader_id; /* 0: unknown */
+    uint64_t leader_id; /* The leader of the current term, or 0 if none is known. */
     uint64_t commit_index, applied_index, last_index, durable_index, first_index, snapshot_index;
-    uint64_t lost_index; /* if not 0: this server cannot lead yet, because its log ended here and lost its end */
-    uint64_t elections;  /* how often this server became a candidate since its start */
-    const struct membership *membership; /* the latest, maybe uncommitted */
+    /* The last index of a lost log tail that keeps this server from leading, or 0 if there is none. */
+    uint64_t lost_index;
+    uint64_t elections; /* How often this server has turned from follower to candidate since it started. */
+    const struct membership *membership; /* The latest configuration, which may be uncommitted. */
     const struct membership *committed_membership;
 };
-/* Borrowed until the next call into the driver. */
+/* Returns the driver's state. The pointers in the result are valid until the next call into the driver. */
 struct driver_view driver_view(const struct driver *d);
-/* When this peer was last heard from; 0: never. */
+/* Returns when the last accepted Raft message from the peer arrived, or 0 if none has. */
 uint64_t driver_last_contact_ms(const struct driver *d, uint64_t peer_id);
-/* Whether the peer has answered this leader in this term on its present connection. Before that, it would ignore a
- * transfer. */
+/* Returns whether this server leads, and the peer has answered an AppendEntries in the current term on its current
+ * connection. Until then, the peer would ignore a leadership transfer. */
 bool driver_is_followed_by(const struct driver *d, uint64_t peer_id);
-/* Up to where this leader knows that the peer has stored its log. */
+/* Returns the highest log index that the peer has acknowledged to this leader, or 0 if this server does not lead. */
 uint64_t driver_match_index(const struct driver *d, uint64_t peer_id);
-/* Whether this leader has waited too long for that voter to store an entry. 0: the most up-to-date voter. */
+/* Returns whether this leader has waited longer than limit_entry_ms for a voter to store its next entry. A peer_id of 0
+ * selects the most up-to-date voter. */
 bool driver_is_replication_overdue(const struct driver *d, uint64_t now_ms, uint64_t peer_id);
-/* How long a durable write takes lately: the median of the last few, or the time of the one that is under way if that
- * is longer. 0 if there was none lately. */
+/* Returns this server's write latency: the median of the last few durable writes, or the age of the write in progress
+ * if that is longer. Returns 0 if there was no recent write. */
 uint64_t driver_disk_ms(const struct driver *d, uint64_t now_ms);
-/* When the lease ends for the relay and /leader; 0: there is none. That is half an election timeout before a quorum's
- * grants expire, and conductor_leader uses the remainder too. The lease is valid only together with leader_ready. */
+/* Returns when the lease ends for the relay and /leader, or 0 if there is no lease. That time is half an election
+ * timeout before a quorum's grants expire, and only conductor_leader uses the remainder. The lease is valid only while
+ * driver_view.leader_ready is true. */
 uint64_t driver_lease_end_ms(const struct driver *d);
-/* How long ago the newest lease request that this peer has answered was sent; UINT64_MAX: it has answered none. */
+/* Returns the time since this server sent the newest lease request that the peer has answered, or UINT64_MAX if the
+ * peer has answered none. */
 uint64_t driver_round_trip_age_ms(const struct driver *d, uint64_t now_ms, uint64_t id);
-/* Whether lost_index waits for this voter, which has not reported yet where its log ends. If all voters have reported:
- * whether its log is longer than ours. */
+/* Returns whether this server's lost log tail makes it wait for the given voter. It waits for voters that have not
+ * reported where their log ends. Once all have reported, it waits for those with a more up-to-date log. */
 bool driver_awaits_log_end_of(const struct driver *d, uint64_t peer_id);
-/* Borrowed; NULL if not in memory. */
+/* Returns a borrowed reference to the log entry at `index`, or NULL if that entry is not in memory. */
 struct entry *driver_entry_at(const struct driver *d, uint64_t index);
 
 #endif

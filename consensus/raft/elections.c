@@ -1,5 +1,28 @@
-/* Who asks for votes, and when: elections after the leader fell silent or its process ended, servers that let better
- * candidates go first, and leadership transfers. Also the leader's heartbeat.
+/* Decides when this server campaigns. It also runs the leader's heartbeat timer and leadership transfers.
+ *
+ * libraft campaigns after a random timeout (section 3.4), with Pre-Vote (section 9.6). That is slow, sometimes splits
+ * the vote, and may elect a node that cannot sequence. The rules below therefore deviate from section 3.4:
+ *
+ * 1. Fast election. A voter starts one as soon as the leader's process exits or the leader announces its step-down. If
+ *    the leader only falls silent, the voter first waits a fixed 1.5 election timeouts, and until its lease grant
+ *    expires (lease.c). The voters then campaign staggered, in the order of their IDs. After a few unsuccessful tries,
+ *    libraft's random timer takes over.
+ * 2. Campaign delay. A node that is not ready or is paused, and a leader that has just stepped down, suppress their
+ *    pre-vote requests for a while, so that a better node wins. A server also waits briefly for the preferred voter. It
+ *    still becomes a candidate within libraft, which makes it forget the old leader and grant other pre-votes.
+ * 3. Yielding. If two candidates grant each other's pre-vote, both would vote for themselves in the same term. The
+ *    worse candidate therefore ignores its own granted pre-votes for the length of one election.
+ * 4. Slow disks. A vote is written to disk before it is sent, which can take longer than an election timeout. Every new
+ *    term would then cancel the previous election. So a server that has written a new term waits for the result, for a
+ *    time that grows with the voters' write latency (disk_latency.c) and doubles with each failed election. While the
+ *    voters may still be writing, it also ignores pre-vote requests.
+ *
+ * These rules are safe because they only change timing or drop messages, and Raft's safety depends on neither (section
+ * 3.9). Each delay is bounded, so any voter with an up-to-date log campaigns eventually. votes.c decides who gets a
+ * vote.
+ *
+ * A leader sends heartbeats every quarter of an election timeout, and steps down if no quorum answers (section 6.2).
+ * Leadership transfers follow section 3.10, but get more than one election timeout if the target's disk is slow.
  */
 #include "consensus/raft/driver_internal.h"
 #include "shared/base/err.h"
@@ -8,7 +31,8 @@
 
 #include <errno.h>
 
-#define FAST_STAGGER_MS 6 /* between two servers' turns */
+#define FAST_STAGGER_MS 6 /* The interval between two voters' campaigns after the leader has exited or stepped down.   \
+                           */
 #define FAST_RETRY_MS 18
 #define FAST_TRIES_MAX 8
 
@@ -17,16 +41,16 @@ static uint64_t at_least_1(uint64_t ms)
     return ms > 0 ? ms : 1;
 }
 
-/* The leader sends heartbeats at a fixed interval, not by the core's heartbeat timer. With that timer, one silent
- * follower brings the others out of step, and new entries wait for the next heartbeat. Each one wakes an idle
- * follower, so there are few. */
+/* Returns the interval between heartbeats. It is long because each heartbeat wakes an idle follower. The driver does
+ * not use libraft's heartbeat timer, with which one silent follower desynchronizes the others, and new entries wait for
+ * the next heartbeat. */
 static uint64_t tick_interval_ms(const struct driver *d)
 {
     return at_least_1(d->options.election_timeout_ms / 4);
 }
 
-/* How long this server lets others go first. They may notice the loss of the leader up to one election timeout later,
- * and their random timeouts last up to two. */
+/* Returns how long this server suppresses its pre-vote requests after it has lost the leader. The other voters may
+ * notice the loss up to one election timeout later, and their random timeouts last up to two election timeouts. */
 static uint64_t campaign_delay_ms(const struct driver *d)
 {
     static const unsigned TIMEOUTS[] = {
@@ -63,7 +87,8 @@ void driver_note_state(struct driver *d, bool became_leader)
         d->fast_election.leader_id = 0;
 }
 
-/* Whether this server has written a term whose leader it does not know yet, and has not given that election up. */
+/* Returns whether this server is waiting for the result of an election: it is a candidate past the pre-vote, or a
+ * follower that has written the current term and has no message from that term's leader. */
 static bool awaits_result(const struct driver *d)
 {
     const uint64_t term = raft_current_term(&d->raft);
@@ -72,8 +97,8 @@ static bool awaits_result(const struct driver *d)
     return d->raft.state == RAFT_FOLLOWER && d->vote.term == term && d->leader_contact_term != term;
 }
 
-/* Stretches the core's random timeout, which lasts one to two election timeouts. So the servers' next tries lie further
- * apart, too. */
+/* Returns when this server stops waiting for the result of the current election. libraft's random timeout of one to two
+ * election timeouts is scaled up to driver_election_ms, which also spreads the servers' next attempts further apart. */
 static uint64_t election_end_ms(const struct driver *d)
 {
     const uint64_t drawn_ms = raft_timeout(&d->raft) - d->raft.election_timer_start;
@@ -90,8 +115,9 @@ static bool is_better_candidate(const struct driver *d, const struct driver_peer
     return is_slow != (driver_disk_ms(d, d->now_ms) > slow_ms) ? !is_slow : p->id < d->options.self_id;
 }
 
-/* If a round trip or a write takes longer than a turn, two candidates grant each other's pre-vote, and then split the
- * vote. So the worse one gives way. Only once: the other may never win. */
+/* If a round trip or a write takes longer than the stagger between campaigns, two candidates grant each other's
+ * pre-vote and then split the vote. The worse candidate therefore yields. It yields only once per term, because the
+ * better candidate may be unable to win. */
 void driver_note_pre_vote(struct driver *d, uint64_t candidate_id)
 {
     const struct driver_peer *p = driver_find_peer(d, candidate_id);
@@ -119,27 +145,31 @@ bool driver_disturbs_election(const struct driver *d, const struct wire_msg *m)
     if (m->kind == WIRE_VOTE_RESULT)
         return m->vote_result.pre_vote && m->vote_result.granted && d->yield.term == raft_current_term(&d->raft) &&
                d->now_ms < d->yield.until_ms;
-    /* The sender may not know how slow the voters are. They are still writing their votes. */
+    /* The voters may still be writing their votes for the current term. The sender of a new pre-vote request may have
+     * timed out only because it has no report of their write latency. */
     return m->request_vote.pre_vote && awaits_result(d) &&
            d->now_ms < d->vote.end_ms + limit_write_ms(driver_voters_disk_ms(d));
 }
 
-/* With random timeouts, two followers sometimes ask for votes at the same time, and a split vote costs another timeout.
- * So a voter whose leader fell silent waits for a fixed time, the mean of the random one, and then for its turn. */
+/* Returns whether this server is a voter that follows a known leader. Such a voter does not use libraft's random
+ * timeout, with which two followers sometimes campaign together and split the vote. It waits for the mean of that
+ * timeout, and then starts a fast election. */
 static bool is_voter_with_leader(const struct driver *d)
 {
     return d->raft.state == RAFT_FOLLOWER && driver_leader_id(d) != 0 && driver_is_voter(d, d->options.self_id) &&
            !awaits_result(d);
 }
 
-/* When a follower or candidate stops waiting for a leader. */
+/* Returns when the election timeout of this follower or candidate expires. */
 static uint64_t timeout_end_ms(const struct driver *d)
 {
     const struct driver_peer *leader = driver_find_peer(d, driver_leader_id(d));
     uint64_t et = d->options.election_timeout_ms;
-    /* A payload that is still arriving shows that the leader is alive. It may take longer than any timeout. */
+    /* A large entry or snapshot may take longer to arrive than any timeout, so its progress counts as contact with the
+     * leader. */
     uint64_t progress = leader != NULL ? leader->progress_ms : 0;
-    if (is_voter_with_leader(d)) { /* it hears nothing while it writes a term */
+    /* The server receives nothing while it writes a term, so the timeout starts after that write. */
+    if (is_voter_with_leader(d)) {
         const uint64_t contact_ms = max_u64(max_u64(progress, d->leader_contact_ms), d->vote.end_ms);
         return max_u64(contact_ms + limit_leader_silence_ms(et), leader != NULL ? leader->grant_to.end_ms : 0);
     }
@@ -147,8 +177,8 @@ static uint64_t timeout_end_ms(const struct driver *d)
     return progress > 0 && progress + et > end ? progress + et : end;
 }
 
-/* The core makes a sole voter leader without a new term. But the present term may have had another leader, and no term
- * may have two. So this server first votes for itself in the next term. The timeout then elects it. */
+/* Makes this server vote for itself in the next term. It is needed when a follower has become the sole voter: libraft
+ * would make it leader in the current term, which may already have had another leader. */
 static void vote_for_self(struct driver *d)
 {
     struct raft_message m = {
@@ -175,12 +205,13 @@ static void step_timeout(struct driver *d)
         driver_step_or_fail(d, &event, "timeout");
 }
 
-/* A server that has voted, for itself or another, waits for the result. Otherwise the candidates would start one term
- * after the other. */
+/* Returns whether the fast election should continue. It ends when a leader is known again, or when this server is
+ * waiting for the result of a vote. Otherwise, the candidates would keep cancelling each other's elections with new
+ * terms. */
 static bool may_campaign_fast(const struct driver *d)
 {
     if (d->fast_election.is_silence && is_voter_with_leader(d) && d->now_ms < timeout_end_ms(d))
-        return false; /* the leader is back */
+        return false; /* The silent leader has sent a message again. */
     if (awaits_result(d) && d->now_ms < election_end_ms(d))
         return false;
     if (d->raft.state == RAFT_CANDIDATE)
@@ -191,8 +222,9 @@ static bool may_campaign_fast(const struct driver *d)
 
 static void step_fast_election(struct driver *d)
 {
-    /* Only this voter saw the leader's connection close. The others reject its pre-votes until their own timeout, so
-     * it keeps asking at their pace. */
+    /* If all quick tries have failed, probably only this voter saw the leader's connection close. The other voters
+     * reject pre-votes until their own timeouts expire, so continue at the slower rate that is used for a silent
+     * leader. */
     if (d->fast_election.tries >= FAST_TRIES_MAX && !d->fast_election.is_silence &&
         d->fast_election.leader_id != d->options.self_id) {
         d->fast_election.is_silence = true;
@@ -202,7 +234,8 @@ static void step_fast_election(struct driver *d)
         d->fast_election.leader_id = 0;
         return;
     }
-    raft_set_election_timeout(&d->raft, 1); /* draws the core's timer anew, as short as possible */
+    /* libraft campaigns only after its timer has expired, so make that timer as short as possible. */
+    raft_set_election_timeout(&d->raft, 1);
     bool expired = d->now_ms >= raft_timeout(&d->raft);
     if (expired) {
         step_timeout(d);
@@ -218,8 +251,9 @@ static void step_fast_election(struct driver *d)
     raft_set_election_timeout(&d->raft, d->options.election_timeout_ms);
 }
 
-/* The voters that are left ask one after the other. The first one is refused, because the next one still follows the
- * old leader. Then the next one asks, and wins. */
+/* Schedules a fast election, in which the remaining voters campaign step_ms apart, in the order of their IDs. The first
+ * voter's pre-vote is usually rejected, because the others still follow the old leader (section 4.2.3). The first voter
+ * has then forgotten that leader, so it grants the second voter's request. */
 static void begin_fast_election(struct driver *d, uint64_t leader_id, uint64_t step_ms, bool is_silence)
 {
     unsigned rank = 0;
@@ -228,8 +262,9 @@ static void begin_fast_election(struct driver *d, uint64_t leader_id, uint64_t s
         if (m->role == MEMBER_VOTER && m->id != leader_id && m->id < d->options.self_id)
             rank++;
     }
-    /* After a silence it does not wait longer: it votes for others only once its own timeout is over. Its own requests
-     * are held back anyway. */
+    /* A server with a campaign delay goes after all other voters. That does not apply after a silent leader: the server
+     * grants pre-votes only once its own timeout has fired, so a later timeout would delay the others. Its own requests
+     * are suppressed anyway. */
     if (d->options.campaign_delay != CAMPAIGN_DELAY_NONE && !is_silence)
         rank += d->latest.count;
     d->fast_election.leader_id = leader_id;
@@ -237,8 +272,9 @@ static void begin_fast_election(struct driver *d, uint64_t leader_id, uint64_t s
     d->fast_election.is_silence = is_silence;
     d->fast_election.next_ms = d->now_ms + 1 + step_ms * rank;
     d->fast_election.yields_until_ms = 0;
-    /* It forgets the leader at once, so that the preferred voter gets its vote. It asks only when that voter has had
-     * two tries: its log may be too short to win. */
+    /* To give the preferred voter a head start, time out immediately, which lets this server grant that voter's
+     * pre-vote. Suppress this server's own requests for only two of that voter's tries, because its log may be too
+     * short to win. */
     if (d->preferred_id != 0 && d->preferred_id != leader_id && driver_leader_id(d) != 0) {
         d->fast_election.yields_until_ms =
             d->fast_election.next_ms + d->options.election_timeout_ms / (is_silence ? 2 : 4);
@@ -258,7 +294,8 @@ void driver_set_campaign_delay(struct driver *d, uint64_t now_ms, enum campaign_
     if (!driver_enter(d, now_ms) || !is_earlier || !d->has_suppressed_pre_votes || driver_suppresses_pre_votes(d) ||
         d->fast_election.leader_id != 0)
         return;
-    /* The own id stands for "no lost leader": as soon as any leader is known, this ends. */
+    /* This server's own ID stands in for the lost leader, so the fast election ends as soon as any other leader is
+     * known. */
     begin_fast_election(d, d->options.self_id, FAST_STAGGER_MS, false);
     d->fast_election.tries = FAST_TRIES_MAX - 2;
 }
@@ -276,7 +313,7 @@ void driver_peer_gone(struct driver *d, uint64_t now_ms, uint64_t peer_id)
         return;
     struct driver_peer *p = driver_forget_connection(d, peer_id);
     p->progress_ms = p->answered_ms = 0;
-    p->grant_from.end_ms = p->grant_to.end_ms = 0; /* a process that has ended neither keeps a grant nor uses one */
+    p->grant_from.end_ms = p->grant_to.end_ms = 0; /* A process that has exited neither honours a grant nor uses one. */
     if (driver_is_leader(d) && raft_transferee(&d->raft) == peer_id)
         d->transfer_end_ms = d->now_ms;
     driver_note_leader_lost(d, peer_id);
@@ -294,20 +331,22 @@ uint64_t driver_deadline_ms(const struct driver *d)
                : end;
 }
 
-/* The core gives a transfer, and the first answers to a new leader, one election timeout. Both may need longer. */
+/* Sends heartbeats and checks the leader's deadlines. libraft allows one election timeout both for a transfer and for a
+ * quorum's first answers to a new leader. Both deadlines are extended here for slow disks. */
 static void tick_as_leader(struct driver *d)
 {
     d->next_tick_ms = d->now_ms + tick_interval_ms(d);
     if (driver_step_down_if_uncommitted(d))
         return;
     libraft_apply_transfer_deadline(&d->raft, d->now_ms, d->transfer_end_ms);
-    /* A voter that was not needed for the election may still be writing its vote, and be needed now. */
+    /* Shortly after the election, a voter may still be writing its vote and be unable to answer. The leader must not
+     * step down for lack of that answer, so the quorum check gets a longer timeout. */
     if (d->ready_term != raft_current_term(&d->raft) ||
         d->now_ms < d->vote.end_ms + limit_first_entry_ms(driver_election_ms(d)))
         raft_set_election_timeout(&d->raft, (unsigned)driver_election_ms(d));
     step_timeout(d);
     raft_set_election_timeout(&d->raft, d->options.election_timeout_ms);
-    if (d->raft.state == RAFT_FOLLOWER && !d->failed) /* no majority has answered */
+    if (d->raft.state == RAFT_FOLLOWER && !d->failed) /* libraft has stepped down, because no quorum has answered. */
         driver_announce_step_down(d);
 }
 
@@ -333,10 +372,12 @@ int driver_transfer(struct driver *d, uint64_t now_ms, uint64_t id, bool by_oper
     int rc = driver_enter_as_leader(d, now_ms);
     if (rc != 0)
         return rc;
-    d->is_transfer_by_operator = by_operator && id != 0; /* before the step: it may send the message to the target */
+    /* The flag is set first, because the step may already send TimeoutNow. */
+    d->is_transfer_by_operator = by_operator && id != 0;
     int rv = driver_step(d, &event);
     const struct driver_peer *target = driver_find_peer(d, raft_transferee(&d->raft));
-    /* Nothing is committed meanwhile. A disk that has just hung for seconds must not stretch that without limit. */
+    /* No entries are accepted during a transfer, so the target's latency is capped. Otherwise, a disk that has just
+     * hung for seconds would stall the chain for a multiple of that time. */
     const uint64_t disk_ms = target != NULL ? min_u64(target->disk_ms, LIMIT_TRANSFER_MS) : 0;
     d->transfer_end_ms = d->now_ms + limit_campaign_ms(d->options.election_timeout_ms, disk_ms);
     driver_leave(d);

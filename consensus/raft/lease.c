@@ -7,6 +7,9 @@
  *    quorum intersects every earlier leader's, so all earlier leases have ended.
  * 3. A leader releases its grants when it steps down or sends TimeoutNow, so that its successor need not wait.
  *
+ * Rule 1 is the lease of section 6.4.1, with explicit grants. Like that lease, it assumes a bound on clock drift
+ * (CLOCK_DRIFT_PERCENT). Rule 3 is what that section demands before a leadership transfer. Rule 2 is our addition.
+ *
  * A follower does not time out while its grant lasts, so rule 2 normally costs nothing. It covers the elections that
  * bypass that timeout. For example, a transfer is aborted, the leader renews its lease, and then the delayed TimeoutNow
  * arrives. Or a follower grants a lease, restarts, and votes at once because it has forgotten its leader.
@@ -24,10 +27,11 @@
 
 #include <stdlib.h>
 
-/* On a slower link op-node's commits time out, and a longer grant would only delay the failover. */
+/* The longest round trip for which a grant is extended. On a slower link op-node's commits time out, and a longer grant
+ * would only delay the failover. */
 #define ROUND_TRIP_MAX_MS LIMIT_RESPONSE_MS
 #define CLOCK_DRIFT_PERCENT 1
-#define BOOTSTRAP_TERM 1 /* it never has a leader */
+#define BOOTSTRAP_TERM 1 /* The term of a new cluster's first configuration, in which no lease is granted. */
 
 bool wire_msg_is_lease(const struct wire_msg *m)
 {
@@ -36,8 +40,9 @@ bool wire_msg_is_lease(const struct wire_msg *m)
            (m->kind == WIRE_TIMEOUT_NOW && m->timeout_now.last_log_index >= LEASE_INDEX_BASE);
 }
 
-/* A grant is one round trip old when it reaches the leader. A long link therefore needs a longer one, or the lease
- * would lapse between renewals and op-node would refuse to start. Short links keep their failover time. */
+/* A grant is one round trip old when it reaches the leader. A slow link therefore needs a longer grant, or the lease
+ * would lapse between renewals and op-node would refuse to start. Fast links get no extension, so their failover is not
+ * delayed. */
 static uint64_t grant_duration_ms(uint64_t election_ms, uint64_t round_trip_ms)
 {
     const uint64_t included_ms = election_ms / 4;
@@ -67,15 +72,16 @@ void driver_grant_lease(struct driver *d, struct driver_peer *p, const struct wi
     struct wire_msg m = {.kind = WIRE_APPEND_RESULT, .term = request->term};
     const uint64_t index = request->append.prev_log_index;
     const uint64_t duration_ms = grant_duration_ms(d->options.election_timeout_ms, request->append.round_trip_ms);
-    /* A request can be read after its sender was found dead. A grant would only make the successor wait. */
+    /* A buffered request can be read after its sender has exited or stepped down. Granting it would only make the next
+     * leader wait. */
     if (d->failed || m.term != raft_current_term(&d->raft) ||
         (d->fast_election.leader_id == p->id && !d->fast_election.is_silence))
         return;
     p->grant_to.index = p->grant_to.term == m.term ? max_u64(p->grant_to.index, index) : index;
     p->grant_to.term = m.term;
     p->grant_to.end_ms = max_u64(p->grant_to.end_ms, d->now_ms + duration_ms);
-    /* Only a ready leader itself can still be using a grant from before our restart, and the new grant replaces that.
-     */
+    /* If the sender is a ready leader, all earlier leaders' leases have ended. Only the sender can still be using a
+     * grant from before this server's restart, and the new grant replaces that one. */
     if (request->append.is_leader_ready != 0)
         d->lease.forgotten_end_ms = 0;
     m.append_result.rejected = index;
@@ -103,7 +109,8 @@ void driver_request_lease(struct driver *d, struct driver_peer *p)
     m.append.prev_log_index = LEASE_INDEX_BASE + d->now_ms;
     m.append.prev_log_term = m.term;
     m.append.is_leader_ready = driver_is_ready(d);
-    /* A single late reply shows a pause, not a long link. */
+    /* Use the shorter of the last two round trips, because a single late reply indicates a process pause rather than a
+     * slow link. */
     m.append.round_trip_ms = min_u64(p->grant_from.round_trips_ms[0], p->grant_from.round_trips_ms[1]);
     d->io.send(d->io.ctx, p->id, &m);
 }
@@ -111,7 +118,8 @@ void driver_request_lease(struct driver *d, struct driver_peer *p)
 static void receive_grant(const struct driver *d, struct driver_peer *p, const struct wire_msg *m)
 {
     const uint64_t sent_ms = m->append_result.rejected - LEASE_INDEX_BASE;
-    /* The term alone is not enough: earlier releases answer a request of a past term in their current one. */
+    /* A grant counts only if its request was sent after the last release. Checking the term is not enough, because
+     * earlier releases of op-conductor answer a request from a past term with their current term. */
     if (m->term != d->lease.term || sent_ms <= d->lease.released_ms || sent_ms > d->now_ms)
         return;
     const uint64_t duration_ms =
@@ -147,7 +155,8 @@ void driver_update_lease(struct driver *d)
     if (release.term == 0 || release.term == d->lease.term)
         return;
     d->lease.released_ms = d->now_ms;
-    d->io.changed(d->io.ctx); /* The claim must be withdrawn first: this process may freeze right after sending. */
+    /* Publish the end of the lease before sending the release, because this process may freeze right after sending. */
+    d->io.changed(d->io.ctx);
     release.timeout_now.last_log_index = LEASE_INDEX_BASE + d->now_ms;
     for (struct driver_peer *p = d->peers; p < d->peers + d->peer_count; p++) {
         if (p->grant_from.round != 0)

@@ -6,9 +6,9 @@
 
 #include <raft.h>
 
-/* Call this after raft_init. */
+/* Turns off libraft's trace messages. Call it after raft_init. */
 void libraft_disable_tracing(struct raft *r);
-/* Stops catching up a non-voter. Only for a leader. */
+/* Aborts the catch-up of a non-voter. Call it only on a leader. */
 void libraft_cancel_catch_up(struct raft *r);
 
 /* The following functions prepare a RAFT_TIMEOUT event. The caller must step the library with it next, at `now`. */

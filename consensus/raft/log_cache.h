@@ -1,4 +1,5 @@
-/* The log in memory: references to the entries [first, last], contiguous. Not thread-safe. */
+/* The in-memory copy of the Raft log, which holds a reference to each entry from `first` to `last`. It is not
+ * thread-safe. */
 #ifndef OC_CONSENSUS_RAFT_LOG_CACHE_H
 #define OC_CONSENSUS_RAFT_LOG_CACHE_H
 
@@ -8,22 +9,22 @@
 #include <stdint.h>
 
 struct logcache {
-    struct entry **slots; /* a circular buffer; its size is a power of two */
+    struct entry **slots; /* A circular buffer whose size is a power of two. */
     size_t size;
-    uint64_t first, last; /* empty: last == first - 1 */
+    uint64_t first, last; /* Log indexes, both inclusive. In an empty cache, last == first - 1. */
 };
 
-/* The first entry will have the index `first`. */
+/* Creates an empty cache whose first entry will have the index `first`. */
 void logcache_init(struct logcache *c, uint64_t first);
 void logcache_close(struct logcache *c);
-/* Adds e at last + 1. Takes over the caller's reference if it returns 0. Else -ENOMEM. */
+/* Appends the entry at index last + 1. Returns 0 and takes ownership of the caller's reference, or returns -ENOMEM. */
 int logcache_append(struct logcache *c, struct entry *e);
-/* Borrowed; NULL outside of [first, last]. */
+/* Returns a borrowed reference to the entry, or NULL if the index is not in the cache. */
 struct entry *logcache_get(const struct logcache *c, uint64_t index);
-/* Drops from_index and everything after it. */
+/* Drops the entry at from_index and all later entries. */
 void logcache_truncate(struct logcache *c, uint64_t from_index);
 void logcache_drop_below(struct logcache *c, uint64_t first);
-/* Drops everything. The next entry will have the index `first`. */
+/* Drops all entries. The next appended entry will have the index `first`. */
 void logcache_reset(struct logcache *c, uint64_t first);
 
 #endif

@@ -1,18 +1,29 @@
-/* What a server may do after its log has lost its end. It may have acknowledged the missing entries, and only a few
- * other servers may have them. So it must not vote for a log that is shorter than its own once was, and it must not
- * lead.
+/* Restricts a server whose log has lost its tail. Raft assumes that persisted entries survive a crash (section 3.8),
+ * but a disk can lose its newest writes despite fsync. Storage recovery detects that, and reports where the log used to
+ * end.
  *
- * This ends when its log is as long as before. It also ends when the server knows where the logs of all other voters
- * end, which it learns from their vote requests. Then the longest of these logs is long enough: no acknowledged entry
- * comes after it, unless every server that had the entry lost it. There is no timeout. If a voter stays away, an
- * operator must decide (driver_accept_lost_tail).
+ * The server may have acknowledged the lost entries. Suppose that A and B store an entry, so that it is committed, and
+ * C does not. A goes down and B loses the entry. B and C could now elect a leader that overwrites the committed entry.
+ * The election restriction (section 3.6.1) is therefore applied to the log that the server used to have:
+ *
+ * 1. The server ignores vote requests from a candidate whose log is behind that former log end.
+ * 2. The server does not become leader, because its own log is behind that end too. It ignores vote results and
+ *    TimeoutNow. It still sends pre-vote requests, which tell the other voters where its log ends.
+ *
+ * The restriction is lifted when the durable log reaches the former end again, normally because a leader has resent the
+ * entries (driver_resend_lost). But the entries may exist nowhere, for example if they were never committed. Once all
+ * other voters have reported their log ends in vote requests, a log that is behind none of them is therefore accepted
+ * as well. Such a log contains every committed entry, unless all servers that stored the entry have lost it.
+ *
+ * There is no timeout, because an absent voter may hold the only copy of a committed entry. If a voter does not return,
+ * an operator must decide (driver_accept_lost_tail).
  */
 #include "consensus/raft/driver_internal.h"
 #include "shared/base/err.h"
 
-/* Servers learn from vote requests where a log ends. A server that does not know yet that it is a voter sends none, and
- * the others would wait for it. So a non-voter answers each pre-vote request with one of its own, and ignores the
- * result. */
+/* Tells a peer where this non-voter's log ends, with a pre-vote request whose result is ignored. The peer's
+ * configuration may already list this server as a voter, so a peer with a lost tail would wait for its report. But a
+ * server that considers itself a non-voter never campaigns. */
 static void send_log_end(struct driver *d, struct driver_peer *p)
 {
     struct wire_msg m = {.kind = WIRE_REQUEST_VOTE, .term = raft_current_term(&d->raft) + 1, .version = 2};
@@ -55,7 +66,7 @@ static bool are_all_ends_known(const struct driver *d)
     return true;
 }
 
-/* Whether another voter is known to have a longer log. */
+/* Returns whether another voter has reported a log that is more up to date than one ending at this term and index. */
 static bool is_behind_any(const struct driver *d, uint64_t term, uint64_t index)
 {
     for (unsigned i = 0; i < d->peer_count; i++) {

@@ -1,4 +1,19 @@
-/* Changes the configuration, one server at a time, and converts it to and from the core's form. */
+/* Changes the Raft configuration, and converts it to and from libraft's representation.
+ *
+ * Changes follow section 4.1. Each entry adds or removes at most one voter, so any old quorum overlaps any new one, and
+ * a server uses a configuration as soon as it is in its log. A leader starts a change only if both of these hold:
+ *
+ * 1. The previous change is committed. Two changes together could produce quorums that do not overlap.
+ * 2. The leader has committed an entry of its own term. An earlier leader's uncommitted change could otherwise return
+ *    and compete with the new one. The dissertation omits this condition, which its author added later.
+ *
+ * A new server is added without a vote, catches up, and is then promoted (section 4.2.1). Of the two roles
+ * without a vote, MEMBER_NON_VOTER always receives the log, and MEMBER_SPARE receives it only during a catch-up.
+ *
+ * A leader may demote or remove itself, and steps down once that change is committed (section 4.2.2). That section
+ * expects the server to keep campaigning until then, but libraft never lets a non-voter campaign. Instead, the server
+ * votes for a candidate that lacks the change (votes.c), and a leader may not leave a single other voter behind.
+ */
 #include "consensus/entries/identity.h"
 #include "consensus/raft/driver_internal.h"
 #include "shared/base/err.h"
@@ -22,7 +37,8 @@ int driver_configuration_from(const struct membership *m, struct raft_configurat
     return 0;
 }
 
-/* A new change may replace another one at the same index. So comparing the indexes is not enough. */
+/* A new configuration entry may overwrite another at the same index, so comparing the indexes alone would miss it. The
+ * caller reports a new entry with has_new_change. */
 void driver_refresh_membership(struct driver *d, bool has_new_change)
 {
     const struct raft *r = &d->raft;
@@ -51,15 +67,17 @@ void driver_confirm_membership(struct driver *d, const struct membership *m)
         driver_fail(d, -ENOMEM, "out of memory for a configuration");
     else
         driver_step_or_fail(d, &event, "configuration");
-    /* The change has taken this leader's vote. The others need not wait for their election timeout. */
+    /* The committed change has demoted or removed this leader. Announce the step-down, so that the voters need not wait
+     * for their election timeout. */
     if (was_leader && !d->failed && !driver_is_leader(d))
         driver_announce_step_down(d);
 }
 
 /* ---- changes ---- */
 
-/* Enters the driver and copies the latest configuration for a change. OC_ECHANGING: that configuration is not committed
- * yet, or this leader is not ready. ret_member: the member with that id; for id 0, the place for a new one. */
+/* Starts a membership change by copying the latest configuration to *ret_next. *ret_member points to the member `id` in
+ * that copy, or to the first unused slot if `id` is 0. Returns OC_ECHANGING if this leader is not ready, or if another
+ * change or a catch-up is in progress. */
 static int begin(struct driver *d, uint64_t now_ms, uint64_t id, struct membership *ret_next,
                  struct member **ret_member)
 {
@@ -75,13 +93,13 @@ static int begin(struct driver *d, uint64_t now_ms, uint64_t id, struct membersh
     return id == 0 || *ret_member < ret_next->members + ret_next->count ? 0 : OC_EUNKNOWN;
 }
 
-/* The members that do not change must keep their order: the core relies on that. */
+/* Appends the new configuration to the log. Unchanged members must keep their order, because libraft relies on it. */
 static int submit(struct driver *d, const struct membership *m)
 {
     struct membership checked;
     unsigned voters = configuration_count_voters(m);
-    /* A server cannot stand for election if its own log says that it is not a voter. This leader may take away its own
-     * vote and step down before the others know of it. Then they need a majority without it. */
+    /* A leader that gives up its own vote must leave at least two voters. It cannot campaign once the change is in its
+     * log, and may step down before the others have the change, so they must be able to form a quorum without it. */
     if (voters == 0 || (voters < 2 && !configuration_has_voter(m, d->options.self_id)))
         return OC_ERANGE;
     struct entry *e = configuration_to_entry(m, 0);
@@ -165,9 +183,9 @@ int driver_renew_address(struct driver *d, uint64_t now_ms)
     return submit(d, &m);
 }
 
-/* ---- catching up ---- */
+/* ---- catch-up of non-voters ---- */
 
-/* The core does not check the id: an unknown one would corrupt its memory. */
+/* The ID is validated here, because an unknown ID would make libraft corrupt its memory. */
 int driver_catch_up_start(struct driver *d, uint64_t now_ms, uint64_t id)
 {
     struct raft_event event = {.type = RAFT_CATCH_UP};
@@ -182,7 +200,7 @@ int driver_catch_up_start(struct driver *d, uint64_t now_ms, uint64_t id)
         return -EEXIST;
     event.catch_up.server_id = id;
     driver_step_or_fail(d, &event, "catch up");
-    /* The core checks the progress only when the member stores something new. So give it a barrier to store. */
+    /* libraft evaluates the catch-up only when the member stores a new entry, so append a no-op entry. */
     rc = d->failed ? OC_ESHUTDOWN : driver_submit_barrier(d);
     driver_leave(d);
     return rc;

@@ -1,23 +1,27 @@
-/* Checks that a message makes sense, before anything of it is stored or passed to the core. The core itself does not
- * check. Messages from members are checked as well: a member may be faulty.
- */
+/* Validates each Raft message before any part of it is stored or passed to libraft, which does no validation itself.
+ * The dissertation assumes that servers follow the protocol, but one malformed message from a faulty member could crash
+ * every server or corrupt its log. The checks reject only what no correct member sends. Delayed and duplicated messages
+ * pass. */
 #include "consensus/entries/identity.h"
 #include "consensus/raft/driver_internal.h"
 #include "shared/base/err.h"
 
 #include <string.h>
 
-/* No log is this far ahead of ours: it would take a thousand entries a second for thirty years. */
+/* The furthest that a received snapshot may be ahead of this server's log. A real log would need a thousand entries per
+ * second for thirty years to get that far. */
 #define INDEX_JUMP_MAX (UINT64_C(1) << 40)
-/* A limit for indexes: far above real ones, and far from an overflow. */
+/* The upper bound for log indexes in messages. It is far above any real index, and far below an overflow. */
 #define NUMBER_MAX (UINT64_C(1) << 62)
-/* Each election raises the term by one, so this many take months. A server that sends a later term is broken, or not a
- * member. If we stored its term, it would spread to all members and leave no room for elections. */
+/* The furthest that a message's term may be ahead of this server's. Each election raises the term by one, so this many
+ * elections would take months. A huge term that was stored would spread to all members, and could leave no terms for
+ * future elections. */
 #define TERM_JUMP_MAX (UINT64_C(1) << 24)
-/* Twice the largest term that earlier versions accepted, so that a cluster with such a term can go on. */
+/* The upper bound for terms. It is twice the largest term that earlier releases accepted, so that a cluster which has
+ * reached that term can still hold elections. */
 #define TERM_MAX (UINT64_C(1) << 63)
 
-/* A cluster needs a voter, and each member needs an address that can be dialed. */
+/* Returns whether the configuration has at least one voter, and a valid address for every member. */
 static bool is_usable(const struct membership *m)
 {
     char host[SERVER_ADDR_SIZE], host_port[SERVER_ADDR_SIZE];
@@ -29,7 +33,7 @@ static bool is_usable(const struct membership *m)
     return configuration_count_voters(m) > 0;
 }
 
-/* How many servers of `a` are missing from `b`, or have another role or address there. */
+/* Counts the members of `a` that are missing from `b`, or have a different role or address in `b`. */
 static unsigned count_missing(const struct membership *a, const struct membership *b)
 {
     unsigned n = 0;
@@ -40,7 +44,7 @@ static unsigned count_missing(const struct membership *a, const struct membershi
     return n;
 }
 
-/* Whether `next` is the result of driver_member_swap. */
+/* Returns whether driver_member_swap could have turned the configuration `last` into `next`. */
 static bool is_swap(const struct membership *next, const struct membership *last)
 {
     unsigned demoted = 0, chosen = 0;
@@ -54,8 +58,8 @@ static bool is_swap(const struct membership *next, const struct membership *last
     return demoted == 1 && chosen == 1 && count_missing(next, last) == 2;
 }
 
-/* Changes are made to one voter at a time. But after the others were lost, an operator may have made one member the
- * only one by force. */
+/* Returns whether the configuration `next` may directly follow `last`. A normal change affects one voter at most. The
+ * exception is an operator who forces a surviving member to become the only member. */
 static bool may_follow(const struct membership *next, const struct membership *last)
 {
     char name[SERVER_ID_SIZE];
@@ -72,7 +76,8 @@ static bool check_change(const struct driver *d, const struct wire_msg *m)
     struct membership next;
     if (configuration_from_entry(e, &next) != 0 || !is_usable(&next))
         return false;
-    /* If our log matches the sender's up to this entry, our latest configuration is the one before it. */
+    /* The change can be compared with its predecessor only if this server's log matches the sender's up to the entry,
+     * because only then is this server's latest configuration that predecessor. */
     bool is_next = d->latest.count > 0 && d->latest.index <= prev && prev <= d->log.last &&
                    driver_term_of(d, prev) == m->append.prev_log_term;
     return !is_next || may_follow(&next, &d->latest);
@@ -101,7 +106,7 @@ static bool check_append(const struct driver *d, const struct wire_msg *m)
     if (prev >= NUMBER_MAX || m->append.leader_commit >= NUMBER_MAX || (prev == 0) != (prev_term == 0) ||
         prev_term > m->term)
         return false;
-    /* A term has only one leader, and committed entries never differ. */
+    /* A term has only one leader, so no other server may send AppendEntries in this leader's term. */
     if (driver_is_leader(d) && m->term == raft_current_term(&d->raft))
         return false;
     bool is_current = m->term >= raft_current_term(&d->raft);
@@ -117,10 +122,11 @@ static bool check_append(const struct driver *d, const struct wire_msg *m)
     if (is_current && prev + 1 <= commit && own_term != 0 && own_term != entry_term(e))
         return false;
     if (prev == 0 && entry_type(e) != ENTRY_CHANGE)
-        return false; /* a log begins with a configuration */
+        return false; /* The first entry of a log must be a configuration. */
     if (entry_type(e) == ENTRY_CHANGE)
         return check_change(d, m);
-    return entry_type(e) != ENTRY_BARRIER || entry_len(e) == BARRIER_BYTES; /* commands: see driver_is_unreadable */
+    /* driver_is_unreadable checks the contents of commands. */
+    return entry_type(e) != ENTRY_BARRIER || entry_len(e) == BARRIER_BYTES;
 }
 
 static bool check_install(const struct driver *d, const struct wire_msg *m)
@@ -163,8 +169,8 @@ static bool check_kind(const struct driver *d, uint64_t from, const struct wire_
 
 int driver_check_message(const struct driver *d, uint64_t from, const struct wire_msg *m)
 {
-    /* Without a configuration, this server is about to join a cluster. It accepts the term of the server that sends it
-     * the log. */
+    /* A server without a configuration is about to join a cluster, so it accepts an arbitrarily large jump to the term
+     * of the leader that sends it the log. */
     bool is_joining = d->latest.count == 0 && (m->kind == WIRE_APPEND || m->kind == WIRE_INSTALL_SNAPSHOT);
     if (!is_joining && m->term > raft_current_term(&d->raft) + TERM_JUMP_MAX)
         return m->term < TERM_MAX ? OC_ETERM : OC_EPROTO;

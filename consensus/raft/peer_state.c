@@ -1,4 +1,5 @@
-/* What the driver knows about each peer: when it was last heard from, and what was sent on its present connection. */
+/* The driver's table of peers, which records when each peer last sent a message and what was sent on its current
+ * connection. */
 #include "consensus/raft/driver_internal.h"
 
 const struct driver_peer *driver_find_peer(const struct driver *d, uint64_t id)
@@ -9,8 +10,8 @@ const struct driver_peer *driver_find_peer(const struct driver *d, uint64_t id)
     return NULL;
 }
 
-/* When the table is full, the peer that has been silent longest makes room. Members keep their place: there is one for
- * each. */
+/* If the table is full, the non-member that has been silent longest is evicted. Members are never evicted, because the
+ * table is larger than any configuration. */
 struct driver_peer *driver_peer(struct driver *d, uint64_t id)
 {
     struct driver_peer *oldest = NULL;

@@ -5,7 +5,7 @@
 #include <errno.h>
 #include <string.h>
 
-/* How much may wait for this server's own disk before proposals are refused. */
+/* The limits on entries that are waiting for this server's own disk. Beyond them, proposals are rejected. */
 #define BACKLOG_ENTRIES_MAX 256
 #define BACKLOG_BYTES_MAX ((size_t)128 << 20)
 
@@ -18,7 +18,8 @@ int driver_enter_as_leader(struct driver *d, uint64_t now_ms)
     return raft_transferee(&d->raft) != 0 ? OC_ETRANSFER : 0;
 }
 
-/* If the leader's own disk hangs, the others still commit, and its backlog would grow without limit. */
+/* Returns OC_EFULL if too much is waiting for the leader's own disk. The followers can commit without the leader
+ * (section 10.2.1), so the queue of a hung disk would otherwise grow without limit. */
 static int check_backlog(const struct driver *d, const struct entry *e)
 {
     size_t bytes = entry_len(e);
@@ -91,7 +92,7 @@ int driver_submit(struct driver *d, struct entry *e, uint64_t *ret_index, uint64
     d->step_entry = entry_ref(e);
     d->step_batch = batch;
     int rv = driver_step(d, &event);
-    entry_unref(d->step_entry); /* NULL if the log took it */
+    entry_unref(d->step_entry); /* The pointer is NULL if the step moved the entry into the log. */
     d->step_entry = NULL;
     d->step_batch = NULL;
     if (rv != 0) {
@@ -101,7 +102,7 @@ int driver_submit(struct driver *d, struct entry *e, uint64_t *ret_index, uint64
                : rv == RAFT_NOMEM      ? -ENOMEM
                                        : OC_ERANGE;
     }
-    entry_unref(e); /* the caller's reference; the log has its own */
+    entry_unref(e); /* Release the caller's reference. The log holds its own. */
     *ret_index = index;
     *ret_term = term;
     return 0;

@@ -1,4 +1,4 @@
-/* Passes the peers' messages to the core, except for those that it would handle wrongly. */
+/* Passes the peers' messages to libraft. Messages that libraft would mishandle are adjusted or dropped first. */
 #include "consensus/entries/identity.h"
 #include "consensus/raft/driver_internal.h"
 #include "shared/base/err.h"
@@ -20,12 +20,12 @@ static bool is_step_down_notice(const struct wire_msg *m)
     return m->kind == WIRE_TIMEOUT_NOW && m->timeout_now.last_log_index == 0;
 }
 
-/* Whether the core must not see this message now, although the message is correct. */
+/* Returns whether a valid message must be dropped instead of being passed to libraft. */
 static bool is_ignored(const struct driver *d, uint64_t from, const struct wire_msg *m)
 {
     switch (m->kind) {
     case WIRE_VOTE_RESULT:
-        /* The core reads its candidate state even if it is not a candidate. */
+        /* For a vote result, libraft reads its candidate state even if it is not a candidate. */
         return d->raft.state != RAFT_CANDIDATE || driver_lacks_log_tail(d) || driver_disturbs_election(d, m);
     case WIRE_REQUEST_VOTE:
         if (!driver_trusts_log(d, m->request_vote.last_log_term, m->request_vote.last_log_index) ||
@@ -36,19 +36,19 @@ static bool is_ignored(const struct driver *d, uint64_t from, const struct wire_
     case WIRE_APPEND:
         return driver_is_unreadable(d, m);
     case WIRE_INSTALL_SNAPSHOT:
-        /* The core answers a snapshot of an old term with success and uninitialised values. If the old leader leads
-         * again, it would believe that. While another snapshot is being installed, the core would leak this one. */
+        /* libraft answers a snapshot from an old term with success and uninitialized values, which the old leader would
+         * trust if it were re-elected. libraft also leaks a snapshot that arrives while another is being installed. */
         return d->installing != NULL || m->term < raft_current_term(&d->raft) || driver_is_unreadable(d, m);
     case WIRE_TIMEOUT_NOW:
         return driver_lacks_log_tail(d) || is_step_down_notice(m);
     case WIRE_APPEND_RESULT:
         if (m->term != raft_current_term(&d->raft))
             return false;
-        if (m->append_result.rejected == 0) /* a peer cannot have stored what we never sent */
+        if (m->append_result.rejected == 0) /* A peer cannot have stored entries beyond the end of this leader's log. */
             return m->append_result.last_log_index > d->log.last;
-        /* A rejection below the match index is late, or comes from a member that has lost entries. The core would go
-         * back behind the match index, and then send nothing more, or repeat entries that the member cannot take yet.
-         */
+        /* A rejection below the match index is either delayed or comes from a member that has lost entries. libraft
+         * would move its next index below the match index, and then either stop sending or repeat entries that the
+         * member cannot accept yet. */
         return m->append_result.rejected <= driver_match_index(d, from) ||
                m->append_result.last_log_index < driver_match_index(d, from);
     default:
@@ -56,8 +56,9 @@ static bool is_ignored(const struct driver *d, uint64_t from, const struct wire_
     }
 }
 
-/* Sends entries again that a member has acknowledged and then lost. The member first shows its loss by a rejection.
- * When it has stored the last entry that was sent again, it gets the next ones. Other late answers mean nothing. */
+/* Resends entries that a member has acknowledged and then lost. A rejection reveals the loss and triggers the first
+ * batch. The acknowledgement of a batch's last entry triggers the next batch. Any other result below the match index is
+ * only a delayed message. */
 static void resend_if_lost(struct driver *d, struct driver_peer *p, const struct wire_msg *m)
 {
     uint64_t last = m->append_result.last_log_index, match = driver_match_index(d, p->id);
@@ -66,8 +67,9 @@ static void resend_if_lost(struct driver *d, struct driver_peer *p, const struct
         driver_resend_lost(d, p, last, match);
 }
 
-/* An entry was lost on its way. The peer then rejects each entry after it, but they must be sent again only once. This
- * does not hold if the peer's log differs from ours: then the core goes back one step with each rejection. */
+/* Lets entries be resent after a rejection. If one entry is lost in transit, the peer rejects every later entry, and
+ * only the first of those rejections may trigger a resend. If the peer's log conflicts with the leader's instead, every
+ * rejection counts, because libraft goes back one entry each time. */
 static void note_rejection(const struct driver *d, struct driver_peer *p, uint64_t rejected, uint64_t last_index)
 {
     if (last_index < rejected && last_index <= p->rejected_last && d->now_ms - p->rejected_ms < ENTRY_RESEND_MS)
@@ -119,8 +121,9 @@ static void convert_small(const struct wire_msg *m, struct raft_message *rm)
     }
 }
 
-/* A leader begins a change only after the one before it is committed. The core does not draw this conclusion. It would
- * keep the earlier change as uncommitted, and if the new one is lost, return to the configuration before both. */
+/* A leader starts a membership change only after the previous one is committed, so receiving a change proves that
+ * commit. libraft does not infer this. If the new change were later truncated, libraft would fall back to the
+ * configuration before both changes. */
 static void confirm_change_before(struct driver *d, const struct wire_msg *m)
 {
     uint64_t open = d->raft.configuration_uncommitted_index, prev = m->append.prev_log_index;
@@ -130,7 +133,8 @@ static void confirm_change_before(struct driver *d, const struct wire_msg *m)
     driver_confirm_membership(d, &d->latest);
 }
 
-/* If the core does not take the entry, it frees the token. */
+/* Passes an AppendEntries message to libraft. If libraft does not append the entry, it frees the dummy `batch`
+ * allocation itself. */
 static void receive_append(struct driver *d, struct wire_msg *m, struct raft_message *rm, struct raft_event *event)
 {
     struct raft_append_entries *a = &rm->append_entries;
@@ -143,8 +147,9 @@ static void receive_append(struct driver *d, struct wire_msg *m, struct raft_mes
                                       .prev_log_index = m->append.prev_log_index,
                                       .prev_log_term = m->append.prev_log_term,
                                       .leader_commit = m->append.leader_commit};
-    /* An entry below our log is in our snapshot. So it is committed, and this leader has all that the snapshot covers.
-     * The core would append the entry at the wrong place, or make the leader go back one entry at a time. */
+    /* An entry that precedes this server's log is part of its snapshot. The snapshot is committed, so the current
+     * leader has all of it, and the answer can acknowledge the whole snapshot. libraft would instead append the entry
+     * at the wrong index, or make the leader go back one entry at a time. */
     if (m->term >= raft_current_term(&d->raft) && d->installing == NULL && (e != NULL || a->prev_log_index > 0) &&
         index <= d->raft.trail.offset + 1 && driver_term_of(d, a->prev_log_index) == 0 && index <= d->snapshot_index) {
         d->covered_index = d->snapshot_index;
@@ -153,11 +158,11 @@ static void receive_append(struct driver *d, struct wire_msg *m, struct raft_mes
         entry_unref(e);
         e = NULL;
     }
-    /* If the append ends before the commit index, the core would lower its commit index to that end. */
+    /* If the message ends below this server's commit index, libraft would lower the commit index to that end. */
     if (a->prev_log_index + (e != NULL) < raft_commit_index(&d->raft))
         a->leader_commit = 0;
-    /* The core rejects an append of an old term by repeating its index. But 0 means success, and the old leader would
-     * believe that if it leads again in the present term. */
+    /* libraft rejects a message from an old term by echoing its prev_log_index. An echo of 0 would mean success, which
+     * the old leader would trust if it were re-elected in the current term. */
     if (m->term < raft_current_term(&d->raft) && a->prev_log_index == 0)
         a->prev_log_index = 1;
     if (e != NULL) {
@@ -215,7 +220,8 @@ static void receive_small(struct driver *d, struct wire_msg *m, struct raft_mess
         d->by_operator_term = m->term + 1;
     if (m->kind == WIRE_REQUEST_VOTE && driver_grants_relaxed_vote(d, m)) {
         d->relaxed_vote.granting = true;
-        rm->request_vote.disrupt_leader = true; /* else the core refuses because of a leader that it still remembers */
+        /* Without this flag, libraft rejects the request if it still remembers a leader. */
+        rm->request_vote.disrupt_leader = true;
         if (!m->request_vote.pre_vote) {
             d->relaxed_vote.unsaved = true;
             d->relaxed_vote.term = m->term;
@@ -237,7 +243,7 @@ int driver_receive(struct driver *d, uint64_t now_ms, uint64_t from_id, struct w
         wire_msg_clear(m);
         return rc;
     }
-    /* The core must not see a grant: it would take the rejection for a log mismatch. */
+    /* Lease grants and releases bypass libraft, which would mistake a grant for a log mismatch. */
     const bool is_lease = wire_msg_is_lease(m);
     if (is_lease && m->kind != WIRE_APPEND) {
         driver_receive_lease(d, from_id, m);

@@ -1,6 +1,6 @@
-/* Sends the core's messages. The core names only indexes; we add the entries, one per message, and the snapshots.
- * Nothing large is sent again while the first copy may still be on its way.
- */
+/* Sends the messages that libraft produces. libraft supplies only log indexes, so this file attaches the snapshots and
+ * the entries, one entry per message. Entries are pipelined (section 10.2.2), and no entry or snapshot is resent while
+ * its first copy may still be in flight. */
 #include "consensus/raft/driver_internal.h"
 #include "shared/base/invariant.h"
 
@@ -31,8 +31,8 @@ static bool is_snapshot_in_flight(const struct driver *d, const struct driver_pe
            is_recent(d, p->snapshot_ms, p->progress_ms, SNAPSHOT_RESEND_MS);
 }
 
-/* A peer rejects a heartbeat that arrives before the entry or snapshot that it refers to. While these are on their way,
- * the heartbeat refers to the last entry that the peer is known to have. */
+/* Heartbeats use a separate connection, so one can overtake the entry or snapshot that it refers to, and the peer would
+ * reject it. While such data is in flight, the heartbeat refers to the peer's match index instead. */
 static void send_heartbeat(struct driver *d, const struct driver_peer *p, struct wire_msg *m)
 {
     uint64_t prev = m->append.prev_log_index;
@@ -90,7 +90,8 @@ static void send_snapshot(struct driver *d, uint64_t to, const struct raft_insta
         send_heartbeat(d, p, &heartbeat);
         return;
     }
-    /* Send the state in memory, not the snapshot on disk: it is newer, and the core accepts that. */
+    /* Send a snapshot of the in-memory state instead of reading the one on disk. libraft accepts a newer snapshot than
+     * it asked for. */
     struct snapshot *now = driver_snapshot_now(d);
     if (now == NULL)
         return;
@@ -103,19 +104,21 @@ static void send_snapshot(struct driver *d, uint64_t to, const struct raft_insta
     snapshot_unref(now);
 }
 
-/* The core never sends entries again that a member has acknowledged. So a member that dropped the damaged end of its
- * log would not get these entries back as long as this server leads. */
+/* libraft never resends entries that a member has acknowledged. Without this function, a member that has lost its log
+ * tail would not get those entries back while this server leads. */
 void driver_resend_lost(struct driver *d, struct driver_peer *p, uint64_t last_index, uint64_t match)
 {
     struct raft_install_snapshot snapshot = {.term = raft_current_term(&d->raft)};
     struct wire_msg m = {.kind = WIRE_APPEND, .term = snapshot.term};
     size_t bytes = 0;
-    /* Progress may come from newer entries. So after a while it does not count. */
+    /* Do not repeat a batch that is still in flight. The peer's progress reports may concern other entries, so they
+     * postpone the repeat by RESEND_LOST_TIMEOUT_MS at most. */
     if (p->resent_index > last_index && is_recent(d, p->resent_ms, p->progress_ms, ENTRY_RESEND_MS) &&
         d->now_ms - p->resent_ms < RESEND_LOST_TIMEOUT_MS)
         return;
     if (logcache_get(&d->log, last_index + 1) == NULL || (last_index > 0 && driver_term_of(d, last_index) == 0)) {
-        if (!is_snapshot_in_flight(d, p, snapshot.term)) /* else it would send a needless heartbeat */
+        /* With a snapshot in flight, send_snapshot would send a needless heartbeat. */
+        if (!is_snapshot_in_flight(d, p, snapshot.term))
             send_snapshot(d, p->id, &snapshot);
         return;
     }
@@ -146,8 +149,9 @@ static void send_vote_request(struct driver *d, uint64_t to, const struct raft_r
     send(d, to, &m);
 }
 
-/* An answer may be lost with its connection. The leader's heartbeats then refer to an older entry, and the core would
- * confirm only that one. So each answer says all that this leader was told before. */
+/* Returns the index to acknowledge, which is the highest that was acknowledged in this term. An earlier acknowledgement
+ * may have been lost with its connection. The leader's heartbeats then refer to an older entry, and libraft would
+ * confirm only that entry. */
 static uint64_t acknowledge(struct driver *d, uint64_t term, uint64_t index)
 {
     if (d->acknowledged.term != term || d->acknowledged.index < index) {
@@ -161,9 +165,9 @@ static void send_append_result(struct driver *d, uint64_t to, const struct raft_
 {
     struct wire_msg m = {.kind = WIRE_APPEND_RESULT, .term = r->term, .version = r->version};
     m.append_result.rejected = r->rejected;
-    if (wire_msg_is_lease(&m)) /* driver_grant_lease answers instead */
+    if (wire_msg_is_lease(&m)) /* driver_grant_lease answers lease requests instead. */
         return;
-    /* The core does not set last_log_index when it rejects an append of an old term. */
+    /* libraft leaves last_log_index unset when it rejects a message from an old term. */
     m.append_result.last_log_index = r->rejected > 0 ? raft_last_index(&d->raft) : r->last_log_index;
     m.append_result.features = r->features;
     m.append_result.capacity = r->capacity;
@@ -181,8 +185,8 @@ static void send_vote_result(struct driver *d, uint64_t to, const struct raft_re
     struct wire_msg m = {.kind = WIRE_VOTE_RESULT, .term = r->term, .version = r->version};
     m.vote_result.granted = r->vote_granted || d->relaxed_vote.granting;
     m.vote_result.pre_vote = r->pre_vote;
-    /* The core answers a pre-vote in the candidate's term. If our term is higher, the candidate must learn that, or it
-     * never gets a vote. */
+    /* libraft answers a pre-vote request with the candidate's term. If this server's term is higher, the rejection must
+     * carry that term, or the candidate never learns of it and never wins. */
     if (r->pre_vote && !m.vote_result.granted && m.term < raft_current_term(&d->raft))
         m.term = raft_current_term(&d->raft);
     if (r->pre_vote && m.vote_result.granted)
@@ -207,7 +211,7 @@ void driver_send_messages(struct driver *d, const struct raft_message *messages,
 {
     for (unsigned i = 0; i < n; i++) {
         const struct raft_message *m = &messages[i];
-        if (m->server_id == d->options.self_id) /* the answer to our own vote */
+        if (m->server_id == d->options.self_id) /* Skip the answer to the request that vote_for_self made. */
             continue;
         switch (m->type) {
         case RAFT_APPEND_ENTRIES:

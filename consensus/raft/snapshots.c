@@ -1,13 +1,26 @@
-/* Takes snapshots of our own state, and tells the core when a snapshot is on disk. */
+/* Takes snapshots of the state machine, and installs the snapshots that a leader sends (sections 5.1 and 5.1.2).
+ *
+ * A snapshot is due after a number of applied entries or bytes, or after an interval. It contains the applied state,
+ * the index and term of the last applied entry, and the configuration that was committed at that index. It is written
+ * in the background, and the log is compacted only once the snapshot is durable. A failed write therefore loses
+ * nothing, and is retried with backoff. Some trailing entries stay in the log, so that a slow follower does not need a
+ * snapshot.
+ *
+ * A follower that needs compacted entries gets a snapshot instead. Unlike in section 5.1, the leader sends a new
+ * snapshot of its in-memory state (send.c), and the chunks are reassembled before they reach the driver. The follower
+ * drops its whole log, abandons any snapshot of its own, and writes the leader's snapshot. Only when that write is
+ * durable does it restore the state machine and acknowledge the snapshot. A failure to restore the state stops the
+ * driver.
+ */
 #include "consensus/raft/driver_internal.h"
 
 #include <errno.h>
 
-/* How long the next snapshot waits if one could not be written. */
+/* The bounds of the exponential backoff after a snapshot has failed. */
 #define BACKOFF_MIN_MS 1000
 #define BACKOFF_MAX_MS 60000
 
-/* How many entries at and before `index` stay in the log for slow followers. */
+/* Returns how many entries up to and including `index` stay in the log for slow followers after a snapshot. */
 static unsigned count_trailing(const struct driver *d, uint64_t index)
 {
     unsigned n = 0;
@@ -33,7 +46,7 @@ static bool is_due(const struct driver *d)
     uint64_t since = d->snapshot_index;
     if (d->failed || !d->started || d->taking != NULL || d->installing != NULL || d->applied <= since)
         return false;
-    if (d->applied == 1) /* raft would not send a snapshot of the first entry to a server with an empty log */
+    if (d->applied == 1) /* libraft would not send a snapshot of only the first entry to a server with an empty log. */
         return false;
     if (d->snapshot_backoff_ms > 0)
         return d->now_ms - d->snapshot_ms >= d->snapshot_backoff_ms;
@@ -42,7 +55,7 @@ static bool is_due(const struct driver *d)
            (d->options.snapshot_interval_ms > 0 && d->now_ms - d->snapshot_ms >= d->options.snapshot_interval_ms);
 }
 
-/* Nothing is lost while there is no snapshot: the log is kept. */
+/* Postpones the next snapshot after a failure. Waiting is safe, because the log is not compacted in the meantime. */
 static void back_off(struct driver *d)
 {
     uint64_t ms = d->snapshot_backoff_ms > 0 ? 2 * d->snapshot_backoff_ms : BACKOFF_MIN_MS;
@@ -138,7 +151,7 @@ void driver_snapshot_durable(struct driver *d, uint64_t now_ms, struct snapshot 
         finish_taking(d, s);
         snapshot_unref(d->taking);
         d->taking = NULL;
-    } /* else a snapshot from the leader has replaced it */
+    } /* A snapshot that matches neither case was superseded by a snapshot from the leader, and is ignored. */
     driver_leave(d);
     snapshot_unref(s);
 }

@@ -1,6 +1,7 @@
-/* Steps the core and carries out its update. The order matters: term and vote become durable first. Then entries and
- * snapshots go to the disk, and messages go out. Entries are applied last, because that steps the core again.
- */
+/* Feeds an event to libraft (a "step"), and executes the update that libraft returns. The order matters. The term and
+ * vote become durable first (section 3.8). Entries and snapshots are then queued for the disk while the messages are
+ * sent, so that a leader writes in parallel with its followers (section 10.2.1). Committed entries are applied last,
+ * because applying a configuration steps libraft again. */
 #include "consensus/raft/driver_internal.h"
 #include "shared/base/err.h"
 #include "shared/base/invariant.h"
@@ -16,7 +17,7 @@ static struct entry *take_entry(struct driver *d, const struct raft_entry *re)
         d->step_entry = NULL;
         return e;
     }
-    /* The core's own barrier at the beginning of its term. */
+    /* Any other entry is the no-op that libraft itself creates at the start of a leader's term. */
     struct entry *e = entry_new((enum entry_type)re->type, re->term, re->buf.len);
     if (e != NULL)
         memcpy(entry_payload(e), re->buf.base, re->buf.len);
@@ -26,7 +27,7 @@ static struct entry *take_entry(struct driver *d, const struct raft_entry *re)
 static void handle_entries(struct driver *d, const struct raft_update *u)
 {
     uint64_t index = u->entries.index;
-    if (d->raft.last_stored + 1 >= index) /* no earlier entry is being written */
+    if (d->raft.last_stored + 1 >= index) /* The write starts now only if no earlier entry is still being written. */
         d->disk.began_ms = d->now_ms > d->vote.end_ms ? d->now_ms : d->vote.end_ms;
     if (index <= d->log.last) {
         logcache_truncate(&d->log, index);
@@ -39,7 +40,7 @@ static void handle_entries(struct driver *d, const struct raft_update *u)
             driver_fail(d, -ENOMEM, "out of memory for the log");
             break;
         }
-        (void)entry_crc(e); /* compute it once, before the disk thread and this one both need it */
+        (void)entry_crc(e); /* Cache the checksum now, before the disk thread and this thread both need it. */
         d->io.append(d->io.ctx, index, e);
     }
     raft_free(u->entries.batch[0].batch);
@@ -51,7 +52,7 @@ static void handle_install(struct driver *d, struct raft_update *u)
     d->step_snapshot = NULL;
     raft_free(u->snapshot.chunk.base);
     raft_configuration_close(&u->snapshot.metadata.configuration);
-    /* A snapshot of our own state that is still being written is of no use now. */
+    /* The leader's snapshot supersedes a snapshot of this server's own state that is still being written. */
     snapshot_unref(d->taking);
     d->taking = NULL;
     d->installing = s;
@@ -84,7 +85,7 @@ static void apply_committed(struct driver *d)
     d->applying = true;
     while (!d->failed && d->applied < raft_commit_index(&d->raft)) {
         struct entry *e = logcache_get(&d->log, d->applied + 1);
-        if (e == NULL) /* a snapshot that contains it is being installed */
+        if (e == NULL) /* The entry is part of a snapshot that is still being installed. */
             break;
         entry_ref(e);
         d->applied++;
@@ -105,7 +106,8 @@ static int save_term_vote(struct driver *d)
     if (voted_for == 0 && d->relaxed_vote.term == term)
         voted_for = d->relaxed_vote.candidate;
     d->relaxed_vote.unsaved = false;
-    if (term == d->vote.term && voted_for == d->vote.voted_for) /* a candidate has asked again */
+    /* A candidate has repeated its request, and the vote is already on disk. */
+    if (term == d->vote.term && voted_for == d->vote.voted_for)
         return 0;
     INVARIANT(term >= d->saved.term, "the term never falls", LOG_U("before", d->saved.term), LOG_U("term", term));
     INVARIANT(term > d->saved.term || d->saved.voted_for == 0 || voted_for == d->saved.voted_for,
@@ -151,8 +153,8 @@ static void handle_update(struct driver *d, struct raft_update *u)
         driver_send_messages(d, u->messages.batch, u->messages.n);
     if ((flags & (RAFT_UPDATE_COMMIT_INDEX)) != 0)
         apply_committed(d);
-    /* A leader cannot commit anything without an entry of its own term. The core adds one only if there are uncommitted
-     * entries. */
+    /* A new leader needs an entry of its own term to commit earlier entries and become ready (sections 3.6.2 and 6.4).
+     * libraft adds that entry only if the log has uncommitted entries. */
     if (became_leader && !has_entries && driver_is_leader(d) && !d->failed && driver_submit_barrier(d) == -ENOMEM)
         driver_fail(d, -ENOMEM, "out of memory for a barrier");
 }

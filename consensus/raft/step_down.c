@@ -1,6 +1,22 @@
-/* A leader that commits nothing ends its term, although no transfer can succeed: its entries do not reach the others.
- * It asks a voter to stand with the log that the voter has. It then stands last itself, and votes as if it did not have
- * the entries that it never committed (votes.c).
+/* Makes a leader step down when its entries do not reach the followers.
+ *
+ * A link can pass small heartbeats and still lose large entries. The leader then commits nothing, but no follower times
+ * out. The quorum check of section 6.2 passes, because the heartbeats are answered. A leadership transfer (section
+ * 3.10) fails, because the target must first receive the leader's whole log. So the leader ends its term as follows:
+ *
+ * 1. It becomes a follower in the same term, which releases its lease (lease.c).
+ * 2. It picks a responding voter, preferably one that has all committed entries, and sends it TimeoutNow. Unlike in
+ *    section 3.10, that message names the end of the target's log instead of the leader's. The target ignores it unless
+ *    its log ends exactly there, so the message is repeated if the target acknowledges another entry.
+ * 3. It delays its own campaign longer than any other voter (elections.c), because its longer log would win again.
+ * 4. It votes as if it lacked the uncommitted entries of its own term, because the target may need that vote (votes.c).
+ *
+ * Steps 1 to 3 are safe because they only start an ordinary election. votes.c has the argument for step 4. The entries
+ * that may be lost were never committed, so op-node never got an acknowledgement for their blocks.
+ *
+ * There are two triggers: a call of driver_step_down, which the owner makes when a transfer is overdue, and a new
+ * leader whose first entry makes no replication progress. A leader that loses its quorum or its vote is made a follower
+ * by libraft instead, and only announces that to the voters (driver_announce_step_down).
  */
 #include "consensus/raft/driver_internal.h"
 #include "shared/base/err.h"
@@ -38,7 +54,8 @@ static bool is_responding(const struct driver *d, uint64_t id)
            d->now_ms - driver_find_peer(d, id)->answered_ms < d->options.election_timeout_ms;
 }
 
-/* The wanted voter if it can win, else the one with the longest log. 0: no voter answers. */
+/* Selects the voter that should campaign: wanted_id if it is responding and has all committed entries, and otherwise
+ * the responding voter with the longest log. Returns 0 if no voter is responding. */
 static uint64_t find_target(const struct driver *d, uint64_t wanted_id)
 {
     uint64_t best = 0;
@@ -61,7 +78,7 @@ bool driver_is_replication_overdue(const struct driver *d, uint64_t now_ms, uint
            now_ms >= p->backlog.since_ms + limit_entry_ms(d->options.election_timeout_ms, p->disk_ms);
 }
 
-/* The heir obeys only if its log ends exactly there. */
+/* Asks the target to campaign. The target ignores the message unless its log ends exactly at `index`. */
 static void send_timeout_now(struct driver *d, uint64_t index)
 {
     struct wire_msg m = {.kind = WIRE_TIMEOUT_NOW, .term = d->step_down.term};
@@ -80,8 +97,8 @@ void driver_repeat_timeout_now(struct driver *d, uint64_t from, const struct wir
         send_timeout_now(d, index);
 }
 
-/* Heartbeats that a broken link has held up may still arrive, and would make the others wait for this leader again. The
- * resignation comes right behind them. */
+/* Heartbeats that were delayed by a broken link may still arrive, and would make the voters wait for this former leader
+ * again. The step-down notice follows them on the same connection, and starts the election. */
 void driver_announce_step_down(struct driver *d)
 {
     const struct wire_msg m = {.kind = WIRE_TIMEOUT_NOW, .term = raft_current_term(&d->raft)};
@@ -94,10 +111,12 @@ static void end_term(struct driver *d, uint64_t wanted_id)
 {
     struct raft_event event = {.type = RAFT_TIMEOUT};
     d->step_down.term = raft_current_term(&d->raft);
-    /* A target that was told to stand may be writing its vote. A second candidate would split the election. */
+    /* A transfer target that has already been sent TimeoutNow may be writing its vote. Keep that target, because a
+     * second candidate would split the vote. */
     d->step_down.target_id = d->raft.leader_state.transferring ? raft_transferee(&d->raft) : find_target(d, wanted_id);
     d->step_down.campaigns_last = true;
-    /* Before its first commit, a leader may not know where the heir's log ends. Most often, where its own did. */
+    /* Before its first commit, a leader may not have the target's match index yet. The best guess is that the target's
+     * log ends where the leader's did before this term. */
     const uint64_t index =
         max_u64(driver_match_index(d, d->step_down.target_id), driver_last_needed_index(d, d->step_down.term));
     libraft_force_step_down(&d->raft, d->now_ms);
@@ -119,7 +138,8 @@ int driver_step_down(struct driver *d, uint64_t now_ms, uint64_t target_id)
     return 0;
 }
 
-/* When a voter last stored an entry, or got a part of one. */
+/* Returns the last time that a lagging voter stored an entry, received part of one, or began to lag. Returns 0 if no
+ * voter lags. */
 static uint64_t last_progress_ms(const struct driver *d)
 {
     uint64_t last_ms = 0;

@@ -1,14 +1,38 @@
-/* Rules for elections that the core does not have: which servers to listen to, who may disrupt a leader, and when a
- * server votes although the core would not.
+/* The voting rules that this driver adds to libraft's RequestVote (section 3.4) and Pre-Vote (section 9.6).
+ *
+ * Disruptive servers (section 4.2.3). While a leader is known, requests from any other server that is not a voter are
+ * ignored, so that a removed server cannot depose the leader. This deviates from section 4.1, in which a server accepts
+ * requests from anyone. The flag disrupt_leader, which makes a server vote despite a known leader, is honoured only for
+ * a plausible transfer target.
+ *
+ * Relaxed votes. libraft votes only if this server is a voter in its own latest configuration, and the candidate's log
+ * is at least as up to date as this server's whole log (section 3.6.1). That can leave a live quorum without a leader,
+ * so the driver grants a "relaxed vote" in three more cases. In each example, one of the voters A, B and C is down:
+ *
+ * 1. This server is a non-voter in its own configuration. A promotes C, the entry reaches only B, and A fails. B needs
+ *    the vote of C, which has not learned of its promotion. Section 4.1 requires this vote.
+ * 2. An uncommitted configuration takes away this server's vote. C is down, A appends its own demotion, and loses
+ *    leadership before B has that entry. A cannot campaign any more, and B needs A's vote but has a shorter log.
+ * 3. This server stepped down with uncommitted entries of its own term (step_down.c). C is down, and A's entries do not
+ *    reach B. B needs A's vote but has a shorter log.
+ *
+ * Cases 2 and 3 deviate from section 3.6.1, because the candidate may lack the end of this server's log. They are safe
+ * because the candidate can lack only entries that no commit relies on this server for, so every election quorum still
+ * contains a server that insists on each committed entry. needed_index and may_ignore_own_tail give the arguments.
+ *
+ * A relaxed vote is written to disk before it is sent, like any other (section 3.8), and a server casts only one vote
+ * of either kind per term. The candidate counts the vote only if this server is a voter in the candidate's
+ * configuration.
  */
 #include "consensus/raft/driver_internal.h"
 
-/* Removed servers, standbys and strangers may ask for votes or claim to lead. They are ignored while a leader is known.
- * If one of them is a new voter that this server does not know yet, the old leader will fall silent, and then this
- * server listens. */
+/* Removed servers, non-voters and non-members may request votes or claim to lead, and are ignored while another leader
+ * is known. If such a sender is really a new voter that has been elected, the old leader falls silent, and this server
+ * then accepts the sender's messages. */
 bool driver_accepts_sender(const struct driver *d, uint64_t from, const struct wire_msg *m)
 {
-    if (d->latest.count == 0) /* about to join a cluster */
+    /* A server without a configuration is about to join a cluster, and must accept any leader. */
+    if (d->latest.count == 0)
         return true;
     switch (m->kind) {
     case WIRE_VOTE_RESULT:
@@ -22,15 +46,15 @@ bool driver_accepts_sender(const struct driver *d, uint64_t from, const struct w
     }
 }
 
-/* Candidates may disrupt a leader only if it hands over to them. The leader knows its target. The other servers can
- * only check that the candidate is a voter. */
+/* A candidate may disrupt a leader only as the target of a leadership transfer. The leader can check the target's ID.
+ * Other servers can only check that the candidate is a voter. */
 bool driver_may_disrupt(const struct driver *d, uint64_t candidate)
 {
     return driver_is_leader(d) ? raft_transferee(&d->raft) == candidate : driver_is_voter(d, candidate);
 }
 
-/* If the newest configuration takes away this server's vote, and is not known to be committed: how many voters there
- * were before it. Else 0. */
+/* If this server is a voter in the committed configuration and a newer one is uncommitted, returns the number of voters
+ * in the committed configuration. Returns 0 otherwise. */
 static unsigned count_voters_before(const struct driver *d)
 {
     const struct raft_configuration *before = &d->raft.configuration_committed;
@@ -45,8 +69,9 @@ static unsigned count_voters_before(const struct driver *d)
     return was_voter && d->raft.configuration_uncommitted_index > 0 ? voters : 0;
 }
 
-/* Before a leader proposed this server's newest configuration, it had committed the one before and the first entry of
- * its own term. Returns the later of these. */
+/* Returns an index that the uncommitted configuration proves to be committed. Before a leader proposes a change, it has
+ * committed both the previous configuration and the first entry of its own term. The result is the later of those
+ * two. */
 static uint64_t index_before_change(const struct driver *d)
 {
     uint64_t first = d->raft.configuration_uncommitted_index, term = driver_term_of(d, first);
@@ -55,27 +80,29 @@ static uint64_t index_before_change(const struct driver *d)
     return first > d->raft.configuration_committed_index ? first : d->raft.configuration_committed_index;
 }
 
-/* A leader that stepped down knows which of its own entries are committed, because only it could commit them. A later
- * leader commits them only together with an entry of its own, and this server counts for that only once it has that
- * entry. Until then it may vote as if it had never had the others. Else it would block the election of those that they
- * did not reach. A change of the members counts from the moment that it is in the log, so it is never left out. */
+/* Returns whether this server may vote as if it lacked the uncommitted entries of the term in which it stepped down.
+ * Only this server could commit those entries in that term, so it has exact knowledge that they are uncommitted. A
+ * later leader commits them only together with an entry of its own term (section 3.6.2). This server counts towards
+ * that commit only after storing that entry, which ends the exception. An uncommitted configuration is never ignored,
+ * because it takes effect as soon as it is in the log. */
 static bool may_ignore_own_tail(const struct driver *d)
 {
     return d->step_down.term != 0 && driver_term_of(d, d->log.last) == d->step_down.term &&
            d->raft.configuration_uncommitted_index == 0;
 }
 
-/* A candidate must have this server's log up to this index to get a guest vote.
+/* Returns the index up to which a candidate must have this server's log to get a relaxed vote. Normally that is the
+ * whole log.
  *
- * Normally that is the whole log. But if the newest configuration takes away this server's vote, that entry may exist
- * only here, and the candidate may need this vote for a majority. The candidate may lack that entry and all after it:
- * this server does not count when they are committed. That takes a majority of the other voters, so each candidate must
- * ask at least one of them, which refuses if entries are missing. The entries before it may have been committed with
- * this server's help, so the candidate must have them.
+ * If an uncommitted configuration takes away this server's vote, the candidate may lack that entry and all later ones.
+ * This server does not count towards their commit, which takes a majority of the other voters. Every election quorum
+ * contains one of that majority, which rejects a candidate that lacks committed entries. Earlier entries may have been
+ * committed with this server's acknowledgement, so the candidate must have them.
  *
- * If there was an even number of voters before, any two majorities share another server besides this one. Then the
- * candidate needs only what is known to be committed. That includes the configuration before, because the argument
- * holds only for candidates that use exactly that one. */
+ * If the previous configuration has an even number of voters, any two of its quorums share a server other than this
+ * one, and that server protects the earlier entries. The candidate then needs only what is known to be committed. That
+ * includes the previous configuration, because the argument holds only for candidates that use exactly that one.
+ */
 static uint64_t needed_index(const struct driver *d)
 {
     unsigned voters = count_voters_before(d);
@@ -89,13 +116,8 @@ static uint64_t needed_index(const struct driver *d)
     return before > committed ? before : committed;
 }
 
-/* The core votes only if this server is a voter in its own configuration. But the entry that makes it a voter may exist
- * only on the candidate, which could then never win. Or the entry that takes away its vote may exist only here. Nor
- * does the core know that a leader which stepped down needs less than its whole log.
- *
- * A guest vote is safe because it is given once per term, and only to a candidate whose log has everything that this
- * server helped to commit. The candidate counts it only if this server is a voter in its configuration. The core's
- * other checks are made here. */
+/* A relaxed vote overrides libraft's rejection, so this function repeats libraft's other conditions: a current term, no
+ * known leader unless the request is part of a transfer, and no vote for another candidate in the same term. */
 bool driver_grants_relaxed_vote(const struct driver *d, const struct wire_msg *m)
 {
     uint64_t term = raft_current_term(&d->raft), candidate = m->request_vote.candidate_id, needed = needed_index(d);

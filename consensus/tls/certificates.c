@@ -8,14 +8,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* What a server may show: its own certificate, and those of CAs between it and a trusted one. */
+/* The limits on the chain that a server presents, which consists of its own certificate and any intermediate CAs. */
 #define CHAIN_MAX 4
 #define CHAIN_MAX_BYTES 8192
 
 struct certificates {
     SSL_CTX *context;
     char own_name[SERVER_ID_SIZE];
-    struct tls_validity valid; /* of all certificates on the way to the CA */
+    struct tls_validity valid; /* The period in which every certificate of this server's chain is valid. */
 };
 
 /* ---- names ---- */
@@ -41,7 +41,7 @@ bool certificates_check_both_names(const struct certificates *c, const X509 *cer
            certificates_check_name(c, certificate, name, members, reason);
 }
 
-/* ---- trust ---- */
+/* ---- chain verification ---- */
 
 static void note_times(struct certificates *c, const STACK_OF(X509) * chain)
 {
@@ -50,14 +50,16 @@ static void note_times(struct certificates *c, const STACK_OF(X509) * chain)
         tls_validity_narrow(&c->valid, sk_X509_value(chain, i));
 }
 
-/* An authority need not be a root. A company's root has often signed many more than the conductors should trust. */
+/* Verifies a chain, and accepts an intermediate CA as the trust anchor. A company's root CA has often signed far more
+ * certificates than the conductors should trust. */
 static int verify_chain(X509_STORE_CTX *check)
 {
     X509_STORE_CTX_set_flags(check, X509_V_FLAG_PARTIAL_CHAIN);
     return X509_verify_cert(check);
 }
 
-/* Returns a code of X509_verify_cert. ret_own: gets the times of the certificates on the way to the CA; may be NULL. */
+/* Verifies a certificate, and returns X509_V_OK or an X509_V_ERR code. If ret_own is not NULL, it receives the validity
+ * period of the chain. */
 static int verify_with(const struct certificates *c, X509 *certificate, STACK_OF(X509) * chain, const char *purpose,
                        unsigned long flags, struct certificates *ret_own)
 {
@@ -76,7 +78,8 @@ out:
     return code;
 }
 
-/* The time is no reason to refuse. But it chooses if a bundle has both the old and the renewed certificate of a CA. */
+/* Verifies a certificate without failing on validity periods. The first attempt does check them, so that it selects the
+ * currently valid certificate if the CA file contains both an old and a renewed one. */
 static int verify(const struct certificates *c, X509 *certificate, STACK_OF(X509) * chain, const char *purpose,
                   struct certificates *ret_own)
 {
@@ -90,7 +93,7 @@ bool certificates_trust(const struct certificates *c, X509 *certificate, STACK_O
     return verify(c, certificate, chain, "ssl_client", NULL) == X509_V_OK;
 }
 
-/* ---- reading ---- */
+/* ---- loading ---- */
 
 static int read_authorities(const struct certificates *c, const struct pem_text *pem,
                             char error[CERTIFICATES_ERROR_SIZE])
@@ -146,9 +149,10 @@ static int check_own(struct certificates *c, const char *server_name, char error
     return 0;
 }
 
-/* ---- life ---- */
+/* ---- creation and accessors ---- */
 
-/* OpenSSL takes 50 ms to look for a way through hundreds of certificates, which a stranger can show. */
+/* Rejects an overlong chain before verifying it. Anyone can present hundreds of certificates, and OpenSSL would spend
+ * 50 ms searching them for a path. */
 static int verify_peer(X509_STORE_CTX *check, void *arg)
 {
     (void)arg;
@@ -163,8 +167,8 @@ static SSL_CTX *make_context(void)
     SSL_CTX *context = SSL_CTX_new(TLS_method());
     if (context == NULL)
         return NULL;
-    /* AES with 128 bits is secure, and faster than the default. With the default groups, OpenSSL 3.0 takes 5 ms for a
-     * handshake instead of 1.3. */
+    /* AES-128 is secure, and faster than the default cipher. The groups are restricted because an OpenSSL 3.0 handshake
+     * takes 5 ms with the default groups, and 1.3 ms with these. */
     if (SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION) != 1 ||
         SSL_CTX_set_ciphersuites(context, "TLS_AES_128_GCM_SHA256:TLS_CHACHA20_POLY1305_SHA256") != 1 ||
         SSL_CTX_set1_groups_list(context, "X25519:P-256") != 1 || SSL_CTX_set_num_tickets(context, 0) != 1) {

@@ -1,6 +1,6 @@
-/* The certificates with which this server speaks TLS to the other conductors: its own with its key, and those of the
- * authorities (CAs) that it trusts. Each server's certificate is for its name (--raft.server.id). The CAs decide who
- * may speak at all. Who counts in the cluster is decided by its configuration. */
+/* The certificates for TLS between conductors: this server's own certificate and key, and the certificates of the CAs
+ * that it trusts. Each server's certificate is issued for its name (--raft.server.id). The CAs determine who may
+ * connect, and the Raft configuration determines who is a member. */
 #ifndef OC_CONSENSUS_TLS_CERTIFICATES_H
 #define OC_CONSENSUS_TLS_CERTIFICATES_H
 
@@ -16,35 +16,39 @@
 
 struct certificates;
 
-/* The contents of the three files, in PEM format. */
+/* The contents of the certificate file, the key file and the CA file, in PEM format. */
 struct pem_text {
     const char *cert, *key, *ca;
     size_t cert_bytes, key_bytes, ca_bytes;
 };
 
-/* Refuses certificates that the other conductors would refuse, but leaves the time to certificates_check_time. Returns
- * NULL with a message in `error`. Takes long with many authorities, and may run in any thread. */
+/* Loads the certificates, and rejects any that the other conductors would reject, except for their validity period (see
+ * certificates_check_time). On failure, returns NULL with a message in `error`. The function is slow if there are many
+ * CAs, and may run in any thread. */
 struct certificates *certificates_new(const struct pem_text *pem, const char *server_name,
                                       char error[CERTIFICATES_ERROR_SIZE]);
-void certificates_free(struct certificates *c); /* accepts NULL; connections keep what they need */
+/* `c` may be NULL. Open connections hold their own references, and stay usable. */
+void certificates_free(struct certificates *c);
 
-/* When the first certificate of our own chain expires, including the CA's. Unix time. */
+/* Returns the earliest expiry in this server's certificate chain, including the CA, as Unix time. */
 int64_t certificates_expire_s(const struct certificates *c);
-/* Returns NULL if all of them are valid at this time, else what is wrong. */
+/* Returns NULL if this server's whole certificate chain is valid at now_s, or else a description of the problem. */
 const char *certificates_check_time(const struct certificates *c, int64_t now_s);
 
 SSL_CTX *certificates_context(const struct certificates *c);
 
-/* Whether a certificate is for this member (see names.h). If not, `reason` continues "it is". */
+/* Returns whether a certificate is for the member `name` (see names.h). If not, `reason` receives a phrase that
+ * completes "the certificate is ...". */
 bool certificates_check_name(const struct certificates *c, const X509 *certificate, const char *name,
                              const struct member_names *members, char reason[NAMES_REASON_SIZE]);
-/* The same for our own certificate and name. */
+/* Applies certificates_check_name to this server's own certificate and name. */
 bool certificates_check_own_name(const struct certificates *c, const struct member_names *members,
                                  char reason[NAMES_REASON_SIZE]);
-/* Whether we accept the names in a member's certificate, and that member would accept the names in ours. */
+/* Returns whether this server accepts the names in a member's certificate, and that member would accept the names in
+ * this server's certificate. */
 bool certificates_check_both_names(const struct certificates *c, const X509 *certificate, const char *name,
                                    const struct member_names *members, char reason[NAMES_REASON_SIZE]);
-/* Whether our CAs vouch for a certificate that another conductor showed with this chain. Ignores the time. */
+/* Returns whether a peer's certificate and chain lead to a trusted CA. Validity periods are ignored. */
 bool certificates_trust(const struct certificates *c, X509 *certificate, STACK_OF(X509) * chain);
 
 #endif

@@ -5,15 +5,15 @@
 #include <string.h>
 #include <strings.h>
 
-/* How well a certificate names a member. Less is better. */
+/* The rule of names.h by which a certificate matches a member. A lower value takes precedence. */
 enum match { MATCH_COMMON_NAME, MATCH_DNS_NAME, MATCH_WITH_DOMAIN, MATCH_NONE };
 
-/* The names in a certificate, one after another. */
+/* An iterator over the common names and DNS names of a certificate. */
 struct name_cursor {
     const X509_NAME *subject;
     GENERAL_NAMES *alternatives;
     int next;
-    const char *text; /* not terminated */
+    const char *text; /* The current name, which is not NUL-terminated. */
     size_t len;
     bool is_common_name;
 };
@@ -28,7 +28,8 @@ bool member_names_add(struct member_names *m, const char *name)
     return true;
 }
 
-/* The caller frees `alternatives`. Each walk works on a copy. */
+/* Returns an iterator, whose `alternatives` the caller must free. Pass the iterator by value to go through the names
+ * more than once. */
 static struct name_cursor open_cursor(const X509 *certificate)
 {
     return (struct name_cursor){.subject = X509_get_subject_name(certificate),
@@ -57,15 +58,17 @@ static bool next_name(struct name_cursor *l)
             continue;
         l->text = (const char *)ASN1_STRING_get0_data(name);
         l->len = (size_t)ASN1_STRING_length(name);
-        if (memchr(l->text, '\0', l->len) == NULL) /* else comparisons would end early */
+        /* A name with an embedded NUL is skipped, because string comparisons would stop at the NUL. */
+        if (memchr(l->text, '\0', l->len) == NULL)
             return true;
     }
     return false;
 }
 
-/* ---- which member ---- */
+/* ---- matching member names ---- */
 
-/* Whether the current name is NAME.DOMAIN. In DNS, case does not count. */
+/* Returns whether the iterator's current name has the form NAME.DOMAIN without a wildcard. The comparison ignores case,
+ * as DNS does. */
 static bool has_domain_suffix(const struct name_cursor *l, const char *name)
 {
     const size_t len = strlen(name);
@@ -83,7 +86,8 @@ static bool is_full_name_of(const struct name_cursor *l, const char *name, const
     return true;
 }
 
-/* Takes any domain, so that members with different domains cannot take one certificate for different members. */
+/* Returns the best match between the certificate and `name`. Any domain counts here, so that servers in different
+ * domains cannot attribute one certificate to different members. */
 static enum match find_match(struct name_cursor l, const char *name, const struct member_names *members)
 {
     enum match best = MATCH_NONE;
@@ -98,7 +102,7 @@ static enum match find_match(struct name_cursor l, const char *name, const struc
     return best;
 }
 
-/* ---- which domain ---- */
+/* ---- matching domains ---- */
 
 static bool is_own_domain(struct name_cursor own, const char *own_name, const char *domain, size_t len)
 {
@@ -126,7 +130,7 @@ static bool check_domain(const struct names_verifier *verifier, struct name_curs
     return is_found;
 }
 
-/* ---- the verdict ---- */
+/* ---- the combined check ---- */
 
 static void explain_no_match(struct name_cursor l, const char *name, char reason[NAMES_REASON_SIZE])
 {

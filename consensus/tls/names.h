@@ -1,13 +1,16 @@
-/* Which member a certificate is for. It may list many names, but it is never for more than one member.
+/* Determines which member a certificate is for. A certificate may list many names, but is never for more than one
+ * member.
  *
- * The first of these that names a member decides. If it names two, the certificate is for nobody.
- *   1. Its common name is the member's name.
- *   2. One of its DNS names is the member's name.
- *   3. One of all these is the member's name, a dot, and a domain. A name that fits `a` and `a.example` is the
- * latter's.
+ * The first of these rules that matches any member decides. If that rule matches two members, the certificate is for
+ * none.
+ *   1. The certificate's common name equals the member's name.
+ *   2. One of its DNS names equals the member's name.
+ *   3. Its common name or a DNS name is the member's name, followed by a dot and a domain. If that fits both the
+ *      members `a` and `a.example`, it matches only the longer name.
  *
- * In the last case, our own certificate must have our name in the same domain: a company's authority also signs
- * seq-0.other-team.example. Wildcards name nobody. */
+ * Under rule 3, the verifying server's certificate must have that server's name in the same domain, because a company's
+ * CA also signs names such as seq-0.other-team.example. Wildcard names match no member.
+ */
 #ifndef OC_CONSENSUS_TLS_NAMES_H
 #define OC_CONSENSUS_TLS_NAMES_H
 
@@ -16,27 +19,30 @@
 #include <openssl/types.h>
 #include <stdbool.h>
 
-/* Those of a configuration and of a list, our own, a newcomer's, and the one that is checked. */
+/* Enough for a full configuration, a full list of initial and optional members, this server, a new server, and the name
+ * being checked. */
 #define MEMBER_NAMES_MAX (2 * CLUSTER_SERVERS_MAX + 3)
 #define NAMES_REASON_SIZE 200
 
-/* All who are members, or may become one by themselves. */
+/* The names of all members, and of the servers that may join without an operator. */
 struct member_names {
     unsigned count;
     char names[MEMBER_NAMES_MAX][SERVER_ID_SIZE];
 };
 
-/* Returns false if it was there already. */
+/* Adds a name to the set. Returns false if the set already contained it. */
 bool member_names_add(struct member_names *m, const char *name);
 
-/* Who judges. */
+/* The server from whose point of view a certificate is checked: its own certificate, its name and its set of
+ * members. */
 struct names_verifier {
     const X509 *own;
     const char *own_name;
     const struct member_names *members;
 };
 
-/* Whether a certificate is for `name`, which need not be among the members. If not, `reason` continues "it is". */
+/* Returns whether a certificate is for the server `name`, which need not be a member. If not, `reason` receives a
+ * phrase that completes "the certificate is ...". */
 bool names_check(const struct names_verifier *verifier, const X509 *certificate, const char *name,
                  char reason[NAMES_REASON_SIZE]);
 
