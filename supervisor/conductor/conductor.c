@@ -254,7 +254,7 @@ static uint64_t find_wake_ns(const struct conductor *c)
 
 uint64_t conductor_tick(struct conductor *c, uint64_t now_ns)
 {
-    bool is_due = now_ns >= find_wake_ns(c) || c->sequencer.step == WORK_SUCCESSOR;
+    bool is_due = now_ns >= find_wake_ns(c) || c->sequencer.step == STEP_SUCCESSOR;
     advance_time(c, now_ns);
     if (is_due) {
         read_consensus_page(c);

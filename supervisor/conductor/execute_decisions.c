@@ -35,16 +35,16 @@ void conductor_stop_and_transfer(struct conductor *c, uint32_t admin_verb, uint6
     const struct situation s = conductor_reassess(c);
     const struct page_server *voter =
         cluster_is_led_here(&c->facts.cluster) ? failover_find_any_target(&s, &c->assessment) : NULL;
-    const struct transfer transfer = {.has_target = voter != NULL,
-                                      .target = conductor_make_transfer(voter),
-                                      .admin_verb = admin_verb,
-                                      .admin_request_id = admin_request_id};
+    const struct leadership_transfer transfer = {.has_target = voter != NULL,
+                                                 .target = conductor_make_transfer(voter),
+                                                 .admin_verb = admin_verb,
+                                                 .admin_request_id = admin_request_id};
     sequencer_transfer(&c->sequencer, &transfer);
 }
 
 static void start_failover(struct conductor *c, const struct failover *failover)
 {
-    const struct transfer transfer = {
+    const struct leadership_transfer transfer = {
         .has_target = true, .kind = failover->kind, .target = conductor_make_transfer(failover->target)};
     LOG_WARN("Starting an automatic leadership transfer", LOG_S("server", c->facts.opts->server_id),
              LOG_S("to", transfer.target.target_id), LOG_S("reason", failover->why),

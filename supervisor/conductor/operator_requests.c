@@ -160,7 +160,7 @@ static int queue_resume(struct conductor *c, uint64_t request_id)
 
 static bool is_transferring(const struct conductor *c)
 {
-    return c->sequencer.step >= WORK_LAST_BLOCK;
+    return c->sequencer.step >= STEP_LAST_BLOCK;
 }
 
 /* Without the membership, consensus decides. */
@@ -182,7 +182,7 @@ static int request_transfer(struct conductor *c, const struct msg_admin *a, uint
 {
     const struct facts *f = &c->facts;
     const struct situation s = conductor_reassess(c);
-    struct transfer h = {.has_target = true, .admin_verb = a->verb, .admin_request_id = request_id};
+    struct leadership_transfer h = {.has_target = true, .admin_verb = a->verb, .admin_request_id = request_id};
     bool to_server = a->verb == ADMIN_TRANSFER_TO;
     if (to_server && strcmp(a->id, f->opts->server_id) == 0) {
         snprintf(ret_text, TEXT_SIZE, "cannot transfer leadership to itself");
@@ -191,7 +191,7 @@ static int request_transfer(struct conductor *c, const struct msg_admin *a, uint
     if (!cluster_is_led_here(&f->cluster))
         return to_server ? OC_ENOTLEADER : 0;
     /* An automatic transfer may wait for a slow block for minutes. The operator's request replaces it. */
-    const bool replaces = c->sequencer.step == WORK_LAST_BLOCK && !sequencer_transfer_is_requested(&c->sequencer);
+    const bool replaces = c->sequencer.step == STEP_LAST_BLOCK && !sequencer_transfer_is_requested(&c->sequencer);
     if (is_transferring(c) && !replaces)
         return OC_ETRANSFER;
     if (to_server) {

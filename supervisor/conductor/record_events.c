@@ -200,7 +200,7 @@ static void describe_inputs(const struct conductor *c, const struct decide_input
     static const char *const leaderships[LEADERSHIP_COUNT] = {"outsider", "follower", "deposed", "cut-off", "leader"};
     static const char *const modes[MODE_COUNT] = {"sequence", "pause", "shutdown", "halt", "drain"};
     static const char *const sequencers[SEQUENCER_STATE_COUNT] = {"down", "idle", "unknown", "may-run", "runs"};
-    static const char *const steps[WORK_COUNT] = {"none",       "export",     "start",    "stop",
+    static const char *const steps[STEP_COUNT] = {"none",       "export",     "start",    "stop",
                                                   "last-block", "stop-first", "transfer", "successor"};
     static const char *const permits[PERMIT_STATUS_COUNT] = {"none", "earned", "given"};
     uint64_t block_ns = c->facts.progress.block_ns;

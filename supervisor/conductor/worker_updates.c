@@ -51,7 +51,7 @@ void conductor_on_health(struct conductor *c, const struct msg_health *h)
                  LOG_U("limit", f->opts->max_safe_lag));
     if (news.has_full_check)
         health_log_check(&c->health_log, f);
-    if (c->sequencer.step != WORK_START) /* then only its own result counts: this check may have been made before it */
+    if (c->sequencer.step != STEP_START) /* then only its own result counts: this check may have been made before it */
         op_node_observe_sequencer(&f->node, sequencer_observation_of(h->sequencer_active));
     if (news.has_recovered || news.may_be_new)
         tenure_note(&c->tenure, TENURE_REPAIRED, f->now_ns);
@@ -140,7 +140,7 @@ static void on_transfer_outcome(struct conductor *c, const struct outcome *o)
 void conductor_on_outcome(void *ctx, const struct outcome *o)
 {
     struct conductor *c = ctx;
-    const struct transfer *h = &o->operation->transfer;
+    const struct leadership_transfer *h = &o->operation->transfer;
     switch (o->kind) {
     case OUTCOME_UNKNOWN_RESULT:
         conductor_observe_sequencer(c, OBSERVED_UNKNOWN_RESULT);

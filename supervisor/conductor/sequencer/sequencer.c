@@ -3,10 +3,10 @@
 
 struct sequencer_summary sequencer_summarize(const struct sequencer *q)
 {
-    static const enum wait_reason steps[WORK_COUNT] = {
-        [WORK_EXPORT] = WAIT_START,         [WORK_START] = WAIT_START,         [WORK_STOP] = WAIT_STOP,
-        [WORK_LAST_BLOCK] = WAIT_BLOCK_END, [WORK_STOP_FIRST] = WAIT_TRANSFER, [WORK_TRANSFER] = WAIT_TRANSFER,
-        [WORK_SUCCESSOR] = WAIT_TRANSFER,
+    static const enum wait_reason steps[STEP_COUNT] = {
+        [STEP_EXPORT] = WAIT_START,         [STEP_START] = WAIT_START,         [STEP_STOP] = WAIT_STOP,
+        [STEP_LAST_BLOCK] = WAIT_BLOCK_END, [STEP_STOP_FIRST] = WAIT_TRANSFER, [STEP_TRANSFER] = WAIT_TRANSFER,
+        [STEP_SUCCESSOR] = WAIT_TRANSFER,
     };
     return (struct sequencer_summary){
         .step = steps[q->step],
@@ -25,7 +25,7 @@ struct sequencer_summary sequencer_summarize(const struct sequencer *q)
 
 bool sequencer_is_stopping_as_leader(const struct sequencer *q)
 {
-    return (q->step == WORK_STOP || q->step == WORK_STOP_FIRST) && sequencer_leads(q);
+    return (q->step == STEP_STOP || q->step == STEP_STOP_FIRST) && sequencer_leads(q);
 }
 
 bool sequencer_follow_plan(struct sequencer *q)
@@ -104,7 +104,7 @@ void sequencer_on_head_event(struct sequencer *q, const struct msg_head_event *m
 
 void sequencer_on_export_result(struct sequencer *q, const struct chan_msg *msg)
 {
-    if (operation_step_awaiting(q, msg->request_id) == WORK_EXPORT)
+    if (operation_step_awaiting(q, msg->request_id) == STEP_EXPORT)
         start_on_export_result(q, msg);
     else if (msg->request_id == q->replay.request_id)
         replay_on_export_result(q, msg);
@@ -112,7 +112,7 @@ void sequencer_on_export_result(struct sequencer *q, const struct chan_msg *msg)
 
 bool sequencer_awaits(const struct sequencer *q, uint64_t request_id)
 {
-    return operation_step_awaiting(q, request_id) != WORK_NONE;
+    return operation_step_awaiting(q, request_id) != STEP_NONE;
 }
 
 void sequencer_on_node_result(struct sequencer *q, uint64_t request_id, const struct msg_node_result *result)
@@ -120,11 +120,11 @@ void sequencer_on_node_result(struct sequencer *q, uint64_t request_id, const st
     const struct step_result r = {.text = *result->text != '\0' ? result->text : "op-node gave no reason",
                                   .node = result};
     switch (operation_step_awaiting(q, request_id)) {
-    case WORK_START:
+    case STEP_START:
         start_on_result(q, &r);
         break;
-    case WORK_STOP:
-    case WORK_STOP_FIRST:
+    case STEP_STOP:
+    case STEP_STOP_FIRST:
         stop_step_on_result(q, &r);
         break;
     default:

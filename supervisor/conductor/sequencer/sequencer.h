@@ -11,7 +11,7 @@
 #include "supervisor/conductor/sequencer/commit_permit.h"
 #include "supervisor/conductor/sequencer/sequencer_states.h"
 
-struct transfer {
+struct leadership_transfer {
     bool has_target; /* false: only stop the sequencer */
     enum transfer_kind kind;
     bool has_stepped_down;
@@ -30,7 +30,7 @@ struct operation {
     uint64_t deadline_ns;
     uint64_t begun_ns;       /* of a planned handover: when the block had ended */
     struct block_id l1_head; /* op-node's, when a start began */
-    struct transfer transfer;
+    struct leadership_transfer transfer;
 };
 
 enum outcome_kind {
@@ -86,7 +86,7 @@ struct sequencer {
     const struct facts *facts;
     struct sequencer_io io;
     uint64_t request_count; /* each request that is answered has its own ID, which is never 0 */
-    enum sequencer_work step;
+    enum sequencer_step step;
     struct operation operation;
     struct retry start, stop;
     bool has_ever_started;
@@ -126,7 +126,7 @@ void sequencer_stop(struct sequencer *q);
 /* Returns whether op-node has the permit now. */
 bool sequencer_grant_permit(struct sequencer *q);
 /* Replaces other work, or joins a handover that is under way. The end may come before this returns. */
-void sequencer_transfer(struct sequencer *q, const struct transfer *transfer);
+void sequencer_transfer(struct sequencer *q, const struct leadership_transfer *transfer);
 /* While a handover waits for the end of the block, its target may change. */
 void sequencer_set_target(struct sequencer *q, const struct msg_transfer *target);
 /* Resets the derivation pipeline of op-node, without waiting for the result. */

@@ -38,8 +38,8 @@ void operation_handle(struct sequencer *q, enum sequencer_event event, const str
 /* Sends the request of the current step. */
 void operation_request(struct sequencer *q, enum proc_role to, enum msg_type type, const void *body, int fd,
                        uint64_t deadline_ns);
-/* The step that awaits the answer to this request, or WORK_NONE. */
-enum sequencer_work operation_step_awaiting(const struct sequencer *q, uint64_t request_id);
+/* The step that awaits the answer to this request, or STEP_NONE. */
+enum sequencer_step operation_step_awaiting(const struct sequencer *q, uint64_t request_id);
 /* node: op-node's answer, or NULL. */
 void operation_report(struct sequencer *q, enum outcome_kind kind, const struct msg_node_result *node);
 void operation_report_failure(struct sequencer *q, enum outcome_kind kind, const struct step_result *r);

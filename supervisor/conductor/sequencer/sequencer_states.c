@@ -5,7 +5,7 @@
     [EVENT_##event] = {DO_##none, DO_##export, DO_##start, DO_##stop, DO_##last_block, DO_##stop_first, DO_##transfer, \
                        DO_##successor}
 
-static const enum sequencer_action actions[EVENT_COUNT][WORK_COUNT] = {
+static const enum sequencer_action actions[EVENT_COUNT][STEP_COUNT] = {
     /*  event         | NONE        EXPORT  START   STOP    LAST_BLOCK  STOP_FIRST  TRANSFER   SUCCESSOR */
     ROW(WANT_START,     EXPORT,     NEVER,  NEVER,  NEVER,  NEVER,      NEVER,      NEVER,     NEVER),
     ROW(WANT_RESTART,   START,      NEVER,  NEVER,  NEVER,  NEVER,      NEVER,      NEVER,     NEVER),
@@ -29,14 +29,14 @@ static const enum sequencer_action actions[EVENT_COUNT][WORK_COUNT] = {
 #undef ROW
 /* clang-format on */
 
-struct sequencer_transition sequencer_find_transition(enum sequencer_work step, enum sequencer_event event)
+struct sequencer_transition sequencer_find_transition(enum sequencer_step step, enum sequencer_event event)
 {
     struct sequencer_transition transition = {.action = actions[event][step], .next = step};
     if (transition.action >= DO_EXPORT)
         transition.next = transition.action < DO_FINISH
-                              ? (enum sequencer_work)(WORK_EXPORT + (transition.action - DO_EXPORT))
-                              : WORK_NONE;
+                              ? (enum sequencer_step)(STEP_EXPORT + (transition.action - DO_EXPORT))
+                              : STEP_NONE;
     transition.is_result_unknown =
-        step == WORK_START && transition.next != WORK_START && event != EVENT_DONE && event != EVENT_FAILED;
+        step == STEP_START && transition.next != STEP_START && event != EVENT_DONE && event != EVENT_FAILED;
     return transition;
 }

@@ -10,16 +10,16 @@
 
 #include <stdbool.h>
 
-enum sequencer_work {
-    WORK_NONE,
-    WORK_EXPORT,     /* waits for the consensus head */
-    WORK_START,      /* waits for the sequencer to run on that head */
-    WORK_STOP,       /* waits for the sequencer to stop */
-    WORK_LAST_BLOCK, /* waits for the next commit, with which the relay closes */
-    WORK_STOP_FIRST, /* waits for the sequencer to stop, before a transfer */
-    WORK_TRANSFER,   /* waits for consensus to transfer leadership */
-    WORK_SUCCESSOR,  /* waits for another node to sequence */
-    WORK_COUNT
+enum sequencer_step {
+    STEP_NONE,
+    STEP_EXPORT,     /* waits for the consensus head */
+    STEP_START,      /* waits for the sequencer to run on that head */
+    STEP_STOP,       /* waits for the sequencer to stop */
+    STEP_LAST_BLOCK, /* waits for the next commit, with which the relay closes */
+    STEP_STOP_FIRST, /* waits for the sequencer to stop, before a transfer */
+    STEP_TRANSFER,   /* waits for consensus to transfer leadership */
+    STEP_SUCCESSOR,  /* waits for another node to sequence */
+    STEP_COUNT
 };
 
 enum sequencer_event {
@@ -62,16 +62,16 @@ enum sequencer_action {
 
 struct sequencer_transition {
     enum sequencer_action action;
-    enum sequencer_work next;
+    enum sequencer_step next;
     bool is_result_unknown; /* op-node may still start the sequencer, although its answer is no longer awaited */
 };
 
-struct sequencer_transition sequencer_find_transition(enum sequencer_work step, enum sequencer_event event);
+struct sequencer_transition sequencer_find_transition(enum sequencer_step step, enum sequencer_event event);
 
 /* Whether a start or an adoption is under way. */
-static inline bool sequencer_is_starting(enum sequencer_work step)
+static inline bool sequencer_is_starting(enum sequencer_step step)
 {
-    return step == WORK_EXPORT || step == WORK_START;
+    return step == STEP_EXPORT || step == STEP_START;
 }
 
 #endif

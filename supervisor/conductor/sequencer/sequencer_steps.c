@@ -18,9 +18,9 @@ void operation_request(struct sequencer *q, enum proc_role to, enum msg_type typ
         operation_handle(q, EVENT_FAILED, &(struct step_result){.rc = rc, .text = err_text(rc), .keeps_backoff = true});
 }
 
-enum sequencer_work operation_step_awaiting(const struct sequencer *q, uint64_t request_id)
+enum sequencer_step operation_step_awaiting(const struct sequencer *q, uint64_t request_id)
 {
-    return q->operation.request_id == request_id ? q->step : WORK_NONE;
+    return q->operation.request_id == request_id ? q->step : STEP_NONE;
 }
 
 void operation_report(struct sequencer *q, enum outcome_kind kind, const struct msg_node_result *node)
@@ -65,11 +65,11 @@ static void reopen_relay(struct sequencer *q)
         sequencer_open_relay(q);
 }
 
-static void fail(struct sequencer *q, enum sequencer_work step, const struct step_result *r)
+static void fail(struct sequencer *q, enum sequencer_step step, const struct step_result *r)
 {
     if (sequencer_is_starting(step)) {
         start_fail(q, r);
-    } else if (step == WORK_STOP) {
+    } else if (step == STEP_STOP) {
         stop_step_fail(q, r);
     } else {
         transfer_step_fail(q, r);
@@ -80,7 +80,7 @@ static void fail(struct sequencer *q, enum sequencer_work step, const struct ste
 
 void operation_handle(struct sequencer *q, enum sequencer_event event, const struct step_result *r)
 {
-    enum sequencer_work before = q->step;
+    enum sequencer_step before = q->step;
     const struct sequencer_transition transition = sequencer_find_transition(before, event);
     q->step = transition.next;
     if (transition.is_result_unknown)
@@ -91,7 +91,7 @@ void operation_handle(struct sequencer *q, enum sequencer_event event, const str
         return;
     case DO_START:
         sequencer_open_relay(q);
-        if (before == WORK_NONE)
+        if (before == STEP_NONE)
             start_request_own_head(q);
         else
             operation_request(q, ROLE_HEALTHD, MSG_NODE_CMD, &r->start, r->start_fd, r->start.deadline_mono_ns);
@@ -144,15 +144,15 @@ void operation_begin(struct sequencer *q, enum sequencer_event event, const stru
 void sequencer_on_time(struct sequencer *q)
 {
     /* The other steps await no answer. See last_block_step_check_deadline() for the last block. */
-    static const char *const texts[WORK_COUNT] = {
-        [WORK_EXPORT] = "consensus did not export its head in time",
-        [WORK_START] = "healthd did not answer in time",
-        [WORK_STOP] = "healthd did not answer in time",
-        [WORK_STOP_FIRST] = "healthd did not answer in time",
-        [WORK_TRANSFER] = "leadership transfer timeout",
+    static const char *const texts[STEP_COUNT] = {
+        [STEP_EXPORT] = "consensus did not export its head in time",
+        [STEP_START] = "healthd did not answer in time",
+        [STEP_STOP] = "healthd did not answer in time",
+        [STEP_STOP_FIRST] = "healthd did not answer in time",
+        [STEP_TRANSFER] = "leadership transfer timeout",
     };
-    const bool is_futile = q->step == WORK_STOP_FIRST && !op_node_answers(&q->facts->node);
-    if (q->step == WORK_SUCCESSOR)
+    const bool is_futile = q->step == STEP_STOP_FIRST && !op_node_answers(&q->facts->node);
+    if (q->step == STEP_SUCCESSOR)
         successor_step_poll(q);
     else if (texts[q->step] != NULL && (is_futile || q->facts->now_ns >= q->operation.deadline_ns))
         operation_handle(q, EVENT_TIMEOUT, &(struct step_result){.rc = OC_EDEADLINE, .text = texts[q->step]});
@@ -163,9 +163,9 @@ void sequencer_on_time(struct sequencer *q)
 
 uint64_t sequencer_wake_ns(const struct sequencer *q)
 {
-    if (q->step == WORK_SUCCESSOR)
+    if (q->step == STEP_SUCCESSOR)
         return min_u64(sequencer_after(q, LIMIT_SUCCESSOR_POLL_MS), q->operation.deadline_ns);
-    return q->step != WORK_NONE ? q->operation.deadline_ns : UINT64_MAX;
+    return q->step != STEP_NONE ? q->operation.deadline_ns : UINT64_MAX;
 }
 
 void sequencer_on_suspension(struct sequencer *q, uint64_t passed_ns)

@@ -7,10 +7,10 @@
 
 /* ---- the last block ---- */
 
-void sequencer_transfer(struct sequencer *q, const struct transfer *transfer)
+void sequencer_transfer(struct sequencer *q, const struct leadership_transfer *transfer)
 {
-    struct transfer *running = &q->operation.transfer;
-    if (q->step >= WORK_LAST_BLOCK && q->step <= WORK_TRANSFER) { /* it serves the new request, too */
+    struct leadership_transfer *running = &q->operation.transfer;
+    if (q->step >= STEP_LAST_BLOCK && q->step <= STEP_TRANSFER) { /* it serves the new request, too */
         operation_report_failure(q, OUTCOME_DROPPED, &(struct step_result){.rc = OC_ETRANSFER, .text = ""});
         running->admin_verb = transfer->admin_verb;
         running->admin_request_id = transfer->admin_request_id;
@@ -24,7 +24,7 @@ void sequencer_transfer(struct sequencer *q, const struct transfer *transfer)
 
 void sequencer_set_target(struct sequencer *q, const struct msg_transfer *target)
 {
-    struct transfer *h = &q->operation.transfer;
+    struct leadership_transfer *h = &q->operation.transfer;
     if (h->target.is_operator_choice == 0)
         h->target = *target;
 }
@@ -39,7 +39,7 @@ void last_block_step_request(struct sequencer *q)
 
 void sequencer_on_last_block(struct sequencer *q, const struct msg_last_block *m)
 {
-    if (q->step != WORK_LAST_BLOCK || m->term != q->facts->cluster.last.term)
+    if (q->step != STEP_LAST_BLOCK || m->term != q->facts->cluster.last.term)
         return;
     q->operation.begun_ns = q->facts->now_ns;
     sequencer_on_event(q, EVENT_DONE);
@@ -57,7 +57,7 @@ void sequencer_open_relay(struct sequencer *q)
 /* op-node answers when its commit has ended. A handover does not wait for that at the cost of a block. */
 static uint64_t stop_timeout_ms(const struct sequencer *q)
 {
-    if (q->step != WORK_STOP_FIRST)
+    if (q->step != STEP_STOP_FIRST)
         return LIMIT_CLIENT_MS;
     if (q->operation.transfer.kind != TRANSFER_PLANNED)
         return LIMIT_URGENT_STOP_MS;
@@ -72,7 +72,7 @@ void stop_step_request(struct sequencer *q)
      * the operator controls the sequencer. */
     bool must_stop = f->node.sequencer >= SEQUENCER_MAY_RUN && op_node_answers(&f->node) && facts_may_command(f) &&
                      !facts_is_paused(f);
-    if (q->step == WORK_STOP_FIRST && !must_stop) {
+    if (q->step == STEP_STOP_FIRST && !must_stop) {
         sequencer_on_event(q, EVENT_DONE);
         return;
     }
@@ -92,7 +92,7 @@ void stop_step_on_result(struct sequencer *q, const struct step_result *r)
         operation_handle(q, EVENT_DONE, r);
         return;
     }
-    if (q->step == WORK_STOP_FIRST) {
+    if (q->step == STEP_STOP_FIRST) {
         operation_report_failure(q, OUTCOME_STOP, r);
         LOG_WARN("failed to stop sequencer, transferring leadership anyway", LOG_S("err", r->text));
     }
@@ -110,7 +110,7 @@ void stop_step_fail(struct sequencer *q, const struct step_result *r)
 
 void transfer_step_request(struct sequencer *q)
 {
-    struct transfer *h = &q->operation.transfer;
+    struct leadership_transfer *h = &q->operation.transfer;
     if (!h->has_target || !sequencer_leads(q)) {
         sequencer_on_event(q, EVENT_NOT_NEEDED);
         return;
@@ -138,7 +138,7 @@ void sequencer_on_transfer_result(struct sequencer *q, const struct chan_msg *ms
     struct msg_transfer_result res = *(const struct msg_transfer_result *)msg->body;
     const struct step_result r = {.rc = res.rc, .text = *res.text != '\0' ? res.text : err_text(res.rc)};
     res.text[TEXT_SIZE - 1] = '\0';
-    if (operation_step_awaiting(q, msg->request_id) != WORK_TRANSFER)
+    if (operation_step_awaiting(q, msg->request_id) != STEP_TRANSFER)
         return;
     if (res.rc != 0) {
         operation_handle(q, EVENT_FAILED, &r);
@@ -166,7 +166,7 @@ static bool has_successor(const struct known_cluster *k)
 
 bool last_block_step_check_deadline(struct sequencer *q)
 {
-    if (q->step != WORK_LAST_BLOCK)
+    if (q->step != STEP_LAST_BLOCK)
         return false;
     /* An automatic transfer lets a slow block finish. An operator or a service manager does not wait that long. */
     const uint64_t patience_ns = sequencer_transfer_is_requested(q) ? LIMIT_RECOVERY_MS * MS_NS : UINT64_MAX;

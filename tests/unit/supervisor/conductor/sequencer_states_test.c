@@ -34,15 +34,15 @@ static void test_what_is_known(void **state)
 }
 
 /* Whether the work needs the process that ended. */
-static bool waits_for(enum sequencer_work work, enum sequencer_event down)
+static bool waits_for(enum sequencer_step work, enum sequencer_event down)
 {
-    bool is_op_node = work == WORK_START || work == WORK_STOP || work == WORK_STOP_FIRST;
+    bool is_op_node = work == STEP_START || work == STEP_STOP || work == STEP_STOP_FIRST;
     if (down == EVENT_CONSENSUS_DOWN)
-        return work == WORK_EXPORT || work == WORK_LAST_BLOCK || work == WORK_TRANSFER;
+        return work == STEP_EXPORT || work == STEP_LAST_BLOCK || work == STEP_TRANSFER;
     return (down == EVENT_HEALTHD_DOWN || down == EVENT_NODE_DOWN) && is_op_node;
 }
 
-static void check_cell(enum sequencer_work work, enum sequencer_event event)
+static void check_cell(enum sequencer_step work, enum sequencer_event event)
 {
     const struct sequencer_transition move = sequencer_find_transition(work, event);
     enum sequencer_action action = move.action;
@@ -51,34 +51,34 @@ static void check_cell(enum sequencer_work work, enum sequencer_event event)
     if (action == DO_NEVER || action == DO_STAY)
         assert_int_equal(move.next, work);
     if (action >= DO_FINISH)
-        assert_int_equal(move.next, WORK_NONE);
+        assert_int_equal(move.next, STEP_NONE);
     /* Work begins only with a WANT event. It replaces other work only to stop a sequencer that is being started. */
-    if (work == WORK_NONE)
-        assert_int_equal(move.next != WORK_NONE, is_wish);
+    if (work == STEP_NONE)
+        assert_int_equal(move.next != STEP_NONE, is_wish);
     else if (is_wish && action != DO_NEVER)
         assert_true(event == EVENT_WANT_STOP && sequencer_is_starting(work));
     /* Work ends at its deadline, and when the process that should answer has ended. */
-    if (work != WORK_NONE && (event == EVENT_TIMEOUT || waits_for(work, event)))
+    if (work != STEP_NONE && (event == EVENT_TIMEOUT || waits_for(work, event)))
         assert_true(move.next != work);
     if (event == EVENT_CANCEL)
-        assert_int_equal(move.next, WORK_NONE);
+        assert_int_equal(move.next, STEP_NONE);
     /* A sequencer starts only on an exported head or as a restart, and is stopped before a transfer. */
     if (action == DO_START)
-        assert_true((work == WORK_EXPORT && event == EVENT_DONE) || (work == WORK_NONE && event == EVENT_WANT_RESTART));
+        assert_true((work == STEP_EXPORT && event == EVENT_DONE) || (work == STEP_NONE && event == EVENT_WANT_RESTART));
     if (action == DO_TRANSFER)
-        assert_true(work == WORK_STOP_FIRST);
+        assert_true(work == STEP_STOP_FIRST);
     /* The wait for the last block never drops a handover, unless it is told to. */
-    if (work == WORK_LAST_BLOCK && event != EVENT_CANCEL && event != EVENT_NOT_NEEDED)
-        assert_true(move.next == WORK_LAST_BLOCK || move.next == WORK_STOP_FIRST);
+    if (work == STEP_LAST_BLOCK && event != EVENT_CANCEL && event != EVENT_NOT_NEEDED)
+        assert_true(move.next == STEP_LAST_BLOCK || move.next == STEP_STOP_FIRST);
     /* A start whose result is not known may still succeed. */
     assert_int_equal(move.is_result_unknown,
-                     work == WORK_START && move.next != WORK_START && event != EVENT_DONE && event != EVENT_FAILED);
+                     work == STEP_START && move.next != STEP_START && event != EVENT_DONE && event != EVENT_FAILED);
 }
 
 static void test_what_is_under_way(void **state)
 {
     (void)state;
-    for (enum sequencer_work work = 0; work < WORK_COUNT; work++)
+    for (enum sequencer_step work = 0; work < STEP_COUNT; work++)
         for (enum sequencer_event event = 0; event < EVENT_COUNT; event++)
             check_cell(work, event);
 }
@@ -98,7 +98,7 @@ static void test_the_ways_through(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct sequencer_transition move = sequencer_find_transition(WORK_NONE, rows[i].want);
+        struct sequencer_transition move = sequencer_find_transition(STEP_NONE, rows[i].want);
 
         assert_int_equal(move.action, rows[i].actions[0]);
         for (unsigned k = 1; rows[i].actions[k - 1] != DO_FINISH; k++) {
