@@ -15,10 +15,10 @@ struct healthd {
     struct healthd_output output;
     struct monitor *monitor;
     struct commands *commands;
-    struct l1_watch *l1; /* NULL: there is no --l1.rpc */
+    struct l1_watch *l1; /* NULL without --l1.rpc. */
     struct engine_probe engine;
     bool is_witness;
-    uint32_t client_kind; /* of the last report */
+    uint32_t client_kind; /* The enum client_kind in the last health report. */
     struct log_repeat result_log;
 };
 
@@ -64,7 +64,8 @@ static void on_result(void *ctx, uint64_t request_id, const struct msg_node_resu
     monitor_note_result(d->monitor, r);
     if (r->rc == NODE_BAD_HASH)
         monitor_note_invalid(d->monitor, &r->head);
-    /* Update the page before sending the result, because the supervisor may read the page when it gets the result. */
+    /* Update the shared memory page before sending the result, because the supervisor may read the page as soon as the
+     * result arrives. */
     monitor_note_command(d->monitor, (enum node_tristate)r->sequencer_active,
                          r->verb != NODE_CMD_ADOPT && commands_may_be_active(d->commands), clock_mono_ns());
     d->output.send(d->output.ctx, MSG_NODE_RESULT, request_id, r);
@@ -107,7 +108,8 @@ struct healthd *healthd_new(struct outbound *outbound, const struct config_healt
         healthd_free(d);
         return NULL;
     }
-    if (!config->node_managed) /* if op-node is managed, the supervisor reports its exit */
+    /* A lost connection hints that op-node has exited. The supervisor reports a managed op-node's exit. */
+    if (!config->node_managed)
         outbound_watch(outbound, on_connection_lost, d);
     output->publish(output->ctx, monitor_page(d->monitor));
     return d;
@@ -130,7 +132,9 @@ static void handle_command(struct healthd *d, uint64_t request_id, const struct 
     if (cmd->verb == NODE_CMD_CHECK) {
         monitor_request_check(d->monitor);
     } else if (cmd->verb == NODE_CMD_CANCEL) {
-        monitor_note_invalid(d->monitor, &(struct block_id){0}); /* a sound block may come with the same hash */
+        /* Consensus has discarded blocks. Forget the invalid one, because a valid block may be committed with the same
+         * hash. */
+        monitor_note_invalid(d->monitor, &(struct block_id){0});
         commands_cancel_posts(d->commands, now_ns);
     } else {
         commands_submit(d->commands, request_id, cmd, fd, now_ns);

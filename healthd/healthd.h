@@ -1,5 +1,5 @@
-/* Runs the supervisor's commands on op-node, checks op-node's health, and reports both. main.c, or the conductor
- * simulator, passes the messages on and waits. */
+/* The logic of healthd, which runs the supervisor's commands on op-node, checks op-node's health, and reports the
+ * results of both. The event loop is in main.c, so that the conductor simulator can replace it. */
 #ifndef OC_HEALTHD_HEALTHD_H
 #define OC_HEALTHD_HEALTHD_H
 
@@ -16,27 +16,28 @@ struct healthd;
 
 struct healthd_output {
     void *ctx;
-    void (*send)(void *ctx, enum msg_type type, uint64_t request_id, const void *body); /* to the supervisor */
-    void (*publish)(void *ctx, const struct page_health *page);                         /* on the status page */
+    /* Sends a message to the supervisor. */
+    void (*send)(void *ctx, enum msg_type type, uint64_t request_id, const void *body);
+    void (*publish)(void *ctx, const struct page_health *page); /* Updates healthd's shared memory page. */
 };
 
-/* outbound and config must stay valid. Returns NULL if out of memory. */
+/* `outbound` and `config` must outlive the result. Returns NULL if out of memory. */
 struct healthd *healthd_new(struct outbound *outbound, const struct config_healthd *config,
                             const struct healthd_output *output);
-void healthd_free(struct healthd *d); /* accepts NULL */
+void healthd_free(struct healthd *d); /* Accepts NULL. */
 
-/* Handles a message from the supervisor. The caller keeps the fd (-1: none). */
+/* Handles a message from the supervisor. `fd` is the attached descriptor, or -1. The caller still owns it. */
 void healthd_handle_message(struct healthd *d, enum msg_type type, uint64_t request_id, const void *body, int fd);
 
-/* Call this when the limits in the config have changed. */
+/* Call this after the health thresholds in the configuration have been reloaded. */
 void healthd_note_settings(struct healthd *d);
 
-/* Does what is due. Returns the time by which it must be called again. */
+/* Starts the commands and checks that are due. Returns the monotonic time at which the next call is due. */
 uint64_t healthd_tick(struct healthd *d, uint64_t now_ns);
 
-/* Whether no command is running or queued. */
+/* Returns true if no command is running or queued. */
 bool healthd_is_idle(const struct healthd *d);
-/* Whether op-node may be sequencing because this process started its sequencer or adopted it. */
+/* Returns true if op-node may be sequencing because this process has started or adopted its sequencer. */
 bool healthd_may_be_active(const struct healthd *d);
 
 #endif

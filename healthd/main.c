@@ -1,5 +1,5 @@
-/* op-conductor-healthd: checks op-node's health, and runs the supervisor's commands on it. Waits for the supervisor's
- * messages and for HTTP answers at the same time, so that a health check never delays a command. */
+/* The entry point and event loop of op-conductor-healthd (see healthd.h). The loop waits for the supervisor's messages
+ * and for HTTP responses at the same time, so that a health check never delays a command. */
 #include "healthd/healthd.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
@@ -24,12 +24,13 @@ struct loop {
     uv_timer_t wake_up;
     struct chan_poll supervisor;
     struct outbound *outbound;
-    struct healthd *healthd; /* NULL before START */
+    struct healthd *healthd; /* NULL until the supervisor has sent MSG_START. */
     int exit_code;
     bool is_stopping_sequencer;
 };
 
-/* If the queue is full, the next report replaces this one, and the supervisor has a deadline for each command. */
+/* A message that finds the channel's queue full is dropped. That is safe, because the next health report supersedes a
+ * lost one, and the supervisor has a deadline for each command. */
 static void send_message(void *ctx, enum msg_type type, uint64_t request_id, const void *body)
 {
     struct loop *l = ctx;
@@ -53,7 +54,8 @@ static int handle_start(struct loop *l, const struct msg_start *start)
     return l->healthd != NULL ? worker_ready(&l->worker) : -ENOMEM;
 }
 
-/* The checks read the limits where they stand. The addresses never change, because the sandbox knows only these. */
+/* Applies reloaded settings. The checks hold a pointer to l->config, so overwriting it is enough. A reload never
+ * changes the URLs, because the sandbox allows only the original ones. */
 static int take_settings(void *ctx, const void *config, char *ret_error)
 {
     struct loop *l = ctx;
@@ -78,7 +80,8 @@ static int on_message(void *ctx, struct chan_msg *msg)
     return 0;
 }
 
-/* Nothing else would stop a sequencer that this process started. */
+/* Called when the channel to the supervisor ends. Before exiting, healthd stops any sequencer that it has started,
+ * because no other process is left to do so. */
 static void on_supervisor_end(void *ctx, int rc)
 {
     struct loop *l = ctx;
@@ -106,7 +109,8 @@ static uint64_t tick(struct loop *l, uint64_t now_ns)
     return next_ns < beat_ns ? next_ns : beat_ns;
 }
 
-/* Lets the commands finish first, unless the supervisor's deadline passes. */
+/* Returns true once the process may exit. During a shutdown, running commands may finish until the supervisor's
+ * deadline. */
 static bool is_finished(const struct loop *l, uint64_t now_ns)
 {
     const bool is_idle = l->healthd == NULL || healthd_is_idle(l->healthd);
@@ -120,7 +124,7 @@ static void on_wake_up(uv_timer_t *timer)
     (void)timer;
 }
 
-/* Runs after all callbacks of an iteration, because any reply or message may make the next step due. */
+/* Runs once per loop iteration, after all callbacks, because any response or message may have made more work due. */
 static void before_sleep(uv_prepare_t *prepare)
 {
     struct loop *l = prepare->data;

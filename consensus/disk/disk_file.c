@@ -150,7 +150,8 @@ int disk_file_list(int dir_fd, const char *suffix, uint64_t **ret_numbers, size_
     struct dirent **names;
     *ret_numbers = NULL;
     *ret_count = 0;
-    int n = scandirat(dir_fd, ".", &names, NULL, alphasort); /* leading zeros make this the numeric order */
+    /* The numbers are zero-padded, so alphabetical order is numeric order. */
+    int n = scandirat(dir_fd, ".", &names, NULL, alphasort);
     if (n < 0)
         return -errno;
     uint64_t number, *numbers = *ret_numbers = calloc((size_t)n + 1, sizeof *numbers);

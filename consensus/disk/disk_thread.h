@@ -1,4 +1,4 @@
-/* What the two threads of the storage have in common. */
+/* Thread helpers that the disk thread (disk_writer.c) and the retention thread share. */
 #ifndef OC_CONSENSUS_DISK_DISK_THREAD_H
 #define OC_CONSENSUS_DISK_DISK_THREAD_H
 
@@ -7,7 +7,7 @@
 #include <stdint.h>
 #include <time.h>
 
-/* The thread gets no signals: the loop handles them. Returns 0 or -errno. */
+/* Starts a thread with all signals blocked, because the event loop handles them. Returns 0 or -errno. */
 static inline int disk_start_thread(pthread_t *ret_thread, void *(*run)(void *), void *arg)
 {
     sigset_t all, before;

@@ -1,8 +1,17 @@
-/* The disk thread runs the queued jobs in order and reports them in order. Appends that have queued up share one write,
- * so that a disk with a high latency keeps up with the leader. A snapshot of this server's own state is out of order:
- * it is written in small pieces, with log jobs in between. The loop can void jobs that a truncation or a snapshot from
- * the leader has made obsolete. After the first error nothing more is written, except that a failed snapshot of the own
- * state leaves the log usable. */
+/* The disk thread, which writes the log and the snapshots so that the event loop never waits for them.
+ *
+ * The event loop queues jobs. The thread runs them in order, and storage_poll reports them in order once they are
+ * durable. Appends that have queued up share one write (dissertation section 10.2.2), so that a disk with high latency
+ * keeps up with the leader. A snapshot of this server's own state is the one exception to the order: it is written in
+ * small pieces, and later log jobs run between the pieces. The event loop cancels jobs that a truncation or a snapshot
+ * from the leader has made obsolete.
+ *
+ * The thread also saves the position of the last entry in the `end` file, by which the next start detects a lost log
+ * tail (storage_recover.c). To keep that write off the commit path, it follows a single entry only after the entry was
+ * reported. A batch is reported only after `end` covers it.
+ *
+ * After the first error, nothing more is written. Only a failed snapshot of this server's own state is not fatal,
+ * because the log still has the entries. */
 #include "consensus/disk/disk_thread.h"
 #include "consensus/disk/snapshot_file.h"
 #include "consensus/disk/storage_internal.h"
@@ -21,14 +30,14 @@
 
 /* The longest pause between two pieces of a snapshot. */
 #define PIECE_PAUSE_MAX_NS UINT64_C(20000000)
-/* The most that a snapshot file contains besides its data. */
+/* An upper bound for the size of a snapshot file's header, membership and table of parts. */
 #define SNAPSHOT_EXTRA_BYTES ((uint64_t)40 << 10)
-#define IDLE_NS UINT64_C(10000000)         /* after this long without a job the disk is idle */
-#define PREPARE_NS UINT64_C(20000000)      /* after this much longer, a burst of entries is over */
-#define IDLE_STEP_NS UINT64_C(1000000)     /* between two steps of idle work */
-#define END_PERIOD_NS UINT64_C(1000000000) /* how often a busy disk saves the end of the log */
-/* If saving the end of the log takes this long, the disk is slow. It then rests from such work for ten times as long.
- */
+#define IDLE_NS UINT64_C(10000000)         /* After this long without a job, the disk counts as idle. */
+#define PREPARE_NS UINT64_C(20000000)      /* Further idle time before files are prepared for later writes. */
+#define IDLE_STEP_NS UINT64_C(1000000)     /* The pause between two steps of idle work. */
+#define END_PERIOD_NS UINT64_C(1000000000) /* How often the `end` file is saved while the disk is busy. */
+/* The disk counts as slow if saving the `end` file takes SLOW_NS or longer. Idle work is then suspended for
+ * BACKOFF_FACTOR times the duration of that write, up to BACKOFF_MAX_NS. */
 #define SLOW_NS UINT64_C(100000000)
 #define BACKOFF_FACTOR 10
 #define BACKOFF_MAX_NS UINT64_C(10000000000)
@@ -38,12 +47,12 @@ enum job_kind { JOB_APPEND, JOB_TRUNCATE, JOB_SNAPSHOT, JOB_INSTALL };
 struct job {
     STAILQ_ENTRY(job) next;
     enum job_kind kind;
-    _Atomic bool is_cancelled; /* the result is no longer needed */
-    bool may_batch;            /* an append that the storage format allows in a batch */
+    _Atomic bool is_cancelled; /* Set by the event loop when the job has become obsolete. */
+    bool may_batch;            /* The job is an append, and the storage format allows batches. */
     uint64_t index;
     struct entry *entry;
     struct snapshot *snapshot;
-    int rc; /* why this snapshot was not written */
+    int rc; /* The error of a failed JOB_SNAPSHOT, or 0. */
 };
 
 STAILQ_HEAD(queue, job);
@@ -52,8 +61,8 @@ struct disk {
     pthread_t thread;
     pthread_mutex_t mutex;
     pthread_cond_t wake;
-    /* guarded by mutex */
-    struct queue waiting; /* running jobs stay in front; during a snapshot, the log jobs behind it may run too */
+    /* The mutex guards these fields. */
+    struct queue waiting; /* Queued jobs. A job stays in this queue while it runs. */
     struct queue done;
     bool stopping;
     bool failed, is_failure_reported;
@@ -61,14 +70,14 @@ struct disk {
     char text[STORAGE_TEXT_SIZE];
     uint64_t bytes;
     const char *dir;
-    /* used by the thread: */
+    /* Only the disk thread uses these fields. */
     struct segments *segments;
     struct meta *end;
-    uint64_t end_ns;         /* when `end` was last saved */
-    uint64_t backoff_end_ns; /* a slow disk does only jobs until then; 0: it is not slow */
+    uint64_t end_ns;         /* When the `end` file was last saved. */
+    uint64_t backoff_end_ns; /* When idle work resumes on a slow disk, or 0 if the disk is not slow. */
     int dir_fd;
     uint64_t snapshot_bytes;
-    uint64_t piece_ns; /* when the current piece of a snapshot was begun */
+    uint64_t piece_ns; /* When the write of the current snapshot piece began. */
     int event_fd;
 };
 
@@ -83,7 +92,7 @@ static void signal_loop(struct disk *d)
 {
     uint64_t one = 1;
     ssize_t n = write(d->event_fd, &one, sizeof one);
-    (void)n; /* fails only if the loop has unread events already */
+    (void)n; /* The write fails only if the eventfd is readable already. */
 }
 
 static void fail(struct disk *d, int rc, const char *what, uint64_t index)
@@ -98,7 +107,7 @@ static void fail(struct disk *d, int rc, const char *what, uint64_t index)
     pthread_mutex_unlock(&d->mutex);
 }
 
-/* ---- the thread ---- */
+/* ---- disk thread ---- */
 
 static int save_end(struct disk *d, uint64_t term, uint64_t index, bool is_in_log)
 {
@@ -109,18 +118,20 @@ static int save_end(struct disk *d, uint64_t term, uint64_t index, bool is_in_lo
     d->end->end_index = index;
     int rc = meta_save(d->end);
     if (rc != 0)
-        d->end->end_index = UINT64_MAX; /* the file's contents are unknown: save it again next time */
+        d->end->end_index = UINT64_MAX; /* The file's contents are now unknown, so force the next save. */
     return rc;
 }
 
-/* Costs a disk write. So never call it between writing a single entry and reporting it. */
+/* Saves the position of the last entry in the `end` file. This costs a disk write, so calling it between writing a
+ * single entry and reporting that entry would delay the commit. */
 static int save_log_end(struct disk *d)
 {
     uint64_t index = d->segments->next - 1, term = segments_term_of(d->segments, index);
     return term != 0 ? save_end(d, term, index, true) : 0;
 }
 
-/* On a slow disk, an entry that waits behind another write makes its block late. */
+/* Saves the `end` file, and suspends idle work if that write was slow. On a slow disk, an entry that waits behind idle
+ * work would make its block late. */
 static int save_end_and_back_off(struct disk *d)
 {
     const uint64_t began_ns = clock_mono_ns();
@@ -131,7 +142,8 @@ static int save_end_and_back_off(struct disk *d)
     return rc;
 }
 
-/* Before a truncation: the next start must not miss the entries that it removes. */
+/* Lowers the position in the `end` file before a truncation. Otherwise the next start would mistake the truncated
+ * entries for a lost log tail. */
 static int lower_end(struct disk *d, uint64_t from_index)
 {
     uint64_t term = segments_term_of(d->segments, from_index - 1);
@@ -140,7 +152,8 @@ static int lower_end(struct disk *d, uint64_t from_index)
     return d->end->end_index >= from_index ? save_end(d, term, term != 0 ? from_index - 1 : 0, term != 0) : 0;
 }
 
-/* `entries` are those of j and of the appends behind it. Returns how many jobs are finished. */
+/* Runs the truncation or append `j`. For an append, `entries` holds the entries of `j` and of the appends queued after
+ * it, which may share the write. Returns how many jobs have finished. */
 static unsigned write_log(struct disk *d, const struct job *j, struct entry *const *entries, unsigned count)
 {
     int rc = 0;
@@ -148,13 +161,13 @@ static unsigned write_log(struct disk *d, const struct job *j, struct entry *con
         rc = lower_end(d, j->index);
         if (rc == 0)
             rc = segments_truncate(d->segments, j->index);
-    } else if (!j->is_cancelled) { /* a later job removes a void entry anyway */
+    } else if (!j->is_cancelled) { /* A cancelled entry is skipped, because a later job would remove it. */
         rc = segments_append_batch(d->segments, j->index, entries, count);
         for (int i = 0; i < rc; i++)
             if (entry_type(entries[i]) == ENTRY_CHANGE)
                 d->end->configuration_index = j->index + (unsigned)i;
         /* A power failure can leave a gap inside a batch, and so can later damage to acknowledged entries. Recovery
-         * tells them apart by `end`, so a batch is reported only once `end` covers it. */
+         * distinguishes the two cases by the `end` file, so a batch is reported only once that file covers it. */
         const int end_rc = rc > 1 ? save_end_and_back_off(d) : 0;
         rc = end_rc != 0 ? end_rc : rc;
     }
@@ -163,7 +176,7 @@ static unsigned write_log(struct disk *d, const struct job *j, struct entry *con
     return rc > 0 ? (unsigned)rc : 1;
 }
 
-/* With the mutex held. */
+/* Moves a job to the `done` queue, or frees it if the disk has failed. The caller holds the mutex. */
 static void job_done(struct disk *d, struct job *j)
 {
     STAILQ_REMOVE(&d->waiting, j, job, next);
@@ -174,7 +187,8 @@ static void job_done(struct disk *d, struct job *j)
         STAILQ_INSERT_TAIL(&d->done, j, next);
 }
 
-/* Runs a truncation, or an append together with those behind it. With the mutex held, which it releases meanwhile. */
+/* Runs a truncation, or an append together with the consecutive appends queued after it. The caller holds the mutex,
+ * which is released during the write. */
 static void run_log_jobs(struct disk *d, struct job *first)
 {
     struct job *jobs[SEGMENT_BATCH_ENTRIES_MAX] = {first};
@@ -193,19 +207,19 @@ static void run_log_jobs(struct disk *d, struct job *first)
     for (unsigned i = 0; i < count && i < finished; i++)
         job_done(d, jobs[i]);
     pthread_mutex_unlock(&d->mutex);
-    signal_loop(d); /* after unlocking, or the loop would wake up just to wait for the mutex */
+    signal_loop(d); /* Signal outside the lock, or the event loop would wake up only to wait for the mutex. */
     pthread_mutex_lock(&d->mutex);
 }
 
-/* With the mutex held. Waits for a job, but no longer than until_ns. */
+/* Waits for a new job, at most until until_ns. The caller holds the mutex. */
 static void wait_until(struct disk *d, uint64_t until_ns)
 {
     disk_wait_until(&d->wake, &d->mutex, until_ns);
 }
 
-/* Called between two pieces of a snapshot. Runs waiting log jobs, and pauses for as long as the last piece took: the
- * log gets the disk half of the time, because a job may come just after a piece was begun. Returns false if the
- * snapshot should be abandoned. */
+/* Called between two pieces of a snapshot. Runs the queued log jobs, and pauses for as long as the last piece took. The
+ * disk is thus free half of the time, which halves the chance that a new entry must wait for a piece. Returns false if
+ * the snapshot should be abandoned. */
 static bool pause_snapshot(void *ctx)
 {
     struct disk *d = ctx;
@@ -233,19 +247,20 @@ static void run_snapshot(struct disk *d, struct job *j)
 {
     uint64_t newest;
     bool install = j->kind == JOB_INSTALL;
-    if (j->is_cancelled) /* a snapshot from the leader behind it replaces it */
+    if (j->is_cancelled) /* A snapshot from the leader, queued later, has superseded this snapshot. */
         return;
     d->piece_ns = clock_mono_ns();
     int rc = snapshot_file_write(d->dir_fd, j->snapshot, install ? NULL : pause_snapshot, d);
     while (hooks_free_space(&d->segments->retention, rc))
         rc = snapshot_file_write(d->dir_fd, j->snapshot, install ? NULL : pause_snapshot, d);
-    /* A snapshot lets old log files go, so it may take the space of the spare segment. */
+    /* On a full disk, sacrifice the preallocated spare segment, because the snapshot allows old segments to be
+     * removed. */
     if (rc == -ENOSPC && segments_release_spare(d->segments, j->snapshot->data_len + SNAPSHOT_EXTRA_BYTES))
         rc = snapshot_file_write(d->dir_fd, j->snapshot, install ? NULL : pause_snapshot, d);
     if (rc == -ECANCELED)
-        return; /* a snapshot from the leader replaces it, or the disk has failed */
+        return; /* A snapshot from the leader has superseded this snapshot, or the disk has failed. */
     if (rc != 0 && !install) {
-        j->rc = rc; /* the log still has everything that the snapshot would replace */
+        j->rc = rc; /* This is not fatal: the log still has the entries that the snapshot would replace. */
         (void)snapshot_file_newest(d->dir_fd, &newest, &d->snapshot_bytes);
         return;
     }
@@ -263,9 +278,9 @@ static void run_snapshot(struct disk *d, struct job *j)
         fail(d, rc, "cannot replace the log by a snapshot", j->snapshot->index);
 }
 
-/* When the disk is idle, saves the end of the log and then prepares the files for the next writes. Each step is one
- * small write, so that a new job never waits long. While the disk is busy, saves the end of the log once a second. With
- * the mutex held. */
+/* While the disk is idle, saves the `end` file and then prepares the segments for the next writes. Each step is one
+ * small write, so that a new job never waits long. While the disk is busy, only saves the `end` file, once a second.
+ * The caller holds the mutex. */
 static void use_idle_time(struct disk *d)
 {
     bool more = true;
@@ -316,7 +331,7 @@ static void *thread_main(void *arg)
     return NULL;
 }
 
-/* ---- the loop's side ---- */
+/* ---- event loop ---- */
 
 static void disk_free(struct disk *d)
 {
@@ -388,7 +403,8 @@ static void submit(struct disk *d, struct job job)
     pthread_mutex_lock(&d->mutex);
     STAILQ_INSERT_TAIL(&d->waiting, j, next);
     pthread_mutex_unlock(&d->mutex);
-    pthread_cond_signal(&d->wake); /* after unlocking, or the thread would wake up just to wait for the mutex */
+    /* Signal outside the lock, or the disk thread would wake up only to wait for the mutex. */
+    pthread_cond_signal(&d->wake);
 }
 
 static void cancel_in_queue(struct queue *q, uint64_t from_index, bool snapshots_too)
@@ -432,7 +448,8 @@ int storage_fd(const struct storage *s)
     return s->disk->event_fd;
 }
 
-/* Takes one event off the done queue. Consecutive appends become one event. With the mutex held. */
+/* Turns the oldest finished jobs into one storage event. Consecutive appends are merged. Returns false if there is
+ * nothing to report. The caller holds the mutex. */
 static bool pop_done(struct disk *d, struct storage_event *ret)
 {
     for (struct job *j; (j = STAILQ_FIRST(&d->done)) != NULL;) {
@@ -455,7 +472,7 @@ static bool pop_done(struct disk *d, struct storage_event *ret)
     return ret->kind != 0;
 }
 
-/* With the mutex held. */
+/* Gets the disk's failure as a storage event, only once. Returns false if there is none. The caller holds the mutex. */
 static bool pop_failure(struct disk *d, struct storage_event *ret)
 {
     if (!d->failed || d->is_failure_reported)
@@ -478,7 +495,7 @@ int storage_poll(struct storage *s, struct storage_event *ret)
     bool is_found = pop_done(d, ret) || pop_failure(d, ret);
     if (!is_found) {
         ssize_t n = read(d->event_fd, &count, sizeof count);
-        (void)n; /* it fails only if there is nothing to read */
+        (void)n; /* The read fails only if the eventfd is clear already. */
     }
     pthread_mutex_unlock(&d->mutex);
     int rc = is_found && ret->kind != STORAGE_DISK_FAILED ? storage_note_log(s) : 0;

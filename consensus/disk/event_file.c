@@ -20,7 +20,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* An upper limit: a new record wakes the thread earlier. */
+/* The longest sleep of the thread. A new record wakes the thread earlier. */
 #define WAIT_MS 1000
 #define SYNC_AFTER_MS 1000
 #define RETRY_MS 10000
@@ -31,11 +31,11 @@ struct event_file {
     struct event_reader *ring;
     char path[PATH_MAX];
     _Atomic bool stopping;
-    /* used by the thread: */
-    int fd; /* -1: not open */
+    /* Only the thread uses these fields. */
+    int fd; /* The event file, or -1 if it is not open. */
     uint64_t copied;
-    uint64_t dirty_ms; /* when the first unsynced record was written; 0: all are synced */
-    uint64_t retry_ms; /* when to try the file again */
+    uint64_t dirty_ms; /* When the first unsynced record was written, or 0 if all are synced. */
+    uint64_t retry_ms; /* When to reopen the file after an error. */
     bool has_warned;
 };
 
@@ -50,7 +50,8 @@ static void fail(struct event_file *f, int rc)
     LOG_WARN("Events are kept in memory only: their file cannot be written", LOG_S("file", f->path), LOG_E(rc));
 }
 
-/* Builds the file's contents: each slot has the ring's newest record for it, or zeros. */
+/* Builds the whole event file in `image`: the header, and then the ring's slots. A slot without a record is all
+ * zero. */
 static void fill_image(const struct event_reader *ring, uint64_t newest, uint8_t *image)
 {
     memset(image, 0, EVENT_FILE_BYTES);
@@ -62,7 +63,7 @@ static void fill_image(const struct event_reader *ring, uint64_t newest, uint8_t
     }
 }
 
-/* Returns 0, OC_EVERSION or OC_ECORRUPT. */
+/* Checks the header and size of an existing event file. Returns 0, OC_EVERSION or OC_ECORRUPT. */
 static int check_file(int fd)
 {
     unsigned char header[EVENT_RECORD_BYTES];
@@ -73,13 +74,14 @@ static int check_file(int fd)
     return rc == 0 && (uint64_t)st.st_size != EVENT_FILE_BYTES ? OC_ECORRUPT : rc;
 }
 
-/* Overwrites a valid file in place, because its space is available even on a full disk. A file that is missing or
- * damaged is replaced atomically. That of a later release is kept for it. */
+/* Writes the whole ring to the file. A valid file is overwritten in place, which works even on a full disk. A missing
+ * or damaged file is replaced atomically. A file from a later release is left untouched. */
 static int write_file(struct event_file *f, uint8_t *image)
 {
     char temporary[PATH_MAX + 8];
     uint64_t newest = event_reader_newest(f->ring);
-    f->fd = open(f->path, O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC); /* O_NONBLOCK: it may be a pipe */
+    /* O_NONBLOCK prevents a hang if the path is a named pipe. */
+    f->fd = open(f->path, O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     if (f->fd < 0 && errno != ENOENT)
         return -errno;
     int rc = check_file(f->fd);
@@ -119,7 +121,7 @@ static void copy(struct event_file *f)
     uint64_t newest = event_reader_newest(f->ring);
     struct event_record r;
     if (f->copied + EVENT_SLOTS < newest)
-        f->copied = newest - EVENT_SLOTS; /* the ring has overwritten the records before */
+        f->copied = newest - EVENT_SLOTS; /* The ring has already overwritten the older records. */
     while (f->copied < newest) {
         uint64_t sequence = f->copied + 1;
         int rc = 0;
@@ -149,7 +151,7 @@ static void *run(void *ctx)
     struct event_file *f = ctx;
     bool last;
     do {
-        last = f->stopping; /* read it first, so that one more copy follows a stop */
+        last = f->stopping; /* Read the flag before copying, so that one more copy follows a stop request. */
         if (f->fd < 0 && (last || clock_mono_ms() >= f->retry_ms))
             open_file(f);
         if (f->fd >= 0)
@@ -194,7 +196,7 @@ void event_file_stop(struct event_file *f)
         return;
     f->stopping = true;
     for (unsigned waited_ms = 0; waited_ms < STOP_LIMIT_MS; waited_ms++) {
-        event_reader_wake(f->ring); /* repeat it: the thread may be about to sleep */
+        event_reader_wake(f->ring); /* Repeat the wake-up, because the thread may be just about to sleep. */
         if (pthread_tryjoin_np(f->thread, NULL) == 0) {
             event_reader_close(f->ring);
             fd_close(&f->fd);
@@ -203,12 +205,13 @@ void event_file_stop(struct event_file *f)
         }
         (void)usleep(1000);
     }
-    /* The disk blocks the thread. Leave it behind with everything it uses: the process is about to end. */
+    /* The thread is blocked in disk I/O. Detach it and leak the memory that it uses, because the process is about to
+     * exit. */
     (void)pthread_detach(f->thread);
     LOG_WARN("The last events could not be written in time", LOG_S("file", f->path));
 }
 
-/* Loads the file into a ring, adds the record, and lets a short-lived thread write it back. */
+/* Loads the file into a temporary ring, adds the record, and lets a short-lived thread write the ring back. */
 void event_file_append(const char *storage_dir, struct event_record *r)
 {
     struct event_ring *ring = event_ring_new();

@@ -1,6 +1,7 @@
-/* Copies the event ring into a file. This has its own thread, because neither the supervisor nor commits may wait for
- * it. Records are written at once and synced about a second later. If the file cannot be written, the log says so once,
- * events stay in memory, and the thread tries again from time to time. */
+/* Saves the supervisor's ring of events (the history that `conductorctl events` shows) to a file. A separate thread
+ * does this, because neither the supervisor nor commits may wait for the writes. Records are written at once and synced
+ * about a second later. If the file cannot be written, the thread logs one warning and retries periodically, while the
+ * events stay in memory. */
 #ifndef OC_CONSENSUS_DISK_EVENT_FILE_H
 #define OC_CONSENSUS_DISK_EVENT_FILE_H
 
@@ -8,11 +9,12 @@
 
 struct event_file;
 
-/* Borrows ring_fd (an event ring). Returns NULL on failure, with errno set. */
+/* Starts the thread. ring_fd refers to the event ring, and stays the caller's. Returns NULL on failure, with errno
+ * set. */
 struct event_file *event_file_start(int ring_fd, const char *path);
 /* Copies the remaining records and ends the thread. Waits for a slow disk for one second at most. Accepts NULL. */
 void event_file_stop(struct event_file *f);
-/* Adds one event to a stopped server's file. The caller holds the lock of its storage directory. */
+/* Adds one event to the event file of a stopped conductor. The caller holds the lock of the storage directory. */
 void event_file_append(const char *storage_dir, struct event_record *r);
 
 #endif

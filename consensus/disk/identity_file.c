@@ -19,7 +19,7 @@ enum {
     FLAG_HAS_END = 64
 };
 
-/* Little-endian in the file. */
+/* The layout of the identity file. Numbers are little-endian. */
 struct image {
     uint64_t magic;
     uint32_t version;
@@ -28,7 +28,7 @@ struct image {
     uint8_t cluster_id[CLUSTER_ID_BYTES];
     uint64_t salt;
     char name[SERVER_ID_SIZE];
-    uint64_t crc; /* of all before it */
+    uint64_t crc; /* The CRC-32C of all preceding fields. */
 };
 
 int identity_file_make(struct identity_file *f, const char *name)
@@ -62,7 +62,7 @@ int identity_file_read(struct identity_file *f, int dir_fd)
         return rc;
     if (file_bytes < offsetof(struct image, flags) || le64toh(image.magic) != IDENTITY_MAGIC)
         return OC_ECORRUPT;
-    /* The version comes first: another one may have another size and checksum. */
+    /* Check the version first, because another version of the file may have a different size and checksum. */
     *f = (struct identity_file){.version = le32toh(image.version)};
     if (f->version != IDENTITY_VERSION_FIRST &&
         (f->version < IDENTITY_VERSION_RETENTION || f->version > IDENTITY_VERSION))

@@ -1,4 +1,5 @@
-/* The identity file: whose storage this is, and what must be in it. */
+/* The `identity` file, which records the server and cluster that a storage directory belongs to, the directory's
+ * format, and which other files must exist. */
 #ifndef OC_CONSENSUS_DISK_IDENTITY_FILE_H
 #define OC_CONSENSUS_DISK_IDENTITY_FILE_H
 
@@ -8,29 +9,33 @@
 #include <stdint.h>
 
 #define IDENTITY_FILE "identity"
-/* The gate of the whole directory: raise it before you store anything that an earlier release would misread. */
+/* The highest storage format that this release reads. Raise it before storing anything that an earlier release would
+ * misread, because releases refuse a directory with a higher version. */
 #define IDENTITY_VERSION 5
-/* What formats 1 and 2 have there. A new directory begins with it, so that an earlier release can come back. */
+/* The version that both format 1 and format 2 store. A new directory starts with it, so that a downgrade stays
+ * possible. */
 #define IDENTITY_VERSION_FIRST 1
-/* From here on, the version is the highest feature level of any stored entry or snapshot. */
+/* The first format with retained payloads. From this format on, the version equals the highest feature level of any
+ * stored entry or snapshot. */
 #define IDENTITY_VERSION_RETENTION 3
-/* From here on, log records may share a write. Earlier releases would report a torn batch as corruption. */
+/* The first format in which log records may share a write. Earlier releases would report a torn batch as corruption. */
 #define IDENTITY_VERSION_BATCHES 5
 
 struct identity_file {
     struct storage_identity id;
-    uint64_t salt;      /* random, in every record header */
-    bool bootstrapping; /* a bootstrap was interrupted: the next start discards everything */
-    bool has_log;       /* the log was written once, so an empty one means data loss */
-    bool has_end;       /* the directory has the file `end`. Formats 1 and 2 differ only in this */
-    uint32_t version;   /* of the format */
+    uint64_t salt;      /* A random number that every log record header repeats. */
+    bool bootstrapping; /* If this is set on disk, the next start discards the log and the snapshots. */
+    bool has_log;       /* The log has had entries, so an empty log means data loss. */
+    bool has_end;       /* The directory has an `end` file, which distinguishes format 2 from format 1. */
+    uint32_t version;   /* The storage format. */
 };
 
-/* Fills in a random uuid and salt. Returns 0 or -errno. */
+/* Initializes the identity of a new directory, with a random storage ID and salt. Returns 0 or -errno. */
 int identity_file_make(struct identity_file *f, const char *name);
-/* Durable when it returns 0. */
+/* Replaces the file atomically. Returns 0 once the new contents are durable, or -errno. */
 int identity_file_write(const struct identity_file *f, int dir_fd);
-/* Returns 0, -ENOENT, OC_ECORRUPT or -errno. Or OC_EVERSION, and then sets only f->version. */
+/* Returns 0, -ENOENT, OC_ECORRUPT or another -errno. For a later release's file, returns OC_EVERSION and sets only
+ * f->version. */
 int identity_file_read(struct identity_file *f, int dir_fd);
 
 #endif

@@ -1,11 +1,13 @@
-/* The steps from each earlier format of the storage to the next one (docs/formats.md). Never delete a step: an upgrade
- * may skip releases. Each step writes the identity last, so the next start repeats one that was interrupted. */
+/* Migrates the storage directory from earlier formats (docs/formats.md). Never delete a migration, because an upgrade
+ * may skip releases. Each migration writes the identity file last, so that the next start repeats an interrupted
+ * one. */
 #include "consensus/disk/storage_internal.h"
 #include "consensus/entries/level.h"
 #include "shared/base/err.h"
 
-/* Format 1 to 2. Format 1 does not say where its log ends, so the new file does not know either, until the disk thread
- * saves it. But a server that has a log should have a log file. If none is left, recovery must see that as a loss. */
+/* Migrates format 1 to format 2 by adding the `end` file. Format 1 does not record where the log ends, so the position
+ * stays unknown until the disk thread saves it. A nonzero file_term nevertheless records that a segment must exist, so
+ * that recovery detects the loss of all segments. */
 static int add_end_file(struct storage *s)
 {
     struct meta end = {.fd = -1};
@@ -25,8 +27,8 @@ static int add_end_file(struct storage *s)
 _Static_assert(IDENTITY_VERSION_RETENTION == LEVEL_RETAINED_PAYLOADS && IDENTITY_VERSION == LEVEL_HIGHEST,
                "formats 3 and later have the number of their level");
 
-/* From format 2, 3 or 4 to any later one. Files of the earlier format stay valid. These steps rule out a downgrade, so
- * they run when the cluster reaches the level, not at startup. */
+/* Migrates format 2, 3 or 4 to a later format. Only the version in the identity file changes. That rules out a
+ * downgrade, so it happens when the cluster reaches the feature level, and not at startup. */
 int storage_enter_level(struct storage *s, unsigned level)
 {
     struct identity_file raised = s->identity;

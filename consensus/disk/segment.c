@@ -1,4 +1,4 @@
-/* The log on disk: writing. */
+/* Writes the log's segments. segment.h describes the format and the order of the writes. */
 #include "consensus/disk/segment.h"
 #include "shared/base/crc32c.h"
 #include "shared/base/fd.h"
@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* How far zeros are written ahead of the log, and how much at once. */
+/* How far ahead of the last record the idle disk writes zeros, and the size of each such write. */
 #define ZERO_AHEAD_BYTES ((uint64_t)16 << 20)
 #define PIECE_BYTES ((uint64_t)256 << 10)
 /* A removed segment is freed in pieces of this size. */
@@ -129,7 +129,8 @@ static int make_spare(struct segments *s, uint64_t size)
         rc = -errno;
     if (rc != 0) {
         close(fd);
-        (void)unlinkat(s->dir_fd, SEGMENT_SPARE_FILE, 0); /* it is incomplete, and others need the space */
+        /* The file is incomplete, so free its space for other writes. */
+        (void)unlinkat(s->dir_fd, SEGMENT_SPARE_FILE, 0);
         return rc;
     }
     s->spare_fd = fd;
@@ -169,7 +170,7 @@ bool segments_prepare(struct segments *s)
         return true;
     if (s->spare_fd >= 0 && ahead + s->spare_zeroed_end < ZERO_AHEAD_BYTES && s->spare_zeroed_end < s->segment_bytes)
         return write_zeros(s->spare_fd, s->segment_bytes, &s->spare_zeroed_end);
-    return s->old_fd >= 0 && free_old_piece(s); /* also makes room if the spare segment did not fit */
+    return s->old_fd >= 0 && free_old_piece(s); /* This also frees space for a spare segment that did not fit. */
 }
 
 bool segments_release_spare(struct segments *s, uint64_t bytes)
@@ -182,7 +183,8 @@ bool segments_release_spare(struct segments *s, uint64_t bytes)
     return unlinkat(s->dir_fd, SEGMENT_SPARE_FILE, 0) == 0;
 }
 
-/* Fills in the header in e's buffer, for this position of the batch at the end of g. Returns the header's checksum. */
+/* Writes the record header into the entry's buffer. The record will be at `position` in a batch that is appended to
+ * segment `g`. Returns the header's checksum. */
 static uint32_t seal_record(const struct segments *s, const struct segment *g, struct entry *e, uint8_t type,
                             unsigned position, uint32_t chain)
 {
@@ -216,7 +218,8 @@ static int mark_end(const struct segments *s, const struct segment *g, int fd)
     return rc;
 }
 
-/* Begins a new segment. The end mark of the old one promises another segment, so it is written last. */
+/* Starts a new segment for entry `index`, of at least `need` bytes. The old segment's end mark tells recovery that
+ * another segment must exist, so the mark is written only after the new file is durable. */
 static int rotate(struct segments *s, uint64_t index, uint64_t need)
 {
     char name[NUMBERED_NAME_SIZE];
@@ -233,7 +236,8 @@ static int rotate(struct segments *s, uint64_t index, uint64_t need)
     if (need > size)
         fd_close(&s->spare_fd);
     if (s->spare_fd < 0 && disk_file_free_bytes(s->dir_fd) < 4 * size)
-        size = size / 8 & ~(uint64_t)(DISK_BLOCK - 1); /* leave room for a snapshot, which lets old segments go */
+        /* Space is short. Leave room for a snapshot, without which no old segment can be removed. */
+        size = size / 8 & ~(uint64_t)(DISK_BLOCK - 1);
     if (need > size)
         size = need;
     int rc = s->spare_fd < 0 ? make_spare(s, size) : 0;
@@ -255,7 +259,8 @@ static int rotate(struct segments *s, uint64_t index, uint64_t need)
     return rc;
 }
 
-/* A batch stays within one segment, and leaves room for the end mark. */
+/* Returns how many of the entries fit into one batch. A batch stays within one segment, and leaves room for the end
+ * mark. */
 static unsigned fit_batch(const struct segment *g, struct entry *const *entries, unsigned count, uint64_t *ret_bytes)
 {
     unsigned n = 1;
@@ -278,7 +283,8 @@ static int write_batch(struct segments *s, const struct segment *g, struct entry
     count = fit_batch(g, entries, count, &batch_bytes);
     if (s->batch == NULL)
         s->batch = disk_file_alloc_buffer(SEGMENT_BATCH_MAX_BYTES);
-    /* Writing from this buffer saves more than the copy costs, even for a single record. */
+    /* The batch buffer uses huge pages. Writing from it saves more time than the copy costs, even for a single
+     * record. */
     uint8_t *copy = batch_bytes <= SEGMENT_BATCH_MAX_BYTES ? s->batch : NULL;
     const uint8_t *data = copy != NULL ? copy : entry_buffer(entries[0], &bytes);
     if (copy == NULL)
@@ -292,7 +298,8 @@ static int write_batch(struct segments *s, const struct segment *g, struct entry
         filled += bytes;
     }
     int rc = disk_file_write_at(s->fd, data, filled, g->end);
-    while (hooks_free_space(&s->retention, rc)) /* not every file system allocates in advance */
+    /* The disk can be full even here, because not every file system preallocates. */
+    while (hooks_free_space(&s->retention, rc))
         rc = disk_file_write_at(s->fd, data, filled, g->end);
     return rc < 0 ? rc : (int)count;
 }
@@ -307,7 +314,7 @@ int segments_append_batch(struct segments *s, uint64_t index, struct entry *cons
     if (s->count > 0 && index != s->next)
         return -EINVAL;
     if (s->count == 0 || s->list[s->count - 1].size - s->list[s->count - 1].end < bytes + DISK_BLOCK) {
-        rc = rotate(s, index, bytes + DISK_BLOCK); /* with room for the end mark */
+        rc = rotate(s, index, bytes + DISK_BLOCK); /* The extra block is for the end mark. */
         if (rc != 0)
             return rc;
     }
@@ -367,7 +374,8 @@ int segments_truncate_now(struct segments *s, uint64_t from_index)
     return segments_clear_end(s);
 }
 
-/* Before several files change: lets the next start finish an interrupted truncation. */
+/* Saves the truncation's index before several files are changed, so that the next start can finish an interrupted
+ * truncation. */
 static int note_truncation(const struct segments *s, uint64_t from_index)
 {
     uint64_t words[2] = {htole64(from_index), htole64(~from_index)};
@@ -388,7 +396,8 @@ int segments_truncate(struct segments *s, uint64_t from_index)
     return rc;
 }
 
-/* A snapshot from the leader replaces the log, but most blocks in it are still those of the chain. */
+/* Removes the whole log, and offers each segment to retention. A snapshot from the leader is replacing the log, but
+ * most blocks in the segments still belong to the committed chain. */
 static int retain_all(struct segments *s)
 {
     struct segment *last = &s->list[s->count - 1];
@@ -412,13 +421,14 @@ int segments_drop_all(struct segments *s)
 {
     if (s->count == 0)
         return 0;
-    /* Remove a segment without records too: the next entry has another index. */
+    /* An empty segment must be removed too, because its name would not match the next entry's index. */
     if (s->next == s->list[0].first)
         return segments_truncate_now(s, s->next);
     return hooks_is_enabled(&s->retention) ? retain_all(s) : segments_truncate(s, s->list[0].first);
 }
 
-/* Removes the oldest segment from the log now. Unless it is kept, segments_prepare frees its space later. */
+/* Removes the oldest segment from the log. Retention takes the file over, or else segments_prepare frees its space
+ * later. If an earlier segment is still being freed, the file is deleted at once. */
 static int retire_oldest(struct segments *s)
 {
     char name[NUMBERED_NAME_SIZE];
@@ -430,10 +440,10 @@ static int retire_oldest(struct segments *s)
     if (s->old_fd >= 0)
         return remove_segment(s, 0);
     disk_file_name(s->list[0].first, SEGMENT_SUFFIX, name);
-    /* The new name must be durable before the file shrinks: a log file that is too short counts as damage. */
+    /* The rename must be durable before the file shrinks, because recovery treats a shortened segment as damage. */
     if (renameat(s->dir_fd, name, s->dir_fd, SEGMENT_OLD_FILE) != 0 || fsync(s->dir_fd) != 0)
         return -errno;
-    int rc = remove_segment(s, 0); /* only from the list: the file was renamed */
+    int rc = remove_segment(s, 0); /* The file was renamed, so this only removes the segment from the list. */
     if (rc != 0)
         return rc;
     int fd = openat(s->dir_fd, SEGMENT_OLD_FILE, O_RDWR | O_CLOEXEC);

@@ -4,21 +4,21 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/mman.h> /* glibc 2.34 lacks MADV_POPULATE_WRITE */
+#include <linux/mman.h> /* glibc 2.34 does not define MADV_POPULATE_WRITE, but the kernel's header does. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* How much is read at once, unless a record is larger. */
+/* The size of one read, unless a record is larger. */
 #define PIECE_BYTES ((size_t)2 << 20)
 #define BLOCK_MASK ((uint64_t)DISK_BLOCK - 1)
 
 int segment_reader_open(struct segment_reader *r, int dir_fd, const char *name, uint64_t max_bytes)
 {
     struct stat st;
-    /* The log was written with O_DIRECT, so the page cache does not have it and would only add a copy. */
+    /* Read with O_DIRECT. The log was written that way, so the page cache has none of it and would only add a copy. */
     *r = (struct segment_reader){.fd = disk_file_open_direct(dir_fd, name, O_RDONLY)};
     if (r->fd < 0)
         return r->fd;
@@ -38,7 +38,8 @@ void segment_reader_close(struct segment_reader *r)
     fd_close(&r->fd);
 }
 
-/* Finds the next range of data from `at` on. If the file system cannot tell, everything is data. */
+/* Finds the next range of written data at or after `at`. If the file system cannot report holes, the rest of the file
+ * counts as data. */
 static void find_data(struct segment_reader *r, uint64_t at)
 {
     off_t from = lseek(r->fd, (off_t)at, SEEK_DATA);
@@ -65,7 +66,7 @@ uint64_t segment_reader_next_data(struct segment_reader *r, uint64_t at)
     return r->data_from > at ? r->data_from : at;
 }
 
-/* Makes room for `bytes` in the buffer and keeps what it holds. */
+/* Grows the buffer to at least `bytes`, and preserves its contents. */
 static int reserve(struct segment_reader *r, size_t bytes)
 {
     if (bytes <= r->capacity)
@@ -73,7 +74,7 @@ static int reserve(struct segment_reader *r, size_t bytes)
     uint8_t *buffer = disk_file_alloc_buffer(bytes);
     if (buffer == NULL)
         return -ENOMEM;
-    (void)madvise(buffer, bytes, MADV_POPULATE_WRITE); /* one call instead of a fault for each page */
+    (void)madvise(buffer, bytes, MADV_POPULATE_WRITE); /* One system call is cheaper than a fault for each page. */
     if (r->filled > 0)
         memcpy(buffer, r->buffer, r->filled);
     free(r->buffer);
@@ -88,7 +89,7 @@ int segment_reader_view(struct segment_reader *r, uint64_t at, size_t bytes, con
         *ret_bytes = r->buffer + (at - r->from);
         return 0;
     }
-    /* Keep the part that the buffer has already. */
+    /* If the buffer already holds the start of the requested range, move that part to the front. */
     if (at >= r->from && at < r->from + r->filled) {
         size_t gone = (size_t)(at - r->from);
         memmove(r->buffer, r->buffer + gone, r->filled - gone);
@@ -100,7 +101,7 @@ int segment_reader_view(struct segment_reader *r, uint64_t at, size_t bytes, con
     int rc = reserve(r, bytes > PIECE_BYTES ? bytes : PIECE_BYTES);
     if (rc != 0)
         return rc;
-    /* Read ahead, but no zeros. */
+    /* Read ahead as far as the buffer allows, but not into a hole. */
     uint64_t to = at + bytes;
     if (segment_reader_next_data(r, to) == to && to < r->size)
         to = r->data_to < at + r->capacity ? r->data_to : at + r->capacity;

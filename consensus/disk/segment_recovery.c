@@ -1,5 +1,22 @@
-/* The log on disk: reading it back. If the machine stopped during the last write, any part of that batch may be
- * missing. A bad record in an earlier batch is damage, and guessing would lose acknowledged entries. */
+/* Reads the log's segments at startup, and distinguishes a torn write from damage. segment.h describes the format.
+ *
+ * A record is good if it has the salt, the expected index, correct checksums, and the checksum of the previous header.
+ * Reading a segment stops at the first record that is not good. The rest of the file then decides what happened:
+ *
+ *   - Only zeros follow. This is the normal end of the records.
+ *   - A header from a later batch follows, or a segment other than the last has nonzero data there. Writes never
+ *     overlap, so the bad record had been written completely, and may have been acknowledged. This is damage, and the
+ *     server refuses to start: dropping the record would also drop the later entries, which a quorum may count on.
+ *   - Anything else follows in the last segment. The machine may have stopped during the last write, of which any part
+ *     can be missing, even one before intact records. The batch is dropped from its first bad record on.
+ *   - The last segment ends right after a good record. Writes always leave room for an end mark, so the file was cut
+ *     short.
+ *
+ * A gap between two segments, and an end mark in the last segment, are damage too: a file is missing.
+ *
+ * The segments alone cannot distinguish a torn write from later damage to the last batch, or the normal end from
+ * entries that were overwritten with zeros. This file therefore only reports what it dropped (struct segments_loaded).
+ * storage_recover.c compares that with the `end` file, and decides whether the log has lost its tail. */
 #include "consensus/disk/segment.h"
 #include "consensus/disk/segment_reader.h"
 #include "consensus/disk/segment_scan.h"
@@ -18,12 +35,12 @@ struct loader {
     struct segments *s;
     int (*on_entry)(void *ctx, uint64_t index, struct entry *e);
     void *ctx;
-    uint64_t truncate_from; /* where an interrupted truncation began; 0: there was none */
+    uint64_t truncate_from; /* The first index that an interrupted truncation removes, or 0. */
     struct segments_loaded *loaded;
     char *text;
     size_t text_size;
-    bool has_chain;    /* the record before the next one was read */
-    bool is_end_clear; /* the segment read last is fully allocated, with only zeros behind its records */
+    bool has_chain;    /* The previous record was read, so the next one's chain can be checked. */
+    bool is_end_clear; /* The last segment read is fully allocated, with only zeros after its records. */
 };
 
 __attribute__((format(printf, 3, 4))) static int fail(struct loader *l, int rc, const char *format, ...)
@@ -35,7 +52,7 @@ __attribute__((format(printf, 3, 4))) static int fail(struct loader *l, int rc, 
     return rc;
 }
 
-/* Hands an entry to take(), unless the interrupted truncation removes it. */
+/* Passes an entry to the on_entry callback, unless an interrupted truncation removes the entry. */
 static int deliver(struct loader *l, uint64_t index, struct entry *e)
 {
     if (l->truncate_from != 0 && index >= l->truncate_from) {
@@ -68,7 +85,7 @@ static int load_record(struct loader *l, struct segment *g, const struct segment
 
 enum record_state { RECORD_GOOD, RECORD_END_MARK, RECORD_BAD, RECORD_TOO_NEW };
 
-/* Checks the record at the segment's end. *ret_header is all zero if its checksum is wrong. *ret_record is valid until
+/* Checks the record at offset g->end. *ret_header is all zero if no intact header is there. *ret_record is valid until
  * the reader's next call. Returns 0, or a negative code if the file cannot be read. */
 static int check_record(const struct loader *l, const struct segment *g, struct segment_reader *r,
                         enum record_state *ret_state, struct segment_header *ret_header, const uint8_t **ret_record)
@@ -87,7 +104,8 @@ static int check_record(const struct loader *l, const struct segment *g, struct 
         *ret_state = RECORD_END_MARK;
         return 0;
     }
-    if (ret_header->type > ENTRY_CHANGE) { /* the header is intact, so this is no torn write that may be dropped */
+    /* An intact header with an unknown type comes from a later release, and must not be dropped as torn. */
+    if (ret_header->type > ENTRY_CHANGE) {
         *ret_state = RECORD_TOO_NEW;
         return 0;
     }
@@ -101,11 +119,11 @@ static int check_record(const struct loader *l, const struct segment *g, struct 
     return rc;
 }
 
-/* What follows the last good record. */
+/* Describes the data after the last good record of a segment. */
 struct tail {
-    bool is_blank;        /* only zeros */
-    bool has_later_batch; /* so the write of the bad record was completed */
-    uint64_t index, term; /* of the last known record in the bad record's batch; term 0: unknown */
+    bool is_blank;        /* The rest of the file is all zeros. */
+    bool has_later_batch; /* A later batch exists, which proves that the bad record was once complete. */
+    uint64_t index, term; /* The last known record of the bad record's batch. The term is 0 if unknown. */
 };
 
 static int check_tail(const struct loader *l, const struct segment *g, struct segment_reader *r, struct tail *tail)
@@ -143,11 +161,12 @@ static void set_lost_tail(struct loader *l, uint64_t index, uint64_t term, const
     snprintf(l->loaded->torn_file, sizeof l->loaded->torn_file, "%s", name);
 }
 
-/* Handles the bad record behind the good ones. */
+/* Classifies the data after a segment's good records as unused space, a torn write or damage. Returns OC_ECORRUPT for
+ * damage. */
 static int handle_tail(struct loader *l, struct segment *g, struct segment_reader *r, bool is_last, const char *name)
 {
     uint64_t index = g->first + g->count;
-    /* Zeros that were written before the restart need not be written again. */
+    /* Find out how far zeros were written before the restart, so that segments_prepare does not write them again. */
     uint64_t written = segment_reader_next_data(r, g->end) == g->end ? r->data_to : g->end;
     struct tail tail;
     int rc = check_tail(l, g, r, &tail);
@@ -160,13 +179,14 @@ static int handle_tail(struct loader *l, struct segment *g, struct segment_reade
         l->is_end_clear = r->allocated >= r->size;
         return 0;
     }
-    l->loaded->is_cut_short = g->size < l->s->segment_bytes; /* an interrupted write does not shorten the file */
+    /* A torn write does not shorten a file, so a short file was cut. */
+    l->loaded->is_cut_short = g->size < l->s->segment_bytes;
     set_lost_tail(l, tail.index, tail.term, name);
     return 0;
 }
 
-/* Goes to the first record that is needed, so that a start takes no longer when the file is full. The records before it
- * are only kept blocks: damage there is no reason to refuse the log. */
+/* Skips to the first record that Raft needs, so that the startup time does not grow with the segment. The skipped
+ * records matter only as retained payloads, so damage to them is no reason to refuse the log. */
 static int skip_records(struct loader *l, struct segment *g, const struct segment_reader *r)
 {
     uint64_t index = 0;
@@ -183,7 +203,7 @@ static int skip_records(struct loader *l, struct segment *g, const struct segmen
     return 0;
 }
 
-/* Reads one segment. *ret_next: its end mark promises another one. */
+/* Reads one segment. Sets *ret_next if the segment has an end mark, which means that another segment must follow. */
 static int load_segment(struct loader *l, uint64_t first, bool is_last, bool *ret_next)
 {
     char name[NUMBERED_NAME_SIZE];
@@ -223,8 +243,8 @@ static int load_segment(struct loader *l, uint64_t first, bool is_last, bool *re
         if (rc != 0 && rc != OC_ECORRUPT)
             fail(l, rc, "%s: %s", name, err_text(rc));
     } else if (is_last && state == RECORD_GOOD) {
-        /* The last record always has room for the end mark behind it, so the file was cut short. Or power failed while
-         * the file was being cleared, and then this caution costs little. */
+        /* Writes always leave room for an end mark after the last record, so the file was cut short. A power failure
+         * during segments_clear_end looks the same, but treating that as a loss costs little. */
         l->loaded->is_cut_short = true;
         if (g->size < l->s->segment_bytes)
             g->size = l->s->segment_bytes;
@@ -286,14 +306,14 @@ int segments_load(struct segments *s, int (*on_entry)(void *ctx, uint64_t index,
         } else if (has_next && from == 0) {
             rc = fail(&l, OC_ECORRUPT, "entries from %" PRIu64 " on are missing: a log file is gone", s->next);
         } else {
-            /* Restore the file's size and clear what a torn record left. */
+            /* Restore the file's size, and erase the remains of a torn record. */
             rc = l.is_end_clear ? 0 : segments_clear_end(s);
         }
         if (rc != 0 && rc != OC_ECORRUPT)
             fail(&l, rc, "cannot prepare the end of the log: %s", err_text(rc));
     }
     if (from != 0 && ret_loaded->lost_tail_index >= from)
-        ret_loaded->lost_tail_index = 0; /* the truncation removes it anyway */
+        ret_loaded->lost_tail_index = 0; /* The interrupted truncation would have removed the dropped records anyway. */
     if (rc == 0 && from != 0)
         rc = disk_file_remove(s->dir_fd, SEGMENT_TRUNCATE_FILE);
     free(firsts);

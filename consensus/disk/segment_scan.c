@@ -4,7 +4,7 @@
 #include <endian.h>
 #include <string.h>
 
-/* To read this much takes little longer than to read one header. */
+/* Reading this many bytes takes little longer than reading one header. */
 #define PIECE_BYTES ((uint64_t)128 << 10)
 
 uint64_t segment_scan(int fd, uint64_t salt, uint64_t from, uint64_t to, segment_scan_fn visit, void *ctx)
@@ -19,7 +19,7 @@ uint64_t segment_scan(int fd, uint64_t salt, uint64_t from, uint64_t to, segment
             piece_from = at;
             piece_to = to - at < bytes ? to : at + bytes;
             if (fd_pread_all(fd, piece, piece_to - at, at) != 0)
-                memset(piece, 0, piece_to - at); /* a bad sector costs only this piece */
+                memset(piece, 0, piece_to - at); /* After a read error, skip only this piece. */
         }
         const uint8_t *start = piece + (at - piece_from);
         bool is_record = segment_read_header(salt, start, &h) && le32toh(h.len) <= ENTRY_PAYLOAD_MAX_BYTES;
@@ -31,7 +31,7 @@ uint64_t segment_scan(int fd, uint64_t salt, uint64_t from, uint64_t to, segment
 
 struct search {
     uint64_t wanted;
-    uint64_t offset, end, index; /* of the best record so far */
+    uint64_t offset, end, index; /* The last record found whose index is at most `wanted`. */
 };
 
 static bool accept_up_to_wanted(void *ctx, uint64_t offset, const struct segment_header *h, const uint8_t *start)
@@ -46,7 +46,8 @@ static bool accept_up_to_wanted(void *ctx, uint64_t offset, const struct segment
     return true;
 }
 
-/* Returns whether it has found a better record. */
+/* Scans one piece from offset `from`. Returns true if the piece has a later record whose index is still at most
+ * s->wanted. */
 static bool probe(int fd, uint64_t salt, uint64_t size, uint64_t from, struct search *s)
 {
     uint64_t before = s->end;
@@ -57,7 +58,8 @@ static bool probe(int fd, uint64_t salt, uint64_t size, uint64_t from, struct se
 uint64_t segment_seek(int fd, uint64_t salt, uint64_t size, uint64_t index, uint64_t *ret_index)
 {
     struct search s = {.wanted = index};
-    /* A probe into the middle of a large record finds nothing. But then there are few records to step through. */
+    /* A probe into the middle of a large record finds no header. A segment with large records has few of them, so the
+     * linear search after the bisection stays short. */
     for (uint64_t step = size / 2; step >= PIECE_BYTES; step /= 2)
         (void)probe(fd, salt, size, (s.end + step) & ~(uint64_t)(DISK_BLOCK - 1), &s);
     while (probe(fd, salt, size, s.end, &s))

@@ -18,17 +18,18 @@
 #define SNAPSHOT_FILE_TEMPORARY "snapshot.tmp"
 enum { PIECE_BYTES = 256 << 10, KEEP = 2, MEMBERSHIP_MAX_BYTES = 16 << 10 };
 
-/* Little-endian in the file. Behind it: the encoded membership, the table, the parts. */
+/* The header of a snapshot file, with little-endian numbers. The encoded membership, the table and the parts follow
+ * it. */
 struct header {
     uint64_t magic;
     uint32_t version;
-    uint32_t header_crc; /* of the header with this field zero */
+    uint32_t header_crc; /* The CRC-32C of the header, computed with this field set to zero. */
     uint64_t index;
     uint64_t term;
     uint64_t membership_index;
     uint32_t membership_bytes;
     uint32_t membership_crc;
-    uint64_t data_bytes; /* of all parts */
+    uint64_t data_bytes; /* The total size of all parts. */
     uint32_t part_count;
     uint32_t table_crc;
 };
@@ -42,7 +43,7 @@ struct table_row {
 
 struct writer {
     int fd;
-    uint8_t *piece; /* aligned, PIECE_BYTES */
+    uint8_t *piece; /* An aligned buffer of PIECE_BYTES. */
     size_t have;
     uint64_t offset;
     bool (*pause)(void *ctx);
@@ -71,7 +72,7 @@ static int put(struct writer *w, const void *data, size_t len)
     return 0;
 }
 
-/* Writes the last piece and sets the file's true size. */
+/* Writes the last piece, padded to whole disk blocks for O_DIRECT, and then truncates the file to its exact size. */
 static int put_end(struct writer *w)
 {
     size_t padded = (w->have + DISK_BLOCK - 1) & ~(size_t)(DISK_BLOCK - 1);
@@ -111,7 +112,7 @@ static int put_all(struct writer *w, const struct snapshot *s, const uint8_t *co
     return rc == 0 ? put_end(w) : rc;
 }
 
-/* Opens the temporary file: a new one, or the last snapshot but one, which is no longer needed. */
+/* Opens the temporary file. If there is a second-newest snapshot, which is no longer needed, its file is reused. */
 static int open_temporary(int dir_fd, const struct snapshot *s)
 {
     char name[NUMBERED_NAME_SIZE];
@@ -151,10 +152,11 @@ int snapshot_file_write(int dir_fd, const struct snapshot *s, bool (*pause)(void
         rc = -errno;
     if (rc == 0 && fsync(dir_fd) != 0) {
         rc = -errno;
-        /* Remove the file, which may not be durable, or the next snapshot would overwrite the last durable one. */
+        /* The rename may not be durable. Remove the new file, because otherwise the last durable snapshot would become
+         * the second-newest, and the next write would overwrite it. */
         (void)unlinkat(dir_fd, name, 0);
     } else if (rc != 0) {
-        (void)unlinkat(dir_fd, SNAPSHOT_FILE_TEMPORARY, 0); /* others need the space */
+        (void)unlinkat(dir_fd, SNAPSHOT_FILE_TEMPORARY, 0); /* Free the space for other writes. */
     }
 out:
     free(piece);

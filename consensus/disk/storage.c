@@ -1,4 +1,4 @@
-/* What this server knows of itself and its cluster, and how a cluster begins in its storage. */
+/* Updates the stored identity, term and vote, and writes the first configuration of a new cluster. */
 #include "consensus/disk/storage_internal.h"
 #include "consensus/entries/configuration.h"
 #include "shared/base/err.h"
@@ -64,7 +64,7 @@ static int write_first_entry(struct storage *s, const struct membership *m, bool
         rc = append_configuration(s, 1, m);
     if (rc != 0)
         return rc;
-    /* Close the log again: storage_recover reads it back. */
+    /* Close the log again, because storage_recover expects to load it from disk. */
     segments_close(&s->segments);
     segments_init(&s->segments, s->dir_fd, s->identity.salt, s->segments.segment_bytes);
     rc = meta_save(&s->meta);
@@ -103,7 +103,8 @@ int storage_force_new_cluster(struct storage *s, uint64_t self_id, const char *s
 int storage_discard_cluster(struct storage *s)
 {
     s->identity.id.discarded_cluster = true;
-    s->identity.bootstrapping = true; /* the next start discards everything, as after an interrupted bootstrap */
+    /* The next start discards the log and the snapshots, as after an interrupted bootstrap. */
+    s->identity.bootstrapping = true;
     return identity_file_write(&s->identity, s->dir_fd);
 }
 

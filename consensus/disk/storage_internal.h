@@ -1,4 +1,4 @@
-/* Shared by storage*.c and disk_writer.c. */
+/* The state of an open storage directory, which storage*.c, migrate.c, disk_writer.c and retention share. */
 #ifndef OC_CONSENSUS_DISK_STORAGE_INTERNAL_H
 #define OC_CONSENSUS_DISK_STORAGE_INTERNAL_H
 
@@ -11,36 +11,38 @@ struct storage {
     int dir_fd, lock_fd;
     struct identity_file identity;
     struct meta meta;
-    /* Once the disk thread runs, `end` and `segments` belong to it. `end` is the last log position, which lets a start
-     * notice missing entries. It is saved when the disk is idle, before entries are removed, and at the stop. */
+    /* Once the disk thread runs, only that thread may use `end` and `segments`. `end` holds the position of the last
+     * entry, by which a start detects a lost log tail. It is saved after a batch, when the disk is idle, every second
+     * under load, before entries are removed, and at shutdown. */
     struct meta end;
     struct segments segments;
     struct disk *disk;
     bool is_pristine;
-    bool holds_log; /* recovery found entries or a snapshot */
-    bool is_failed; /* the identity could not be written, and storage_poll has reported it */
-    char *text;     /* where storage_report writes */
+    bool holds_log; /* Recovery found entries or a snapshot. */
+    bool is_failed; /* The identity file could not be written, and storage_poll has reported the error. */
+    char *text;     /* The caller's buffer into which storage_report writes. */
     storage_retention_fn start_retention;
     storage_peek_fn peek;
-    /* during recovery: */
+    /* Only storage_recover uses these fields. */
     storage_too_new_fn is_too_new;
     struct entry **entries;
     size_t entry_count;
     uint64_t first_index, keep_from;
-    const struct snapshot *snapshot; /* borrowed; NULL: none */
+    const struct snapshot *snapshot; /* The snapshot while the log is being read (not owned), or NULL. */
 };
 
-/* Writes a text for people. Returns rc. */
+/* Formats a message for the operator into s->text. Returns rc. */
 int storage_report(const struct storage *s, int rc, const char *format, ...) __attribute__((format(printf, 3, 4)));
-/* The same for something that only a later release understands. Returns OC_EVERSION. */
+/* Like storage_report, for data that only a later release understands. Returns OC_EVERSION. */
 int storage_report_too_new(const struct storage *s, const char *where, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-/* Records that this server has a log: from now on an empty directory means data loss. Call it after the first entry or
- * snapshot was written, because a crash in between must not look like a loss, but before the write is reported. */
+/* Records in the identity file that this server has a log, so that an empty log means data loss from now on. Call this
+ * after the first entry or snapshot is durable, or a crash before that write would look like a loss. Call it before the
+ * write is reported to Raft, or the loss of an acknowledged entry could go unnoticed. */
 int storage_note_log(struct storage *s);
 
 /* ---- migrate.c ---- */
-/* Brings the directory of an earlier release to today's format. Needs the lock and the identity. */
+/* Migrates a directory of format 1 to format 2. The directory must be locked, and its identity loaded. */
 int storage_migrate(struct storage *s);
 
 /* ---- disk_writer.c ---- */

@@ -1,4 +1,5 @@
-/* Opens the storage directory: creates and locks it, and checks whose it is. */
+/* Opens and closes the storage directory. Opening creates and locks the directory, and checks that it belongs to this
+ * server. */
 #include "consensus/disk/disk_file.h"
 #include "consensus/disk/storage_internal.h"
 #include "shared/base/err.h"
@@ -38,7 +39,8 @@ int storage_report_too_new(const struct storage *s, const char *where, const cha
                           where, what, s->dir);
 }
 
-/* Reports whether there is a log or a snapshot, and the name of a foreign file ("": none). */
+/* Finds out whether the directory has a log or a snapshot. ret_foreign gets the name of an unrecognized file, or "" if
+ * there is none. */
 static int scan_directory(struct storage *s, bool *ret_has_data, char ret_foreign[256])
 {
     struct dirent *entry;
@@ -97,7 +99,8 @@ static int lock_directory(struct storage *s)
     return 0;
 }
 
-/* Call it before the identity is written: a directory with an identity must have both files. */
+/* Creates the `meta` and `end` files. Call this before writing the identity file, because their absence from a
+ * directory with an identity counts as corruption. */
 static int create_meta_files(struct storage *s)
 {
     int rc = meta_create(s->dir_fd, META_FILE);
@@ -131,7 +134,7 @@ static int open_identity(struct storage *s, const char *name, bool has_data, con
                               "%s belongs to server \"%s\", not \"%s\": give each server its own --raft.storage.dir",
                               s->dir, s->identity.id.name, name);
     if (s->identity.bootstrapping) {
-        /* A bootstrap was interrupted, or the server gave up its cluster: start from scratch. */
+        /* A bootstrap was interrupted, or storage_discard_cluster was called. Make the directory pristine again. */
         rc = disk_file_remove_old(s->dir_fd, SEGMENT_SUFFIX, 0);
         if (rc == 0)
             rc = disk_file_remove_old(s->dir_fd, SNAPSHOT_SUFFIX, 0);
@@ -206,7 +209,7 @@ int storage_set_aside(const struct storage *s)
     enum { ASIDE_MAX = 100 };
     char aside[sizeof s->dir + sizeof ".4294967295" STORAGE_ASIDE_SUFFIX];
     snprintf(aside, sizeof aside, "%s" STORAGE_ASIDE_SUFFIX, s->dir);
-    /* rename replaces only an empty directory. */
+    /* rename() replaces only an empty directory, so no earlier storage is overwritten. */
     for (unsigned next = 2; rename(s->dir, aside) != 0; next++) {
         if ((errno != ENOTEMPTY && errno != EEXIST && errno != ENOTDIR) || next > ASIDE_MAX)
             return -errno;

@@ -1,4 +1,28 @@
-/* Recovery: reads the snapshot and the log, fits them together, and finds out what is missing. */
+/* Recovers the storage at startup: reads the newest snapshot and the log, checks that they fit together, and detects a
+ * lost log tail.
+ *
+ * Raft assumes that a durable entry is never lost (dissertation section 3.8). A server that forgets entries which it
+ * has acknowledged could vote for a candidate that lacks them, and so lose committed blocks (section 3.6). We deviate
+ * by letting a server run after one kind of loss, that of its newest entries:
+ *
+ * 1. The disk thread saves the position of the last entry in the `end` file, soon after each write.
+ * 2. segment_recovery.c drops bad records at the end of the log. If they lie beyond `end` and the file has its full
+ * size, they are a torn write. Such a write was never reported, so nothing is lost.
+ * 3. If the log ends before `end`, or a segment was cut short, the log has lost its tail. The former last term and
+ * index are saved in the `meta` file, because `end` will follow the shortened log. They survive restarts until the log
+ * has reached that position again, or until storage_accept_lost_tail.
+ * 4. The Raft driver gets that position. The server then does not lead, and votes only for candidates that have the
+ *    lost entries. Normally the leader simply sends them again.
+ *
+ * Any other loss is an error, and the server does not start:
+ *   - The newest snapshot is damaged, or a record that Raft needs is damaged before the last batch.
+ *   - Entries are missing between the snapshot and the log, or a server that had a log has neither.
+ *   - The stored term is older than the log, so the server may have forgotten a vote.
+ *   - The lost tail included the newest configuration, so the server would count quorums among the wrong members.
+ *
+ * One loss can go unnoticed. `end` is saved about 10 ms after a single entry, but up to 1 s later under load and 10 s
+ * later on a slow disk. If the process dies in that time and the entry is then damaged or zeroed, it looks like a torn
+ * write. */
 #include "consensus/disk/snapshot_file.h"
 #include "consensus/disk/storage_internal.h"
 #include "shared/base/err.h"
@@ -7,13 +31,14 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* Entries up to the snapshot that stay in memory after a start, for slow followers. */
+/* How many entries before the snapshot are loaded into memory at startup, for followers that lag slightly. */
 enum { RECOVER_TRAILING = 64 };
-/* The same from format 3 on. There they are no parts of the snapshot, and to send a snapshot instead is cheap. */
+/* How many entries before the snapshot are loaded from format 3 on. Such a snapshot holds few blocks, so the entries
+ * would take extra memory, and sending the snapshot instead is cheap. */
 enum { RECOVER_TRAILING_WITH_RETENTION = 8 };
 
-/* A snapshot's parts are log entries. If e is one of them, both share one copy in memory. A part that has no term yet
- * gets e's. Takes over the reference to e and returns one. */
+/* Saves memory if the log entry `e` is also a part of the snapshot, by returning that part instead of `e`. A part
+ * without a term gets the entry's term. Consumes the reference to `e`, and returns a reference. */
 static struct entry *share_with_snapshot(const struct snapshot *snapshot, struct entry *e)
 {
     for (unsigned i = 0; entry_type(e) == ENTRY_COMMAND && i < snapshot->part_count; i++) {
@@ -61,8 +86,9 @@ static void drop_entries(struct storage *s)
     s->entry_count = 0;
 }
 
-/* Refuses a gap between snapshot and log. If the log ends before the snapshot or contradicts it, the snapshot came from
- * a leader and was about to replace the log. Then this removes the log. */
+/* Checks that the log continues the snapshot, and refuses a gap between them. If the log ends before the snapshot or
+ * contradicts it, the server stopped while it was installing a snapshot from the leader. In that case the outdated log
+ * is removed. */
 static int reconcile_with_snapshot(struct storage *s, const struct snapshot *snapshot,
                                    const struct segments_loaded *loaded)
 {
@@ -74,15 +100,15 @@ static int reconcile_with_snapshot(struct storage *s, const struct snapshot *sna
     if (is_empty && covered == 0 && s->identity.has_log)
         return storage_report(s, OC_ECORRUPT, "%s: the log is gone, although this server took part in a cluster",
                               s->dir);
-    /* It may have crashed between joining a cluster and its first entry. That cluster may be gone, and the id would
-     * shut the candidates of the next one out. */
+    /* The server may have crashed after storing a cluster ID, but before its first entry. That cluster may no longer
+     * exist, and its ID would make this server reject the candidates of a new cluster. */
     if (is_empty && covered == 0)
         memset(s->identity.id.cluster_id, 0, CLUSTER_ID_BYTES);
     if (is_empty && s->segments.count == 0)
         return 0;
     bool differs = snapshot != NULL && covered >= s->first_index && covered - s->first_index < s->entry_count &&
                    entry_term(s->entries[covered - s->first_index]) != snapshot->term;
-    /* An empty log must continue right behind the snapshot, or at the first entry. */
+    /* An empty segment is usable only if its first index directly follows the snapshot, or is 1 without a snapshot. */
     if (is_empty ? s->segments.next == covered + 1 : loaded->last >= covered && !differs)
         return 0;
     drop_entries(s);
@@ -98,38 +124,41 @@ static void raise_end(struct meta *m, uint64_t term, uint64_t index)
     m->end_index = index;
 }
 
-/* Remembers how long the log was, until it is that long again. *ret_is_new_loss: the loss was not known before. */
+/* Saves the log's former last term and index in the `meta` file if the log is now shorter, and erases them once the log
+ * has reached that position again. Sets *ret_is_new_loss if this start found a loss that was not yet recorded. */
 static int record_lost_tail(struct storage *s, const struct segments_loaded *loaded, uint64_t last_term,
                             uint64_t last_index, bool *ret_is_new_loss)
 {
     struct meta *m = &s->meta;
     uint64_t term = m->end_term, index = m->end_index;
-    /* `end` is saved soon after a write. So a torn record behind it was never complete, and its write was never
-     * reported. */
+    /* The `end` file is saved soon after each write. A bad record beyond that position therefore belongs to a write
+     * that never completed, and was never acknowledged. */
     bool is_unfinished = !loaded->is_cut_short && s->end.end_index > 0 && loaded->lost_tail_index > s->end.end_index;
 
-    /* Format 1 does not say where the log ended (migrate.c), so a cut may have taken any number of entries. */
+    /* Format 1 did not record where the log ended (migrate.c), so any number of entries may have been cut off. */
     if (loaded->is_cut_short && loaded->lost_tail_index > 0 && s->end.file_term != 0 && s->end.end_index == 0)
         raise_end(m, m->term, LOG_END_UNKNOWN);
     raise_end(m, s->end.end_term, s->end.end_index);
     if (!is_unfinished && loaded->lost_tail_term > 0)
         raise_end(m, loaded->lost_tail_term, loaded->lost_tail_index);
     else if (!is_unfinished && loaded->lost_tail_index > s->end.end_index)
-        raise_end(m, m->term, loaded->lost_tail_index); /* its real term is unknown, but not newer */
+        /* The record's term is unknown, but cannot exceed the current term. */
+        raise_end(m, m->term, loaded->lost_tail_index);
     if (!log_is_behind(last_term, last_index, m->end_term, m->end_index))
         m->end_term = m->end_index = 0;
     *ret_is_new_loss = m->end_index > 0 && log_is_behind(term, index, m->end_term, m->end_index);
     int rc = m->end_term != term || m->end_index != index ? meta_save(m) : 0;
     if (rc != 0 || s->segments.count > 0 || s->end.file_term == 0)
         return rc;
-    s->end.file_term = 0; /* the log continues without its old files */
+    s->end.file_term = 0; /* All segments are gone and any loss is recorded, so the next start must not expect one. */
     s->end.end_term = last_term;
     s->end.end_index = last_index;
     return meta_save(&s->end);
 }
 
-/* Refuses a log that has lost its newest configuration: by an older one this server might elect itself, beside the
- * current members. A server without any configuration cannot do that. */
+/* Refuses a log whose lost tail included the newest configuration. With an older configuration, this server might elect
+ * itself while the current members have another leader. A server without any configuration cannot campaign, so it may
+ * start. */
 static int check_configuration(struct storage *s, const struct snapshot *snapshot)
 {
     uint64_t newest = snapshot != NULL ? snapshot->membership.index : 0;
@@ -190,7 +219,8 @@ static int read_snapshot(struct storage *s, struct snapshot **ret_snapshot)
     return 0;
 }
 
-/* Temporary files go only when all was read, so that the storage of a later release stays as it is. */
+/* Loads the log's entries. Temporary files are removed only after everything has been read, so that a later release's
+ * storage stays untouched. */
 static int read_log(struct storage *s, const struct snapshot *snapshot, struct segments_loaded *ret_loaded)
 {
     char why[STORAGE_TEXT_SIZE] = "";
@@ -260,7 +290,7 @@ int storage_recover(struct storage *s, struct driver_recovered *ret, char ret_te
                                      .lost_tail_term = s->meta.end_term,
                                      .lost_tail_index = s->meta.end_index};
     s->holds_log = s->entry_count > 0 || snapshot != NULL;
-    s->entry_count = 0; /* the caller has the references now */
+    s->entry_count = 0; /* The caller now owns the references to the entries. */
     return 0;
 fail:
     drop_entries(s);

@@ -17,7 +17,7 @@ enum { BLOCKS = 4, COPIES = 3 };
 #define WRITE_BYTES ((size_t)COPIES * DISK_BLOCK)
 #define FILE_BYTES ((size_t)BLOCKS * DISK_BLOCK)
 
-/* Little-endian in the file. */
+/* One copy of the numbers, at the start of a disk block. Numbers are little-endian. */
 struct block {
     uint64_t magic;
     uint64_t sequence;
@@ -25,10 +25,10 @@ struct block {
     uint64_t voted_for;
     uint64_t end_term;
     uint64_t end_index;
-    uint64_t crc; /* of all before it */
+    uint64_t crc; /* The CRC-32C of all preceding fields. */
 };
 
-/* Keeps one file from being read as the other, which would turn an index into a vote. */
+/* The two files have different magic numbers. If END_FILE were read as META_FILE, a log index would become a vote. */
 static uint64_t magic_of(const char *name)
 {
     return strcmp(name, END_FILE) == 0 ? END_MAGIC : META_MAGIC;
@@ -48,13 +48,14 @@ static void encode(const struct meta *m, uint8_t *copies)
         memcpy(copies + i * DISK_BLOCK, &b, sizeof b);
 }
 
-/* The offset of the copies with this sequence number. */
+/* Returns the file offset for the write with this sequence number, which alternates between the first two blocks. */
 static uint64_t offset_of_copies(uint64_t sequence)
 {
     return (sequence & 1) * DISK_BLOCK;
 }
 
-/* Returns the block's sequence number, or 0 if it is invalid. m keeps the numbers of the newest block. */
+/* Returns the block's sequence number, or 0 if the block is invalid. Copies the block into `m` if it is newer than
+ * `m`. */
 static uint64_t decode(const uint8_t *data, struct meta *m)
 {
     struct block b;
@@ -71,8 +72,9 @@ static uint64_t decode(const uint8_t *data, struct meta *m)
     return le64toh(b.sequence);
 }
 
-/* Every write covers the two middle blocks, so one of them is enough. Without both, the newest numbers may be in the
- * first or in the last block, so both are needed. */
+/* Reads the newest copy into `m`. Every write covers both middle blocks, so either of them is proof of the newest
+ * numbers. If both are invalid, the newest numbers may be in the first or the last block, so both of those must be
+ * valid. *ret_is_whole is false if fewer than three blocks have the newest numbers. */
 static int read_newest(struct meta *m, int dir_fd, const char *name, bool *ret_is_whole)
 {
     uint64_t sequences[BLOCKS];
@@ -110,7 +112,7 @@ int meta_open(struct meta *m, int dir_fd, const char *name)
     m->buffer = buffer;
     m->fd = disk_file_open_direct(dir_fd, name, O_RDWR);
     rc = m->fd < 0 ? m->fd : 0;
-    if (rc == 0 && !is_whole) /* restore the missing copies */
+    if (rc == 0 && !is_whole) /* Restore the missing copies. */
         rc = meta_save(m);
     if (rc != 0)
         meta_close(m);

@@ -1,9 +1,9 @@
-/* Two small files with numbers that must survive a power cut. META_FILE has the term, the vote, and how long the log
- * was if it has lost its end. END_FILE has the last log position.
+/* Two small files with the same layout, whose numbers must survive a power failure. META_FILE holds the term, the vote,
+ * and the log's former end after a lost log tail. END_FILE holds the position of the last log entry.
  *
- * A file has four blocks, each a checksummed copy of the numbers. Writes cover blocks 1 to 3 and blocks 2 to 4 in turn.
- * So each half of the file has the newest numbers, and one block keeps the previous ones, in case a power cut makes all
- * three unreadable. */
+ * A file has four disk blocks, each with a checksummed copy of the numbers. Writes alternate between blocks 1 to 3 and
+ * blocks 2 to 4. Each half of the file therefore has the newest numbers. The fourth block keeps the previous numbers,
+ * in case a power failure destroys all three blocks that were being written. */
 #ifndef OC_CONSENSUS_DISK_TERM_AND_VOTE_H
 #define OC_CONSENSUS_DISK_TERM_AND_VOTE_H
 
@@ -14,26 +14,29 @@
 
 struct meta {
     int fd;
-    uint8_t *buffer; /* three blocks, aligned */
-    uint64_t magic;  /* tells the two files apart */
+    uint8_t *buffer; /* An aligned buffer for the three blocks of one write. */
+    uint64_t magic;  /* Differs between META_FILE and END_FILE. */
     uint64_t sequence;
     union {
         uint64_t term;
-        uint64_t file_term; /* END_FILE: of the last entry in a log file; 0: there is no log file */
+        uint64_t file_term; /* In END_FILE, the term of the last entry in a segment, or 0 if there is no segment. */
     };
     union {
         uint64_t voted_for;
-        uint64_t configuration_index; /* END_FILE: index of the newest configuration; 0: unknown */
+        uint64_t configuration_index; /* In END_FILE, the index of the newest configuration, or 0 if unknown. */
     };
-    uint64_t end_term, end_index; /* the last entry that the log had; 0, 0: unknown, or nothing is lost */
+    /* In END_FILE, the last log entry, or zeros if unknown. In META_FILE, the last entry before the log lost its tail,
+     * or zeros if nothing is lost. */
+    uint64_t end_term, end_index;
 };
 
-/* Creates the file with all numbers 0. Returns 0 or -errno. */
+/* Durably creates META_FILE or END_FILE, with all numbers set to 0. Returns 0 or -errno. */
 int meta_create(int dir_fd, const char *name);
-/* Reads the newest numbers. Returns 0, OC_ECORRUPT if they may be lost, or -errno. */
+/* Opens the file and reads its newest numbers. Returns 0, OC_ECORRUPT if the newest numbers may have been lost, or
+ * -errno. */
 int meta_open(struct meta *m, int dir_fd, const char *name);
 void meta_close(struct meta *m);
-/* Writes all fields. Returns 0 when they are durable, else -errno. */
+/* Writes the numbers in `m` to its file. Returns 0 once they are durable, or -errno. */
 int meta_save(struct meta *m);
 
 #endif

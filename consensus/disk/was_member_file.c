@@ -42,7 +42,7 @@ int member_mark_create(const char *storage_dir)
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
     if (fd < 0)
         return errno == EEXIST ? 0 : -errno;
-    /* Only the file's existence matters. On a full disk it stays empty. */
+    /* Errors are ignored, because only the file's existence matters. On a full disk, the file stays empty. */
     (void)fd_write_all(fd, TEXT, sizeof TEXT - 1);
     (void)fsync(fd);
     fd_close(&fd);

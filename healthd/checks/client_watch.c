@@ -3,7 +3,8 @@
 #include "shared/base/min_max.h"
 #include "shared/clients/client_kinds.h"
 
-/* A status may wait behind those of other callers. */
+/* A slow client's timeout is this multiple of its last response time, because a call may queue behind those of other
+ * callers. */
 #define SLOW_FACTOR 4
 #define SLOW_TIMEOUT_MS 5000
 
@@ -15,7 +16,7 @@ void client_watch_note_possible_restart(struct client_watch *w)
 void client_watch_fill_status(const struct client_report *r, const struct block_id *el_head, uint64_t el_timestamp,
                               struct node_status *s)
 {
-    bool is_genesis = el_head->number == 0; /* no client can be below it */
+    bool is_genesis = el_head->number == 0; /* op-node's head cannot be below the genesis block. */
     if (!node_status_is_blank(s) || !hash_is_known(el_head->hash) ||
         !(client_has(r->kind, QUIRK_OMITS_HEAD) || (is_genesis && r->needs_from != 0)))
         return;
@@ -91,8 +92,9 @@ void client_watch_note_answer(struct client_watch *w, uint64_t now_ns, struct cl
     r->silent_ms = 0;
 }
 
-/* Counts only the time that a check and the pause before it should take. Otherwise a machine that was suspended for a
- * minute would wake up, find its calls timed out, and take op-node for hung. */
+/* Adds an unanswered check to silent_ms, but counts no more time than the check and the pause before it should take.
+ * Otherwise, after this machine was suspended for a minute, healthd would find its calls timed out and report op-node
+ * as hung. */
 void client_watch_note_silence(struct client_watch *w, const struct unanswered_check *check, uint64_t now_ns,
                                struct client_report *r)
 {

@@ -1,40 +1,44 @@
-/* What healthd knows about the client behind --node.rpc: its kind, and what keeps it from taking blocks. Pure. */
+/* Derives the client_report from op-node's responses: which blocks op-node needs, which fault keeps it from accepting
+ * blocks, and how slow or unresponsive it is. This module does no I/O. */
 #ifndef OC_HEALTHD_CHECKS_CLIENT_WATCH_H
 #define OC_HEALTHD_CHECKS_CLIENT_WATCH_H
 
 #include "healthd/rpc/node_status.h"
 
-/* op-node finds its head within this time after its start, unless it waits for a block. */
+/* After its start, op-node reports a head within this time, unless it is waiting to receive a block. */
 #define CLIENT_BLANK_MS 1000
-/* If it has none after this time, no block has come that it could take. */
+/* If op-node still has no head after this time, no usable block has reached it, which is reported as a fault. */
 #define CLIENT_NO_HEAD_MS 5000
-/* A status that takes longer is not answered from memory. */
+/* If optimism_syncStatus takes longer than this, the client is assumed to query L1 for each call. */
 #define CLIENT_SLOW_STATUS_MS 100
 
 struct client_watch {
-    bool has_had_head;               /* this process of op-node. A status without one then means that it resets */
-    uint64_t blank_ns;               /* since when it answers without ever having had one; 0: it does not */
-    uint64_t el_number, el_lacks_ns; /* the execution client's head, and since when it has lacked blocks there */
-    uint64_t status_ms;              /* how long the last status took */
-    uint64_t contact_ns;             /* the last answer, or the end of the last full check without one */
+    bool has_had_head; /* This op-node process has reported a head, so a status without one means a reset. */
+    uint64_t blank_ns; /* When op-node began to respond without ever having had a head, or 0. */
+    /* The execution client's head, and since when it has been stuck there below op-node's head (0 if it is not). */
+    uint64_t el_number, el_lacks_ns;
+    uint64_t status_ms;  /* The duration of the last optimism_syncStatus call. */
+    uint64_t contact_ns; /* The time of op-node's last response, or the end of the last unanswered full check. */
 };
 
 /* A full check in which op-node answered no call. */
 struct unanswered_check {
     uint64_t begun_ns, timeout_ms;
-    bool is_evidence; /* the calls timed out or were refused, so it was not healthd that failed */
+    bool is_evidence; /* All calls timed out or were refused, so the fault is op-node's and not healthd's. */
 };
 
-/* Another process may answer from now on. */
+/* Call this when op-node may have restarted, so that a status without a head is not mistaken for a reset. */
 void client_watch_note_possible_restart(struct client_watch *w);
 
-/* Puts the execution client's head into a status that has none, where that is known to be op-node's head, too. */
+/* Completes a status that has no head with the execution client's head, if that must be op-node's head too. This holds
+ * for a client with QUIRK_OMITS_HEAD, and for any client that waits for a block at genesis. */
 void client_watch_fill_status(const struct client_report *r, const struct block_id *el_head, uint64_t el_timestamp,
                               struct node_status *status);
-/* status: as op-node gave it. */
+/* Clears the faults that this status disproves. Pass the original status, before client_watch_fill_status. */
 void client_watch_note_status(struct client_watch *w, const struct node_status *status, uint64_t now_ns,
                               struct client_report *r);
-/* At a full check. el_number: UINT64_MAX if not known. el_lacks: see check_lost_blocks. */
+/* Call this after each full check. el_number is the execution client's head, or UINT64_MAX if unknown. el_lacks is the
+ * result of check_lost_blocks. */
 void client_watch_note_el(struct client_watch *w, uint64_t el_number, bool el_lacks, uint64_t now_ns,
                           struct client_report *r);
 void client_watch_note_result(const struct msg_node_result *result, struct client_report *r);
@@ -43,9 +47,10 @@ void client_watch_note_answer(struct client_watch *w, uint64_t now_ns, struct cl
 void client_watch_note_silence(struct client_watch *w, const struct unanswered_check *check, uint64_t now_ns,
                                struct client_report *r);
 
-/* Whether more callers would only make op-node's status slower. */
+/* Returns true if the client's optimism_syncStatus is slow, so that additional calls would queue up and delay each
+ * other. */
 bool client_watch_is_slow(const struct client_watch *w, const struct client_report *r);
-/* How long to wait for a status, if a client that answers from memory gets usual_ms. */
+/* Returns the timeout for optimism_syncStatus, which is usual_ms unless the client is slow. */
 uint64_t client_watch_timeout_ms(const struct client_watch *w, const struct client_report *r, uint64_t usual_ms);
 
 #endif

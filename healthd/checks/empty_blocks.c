@@ -10,10 +10,12 @@ void empty_blocks_reset(struct empty_blocks *e)
 bool empty_blocks_note_block(struct empty_blocks *e, const struct block_sample *block, uint64_t now_ns)
 {
     struct empty_run *run = &e->run;
-    if (block->transactions == 0 || block->number == run->last) /* the pool also grows during a stall */
+    /* A repeated head is ignored, because the pool also grows during a stall. */
+    if (block->transactions == 0 || block->number == run->last)
         return false;
-    /* The sample has only transaction hashes, which do not show the type. User deposits are always in the first block
-     * of an epoch, so such a block does not end the run if the previous sample was certainly empty. */
+    /* The sample has only transaction hashes, so deposits cannot be recognized. User deposits are always in the first
+     * block of an epoch. Such a block therefore continues the run of empty blocks, provided that the previous sample
+     * was certainly empty. */
     const bool may_be_deposits = block->starts_epoch && run->first != 0 && !run->is_last_assumed;
     if (block->number < run->last || (block->transactions > 1 && !may_be_deposits)) {
         empty_blocks_reset(e);
@@ -32,7 +34,7 @@ bool empty_blocks_note_block(struct empty_blocks *e, const struct block_sample *
 void empty_blocks_note_pool(struct empty_blocks *e, uint64_t pending)
 {
     struct empty_run *run = &e->run;
-    if (run->first == 0) /* the run ended during the call */
+    if (run->first == 0) /* The run of empty blocks ended while txpool_status was in progress. */
         return;
     if (!run->has_pool || pending <= run->pool_min) {
         run->has_pool = true;

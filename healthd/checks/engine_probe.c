@@ -5,7 +5,8 @@
 
 #define TIMEOUT_MS 2000
 #define RETRY_MS 5000
-#define RECHECK_MS 30000 /* the execution client may restart with another secret */
+/* A successful probe is repeated, because the execution client may restart with another secret. */
+#define RECHECK_MS 30000
 
 static enum engine_state classify(const struct rpc_answer *a)
 {
@@ -39,7 +40,8 @@ uint64_t engine_probe_tick(struct engine_probe *p, uint64_t now_ns)
     if (*p->url == '\0')
         return UINT64_MAX;
     if (p->call == NULL && now_ns >= p->next_ns) {
-        /* This call has no side effect, and unlike eth_chainId it fails on the client's public RPC port. */
+        /* This method has no side effects. Unlike eth_chainId, it fails if the URL is the execution client's public RPC
+         * port. */
         p->call = rpc_start(p->outbound, p->url, "engine_getPayloadBodiesByHashV1", "[[]]", TIMEOUT_MS, on_answer, p);
         p->next_ns = now_ns + RETRY_MS * MS_NS;
     }

@@ -1,5 +1,5 @@
-/* Checks --engine.rpc and its secret from startup on. The Engine API is otherwise used only when the chain is already
- * stalled, which is too late to discover a mistake. */
+/* Periodically checks that --engine.rpc is reachable and accepts the JWT secret. Replay uses the Engine API only when
+ * the chain is already stalled, which is too late to discover a misconfiguration. */
 #ifndef OC_HEALTHD_CHECKS_ENGINE_PROBE_H
 #define OC_HEALTHD_CHECKS_ENGINE_PROBE_H
 
@@ -7,13 +7,13 @@
 
 struct engine_probe {
     struct outbound *outbound;
-    const char *url; /* "": there is nothing to check */
+    const char *url; /* The Engine API's URL, or "" to disable the probe. */
     enum engine_state state;
     uint64_t next_ns;
-    struct rpc_call *call; /* the owner cancels it */
+    struct rpc_call *call; /* The call in progress, or NULL. The owner of this struct cancels it at shutdown. */
 };
 
-/* Starts a call if one is due, and returns when the next one is. */
+/* Starts a probe if one is due. Returns the monotonic time at which the next probe is due. */
 uint64_t engine_probe_tick(struct engine_probe *p, uint64_t now_ns);
 
 #endif

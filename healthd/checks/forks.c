@@ -3,7 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Smaller values are durations such as block_time, or forks that are active from genesis. Larger ones mean "never". */
+/* The range of values that count as activation times. Smaller values are durations such as block_time, or forks that
+ * are active from genesis. Larger values mean "never". */
 #define ACTIVATION_MIN_S 1e9
 #define ACTIVATION_MAX_S 1e11
 
@@ -26,7 +27,8 @@ static bool is_more_urgent(uint64_t time_s, uint64_t other_s, uint64_t now_s)
     return other_s > now_s ? time_s > now_s && time_s < other_s : time_s > other_s;
 }
 
-/* Considers the members of `object` whose keys end in key_suffix. */
+/* Searches the members of `object` whose keys end in key_suffix, and replaces *found with any unknown fork that is more
+ * urgent. */
 static void search(const cJSON *object, const char *name_prefix, const char *key_suffix, uint64_t now_s,
                    struct hard_fork *found)
 {

@@ -6,7 +6,8 @@
 
 #include <cJSON.h>
 
-/* Returns the next unknown fork to activate, or else the most recent one. All zero: there is none. */
+/* Returns the unknown fork that activates next, or else the one that activated last. Returns all zeros if every fork is
+ * known. */
 struct hard_fork forks_find_unknown(const cJSON *rollup_config, uint64_t now_s);
 
 #endif

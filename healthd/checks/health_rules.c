@@ -6,7 +6,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-/* The text starts with the error message of the Go op-conductor, because alerts match it. */
+/* Records a failed rule. The text starts with the Go op-conductor's error message, because existing alerts match on
+ * it. */
 __attribute__((format(printf, 3, 4))) static void fail(struct check_result *v, enum health_reason reason,
                                                        const char *format, ...)
 {
@@ -21,13 +22,14 @@ __attribute__((format(printf, 3, 4))) static void fail(struct check_result *v, e
     va_end(args);
 }
 
-/* Returns 0 if this machine's clock is wrong, or if the block is from the future. */
+/* Returns a block's age in seconds, or 0 if this machine's clock is wrong or the timestamp is in the future. */
 static uint64_t age_s(const struct check_facts *f, uint64_t timestamp)
 {
     return !f->wall_distrusted && f->wall_s > timestamp ? f->wall_s - timestamp : 0;
 }
 
-/* The timestamp is 0 while op-node has no such head: after its start, and for a moment during a reset. */
+/* Fails the rule `reason` if a head's age in `seconds` exceeds the limit. The timestamp is 0 while op-node has no such
+ * head, which happens after its start and briefly during a reset. */
 static void check_age(struct check_result *v, enum health_reason reason, const char *which, uint64_t timestamp,
                       uint64_t seconds, uint64_t limit_ms)
 {
@@ -40,7 +42,8 @@ static void check_age(struct check_result *v, enum health_reason reason, const c
              (unsigned long long)limit_ms / 1000);
 }
 
-/* Also looks at how long the head has not moved, which works even if the clock is wrong. */
+/* The unsafe head is stale if its timestamp is too old, or if it has not changed for too long. The second test works
+ * even if this machine's clock is wrong. */
 static void check_unsafe_head(const struct config_healthd *config, const struct check_facts *f, struct check_result *v)
 {
     uint64_t lag = age_s(f, f->unsafe_timestamp);
@@ -101,7 +104,8 @@ static void check_peers(const struct config_healthd *config, const struct check_
 static void check_builder(const struct config_healthd *config, const struct check_facts *f,
                           struct boost_tolerance *tolerance, struct check_result *v)
 {
-    /* An old head makes the builder's look old, too. That must not use up the tolerance. */
+    /* While the unsafe head is stale, the builder's head looks stale too. Count on a copy in that case, so that the
+     * stall does not use up rollup-boost's tolerance. */
     struct boost_tolerance copy = *tolerance;
     enum health_reason reason =
         check_boost(config, f, (v->failing & HEALTH_BIT(HEALTH_UNSAFE_LAG)) != 0 ? &copy : tolerance);
@@ -119,7 +123,9 @@ bool check_lost_blocks(struct check_el_head *head, uint64_t node_number, uint64_
     if (node_number != head->node_number || el_number != head->last_number)
         head->unchanged_since_ns = now_ns;
     bool is_lower = el_number < head->number && el_number < node_number;
-    /* The client takes a block, crashes and loses it, all between two looks. It is then one block behind for good. */
+    /* A lag of one block is normal while a block is being inserted. But the execution client may also import a block,
+     * crash and lose it between two samples, and then stays one block behind. That lag therefore counts once both heads
+     * have stopped moving. */
     uint64_t slack = head->is_exact || now_ns >= head->unchanged_since_ns + LIMIT_IMPORT_MS * MS_NS ? 0 : 1;
     bool is_behind = el_number != UINT64_MAX && el_number + slack < node_number;
     bool stays_behind = is_behind && head->is_behind && el_number + slack < head->node_number;

@@ -1,4 +1,5 @@
-/* The health rules: a pure function that turns the answers of one round of calls into a verdict. */
+/* The health rules, which decide from the responses of one full round (monitor_round.h) whether this node is healthy.
+ * This module does no I/O. "el" stands for the execution client, and "boost" for rollup-boost. */
 #ifndef OC_HEALTHD_CHECKS_HEALTH_RULES_H
 #define OC_HEALTHD_CHECKS_HEALTH_RULES_H
 
@@ -12,20 +13,20 @@ enum boost_state { BOOST_UNREACHABLE, BOOST_HEALTHY, BOOST_PARTIAL, BOOST_UNHEAL
 
 struct check_call {
     bool ok;
-    char text[128]; /* the error message, if not ok */
+    char text[128]; /* The error message if the call failed. */
 };
 
 struct check_facts {
     uint64_t wall_s;
-    bool wall_distrusted;      /* this machine's clock is wrong: do not compare it with the timestamps of blocks */
-    uint64_t head_unchanged_s; /* seconds since op-node's unsafe head last changed */
+    bool wall_distrusted;      /* This machine's clock is wrong, so the age of blocks cannot be computed. */
+    uint64_t head_unchanged_s; /* Seconds since op-node's unsafe head last changed. */
     struct check_call sync;
-    uint64_t hang_ms; /* for how long op-node has answered no call, if they time out; else 0 */
-    bool el_gone;     /* the execution client has answered before, but does not answer now; el_text says why */
+    uint64_t hang_ms; /* How long op-node has answered no call, or 0 unless all calls of this round timed out. */
+    bool el_gone;     /* The execution client has stopped responding. el_text has the error. */
     char el_text[128];
     bool el_lost;
     bool is_wedged;
-    uint64_t unsafe_timestamp, safe_timestamp; /* seconds */
+    uint64_t unsafe_timestamp, safe_timestamp; /* The timestamps of the unsafe and safe heads, in Unix seconds. */
     struct check_call supervisor;
     struct check_call peers;
     uint64_t peer_count;
@@ -34,38 +35,42 @@ struct check_facts {
     enum boost_state boost;
 };
 
-/* Counts rollup-boost's "partial" answers in the current time bucket. Starts zeroed. */
+/* Counts rollup-boost's "partially healthy" responses in the current tolerance interval. Initialize it to zero. */
 struct boost_tolerance {
     uint64_t bucket;
     uint64_t count;
 };
 
 struct check_result {
-    enum health_reason reason; /* HEALTH_OK: healthy */
-    char text[TEXT_SIZE];      /* "" when healthy */
-    uint32_t failing;          /* all rules that fail: see HEALTH_BIT */
+    enum health_reason reason; /* The first rule that failed, or HEALTH_OK. */
+    char text[TEXT_SIZE];      /* The explanation of `reason`, or "" if the node is healthy. */
+    uint32_t failing;          /* A HEALTH_BIT for each rule that failed. */
 };
 
-/* What the last looks at the execution client's head found. Starts zeroed. */
+/* The state of check_lost_blocks, which compares samples of the execution client's head with op-node's head. Initialize
+ * it to zero. */
 struct check_el_head {
-    uint64_t number;      /* the highest, unless op-node stepped back with it */
-    bool is_exact;        /* op-node shows no block before its client has it; the caller sets this */
-    uint64_t node_number; /* op-node's at the last look */
-    uint64_t last_number; /* the execution client's at the last look */
-    bool is_behind;      /* far enough to lack the parent of op-node's head, unless the two were asked at other times */
-    unsigned lost_count; /* looks in a row that found it lower than that, and lower than op-node's */
-    uint64_t unchanged_since_ns; /* since when neither head has changed */
+    uint64_t number;      /* The execution client's highest head. It falls only if op-node has rewound too. */
+    bool is_exact;        /* Set by the caller if op-node never reports a block before its execution client has it. */
+    uint64_t node_number; /* op-node's unsafe head in the last sample. */
+    uint64_t last_number; /* The execution client's head in the last sample. */
+    /* In the last sample, the execution client was further behind op-node than an insertion explains. */
+    bool is_behind;
+    /* 0 if the heads agree, 1 if a loss is suspected, and 2 if a second sample has confirmed it. */
+    unsigned lost_count;
+    uint64_t unchanged_since_ns; /* When either of the two heads last changed. */
 };
 
-/* Whether the execution client has lost blocks that op-node has, in two looks in a row. After an L1 reorg, op-node
- * steps back as well, so that does not count. While a block is being inserted, op-node may be ahead of its client, but
- * the client does not go back, and at the next look it has the block. UINT64_MAX: its head is not known. */
+/* Adds a sample of both heads. Returns true if two consecutive samples show that the execution client has lost blocks
+ * that op-node has. An L1 reorg does not count, because op-node rewinds too. A block that is being inserted does not
+ * count either, because the execution client has it by the next sample. el_number is UINT64_MAX if the execution
+ * client's head is unknown. */
 bool check_lost_blocks(struct check_el_head *head, uint64_t node_number, uint64_t el_number, uint64_t now_ns);
-/* The same, as the last look found it. */
+/* Returns the last result of check_lost_blocks. */
 bool check_is_loss_confirmed(const struct check_el_head *head);
 
-/* The first rule that fails names the verdict. The others are checked, too: a fault that all nodes share must not hide
- * one of this node alone. */
+/* Applies the health rules. The first rule that fails determines the reason and the text. The remaining rules are still
+ * evaluated, so that a fault that all nodes share cannot mask a fault of this node alone. */
 void check_evaluate(const struct config_healthd *config, const struct check_facts *facts,
                     struct boost_tolerance *tolerance, struct check_result *ret);
 

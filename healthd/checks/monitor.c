@@ -27,33 +27,36 @@ struct monitor {
     struct node_facts facts;
     struct client_watch client;
     struct empty_blocks empty;
-    struct rpc_call *pool_call; /* outside the rounds, so that no verdict waits for it */
-    struct rpc_call *long_call; /* likewise */
+    /* The txpool_status call. It is not part of a round, so that no health result waits for it. */
+    struct rpc_call *pool_call;
+    /* A call with a long timeout, outside the rounds, which distinguishes overload from a hang. */
+    struct rpc_call *long_call;
 
-    struct round *round;          /* NULL: none is in progress */
-    struct round *liveness_round; /* beside `round` */
-    bool node_down;               /* the managed op-node has exited */
-    bool has_answered;            /* op-node has answered a command since the round began */
+    struct round *round;          /* The full, light or probe round in progress, or NULL. */
+    struct round *liveness_round; /* The liveness or ping round in progress, or NULL. */
+    bool node_down;               /* The managed op-node has exited. */
+    bool has_answered;            /* A command has read op-node's status since `round` began. */
     bool clock_distrusted;
-    bool el_seen;              /* the execution client has answered before */
-    unsigned el_silent_checks; /* in a row */
-    bool was_el_faulty;        /* at the last pulse, it did not answer or had lost blocks */
+    bool el_seen;              /* The execution client has responded at least once. */
+    unsigned el_silent_checks; /* Consecutive full checks that the execution client did not answer. */
+    bool was_el_faulty; /* In the last liveness round, the execution client did not respond or had lost blocks. */
     bool light_wanted;
     bool full_wanted;
     struct check_el_head el_head;
-    struct block_id el_latest; /* as the last round saw it; all zero: it did not ask */
+    /* The execution client's head in the last round, or all zero if that round did not read it. */
+    struct block_id el_latest;
     uint64_t el_timestamp;
     uint64_t next_full_ns, next_light_ns, next_probe_ns, next_liveness_ns, next_identity_ns;
     uint64_t round_begun_ns, round_timeout_ms;
-    unsigned rechecks;          /* full checks in a row that kept this node from being ready */
-    uint64_t fast_until_ns;     /* until then, probe every MONITOR_PROBE_FAST_MS */
-    uint64_t next_loss_ns;      /* until then, ignore lost connections */
-    uint64_t head_moved_ns;     /* when the unsafe head last changed */
-    unsigned active_generation; /* grows when a command may have changed the sequencer's state */
-    unsigned round_generation;  /* active_generation when the round began */
+    unsigned rechecks;          /* Consecutive full checks that kept this node from being ready. */
+    uint64_t fast_until_ns;     /* Until this time, probes run every MONITOR_PROBE_FAST_MS. */
+    uint64_t next_loss_ns;      /* Until this time, lost connections trigger no check. */
+    uint64_t head_moved_ns;     /* When op-node's unsafe head last changed. */
+    unsigned active_generation; /* Incremented whenever the sequencer's state may have changed. */
+    unsigned round_generation;  /* The value of active_generation when `round` began. */
 };
 
-/* Another process may answer now. */
+/* op-node may have been restarted or replaced, so the next full check must identify it again. */
 static void invalidate_identity(struct monitor *m)
 {
     m->next_identity_ns = 0;
@@ -73,7 +76,7 @@ static void emit(struct monitor *m, bool full, uint64_t now_ns)
     m->health(m->ctx, &m->page);
 }
 
-/* News that says nothing about op-node's health. */
+/* Publishes new facts about L1. No health check has run, so checked_mono_ns stays as it is. */
 static void emit_facts(struct monitor *m)
 {
     m->page.last.is_full_check = 0;
@@ -91,7 +94,7 @@ struct monitor *monitor_new(struct outbound *h, const struct config_healthd *con
     m->config = config;
     m->health = health;
     m->ctx = ctx;
-    /* Not unhealthy before the first check. */
+    /* The node does not count as unhealthy before its first check. */
     m->page.last = (struct msg_health){
         .healthy = 1,
         .reason = HEALTH_UNKNOWN,
@@ -157,7 +160,8 @@ static void apply_status(struct monitor *m, const struct node_status *given, uin
     client_watch_note_answer(&m->client, now_ns, &h->client);
     client_watch_note_status(&m->client, given, now_ns, &h->client);
     client_watch_fill_status(&h->client, &m->el_latest, m->el_timestamp, &filled);
-    /* Where such a client went back, and why, says nothing about L1. */
+    /* A client that accepts any block also rewinds when it receives an old block, so its rewinds are no evidence of an
+     * L1 reorg. */
     m->facts.may_have_lost_blocks |= client_has(h->client.kind, QUIRK_ACCEPTS_ANY_BLOCK);
     if (!block_id_equal(&h->unsafe_head, &s->unsafe_head))
         m->head_moved_ns = now_ns;
@@ -178,15 +182,16 @@ static void apply_status(struct monitor *m, const struct node_status *given, uin
 
 static void apply_sequencer_state(struct monitor *m, enum node_tristate active)
 {
-    /* If a command has changed the state during the round, the answer may be out of date. */
+    /* If a command has finished during the round, the round's response may be out of date, so read the state again. */
     if (m->round_generation == m->active_generation)
         m->page.last.sequencer_active = active;
     else
         m->light_wanted = true;
 }
 
-/* One failed check is not enough, because a connection may break for other reasons. A client that has never answered
- * does not count as gone: an operator who does not need it may have configured any address. */
+/* Returns true once the execution client has missed EL_SILENT_CHECKS full checks. One is not enough, because a
+ * connection can break for other reasons. Timeouts do not count while op-node's head advances. A client that has never
+ * responded does not count either, because an operator who does not need its RPC may have configured any address. */
 static bool el_is_gone(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
 {
     bool is_slow = f->el_timeouts > 0 && now_ns < m->head_moved_ns + LIMIT_CLIENT_MS * MS_NS;
@@ -203,9 +208,11 @@ static bool el_is_gone(struct monitor *m, const struct round_facts *f, uint64_t 
 static bool el_has_lost_blocks(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
 {
     m->el_head.is_exact = client_has(m->page.last.client.kind, QUIRK_ACCEPTS_ANY_BLOCK);
-    if (f->node_answered && !f->check.sync.ok) /* a knock */
+    /* op-node responded without a status, as in a ping round, so use its last known head. */
+    if (f->node_answered && !f->check.sync.ok)
         (void)check_lost_blocks(&m->el_head, m->page.last.unsafe_head.number, f->el_number, now_ns);
-    else if (!f->check.sync.ok || !node_status_is_blank(&f->status)) /* else op-node resets, perhaps because of that */
+    /* A status without a head is skipped: op-node is resetting, perhaps because of the lost blocks. */
+    else if (!f->check.sync.ok || !node_status_is_blank(&f->status))
         (void)check_lost_blocks(&m->el_head, f->check.sync.ok ? f->status.unsafe_head.number : 0, f->el_number, now_ns);
     m->facts.may_have_lost_blocks |= m->el_head.lost_count > 0 || (m->el_seen && !f->el_answered);
     return check_is_loss_confirmed(&m->el_head);
@@ -240,14 +247,17 @@ static void apply_full_round(struct monitor *m, const struct round_facts *f, uin
     facts.el_lost = f->el_syncing != NODE_YES && el_lacks;
     facts.hang_ms = f->node_timeouts == ROUND_NODE_CALLS ? h->client.silent_ms : 0;
     facts.is_wedged = h->client.fault == CLIENT_FAULT_WEDGED;
-    if (f->check.sync.ok && node_status_is_blank(&f->status)) { /* the status may have been filled in */
+    /* client_watch_fill_status may have supplied the missing heads. */
+    if (f->check.sync.ok && node_status_is_blank(&f->status)) {
         facts.unsafe_timestamp = h->unsafe_timestamp;
         facts.safe_timestamp = h->safe_timestamp;
     }
-    m->full_wanted |= m->el_head.lost_count == 1 && !was_suspect; /* the second look tells */
+    /* A second sample confirms or refutes a newly suspected loss of blocks. */
+    m->full_wanted |= m->el_head.lost_count == 1 && !was_suspect;
     facts.head_unchanged_s = (now_ns - m->head_moved_ns) / (1000 * MS_NS);
     check_evaluate(m->config, &facts, &m->tolerance, &v);
-    /* At every check, as in the Go op-conductor: alerts use it as a heartbeat. Failures: see health_log.h. */
+    /* Like the Go op-conductor, log every successful check, because alerts use this line as a heartbeat. The supervisor
+     * logs the failures (health_log.h). */
     if (v.reason == HEALTH_OK)
         LOG_INFO("sequencer is healthy", LOG_U("unsafe", h->unsafe_head.number));
     h->healthy = v.reason == HEALTH_OK;
@@ -255,7 +265,7 @@ static void apply_full_round(struct monitor *m, const struct round_facts *f, uin
     h->failing = v.failing;
     memcpy(h->text, v.text, sizeof h->text);
     h->node_reachable = f->check.sync.ok;
-    /* If op-node has answered a command since the round began, it is not gone. */
+    /* op-node is not gone if it has answered a command since the round began. */
     h->node_gone = f->node_gone == ROUND_NODE_CALLS && !m->has_answered;
     m->full_wanted |= m->has_answered && !f->check.sync.ok;
     h->conductor_enabled = f->enabled;
@@ -266,7 +276,7 @@ static void apply_full_round(struct monitor *m, const struct round_facts *f, uin
     h->peer_count = f->check.peer_count;
     h->client.gas_limit = f->gas_limit != 0 ? f->gas_limit : h->client.gas_limit;
     client_watch_note_el(&m->client, f->el_number, el_lacks, now_ns, &h->client);
-    /* op-node has its first block, but its own sync of the execution client has not ended. It cannot start yet. */
+    /* op-node has received its first block, but has not finished execution-layer sync, so it cannot sequence yet. */
     if (client_has(h->client.kind, QUIRK_SYNCS_FIRST) && f->check.sync.ok && node_status_lacks_safe_head(&f->status))
         h->el_syncing = NODE_YES;
     if (v.reason == HEALTH_OK)
@@ -283,7 +293,8 @@ static void on_long_call_answer(void *ctx, const struct rpc_answer *a)
         client_watch_note_answer(&m->client, clock_mono_ns(), &m->page.last.client);
 }
 
-/* Only a full check is evidence of silence, because it makes several kinds of calls. A status may be waiting for L1. */
+/* Tracks how long op-node has been unresponsive. Only a full round counts against op-node, because it calls several
+ * methods. optimism_syncStatus alone may just be waiting for L1. */
 static void track_responsiveness(struct monitor *m, enum round_kind kind, const struct round_facts *f, uint64_t now_ns)
 {
     const bool asks_boost = m->config->boost_enabled || m->config->boost_next_enabled;
@@ -294,13 +305,15 @@ static void track_responsiveness(struct monitor *m, enum round_kind kind, const 
         client_watch_note_answer(&m->client, now_ns, &m->page.last.client);
     else if (kind == ROUND_FULL)
         client_watch_note_silence(&m->client, &check, now_ns, &m->page.last.client);
-    /* An overloaded op-node may answer every call, but only after the check has timed out. */
+    /* An overloaded op-node may answer every call, but only after the round has timed out. One call with a long timeout
+     * shows that it does not hang. */
     if (!f->node_answered && f->node_timeouts > 0 && m->long_call == NULL)
         m->long_call = rpc_start(m->outbound, m->config->node_rpc, "optimism_version", "[]", LONG_CALL_TIMEOUT_MS,
                                  on_long_call_answer, m);
 }
 
-/* Only a full check can lift what a full check has found, and some operators set an interval of minutes. */
+/* Schedules an early full check, with backoff, while the node has a fault. Only a full check can clear such a fault,
+ * and some operators set an interval of minutes. */
 static void plan_recheck(struct monitor *m, uint64_t now_ns)
 {
     const struct msg_health *h = &m->page.last;
@@ -345,20 +358,22 @@ static void on_round(void *ctx, enum round_kind kind, const struct round_facts *
     m->next_light_ns = now_ns + MONITOR_LIGHT_MS * MS_NS;
     m->next_probe_ns = now_ns + (fast ? MONITOR_PROBE_FAST_MS : MONITOR_PROBE_SLOW_MS) * MS_NS;
     if (f->check.sync.ok ||
-        (client_has(h->client.kind, QUIRK_SLOW_STATUS) && f->active != NODE_DONT_KNOW)) /* else it may as well hang */
+        /* A failed call counts as slow only if the client is known to be slow and has answered another call. Otherwise
+         * the client may be hanging. */
+        (client_has(h->client.kind, QUIRK_SLOW_STATUS) && f->active != NODE_DONT_KNOW))
         m->client.status_ms = f->status_ms;
     h->client.status_ms = client_watch_is_slow(&m->client, &h->client) ? m->client.status_ms : 0;
     m->el_latest = f->el_head;
     m->el_timestamp = f->el_timestamp;
     track_responsiveness(m, kind, f, now_ns);
     apply_identity(m, f, now_ns);
-    if (f->check.sync.ok && !m->has_answered) /* else a command has read a newer status */
+    if (f->check.sync.ok && !m->has_answered) /* Skip the round's status if a command has read a newer one. */
         apply_status(m, &f->status, now_ns);
     if (f->check.sync.ok) {
         h->status_ns = m->round_begun_ns;
         if (block_id_equal(&h->unsafe_head, &f->status.unsafe_head))
             h->facts.ancestor = f->ancestor;
-    } else { /* it may be another process now, whose client lost blocks */
+    } else { /* op-node may be restarting, and its execution client may have lost blocks meanwhile. */
         m->facts.may_have_lost_blocks = true;
         invalidate_identity(m);
     }
@@ -371,7 +386,7 @@ static void on_round(void *ctx, enum round_kind kind, const struct round_facts *
         emit(m, true, now_ns);
         return;
     }
-    /* op-node has begun or ceased to answer. Only a full check gives a verdict. */
+    /* op-node has started or stopped responding. Only a full check can change the node's health, so request one. */
     if (f->check.sync.ok != was_reachable)
         m->full_wanted = true;
     if (kind == ROUND_LIGHT || f->check.sync.ok) {
@@ -380,7 +395,8 @@ static void on_round(void *ctx, enum round_kind kind, const struct round_facts *
     }
 }
 
-/* Reports only that op-node has fallen silent. For all else, a full check finds out more. */
+/* Handles the end of a liveness or ping round. The only result that it publishes is that op-node has stopped
+ * responding. For any other change, it requests a light or full check. */
 static void on_liveness_round(void *ctx, enum round_kind kind, const struct round_facts *f)
 {
     struct monitor *m = ctx;
@@ -393,12 +409,13 @@ static void on_liveness_round(void *ctx, enum round_kind kind, const struct roun
         client_watch_note_answer(&m->client, now_ns, &h->client);
     if (f->check.sync.ok)
         m->client.status_ms = f->status_ms;
-    /* A sequencer that went back, or has a new L1 head, may be waiting for consensus. */
+    /* If the sequencer has rewound or has a new L1 head, consensus may need that evidence of a reorg. A light check
+     * publishes it. */
     m->light_wanted |= f->check.sync.ok && !node_status_is_blank(&f->status) &&
                        (f->status.unsafe_head.number < m->facts.head.number ||
                         (f->status.l1_head.number != 0 && !block_id_equal(&f->status.l1_head, &h->l1_head)));
     if (m->el_head.lost_count == 1)
-        m->next_liveness_ns = 0; /* look again at once */
+        m->next_liveness_ns = 0; /* Confirm the suspected loss of blocks with another round at once. */
     m->full_wanted |= has_stopped_answering || (is_el_faulty && !m->was_el_faulty);
     m->was_el_faulty = is_el_faulty;
     if (!has_stopped_answering)
@@ -407,8 +424,8 @@ static void on_liveness_round(void *ctx, enum round_kind kind, const struct roun
     emit(m, false, now_ns);
 }
 
-/* Short enough to notice a hanging op-node before the last verdict expires, which takes two intervals, and no later
- * than the Go op-conductor does. */
+/* Returns the timeout of a full round. It is short enough to detect a hanging op-node before the last health result
+ * expires after two intervals, and no longer than the Go op-conductor's timeout. */
 static uint64_t full_timeout_ms(const struct monitor *m)
 {
     uint64_t ms = m->config->interval_ms;
@@ -459,7 +476,7 @@ static uint64_t tick_checks(struct monitor *m, uint64_t now_ns)
 {
     bool reachable = m->page.last.node_reachable != 0;
     if (m->node_down && m->full_wanted) {
-        m->full_wanted = false; /* op-node has exited, so repeat the last verdict */
+        m->full_wanted = false; /* op-node has exited, so publish the last result again without a check. */
         emit(m, true, now_ns);
     }
     if (m->round != NULL || m->node_down)
@@ -496,7 +513,8 @@ void monitor_node_event(struct monitor *m, bool up, uint32_t incarnation, uint64
     invalidate_identity(m);
     m->client.blank_ns = m->client.el_lacks_ns = 0;
     m->rechecks = 0;
-    client_watch_note_answer(&m->client, now_ns, &h->client); /* the silence was that of another process */
+    /* Reset silent_ms, which described the previous op-node process. */
+    client_watch_note_answer(&m->client, now_ns, &h->client);
     h->client.fault = CLIENT_FAULT_NONE;
     h->client.needs_from = 0;
     h->node_incarnation = incarnation;
@@ -555,7 +573,8 @@ void monitor_note_invalid(struct monitor *m, const struct block_id *block)
 void monitor_note_result(struct monitor *m, const struct msg_node_result *result)
 {
     client_watch_note_result(result, &m->page.last.client);
-    /* Only a full check shows which blocks the execution client lacks. */
+    /* Only a full check shows which blocks the execution client lacks. Run one if a replay has filled part of a known
+     * gap, or has found a new gap. */
     m->full_wanted |= m->page.last.client.needs_from != 0 ? result->posted_count > 0 : result->rc == NODE_GAP;
 }
 

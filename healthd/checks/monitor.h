@@ -1,7 +1,21 @@
-/* Schedules the health checks, and keeps op-node's current health. A full check runs every interval, as soon as
- * op-node begins to answer, and within seconds after one that found a fault. Light checks in between read only the head
- * and the sequencer's state. While op-node does not answer, it is probed often. While it sequences, a pulse beside the
- * other checks finds out within 1.5 s if op-node or its execution client hangs. */
+/* Schedules the health checks, and publishes op-node's current health. Each check is a round of concurrent calls
+ * (monitor_round.h). The first three kinds of round never overlap each other:
+ *
+ *   full      Collects everything that the health rules need, and is the only kind that decides whether the node is
+ *             healthy. It runs every --healthcheck.interval, and at once when op-node starts or stops responding, or
+ *             when another round sees a sign of a fault. That interval may be minutes, so a full round that leaves
+ *             the node not ready is repeated within seconds.
+ *   light     Reads op-node's heads and whether it sequences. It runs every second and after each command, while
+ *             op-node responds.
+ *   probe     Replaces the light rounds while op-node does not respond, and runs more often to notice its return.
+ *   liveness  Runs twice a second while op-node sequences, and compares its head with the execution client's. It runs
+ *             beside the other rounds, so that it detects a hang within 1.5 s even while a full round waits for its
+ *             longer timeout. A client with a slow optimism_syncStatus gets a ping round instead.
+ *
+ * Commands run concurrently with the rounds, and a round's responses can be older than a command's result. For example,
+ * a round reads "not sequencing", a command starts the sequencer, and only then does the round's last call return. The
+ * monitor therefore discards a round's sequencer state if a command has finished since the round began, and a round's
+ * heads if a command has read a status since then. */
 #ifndef OC_HEALTHD_CHECKS_MONITOR_H
 #define OC_HEALTHD_CHECKS_MONITOR_H
 
@@ -12,68 +26,70 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* How often to probe an op-node that does not answer: fast after it was started, slowly later. */
+/* How often to probe an op-node that does not respond. The fast rate applies for MONITOR_PROBE_FAST_FOR_MS after
+ * op-node or healthd has started. */
 #define MONITOR_PROBE_FAST_MS 50
 #define MONITOR_PROBE_SLOW_MS 250
 #define MONITOR_PROBE_FAST_FOR_MS 15000
 /* Lost connections trigger at most one full check in this time. */
 #define MONITOR_LOSS_EVERY_MS 2000
-/* How often to read the head and the sequencer's state. */
+/* The time between light rounds, which read op-node's heads and whether it sequences. */
 #define MONITOR_LIGHT_MS 1000
-/* How often to ask op-node who it is, if it has answered all the time. */
+/* How often to read op-node's chain, peer ID and client kind again while it keeps responding. */
 #define MONITOR_IDENTITY_MS 30000
-/* How often a sequencing op-node and its execution client must show that they are alive. */
+/* The time between liveness rounds, which detect a hang of a sequencing op-node or its execution client. */
 #define MONITOR_LIVENESS_MS 500
 
 struct monitor;
 
-/* Called after every check. The new health is in page->last. */
+/* Called for each new health report, which is in page->last. */
 typedef void (*monitor_health_fn)(void *ctx, const struct page_health *page);
 
-/* The arguments must stay valid. Returns NULL if out of memory. */
+/* The pointer arguments must outlive the monitor. Returns NULL if out of memory. */
 struct monitor *monitor_new(struct outbound *h, const struct config_healthd *config, uint64_t now_ns,
                             monitor_health_fn health, void *ctx);
-void monitor_free(struct monitor *m); /* accepts NULL */
+void monitor_free(struct monitor *m); /* Accepts NULL. */
 
-/* Starts the checks that are due. Returns the time by which it must be called again. */
+/* Starts the rounds that are due. Returns the monotonic time at which the next call is due. */
 uint64_t monitor_tick(struct monitor *m, uint64_t now_ns);
 
 /* Call this when the managed op-node has started or exited. */
 void monitor_node_event(struct monitor *m, bool up, uint32_t incarnation, uint64_t now_ns);
 
-/* Sets whether this machine's clock is right, so that it can tell the age of blocks. Requests a full check. */
+/* Sets whether this machine's clock is accurate enough to compute the age of blocks. Requests a full check. */
 void monitor_set_clock(struct monitor *m, bool is_trusted);
 
-/* Call this when an idle connection has ended. Requests a full check, but not too often, because some servers close
- * idle connections while they are well. */
+/* Call this when an idle connection has closed, which may mean that a client has exited. Requests a full check, at most
+ * once per MONITOR_LOSS_EVERY_MS, because some healthy servers close idle connections too. */
 void monitor_note_connection_lost(struct monitor *m, uint64_t now_ns);
 
-/* Call this when the limits in the config have changed. Requests a full check. */
+/* Call this after the health thresholds in the configuration have been reloaded. Requests a full check. */
 void monitor_note_settings(struct monitor *m);
 
 /* Requests a full check. If a round is in progress, the check starts after it. */
 void monitor_request_check(struct monitor *m);
 
-/* Publishes what a command has learned about the sequencer, and requests a light check. With NODE_DONT_KNOW, the last
- * known state stays, unless the command `may_have_changed` it. */
+/* Publishes the sequencer's state after a command, and requests a light check. If `active` is NODE_DONT_KNOW, the last
+ * known state remains, unless may_have_changed is set. */
 void monitor_note_command(struct monitor *m, enum node_tristate active, bool may_have_changed, uint64_t now_ns);
-/* Notes what has kept a command from bringing blocks. monitor_note_command publishes it. */
+/* Records the client fault that a command's result reveals or clears. The next monitor_note_command publishes it. */
 void monitor_note_result(struct monitor *m, const struct msg_node_result *result);
 void monitor_set_wedged(struct monitor *m, bool is_wedged);
-/* Stores the status that a command has read from op-node. The next check publishes it. */
+/* Stores a status that a command has read from op-node. The next health report includes it. */
 void monitor_note_status(struct monitor *m, const struct node_status *status, uint64_t now_ns);
 
-/* These publish facts for consensus (chain_facts.h), if they have changed. */
+/* The next two functions publish new views of L1 for consensus (chain_facts.h): op-node's view of the L1 origins in the
+ * query, if that view has changed, and the view of --l1.rpc. */
 void monitor_set_query(struct monitor *m, const struct msg_question *question);
 void monitor_note_endpoint(struct monitor *m, enum l1_endpoint state, uint64_t chain_id, const struct l1_view *view,
                            const struct endpoint_report *report);
-/* See node_facts_note_posted. */
+/* Records a replayed block that op-node rewound before any status showed it. See node_facts_note_posted. */
 void monitor_note_posted(struct monitor *m, const struct block_id *block);
-/* Publishes it with the next report. All zero: no block is known to be invalid. */
+/* Records a block whose hash op-node has rejected, for the next health report. An all-zero block clears the record. */
 void monitor_note_invalid(struct monitor *m, const struct block_id *block);
 
 const struct page_health *monitor_page(const struct monitor *m);
-/* Appears in the next report. */
+/* Records the result of the Engine API probe, for the next health report. */
 void monitor_set_engine(struct monitor *m, enum engine_state state);
 
 #endif

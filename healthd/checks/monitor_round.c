@@ -9,13 +9,14 @@
 #include <string.h>
 
 #define EL_TIMEOUT_MS 1000
-/* op-node and its execution client are asked one after the other, and blocks may arrive in between. */
+/* An execution client that is at most this far behind op-node is not syncing. The two heads are read at different
+ * moments, and blocks may arrive in between. */
 #define EL_NEAR_BLOCKS 8
 
 struct round_slot {
     struct round *round;
     enum round_call which;
-    struct rpc_call *call; /* NULL when answered */
+    struct rpc_call *call; /* NULL once the call has finished. */
 };
 
 struct round {
@@ -26,14 +27,15 @@ struct round {
     round_done_fn done;
     void *ctx;
     struct round_slot slots[CALL_COUNT];
-    struct outbound_call *boost; /* a plain GET request */
-    unsigned open;               /* number of calls that are not answered yet */
-    bool el_has_no_target;       /* the execution client says that it is syncing, but to no block above its own */
+    struct outbound_call *boost; /* The HTTP GET request for rollup-boost's health, or NULL. */
+    unsigned open;               /* The number of unfinished calls. */
+    bool el_has_no_target;       /* eth_syncing reports a sync, but names no block above the client's own head. */
     struct round_facts facts;
 };
 
-/* Clients also say that they are syncing before the first block of a chain, and geth while it indexes old transactions.
- * reth never names a higher block, so op-node's head must tell whether one is missing. */
+/* Overrides a misleading eth_syncing result. Execution clients also report a sync before a chain's first block, and
+ * geth does while it indexes old transactions. reth never names a higher target block, so only op-node's head shows
+ * whether blocks are really missing. */
 static void correct_el_syncing(struct round *r)
 {
     struct round_facts *f = &r->facts;
@@ -104,7 +106,7 @@ static enum node_tristate read_bool(const struct rpc_answer *a)
     return cJSON_IsTrue(a->result) ? NODE_YES : NODE_NO;
 }
 
-/* The result is false, or an object with the progress. */
+/* Reads the result of eth_syncing, which is either false or an object that describes the progress. */
 static void read_syncing(struct round *r, const struct rpc_answer *a)
 {
     uint64_t current, highest;
@@ -175,7 +177,7 @@ static void on_answer(void *ctx, const struct rpc_answer *a)
         f->active = read_bool(a);
         break;
     case CALL_ENABLED:
-        /* An old op-node does not know the method. Assume that it uses a conductor. */
+        /* Old op-node versions lack admin_conductorEnabled. Assume that such an op-node uses a conductor. */
         f->enabled = rpc_read_error(a) == CLIENT_ERROR_NO_METHOD ? NODE_YES : read_bool(a);
         break;
     case CALL_PEERS:
@@ -283,7 +285,7 @@ static void start_boost(struct round *r)
 static void start_full(struct round *r, uint64_t timeout_ms)
 {
     const struct config_healthd *c = r->config;
-    /* A hanging execution client must not delay the verdict on op-node. */
+    /* A hanging execution client must not delay the round's result for op-node. */
     uint64_t el_timeout_ms = timeout_ms < EL_TIMEOUT_MS ? timeout_ms : EL_TIMEOUT_MS;
     start_call(r, CALL_ENABLED, c->node_rpc, "admin_conductorEnabled", "[]", timeout_ms);
     start_call(r, CALL_PEERS, c->node_rpc, "opp2p_peerStats", "[]", timeout_ms);

@@ -1,4 +1,5 @@
-/* One health check: a round of simultaneous calls to op-node and the execution client. */
+/* Runs one health check, which is a round of concurrent calls to op-node and the execution client. monitor.h explains
+ * when each kind of round is used. */
 #ifndef OC_HEALTHD_CHECKS_MONITOR_ROUND_H
 #define OC_HEALTHD_CHECKS_MONITOR_ROUND_H
 
@@ -9,14 +10,15 @@
 #include "shared/config/worker_config.h"
 
 enum round_kind {
-    ROUND_PROBE,    /* asks only whether op-node answers */
-    ROUND_LIGHT,    /* reads the head and the sequencer's state */
-    ROUND_LIVENESS, /* compares the heads of op-node and its execution client */
-    ROUND_PING,     /* a pulse that does not ask for op-node's status, only for any answer */
-    ROUND_FULL      /* asks for everything that the health rules need */
+    ROUND_PROBE,    /* Reads only op-node's status, to learn whether op-node responds. */
+    ROUND_LIGHT,    /* Reads op-node's status and whether it sequences. */
+    ROUND_LIVENESS, /* Reads op-node's status and the execution client's block number. */
+    ROUND_PING,     /* Like ROUND_LIVENESS, but calls optimism_version instead of a slow optimism_syncStatus. */
+    ROUND_FULL      /* Reads everything that the health rules need. */
 };
 
-/* Calls that every full round makes to op-node, and to the execution client. */
+/* The number of calls that every full round makes to op-node and to the execution client, and the number that
+ * round_ask_identity adds. */
 #define ROUND_NODE_CALLS 4
 #define ROUND_EL_CALLS 2
 #define ROUND_IDENTITY_CALLS 3
@@ -38,25 +40,26 @@ enum round_call {
     CALL_COUNT
 };
 
-/* The answers of a finished round. */
+/* The results of a finished round. "el" stands for the execution client. */
 struct round_facts {
-    struct check_facts check;  /* the caller fills in wall_s, head_unchanged_s and el_gone */
-    struct node_status status; /* valid if check.sync.ok */
+    struct check_facts check;  /* The caller adds the facts that depend on the clock or on earlier rounds. */
+    struct node_status status; /* Valid only if check.sync.ok is set. */
     enum node_tristate active, enabled, el_syncing;
-    unsigned node_gone;     /* how many calls to op-node failed because the connection was refused or broke */
-    unsigned node_timeouts; /* how many timed out */
-    bool node_answered;     /* any call, perhaps with an error */
-    bool el_answered;       /* the execution client answered, perhaps with an error */
-    unsigned el_unanswered; /* how many calls to the execution client got no HTTP answer; check.el_text says why */
-    unsigned el_timeouts;   /* how many of these timed out */
-    uint64_t status_ms;     /* how long the status took */
+    unsigned node_gone;     /* The number of calls to op-node whose connection was refused or broke. */
+    unsigned node_timeouts; /* The number of calls to op-node that timed out. */
+    bool node_answered;     /* op-node responded to at least one call, even if with an error. */
+    bool el_answered;       /* The execution client responded to at least one call, even if with an error. */
+    /* The number of calls to the execution client without a response. check.el_text has the error. */
+    unsigned el_unanswered;
+    unsigned el_timeouts; /* The number of calls to the execution client that timed out. */
+    uint64_t status_ms;   /* The duration of the optimism_syncStatus call. */
     struct block_id el_head;
-    uint64_t el_timestamp, gas_limit; /* of el_head */
-    uint64_t el_transactions;         /* of el_head; 0: not known */
-    uint64_t el_number;               /* of el_head; UINT64_MAX: not known. ROUND_LIVENESS reads only this */
-    /* Only if they were asked for: */
-    unsigned identity_answers; /* of ROUND_IDENTITY_CALLS. An error is an answer … */
-    bool is_kind_uncertain;    /* … but the next one may be better */
+    uint64_t el_timestamp, gas_limit; /* The timestamp and gas limit of el_head. */
+    uint64_t el_transactions;         /* The number of transactions in el_head, or 0 if unknown. */
+    uint64_t el_number; /* The execution client's block number, or UINT64_MAX if unknown. Liveness rounds set it too. */
+    /* The following fields are set only after round_ask_identity or round_ask_ancestor. */
+    unsigned identity_answers; /* How many identity calls got a result or a JSON-RPC error. */
+    bool is_kind_uncertain; /* An identity call failed with a generic error, so a retry may reveal the client's kind. */
     char user_agent[32], version[32];
     struct chain_id chain;
     uint64_t block_time_ms;
@@ -69,13 +72,13 @@ struct round;
 
 typedef void (*round_done_fn)(void *ctx, enum round_kind kind, const struct round_facts *facts);
 
-/* Starts the calls. Calls `done` once, from the loop, when all calls are answered or have timed out. The config must
- * stay valid. Returns NULL if out of memory. */
+/* Starts a round. `done` is called once, from the event loop, when every call has finished or timed out. `config` must
+ * outlive the round. Returns NULL if out of memory. */
 struct round *round_start(struct outbound *h, const struct config_healthd *config, enum round_kind kind,
                           uint64_t timeout_ms, round_done_fn done, void *ctx);
 
-/* Add calls to a round that has just been started: who op-node is, its client's head, and its client's block of that
- * number. */
+/* These functions add calls to a round that has just been started. They read the execution client's head, op-node's
+ * identity (chain, peer ID and version), and the execution client's block at `number`, respectively. */
 void round_ask_el_head(struct round *r);
 void round_ask_identity(struct round *r, uint64_t timeout_ms);
 void round_ask_ancestor(struct round *r, uint64_t number);

@@ -1,4 +1,5 @@
-/* Turns op-node's statuses into the facts that consensus judges: its view of L1, and when it went back. Pure. */
+/* Derives from op-node's statuses the facts that consensus uses as evidence of an L1 reorg: op-node's view of L1, and
+ * its rewinds. This module does no I/O. */
 #ifndef OC_HEALTHD_CHECKS_NODE_FACTS_H
 #define OC_HEALTHD_CHECKS_NODE_FACTS_H
 
@@ -8,13 +9,16 @@
 struct node_facts {
     struct msg_question query;
     struct l1_heads l1_heads;
-    struct block_id head;      /* of the last status that had a head */
-    bool may_have_lost_blocks; /* since that head rose, the client has lost blocks, or one of the two was silent */
+    struct block_id head; /* The unsafe head in the last status that had one. */
+    /* Since `head` last advanced, the execution client has lost blocks, or it or op-node has failed to respond. A lower
+     * head may then result from a crash, and is not counted as a rewind. */
+    bool may_have_lost_blocks;
 };
 
-/* Updates the facts in *health. */
+/* Updates op-node's view of L1, its rewinds and its finalized block in *health. */
 void node_facts_note_status(struct node_facts *f, const struct node_status *status, struct msg_health *health);
-/* op-node was given this block, and has reset before any status could show it as its head. */
+/* Records that op-node received this block in a replay, and reset before any status showed the block as its head. The
+ * next, lower head then counts as a rewind from this block. */
 void node_facts_note_posted(struct node_facts *f, const struct block_id *block);
 void node_facts_set_query(struct node_facts *f, const struct msg_question *query, struct msg_health *health);
 

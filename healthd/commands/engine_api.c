@@ -14,12 +14,14 @@ struct engine_versions {
     unsigned new_payload, forkchoice_updated;
 };
 
-/* An execution client accepts each version only for the blocks of certain forks. */
+/* Chooses the Engine API method versions for a block. An execution client accepts each version only for the blocks of
+ * certain forks. */
 static struct engine_versions find_versions(const struct payload_view *block)
 {
     if (block->header.payload_version < PAYLOAD_V3)
         return (struct engine_versions){2, 2};
-    /* Amsterdam. Some op-geth versions implement its slot number, but not yet its access list. */
+    /* Either field marks a block of the Amsterdam fork. Some op-geth versions implement its slot number, but not yet
+     * its access list. */
     if (payload_view_has_field(block, "slotNumber") || payload_view_has_field(block, "blockAccessList"))
         return (struct engine_versions){5, 4};
     return (struct engine_versions){block->header.payload_version, 3};
@@ -41,7 +43,7 @@ struct rpc_call *engine_new_payload(struct outbound *h, const struct config_heal
     char *params = payload != NULL ? malloc(len + sizeof rest) : NULL;
     struct rpc_call *started = NULL;
     hex_encode(block->header.parent_beacon_root, HASH_SIZE, root);
-    if (version >= 3) /* blocks of L2 have neither blobs nor requests */
+    if (version >= 3) /* L2 blocks have no blob hashes and no execution requests, so both lists are empty. */
         snprintf(rest, sizeof rest, ",[],\"0x%.*s\"%s", (int)sizeof root, root, version >= 4 ? ",[]" : "");
     snprintf(method, sizeof method, "engine_newPayloadV%u", version);
     if (params != NULL) {
@@ -59,7 +61,7 @@ struct rpc_call *engine_update_forkchoice(struct outbound *h, const struct confi
 {
     char hash[2 * HASH_SIZE], params[320], method[48];
     hex_encode(block->header.block_hash, HASH_SIZE, hash);
-    /* Zeros leave the safe and the finalized block as op-node has set them. */
+    /* Zero hashes leave the safe and finalized blocks as op-node has set them. */
     snprintf(params, sizeof params,
              "[{\"headBlockHash\":\"0x%.*s\",\"safeBlockHash\":\"" NO_HASH "\",\"finalizedBlockHash\":\"" NO_HASH
              "\"},null]",

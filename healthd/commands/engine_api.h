@@ -1,4 +1,4 @@
-/* Gives a block to the execution client past op-node: see --engine.rpc. */
+/* Imports a block directly into the execution client through --engine.rpc, bypassing op-node. */
 #ifndef OC_HEALTHD_COMMANDS_ENGINE_API_H
 #define OC_HEALTHD_COMMANDS_ENGINE_API_H
 
@@ -7,14 +7,16 @@
 #include "shared/config/worker_config.h"
 #include "shared/payload/record.h"
 
-/* Like rpc_start. The first makes the client execute the block, and the second makes that its head. */
+/* These functions start a call as rpc_start does. engine_new_payload makes the execution client execute the block, and
+ * engine_update_forkchoice makes the block its head. */
 struct rpc_call *engine_new_payload(struct outbound *h, const struct config_healthd *config,
                                     const struct payload_view *block, uint64_t timeout_ms, rpc_done_fn done, void *ctx);
 struct rpc_call *engine_update_forkchoice(struct outbound *h, const struct config_healthd *config,
                                           const struct payload_view *block, uint64_t timeout_ms, rpc_done_fn done,
                                           void *ctx);
 
-/* Whether either has succeeded. If not, ret_text says why. */
+/* Returns true if the response to engine_new_payload or engine_update_forkchoice has the status VALID. Otherwise
+ * ret_text has the reason. */
 bool engine_read_answer(const struct rpc_answer *a, char *ret_text, size_t size);
 
 #endif

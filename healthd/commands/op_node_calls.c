@@ -1,4 +1,4 @@
-/* Makes the call of a command's present stage. op_node_steps.c takes the answers. */
+/* Makes the JSON-RPC call for the running command's current stage. op_node_steps.c handles the responses. */
 #include "healthd/commands/op_node_commands_internal.h"
 
 #include "healthd/commands/engine_api.h"
@@ -11,9 +11,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Shorter than a command's deadline, so that a status call to a hanging op-node is repeated. */
+/* The timeout of optimism_syncStatus. It is shorter than a command's deadline, so that a call to a hanging op-node is
+ * retried. */
 #define STATUS_TIMEOUT_MS 2000
-/* Most clients can do without this answer, so a start must not wait long for it. */
+/* The timeout for reading a block from the execution client. With most consensus clients, a command can proceed without
+ * the response, so a sequencer start must not wait long for it. */
 #define QUERY_EL_TIMEOUT_MS 300
 
 static uint64_t remaining_ms(const struct commands *c, uint64_t now_ns)
@@ -89,7 +91,8 @@ static struct rpc_call *make_call(struct commands *c, uint64_t left_ms)
 
 void command_make_call(struct commands *c, uint64_t now_ns)
 {
-    /* This process may have stood still, and another node may lead by now. Not every client would ask. */
+    /* Never start the sequencer after the deadline. This process may have been suspended while another node became
+     * leader, and not every client checks leadership itself. */
     if (c->stage == STAGE_START && now_ns >= c->job.cmd.deadline_mono_ns) {
         command_finish(c, NODE_TIMEOUT, NODE_DONT_KNOW, "too late to start the sequencer", now_ns);
         return;

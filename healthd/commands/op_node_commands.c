@@ -1,10 +1,12 @@
+/* Queues and cancels commands, enforces their deadlines, and reports their results. op_node_steps.c runs each
+ * command. */
 #include "healthd/commands/op_node_commands_internal.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-/* How long a STOP waits for the answer to a start in progress. */
+/* How long a STOP waits for the response to an admin_startSequencer call that is in flight. */
 #define START_GRACE_NS (300 * MS_NS)
 #define SECOND_STOP_TIMEOUT_MS 1000
 
@@ -108,7 +110,8 @@ void command_finish(struct commands *c, enum node_rc rc, enum node_tristate acti
         r.rc = NODE_STUCK;
     if (r.rc == NODE_STUCK)
         r.large = c->head;
-    /* Some servers close the connection of a call that takes long. */
+    /* NODE_UNREACHABLE also counts as unanswered, because some servers close the connection of a call that takes too
+     * long. */
     bool is_unanswered = c->stage == STAGE_STOP && (rc == NODE_TIMEOUT || rc == NODE_UNREACHABLE);
     bool has_waited = now_ns >= c->asked_ns + SECOND_STOP_TIMEOUT_MS * MS_NS;
     if (is_unanswered && has_waited && c->stop_state == STOP_UNANSWERED &&
@@ -130,7 +133,8 @@ void command_finish(struct commands *c, enum node_rc rc, enum node_tristate acti
 
 /* ---- the queue ---- */
 
-/* A STOP does not count the other commands, because it cancels them. */
+/* Counts the queued commands. The limit for a new STOP counts only other STOPs, because a STOP cancels all other
+ * commands. */
 static size_t waiting_count(const struct commands *c, bool stops_only)
 {
     size_t count = 0;
@@ -170,7 +174,8 @@ void commands_submit(struct commands *c, uint64_t request_id, const struct msg_n
         put_stop_first(c, &job, now_ns);
     } else {
         c->queue[c->queued++] = job;
-        if (c->busy && c->job.cmd.verb == NODE_CMD_FOLLOW) /* a take-over must not wait for it */
+        /* A follower's replay must not delay a new command, which may be a takeover. */
+        if (c->busy && c->job.cmd.verb == NODE_CMD_FOLLOW)
             command_finish(c, NODE_REFUSED, NODE_DONT_KNOW, "superseded by another command", now_ns);
     }
 }
@@ -188,7 +193,8 @@ void commands_cancel_posts(struct commands *c, uint64_t now_ns)
         else
             refuse_job(c, &waiting[i], NODE_REFUSED, WHY, now_ns);
     }
-    if (c->busy && c->job.records != NULL && c->stage < STAGE_START) /* a stop follows a start */
+    /* A command that has reached the start posts no more blocks. The supervisor ends it with a STOP. */
+    if (c->busy && c->job.records != NULL && c->stage < STAGE_START)
         command_finish(c, NODE_REFUSED, NODE_DONT_KNOW, WHY, now_ns);
 }
 

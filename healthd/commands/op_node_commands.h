@@ -1,13 +1,25 @@
-/* Runs the supervisor's commands on op-node, one at a time:
- *   START     starts the sequencer on the given head
- *   TAKEOVER  posts the payloads that op-node lacks, waits until op-node has adopted them, then starts the sequencer
- *   ADOPT     like TAKEOVER, but for a sequencer that is already running
- *   FOLLOW    like ADOPT, but for an op-node that does not sequence
- *   RESET     makes op-node leave blocks that L1 has no place for, unless it has done so meanwhile
- *   RESTART   stops the sequencer, and starts it on op-node's own head, where its commits are refused. Only a client
- *             with QUIRK_DROPS_REFUSED bears that. One of unknown kind must refuse a second stop, as only those do
- *   STOP      stops the sequencer. Cancels all other commands. If op-node is just starting the sequencer, STOP first
- *             waits a moment for the answer. */
+/* Runs the supervisor's commands on op-node, one at a time. The supervisor chooses the command and its deadline.
+ *
+ *   START     Starts the sequencer on the given head.
+ *   TAKEOVER  Replays the payloads that op-node lacks, waits until op-node is at the consensus head, and then starts
+ *             the sequencer on exactly that block.
+ *   ADOPT     Replays like TAKEOVER, but for a sequencer that is already running, so it starts nothing.
+ *   FOLLOW    Replays to an op-node that does not sequence. Any later command supersedes it.
+ *   RESET     Resets op-node's derivation pipeline, so that op-node abandons orphaned blocks.
+ *   RESTART   Stops the sequencer and starts it on op-node's own head, where its commits will be rejected. This is
+ *             safe only with QUIRK_DROPS_REFUSED. A client of unknown kind qualifies if it answers a stop with "not
+ *             running", which only clients with that quirk do.
+ *   STOP      Stops the sequencer, and cancels all other commands. If a start is in flight, STOP first waits briefly
+ *             for its response, so that the start cannot overtake the stop.
+ *
+ * A replay is a loop: read op-node's status, choose a step (replay_step.h), and post the missing payloads. A successful
+ * post means only that op-node has queued the payload, so the loop polls until op-node's head arrives, and posts again
+ * if the head stops moving.
+ *
+ * The supervisor's view can be out of date when a command runs. If op-node has rewound since the supervisor chose a
+ * replay, L1 may have reorged, and posting would put op-node back on orphaned blocks. The replay then ends with
+ * NODE_REWOUND. Likewise, RESET proceeds only if op-node's L1 origin is still the one in the command, and RESTART
+ * starts the sequencer only if op-node's head is. */
 #ifndef OC_HEALTHD_COMMANDS_OP_NODE_COMMANDS_H
 #define OC_HEALTHD_COMMANDS_OP_NODE_COMMANDS_H
 
@@ -19,50 +31,51 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Further commands are refused. */
+/* The most commands that may be queued. Further commands are refused. */
 #define COMMANDS_QUEUE_MAX 8
 
 struct commands;
 
 struct commands_events {
     void *ctx;
-    /* Called once for each command, from commands_tick, commands_submit or http_step. */
+    /* Called exactly once for each command, when it finishes, is cancelled or is refused. */
     void (*result)(void *ctx, uint64_t request_id, const struct msg_node_result *result);
     /* Called when a command has read op-node's status. */
     void (*status)(void *ctx, const struct node_status *status);
 };
 
-/* outbound and config must stay valid. Returns NULL if out of memory. */
+/* `h` and `config` must outlive the result. Returns NULL if out of memory. */
 struct commands *commands_new(struct outbound *h, const struct config_healthd *config,
                               const struct commands_events *events);
-void commands_free(struct commands *c); /* does not report results; accepts NULL */
+void commands_free(struct commands *c); /* Drops the pending commands without reporting results. Accepts NULL. */
 
-/* Queues a command. `fd` has the payloads (-1: none). The caller keeps it. If the command is refused, `result` is
- * called at once. */
+/* Queues a command. `fd` holds its payloads (payloads.h) or is -1, and the caller still owns it. If the command is
+ * refused, the `result` callback runs before this function returns. */
 void commands_submit(struct commands *c, uint64_t request_id, const struct msg_node_cmd *cmd, int fd, uint64_t now_ns);
 
-/* op-node's unsafe head, as a health check has found it. */
+/* Records op-node's unsafe head from the latest health report. */
 void commands_note_head(struct commands *c, const struct block_id *head);
-/* Call it when msg_health.rewind_count may have changed. */
+/* Records how often op-node has rewound. Call this whenever msg_health.rewind_count may have changed. */
 void commands_note_rewinds(struct commands *c, uint64_t rewind_count);
-/* Consensus has given blocks up. Ends the commands that have blocks to post. */
+/* Cancels the commands that still have payloads to post. Call this when consensus has discarded blocks. */
 void commands_cancel_posts(struct commands *c, uint64_t now_ns);
 
-/* Does what is due. Returns the time by which it must be called again. */
+/* Enforces deadlines and starts the calls that are due. Returns the monotonic time at which the next call is due. */
 uint64_t commands_tick(struct commands *c, uint64_t now_ns);
 
 /* Call this when the managed op-node has exited. All commands fail. */
 void commands_node_down(struct commands *c, uint64_t now_ns);
 
-/* Call this when op-node has reported that its sequencer is not active. If it has left a stop unanswered, it gets
- * another one. */
+/* Call this when op-node has reported that it is not sequencing. If an earlier admin_stopSequencer went unanswered,
+ * this sends a second one, to find out whether the client is wedged. */
 void commands_note_inactive(struct commands *c);
-/* Whether it has not answered that second stop either. */
+/* Returns true if op-node has left two calls of admin_stopSequencer unanswered, which means that it is stuck on a
+ * block. */
 bool commands_is_wedged(const struct commands *c);
 
 bool commands_is_idle(const struct commands *c);
 
-/* Whether op-node may be sequencing because this process started its sequencer or adopted it. */
+/* Returns true if op-node may be sequencing because this process has started or adopted its sequencer. */
 bool commands_may_be_active(const struct commands *c);
 
 #endif

@@ -1,6 +1,4 @@
-/* Shared by op_node_commands.c, which queues commands, and by the files that carry them
- * out.
- */
+/* The state of the command queue and of the running command, which the op_node_*.c files share. */
 #ifndef OC_HEALTHD_COMMANDS_OP_NODE_COMMANDS_INTERNAL_H
 #define OC_HEALTHD_COMMANDS_OP_NODE_COMMANDS_INTERNAL_H
 
@@ -11,18 +9,19 @@
 
 enum stage {
     STAGE_READ_STATUS,
-    STAGE_QUERY_EL, /* at the execution client */
+    STAGE_QUERY_EL, /* Reads a block from the execution client. */
     STAGE_POST,
-    STAGE_NEW_PAYLOAD, /* these two go to the Engine API */
+    STAGE_NEW_PAYLOAD, /* This stage and STAGE_FORKCHOICE import a block through the Engine API. */
     STAGE_FORKCHOICE,
     STAGE_RESET,
     STAGE_START,
     STAGE_STOP,
-    STAGE_ASK_ACTIVE, /* after a start or a stop whose error says nothing */
+    STAGE_ASK_ACTIVE, /* Calls admin_sequencerActive after a start or stop has failed with an unclear error. */
     STAGE_COUNT
 };
 
-/* Some clients never let go of a refused block. It shows in that they do not answer a stop. */
+/* Some clients retry a block whose commit was rejected forever, and meanwhile do not answer admin_stopSequencer. After
+ * two unanswered stops, the client counts as wedged. */
 enum stop_state { STOP_ANSWERED, STOP_UNANSWERED, STOP_WEDGED };
 
 struct job {
@@ -40,39 +39,39 @@ struct commands {
     uint64_t rewind_count;
     struct block_id reported_head;
     enum stop_state stop_state;
-    struct rpc_call *second_stop; /* see commands_note_inactive. Independent of `job` */
+    struct rpc_call *second_stop; /* The stop that commands_note_inactive sent, or NULL. It is not part of `job`. */
     struct job queue[COMMANDS_QUEUE_MAX];
     size_t queued;
 
-    bool busy; /* `job` is running */
+    bool busy; /* True while `job` is running. */
     struct job job;
-    enum stage stage;           /* of the current call, or of the next one if there is none */
-    struct rpc_call *call;      /* NULL: the next call is made at next_call_ns */
-    struct rpc_call *wake_call; /* see wake_sequencer. Independent of `job` */
+    enum stage stage;           /* The stage of the call in flight, or of the next call if `call` is NULL. */
+    struct rpc_call *call;      /* The call in flight, or NULL while waiting for next_call_ns. */
+    struct rpc_call *wake_call; /* The call that wake_sequencer made, or NULL. It is not part of `job`. */
     uint64_t next_call_ns;
-    uint64_t cancel_ns;         /* when to cancel the job, because a STOP waits; 0: never */
-    struct block_id head;       /* op-node's last known unsafe head */
-    struct block_id shown_head; /* in its last status; `head` may be its execution client's instead */
+    uint64_t cancel_ns;         /* When to cancel the job for a waiting STOP, or 0 if no STOP waits. */
+    struct block_id head;       /* op-node's last known unsafe head, which may have come from the execution client. */
+    struct block_id shown_head; /* The unsafe head exactly as op-node's last status reported it. */
     struct block_id first_posted;
     struct replay_input replay;
     uint64_t query_number;
-    struct block_id large; /* the last block that op-node has found too large, in any job */
+    struct block_id large; /* The last block that was too large for op-node's RPC. It is remembered across jobs. */
     uint64_t large_bytes, large_ns;
-    enum stage refused_stage;        /* in STAGE_ASK_ACTIVE: the start or the stop … */
-    enum client_error refused_error; /* … and what its error said */
-    size_t next_post, post_end;      /* the records to post */
-    bool has_read;                   /* `head` is from this job */
-    bool skips_status;               /* seen.own is reported_head */
+    enum stage refused_stage;        /* In STAGE_ASK_ACTIVE, the stage that failed: STAGE_START or STAGE_STOP. */
+    enum client_error refused_error; /* In STAGE_ASK_ACTIVE, the error of the failed start or stop. */
+    size_t next_post, post_end;      /* The range of payloads that remain to be sent. */
+    bool has_read;                   /* `head` was read during this job, so a lower head means a rewind. */
+    bool skips_status;               /* The job has read no status, and uses reported_head as op-node's head. */
     bool lacks_safe_head;
-    bool has_moved;     /* op-node's head has changed since the first post */
-    bool is_head_stuck; /* a status that was asked for well after that post shows that it has not */
+    bool has_moved;     /* op-node's head has changed since the first post. */
+    bool is_head_stuck; /* op-node's head was still unchanged STUCK_NS after the first post. */
     uint64_t first_post_ns, asked_ns;
-    bool has_stopped;     /* RESTART: op-node has answered a stop with success */
-    uint64_t progress_ns; /* time of the last post or change of the head */
-    unsigned failures;    /* in a row */
+    bool has_stopped;     /* During a RESTART, op-node has answered the first stop. */
+    uint64_t progress_ns; /* The time of the last post, or of the last change of op-node's head. */
+    unsigned failures;    /* The number of consecutive failed calls. */
     unsigned start_failures;
     uint32_t posted_count;
-    char text[TEXT_SIZE]; /* of the last failure */
+    char text[TEXT_SIZE]; /* The message of the last failure. */
 };
 
 /* ---- op_node_commands.c ---- */
@@ -94,7 +93,7 @@ void command_on_stop(struct commands *c, const struct rpc_answer *a, uint64_t no
 void command_on_active(struct commands *c, const struct rpc_answer *a, uint64_t now_ns);
 
 /* ---- op_node_calls.c ---- */
-/* Makes the call of the current stage. */
+/* Makes the JSON-RPC call for the current stage. */
 void command_make_call(struct commands *c, uint64_t now_ns);
 
 #endif

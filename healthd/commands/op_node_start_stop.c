@@ -1,4 +1,5 @@
-/* Takes the answers to a start or a stop. An error that says nothing is judged by the state after it. */
+/* Handles the responses to admin_startSequencer and admin_stopSequencer. If an error does not reveal what happened,
+ * admin_sequencerActive decides the command's result. */
 #include "healthd/commands/op_node_commands_internal.h"
 
 #include <inttypes.h>
@@ -15,8 +16,8 @@ static void on_woken(void *ctx, const struct rpc_answer *a)
     c->wake_call = NULL;
 }
 
-/* After admin_startSequencer, op-node builds no block until its event loop gets an event, which can take two block
- * times. This call is such an event, and has no other effect. */
+/* After admin_startSequencer, op-node builds no block until its event loop receives an event, which can take two block
+ * times. optimism_outputAtBlock causes such an event, and has no other effect. */
 static void wake_sequencer(struct commands *c)
 {
     char params[32];
@@ -34,13 +35,14 @@ static void ask_active(struct commands *c, const struct rpc_answer *a, uint64_t 
     command_call_now(c, STAGE_ASK_ACTIVE, now_ns);
 }
 
-/* A start that needs no look at op-node's head, because op-node checks that itself. */
+/* Returns true if a START need not read op-node's status first, because the client verifies the head itself. */
 bool command_can_start_directly(const struct commands *c)
 {
     return c->job.cmd.verb == NODE_CMD_START && c->job.cmd.head_valid && command_has_quirk(c, QUIRK_CHECKS_START);
 }
 
-/* A client that does not check the head itself may have moved by the next try. */
+/* Retries a rejected start. Unless the client verifies the head itself, its status is read again first, because its
+ * head may have moved. */
 static void retry_start(struct commands *c, const char *text, uint64_t now_ns)
 {
     c->failures = c->start_failures++;
@@ -55,13 +57,15 @@ void command_on_start(struct commands *c, const struct rpc_answer *a, uint64_t n
         wake_sequencer(c);
         command_finish(c, NODE_OK, NODE_YES, "", now_ns);
     } else if (a->rc != NODE_REFUSED) {
-        /* op-node may have started its sequencer anyway. The next health check will tell. */
+        /* No response arrived, so op-node may have started its sequencer anyway. The next health check will show
+         * that. */
         command_finish(c, a->rc, NODE_DONT_KNOW, a->text, now_ns);
     } else if (error == CLIENT_ERROR_RUNNING) {
         command_finish(c, NODE_ALREADY, NODE_YES, a->text, now_ns);
     } else if (error == CLIENT_ERROR_OTHER_HEAD && c->lacks_safe_head && !command_can_start_directly(c)) {
         command_finish(c, NODE_NO_HEAD, NODE_NO, "op-node needs a newer block to finish execution-layer sync", now_ns);
-    } else if (error == CLIENT_ERROR_OTHER_HEAD) { /* try again until the deadline */
+        /* op-node's sequencer learns of a new head late, so retry until the deadline. */
+    } else if (error == CLIENT_ERROR_OTHER_HEAD) {
         snprintf(c->text, sizeof c->text, "%s", a->text);
         command_call_later(c, command_can_start_directly(c) ? STAGE_START : STAGE_READ_STATUS, now_ns + START_AGAIN_NS);
     } else if (error == CLIENT_ERROR_NOT_LEADER) {
@@ -113,7 +117,8 @@ void command_on_active(struct commands *c, const struct rpc_answer *a, uint64_t 
     memcpy(text, c->text, sizeof text);
     if (is_known && is_active == was_start)
         command_finish(c, NODE_ALREADY, active, text, now_ns);
-    else if (was_start && c->refused_error == CLIENT_ERROR_GENERIC) /* it may only have come a moment too early */
+    /* The start may just have been slightly too early. */
+    else if (was_start && c->refused_error == CLIENT_ERROR_GENERIC)
         retry_start(c, text, now_ns);
     else
         command_finish(c, NODE_REFUSED, active, text, now_ns);

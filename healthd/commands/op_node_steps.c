@@ -1,5 +1,5 @@
-/* Carries out one command: decides from each answer which call comes next. op_node_start_stop.c takes the answers to
- * starts and stops. */
+/* Runs one command, by choosing the next call from each response. op_node_commands.h describes the commands, and
+ * op_node_start_stop.c handles the responses to starts and stops. */
 #include "healthd/commands/op_node_commands_internal.h"
 
 #include "healthd/commands/engine_api.h"
@@ -9,20 +9,22 @@
 #include <stdio.h>
 #include <string.h>
 
-/* How often to read the unsafe head while op-node adopts payloads. The pause grows while nothing happens. */
+/* The shortest and longest pause between two status reads during a replay. The pause grows while op-node's head does
+ * not move. */
 #define POLL_FIRST_NS (3 * MS_NS)
 #define POLL_LAST_NS (15 * MS_NS)
 /* After this time without progress, post the missing payloads again. */
 #define REPOST_NS (500 * MS_NS)
-/* A client that has not taken a block after this time, and after it got it again, does not take it. */
+/* If the head has not moved this long after the first post, despite repeated posts, the client counts as stuck. */
 #define STUCK_NS (3 * REPOST_NS)
-/* Pause before a failed call is repeated. */
+/* The pause before a failed call is retried. */
 #define RETRY_NS (50 * MS_NS)
 #define FAILURES_MAX 5
-/* Somebody may have raised the limit by then. */
+/* A block that was too large is posted again after this time, because an operator may have raised the client's request
+ * limit. */
 #define LARGE_AGAIN_NS (60000 * MS_NS)
 #define HTTP_TOO_LARGE 413
-/* Of the JSON of a post, besides the hex digits of the block and its unknown fields. */
+/* The size of an admin_postUnsafePayload request, apart from the block's hex digits and unknown fields. */
 #define POST_OVERHEAD_BYTES 2048
 
 bool command_has_quirk(const struct commands *c, enum client_quirk quirk)
@@ -43,7 +45,8 @@ static void read_later(struct commands *c, uint64_t now_ns)
     command_call_later(c, STAGE_READ_STATUS, now_ns + wait_ns);
 }
 
-/* For failures that may be temporary. */
+/* Handles a failure that may be temporary. Retries from stage `again`, and ends the command after FAILURES_MAX
+ * consecutive failures. */
 void command_retry_or_fail(struct commands *c, enum node_rc rc, const char *text, enum stage again, uint64_t now_ns)
 {
     if (++c->failures >= FAILURES_MAX) {
@@ -78,18 +81,20 @@ static void note_large(struct commands *c, uint64_t now_ns)
 {
     c->large = next_block(c);
     c->large_ns = now_ns;
-    c->large_bytes = payload_json_content_bytes(payloads_get(c->job.records, c->next_post)) / 2; /* two digits each */
+    /* JSON has two hex digits per byte. */
+    c->large_bytes = payload_json_content_bytes(payloads_get(c->job.records, c->next_post)) / 2;
 }
 
 static void post_next(struct commands *c, uint64_t now_ns)
 {
-    /* The refusal can take a second. With another way at hand, the post is not worth a try. */
+    /* op-node can take a second to reject an oversized request. If the Engine API is available, do not even try the
+     * post. */
     if (c->next_post < c->post_end && c->replay.has_engine && exceeds_limit(c))
         note_large(c, now_ns);
     const struct block_id next = c->next_post < c->post_end ? next_block(c) : (struct block_id){0};
     bool is_too_large =
         hash_is_known(next.hash) && block_id_equal(&next, &c->large) && now_ns < c->large_ns + LARGE_AGAIN_NS;
-    if (is_too_large) /* the next decision finds another way, when op-node has the blocks before it */
+    if (is_too_large) /* replay_decide switches to the Engine API once op-node has the preceding blocks. */
         c->replay.too_large = next.number;
     if (c->next_post < c->post_end && !is_too_large)
         command_call_now(c, STAGE_POST, now_ns);
@@ -97,21 +102,23 @@ static void post_next(struct commands *c, uint64_t now_ns)
         read_later(c, now_ns);
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
-/* op-node has the consensus head. */
+/* Continues a command once op-node has reached the consensus head. */
 static void on_at_head(struct commands *c, uint64_t now_ns)
 {
     if (c->job.cmd.verb == NODE_CMD_TAKEOVER || c->job.cmd.verb == NODE_CMD_START) {
         command_call_now(c, STAGE_START, now_ns);
         return;
     }
-    if (c->job.cmd.verb == NODE_CMD_ADOPT) /* this is for an op-node whose sequencer is already running */
+    /* ADOPT makes this process responsible for a sequencer that is already running. */
+    if (c->job.cmd.verb == NODE_CMD_ADOPT)
         c->may_be_active = true;
     command_finish(c, NODE_OK, NODE_DONT_KNOW, "", now_ns);
 }
 
-/* RESET and RESTART rest on where op-node stood a moment ago. */
+/* The supervisor chose RESET or RESTART from an earlier status. Proceeds only if op-node still has the same L1 origin
+ * (for RESET) or the same unsafe head (for RESTART). */
 static void act_if_head_unchanged(struct commands *c, const struct node_status *status, uint64_t now_ns)
 {
     bool is_reset = c->job.cmd.verb == NODE_CMD_RESET;
@@ -122,7 +129,9 @@ static void act_if_head_unchanged(struct commands *c, const struct node_status *
         command_call_now(c, is_reset ? STAGE_RESET : STAGE_START, now_ns);
 }
 
-/* The execution client has a block that op-node lacks. op-node looks there when it starts, and when it resets. */
+/* The execution client has imported a block that op-node has not seen. op-node reads the execution client's head only
+ * at startup and in a reset, so this resets it. If op-node is managed or a reset would harm it, the command ends
+ * instead, and op-node needs a restart. */
 static void announce_imported_block(struct commands *c, const char *text, uint64_t now_ns)
 {
     snprintf(c->text, sizeof c->text, "%s", text);
@@ -191,7 +200,7 @@ static void on_status(struct commands *c, const struct rpc_answer *a, uint64_t n
                     !block_id_equal(&status.unsafe_head, &c->shown_head);
     c->shown_head = status.unsafe_head;
     c->is_head_stuck = c->posted_count > 0 && !c->has_moved && c->asked_ns >= c->first_post_ns + STUCK_NS;
-    if (c->has_moved) /* it has left the blocks that it had to leave */
+    if (c->has_moved) /* The permitted rewind has happened, so allow no second one. */
         c->job.cmd.may_rewind = 0;
     bool is_known = !node_status_is_blank(&status);
     bool has_rewound = c->has_read && (!is_known || status.unsafe_head.number < c->head.number);
@@ -203,7 +212,7 @@ static void on_status(struct commands *c, const struct rpc_answer *a, uint64_t n
     if (c->job.cmd.verb == NODE_CMD_RESET || c->job.cmd.verb == NODE_CMD_RESTART)
         act_if_head_unchanged(c, &status, now_ns);
     else if (has_rewound || (c->job.records != NULL && c->rewind_count > c->job.cmd.rewind_count))
-        /* L1 may have lost the blocks: do not post them again. */
+        /* The rewind may follow an L1 reorg that orphaned these blocks, so do not post them again. */
         command_finish(c, NODE_REWOUND, NODE_DONT_KNOW, "op-node rewound its unsafe head", now_ns);
     else
         decide(c, now_ns);
@@ -217,9 +226,11 @@ static void on_el_block(struct commands *c, const struct rpc_answer *a, uint64_t
     el->is_asked = true;
     if (c->skips_status && is_latest && is_read && c->job.cmd.may_rewind == 0 &&
         el->latest.number < c->job.cmd.head.number) {
-        c->replay.own = el->latest; /* wherever op-node is, its execution client lacks the blocks above this one */
+        /* Whatever op-node's own head is, its execution client needs the blocks above this one. */
+        c->replay.own = el->latest;
     } else if (c->skips_status && is_latest &&
-               el->latest.number >= c->replay.own.number) { /* the report is out of date */
+               /* reported_head may be out of date, so read op-node's status after all. */
+               el->latest.number >= c->replay.own.number) {
         command_call_now(c, STAGE_READ_STATUS, now_ns);
         return;
     }
@@ -232,7 +243,8 @@ static void on_el_block(struct commands *c, const struct rpc_answer *a, uint64_t
     command_call_later(c, STAGE_READ_STATUS, now_ns + RETRY_NS);
 }
 
-/* A server may also close the connection while the request is still being sent. */
+/* Returns true if a post failed because of its size. A server may close the connection during the upload instead of
+ * sending status 413, so the client's known limit counts too. */
 static bool is_too_large(const struct commands *c, const struct rpc_answer *a)
 {
     return a->http_status == HTTP_TOO_LARGE || exceeds_limit(c);
@@ -249,7 +261,8 @@ static void note_posted(struct commands *c, uint64_t now_ns)
     c->next_post++;
 }
 
-/* Success only means that op-node has queued the payload. Its head shows when it has adopted it. */
+/* Handles the response to admin_postUnsafePayload. Success means only that op-node has queued the payload. A later
+ * status shows whether the block has become op-node's head. */
 static void on_post(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
 {
     enum client_error error = rpc_read_error(a);
@@ -286,7 +299,7 @@ static void on_engine(struct commands *c, const struct rpc_answer *a, uint64_t n
     }
 }
 
-/* op-node begins when it hears of the next L1 block. */
+/* op-node performs a reset only when it sees the next L1 block, so the command ends without waiting for the effect. */
 static void on_reset(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
 {
     if (c->job.cmd.verb == NODE_CMD_RESET)
@@ -329,7 +342,9 @@ void command_begin(struct commands *c, const struct job *job, uint64_t now_ns)
         c->stage = command_can_start_directly(c) ? STAGE_START : STAGE_READ_STATUS;
     if (c->stage == STAGE_START)
         c->head = job->cmd.head;
-    /* Such a gap closes only if it is filled before gossip brings the next block, and a status may take as long. */
+    /* A client that accepts any block also accepts gossiped blocks whose parents its execution client lacks. That gap
+     * closes only if it is filled before the next block arrives. Reading a status can take that long, so start from the
+     * last reported head. */
     c->skips_status = job->cmd.verb == NODE_CMD_FOLLOW && command_has_quirk(c, QUIRK_ACCEPTS_ANY_BLOCK);
     if (c->skips_status) {
         c->replay.own = c->reported_head;

@@ -18,9 +18,10 @@ __attribute__((format(printf, 3, 4))) static void fail(struct replay_step *s, en
     va_end(args);
 }
 
-/* ---- the records ---- */
+/* ---- selecting payloads ---- */
 
-/* NULL: the records do not have that block. They are without a gap. */
+/* Finds the payload of block `number` by its position, because the payloads are consecutive. Returns NULL if the
+ * command does not include that block. */
 static const struct payload_record_header *find(const struct replay_input *c, uint64_t number, size_t *ret_index)
 {
     size_t count = payloads_count(c->records);
@@ -38,7 +39,8 @@ static bool is_parent(const struct replay_input *c, const struct block_id *block
     return child != NULL && memcmp(child->parent_hash, block->hash, HASH_SIZE) == 0;
 }
 
-/* Brings the blocks from that number to the head. */
+/* Selects the payloads from block `number` to the consensus head for `action`. Fails if one is missing, or if they end
+ * in a different block. */
 static void send_from(const struct replay_input *c, enum replay_action action, uint64_t number, struct replay_step *s)
 {
     const struct block_id *head = &c->cmd->head;
@@ -55,7 +57,7 @@ static void send_from(const struct replay_input *c, enum replay_action action, u
         *s = (struct replay_step){.action = action, .first_needed = first, .needed_end = last + 1};
 }
 
-/* The way from `at` to the head, for a client that only goes forwards. */
+/* Selects the payloads after block `at`. Fails unless `at` is an ancestor of the consensus head. */
 static void replay_forwards(const struct replay_input *c, enum replay_action action, const struct block_id *at,
                             struct replay_step *s)
 {
@@ -74,7 +76,7 @@ static void replay_forwards(const struct replay_input *c, enum replay_action act
     }
 }
 
-/* ---- where op-node stands ---- */
+/* ---- choosing the step ---- */
 
 static bool has_quirk(const struct replay_input *c, enum client_quirk quirk)
 {
@@ -86,7 +88,7 @@ struct block_id replay_own_head(const struct replay_input *c)
     return !hash_is_known(c->own.hash) && has_quirk(c, QUIRK_OMITS_HEAD) ? c->el.latest : c->own;
 }
 
-/* Whether op-node's head is a block that its execution client could not execute. */
+/* Returns true if the execution client lacks the block that op-node reports as its head. */
 static bool el_lacks_blocks(const struct replay_input *c)
 {
     const struct block_id *latest = &c->el.latest;
@@ -94,7 +96,8 @@ static bool el_lacks_blocks(const struct replay_input *c)
         return false;
     if (has_quirk(c, QUIRK_ACCEPTS_ANY_BLOCK))
         return latest->number <= c->own.number && !block_id_equal(latest, &c->own);
-    /* op-node may show a block a moment before its client does. One that lacks a parent is at least two ahead. */
+    /* op-node may report a block just before its execution client does, so a lead of one block is normal. If the
+     * execution client lacks the parent too, op-node is at least two blocks ahead. */
     return latest->number + 1 < c->own.number;
 }
 
@@ -106,7 +109,8 @@ static bool must_query_el(const struct replay_input *c)
     return starts && hash_is_known(c->own.hash) && (!c->cmd->head_valid || block_id_equal(&c->own, &c->cmd->head));
 }
 
-/* op-node has no head until it gets a block that its execution client can execute. */
+/* Handles an op-node that has no head until it receives a block that its execution client can execute. Leaves the step
+ * at REPLAY_WAIT if op-node is not known to need a block, or if the execution client's head is unknown. */
 static void plan_first_head(const struct replay_input *c, struct replay_step *s)
 {
     const struct block_id *latest = &c->el.latest;
@@ -120,8 +124,9 @@ static void plan_first_head(const struct replay_input *c, struct replay_step *s)
              latest->number);
 }
 
-/* Such a client can also be led back, and off a branch. But an old block is a reorg to it. So it gets the blocks from
- * exactly where its execution client leaves the chain, and leaves blocks only if they are known to be astray. */
+/* Handles a client with QUIRK_ACCEPTS_ANY_BLOCK. A replay can rewind such a client or move it to another branch, but
+ * posting an old block causes a reorg. The replay therefore starts exactly where the execution client diverges from the
+ * chain. It abandons blocks only if the supervisor allows a rewind, or if the execution client has a gap. */
 static void plan_for_any_block_client(const struct replay_input *c, const struct block_id *own, struct replay_step *s)
 {
     const struct block_id *head = &c->cmd->head;
@@ -129,7 +134,8 @@ static void plan_for_any_block_client(const struct replay_input *c, const struct
                                 : el_lacks_blocks(c)            ? &c->el.latest
                                                                 : own;
     bool has_gap = el_lacks_blocks(c) || (c->cmd->needs_blocks != 0 && own->number < head->number);
-    /* Then the next command brings more. */
+    /* Gossip has carried the client past this command's consensus head. That is no reason to rewind, because the next
+     * command will have a newer head. */
     bool is_gossip_ahead = own->number > head->number && (at->number > head->number || block_id_equal(at, head));
     size_t index;
     if (c->cmd->verb == NODE_CMD_ADOPT && own->number <= head->number)
@@ -188,7 +194,8 @@ void replay_decide(const struct replay_input *c, struct replay_step *s)
         replay_forwards(c, REPLAY_POST, &own, s);
     if (s->action == REPLAY_POST && payloads_get(c->records, s->first_needed)->header.block_number == c->too_large)
         plan_large_block(c, s);
-    /* It would derive the blocks that are not kept, but only after a restart. */
+    /* The missing blocks are no longer retained. The client could derive them from L1, but only after a restart, so
+     * report it as stuck. */
     if (s->action == REPLAY_FAIL && s->rc == NODE_GAP && c->cmd->needs_blocks != 0 && el_lacks_blocks(c) &&
         has_quirk(c, QUIRK_RETRIES_FOREVER))
         s->rc = NODE_STUCK;

@@ -8,8 +8,9 @@
 
 enum { PAYMENT_REQUIRED = 402, TOO_MANY_REQUESTS = 429, LIMIT_EXCEEDED = -32005 };
 
-/* Over WebSocket there is no HTTP status. Alchemy then sends the code 429, and Infura -32005. Other codes, such as
- * QuickNode's -32007 and -32012, have different meanings elsewhere, so only the message identifies them. */
+/* A WebSocket response has no HTTP status, so Alchemy reports a quota error with the code 429, and Infura with -32005.
+ * Other codes, such as QuickNode's -32007 and -32012, have different meanings at other providers, so only the message
+ * identifies them. */
 int64_t l1_error_quota_code(const struct rpc_answer *a)
 {
     static const char *const PHRASES[] = {"rate limit", "rate exceeded", "request limit",  "too many requests",
@@ -21,7 +22,8 @@ int64_t l1_error_quota_code(const struct rpc_answer *a)
     return !is_quota ? 0 : a->code != 0 ? a->code : a->http_status;
 }
 
-/* A provider's own error message may repeat the key in the URL, and libcurl's the host, which may be a key, too. */
+/* A provider's error message may repeat the API key from the URL, so it is never logged. libcurl's message may name the
+ * host, which can contain a key too, so the host is redacted. */
 void l1_error_log(const struct rpc_answer *a, const char *url, uint64_t backoff_ms)
 {
     const struct url_server server = url_find_server(url);

@@ -4,9 +4,10 @@
 
 #include "healthd/rpc/jsonrpc.h"
 
-/* Returns 0 unless the answer reports an exceeded rate limit or quota. See endpoint_report.quota_code. */
+/* If the response reports an exceeded rate limit or quota, returns its JSON-RPC error code, or else its HTTP status.
+ * Returns 0 for any other response. */
 int64_t l1_error_quota_code(const struct rpc_answer *answer);
-/* Logs no part of the URL. */
+/* Logs a failed request. The line contains no part of the URL, which may hold an API key. */
 void l1_error_log(const struct rpc_answer *answer, const char *url, uint64_t backoff_ms);
 
 #endif

@@ -2,10 +2,12 @@
 
 #include "shared/base/min_max.h"
 
-/* The budget is four requests per three L1 blocks, but between 9,600 and 44,300 a day. */
+/* The request budget allows four requests per three L1 blocks, so each request costs three quarters of a block time.
+ * These bounds on that cost keep the budget between 9,600 and 44,300 requests a day. */
 #define COST_MIN_MS 1950
 #define COST_MAX_MS 9000
-/* Checks for new blocks may borrow this much, so that a restart or a slow response does not delay the next ones. */
+/* Checks for new L1 blocks may overdraw the request budget by this much, so that a restart or a slow response does not
+ * delay the following checks. */
 #define BURST_MS 120000
 
 #define DOUBLINGS_MAX 8
@@ -22,8 +24,9 @@ void l1_schedule_note_request(struct l1_schedule *s, uint64_t now_ms)
                          clamp(s->block_ms / 4 * 3, COST_MIN_MS, COST_MAX_MS);
 }
 
-/* The limits are lower during a reorg, because the chain may be stalled until this endpoint responds. Retry-After has
- * a limit too: a provider may name the end of the month, while the operator buys a larger quota at once. */
+/* The backoff is shorter while a reorg is suspected, because the chain may be stalled until this endpoint responds.
+ * Retry-After is limited too: a provider may name the end of the month, although the operator buys a larger quota at
+ * once. */
 uint64_t l1_schedule_backoff_ms(const struct l1_schedule *s)
 {
     static const struct backoff {
@@ -41,7 +44,8 @@ uint64_t l1_schedule_due_ms(const struct l1_schedule *s, enum l1_trigger trigger
 {
     const uint64_t refilled_ms = s->is_urgent ? 0 : s->refilled_ms;
     const uint64_t latest_ms = s->begun_ms + (s->is_ignored ? L1_PERIOD_IGNORED_MS : L1_PERIOD_MAX_MS);
-    /* The provider may have recovered since it asked us to wait a minute, and now the chain depends on it. */
+    /* A reorg is newly suspected, so the chain may depend on this endpoint. Try once without the backoff, because the
+     * provider may have recovered since the last failure. */
     if (s->failures > 0 && s->is_urgent && !s->was_urgent)
         return s->failed_ms + L1_PAUSE_MS;
     if (s->failures > 0)

@@ -1,43 +1,47 @@
 /* Decides when to check --l1.rpc next. Routine checks stay within a request budget, because the endpoint often shares
- * its API key with op-node. While a reorg is suspected, only the backoff limits them. Pure. */
+ * its API key with op-node. While a reorg is suspected, only the backoff after failures and a minimum pause limit the
+ * checks. This module does no I/O. */
 #ifndef OC_HEALTHD_L1_L1_SCHEDULE_H
 #define OC_HEALTHD_L1_L1_SCHEDULE_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Times between the starts of two checks. */
+/* The minimum time from the start of one check to the next: after a new block or a sign of a reorg, for
+ * L1_TRIGGER_EVIDENCE, and for a routine check. */
 #define L1_PAUSE_MS 200
 #define L1_AGAIN_MS 500
 #define L1_PERIOD_MS 6000
-/* Without budget. It exceeds an Ethereum slot, so that the next block normally triggers the check. */
+/* The longest time between checks, even if the request budget is exhausted. It exceeds an Ethereum slot, so that the
+ * next L1 block normally triggers the check first. */
 #define L1_PERIOD_MAX_MS 13000
-/* Without budget, if the endpoint is on another network. Each check may then be a whole bisection. */
+/* The longest time between checks of an endpoint that is on another network. Each such check may cost a whole
+ * bisection. */
 #define L1_PERIOD_IGNORED_MS 90000
 
 /* The reason for the next check. */
 enum l1_trigger {
     L1_TRIGGER_PERIOD,
-    L1_TRIGGER_BLOCK,      /* another source has a newer L1 block */
-    L1_TRIGGER_EVIDENCE,   /* the endpoint shows a reorg, but that counts only once it has the newest block */
-    L1_TRIGGER_REORG_SIGN, /* a new sign of a reorg */
+    L1_TRIGGER_BLOCK,      /* Another source has reported a newer L1 block. */
+    L1_TRIGGER_EVIDENCE,   /* The endpoint shows a reorg, but lacks the newest L1 block, which evidence requires. */
+    L1_TRIGGER_REORG_SIGN, /* Consensus has seen a new sign of an L1 reorg. */
 };
 
 struct l1_schedule {
-    bool is_urgent;       /* see msg_question.suspects_reorg */
-    bool is_ignored;      /* the endpoint is on another network */
-    uint64_t begun_ms;    /* of the last check */
-    uint64_t block_ms;    /* L1's block time */
-    uint64_t refilled_ms; /* when the budget will have covered all requests so far */
-    /* Consecutive failed checks, and the last of them: */
+    bool is_urgent;       /* Consensus suspects a reorg, so the request budget does not apply. */
+    bool is_ignored;      /* The endpoint is on another network than the chain's L1. */
+    uint64_t begun_ms;    /* When the last check began. */
+    uint64_t block_ms;    /* The L1 block time, as measured at the endpoint. */
+    uint64_t refilled_ms; /* When the request budget will have recovered from all requests so far. */
+    /* The number of consecutive failed checks. The fields below describe the last failure. */
     unsigned failures;
     uint64_t failed_ms, retry_after_ms;
-    bool is_overloaded; /* the provider asked for fewer requests */
+    bool is_overloaded; /* The provider reported a rate limit, an exhausted quota or HTTP status 503. */
     bool was_urgent;
 };
 
 void l1_schedule_note_request(struct l1_schedule *s, uint64_t now_ms);
-/* How long to wait after the last failure; 0: the last check succeeded. */
+/* Returns how long to wait after the last failed check, or 0 if the last check succeeded. */
 uint64_t l1_schedule_backoff_ms(const struct l1_schedule *s);
 uint64_t l1_schedule_due_ms(const struct l1_schedule *s, enum l1_trigger trigger);
 

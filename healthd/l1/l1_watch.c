@@ -12,8 +12,8 @@
 #include <stdlib.h>
 
 #define CALL_TIMEOUT_MS 4000
-/* A load balancer may have served the head and the origin from different branches, so that pair is not kept for long.
- */
+/* How long a requested origin stays confirmed for the descendants of the head in the same check. The time is limited,
+ * because a load balancer may have served that head and that origin from different branches. */
 #define RECONFIRM_MS 60000
 #define SERVICE_UNAVAILABLE 503
 
@@ -25,24 +25,24 @@ struct l1_watch {
     struct msg_question query;
     bool has_reorg_sign, has_begun;
     struct l1_schedule schedule;
-    uint64_t chain_id; /* 0: the next check asks for it */
+    uint64_t chain_id; /* The endpoint's chain ID, or 0 if the next check must request it. */
     struct l1_heads heads;
-    struct block_id confirmed_on; /* the head when a request last confirmed an origin */
+    struct block_id confirmed_on; /* The endpoint's head when a request last confirmed an origin. */
     uint64_t reconfirm_ms;
     int64_t quota_code;
-    long failed_status; /* the HTTP status of the last failure */
-    /* The last result: */
+    long failed_status; /* The HTTP status of the last failure. */
+    /* These fields hold the last reported result. */
     enum l1_endpoint state;
     struct l1_view view;
     struct endpoint_report report;
     uint64_t answered_id, expires_ms;
-    /* The check that is under way: */
+    /* These fields describe the check in progress. */
     struct rpc_call *call;
     struct msg_question asked;
     struct l1_view found;
     uint64_t head_timestamp;
-    size_t position; /* of the requested origin in `asked` */
-    size_t low, end; /* the positions that the bisection has not decided yet */
+    size_t position; /* The position in `asked` of the origin that is being requested. */
+    size_t low, end; /* The range of positions in `asked` that the bisection has yet to decide. */
     bool is_any_lost;
 };
 
@@ -82,7 +82,8 @@ static void finish(struct l1_watch *w, enum l1_endpoint state)
         report(w, state, &(struct l1_view){0}, 0);
     else
         report(w, state, &w->found, w->head_timestamp);
-    if (s->is_ignored || w->is_any_lost) /* the URL may lead to another server by now */
+    /* Read the chain ID again in the next check, because the URL may lead to another network by now. */
+    if (s->is_ignored || w->is_any_lost)
         w->chain_id = 0;
 }
 
@@ -99,8 +100,8 @@ static void fail(struct l1_watch *w, const struct rpc_answer *a)
         l1_error_log(a, w->url, l1_schedule_backoff_ms(s));
     w->quota_code = quota_code;
     w->failed_status = a->http_status;
-    /* After an outage, the URL may lead to another server. Under a rate limit, the extra request could make every retry
-     * fail. */
+    /* After an outage, the URL may lead to another network, so read the chain ID again. Skip that under a rate limit,
+     * where the extra request could make every retry fail. */
     if (quota_code == 0 && s->failures > 1)
         w->chain_id = 0;
     report(w, w->state, &w->view, w->report.head_timestamp);
@@ -138,8 +139,9 @@ static void ask_origin(struct l1_watch *w, size_t position)
     ask_block(w, query_origin_at(&w->asked, position).number, on_origin);
 }
 
-/* One header must both contradict an origin and confirm the one before: a load balancer may answer each request from
- * another branch. */
+/* Handles the L1 block at the height of an origin, as one step of the bisection. An origin counts as reorged out only
+ * if this one header both contradicts it and confirms the preceding origin, because a load balancer may answer each
+ * request from another branch. */
 static void on_origin(void *ctx, const struct rpc_answer *a)
 {
     struct l1_watch *w = ctx;
@@ -148,7 +150,8 @@ static void on_origin(void *ctx, const struct rpc_answer *a)
     struct block_id block;
     uint8_t parent_hash[HASH_SIZE];
     w->call = NULL;
-    if (a->rc == NODE_OK && cJSON_IsNull(a->result)) { /* from a server that lags */
+    /* The request reached a lagging server that lacks this block. Report what is known so far. */
+    if (a->rc == NODE_OK && cJSON_IsNull(a->result)) {
         finish(w, L1_ENDPOINT_OK);
         return;
     }
@@ -180,7 +183,8 @@ static void on_origin(void *ctx, const struct rpc_answer *a)
         finish(w, L1_ENDPOINT_OK);
 }
 
-/* Whether the head descends from this origin, or from a head on which it was confirmed recently. */
+/* Returns true if the endpoint's head descends from this origin, or from a head under which a request recently
+ * confirmed the origin. */
 static bool is_confirmed(const struct l1_watch *w, const struct block_id *origin)
 {
     const bool was_confirmed = block_id_equal(origin, &w->view.confirmed) && w->schedule.begun_ms < w->reconfirm_ms &&
@@ -199,7 +203,8 @@ static void check_origins(struct l1_watch *w)
         finish(w, L1_ENDPOINT_OK);
         return;
     }
-    /* A bisection takes long, and a rewind needs the head to be current when it ends. */
+    /* If the last check found a reorged origin, start there instead of bisecting again. A bisection is slow, and a view
+     * counts as evidence only while its head is still current. */
     const uint64_t lost = w->view.replaced.number;
     const bool was_lost =
         hash_is_known(w->view.replacement_hash) && lost <= newest.number && query_origin_hash(&w->asked, lost) != NULL;
@@ -232,7 +237,8 @@ static void on_head(void *ctx, const struct rpc_answer *a)
     (void)rpc_get_quantity(cJSON_GetObjectItemCaseSensitive(a->result, "timestamp"), &w->head_timestamp);
     if (last_timestamp != 0 && w->head_timestamp >= last_timestamp && w->found.head.number > last_number)
         w->schedule.block_ms = (w->head_timestamp - last_timestamp) * 1000 / (w->found.head.number - last_number);
-    /* One skipped head would otherwise cost a second request per check, until the origins have passed it. */
+    /* If exactly one head was skipped, fetch it to keep the remembered heads consecutive. Otherwise every check would
+     * need a second request until the chain's origins had passed the gap. */
     if (w->heads.end != 0 && w->found.head.number - 1 == w->heads.end && !w->schedule.is_urgent)
         ask_block(w, w->heads.end, on_parent);
     else
@@ -262,7 +268,8 @@ static void begin(struct l1_watch *w, uint64_t now_ms)
     if (w->has_reorg_sign || w->is_any_lost || w->schedule.is_urgent || w->schedule.failures > 0)
         w->reconfirm_ms = 0;
     w->schedule.begun_ms = now_ms;
-    /* A sign of a reorg may cut a long period short. If the endpoint then fails, its old result must not linger. */
+    /* A sign of a reorg can start a check long before the routine one. If that check fails, the old view must expire
+     * soon, so count its lifetime from now. */
     w->expires_ms = min_u64(w->expires_ms, now_ms + L1_PERIOD_MS + L1_WATCH_GRACE_MS);
     w->has_begun = true;
     w->head_timestamp = 0;
@@ -307,7 +314,8 @@ static enum l1_trigger find_trigger(const struct l1_watch *w)
         return L1_TRIGGER_REORG_SIGN;
     if (highest != w->asked.l1_number && (is_behind || w->schedule.is_urgent))
         return L1_TRIGGER_BLOCK;
-    /* An endpoint that gets each block a moment after the others would be one behind at every check. */
+    /* A reorg counts as evidence only if the endpoint also has the newest L1 block. An endpoint that receives each
+     * block just after the other sources would be one block behind at every check, so ask it again soon. */
     return hash_is_known(w->view.replacement_hash) && w->view.head.number + 1 == highest ? L1_TRIGGER_EVIDENCE
                                                                                          : L1_TRIGGER_PERIOD;
 }

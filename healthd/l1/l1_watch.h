@@ -1,6 +1,19 @@
-/* Asks --l1.rpc whether L1 still has the chain's origins. A check requests the newest block. That is enough if the
- * parent hashes of the heads seen so far lead to the newest origin. Otherwise it requests the block at that origin's
- * number. If that is another block, a bisection finds the first lost origin, and the next check begins there. */
+/* Checks at --l1.rpc whether the chain's L1 origins are still canonical. Consensus lists the origins in a query, and
+ * receives this member's view of L1. The view is only an observation: consensus rewinds when a quorum's views agree.
+ *
+ * One check runs at a time, when l1_schedule.h allows:
+ * 1. It reads the chain ID if that is unknown or in doubt. An endpoint on another network is ignored, so that a wrong
+ *    URL never looks like a reorg. The same holds for an endpoint that has none of the listed origins.
+ * 2. It reads the newest L1 block. Usually this is the only request, because the parent hashes of the heads seen so far
+ *    lead to the newest origin (l1_heads.h). Origins above the endpoint's head are not checked.
+ * 3. Otherwise it reads the block at the height of the newest origin. If that block differs, a bisection finds the
+ * first origin that was reorged out. The next check starts at that origin.
+ *
+ * A load balancer may answer each request from a different branch of L1. An origin is therefore reported as reorged out
+ * only if a single header both replaces that origin and names the preceding origin as its parent.
+ *
+ * A failed check leaves the last view in place, but each view expires. An endpoint that has stopped responding thus
+ * cannot keep attesting to an old state of L1. */
 #ifndef OC_HEALTHD_L1_L1_WATCH_H
 #define OC_HEALTHD_L1_L1_WATCH_H
 
@@ -8,21 +21,21 @@
 
 #include "shared/proto/chain_facts.h"
 
-/* How long a result stays valid beyond the period, if the next checks fail. */
+/* How long the last view of L1 stays valid after the next routine check was due, if no check succeeds. */
 #define L1_WATCH_GRACE_MS 9000
 
 struct l1_watch;
 
-/* Called when the result changes. */
+/* Called when the endpoint's state, its view of L1 or its quota error changes. */
 typedef void (*l1_watch_fn)(void *ctx, enum l1_endpoint state, uint64_t chain_id, const struct l1_view *view,
                             const struct endpoint_report *report);
 
-/* outbound and url must stay valid. Returns NULL if out of memory. */
+/* `h` and `url` must outlive the watch. Returns NULL if out of memory. */
 struct l1_watch *l1_watch_new(struct outbound *h, const char *url, l1_watch_fn changed, void *ctx);
-void l1_watch_free(struct l1_watch *w); /* accepts NULL */
+void l1_watch_free(struct l1_watch *w); /* Accepts NULL. */
 
 void l1_watch_set_query(struct l1_watch *w, const struct msg_question *query);
-/* Does what is due. Returns the time by which it must be called again. */
+/* Expires an old view, and starts a check if one is due. Returns the monotonic time at which the next call is due. */
 uint64_t l1_watch_tick(struct l1_watch *w, uint64_t now_ns);
 
 #endif

@@ -13,8 +13,9 @@
 #include <string.h>
 
 #define MESSAGE_SIZE 4096
-/* cJSON needs about 100 bytes for a value that takes 2 in the text. The largest real answer, a block with the hashes of
- * its transactions, has less than half as many. */
+/* The limit on JSON values in one response, which bounds memory: cJSON needs about 100 bytes for a value that takes 2
+ * bytes of text. The largest real response, a block with its transaction hashes, has fewer than half this many
+ * values. */
 #define VALUES_MAX 131072
 
 struct rpc_call {
@@ -67,7 +68,8 @@ static void on_reply(void *ctx, struct outbound_reply *reply)
         answer.is_silent = answer.is_gone || reply->rc == -EIO;
         answer.text = reply->text;
     } else if (reply->status < 200 || reply->status > 299) {
-        /* A provider explains a quota error in the body. The call has still not reached the client behind it. */
+        /* A provider explains a quota error in the body, so keep its code and message. The result stays
+         * NODE_UNREACHABLE, because the call did not reach the client behind the provider. */
         struct rpc_answer body = {.rc = NODE_UNREACHABLE};
         read_object(root, &body);
         const bool has_error = body.rc == NODE_REFUSED;
@@ -83,8 +85,8 @@ static void on_reply(void *ctx, struct outbound_reply *reply)
     } else {
         answer.text = "the answer is not a JSON-RPC object";
     }
-    /* Errors reach the status and the events. op-node's quote the URLs of L1 and of the conductor, a proxy's our key.
-     */
+    /* Redact error messages, because they appear in the status and the events. op-node's errors quote the URLs of L1
+     * and of the conductor, and a proxy's errors may quote the key in our URL. */
     if (answer.rc != NODE_OK) {
         struct known_secrets secrets = {.count = 0};
         if (!url_is_ipc(call->url))

@@ -1,4 +1,4 @@
-/* JSON-RPC calls to op-node and the execution client. */
+/* Asynchronous JSON-RPC calls to op-node, the execution client and L1. */
 #ifndef OC_HEALTHD_RPC_JSONRPC_H
 #define OC_HEALTHD_RPC_JSONRPC_H
 
@@ -13,20 +13,20 @@
 struct rpc_call;
 
 struct rpc_answer {
-    enum node_rc rc;         /* NODE_OK, NODE_UNREACHABLE, NODE_TIMEOUT, or NODE_REFUSED (JSON-RPC error) */
-    int code;                /* of a JSON-RPC error, even in the body of an HTTP error; else 0 */
-    long http_status;        /* 0: no HTTP answer came */
-    uint64_t retry_after_ms; /* from the Retry-After header, or 0 */
-    bool is_silent;          /* for NODE_UNREACHABLE: no HTTP answer came */
-    bool is_gone;            /* for NODE_UNREACHABLE: the connection was refused or broke */
-    const char *text;        /* the error message; "" for NODE_OK */
-    const cJSON *result;     /* for NODE_OK: never NULL, but may be a JSON null */
+    enum node_rc rc;         /* NODE_OK, NODE_UNREACHABLE, NODE_TIMEOUT, or NODE_REFUSED for a JSON-RPC error. */
+    int code;                /* The JSON-RPC error code, even from the body of an HTTP error, or 0. */
+    long http_status;        /* The HTTP status, or 0 if no response arrived. */
+    uint64_t retry_after_ms; /* The delay in the Retry-After header, or 0. */
+    bool is_silent;          /* With NODE_UNREACHABLE, no HTTP response arrived. */
+    bool is_gone;            /* With NODE_UNREACHABLE, the connection was refused or broke. */
+    const char *text;        /* The error message with secrets redacted, or "" for NODE_OK. */
+    const cJSON *result;     /* The result for NODE_OK. It is never NULL then, but may be a JSON null. */
 };
 
-/* Called once, from the loop. The answer is only valid during the call. */
+/* Called once per call, from the event loop. `answer` is valid only until the callback returns. */
 typedef void (*rpc_done_fn)(void *ctx, const struct rpc_answer *answer);
 
-/* params: a JSON array. Returns NULL if out of memory. */
+/* Starts a call. `params` is the text of a JSON array. Returns NULL if out of memory. */
 struct rpc_call *rpc_start(struct outbound *h, const char *url, const char *method, const char *params,
                            uint64_t timeout_ms, rpc_done_fn done, void *ctx);
 
@@ -36,12 +36,14 @@ void rpc_cancel(struct rpc_call *call);
 /* Returns NULL if the body is not JSON, or has too many values. The caller deletes the result. */
 cJSON *rpc_parse_body(const struct outbound_reply *reply);
 
-/* CLIENT_ERROR_UNRECOGNIZED also if the answer is no JSON-RPC error. */
+/* Classifies a JSON-RPC error. Returns CLIENT_ERROR_UNRECOGNIZED for an unknown error, and for any response that is not
+ * a JSON-RPC error. */
 enum client_error rpc_read_error(const struct rpc_answer *answer);
-/* Reads the number and the hash in the answer to eth_getBlockByNumber. Leaves *ret alone if it has none. */
+/* Reads the block number and hash from a response to eth_getBlockByNumber. If the response has no block, returns false
+ * and leaves *ret unchanged. */
 bool rpc_read_block(const struct rpc_answer *answer, struct block_id *ret);
 
-/* Parse a "0x…" string. Return 0 or OC_ESYNTAX. */
+/* These functions parse a JSON string of the form "0x…". They return 0 or OC_ESYNTAX. */
 int rpc_get_quantity(const cJSON *item, uint64_t *ret);
 int rpc_get_hash(const cJSON *item, uint8_t ret[HASH_SIZE]);
 

@@ -23,7 +23,7 @@ static int get_block(const cJSON *object, struct block_id *ret)
     return rc != 0 ? rc : rpc_get_hash(cJSON_GetObjectItemCaseSensitive(object, "hash"), ret->hash);
 }
 
-/* For what only some versions of op-node report. */
+/* Reads a block that only some client versions report. Returns all zeros if it is missing or malformed. */
 static struct block_id get_optional_block(const cJSON *object, const char *name)
 {
     struct block_id block = {0};
@@ -76,7 +76,7 @@ uint64_t node_status_read_block_time_ms(const cJSON *config)
 uint64_t node_status_read_id(const cJSON *self)
 {
     const char *peer_id = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(self, "peerID"));
-    uint64_t sum = UINT64_C(0xcbf29ce484222325); /* FNV-1a */
+    uint64_t sum = UINT64_C(0xcbf29ce484222325); /* The offset basis of the FNV-1a hash. */
     if (peer_id == NULL || *peer_id == '\0')
         return 0;
     for (; *peer_id != '\0'; peer_id++)

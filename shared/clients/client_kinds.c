@@ -4,7 +4,7 @@
 
 static const struct client clients[CLIENT_KIND_COUNT] = {
     [CLIENT_UNKNOWN] = {.name = "unknown", .aliases = "", .request_max_bytes = (size_t)5 << 20, .caveat = ""},
-    /* Its modes show in what it does, so their names only mean op-node. */
+    /* op-node's modes are recognized from its behaviour, so the aliases "follow" and "elsync" simply mean op-node. */
     [CLIENT_OP_NODE] = {.name = "op-node",
                         .aliases = " opnode follow elsync ",
                         .user_agent = "optimism",
@@ -67,7 +67,8 @@ enum client_kind client_kind_detect(const char *user_agent, const char *version)
             (user_agent[len] == '\0' || strchr("/- ", user_agent[len]) != NULL))
             return (enum client_kind)kind;
     }
-    /* op-node names no agent for itself. The versions of the others begin with a digit. */
+    /* op-node reports no user agent for itself. Its version begins with "v", while the other clients' versions begin
+     * with a digit. */
     bool has_agent = user_agent != NULL && *user_agent != '\0';
     return !has_agent && version != NULL && *version == 'v' ? CLIENT_OP_NODE : CLIENT_UNKNOWN;
 }
@@ -96,9 +97,9 @@ enum client_error client_read_error(int code, const char *text)
     switch (code) {
     case -32601:
         return CLIENT_ERROR_NO_METHOD;
-    case -32002: /* base-consensus, on a follower */
+    case -32002: /* base-consensus returns this code when its conductor is not the leader. */
         return CLIENT_ERROR_NOT_LEADER;
-    case -32603: /* the Rust clients, for everything */
+    case -32603: /* kona-node and base-consensus return this code (internal error) for almost every failure. */
         return CLIENT_ERROR_GENERIC;
     default:
         return CLIENT_ERROR_UNRECOGNIZED;

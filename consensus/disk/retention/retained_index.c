@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-/* The free space that is left to the log in any case. */
+/* The retention cap always leaves the log room for this many segments. */
 #define RESERVED_SEGMENTS 4
 
 void retained_index_close(struct retained_index *x)
@@ -136,7 +136,7 @@ bool retained_index_has(struct retained_index *x, const struct block_id *block)
     return true;
 }
 
-/* ---- what goes ---- */
+/* ---- choosing files to delete ---- */
 
 uint64_t retained_index_bytes(const struct retained_index *x)
 {
@@ -163,7 +163,8 @@ static bool is_quarantined(const struct retained_file *f, const struct retention
     return false;
 }
 
-/* After a rewind the chain grows over the same heights again. Only the log index tells the old blocks from the new. */
+/* After a rewind, new blocks reuse the discarded heights. A file that was complete before the rewind's log entry has
+ * only discarded blocks at those heights, so they do not make the file needed. */
 uint64_t retained_file_highest_needed(const struct retained_file *f, const struct retention_policy *policy)
 {
     uint64_t high = f->is_policy_current ? min_u64(f->high, policy->head) : f->high;

@@ -1,15 +1,17 @@
-/* Reads and writes single records in the files that hold kept blocks. They are records of the log (segment.h), but each
- * stands alone: damage costs only the blocks that it hits. */
+/* Reads and writes single records of retained files. These records have the log's format (segment.h), but each is
+ * checked on its own, without the chain of checksums. Damage therefore loses only the blocks that it hits. */
 #ifndef OC_CONSENSUS_DISK_RETENTION_RETAINED_RECORD_H
 #define OC_CONSENSUS_DISK_RETENTION_RETAINED_RECORD_H
 
 #include "consensus/disk/segment.h"
 
-/* Reads and checks a record of `bytes` bytes. Returns 0, OC_ECORRUPT, -ENOMEM, or why the file cannot be read. */
+/* Reads and verifies the record at `offset`, whose padded size is `bytes`. Returns 0, OC_ECORRUPT, -ENOMEM, or the
+ * error of the read. */
 int retained_record_read(int fd, uint64_t salt, uint64_t offset, uint64_t bytes, struct entry **ret_entry);
-/* Only checks it, in small pieces. Returns the same codes. */
+/* Verifies a record in small pieces, without keeping it in memory. Returns 0, OC_ECORRUPT, or the error of the read. */
 int retained_record_verify(int fd, uint64_t salt, uint64_t offset, uint64_t bytes);
-/* Writes a record with the index 0, and fills in its header in e's buffer. Returns 0 or -errno. */
+/* Writes `e` as a record with log index 0, which marks a block that did not come through the log. Overwrites the header
+ * space in the entry's buffer. Returns 0 or -errno. */
 int retained_record_write(int fd, uint64_t salt, uint64_t offset, struct entry *e);
 
 #endif

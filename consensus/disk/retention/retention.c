@@ -1,4 +1,4 @@
-/* What the disk thread and the loop ask of the keeper. */
+/* The parts of retention that run in the event loop and in the disk thread. retention.h explains the design. */
 #include "consensus/disk/retention/retention_internal.h"
 #include "consensus/disk/storage_internal.h"
 #include "shared/base/err.h"
@@ -12,10 +12,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Leaves room for all later ones. */
+/* Files with a higher serial number are ignored, so that new serial numbers cannot overflow. */
 #define SERIAL_MAX (UINT64_MAX / 2)
 
-/* ---- life ---- */
+/* ---- setup and shutdown ---- */
 
 static int list_files(struct retention *r, const struct segments *log)
 {
@@ -84,7 +84,7 @@ static bool is_enabled(void *ctx)
     return r->is_enabled;
 }
 
-/* ---- with the mutex held ---- */
+/* ---- helpers that need the mutex ---- */
 
 uint64_t retention_current_cap(const struct retention *r)
 {
@@ -105,7 +105,7 @@ void retention_note_loss(struct retention *r, uint64_t number)
 void retention_forget_file(struct retention *r, struct retained_file *f, char ret_name[NUMBERED_NAME_SIZE])
 {
     disk_file_name(f->serial, RETAINED_SUFFIX, ret_name);
-    if (r->policy.head != 0) /* before the first rule, it is unknown which blocks are safe */
+    if (r->policy.head != 0) /* Without a policy, it is unknown which blocks were still needed. */
         r->evicted_number = max_u64(r->evicted_number, retained_file_highest_needed(f, &r->policy));
     if (r->free_bytes < UINT64_MAX - f->bytes)
         r->free_bytes += f->bytes;
@@ -113,7 +113,7 @@ void retention_forget_file(struct retention *r, struct retained_file *f, char re
     retained_index_remove_file(&r->index, f);
 }
 
-/* ---- the disk thread's side ---- */
+/* ---- hooks for the log (retention_hooks.h) ---- */
 
 static void note_append(void *ctx, uint64_t first, uint64_t offset, uint64_t index, struct entry *e)
 {
@@ -141,7 +141,7 @@ static void note_truncation(void *ctx, uint64_t first, uint64_t offset)
     if (f != NULL && offset == 0) {
         retention_note_loss(r, f->high);
         retained_index_remove_file(&r->index, f);
-    } else if (f != NULL) { /* these entries were never applied */
+    } else if (f != NULL) { /* Truncated entries were never applied, so the event loop is not told of a loss. */
         retained_index_forget(&r->index, f, offset, UINT64_MAX);
         f->unscanned = offset < f->unscanned ? offset : f->unscanned;
     }
@@ -164,7 +164,8 @@ static bool retain_segment(void *ctx, uint64_t first, uint64_t bytes)
         return false;
     uint64_t free_bytes = disk_file_free_bytes(r->dir_fd), changed_ns = retention_read_ctime(r, serial);
     pthread_mutex_lock(&r->mutex);
-    f = retained_index_file(&r->index, serial); /* only this thread removes files of the log */
+    /* The file is still indexed, because only the disk thread removes the log's segments. */
+    f = retained_index_file(&r->index, serial);
     f->log_first = 0;
     f->bytes = bytes;
     f->changed_ns = changed_ns;
@@ -200,7 +201,7 @@ static uint64_t disk_bytes(void *ctx)
     return bytes;
 }
 
-/* ---- the loop's side ---- */
+/* ---- event loop ---- */
 
 static struct retention_hooks make_hooks(struct retention *r)
 {

@@ -1,54 +1,81 @@
-/* The keeper holds the blocks that the log no longer needs. No block is written twice: a file that the log lets go is
- * renamed to <serial>.kept. Blocks from other members go into files of the same kind. Its own thread finds the blocks
- * after a start, reads them, and deletes files, so that neither the loop nor the log waits for that. No error here
- * stops anything: the block is then not kept.
+/* Retention stores committed blocks after the Raft log has been compacted, so that they can be replayed to an op-node
+ * whose execution client has lost them. Raft itself never needs these files. This goes beyond dissertation section 5,
+ * which discards the entries that a snapshot covers.
  *
- * The log reaches the keeper through retention_hooks.h. The loop calls the functions below after storage_start. None
- * waits for the disk, and storage_fd becomes readable when they have a result. */
+ * What is retained. From storage format 3 on, a segment that leaves the log is renamed to <serial>.kept, so no block is
+ * written twice. Blocks that did not come through this member's log (fetched from a peer, or received in a snapshot)
+ * are appended to files of the same kind. An in-memory index (retained_index.h) covers these files and the log's
+ * segments. The files may also hold uncommitted or discarded blocks, so every lookup is by number and hash.
+ *
+ * Until when. The caller states the range of blocks that it needs in a retention_policy. The range ends at the
+ * consensus head, and starts after the blocks that are finalized or have been safe for long enough, but always includes
+ * the window. A file is deleted once it has no block in that range, unless it has quarantined blocks. The policy lags
+ * behind the log, so a file's blocks above the policy's head count as needed until the next policy arrives.
+ *
+ * The cap. The retained files may use at most policy.max_bytes, and at most half of the space that would be free
+ * without them after a reserve for the log. Above the cap, files are evicted: first those with only quarantined blocks,
+ * then those with the oldest blocks. The cap never evicts the window. If a write of the log or of a snapshot finds the
+ * disk full, any retained file may be deleted, because the log matters more.
+ *
+ * Crash safety. The index is never stored. After a start, the files' record headers are scanned, newest file first,
+ * while the member already votes and commits. Until that scan has ended and a policy has arrived, only a full disk
+ * deletes a file. A rename is atomic, so a crash leaves a segment either in the log or retained. A deletion that a
+ * crash undoes is repeated. Each record has its own checksums, so a torn or damaged record loses only its own block. No
+ * error in this module is fatal: the block leaves the index, and the caller can fetch it from a peer.
+ *
+ * Three threads share one mutex, which none of them holds during disk I/O:
+ *   - The event loop calls the functions below, after storage_start. They never wait for the disk, and storage_fd
+ *     becomes readable when a result is ready.
+ *   - The disk thread reports log changes and hands over segments, through retention_hooks.h.
+ *   - The retention thread scans, reads, writes and deletes files (retention_thread.c), and verifies them (scrub.c).
+ */
 #ifndef OC_CONSENSUS_DISK_RETENTION_RETENTION_H
 #define OC_CONSENSUS_DISK_RETENTION_RETENTION_H
 
 #include "consensus/disk/storage.h"
 
-/* The value for storage_options.start_retention. */
+/* Starts retention. Pass this function to storage_open as storage_options.start_retention. */
 int retention_start(const struct storage *s, int wake_fd, struct retention_hooks *ret_hooks);
 
-/* Which blocks to keep, by their numbers. Files go as a whole, so some more stay. */
+/* Specifies the blocks to retain, which are those numbered `from` to `head`. Only whole files are deleted, so some
+ * other blocks stay too. */
 struct retention_policy {
     uint64_t from, head;
-    uint64_t window_from; /* the blocks from this one on stay whatever the limit is, unless the disk is full */
-    uint64_t max_bytes;   /* of the files that the log has let go */
-    struct quarantine quarantines[QUARANTINES_MAX]; /* these stay too, but are evicted first */
+    uint64_t window_from; /* The first block of the window. The cap evicts no block from this number on. */
+    uint64_t max_bytes;   /* The configured retention cap, which excludes the log's segments. */
+    struct quarantine quarantines[QUARANTINES_MAX]; /* Discarded blocks that stay until the cap is reached. */
 };
-/* Nothing is deleted before the first call. */
+/* Replaces the policy. Before the first call, files are deleted only if the disk is full. */
 void retention_set_policy(struct storage *s, const struct retention_policy *policy);
 
 struct retention_status {
-    uint64_t changes;          /* rises when blocks come or go */
-    uint64_t lost_number;      /* the highest block that has gone since the last call; 0: none */
-    uint64_t evicted_number;   /* the highest that has gone for lack of room, since the start */
-    uint64_t damaged_total;    /* reads that have failed */
-    uint64_t block_bytes;      /* of all blocks on disk */
-    uint64_t file_bytes;       /* of the files that count for the limit */
-    uint64_t quarantine_bytes; /* of those among them that stay only for quarantined blocks */
-    uint64_t cap_bytes;        /* by the rule, or by the free space if that allows less */
-    uint64_t step_bytes;       /* how much goes at a time */
-    bool is_loading;           /* after a start: not all blocks are found yet */
-    bool is_writing;           /* retention_store_block is at work */
+    uint64_t changes;          /* A counter that increases when blocks are added or lost. */
+    uint64_t lost_number;      /* The highest block number lost since the last poll, or 0. */
+    uint64_t evicted_number;   /* The highest needed block evicted for lack of space since the start, or 0. */
+    uint64_t damaged_total;    /* The number of reads and verifications that found damage. */
+    uint64_t block_bytes;      /* The size of all indexed blocks, including those in the log. */
+    uint64_t file_bytes;       /* The size of the retained files, which the cap limits. */
+    uint64_t quarantine_bytes; /* The size of the files that are retained only for quarantined blocks. */
+    uint64_t cap_bytes;        /* The effective cap: policy.max_bytes, or less if free space is short. */
+    uint64_t step_bytes;       /* The usual size of a file, and thus of one eviction. */
+    bool is_loading;           /* The scan after a start has not found all blocks yet. */
+    bool is_writing;           /* A block from retention_store_block is still waiting to be written. */
 };
 struct retention_status retention_poll_status(struct storage *s);
 
-/* Damage shows when the block is read, or when the background verification reaches it. */
+/* Returns true if the index has the block. This reads nothing from disk, so a damaged block counts as present until a
+ * read or the background verification reaches it. */
 bool retention_has_block(struct storage *s, const struct block_id *block);
-/* Begins to read a block. retention_poll_read gets the answers in order. OC_EFULL: too many are asked for. */
+/* Queues the read of a block. retention_poll_read returns the results in the order of the requests. Returns 0, or
+ * OC_EFULL if too many reads are pending. */
 int retention_read_block(struct storage *s, const struct block_id *block);
 struct retention_read {
     struct block_id block;
-    struct entry *entry; /* the receiver owns the reference; NULL: the block cannot be read */
+    struct entry *entry; /* The receiver owns this reference. NULL if the block could not be read. */
 };
 bool retention_poll_read(struct storage *s, struct retention_read *ret_block);
-/* Begins to store a block that is not on its way into the log. Takes its own reference. Errors: OC_EFULL, and
- * OC_EVERSION below level 3. */
+/* Queues the write of a block that does not come through the log, and adds a reference to `e`. Returns 0, OC_EFULL if
+ * too many writes are pending, or OC_EVERSION below feature level 3. */
 int retention_store_block(struct storage *s, struct entry *e);
 
 #endif

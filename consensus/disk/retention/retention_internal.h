@@ -1,4 +1,4 @@
-/* Shared by retention.c, retention_thread.c and keeper_scrub.c. */
+/* The state that retention.c, retention_thread.c and scrub.c share. */
 #ifndef OC_CONSENSUS_DISK_RETENTION_RETENTION_INTERNAL_H
 #define OC_CONSENSUS_DISK_RETENTION_RETENTION_INTERNAL_H
 
@@ -16,44 +16,45 @@ struct retention {
     _Atomic bool is_enabled;
     pthread_t thread;
     pthread_cond_t wake;
-    pthread_mutex_t mutex; /* the loop takes it, so nobody holds it while waiting for the disk */
-    /* guarded by mutex: */
+    pthread_mutex_t mutex; /* The event loop locks this mutex, so no thread may hold it during disk I/O. */
+    /* The mutex guards these fields. */
     struct retained_index index;
     struct retention_policy policy;
     bool has_policy, is_stopping;
     uint64_t free_bytes;
-    uint64_t lost_number, evicted_number, changes, damaged_total; /* see struct retention_status */
-    struct retention_read reads[RETENTION_READS_MAX];             /* the first reads_done have their answer */
+    uint64_t lost_number, evicted_number, changes, damaged_total; /* See struct retention_status. */
+    struct retention_read reads[RETENTION_READS_MAX]; /* Queued reads. The first reads_done of them are complete. */
     unsigned read_count, reads_done;
     struct entry *writes[RETENTION_WRITES_MAX];
     unsigned write_count;
-    /* used by the thread: */
-    uint64_t scan_serial, scan_at; /* how far that file is read */
-    uint64_t write_serial;         /* the file for fetched blocks; 0: none */
-    int old_fd;                    /* a deleted file whose space is freed in pieces; -1: none */
+    /* Only the retention thread uses these fields. */
+    uint64_t scan_serial, scan_at; /* The file that is being scanned, and the offset reached. */
+    uint64_t write_serial;         /* The file that receives fetched blocks, or 0 if there is none. */
+    int old_fd;                    /* An unlinked file whose space is being freed in pieces, or -1. */
     uint64_t old_bytes;
-    uint64_t measured_ms;       /* when free_bytes was */
-    uint64_t scrubbed_ms;       /* when the last round of verification began … */
-    uint64_t scrub_spent_bytes; /* … and how much of its budget is spent */
+    uint64_t measured_ms;       /* When free_bytes was last measured. */
+    uint64_t scrubbed_ms;       /* When the last round of verification began. */
+    uint64_t scrub_spent_bytes; /* The budget spent on verification. An excess carries over to later rounds. */
 };
 
 void *retention_run(void *retention);
-/* Returns a descriptor or -errno. */
+/* Opens a segment or retained file for reading. Returns the descriptor or -errno. */
 int retention_open_file(const struct retention *r, const struct retained_file *f);
-/* Of a kept file; UINT64_MAX: it is gone. */
+/* Returns a retained file's ctime in nanoseconds, or UINT64_MAX if the file is missing or inaccessible. */
 uint64_t retention_read_ctime(const struct retention *r, uint64_t serial);
 
-/* With the mutex held: */
+/* ---- functions that need the mutex ---- */
 uint64_t retention_current_cap(const struct retention *r);
-/* The next file to delete; NULL: none. */
+/* Returns the next file to delete, or NULL if all files should stay. */
 struct retained_file *retention_next_to_delete(const struct retention *r);
-/* Takes a kept file out of the index, and gets its name. */
+/* Removes a retained file from the index, and gets the name under which the caller must delete it. */
 void retention_forget_file(struct retention *r, struct retained_file *f, char ret_name[NUMBERED_NAME_SIZE]);
-/* Tells the loop that blocks up to this number may be gone. */
+/* Records for retention_poll_status that blocks up to this number may have been lost. */
 void retention_note_loss(struct retention *r, uint64_t number);
-/* Forgets an item that could not be read. Returns false if rc shows no damage. */
+/* Removes an item from the index if `rc`, the result of reading it, shows damage. If the file is missing, all of its
+ * items are removed. Returns true if the index has changed. */
 bool retention_note_damage(struct retention *r, uint64_t serial, const struct retained_item *item, int rc);
-/* One step of the background verification. It releases the mutex meanwhile. Returns false if none is due. */
+/* Runs one step of the background verification, and releases the mutex during I/O. Returns false if no step is due. */
 bool retention_scrub(struct retention *r);
 
 #endif

@@ -1,5 +1,5 @@
-/* The keeper's thread. Each step begins and ends with the mutex held, and lets go of it while it uses the disk. So it
- * looks its file up again afterwards. */
+/* The retention thread. Each step begins and ends with the mutex held, and releases it during disk I/O. The disk thread
+ * may change the index meanwhile, so a step looks its file up again by serial number after the I/O. */
 #include "consensus/disk/retention/retained_record.h"
 #include "consensus/disk/retention/retention_internal.h"
 #include "consensus/disk/segment_scan.h"
@@ -15,18 +15,19 @@
 #include <unistd.h>
 
 #define SCAN_STEP_BYTES ((uint64_t)4 << 20)
-/* To free a whole file at once would hold up the log's writes for many milliseconds. */
+/* A deleted file shrinks by this much at a time. Freeing it all at once would block the log's writes for many
+ * milliseconds. */
 #define FREE_STEP_BYTES ((uint64_t)2 << 20)
 #define FREE_PAUSE_MS 1
-#define MEASURE_PERIOD_MS 1000 /* other programs may fill the disk */
-#define READS_AHEAD 2          /* answers that the loop has not taken yet; each holds a block in memory */
+#define MEASURE_PERIOD_MS 1000 /* How often free space is measured, because other programs may fill the disk. */
+#define READS_AHEAD 2 /* The most completed reads that may wait for the event loop. Each holds a block in memory. */
 
 static void wake_loop(const struct retention *r)
 {
-    (void)eventfd_write(r->wake_fd, 1); /* fails only if the loop has unread events already */
+    (void)eventfd_write(r->wake_fd, 1); /* The write fails only if the eventfd is readable already. */
 }
 
-/* The disk thread may rename a file of the log at any time. */
+/* The disk thread may rename a segment to a retained file at any time, so both names are tried in that order. */
 int retention_open_file(const struct retention *r, const struct retained_file *f)
 {
     char name[NUMBERED_NAME_SIZE];
@@ -71,7 +72,7 @@ bool retention_note_damage(struct retention *r, uint64_t serial, const struct re
         return false;
     while (i < f->count && memcmp(&f->items[i], item, sizeof *item) != 0)
         i++;
-    if (i == f->count) /* the log was truncated during the read */
+    if (i == f->count) /* The log was truncated during the read, so the error shows no damage. */
         return false;
     retained_index_forget(&r->index, f, is_gone ? 0 : offset, is_gone ? UINT64_MAX : offset + 1);
     retention_note_loss(r, is_gone ? f->high : item->number);
@@ -92,7 +93,7 @@ static void read_block(struct retention *r)
         int rc = read_item(r, &file, &item, &read);
         pthread_mutex_lock(&r->mutex);
         if (retention_note_damage(r, file.serial, &item, rc))
-            return; /* there may be another copy */
+            return; /* The request stays queued, and the next step looks for another copy of the block. */
     } else {
         retention_note_loss(r, read.block.number);
     }
@@ -102,7 +103,8 @@ static void read_block(struct retention *r)
 
 /* ---- storing a block ---- */
 
-/* The file for the next fetched block; NULL: out of memory. */
+/* Returns the file for the next fetched block, and adds a new one if the current file is full. Returns NULL if out of
+ * memory. */
 static struct retained_file *find_write_file(struct retention *r, uint64_t bytes)
 {
     struct retained_file *f = retained_index_file(&r->index, r->write_serial);
@@ -132,7 +134,8 @@ static void write_block(struct retention *r)
     struct entry *e = r->writes[0];
     struct block_id block;
     uint64_t bytes = segment_record_bytes(entry_len(e));
-    bool has_space = r->free_bytes / 2 > r->segment_bytes + bytes; /* the log comes first */
+    /* Leave enough free space for the log's next segments. */
+    bool has_space = r->free_bytes / 2 > r->segment_bytes + bytes;
     struct retained_file *f =
         has_space && r->peek(entry_payload(e), entry_len(e), &block) ? find_write_file(r, bytes) : NULL;
     if (f != NULL) {
@@ -155,7 +158,7 @@ static void write_block(struct retention *r)
     wake_loop(r);
 }
 
-/* ---- finding the blocks after a start ---- */
+/* ---- scanning the files after a start ---- */
 
 static bool note_record(void *ctx, uint64_t offset, const struct segment_header *h, const uint8_t *start)
 {
@@ -174,7 +177,8 @@ static bool note_record(void *ctx, uint64_t offset, const struct segment_header 
     return true;
 }
 
-/* Returns false if it should be tried again later. */
+/* Indexes the blocks in the next SCAN_STEP_BYTES of a file. Returns false if memory or descriptors are short, in which
+ * case the step must be retried later. */
 static bool scan_piece(struct retention *r, const struct retained_file file)
 {
     if (r->scan_serial != file.serial)
@@ -231,7 +235,7 @@ static void measure_space(struct retention *r)
     r->measured_ms = clock_mono_ms();
 }
 
-/* Does the most urgent work. Returns how long to rest. */
+/* Runs one step of the most urgent work. Returns how many milliseconds the thread may sleep afterwards. */
 static uint64_t run_step(struct retention *r)
 {
     struct retained_file *f;

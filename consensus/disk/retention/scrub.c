@@ -1,5 +1,9 @@
 /* Verifies retained payloads in the background. They are normally read only after all execution clients have lost
- * blocks, which is too late to find damage. A damaged payload leaves the index, and the loop fetches it again. */
+ * blocks, which is too late to discover damage. A damaged payload is removed from the index, so that the event loop
+ * fetches it again from a peer.
+ *
+ * A pass verifies every payload once, in rounds of one second with a fixed read budget. A file is suspect after a
+ * start, or when its ctime has changed. Suspect files are verified first, and SUSPECT_SPEEDUP times faster. */
 #include "consensus/disk/retention/retained_record.h"
 #include "consensus/disk/retention/retention_internal.h"
 #include "shared/base/clock.h"
@@ -9,7 +13,8 @@
 #include <unistd.h>
 
 #define ROUND_MS 1000
-/* A round reads 512 KiB or eight records, so that commits keep the disk. A pass over 8 GiB takes about five hours. */
+/* A round reads 512 KiB or eight records, which leaves the disk free for commits. A pass over 8 GiB takes about five
+ * hours. */
 #define ROUND_BYTES ((uint64_t)512 << 10)
 #define REPORT_MIN_BYTES ((uint64_t)64 << 10)
 #define SUSPECT_SPEEDUP 16
@@ -24,7 +29,8 @@ uint64_t retention_read_ctime(const struct retention *r, uint64_t serial)
     return (uint64_t)st.st_ctim.tv_sec * 1000 * MS_NS + (uint64_t)st.st_ctim.tv_nsec;
 }
 
-/* Deleting, truncating or overwriting a file shows in its ctime, without a read. */
+/* Marks the retained files whose ctime has changed as suspect. This detects deletion, truncation and overwriting
+ * without reading the file. */
 static void find_suspects(struct retention *r)
 {
     for (size_t i = 0; i < r->index.count; i++) {
@@ -43,7 +49,8 @@ static void find_suspects(struct retention *r)
     }
 }
 
-/* Of the suspects, the one that changed last goes first. NULL: the pass is complete. */
+/* Returns the next file to verify: the suspect that changed last, or else the newest file with unverified items.
+ * Returns NULL if the pass is complete. */
 static struct retained_file *choose_file(const struct retained_index *x)
 {
     struct retained_file *next = NULL;
