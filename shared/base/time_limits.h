@@ -1,7 +1,9 @@
-/* The time limits of all decisions about leadership and the head. No time decides which blocks stay: they only decide
- * who tries next. Limits of single connections and files stand beside their code.
+/* The time limits of all decisions about leadership and the consensus head. The limits decide only which node tries
+ * next. No timeout by itself causes a block to be discarded. Limits for single connections and files are defined beside
+ * their code.
  *
- * They follow from the pace of the cluster (struct base_intervals), and from a few facts about op-node. */
+ * The limits derive from the cluster's intervals (struct base_intervals) and from a few facts about op-node. The
+ * assertions at the end of this file state how the limits must relate to each other. */
 #ifndef OC_SHARED_BASE_TIME_LIMITS_H
 #define OC_SHARED_BASE_TIME_LIMITS_H
 
@@ -11,41 +13,46 @@
 
 #define MS_NS UINT64_C(1000000)
 
-/* ---- what they follow from ---- */
+/* ---- base values ---- */
 
 struct base_intervals {
-    uint64_t block_ms;    /* as measured */
+    uint64_t block_ms;    /* The block time, as measured from op-node's heads. */
     uint64_t election_ms; /* --raft.heartbeat-timeout */
     uint64_t check_ms;    /* --healthcheck.interval */
 };
 
-/* op-node gives a commit this long, and pauses as long after a failed one. We expect its answers within the same time.
- */
+/* op-node's timeout for a commit, which is also its pause after a failed commit. The conductor expects op-node to
+ * respond within the same time. */
 #define LIMIT_RESPONSE_MS UINT64_C(1000)
-/* The block time of most chains. It counts until op-node names or shows its own. */
+/* The block time of most chains. It is assumed until op-node reports its block time or the conductor has measured
+ * it. */
 #define DEFAULT_BLOCK_TIME_MS UINT64_C(2000)
 
-/* ---- reports ---- */
+/* ---- status reports and health checks ---- */
 
-/* Members report to each other this often. */
+/* Members send each other status reports at this interval. */
 #define LIMIT_REPORT_INTERVAL_MS UINT64_C(200)
-/* A report that says nothing new is repeated less often, because each one wakes all members. */
+/* An unchanged status report is repeated only at this interval, because each report wakes up all members. */
 #define LIMIT_REPORT_REPEAT_MS (2 * LIMIT_REPORT_INTERVAL_MS)
-/* A member whose last report is older counts as silent. */
+/* A member's status report is ignored once it is older than this. */
 #define LIMIT_REPORT_AGE_MS (LIMIT_RESPONSE_MS + 5 * LIMIT_REPORT_INTERVAL_MS / 2)
-/* After this silence, people are told that contact is lost. */
+/* A member from which no message has arrived for this long is shown and logged as unreachable. */
 #define LIMIT_UNREACHABLE_MS UINT64_C(2000)
-/* What another server has said stays evidence for this long: of the chain, and that it and its cluster are alive.
- * So a rejected block or a higher head must persist for as long before consensus acts on it. */
+/* Another server's report counts as evidence for this long, both about the chain and that the server and its cluster
+ * are alive. A rejected block or a higher head must therefore persist for this long before consensus acts on it. */
 #define LIMIT_EVIDENCE_MS UINT64_C(5000)
-/* No election waits for a voter with a higher priority whose report is older than this. */
+/* A candidate defers to a voter with a higher --raft.priority only if that voter's status report is younger than
+ * this. */
 #define LIMIT_PRIORITY_AGE_MS (5 * LIMIT_REPORT_INTERVAL_MS)
-/* The supervisor wakes for each report. After this long without a turn, it stood still itself. */
+/* The supervisor wakes up for each status report that it sends. A gap longer than this between two wake-ups therefore
+ * means that the supervisor process was blocked or suspended. */
 #define LIMIT_SUSPENSION_MS (5 * LIMIT_REPORT_INTERVAL_MS)
-/* A clock that differs by more is wrong. It is trusted again within LIMIT_REPORT_AGE_MS. */
+/* A clock that differs from the other members' clocks by more than this is considered wrong. It is trusted again when
+ * the difference is at most LIMIT_REPORT_AGE_MS. */
 #define LIMIT_CLOCK_SKEW_MS UINT64_C(2000)
 
-/* The pause after so many failures in a row. It doubles with each. */
+/* Returns the exponential backoff after `failures` consecutive failures: `first_ms` after the first, doubling with each
+ * further one, up to `max_ms`. */
 static inline uint64_t limit_backoff_ms(unsigned failures, uint64_t first_ms, uint64_t max_ms)
 {
     uint64_t ms = first_ms;
@@ -54,180 +61,204 @@ static inline uint64_t limit_backoff_ms(unsigned failures, uint64_t first_ms, ui
     return min_u64(ms, max_ms);
 }
 
-/* Without a leader for this long, people are told. */
+/* Returns how long a node may be without a leader before its readiness reason says so. */
 static inline uint64_t limit_no_leader_ms(const struct base_intervals *p)
 {
     return max_u64(3 * p->election_ms, LIMIT_RESPONSE_MS);
 }
 
-/* A client has this long for a request that may wait behind a block: a health check, a stop or a replay. */
+/* The timeout for a client request that may be queued behind the processing of a block: a health check, a stop or a
+ * replay. */
 #define LIMIT_CLIENT_MS UINT64_C(3000)
-/* A health check counts for this long. A full one may take two answers' time. */
+/* Returns how long the result of a health check stays valid. The minimum allows for a full check, which may take two
+ * response times. */
 static inline uint64_t limit_health_age_ms(const struct base_intervals *p)
 {
     return max_u64(2 * p->check_ms, LIMIT_CLIENT_MS);
 }
 
-/* While a check keeps a node from being ready, it is repeated sooner than --healthcheck.interval. The pause doubles. */
+/* While a health check keeps a node from being ready, healthd repeats the check sooner than --healthcheck.interval. The
+ * pause doubles from the first of these values up to the second. */
 #define LIMIT_RECHECK_FIRST_MS UINT64_C(1000)
 #define LIMIT_RECHECK_MAX_MS UINT64_C(5000)
-/* The time between two restarts of an op-node that hangs doubles up to this. */
+/* The minimum time between two restarts of a hanging op-node doubles up to this value. */
 #define LIMIT_HANG_BACKOFF_MAX_MS UINT64_C(300000)
 
-/* ---- progress ---- */
+/* ---- block progress and L1 reorgs ---- */
 
-/* Slow blocks and failures as leader are remembered for this long. */
+/* Slow blocks, failures as leader, and hangs of op-node or rpcd influence decisions for this long. */
 #define LIMIT_HISTORY_MS UINT64_C(600000)
-/* A leader that is as slow as its predecessor stays for this long. */
+/* A leader that is as slow as its predecessor is not replaced for a stale head for this long. */
 #define LIMIT_SHARED_SLOWDOWN_MS UINT64_C(300000)
-/* A leader has this long to recover. By then op-node has polled L1 again, and L1 has a new block. */
+/* A leader whose op-node is resetting or catching up has this long to recover. Within this time, L1 produces a block
+ * and op-node polls L1 again. */
 #define LIMIT_RECOVERY_MS UINT64_C(12000)
-/* A leader whose op-node went back waits at most this long for evidence. Then another node may go on from the old head.
- */
+/* After its op-node has rewound, a leader waits at most this long for evidence of an L1 reorg. Afterwards, a ready
+ * voter may take over and continue from the consensus head. */
 #define LIMIT_AWAIT_REORG_MS UINT64_C(3000)
-/* Within this time every op-node that has L1 notices what happened there, and acts on it. */
+/* Every op-node with a working L1 endpoint notices a change on L1, such as a reorg, and acts on it within this time. */
 #define LIMIT_L1_NOTICE_MS UINT64_C(30000)
-/* An op-node that went back is evidence until two others have led, noticed a reorg and reset, one after the other. */
+/* An op-node's rewind counts as evidence of an L1 reorg for this long. That is enough for two other nodes in turn to
+ * lead, notice the reorg and reset. */
 #define LIMIT_REWIND_EVIDENCE_MS (4 * LIMIT_L1_NOTICE_MS)
-/* After this long without a block, no op-node is merely late in leaving blocks that were given up. */
+/* Discarded blocks can be adopted again only after a stall of this length. During a shorter stall, an op-node on those
+ * blocks may simply not have noticed the L1 reorg yet. */
 #define LIMIT_READOPT_MS (2 * LIMIT_L1_NOTICE_MS)
-/* After this long without a block, consensus looks for the cause among the op-nodes' heads. */
+/* After a stall of this length, consensus looks for the cause among the op-nodes' heads. Several penalties and waits
+ * have the same length. */
 #define LIMIT_NO_BLOCK_MS UINT64_C(10000)
-/* In L1 time, because a number of blocks means little on a fast L1. A safe block's payload is retained for one Ethereum
- * epoch. The pause between two resets of op-node doubles nine times, to four epochs. */
+/* These two are measured in L1 timestamps, because a number of blocks means little on a fast L1. A block's payload is
+ * retained for LIMIT_SAFE_MARGIN_S (one Ethereum epoch) after the block has become safe. LIMIT_RESET_AGAIN_S is the
+ * first pause between two resets of op-node, which doubles nine times, to four epochs. */
 #define LIMIT_SAFE_MARGIN_S UINT64_C(384)
 #define LIMIT_RESET_AGAIN_S UINT64_C(3)
-/* On a fast L1, the request budget alone lets the last known head of --l1.rpc fall this far behind. */
+/* On a fast L1, the last known head of --l1.rpc can be this old without any fault, because healthd limits its L1
+ * requests. */
 #define LIMIT_L1_CHECK_LAG_S UINT64_C(8)
 
-/* ---- handovers ---- */
+/* ---- failover ---- */
 
-/* A handover has helped when so many blocks in a row were not late. */
+/* A stall counts as over, and hold-downs end, when this many consecutive blocks have met the progress deadline. */
 #define LIMIT_BLOCKS_IN_A_ROW 5
-/* A try has failed when op-node has refused so many starts. With the pauses between them, that takes 0.7 s. */
+/* A leader has failed when op-node has rejected this many consecutive starts. With the backoff, that takes 0.7 s. */
 #define LIMIT_REJECTED_STARTS 4
 
-/* A fault that all nodes share shows on each within this time. So a difference in health counts only if it lasts
- * longer. */
+/* Returns how long a leader must be less healthy than another voter before it transfers leadership. A fault that all
+ * nodes share shows on every node within this time, and so causes no transfer. */
 static inline uint64_t limit_failover_delay_ms(const struct base_intervals *p)
 {
     return p->check_ms + LIMIT_RESPONSE_MS;
 }
 
-/* During a stall, a node that failed as leader backs off for this long, and twice as long after each further failure.
- */
+/* During a stall, a node that has failed as leader backs off for the first of these times. The backoff doubles with
+ * each further failure, up to the second. */
 #define LIMIT_BACKOFF_FIRST_MS UINT64_C(5000)
 #define LIMIT_BACKOFF_MAX_MS UINT64_C(60000)
-/* A disk is slow if two writes, as a vote takes them, do not fit into the election timeout. */
+/* Returns the write time above which a disk is slow: the two writes that a vote needs no longer fit into the election
+ * timeout. */
 static inline uint64_t limit_slow_disk_ms(const struct base_intervals *p)
 {
     return p->election_ms / 2;
 }
 
-/* ---- steps ---- */
+/* ---- starting and stopping the sequencer ---- */
 
-/* The first pause after a step has failed. It doubles up to the step's own limit. */
+/* The first backoff after a failed start, stop, replay or transfer. It doubles up to a limit that depends on the
+ * step. */
 #define LIMIT_RETRY_MS UINT64_C(100)
-/* For each step of a start, and for each block that op-node must take before it. */
+/* Each step of a sequencer start has LIMIT_START_MS, plus LIMIT_POST_MS for each block that is replayed before the
+ * start. */
 #define LIMIT_START_MS UINT64_C(2000)
 #define LIMIT_POST_MS UINT64_C(100)
-/* A command reads op-node's status before and after it posts, each time perhaps behind a health check. */
+/* Returns the time that a command to op-node needs for status calls, if one call takes `status_ms`. The command reads
+ * the status before and after it posts blocks, and each read may be queued behind a health check's. */
 static inline uint64_t limit_status_calls_ms(uint64_t status_ms)
 {
     return 4 * min_u64(status_ms, LIMIT_START_MS);
 }
-/* op-node answers a stop when its commit has ended. A leader that is late does not wait for that. */
+/* The timeout for stopping the sequencer before an urgent transfer. op-node answers a stop only when its current commit
+ * has ended, and an urgent transfer does not wait for that. */
 #define LIMIT_URGENT_STOP_MS UINT64_C(100)
 #define LIMIT_TRANSFER_MS LIMIT_RESPONSE_MS
-/* Workers keep a step's deadline themselves. The supervisor waits this much longer, to notice a worker that hangs. */
+/* A worker enforces the deadline of its command itself. The supervisor waits this much longer before it concludes that
+ * the worker hangs. */
 #define LIMIT_WORKER_MARGIN_MS UINT64_C(500)
-/* A conductor that stops looks this often whether another node sequences. */
+/* After transferring leadership, a stopping conductor checks at this interval whether another node is sequencing. */
 #define LIMIT_SUCCESSOR_POLL_MS UINT64_C(5)
-/* After a leader's last block, its relay stays closed for at most this long. */
+/* After the last block before a planned transfer, the leader's relay forwards no flashblocks for at most this long. */
 #define LIMIT_RELAY_CLOSED_MS UINT64_C(5000)
-/* rpcd is unstable if it is down for LIMIT_RESPONSE_MS, or ends twice within this time. It then stays so for
- * LIMIT_NO_BLOCK_MS. */
+/* rpcd counts as unstable for LIMIT_NO_BLOCK_MS after it has exited twice within this time. */
 #define LIMIT_CRASH_LOOP_MS UINT64_C(3000)
 
 /* ---- followers ---- */
 
-/* Gossip has this long to bring a block, and op-node to execute it. Then the conductor brings it. */
+/* The time allowed for gossip to deliver a block and for op-node to execute it. Afterwards, the conductor replays the
+ * block. */
 #define LIMIT_GOSSIP_MS UINT64_C(700)
-/* op-node's gossip drops blocks that are over 60 s old, or over 5 s ahead of its clock. */
+/* op-node's gossip validation drops blocks that are over 60 s old, or over 5 s ahead of its clock. A block counts as
+ * fresh enough for gossip up to the age of LIMIT_FRESH_MS, and as from the future beyond LIMIT_FUTURE_MS. */
 #define LIMIT_FRESH_MS UINT64_C(50000)
 #define LIMIT_FUTURE_MS UINT64_C(5000)
-/* An op-node that has not taken a block after this long refuses it. Generous, because consensus may give that block up.
- */
+/* An op-node that has not imported a replayed block within this time counts as rejecting the block. The limit is
+ * generous, because consensus may discard a block that a quorum rejects. */
 #define LIMIT_IMPORT_MS (2 * LIMIT_CLIENT_MS)
 
-/* ---- other sequencers ---- */
+/* ---- split-brain fence ---- */
 
-/* A member's blocks may still arrive this long after it stopped sequencing. */
+/* Gossip may still deliver a member's blocks for this long after that member has stopped sequencing. */
 #define LIMIT_LAST_GOSSIP_MS (2 * LIMIT_RESPONSE_MS)
-/* Within this time, op-node shows a block of any sequencer that runs. */
+/* The fence's quiet period. If any sequencer of the chain is running, op-node receives one of its blocks within this
+ * time. */
 #define LIMIT_QUIET_MS (DEFAULT_BLOCK_TIME_MS + 2 * LIMIT_RESPONSE_MS)
-/* A new cluster's turn is as long as a watch. It may start only at the beginning, so that the next one sees its block.
- */
+/* New single-node clusters start in turns of LIMIT_QUIET_MS each. A cluster may start only within this time from the
+ * beginning of its turn, so that the cluster with the next turn sees the first block before it starts. */
 #define LIMIT_TURN_OPEN_MS UINT64_C(500)
-/* Another sequencer counts as running for this long after its last block, because its cluster may be failing over. */
+/* A sequencer outside the cluster counts as running for this long after its last block, because its own cluster may be
+ * failing over. */
 #define LIMIT_SPLIT_BRAIN_MS LIMIT_NO_BLOCK_MS
 
-/* ---- elections. disk_ms: how long a durable write takes, as measured ---- */
+/* ---- elections (disk_ms is the measured duration of a durable write) ---- */
 
-/* What was measured of a disk counts for this long after its last write. */
+/* The measured write time of a disk stays valid for this long after the disk's last write. */
 #define LIMIT_DISK_SAMPLE_AGE_MS LIMIT_L1_NOTICE_MS
-/* After each election that failed, the next one gets twice the election timeout, up to 2^this times. */
+/* Each failed election doubles the timeout of the next one, at most this many times. */
 #define LIMIT_ELECTION_DOUBLINGS 3
 
-/* The next write may take longer than the usual one. Nobody waits without end for a disk that hangs. */
+/* Returns the time to allow for one durable write: 50% more than measured. The cap keeps a hanging disk from causing an
+ * endless wait. */
 static inline uint64_t limit_write_ms(uint64_t disk_ms)
 {
     return min_u64(disk_ms, LIMIT_NO_BLOCK_MS) * 3 / 2;
 }
 
-/* From a server's own vote until it gives that election up, at least: a round trip, and the other voters' writes. */
+/* Returns the minimum time from a candidate's own vote until it abandons the election. That covers a round trip and the
+ * other voters' writes. `failed` is the number of elections that have failed in a row. */
 static inline uint64_t limit_election_ms(uint64_t election_ms, uint64_t disk_ms, unsigned failed)
 {
     return (election_ms << min_u64(failed, LIMIT_ELECTION_DOUBLINGS)) + limit_write_ms(disk_ms);
 }
 
-/* A follower stores an entry within this time. Its disk may have begun another write just before. */
+/* Returns the time that a follower may need to store an entry. Its disk may have to finish another write first. */
 static inline uint64_t limit_entry_ms(uint64_t election_ms, uint64_t disk_ms)
 {
     return election_ms + 2 * limit_write_ms(disk_ms);
 }
 
-/* The target of a transfer asks for votes within this time. It stores the last entry, and then its own vote. */
+/* Returns the time that a transfer target may need to start its campaign. It must store the last entry and then its own
+ * vote. */
 static inline uint64_t limit_campaign_ms(uint64_t election_ms, uint64_t disk_ms)
 {
     return limit_entry_ms(election_ms, disk_ms) + limit_write_ms(disk_ms);
 }
 
-/* A whole transfer. The target also stores the new leader's first entry. */
+/* Returns the timeout of a whole leadership transfer, in which the target also stores the first entry of its term. */
 static inline uint64_t limit_transfer_ms(uint64_t disk_ms)
 {
     return LIMIT_TRANSFER_MS + min_u64(4 * limit_write_ms(disk_ms), LIMIT_NO_BLOCK_MS);
 }
 
-/* A new leader steps down if its first entry gets nowhere for this long. whole_election_ms: limit_election_ms. */
+/* Returns how long a new leader's first entry may make no replication progress before the leader steps down.
+ * `whole_election_ms` is the result of limit_election_ms(). */
 static inline uint64_t limit_first_entry_ms(uint64_t whole_election_ms)
 {
     return 2 * whole_election_ms;
 }
 
-/* A leader that stepped down lets all others go first for this long, even those that are paused. */
+/* Returns how long a leader that stepped down delays its own campaign, so that all other voters campaign first, even
+ * paused ones. */
 static inline uint64_t limit_campaign_last_ms(uint64_t election_ms, uint64_t disk_ms)
 {
     return 8 * election_ms + limit_write_ms(disk_ms);
 }
 
-/* A follower waits this long for a silent leader. So the leader knows for how long nobody else can lead. */
+/* Returns how long a follower waits for a silent leader before it campaigns. This is also the duration of a lease
+ * grant, during which no other node can lead. */
 static inline uint64_t limit_leader_silence_ms(uint64_t election_ms)
 {
     return election_ms + election_ms / 2;
 }
 
-/* ---- how they relate ---- */
+/* ---- relations between the limits ---- */
 
 _Static_assert(LIMIT_REPORT_INTERVAL_MS < LIMIT_REPORT_AGE_MS && LIMIT_REPORT_AGE_MS < LIMIT_UNREACHABLE_MS &&
                    LIMIT_UNREACHABLE_MS < LIMIT_EVIDENCE_MS,

@@ -1,4 +1,5 @@
-/* The conductor's entry points. Each event goes to its observer. Then the conductor decides, acts, and publishes. */
+/* The conductor's entry points. Each one passes its input to observe/ or sequencer/, and then runs
+ * decide_and_publish(). */
 #include "supervisor/conductor/conductor.h"
 
 #include "shared/base/err.h"
@@ -8,13 +9,14 @@
 
 #include <stdlib.h>
 
-/* ---- life ---- */
+/* ---- creation and accessors ---- */
 
 static int send_for_sequencer(void *ctx, enum proc_role to, enum msg_type type, uint64_t request_id, const void *body,
                               int fd)
 {
     struct conductor *c = ctx;
-    if (sequencer_is_stopping_as_leader(&c->sequencer)) /* op-node will ask whether it leads */
+    /* op-node calls conductor_leader while it stops, so rpcd must see the new page before the stop is sent. */
+    if (sequencer_is_stopping_as_leader(&c->sequencer))
         conductor_publish_page(c);
     return conductor_send(c, to, type, request_id, body, fd);
 }
@@ -29,7 +31,8 @@ struct conductor *conductor_new(const struct options *opts, const struct conduct
     c->sequencer.facts = &c->facts;
     c->sequencer.io = (struct sequencer_io){c, send_for_sequencer, conductor_on_outcome};
     c->wait.until_ns = c->published.status_report_due_ns = now_ns;
-    c->published.page.healthy = 1; /* like the Go op-conductor: not leader, healthy, not active */
+    /* The initial state is that of the Go op-conductor: not the leader, healthy, and not active. */
+    c->published.page.healthy = 1;
     return c;
 }
 
@@ -54,7 +57,7 @@ const struct msg_leadership *conductor_leadership(const struct conductor *c)
     return &c->facts.cluster.last;
 }
 
-/* ---- around each event ---- */
+/* ---- steps before and after each input ---- */
 
 static void advance_time(struct conductor *c, uint64_t now_ns)
 {
@@ -94,7 +97,7 @@ static void decide_and_publish(struct conductor *c)
     conductor_send_status_report(c);
 }
 
-/* ---- events ---- */
+/* ---- inputs ---- */
 
 static void on_leadership(struct conductor *c, const struct msg_leadership *m)
 {
@@ -109,7 +112,8 @@ static void on_head_event(struct conductor *c, const struct msg_head_event *m)
     events_note_head(c, m);
     if (m->kind >= HEAD_ADOPTED) {
         tenure_note(&c->tenure, TENURE_HEAD_REPLACED, c->facts.now_ns);
-        c->last_restart.fault = CLIENT_FAULT_NONE; /* the block at which op-node sticks may be gone */
+        /* The block on which op-node was stuck may be gone now, so another restart of op-node may help. */
+        c->last_restart.fault = CLIENT_FAULT_NONE;
     }
     sequencer_on_head_event(&c->sequencer, m);
 }
@@ -124,7 +128,8 @@ int conductor_on_message(struct conductor *c, uint64_t now_ns, struct chan_msg *
         on_leadership(c, msg->body);
         break;
     case MSG_EXPORT_RESULT:
-        (void)conductor_reassess(c); /* op-node may have left these blocks meanwhile */
+        /* op-node may have rewound since the export was requested, so the replay plan must be current. */
+        (void)conductor_reassess(c);
         sequencer_on_export_result(&c->sequencer, msg);
         break;
     case MSG_HEAD_EVENT:
@@ -199,7 +204,7 @@ static void on_healthd_worker(struct conductor *c, bool up)
 static void on_rpcd_worker(struct conductor *c, bool up)
 {
     rpcd_health_note(&c->facts.rpcd, up, c->facts.now_ns);
-    if (!up) /* the next one counts its requests anew */
+    if (!up) /* The next rpcd process reuses request IDs, so the old requests must not be answered. */
         c->exit_waiters.count = 0;
 }
 
@@ -276,8 +281,10 @@ void conductor_begin_shutdown(struct conductor *c, uint64_t now_ns)
              LOG_B("leader", cluster_is_led_here(&f->cluster)));
     f->controls.is_shutting_down = true;
     (void)conductor_reassess(c);
-    conductor_publish_page(c); /* before op-node is told to stop: see status_answers_leader() */
-    /* Until consensus has run, op-node may as well be of another chain, or the leader's. */
+    /* rpcd must answer conductor_leader with false before op-node is told to stop: see status_answers_leader(). */
+    conductor_publish_page(c);
+    /* The sequencer is left untouched if an operator controls it. The same holds before the first message from
+     * consensus, because op-node could belong to another chain or to the leader. */
     if (facts_is_manual(f) || !f->cluster.has_reported) {
         sequencer_on_event(&c->sequencer, EVENT_CANCEL);
         c->io.stop_finished(c->io.ctx);

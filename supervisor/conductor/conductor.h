@@ -1,7 +1,7 @@
-/* The conductor decides when op-node sequences. It turns events (leadership, health, processes, operator requests) into
- * commands for the workers. It owns no socket and no process: the supervisor's loop passes events in, and conductor_io
- * carries the commands out. Not thread-safe, never blocks.
- */
+/* The conductor decides when op-node sequences. It turns its inputs (leadership changes, health reports, process exits
+ * and operator requests) into commands for the workers. It owns no socket and no process: the supervisor's event loop
+ * passes the inputs in, and provides struct conductor_io for all output. The functions never block and are not
+ * thread-safe. conductor_internal.h describes the structure of this folder. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_CONDUCTOR_H
 #define OC_SUPERVISOR_CONDUCTOR_CONDUCTOR_H
 
@@ -16,26 +16,31 @@
 
 struct conductor_io {
     void *ctx;
-    /* chan_send() on that worker's control channel; the conductor keeps `fd`. Returns OC_ECLOSED when the worker is
-     * not in its running phase. */
+    /* Sends a message on the control channel of worker `to`, as chan_send() does. The conductor retains ownership of
+     * `fd`. Returns OC_ECLOSED if the worker is not in its running phase. */
     int (*send)(void *ctx, enum proc_role to, enum msg_type type, uint64_t request_id, const void *body, int fd);
-    /* Begin to start, stop or restart the managed op-node for an operator, without waiting for the end. Return 0 or a
-     * negative code. After node_stop, op-node stays down until node_start or node_restart. */
+    /* These three start, stop or restart the managed op-node at an operator's request. They return 0 or a negative
+     * error code without waiting for the process. After node_stop, op-node stays down until node_start or
+     * node_restart. */
     int (*node_start)(void *ctx);
     int (*node_stop)(void *ctx);
     int (*node_restart)(void *ctx);
-    /* Kills the managed op-node, which then restarts as after a crash. See struct remedy. */
+    /* Kills the managed op-node, which the supervisor then restarts as after a crash. struct restart_decision explains
+     * `why` and `finds_own_head`. With `wants_dump`, op-node first writes a goroutine dump. */
     void (*node_kill)(void *ctx, const char *why, bool finds_own_head, bool wants_dump);
-    /* Restarts a worker. Returns 0 or a negative code. */
+    /* Restarts a worker. Returns 0 or a negative error code. */
     int (*worker_restart)(void *ctx, enum proc_role role);
-    /* Publishes the status page. The loop fills in children[] and log_dropped_total, which are zero here. */
+    /* Publishes the supervisor's shared memory page. The event loop fills in children[] and log_dropped_total, which
+     * the conductor leaves zero. */
     void (*publish)(void *ctx, const struct page_supervisor *page);
-    /* The handover that conductor_begin_shutdown began has ended, failed or was not needed: the loop may stop op-node
-     * and the workers. Called once, possibly from within conductor_begin_shutdown. */
+    /* Tells the event loop that it may stop op-node and the workers, because the leadership transfer of
+     * conductor_begin_shutdown() has succeeded, has failed or was not needed. It is called once, possibly from within
+     * conductor_begin_shutdown(). */
     void (*stop_finished)(void *ctx);
-    /* Wall clock in ms, for people and peers. */
+    /* Returns the Unix time in milliseconds. */
     uint64_t (*wall_ms)(void *ctx);
-    /* Adds a record to the event record, and fills in its sequence, run, times and checksum. May be NULL. */
+    /* Appends an event to the conductor's history, and fills in the event's sequence, run, times and checksum. This
+     * callback may be NULL. */
     void (*record)(void *ctx, uint64_t now_ns, struct event_record *record);
 };
 
@@ -43,39 +48,40 @@ struct conductor;
 
 /* `opts` must outlive the conductor; `io` is copied. Returns NULL when out of memory. */
 struct conductor *conductor_new(const struct options *opts, const struct conductor_io *io, uint64_t now_ns);
-void conductor_free(struct conductor *c); /* accepts NULL */
+void conductor_free(struct conductor *c); /* `c` may be NULL. */
 
-/* Handles a message from a running worker. The caller keeps msg->fd. Returns 0, or OC_EPROTO for a type that the
- * conductor does not handle; the caller then closes that worker's channel. */
+/* Handles a message from a running worker. The caller retains ownership of msg->fd. Returns 0, or OC_EPROTO for a
+ * message type that the conductor does not handle, in which case the caller closes that worker's channel. */
 int conductor_on_message(struct conductor *c, uint64_t now_ns, struct chan_msg *msg);
 
-/* A worker entered its running phase (messages may be sent to it) or left it. */
+/* Reports that a worker has entered (`up`) or left its running phase, in which it can receive messages. */
 void conductor_on_worker(struct conductor *c, uint64_t now_ns, enum proc_role role, bool up);
 
-/* Call it before conductor_on_worker if rpcd leaves its running phase because it had to be killed. */
+/* Reports that rpcd was killed because it hung. Call this before conductor_on_worker() reports that rpcd is down. */
 void conductor_note_rpcd_hang(struct conductor *c, uint64_t now_ns);
 
-/* Sets whether rpcd runs without a channel to consensus, so that op-node cannot commit. Only a change has an effect. */
+/* Reports whether rpcd is running without a channel to consensus, in which case op-node cannot commit. Repeating the
+ * current value has no effect. */
 void conductor_set_rpcd_cut_off(struct conductor *c, uint64_t now_ns, bool is_cut_off);
 
-/* The managed op-node was spawned or has exited. */
+/* Reports that the managed op-node was spawned (`up`) or has exited. */
 void conductor_on_node(struct conductor *c, uint64_t now_ns, bool up, uint32_t incarnation);
 
-/* Sets the reader of a worker's status page; NULL when the worker is gone. The reader must stay valid until it is
- * replaced. Only the page of ROLE_CONSENSUS is used. */
+/* Sets the reader of a worker's shared memory page, or NULL when the worker is gone. The reader must stay valid until
+ * it is replaced. The conductor uses only the page of ROLE_CONSENSUS. */
 void conductor_set_page(struct conductor *c, enum proc_role role, const struct page_reader *reader);
 
-/* Hands leadership over, then calls io.stop_finished. A second call ends the handover at once. */
+/* Transfers leadership to another voter, then calls io.stop_finished. A second call abandons the transfer at once. */
 void conductor_begin_shutdown(struct conductor *c, uint64_t now_ns);
 
-/* Does what is due. Call it once per turn of the loop, after the events. Returns the latest time for the next call
- * (CLOCK_MONOTONIC, ns). */
+/* Handles expired timers. Call this once per iteration of the event loop, after passing in the inputs. Returns the
+ * latest time for the next call (CLOCK_MONOTONIC, in ns). */
 uint64_t conductor_tick(struct conductor *c, uint64_t now_ns);
 
-/* The current status page. The loop publishes it again when children[] changes. */
+/* Returns the current contents of the supervisor's page, which the event loop republishes when children[] changes. */
 const struct page_supervisor *conductor_page(const struct conductor *c);
 
-/* What consensus last said about the leader. All zero while consensus is down. */
+/* Returns the newest leadership message from the consensus worker. It is all zero while that worker is down. */
 const struct msg_leadership *conductor_leadership(const struct conductor *c);
 
 #endif

@@ -1,8 +1,12 @@
-/* The conductor joins its folders. Data flows one way, and each folder changes only its own state:
+/* The conductor's state, and the functions that the files of this folder share. Data flows one way through the
+ * subfolders, and each subfolder changes only its own state:
  *
- *   event -> observe/ (facts) -> fence/ -> decide/ (an action, or a reason to wait) -> sequencer/ (acts)
+ *   1. observe/    stores each input (a worker's message, a process exit, the time) in struct facts.
+ *   2. fence/      detects a second cluster or sequencer of the same chain.
+ *   3. decide/     derives the next action, or the reason to wait, without any effects.
+ *   4. sequencer/  executes the action by sending commands to healthd and consensus.
  *
- * What comes of an action is the next event. */
+ * The answer to a command arrives as a later input. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_CONDUCTOR_INTERNAL_H
 #define OC_SUPERVISOR_CONDUCTOR_CONDUCTOR_INTERNAL_H
 
@@ -17,26 +21,27 @@
 
 #define PENDING_RESUMES_MAX 8
 
-/* Resume requests that wait for evidence about other sequencers (fence.h). */
+/* Operators' resume requests that are waiting for the split-brain fence to allow or refuse them
+ * (fence_answer_resume()). */
 struct pending_resumes {
     uint64_t ids[PENDING_RESUMES_MAX];
     unsigned count;
-    uint64_t asked_ns; /* when the first of them came */
+    uint64_t asked_ns; /* When the oldest of these requests arrived. */
 };
 
 #define EXIT_WAITERS_MAX 64
 
-/* Requests of rpcd that wait until the managed op-node has exited. */
+/* rpcd's MSG_END_NODE requests, which are answered once the managed op-node has exited. */
 struct exit_waiters {
     bool has_process;
     unsigned count;
     uint64_t ids[EXIT_WAITERS_MAX];
 };
 
-/* publish_state.c */
+/* What publish_state.c last published, so that it can detect changes. */
 struct published {
-    struct page_supervisor page;            /* the last published status page */
-    struct msg_status_report status_report; /* the last record sent to the peers */
+    struct page_supervisor page;            /* The supervisor's shared memory page. */
+    struct msg_status_report status_report; /* The status report for the other members. */
     uint64_t status_report_due_ns;
 };
 
@@ -46,15 +51,16 @@ struct conductor {
     struct contacts contacts;
     struct fence fence;
     struct tenure tenure;
-    struct assessment assessment; /* the latest */
-    struct wait wait;             /* the last decision. The next one is due at its end */
+    struct assessment assessment; /* The result of the last conductor_reassess(). */
+    struct wait wait;             /* Why the last decision was to do nothing, and when the next decision is due. */
     struct sequencer sequencer;
 
     struct pending_resumes pending_resumes;
     struct exit_waiters exit_waiters;
     struct last_restart last_restart;
     struct hang_restarts hang_restarts;
-    struct msg_question question; /* the last one from consensus, for a new healthd */
+    /* The newest MSG_QUESTION from consensus, which is repeated to a restarted healthd. */
+    struct msg_question question;
     struct page_supervisor status;
     struct published published;
     struct event_history events;
@@ -72,44 +78,48 @@ static inline struct situation conductor_situation(const struct conductor *c)
     return (struct situation){&c->facts, &c->fence, &c->tenure, sequencer_summarize(&c->sequencer)};
 }
 
-/* ---- worker_updates.c: from the observers to those who act on it ---- */
+/* ---- worker_updates.c ---- */
 void conductor_apply_leadership(struct conductor *c, struct leadership_change news);
 void conductor_on_health(struct conductor *c, const struct msg_health *h);
 void conductor_on_node_result(struct conductor *c, const struct chan_msg *msg);
 void conductor_observe_sequencer(struct conductor *c, enum sequencer_observation news);
-/* The sequencer's port. */
+/* The `report` callback of struct sequencer_io. It records events and metrics, and answers operators' requests. */
 void conductor_on_outcome(void *ctx, const struct outcome *o);
 
 /* ---- execute_decisions.c ---- */
-/* Renews c->assessment and the sequencer's plan. Returns the situation that they are based on. */
+/* Recomputes c->assessment and the sequencer's plan. Returns the situation from which they were computed. */
 struct situation conductor_reassess(struct conductor *c);
-/* Decides and acts until there is nothing left to do. */
+/* Makes and executes decisions until the decision is to wait. */
 void conductor_execute_decisions(struct conductor *c);
-/* Stops the sequencer, and hands over to the best voter if this node leads and there is one. admin_verb is the operator
- * request to answer at the end (0: none). */
+/* Stops the sequencer. If this node leads and another voter may be able to sequence, this also transfers leadership to
+ * the best such voter. `admin_verb` and `admin_request_id` name the operator's request to answer afterwards, or are
+ * 0. */
 void conductor_stop_and_transfer(struct conductor *c, uint32_t admin_verb, uint64_t admin_request_id);
-/* All zero for NULL. */
+/* Returns a transfer message addressed to `target`. For NULL the message is all zero, which lets consensus choose. */
 struct msg_transfer conductor_make_transfer(const struct page_server *target);
 
 /* ---- restart_op_node.c ---- */
 void restart_node_on_time(struct conductor *c);
-/* rpcd holds a refusal back until it gets the answer to this request. */
+/* Handles MSG_END_NODE. rpcd withholds a commit's error from op-node until this request is answered, so that a client
+ * which would gossip the uncommitted block can be killed first. */
 void restart_node_on_failed_commit(struct conductor *c, uint64_t request_id);
 void restart_node_on_process(struct conductor *c, bool is_up);
 
 /* ---- publish_state.c ---- */
-/* Publishes the status page if anything changed. */
+/* Publishes the supervisor's shared memory page if its contents have changed. */
 void conductor_publish_page(struct conductor *c);
-/* Sends this node's record to the peers when it changed, and at least five times a second. */
+/* Sends this node's status report to consensus if the report has changed, and at least every
+ * LIMIT_REPORT_INTERVAL_MS. */
 void conductor_send_status_report(struct conductor *c);
 
 /* ---- operator_requests.c ---- */
 void operator_on_message(struct conductor *c, const struct chan_msg *msg);
-/* Pauses and resumes this node as the fence says, and answers the resume requests that it has judged. */
+/* Pauses or resumes this node as the split-brain fence requires, and answers pending resume requests when possible. */
 void operator_on_time(struct conductor *c);
-/* Takes what the orders in the log mean for this node. */
+/* Stores the halt and drain state that the orders in the Raft log give this node. */
 void operator_on_orders(struct conductor *c, const struct halt_drain_state *logged);
-/* Completes an operator request after its handover, and answers it. Verb 0: only answers. */
+/* Completes an operator's request after the leadership transfer that preceded it, and answers the request. With `verb`
+ * 0, this only sends the answer. */
 void operator_finish(struct conductor *c, uint32_t verb, uint64_t request_id, int rc, const char *text);
 
 #endif

@@ -1,4 +1,5 @@
-/* Asks decide/ what to do, and tells sequencer/. */
+/* Runs the conductor's decision loop: decide/ chooses the next action, and this file has sequencer/ execute that
+ * action. */
 #include "supervisor/conductor/conductor_internal.h"
 
 #include "shared/base/log.h"
@@ -6,7 +7,7 @@
 
 #include <string.h>
 
-/* More decisions than this after one event are an endless loop. */
+/* The decision loop ends after this many actions for one input, because more would indicate an endless loop. */
 #define DECISIONS_MAX 8
 
 struct msg_transfer conductor_make_transfer(const struct page_server *voter)
@@ -54,11 +55,13 @@ static void start_failover(struct conductor *c, const struct failover *failover)
         tenure_note_step_down(&c->tenure, c->facts.now_ns);
         (void)conductor_reassess(c);
     }
-    conductor_send_status_report(c); /* otherwise the target could still find this node eligible, and transfer back */
+    /* The status report must precede the transfer. Otherwise the transfer target could still rank this node as
+     * eligible, and transfer leadership straight back. */
+    conductor_send_status_report(c);
     sequencer_transfer(&c->sequencer, &transfer);
 }
 
-/* Returns false if it could not be done now. */
+/* Executes a decision. Returns false if the action must be retried later, which happens only to a commit permit. */
 static bool act(struct conductor *c, const struct decide_input *in, const struct decide_output *out)
 {
     events_note_decision(c, in, out);
@@ -85,8 +88,9 @@ static bool act(struct conductor *c, const struct decide_input *in, const struct
     }
 }
 
-/* While the last block is being built, the target may fail or this node recover. Returns false if that cancels the
- * transfer. */
+/* Updates the target of a planned transfer that is waiting for the end of the current block, because the target may
+ * fail or this node may recover meanwhile. Returns false after cancelling an automatic transfer that is no longer
+ * needed. */
 static bool review_transfer(struct conductor *c, const struct situation *s, const struct failover *failover)
 {
     const struct page_server *voter = failover->target;

@@ -7,7 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* A halt can begin before the last committed blocks have reached every op-node. */
+/* During a halt, an op-node may be this far behind the consensus head without a fault, because the halt can begin
+ * before the last committed blocks have reached every op-node. */
 #define HALT_LAG_MAX_BLOCKS 2
 
 static enum halt_effect track_halt(struct health_log *state, const struct facts *f)
@@ -25,27 +26,29 @@ static enum halt_effect track_halt(struct health_log *state, const struct facts 
     return is_halted ? HALT_EFFECT_STALE : HALT_EFFECT_CATCHING_UP;
 }
 
-/* The checks whose failure the halt explains. */
+/* Returns the HEALTH_BIT()s of the checks whose failure the halt explains. */
 static uint32_t find_expected(const struct health_log *state, const struct facts *f, enum halt_effect effect)
 {
     const struct op_node *n = &f->node;
-    /* rollup-boost derives its health from the age of the head. */
+    /* rollup-boost derives its health from the age of the head, so it reports itself unhealthy during any halt. */
     uint32_t expected = HEALTH_BIT(HEALTH_BOOST_PARTIAL) | HEALTH_BIT(HEALTH_BOOST_UNHEALTHY);
     if (effect == HALT_EFFECT_NONE)
         return 0;
     if (effect == HALT_EFFECT_CATCHING_UP) {
-        /* A safe head that was a fault during the halt remains one. */
+        /* If the halt did not explain a stale safe head, catching up after the halt does not explain it either. */
         const uint32_t safe = HEALTH_BIT(HEALTH_SAFE_LAG) & ~state->faults;
         return expected | HEALTH_BIT(HEALTH_UNSAFE_LAG) | safe;
     }
     if (f->lag_blocks <= HALT_LAG_MAX_BLOCKS)
         expected |= HEALTH_BIT(HEALTH_UNSAFE_LAG);
-    if (n->health.safe_head.number >= n->health.unsafe_head.number) /* else the batcher or derivation is behind */
+    /* A halt explains a stale safe head only if all blocks are safe. Otherwise op-batcher or derivation is behind. */
+    if (n->health.safe_head.number >= n->health.unsafe_head.number)
         expected |= HEALTH_BIT(HEALTH_SAFE_LAG);
     return expected;
 }
 
-/* Alerts written for the Go op-conductor match the first three messages. */
+/* Logs one failed check. The first three messages must stay as they are, because alerts written for the Go op-conductor
+ * match them. */
 static void log_check(enum health_reason reason, const char *text)
 {
     const struct log_attr role = LOG_S("role", "healthd"), why = LOG_S("reason", text);
@@ -59,7 +62,8 @@ static void log_check(enum health_reason reason, const char *text)
         LOG_ERROR("health check failed", role, LOG_S("err", health_reason_text(reason)), why);
 }
 
-/* healthd describes only the first check that fails. These are the checks that can follow that of the unsafe head. */
+/* Writes a description of a failed check to `ret`. healthd describes only the first check that fails. If a halt
+ * explains that one (the age of the unsafe head), the later checks need the descriptions given here. */
 static void describe_later_check(enum health_reason reason, char *ret, size_t size)
 {
     static const char *const details[HEALTH_REASON_COUNT] = {
@@ -95,7 +99,8 @@ void health_log_check(struct health_log *state, const struct facts *f)
     const uint32_t faults = f->node.failing & ~find_expected(state, f, effect);
     const bool is_expected = !op_node_is_healthy(&f->node) && faults == 0;
     state->faults = faults;
-    if (faults != 0) /* at every check, as in the Go op-conductor, because alerts count these lines */
+    /* Faults are logged at every check, as in the Go op-conductor, because alerts count these lines. */
+    if (faults != 0)
         log_faults(f, faults);
     if (is_expected && effect != state->logged_effect)
         LOG_INFO(effect == HALT_EFFECT_STALE

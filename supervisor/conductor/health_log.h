@@ -1,4 +1,5 @@
-/* Logs failed health checks. The supervisor does this for healthd, which does not know whether the chain is halted. */
+/* Logs failed health checks, except those that a halt of the chain explains. The supervisor does this instead of
+ * healthd, because healthd has no information about halts. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_HEALTH_LOG_H
 #define OC_SUPERVISOR_CONDUCTOR_HEALTH_LOG_H
 
@@ -6,16 +7,17 @@
 
 enum halt_effect { HALT_EFFECT_NONE, HALT_EFFECT_STALE, HALT_EFFECT_CATCHING_UP };
 
-/* Starts zeroed. */
+/* The state between two health checks. It starts as all zero. */
 struct health_log {
-    uint32_t faults; /* the failing checks that no halt explained last time */
+    uint32_t faults; /* The HEALTH_BIT()s that failed in the previous check and that no halt explained. */
     enum halt_effect logged_effect;
-    /* After a halt, the head stays old until the sequencer has built the missed blocks. */
+    /* The lowest age of op-node's unsafe head since the halt. After a halt, the head stays stale until the sequencer
+     * has built the missed blocks. */
     uint64_t lowest_age_s;
-    uint64_t catch_up_until_ns; /* the age must fall again by then */
+    uint64_t catch_up_until_ns; /* Unless the head's age falls again by this time, the halt no longer explains it. */
 };
 
-/* Call it after each full health check. */
+/* Logs the result of a full health check, which must already be stored in `f`. */
 void health_log_check(struct health_log *state, const struct facts *f);
 
 #endif

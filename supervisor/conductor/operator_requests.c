@@ -1,4 +1,6 @@
-/* Handles operator requests. A request that takes time is answered when its operation ends. */
+/* Handles operators' requests: pause, resume, stop, override, leadership transfer, and the control of op-node and the
+ * workers. A request that takes time is answered when its operation ends. This file also applies the automatic pauses
+ * that the split-brain fence requires. */
 #include "supervisor/conductor/conductor_internal.h"
 
 #include "shared/base/err.h"
@@ -10,7 +12,8 @@
 
 #define ANSWER_LATER 1
 
-/* Publishes the status page before the answer, so that the operator sees the new state after it. */
+/* Answers a request. The supervisor's page is published first, so that an operator who has the answer sees the new
+ * state. */
 static void reply(struct conductor *c, uint64_t request_id, int rc, const char *text)
 {
     struct msg_admin_result res = {.rc = rc};
@@ -34,7 +37,8 @@ void operator_finish(struct conductor *c, uint32_t verb, uint64_t request_id, in
     case ADMIN_NODE_STOP:
     case ADMIN_NODE_RESTART:
         rc = verb == ADMIN_NODE_STOP ? c->io.node_stop(c->io.ctx) : c->io.node_restart(c->io.ctx);
-        /* Do not start the sequencer any more. The real exit is reported later (conductor_on_node). */
+        /* Marking op-node as down at once prevents a new start of its sequencer. conductor_on_node() reports the actual
+         * exit later. */
         if (rc == 0)
             conductor_observe_sequencer(c, OBSERVED_NODE_DOWN);
         reply(c, request_id, rc, "");
@@ -61,7 +65,7 @@ static int pause_conductor(struct conductor *c)
         LOG_INFO("OpConductor has been paused", LOG_S("server", f->opts->server_id));
     f->controls.pause = PAUSE_BY_OPERATOR;
     f->controls.pause_state = PAUSE_STATE_PAUSED;
-    f->controls.lifts_halt = 0; /* takes back a resume that has found no leader yet */
+    f->controls.lifts_halt = 0; /* This cancels an earlier resume that no leader has acted on yet. */
     sequencer_on_event(&c->sequencer, EVENT_FORBIDDEN);
     return 0;
 }
@@ -88,7 +92,8 @@ static void apply_fence_pause(struct conductor *c)
     const struct log_attr server = LOG_S("server", f->opts->server_id);
     if (required.pause == f->controls.pause)
         return;
-    if (f->controls.pause == PAUSE_UNTIL_CLUSTER_STARTS) { /* as good as an operator's word */
+    /* When the initial members start the chain, this node proceeds as if an operator had resumed it. */
+    if (f->controls.pause == PAUSE_UNTIL_CLUSTER_STARTS) {
         resume_conductor(c);
         return;
     }
@@ -126,7 +131,8 @@ void operator_on_orders(struct conductor *c, const struct halt_drain_state *logg
     struct facts *f = &c->facts;
     const bool was_barred = is_barred_from_starting(f);
     f->controls.orders = *logged;
-    /* This node was resumed before it has learnt of the halt. */
+    /* An operator resumed this node before the halt by pausing reached this node's log. That resume must still end the
+     * halt. */
     if (halt_is_by_pausing(logged->halt) && logged->was_unresumed != 0 &&
         f->controls.pause_state == PAUSE_STATE_RESUMED)
         f->controls.lifts_halt = logged->halt_serial;
@@ -140,13 +146,13 @@ void operator_on_orders(struct conductor *c, const struct halt_drain_state *logg
 void operator_on_time(struct conductor *c)
 {
     apply_fence_pause(c);
-    apply_fence_pause(c); /* one pause may end, or begin, where another would */
+    apply_fence_pause(c); /* One call makes one transition, and the fence may require a second one at once. */
     if (c->pending_resumes.count > 0)
         answer_resumes(c);
     pause_watch_update(&c->facts.pause_watch, &c->facts.cluster, c->facts.controls.pause_state, &c->facts.node);
 }
 
-/* ---- requests: each returns 0, a negative code or ANSWER_LATER, and may write an error to ret_text ---- */
+/* ---- request handlers ---- */
 
 static int queue_resume(struct conductor *c, uint64_t request_id)
 {
@@ -163,7 +169,8 @@ static bool is_transferring(const struct conductor *c)
     return c->sequencer.step >= STEP_LAST_BLOCK;
 }
 
-/* Without the membership, consensus decides. */
+/* Rejects a transfer target that is not a voter or is drained. While the membership is unknown here, consensus checks
+ * the target instead. */
 static int check_target(const struct known_cluster *k, const char *id, char *ret_text)
 {
     const struct page_server *member = cluster_member_or_blank(k, id);
@@ -190,7 +197,8 @@ static int request_transfer(struct conductor *c, const struct msg_admin *a, uint
     }
     if (!cluster_is_led_here(&f->cluster))
         return to_server ? OC_ENOTLEADER : 0;
-    /* An automatic transfer may wait for a slow block for minutes. The operator's request replaces it. */
+    /* An automatic transfer may wait for a slow block for minutes, so the operator's request replaces such a
+     * transfer. */
     const bool replaces = c->sequencer.step == STEP_LAST_BLOCK && !sequencer_transfer_is_requested(&c->sequencer);
     if (is_transferring(c) && !replaces)
         return OC_ETRANSFER;
@@ -205,7 +213,7 @@ static int request_transfer(struct conductor *c, const struct msg_admin *a, uint
         snprintf(ret_text, TEXT_SIZE, "cannot find peer");
         return OC_EUNKNOWN;
     } else {
-        /* If this finds no voter, consensus picks the most up-to-date one, like the Go op-conductor. */
+        /* If no voter qualifies as the target, consensus picks the most up-to-date one, as the Go op-conductor does. */
         h.target = conductor_make_transfer(failover_find_any_target(&s, &c->assessment));
     }
     if (replaces)
@@ -214,7 +222,7 @@ static int request_transfer(struct conductor *c, const struct msg_admin *a, uint
     return ANSWER_LATER;
 }
 
-/* Hands leadership over before op-node or the conductor stops. */
+/* Handles a request that stops op-node or the conductor. Unless the node is paused, leadership is transferred first. */
 static int transfer_before_stopping(struct conductor *c, uint32_t verb, uint64_t request_id)
 {
     if (is_transferring(c) && c->sequencer.operation.transfer.admin_verb != 0)
@@ -248,7 +256,7 @@ static int restart_worker(struct conductor *c, const char *name, uint64_t reques
         }
         if (roles[i] != ROLE_RPCD)
             return c->io.worker_restart(c->io.ctx, roles[i]);
-        /* The answer goes through rpcd, so send it first. */
+        /* The answer travels through rpcd, so it must be sent before rpcd is restarted. */
         reply(c, request_id, 0, "");
         (void)c->io.worker_restart(c->io.ctx, roles[i]);
         return ANSWER_LATER;

@@ -1,4 +1,5 @@
-/* Reports this node's state: on the status page, and in the record that its peers get. */
+/* Publishes this node's state: on the supervisor's shared memory page, and in the status report for the other
+ * members. */
 #include "supervisor/conductor/conductor_internal.h"
 
 #include "shared/base/log.h"
@@ -7,7 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The eight states of the Go op-conductor, and their names in its log. */
+/* Returns which of the Go op-conductor's eight (leader, healthy, active) states the page shows, as an index into
+ * state_changes_total. Writes the Go op-conductor's log text for that state to `ret_text`. */
 static unsigned find_state(const struct page_supervisor *s, char *ret_text, size_t size)
 {
     const char *const word[] = {"false", "true"};
@@ -41,7 +43,7 @@ void conductor_publish_page(struct conductor *c)
     s->denies_leadership = sequencer_is_stopping_as_leader(&c->sequencer);
     s->kills_node_on_refusal = restart_policy_kills_on_failed_commit(f);
     s->leader = cluster_is_led_here(&f->cluster);
-    /* Like in the Go op-conductor, op-node counts as healthy before its first check, but not after it has exited. */
+    /* As in the Go op-conductor, op-node counts as healthy before its first check, but not after it has exited. */
     s->healthy = f->node.is_checked ? op_node_is_healthy(&f->node)
                                     : f->node.incarnation == 0 || f->node.sequencer != SEQUENCER_DOWN;
     s->active = sequencer_state_as_tristate(f->node.sequencer);
@@ -66,7 +68,8 @@ void conductor_send_status_report(struct conductor *c)
         .pause_state = facts_pause_state(f),
         .resumed_halt_serial = f->controls.lifts_halt,
         .saw_halt_by_pausing = pause_watch_sees_halt(&f->pause_watch),
-        .sequencing = f->node.sequencer == SEQUENCER_RUNS || facts_is_building(f), /* healthd may be down */
+        /* Recent commits show that the sequencer runs even while healthd is down. */
+        .sequencing = f->node.sequencer == SEQUENCER_RUNS || facts_is_building(f),
         .health_unknown = f->now_ns >= facts_health_expires_ns(f),
         .unsafe_head = f->node.health.unsafe_head,
         .wall_ms = c->published.status_report.wall_ms,
@@ -79,7 +82,8 @@ void conductor_send_status_report(struct conductor *c)
     position_fill_report(&f->position, &f->node.health, &r);
     if (f->now_ns < c->published.status_report_due_ns && memcmp(&r, &c->published.status_report, sizeof r) == 0)
         return;
-    /* Consensus is pinged at multiples of this interval, too, so it wakes up only once for both. */
+    /* The due time is a multiple of the interval. The supervisor pings consensus at the same times, so that worker
+     * wakes up only once for both messages. */
     c->published.status_report_due_ns = f->now_ns - f->now_ns % interval_ns + interval_ns;
     if (!f->cluster.is_up)
         return;

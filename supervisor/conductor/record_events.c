@@ -16,9 +16,10 @@ static void events_put(struct conductor *c, struct event_record *r)
         c->io.record(c->io.ctx, c->facts.now_ns, r);
 }
 
-/* ---- what changed ---- */
+/* ---- state changes ---- */
 
-/* Compares `state` with the last one that was passed for this kind of record. 0: no state yet. */
+/* Stores `state` as the last state for this kind of event, and returns whether it differs from the previous one. The
+ * initial state is 0. */
 static bool has_changed(struct conductor *c, enum event_kind kind, uint64_t state)
 {
     bool changed = c->events.last_state[kind] != state;
@@ -33,7 +34,7 @@ static void record_leadership(struct conductor *c)
     const char *id = is_ours ? f->opts->server_id : f->cluster.last.leader_id;
     bool elected = !is_ours && strcmp(id, f->opts->server_id) == 0;
     bool is_other = strcmp(c->events.leader_id, id) != 0;
-    /* Without a leader, do not record every new term. */
+    /* While no leader is known, the state stays 0, so that a series of failed elections causes only one event. */
     if (!has_changed(c, RECORDED_LEADERSHIP, *id != '\0' ? f->cluster.last.term * 2 + is_ours : 0) && !is_other)
         return;
     event_copy_text(c->events.leader_id, sizeof c->events.leader_id, id);
@@ -78,7 +79,8 @@ static void record_node(struct conductor *c)
         r.code = (int32_t)ready;
         events_put(c, &r);
     }
-    /* Do not record that the state is unknown for a moment, or that the sequencer is idle at first. */
+    /* Two cases are not worth an event: the sequencer's state is temporarily unknown, or its first known state is
+     * idle. */
     if (active != NODE_DONT_KNOW && has_changed(c, RECORDED_SEQ_SEEN, (uint64_t)active + 1) &&
         (is_known || active == NODE_YES)) {
         r = event_record_make(RECORDED_SEQ_SEEN, "", "");
@@ -146,7 +148,8 @@ static void log_clock(struct conductor *c)
                  LOG_I("ahead_ms", clock->offset_ms));
 }
 
-/* An operator who has just resumed this node expects blocks. */
+/* Logs the start of a staggered start delay (WAIT_TURN), because an operator who has just resumed this node expects
+ * blocks at once. */
 static void log_turn(struct conductor *c)
 {
     bool waits = c->wait.reason == WAIT_TURN;
@@ -237,7 +240,7 @@ void events_note_decision(struct conductor *c, const struct decide_input *in, co
     events_put(c, &r);
 }
 
-/* ---- operations ---- */
+/* ---- results of sequencer operations ---- */
 
 static const char *describe_origin(const struct conductor *c, uint32_t admin_verb)
 {
@@ -292,7 +295,7 @@ void events_note_successor(struct conductor *c, const struct outcome *o)
     events_put(c, &r);
 }
 
-/* ---- the head ---- */
+/* ---- changes of the consensus head ---- */
 
 static void add_evidence(struct event_record *r, const struct msg_head_event *m)
 {
@@ -325,7 +328,7 @@ void events_note_head(struct conductor *c, const struct msg_head_event *m)
     events_put(c, &r);
 }
 
-/* ---- operators ---- */
+/* ---- operators' requests ---- */
 
 static void note_operator(struct conductor *c, struct event_record *r, const char *params, const char who[WHO_SIZE])
 {

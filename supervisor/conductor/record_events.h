@@ -1,5 +1,6 @@
-/* Writes the conductor's events to the event record. events_record_changes finds changes of the state by itself; the
- * other functions are called when something happens. */
+/* Records the conductor's events, which `conductorctl events` shows. events_record_changes() detects state changes by
+ * comparison with the last recorded state. Each events_note_*() function records one occurrence that its caller
+ * reports. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_RECORD_EVENTS_H
 #define OC_SUPERVISOR_CONDUCTOR_RECORD_EVENTS_H
 
@@ -13,27 +14,29 @@
 struct conductor;
 
 struct event_history {
-    uint64_t last_state[EVENT_KIND_COUNT]; /* the last recorded state of each kind; 0: none */
-    char leader_id[SERVER_ID_SIZE];        /* as last recorded */
-    bool is_clock_wrong, waits_for_turn;   /* as last logged */
+    /* A number for the last recorded state of each kind, or 0 if there is none. */
+    uint64_t last_state[EVENT_KIND_COUNT];
+    char leader_id[SERVER_ID_SIZE];      /* The leader named in the last leadership event. */
+    bool is_clock_wrong, waits_for_turn; /* The states that were last logged. */
 };
 
-/* Records what changed since the last call. */
+/* Records an event for each change of leadership, membership, reachability, health, readiness, sequencer state or
+ * commit permit since the last call. */
 void events_record_changes(struct conductor *c);
 /* Records a decision and its inputs. */
 void events_note_decision(struct conductor *c, const struct decide_input *in, const struct decide_output *out);
-/* A start, an adoption or a stop ended. */
+/* Records the result of starting, adopting or stopping the sequencer. */
 void events_note_sequencer(struct conductor *c, enum event_kind kind, const struct outcome *o);
 void events_note_transfer(struct conductor *c, const struct outcome *o);
-/* The wait for another node to sequence after a handover has ended. */
+/* Records whether another node began to sequence in time after a stopping conductor transferred leadership. */
 void events_note_successor(struct conductor *c, const struct outcome *o);
 void events_note_order(struct conductor *c, const struct order_command *m);
 void events_note_repair(struct conductor *c, const struct msg_repair *m);
 void events_note_head(struct conductor *c, const struct msg_head_event *m);
-/* An operator's request to the supervisor, or its refusal. */
+/* These two record an operator's request to the supervisor, and the refusal of such a request. */
 void events_note_request(struct conductor *c, const struct msg_admin *a);
 void events_note_refusal(struct conductor *c, int rc, const char *text);
-/* An operator's request to consensus, with its result. */
+/* Records an operator's request to consensus, with its result. */
 void events_note_admin(struct conductor *c, const struct msg_note *m);
 
 #endif

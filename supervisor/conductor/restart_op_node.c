@@ -1,4 +1,5 @@
-/* Kills or resets op-node when decide/remedy.h says so. */
+/* Kills the managed op-node so that it restarts, or resets an unmanaged op-node, when decide/restart_policy.h requires
+ * it. */
 #include "supervisor/conductor/conductor_internal.h"
 
 #include "shared/base/err.h"
@@ -9,7 +10,8 @@ static void kill_node(struct conductor *c, const struct restart_decision *restar
 {
     LOG_WARN("Killing op-node to restart it", LOG_S("reason", restart->why));
     c->io.node_kill(c->io.ctx, restart->why, restart->finds_own_head, restart->kind == RESTART_BY_DUMP_AND_KILL);
-    conductor_observe_sequencer(c, OBSERVED_NODE_DOWN); /* the real exit is reported later */
+    /* No further command may go to this process, although conductor_on_node() reports its exit only later. */
+    conductor_observe_sequencer(c, OBSERVED_NODE_DOWN);
 }
 
 static void restart_for_fault(struct conductor *c)
@@ -17,7 +19,7 @@ static void restart_for_fault(struct conductor *c)
     const struct restart_decision restart = restart_policy_for_fault(&c->facts, &c->last_restart);
     const struct client_report *client = &c->facts.node.health.client;
     if (c->last_restart.fault == CLIENT_FAULT_NO_HEAD && op_node_is_healthy(&c->facts.node) &&
-        !op_node_needs_blocks(&c->facts.node)) /* it has helped */
+        !op_node_needs_blocks(&c->facts.node)) /* op-node has found its head, so the restart has worked. */
         c->last_restart.fault = CLIENT_FAULT_NONE;
     if (restart.why == NULL)
         return;

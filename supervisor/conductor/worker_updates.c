@@ -1,10 +1,9 @@
-/* Passes on what an observer has found, and what has come of the sequencer's work. */
+/* Applies the workers' updates (leadership changes, health reports and the results of op-node commands) to the facts,
+ * and notifies the tenure, the fence and the sequencer of what has changed. */
 #include "supervisor/conductor/conductor_internal.h"
 
 #include "shared/base/log.h"
 #include "shared/base/min_max.h"
-
-/* ---- from the workers ---- */
 
 static void change_leadership(struct conductor *c, bool is_won)
 {
@@ -51,7 +50,9 @@ void conductor_on_health(struct conductor *c, const struct msg_health *h)
                  LOG_U("limit", f->opts->max_safe_lag));
     if (news.has_full_check)
         health_log_check(&c->health_log, f);
-    if (c->sequencer.step != STEP_START) /* then only its own result counts: this check may have been made before it */
+    /* During a start, only the start's result shows the sequencer's state, because this health check may predate the
+     * start. */
+    if (c->sequencer.step != STEP_START)
         op_node_observe_sequencer(&f->node, sequencer_observation_of(h->sequencer_active));
     if (news.has_recovered || news.may_be_new)
         tenure_note(&c->tenure, TENURE_REPAIRED, f->now_ns);
@@ -68,11 +69,13 @@ void conductor_on_node_result(struct conductor *c, const struct chan_msg *msg)
     switch (result.verb) {
     case NODE_CMD_CHECK:
     case NODE_CMD_RESET:
-    case NODE_CMD_FOLLOW: /* health checks show what these have done, but a start cannot wait for that */
+    /* Health checks normally show the effect of these commands. Only a start that awaits the result cannot wait for the
+     * next check. */
+    case NODE_CMD_FOLLOW:
         if (is_awaited)
             op_node_on_result(&c->facts.node, &result);
         break;
-    default: /* a command without a clear answer may still have taken effect */
+    default: /* A start or stop that op-node did not answer may still have taken effect. */
         op_node_on_result(&c->facts.node, &result);
         conductor_observe_sequencer(c, news == OBSERVED_NO_ANSWER && is_awaited ? OBSERVED_UNKNOWN_RESULT : news);
     }
@@ -84,10 +87,12 @@ void conductor_on_node_result(struct conductor *c, const struct chan_msg *msg)
 static void count_start(struct conductor *c, const struct msg_node_result *res)
 {
     const struct facts *f = &c->facts;
-    /* A handover begins when this node wins leadership, or when a paused leader is resumed. */
+    /* The handover metric measures from the time when this node could first have started its sequencer: when it won
+     * leadership, was resumed, or was released from a halt or drain. */
     uint64_t since_ns = max_u64(max_u64(f->controls.resumed_ns, f->controls.unbarred_ns), f->cluster.since_ns);
     (*(res->rc == NODE_OK ? &c->status.starts_ok_total : &c->status.starts_already_total))++;
-    if (c->sequencer.permit.held_ns >= since_ns) /* the sequencer has run since: this start is a restart */
+    /* The sequencer has already run since that time, so this start is a restart and is not measured. */
+    if (c->sequencer.permit.held_ns >= since_ns)
         return;
     c->status.last_takeover_us = (f->now_ns - since_ns) / 1000;
     page_histogram_add(&c->status.takeovers, c->status.last_takeover_us);
@@ -118,7 +123,8 @@ static void on_transfer_outcome(struct conductor *c, const struct outcome *o)
     struct known_cluster *k = &c->facts.cluster;
     struct page_supervisor *s = &c->status;
     const struct page_server *target = cluster_find_member(k, o->operation->transfer.target.target_id);
-    /* The counters of the Go op-conductor only have the transfers that its control loop decided. */
+    /* As in the Go op-conductor, the transfer counters count only automatic transfers. Requested ones have their own
+     * counters. */
     bool is_decided = !sequencer_transfer_is_requested(&c->sequencer);
     events_note_transfer(c, o);
     if (o->has_failed) {
@@ -132,8 +138,10 @@ static void on_transfer_outcome(struct conductor *c, const struct outcome *o)
         tenure_note_step_down(&c->tenure, c->facts.now_ns);
     else if (is_decided &&
              !assessment_has(&c->assessment, COND(DRAINED) | COND(PAUSED) | COND(STOPPED) | COND(WITNESS)))
-        s->failovers_total++; /* after a step-down, the winner of the election counts it */
-    /* Do not wait until consensus reports this: the sequencer would be started here again. */
+        /* A step-down is not counted here, because the winner of the following election counts that failover. */
+        s->failovers_total++;
+    /* Leadership ends here at once. Until consensus reports the new leader, this node would otherwise start its
+     * sequencer again. */
     conductor_apply_leadership(c, cluster_on_transfer(k, c->facts.now_ns));
 }
 

@@ -1,14 +1,32 @@
-/* Finds a leader's progress deadlines, and whether it has missed them. */
+/* Computes when a leader is late with its next block, and adds the conditions that only a leader can have.
+ *
+ * observe/progress_deadline.h gives the length of the progress deadline. This file decides from when that length
+ * counts: from the last commit, the start of the term or the first start of the sequencer, whichever is latest. There
+ * are two resulting times, which are equal for a leader without a known fault:
+ *
+ *   soft deadline  The leader is late (COND_LATE), and yields to a voter that can build at once.
+ *   hard deadline  The leader has failed (COND_TIMED_OUT), and yields to any voter that might be able to build.
+ *
+ * What the leader is doing (enum activity) modifies both:
+ *
+ *   building      Both are the progress deadline, with its allowance for slow blocks.
+ *   unresponsive  The allowance is omitted, because a slow block does not explain a hung client.
+ *   recovering    The soft deadline is the base deadline, and the hard one is at least LIMIT_RECOVERY_MS. A ready
+ *                 voter thus takes over early, but voters that are no better do not interrupt the recovery.
+ *   exempt        The deadlines do not run, because any other leader would have to wait as well.
+ */
 #include "supervisor/conductor/decide/assessment.h"
 
 #include "shared/base/min_max.h"
 #include "supervisor/conductor/decide/tenure.h"
 
-/* Then the next command only replays blocks, and starts nothing. */
+/* Returns whether op-node lacks more blocks than one export holds. The next command then only replays blocks, and does
+ * not start the sequencer. */
 static bool is_far_behind(const struct situation *s)
 {
     const struct facts *f = s->facts;
-    const uint64_t next = max_u64(op_node_usable_head(&f->node) + 1, s->sequencer.next_number); /* the status lags */
+    /* A command's result may show a newer head than the last health check does. */
+    const uint64_t next = max_u64(op_node_usable_head(&f->node) + 1, s->sequencer.next_number);
     return f->cluster.last.head.number >= next + EXPORT_BLOCKS_MAX && facts_can_catch_up(f);
 }
 
@@ -21,9 +39,10 @@ static bool is_any_voter_within_safe_lag(const struct known_cluster *k, const st
     return false;
 }
 
-/* op-node commits a block, and then waits for a hung signer before it imports that block. It still answers requests.
- * But the followers have imported the same block, so the delay is not the block's fault. This holds only if the chain
- * was on time: with a slow L1, every op-node is blocked now and then. */
+/* Returns whether op-node has committed a block but has not imported it, although the followers have. This happens when
+ * op-node waits for a hung signer, and op-node still answers requests meanwhile. The followers' imports show that the
+ * block itself is not slow. The rule applies only if the block was committed on time, because a slow L1 endpoint blocks
+ * every op-node now and then. */
 static bool is_stuck_on_own_block(const struct facts *f)
 {
     const struct progress *p = &f->progress;
@@ -39,7 +58,8 @@ static enum activity find_activity(const struct situation *s, const struct asses
     if (f->node.sequencer == SEQUENCER_RUNS && facts_is_at_safe_lag(f)) {
         if (!is_any_voter_within_safe_lag(&f->cluster, &a->baseline))
             return ACTIVITY_AT_SAFE_LAG;
-        if (f->now_ns < s->tenure->term.grace_ns) /* the batch that ends the stall may reach another voter first */
+        /* The batch that ends the stall may reach another voter first, so this leader gets a grace period. */
+        if (f->now_ns < s->tenure->term.grace_ns)
             return ACTIVITY_EXEMPT;
     }
     if (assessment_has(a, COND(COMMITS_HALTED)) ||
@@ -52,8 +72,10 @@ static enum activity find_activity(const struct situation *s, const struct asses
     return is_stuck_on_own_block(f) ? ACTIVITY_UNRESPONSIVE : ACTIVITY_BUILDING;
 }
 
-/* op-node builds no block before its timestamp, and a leader with a fast clock may have left the head seconds ahead.
- * This uses the members' clock if that is later, because a slow local clock is no excuse. */
+/* Returns the earliest time from which the deadlines may count if the head's timestamp is in the future, or else 0.
+ * op-node builds no block before that block's timestamp, and a previous leader with a fast clock may have left the head
+ * seconds ahead. The members' median clock is used if it is later than the local one, so that a slow local clock earns
+ * no extra time. */
 static uint64_t find_head_time_ns(const struct facts *f)
 {
     const uint64_t now_ms = max_u64(f->wall_ms, facts_cluster_wall_ms(f));
@@ -71,7 +93,8 @@ static uint64_t find_from_ns(const struct situation *s, const struct assessment 
     const uint64_t from_ns = max_u64(max_u64(t->from_ns, f->progress.block_ns), find_head_time_ns(f));
     if (a->activity >= ACTIVITY_EXEMPT)
         return max_u64(from_ns, f->now_ns);
-    /* A cluster is being formed beside a sequencer that does not commit to it yet. */
+    /* The cluster is being formed beside a running sequencer that does not commit to it yet, so op-node's own head
+     * shows the progress. */
     if (facts_consensus_head(f) == NULL && f->node.sequencer == SEQUENCER_RUNS)
         return max_u64(from_ns, f->node.moved_ns + LIMIT_RESPONSE_MS * MS_NS + facts_first_deadline_ns(f));
     return from_ns;
@@ -87,8 +110,8 @@ static void set_deadlines(const struct situation *s, struct assessment *a)
     const uint64_t from_ns = a->deadline_from_ns + start_ns;
     uint64_t recovered_ns = t->recovering_ns + first_ns;
     a->soft_deadline_ns = a->hard_deadline_ns = from_ns + (first_ns << f->deadline.timeouts);
-    /* After a long stall, the doubled deadline is minutes. A voter that was repaired meanwhile need not wait for a
-     * leader that has already had its turn. */
+    /* After a long stall, the doubled deadline is minutes long. A leader that has already failed in this stall yields
+     * after the undoubled deadline, so that a voter which was repaired meanwhile need not wait. */
     if (assessment_has(a, COND(HELD_DOWN)))
         a->soft_deadline_ns = from_ns + first_ns;
     if (a->activity == ACTIVITY_RECOVERING) {
@@ -103,7 +126,7 @@ static bool is_rejected(const struct situation *s, const struct assessment *a)
 {
     const struct facts *f = s->facts;
     const uint64_t future_ns = f->progress.future_ns;
-    /* op-node also rejects starts while it resets. */
+    /* op-node also rejects starts while it resets, which is not a failure. */
     return (s->sequencer.rejected_starts >= LIMIT_REJECTED_STARTS && !assessment_has(a, COND(RESETTING))) ||
            (future_ns > f->cluster.since_ns && f->now_ns < future_ns + deadline_base_ms(&f->timing) * MS_NS);
 }
@@ -118,7 +141,8 @@ void assess_leader(const struct situation *s, struct assessment *a)
     set_deadlines(s, a);
     if (has_started && op_node_may_build(&f->node))
         a->block_due_ns = a->soft_deadline_ns;
-    /* Being elected earns a new attempt, but until it has begun, a voter that has not failed goes first. */
+    /* An elected node gets a new attempt, so its backoff ends. Its hold-down lasts until its sequencer has started, so
+     * that a voter which has not failed can still take over first. */
     a->conditions &= ~(COND(BACKOFF) | COND_IF(HELD_DOWN, has_started));
     a->conditions |=
         COND_IF(LATE, f->now_ns >= a->soft_deadline_ns) | COND_IF(TIMED_OUT, f->now_ns >= a->hard_deadline_ns);

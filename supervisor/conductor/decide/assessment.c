@@ -4,13 +4,14 @@
 #include "supervisor/conductor/decide/tenure.h"
 #include "supervisor/conductor/observe/gossip.h"
 
-/* With any of these, a block that op-node does not import need not be invalid. */
+/* Each of these conditions explains why op-node does not import a block, so the block need not be invalid. */
 #define CONDS_PREVENT_IMPORT                                                                                           \
     (COND(UNCHECKED) | COND(NODE_UNRESPONSIVE) | COND(CHECK_FAILS) | COND(EL_SYNCING) | COND(EL_AWAITS_REPLAY) |       \
      COND(REWOUND) | COND(DIVERGED))
 
-/* An old head is not this node's fault while it catches up, or while the whole chain is stalled. A follower may lack
- * the last block if the leader failed before it could gossip it. */
+/* Returns whether op-node's stale head is explained by the state of the whole chain: this node leads and is catching
+ * up, or the chain is stalled and op-node has all of it. A follower may lack the last block, because the leader may
+ * have failed before gossiping that block. */
 static bool is_as_old_as_the_chain(const struct facts *f)
 {
     if (cluster_is_led_here(&f->cluster) && !facts_is_halted_by_order(f))
@@ -46,7 +47,8 @@ static uint64_t check_head(const struct facts *f, const struct recovery_action *
         found |=
             COND_IF(RESETTING, !hash_is_known(n->health.unsafe_head.hash)) | COND_IF(NO_HEAD, op_node_needs_blocks(n));
     found |= COND_IF(AHEAD, facts_is_ahead(f)) | COND_IF(OFF_CHAIN, f->position.kind != POSITION_ON_CHAIN);
-    if (f->position.kind == POSITION_BELOW_ORPHANED) /* the blocks that it lacks are orphaned */
+    /* op-node is not lagging, because the blocks above its head are orphaned. */
+    if (f->position.kind == POSITION_BELOW_ORPHANED)
         return found;
     return found | COND_IF(STALE_HEAD, n->failing != 0 && !is_as_old_as_the_chain(f)) |
            COND_IF(LAGGING, !facts_is_within_window(f));
@@ -60,7 +62,8 @@ static uint64_t check_health(const struct situation *s, const struct recovery_ac
     if (!rpcd_health_is_stable(&f->rpcd, f->now_ns))
         found |= f->rpcd.is_up ? COND(RPCD_UNSTABLE) : COND(RPCD_DOWN);
     found |= COND_IF(RPCD_DOWN, f->rpcd.is_cut_off);
-    /* A leader's sequencer leaves orphaned blocks by itself, and its disk shows in its commits. */
+    /* These two apply only to followers. A leader's sequencer rewinds from orphaned blocks by itself, and a leader with
+     * a hung disk misses its progress deadline. */
     if (!cluster_is_led_here(&f->cluster))
         found |= COND_IF(ORPHANED, f->position.kind == POSITION_ON_ORPHANED) |
                  COND_IF(DISK_HANGS, f->cluster.view.disk_ms > LIMIT_TRANSFER_MS);
@@ -71,7 +74,8 @@ static uint64_t check_health(const struct situation *s, const struct recovery_ac
 static uint64_t check_controls(const struct situation *s)
 {
     const struct facts *f = s->facts;
-    /* A new cluster must see that a witness has no head to wait for. */
+    /* A witness in a cluster that has not started reports itself as a witness instead of as paused, so that the other
+     * members do not wait for its op-node's head. */
     const bool is_new_witness = f->opts->raft_witness && f->controls.pause == PAUSE_UNTIL_CLUSTER_STARTS;
     uint64_t found = COND_IF(STOPPED, f->controls.stopped || f->controls.is_shutting_down);
     found |= COND_IF(PAUSED, facts_is_paused(f) && !is_new_witness);
@@ -88,10 +92,11 @@ static uint64_t check_cluster(const struct situation *s)
     found |= COND_IF(NOT_MEMBER, k->view_valid && cluster_find_member(k, k->self_id) == NULL);
     found |= COND_IF(NO_LEADER,
                      saturating_sub(f->now_ns, k->leaderless_ns) > limit_no_leader_ms(&f->timing.intervals) * MS_NS);
-    /* After an operator's request, op-node may be about to stop. */
+    /* A transfer without criteria was requested by an operator or a shutdown, so op-node may be about to stop. */
     if (s->sequencer.step == WAIT_TRANSFER)
         found |= s->tenure->term.transfer_criteria != 0 ? COND(FAILING_OVER) : COND(LEAVING);
-    /* The voter that passes leadership on may hear from this node before it hears from the sequencer. */
+    /* After an indirect transfer, the intermediate voter may receive this node's status report before that of the
+     * intended sequencer, and must not transfer leadership back. */
     return found | COND_IF(LEAVING, f->now_ns < s->tenure->leaving_until_ns);
 }
 
@@ -111,7 +116,8 @@ struct assessment assess(const struct situation *s)
         a.gossip = gossip_of_leader(&f->cluster);
         assess_leader(s, &a);
     }
-    /* Blocks that arrive on time outweigh the health checks: only a fully eligible voter is then better. */
+    /* While the leader's next block is not yet due, failed health checks lower its eligibility only to
+     * ELIGIBILITY_DEGRADED, so that only a fully eligible voter outranks it. */
     const enum eligibility floor = f->now_ns < a.block_due_ns ? ELIGIBILITY_DEGRADED : ELIGIBILITY_NONE;
     a.rank = conditions_evaluate(a.conditions, SCOPE_RANK, floor);
     a.peers = conditions_evaluate(a.conditions, SCOPE_PEERS, floor);

@@ -1,5 +1,6 @@
-/* The state of this node as a sequencer, computed once for each decision. Decisions, status reports and the status page
- * all read it, so they cannot disagree. Pure. */
+/* The assessment is this node's state as a sequencer: its conditions, their consequences and, on a leader, its
+ * deadlines. It is computed once for each decision. The decision, the status report and the supervisor's page all read
+ * the same assessment, so they cannot disagree. The functions have no side effects. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_ASSESSMENT_H
 #define OC_SUPERVISOR_CONDUCTOR_DECIDE_ASSESSMENT_H
 
@@ -8,29 +9,29 @@
 #include "supervisor/conductor/decide/recovery_action.h"
 #include "supervisor/conductor/decide/situation.h"
 
-/* What a leader spends its time on. This selects its deadlines. */
+/* What a leader is currently doing, which selects its deadlines (see assess_leader.c). */
 enum activity {
-    ACTIVITY_BUILDING,     /* nothing is known to be wrong */
-    ACTIVITY_UNRESPONSIVE, /* a client hangs, which slow blocks do not explain */
-    ACTIVITY_RECOVERING,   /* op-node must first reset, catch up or be started by an operator */
-    ACTIVITY_EXEMPT,       /* any other leader would have to wait as well */
-    ACTIVITY_AT_SAFE_LAG,  /* the same, because every voter is at --sequencer.max-safe-lag */
+    ACTIVITY_BUILDING,     /* No fault is known. */
+    ACTIVITY_UNRESPONSIVE, /* op-node or its execution client hangs, which a slow block does not explain. */
+    ACTIVITY_RECOVERING,   /* op-node must first reset, catch up, or be started by an operator. */
+    ACTIVITY_EXEMPT,       /* Any other leader would have to wait as well, as during a halt. */
+    ACTIVITY_AT_SAFE_LAG,  /* Like ACTIVITY_EXEMPT, because every voter is at --sequencer.max-safe-lag. */
 };
 
 struct assessment {
     uint64_t conditions;
     struct recovery_action recovery;
-    struct consequences health, rank, peers; /* see enum condition_scope */
-    enum ready_reason readiness;             /* for operators */
+    struct consequences health, rank, peers; /* The consequences in SCOPE_HEALTH, SCOPE_RANK and SCOPE_PEERS. */
+    enum ready_reason readiness;             /* The readiness reason that operators see (SCOPE_OPERATOR). */
     enum gossip_state gossip;
     struct rank_baseline baseline;
-    /* Only for a leader: */
+    /* The remaining fields are set only on a leader. */
     enum activity activity;
-    struct wait fence_wait;    /* see fence_start_wait() */
-    uint64_t deadline_from_ns; /* the deadlines count from this time */
-    uint64_t soft_deadline_ns; /* from then on, it yields to a voter that can build at once */
-    uint64_t hard_deadline_ns; /* from then on, it yields to any voter that might build */
-    uint64_t block_due_ns;     /* until then, its sequencer is working on a block; 0: it is not */
+    struct wait fence_wait;    /* What the split-brain fence requires a sequencer start to wait for. */
+    uint64_t deadline_from_ns; /* The time from which both deadlines count. */
+    uint64_t soft_deadline_ns; /* From this time, the leader yields to a voter that can build at once. */
+    uint64_t hard_deadline_ns; /* From this time, the leader yields to any voter that might be able to build. */
+    uint64_t block_due_ns;     /* When the block being built is due, or 0 if the sequencer is not building one. */
 };
 
 struct assessment assess(const struct situation *s);
@@ -40,13 +41,13 @@ static inline bool assessment_has(const struct assessment *a, uint64_t any_of)
     return (a->conditions & any_of) != 0;
 }
 
-/* Whether consensus could adopt op-node's higher head. */
+/* Returns whether op-node is ahead of the consensus head in such a way that consensus could adopt op-node's head. */
 static inline bool assessment_may_be_adopted(const struct assessment *a)
 {
     return (a->conditions & (COND(AHEAD) | COND(OFF_CHAIN) | COND(NODE_UNRESPONSIVE))) == COND(AHEAD);
 }
 
-/* assess_leader.c: sets the leader's fields, and adds the conditions that follow from them. */
+/* Sets the leader's fields of `a`, and adds the conditions that follow from them. assess() calls this on a leader. */
 void assess_leader(const struct situation *s, struct assessment *a);
 
 #endif

@@ -1,11 +1,13 @@
-/* Everything that can be wrong with a node, and what follows from it. One table (conditions.c) gives each condition its
- * readiness reason, its cap on the node's ability, and its urgency. Pure. */
+/* The conditions are everything that can be wrong with a node. The table in conditions.c gives each condition its
+ * consequences: a readiness reason, a cap on the node's eligibility, and whether a leadership transfer is urgent.
+ * assessment.c and assess_leader.c find the conditions that hold. The functions have no side effects. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_CONDITIONS_H
 #define OC_SUPERVISOR_CONDUCTOR_DECIDE_CONDITIONS_H
 
 #include "shared/proto/message_bodies.h"
 
-/* The first condition that has a readiness reason determines the reported one. */
+/* The order matters: of the conditions that hold, the first one with a readiness reason determines the reported
+ * reason. */
 enum condition {
     COND_STOPPED,
     COND_SPLIT_BRAIN,
@@ -25,7 +27,7 @@ enum condition {
     COND_EL_LOST_BLOCKS,
     COND_WEDGED,
     COND_CHECK_FAILS,
-    COND_REWOUND, /* op-node rewound its unsafe head, and consensus waits for evidence of an L1 reorg */
+    COND_REWOUND, /* op-node rewound its unsafe head, and consensus waits for evidence of an L1 reorg. */
     COND_DIVERGED,
     COND_REJECTS_BLOCK,
     COND_STALE_HEAD,
@@ -33,24 +35,24 @@ enum condition {
     COND_EL_AWAITS_REPLAY,
     COND_LAGGING,
     COND_RESETTING,
-    COND_NO_HEAD, /* op-node needs blocks to find a head that its execution client has */
+    COND_NO_HEAD, /* op-node needs replayed blocks to find a head that its execution client has. */
     COND_ORPHANED,
     COND_DISK_HANGS,
-    COND_AHEAD,     /* op-node is above the consensus head */
-    COND_OFF_CHAIN, /* see enum placement */
+    COND_AHEAD,     /* op-node's unsafe head is above the consensus head. */
+    COND_OFF_CHAIN, /* op-node's head has a position other than POSITION_ON_CHAIN. */
     COND_DRAINED,
-    COND_HALTED,         /* by an order or by pausing all members */
-    COND_COMMITS_HALTED, /* by an order, so consensus accepts no block */
-    COND_MANUAL,         /* paused or stopped: an operator controls the sequencer */
+    COND_HALTED,         /* The chain is halted, by an ordered halt or by pausing all members. */
+    COND_COMMITS_HALTED, /* The chain is under an ordered halt, so consensus accepts no block. */
+    COND_MANUAL,         /* The conductor is paused or stopped, so an operator controls the sequencer. */
     COND_BACKOFF,
-    COND_HELD_DOWN,   /* it has failed as leader in this stall */
-    COND_LATE,        /* the soft deadline has passed */
-    COND_TIMED_OUT,   /* the hard deadline has passed */
-    COND_REJECTED,    /* op-node rejects starts, or consensus rejects the timestamps of its blocks */
-    COND_WITHDRAWING, /* a paused or drained leader that may still be sequencing */
-    COND_WITHDRAWN,   /* one that is not */
+    COND_HELD_DOWN,   /* This node has failed as leader in the current stall. */
+    COND_LATE,        /* The leader's soft deadline has passed (see assess_leader.c). */
+    COND_TIMED_OUT,   /* The leader's hard deadline has passed (see assess_leader.c). */
+    COND_REJECTED,    /* op-node rejects starts, or consensus rejects the timestamps of op-node's blocks. */
+    COND_WITHDRAWING, /* This leader is paused or drained, but may still be sequencing. */
+    COND_WITHDRAWN,   /* This leader is paused or drained, and has stopped committing blocks. */
     COND_FAILING_OVER,
-    COND_LEAVING, /* leadership must not come straight back */
+    COND_LEAVING, /* This node is giving up leadership, and must not be chosen as a transfer target. */
     COND_NO_CONSENSUS,
     COND_NOT_MEMBER,
     COND_NO_LEADER,
@@ -58,24 +60,27 @@ enum condition {
 };
 
 #define COND(name) (UINT64_C(1) << COND_##name)
-/* The set with that condition, or the empty set. */
+/* A set of conditions is a bit mask. This is the set with only the named condition if `holds`, or else the empty
+ * set. */
 #define COND_IF(name, holds) ((uint64_t)(bool)(holds) << COND_##name)
 
-/* Who looks at a condition. Each scope includes the ones before it. */
+/* The purposes for which conditions are evaluated. Each scope includes the conditions of the scopes before it. */
 enum condition_scope {
-    SCOPE_HEALTH,   /* the state of this node's processes */
-    SCOPE_RANK,     /* how it ranks itself */
-    SCOPE_PEERS,    /* what it tells other members */
-    SCOPE_OPERATOR, /* what its status shows */
+    SCOPE_HEALTH,   /* The health of this node's processes. */
+    SCOPE_RANK,     /* The rank that this node gives itself. */
+    SCOPE_PEERS,    /* The status report that other members receive. */
+    SCOPE_OPERATOR, /* The status that operators see. */
 };
 
 struct consequences {
     enum ready_reason readiness;
     enum eligibility eligibility;
-    bool is_urgent; /* no further block will come, so a transfer does not wait for one */
+    bool is_urgent; /* No further block is expected, so a transfer does not wait for the current one. */
 };
 
-/* health_floor limits how far the conditions of SCOPE_HEALTH lower the ability. */
+/* Combines the consequences of those `conditions` that belong to `scope`: the first readiness reason, the lowest
+ * eligibility, and urgency if any is urgent. The conditions of SCOPE_HEALTH do not lower the eligibility below
+ * `health_floor`. */
 struct consequences conditions_evaluate(uint64_t conditions, enum condition_scope scope, enum eligibility health_floor);
 
 #endif

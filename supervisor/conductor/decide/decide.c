@@ -18,7 +18,8 @@ static struct decide_output act_after(const struct decide_input *in, const struc
     return in->now_ns >= wait->until_ns ? act(action, why) : wait_for(wait->reason, wait->until_ns);
 }
 
-/* Stops a sequencer that may run, and cancels a start. `idle` is what the node waits for afterwards. */
+/* Decides for a node that must not sequence: stops a sequencer that may be running, and cancels a start. `idle` is the
+ * wait reason once the sequencer is stopped. */
 static struct decide_output keep_stopped(const struct decide_input *in, enum wait_reason idle, const char *why)
 {
     /* A conductor that has just started and finds a running sequencer leaves it alone until a leader is known. */
@@ -38,7 +39,8 @@ static struct decide_output keep_stopped(const struct decide_input *in, enum wai
 
 /* ---- the leader ---- */
 
-/* A start or an adoption gives op-node the blocks of consensus, which L1 may have lost. */
+/* Decides on a start or an adoption of the sequencer. Both replay committed blocks, which an L1 reorg may have
+ * orphaned, so the recovery method can delay or replace `action`. */
 static struct decide_output start_or_adopt(const struct decide_input *in, enum decide_action action, const char *why)
 {
     if (!in->may_command)
@@ -59,10 +61,11 @@ static struct decide_output decide_without_transfer(const struct decide_input *i
         return wait_for(in->step, DECIDE_NEVER);
     if (in->must_stop && in->sequencer >= SEQUENCER_MAY_RUN && in->may_command && in->mode != MODE_MANUAL)
         return act_after(in, &in->stop, DECIDE_STOP, "op-node is building on blocks that consensus rejects");
-    /* A sequencer that an operator started gets its permit, too. */
+    /* This precedes the check of the mode, so that a sequencer which an operator started also gets the commit
+     * permit. */
     if (runs && in->permit == PERMIT_STATUS_GRANTABLE)
         return act(DECIDE_PERMIT, "the sequencer runs on the consensus head");
-    /* If op-node does not say whether it sequences, a permit means that it does. */
+    /* While the commit permit is held, a sequencer whose state is unknown is assumed to be running. */
     if (in->sequencer > SEQUENCER_IDLE && in->permit == PERMIT_STATUS_HELD)
         return wait_for(in->block.reason, DECIDE_NEVER);
     if (in->mode == MODE_MANUAL || (in->mode == MODE_DRAIN && !runs))

@@ -1,8 +1,9 @@
-/* What the conductor does next, or the reason why it waits: a pure function of the situation and the time.
+/* Decides the conductor's next action, or the reason to wait. The decision is a function of its input alone, and has no
+ * side effects.
  *
- * The eight (leader, healthy, active) cases of the Go op-conductor keep their meaning: a follower that sequences is
- * stopped, a leader that does not sequence is started, an unhealthy leader hands over. Unlike there, it hands over only
- * to a better voter (failover.h). */
+ * The eight (leader, healthy, active) cases of the Go op-conductor keep their meaning: a follower's sequencer is
+ * stopped, a leader's sequencer is started, and an unhealthy leader transfers leadership. Unlike in the Go
+ * op-conductor, a leader transfers only to a voter that ranks higher (see failover.h). */
 #ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_DECIDE_H
 #define OC_SUPERVISOR_CONDUCTOR_DECIDE_DECIDE_H
 
@@ -10,31 +11,31 @@
 
 #define DECIDE_NEVER UINT64_MAX
 
-/* What this node is meant to do. */
+/* The mode in which operators' commands have put this node. */
 enum decide_mode {
-    MODE_SEQUENCE, /* when it leads */
-    MODE_MANUAL,   /* paused or stopped */
+    MODE_SEQUENCE, /* The normal mode: this node sequences whenever it leads. */
+    MODE_MANUAL,   /* The conductor is paused or stopped, so it neither starts nor stops the sequencer. */
     MODE_SHUT_DOWN,
-    MODE_HALT,  /* only of a leader: it stops its sequencer, also one that an operator has started */
-    MODE_DRAIN, /* it starts no sequencer. One that runs goes on until another node can take over */
+    MODE_HALT,  /* This node leads during an ordered halt. It stops its sequencer, even one that an operator started. */
+    MODE_DRAIN, /* This node starts no sequencer. A running one continues until another node can take over. */
     MODE_COUNT
 };
 
 enum permit_status {
     PERMIT_STATUS_NONE,
-    PERMIT_STATUS_GRANTABLE, /* op-node was seen on the consensus head in this term */
-    PERMIT_STATUS_HELD,      /* consensus has been told */
+    PERMIT_STATUS_GRANTABLE, /* A health check in this term found op-node sequencing on the consensus head. */
+    PERMIT_STATUS_HELD,      /* The commit permit has been sent to consensus. */
     PERMIT_STATUS_COUNT
 };
 
 enum decide_action {
     DECIDE_NOTHING,
-    DECIDE_START,             /* bring op-node to the consensus head, then start its sequencer */
-    DECIDE_ADOPT,             /* the same for a sequencer that already runs */
-    DECIDE_STOP,              /* also cancels a start */
-    DECIDE_TRANSFER,          /* stop the sequencer if it runs, then transfer leadership to the target */
-    DECIDE_PERMIT,            /* grant the permit that op-node has earned */
-    DECIDE_START_ON_OWN_HEAD, /* start the sequencer on op-node's own head: see RECOVER_BY_OWN_HEAD_START */
+    DECIDE_START,    /* Replay blocks until op-node is on the consensus head, then start its sequencer. */
+    DECIDE_ADOPT,    /* Accept a sequencer that is already running, after replaying any blocks that it lacks. */
+    DECIDE_STOP,     /* Stop the sequencer, and cancel a start that is in progress. */
+    DECIDE_TRANSFER, /* Stop the sequencer if it runs, then transfer leadership to the failover target. */
+    DECIDE_PERMIT,   /* Grant the commit permit (see sequencer/commit_permit.h). */
+    DECIDE_START_ON_OWN_HEAD, /* Start the sequencer on op-node's own head (see recovery_action.c). */
     DECIDE_ACTION_COUNT
 };
 
@@ -44,20 +45,23 @@ struct decide_input {
     uint64_t leadership_since_ns;
     enum decide_mode mode;
     enum sequencer_state sequencer;
-    enum wait_reason step; /* see struct doing */
+    enum wait_reason step; /* What the sequencer operation in progress waits for, or WAIT_NONE if there is none. */
     bool may_command;
     enum recovery_method recovery;
-    bool must_stop; /* each further block of this leader's sequencer would do harm */
+    bool must_stop; /* This leader's sequencer must be stopped, because each further block would do harm. */
     enum permit_status permit;
-    struct wait start, stop;  /* what a start or an adoption must wait for, and a stop */
-    struct wait block;        /* what a running sequencer waits for, and when that may change */
-    struct failover failover; /* only of a leader */
+    /* What a start or adoption of the sequencer must wait for, and what a stop must wait for. */
+    struct wait start, stop;
+    struct wait block;        /* The wait reason of a running sequencer, and the deadline at which to decide again. */
+    struct failover failover; /* Whether and when to transfer leadership. It is set only on a leader. */
 };
 
 struct decide_output {
     enum decide_action action;
-    const char *why;  /* for the log; "" with DECIDE_NOTHING */
-    struct wait wait; /* with DECIDE_NOTHING. until_ns: when to decide again without an event, or DECIDE_NEVER */
+    const char *why; /* The reason for the log, or "" with DECIDE_NOTHING. */
+    /* With DECIDE_NOTHING: the wait reason, and when to decide again if no input arrives (DECIDE_NEVER for no
+     * timer). */
+    struct wait wait;
 };
 
 struct decide_output decide_next(const struct decide_input *in);

@@ -1,11 +1,12 @@
-/* Turns the situation into the input of the next decision (decide.h). */
+/* Derives the input of the next decision (decide.h) from the situation and its assessment. */
 #include "supervisor/conductor/decide/decide.h"
 
 #include "supervisor/conductor/decide/wait.h"
 
-/* An operator pauses the leader, and then leadership moves to a voter that is not paused. Once that voter sequences, a
- * sequencer that still runs here can only build blocks that are rejected. One that is ahead of consensus bypasses it on
- * purpose. */
+/* Returns whether another node has taken over from this paused node. An operator pauses the leader, and leadership then
+ * moves to an unpaused voter. Once that voter sequences, a sequencer that still runs here can only build blocks that
+ * consensus rejects, so it is stopped despite the pause. A sequencer that is overridden or ahead of the consensus head
+ * is exempt, because it bypasses consensus on purpose. */
 static bool is_superseded(const struct facts *f)
 {
     const struct page_server *leader = cluster_member_or_blank(&f->cluster, f->cluster.last.leader_id);
@@ -26,7 +27,8 @@ static enum decide_mode find_mode(const struct facts *f, const struct assessment
 
 static enum leadership find_leadership(const struct facts *f)
 {
-    /* A sequencer that gossips refused blocks must not be left alone for long, whoever has started it. */
+    /* A client that gossips rejected blocks must not keep sequencing until a leader is known, whoever started it. It
+     * gets only the short grace period of LEADERSHIP_ENDED_WITH_WORKER. */
     bool is_harmful =
         op_node_has_quirk(&f->node, QUIRK_GOSSIPS_REFUSED) && f->cluster.has_had_head && !f->controls.overridden;
     if (fence_is_stray_bootstrap(f))
@@ -41,20 +43,23 @@ static enum recovery_method find_recovery_method(const struct situation *s, enum
     const struct msg_health *h = &f->node.health;
     if (h->status_ns < s->sequencer.first_rejection_ns)
         return RECOVER_BY_WAITING;
-    /* The sequencer runs on another head only when consensus has said where that is. */
+    /* The sequencer is started on op-node's own head only after consensus has reported the position of that very
+     * head. */
     return method == RECOVER_BY_OWN_HEAD_START && !block_id_equal(&f->cluster.view.assessed_head, &h->unsafe_head)
                ? RECOVER_BY_WAITING
                : method;
 }
 
-/* A client that keeps a refused block builds the next one on it, or nothing else. */
+/* Returns whether the sequencer must be stopped because of a client quirk. A client that does not drop a rejected block
+ * either builds on that block or retries it forever. */
 static bool must_stop(const struct situation *s, const struct assessment *a)
 {
     const struct op_node *n = &s->facts->node;
     if (s->sequencer.is_restoring_blocks)
         return op_node_has_quirk(n, QUIRK_GOSSIPS_REFUSED | QUIRK_REPEATS_REFUSED) ||
                (!op_node_has_quirk(n, QUIRK_COMMITS_FIRST) && assessment_may_be_adopted(a));
-    /* After one lost commit, the next is rejected. So it gets this far only if its commits keep failing. */
+    /* A single failed commit gets the next one rejected, which is handled above. The client gets further ahead of the
+     * consensus head only if its commits keep failing without a rejection. */
     return op_node_has_quirk(n, QUIRK_GOSSIPS_REFUSED) && assessment_has(a, COND(AHEAD)) &&
            n->health.unsafe_head.number > s->facts->cluster.last.head.number + 2;
 }
@@ -78,7 +83,8 @@ static enum permit_status find_permit(const struct situation *s, const struct as
 static struct wait find_start_wait(const struct situation *s, const struct assessment *a)
 {
     const struct facts *f = s->facts;
-    /* Replayed blocks restore the execution client's head. */
+    /* A running sequencer is adopted only once its execution client has its head again. A start, or an adoption after a
+     * rejected commit, need not wait, because it replays the lost blocks. */
     bool lacks_head = f->node.sequencer == SEQUENCER_RUNS && !s->sequencer.is_restoring_blocks;
     const struct wait waits[] = {
         {WAIT_OP_NODE, assessment_has(a, COND(NODE_EXITED) | COND(CONDUCTOR_DISABLED)) ? DECIDE_NEVER : 0},

@@ -7,9 +7,9 @@
 
 /* clang-format off */
 static const struct {
-    unsigned checks;    /* the difference must last so many health checks, in case the fault reaches all nodes, */
-    uint64_t delay_ms;  /* and this long, */
-    uint64_t repeat_ms; /* and this long, doubling, if it has returned and the target was already tried */
+    unsigned checks;    /* The failover delay is at least this many times limit_failover_delay_ms(). */
+    uint64_t delay_ms;  /* The failover delay is also at least this long. */
+    uint64_t repeat_ms; /* The minimum delay, doubling, after a transfer for this criterion did not help. */
     const char *why;
 } criteria[CRITERION_COUNT] = {
     [CRITERION_ELIGIBILITY]    = {1, 0,               LIMIT_L1_NOTICE_MS, NULL},
@@ -23,7 +23,8 @@ static const struct {
 };
 /* clang-format on */
 
-/* A batch reaches one node before another, and disks have bad moments, so one sample of these says little. */
+/* One sample of these criteria says little, because a batch reaches one node before another, and any disk is slow now
+ * and then. Their failover delay applies even before the sequencer has started. */
 #define CRITERIA_NOISY (CRITERION_BIT(CRITERION_SAFE) | CRITERION_BIT(CRITERION_DISK))
 
 static const char *explain(const struct assessment *a, unsigned outranked)
@@ -40,7 +41,7 @@ static const char *explain(const struct assessment *a, unsigned outranked)
     return why != NULL ? why : by_eligibility[a->rank.eligibility];
 }
 
-/* ---- to whom ---- */
+/* ---- choice of the target ---- */
 
 static const struct page_server *find_target(const struct situation *s, const struct assessment *a,
                                              enum divergence tolerated, struct rank *ret_rank)
@@ -55,8 +56,9 @@ const struct page_server *failover_find_any_target(const struct situation *s, co
     return find_target(s, a, DIVERGENCE_AHEAD, &rank);
 }
 
-/* A voter on other blocks would do no better than an op-node that is only restarting. The chain waits for that once,
- * not once for each leader. */
+/* Returns how far the target's op-node may diverge from the committed chain. Early in a stall it may not diverge at
+ * all, because a diverged voter would do no better than a leader whose op-node is merely restarting. The time counts
+ * from the last change of the consensus head, so that the chain waits once, and not once for each leader. */
 static enum divergence find_tolerated(const struct facts *f, const struct assessment *a)
 {
     if (f->now_ns < f->progress.moved_ns + LIMIT_NO_BLOCK_MS * MS_NS)
@@ -64,8 +66,8 @@ static enum divergence find_tolerated(const struct facts *f, const struct assess
     return assessment_may_be_adopted(a) ? DIVERGENCE_BRANCH : DIVERGENCE_AHEAD;
 }
 
-/* A voter that hears a possible sequencer which this leader does not reach. That sequencer lacks the newest entries and
- * cannot win an election, so the voter must lead first. */
+/* Returns a voter that reaches a possible sequencer which this leader does not reach, or NULL. That sequencer lacks the
+ * newest log entries and cannot win an election, so the returned voter must lead first and replicate them. */
 static const struct page_server *find_intermediary(const struct known_cluster *k)
 {
     uint64_t unreachable = 0;
@@ -77,10 +79,11 @@ static const struct page_server *find_intermediary(const struct known_cluster *k
     return NULL;
 }
 
-/* ---- when ---- */
+/* ---- timing of the transfer ---- */
 
-/* On a paused node, the operator controls the sequencer, unless the chain stalls. A new cluster is still being set up
- * until another node has led it. */
+/* Returns whether the leader stays because of an operator's action. During a halt, only a drain moves leadership. On a
+ * paused leader, the operator controls the sequencer until the hard deadline passes. A paused new cluster is still
+ * being set up until another node has led it. */
 static bool is_under_operator_control(const struct facts *f, const struct assessment *a)
 {
     const bool may_run = f->node.sequencer > SEQUENCER_IDLE && a->health.readiness != READY_NODE_DOWN;
@@ -89,7 +92,7 @@ static bool is_under_operator_control(const struct facts *f, const struct assess
            (assessment_has(a, COND(MANUAL)) && (is_new || (may_run && f->now_ns < a->hard_deadline_ns)));
 }
 
-/* Reasons to stay for a moment, although another voter looks better. */
+/* Returns a short wait during which the leader stays although another voter outranks it, or an all-zero wait. */
 static struct wait find_grace_period(const struct situation *s, const struct assessment *a)
 {
     const struct facts *f = s->facts;
@@ -99,20 +102,24 @@ static struct wait find_grace_period(const struct situation *s, const struct ass
         {WAIT_BLOCK, is_chosen ? (s->tenure->term.has_started ? min_u64(start_ns, a->soft_deadline_ns) : start_ns) : 0},
         {WAIT_HEALTH_CHECK, facts_first_check_due_ns(f)},
         {WAIT_EVIDENCE, assessment_has(a, COND(REWOUND)) ? a->soft_deadline_ns : 0},
-        {WAIT_SAFE_HEAD, a->activity == ACTIVITY_AT_SAFE_LAG ? UINT64_MAX : 0}, /* each start builds one more block */
-        /* Another leader would build on the old head, beside blocks that a quorum may have. */
+        /* Each start of a sequencer builds one more block beyond the maximum safe lag, so no transfer happens there. */
+        {WAIT_SAFE_HEAD, a->activity == ACTIVITY_AT_SAFE_LAG ? UINT64_MAX : 0},
+        /* Another leader would build on the old consensus head, and so fork off blocks that a quorum's op-nodes may
+         * have. */
         {WAIT_ADOPTION, assessment_may_be_adopted(a) ? a->hard_deadline_ns : 0},
     };
-    /* An execution client may have finished syncing since the last health check, so a start is worth a try. */
+    /* A leader that certainly cannot sequence gets no grace period. A syncing execution client is not certain, because
+     * it may have finished since the last health check. */
     if (conditions_evaluate(a->conditions & ~COND(EL_SYNCING), SCOPE_HEALTH, ELIGIBILITY_NONE).eligibility ==
             ELIGIBILITY_NONE ||
         assessment_has(a, COND(DRAINED) | COND(REJECTED)))
         return (struct wait){0};
-    /* A paused leader starts nothing, but an operator who chose it may be about to. */
+    /* A paused leader starts nothing itself, so only the first wait applies: the operator who chose this leader may be
+     * about to start its sequencer. */
     return wait_find_first(waits, assessment_has(a, COND(MANUAL)) ? 1 : sizeof waits / sizeof waits[0], f->now_ns);
 }
 
-/* When the first of the criteria has applied for long enough. */
+/* Returns the earliest time at which any criterion in out->outranked has held for its failover delay. */
 static uint64_t find_delay_end_ns(const struct situation *s, const struct failover *out)
 {
     const struct tenure *t = s->tenure;
@@ -136,7 +143,7 @@ static struct wait find_wait(const struct situation *s, const struct assessment 
     const struct term *t = &s->tenure->term;
     struct wait waits[] = {find_grace_period(s, a), {WAIT_RETRY, t->urgent_retry_ns}, {WAIT_FAILOVER_DELAY, 0}};
     if (out->kind == TRANSFER_PLANNED) {
-        /* A transfer is free before the sequencer has started. */
+        /* Before the sequencer has started, a transfer interrupts nothing, so it needs no failover delay. */
         const bool is_free =
             !t->has_started && a->activity < ACTIVITY_EXEMPT && (out->outranked & ~CRITERIA_NOISY) != 0;
         waits[1].until_ns = t->planned_retry_ns;
@@ -149,7 +156,7 @@ static struct failover decide_indirect(const struct situation *s, const struct a
 {
     const struct facts *f = s->facts;
     const struct page_server *target = find_intermediary(&f->cluster);
-    /* A new leader has not heard from every voter yet. */
+    /* A new leader waits one election timeout, because it has not yet been in contact with every voter. */
     const uint64_t earliest_ns =
         max_u64(s->tenure->step_down_ns, f->cluster.since_ns + f->timing.intervals.election_ms * MS_NS);
     if (target == NULL || a->rank.eligibility > ELIGIBILITY_HELD_DOWN || assessment_has(a, COND(HALTED)) ||

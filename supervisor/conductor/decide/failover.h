@@ -1,26 +1,48 @@
-/* Whether a leader transfers leadership, when, and to whom. docs/failover.md states the policy. Pure. */
+/* Decides whether a running leader transfers leadership, to whom, and when. Raft itself replaces only a leader that
+ * crashes or loses its quorum. The functions have no side effects, and docs/failover.md states the policy for
+ * operators.
+ *
+ * Whether  The leader transfers only if the best other voter outranks it (ranking.h). A fault that all nodes share
+ *          therefore causes no transfer. A missed progress deadline acts through the same rule: it lowers the
+ *          leader's own eligibility (assess_leader.c). During a halt the leader stays unless it is drained. A paused
+ *          leader stays while its sequencer may be running, until its hard deadline.
+ * To whom  The target is the best voter by rank_find_best(). A voter whose op-node is on other blocks qualifies only
+ *          after the chain has stalled for LIMIT_NO_BLOCK_MS. If the leader cannot sequence and reaches no better
+ *          voter, it transfers to a voter that reports reaching one. That voter passes leadership on.
+ * When     If no further block is expected, the transfer is immediate. Otherwise it is planned for the end of a
+ *          block, and a leader that can build first waits for the failover delay of the criterion (the table in
+ *          failover.c). The delay gives a shared fault time to show on the other voters as well.
+ *
+ * Some faults appear only on the node that leads, so every transfer would cause another one. If an earlier transfer for
+ * the same criterion did not help and the target has also failed as leader, the delay therefore doubles with each
+ * transfer. Short grace periods (find_grace_period()) and the backoff after a failed transfer delay any kind of
+ * transfer.
+ *
+ * The transfer itself is that of section 3.10 of the Raft dissertation. The policy cannot endanger committed blocks,
+ * because it only chooses who leads. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_FAILOVER_H
 #define OC_SUPERVISOR_CONDUCTOR_DECIDE_FAILOVER_H
 
 #include "supervisor/conductor/decide/assessment.h"
 
 enum transfer_kind {
-    TRANSFER_PLANNED,      /* at the end of the current block */
-    TRANSFER_URGENT,       /* at once */
-    TRANSFER_OR_STEP_DOWN, /* at once, and the term ends even if the target does not take over */
-    TRANSFER_INDIRECT,     /* at once, to a voter that cannot sequence but reaches one that can */
+    TRANSFER_PLANNED,      /* The transfer waits for the end of the current block. */
+    TRANSFER_URGENT,       /* The transfer is immediate. */
+    TRANSFER_OR_STEP_DOWN, /* The transfer is immediate, and the leader steps down if the target does not take over. */
+    TRANSFER_INDIRECT,     /* The transfer is immediate, and goes to a voter that only passes leadership on. */
 };
 
 struct failover {
-    unsigned outranked; /* the criteria by which the target is better; 0: this leader stays */
+    unsigned outranked; /* The CRITERION_BIT()s on which the target is better, or 0 if this leader stays. */
     const struct page_server *target;
     enum transfer_kind kind;
-    const char *why;  /* for the log */
-    struct wait wait; /* what the transfer must wait for */
+    const char *why;  /* The reason for the log. */
+    struct wait wait; /* What the transfer must wait for. It is all zero if the transfer is due. */
 };
 
 struct failover failover_decide(const struct situation *s, const struct assessment *a);
-/* The best other voter for an operator's request, even if it is no better. NULL: none may be able to build. */
+/* Returns the best other voter, even if it ranks no higher than this node, for a transfer that an operator or a
+ * shutdown requests. Returns NULL if no other voter might be able to build. */
 const struct page_server *failover_find_any_target(const struct situation *s, const struct assessment *a);
 
 static inline bool failover_is_due(const struct failover *decision)

@@ -4,8 +4,9 @@
     (COND(STOPPED) | COND(NODE_EXITED) | COND(UNCHECKED) | COND(NODE_UNRESPONSIVE) | COND(OTHER_CHAIN) |               \
      COND(SHARED_NODE))
 
-/* A follower gets only blocks that the leader has acknowledged, as it would by gossip. A block that is merely committed
- * may still be replaced, and op-node would not leave it again. */
+/* Returns the newest block to replay outside of a start, or all zero. A follower gets only blocks that the leader has
+ * acknowledged, as it would by gossip. A block that is merely committed may still be replaced, and op-node would not
+ * rewind from it. */
 static struct block_id find_replay_target(const struct facts *f, const struct assessment *a)
 {
     const struct page_server *leader = cluster_member_or_blank(&f->cluster, f->cluster.last.leader_id);
@@ -14,16 +15,19 @@ static struct block_id find_replay_target(const struct facts *f, const struct as
     if (assessment_has(a, COND(PAUSED) | COND(EL_SYNCING)) || f->node.sequencer != SEQUENCER_IDLE || is_resetting ||
         !facts_can_catch_up(f))
         return (struct block_id){0};
-    if (cluster_is_led_here(&f->cluster) && a->recovery.may_rewind) /* its client cannot leave orphaned blocks itself */
+    /* This client does not rewind from orphaned blocks by itself, so replaying the last valid block rewinds it. */
+    if (cluster_is_led_here(&f->cluster) && a->recovery.may_rewind)
         return f->cluster.view.last_good;
     if (f->cluster.leadership != LEADERSHIP_ELSEWHERE || leader->report_age_ms > LIMIT_REPORT_AGE_MS ||
         !recovery_method_replays(a->recovery.method) || leader->report.reason == READY_AWAITS_EVIDENCE)
         return (struct block_id){0};
-    /* The leader's report lags. A client that takes any block would rewind to it, and miss the next one again. */
+    /* The acknowledged block in the leader's status report lags behind gossip. A client that makes any posted block its
+     * head would rewind to that block and miss the next one again, so such a client gets the consensus head. */
     return op_node_has_quirk(&f->node, QUIRK_ACCEPTS_ANY_BLOCK) ? f->cluster.view.head : leader->report.acknowledged;
 }
 
-/* A block that will not be published only lengthens the stall outside, unless users have seen its flashblocks. */
+/* Returns whether a transfer should wait for the current block. A block that will not be gossiped only prolongs the
+ * stall that users see, unless users have already seen its flashblocks. */
 static bool is_block_worth_finishing(const struct options *o, const struct assessment *a)
 {
     return a->gossip != GOSSIP_MISSING || o->boost_enabled || o->boost_next_enabled || o->relay_source[0] != '\0';

@@ -1,5 +1,6 @@
-/* The part of a decision that holds until the next one: which blocks op-node should get, whether it must reset, and how
- * long a transfer waits for the current block. sequencer/ only paces and retries this. Pure. */
+/* The plan is the part of a decision that stays in force until the next decision: which blocks to replay to op-node,
+ * whether op-node must reset, and how long a transfer waits for the current block. sequencer/ adds only pacing and
+ * retries. The functions have no side effects. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_PLAN_H
 #define OC_SUPERVISOR_CONDUCTOR_DECIDE_PLAN_H
 
@@ -7,9 +8,9 @@
 
 struct plan {
     struct recovery_action recovery;
-    bool may_reset;            /* a reset that the course demands can be sent now */
-    struct block_id replay_to; /* the newest block that op-node may get; all zero: none */
-    uint64_t block_due_ns;     /* see struct assessment */
+    bool may_reset;            /* If recovery.must_reset is set, the reset can be sent now. */
+    struct block_id replay_to; /* The newest block to replay outside of a start, or all zero for no replay. */
+    uint64_t block_due_ns;     /* Until when a planned transfer waits for the current block, or 0 for no wait. */
 };
 
 struct plan plan_make(const struct situation *s, const struct assessment *a);

@@ -6,10 +6,10 @@
 
 #define BUILDER_DOWN (HEALTH_BIT(HEALTH_BOOST_UNREACHABLE) | HEALTH_BIT(HEALTH_BOOST_UNHEALTHY))
 
-/* Healthy op-nodes read L1 within so many blocks of each other. */
+/* The derivation pipelines of healthy op-nodes stay within this many L1 blocks of each other. */
 #define DERIVATION_SPREAD 8
 
-/* An earlier release only says why it is not ready. */
+/* Infers the rank inputs of a member whose older release sends only a readiness reason. */
 static struct rank_inputs infer_rank_inputs(const struct msg_status_report *r)
 {
     switch (r->reason) {
@@ -28,7 +28,8 @@ static struct rank_inputs infer_rank_inputs(const struct msg_status_report *r)
     }
 }
 
-/* The report of the last leader is still fresh when it has just died. */
+/* The age of the status report is not a sufficient test, because the report of a leader that has just crashed is still
+ * fresh. is_absent excludes that node. */
 bool rank_is_reachable(const struct page_server *s)
 {
     return s->suffrage == SUFFRAGE_VOTER && !s->is_absent &&
@@ -65,7 +66,7 @@ struct rank_baseline rank_baseline_of(const struct page_consensus *page, bool le
 
 static uint64_t head_distance(const struct page_consensus *page, uint64_t number)
 {
-    if (!page->head_valid) /* the highest head is the nearest */
+    if (!page->head_valid) /* Without a consensus head, the highest unsafe head counts as the nearest. */
         return UINT64_MAX - number;
     return number > page->head.number ? number - page->head.number : page->head.number - number;
 }
@@ -84,20 +85,23 @@ struct rank rank_of(const struct msg_status_report *report, const struct rank_ba
     r.clock_error =
         (max_u64(report->wall_ms, baseline->wall_ms) - min_u64(report->wall_ms, baseline->wall_ms)) / LIMIT_FUTURE_MS;
     bool lacks_l1 = has_rank_inputs && baseline->l1_timestamp > f.l1_timestamp + LIMIT_L1_NOTICE_MS / 1000;
-    /* Clocks and settings may differ, so the same safe head may look old on one node only. */
+    /* A stale safe head counts only if another voter's is higher. Clocks and settings may differ, so the same safe head
+     * can look stale on one node only. */
     bool lacks_batches =
         (f.failing & HEALTH_BIT(HEALTH_SAFE_LAG)) != 0 && report->safe_head.number < baseline->fresh_safe_number;
     if (report->reason == READY_OTHER_BRANCH)
         r.divergence = DIVERGENCE_BRANCH;
     if (report->unsafe_head.number > baseline->ahead_of)
         r.divergence = DIVERGENCE_AHEAD;
-    /* A member cannot know these two things about itself, because it may not have the leader's head yet. */
+    /* The ranking node applies these two limits itself (the maximum safe lag, and divergence). The member may not have
+     * the leader's consensus head yet, so it cannot account for them in its report. */
     bool is_held_back =
         report->safe_head.number < baseline->min_safe_head && baseline->safe_number >= baseline->min_safe_head;
     if (is_held_back || r.divergence != DIVERGENCE_NONE)
         r.eligibility = (enum eligibility)min_u64(r.eligibility, ELIGIBILITY_MAYBE);
-    /* Of two sequencers, B has lost its P2P network. A is suspected and transfers to B, whose blocks then reach nobody.
-     * So the one that was suspected first ranks higher. With more sequencers, several followers confirm a suspicion. */
+    /* With only two sequencers, the one that was suspected first ranks higher. Suppose that B has lost its P2P network:
+     * A is suspected and transfers to B, whose blocks then reach nobody, so leadership must return to A. With more
+     * sequencers, several followers confirm each suspicion, and all suspects rank equally. */
     r.faults[CRITERION_PUBLISHING] =
         min_u64(report->failover.suspected_term, baseline->sequencers > 2 ? 1 : UINT64_MAX);
     r.faults[CRITERION_ELIGIBILITY] = ELIGIBILITY_FULL - r.eligibility;
@@ -110,7 +114,7 @@ struct rank rank_of(const struct msg_status_report *report, const struct rank_ba
     return r;
 }
 
-/* Below zero: `a` is better. */
+/* Returns -1, 0 or 1 if `a` is less than, equal to or greater than `b`. */
 static int compare(uint64_t a, uint64_t b)
 {
     return (a > b) - (a < b);
@@ -148,9 +152,10 @@ static bool goes_first(const struct page_consensus *page, const struct candidate
     const int comparisons[] = {
         compare(y->eligibility, x->eligibility),
         compare(a->has_failed, b->has_failed),
-        /* Consensus does not begin below the head of any member. */
+        /* A cluster's first block must not be below any member's unsafe head, so the voter with the highest head must
+         * lead. */
         page->head_valid ? 0 : compare(x->distance, y->distance),
-        /* When nobody is known to be able, they take turns. */
+        /* Voters that cannot build at once take turns, so the one with the fewest failures comes first. */
         x->eligibility > ELIGIBILITY_MAYBE ? 0 : compare(x->failures, y->failures),
         compare_faults(x, y),
         compare(x->clock_error > 0, y->clock_error > 0),

@@ -1,7 +1,23 @@
-/* The one ranking of nodes as leaders. Every node ranks itself and the others by it, from the same records: a leader to
- * find a transfer target, and a follower to know whether it goes first in an election. Pure.
+/* Ranks nodes by their suitability as leader. Every node ranks itself and the others with these functions, from the
+ * same status reports. A leader uses the ranks to find a transfer target (failover.h), and a follower to decide whether
+ * it campaigns early or late (status_report.c). The functions have no side effects.
  *
- * It only compares. So a fault that all nodes share changes nothing. */
+ * rank_outranks() decides whether a transfer is justified:
+ *   1. The node with the higher eligibility wins. The table in conditions.c determines a node's eligibility.
+ *   2. Between two fully eligible nodes, the first criterion (enum criterion) on which they differ decides.
+ *   3. Otherwise neither outranks the other.
+ *
+ * rank_find_best() chooses the target. It considers the reachable voters that are neither paused, drained nor
+ * ineligible, and sorts them by:
+ *   1. eligibility;
+ *   2. whether a transfer to the voter has just failed;
+ *   3. the highest unsafe head, only while the cluster has no consensus head;
+ *   4. fewer failures as leader, only among voters that cannot build at once;
+ *   5. the criteria;
+ *   6. a correct clock, derivation that has caught up, fewer failures as leader, --raft.priority, the distance of
+ *      the unsafe head from the consensus head, and finally the name.
+ *
+ * Ranks are only ever compared with each other, so a fault that all nodes share changes nothing. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_RANKING_H
 #define OC_SUPERVISOR_CONDUCTOR_DECIDE_RANKING_H
 
@@ -10,69 +26,78 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* What nodes are compared by, most important first. */
+/* The criteria by which nodes are compared, most important first. */
 enum criterion {
-    CRITERION_ELIGIBILITY, /* see enum eligibility */
-    CRITERION_PUBLISHING,  /* its blocks did not reach the followers over P2P */
-    CRITERION_CHECKS,      /* how many health checks fail that are not named below */
-    CRITERION_HEAD,        /* it is current or catching up, or it is behind, or on other blocks */
-    CRITERION_L1,          /* its L1 head is far behind that of another voter */
-    CRITERION_SAFE,        /* its safe head is old, and that of another voter is higher and not old */
-    CRITERION_BUILDER,     /* healthy, partial, unhealthy */
-    CRITERION_DISK,        /* too slow for the election timeout */
+    CRITERION_ELIGIBILITY, /* The node's eligibility is lower. */
+    CRITERION_PUBLISHING,  /* The node's blocks did not reach the followers over P2P when it led. */
+    CRITERION_CHECKS,      /* More health checks fail, apart from those that the criteria below cover. */
+    CRITERION_HEAD,        /* The unsafe head is stale and not catching up or, worse, has diverged. */
+    CRITERION_L1,          /* The node's L1 head is far behind that of another voter. */
+    CRITERION_SAFE,        /* The safe head is stale, and another voter has a higher one that is not stale. */
+    CRITERION_BUILDER,     /* rollup-boost is partially healthy or, worse, unhealthy. */
+    CRITERION_DISK,        /* The node's disk is too slow for the election timeout. */
     CRITERION_COUNT
 };
 
 #define CRITERION_BIT(criterion) (1U << (criterion))
 
-/* Whether op-node is on blocks that consensus does not have. */
+/* Whether a node's op-node is on blocks outside the committed chain: on another branch, or above the consensus head. */
 enum divergence { DIVERGENCE_NONE, DIVERGENCE_BRANCH, DIVERGENCE_AHEAD };
 
 struct rank {
     enum eligibility eligibility;
-    uint64_t faults[CRITERION_COUNT]; /* lower is better */
+    uint64_t faults[CRITERION_COUNT]; /* The severity of the node's fault on each criterion, or 0 for no fault. */
     enum divergence divergence;
-    /* These choose among equals, but are no reason to hand over: */
-    bool is_deriving;     /* after a restart, op-node follows the head but builds nothing until it has reread L1 */
-    uint64_t clock_error; /* in multiples of LIMIT_FUTURE_MS, which is more than the age of a report */
+    /* The remaining fields break ties between transfer targets, but never justify a transfer. */
+    bool is_deriving; /* op-node is rereading L1 after a restart. It follows the head but cannot build yet. */
+    /* The clock's distance from the members' median, in whole multiples of LIMIT_FUTURE_MS. That unit exceeds the age
+     * of any current status report, so a correct clock gives 0. */
+    uint64_t clock_error;
     unsigned failures;
     uint64_t priority;
-    uint64_t distance; /* of its head from that of consensus */
+    uint64_t distance; /* The number of blocks between op-node's unsafe head and the consensus head. */
 };
 
-/* What ranks are measured against. */
+/* The cluster-wide values with which each node's status report is compared. A "sequencer" here is a voter that passes
+ * rank_is_candidate() and reports an eligibility above ELIGIBILITY_NONE. */
 struct rank_baseline {
     const struct page_consensus *page;
-    uint64_t ahead_of;          /* the head, or UINT64_MAX on a follower, where gossip may be faster than consensus */
-    unsigned sequencers;        /* the number of candidates that may be able to build */
-    uint64_t l1_timestamp;      /* the newest of any voter */
-    uint64_t current_l1;        /* likewise */
-    uint64_t safe_number;       /* likewise */
-    uint64_t fresh_safe_number; /* of any voter that does not find it old */
-    uint64_t wall_ms;           /* the median of the members' clocks */
+    /* An unsafe head above this number counts as diverged. It is the consensus head on a leader, and UINT64_MAX on a
+     * follower, where gossip can be faster than consensus. */
+    uint64_t ahead_of;
+    unsigned sequencers;        /* The number of sequencers. */
+    uint64_t l1_timestamp;      /* The timestamp of the newest L1 head of any sequencer. */
+    uint64_t current_l1;        /* The highest L1 block that any sequencer's derivation has reached. */
+    uint64_t safe_number;       /* The highest safe head of any sequencer. */
+    uint64_t fresh_safe_number; /* The highest safe head that a sequencer does not report as stale. */
+    uint64_t wall_ms;           /* The median of the members' clocks. */
     uint64_t disk_max_ms;
-    uint64_t min_safe_head; /* an op-node with a lower safe head builds nothing (safe_lag.h) */
+    uint64_t min_safe_head; /* An op-node with a lower safe head builds nothing (see observe/safe_lag.h). */
 };
 
-/* Whether it is a voter that could take over leadership now. */
+/* Returns whether `s` is a voter that is reachable, follows this leader and has a current status report. */
 bool rank_is_reachable(const struct page_server *s);
-/* Whether it is also neither paused nor drained. */
+/* Returns whether `s` passes rank_is_reachable() and is neither paused nor drained. */
 bool rank_is_candidate(const struct page_server *s);
 struct rank_baseline rank_baseline_of(const struct page_consensus *page, bool leads,
                                       const struct base_intervals *intervals);
 struct rank rank_of(const struct msg_status_report *report, const struct rank_baseline *baseline);
-/* The criteria on which `a` is better, as bits. 0: it is no better on the whole. Flaws count only between nodes that
- * are fully able: among the others, they do not tell who would build. */
+/* If `a` outranks `b`, returns the CRITERION_BIT()s on which `a` is better. Otherwise returns 0. Criteria other than
+ * eligibility count only between fully eligible nodes, because they do not show which of two other nodes could
+ * build. */
 unsigned rank_outranks(const struct rank *a, const struct rank *b);
 
-/* Whom a search leaves out. */
+/* The voters that rank_find_best() skips or ranks lower. */
 struct rank_filter {
-    const char *self_id, *other_id; /* other_id may be empty */
+    const char *self_id, *other_id; /* The names of the voters to skip. other_id may be "". */
     enum divergence tolerated;
-    uint32_t failed_targets; /* transfers to them have failed, so they come last among the equally able */
+    /* The voters to which a transfer has failed, as bits by position in the membership. They come last among equally
+     * eligible voters. */
+    uint32_t failed_targets;
 };
 
-/* The best voter that is heard, and may be able to build. NULL: there is none. */
+/* Returns the best reachable voter that might be able to build, and stores its rank in `ret_rank`. If there is none,
+ * this returns NULL and stores an all-zero rank, which outranks no node. */
 const struct page_server *rank_find_best(const struct rank_baseline *baseline, const struct rank_filter *filter,
                                          struct rank *ret_rank);
 

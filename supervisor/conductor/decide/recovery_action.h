@@ -1,44 +1,47 @@
-/* What to do with an op-node that is not simply on the chain of consensus. Pure.
- *
- * Nothing here serves to find out whether L1 has reorganised by resetting op-node, and no time decides which blocks
- * stay. Times only decide who tries next. */
+/* Chooses how to return op-node to the committed chain: by replay, by a reset, or by waiting for evidence of an L1
+ * reorg. recovery_action.c lists the cases. The functions have no side effects. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_RECOVERY_ACTION_H
 #define OC_SUPERVISOR_CONDUCTOR_DECIDE_RECOVERY_ACTION_H
 
 #include "supervisor/conductor/observe/facts.h"
 
 enum recovery_method {
-    RECOVER_BY_REPLAY,          /* give op-node the blocks that it lacks */
-    RECOVER_BY_STOP_AND_REPLAY, /* the same, but stop its sequencer first: if they are dead, it would drop each before
-                   its status shows it */
-    RECOVER_BY_WAITING,         /* give it none, and start nothing */
-    RECOVER_BY_OWN_HEAD_START,  /* start its sequencer anew where it stands: so it shows its origin, or leaves dead
-                                   blocks */
+    RECOVER_BY_REPLAY, /* Replay the committed blocks that op-node lacks, if any. This is the normal case. */
+    /* Stop the sequencer, then replay. If the blocks are orphaned, a running sequencer would rewind from each one
+     * before op-node's status showed it. */
+    RECOVER_BY_STOP_AND_REPLAY,
+    RECOVER_BY_WAITING, /* Replay nothing, and start no sequencer. */
+    /* Start the sequencer on op-node's own head. Consensus rejects the resulting block, but that block reveals
+     * op-node's L1 origin, and the start makes op-node check L1 again. */
+    RECOVER_BY_OWN_HEAD_START,
     RECOVER_BY_COUNT
 };
 
 struct recovery_action_input {
     uint64_t now_ns;
     enum head_position position;
-    uint64_t position_since_ns; /* since when, or since when this node leads if that is later */
+    /* When `position` last changed, or when this node last won or lost leadership if that is later. */
+    uint64_t position_since_ns;
     uint64_t rewound_ns;
     bool leads;
     bool sequences;
-    bool is_at_rewind_target; /* it stands where it went back to */
-    bool is_rewind_outdated;  /* see position_is_rewind_outdated */
-    bool has_new_l1_head;     /* since its sequencer was last started on its own head */
-    bool is_alone_ahead;      /* with one block whose commit has not succeeded, and that gossip has brought to nobody */
-    bool is_ahead_on_other_branch; /* above it, on blocks that do not build on it */
-    bool would_rewind_safe_head;   /* it calls a block safe that it would have to leave */
+    bool is_at_rewind_target; /* op-node is still on the block to which it rewound, below the consensus head. */
+    bool is_rewind_outdated;  /* Another rewind would be better evidence: see position_is_rewind_outdated(). */
+    bool has_new_l1_head;     /* op-node's L1 head has changed since the sequencer was last started on its own head. */
+    bool is_alone_ahead;      /* op-node is one uncommitted block ahead, and no other member has that block. */
+    /* op-node is above the consensus head, on blocks that do not descend from that head. */
+    bool is_ahead_on_other_branch;
+    bool would_rewind_safe_head; /* op-node's safe head is above the block to which a replay would rewind op-node. */
     uint32_t client_kind;
 };
 
 struct recovery_action {
     enum recovery_method method;
-    enum ready_reason reason; /* READY_OK, READY_AWAITS_EVIDENCE or READY_OTHER_BRANCH */
-    bool must_reset;          /* L1 has no place for op-node's head */
-    bool may_rewind;          /* posts can take op-node off its blocks: to the last good one if they are doomed */
-    bool must_stop;           /* its sequencer would never leave them by itself */
+    enum ready_reason reason; /* READY_OK, READY_AWAITS_EVIDENCE or READY_OTHER_BRANCH. */
+    bool must_reset;          /* op-node's head is orphaned, so its derivation pipeline must be reset. */
+    /* A replay may rewind op-node by posting an older block. On orphaned blocks, the target is the last valid block. */
+    bool may_rewind;
+    bool must_stop; /* A leader must stop its sequencer, which would otherwise keep building on the wrong blocks. */
 };
 
 struct recovery_action recovery_action_choose(const struct recovery_action_input *in);

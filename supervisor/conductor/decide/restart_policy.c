@@ -1,7 +1,8 @@
 #include "supervisor/conductor/decide/restart_policy.h"
 
-/* The first block of a cluster waits for the heads of all members. Else a follower may as well be syncing on purpose.
- */
+/* Returns whether the cluster is waiting for this op-node to find its head: this node leads, or the cluster has no
+ * block yet and needs the heads of all members first. In any other case, a follower without a head may be syncing on
+ * purpose. */
 static bool is_head_awaited(const struct facts *f)
 {
     return cluster_is_led_here(&f->cluster) || (cluster_is_led_elsewhere(&f->cluster) &&
@@ -15,13 +16,14 @@ static bool may_act(const struct facts *f)
            !facts_is_manual(f) && !f->controls.is_shutting_down;
 }
 
-/* The execution client crashes and loses its last block. op-node keeps sending the one after it, and ignores a replay
- * at or below its own head. After a restart or a reset, op-node has its client's head, and takes the replay. */
+/* Handles an execution client that crashed and lost its last block. op-node keeps sending the following block, and
+ * ignores a replay at or below its own head. After a restart or a reset, op-node has the execution client's head, and
+ * accepts the replay. */
 static struct restart_decision decide_for_gap(const struct facts *f)
 {
     static const char why[] = "the execution client lacks blocks that op-node does not send again";
     const struct op_node *n = &f->node;
-    /* If the blocks are not retained, only a sync from peers can bring them. */
+    /* If the missing blocks are not retained, a restart does not help: only a sync from peers can supply them. */
     if (n->health.client.block.number + f->cluster.view.replay_depth < f->cluster.view.head.number)
         return (struct restart_decision){0};
     if (n->is_managed)
@@ -68,7 +70,8 @@ struct restart_decision restart_policy_for_hang(const struct facts *f, const str
     const uint64_t backoff_ms = limit_backoff_ms(restarts->count + 1, timeout_ms, LIMIT_HANG_BACKOFF_MAX_MS);
     if (timeout_ms == 0 || !n->is_managed || !n->has_answered || !may_act(f) || n->health.client.silent_ms < timeout_ms)
         return (struct restart_decision){0};
-    /* It may build blocks although its RPC server is dead. After an override, it does so without commits. */
+    /* An op-node whose RPC server is dead may still be building blocks, and is then not killed. Recent commits show
+     * this, except under an override, where op-node builds without committing. */
     if (f->controls.overridden ||
         (f->progress.own_commit_ns != 0 && (f->now_ns - f->progress.own_commit_ns) / MS_NS < timeout_ms))
         return (struct restart_decision){0};
@@ -84,7 +87,7 @@ struct hang_restarts restart_policy_count_hang(struct hang_restarts before, uint
     return (struct hang_restarts){.count = is_recent ? before.count + 1 : 1, .last_ns = now_ns};
 }
 
-/* After an override, an operator wants blocks although no commit can succeed. */
+/* An overridden op-node is not killed, because the operator wants its blocks although no commit can succeed. */
 bool restart_policy_kills_on_failed_commit(const struct facts *f)
 {
     return f->node.is_managed && op_node_has_quirk(&f->node, QUIRK_GOSSIPS_REFUSED) && !f->controls.overridden;

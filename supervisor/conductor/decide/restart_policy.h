@@ -1,4 +1,5 @@
-/* When op-node is restarted or reset, because it will not recover by itself. Pure. */
+/* Decides when op-node must be restarted or reset because it will not recover by itself. ../restart_op_node.c executes
+ * these decisions. The functions have no side effects. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_RESTART_POLICY_H
 #define OC_SUPERVISOR_CONDUCTOR_DECIDE_RESTART_POLICY_H
 
@@ -6,20 +7,23 @@
 
 enum restart_kind {
     RESTART_BY_KILL,
-    RESTART_BY_DUMP_AND_KILL, /* kill it after it has written a goroutine dump */
-    RESTART_DERIVATION_ONLY,  /* for an op-node that is not managed: reset its derivation pipeline */
+    RESTART_BY_DUMP_AND_KILL, /* op-node is killed after it has written a goroutine dump. */
+    RESTART_DERIVATION_ONLY,  /* An unmanaged op-node cannot be killed, so its derivation pipeline is reset instead. */
 };
 
 struct restart_decision {
-    const char *why;     /* a literal; NULL: op-node is left alone */
-    bool finds_own_head; /* the next process must not wait for a block: see CLIENT_SYNC_OWN_HEAD_ARGUMENT */
+    const char *why; /* The reason for the log, as a string literal, or NULL if op-node needs no restart. */
+    /* The next op-node process must start from its execution client's head instead of waiting for a block (see
+     * CLIENT_SYNC_OWN_HEAD_ARGUMENT). */
+    bool finds_own_head;
     enum restart_kind kind;
 };
 
-/* The last remedy for a trouble. If that has not helped, another one right away would not either. */
+/* The last restart or reset for a client fault. The same fault on the same block causes another one only after a
+ * backoff, because an immediate repetition would not help either. */
 struct last_restart {
     enum client_fault fault;
-    struct block_id block; /* see client_report */
+    struct block_id block; /* The block that healthd reported with the fault. */
     uint64_t at_ns;
 };
 
@@ -32,7 +36,8 @@ struct hang_restarts {
 struct restart_decision restart_policy_for_fault(const struct facts *f, const struct last_restart *last);
 struct restart_decision restart_policy_for_hang(const struct facts *f, const struct hang_restarts *restarts);
 struct hang_restarts restart_policy_count_hang(struct hang_restarts before, uint64_t now_ns);
-/* Whether op-node must be gone before it may hear that a commit has failed. */
+/* Returns whether op-node must be killed before it receives the error of a failed commit, because it would gossip the
+ * uncommitted block. */
 bool restart_policy_kills_on_failed_commit(const struct facts *f);
 
 #endif

@@ -1,22 +1,26 @@
-/* What all decisions are made from. Nothing in this folder changes any of it, except that tenure.c keeps the tenure. */
+/* The situation is the input of all decisions. The files in this folder only read it, except that tenure.c updates the
+ * tenure. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_SITUATION_H
 #define OC_SUPERVISOR_CONDUCTOR_DECIDE_SITUATION_H
 
 #include "supervisor/conductor/fence/fence.h"
 #include "supervisor/conductor/observe/facts.h"
 
-/* What the sequencer's table has done so far, and is doing. */
+/* The state of sequencer/ that decisions depend on. sequencer_summarize() fills it in. */
 struct sequencer_summary {
-    enum wait_reason step;       /* what the work under way waits for; WAIT_NONE: there is none */
-    bool has_permit;             /* see commit_permit.h */
-    bool is_restoring_blocks;    /* op-node has left acknowledged blocks */
-    uint64_t first_rejection_ns; /* if so, only a status after this time shows where it went, and why */
-    uint64_t next_number;        /* the first block that op-node needs, if a command has shown that; else 0 */
-    bool rejects_replay;         /* a follower's op-node does not take the next block */
+    enum wait_reason step;    /* What the operation in progress waits for, or WAIT_NONE if there is none. */
+    bool has_permit;          /* op-node holds the commit permit (see sequencer/commit_permit.h). */
+    bool is_restoring_blocks; /* Consensus rejected a commit, and op-node is not back on the consensus head yet. */
+    /* With is_restoring_blocks: when consensus first rejected a conflicting block. Only a later status of op-node shows
+     * where op-node rewound to, and why. */
+    uint64_t first_rejection_ns;
+    /* The first block that op-node lacks, if a command or a rejected commit has shown that, or else 0. */
+    uint64_t next_number;
+    bool rejects_replay; /* op-node has been replayed the next committed block, and does not import it. */
     bool has_tried_start;
-    unsigned rejected_starts; /* in a row */
+    unsigned rejected_starts; /* The number of consecutive starts that op-node has rejected. */
     enum gossip_state gossip;
-    uint64_t start_retry_ns, stop_retry_ns; /* after a failure */
+    uint64_t start_retry_ns, stop_retry_ns; /* The ends of the backoffs after a failed start and a failed stop. */
 };
 
 struct situation {

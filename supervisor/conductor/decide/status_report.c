@@ -2,10 +2,12 @@
 
 #include "supervisor/conductor/decide/tenure.h"
 
-/* So many blocks may be on their way to op-node. Catching up with more could cost a slot. */
+/* An op-node counts as current if it is at most this many blocks behind the consensus head, because those may be in
+ * transit. Replaying more blocks at a takeover could delay the next block. */
 #define LAG_MAX_BLOCKS 2
 
-/* A follower that depends on replay lags on purpose while it tests gossip (observe/gossip.h). */
+/* The tolerance also covers a follower that depends on replay, which lags on purpose while it tests gossip (see
+ * observe/gossip.h). */
 static bool is_current(const struct facts *f)
 {
     return f->lag_blocks <= LAG_MAX_BLOCKS;
@@ -29,9 +31,8 @@ static void fill_rank_inputs(const struct situation *s, const struct assessment 
     if (!cluster_is_led_here(&f->cluster))
         return;
     r->rank_inputs.is_behind = progress_falls_behind(&f->progress, f->now_ns);
-    /* Without fresh blocks, rollup-boost only says that the head is old, and it does so at a different time on each
-     * node.
-     */
+    /* Without fresh blocks, rollup-boost reports itself unhealthy merely because the head is stale, and does so at a
+     * different time on each node. That difference must not cause a transfer. */
     if (s->tenure->term.has_started && (!facts_is_building(f) || op_node_fails(&f->node, HEALTH_UNSAFE_LAG)))
         r->rank_inputs.failing &= ~HEALTH_BITS_BUILDER;
 }
@@ -40,12 +41,16 @@ struct rank status_report_own_rank(const struct situation *s, const struct asses
 {
     struct msg_status_report report = {0};
     struct rank_baseline baseline = a->baseline;
-    baseline.min_safe_head = 0; /* the next batch may come in time, and otherwise the deadline passes */
+    /* A leader does not rank itself lower at the maximum safe lag. The next batch may arrive in time, and otherwise the
+     * progress deadline handles the stall. */
+    baseline.min_safe_head = 0;
     fill_rank_inputs(s, a, &report);
     return rank_of(&report, &baseline);
 }
 
-/* A voter that is still deriving blocks from L1 is not worth two elections. */
+/* Returns the other voters that this node reaches and that might be able to sequence, as bits by position in the
+ * membership. The leader uses them for an indirect transfer. While op-nodes are deriving lost blocks from L1, only a
+ * fully eligible voter is worth the two elections that such a transfer costs. */
 static uint64_t find_sequencers(const struct known_cluster *k)
 {
     const enum eligibility needed =
@@ -60,7 +65,7 @@ static uint64_t find_sequencers(const struct known_cluster *k)
 void status_report_fill_ranking(const struct situation *s, const struct assessment *a, struct msg_status_report *r)
 {
     const struct facts *f = s->facts;
-    /* An election is for the time when the last leader is gone. */
+    /* The last leader is left out of the comparison, because an election happens only when that leader is gone. */
     const struct rank_filter others = {f->cluster.self_id, f->cluster.leader_id, DIVERGENCE_AHEAD, 0};
     struct rank best;
     r->failover = (struct failover_report){.deadline = f->deadline,

@@ -21,12 +21,15 @@ void tenure_end(struct tenure *t, uint64_t now_ns)
             t->criteria[c].transfers += t->term.transfer_criteria >> c & t->term.has_started;
         return;
     }
-    /* Repeating a rejected start is harmless. But a sequencer that stalls may be at a maximum safe lag that the
-     * conductor does not know, and each start builds one more block beyond it. */
+    /* The backoff after rejected starts is shorter, because repeating them is harmless. A sequencer that stalls may
+     * instead be at a maximum safe lag that the conductor was not told, and each start builds one more block beyond
+     * that limit. */
     const uint64_t max_ms = (failure & COND(REJECTED)) != 0 ? LIMIT_BACKOFF_MAX_MS / 4 : LIMIT_BACKOFF_MAX_MS;
     t->failed_as = t->term.health;
     t->retry_ns = now_ns + limit_backoff_ms(t->failures, LIMIT_BACKOFF_FIRST_MS, max_ms) * MS_NS;
-    /* The doubling deadline already paces the attempts at one block, unless each term commits a few. */
+    /* No backoff is needed if this timeout doubles the progress deadline, which already paces the attempts at one
+     * block. The backoff stays if each term commits a few blocks before it fails, because each commit resets the
+     * doubling. */
     if (t->term.if_replaced.timeouts > t->term.inherited_timeouts &&
         (t->term.inherited_timeouts > 0 || t->failures == 1))
         t->retry_ns = now_ns;
@@ -47,7 +50,9 @@ static void clear_penalties(struct tenure *t)
 void tenure_note(struct tenure *t, enum tenure_event event, uint64_t now_ns)
 {
     switch (event) {
-    case TENURE_STARTED: /* only once, or a sequencer that is restarted again and again would never be late */
+    /* Only the first start of a term restarts the deadlines. Otherwise a sequencer that keeps being restarted would
+     * never be late. */
+    case TENURE_STARTED:
         t->term.from_ns = max_u64(t->term.from_ns, now_ns);
         t->term.has_started = true;
         break;
@@ -59,7 +64,8 @@ void tenure_note(struct tenure *t, enum tenure_event event, uint64_t now_ns)
         t->failures = 0;
         clear_penalties(t);
         break;
-    case TENURE_HEAD_REPLACED: /* op-node pauses after a rejected commit */
+    /* The deadlines restart after the pause that op-node makes following a rejected commit. */
+    case TENURE_HEAD_REPLACED:
         restart_deadlines(&t->term, now_ns + LIMIT_RESPONSE_MS * MS_NS);
         t->failed_as = ELIGIBILITY_UNREPORTED;
         t->failures = 0;
@@ -83,19 +89,22 @@ static void update_term(struct tenure *all, const struct facts *f, const struct 
         t->building_ns = max_u64(a->deadline_from_ns, f->now_ns);
     t->from_ns = a->deadline_from_ns;
     t->conditions = a->conditions;
-    /* rpcd is running, so the end of its penalty must not pass for a repair. */
+    /* COND_RPCD_UNSTABLE is left out. It expires by itself, and its expiry must not look like a repair that ends the
+     * hold-down. */
     t->health = conditions_evaluate(a->conditions & ~COND(RPCD_UNSTABLE), SCOPE_HEALTH, ELIGIBILITY_NONE).eligibility;
     t->if_replaced = f->deadline;
     t->inherited_timeouts = f->deadline.timeouts;
     if (a->activity == ACTIVITY_RECOVERING)
         t->recovering_ns = f->now_ns;
-    else if (f->progress.failed_ns <= a->deadline_from_ns) /* more time does not help a block whose commit fails */
+    /* A timeout doubles the deadline only if no commit has failed, because more time does not help a failing commit. */
+    else if (f->progress.failed_ns <= a->deadline_from_ns)
         t->if_replaced.timeouts += (a->conditions & (COND(TIMED_OUT) | COND(REJECTED))) == COND(TIMED_OUT);
-    /* While all op-nodes derive lost blocks from L1, no other leader would be faster. */
+    /* While all op-nodes are at the maximum safe lag or derive lost blocks from L1, no other leader would be faster. */
     if (a->activity == ACTIVITY_AT_SAFE_LAG ||
         (f->cluster.view.recovery.state == RECOVERY_CATCHING_UP && !facts_can_catch_up(f)))
         tenure_note(all, TENURE_PROGRESSED, f->now_ns);
-    else if (assessment_has(a, COND(MANUAL))) /* an operator can sequence without consensus */
+    /* An operator can sequence without consensus, so a rise of op-node's own head counts as progress. */
+    else if (assessment_has(a, COND(MANUAL)))
         tenure_note(all, TENURE_PROGRESSED, f->node.moved_ns);
     for (unsigned c = 0; c < CRITERION_COUNT; c++)
         if ((t->outranked & CRITERION_BIT(c)) == 0)
@@ -103,7 +112,8 @@ static void update_term(struct tenure *all, const struct facts *f, const struct 
     t->outranked = outranked;
 }
 
-/* A transfer has helped once some leader has run without that fault for a while. */
+/* Resets the transfer count of each criterion on which the current leader, whichever node that is, has had no fault for
+ * LIMIT_L1_NOTICE_MS. The suspicion of unpublished blocks ends in the same way. */
 static void watch_leader(struct tenure *t, const struct facts *f, const struct rank_baseline *baseline)
 {
     const struct page_server *leader = cluster_find_member(&f->cluster, f->cluster.last.leader_id);
@@ -149,15 +159,17 @@ void tenure_note_failed_transfer(struct tenure *t, unsigned position, uint64_t n
     t->term.failed_transfers += t->term.failed_transfers < UINT8_MAX;
     const unsigned count = t->term.failed_transfers;
     t->term.urgent_retry_ns = now_ns + limit_backoff_ms(count, LIMIT_RETRY_MS, LIMIT_TRANSFER_MS) * MS_NS;
-    /* Each failed transfer interrupts the sequencer, so a leader that still builds tries less often. */
+    /* Each failed transfer interrupts the sequencer, so a leader that still builds blocks retries less often. */
     t->term.planned_retry_ns = now_ns + limit_backoff_ms(count, LIMIT_BACKOFF_FIRST_MS, LIMIT_HISTORY_MS) * MS_NS;
-    /* A target that fails again was chosen because all had failed, so a new round begins. */
+    /* A target is retried only after all other targets have failed. Its second failure therefore begins a new round, in
+     * which only this target is marked. */
     t->term.failed_targets = (t->term.failed_targets & bit) != 0 ? bit : t->term.failed_targets | bit;
 }
 
 _Static_assert(CLUSTER_SERVERS_MAX < 32, "each position, and one for an unknown target, has a bit");
 
-/* Stepping down helps if this node's links are at fault. If it is soon elected again, the others could do no better. */
+/* Stepping down helps if this node's links are at fault. If this node is soon elected again, the other voters could do
+ * no better, so a backoff delays the next step-down. */
 void tenure_note_step_down(struct tenure *t, uint64_t now_ns)
 {
     t->step_down_ns = now_ns + limit_backoff_ms(t->failures, LIMIT_BACKOFF_FIRST_MS, LIMIT_BACKOFF_MAX_MS) * MS_NS;
@@ -166,6 +178,7 @@ void tenure_note_step_down(struct tenure *t, uint64_t now_ns)
 
 uint64_t tenure_penalty(const struct tenure *t, enum eligibility health, uint64_t now_ns)
 {
-    /* A node that is healthier than when it failed has lost the cause of that failure. */
+    /* A node that is healthier than when it failed has no penalty, because the cause of that failure is presumably
+     * gone. */
     return health <= t->failed_as ? COND(HELD_DOWN) | COND_IF(BACKOFF, now_ns < t->retry_ns) : 0;
 }

@@ -1,66 +1,80 @@
-/* What a node remembers of its own terms as leader. Each node judges only itself, and reports the result. Pure. */
+/* A node's record of its own terms as leader, from which its deadlines and penalties follow. Each node assesses only
+ * itself, and sends the result in its status report. The functions change only struct tenure.
+ *
+ *   hold-down    A node that timed out or was rejected as leader ranks lower until the stall ends or it is repaired.
+ *   backoff      For the first part of the hold-down, the node ranks lower still, so that other voters try first.
+ *   repetitions  Each planned transfer that does not cure a fault doubles the failover delay for that criterion.
+ *   suspicion    A leader whose blocks did not reach the followers over P2P ranks lower until gossip has worked for
+ *                a while, its op-node restarts, or an operator chooses it.
+ */
 #ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_TENURE_H
 #define OC_SUPERVISOR_CONDUCTOR_DECIDE_TENURE_H
 
 #include "supervisor/conductor/decide/assessment.h"
 
-/* The current term, while this node leads. */
+/* The state of the current term. It is meaningful only while this node leads. */
 struct term {
-    bool has_started;                       /* the sequencer has run */
-    uint64_t from_ns;                       /* see struct assessment */
-    uint64_t grace_ns;                      /* a recovery that makes progress may continue until then */
-    uint64_t recovering_ns;                 /* the last time with ACTIVITY_RECOVERING */
-    uint64_t building_ns;                   /* since when it has worked on the next block without an outage */
-    uint64_t conditions;                    /* at the last decision */
-    enum eligibility health;                /* likewise */
-    uint64_t inherited_timeouts;            /* of earlier leaders, for the current block */
-    struct deadline_state if_replaced;      /* the deadline that a successor would inherit */
-    unsigned outranked;                     /* the criteria by which another voter is better */
-    uint64_t outranked_ns[CRITERION_COUNT]; /* since when */
-    unsigned transfer_criteria;             /* the criteria behind the automatic transfer in progress */
+    bool has_started;                       /* The sequencer has run in this term. */
+    uint64_t from_ns;                       /* The time from which the leader's deadlines count. */
+    uint64_t grace_ns;                      /* A recovery that is making progress may continue until this time. */
+    uint64_t recovering_ns;                 /* The last time at which the activity was ACTIVITY_RECOVERING. */
+    uint64_t building_ns;                   /* Since when this leader has worked on the next block without an outage. */
+    uint64_t conditions;                    /* The set of conditions at the last decision. */
+    enum eligibility health;                /* The eligibility that this node's health allowed at the last decision. */
+    uint64_t inherited_timeouts;            /* The number of earlier leaders that timed out on the current block. */
+    struct deadline_state if_replaced;      /* The state of the progress deadline that a successor would inherit. */
+    unsigned outranked;                     /* The CRITERION_BIT()s on which another voter is better. */
+    uint64_t outranked_ns[CRITERION_COUNT]; /* Since when another voter has been better on each criterion. */
+    unsigned transfer_criteria; /* The CRITERION_BIT()s that caused the automatic transfer in progress, or 0. */
     unsigned failed_transfers;
     uint64_t urgent_retry_ns, planned_retry_ns;
-    uint32_t failed_targets; /* bits by position in the membership */
+    uint32_t failed_targets; /* The voters to which a transfer has failed, as bits by position in the membership. */
 };
 
 struct tenure {
     struct term term;
-    unsigned failures; /* consecutive terms that ended in a failover */
+    unsigned failures; /* The number of this node's consecutive terms that ended in a failover. */
     uint64_t failed_ns;
-    enum eligibility failed_as; /* its health when it failed in the current stall; ELIGIBILITY_UNREPORTED: it has not */
-    uint64_t retry_ns;          /* the end of its backoff */
-    uint64_t step_down_ns;      /* it does not step down again before then */
-    uint64_t leaving_until_ns;  /* see COND_LEAVING */
-    uint64_t suspected_term;    /* see struct failover_report */
-    uint64_t leader_term;       /* the Raft term that `criteria` last saw */
+    /* The eligibility that this node's health allowed when it failed in the current stall, or ELIGIBILITY_UNREPORTED if
+     * the node is not held down. */
+    enum eligibility failed_as;
+    uint64_t retry_ns;         /* The end of this node's backoff. */
+    uint64_t step_down_ns;     /* This node does not step down again before this time. */
+    uint64_t leaving_until_ns; /* Until this time, the node reports itself as ineligible (COND_LEAVING). */
+    uint64_t suspected_term; /* The term in which this node's blocks were not published, or 0 if it is not suspected. */
+    uint64_t leader_term;    /* The Raft term at the last update of `criteria`. */
     struct {
-        unsigned transfers; /* planned transfers of this node that have not cured the fault for long */
-        uint64_t faulty_ns; /* when the leader, whichever node that was, last had the fault or changed */
+        /* This node's planned transfers for the criterion that have not cured the fault for long. */
+        unsigned transfers;
+        uint64_t faulty_ns; /* When leadership last changed, or any leader last had a fault on the criterion. */
     } criteria[CRITERION_COUNT];
 };
 
-/* Events that extend a leader's deadlines, or end a penalty. */
+/* Occurrences that extend a leader's deadlines or end a penalty. */
 enum tenure_event {
-    TENURE_STARTED,       /* the sequencer runs for the first time in this term */
-    TENURE_SUSPENDED,     /* this process did not run, so it cannot know what happened */
-    TENURE_CHOSEN,        /* an operator resumed this node, or transferred leadership to it */
-    TENURE_HEAD_REPLACED, /* consensus discarded blocks, or adopted a head */
-    TENURE_REPAIRED,      /* op-node restarted or recovered */
-    TENURE_RETRY,         /* an operator may have fixed a fault that no health check shows */
-    TENURE_PROGRESSED,    /* a long recovery took a step */
+    TENURE_STARTED,       /* The sequencer is running for the first time in this term. */
+    TENURE_SUSPENDED,     /* The supervisor was suspended, so the elapsed time says nothing about the sequencer. */
+    TENURE_CHOSEN,        /* An operator resumed this node, or transferred leadership to it. */
+    TENURE_HEAD_REPLACED, /* Consensus discarded blocks or adopted a head. */
+    TENURE_REPAIRED,      /* op-node restarted or recovered. */
+    TENURE_RETRY,         /* An operator called resume, and may have fixed a fault that no health check shows. */
+    TENURE_PROGRESSED,    /* A long recovery, such as a replay of many blocks, has made progress. */
 };
 
 void tenure_begin(struct tenure *t, uint64_t now_ns);
 void tenure_end(struct tenure *t, uint64_t now_ns);
 void tenure_note(struct tenure *t, enum tenure_event event, uint64_t now_ns);
-/* Call this after each assessment. outranked: see struct failover. */
+/* Call this after each assessment. `outranked` has the CRITERION_BIT()s on which another voter is better. */
 void tenure_update(struct tenure *t, const struct facts *f, const struct assessment *a, unsigned outranked);
-/* position: of the target in the membership; CLUSTER_SERVERS_MAX if unknown. */
+/* Starts the backoff after a failed transfer. `position` is the target's index in the membership, or
+ * CLUSTER_SERVERS_MAX if the target is unknown. */
 void tenure_note_failed_transfer(struct tenure *t, unsigned position, uint64_t now_ns);
-/* This node gave up leadership without a sequencer to take over. */
+/* Notes that this node gave up leadership without handing it to a sequencer: it stepped down or made an indirect
+ * transfer. */
 void tenure_note_step_down(struct tenure *t, uint64_t now_ns);
 
-/* COND_HELD_DOWN and COND_BACKOFF, if they apply to a node in that health. */
+/* Returns those of COND_HELD_DOWN and COND_BACKOFF that apply now. `health` is the eligibility that the node's current
+ * health allows. */
 uint64_t tenure_penalty(const struct tenure *t, enum eligibility health, uint64_t now_ns);
 
 #endif

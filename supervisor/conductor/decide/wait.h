@@ -4,7 +4,7 @@
 
 #include "shared/proto/wait_reason.h"
 
-/* The first of them that is not over. */
+/* Returns the first of `waits` that has not expired, or an all-zero wait if all have. */
 static inline struct wait wait_find_first(const struct wait *waits, size_t count, uint64_t now_ns)
 {
     for (size_t i = 0; i < count; i++)

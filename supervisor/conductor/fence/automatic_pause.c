@@ -1,4 +1,5 @@
-/* Holds a new cluster back until an operator wants it, and no other sequencer runs. */
+/* Rule 1 of the split-brain fence (see fence.h): a new cluster stays paused until an operator wants it to sequence and
+ * no other sequencer is running. */
 #include "supervisor/conductor/fence/fence.h"
 
 bool fence_sequencer_may_be_foreign(const struct facts *f)
@@ -20,14 +21,14 @@ static bool old_cluster_runs(const struct facts *f)
 
 static bool is_all_safe(const struct block_id *unsafe_head, const struct block_id *safe_head)
 {
-    bool is_known = !block_id_equal(unsafe_head, &(struct block_id){0}); /* not while op-node starts */
+    /* A starting op-node reports an all-zero head. */
+    bool is_known = !block_id_equal(unsafe_head, &(struct block_id){0});
     return is_known && unsafe_head->number <= safe_head->number;
 }
 
-/* Initial members start together: when the cluster has blocks, when an operator has resumed one of them, or by
- * --raft.start-active. That flag tends to stay in a configuration. So it counts only while no op-node has an unsafe
- * block, which a sequencer would have built. And it waits for all members if a missing one could be running an older
- * cluster with the optional members. */
+/* Returns whether an initial member may end its initial pause. The initial members start together once they have a
+ * leader, if the cluster has blocks, an operator has resumed one of them, or --raft.start-active is set. That flag
+ * tends to stay in a configuration, so it counts only on a new chain (see is_new_chain()). */
 static bool may_start_with_cluster(const struct facts *f)
 {
     const struct known_cluster *k = &f->cluster;
@@ -56,7 +57,8 @@ struct required_pause fence_required_pause(const struct fence *fence, const stru
             return (struct required_pause){PAUSE_UNTIL_CLUSTER_STARTS, "not in a running cluster yet"};
         if (is_new && !was_resumed)
             return (struct required_pause){PAUSE_BY_FENCE, "new cluster"};
-        /* An operator must decide which cluster is right. A rival that falls silent may come back. */
+        /* The pause lasts until an operator decides which cluster is right, because the other sequencer may come back
+         * after falling silent. */
         if (cluster_is_led_here(k) && fence_any_member_sees_split_brain(fence, f))
             return (struct required_pause){PAUSE_BY_FENCE, NULL};
         break;
@@ -76,8 +78,10 @@ struct required_pause fence_required_pause(const struct fence *fence, const stru
 
 struct resume_answer fence_answer_resume(const struct fence *fence, const struct facts *f, uint64_t asked_ns)
 {
-    /* The operator may have stopped the rival just before. So only a block that was built afterwards refuses the
-     * request. Without one, the rival is forgotten, or this cluster's first block shows that it has taken over. */
+    /* The operator may have stopped the other sequencer just before the request. So only a foreign block that arrives
+     * after this time, when the last gossip has been delivered, refuses the request at once. Otherwise the request
+     * stays pending until the split brain expires or this cluster commits a block, and is refused if neither happens in
+     * time. */
     const uint64_t news_ns = asked_ns + LIMIT_LAST_GOSSIP_MS * MS_NS;
     if (f->controls.pause == PAUSE_NONE)
         return (struct resume_answer){0};

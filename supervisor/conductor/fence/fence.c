@@ -1,12 +1,13 @@
-/* The watch for other sequencers, and the order among clusters. */
+/* Rules 2 and 3 of the split-brain fence (see fence.h): the quiet period, and staggered starts. */
 #include "supervisor/conductor/fence/fence.h"
 
 #include "shared/base/min_max.h"
 
 #define TURN_COUNT UINT64_C(5)
 
-/* Only a node that does not sequence for its cluster can have a rival. Its cluster must have no blocks yet, be new, or
- * share servers with another cluster (conductorctl force-new-cluster). */
+/* Returns whether this node must check for a second cluster. That is so if its cluster has no blocks yet, is new, or
+ * shares servers with another cluster (after force-new-cluster), unless this node is already sequencing for its own
+ * cluster. */
 static bool may_have_split_brain(const struct facts *f)
 {
     const struct msg_leadership *l = &f->cluster.last;
@@ -27,7 +28,7 @@ static bool have_all_members_reported(const struct facts *f, uint64_t within_ms)
     return true;
 }
 
-/* ---- whose blocks these are ---- */
+/* ---- detection of foreign blocks ---- */
 
 /* Whether a member may have built op-node's new blocks. A silent member may still be sequencing, unless servers of this
  * cluster live in another one. But while no other member leads, no member can commit blocks above the consensus head,
@@ -50,7 +51,8 @@ void fence_observe_node(struct fence *fence, const struct facts *f, bool is_repl
 {
     const struct page_consensus *view = &f->cluster.view;
     const struct msg_health *h = &f->node.health;
-    if (view->server_count == 0) /* without members, nobody can tell whose blocks these are */
+    /* Without the membership, no block can be identified as foreign, so the observation starts over. */
+    if (view->server_count == 0)
         fence->foreign = (struct foreign_blocks){0};
     else if (h->node_reachable)
         foreign_blocks_observe(&fence->foreign, f->now_ns, h->unsafe_head.number,
@@ -58,8 +60,8 @@ void fence_observe_node(struct fence *fence, const struct facts *f, bool is_repl
                                (is_replaying && h->unsafe_head.number < view->head.number) || may_be_ours(f));
 }
 
-/* When a paused member sequences above the consensus head, an operator does that by hand: a majority was down, or the
- * cluster is being formed beside a running sequencer. */
+/* A paused member sequences above the consensus head only if an operator has started it by hand, because the quorum was
+ * lost or because the cluster is being formed beside a running sequencer. */
 void fence_observe_members(struct fence *fence, const struct facts *f)
 {
     const struct page_consensus *view = &f->cluster.view;
@@ -89,7 +91,7 @@ bool fence_any_member_sees_split_brain(const struct fence *fence, const struct f
     return fence_sees_split_brain(fence, f) || (is_told && may_have_split_brain(f));
 }
 
-/* ---- when a sequencer may start ---- */
+/* ---- waits before a start ---- */
 
 uint64_t fence_quiet_period_end_ns(const struct fence *fence, const struct facts *f, uint64_t from_ns)
 {
@@ -97,10 +99,13 @@ uint64_t fence_quiet_period_end_ns(const struct fence *fence, const struct facts
     const uint64_t quiet_ns = LIMIT_QUIET_MS * MS_NS, last_ns = fence->foreign.last_ns;
     if (!may_have_split_brain(f) || f->opts->raft_witness)
         return 0;
-    /* The newer cluster starts first. The older one waits longer, and sees the new blocks. */
+    /* Of two clusters in contact, the newer one starts first. The older one waits twice as long, and so sees the newer
+     * one's blocks. */
     if (k->last.other_cluster != OTHER_CLUSTER_NONE)
         return max_u64(last_ns, k->since_ns) + quiet_ns * (k->last.other_cluster == OTHER_CLUSTER_NEWER ? 2 : 1);
-    if (k->view.server_count <= 1) /* while op-node sequences, the first blocks may be its own */
+    /* A single-node cluster waits longer if its op-node may be sequencing, because the first blocks observed may be
+     * op-node's own. */
+    if (k->view.server_count <= 1)
         return foreign_blocks_quiet_ns(&fence->foreign, from_ns) +
                (f->node.sequencer > SEQUENCER_IDLE ? LIMIT_LAST_GOSSIP_MS * MS_NS : 0);
     if (!have_all_members_reported(f, UINT64_MAX))
@@ -108,8 +113,9 @@ uint64_t fence_quiet_period_end_ns(const struct fence *fence, const struct facts
     return last_ns != 0 ? last_ns + quiet_ns : 0;
 }
 
-/* A cluster without a head always watches. A silent member may have built the last block, and may still be sequencing.
- */
+/* Returns the end of the quiet period that a cluster without a consensus head always needs. If a member has no recent
+ * status report, that member may have built the last block and may still be sequencing, so the period restarts with
+ * every block, foreign or not. */
 static uint64_t first_quiet_period_end_ns(const struct fence *fence, const struct facts *f)
 {
     uint64_t ends_ns = foreign_blocks_quiet_ns(&fence->foreign, f->now_ns);
@@ -133,8 +139,9 @@ struct wait fence_start_wait(const struct fence *fence, const struct facts *f, b
     bool runs = f->node.sequencer == SEQUENCER_RUNS;
     if (fence->manual_number > 0 && f->now_ns < fence->manual_ns + split_brain_ns)
         return (struct wait){WAIT_OTHER_SEQUENCER, fence->manual_ns + split_brain_ns};
-    /* In a cluster that has blocks, it is enough that the foreign ones have ended. They came from an operator who
-     * sequenced by hand, or from a new cluster that was resumed while this one had no majority. */
+    /* An established cluster needs no quiet period, and waits only while foreign blocks keep raising op-node's head
+     * above the consensus head. Such blocks come from an operator who sequences by hand, or from a new cluster that was
+     * resumed while this one had no quorum. */
     if (!may_have_split_brain(f))
         return facts_is_ahead(f) && !runs && foreign_blocks_show_split_brain(&fence->foreign, f->now_ns)
                    ? (struct wait){WAIT_OTHER_SEQUENCER, fence->foreign.last_ns + split_brain_ns}

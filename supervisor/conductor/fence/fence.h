@@ -1,13 +1,27 @@
-/* Keeps two clusters from sequencing one chain. Raft only orders the members of one cluster. A second one comes from a
- * lost disk, a needless --raft.bootstrap or force-new-cluster, and may know nothing of the first. Three rules, all
- * pure:
+/* The split-brain fence keeps two clusters from sequencing one chain. Raft coordinates only the members of one cluster.
+ * A second cluster can result from a lost disk, a stray --raft.bootstrap or force-new-cluster, and may have no contact
+ * with the first. The fence has three rules, whose functions change only struct fence:
  *
- *   hold   A new cluster does nothing until an operator resumes it. automatic_pause.c watch  No sequencer starts while
- * op-node receives blocks that no member builds.                          fence.c order  Clusters that could start at
- * the same moment go one after the other, so that the watch can work.  fence.c
+ * 1. Pause (automatic_pause.c). A new cluster stays paused until an operator resumes it, or until its initial members
+ *    start together. A leader also pauses when its cluster sees a split brain, and a resume is refused while that
+ *    lasts. Example: a node loses its disk and restarts with --raft.bootstrap. It elects itself at once, and would
+ *    otherwise sequence beside its old cluster.
+ * 2. Quiet period (fence.c, foreign_blocks.c). A block is foreign if it reaches op-node although no member can have
+ *    built it and op-node did not derive it from L1. A cluster that may have a twin starts no sequencer until
+ *    op-node has received no foreign block for LIMIT_QUIET_MS. Nor does any cluster start one while a paused member
+ *    sequences by hand above the consensus head. Example: an operator resumes the new cluster by mistake, while the
+ *    old one is gossiping blocks.
+ * 3. Staggered starts (fence.c). Two clusters that end their quiet periods together would both start, so they must
+ *    start at different times, and rule 2 then stops the later one. If their conductors are in contact, the older
+ *    cluster waits twice as long. Single-node clusters take turns by the wall clock. Example: three nodes all have
+ *    --raft.bootstrap, and a script resumes them at once.
  *
- * All this catches mistakes, and proves nothing. Without gossip, clusters do not see each other. A block signer would
- * not close that gap: a second cluster has the same credentials, and op-batcher posts even unsigned blocks to L1. */
+ * An established cluster, which has a consensus head and no sign of another cluster, needs no quiet period, so the
+ * fence does not delay its failovers.
+ *
+ * The fence catches mistakes, but cannot exclude a split brain: without gossip, clusters do not see each other's
+ * blocks. A block signer would not close that gap, because a second cluster has the same credentials, and op-batcher
+ * posts even unsigned blocks to L1. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_FENCE_FENCE_H
 #define OC_SUPERVISOR_CONDUCTOR_FENCE_FENCE_H
 
@@ -17,54 +31,59 @@
 
 struct fence {
     struct foreign_blocks foreign;
-    /* The highest block of a paused member whose operator sequences by hand, and when it last rose; 0: none. */
+    /* The highest unsafe head of another member that is paused but sequences above the consensus head (0 if there is no
+     * such member), and when that head last rose. */
     uint64_t manual_number, manual_ns;
 };
 
-/* ---- watch ---- */
+/* ---- quiet period ---- */
 
-/* Call this when healthd has looked at op-node. is_replaying: this conductor gives it the blocks that it lacks. */
+/* Checks op-node's head for foreign blocks. Call this after each health report. `is_replaying` says that this conductor
+ * is replaying a backlog of blocks to op-node. */
 void fence_observe_node(struct fence *fence, const struct facts *f, bool is_replaying);
-/* Call this when consensus's page was read. */
+/* Checks for a paused member that sequences by hand. Call this after each read of the consensus worker's page. */
 void fence_observe_members(struct fence *fence, const struct facts *f);
-/* Whether this node's op-node receives the blocks of a rival … */
+/* Returns whether this node's op-node is receiving the blocks of a sequencer outside the cluster. */
 bool fence_sees_split_brain(const struct fence *fence, const struct facts *f);
-/* … or that of any member does. */
+/* Like fence_sees_split_brain(), but also true if another member reports a split brain. */
 bool fence_any_member_sees_split_brain(const struct fence *fence, const struct facts *f);
-/* When this cluster has watched for long enough, if the watch begins at from_ns at the latest; 0: it need not. */
+/* Returns the end of the quiet period, or 0 if none is needed. If op-node has not been observed yet, the period counts
+ * from `from_ns`. */
 uint64_t fence_quiet_period_end_ns(const struct fence *fence, const struct facts *f, uint64_t from_ns);
-/* What a start must wait for. needs_turn: it would be the first one, and not only bring blocks. */
+/* Returns what a start of the sequencer must wait for, which may already have expired. `needs_turn` says that this
+ * would be the conductor's first attempt to start the sequencer, and not merely a replay of blocks. */
 struct wait fence_start_wait(const struct fence *fence, const struct facts *f, bool needs_turn);
 
-/* ---- order ---- */
+/* ---- staggered starts ---- */
 
-/* How long until that server's next turn; 0: it may start now. New clusters of one server cannot talk. They share only
- * the time of day, and differ only in their names. Consecutive names (node-1, node-2 …) have different turns. */
+/* Returns the time until the next turn of the single-node cluster `server_id`, or 0 if it may start now. Such clusters
+ * cannot communicate, so the turn follows from the wall clock and the name. Consecutive names, such as node-1 and
+ * node-2, have different turns. */
 uint64_t fence_turn_wait_ms(const char *server_id, uint64_t wall_ms);
 
-/* ---- hold ---- */
+/* ---- automatic pause ---- */
 
-/* Whether this node's own sequencer may belong to another cluster: this cluster is new, and op-node has sequenced since
- * before this conductor started. Then it gets no permit. */
+/* Returns whether this node's sequencer may belong to another cluster: this cluster is new, and op-node has not been
+ * seen idle since this conductor started. Such a sequencer gets no commit permit. */
 bool fence_sequencer_may_be_foreign(const struct facts *f);
-/* Whether this server lost its disk and formed a new cluster, while its old cluster still runs. If its sequencer runs,
- * too, it must be stopped. */
+/* Returns whether this node has bootstrapped a new cluster, as after a lost disk, while its old cluster is still
+ * running. This node's sequencer must then be stopped. */
 bool fence_is_stray_bootstrap(const struct facts *f);
 
 struct required_pause {
     enum pause pause;
-    const char *why; /* for the log, if it differs from the present one */
+    const char *why; /* The reason to log if `pause` differs from the current pause, or NULL for a split brain. */
 };
 
-/* The pause that this node must be in now. */
+/* Returns the pause that this node must be in now, which is the current one if nothing has to change. */
 struct required_pause fence_required_pause(const struct fence *fence, const struct facts *f);
 
 struct resume_answer {
-    bool is_pending;     /* it takes more evidence */
-    const char *refusal; /* NULL: none */
+    bool is_pending;     /* The answer is not final yet, because the fence must observe op-node for longer. */
+    const char *refusal; /* The error message for the operator, or NULL if the resume is allowed. */
 };
 
-/* The answer to an operator who has asked at asked_ns to end a pause. */
+/* Returns the answer to a resume request that arrived at `asked_ns`. Call this again while the answer is pending. */
 struct resume_answer fence_answer_resume(const struct fence *fence, const struct facts *f, uint64_t asked_ns);
 
 #endif

@@ -11,7 +11,9 @@ void foreign_blocks_observe(struct foreign_blocks *b, uint64_t now_ns, uint64_t 
     }
     if (is_ours)
         b->ours_until_ns = now_ns + LIMIT_LAST_GOSSIP_MS * MS_NS;
-    if (derived >= b->last_number) /* the safe head follows a derived block a moment later */
+    /* The blocks that looked foreign were derived from L1: op-node raises its safe head a moment after its unsafe
+     * head. */
+    if (derived >= b->last_number)
         b->first_ns = b->last_ns = 0;
     if (number <= b->number)
         return;
@@ -29,7 +31,7 @@ void foreign_blocks_observe(struct foreign_blocks *b, uint64_t now_ns, uint64_t 
 
 bool foreign_blocks_show_split_brain(const struct foreign_blocks *b, uint64_t now_ns)
 {
-    /* Blocks that arrive all at once only show that op-node has caught up. */
+    /* The series must span some time, because blocks that arrive all at once show only that op-node has caught up. */
     return b->last_ns >= b->first_ns + LIMIT_RESPONSE_MS * MS_NS && now_ns < b->last_ns + LIMIT_SPLIT_BRAIN_MS * MS_NS;
 }
 

@@ -13,7 +13,7 @@ static void insert_sorted(int64_t *values, unsigned count, int64_t v)
 
 bool clock_compare(const struct page_consensus *page, const char *self_id, uint64_t wall_ms, int64_t *ret_offset_ms)
 {
-    int64_t offsets[CLUSTER_SERVERS_MAX + 1] = {0}; /* the first is this machine's own */
+    int64_t offsets[CLUSTER_SERVERS_MAX + 1] = {0}; /* The first offset, 0, is this machine's own. */
     unsigned count = 1;
     for (unsigned i = 0; i < page->server_count && i < CLUSTER_SERVERS_MAX; i++) {
         const struct page_server *s = &page->servers[i];
@@ -39,7 +39,7 @@ void clock_check_on_page(struct clock_check *clock, const struct known_cluster *
     if (!k->view_valid)
         return;
     if (!clock_compare(&k->view, k->self_id, wall_ms, &clock->offset_ms)) {
-        clock->changed_ns = now_ns; /* without peers, nothing confirms the last verdict */
+        clock->changed_ns = now_ns; /* Without another clock to compare with, this time does not confirm is_wrong. */
     } else if (clock_is_trusted(clock->offset_ms, !clock->is_wrong) == clock->is_wrong) {
         clock->is_wrong = !clock->is_wrong;
         clock->healthd_is_informed = false;
@@ -62,7 +62,8 @@ void clock_check_note_informed(struct clock_check *clock, uint64_t now_ns)
 
 bool clock_check_taints_health(const struct clock_check *clock, uint64_t now_ns)
 {
-    /* healthd repeats its check when it is told. A result that comes at once may be that of an earlier check. */
+    /* healthd repeats its check when it receives MSG_CLOCK, but a result that arrives right afterwards may be from an
+     * earlier check. */
     return clock->is_wrong &&
            (!clock->healthd_is_informed || now_ns < clock->informed_ns + LIMIT_WORKER_MARGIN_MS * MS_NS);
 }

@@ -1,33 +1,37 @@
-/* Compares this machine's clock with the times in the peers' records, to find out whether it can be trusted. Pure. */
+/* Decides whether this machine's wall clock can be trusted, by comparing it with the times in the other members' status
+ * reports. The functions change only struct clock_check. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_OBSERVE_CLOCK_CHECK_H
 #define OC_SUPERVISOR_CONDUCTOR_OBSERVE_CLOCK_CHECK_H
 
 #include "supervisor/conductor/observe/cluster.h"
 
-/* Computes how far this machine's clock is ahead of the median clock of all members that were heard lately, itself
- * included. If there are two in the middle, the one that is further off counts: with two clocks, either may be wrong.
- * Returns false when no other member was heard. */
+/* Computes how far this machine's clock is ahead of the median clock of all members with a current status report,
+ * including this one. Of two middle values, the one further from this clock counts, because either of two clocks may be
+ * wrong. Returns false if no other member has a current report. */
 bool clock_compare(const struct page_consensus *page, const char *self_id, uint64_t wall_ms, int64_t *ret_offset_ms);
 
-/* The limit for trusting the clock again is lower, so that the verdict does not flicker. */
+/* Returns whether a clock with this offset is trusted. The limit is lower for a clock that was not trusted before, so
+ * that the result does not flap. */
 bool clock_is_trusted(int64_t offset_ms, bool was_trusted);
 
 struct clock_check {
     bool is_wrong;
     int64_t offset_ms;
-    uint64_t changed_ns; /* when is_wrong last changed */
-    /* is_wrong, once that has lasted. After this machine stood still or was cut off, it reads old records first, and
-     * its clock seems to be ahead for a moment. */
+    uint64_t changed_ns; /* When is_wrong last changed, or when there was last no other clock to compare with. */
+    /* The value of is_wrong once that has been stable for LIMIT_UNREACHABLE_MS. After a suspension or a partition, this
+     * node reads old status reports first, so its clock briefly seems to be ahead. */
     bool stays_wrong;
-    bool healthd_is_informed; /* it must, because a wrong clock makes op-node's blocks look old */
-    uint64_t informed_ns;     /* when healthd was last told */
+    /* healthd has the current value of is_wrong, which it needs because a wrong clock makes op-node's head look
+     * stale. */
+    bool healthd_is_informed;
+    uint64_t informed_ns; /* When is_wrong was last sent to healthd. */
 };
 
 void clock_check_on_page(struct clock_check *clock, const struct known_cluster *k, uint64_t wall_ms, uint64_t now_ns);
-/* healthd has started or ended. A new healthd trusts the clock until it is told otherwise. */
+/* Call this when healthd starts or exits. A new healthd trusts the clock until it receives MSG_CLOCK. */
 void clock_check_on_healthd(struct clock_check *clock);
 void clock_check_note_informed(struct clock_check *clock, uint64_t now_ns);
-/* Whether a health check whose result arrives now may have used a wrong clock. */
+/* Returns whether a health check whose result arrives now may have relied on a wrong clock. */
 bool clock_check_taints_health(const struct clock_check *clock, uint64_t now_ns);
 
 #endif

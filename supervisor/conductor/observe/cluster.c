@@ -4,7 +4,8 @@
 
 #include <string.h>
 
-/* Most of the page is room for more servers. So this copies as many as last time, and all only if there are more. */
+/* Copies the consensus worker's page into k->view, and returns whether that succeeded. Most of the page is unused space
+ * for servers, so the whole page is copied only if the number of servers has grown. */
 static bool copy_page(struct known_cluster *k)
 {
     const size_t len = page_consensus_bytes(k->view.server_count);
@@ -19,10 +20,11 @@ void cluster_read_page(struct known_cluster *k)
     k->view_valid = copy_page(k);
     if (!k->view_valid)
         memset(&k->view, 0, sizeof k->view);
-    /* A foreign op-node stays so while consensus is down, or has not applied its log again. */
+    /* The chain ID is preserved while consensus is down or is reapplying its log, so that an op-node on another chain
+     * is still recognized. */
     if (k->has_had_head && !k->view.head_valid && !chain_id_is_known(&k->view.chain))
         k->view.chain = chain;
-    /* Shared memory may hold garbage if consensus crashed: cap the count and terminate every string. */
+    /* The page may hold garbage if consensus crashed, so the count is capped and the strings are terminated. */
     k->view.server_count = (uint32_t)min_u64(k->view.server_count, CLUSTER_SERVERS_MAX);
     for (unsigned i = 0; i < k->view.server_count; i++) {
         k->view.servers[i].id[SERVER_ID_SIZE - 1] = '\0';
@@ -35,7 +37,7 @@ void cluster_read_page(struct known_cluster *k)
     k->last.head = k->view.head;
 }
 
-/* Returns whether this node has led until now. */
+/* Marks this node as no longer leading. Returns whether it was the leader until now. */
 static bool end_leadership(struct known_cluster *k, uint64_t now_ns)
 {
     if (!cluster_is_led_here(k))
@@ -45,8 +47,9 @@ static bool end_leadership(struct known_cluster *k, uint64_t now_ns)
     return true;
 }
 
-/* A candidate runs its pre-vote without a leader, whereas a transfer target follows its leader until the new term. A
- * leader that was removed or demoted is not lost, although it leaves without a transfer. */
+/* Returns whether the term that is ending lost its leader through a failure. A candidate has no known leader during its
+ * pre-vote, whereas a transfer target follows the old leader until the new term. A leader that was removed or demoted
+ * also leaves without a transfer, but has not failed. */
 static bool has_lost_leader(const struct known_cluster *k)
 {
     return *k->last.leader_id == '\0' && cluster_member_or_blank(k, k->leader_id)->suffrage == SUFFRAGE_VOTER;

@@ -1,4 +1,4 @@
-/* What consensus says: who leads, who the members are, and what they report. */
+/* The supervisor's copy of what the consensus worker reports: the leader, the members, and their status reports. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_OBSERVE_CLUSTER_H
 #define OC_SUPERVISOR_CONDUCTOR_OBSERVE_CLUSTER_H
 
@@ -8,34 +8,35 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* This node's place in the cluster. */
+/* Which node leads, from this node's point of view. */
 enum leadership {
-    LEADERSHIP_UNKNOWN,           /* nobody is known to lead, and this node has not led last */
-    LEADERSHIP_ELSEWHERE,         /* another node leads */
-    LEADERSHIP_ENDED,             /* this node led last, and nobody is known to lead now */
-    LEADERSHIP_ENDED_WITH_WORKER, /* as DEPOSED, but only because its consensus worker ended */
+    LEADERSHIP_UNKNOWN,           /* No leader is known, and this node was not the last leader. */
+    LEADERSHIP_ELSEWHERE,         /* Another node leads. */
+    LEADERSHIP_ENDED,             /* This node was the last leader, and no new leader is known. */
+    LEADERSHIP_ENDED_WITH_WORKER, /* This node was the last leader, and its consensus worker has exited since. */
     LEADERSHIP_HERE,
     LEADERSHIP_COUNT
 };
 
 struct known_cluster {
     const char *self_id;
-    bool is_up;                     /* the consensus worker */
-    const struct page_reader *page; /* its status page */
-    struct page_consensus view;     /* the latest contents of that */
+    bool is_up;                     /* The consensus worker is running. */
+    const struct page_reader *page; /* The reader of the consensus worker's shared memory page, or NULL. */
+    struct page_consensus view;     /* The last copy of that page. It is all zero unless view_valid is set. */
     bool view_valid;
     bool has_had_head;
-    struct msg_leadership last; /* its newest message, with the head of the page */
+    struct msg_leadership last; /* The newest leadership message, with the consensus head updated from the page. */
     enum leadership leadership;
-    uint64_t since_ns;              /* when this node last won or lost leadership */
-    uint64_t leaderless_ns;         /* since when no leader is known; UINT64_MAX: one is known */
-    bool has_reported;              /* consensus has run since this process started */
-    bool others_led;                /* another node has led since this process started */
-    bool had_lost_leader;           /* when the current term began */
-    char leader_id[SERVER_ID_SIZE]; /* the last known leader, which may be this node */
+    uint64_t since_ns;              /* When this node last won or lost leadership. */
+    uint64_t leaderless_ns;         /* Since when no leader has been known, or UINT64_MAX while one is known. */
+    bool has_reported;              /* A leadership message has arrived since the supervisor started. */
+    bool others_led;                /* Another node has led since the supervisor started. */
+    bool had_lost_leader;           /* The current term began because the previous leader failed, not by a transfer. */
+    char leader_id[SERVER_ID_SIZE]; /* The name of the last known leader, which may be this node. */
 };
 
-/* Both can happen between two messages, in this order. */
+/* How this node's leadership has changed. If both fields are set, the node lost leadership and then won a later
+ * term. */
 struct leadership_change {
     bool is_lost, is_won;
 };
@@ -44,7 +45,7 @@ void cluster_read_page(struct known_cluster *k);
 struct leadership_change cluster_on_leadership(struct known_cluster *k, const struct msg_leadership *m,
                                                uint64_t now_ns);
 struct leadership_change cluster_on_worker(struct known_cluster *k, bool is_up, uint64_t now_ns);
-/* A transfer has succeeded. Consensus reports the new leader only later. */
+/* Ends this node's leadership after a successful transfer, without waiting for consensus to report the new leader. */
 struct leadership_change cluster_on_transfer(struct known_cluster *k, uint64_t now_ns);
 
 static inline bool cluster_is_led_here(const struct known_cluster *k)
@@ -52,15 +53,15 @@ static inline bool cluster_is_led_here(const struct known_cluster *k)
     return k->leadership == LEADERSHIP_HERE;
 }
 
-/* Whether another node is known to lead. */
+/* Returns whether another node is known to lead. */
 bool cluster_is_led_elsewhere(const struct known_cluster *k);
-/* Returns NULL when no such member is known. */
+/* Returns the member with this name, or NULL if there is none. */
 const struct page_server *cluster_find_member(const struct known_cluster *k, const char *id);
-/* The same, but an unknown member is a non-voter that has never reported. */
+/* Like cluster_find_member(), but returns a non-voter without a status report instead of NULL. */
 const struct page_server *cluster_member_or_blank(const struct known_cluster *k, const char *id);
-/* Iterates over the other members: pass NULL to get the first. Returns NULL at the end. */
+/* Iterates over the members other than this node. Pass NULL as `s` to get the first one. Returns NULL at the end. */
 const struct page_server *cluster_next_other(const struct known_cluster *k, const struct page_server *s);
-/* The same for those with a current status report. */
+/* Like cluster_next_other(), but skips members without a current status report. */
 const struct page_server *cluster_next_reporting(const struct known_cluster *k, const struct page_server *s);
 
 #endif

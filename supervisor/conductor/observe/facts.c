@@ -23,7 +23,7 @@ void facts_init(struct facts *f, const struct options *opts, uint64_t now_ns)
     f->node.is_managed = opts->node_argv != NULL;
     f->node.sequencer = f->node.is_managed || opts->raft_witness ? SEQUENCER_DOWN : SEQUENCER_UNKNOWN;
     f->node.health.client.kind = opts->node_kind;
-    f->node.was_idle = f->node.is_managed; /* a managed op-node starts with its sequencer stopped */
+    f->node.was_idle = f->node.is_managed; /* A managed op-node starts with its sequencer stopped. */
     update_timing(f);
 }
 
@@ -103,10 +103,11 @@ void facts_on_healthd(struct facts *f, bool is_up)
     if (is_up)
         return;
     op_node_on_healthd_down(&f->node);
-    position_forget_rewind(&f->position); /* the next healthd could not show that L1 has changed since */
+    /* The next healthd restarts its L1 counters, so it could not show that L1 has changed since op-node's rewind. */
+    position_forget_rewind(&f->position);
 }
 
-/* ---- what follows from several of them ---- */
+/* ---- derived facts ---- */
 
 uint64_t facts_cluster_wall_ms(const struct facts *f)
 {
@@ -161,8 +162,9 @@ static uint64_t count_missing_blocks(const struct facts *f)
 
 bool facts_is_within_window(const struct facts *f)
 {
-    /* When payloads are large, fewer of them may be kept. If nearly nothing is kept, the chain is only new here:
-     * op-node's head is reported late, so op-node would seem to lag. */
+    /* The window is also limited in bytes, so it may hold fewer payloads than configured. If it is less than half full,
+     * a low replay depth shows only that this node has few blocks yet, and op-node merely seems to lag because its head
+     * is reported late. */
     const struct page_consensus *view = &f->cluster.view;
     bool is_retained =
         count_missing_blocks(f) <= view->replay_depth || view->retained_bytes < f->opts->window_bytes / 2;

@@ -1,5 +1,6 @@
-/* All that the conductor knows. Each part has an observer in this folder, which takes news in, says what has changed,
- * and touches nothing else. The other folders only read. */
+/* struct facts holds everything that the conductor has observed. Each part of it has a module in this folder, which
+ * stores new observations, returns what has changed, and has no other effects. fence/, decide/ and sequencer/ only read
+ * the facts. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_OBSERVE_FACTS_H
 #define OC_SUPERVISOR_CONDUCTOR_OBSERVE_FACTS_H
 
@@ -17,25 +18,26 @@
 
 enum pause {
     PAUSE_NONE,
-    PAUSE_BY_OPERATOR,          /* by an operator */
-    PAUSE_BY_FENCE,             /* by the conductor: the cluster is new, or another sequencer is running */
-    PAUSE_UNTIL_CLUSTER_STARTS, /* by the conductor: nobody has told the initial members to start the chain */
+    PAUSE_BY_OPERATOR,          /* An operator paused the conductor, by a request or with --paused. */
+    PAUSE_BY_FENCE,             /* The split-brain fence paused it: the cluster is new, or another sequencer runs. */
+    PAUSE_UNTIL_CLUSTER_STARTS, /* This is an initial member, and its cluster has not been told to start the chain. */
 };
 
-/* What this node has been told to do. */
+/* The state that operators' commands, the split-brain fence and a shutdown have set on this node. */
 struct controls {
     enum pause pause;
     bool stopped, overridden, is_shutting_down;
-    uint64_t resumed_ns; /* 0: never */
+    uint64_t resumed_ns; /* When this node was last resumed, or 0 if it never was. */
     enum pause_state pause_state;
-    struct halt_drain_state orders; /* those of the whole cluster. They stay while consensus is down */
-    uint64_t lifts_halt;            /* see msg_status_report */
-    uint64_t unbarred_ns;           /* when the logged orders last ceased to keep this node from sequencing */
+    /* The halt and drain state from the Raft log. It is preserved while consensus is down. */
+    struct halt_drain_state orders;
+    uint64_t lifts_halt;  /* The serial of the halt by pausing that a resume of this node has ended, or 0. */
+    uint64_t unbarred_ns; /* When a halt or drain last stopped barring this node from sequencing. */
 };
 
 struct facts {
     const struct options *opts;
-    uint64_t now_ns, wall_ms; /* when the current event arrived */
+    uint64_t now_ns, wall_ms; /* The monotonic and wall clock times of the input being handled. */
     bool healthd_up;
     struct controls controls;
     struct known_cluster cluster;
@@ -44,9 +46,10 @@ struct facts {
     struct deadline_state deadline;
     struct deadline_settings timing;
     struct op_node node;
-    uint64_t lag_blocks; /* of op-node behind the consensus head, at the last health check */
+    uint64_t lag_blocks; /* How far op-node was behind the consensus head at the last full health check. */
     uint64_t
-        last_check_interval_ms; /* --healthcheck.interval at the last health check: a reload may have cut it since */
+        /* --healthcheck.interval at the last full health check. A reload may have shortened the interval since. */
+        last_check_interval_ms;
     struct safe_lag safe_lag;
     struct op_node_position position;
     struct rpcd_health rpcd;
@@ -54,54 +57,59 @@ struct facts {
 };
 
 void facts_init(struct facts *f, const struct options *opts, uint64_t now_ns);
-/* Moves on to the next event. Returns for how long this process stood still before it; 0: it did not. That time does
- * not count against anybody, because the messages of the workers still wait in their channels. */
+/* Sets the time of the next input. Returns how long the supervisor was suspended before that input, or 0 if it was not.
+ * A suspension does not count towards the timeouts of health checks and rpcd, because the workers' messages from that
+ * time are still queued. */
 uint64_t facts_advance_time(struct facts *f, uint64_t now_ns, uint64_t wall_ms);
-/* building_ns: since when this node, if it leads, has worked on the next block without an outage. */
+/* Reads the consensus worker's page, and updates all facts that depend on it. On a leader, `building_ns` is the time
+ * since which this node has worked on the next block without an outage. */
 void facts_read_page(struct facts *f, uint64_t building_ns);
-/* Call it when op-node's head may have changed. */
+/* Updates f->position. Call this whenever op-node's head may have changed. */
 void facts_update_position(struct facts *f);
 struct op_node_changes facts_on_health(struct facts *f, const struct msg_health *h);
 void facts_on_healthd(struct facts *f, bool is_up);
 
-/* ---- what follows from several of them ---- */
+/* ---- derived facts ---- */
 
-/* The median of the members' clocks, which stays right if this machine's is wrong. */
+/* Returns the median of the members' wall clocks, which stays right if this machine's clock is wrong. */
 uint64_t facts_cluster_wall_ms(const struct facts *f);
 struct base_intervals facts_intervals(const struct facts *f);
-/* The progress deadline for the first attempt at a block. */
+/* Returns the length of the progress deadline for the first attempt at a block. */
 uint64_t facts_first_deadline_ns(const struct facts *f);
-/* Whether this node leads, and has committed a block that recently. */
+/* Returns whether this node leads, its sequencer may be running, and it has committed a block within the last
+ * facts_first_deadline_ns(). */
 bool facts_is_building(const struct facts *f);
-/* When the last health check gets too old to count; 0: there is none. */
+/* Returns when the result of the last full health check expires, or 0 if there is none. */
 uint64_t facts_health_expires_ns(const struct facts *f);
-/* Until when a new leader waits for its first health check; 0: it does not. */
+/* Returns until when a new leader waits for a valid health check, or 0 if it need not wait. */
 uint64_t facts_first_check_due_ns(const struct facts *f);
-/* The consensus head. Without one, this is NULL and cluster.last.head is all zero. */
+/* Returns the consensus head. If there is none, this returns NULL, and cluster.last.head is all zero. */
 const struct block_id *facts_consensus_head(const struct facts *f);
-/* Whether op-node is above the consensus head. */
+/* Returns whether op-node's unsafe head is above the consensus head. */
 bool facts_is_ahead(const struct facts *f);
-/* Whether consensus still has the blocks that op-node lacks … */
+/* Returns whether consensus still retains all the blocks that op-node lacks. */
 bool facts_can_catch_up(const struct facts *f);
-/* … and whether they are few enough to take over at once. */
+/* Returns whether op-node is at most one window behind the consensus head, so that this node can take over at once. */
 bool facts_is_within_window(const struct facts *f);
-/* With a lower safe head, an op-node builds nothing on purpose (safe_lag.h) … */
+/* Returns the lowest safe head with which an op-node builds on the consensus head (see safe_lag.h), or 0 for no
+ * limit. */
 uint64_t facts_min_safe_head(const struct facts *f);
-/* … and whether this node's has one. */
+/* Returns whether op-node builds nothing because it has reached --sequencer.max-safe-lag. */
 bool facts_is_at_safe_lag(const struct facts *f);
 struct ownership facts_ownership(const struct facts *f);
-/* Whether healthd is up, and op-node is this node's to command. */
+/* Returns whether commands may be sent to op-node: healthd is running, and op-node belongs to this node. */
 bool facts_may_command(const struct facts *f);
-/* Whether this node was paused, or the whole cluster. */
+/* Returns whether this node is paused, by itself or by a halt by pausing in the Raft log. */
 bool facts_is_paused(const struct facts *f);
-/* Whether operators have halted the chain, in either way (enum halt_kind) … */
+/* Returns whether the chain is halted, by an ordered halt or by pausing. */
 bool facts_is_halted(const struct facts *f);
-/* … and whether no commit is accepted. */
+/* Returns whether the chain is under an ordered halt, so that consensus accepts no commit. */
 bool facts_is_halted_by_order(const struct facts *f);
 bool facts_is_drained(const struct facts *f);
-/* What this node tells its peers about its pause. */
+/* Returns the pause state for this node's status report. */
 enum pause_state facts_pause_state(const struct facts *f);
-/* Whether an operator controls the sequencer, or wants none. */
+/* Returns whether the conductor is paused or stopped, so that starting and stopping the sequencer is up to an
+ * operator. */
 bool facts_is_manual(const struct facts *f);
 
 #endif

@@ -2,7 +2,8 @@
 
 #include "shared/base/min_max.h"
 
-/* The leader may commit a fifth before the reports reach it. */
+/* Gossip counts as missing after this many missed blocks. The leader may commit one more before the followers' reports
+ * reach it, which gives the five blocks that docs/failover.md names. */
 #define BLOCKS_NEEDED 4
 
 static bool is_missing(const struct gossip *g)
@@ -12,7 +13,8 @@ static bool is_missing(const struct gossip *g)
 
 void gossip_reset(struct gossip *g, const struct known_cluster *k)
 {
-    /* A follower may not have applied the previous leader's last block yet. */
+    /* The next block is skipped too, because this follower may not have applied the previous leader's last block
+     * yet. */
     *g = (struct gossip){.term = k->last.term, .accounted_number = k->view.head.number + 1};
 }
 
@@ -30,7 +32,8 @@ void gossip_on_replay(struct gossip *g, const struct msg_node_result *result, ui
     gossip_on_head(g, saturating_sub(head, result->posted_count), now_ns);
     const uint64_t missed = saturating_sub(target, g->accounted_number);
     g->accounted_number += missed;
-    /* An op-node that is too busy for a replay is also too busy for gossip. */
+    /* A failed replay is no evidence against the leader, because an op-node that is too busy for a replay is also too
+     * busy for gossip. */
     if (result->rc != NODE_OK) {
         g->missed_blocks = g->probe_ns = 0;
         g->misses = (unsigned)min_u64(g->misses, 1);
@@ -40,12 +43,14 @@ void gossip_on_replay(struct gossip *g, const struct msg_node_result *result, ui
         return;
     g->misses++;
     g->missed_blocks += missed;
-    if (!is_current) { /* gossip drops old blocks, and cannot close a gap */
+    /* Gossip drops old blocks and cannot close a gap, so it is not tested while op-node or the chain catches up. */
+    if (!is_current) {
         g->missed_blocks = 0;
         g->misses = 1;
         g->probe_ns = now_ns + LIMIT_NO_BLOCK_MS * MS_NS;
     } else if (is_missing(g)) {
-        /* If replay always came first, a repair of gossip would go unnoticed. */
+        /* Blocks are now replayed at once, but only for a limited time. Otherwise replay would always beat gossip, and
+         * a repair of gossip would go unnoticed. */
         g->probe_ns = now_ns + LIMIT_L1_NOTICE_MS * MS_NS;
     }
 }

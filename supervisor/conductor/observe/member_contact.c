@@ -14,7 +14,8 @@ static bool check_member(struct member_contact *m, const struct page_server *s, 
                          struct contact_change *ret)
 {
     uint64_t age_ns = min_u64(s->contact_age_ms, now_ns / MS_NS) * MS_NS;
-    if (strcmp(m->id, s->id) != 0) { /* a new member gets the full time, too */
+    /* The silence of a new member counts from now, so that it is not reported as unreachable at once. */
+    if (strcmp(m->id, s->id) != 0) {
         *m = (struct member_contact){.last_contact_ns = now_ns};
         memcpy(m->id, s->id, sizeof m->id);
     }
@@ -29,12 +30,14 @@ static bool check_member(struct member_contact *m, const struct page_server *s, 
     return m->is_unreachable != was_unreachable;
 }
 
-/* The connection to a member that hangs or is cut off may stay open. So only its silence counts. */
+/* Only the time since a member's last message counts, because the connection to a hung or partitioned member may stay
+ * open. */
 unsigned contacts_check(struct contacts *contacts, const struct known_cluster *k, uint64_t now_ns,
                         struct contact_change ret[CLUSTER_SERVERS_MAX])
 {
     unsigned count = 0;
-    if (!k->view_valid || !k->is_up) { /* without consensus, no member can be heard */
+    /* While the consensus worker is down, no message can arrive, so that time does not count as silence. */
+    if (!k->view_valid || !k->is_up) {
         for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++)
             if (!contacts->of[i].is_unreachable)
                 contacts->of[i].last_contact_ns = now_ns;

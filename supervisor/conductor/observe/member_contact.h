@@ -1,4 +1,5 @@
-/* Notices when another member falls silent, and when it is heard from again. Pure. */
+/* Detects when another member becomes unreachable or reachable again, for events and log lines. The functions change
+ * only struct contacts. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_OBSERVE_MEMBER_CONTACT_H
 #define OC_SUPERVISOR_CONDUCTOR_OBSERVE_MEMBER_CONTACT_H
 
@@ -9,7 +10,7 @@ struct contacts {
         char id[SERVER_ID_SIZE];
         uint64_t last_contact_ns;
         bool is_unreachable;
-    } of[CLUSTER_SERVERS_MAX]; /* in the order of consensus's page */
+    } of[CLUSTER_SERVERS_MAX]; /* The members have the same indexes as on the consensus worker's page. */
 };
 
 struct contact_change {
@@ -18,10 +19,10 @@ struct contact_change {
     uint64_t silence_ns;
 };
 
-/* Returns for how many members it has changed since the last call. */
+/* Writes to `ret` the members whose reachability has changed since the last call, and returns their number. */
 unsigned contacts_check(struct contacts *contacts, const struct known_cluster *k, uint64_t now_ns,
                         struct contact_change ret[CLUSTER_SERVERS_MAX]);
-/* This process stood still for passed_ns. This time does not count as silence of the other members. */
+/* Notes that the supervisor was suspended for `passed_ns`, which does not count as silence of the other members. */
 void contacts_note_suspension(struct contacts *contacts, uint64_t passed_ns);
 
 #endif

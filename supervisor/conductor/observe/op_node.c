@@ -2,7 +2,7 @@
 
 #include "shared/base/min_max.h"
 
-/* ---- the sequencer ---- */
+/* ---- sequencer state ---- */
 
 /* clang-format off */
 #define ROW(state, down, up, idle, runs, silence, unclear)                          \
@@ -41,7 +41,7 @@ void op_node_observe_sequencer(struct op_node *n, enum sequencer_observation new
     n->was_idle |= n->sequencer <= SEQUENCER_IDLE;
 }
 
-/* ---- health ---- */
+/* ---- health reports ---- */
 
 static void store_full_check(struct op_node *n, uint64_t now_ns)
 {
@@ -51,7 +51,8 @@ static void store_full_check(struct op_node *n, uint64_t now_ns)
     n->checked_ns = now_ns;
 }
 
-/* Whether a head is lower than before, or another block of the same height. Number 0: the head is not known. */
+/* Returns whether the head `now` is lower than the previous head `previous`, or is another block at the same height,
+ * and stores the new head. An unknown head, which has number 0, is ignored. */
 static bool detect_rewind(struct block_id *high, const struct block_id *now)
 {
     bool back = now->number <= high->number && !block_id_equal(now, high);
@@ -79,7 +80,8 @@ static void compare_heads(struct op_node *n, const struct block_id *head, uint64
         n->el_rewound_until_ns = 0;
 }
 
-/* What --l1.rpc shows does not depend on op-node. */
+/* Copies the facts about --l1.rpc. They do not depend on op-node, so they are valid even in a report that is otherwise
+ * ignored. */
 static void copy_l1_endpoint(struct chain_facts *known, const struct chain_facts *news)
 {
     known->endpoint_state = news->endpoint_state;
@@ -93,7 +95,8 @@ struct op_node_changes op_node_on_health(struct op_node *n, const struct msg_hea
     struct op_node_changes news = {0};
     copy_l1_endpoint(&n->health.facts, &h->facts);
     n->health.endpoint = h->endpoint;
-    /* healthd may not have looked yet, or at a managed op-node that has exited since. A witness has none. */
+    /* The report is ignored if healthd has not checked op-node yet, if it describes a managed process that has exited
+     * since, or if this node has no op-node. */
     if (h->checked_mono_ns == 0 || n->sequencer == SEQUENCER_DOWN ||
         (n->is_managed && h->node_incarnation != n->incarnation))
         return news;
@@ -112,7 +115,7 @@ struct op_node_changes op_node_on_health(struct op_node *n, const struct msg_hea
     n->health = *h;
     if (h->client.kind == CLIENT_AUTO)
         n->health.client.kind = kind;
-    if (h->is_identified == 0) { /* until healthd has asked again */
+    if (h->is_identified == 0) { /* The last known identity is preserved until healthd has identified op-node again. */
         n->health.facts.chain = known.chain;
         n->health.facts.node_id = known.node_id;
     }
@@ -134,22 +137,22 @@ void op_node_on_process(struct op_node *n, bool is_up, uint32_t incarnation)
     n->is_checked = n->has_answered = false;
     n->last_head = n->last_el_head = (struct block_id){0};
     n->el_rewound_until_ns = 0;
-    /* A new op-node does not sequence, but this counts only after op-node has confirmed it. */
+    /* A new op-node does not sequence, but it counts as idle only after it has confirmed that. */
     op_node_observe_sequencer(n, is_up ? OBSERVED_NODE_UP : OBSERVED_NODE_DOWN);
 }
 
 void op_node_on_result(struct op_node *n, const struct msg_node_result *result)
 {
-    /* The answer to a stop has only a hash. */
+    /* Two results do not carry op-node's head: a stop returns only a hash, and NODE_BAD_HASH returns the bad block. */
     if (result->verb != NODE_CMD_STOP && result->rc != NODE_BAD_HASH && result->head.number != 0)
         n->health.unsafe_head = result->head;
 }
 
 void op_node_on_healthd_down(struct op_node *n)
 {
-    n->health.rewind_count = 0; /* the next healthd counts from zero */
+    n->health.rewind_count = 0; /* The next healthd process counts from zero. */
     if (n->health.facts.endpoint_state != L1_ENDPOINT_NONE)
         n->health.facts.endpoint_state = L1_ENDPOINT_UNREACHABLE;
-    /* The last health check still counts for a while, but the sequencer may start or stop. */
+    /* The last health check stays valid for a while, but the sequencer may start or stop unobserved. */
     op_node_observe_sequencer(n, OBSERVED_NO_ANSWER);
 }

@@ -1,4 +1,5 @@
-/* What healthd reports about op-node, and the state table of what is known about its sequencer. Pure. */
+/* The supervisor's view of op-node: healthd's reports, and a state machine that tracks whether op-node's sequencer is
+ * running. The functions change only struct op_node. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_OBSERVE_OP_NODE_H
 #define OC_SUPERVISOR_CONDUCTOR_OBSERVE_OP_NODE_H
 
@@ -10,11 +11,11 @@
 #include <stdint.h>
 
 enum sequencer_state {
-    SEQUENCER_DOWN,    /* op-node is down, or this node has no op-node */
-    SEQUENCER_IDLE,    /* op-node says that it does not sequence */
-    SEQUENCER_UNKNOWN, /* op-node has not said yet; a new op-node is idle */
-    SEQUENCER_MAY_RUN, /* it ran or was told to start, but its present state is not known */
-    SEQUENCER_RUNS,    /* op-node says so */
+    SEQUENCER_DOWN,    /* op-node is down, or this node has no op-node. */
+    SEQUENCER_IDLE,    /* op-node reports that it is not sequencing. */
+    SEQUENCER_UNKNOWN, /* op-node has not answered, but is new or was last seen idle. */
+    SEQUENCER_MAY_RUN, /* The sequencer was running or was sent a command, and its current state is unknown. */
+    SEQUENCER_RUNS,    /* op-node reports that it is sequencing. */
     SEQUENCER_STATE_COUNT
 };
 
@@ -23,64 +24,68 @@ enum sequencer_observation {
     OBSERVED_NODE_UP,
     OBSERVED_IDLE,
     OBSERVED_RUNNING,
-    OBSERVED_NO_ANSWER,      /* op-node does not answer, or healthd is down */
-    OBSERVED_UNKNOWN_RESULT, /* it was told to start or to stop, and the result is not known */
+    OBSERVED_NO_ANSWER,      /* op-node does not answer, or healthd is down. */
+    OBSERVED_UNKNOWN_RESULT, /* op-node was sent a start or a stop, and the result is unknown. */
     OBSERVED_COUNT
 };
 
 enum sequencer_state sequencer_state_next(enum sequencer_state state, enum sequencer_observation observation);
-/* Converts op-node's answer to admin_sequencerActive (enum node_tristate). */
+/* Converts op-node's answer to admin_sequencerActive (an enum node_tristate) into an observation. */
 enum sequencer_observation sequencer_observation_of(uint32_t active);
-/* Converts the state for the status page. */
+/* Converts the state into the `active` field of the supervisor's page. */
 enum node_tristate sequencer_state_as_tristate(enum sequencer_state state);
 
 struct op_node {
     bool is_managed;
     uint32_t incarnation;
     enum sequencer_state sequencer;
-    bool was_idle; /* the sequencer was idle once: if it runs now, it was started after this conductor */
+    bool was_idle; /* The sequencer has been seen idle, so if it runs now, it was started after this conductor. */
     struct msg_health health;
-    /* The last full check: */
-    bool is_checked;  /* there was one of this op-node */
-    uint32_t failing; /* see msg_health */
+    /* The next three fields describe the last full health check. */
+    bool is_checked;  /* The current op-node process has had a full check. */
+    uint32_t failing; /* The HEALTH_BIT()s of the checks that failed. */
     uint64_t checked_ns;
     struct block_id last_head,
-        last_el_head; /* the last heads of op-node and its execution client, to notice when they go back */
+        last_el_head; /* The previous heads of op-node and its execution client, for detecting rewinds. */
     bool was_unreachable;
-    bool has_answered;            /* this process has, so it is no longer starting */
-    uint64_t el_rewound_until_ns; /* the execution client has lost its head, so no permit is given until then */
-    uint64_t moved_ns;            /* when op-node's unsafe head last rose; 0: never */
-    uint64_t l1_timestamp;        /* of the newest L1 head that it has reported */
+    bool has_answered; /* The current op-node process has answered a call, so it is no longer starting. */
+    /* The execution client has rewound, so no commit permit is granted before this time. It is reset to 0 when the
+     * client reaches the consensus head. */
+    uint64_t el_rewound_until_ns;
+    uint64_t moved_ns;     /* When op-node's unsafe head last rose, or 0 if it never has. */
+    uint64_t l1_timestamp; /* The timestamp of the newest L1 head that op-node has reported. */
     struct block_time block_time;
 };
 
-/* What a report has shown. */
+/* The changes that one health report has shown. */
 struct op_node_changes {
-    bool is_accepted; /* false: it says nothing about this op-node */
+    bool is_accepted; /* The report is about the current op-node process. If not, all other fields are false. */
     bool has_full_check;
-    bool has_recovered; /* it reaches L1 again, or passes a check that does not depend on the chain's progress */
-    bool may_be_new;    /* another process may have taken op-node's place */
+    /* op-node reaches L1 again, or a check that does not depend on the chain's progress passes again. */
+    bool has_recovered;
+    bool may_be_new; /* An unmanaged op-node answers again after an outage, so it may have been restarted. */
     bool has_rewound, el_has_rewound;
-    bool has_abandoned_blocks; /* see msg_health.left_count */
+    bool has_abandoned_blocks; /* op-node has rewound although its execution client had lost no blocks. */
 };
 
-/* head: of consensus; NULL: none. is_clock_suspect: the check may have used a wrong clock. */
+/* Stores a health report. `head` is the consensus head, or NULL if there is none. With `is_clock_suspect`, a check that
+ * failed for a stale unsafe head is ignored, because the check may have used a wrong clock. */
 struct op_node_changes op_node_on_health(struct op_node *n, const struct msg_health *h, const struct block_id *head,
                                          bool is_clock_suspect, uint64_t now_ns);
-/* The managed op-node was spawned or has exited. */
+/* Notes that the managed op-node was spawned (`is_up`) or has exited. */
 void op_node_on_process(struct op_node *n, bool is_up, uint32_t incarnation);
-/* A command has read op-node's head. */
+/* Stores the unsafe head from a command's result, which is newer than that of the last health check. */
 void op_node_on_result(struct op_node *n, const struct msg_node_result *result);
 void op_node_on_healthd_down(struct op_node *n);
 void op_node_observe_sequencer(struct op_node *n, enum sequencer_observation observation);
 
-/* Returns false when op-node did not answer the last health check. */
+/* Returns false if op-node did not answer the last health check, and true before the first check. */
 static inline bool op_node_answers(const struct op_node *n)
 {
     return !n->is_checked || n->health.node_reachable != 0;
 }
 
-/* Whether it has been checked, and answered. */
+/* Returns whether op-node has been checked and answered the last check. */
 static inline bool op_node_is_reached(const struct op_node *n)
 {
     return n->is_checked && n->health.node_reachable != 0;
@@ -101,13 +106,13 @@ static inline bool op_node_has_quirk(const struct op_node *n, uint32_t quirks)
     return client_has(n->health.client.kind, quirks);
 }
 
-/* Whether it has no head, or one that its execution client lacks, and blocks would help. */
+/* Returns whether op-node needs replayed blocks because it has no head, or a head that its execution client lacks. */
 static inline bool op_node_needs_blocks(const struct op_node *n)
 {
     return n->health.client.needs_from != 0;
 }
 
-/* The number of the newest block that op-node could build on. */
+/* Returns the number of the newest block on which op-node could build. */
 static inline uint64_t op_node_usable_head(const struct op_node *n)
 {
     return op_node_needs_blocks(n) ? n->health.client.needs_from - 1 : n->health.unsafe_head.number;
@@ -118,7 +123,7 @@ static inline bool op_node_fails(const struct op_node *n, enum health_reason che
     return (n->failing & HEALTH_BIT(check)) != 0;
 }
 
-/* Whether all checks pass, except perhaps that of the head's age. */
+/* Returns whether all health checks pass, except perhaps the check of the unsafe head's age. */
 static inline bool op_node_is_healthy_except_age(const struct op_node *n)
 {
     return (n->failing & ~HEALTH_BIT(HEALTH_UNSAFE_LAG)) == 0;

@@ -1,4 +1,5 @@
-/* Whether op-node is this node's own, and follows this chain. One that does not say who it is counts as both. Pure. */
+/* Checks that op-node follows the cluster's chain and is not shared with another member. An op-node that reports no
+ * identity passes both checks. The function has no side effects. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_OBSERVE_OP_NODE_OWNER_H
 #define OC_SUPERVISOR_CONDUCTOR_OBSERVE_OP_NODE_OWNER_H
 
@@ -9,8 +10,10 @@ struct ownership {
     bool may_command;
 };
 
-/* Nothing shows which of two conductors an op-node belongs to, except that it sequences only for its own. So a leader
- * may always try. leader_id: "" if none is known. */
+/* Returns the readiness reason, and whether this node may send commands to its op-node. If two conductors share an
+ * op-node, nothing shows which is the right one, except that op-node commits only to its own. A leader may therefore
+ * always send commands, and a follower may not if it shares the leader's op-node. `leader_id` is "" if no leader is
+ * known. */
 struct ownership op_node_owner_find(const struct chain_facts *own, const struct page_consensus *page,
                                     const char *self_id, const char *leader_id);
 

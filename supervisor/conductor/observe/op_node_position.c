@@ -27,10 +27,12 @@ void position_update(struct op_node_position *p, const struct msg_health *h, con
 {
     enum head_position kind =
         page->head_position <= POSITION_DIVERGED ? (enum head_position)page->head_position : POSITION_ON_CHAIN;
-    /* On another branch of L1, the blocks may be good again. If they are not, op-node leaves them again. */
+    /* A rewind stops being evidence when it is too old or when L1 reorgs again, which may make the abandoned blocks
+     * valid again. If those blocks are still orphaned, op-node will rewind again. */
     if (now_ns >= p->rewound_ns + LIMIT_REWIND_EVIDENCE_MS * MS_NS || h->l1_reorg_count != p->l1_breaks)
         position_forget_rewind(p);
-    /* Consensus hears of a lower head a moment later. Until then, op-node must not get the blocks back. */
+    /* The page still describes an earlier head of op-node. If op-node has just rewound, that must show at once, or the
+     * abandoned blocks would be replayed before consensus has assessed the rewind. */
     if (hash_is_known(h->unsafe_head.hash) && !block_id_equal(&page->assessed_head, &h->unsafe_head)) {
         if (block_id_equal(&h->unsafe_head, &p->rewound_to))
             kind = POSITION_REWOUND;
@@ -58,7 +60,8 @@ void position_fill_report(const struct op_node_position *p, const struct msg_hea
         r->facts.ancestor = (struct block_id){0};
         return;
     }
-    /* A new process's head must not vouch for the old one's chain: the cluster would take that name for good. */
+    /* Until healthd has identified a new op-node process, the chain ID is that of the old process. It is withheld,
+     * because the cluster could permanently store that ID together with the new process's head. */
     if (h->is_identified == 0 && r->reason != READY_OTHER_CHAIN)
         r->facts.chain = (struct chain_id){0};
     r->rewound_to = p->rewound_to;

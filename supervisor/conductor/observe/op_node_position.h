@@ -1,5 +1,6 @@
-/* Where op-node stands. Consensus judges that (enum placement). This keeps what it needs to know, and since when it is
- * so. It only observes: decide/course.h says what follows. */
+/* Tracks the position of op-node's unsafe head relative to the committed chain (enum head_position), and op-node's last
+ * rewind. The consensus worker computes the position from this node's status report. decide/recovery_action.h chooses
+ * what to do about it. The functions change only their output arguments. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_OBSERVE_OP_NODE_POSITION_H
 #define OC_SUPERVISOR_CONDUCTOR_OBSERVE_OP_NODE_POSITION_H
 
@@ -8,27 +9,32 @@
 struct op_node_position {
     enum head_position kind;
     uint64_t since_ns;
-    struct block_id rewound_to, rewound_from; /* see msg_status_report */
+    /* The heads after and before op-node's last rewind, or all zero once that rewind is no longer evidence. */
+    struct block_id rewound_to, rewound_from;
     uint64_t rewound_ns;
-    uint64_t l1_breaks, l1_jumps;      /* at that time: see msg_health */
-    struct block_id l1_head;           /* at that time */
-    bool is_repeated;                  /* it had gone back to that block on an earlier L1 head, too */
-    struct block_id own_head_start_l1; /* op-node's L1 head when its sequencer was last started on its own head */
+    /* healthd's counts of op-node's L1 reorgs and L1 discontinuities at the last rewind. */
+    uint64_t l1_breaks, l1_jumps;
+    struct block_id l1_head; /* op-node's L1 head at the last rewind. */
+    bool is_repeated;        /* op-node had already rewound to the same block under an earlier L1 head. */
+    /* op-node's L1 head when the sequencer was last started on op-node's own head. */
+    struct block_id own_head_start_l1;
 };
 
-/* op-node has gone back from h->rewound_from to h->left_for. */
+/* Notes that op-node has rewound from h->rewound_from to h->rewound_to. */
 void position_note_rewind(struct op_node_position *p, const struct msg_health *h, uint64_t now_ns);
 void position_forget_rewind(struct op_node_position *p);
-/* Its sequencer was started on its own head, when it had that L1 head. */
+/* Notes that the sequencer was started on op-node's own head, at a time when op-node's L1 head was `l1_head`. */
 void position_note_own_head_start(struct op_node_position *p, const struct block_id *l1_head);
-/* Call it when op-node's head or the page may have changed. */
+/* Updates the position. Call this whenever op-node's head or the consensus worker's page may have changed. */
 void position_update(struct op_node_position *p, const struct msg_health *h, const struct page_consensus *page,
                      uint64_t now_ns);
 
-/* Whether the sequencer's block would be better evidence if op-node went back once more. Only a reset makes it forget
- * the L1 block that it wants to build on. */
+/* Returns whether a second rewind would be better evidence of an L1 reorg than the last one. That is so if op-node's L1
+ * heads have had a discontinuity since, or if the last rewind was inconclusive and op-node has a new L1 head. Only the
+ * reset that accompanies a rewind makes op-node choose its next L1 origin afresh. */
 bool position_is_rewind_outdated(const struct op_node_position *p, const struct msg_health *h);
-/* Fills in the facts about op-node that consensus needs. */
+/* Fills in the parts of the status report from which consensus computes the position and the evidence of an L1
+ * reorg. */
 void position_fill_report(const struct op_node_position *p, const struct msg_health *h,
                           struct msg_status_report *record);
 

@@ -11,7 +11,7 @@ static const enum watched_sequencer next[][SEQUENCER_STATE_COUNT] = {
 
 _Static_assert(CLUSTER_SERVERS_MAX <= 32, "a set of members fits into 32 bits");
 
-/* Returns the other voters that currently report this state, with a bit for each position in the membership. */
+/* Returns the other voters that currently report `pause_state`, as bits by position in the membership. */
 static uint32_t find_voters(const struct known_cluster *k, enum pause_state pause_state)
 {
     uint32_t voters = 0;
@@ -21,8 +21,10 @@ static uint32_t find_voters(const struct known_cluster *k, enum pause_state paus
     return voters;
 }
 
-/* A voter that was paused and has restarted does not undo the first step. One that was merely silent does, until the
- * halt is complete. Otherwise a short freeze of the only unpaused voter would turn any later stop into a halt. */
+/* Returns whether a voter has cancelled the first step of the halt. A resumed voter always does, and a paused voter
+ * that has restarted never does. A voter that was merely unreachable and returns unpaused does so until the halt is
+ * complete. Otherwise a short freeze of the only unpaused voter would turn any later stop of the sequencer into a
+ * halt. */
 static bool is_cancelled(const struct pause_watch *w, const struct known_cluster *k)
 {
     return find_voters(k, PAUSE_STATE_RESUMED) != 0 ||
@@ -36,9 +38,11 @@ void pause_watch_update(struct pause_watch *w, const struct known_cluster *k, en
         *w = (struct pause_watch){0};
         return;
     }
-    /* An unmanaged op-node that crashes is never SEQUENCER_DOWN. It comes back idle, which would look like a stop. */
+    /* An unmanaged op-node that crashes never becomes SEQUENCER_DOWN. It returns idle, which would look like an
+     * operator's stop, so refused connections count as down here. */
     w->sequencer = next[w->sequencer][node->health.node_gone != 0 ? SEQUENCER_DOWN : node->sequencer];
-    if (k->view_valid && k->view.membership_version != w->membership_version) { /* the positions may have changed */
+    /* The members' positions may have changed. */
+    if (k->view_valid && k->view.membership_version != w->membership_version) {
         w->membership_version = k->view.membership_version;
         w->seen_paused = 0;
     }

@@ -1,6 +1,7 @@
-/* The leader watches for both steps of a halt by pauses (consensus/rules/halt_by_pausing.h): all members are paused,
- * and then its sequencer stops while op-node runs on. This catches the halts that the log has not been prepared for: in
- * a cluster of one, after a member has restarted or died between the steps, and below the level of orders. Pure. */
+/* Lets the leader detect both steps of a halt by pausing (see consensus/rules/halt_by_pausing.h): all members are
+ * paused, and then the leader's sequencer stops while op-node keeps running. This catches the halts whose first step is
+ * not in the Raft log: in a single-node cluster, after a member has restarted or failed between the steps, and at a
+ * feature level without orders. The functions change only struct pause_watch. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_OBSERVE_PAUSE_WATCH_H
 #define OC_SUPERVISOR_CONDUCTOR_OBSERVE_PAUSE_WATCH_H
 
@@ -10,13 +11,14 @@
 enum watched_sequencer { WATCHED_NOTHING, WATCHED_RUNNING, WATCHED_STOP };
 
 struct pause_watch {
-    bool all_were_paused;        /* or silent, and no voter has cancelled that since */
-    uint32_t seen_paused;        /* the voters that have reported a pause since then, by position */
-    uint64_t membership_version; /* which those positions refer to */
+    bool all_were_paused; /* All voters were paused or unreachable at some point, and none has cancelled that since. */
+    /* The voters that have reported a pause while all_were_paused was set, as bits by position in the membership. */
+    uint32_t seen_paused;
+    uint64_t membership_version; /* The version of the membership to which the bits of seen_paused refer. */
     enum watched_sequencer sequencer;
 };
 
-/* word: this node's own. */
+/* Updates the watch. `pause_state` is this node's own pause state. */
 void pause_watch_update(struct pause_watch *w, const struct known_cluster *k, enum pause_state pause_state,
                         const struct op_node *node);
 

@@ -15,10 +15,11 @@ void progress_on_page(struct progress *p, const struct page_consensus *page, uin
     p->future_blocks = page->future_blocks_total;
     if (!page->head_valid || block_id_equal(&p->head, &page->head))
         return;
-    /* The page is read only a few times a second, so it says when. */
+    /* The page is read only a few times a second, so its own timestamp of the change is more precise than `now_ns`. */
     bool says_when = page->head_changed_ms != 0 && page->head_changed_ms <= now_ns / MS_NS;
     p->moved_ns = says_when ? page->head_changed_ms * MS_NS : now_ns;
-    /* A block may also replace one that nobody was told of. That happens once for a height, if its commit succeeds. */
+    /* A successful commit that replaces an unacknowledged block at the same height also counts as a block. That can
+     * happen only once for each height. */
     bool is_block =
         page->head.number > p->head.number || (page->head.number == p->head.number && page->commits_total > p->commits);
     if (!is_block || p->moved_ns > p->block_ns + late_ns)
@@ -38,9 +39,11 @@ void progress_on_page(struct progress *p, const struct page_consensus *page, uin
 
 void progress_on_age(struct progress *p, uint64_t age_s, uint64_t now_ns)
 {
-    if (age_s == 0 && p->slow_blocks == 0 && p->on_time_blocks > 1) /* this leader has caught up */
+    /* This leader has caught up, so the slowdown is over. */
+    if (age_s == 0 && p->slow_blocks == 0 && p->on_time_blocks > 1)
         p->shared_until_ns = 0;
-    /* A pause or a rewind makes the head older at once. The way back is measured from there. */
+    /* While blocks are on time, only a lower age is stored. A stall or a rewind makes the head older at once, so
+     * catching up is measured from that higher age. */
     if (p->age_s != 0 && age_s >= p->age_s && p->on_time_blocks > 1)
         return;
     p->age_s = age_s;
@@ -57,8 +60,8 @@ void progress_on_time(struct progress *p, uint64_t block_time_ns, uint64_t now_n
 
 void progress_on_leader_change(struct progress *p, uint64_t block_time_ns, uint64_t now_ns)
 {
-    /* L1 is slow for all nodes. The leader is replaced, and its successor is just as slow. Trying the others as well
-     * would cost a block or two each, so the next trial waits. */
+    /* Suppose that L1 is slow for all nodes. The leader is replaced, and its successor is just as slow. Trying the
+     * other voters too would cost a block or two each, so transfers for a stale head are suspended for a while. */
     if (p->slow_blocks > 0 || p->interval_ns > block_time_ns + block_time_ns / 8)
         p->shared_until_ns = now_ns + LIMIT_SHARED_SLOWDOWN_MS * MS_NS;
     p->age_s = p->slow_blocks = p->on_time_blocks = 0;
@@ -66,6 +69,7 @@ void progress_on_leader_change(struct progress *p, uint64_t block_time_ns, uint6
 
 bool progress_falls_behind(const struct progress *p, uint64_t now_ns)
 {
-    /* One heavy block can delay two commits: its own while it is built, and the next one while it is imported. */
+    /* Two slow blocks are tolerated, because one heavy block can delay two commits: its own while it is built, and the
+     * next one while it is imported. */
     return p->age_s != 0 && (p->slow_blocks > 2 || now_ns >= p->age_set_ns + LIMIT_RECOVERY_MS * MS_NS);
 }

@@ -2,16 +2,18 @@
 
 #include "shared/base/min_max.h"
 
-/* This allows for days, and keeps the shifted deadline within 64 bits. */
+/* This many doublings give a deadline of days, and still fit into 64 bits of nanoseconds. */
 #define TIMEOUTS_MAX 20
 
-/* Two block times, and one and a half times the excess of a slow block. */
+/* Returns the deadline that allows for a block which takes `block_ms`. The first term equals two block times plus 1.5
+ * times the excess of `block_ms` over the block time. */
 static uint64_t allow_for(const struct deadline_settings *s, uint64_t block_ms)
 {
     return (s->intervals.block_ms + 3 * block_ms) / 2 + s->intervals.election_ms + 2 * s->disk_ms;
 }
 
-/* The remembered duration decays to the block time with the chain's height, so that a stall does not erase it. */
+/* Returns the duration of the slowest recent block, decayed towards the block time. The decay follows the chain's
+ * height instead of the clock, so that a stall does not erase the sample. */
 static uint64_t decayed_ms(const struct deadline_state *d, const struct deadline_settings *s, uint64_t height)
 {
     const uint64_t lifetime = max_u64(LIMIT_HISTORY_MS / s->intervals.block_ms, 1);
@@ -40,15 +42,17 @@ void deadline_merge(struct deadline_state *d, const struct deadline_settings *s,
     }
 }
 
-/* All nodes import a heavy block for 3 s. The leader times out after 2.3 s, and its successor needs only the remaining
- * 0.7 s. So a successor's time is added to the remembered duration, or every such block would cost a transfer. After
- * a real hang it commits almost at once, and a series of hangs must not add up to a slow block. */
+/* Estimates the duration of a block that a successor finished in `build_ms` after a timeout. Suppose that all nodes
+ * need 3 s to import a heavy block. The leader times out after 2.3 s, and its successor needs only the remaining 0.7 s.
+ * The successor's time is therefore added to the remembered duration, or every such block would cost a transfer. After
+ * a real hang, the successor commits almost at once, and nothing is added, so that a series of hangs does not look like
+ * a slow block. */
 static uint64_t duration_after_timeout_ms(const struct deadline_state *d, const struct deadline_settings *s,
                                           uint64_t build_ms)
 {
     const uint64_t first_ms = deadline_first_ms(d, s);
-    /* The last leader would have finished a build this short, so an outage has ended. It counts only a little, in case
-     * it keeps recurring. */
+    /* The previous leader had enough time for a build this short, so its timeout was caused by an outage. The sample is
+     * capped instead of dropped, in case the outage keeps recurring. */
     if (build_ms < first_ms << (d->timeouts - 1))
         build_ms = min_u64(build_ms, first_ms);
     if (build_ms > s->start_ms + s->intervals.election_ms)

@@ -1,5 +1,26 @@
-/* The cluster's progress deadline: how long a leader may take for one block. Like the view timeout of PBFT, it doubles
- * with each leader that misses it. Members share its state through their status reports. Pure. */
+/* Computes the length of the progress deadline: the time that a leader has to commit its next block.
+ * decide/assess_leader.c applies it. The functions change only struct deadline_state.
+ *
+ *   deadline = (2 * block time + 1.5 * slowness + election timeout + 2 * disk write time) * 2^timeouts
+ *
+ * A hung sequencer cannot be told from a slow block. A fixed short deadline would replace each leader just before it
+ * finished a heavy block, so that block would never be built. A fixed long one would prolong every hang. The deadline
+ * therefore adapts in two ways:
+ *
+ * 1. `timeouts` counts the leaders that were replaced for being late with the current block. Like the view timeout
+ *    of PBFT, the deadline doubles with each, so a block of any duration is finished eventually. The count returns to
+ *    zero when the consensus head changes.
+ * 2. The slowness is the time by which the slowest recent block exceeded the block time, so that the next heavy block
+ *    costs no transfer. A block is sampled if it took over two block times or followed a timeout. Time spent in a
+ *    visible outage is left out. The slowness decays linearly to zero over LIMIT_HISTORY_MS worth of blocks.
+ *
+ * --failover.max-deadline caps the allowance for slowness, and --failover.min-deadline is a lower bound. Both apply
+ * before the doubling.
+ *
+ * A successor must inherit this state, so every member sends it in its status report and merges what it receives, by
+ * taking the maximum. The state refers to block numbers instead of times, so forwarding it does not prolong it. It is
+ * not in the Raft log, and members may briefly disagree. That is safe, because the deadline decides only when
+ * leadership moves. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_OBSERVE_PROGRESS_DEADLINE_H
 #define OC_SUPERVISOR_CONDUCTOR_OBSERVE_PROGRESS_DEADLINE_H
 
@@ -8,17 +29,19 @@
 
 struct deadline_settings {
     struct base_intervals intervals;
-    uint64_t disk_ms;        /* one write on the fastest other voter: no leader could commit sooner */
-    uint64_t start_ms;       /* what a slow status adds to each start of the sequencer */
+    uint64_t disk_ms;        /* The write time of the fastest other voter. No leader could commit faster than that. */
+    uint64_t start_ms;       /* The time that a client with slow status calls adds to each start of the sequencer. */
     uint64_t min_ms, max_ms; /* --failover.min-deadline and --failover.max-deadline */
 };
 
-/* The deadline if no recent block was slow. */
+/* Returns the progress deadline without slowness and without timeouts. */
 uint64_t deadline_base_ms(const struct deadline_settings *s);
-/* The deadline for the first attempt at a block. Shift it left by d->timeouts for the current attempt. */
+/* Returns the progress deadline for the first attempt at a block. Shift it left by d->timeouts for the current
+ * attempt. */
 uint64_t deadline_first_ms(const struct deadline_state *d, const struct deadline_settings *s);
 
-/* build_ms: how long this node worked on the new head without an outage; 0 if it did not build it. */
+/* Notes a new consensus head, which resets the timeouts and may raise the slowness. `build_ms` is how long this node
+ * worked on that block without an outage, or 0 if another node built the block. */
 void deadline_on_head(struct deadline_state *d, const struct deadline_settings *s, const struct block_id *head,
                       uint64_t build_ms);
 void deadline_merge(struct deadline_state *d, const struct deadline_settings *s, const struct deadline_state *other);

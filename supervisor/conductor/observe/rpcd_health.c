@@ -14,7 +14,8 @@ void rpcd_health_note(struct rpcd_health *rpcd, bool is_up, uint64_t now_ns)
     rpcd->down_ns = now_ns;
 }
 
-/* An exit delays a commit by milliseconds, but a hang by most of a second. So hangs are remembered for much longer. */
+/* Hangs are remembered for much longer than exits, because an exit delays a commit by milliseconds, but a hang delays
+ * it by most of a second. */
 void rpcd_health_note_hang(struct rpcd_health *rpcd, uint64_t now_ns)
 {
     if (rpcd->hung_ns != 0 && now_ns < rpcd->hung_ns + LIMIT_HISTORY_MS * MS_NS)

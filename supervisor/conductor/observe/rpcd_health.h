@@ -1,4 +1,5 @@
-/* Whether rpcd is stable enough for this node to lead: op-node commits blocks through rpcd. Pure. */
+/* Tracks whether rpcd is stable enough for this node to lead, because op-node commits its blocks through rpcd. The
+ * functions change only struct rpcd_health. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_OBSERVE_RPCD_HEALTH_H
 #define OC_SUPERVISOR_CONDUCTOR_OBSERVE_RPCD_HEALTH_H
 
@@ -7,11 +8,11 @@
 
 struct rpcd_health {
     bool is_up;
-    bool is_cut_off;              /* it has no channel to consensus */
-    uint64_t hung_ns;             /* when it was last killed because it hung; 0: never */
-    uint64_t down_ns;             /* when it last ended */
-    uint64_t crash_loop_until_ns; /* another exit before then is a crash loop */
-    uint64_t unstable_until_ns;   /* the end of the penalty for that */
+    bool is_cut_off;              /* rpcd is running, but has no channel to consensus. */
+    uint64_t hung_ns;             /* When rpcd was last killed because it hung, or 0 if it never was. */
+    uint64_t down_ns;             /* When rpcd last exited. */
+    uint64_t crash_loop_until_ns; /* Another exit before this time counts as a crash loop. */
+    uint64_t unstable_until_ns;   /* rpcd counts as unstable until this time, after a crash loop or a repeated hang. */
 };
 
 void rpcd_health_note_hang(struct rpcd_health *rpcd, uint64_t now_ns);

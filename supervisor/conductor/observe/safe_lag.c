@@ -2,7 +2,8 @@
 
 #include "shared/base/min_max.h"
 
-/* Each start builds one block beyond the limit, and the blocks that were brought before it may show late. */
+/* This many rises beyond the limit are tolerated. Each start of the sequencer builds one block beyond the limit, and
+ * the blocks replayed before the start may show late. */
 #define BEYOND_MAX 3
 
 static uint64_t count_lag(uint64_t head_number, const struct block_id *safe_head)
@@ -20,7 +21,7 @@ void safe_lag_on_health(struct safe_lag *l, uint64_t limit, const struct msg_hea
         l->beyond += has_risen;
     if (l->beyond > BEYOND_MAX)
         l->is_disproved = true;
-    else if (h->node_reachable == 0) /* it may come back with that flag */
+    else if (h->node_reachable == 0) /* An unreachable op-node may be restarting with the limit configured. */
         l->is_disproved = false;
 }
 

@@ -1,5 +1,6 @@
-/* op-node's --sequencer.max-safe-lag. No RPC shows it, so it comes from a flag. But a limit that op-node does not have
- * would excuse any stall. So its blocks can disprove the flag. Pure. */
+/* Tracks op-node's --sequencer.max-safe-lag, at which a sequencer stops building on purpose. No RPC reports that limit,
+ * so the conductor has a flag of the same name. If op-node had no such limit, the flag would excuse any stall, so the
+ * flag is ignored once op-node builds beyond it. The functions change only struct safe_lag. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_OBSERVE_SAFE_LAG_H
 #define OC_SUPERVISOR_CONDUCTOR_OBSERVE_SAFE_LAG_H
 
@@ -7,13 +8,13 @@
 
 struct safe_lag {
     bool is_disproved;
-    uint64_t number; /* of op-node's head, at the last look */
-    unsigned beyond; /* how often a running sequencer's head has risen beyond the limit, in a row */
+    uint64_t number; /* The number of op-node's unsafe head in the last health report. */
+    unsigned beyond; /* How many times in a row a running sequencer's head has risen while beyond the limit. */
 };
 
-/* limit: the flag; 0 for none. */
+/* Checks a health report against `limit`, which is the conductor's --sequencer.max-safe-lag, or 0 for no limit. */
 void safe_lag_on_health(struct safe_lag *l, uint64_t limit, const struct msg_health *h);
-/* The lowest safe head with which op-node builds on that head. */
+/* Returns the lowest safe head with which op-node builds on block `head_number`, or 0 if no limit applies. */
 uint64_t safe_lag_min_safe_head(const struct safe_lag *l, uint64_t limit, uint64_t head_number);
 
 #endif

@@ -29,7 +29,9 @@ void permit_on_event(struct sequencer *q, enum permit_event event, const char *w
 {
     enum permit_state before = q->permit.state, next = permit_next(before, event);
     q->permit.state = next;
-    if (before != PERMIT_HELD || next == PERMIT_HELD || event == PERMIT_NEW_TERM) /* consensus ends it with the term */
+    /* Consensus is told only when a held permit is lost within a term, because consensus itself ends the permit with
+     * the term. */
+    if (before != PERMIT_HELD || next == PERMIT_HELD || event == PERMIT_NEW_TERM)
         return;
     if (next != PERMIT_NONE)
         LOG_WARN("op-node may not replace blocks until it is on the consensus head again", LOG_S("reason", why));

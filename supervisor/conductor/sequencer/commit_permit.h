@@ -1,12 +1,23 @@
-/* The permit allows the local op-node to replace blocks that were never acknowledged. Without it, op-node may only
- * build on the head.
+/* The commit permit tells consensus that the leader's op-node was seen on the consensus head in the current term.
+ * Consensus enforces it in consensus/rules/validate_payload.c.
  *
- * When op-node leaves acknowledged blocks, the permit is suspended until op-node has them again:
- *   1. Consensus refuses a payload that would replace acknowledged blocks, and reports it (HEAD_EVENT).
- *   2. This node exports the blocks, and makes op-node adopt them again. If L1 may have removed them, that waits for
- *      evidence (decide/course.h).
- *   3. A check that began after the refusal finds op-node on the consensus head: the permit is granted again.
- * The permit ends when op-node exits or stops sequencing, and at the end of the term.
+ * With the permit, op-node may replace committed blocks that were never acknowledged. It needs that when a commit times
+ * out in op-node but succeeds in Raft: op-node drops the block and builds another at the same height, and no user has
+ * seen the first one. Without the permit, op-node may only extend the consensus head, so an op-node that restarted or
+ * lost blocks cannot overwrite blocks that it merely lacks. No permit allows replacing an acknowledged block. In a new
+ * cluster, consensus accepts no block at all without the permit or a resume (see fence/fence.h).
+ *
+ * The permit is granted when a start or an adoption of the sequencer succeeds, or when a health check finds the
+ * sequencer running on the consensus head. It ends when op-node exits or stops sequencing, and with the term. It is
+ * suspended when op-node, its execution client or the consensus head rewinds, until op-node is seen on the consensus
+ * head again.
+ *
+ * If op-node builds a block that conflicts with the committed chain, or that leaves a gap:
+ *   1. Consensus rejects the commit and sends MSG_HEAD_EVENT. The permit enters PERMIT_RESTORING.
+ *   2. The conductor replays the committed blocks from the lowest conflicting height. If an L1 reorg may have
+ *      orphaned them, the replay waits for evidence (see decide/recovery_action.c).
+ *   3. The permit is granted again by a check or start that began after the last rejection. An earlier one could
+ *      show the head that op-node had before it diverged.
  */
 #ifndef OC_SUPERVISOR_CONDUCTOR_SEQUENCER_COMMIT_PERMIT_H
 #define OC_SUPERVISOR_CONDUCTOR_SEQUENCER_COMMIT_PERMIT_H
@@ -16,27 +27,30 @@
 enum permit_state {
     PERMIT_NONE,
     PERMIT_HELD,
-    PERMIT_SUSPENDED, /* suspended: the head of op-node or its execution client went back */
-    PERMIT_RESTORING, /* suspended: op-node left acknowledged blocks, and gets them back */
+    PERMIT_SUSPENDED, /* op-node, its execution client or the consensus head has rewound. */
+    PERMIT_RESTORING, /* Consensus rejected a commit, so op-node must be restored to the consensus head. */
     PERMIT_STATE_COUNT
 };
 
 enum permit_event {
-    PERMIT_ON_HEAD,         /* op-node was seen on the consensus head */
-    PERMIT_NODE_REWOUND,    /* the head of op-node or its execution client went back */
-    PERMIT_COMMIT_REJECTED, /* consensus refused a payload */
-    PERMIT_HEAD_REWOUND,    /* consensus gave blocks up */
-    PERMIT_ENDED,           /* op-node no longer sequences, or may be another process */
-    PERMIT_NEW_TERM,        /* leadership changed, or the consensus worker ended */
+    PERMIT_ON_HEAD,         /* op-node was seen on the consensus head. */
+    PERMIT_NODE_REWOUND,    /* op-node or its execution client rewound its head. */
+    PERMIT_COMMIT_REJECTED, /* Consensus rejected a block that conflicts with the committed chain or leaves a gap. */
+    PERMIT_HEAD_REWOUND,    /* Consensus discarded blocks. */
+    PERMIT_ENDED,           /* op-node is no longer sequencing, or may have been restarted. */
+    PERMIT_NEW_TERM,        /* Leadership changed, or the consensus worker exited. */
     PERMIT_EVENT_COUNT
 };
 
 struct permit {
     enum permit_state state;
-    uint64_t held_ns;            /* when it was last HELD; 0: never */
-    uint64_t last_rejection_ns;  /* when consensus last refused a payload */
-    uint64_t first_rejection_ns; /* when it first did: only a later status shows where op-node went, and why */
-    uint64_t first_missing;      /* in GIVING_BACK: the lowest block that op-node left */
+    uint64_t held_ns;           /* The last time at which the state was PERMIT_HELD, or 0 if it never was. */
+    uint64_t last_rejection_ns; /* When consensus last rejected a commit. */
+    /* When a conflicting block caused PERMIT_RESTORING. Only a later status of op-node shows where op-node rewound to,
+     * and why. */
+    uint64_t first_rejection_ns;
+    /* The lowest block that op-node lacks, according to a rejected commit or a partial replay. */
+    uint64_t first_missing;
 };
 
 enum permit_state permit_next(enum permit_state state, enum permit_event event);

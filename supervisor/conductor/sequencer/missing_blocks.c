@@ -1,8 +1,10 @@
-/* Which blocks op-node needs. A leader's start and a follower's replay ask the same. */
+/* Computes which committed blocks op-node lacks, and builds the commands for healthd. A leader's start
+ * (start_sequencer.c) and a follower's replay (replay.c) share these functions. */
 #include "shared/base/min_max.h"
 #include "supervisor/conductor/sequencer/sequencer_internal.h"
 
-/* Nothing shows where a branch began. So after each failure, twice as many older blocks come along. */
+/* A client that must be rewound by replay does not show where its branch diverged. Each failed attempt therefore
+ * doubles the number of older blocks that are replayed, at most this many times. */
 #define OLDER_DOUBLINGS_MAX 5
 
 bool missing_blocks_head_is_unusable(const struct sequencer *q)

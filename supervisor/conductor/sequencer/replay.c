@@ -1,5 +1,7 @@
-/* Replays the blocks that gossip does not bring, so that a follower can take over at any time. decide/plan.h says which
- * blocks op-node may get. */
+/* Replays the committed blocks that gossip does not deliver, so that a follower can take over at any time.
+ * decide/plan.h sets the newest block that op-node may get. A replay has two steps: consensus exports the payloads
+ * (MSG_EXPORT), and healthd posts them to op-node (NODE_CMD_FOLLOW). It runs outside the state table of
+ * sequencer_states.h. */
 #include "supervisor/conductor/sequencer/sequencer_internal.h"
 
 #include "shared/base/log.h"
@@ -17,8 +19,8 @@ void replay_watch_gossip(struct sequencer *q)
 static bool is_overdue(const struct sequencer *q)
 {
     const struct facts *f = q->facts;
-    /* op-node's known head may be a second old. While gossip works, only a later check shows that a block is missing.
-     */
+    /* The known head of op-node may be a second old. While gossip works, a block therefore counts as missing only if a
+     * health check made after the wait does not show it. */
     const uint64_t seen_ns = q->gossip.misses == 0 ? f->node.health.checked_mono_ns : f->now_ns;
     return f->node.health.unsafe_head.number < q->replay.awaited.number &&
            seen_ns >= q->replay.awaited_ns + gossip_wait_ns(&q->gossip, f->progress.interval_ns, f->now_ns);
@@ -29,14 +31,16 @@ void replay_on_time(struct sequencer *q)
     const struct facts *f = q->facts;
     struct replay *replay = &q->replay;
     const struct block_id *has = &f->node.health.unsafe_head, *newest = &q->plan.replay_to;
-    if (!block_id_equal(&replay->posted_above, has)) /* op-node has moved on */
+    /* op-node's head has changed, so op-node is not rejecting the posted block. */
+    if (!block_id_equal(&replay->posted_above, has))
         replay->posted_above = (struct block_id){0};
     if (has->number >= replay->awaited.number || missing_blocks_head_is_unusable(q) ||
         newest->number < replay->awaited.number) {
         replay->awaited = *newest;
         replay->awaited_ns = f->now_ns;
     }
-    /* The leader's report can overtake the commit index. With a slow disk, it always does. */
+    /* Only a block that this node has applied can be exported. The leader's status report can name a block before that,
+     * and always does so if this node's disk is slow. */
     if (f->cluster.view.head.number >= newest->number)
         replay->applied = *newest;
     newest = replay->applied.number > replay->awaited.number ? &replay->applied : &replay->awaited;
@@ -48,7 +52,8 @@ void replay_on_time(struct sequencer *q)
                                     .deadline_mono_ns = sequencer_after(q, LIMIT_RESPONSE_MS),
                                     .is_local = 1};
     replay->request_id = ++q->request_count;
-    replay->not_before_ns = body.deadline_mono_ns; /* in case no answer comes */
+    /* If consensus does not answer, the export is repeated after its deadline. */
+    replay->not_before_ns = body.deadline_mono_ns;
     (void)sequencer_send(q, ROLE_CONSENSUS, MSG_EXPORT, replay->request_id, &body, -1);
 }
 
@@ -71,7 +76,8 @@ void replay_on_export_result(struct sequencer *q, const struct chan_msg *msg)
         replay->posted_l1 = f->node.health.derived_l1;
     }
     replay->target = res->head.number;
-    /* A few large blocks also fill an export, and those must still count as missed by gossip. */
+    /* A partial export alone is no backlog: a few large blocks also fill an export, and they must still count as missed
+     * by gossip. */
     replay->is_backlog = res->is_partial != 0 && res->record_count >= EXPORT_BLOCKS_MAX;
     replay->posted_from = f->node.health.unsafe_head.number;
     replay->not_before_ns = cmd.deadline_mono_ns + LIMIT_RESPONSE_MS * MS_NS;
@@ -93,18 +99,22 @@ static void note_gossip(struct sequencer *q, const struct msg_node_result *res)
 void replay_on_result(struct sequencer *q, const struct msg_node_result *res)
 {
     struct replay *replay = &q->replay;
-    bool has_moved = res->head.number > replay->posted_from; /* a client may need longer for many blocks */
+    /* A replay of many blocks may time out although op-node is making progress. */
+    bool has_moved = res->head.number > replay->posted_from;
     note_gossip(q, res);
     if (has_moved && res->rc != NODE_BAD_HASH && !missing_blocks_head_is_unusable(q))
         replay->failures = 0;
-    if (res->rc != NODE_TIMEOUT && res->rc != NODE_STUCK) /* it took them, or did not even look at them */
+    /* Only these two results suggest that op-node rejects the blocks. With any other, op-node imported the blocks or
+     * never examined them. */
+    if (res->rc != NODE_TIMEOUT && res->rc != NODE_STUCK)
         replay->posted_above = (struct block_id){0};
     if (res->rc != NODE_OK && res->rc != NODE_AHEAD) {
         replay->not_before_ns =
             sequencer_after(q, limit_backoff_ms(++replay->failures, LIMIT_RETRY_MS, LIMIT_CLIENT_MS));
         return;
     }
-    /* Until healthd and consensus have looked again, the need seems to remain. */
+    /* op-node's head still looks unusable until healthd and consensus have seen the result, so the next replay waits
+     * for them. */
     replay->not_before_ns = missing_blocks_head_is_unusable(q) ? sequencer_after(q, LIMIT_REPORT_INTERVAL_MS) : 0;
     q->replayed_total += res->posted_count;
 }

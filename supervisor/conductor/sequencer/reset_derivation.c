@@ -1,11 +1,13 @@
-/* Makes op-node leave blocks that L1 has no place for, and ends all work on blocks that consensus has given up. */
+/* Resets op-node's derivation pipeline, which makes op-node rewind from orphaned blocks. decide/recovery_action.h
+ * decides when a reset is needed, and this file paces the repetitions. */
 #include "supervisor/conductor/sequencer/sequencer_internal.h"
 
 #include "shared/base/log.h"
 #include "shared/base/min_max.h"
 
-/* op-node begins a reset when it hears of the next L1 block, so only the one after that shows that it has not helped.
- * The pause doubles, because each reset makes derivation begin anew, and that may be op-node's only way out. */
+/* The first pause between two resets, in L1 blocks. op-node begins a reset when it sees the next L1 block, so only the
+ * block after that shows whether the reset has helped. The pause doubles, because each reset restarts derivation, which
+ * may be op-node's only way to recover. */
 #define RESET_AGAIN_L1_BLOCKS UINT64_C(2)
 #define RESET_DOUBLINGS_MAX 9
 

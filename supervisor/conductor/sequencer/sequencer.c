@@ -1,4 +1,5 @@
-/* Passes what has happened on to the part that it concerns. */
+/* The entry points of this folder. Each one routes a command or a notification to the operation's state table, the
+ * commit permit or the replay. */
 #include "supervisor/conductor/sequencer/sequencer_internal.h"
 
 struct sequencer_summary sequencer_summarize(const struct sequencer *q)
@@ -70,7 +71,7 @@ void sequencer_on_leadership(struct sequencer *q, bool is_won)
 
 void sequencer_on_resume(struct sequencer *q)
 {
-    sequencer_request_check(q); /* an operator may have started or stopped the sequencer during the pause */
+    sequencer_request_check(q); /* An operator may have started or stopped the sequencer during the pause. */
     q->start = (struct retry){0};
     q->stop.not_before_ns = 0;
 }

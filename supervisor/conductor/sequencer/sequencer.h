@@ -1,5 +1,9 @@
-/* Acts on op-node: starts and stops its sequencer, hands leadership over, and gives it blocks. It reads the facts, and
- * is told what to begin. What comes of it goes out through its port. */
+/* Executes the decisions of decide/: starts and stops op-node's sequencer, transfers leadership, replays blocks and
+ * resets op-node. This folder only reads the facts. It sends all commands and reports all outcomes through struct
+ * sequencer_io.
+ *
+ * At most one operation (a start, a stop or a transfer) is in progress at a time. sequencer_states.h describes its
+ * steps. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_SEQUENCER_SEQUENCER_H
 #define OC_SUPERVISOR_CONDUCTOR_SEQUENCER_SEQUENCER_H
 
@@ -12,45 +16,44 @@
 #include "supervisor/conductor/sequencer/sequencer_states.h"
 
 struct leadership_transfer {
-    bool has_target; /* false: only stop the sequencer */
+    bool has_target; /* If this is false, the sequencer is only stopped, and leadership is not transferred. */
     enum transfer_kind kind;
     bool has_stepped_down;
     struct msg_transfer target;
-    uint32_t admin_verb; /* the operator request to answer at the end (enum admin_verb); 0: none */
+    uint32_t admin_verb; /* The operator's request to answer at the end (enum admin_verb), or 0 for none. */
     uint64_t admin_request_id;
 };
 
 struct operation {
-    /* Of a start: NODE_CMD_TAKEOVER, NODE_CMD_ADOPT if the sequencer already runs, or NODE_CMD_RESTART
-     * (RECOVER_BY_OWN_HEAD_START).
-     */
+    /* The kind of a start: NODE_CMD_TAKEOVER for a normal one, NODE_CMD_ADOPT if the sequencer is already running, or
+     * NODE_CMD_RESTART for a start on op-node's own head. */
     enum node_verb verb;
-    bool is_partial;     /* op-node lacks more blocks than one command brings, so nothing is started yet */
-    uint64_t request_id; /* of the command whose answer is awaited */
+    bool is_partial;     /* op-node lacks more blocks than one export holds, so this start only replays blocks. */
+    uint64_t request_id; /* The ID of the request whose answer the current step awaits. */
     uint64_t deadline_ns;
-    uint64_t begun_ns;       /* of a planned handover: when the block had ended */
-    struct block_id l1_head; /* op-node's, when a start began */
+    uint64_t begun_ns; /* When the operation began. A planned transfer resets this when its last block is committed. */
+    struct block_id l1_head; /* op-node's L1 head when a start on op-node's own head began. */
     struct leadership_transfer transfer;
 };
 
 enum outcome_kind {
-    OUTCOME_UNKNOWN_RESULT, /* see struct sequencer_transition */
-    OUTCOME_START,          /* or an adoption */
+    OUTCOME_UNKNOWN_RESULT, /* A start was abandoned without an answer, so the sequencer may be running. */
+    OUTCOME_START,          /* A start or an adoption of the sequencer has succeeded or failed. */
     OUTCOME_OWN_HEAD,
-    OUTCOME_REPLAYED, /* see is_partial */
+    OUTCOME_REPLAYED, /* A start has replayed part of the blocks that op-node lacks. */
     OUTCOME_STOP,
     OUTCOME_TRANSFER,
     OUTCOME_SUCCESSOR,
-    OUTCOME_END,     /* of the whole work */
-    OUTCOME_DROPPED, /* the operator's request of this work gets no result */
+    OUTCOME_END,     /* The whole operation has succeeded, or a transfer has failed. */
+    OUTCOME_DROPPED, /* The operation was cancelled, or now serves another operator's request. */
 };
 
 struct outcome {
     enum outcome_kind kind;
     bool has_failed;
-    int rc;                             /* may be 0 although it has failed: then op-node has answered */
-    const char *text;                   /* why it failed, or "" */
-    const struct msg_node_result *node; /* op-node's answer; NULL: none */
+    int rc;           /* An error code. It is 0 for a failure that op-node reported, which `node` describes. */
+    const char *text; /* The reason for a failure, or "". */
+    const struct msg_node_result *node; /* op-node's answer, or NULL if there is none. */
     const struct operation *operation;
 };
 
@@ -61,99 +64,104 @@ struct sequencer_io {
 };
 
 struct retry {
-    unsigned failures;   /* in a row */
-    unsigned rejections; /* likewise: op-node has answered with an error */
+    unsigned failures;   /* The number of consecutive failures. */
+    unsigned rejections; /* The number of consecutive attempts that op-node answered with an error. */
     uint64_t not_before_ns;
 };
 
-/* See replay.c. */
+/* The state of replay.c, which replays blocks outside of a start. */
 struct replay {
-    struct block_id awaited; /* an acknowledged block that op-node must reach next … */
-    uint64_t awaited_ns;     /* … and since when */
-    struct block_id applied; /* the newest acknowledged block that this node is known to have applied */
-    uint64_t target;         /* the last block of the newest command */
-    bool is_backlog;         /* op-node lacked more than EXPORT_BLOCKS_MAX blocks */
-    uint64_t request_id;     /* of the newest export, and of the command that follows it */
+    struct block_id awaited; /* The acknowledged block that op-node should receive next. */
+    uint64_t awaited_ns;     /* When the wait for `awaited` began. */
+    struct block_id applied; /* The newest acknowledged block that this node is known to have applied. */
+    uint64_t target;         /* The number of the last block in the newest replay. */
+    bool is_backlog;         /* op-node lacked more than EXPORT_BLOCKS_MAX blocks at the newest replay. */
+    uint64_t request_id;     /* The ID of the newest export request, and of the healthd command that follows it. */
     uint64_t not_before_ns;
-    unsigned failures;            /* in a row */
-    uint64_t posted_from;         /* the number of op-node's head before the newest command */
-    struct block_id posted_above; /* op-node's head when it got the blocks above it … */
-    uint64_t posted_ns;           /* … when it first did … */
-    uint64_t posted_l1;           /* … and how far it had read L1 then */
+    unsigned failures;            /* The number of consecutive failed replays. */
+    uint64_t posted_from;         /* The number of op-node's head before the newest replay. */
+    struct block_id posted_above; /* The head on which op-node has stayed despite a replay, or all zero. */
+    uint64_t posted_ns;           /* When the blocks above posted_above were first replayed. */
+    uint64_t posted_l1;           /* The L1 block that op-node's derivation had reached at posted_ns. */
 };
 
 struct sequencer {
     const struct facts *facts;
     struct sequencer_io io;
-    uint64_t request_count; /* each request that is answered has its own ID, which is never 0 */
+    uint64_t request_count; /* The last request ID used. Each request that expects an answer has its own nonzero ID. */
     enum sequencer_step step;
     struct operation operation;
     struct retry start, stop;
     bool has_ever_started;
-    bool is_ahead;         /* the last start failed because op-node was above the consensus head */
-    bool is_closing_relay; /* consensus has been asked to */
+    bool is_ahead;         /* The last start failed because op-node was above the consensus head. */
+    bool is_closing_relay; /* Consensus has been asked to close the flashblocks relay after the current block. */
     struct permit permit;
     struct plan plan;
     struct replay replay;
     struct gossip gossip;
     uint64_t replayed_total;
-    uint64_t reset_from_l1;                   /* op-node is not asked to reset again below this L1 head */
-    uint64_t reset_from_l1_s;                 /* or before this L1 timestamp */
-    unsigned resets;                          /* that have not helped */
-    struct log_repeat begin_log, failure_log; /* since the last success or change of leadership */
+    uint64_t reset_from_l1;   /* op-node is not reset again until its L1 head has reached this number. */
+    uint64_t reset_from_l1_s; /* op-node is not reset again until its L1 head has reached this timestamp. */
+    unsigned resets;          /* The number of resets so far that have not helped. */
+    /* These suppress repeated log lines until a success or a change of leadership. */
+    struct log_repeat begin_log, failure_log;
 };
 
 struct sequencer_summary sequencer_summarize(const struct sequencer *q);
-/* Whether op-node must hear that this node does not lead. Else it does not stop before it has committed a block. */
+/* Returns whether this leader is stopping its sequencer. conductor_leader must then answer false, because otherwise
+ * op-node would not stop before it has committed another block. */
 bool sequencer_is_stopping_as_leader(const struct sequencer *q);
-/* Whether the current transfer is for an operator's request or a shutdown. */
+/* Returns whether an operator or a shutdown has requested the current transfer. */
 static inline bool sequencer_transfer_is_requested(const struct sequencer *q)
 {
     return q->operation.transfer.admin_verb != 0 || q->facts->controls.is_shutting_down;
 }
 
-/* When sequencer_on_time is due; UINT64_MAX: no work is under way. */
+/* Returns when sequencer_on_time() is next due, or UINT64_MAX if no operation is in progress. */
 uint64_t sequencer_wake_ns(const struct sequencer *q);
 
-/* ---- what to begin ---- */
+/* ---- commands ---- */
 
-/* Replays blocks, resets op-node and stops waiting for the last block, as q->plan says. Returns whether the step of the
- * work has changed. */
+/* Replays blocks, resets op-node, and ends a planned transfer's wait for the last block, as q->plan requires. Returns
+ * whether the operation has moved to another step. */
 bool sequencer_follow_plan(struct sequencer *q);
-/* verb: see struct operation. */
+/* Begins a start or an adoption of the sequencer. struct operation lists the values of `verb`. */
 void sequencer_start(struct sequencer *q, enum node_verb verb);
 void sequencer_stop(struct sequencer *q);
-/* Returns whether op-node has the permit now. */
+/* Grants the commit permit on the basis of the last health check. Returns whether op-node now holds the permit. */
 bool sequencer_grant_permit(struct sequencer *q);
-/* Replaces other work, or joins a handover that is under way. The end may come before this returns. */
+/* Begins to stop the sequencer and transfer leadership, cancelling any start or stop in progress. If a transfer is
+ * already in progress, that transfer serves the new request instead. OUTCOME_END may be reported before this
+ * returns. */
 void sequencer_transfer(struct sequencer *q, const struct leadership_transfer *transfer);
-/* While a handover waits for the end of the block, its target may change. */
+/* Changes the target of a transfer that is waiting for the end of the block, unless an operator chose the target. */
 void sequencer_set_target(struct sequencer *q, const struct msg_transfer *target);
-/* Resets the derivation pipeline of op-node, without waiting for the result. */
+/* Resets op-node's derivation pipeline, without waiting for the result. */
 void sequencer_reset_node(struct sequencer *q);
-/* Asks healthd for a full check now. */
+/* Requests an immediate full health check from healthd. */
 void sequencer_request_check(struct sequencer *q);
 
-/* ---- what has happened ---- */
+/* ---- notifications ---- */
 
-/* For events that have no result. */
+/* Passes an event to the state table. Use this for events that carry no answer from a worker. */
 void sequencer_on_event(struct sequencer *q, enum sequencer_event event);
-/* Ends steps whose deadline has passed. */
+/* Ends the current step if its deadline has passed, and updates the gossip observation. */
 void sequencer_on_time(struct sequencer *q);
 void sequencer_on_leadership(struct sequencer *q, bool is_won);
 void sequencer_on_resume(struct sequencer *q);
-/* The facts about op-node have changed. news: all zero if they have not come from a health check. */
+/* Updates the commit permit after the facts about op-node have changed. `changes` is all zero unless a health report
+ * caused the change. */
 void sequencer_on_node(struct sequencer *q, const struct op_node_changes *changes);
-/* The managed op-node was spawned or has exited. */
+/* Notes that the managed op-node was spawned (`is_up`) or has exited. */
 void sequencer_on_process(struct sequencer *q, bool is_up);
 void sequencer_on_head_event(struct sequencer *q, const struct msg_head_event *m);
 void sequencer_on_export_result(struct sequencer *q, const struct chan_msg *msg);
 void sequencer_on_last_block(struct sequencer *q, const struct msg_last_block *m);
 void sequencer_on_transfer_result(struct sequencer *q, const struct chan_msg *msg);
-/* Whether the current step awaits the answer to that request. */
+/* Returns whether the current step is waiting for the answer to `request_id`. */
 bool sequencer_awaits(const struct sequencer *q, uint64_t request_id);
 void sequencer_on_node_result(struct sequencer *q, uint64_t request_id, const struct msg_node_result *result);
-/* This process stood still for so long. */
+/* Extends the current step's deadline by the time for which the supervisor was suspended. */
 void sequencer_on_suspension(struct sequencer *q, uint64_t passed_ns);
 
 #endif

@@ -1,17 +1,17 @@
-/* What the files of this folder call in each other. */
+/* The functions that the files of this folder share, grouped by the file that defines them. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_SEQUENCER_SEQUENCER_INTERNAL_H
 #define OC_SUPERVISOR_CONDUCTOR_SEQUENCER_SEQUENCER_INTERNAL_H
 
 #include "supervisor/conductor/sequencer/sequencer.h"
 
-/* How a step of the work ended. */
+/* The result with which a step of an operation ended. */
 struct step_result {
     int rc;
     const char *text;
-    bool keeps_backoff;                 /* the pause before the next try does not grow */
-    const struct msg_node_result *node; /* op-node's answer; NULL: none */
-    struct msg_node_cmd start;          /* after an export: the command for op-node … */
-    int start_fd;                       /* … and the payloads that op-node may lack; -1: none */
+    bool keeps_backoff;                 /* This failure does not lengthen the backoff before the next start. */
+    const struct msg_node_result *node; /* op-node's answer, or NULL if there is none. */
+    struct msg_node_cmd start;          /* After an export: the command that healthd is to run next. */
+    int start_fd; /* After an export: the file with the exported payloads, or -1 if there is none. */
 };
 
 static inline int sequencer_send(struct sequencer *q, enum proc_role to, enum msg_type type, uint64_t request_id,
@@ -31,29 +31,33 @@ static inline uint64_t sequencer_after(const struct sequencer *q, uint64_t ms)
 }
 
 /* ---- sequencer_steps.c ---- */
-/* Begins `operation`. The event is one of EVENT_WANT_*. */
+/* Begins `operation`. `event` must be one of the EVENT_WANT_* events. */
 void operation_begin(struct sequencer *q, enum sequencer_event event, const struct operation *operation);
-/* Passes an event to the state table and carries out the action. Nothing else changes the step. */
+/* Passes an event to the state table, and executes the resulting action. No other function changes q->step. */
 void operation_handle(struct sequencer *q, enum sequencer_event event, const struct step_result *r);
-/* Sends the request of the current step. */
+/* Sends the current step's request, which the worker must answer by `deadline_ns`. If sending fails, the step fails
+ * before this returns. */
 void operation_request(struct sequencer *q, enum proc_role to, enum msg_type type, const void *body, int fd,
                        uint64_t deadline_ns);
-/* The step that awaits the answer to this request, or STEP_NONE. */
+/* Returns the current step if it awaits the answer to `request_id`, or else STEP_NONE. */
 enum sequencer_step operation_step_awaiting(const struct sequencer *q, uint64_t request_id);
-/* node: op-node's answer, or NULL. */
+/* Reports a successful outcome through q->io. `node` is op-node's answer, or NULL. */
 void operation_report(struct sequencer *q, enum outcome_kind kind, const struct msg_node_result *node);
 void operation_report_failure(struct sequencer *q, enum outcome_kind kind, const struct step_result *r);
-/* The next attempt is logged even if it repeats an earlier one. */
+/* Ends the suppression of repeated log lines, so that the next attempt and the next failure are logged. */
 void operation_reset_logs(struct sequencer *q);
 void operation_log_begin(struct sequencer *q, const char *what);
 void operation_log_failure(struct sequencer *q, const char *what, const char *err);
 
 /* ---- missing_blocks.c ---- */
-/* Whether op-node's head, whatever its number, is not one to build on. */
+/* Returns whether op-node needs a replay whatever the number of its head: it has no head that its execution client has,
+ * or it must be rewound. */
 bool missing_blocks_head_is_unusable(const struct sequencer *q);
-/* For msg_export.above_number, if op-node is to reach `target`. failures: of earlier tries. */
+/* Returns the block number above which an export must begin so that op-node can reach block `target`. `failures` is the
+ * number of earlier failed attempts. */
 uint64_t missing_blocks_above(const struct sequencer *q, uint64_t target, unsigned failures);
-/* A command to healthd, with all that it must know about the client. */
+/* Returns a command for healthd, filled in with the client's kind and state. Except for a stop, the timeout is extended
+ * for a client with slow status calls. */
 struct msg_node_cmd sequencer_make_command(const struct sequencer *q, enum node_verb verb, uint64_t timeout_ms);
 
 /* ---- start_sequencer.c ---- */
@@ -65,24 +69,26 @@ void start_fail(struct sequencer *q, const struct step_result *r);
 
 /* ---- stop_and_transfer.c ---- */
 void last_block_step_request(struct sequencer *q);
-/* This node's sequencer goes on, so its flashblocks count again. */
+/* Reopens the flashblocks relay if a planned transfer closed it. Call this when this node's sequencer continues after
+ * all. */
 void sequencer_open_relay(struct sequencer *q);
 void stop_step_request(struct sequencer *q);
 void stop_step_on_result(struct sequencer *q, const struct step_result *r);
 void stop_step_fail(struct sequencer *q, const struct step_result *r);
 void transfer_step_request(struct sequencer *q);
 void transfer_step_fail(struct sequencer *q, const struct step_result *r);
-/* Ends the wait for the last block if none is coming. Returns whether it has. */
+/* Ends a planned transfer's wait for the last block if that block is overdue. Returns true if it ended the wait. */
 bool last_block_step_check_deadline(struct sequencer *q);
 void successor_step_poll(struct sequencer *q);
 
 /* ---- commit_permit.c ---- */
-/* Updates the permit, and tells consensus. `why` is logged when the permit is suspended. */
+/* Applies an event to the commit permit, and notifies consensus if a held permit is lost. `why` is logged if the permit
+ * is suspended. */
 void permit_on_event(struct sequencer *q, enum permit_event event, const char *why);
-/* Suspends the permit because consensus refused a payload. */
+/* Suspends the commit permit because consensus rejected a commit, and notes the lowest block to replay. */
 void permit_on_rejection(struct sequencer *q, const struct msg_head_event *m);
-/* Grants the permit because a check that began at checked_ns found op-node on the consensus head. Does nothing if
- * consensus refused a payload after that. */
+/* Grants the commit permit because a check that began at `checked_ns` found op-node on the consensus head. Does nothing
+ * if consensus has rejected a commit since that time. */
 void permit_grant(struct sequencer *q, uint64_t checked_ns);
 
 /* ---- reset_derivation.c ---- */
@@ -92,14 +98,16 @@ void sequencer_on_rewind(struct sequencer *q);
 /* ---- replay.c ---- */
 void replay_watch_gossip(struct sequencer *q);
 void replay_on_time(struct sequencer *q);
-/* Takes the blocks that replay_on_time has requested. */
+/* Handles the export that replay_on_time() requested, by passing the payloads to healthd. */
 void replay_on_export_result(struct sequencer *q, const struct chan_msg *msg);
-/* op-node's answer to these blocks. */
+/* Handles healthd's result of posting the replayed blocks to op-node. */
 void replay_on_result(struct sequencer *q, const struct msg_node_result *res);
-/* Consensus has given blocks up: an export that is under way may have them. */
+/* Abandons the replay in progress. Call this when consensus has discarded blocks, because the export may contain
+ * them. */
 void replay_cancel(struct sequencer *q);
-/* Whether op-node has got the next block of consensus, and has not imported it. An op-node that hangs rejects nothing,
- * so it must have read a new L1 block since. */
+/* Returns whether op-node was sent the next committed block and has not imported it within LIMIT_IMPORT_MS. op-node
+ * must also have derived from a new L1 block meanwhile, because a hanging op-node does not count as rejecting
+ * anything. */
 bool replay_is_rejected(const struct sequencer *q);
 
 #endif

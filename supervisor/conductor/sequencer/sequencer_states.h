@@ -1,10 +1,26 @@
-/* The state table of the work on op-node's sequencer: which step of a start, a stop or a handover is under way. Pure;
- * sequencer_steps.c carries out the actions.
+/* The state machine of the operations on op-node's sequencer. At most one operation is in progress, and its current
+ * step is the state. sequencer_states.c has the table, which has no side effects, and sequencer_steps.c executes its
+ * actions. In STEP_NONE the sequencer may be running or stopped: observe/op_node.h tracks that separately.
  *
- * A start:    EXPORT (get the head from consensus) -> START (bring op-node to that head, and start its sequencer)
- * A stop:     STOP
- * A handover: LAST_BLOCK (only a planned one) -> STOP_FIRST -> TRANSFER -> SUCCESSOR (only when this conductor stops)
- */
+ *   start     EXPORT -> START. Consensus exports its head and the payloads that op-node lacks. healthd replays them,
+ *             and starts the sequencer on exactly that head. A start on op-node's own head skips EXPORT.
+ *   stop      STOP.
+ *   transfer  LAST_BLOCK -> STOP_FIRST -> TRANSFER -> SUCCESSOR. Only a planned transfer waits for its last block,
+ *             and only a conductor that is stopping waits for its successor to sequence.
+ *
+ * Most steps send one request and wait for its answer, and every step has a deadline. An answer to an earlier request
+ * does not advance the operation. The table never retries: a failed operation returns to STEP_NONE, and decide/ begins
+ * another one after a backoff. The table follows three rules:
+ *
+ * 1. An export changes nothing, so it is dropped as soon as this node is paused or loses leadership. A start that
+ *    healthd has received may still take effect, so it runs to its end or is followed by a stop. If a start is
+ *    abandoned without an answer, the sequencer counts as possibly running, so that a follower will stop it.
+ * 2. A new term drops a start. The head was exported in an earlier term, and another leader may have extended it.
+ * 3. A transfer continues even if the last block does not come or the stop fails, because a hung op-node must not
+ *    keep leadership here. That is safe, because a former leader's op-node cannot commit.
+ *
+ * packaging/generate-state-diagram draws the diagram in docs/architecture.md from the enums below and from the
+ * table. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_SEQUENCER_SEQUENCER_STATES_H
 #define OC_SUPERVISOR_CONDUCTOR_SEQUENCER_SEQUENCER_STATES_H
 
@@ -12,29 +28,29 @@
 
 enum sequencer_step {
     STEP_NONE,
-    STEP_EXPORT,     /* waits for the consensus head */
-    STEP_START,      /* waits for the sequencer to run on that head */
-    STEP_STOP,       /* waits for the sequencer to stop */
-    STEP_LAST_BLOCK, /* waits for the next commit, with which the relay closes */
-    STEP_STOP_FIRST, /* waits for the sequencer to stop, before a transfer */
-    STEP_TRANSFER,   /* waits for consensus to transfer leadership */
-    STEP_SUCCESSOR,  /* waits for another node to sequence */
+    STEP_EXPORT,     /* Waits for consensus to export its head and the payloads that op-node lacks. */
+    STEP_START,      /* Waits for healthd to replay the payloads and start the sequencer. */
+    STEP_STOP,       /* Waits for the sequencer to stop. */
+    STEP_LAST_BLOCK, /* Waits for the next commit, after which the relay forwards no more flashblocks. */
+    STEP_STOP_FIRST, /* Waits for the sequencer to stop before a transfer. */
+    STEP_TRANSFER,   /* Waits for consensus to transfer leadership. */
+    STEP_SUCCESSOR,  /* Waits for another node to sequence. */
     STEP_COUNT
 };
 
 enum sequencer_event {
     EVENT_WANT_START,
-    EVENT_WANT_RESTART, /* a start on op-node's own head, which needs no export */
+    EVENT_WANT_RESTART, /* Begins a start on op-node's own head, which needs no export. */
     EVENT_WANT_STOP,
-    EVENT_WANT_PLANNED,  /* a handover at the end of the block */
-    EVENT_WANT_HANDOVER, /* one at once */
-    EVENT_DONE,          /* the request succeeded, or this step is not needed */
-    EVENT_FAILED,        /* the request failed, or could not be sent */
+    EVENT_WANT_PLANNED,  /* Begins a leadership transfer that waits for the end of the current block. */
+    EVENT_WANT_HANDOVER, /* Begins an immediate leadership transfer. */
+    EVENT_DONE,          /* The step's request succeeded, or the step is not needed. */
+    EVENT_FAILED,        /* The step's request failed, or could not be sent. */
     EVENT_TIMEOUT,
-    EVENT_NOT_NEEDED, /* the rest of the handover is not needed */
-    EVENT_FORBIDDEN,  /* paused, or leadership was lost: do not start the sequencer */
-    EVENT_NEW_TERM,   /* leadership was won: a start from an earlier term would use an old head */
-    EVENT_CANCEL,     /* other work replaces this */
+    EVENT_NOT_NEEDED, /* The remaining steps of the transfer are not needed. */
+    EVENT_FORBIDDEN,  /* This node was paused or lost leadership, so it must not start the sequencer. */
+    EVENT_NEW_TERM,   /* This node won leadership, so a start from an earlier term would use an old head. */
+    EVENT_CANCEL,     /* The operation is obsolete, or another one replaces it. */
     EVENT_HEALTHD_DOWN,
     EVENT_CONSENSUS_DOWN,
     EVENT_NODE_DOWN,
@@ -42,10 +58,10 @@ enum sequencer_event {
 };
 
 enum sequencer_action {
-    DO_NOT_STATED, /* the value of a cell that is missing in the table: a bug */
-    DO_NEVER,      /* the event cannot happen here; nothing changes */
-    DO_STAY,       /* nothing changes */
-    /* Begin the work of that name. */
+    DO_NOT_STATED, /* The value of a cell that the table omits, which is a bug. */
+    DO_NEVER,      /* The event cannot occur in this step. It is ignored. */
+    DO_STAY,       /* The event is ignored. */
+    /* These actions enter the step of the same name, and must be in the order of enum sequencer_step. */
     DO_EXPORT,
     DO_START,
     DO_STOP,
@@ -53,22 +69,22 @@ enum sequencer_action {
     DO_STOP_FIRST,
     DO_TRANSFER,
     DO_SUCCESSOR,
-    /* End the work. */
-    DO_FINISH, /* it succeeded */
-    DO_FAIL,   /* it failed, and is tried again later */
-    DO_DROP,   /* it has no result */
+    /* These actions end the operation. */
+    DO_FINISH, /* The operation has succeeded. */
+    DO_FAIL,   /* The operation has failed. decide/ may begin it again after a backoff. */
+    DO_DROP,   /* The operation is abandoned without a result. */
     DO_COUNT
 };
 
 struct sequencer_transition {
     enum sequencer_action action;
     enum sequencer_step next;
-    bool is_result_unknown; /* op-node may still start the sequencer, although its answer is no longer awaited */
+    bool is_result_unknown; /* A start was abandoned without an answer, so op-node may still start its sequencer. */
 };
 
 struct sequencer_transition sequencer_find_transition(enum sequencer_step step, enum sequencer_event event);
 
-/* Whether a start or an adoption is under way. */
+/* Returns whether `step` belongs to a start or an adoption of the sequencer. */
 static inline bool sequencer_is_starting(enum sequencer_step step)
 {
     return step == STEP_EXPORT || step == STEP_START;

@@ -1,12 +1,12 @@
-/* Carries out the actions of the state table (sequencer_states.h). Each step sends one request when it begins, and
- * waits for the answer until a deadline. */
+/* Executes the actions of the state table (sequencer_states.h). A step sends its request when it begins, and waits for
+ * the answer until a deadline. */
 #include "supervisor/conductor/sequencer/sequencer_internal.h"
 
 #include "shared/base/err.h"
 #include "shared/base/log.h"
 #include "shared/base/min_max.h"
 
-/* ---- requests ---- */
+/* ---- requests, outcomes and logging ---- */
 
 void operation_request(struct sequencer *q, enum proc_role to, enum msg_type type, const void *body, int fd,
                        uint64_t deadline_ns)
@@ -57,7 +57,7 @@ void operation_log_failure(struct sequencer *q, const char *what, const char *er
            LOG_S("err", err), LOG_S("server", q->facts->opts->server_id), LOG_U("attempts", q->failure_log.count));
 }
 
-/* ---- the table ---- */
+/* ---- actions of the state table ---- */
 
 static void reopen_relay(struct sequencer *q)
 {
@@ -127,7 +127,8 @@ void operation_handle(struct sequencer *q, enum sequencer_event event, const str
 
 void sequencer_on_event(struct sequencer *q, enum sequencer_event event)
 {
-    /* Of the events without a result, only EVENT_CONSENSUS_DOWN makes a step fail. */
+    /* The result is used only if the event makes a step fail. Of the events passed here, only EVENT_CONSENSUS_DOWN does
+     * that. */
     operation_handle(q, event,
                      &(struct step_result){.rc = OC_ECLOSED, .text = "the consensus worker ended during the transfer"});
 }
@@ -139,11 +140,12 @@ void operation_begin(struct sequencer *q, enum sequencer_event event, const stru
     sequencer_on_event(q, event);
 }
 
-/* ---- time ---- */
+/* ---- deadlines ---- */
 
 void sequencer_on_time(struct sequencer *q)
 {
-    /* The other steps await no answer. See last_block_step_check_deadline() for the last block. */
+    /* The timeout messages of the steps that await a worker's answer. last_block_step_check_deadline() and
+     * successor_step_poll() handle the deadlines of the other two steps. */
     static const char *const texts[STEP_COUNT] = {
         [STEP_EXPORT] = "consensus did not export its head in time",
         [STEP_START] = "healthd did not answer in time",

@@ -1,4 +1,5 @@
-/* Starts the sequencer on the consensus head, or adopts one that already runs there. */
+/* The steps of a start: brings op-node to the consensus head and starts its sequencer there. The same steps adopt a
+ * sequencer that is already running, which means to verify its head and grant it the commit permit. */
 #include "supervisor/conductor/sequencer/sequencer_internal.h"
 
 #include "shared/base/err.h"
@@ -12,13 +13,15 @@ void start_request_export(struct sequencer *q)
     const struct facts *f = q->facts;
     struct msg_export body = {.deadline_mono_ns = sequencer_after(q, LIMIT_START_MS)};
     const struct block_id *node = &f->node.health.unsafe_head, *head = &f->cluster.last.head;
-    /* If op-node has another block at the height of the head, it needs the payload of the head, too. */
+    /* If op-node has another block at the height of the consensus head, the export must include the consensus head
+     * itself. */
     const bool is_forked = node->number == head->number && !block_id_equal(node, head);
     if (missing_blocks_head_is_unusable(q))
         body.above_number = missing_blocks_above(q, head->number, q->start.failures);
     else if (op_node_is_reached(&f->node))
         body.above_number = saturating_sub(node->number, is_forked);
-    /* op-node needs the blocks that it left, even if its last known head is above them. */
+    /* After a rejected commit, the export includes the blocks that op-node abandoned, even if op-node's last known head
+     * is above them. */
     if (q->permit.state == PERMIT_RESTORING)
         body.above_number = min_u64(body.above_number, saturating_sub(q->permit.first_missing, 1));
     if (q->operation.verb != NODE_CMD_ADOPT)
@@ -72,12 +75,12 @@ void start_on_export_result(struct sequencer *q, const struct chan_msg *msg)
     else if (method == RECOVER_BY_REPLAY ||
              (method == RECOVER_BY_STOP_AND_REPLAY && q->operation.verb != NODE_CMD_ADOPT))
         operation_handle(q, EVENT_DONE, &r);
-    else /* op-node has rewound meanwhile */
+    else /* op-node has rewound since the export was requested, so the blocks must not be replayed now. */
         sequencer_on_event(q, EVENT_CANCEL);
 }
 
-/* The chain continued without consensus. Until consensus adopts a head that a majority reports, starts are only
- * retried. */
+/* Warns once that op-node is above the consensus head, which means that the chain has continued without consensus.
+ * Starts keep failing until consensus adopts a head that a quorum reports. */
 static void note_ahead(struct sequencer *q, const struct msg_node_result *res)
 {
     if (!q->is_ahead)
@@ -111,8 +114,8 @@ static bool has_succeeded(const struct sequencer *q, const struct msg_node_resul
     case NODE_ALREADY:
         return q->operation.verb != NODE_CMD_RESTART;
     case NODE_AHEAD:
-        /* A running sequencer commits blocks during its adoption. So its head may be above the exported one, and still
-         * be the current consensus head. */
+        /* A running sequencer commits blocks while it is being adopted, so its head may be above the exported one and
+         * still be the current consensus head. After a partial export, a higher head is merely progress. */
         return q->operation.is_partial ||
                (q->operation.verb == NODE_CMD_ADOPT && block_id_equal(&q->facts->cluster.last.head, &res->head));
     default:
@@ -132,7 +135,8 @@ void start_on_result(struct sequencer *q, const struct step_result *r)
     if (q->operation.verb == NODE_CMD_RESTART) {
         operation_report(q, OUTCOME_OWN_HEAD, res);
     } else if (q->operation.is_partial) {
-        q->permit.first_missing = res->head.number + 1; /* the next decision asks for more */
+        /* The next decision begins another start, which exports further blocks. */
+        q->permit.first_missing = res->head.number + 1;
         operation_report(q, OUTCOME_REPLAYED, res);
     } else {
         note_start(q, res);

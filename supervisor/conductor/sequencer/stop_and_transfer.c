@@ -1,16 +1,18 @@
-/* Stops the sequencer, and hands leadership to another node. */
+/* The steps that stop the sequencer and transfer leadership to another node (see sequencer_states.h). */
 #include "supervisor/conductor/sequencer/sequencer_internal.h"
 
 #include "shared/base/err.h"
 #include "shared/base/log.h"
 #include "shared/base/min_max.h"
 
-/* ---- the last block ---- */
+/* ---- start of a transfer, and its last block ---- */
 
 void sequencer_transfer(struct sequencer *q, const struct leadership_transfer *transfer)
 {
     struct leadership_transfer *running = &q->operation.transfer;
-    if (q->step >= STEP_LAST_BLOCK && q->step <= STEP_TRANSFER) { /* it serves the new request, too */
+    /* A transfer is already in progress. Its earlier requester gets an error, and its result will answer the new
+     * request. */
+    if (q->step >= STEP_LAST_BLOCK && q->step <= STEP_TRANSFER) {
         operation_report_failure(q, OUTCOME_DROPPED, &(struct step_result){.rc = OC_ETRANSFER, .text = ""});
         running->admin_verb = transfer->admin_verb;
         running->admin_request_id = transfer->admin_request_id;
@@ -54,7 +56,8 @@ void sequencer_open_relay(struct sequencer *q)
 
 /* ---- stop ---- */
 
-/* op-node answers when its commit has ended. A handover does not wait for that at the cost of a block. */
+/* Returns the timeout for stopping the sequencer. op-node answers a stop only when its current commit has ended. A
+ * planned transfer waits about one block time for that, and an urgent one hardly at all. */
 static uint64_t stop_timeout_ms(const struct sequencer *q)
 {
     if (q->step != STEP_STOP_FIRST)
@@ -68,8 +71,8 @@ void stop_step_request(struct sequencer *q)
 {
     const struct facts *f = q->facts;
     const struct msg_node_cmd cmd = sequencer_make_command(q, NODE_CMD_STOP, stop_timeout_ms(q));
-    /* If op-node does not answer, its sequencer is stopped later, when it answers again. While the conductor is paused,
-     * the operator controls the sequencer. */
+    /* A transfer skips the stop if op-node does not answer, and the sequencer is stopped later, when op-node answers
+     * again. It also skips the stop on a paused conductor, where the operator controls the sequencer. */
     bool must_stop = f->node.sequencer >= SEQUENCER_MAY_RUN && op_node_answers(&f->node) && facts_may_command(f) &&
                      !facts_is_paused(f);
     if (q->step == STEP_STOP_FIRST && !must_stop) {
@@ -116,7 +119,8 @@ void transfer_step_request(struct sequencer *q)
         return;
     }
     uint64_t disk_ms = 0;
-    /* An operator wants that very node, and a true answer. Otherwise a slow disk is not worth the wait. */
+    /* An operator wants this particular target and an accurate answer, so the timeout allows for the target's disk. Any
+     * other transfer does not wait for a slow disk. */
     if (h->admin_verb != 0)
         disk_ms = cluster_member_or_blank(&q->facts->cluster, h->target.target_id)->report.disk_ms;
     else
@@ -154,7 +158,7 @@ void sequencer_on_transfer_result(struct sequencer *q, const struct chan_msg *ms
     operation_handle(q, ends && !facts_is_halted(f) ? EVENT_DONE : EVENT_NOT_NEEDED, &r);
 }
 
-/* ---- time ---- */
+/* ---- deadlines of the last block and the successor ---- */
 
 static bool has_successor(const struct known_cluster *k)
 {
@@ -168,7 +172,8 @@ bool last_block_step_check_deadline(struct sequencer *q)
 {
     if (q->step != STEP_LAST_BLOCK)
         return false;
-    /* An automatic transfer lets a slow block finish. An operator or a service manager does not wait that long. */
+    /* An automatic transfer lets a slow block finish. An operator or a service manager waits at most
+     * LIMIT_RECOVERY_MS. */
     const uint64_t patience_ns = sequencer_transfer_is_requested(q) ? LIMIT_RECOVERY_MS * MS_NS : UINT64_MAX;
     q->operation.deadline_ns =
         q->operation.begun_ns + min_u64(facts_first_deadline_ns(q->facts) << q->facts->deadline.timeouts, patience_ns);
