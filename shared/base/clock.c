@@ -5,7 +5,7 @@
 static uint64_t clock_read_ns(clockid_t id)
 {
     struct timespec ts;
-    /* Cannot fail for the two clocks used here. */
+    /* clock_gettime cannot fail for CLOCK_MONOTONIC or CLOCK_REALTIME. */
     (void)clock_gettime(id, &ts);
     return (uint64_t)ts.tv_sec * UINT64_C(1000000000) + (uint64_t)ts.tv_nsec;
 }

@@ -1,10 +1,11 @@
-/* CRC-32C, with the SSE 4.2 instruction if the processor has it. Otherwise with tables, eight bytes per step. */
+/* Computes CRC-32C with the SSE 4.2 instruction if the processor has it, and otherwise with lookup tables that process
+ * eight bytes per step (slicing-by-8). */
 #include "shared/base/crc32c.h"
 
 #include <pthread.h>
 #include <string.h>
 
-#define POLY UINT32_C(0x82f63b78) /* reflected Castagnoli */
+#define POLY UINT32_C(0x82f63b78) /* The Castagnoli polynomial, bit-reflected. */
 
 typedef uint32_t (*crc_fn)(uint32_t crc, const unsigned char *p, size_t len);
 
@@ -39,9 +40,10 @@ static uint32_t crc_scalar(uint32_t crc, const unsigned char *p, size_t len)
 }
 
 #if defined(__x86_64__)
-/* The instruction has a latency of three cycles, but one can start in each cycle. So long inputs are split into three
- * lanes of equal length, which are computed in parallel. To join two lanes, the first checksum is advanced over a lane
- * of zeros. This operation is linear, so it takes one table lookup per byte of the checksum. */
+/* The crc32 instruction has a latency of three cycles, but a new one can start in every cycle. Long inputs are
+ * therefore split into three lanes of equal length, whose checksums are computed in parallel. To join two lanes, the
+ * checksum of the first is advanced over a lane of zeros and XORed with that of the second. Advancing is a linear
+ * operation, so it needs only one lookup in lane_shift per byte of the checksum. */
 #define LANE_BYTES ((size_t)4096)
 
 static uint32_t lane_shift[4][256];

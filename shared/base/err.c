@@ -16,7 +16,7 @@ const char *err_text(int code)
         break;
     }
     if (code < 0 && code > OC_ERR_BASE) {
-        /* Thread-safe, unlike strerror. */
+        /* strerrordesc_np is thread-safe, unlike strerror. */
         const char *text = strerrordesc_np(-code);
         if (text != NULL)
             return text;

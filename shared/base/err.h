@@ -1,8 +1,8 @@
-/* Error codes. Functions return 0, a negated errno, or one of the codes below. */
+/* Defines the project's error codes. Functions return 0, a negated errno, or one of the codes below. */
 #ifndef OC_SHARED_BASE_ERR_H
 #define OC_SHARED_BASE_ERR_H
 
-/* Names, and the texts that operators see. */
+/* Each entry pairs the name of an error code with the message that operators see. */
 #define OC_ERR_LIST(X)                                                                                                 \
     X(OC_EPROTO, "the other side broke the protocol")                                                                  \
     X(OC_ECLOSED, "the channel is closed")                                                                             \
@@ -37,7 +37,7 @@ enum oc_err {
         OC_ERR_LAST
 };
 
-/* Returns the text of a negated errno or of a code above. Never NULL. */
+/* Returns the message for a negated errno or an OC_E* code. Never returns NULL. */
 const char *err_text(int code);
 
 #endif

@@ -1,4 +1,4 @@
-/* Helpers for file descriptors. -1 means "none". All descriptors made here are close-on-exec. */
+/* Helpers for file descriptors. The value -1 means "no descriptor". Every descriptor created here is close-on-exec. */
 #ifndef OC_SHARED_BASE_FD_H
 #define OC_SHARED_BASE_FD_H
 
@@ -8,11 +8,11 @@
 /* Closes *fd unless it is -1, and sets it to -1. Preserves errno. */
 void fd_close(int *fd);
 
-/* Opens /dev/null in that mode for each of the descriptors 0 to 2 that is closed. Otherwise a socket could become
- * stdout, and libuv aborts when it closes such a number. Returns 0 or -errno. */
+/* Opens /dev/null with the open(2) flags in `mode` for each of the descriptors 0 to 2 that is closed. Otherwise a later
+ * socket could become stdout, and libuv aborts when it closes a descriptor below 3. Returns 0 or -errno. */
 int fd_fill_standard(int mode);
 
-/* Return 0 or -errno. */
+/* Both functions return 0 or -errno. */
 int fd_set_nonblocking(int fd);
 int fd_set_cloexec(int fd);
 
@@ -24,15 +24,16 @@ int fd_make_memfd(const char *name, size_t bytes);
 
 /* Seals for a memfd whose contents are final, such as an exported payload or a configuration. */
 #define FD_SEALS_FINAL (F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE | F_SEAL_SEAL)
-/* Seals for a memfd that only its creator may write, through a mapping made before sealing. */
+/* Seals for a memfd that only its creator can still write, through a mapping that was made before sealing. */
 #define FD_SEALS_LIVE (F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_FUTURE_WRITE | F_SEAL_SEAL)
 
-/* Adds seals: F_SEAL_* or a set above (include <fcntl.h>). Returns 0 or -errno. */
+/* Adds seals to a memfd. `seals` is a combination of F_SEAL_* flags, such as FD_SEALS_FINAL, which need <fcntl.h>.
+ * Returns 0 or -errno. */
 int fd_seal(int fd, int seals);
 
-/* Checks that a memfd from another process has at least these seals, and gets its size. Call it before mapping the
- * memfd: without F_SEAL_SHRINK, the other process could shrink it and crash this one (SIGBUS). Returns 0, OC_EPROTO if
- * fd is not a memfd or lacks a seal, or -errno. */
+/* Checks that a memfd from another process has at least the given seals, and stores its size in *ret_bytes. Call this
+ * before mapping the memfd: without F_SEAL_SHRINK, the sender could truncate the file and crash the reader with SIGBUS.
+ * Returns 0, OC_EPROTO if fd is not a memfd or lacks a seal, or -errno. */
 int fd_check_sealed(int fd, int seals, uint64_t *ret_bytes);
 
 /* Writes the whole buffer. The fd must be blocking. Returns 0 or -errno. */

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Decimal digits, 1 to 65535. */
+/* Parses a decimal port number from 1 to 65535. Returns 0 or OC_ESYNTAX. */
 static int parse_port(const char *text, uint16_t *ret_port)
 {
     char *end;

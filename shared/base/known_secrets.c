@@ -8,10 +8,11 @@
 
 #define HEX_DIGITS "0123456789abcdefABCDEF"
 #define KEY_CHARACTERS "ghijklmnopqrstuvwxyzGHIJKLMNOPQRSTUVWXYZ_-" HEX_DIGITS
-/* A key has 64, unless it was mistyped. Addresses have fewer, and the public keys of peers more. */
+/* A private key or JWT secret has 64 hex digits, or a few more or fewer if it was mistyped. The range excludes Ethereum
+ * addresses (40 digits) and the public keys of peers (128 digits). */
 #define KEY_DIGITS_MIN 56
 #define KEY_DIGITS_MAX 72
-/* Shorter texts would also cover harmless words. */
+/* Shorter strings are not treated as secrets, because redacting them would also overwrite harmless words. */
 #define URL_KEY_MIN_CHARS 20
 #define NAMED_MIN_CHARS 12
 
@@ -85,7 +86,8 @@ static void find_in_value(struct known_secrets *k, const char *name, const char 
     if (!has_scheme && !redact_looks_like_path(value) && names_a_secret(name) && strlen(value) >= NAMED_MIN_CHARS)
         known_secrets_add(k, value, strlen(value));
     find_password(k, value);
-    if (has_scheme || value[strcspn(value, "./")] == '.') /* a URL may have lost its scheme */
+    /* A dot before the first slash suggests a URL whose scheme was left out. */
+    if (has_scheme || value[strcspn(value, "./")] == '.')
         find_in_path(k, value);
 }
 
@@ -95,7 +97,8 @@ void known_secrets_find(struct known_secrets *k, char *const entries[])
         const char *entry = *entries, *separator = strpbrk(entry, *entry == '-' ? "= " : "=");
         const bool is_value = *entry != '-' && (*flag != '\0' || separator == NULL);
         const char *name = is_value ? flag : entry;
-        /* A key counts wherever it stands: op-node repeats an argument that it does not understand. */
+        /* A hex key is a secret under any flag or variable name that does not say "hash", because op-node logs every
+         * argument that it cannot parse. */
         if (!name_contains(name, "hash"))
             add_runs(k, entry, HEX_DIGITS, KEY_DIGITS_MIN, KEY_DIGITS_MAX);
         if (is_value || separator != NULL)
@@ -109,5 +112,6 @@ void known_secrets_redact(const struct known_secrets *k, char *line, size_t len)
     const char *end = line + len;
     for (const struct known_secret *s = k->all; s < k->all + k->count; s++)
         for (char *at = line; (at = memmem(at, (size_t)(end - at), s->text, s->len)) != NULL; at += s->len)
-            memset(at, 'x', s->len - (at[s->len - 1] == '\n')); /* the line keeps its end */
+            /* A newline at the end of the secret is preserved, so that the log line stays terminated. */
+            memset(at, 'x', s->len - (at[s->len - 1] == '\n'));
 }

@@ -8,14 +8,14 @@
 #include <stdbool.h>
 #include <string.h>
 
-#define MAPPED_IPV4_OFFSET 12 /* in a mapped address */
+#define MAPPED_IPV4_OFFSET 12 /* The offset of the IPv4 address within ::ffff:a.b.c.d. */
 
 static int open_exactly(const struct sockaddr *addr, int backlog)
 {
     const bool is_v6 = addr->sa_family == AF_INET6;
     int fd = socket(addr->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int)) == 0 &&
-        /* The machine's default may differ (bindv6only). */
+        /* IPV6_V6ONLY is cleared explicitly, because the sysctl bindv6only may set it by default. */
         (!is_v6 || setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &(int){0}, sizeof(int)) == 0) &&
         bind(fd, addr, is_v6 ? sizeof(struct sockaddr_in6) : sizeof(struct sockaddr_in)) == 0 &&
         listen(fd, backlog) == 0)
@@ -28,7 +28,8 @@ static int open_exactly(const struct sockaddr *addr, int backlog)
 static int open_dual_stack(const struct sockaddr_in *v4, int backlog)
 {
     const struct sockaddr_in6 v6 = {.sin6_family = AF_INET6, .sin6_port = v4->sin_port};
-    /* Twice: the port may be held by a process that ends just now, which must not cost us IPv6. */
+    /* Binding is attempted twice. If a process that holds the port exits between the dual-stack bind and the IPv4 bind,
+     * a single attempt would leave this listener without IPv6. */
     for (bool is_last = false;; is_last = true) {
         const int dual_stack_fd = open_exactly((const struct sockaddr *)&v6, backlog);
         if (dual_stack_fd >= 0)

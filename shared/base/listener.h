@@ -1,17 +1,20 @@
-/* Listening TCP sockets, and the addresses of their clients. */
+/* Opens and repairs listening TCP sockets, and normalizes the addresses of their clients. */
 #ifndef OC_SHARED_BASE_LISTENER_H
 #define OC_SHARED_BASE_LISTENER_H
 
 #include <sys/socket.h>
 
-/* Returns the fd (non-blocking, close-on-exec) or -errno. As in Go, 0.0.0.0 and :: both stand for all addresses of IPv4
- * and IPv6. But 0.0.0.0 makes do with IPv4 if the machine has no IPv6, or if that side of the port is in use. */
+/* Opens a listening socket, and returns its fd (non-blocking, close-on-exec) or -errno. As in Go, both 0.0.0.0 and ::
+ * mean all IPv4 and IPv6 addresses. 0.0.0.0 falls back to IPv4 only if the machine has no IPv6, or if the port is
+ * already in use on IPv6. */
 int listener_open(const struct sockaddr *addr, int backlog);
 
-/* Makes a socket listen again if something has ended that, such as `ss --kill`. Call it when accept fails. */
+/* Makes the socket listen again if it was shut down from outside, for example by `ss --kill`. Call this when accept
+ * fails. */
 void listener_repair(int fd, int backlog);
 
-/* A socket for both shows a client of IPv4 as ::ffff:10.0.0.1. Turns that into 10.0.0.1. */
+/* Converts an IPv4-mapped address such as ::ffff:10.0.0.1, which a dual-stack socket reports for an IPv4 client, to
+ * plain IPv4. Leaves other addresses unchanged. */
 void listener_unmap_client(struct sockaddr_storage *addr);
 
 #endif

@@ -1,4 +1,4 @@
-/* The logger's level and sink. */
+/* Holds the logger's options and level, and passes formatted lines to the sink. */
 #include "shared/base/log.h"
 
 #include "shared/base/clock.h"
@@ -21,8 +21,8 @@ static void *current_sink_ctx;
 
 _Static_assert(LOG_LINE_MAX_BYTES <= PIPE_BUF, "a line must be one atomic write");
 
-/* fd 1 may be in blocking mode, so this function polls it first. A pipe or socket that polls writable has room for a
- * whole line. */
+/* Stdout may be in blocking mode, so this function polls it first and drops the line if it is not writable. A writable
+ * pipe or socket always has space for a whole line. */
 static void default_sink(void *ctx, const char *line, size_t len)
 {
     struct pollfd p = {.fd = STDOUT_FILENO, .events = POLLOUT};

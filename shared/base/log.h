@@ -1,4 +1,4 @@
-/* The logger. Writes one line per event, in one of the Go op-conductor's six formats. Never blocks. Logging is
+/* The logger writes one line per message, in one of the Go op-conductor's six formats, and never blocks. Logging is
  * thread-safe if the sink is. Call log_init and log_set_sink before starting threads.
  *
  *   LOG_INFO("Leadership status changed", LOG_S("server", id), LOG_B("leader", is_leader));
@@ -21,7 +21,7 @@ enum log_format {
     LOG_FMT_COUNT
 };
 
-/* Longer lines are cut, so that a write to a pipe is atomic. */
+/* Longer lines are truncated, so that each write to a pipe is atomic. */
 #define LOG_LINE_MAX_BYTES 4096
 
 enum log_attr_kind { LOG_KIND_STR, LOG_KIND_U64, LOG_KIND_I64, LOG_KIND_BOOL, LOG_KIND_HEX, LOG_KIND_ERR };
@@ -34,7 +34,7 @@ struct log_attr {
         uint64_t u64;
         int64_t i64;
         bool b;
-        const uint8_t *hash; /* 32 bytes, printed as 0x hex */
+        const uint8_t *hash; /* 32 bytes, printed in hex with a 0x prefix. */
     } value;
 };
 
@@ -43,43 +43,46 @@ struct log_attr {
 #define LOG_I(k, v) ((struct log_attr){(k), LOG_KIND_I64, {.i64 = (int64_t)(v)}})
 #define LOG_B(k, v) ((struct log_attr){(k), LOG_KIND_BOOL, {.b = (v)}})
 #define LOG_HASH(k, v) ((struct log_attr){(k), LOG_KIND_HEX, {.hash = (v)}})
-/* An error code (err.h), printed as its text. */
+/* Logs an error code of err.h as its message, under the key "err". */
 #define LOG_E(v) ((struct log_attr){"err", LOG_KIND_ERR, {.i64 = (v)}})
 
 struct log_options {
     enum log_level level;
     enum log_format format;
-    bool color;       /* only for text and terminal */
-    bool with_pid;    /* adds pid=N */
-    const char *role; /* adds role=…, unless NULL. Must stay valid. */
+    bool color;       /* Applies only to the text and terminal formats. */
+    bool with_pid;    /* Adds pid=N to every line. */
+    const char *role; /* Adds role=… to every line, unless NULL. The logger keeps the pointer. */
 };
 
-/* Receives every line, with its newline. Must not block. The default sink writes to fd 1, and drops a line that would
- * block. */
+/* A sink receives every log line, including its newline, and must not block. The default sink writes to stdout, and
+ * drops a line if the write would block. */
 typedef void (*log_sink_fn)(void *ctx, const char *line, size_t len);
 
 void log_init(const struct log_options *options);
-/* For a person who waits for a command: only warnings and worse, as plain sentences on fd 2. May block. */
+/* Configures the logger for interactive commands: it writes only warnings and errors, as plain sentences on stderr. In
+ * this mode, logging may block. */
 void log_init_plain(void);
-void log_set_sink(log_sink_fn sink, void *ctx); /* NULL: the default sink */
+void log_set_sink(log_sink_fn sink, void *ctx); /* A NULL sink restores the default sink. */
 void log_set_level(enum log_level level);
 bool log_enabled(enum log_level level);
 
 const char *log_level_name(enum log_level level);
 
-/* Parse the values of the flags. Only format names are case-sensitive. Return 0 or OC_ESYNTAX. */
+/* These functions parse the values of --log.level and --log.format. Only format names are case-sensitive. Both return 0
+ * or OC_ESYNTAX. */
 int log_parse_level(const char *text, enum log_level *ret_level);
 int log_parse_format(const char *text, enum log_format *ret_format);
 
-/* What the macros below call. Preserves errno. */
+/* Formats and writes one log line, and preserves errno. Call it through the LOG_* macros below. */
 void log_emit(enum log_level level, const char *msg, const struct log_attr *attrs, size_t n_attrs);
 
-/* Formats one line, with its newline, and returns its length. A line that is too long loses attributes or the end of a
- * text, but stays well-formed if the buffer has at least 256 bytes. */
+/* Formats one log line, including its newline, and returns its length. If the line does not fit, attributes are dropped
+ * or strings truncated, but the line stays well-formed as long as the buffer has at least 256 bytes. */
 size_t log_format_line(char *buf, size_t buf_size, const struct log_options *options, uint64_t wall_ns,
                        enum log_level level, const char *msg, const struct log_attr *attrs, size_t n_attrs);
 
-/* The same for log_init_plain. Only LOG_CRIT is a failure. */
+/* Like log_format_line, but produces the plain sentence of log_init_plain. Every level except LOG_CRIT is labelled as a
+ * warning. */
 size_t log_format_plain(char *buf, size_t buf_size, enum log_level level, const char *msg, const struct log_attr *attrs,
                         size_t n_attrs);
 

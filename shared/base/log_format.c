@@ -1,4 +1,4 @@
-/* Formats an event as a log line. */
+/* Formats a message and its attributes as a logfmt, JSON or terminal log line. */
 #include "shared/base/log.h"
 
 #include "shared/base/control_char.h"
@@ -17,7 +17,7 @@ enum style { STYLE_LOGFMT, STYLE_JSON, STYLE_TERMINAL };
 struct line {
     struct log_buf out;
     enum style style;
-    const char *color; /* NULL: none */
+    const char *color; /* The ANSI escape sequence for the level's colour, or NULL for no colour. */
 };
 
 static const char *const level_names[LOG_LEVEL_COUNT] = {"trace", "debug", "info", "warn", "error", "crit"};
@@ -77,7 +77,7 @@ static void put_text(struct line *l, const char *text, size_t len)
         log_put_terminal(&l->out, text, len);
 }
 
-/* Writes at most `limit` bytes of the text. */
+/* Appends the text. A text longer than `limit` bytes is truncated and ends with "...". */
 static void put_text_limited(struct line *l, const char *text, size_t limit)
 {
     char cut[LOG_LINE_MAX_BYTES + 4];
@@ -86,7 +86,7 @@ static void put_text_limited(struct line *l, const char *text, size_t limit)
         put_text(l, text, len);
         return;
     }
-    /* Do not cut a UTF-8 character in half. */
+    /* Move the cut back to the start of a UTF-8 character. */
     while (limit > 0 && ((unsigned char)text[limit] & 0xc0) == 0x80)
         limit--;
     len = (size_t)snprintf(cut, sizeof cut, "%.*s...", (int)limit, text);
@@ -145,8 +145,8 @@ static void put_attr(struct line *l, const struct log_attr *attr, size_t limit)
     put_value(l, attr, limit);
 }
 
-/* Writes an attribute whole, or with its text shortened, or not at all. So a line that is cut stays well-formed.
- * Returns false if the line is full. */
+/* Appends an attribute, and shortens its string value if necessary. If the attribute still does not fit, nothing is
+ * appended and the result is false. A truncated line therefore stays well-formed. */
 static bool fit_attr(struct line *l, const struct log_attr *attr)
 {
     size_t mark = l->out.len;
@@ -216,7 +216,7 @@ size_t log_format_line(char *buf, size_t buf_size, const struct log_options *opt
     bool fits = true;
     if (buf_size < 2)
         return 0;
-    l.out.cap = buf_size - 2; /* leaves room for the closing brace and the newline */
+    l.out.cap = buf_size - 2; /* Two bytes are reserved for the closing brace and the newline. */
     if (options->format == LOG_FMT_JSON || options->format == LOG_FMT_JSONMS)
         l.style = STYLE_JSON;
     else if (options->format == LOG_FMT_TERMINAL || (options->format == LOG_FMT_TEXT && options->color))

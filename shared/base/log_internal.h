@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* When a text does not fit, `full` is set, and that text and all later ones are ignored. */
+/* A fixed-size output buffer. The first append that does not fit sets `full`, and is ignored like all later appends. */
 struct log_buf {
     char *data;
     size_t cap;
@@ -18,10 +18,11 @@ void log_put(struct log_buf *b, const char *text, size_t len);
 void log_puts(struct log_buf *b, const char *text);
 void log_put_u64(struct log_buf *b, uint64_t value, bool has_commas);
 
-/* These quote the text where Go's log handler for the format does. */
+/* Each of these functions appends a string, with the quotes and escapes that Go's log handler uses for that format. */
 void log_put_logfmt(struct log_buf *b, const char *text, size_t len);
 void log_put_terminal(struct log_buf *b, const char *text, size_t len);
-void log_put_terminal_msg(struct log_buf *b, const char *text, size_t len); /* may contain spaces without quotes */
+/* Unlike log_put_terminal, this variant for the message does not quote a string merely because it contains spaces. */
+void log_put_terminal_msg(struct log_buf *b, const char *text, size_t len);
 void log_put_json(struct log_buf *b, const char *text, size_t len);
 
 #endif

@@ -1,5 +1,5 @@
-/* Appends text to log lines, and quotes it as Go's log handlers do. Unlike those, it escapes every control character
- * (control_char.h) in every format. */
+/* Appends strings to log lines, and quotes them as Go's log handlers do. Unlike Go, this code escapes every control
+ * character (see control_char.h) in every format. */
 #include "shared/base/control_char.h"
 #include "shared/base/log_internal.h"
 #include "shared/base/utf8.h"
@@ -36,7 +36,8 @@ void log_put_u64(struct log_buf *b, uint64_t value, bool has_commas)
     log_put(b, digits + at, sizeof digits - at);
 }
 
-/* Beyond ASCII, these are not printable: control characters, spaces, invisible marks and private-use characters. */
+/* Returns whether a code point may appear unescaped. Outside ASCII, that excludes control characters, spaces, invisible
+ * marks and private-use characters. */
 static bool is_printable(int32_t code)
 {
     if (code < 0x80)
@@ -47,10 +48,10 @@ static bool is_printable(int32_t code)
              (code & 0xfffe) == 0xfffe || code >= 0xe0000);
 }
 
-/* Quotes like Go's strconv.Quote. */
+/* Appends the text in double quotes, with the same escapes as Go's strconv.Quote. */
 static void put_quoted(struct log_buf *b, const char *text, size_t len)
 {
-    static const char shorts[] = "abtnvfr"; /* escapes of the characters 7 to 13 */
+    static const char shorts[] = "abtnvfr"; /* The escape letters for the code points 7 (\a) to 13 (\r). */
     char escape[16];
     log_put(b, "\"", 1);
     for (size_t i = 0; i < len;) {
@@ -118,7 +119,7 @@ void log_put_terminal_msg(struct log_buf *b, const char *text, size_t len)
 {
     for (size_t i = 0; i < len; i++) {
         unsigned char c = (unsigned char)text[i];
-        /* Line breaks are quoted too, unlike upstream, so that every event stays on one line. */
+        /* Unlike Go's terminal handler, this also quotes line breaks, so that every log record stays on one line. */
         if (c < ' ' || c > '~' || c == '=') {
             put_quoted(b, text, len);
             return;

@@ -5,22 +5,25 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* More than one, so that the log distinguishes a persistent failure from a single one. */
+/* The number of occurrences that are logged before rate limiting begins. It exceeds one so that the log distinguishes a
+ * persistent failure from a single one. */
 #define LOG_REPEAT_BURST 3
 #define LOG_REPEAT_REMINDER_MS 60000
 
-/* Starts zeroed. */
+/* The rate-limiting state of one log message. Initialize it with zeros. */
 struct log_repeat {
     uint64_t condition;
-    uint64_t count; /* consecutive occurrences of the condition */
+    uint64_t count; /* The number of consecutive occurrences of `condition`. */
     uint64_t logged_ns;
 };
 
-/* Counts an occurrence, and returns whether to log it: the first LOG_REPEAT_BURST after `condition` has changed, then
- * one per LOG_REPEAT_REMINDER_MS. */
+/* Counts an occurrence of `condition`, which is any number that identifies the problem, and returns whether to log it.
+ * The first LOG_REPEAT_BURST occurrences after a change of condition are logged, and then one per
+ * LOG_REPEAT_REMINDER_MS. */
 bool log_repeat_should_log(struct log_repeat *r, uint64_t condition, uint64_t now_ns);
 
-/* Adds a text to a condition. Digits are ignored, because durations and block numbers vary between retries. */
+/* Returns `condition` combined with a hash of `text`, for log_repeat_should_log. Digits are ignored, because durations
+ * and block numbers vary between retries of the same failure. */
 uint64_t log_repeat_hash(uint64_t condition, const char *text);
 
 #endif

@@ -1,4 +1,5 @@
-/* A limit on the memory that many users hold together. Not thread-safe. */
+/* Limits the total memory of many users, such as connections. The bytes charged to one user are its share. Not
+ * thread-safe. */
 #ifndef OC_SHARED_BASE_MEMORY_BUDGET_H
 #define OC_SHARED_BASE_MEMORY_BUDGET_H
 
@@ -6,8 +7,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* A share of up to this size is always granted, so that large users cannot lock out small ones. Something else, such as
- * the number of connections, must therefore limit the number of users. */
+/* A share of up to this size is always granted, so that large allocations cannot starve small ones. The caller must
+ * therefore limit the number of users by other means, such as a connection limit. */
 #define MEMORY_BUDGET_SMALL_BYTES ((size_t)32 << 10)
 
 struct memory_budget {
@@ -15,8 +16,8 @@ struct memory_budget {
     uint64_t refusals;
 };
 
-/* Changes a user's share, which starts as 0, to `bytes`. Returns false, and leaves the share unchanged, if that does
- * not fit. A NULL budget has no limit. */
+/* Sets a user's share, which must initially be 0, to `bytes`. Returns false and leaves the share unchanged if the new
+ * size would exceed the budget. A NULL budget has no limit. */
 bool memory_budget_resize(struct memory_budget *budget, size_t *share, size_t bytes);
 void memory_budget_release(struct memory_budget *budget, size_t *share);
 

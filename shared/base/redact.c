@@ -29,7 +29,7 @@ static void put_text(struct out *out, const char *text)
     put(out, text, text + strlen(text));
 }
 
-/* The first of these characters, or `end`. */
+/* Returns the first position in [at, end) that holds one of `characters`, or `end` if there is none. */
 static const char *find(const char *at, const char *end, const char *characters)
 {
     while (at < end && strchr(characters, *at) == NULL)
@@ -37,7 +37,8 @@ static const char *find(const char *at, const char *end, const char *characters)
     return at;
 }
 
-/* Where a long row of letters and digits begins, or `end`. The host names of clouds have such rows, too. */
+/* Returns the start of the first run of letters and digits that is long enough to be an API key, or `end`. A run that
+ * looks like a DNS label is skipped, because the host names of cloud providers contain long runs too. */
 static const char *find_key(const char *at, const char *end)
 {
     for (const char *next = at; at < end; at = next + (next < end)) {
@@ -50,7 +51,8 @@ static const char *find_key(const char *at, const char *end)
     return end;
 }
 
-/* Whether this is only a host and maybe a port. Anything else after a colon may be a password that was cut short. */
+/* Returns whether the text is a host with an optional numeric port. Other characters after the colon may be the
+ * password of a truncated "user:password@host". */
 static bool is_host_and_port(const char *at, const char *end)
 {
     if (find_key(at, end) < end)
@@ -63,7 +65,7 @@ static bool is_host_and_port(const char *at, const char *end)
     return true;
 }
 
-/* Paths that the OP Stack uses everywhere. */
+/* Returns whether the URL path is one that all OP Stack deployments use, and which therefore holds no secret. */
 static bool is_well_known_path(const char *at, const char *end)
 {
     static const char *const paths[] = {"", "/", "/ws", "/healthz"};
@@ -73,12 +75,13 @@ static bool is_well_known_path(const char *at, const char *end)
     return false;
 }
 
-/* `at` is behind the scheme. */
+/* Appends the redacted form of a URL. `at` points just past the URL's "://". */
 static void put_url(struct out *out, const char *at, const char *end)
 {
     const char *user_end = memrchr(at, '@', (size_t)(end - at)), *path = find(at, end, "/?#");
     const char *host = user_end != NULL ? user_end + 1 : at;
-    if (host > path || !is_host_and_port(host, path)) { /* such as a password with a slash, or a key with an @ */
+    /* For example, the password contains a slash, or an API key in the path contains an '@'. */
+    if (host > path || !is_host_and_port(host, path)) {
         put_text(out, REDACTION_MARK);
         return;
     }
@@ -88,7 +91,7 @@ static void put_url(struct out *out, const char *at, const char *end)
         put_text(out, "/" REDACTION_MARK);
 }
 
-/* ---- values ---- */
+/* ---- values entered by an operator ---- */
 
 static bool is_plain_path(const char *value)
 {
@@ -103,7 +106,8 @@ bool redact_looks_like_path(const char *value)
     return is_plain_path(value) || (dot != NULL && strlen(dot + 1) <= EXTENSION_MAX_CHARS && strchr(dot, '/') == NULL);
 }
 
-/* Where a secret may begin in a value that should have none, or `end`. */
+/* Returns the first position at which a secret may begin in a value that should contain none, or `end` if the whole
+ * value is safe to show. */
 static const char *find_possible_secret(const char *value, const char *end)
 {
     const char *scheme = strstr(value, SCHEME_END), *stop = find_key(value, end);
@@ -116,7 +120,7 @@ static const char *find_possible_secret(const char *value, const char *end)
         if (user_end != NULL || !is_host_and_port(url, path) || !is_well_known_path(path, url_end))
             stop = url;
     }
-    /* An open quote swallows the next lines or flags. */
+    /* With a missing closing quote, the value also contains the following lines or flags, which may hold secrets. */
     for (const char *at = value; at < stop; at++)
         if ((*at == ' ' && at[1] == '-') || (iscntrl((unsigned char)*at) && at[strspn(at, " \t\r\n")] != '\0'))
             return at + 1;
@@ -139,7 +143,7 @@ static void put_url_value(struct out *out, const char *value, const char *end)
     const bool has_scheme = strncmp(scheme_end, SCHEME_END, SCHEME_END_LEN) == 0;
     const char *rest = has_scheme ? scheme_end + SCHEME_END_LEN : value;
     put(out, value, rest);
-    if (is_plain_path(value)) /* of a Unix socket */
+    if (is_plain_path(value)) /* The value is the path of a Unix socket. */
         put(out, value, end);
     else if (strstr(rest, SCHEME_END) != NULL && !has_scheme)
         put_text(out, REDACTION_MARK);
@@ -168,16 +172,17 @@ const char *redact_value(enum secrecy secrecy, const char *value, char *ret, siz
     return ret;
 }
 
-/* ---- texts ---- */
+/* ---- output of other programs ---- */
 
-/* A text may pass here twice: in a worker, and in the supervisor. */
+/* Returns whether the URL was already redacted. A log line can be redacted twice, first by a worker and then by the
+ * supervisor, and the second pass must not mistake the mark's ")" for punctuation. */
 static bool ends_with_mark(const char *url, const char *end)
 {
     return (size_t)(end - url) >= strlen(REDACTION_MARK) &&
            memcmp(end - strlen(REDACTION_MARK), REDACTION_MARK, strlen(REDACTION_MARK)) == 0;
 }
 
-/* In a list. */
+/* Returns whether `at` is the comma before the next URL in a comma-separated list. */
 static bool is_next_url(const char *at, const char *end)
 {
     const char *scheme_end = at + 1;
@@ -187,7 +192,8 @@ static bool is_next_url(const char *at, const char *end)
            memcmp(scheme_end, SCHEME_END, SCHEME_END_LEN) == 0;
 }
 
-/* Go writes & as \u0026. Any other backslash escapes what ends the URL. */
+/* Returns the end of a URL within a text, without trailing punctuation. A "\u" escape belongs to the URL, because Go's
+ * JSON encoder writes '&' as \u0026. Any other backslash escapes a character that ends the URL, such as a quote. */
 static const char *find_url_end(const char *url, const char *end)
 {
     const char *at = url;
@@ -202,7 +208,8 @@ static const char *find_url_end(const char *url, const char *end)
 
 size_t redact_text(const char *text, size_t len, char *ret, size_t size)
 {
-    static const char peer[] = "enode" SCHEME_END; /* its key is public, and operators need it */
+    /* An enode URL is not redacted: it holds only a public key, which operators need to see. */
+    static const char peer[] = "enode" SCHEME_END;
     struct out out = {ret, size, 0};
     const char *at = text, *end = text + len;
     for (const char *url; (url = memmem(at, (size_t)(end - at), SCHEME_END, SCHEME_END_LEN)) != NULL;) {

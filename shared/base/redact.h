@@ -1,5 +1,5 @@
-/* Keeps secrets out of what we print. Every value that a person has typed goes through redact_value, and every text of
- * another program through redact_text. Pure. */
+/* Redacts secrets from logs, messages and command output. Every value that an operator has entered must pass through
+ * redact_value, and all output of other programs through redact_text. The functions are pure. */
 #ifndef OC_SHARED_BASE_REDACT_H
 #define OC_SHARED_BASE_REDACT_H
 
@@ -9,24 +9,29 @@
 #define REDACTION_MARK "(hidden)"
 
 enum secrecy {
-    SECRET_BY_MISTAKE, /* not secret, but a slip can put anything there: ends where a key may begin */
-    SECRET_IN_URL,     /* only scheme, host and port show: providers put keys in all other parts */
-    SECRET_OR_PATH,    /* shows only if it looks like the name of a file: people paste the secret itself */
+    SECRET_BY_MISTAKE, /* Not a secret, but a typo can put one there. The value is cut off where a secret may begin. */
+    /* A URL. Only the scheme, host and port are shown, because providers put API keys in all other parts. */
+    SECRET_IN_URL,
+    /* The path of a secret file. It is shown only if it looks like a file name, because operators sometimes paste the
+     * secret itself. */
+    SECRET_OR_PATH,
     SECRET_ALWAYS,
 };
 
-/* Writes what may be shown of a value, and returns `ret`. "" stays "". */
+/* Writes the redacted form of `value` to `ret`, and returns `ret`. An empty value stays empty. */
 const char *redact_value(enum secrecy secrecy, const char *value, char *ret, size_t size);
 
-/* The same for a message. The result lives until the end of the block. */
+/* REDACTED calls redact_value with a temporary buffer, for use as a printf or log argument. The result is valid until
+ * the end of the enclosing block. */
 #define REDACTED_SIZE 256
 #define REDACTED(secrecy, value) redact_value((secrecy), (value), (char[REDACTED_SIZE]){""}, REDACTED_SIZE)
 
-/* Whether a value begins like a path, or ends like the name of a file. */
+/* Returns whether the value starts like a path ("/", "./" or "../") or ends with a short file extension. */
 bool redact_looks_like_path(const char *value);
 
-/* Copies `len` bytes, with each URL as SECRET_IN_URL. Valid JSON stays valid. Returns the length before the NUL that it
- * adds. Nothing is cut if `size` is at least REDACT_TEXT_SIZE(len). */
+/* redact_text copies `len` bytes of text to `ret`, and redacts each URL in it as for SECRET_IN_URL. Valid JSON stays
+ * valid. It appends a NUL, and returns the length without the NUL. The output is never truncated if `size` is at least
+ * REDACT_TEXT_SIZE(len). */
 #define REDACT_TEXT_SIZE(len) (3 * (size_t)(len) + 1)
 size_t redact_text(const char *text, size_t len, char *ret, size_t size);
 

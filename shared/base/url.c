@@ -69,7 +69,8 @@ bool url_is_websocket(const char *url)
     for (const char *c = url; *c != '\0'; c++)
         if ((unsigned char)*c <= ' ')
             return false;
-    /* Any other '@' means that a password was not encoded. */
+    /* An '@' that does not directly precede the host means that the password contains characters that were not
+     * percent-encoded. */
     return url_has_websocket_scheme(url) && server.host[0] != '\0' && server.port != 0 &&
            (at_sign == NULL || at_sign + 1 == find_host(url));
 }

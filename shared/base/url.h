@@ -1,4 +1,4 @@
-/* Looks at URLs without libcurl, which the supervisor does not have. Pure. */
+/* Parses URLs without libcurl, which the supervisor does not link. The functions are pure. */
 #ifndef OC_SHARED_BASE_URL_H
 #define OC_SHARED_BASE_URL_H
 
@@ -7,29 +7,30 @@
 #include <stdint.h>
 
 struct url_server {
-    char host[256]; /* IPv6 without brackets; "": missing or malformed */
-    uint16_t port;  /* the scheme's if the URL has none; 0: malformed */
+    char host[256]; /* An IPv6 address has no brackets. "" if the host is missing or malformed. */
+    uint16_t port;  /* The scheme's default port if the URL has no port, or 0 if the URL is malformed. */
     bool is_tls;
 };
 
-/* The server that a URL names. Without a scheme, it is http. */
+/* Extracts the host and port from a URL. A URL without a scheme is treated as http. */
 struct url_server url_find_server(const char *url);
 
-/* Whether the host is an IP address, and so needs no look-up. */
+/* Returns whether the host is an IP address, which needs no DNS lookup. */
 bool url_server_is_address(const struct url_server *server);
 
 bool url_host_is_loopback(const char *host);
 
-/* Whether it is the absolute path of a Unix socket, which geth calls IPC. */
+/* Returns whether `url` is the absolute path of a Unix socket, which geth calls an IPC endpoint. */
 bool url_is_ipc(const char *url);
 
 bool url_has_websocket_scheme(const char *url);
 
-/* Turns ws:// into http://, and wss:// into https://. The URL must have one of these schemes. */
+/* url_websocket_to_http turns ws:// into http://, and wss:// into https://. The URL must have one of these two
+ * WebSocket schemes. */
 #define URL_HTTP_SIZE 2048
 void url_websocket_to_http(const char *url, char ret[URL_HTTP_SIZE]);
 
-/* Whether it starts with ws:// or wss://, names a server, and has no blanks. */
+/* Returns whether the URL starts with ws:// or wss://, has a valid host and port, and contains no white space. */
 bool url_is_websocket(const char *url);
 
 #endif

@@ -26,7 +26,8 @@ size_t utf8_decode(const char *text, size_t len, int32_t *ret_code)
     return need;
 }
 
-/* The length of the ASCII at the start, in whole words. Long texts are mostly ASCII. */
+/* Returns the length of the text's ASCII prefix, rounded down to a multiple of eight bytes. This is the fast path for
+ * long texts, which are mostly ASCII. */
 static size_t skip_ascii(const char *text, size_t len)
 {
     size_t at = 0;

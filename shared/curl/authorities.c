@@ -1,5 +1,5 @@
-/* All connections share one store. libcurl would parse all certificates for each connection, and so hold up the loop
- * for 60 ms with those of the system. */
+/* All connections share one certificate store. By default, libcurl parses all CA certificates again for each
+ * connection, which blocks the event loop for 60 ms with the system's CA bundle. */
 #include "shared/curl/authorities.h"
 
 #include "shared/base/fd.h"
@@ -20,14 +20,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Of one file, and of all certificates together. Debian's have 0.2 MB. */
+/* The size limit for one PEM file, and also for all certificates together. Debian's CA bundle has 0.2 MB. */
 #define PEM_MAX_BYTES ((size_t)4 << 20)
 
 static struct {
     bool is_loaded;
     bool has_file, has_directories;
     X509_STORE *store;
-    char *seen; /* while it loads: the text of the certificates in the store */
+    char *seen; /* During loading, the PEM text of all certificates in the store, to skip duplicates. */
     size_t seen_len;
     char problem[PATH_MAX + 256];
 } trusted;
@@ -40,7 +40,7 @@ static void note_problem(const char *variable, const char *path, const char *why
                  variable, why, (unsigned)geteuid());
 }
 
-/* Returns NULL if out of memory. */
+/* Returns the shared certificate store, which is created on first use, or NULL if out of memory. */
 static X509_STORE *find_store(void)
 {
     if (trusted.store == NULL)
@@ -59,7 +59,8 @@ static bool store_certificate(const char *pem, size_t len)
     return is_stored;
 }
 
-/* Returns 1, 0 if it is malformed, or -errno. Parsing is slow, and a directory of links is full of copies. */
+/* Adds one PEM certificate to the store. Returns 1 if the store now has it, 0 if it is malformed, or -errno. Duplicates
+ * are skipped before parsing, because parsing is slow and CA directories contain many links to the same files. */
 static int add_certificate(const char *pem, size_t len)
 {
     if (trusted.seen_len > 0 && memmem(trusted.seen, trusted.seen_len, pem, len) != NULL)
@@ -77,7 +78,8 @@ static int add_certificate(const char *pem, size_t len)
     return 1;
 }
 
-/* Takes only certificates, because a private key may lie beside them. Returns their number or -errno. */
+/* Adds every certificate in a PEM text, and ignores other PEM blocks, such as a private key. Returns the number of
+ * certificates, or -errno. */
 static int add_text(const char *text, size_t len)
 {
     static const char first[] = "-----BEGIN CERTIFICATE-----", last[] = "-----END CERTIFICATE-----";
@@ -96,7 +98,7 @@ static int add_text(const char *text, size_t len)
     }
 }
 
-/* Returns the number of certificates or -errno. */
+/* Adds the certificates in a PEM file. Returns their number, or -errno. */
 static int add_file(const char *path)
 {
     struct stat st;
@@ -124,7 +126,8 @@ out:
     return rc;
 }
 
-/* A file that cannot be read is a problem only if no other has a certificate: it may be a private key. */
+/* Adds the certificates of all files in a directory, and returns their number or -errno. An unreadable file may be a
+ * private key, so it is an error only if no other file contains a certificate. */
 static int add_directory(const char *directory)
 {
     char path[PATH_MAX + NAME_MAX + 2];
@@ -193,20 +196,23 @@ void authorities_load_for(const char *const *urls, size_t count)
         LOG_ERROR("Some certificate authorities are missing, so TLS connections may fail", LOG_S("err", problem));
 }
 
-/* At the first connection, so that a worker starts sooner. libcurl knows only the places of the system that it was
- * built on. */
+/* Adds the system's CAs to the store. This is deferred until the first TLS connection, so that workers start faster.
+ * The paths of all common distributions are searched, because libcurl's defaults fit only the distribution that built
+ * it. */
 static void add_system(void)
 {
     static const char *const files[] = {SYSTEM_AUTHORITY_FILES}, *const directories[] = {SYSTEM_AUTHORITY_DIRECTORIES};
     if (find_store() == NULL)
         return;
-    (void)X509_STORE_set_flags(trusted.store, X509_V_FLAG_PARTIAL_CHAIN); /* an authority need not be a root */
+    /* An intermediate CA can be a trust anchor too. */
+    (void)X509_STORE_set_flags(trusted.store, X509_V_FLAG_PARTIAL_CHAIN);
     for (size_t i = 0; !trusted.has_file && i < sizeof files / sizeof *files; i++)
         if (add_file(files[i]) > 0)
             break;
     for (size_t i = 0; !trusted.has_directories && i < sizeof directories / sizeof *directories; i++) {
         (void)add_directory(directories[i]);
-        (void)X509_STORE_load_path(trusted.store, directories[i]); /* finds those that are installed later */
+        /* This makes OpenSSL also find certificates that are installed in the directory later. */
+        (void)X509_STORE_load_path(trusted.store, directories[i]);
     }
     free_seen();
     ERR_clear_error();

@@ -1,23 +1,28 @@
-/* The certificate authorities that https:// and wss:// trust. As in Go programs, SSL_CERT_FILE replaces the system's
- * file, and SSL_CERT_DIR its directory, with a list that is separated by colons. Files there may have any name. So the
- * system's authorities count unless both are set. libcurl reads neither variable by itself. */
+/* Loads the CA certificates that outgoing https:// and wss:// connections trust.
+ *
+ * As in Go programs, SSL_CERT_FILE replaces the system's CA bundle, and SSL_CERT_DIR replaces the system's CA
+ * directories with a colon-separated list. Files in those directories may have any name. The system's CAs therefore
+ * remain trusted unless both variables are set. libcurl itself reads neither variable. */
 #ifndef OC_SHARED_CURL_AUTHORITIES_H
 #define OC_SHARED_CURL_AUTHORITIES_H
 
 #include <curl/curl.h>
 #include <stddef.h>
 
-/* Reads the files, once in the life of a process. Call it before there are threads or a sandbox. Returns the first
- * problem as a sentence, or NULL. What could be read is used in any case. */
+/* Loads the certificates that SSL_CERT_FILE and SSL_CERT_DIR name, on the first call only. Call this before starting
+ * threads or entering the sandbox. Returns a message about the first problem, or NULL. Certificates that could be read
+ * are trusted even if there was a problem. */
 const char *authorities_load(void);
 
-/* Before that: also trusts the certificates in this file. `origin` says in a problem who named it. */
+/* Additionally trusts the certificates in `path`. Call this before authorities_load, which reports any problem.
+ * `origin` is the flag or setting that named the file, for the error message. */
 void authorities_add_file(const char *origin, const char *path);
 
-/* authorities_load for a worker, if one of its URLs uses TLS. Logs the problem. A URL may be NULL. */
+/* Calls authorities_load if at least one of the URLs uses TLS, and logs any problem. Entries of `urls` may be NULL. */
 void authorities_load_for(const char *const *urls, size_t count);
 
-/* Makes a transfer trust what was loaded, and what is left of the system's. */
+/* Makes a libcurl handle trust the loaded certificates, and those system CAs that SSL_CERT_FILE and SSL_CERT_DIR do not
+ * replace. */
 void authorities_apply(CURL *easy);
 
 #endif

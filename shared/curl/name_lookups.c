@@ -1,6 +1,8 @@
-/* libcurl starts a thread for each look-up. If the transfer ends first, it either waits for that thread, or abandons it
- * and never tells when it has ended. So we abandon them, and follow each batch with a look-up of our own. When that one
- * has ended, so have those before it. */
+/* libcurl starts a thread for each DNS lookup. If the request ends first, libcurl either blocks until that thread
+ * exits, or abandons the thread and never reports its exit. This module chooses abandoning, and limits the abandoned
+ * threads as follows. After each batch of lookups for a host name, it starts a lookup of its own, the probe. Once the
+ * probe has returned, the lookups that began before it are assumed to have returned too. If another batch fills up
+ * while the probe is still running, further lookups are refused. */
 #include "shared/curl/name_lookups.h"
 
 #include "shared/base/url.h"
@@ -10,13 +12,13 @@
 #include <stdatomic.h>
 #include <string.h>
 
-/* More than a worker's configuration has. Further names share the last place. */
+/* This exceeds the number of host names in a worker's configuration. Any further names share the last table entry. */
 #define NAMES_MAX 16
 
 struct name {
     struct url_server server;
-    unsigned started_count; /* in this batch */
-    atomic_bool is_probing; /* our look-up behind the previous batch still runs */
+    unsigned started_count; /* The number of lookups started in the current batch. */
+    atomic_bool is_probing; /* The probe that followed the previous batch is still running. */
 };
 
 static struct name *find_name(const struct url_server *server)
@@ -41,7 +43,7 @@ static void *probe(void *ctx)
     return NULL;
 }
 
-/* Returns 0 to allow the look-up. */
+/* libcurl calls this before each DNS lookup. Returns 0 to allow the lookup, or 1 to refuse it. */
 static int on_lookup(void *resolver, void *reserved, void *ctx)
 {
     struct name *name = ctx;

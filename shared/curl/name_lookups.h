@@ -1,14 +1,17 @@
-/* Keeps a silent name server from harming a program that uses libcurl. */
+/* Prevents an unresponsive DNS server from blocking libcurl's caller, or from making libcurl start unlimited
+ * threads. */
 #ifndef OC_SHARED_CURL_NAME_LOOKUPS_H
 #define OC_SHARED_CURL_NAME_LOOKUPS_H
 
 #include <curl/curl.h>
 
-/* About twice as many threads may wait for one name. */
+/* The number of DNS lookups in one batch. At most about two batches of resolver threads can be pending for one host
+ * name. */
 #define NAME_LOOKUPS_BATCH 32
 
-/* A transfer to `url` then ends without waiting for the look-up of the name. If too many look-ups of that name hang, it
- * fails at once, with CURLE_COULDNT_RESOLVE_HOST. Use it in one thread only. */
+/* Configures a libcurl handle so that a request to `url` can end without waiting for its pending DNS lookup. If too
+ * many lookups of that host name are pending, the request fails immediately with CURLE_COULDNT_RESOLVE_HOST. Call this
+ * from one thread only. */
 void name_lookups_limit(CURL *easy, const char *url);
 
 #endif

@@ -1,5 +1,5 @@
-/* Bytes that any number of answers can send without copying them. They count against a budget once, until the last
- * reference is gone. Not thread-safe. */
+/* A reference-counted buffer that any number of HTTP responses can send without copying it. The buffer is charged to a
+ * memory budget once, until its last reference is dropped. Not thread-safe. */
 #ifndef OC_SHARED_HTTP_BUFFER_H
 #define OC_SHARED_HTTP_BUFFER_H
 
@@ -13,11 +13,12 @@ struct http_buffer {
     unsigned references;
 };
 
-/* Takes over `data`, which must come from malloc, also on failure. Returns NULL if it does not fit into the budget. */
+/* Takes ownership of `data`, which must come from malloc, even on failure. Returns NULL if the budget or memory is
+ * exhausted. */
 struct http_buffer *http_buffer_new(struct memory_budget *budget, char *data, size_t len);
 struct http_buffer *http_buffer_copy(struct memory_budget *budget, const char *data, size_t len);
 struct http_buffer *http_buffer_ref(struct http_buffer *b);
-/* Accepts NULL. */
+/* Drops one reference, and frees the buffer with the last one. `b` may be NULL. */
 void http_buffer_unref(struct http_buffer *b);
 
 #endif

@@ -7,18 +7,19 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* All zero at the start of a request. */
+/* The scanner's state. Zero it at the start of each request. */
 struct http_scan {
-    uint32_t bytes; /* length of the head so far */
+    uint32_t bytes; /* The length of the request head so far. */
     uint32_t lines;
     uint32_t line_bytes;
-    uint32_t blank_bytes; /* CR and LF before the request line */
+    uint32_t blank_bytes; /* The number of CR and LF bytes before the request line. */
     uint8_t prev;
 };
 
 enum http_scan_result { HTTP_SCAN_MORE, HTTP_SCAN_END, HTTP_SCAN_BAD, HTTP_SCAN_TOO_LARGE };
 
-/* Checks the next bytes. *ret_used: how many of them belong to the head. max_lines includes the request line. */
+/* Checks the next bytes of a request, and sets *ret_used to the number of them that belong to the head. `max_lines`
+ * includes the request line. */
 enum http_scan_result http_scan_step(struct http_scan *s, const char *data, size_t len, uint32_t max_bytes,
                                      uint32_t max_lines, size_t *ret_used);
 

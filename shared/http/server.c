@@ -1,4 +1,4 @@
-/* The server's listeners, and the timer that enforces deadlines. */
+/* Creates and closes the HTTP server, accepts connections, and runs the timer that enforces deadlines. */
 #include "shared/base/clock.h"
 #include "shared/base/fd.h"
 #include "shared/base/listener.h"
@@ -12,12 +12,14 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* Connections accepted per wake-up. More would delay the connections that are already open. */
+/* The most connections accepted per loop iteration. Accepting more would delay the connections that are already
+ * open. */
 #define ACCEPT_BATCH 32
-/* While no connection can be accepted, a listener stays readable, and polling it would keep the loop spinning. */
+/* How long a listener is not polled when no connection can be accepted. The listener stays readable in that state, so
+ * polling it would make the loop spin. */
 #define ACCEPT_PAUSE_MS 50
-/* Replaces the write timeout while answers are refused for lack of memory, which clients that do not read are holding.
- */
+/* This shorter write timeout applies while the response budget is exhausted. It frees the memory held by clients that
+ * do not read their responses. */
 #define LOW_MEMORY_WRITE_TIMEOUT_MS 2000
 
 void http_server_options_init(struct http_server_options *options)
@@ -120,10 +122,10 @@ void http_server_set_tls(struct http_server *s, SSL_CTX *context)
     s->tls = context;
 }
 
-/* Finds the connection to close for a new one, or NULL. Connections with priority are spared up to their reserved
- * number. Otherwise the victim comes from the larger of two groups, regular clients and all others, so that a flood of
- * connections displaces its own kind. Within a group, it is the one whose state has not changed for the longest time.
- */
+/* Returns the connection to evict for a new one, or NULL. Priority connections are evicted only if there are more than
+ * HTTP_PRIORITY_CONNECTIONS of them. Otherwise the victim comes from the larger of two groups, established connections
+ * (see http_conn_is_established) and all others, so that a flood of connections mostly evicts its own. Within a group,
+ * the victim is the connection that has been in its current state the longest. */
 static struct http_conn *find_victim(const struct http_server *s)
 {
     enum { OTHER, ESTABLISHED, PRIORITY, GROUP_COUNT };
@@ -199,8 +201,8 @@ static void on_listener(uv_poll_t *poll, int status, int events)
         if (fd < 0 && (errno == EINTR || errno == ECONNABORTED))
             continue;
         if (fd < 0) {
-            /* Without a free descriptor, accept fails even if no client waits. Only the first try is sure to have one.
-             */
+            /* Without a free descriptor, accept fails even if no client is waiting. Only in the first iteration is a
+             * client certain to be waiting, so later failures are ignored. */
             if (errno != EAGAIN && i == 0)
                 on_accept_failed(l, -errno);
             return;

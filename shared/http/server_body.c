@@ -1,13 +1,15 @@
-/* The memory for request bodies. Requests with priority and all others have separate budgets, so neither kind can take
- * the other's room. A body counts with the bytes that have arrived, not with the length that its head claims. */
+/* Manages the memory for request bodies. Priority requests and ordinary requests have separate budgets, so neither kind
+ * can exhaust the other's memory. A body is charged for the bytes that have arrived, not for its declared
+ * Content-Length. */
 #include "shared/http/server_internal.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-/* Such a body does not count, because the number of connections already limits their total. */
+/* Bodies up to this size are not charged to a budget, because the connection limit already bounds their total. */
 #define SMALL_BODY_BYTES ((size_t)8 << 10)
-/* The buffer of one request with priority is kept for the next, which spares it a page fault for every 4 KiB. */
+/* The body buffer of a priority request is reused for the next one, up to this size. Reuse avoids a page fault for
+ * every 4 KiB of a large commit. */
 #define SPARE_MAX_BYTES ((size_t)16 << 20)
 
 void http_body_classify(struct http_conn *c)
@@ -34,7 +36,7 @@ static void use_spare_buffer(struct http_request *req)
     s->spare_size = 0;
 }
 
-/* Makes room for `len` bytes and a NUL. Returns false if out of memory. */
+/* Grows the body buffer to hold `len` bytes and a NUL. Returns false if out of memory. */
 static bool reserve(struct http_request *req, size_t len)
 {
     size_t size = 2 * len;
@@ -56,7 +58,8 @@ static bool reserve(struct http_request *req, size_t len)
     return true;
 }
 
-/* Bodies that never end must not hold the memory until their deadline, so the oldest incomplete one gives way. */
+/* Rejects the oldest other incomplete request that is charged to the same budget as c's request. Otherwise clients that
+ * never finish their bodies could exhaust the budget until their timeout. Returns false if there is no such request. */
 static bool drop_oldest_body(const struct http_conn *c)
 {
     struct http_conn *oldest = NULL;
@@ -85,7 +88,8 @@ static int append(struct http_conn *c, const char *at, size_t len)
             return http_parse_refuse(c, 503, HTTP_TOO_MANY_BODIES);
     if (!reserve(req, new_len))
         return http_parse_refuse(c, 503, "out of memory");
-    if (at != req->body + req->body_len) /* otherwise the socket was read straight into the body */
+    /* No copy is needed if alloc_buffer had the socket read directly into the body. */
+    if (at != req->body + req->body_len)
         memcpy(req->body + req->body_len, at, len);
     req->body_len = new_len;
     req->counted_bytes += more;

@@ -1,4 +1,4 @@
-/* A connection: reads requests one after the other, enforces deadlines, and closes. */
+/* Runs one HTTP connection: reads its requests in order, enforces its deadlines, and closes it. */
 #include "shared/base/fd.h"
 #include "shared/http/server_internal.h"
 
@@ -10,9 +10,10 @@
 #include <string.h>
 #include <sys/socket.h>
 
-/* A read may hold pipelined requests, which each connection then has to keep. */
+/* The read size for connections without priority. It is small because one read may contain pipelined requests, which
+ * the connection must then buffer. */
 #define SHORT_READ_BYTES ((size_t)16 << 10)
-/* Without this limit, the kernel keeps up to 4 MiB for each client that does not read. */
+/* The value for TCP_NOTSENT_LOWAT. Without it, the kernel buffers up to 4 MiB for each client that does not read. */
 #define KERNEL_UNSENT_BYTES (128 << 10)
 
 static void process_read_ahead(struct http_conn *c);
@@ -92,12 +93,12 @@ static void alloc_buffer(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
     struct http_conn *c = handle->data;
     (void)suggested;
     if (!http_fairness_allow_read(c)) {
-        *buf = uv_buf_init(NULL, 0); /* reads nothing; libuv asks again in the loop's next iteration */
+        *buf = uv_buf_init(NULL, 0); /* An empty buffer skips the read until the loop's next iteration. */
         return;
     }
     const struct http_request *req = c->req;
     if (c->state == CONN_BODY && req->is_classified && req->content_length < req->body_size && c->tls == NULL) {
-        /* Read straight into the body, which has room for the whole length. */
+        /* Read directly into the body buffer, which is already large enough for the whole Content-Length. */
         const size_t left = req->content_length - req->body_len;
         const size_t most = c->has_priority ? HTTP_TURN_BYTES : HTTP_READ_CHUNK_BYTES;
         *buf = uv_buf_init(req->body + req->body_len, (unsigned)(left < most ? left : most));
@@ -119,7 +120,8 @@ void http_conn_set_reading(struct http_conn *c, bool on)
         http_conn_close(c);
 }
 
-/* libuv sends what it has before it shuts the sending side down. The last slice has to reach it first. */
+/* Shuts down the sending side of a lingering connection once libuv has the last slice of its output. uv_shutdown waits
+ * for libuv's own write queue, but not for the slices that are still in c->output. */
 static void shut_down_once_queued(struct http_conn *c)
 {
     if (c->state != CONN_LINGER || c->is_send_shut_down || c->output != NULL)
@@ -133,8 +135,9 @@ static void shut_down_once_queued(struct http_conn *c)
         http_conn_close(c);
 }
 
-/* Takes no more requests. Sends what is queued, shuts down the sending side, and gives the client a moment to close its
- * own. If the server closed at once, the kernel could discard an answer that the client has not read yet. */
+/* Begins a graceful close: stops parsing requests, sends the queued responses, shuts down the sending side, and waits
+ * briefly for the client to close. After an immediate close, a TCP reset could discard a response that the client has
+ * not read yet. */
 static void begin_linger(struct http_conn *c)
 {
     if (c->state == CONN_CLOSED || c->state == CONN_LINGER)
@@ -165,7 +168,7 @@ void http_conn_reject(struct http_conn *c, int status, const char *text)
     begin_linger(c);
 }
 
-/* Parses bytes of a request's head. Returns how many were used. */
+/* Parses bytes of a request's head, and returns how many were consumed. */
 static size_t feed_head(struct http_conn *c, char *data, size_t len)
 {
     const struct http_server_options *o = &c->server->options;
@@ -180,7 +183,7 @@ static size_t feed_head(struct http_conn *c, char *data, size_t len)
         return used;
     }
     if (c->scan.bytes == 0)
-        return used; /* blank lines only */
+        return used; /* So far, only blank lines before the request have arrived. */
     if (c->req == NULL) {
         c->req = http_request_new(c);
         if (c->req == NULL) {
@@ -209,7 +212,8 @@ static void dispatch_request(struct http_conn *c)
     c->server->options.handler(c->server->options.ctx, req);
 }
 
-/* Parses until no bytes are left or a request waits for its answer. Returns how many bytes were used. */
+/* Parses requests until the data is used up or a request is waiting for its response. Returns how many bytes were
+ * consumed. */
 static size_t feed(struct http_conn *c, char *data, size_t len)
 {
     size_t done = 0;
@@ -251,7 +255,7 @@ static void buffer_read_ahead(struct http_conn *c, const char *data, size_t len)
         http_conn_set_reading(c, false);
 }
 
-/* Parses the bytes that were kept, then starts reading again if there is room. */
+/* Parses the buffered pipelined bytes, and resumes reading if the read-ahead buffer is below its limit. */
 static void process_read_ahead(struct http_conn *c)
 {
     if (c->read_ahead_len > c->read_ahead_off && c->state == CONN_HEAD) {
@@ -278,9 +282,9 @@ void http_conn_receive_end(struct http_conn *c, int status)
     if (status == UV_EOF && c->state == CONN_BUSY) {
         if (c->req != NULL)
             c->req->is_client_closed = true;
-        return; /* the client may have closed only its sending side, and still read the answer */
+        return; /* The client may have closed only its sending side, and still read the response. */
     }
-    /* Send queued answers before closing. */
+    /* After a clean EOF, queued responses are still sent before the connection closes. */
     if (status != UV_EOF || http_conn_unsent_bytes(c) == 0)
         http_conn_close(c);
     else
@@ -331,7 +335,7 @@ void http_conn_answered(struct http_conn *c)
         return;
     }
     if (http_conn_unsent_bytes(c) > c->server->options.write_queue_bytes)
-        return; /* http_conn_on_written continues when the client has read some of its answers */
+        return; /* http_conn_on_written calls this again once the client has read more of its responses. */
     c->was_answered = true;
     http_conn_start_next(c);
     if (!c->is_feeding)

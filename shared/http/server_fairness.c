@@ -1,10 +1,13 @@
-/* Limits how much the server reads per turn, which is one iteration of the loop. Each group of connections (enum
- * http_read_class) has its own allowance. If that stops a connection, those that have already read must wait until all
- * others of the group have read too. This is a round. Without rounds, the first connections could starve the last,
- * because libuv always serves them in the same order. */
+/* Shares the server's reading fairly among connections.
+ *
+ * A turn is one iteration of the event loop. Each group of connections (enum http_read_class) may read a limited number
+ * of bytes per turn. If a group reaches its limit, the connections that have already read must wait until all other
+ * readable connections of the group have read too. This sequence of turns is a round. Without rounds, the first
+ * connections could starve the last, because libuv always serves connections in the same order. */
 #include "shared/http/server_internal.h"
 
-/* A block must not need many turns, because other clients can make each of them slow. */
+/* The per-turn read limit for priority connections. It is large so that a commit needs few turns, because other clients
+ * can make every turn slow. */
 #define PRIORITY_TURN_BYTES ((size_t)8 << 20)
 
 static struct http_read_group *group_of(const struct http_conn *c)
@@ -19,7 +22,8 @@ bool http_fairness_allow_read(struct http_conn *c)
     const uint64_t turn = c->server->turn;
     struct http_read_group *group = group_of(c);
     const bool was_served = c->read_turn >= group->round_start;
-    /* Other connections read once per round. That keeps rounds short for a first request, whose priority is unknown. */
+    /* Only a priority connection may read repeatedly within one turn. All others read once per round, which keeps
+     * rounds short for a connection's first request, whose priority is not yet known. */
     const bool may_continue = c->has_priority && c->read_turn == turn;
     if (was_served && !may_continue)
         return false;

@@ -1,6 +1,7 @@
-/* The handshakes of TLS. One takes a millisecond, or ten with a large RSA key, and anybody can ask for it. So they are
- * computed in another thread, one step at a time, and together get only a part of one core. Client addresses take
- * turns, so that readers who connect for each call do not keep op-node from connecting. */
+/* Schedules TLS handshakes. A handshake costs about 1 ms of CPU time, or 10 ms with a large RSA key, and any client can
+ * start one without credentials. Handshakes therefore run in libuv's thread pool, one step at a time, and are limited
+ * to a quarter of one core in total. Client addresses are served round-robin, so that clients which reconnect for every
+ * call cannot keep op-node from connecting. */
 #include "shared/http/server_internal.h"
 
 #include "shared/base/crc32c.h"
@@ -11,15 +12,16 @@
 #include <sys/resource.h>
 #include <time.h>
 
-#define NICENESS 15 /* as for rpcd's other work in these threads: the loop gets a core first */
+#define NICENESS 15 /* The nice value of rpcd's pool threads, so that the event loop is scheduled first. */
 #define PERIOD_MS 100
 #define PERIOD_BUSY_MAX_NS UINT64_C(25000000)
 
-/* Bytes of a handshake that have arrived, with the stream that they are for. */
+/* One step of a TLS handshake: the processing of the bytes from one read. The step owns the TLS stream until it is
+ * done. */
 struct http_handshake_step {
     uv_work_t work;
     struct http_server *server;
-    struct http_conn *conn; /* NULL: it was closed while the step was computed */
+    struct http_conn *conn; /* NULL if the connection was closed while the step was running. */
     struct tls_stream *tls;
     bool is_started;
     int result;
@@ -40,7 +42,8 @@ void http_handshake_fail(struct http_conn *c, const char *reason)
     http_conn_close(c);
 }
 
-/* If there is no room for another handshake, returns the oldest one of the source that has most. */
+/* Returns the handshake to evict for a new one, or NULL if fewer than max_handshakes are in progress. The victim is the
+ * oldest handshake of the client address that has the most. */
 static struct http_conn *find_victim(const struct http_server *s)
 {
     uint32_t total = 0, counts[HTTP_SOURCE_COUNT] = {0};
@@ -74,7 +77,8 @@ void http_handshake_begin(struct http_conn *c)
         http_handshake_fail(c, "out of memory");
 }
 
-/* Time in which the thread had to wait for a core does not count, or a busy machine would allow few handshakes. */
+/* Returns the calling thread's CPU time. Wall time would include waiting for a core, and would allow few handshakes on
+ * a busy machine. */
 static uint64_t thread_time_ns(void)
 {
     struct timespec now = {0};
@@ -82,26 +86,26 @@ static uint64_t thread_time_ns(void)
     return (uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec;
 }
 
-/* In the other thread. */
+/* Runs one handshake step in a thread of libuv's pool. */
 static void compute(uv_work_t *work)
 {
     struct http_handshake_step *step = work->data;
     const uint64_t start_ns = thread_time_ns();
-    (void)setpriority(PRIO_PROCESS, 0, NICENESS); /* on Linux, of this thread only */
+    (void)setpriority(PRIO_PROCESS, 0, NICENESS); /* On Linux, this affects only the calling thread. */
     step->result = tls_stream_handshake(step->tls);
     step->busy_ns = thread_time_ns() - start_ns;
 }
 
 static void apply_step_result(struct http_conn *c, int result)
 {
-    http_tls_flush(c); /* after a failure, an alert */
+    http_tls_flush(c); /* After a failed handshake, the output is a TLS alert. */
     if (result < 0)
         http_handshake_fail(c, tls_stream_error(c->tls));
     http_conn_set_reading(c, true);
     if (c->state == CONN_CLOSED || !tls_stream_is_ready(c->tls))
         return;
     http_conn_start_next(c);
-    http_tls_decrypt(c); /* a request may have come with the end of the handshake */
+    http_tls_decrypt(c); /* A request may have arrived together with the end of the handshake. */
 }
 
 static void on_computed(uv_work_t *work, int status)
@@ -129,8 +133,9 @@ static void on_pause_over(uv_timer_t *timer)
     start_next_step(timer->data);
 }
 
-/* Within a source, a handshake that has begun is finished first, and then the newest begins. Under overload, the oldest
- * would be closed before it is finished, and hardly any would succeed. */
+/* Returns whether a's handshake step should run before b's. The client address that was served least recently goes
+ * first. For one address, handshakes that have already had a step go first, and then the newest. Under overload,
+ * serving the oldest first would let almost every handshake be evicted before it finishes. */
 static bool goes_before(const struct http_handshakes *h, const struct http_conn *a, const struct http_conn *b)
 {
     if (a->source != b->source)
@@ -158,7 +163,8 @@ static void start_next_step(struct http_server *s)
     }
     h->last_step[c->source] = ++h->steps;
     h->is_computing = c->step->is_started = c->has_had_step = true;
-    (void)uv_queue_work(s->loop, &c->step->work, compute, on_computed); /* fails only without a function */
+    /* uv_queue_work fails only if the work callback is NULL. */
+    (void)uv_queue_work(s->loop, &c->step->work, compute, on_computed);
 }
 
 void http_handshake_receive(struct http_conn *c, const char *data, size_t len)
@@ -171,7 +177,7 @@ void http_handshake_receive(struct http_conn *c, const char *data, size_t len)
     *step = (struct http_handshake_step){.work.data = step, .server = c->server, .conn = c, .tls = c->tls};
     memcpy(step->input, data, len);
     tls_stream_set_input(step->tls, step->input, len);
-    c->tls = NULL; /* no two threads may use it */
+    c->tls = NULL; /* The step owns the stream for now, so that two threads never use it at once. */
     c->step = step;
     http_conn_set_reading(c, false);
     start_next_step(c->server);
@@ -185,7 +191,7 @@ void http_handshake_abandon(struct http_conn *c)
     c->step = NULL;
     step->conn = NULL;
     if (step->is_started)
-        return; /* on_computed frees it */
+        return; /* on_computed frees the step when the pool thread has finished. */
     tls_stream_free(step->tls);
     free(step);
 }

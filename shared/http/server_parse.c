@@ -1,4 +1,4 @@
-/* Builds requests from the callbacks of llhttp, and makes the checks that llhttp does not make. */
+/* Builds requests in llhttp's parser callbacks, and adds the checks of headers and sizes that llhttp lacks. */
 #include "shared/http/server_internal.h"
 
 #include <errno.h>
@@ -7,10 +7,11 @@
 #include <string.h>
 #include <strings.h>
 
-/* The most framing that a chunked body may have: a fixed part, plus a part that grows with the body. */
+/* The limit on the framing bytes of a chunked body is a fixed amount plus an amount per body byte. */
 #define FRAMING_BASE_BYTES ((uint64_t)64 << 10)
 #define FRAMING_PER_BODY_BYTE 2
-/* A request stays with the handler after its client has gone, so the number of connections does not limit them. */
+/* How many pending requests are allowed beyond max_connections. A request stays pending after its client has
+ * disconnected, so the connection limit alone does not bound their number. */
 #define DISCONNECTED_REQUESTS_MAX 256
 
 int http_parse_refuse(struct http_conn *c, int status, const char *text)
@@ -39,7 +40,7 @@ static int end_piece(struct http_conn *c)
     struct http_request *req = c->req;
     if (req->piece == PIECE_NONE)
         return 0;
-    /* llhttp does not report an empty value. Use the NUL after the name as the value. */
+    /* llhttp has no callback for an empty header value, so the value initially points at the NUL after the name. */
     if (req->piece == PIECE_NAME)
         req->headers[req->header_count - 1].value = req->text_len;
     return http_request_append(req, "", 1) < 0 ? refuse_memory(c) : 0;
@@ -49,7 +50,7 @@ static int on_header_field(llhttp_t *parser, const char *at, size_t len)
 {
     struct http_conn *c = parser->data;
     struct http_request *req = c->req;
-    if (c->state == CONN_BODY) { /* a trailer: ignore it, and close the connection after the answer */
+    if (c->state == CONN_BODY) { /* A trailer field is ignored, and the connection is closed after the response. */
         c->has_trailer = true;
         return 0;
     }
@@ -79,8 +80,8 @@ static int on_header_value(llhttp_t *parser, const char *at, size_t len)
     return http_request_append(req, at, len) < 0 ? refuse_memory(c) : 0;
 }
 
-/* Host and Transfer-Encoding may come only once. A proxy could understand a repeated header differently (request
- * smuggling). */
+/* Validates the Host, Transfer-Encoding and Expect headers. The first two may appear only once, because a proxy could
+ * interpret a repeated header differently (request smuggling). */
 static int check_headers(struct http_conn *c)
 {
     const struct http_request *req = c->req;
@@ -142,7 +143,7 @@ static int on_headers_complete(llhttp_t *parser)
         if (refusal != NULL)
             return http_parse_refuse(c, 403, refusal);
     }
-    parser->upgrade = 0; /* a normal request, unless the handler takes the socket */
+    parser->upgrade = 0; /* An Upgrade request is parsed like any other. The handler may call http_respond_upgrade. */
     c->state = CONN_BODY;
     c->state_since_ms = uv_now(c->server->loop);
     bool has_length = (parser->flags & F_CONTENT_LENGTH) != 0;

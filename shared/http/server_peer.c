@@ -1,4 +1,4 @@
-/* Where a client is. */
+/* Determines a client's address, and whether the client runs on this machine. */
 #include "shared/http/server_internal.h"
 
 #include "shared/base/listener.h"
@@ -17,7 +17,7 @@ void http_conn_peer(const struct http_conn *c, char *ret, size_t size)
     (void)uv_ip_name((const struct sockaddr *)&addr, ret, size);
 }
 
-/* An address of IPv4 becomes what a socket of IPv6 shows for it. */
+/* Returns the address as IPv6. An IPv4 address is converted to its IPv4-mapped form, ::ffff:a.b.c.d. */
 static struct in6_addr as_ipv6(const struct sockaddr_storage *addr)
 {
     struct sockaddr_in v4;

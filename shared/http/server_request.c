@@ -1,3 +1,4 @@
+/* Implements the request accessors and the response functions of server.h. */
 #include "shared/http/server_internal.h"
 
 #include "shared/base/invariant.h"
@@ -174,7 +175,7 @@ void http_respond_parts(struct http_request *req, int status, const char *conten
     all[0] = (struct http_part){head, head_len, NULL};
     c->req = NULL;
     http_conn_write(c, all, req->method == HTTP_HEAD ? 1 : 1 + count);
-    http_request_free(req); /* only now, because the answer may point into the request */
+    http_request_free(req); /* The request is freed after the write, because the response may point into it. */
     http_conn_answered(c);
 }
 
@@ -208,7 +209,7 @@ int http_respond_upgrade(struct http_request *req, const char *head, size_t len)
     int fd, rc = -EPIPE;
     if (req->conn != NULL && req->conn->tls == NULL && uv_fileno(&req->conn->uv.handle, &fd) == 0 &&
         send(fd, head, len, MSG_NOSIGNAL) == (ssize_t)len) {
-        rc = fcntl(fd, F_DUPFD_CLOEXEC, 0); /* libuv closes the original */
+        rc = fcntl(fd, F_DUPFD_CLOEXEC, 0); /* The fd is duplicated, because libuv closes the original. */
         rc = rc < 0 ? -errno : rc;
     }
     http_respond_abort(req);
@@ -217,10 +218,10 @@ int http_respond_upgrade(struct http_request *req, const char *head, size_t len)
 
 void http_stream_begin(struct http_request *req, const char *content_type)
 {
-    /* Otherwise the kernel would keep megabytes for a client that does not read. */
+    /* A small send buffer keeps the kernel from holding megabytes for a client that does not read. */
     int buffer_bytes = STREAM_SEND_BUFFER_BYTES;
     char head[HTTP_HEAD_MAX_BYTES];
-    /* A body would count against the memory for all bodies as long as the stream lasts. */
+    /* The request body is freed now, or it would be charged to the body budget for as long as the stream lasts. */
     http_body_release(req);
     if (req->conn == NULL)
         return;

@@ -1,4 +1,4 @@
-/* Decrypts requests and encrypts answers. */
+/* Decrypts requests and encrypts responses on TLS connections whose handshake is complete. */
 #include "shared/http/server_internal.h"
 
 #include <stdlib.h>
@@ -23,9 +23,10 @@ void http_tls_decrypt(struct http_conn *c)
     while ((n = tls_stream_read(c->tls, clear, sizeof clear)) > 0) {
         http_conn_receive(c, clear, (size_t)n);
         if (c->state == CONN_CLOSED || c->state == CONN_LINGER)
-            return; /* nothing more is decrypted */
+            return; /* The connection accepts no more requests, so the remaining input is ignored. */
     }
-    /* TLS answers some messages by itself. A client must not pile those answers up. */
+    /* OpenSSL replies to some TLS messages by itself. A client that triggers such replies without reading them is
+     * disconnected, because they would otherwise accumulate without limit. */
     (void)tls_stream_output(c->tls, &output_len);
     if (output_len > 0 && uv_stream_get_write_queue_size(&c->uv.stream) > 0) {
         http_conn_close(c);
@@ -50,7 +51,7 @@ void http_tls_send(struct http_conn *c, const uv_buf_t *bufs, unsigned count)
 void http_tls_close(struct http_conn *c)
 {
     size_t len;
-    if (http_conn_unsent_bytes(c) == 0) { /* without this, some clients report a broken connection */
+    if (http_conn_unsent_bytes(c) == 0) { /* Without close_notify, some clients report a broken connection. */
         tls_stream_shutdown(c->tls);
         char *out = tls_stream_detach_output(c->tls, &len);
         const uv_buf_t buf = uv_buf_init(out, (unsigned)len);

@@ -1,5 +1,6 @@
-/* Sends answers. A short one goes to the socket at once. A long one is sent in slices, only as fast as its client reads
- * and in turn with the other long ones, so that a thousand readers cannot occupy the loop. */
+/* Sends responses. A short response is written to the socket immediately. A long one is sent in slices, only as fast as
+ * its client reads and round-robin with the other long responses, so that many readers cannot monopolize the event
+ * loop. */
 #include "shared/http/server_internal.h"
 
 #include <stdio.h>
@@ -13,7 +14,7 @@ struct pending_write {
 
 struct http_output {
     struct http_output *next;
-    struct http_part rest; /* holds a reference to its buffer */
+    struct http_part rest; /* The unsent remainder of the part. It holds a reference to its buffer. */
 };
 
 static const char *status_text(int status)
@@ -115,7 +116,7 @@ static void on_written(uv_write_t *req, int status)
     http_conn_on_written(c);
 }
 
-/* Copies and queues the last `unsent` bytes. Returns false on failure. */
+/* Copies the last `unsent` bytes of `bufs` into libuv's write queue. Returns false on failure. */
 static bool queue_rest(struct http_conn *c, const uv_buf_t *bufs, unsigned count, size_t unsent)
 {
     struct pending_write *w = malloc(sizeof *w + unsent);
@@ -164,7 +165,7 @@ static uv_buf_t as_uv_buf(const char *at, size_t len)
     return uv_buf_init((char *)(uintptr_t)at, (unsigned)len);
 }
 
-/* Forgets the first bytes of the first part. */
+/* Removes `len` bytes from the front of the first queued part, and frees the part once it is empty. */
 static void consume_output(struct http_conn *c, size_t len)
 {
     struct http_output *first = c->output;
@@ -202,7 +203,8 @@ static void on_write_turn(uv_idle_t *idle)
         uv_idle_stop(idle);
 }
 
-/* Returns false if there is no memory for it. */
+/* Appends a part to c->output, and copies its bytes unless they are in an http_buffer. Returns false if memory or the
+ * response budget is exhausted. */
 static bool queue_output(struct http_conn *c, struct http_part part)
 {
     struct http_output *output = malloc(sizeof *output);

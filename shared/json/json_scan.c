@@ -76,8 +76,9 @@ static bool consume_escape(struct json_cursor *c)
     return true;
 }
 
-/* Whether the next eight characters are ASCII without quotes, backslashes and control characters. Looks at all eight at
- * once, because a body may contain a string of many MiB, and rpcd serves no other client while it scans. */
+/* Returns whether the next eight bytes are all ASCII other than quotes, backslashes and control characters. It tests
+ * them as one word, because a request may contain a string of many MiB, and rpcd serves no other client while it
+ * scans. */
 static bool are_plain(const char *p)
 {
     uint64_t ones = UINT64_C(0x0101010101010101), tops = ones << 7;
@@ -87,7 +88,7 @@ static bool are_plain(const char *p)
     return (((quote - ones) | (backslash - ones) | (v - ones * 0x20) | v) & tops) == 0;
 }
 
-/* Takes a string. The span is the text between the quotes, with its escapes. */
+/* Consumes a string. *ret_span is the text between the quotes, with escapes not yet decoded. */
 static bool consume_string(struct json_cursor *c, struct json_span *ret_span)
 {
     if (!json_consume(c, '"'))
@@ -177,7 +178,7 @@ static bool consume_scalar(struct json_cursor *c)
 
 bool json_consume_value(struct json_cursor *c, struct json_span *ret_span)
 {
-    char closers[JSON_DEPTH_MAX]; /* of the open objects and arrays */
+    char closers[JSON_DEPTH_MAX]; /* The closing bracket of each open object or array. */
     unsigned depth_max = c->depth_max != 0 ? c->depth_max : JSON_DEPTH_DEFAULT;
     unsigned depth = 0;
     json_skip_space(c);
@@ -196,7 +197,8 @@ bool json_consume_value(struct json_cursor *c, struct json_span *ret_span)
         } else if (!consume_scalar(c)) {
             return false;
         }
-        /* After a complete value, close the objects and arrays that end here. Then comes a comma. */
+        /* After a complete value, close every object and array that ends here. If one remains open, a comma must
+         * follow. */
         while (is_complete && depth > 0 && json_consume(c, closers[depth - 1]))
             depth--;
         if (depth == 0)

@@ -1,59 +1,63 @@
-/* A JSON scanner. It checks the syntax and returns pieces of the text, without copying them. */
+/* A JSON scanner that validates the syntax and returns spans of the input, without copying or allocating. */
 #ifndef OC_SHARED_JSON_JSON_SCAN_H
 #define OC_SHARED_JSON_JSON_SCAN_H
 
 #include <stdbool.h>
 #include <stddef.h>
 
-/* The deepest nesting allowed. */
+/* The default and the highest possible limit on the nesting depth of objects and arrays. */
 #define JSON_DEPTH_DEFAULT 64
 #define JSON_DEPTH_MAX 128
 
 struct json_span {
-    const char *at; /* NULL: no text */
+    const char *at; /* NULL if the span is absent. */
     size_t len;
 };
 
 bool json_span_is(struct json_span span, const char *text);
-/* Ignores case in the name of an object's member, as Go's JSON decoder does. */
+/* Compares the name of an object member with `text`, ignoring case as Go's JSON decoder does. */
 bool json_name_is(struct json_span name, const char *text);
 
-/* A position in a text. When a function below returns false, `at` is near the error. */
+/* A read position in a JSON text. After a json_consume function has returned false, `at` is near the error. */
 struct json_cursor {
     const char *at, *end;
-    unsigned depth_max;        /* at most JSON_DEPTH_MAX; 0: JSON_DEPTH_DEFAULT */
-    bool accepts_invalid_utf8; /* accept strings that are not valid UTF-8, as Go's JSON decoder does */
+    unsigned depth_max;        /* The nesting limit, at most JSON_DEPTH_MAX. 0 means JSON_DEPTH_DEFAULT. */
+    bool accepts_invalid_utf8; /* Strings may contain invalid UTF-8, as for Go's JSON decoder. */
 };
 
 void json_skip_space(struct json_cursor *c);
 
-/* The functions below skip white space, then move past what they take. They return false if something else is there. */
+/* Each json_consume function skips white space, and then advances the cursor past the expected token. It returns false
+ * if a different token is there. */
 
 bool json_consume(struct json_cursor *c, char ch);
-/* Takes a string up to the next quote, and returns the text between the quotes. The caller must check that it has only
- * hex digits. Fast for strings of many MiB. */
+/* Consumes a string without handling escapes, and stores the text between the quotes in *ret_span. The caller must
+ * check that the text contains only hex digits. This is fast even for strings of many MiB. */
 bool json_consume_hex_string(struct json_cursor *c, struct json_span *ret_span);
-/* Takes the name of an object's member and the colon. ret_span may be NULL. */
+/* Consumes the name of an object member and the following colon. `ret_span` may be NULL. */
 bool json_consume_name(struct json_cursor *c, struct json_span *ret_span);
-/* Takes any value. ret_span may be NULL. */
+/* Consumes one JSON value of any type. `ret_span` may be NULL. */
 bool json_consume_value(struct json_cursor *c, struct json_span *ret_span);
 
-/* Whether the text is empty or a list of members: "name":value,… */
+/* Returns whether the text is empty or a list of object members without braces: "name":value,… */
 bool json_is_member_list(const char *text, size_t len);
 
-/* At least as many values as a parser would find in the text before its end or its first error. */
+/* Returns an upper bound on the number of values that a JSON parser would create for this text, even if the text is
+ * malformed. */
 size_t json_count_values(const char *text, size_t len);
 
 /* Iterates over the members of an object or the elements of an array:
+ *
  *   while ((rc = json_next(&walk)) > 0) { use walk.name and walk.value }
- * At the end, rc is 0 and the cursor is behind the closing bracket. If the JSON is malformed, rc is negative. */
+ *
+ * After the last item, rc is 0 and the cursor is past the closing bracket. For malformed JSON, rc is negative. */
 struct json_walk {
     struct json_cursor cursor;
-    char closer; /* '}' or ']' */
+    char closer; /* The closing bracket: '}' for an object, ']' for an array. */
     bool has_started;
     struct json_span name, value;
 };
-/* Returns false if there is no object or array at the cursor. */
+/* Starts an iteration over the object or array at the cursor. Returns false if neither is there. */
 bool json_walk_start(struct json_walk *walk, struct json_cursor cursor);
 int json_next(struct json_walk *walk);
 

@@ -41,7 +41,8 @@ static size_t put_utf8(unsigned code, char *out)
     return 4;
 }
 
-/* Takes an escape \uXXXX, or two that form a surrogate pair. Returns the character. */
+/* Consumes a \uXXXX escape, or two that form a surrogate pair, and returns the code point. *at points at the 'u'. An
+ * unpaired surrogate becomes U+FFFD. */
 static unsigned consume_unicode(const char **at, const char *end)
 {
     unsigned code = hex4(*at + 1);

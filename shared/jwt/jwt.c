@@ -9,14 +9,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* {"alg":"HS256","typ":"JWT"} */
+/* The base64url encoding of {"alg":"HS256","typ":"JWT"}. */
 #define JWT_HEADER "eyJhbGciOiJIUzI1NiIsInR5cCI6IkpXVCJ9"
 
 void jwt_sign(const uint8_t secret[JWT_SECRET_BYTES], const char *text, size_t len, uint8_t ret[JWT_MAC_BYTES])
 {
     if (HMAC(EVP_sha256(), secret, JWT_SECRET_BYTES, (const uint8_t *)text, len, ret, NULL) == NULL) {
         LOG_CRIT("OpenSSL cannot compute HMAC-SHA256: check the providers in openssl.cnf, or set OPENSSL_CONF");
-        abort(); /* nothing may count as a valid signature */
+        abort(); /* Otherwise the caller would compare tokens with an uninitialized MAC. */
     }
 }
 

@@ -1,4 +1,5 @@
-/* Makes JSON web tokens as the Engine API wants them (HS256). Our own RPC takes the same. */
+/* Creates JSON Web Tokens in the form that the Engine API requires (HS256). The conductor's RPC port accepts the same
+ * form. */
 #ifndef OC_SHARED_JWT_JWT_H
 #define OC_SHARED_JWT_JWT_H
 
@@ -9,11 +10,12 @@
 
 #define JWT_SIZE 160
 #define JWT_MAC_BYTES 32
-#define JWT_MAC_TEXT_SIZE 45 /* in base64, with padding and a NUL */
+#define JWT_MAC_TEXT_SIZE 45 /* The size of a MAC in base64, including padding and a NUL. */
 
 void jwt_make(const uint8_t secret[JWT_SECRET_BYTES], uint64_t now_s, char ret[JWT_SIZE]);
 
-/* Its parts: HMAC-SHA256, and base64 in the alphabet for URLs, without padding. */
+/* These are the building blocks of jwt_make. jwt_sign computes HMAC-SHA256, and jwt_encode writes base64url without
+ * padding. */
 void jwt_sign(const uint8_t secret[JWT_SECRET_BYTES], const char *text, size_t len, uint8_t ret[JWT_MAC_BYTES]);
 void jwt_encode(const uint8_t *data, size_t len, char *ret);
 

@@ -1,11 +1,13 @@
-/* Runs libcurl's transfers on the loop, and watches the idle connections, which libcurl ignores. */
+/* Runs libcurl's requests on the libuv loop. It also polls idle pooled connections, which libcurl ignores, to notice
+ * when the server closes them. */
 #include "shared/outbound/outbound_internal.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-/* An idle connection is polled for the same events as one that awaits a reply, which saves four epoll_ctl per call. */
+/* An idle connection is polled for the same events as one that awaits a reply, which saves four epoll_ctl calls per
+ * request. */
 #define READ_EVENTS (UV_READABLE | UV_DISCONNECT)
 
 struct polled_socket {
@@ -13,13 +15,13 @@ struct polled_socket {
     struct outbound *client;
     uv_poll_t poll;
     int fd, events;
-    bool is_pooled; /* see curl_loop_watch_pooled */
+    bool is_pooled; /* libcurl keeps the connection for reuse, so it is polled even while idle. */
     bool is_idle, reports_loss;
 };
 
 static void schedule_wake(struct curl_transfer *t)
 {
-    if (t == NULL || !t->client->is_driving) /* it is libcurl's own, or is being closed */
+    if (t == NULL || !t->client->is_driving) /* The handle is internal to libcurl, or the request is being closed. */
         return;
     for (const struct curl_transfer *noted = t->client->to_wake; noted != NULL; noted = noted->next_to_wake)
         if (noted == t)
@@ -28,9 +30,10 @@ static void schedule_wake(struct curl_transfer *t)
     t->client->to_wake = t;
 }
 
-/* After one address of a name fails, libcurl 7.88 has no socket and sets no timer to try the next. If the first address
- * drops packets, the transfer sleeps until it times out. So each transfer that has begun or ended an attempt runs once
- * more. Resuming it is the only way to schedule a single transfer that has no socket. */
+/* Works around a bug in libcurl 7.88. After connecting to one address of a host has failed, libcurl may have no socket
+ * and set no timer to try the next address. If the first address drops packets, the request then sleeps until it times
+ * out. Every request that has begun or ended a connection attempt is therefore scheduled once more. Pausing and
+ * resuming is the only way to schedule a single request that has no socket. */
 static void wake_transfers(struct outbound *o)
 {
     for (const struct curl_transfer *t = o->to_wake; t != NULL; t = t->next_to_wake) {
@@ -78,8 +81,9 @@ static void poll_for(struct polled_socket *s, int events)
         s->events = events;
 }
 
-/* Any byte ends an idle connection. Over TLS, libcurl 7.88 would take it for the reply to the next request, such as the
- * 408 that a load balancer sends before it closes. libcurl discards the connection once we have read it to its end. */
+/* Handles input on an idle connection. Any data makes the connection unusable: over TLS, libcurl 7.88 would mistake the
+ * data, such as the 408 that a load balancer sends before closing, for the reply to the next request. The connection is
+ * therefore shut down and read to EOF, after which libcurl discards it. */
 static void read_idle(struct polled_socket *s)
 {
     char discarded[4096];
@@ -96,7 +100,8 @@ static void read_idle(struct polled_socket *s)
 static void on_event(uv_poll_t *poll, int status, int events)
 {
     struct polled_socket *s = poll->data;
-    /* libuv stops polling after an error. libcurl must still read, because a server may send 413 and then reset. */
+    /* libuv stops polling a socket after an error, so polling is restarted. libcurl must still read the socket, because
+     * a server may send status 413 and then reset the connection. */
     if (status < 0) {
         events = s->events;
         (void)uv_poll_start(poll, events, on_event);
@@ -146,7 +151,8 @@ static void unwatch_socket(struct outbound *o, int fd)
     uv_close((uv_handle_t *)&s->poll, on_poll_closed);
 }
 
-/* Never reports a failure, because libcurl would abort every transfer. The one call ends at its deadline instead. */
+/* This is libcurl's socket callback. It returns 0 even if polling fails, because an error would make libcurl abort
+ * every request. The one affected request times out instead. */
 static int set_socket(CURL *easy, curl_socket_t fd, int what, void *ctx, void *socket_ctx)
 {
     struct polled_socket *s = *find_socket(ctx, fd);
@@ -190,17 +196,20 @@ void curl_loop_track_sockets(struct curl_transfer *t)
     (void)curl_easy_setopt(t->easy, CURLOPT_OPENSOCKETFUNCTION, open_socket);
     (void)curl_easy_setopt(t->easy, CURLOPT_OPENSOCKETDATA, t);
     (void)curl_easy_setopt(t->easy, CURLOPT_CLOSESOCKETFUNCTION, close_socket);
-    (void)curl_easy_setopt(t->easy, CURLOPT_CLOSESOCKETDATA, t->client); /* a connection outlives its transfer */
+    /* The client is passed instead of the request, because a pooled connection outlives its request. */
+    (void)curl_easy_setopt(t->easy, CURLOPT_CLOSESOCKETDATA, t->client);
 }
 
-/* The watch cannot begin in open_socket. libcurl 7.88 closes a socket that never connected without calling
- * close_socket, and libuv aborts if it polls a closed descriptor. */
+/* A connection is marked as pooled here, after a successful request, and not already in open_socket. libcurl 7.88
+ * closes a socket that never connected without calling close_socket, and libuv aborts if it polls a closed
+ * descriptor. */
 void curl_loop_watch_pooled(const struct curl_transfer *t, bool reports_loss)
 {
     curl_socket_t fd = CURL_SOCKET_BAD;
     if (curl_easy_getinfo(t->easy, CURLINFO_ACTIVESOCKET, &fd) != CURLE_OK || fd == CURL_SOCKET_BAD)
         return;
-    struct polled_socket *s = *find_socket(t->client, fd); /* another transfer may be using it already */
+    /* The socket is already polled if another request has reused the connection. */
+    struct polled_socket *s = *find_socket(t->client, fd);
     if (s == NULL) {
         s = add_socket(t->client, fd);
         if (s == NULL)

@@ -1,4 +1,4 @@
-/* How libcurl connects, and what its errors mean. */
+/* Sets libcurl's connection options, and translates libcurl's errors into an outbound_reply. */
 #include "shared/outbound/outbound_internal.h"
 
 #include "shared/base/url.h"
@@ -13,8 +13,9 @@
 #define LOOPBACK_HOSTS "localhost,127.0.0.0/8,::1"
 #define ADDRESS_CACHE_S 1L
 
-/* op-node reads the same NO_PROXY. Go also accepts "*.domain", "host:port" and a "*" among other entries, which
- * libcurl would ignore. */
+/* Translates a NO_PROXY list from Go's syntax to libcurl's, so that the conductor interprets the variable as op-node
+ * does, and adds the loopback hosts. Go also accepts "*.domain", "host:port" and a "*" among other entries, all of
+ * which libcurl would ignore. The caller frees the result, which is NULL if out of memory. */
 static char *translate_no_proxy(const char *list, uint16_t port)
 {
     char suffix[8], *result = malloc(sizeof LOOPBACK_HOSTS + strlen(list) + 1);
@@ -44,7 +45,8 @@ static CURLcode set_proxy(struct curl_transfer *t, const char *url)
     const CURLcode code = no_proxy != NULL ? curl_easy_setopt(t->easy, CURLOPT_NOPROXY, no_proxy) : CURLE_OUT_OF_MEMORY;
     free(no_proxy);
     (void)curl_easy_setopt(t->easy, CURLOPT_HTTPPROXYTUNNEL, 1L);
-    /* libcurl's default port is 1080, which the sandbox does not expect. */
+    /* The proxy's port is set explicitly. For a URL without one, libcurl would use port 1080, which the sandbox does
+     * not allow. */
     (void)curl_easy_setopt(t->easy, CURLOPT_PROXYPORT, (long)url_find_server(endpoint->proxy).port);
     return code != CURLE_OK ? code : curl_easy_setopt(t->easy, CURLOPT_PROXY, endpoint->proxy);
 }
@@ -65,12 +67,13 @@ int curl_transfer_open(struct curl_transfer *t, const char *url, const char *ca_
     (void)curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
     (void)curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
     (void)curl_easy_setopt(easy, CURLOPT_USERAGENT, "op-conductor");
-    /* With HTTP/2, a timeout ends only the stream. After a NAT has forgotten the connection, every later request would
-     * time out on it too. */
+    /* HTTP/2 is avoided because a timeout would close only the request's stream, not the connection. After a NAT has
+     * dropped the connection's state, every later request on that connection would time out too. */
     (void)curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
-    /* libcurl divides this time among the addresses of a name. */
+    /* libcurl divides the connect timeout among the addresses of the host. */
     (void)curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)(connect_ms > 0 ? connect_ms : timeout_ms));
-    /* libcurl's default of 60 s ignores the record's TTL, and would keep a replaced pod unreachable for that long. */
+    /* By default, libcurl caches DNS results for 60 s regardless of their TTL, which would keep a replaced pod
+     * unreachable for that long. */
     (void)curl_easy_setopt(easy, CURLOPT_DNS_CACHE_TIMEOUT, ADDRESS_CACHE_S);
     curl_loop_track_sockets(t);
     name_lookups_limit(easy, url);
@@ -97,7 +100,8 @@ void curl_transfer_close(struct curl_transfer *t)
 
 void curl_transfer_explain(const struct curl_transfer *t, CURLcode code, struct outbound_reply *ret)
 {
-    /* Running out of descriptors here must not look as if the server had exited. */
+    /* libcurl also reports CURLE_COULDNT_CONNECT when this process is out of file descriptors, which must not be
+     * mistaken for a server that has exited. */
     const bool is_refused = code == CURLE_COULDNT_CONNECT && t->socket_errno != EMFILE && t->socket_errno != ENFILE;
     const bool is_broken = is_refused || code == CURLE_SEND_ERROR || code == CURLE_RECV_ERROR ||
                            code == CURLE_GOT_NOTHING || code == CURLE_PARTIAL_FILE;
@@ -106,7 +110,7 @@ void curl_transfer_explain(const struct curl_transfer *t, CURLcode code, struct 
     long redirect_count = 0;
     (void)curl_easy_getinfo(t->easy, CURLINFO_REDIRECT_COUNT, &redirect_count);
     ret->is_untrusted = code == CURLE_PEER_FAILED_VERIFICATION;
-    if (strstr(text, "Unsupported proxy") != NULL) /* libcurl quotes the URL with its password */
+    if (strstr(text, "Unsupported proxy") != NULL) /* libcurl's message would reveal the password in the proxy URL. */
         reply_fail(ret, rc, "the URL in HTTP_PROXY or HTTPS_PROXY is malformed");
     else if (redirect_count > 0)
         reply_fail(ret, rc, "a redirect failed, so configure its target instead: %s", text);

@@ -1,4 +1,4 @@
-/* Calls over HTTP. libcurl pools their connections. */
+/* Performs outbound calls over HTTP. libcurl pools their connections. */
 #include "shared/outbound/outbound_internal.h"
 
 #include "shared/base/clock.h"
@@ -65,7 +65,7 @@ static bool add_headers(struct outbound_call *call, const struct outbound_reques
     char line[JWT_SIZE + 64], token[JWT_SIZE];
     snprintf(line, sizeof line, "Content-Type: %s",
              request->content_type != NULL ? request->content_type : "application/json");
-    /* The empty Expect keeps libcurl from waiting for "100 Continue" before it sends a large payload. */
+    /* An empty Expect header keeps libcurl from waiting for "100 Continue" before it sends a large body. */
     if (call->body != NULL && !(add_header(call, line) && add_header(call, "Expect:")))
         return false;
     for (size_t i = 0; i < OUTBOUND_HEADERS_MAX; i++)

@@ -1,4 +1,5 @@
-/* Finds the ends of JSON messages in a stream that has no other framing, as on geth's IPC socket. Pure. */
+/* Finds the boundaries of JSON messages in a byte stream that has no other framing, such as geth's IPC socket. It does
+ * no I/O. */
 #ifndef OC_SHARED_OUTBOUND_JSON_STREAM_H
 #define OC_SHARED_OUTBOUND_JSON_STREAM_H
 
@@ -6,14 +7,15 @@
 #include <stddef.h>
 #include <sys/types.h>
 
-/* All zero between messages. */
+/* The scanner's state. All fields are zero between two messages. */
 struct json_stream {
     size_t depth;
     bool is_in_string, is_escaped;
 };
 
-/* Takes the next bytes, up to the end of a message, and returns their number. The message is complete if `depth` is 0
- * then. Returns OC_EPROTO if a message does not begin with a bracket. Checks no other syntax. */
+/* Consumes bytes up to the end of the current message, and returns how many were consumed. The message is complete if
+ * `depth` is 0 afterwards. Returns OC_EPROTO if a message does not begin with '{' or '['. No other syntax is
+ * checked. */
 ssize_t json_stream_consume(struct json_stream *s, const char *data, size_t len);
 
 #endif

@@ -1,3 +1,4 @@
+/* Queues outbound calls, enforces their deadlines, and delivers their replies. */
 #include "shared/outbound/outbound_internal.h"
 
 #include "shared/base/clock.h"
@@ -63,7 +64,8 @@ static void start_if_allowed(struct outbound_call *call)
     }
 }
 
-/* The wording is libcurl's, which reports the connect timeout itself. */
+/* Names the phase in which a call timed out, for the error message. The wording matches that of libcurl, which reports
+ * connect timeouts itself. */
 static const char *name_phase(const struct outbound_call *call)
 {
     if (call->state == OUTBOUND_WAITING)
@@ -99,8 +101,10 @@ static void arm_deadline(struct outbound *o)
         uv_timer_start(&o->deadline_timer, on_deadline, due_ms > now_ms ? due_ms - now_ms : 0, 0);
 }
 
-/* Callbacks run only here, where neither libcurl nor a stream is in the middle of an operation. They may change the
- * list. The bound lets the loop go on if a callback keeps retrying a call that fails at once. */
+/* Delivers the replies of finished calls, and starts waiting calls. Completion callbacks run only here, where neither
+ * libcurl nor a stream is in the middle of an operation. A callback may change the list of calls, so each search
+ * restarts at the list's head. The iteration limit keeps the event loop running if a callback keeps retrying a call
+ * that fails immediately. */
 static void dispatch(uv_idle_t *dispatcher)
 {
     struct outbound *o = dispatcher->data;
@@ -139,7 +143,8 @@ int outbound_start(struct outbound *o, const struct outbound_request *request, o
         .ctx = ctx,
     };
     memcpy(call->url, request->url, url_size);
-    call->deadline_ms = clock_mono_ms() + call->timeout_ms + 1; /* the clock rounds down */
+    /* The extra millisecond prevents an early timeout, because clock_mono_ms rounds down. */
+    call->deadline_ms = clock_mono_ms() + call->timeout_ms + 1;
     for (; *end != NULL; end = &(*end)->next)
         call->ahead_count += strcmp((*end)->url, call->url) == 0;
     const bool is_http = call->body == NULL || !(url_is_ipc(call->url) || url_has_websocket_scheme(call->url));

@@ -1,5 +1,6 @@
-/* outbound.c queues calls and enforces their deadlines. http.c or pool.c carries them out. Both connect through
- * transfer.c, which sets libcurl's options, and curl_loop.c, which runs libcurl on the loop. */
+/* Declarations that are private to shared/outbound. outbound.c queues calls and enforces their deadlines. http.c
+ * performs HTTP calls, and pool.c performs WebSocket and IPC calls. Both connect through curl_transfer.c, which sets
+ * libcurl's options, and curl_loop.c, which runs libcurl on the event loop. */
 #ifndef OC_SHARED_OUTBOUND_OUTBOUND_INTERNAL_H
 #define OC_SHARED_OUTBOUND_OUTBOUND_INTERNAL_H
 
@@ -11,11 +12,11 @@
 struct outbound {
     struct outbound_options options;
     uv_loop_t *loop;
-    struct outbound_call *calls; /* oldest first */
-    struct pooled_stream *pool;  /* newest first */
+    struct outbound_call *calls; /* The unfinished calls, oldest first. */
+    struct pooled_stream *pool;  /* The WebSocket and IPC connections, newest first. */
     struct polled_socket *sockets;
-    struct curl_transfer *to_wake; /* see wake_transfers */
-    bool is_driving;               /* inside curl_multi_socket_action */
+    struct curl_transfer *to_wake; /* The libcurl requests that wake_transfers must schedule again. */
+    bool is_driving;               /* True during a call of curl_multi_socket_action. */
     CURLM *multi;
     uv_timer_t curl_timer, deadline_timer;
     uv_idle_t dispatcher;
@@ -24,15 +25,15 @@ struct outbound {
     void *lost_ctx;
 };
 
-/* An HTTP request, or the connection beneath a WebSocket. */
+/* One libcurl easy handle, which performs an HTTP request or provides the connection for a WebSocket. */
 struct curl_transfer {
     struct curl_transfer *next_to_wake;
     struct outbound *client;
     CURL *easy;
     void (*done)(void *ctx, CURLcode code);
     void *ctx;
-    bool has_address; /* the name has been resolved */
-    int socket_errno; /* why socket() failed, which libcurl does not report */
+    bool has_address; /* The host name has been resolved. */
+    int socket_errno; /* The errno of a failed socket() call, which libcurl does not report, or 0. */
     char error[CURL_ERROR_SIZE];
 };
 
@@ -42,17 +43,17 @@ struct outbound_call {
     struct outbound_call *next;
     struct outbound *client;
     enum outbound_call_state state;
-    unsigned ahead_count; /* older calls to the same URL */
+    unsigned ahead_count; /* The number of older unfinished calls to the same URL. */
     char *body;
     size_t body_len;
     uint64_t timeout_ms, deadline_ms;
     struct outbound_reply reply;
-    size_t reply_share; /* of options.reply_budget */
+    size_t reply_share; /* The bytes charged to options.reply_budget for this call's reply. */
     outbound_done_fn done;
     void *ctx;
-    /* WebSocket and IPC: */
+    /* This field is used only for WebSocket and IPC calls. */
     struct pooled_stream *stream;
-    /* HTTP: */
+    /* The next three fields are used only for HTTP calls. */
     struct curl_transfer curl_transfer;
     struct curl_slist *headers;
     struct reply_buffer received;
@@ -61,21 +62,24 @@ struct outbound_call {
 
 /* ---- outbound.c ---- */
 
-/* Never returns NULL: a URL without an entry gets the defaults. */
+/* Returns the settings for a URL, or the default settings if the URL has no entry. Never returns NULL. */
 const struct outbound_endpoint *outbound_find_endpoint(const struct outbound *o, const char *url);
-/* The next loop iteration delivers the reply of a call that is done, and starts one that is waiting. */
+/* Sets the call's state. The next loop iteration then delivers the reply if the call is done, or starts the call if it
+ * is waiting. */
 void outbound_set_state(struct outbound_call *call, enum outbound_call_state state);
 
 /* ---- curl_loop.c ---- */
 
 void curl_loop_attach(struct outbound *o);
 void curl_loop_track_sockets(struct curl_transfer *t);
-/* After a successful request: if libcurl keeps the connection, watches it whenever it is idle. See outbound_watch. */
+/* Call this after a successful request. If libcurl keeps the connection for reuse, the connection is polled whenever it
+ * is idle. With `reports_loss`, its closing triggers the callback of outbound_watch. */
 void curl_loop_watch_pooled(const struct curl_transfer *t, bool reports_loss);
 
-/* ---- transfer.c ---- */
+/* ---- curl_transfer.c ---- */
 
-/* Set `client`, `done` and `ctx` first. Both return 0 or -ENOMEM; call curl_transfer_close in either case. */
+/* Set t->client, t->done and t->ctx before opening. curl_transfer_open and curl_transfer_start return 0 or -ENOMEM.
+ * Call curl_transfer_close even after a failure. */
 int curl_transfer_open(struct curl_transfer *t, const char *url, const char *ca_file, uint64_t timeout_ms);
 int curl_transfer_start(struct curl_transfer *t);
 void curl_transfer_close(struct curl_transfer *t);
@@ -83,15 +87,15 @@ void curl_transfer_explain(const struct curl_transfer *t, CURLcode code, struct 
 
 /* ---- http.c ---- */
 
-/* Returns 0 or -ENOMEM. */
+/* Sets up the libcurl handle of an HTTP call, without starting it. Returns 0 or -ENOMEM. */
 int http_call_prepare(struct outbound_call *call, const struct outbound_request *request);
 void http_call_release(struct outbound_call *call);
 
 /* ---- pool.c ---- */
 
-/* Returns 0 or -ENOMEM. */
+/* Starts a WebSocket or IPC call on an idle connection, or on a new one. Returns 0 or -ENOMEM. */
 int pool_start(struct outbound_call *call);
-/* Accepts NULL. */
+/* Closes a pooled connection, and detaches its call if it has one. `p` may be NULL. */
 void pool_drop(struct pooled_stream *p);
 
 #endif

@@ -1,4 +1,5 @@
-/* JSON-RPC calls over WebSocket and IPC. Streams are reused by the rules that libcurl applies to HTTP connections. */
+/* Performs JSON-RPC calls over WebSocket and IPC. Connections are pooled by the same rules that libcurl applies to HTTP
+ * connections. */
 #include "shared/base/clock.h"
 #include "shared/json/json_scan.h"
 #include "shared/outbound/stream.h"
@@ -7,18 +8,18 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A firewall may have forgotten a connection that was idle for longer. */
+/* A connection that has been idle for longer is not reused, because a firewall may have dropped its state. */
 #define IDLE_MAX_MS 118000
-/* A longer message is taken for the reply without parsing it. */
+/* A longer message is assumed to be the reply, and is not parsed to check whether it is a notification. */
 #define NOTIFICATION_MAX_BYTES ((size_t)64 << 10)
 
 struct pooled_stream {
     struct pooled_stream *next;
     struct outbound *client;
     struct stream *stream;
-    struct outbound_call *call; /* NULL: idle */
+    struct outbound_call *call; /* The call that uses the connection, or NULL while it is idle. */
     bool awaits_reply;
-    uint64_t idle_since_ms; /* 0: this is its first call */
+    uint64_t idle_since_ms; /* When the connection last became idle, or 0 during its first call. */
     char url[];
 };
 
@@ -90,7 +91,8 @@ static void on_progress(void *ctx)
     const bool is_broken = s->end.rc == -ECONNRESET;
     const bool is_lost = was_idle && is_broken && !outbound_find_endpoint(o, p->url)->is_provider;
     if (p->call != NULL && is_broken && p->idle_since_ms != 0 && !stream_is_inside_message(s)) {
-        /* The server may have closed the idle connection just as the request left. */
+        /* The server may have closed the idle connection just as the request was sent, so the call is retried on
+         * another connection. */
         outbound_set_state(p->call, OUTBOUND_WAITING);
     } else if (p->call != NULL) {
         s->end.was_sent = p->call->reply.was_sent;

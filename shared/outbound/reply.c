@@ -57,7 +57,7 @@ uint64_t reply_parse_retry_after(const char *value, uint64_t now_wall_ms)
     char line[64];
     value += strspn(value, " \t");
     snprintf(line, sizeof line, "%.*s", (int)strcspn(value, "\r\n"), value);
-    /* A date may begin with digits too: "2030-01-01" does not mean 2,030 s. */
+    /* The whole value must be numeric, because a date may begin with digits too: "2030-01-01" does not mean 2,030 s. */
     const bool is_number = line[strspn(line, "0123456789. \t")] == '\0';
     const long long seconds =
         is_number ? strtoll(line, NULL, 10) : curl_getdate(line, NULL) - (long long)(now_wall_ms / 1000);

@@ -10,15 +10,17 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-/* What one stream may do in one iteration of the loop. */
+/* These limit how much one stream reads and writes in one iteration of the event loop. */
 #define READ_BYTES ((size_t)64 << 10)
 #define READS_MAX 4
 #define WRITE_BYTES ((size_t)256 << 10)
 #define WRITES_MAX 16
-/* Only a flood of pings fills the queue. Some of them then get no pong. */
+/* A control frame is dropped if this many frames are already queued. Only a flood of pings causes that, and some of
+ * those pings then get no pong. */
 #define CONTROL_FRAMES_MAX 64
 
-/* These are not joined in one growing buffer, because OpenSSL must retry a write from the same address. */
+/* One queued outgoing message. Messages are not joined in one growing buffer, because OpenSSL requires a retried write
+ * to use the same address. */
 struct stream_output {
     struct stream_output *next;
     size_t len, sent_bytes;
@@ -39,7 +41,7 @@ static void fail_as_closed(struct stream *s)
                                              : "the connection was lost");
 }
 
-/* Returns the number of bytes, 0 at the end of the stream, or -errno. */
+/* Reads from the socket, through libcurl for a WebSocket. Returns the number of bytes read, 0 at EOF, or -errno. */
 static ssize_t socket_read(struct stream *s, char *buf, size_t size)
 {
     if (s->transfer.easy == NULL) {
@@ -50,7 +52,7 @@ static ssize_t socket_read(struct stream *s, char *buf, size_t size)
     return code == CURLE_OK ? (ssize_t)size : code == CURLE_AGAIN ? -EAGAIN : -ECONNRESET;
 }
 
-/* Returns the number of bytes or -errno. */
+/* Writes to the socket, through libcurl for a WebSocket. Returns the number of bytes written, or -errno. */
 static ssize_t socket_write(struct stream *s, const uint8_t *data, size_t len)
 {
     if (s->transfer.easy == NULL) {
@@ -93,7 +95,7 @@ static void write_some(struct stream *s)
         if (n == -EAGAIN)
             return;
         if (n < 0) {
-            read_some(s); /* the server may have said why */
+            read_some(s); /* The server may have sent a close frame or an error response before closing. */
             fail_as_closed(s);
             return;
         }
@@ -108,7 +110,7 @@ static void on_event(uv_poll_t *poll, int status, int events);
 static void flush(struct stream *s)
 {
     write_some(s);
-    /* With unread bytes, polling for "writable" brings us back in the next iteration. */
+    /* If unread bytes may remain, polling for writability makes on_event run again in the next loop iteration. */
     const int wanted = UV_READABLE | (s->output != NULL || s->has_unread ? UV_WRITABLE : 0);
     if (wanted != s->polled_events && uv_poll_start(&s->poll, wanted, on_event) == 0)
         s->polled_events = wanted;
@@ -196,7 +198,8 @@ static void connect_ipc(struct stream *s, const char *path)
                    path, error == EAGAIN ? "the server accepts no more connections" : strerror(error));
 }
 
-/* The transfer stays in the multi handle, because removing it closes the connection. */
+/* Runs when libcurl has connected or failed to. The easy handle stays in the multi handle, because removing it would
+ * close the connection. */
 static void on_connected(void *ctx, CURLcode code)
 {
     struct stream *s = ctx;
@@ -211,7 +214,8 @@ static void on_connected(void *ctx, CURLcode code)
     s->owner.on_progress(s->owner.ctx);
 }
 
-/* Debian 12 builds libcurl without WebSocket, so libcurl only connects. Returns a problem, or NULL. */
+/* Starts connecting, and queues the WebSocket handshake request. libcurl provides only the TCP or TLS connection,
+ * because Debian 12 builds it without WebSocket support. Returns NULL, or an error message. */
 static const char *connect_websocket(struct stream *s, const char *url, uint64_t timeout_ms)
 {
     char http_url[URL_HTTP_SIZE];

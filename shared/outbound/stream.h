@@ -1,5 +1,5 @@
-/* A connection that carries whole messages: a WebSocket, or JSON on an IPC socket. stream.c connects and moves the
- * bytes; stream_decode.c interprets those that arrive. */
+/* A client connection that carries whole messages: either a WebSocket, or JSON on an IPC socket. stream.c connects,
+ * reads and writes. stream_decode.c decodes the received bytes. */
 #ifndef OC_SHARED_OUTBOUND_STREAM_H
 #define OC_SHARED_OUTBOUND_STREAM_H
 
@@ -8,54 +8,58 @@
 #include "shared/websocket/frames.h"
 #include "shared/websocket/handshake.h"
 
-/* A stream goes through these in order. IPC skips the first two. */
+/* A stream passes through these states in order. An IPC stream starts in STREAM_OPEN. */
 enum stream_state { STREAM_CONNECTING, STREAM_HANDSHAKE, STREAM_OPEN, STREAM_ENDED };
 
 struct stream_owner {
-    /* Borrows the message. Must not free the stream, but may call stream_fail. */
+    /* Receives each complete message, which is valid only during the call. The callback must not free the stream, but
+     * may call stream_fail. */
     void (*on_message)(void *ctx, const char *data, size_t len);
-    /* Follows each event of the loop, and may free the stream. The functions below never call it, so check the state
-     * after them too. */
+    /* Runs after each I/O event on the stream, and may free the stream. The stream_* functions never invoke this
+     * callback, so their caller must check `state` after calling one of them. */
     void (*on_progress)(void *ctx);
     void *ctx;
 };
 
 struct stream {
     enum stream_state state;
-    struct outbound_reply end;    /* why it has ended; `text` is set even if `rc` is 0 */
-    int fd;                       /* -1 while libcurl connects */
-    uint64_t last_read_ms;        /* in the loop's time */
-    struct stream_output *output; /* what is still to be sent, oldest first */
+    struct outbound_reply end;    /* Why the stream has ended. end.text is set even if end.rc is 0. */
+    int fd;                       /* The socket, or -1 while libcurl is still connecting. */
+    uint64_t last_read_ms;        /* The time (uv_now) at which data last arrived. */
+    struct stream_output *output; /* The queue of unsent messages, oldest first. */
 
-    /* Private: */
+    /* The remaining fields are internal to shared/outbound. */
     struct stream_owner owner;
-    struct curl_transfer transfer; /* `easy` is NULL for IPC */
-    uv_poll_t poll;                /* `data` is NULL until it is initialised */
+    struct curl_transfer transfer; /* Its `easy` handle is NULL for an IPC stream. */
+    uv_poll_t poll;                /* poll.data is NULL until the handle is initialized. */
     int polled_events;
-    bool has_unread;           /* TLS may hold bytes that the socket no longer shows */
-    struct reply_buffer input; /* the handshake response, or an IPC message */
-    size_t input_share;        /* of the client's reply budget, for the message that is arriving */
+    bool has_unread; /* Reading stopped before EAGAIN, so the TLS layer may hold bytes that polling would not reveal. */
+    struct reply_buffer input; /* The incomplete handshake response or IPC message. */
+    size_t input_share;        /* The bytes charged to the client's reply budget for the incoming message. */
     struct json_stream json;
-    struct frames *frames; /* NULL for IPC */
+    struct frames *frames; /* The WebSocket frame codec, or NULL for an IPC stream. */
     char key[HANDSHAKE_KEY_SIZE];
 };
 
-/* Starts to connect. The owner limits how long the handshake may take. Returns NULL if out of memory. */
+/* Starts connecting to `url`. The timeout does not cover the WebSocket handshake, which the caller must limit itself.
+ * Returns NULL if out of memory. */
 struct stream *stream_open(struct outbound *client, const char *url, uint64_t connect_timeout_ms,
                            const struct stream_owner *owner);
 void stream_free(struct stream *s);
 
-/* Both copy the data, and need an open stream. stream_queue leaves the writing to the current event. */
+/* Both functions queue a copy of the message, and require an open stream. stream_send also starts writing. stream_queue
+ * is for use during an I/O event, whose handler writes the queue afterwards. */
 void stream_send(struct stream *s, enum wslay_opcode opcode, const void *data, size_t len);
 void stream_queue(struct stream *s, enum wslay_opcode opcode, const void *data, size_t len);
-/* The first cause is kept. */
+/* Ends the stream with an error. If the stream has already ended, the earlier reason is preserved. */
 void stream_fail(struct stream *s, int rc, const char *text);
-/* Whether everything that has arrived has been delivered. */
+/* Returns whether every received byte has been delivered as part of a complete message. */
 bool stream_is_drained(const struct stream *s);
 
 void stream_decode(struct stream *s, const char *data, size_t len);
 bool stream_is_inside_message(const struct stream *s);
-/* Within on_message: takes over the message, and terminates it with a NUL. */
+/* Returns the current message with a terminating NUL, and passes its ownership to the caller, who must free it. Call
+ * this only from on_message. */
 char *stream_detach_message(struct stream *s, size_t len);
 
 #endif

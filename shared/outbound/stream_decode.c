@@ -1,4 +1,4 @@
-/* Turns a stream's bytes into the handshake's result and into messages. */
+/* Decodes the bytes that a stream receives: first the WebSocket handshake response, then messages. */
 #include "shared/outbound/stream.h"
 
 #include "shared/base/clock.h"
@@ -46,7 +46,8 @@ static void check_handshake(struct stream *s, const char *head)
         return;
     }
     s->state = STREAM_ENDED;
-    /* A refusal of the credentials or the quota, or a server error, means the same as over HTTP. */
+    /* A status for an authentication failure, a rate limit or a server error is reported as a reply with that status,
+     * as it would be for an HTTP call. */
     if ((status >= 401 && status <= 403) || status >= 429) {
         s->end.status = status;
         s->end.retry_after_ms = reply_parse_retry_after(handshake_find_header(head, "Retry-After"), clock_wall_ms());
@@ -57,7 +58,7 @@ static void check_handshake(struct stream *s, const char *head)
 
 static int decode_websocket(struct stream *s, const char *data, size_t len)
 {
-    /* The handshake is read byte by byte, because a frame may follow it at once. */
+    /* The handshake response is consumed byte by byte, because the first frame may follow it in the same read. */
     for (; len > 0 && s->state == STREAM_HANDSHAKE; data++, len--) {
         const int rc = reply_buffer_add(&s->input, data, 1, HANDSHAKE_HEAD_SIZE);
         if (rc < 0) {

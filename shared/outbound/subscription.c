@@ -10,7 +10,7 @@
 
 #define BACKOFF_FIRST_MS 100
 #define BACKOFF_MAX_MS 5000
-#define CONNECT_TIMEOUT_MS 5000 /* including the handshake */
+#define CONNECT_TIMEOUT_MS 5000 /* Includes the WebSocket handshake. */
 #define PING_EVERY_MS 15000
 #define PONG_TIMEOUT_MS 10000
 #define TCP_TIMEOUT_MS 5000
@@ -21,7 +21,8 @@ static void send_ping(uv_timer_t *timer);
 static void back_off(struct subscription *s, const char *reason)
 {
     const enum subscription_event event = s->is_connected ? SUBSCRIPTION_DISCONNECTED : SUBSCRIPTION_CONNECT_FAILED;
-    /* A server may have nothing to send for days, so a connection that lasted counts as a success too. */
+    /* A server may send no message for days, so the backoff is also reset after a connection that stayed up for
+     * BACKOFF_MAX_MS. */
     if (s->is_connected && uv_now(s->timer.loop) - s->connected_ms >= BACKOFF_MAX_MS)
         s->backoff_ms = BACKOFF_FIRST_MS;
     s->is_connected = false;
@@ -33,8 +34,8 @@ static void back_off(struct subscription *s, const char *reason)
     s->stream = NULL;
 }
 
-/* A subscriber sends almost nothing. Without keepalive, it would not notice a partition, and would receive stale
- * messages when that heals. */
+/* A subscriber sends almost nothing. Without TCP keepalive, it would not detect a network partition, and would receive
+ * stale messages once the partition heals. */
 static void enable_keepalive(int fd)
 {
     (void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &(int){1}, sizeof(int));
@@ -57,7 +58,7 @@ static void note_connected(struct subscription *s)
 static void on_message(void *ctx, const char *data, size_t len)
 {
     struct subscription *s = ctx;
-    note_connected(s); /* the first message can arrive together with the handshake */
+    note_connected(s); /* The first message can arrive in the same read as the handshake response. */
     s->backoff_ms = BACKOFF_FIRST_MS;
     s->options.on_message(s->options.ctx, (const uint8_t *)data, len);
 }
@@ -85,7 +86,8 @@ static void on_progress(void *ctx)
         back_off(s, explain_end(s));
 }
 
-/* Any byte counts as a pong, because a server that only writes never sees the ping. */
+/* Any byte received since the ping counts as a pong, because a server that never reads its socket does not answer
+ * pings. */
 static void check_pong(uv_timer_t *timer)
 {
     struct subscription *s = timer->data;

@@ -10,27 +10,27 @@ enum subscription_event { SUBSCRIPTION_CONNECTED, SUBSCRIPTION_CONNECT_FAILED, S
 
 struct subscription_options {
     struct outbound_endpoint endpoint;
-    size_t message_max_bytes; /* a larger message ends the connection */
+    size_t message_max_bytes; /* A larger message ends the connection. */
     void (*on_message)(void *ctx, const uint8_t *payload, size_t len);
     void (*on_event)(void *ctx, enum subscription_event event, const char *reason);
     void *ctx;
 };
 
-/* The fields are private. */
+/* The state of one subscription. Only subscription.c may access the fields. */
 struct subscription {
     struct subscription_options options;
     struct outbound *client;
-    struct stream *stream; /* NULL during the backoff */
+    struct stream *stream; /* NULL while waiting to reconnect. */
     bool is_connected;
-    const char *trust_problem; /* with SSL_CERT_FILE or SSL_CERT_DIR, or NULL */
+    const char *trust_problem; /* The error from loading SSL_CERT_FILE or SSL_CERT_DIR, or NULL. */
     uint64_t connected_ms, pinged_ms, backoff_ms;
     uv_timer_t timer;
 };
 
-/* It runs until the process ends. Returns 0 or -ENOMEM. */
+/* Starts a subscription, which runs until the process exits. Returns 0 or -ENOMEM. */
 int subscription_start(struct subscription *s, uv_loop_t *loop, const struct subscription_options *options);
 
-/* Whether no message waits to be read, whole or in part. */
+/* Returns whether no complete or partial message is waiting to be read. */
 bool subscription_is_drained(const struct subscription *s);
 
 #endif

@@ -1,4 +1,4 @@
-/* Uses AVX2 if the processor has it, otherwise a table. */
+/* Converts hex with AVX2 instructions if the processor has them, and otherwise with lookup tables. */
 #include "shared/payload/hex.h"
 
 #include "shared/base/err.h"
@@ -8,7 +8,7 @@
 #define HEX_HAS_AVX2 1
 #endif
 
-/* The value of each digit, plus one. 0: not a digit. */
+/* Maps each hex digit to its value plus one, and every other character to 0. */
 static const uint8_t digit_plus_one[256] = {
     ['0'] = 1,  ['1'] = 2,  ['2'] = 3,  ['3'] = 4,  ['4'] = 5,  ['5'] = 6,  ['6'] = 7,  ['7'] = 8,
     ['8'] = 9,  ['9'] = 10, ['a'] = 11, ['b'] = 12, ['c'] = 13, ['d'] = 14, ['e'] = 15, ['f'] = 16,
@@ -21,7 +21,7 @@ static int decode_scalar(const char *hex, size_t bytes, uint8_t *dst)
     for (size_t i = 0; i < bytes; i++) {
         unsigned high = digit_plus_one[(unsigned char)hex[2 * i]] - 1u;
         unsigned low = digit_plus_one[(unsigned char)hex[2 * i + 1]] - 1u;
-        bad |= high | low; /* not a digit: sets all bits */
+        bad |= high | low; /* An invalid character yields 0 - 1, which sets all bits. */
         dst[i] = (uint8_t)(high << 4 | (low & 15));
     }
     return bad > 15 ? OC_ESYNTAX : 0;
@@ -37,7 +37,8 @@ static void encode_scalar(const uint8_t *src, size_t len, char *dst)
 }
 
 #ifdef HEX_HAS_AVX2
-/* Decodes 32 digits into 16 values of 16 bits each. Sets the lanes of *bad where a character is not a digit. */
+/* Decodes 32 hex digits into 16 byte values, each in a 16-bit lane. Sets the bytes of *bad that correspond to invalid
+ * characters. */
 __attribute__((target("avx2"))) static __m256i decode_half(const char *hex, __m256i *bad)
 {
     __m256i ch = _mm256_loadu_si256((const __m256i *)(const void *)hex);
@@ -47,7 +48,7 @@ __attribute__((target("avx2"))) static __m256i decode_half(const char *hex, __m2
     __m256i is_alpha = _mm256_cmpeq_epi8(_mm256_min_epu8(alpha, _mm256_set1_epi8(5)), alpha);
     *bad = _mm256_or_si256(*bad, _mm256_andnot_si256(_mm256_or_si256(is_dec, is_alpha), _mm256_set1_epi8(-1)));
     __m256i value = _mm256_blendv_epi8(_mm256_add_epi8(alpha, _mm256_set1_epi8(10)), dec, is_dec);
-    /* first digit * 16 + second digit */
+    /* Each pair of digits becomes first * 16 + second. */
     return _mm256_maddubs_epi16(value, _mm256_set1_epi16(0x0110));
 }
 
@@ -59,7 +60,8 @@ __attribute__((target("avx2"))) static void decode_block(const char *hex, uint8_
     _mm256_storeu_si256((__m256i *)(void *)dst, packed);
 }
 
-/* Needs at least 32 bytes. If `bytes` is not a multiple of 32, the last block overlaps the one before it. */
+/* Decodes in blocks of 32 output bytes, so `bytes` must be at least 32. If `bytes` is not a multiple of 32, the last
+ * block overlaps the previous one. */
 __attribute__((target("avx2"))) static int decode_avx2(const char *hex, size_t bytes, uint8_t *dst)
 {
     __m256i bad = _mm256_setzero_si256();

@@ -7,21 +7,23 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The largest record that a JSON text of this length can become. */
+/* Returns an upper bound on the size of the payload record for a JSON envelope of this length. */
 size_t payload_json_record_bound(size_t json_len);
 
-/* Converts `{"parentBeaconBlockRoot":…,"executionPayload":{…}}` to a record in dst, which should have
+/* Converts `{"parentBeaconBlockRoot":…,"executionPayload":{…}}` to a payload record in `dst`, which should have
  * payload_json_record_bound(len) bytes. Returns the record's length, OC_ESYNTAX, or OC_ERANGE if a limit is exceeded or
- * dst is too small. On failure, ret_text gets the message of the JSON-RPC error: "invalid argument 0: …". */
+ * `dst` is too small. On failure, `ret_text` receives the message for the JSON-RPC error, which starts with "invalid
+ * argument 0: ". */
 int64_t payload_record_from_json(const char *json, size_t len, uint8_t *dst, size_t dst_size, char *ret_text,
                                  size_t text_size);
 
-/* Returns the envelope as NUL-terminated JSON, which the caller must free, and its length without the NUL. Returns NULL
- * if out of memory or if the record is corrupt, which payload_view_open does not always notice. */
+/* Returns the envelope as NUL-terminated JSON, which the caller must free, and stores its length in *ret_len. Returns
+ * NULL if out of memory, or if the record has corruption that payload_view_open does not check for. */
 char *payload_record_to_json(const struct payload_view *view, size_t *ret_len);
-/* The same for executionPayload without its envelope. */
+/* Like payload_record_to_json, but returns only the executionPayload object, without the envelope. */
 char *payload_record_to_bare_json(const struct payload_view *view, size_t *ret_len);
-/* An upper bound for the length of the envelope's JSON, apart from the names and punctuation of the known fields. */
+/* Returns an upper bound on the length of the envelope's JSON, excluding the names and punctuation of the known
+ * fields. */
 size_t payload_json_content_bytes(const struct payload_view *view);
 
 #endif

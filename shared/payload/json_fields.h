@@ -1,5 +1,5 @@
-/* The fields of executionPayload that this version knows: their JSON names and their places in the SSZ payload. Private
- * to shared/payload. */
+/* Describes the fields of executionPayload that this release supports: their JSON names and their offsets in the SSZ
+ * payload. Private to shared/payload. */
 #ifndef OC_SHARED_PAYLOAD_JSON_FIELDS_H
 #define OC_SHARED_PAYLOAD_JSON_FIELDS_H
 
@@ -7,14 +7,14 @@
 #include <stdint.h>
 
 enum field_kind {
-    FIELD_BYTES,    /* a hex string of fixed length */
-    FIELD_QUANTITY, /* a hex number without leading zeros; little-endian in SSZ */
+    FIELD_BYTES,    /* A hex string of fixed length. */
+    FIELD_QUANTITY, /* A hex number without leading zeros in JSON, and a little-endian integer in SSZ. */
     FIELD_EXTRA_DATA,
     FIELD_TRANSACTIONS,
     FIELD_WITHDRAWALS
 };
 
-/* In the order in which op-node writes them. */
+/* The fields are listed in the order in which op-node writes them. */
 enum field {
     FIELD_PARENT_HASH,
     FIELD_FEE_RECIPIENT,
@@ -38,15 +38,15 @@ enum field {
 };
 
 struct field_spec {
-    const char *name, *path; /* path: for error messages */
+    const char *name, *path; /* `path` is the qualified name for error messages. */
     enum field_kind kind;
-    uint16_t offset, bytes; /* place in the SSZ payload, for FIELD_BYTES and FIELD_QUANTITY */
-    uint16_t since;         /* enum payload_version */
+    uint16_t offset, bytes; /* The field's position in the SSZ payload, for FIELD_BYTES and FIELD_QUANTITY. */
+    uint16_t since;         /* The first enum payload_version that has the field. */
 };
 
 extern const struct field_spec json_fields[FIELD_COUNT];
 
-/* The fields of a withdrawal. Their offsets count from its start. */
+/* The fields of a withdrawal. Their offsets are relative to the start of that withdrawal. */
 #define WITHDRAWAL_FIELD_COUNT 4
 extern const struct field_spec json_withdrawal_fields[WITHDRAWAL_FIELD_COUNT];
 

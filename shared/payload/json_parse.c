@@ -1,5 +1,6 @@
-/* Converts JSON to a payload record in two passes. The first one finds the fields. They determine the version, and so
- * the place of each field in the SSZ payload. The second one decodes each string straight into its place. */
+/* Converts a JSON envelope to a payload record in two passes. The first pass locates the fields. The set of fields
+ * determines the payload version, and therefore each field's offset in the SSZ payload. The second pass decodes each
+ * hex string directly to its offset. Unknown fields, such as those of a future fork, are preserved as JSON text. */
 #include "shared/payload/hex.h"
 #include "shared/payload/json.h"
 
@@ -11,19 +12,19 @@
 #define TRANSACTIONS "executionPayload.transactions"
 #define WITHDRAWALS "executionPayload.withdrawals"
 
-/* The unknown fields of one object. */
+/* The location and total size of the unknown fields of one JSON object. */
 struct unknown_fields {
-    const char *start, *end; /* of the first and of the last one; known fields may lie between them */
-    size_t bytes;            /* as a list: "name":value,… */
+    const char *start, *end; /* From the first unknown field to the end of the last. Known fields may lie between. */
+    size_t bytes;            /* The length of the unknown fields when joined as "name":value,… */
 };
 
 struct envelope {
     bool has_root, has_payload;
-    uint32_t seen; /* bits by enum field */
+    uint32_t seen; /* The fields found so far, with one bit per enum field. */
     struct json_span beacon_root;
-    struct json_span fields[FIELD_COUNT]; /* strings: without quotes; arrays: with brackets */
+    struct json_span fields[FIELD_COUNT]; /* A string's span excludes its quotes. An array's includes its brackets. */
     size_t transaction_count;
-    size_t transaction_bytes; /* decoded */
+    size_t transaction_bytes; /* The total size of the transactions after hex decoding. */
     size_t withdrawal_count;
     struct unknown_fields payload_unknown, envelope_unknown;
 };
@@ -33,8 +34,8 @@ static const struct field_spec root_spec = {
 
 size_t payload_json_record_bound(size_t json_len)
 {
-    /* Each character of JSON becomes at most one byte. The exceptions are the fixed part and the withdrawals, which
-     * keep their size when fields are missing. */
+    /* Each JSON character yields at most one byte of the record. The fixed part and the withdrawals are counted
+     * separately, because they have a fixed size however short their JSON is. */
     size_t most = PAYLOAD_SSZ_MAX_BYTES;
     size_t body =
         (size_t)SSZ_FIXED_V4 + PAYLOAD_EXTRA_DATA_MAX_BYTES + (size_t)PAYLOAD_WITHDRAWALS_MAX * SSZ_WITHDRAWAL_BYTES;
@@ -42,7 +43,7 @@ size_t payload_json_record_bound(size_t json_len)
     return PAYLOAD_RECORD_HEADER_BYTES + body;
 }
 
-/* ---- first pass: find the fields ---- */
+/* ---- first pass: locating the fields ---- */
 
 static bool is_next(struct json_cursor *c, char ch)
 {
@@ -50,7 +51,8 @@ static bool is_next(struct json_cursor *c, char ch)
     return c->at < c->end && *c->at == ch;
 }
 
-/* Handles a value of the wrong type. null is allowed, and counts as a missing field. */
+/* Consumes a value that does not have the expected type. A null is treated as a missing field. Any other value fails
+ * with the message "`path` `what`". */
 static int consume_null(struct payload_reader *r, const char *path, const char *what)
 {
     struct json_span value;
@@ -59,7 +61,7 @@ static int consume_null(struct payload_reader *r, const char *path, const char *
     return json_span_is(value, "null") ? 0 : reader_fail(r, OC_ESYNTAX, "%s %s", path, what);
 }
 
-/* *ret is the text between the quotes. A null leaves it unchanged. */
+/* Consumes a string value, and sets *ret to the text between its quotes. A JSON null leaves *ret unchanged. */
 static int consume_string_member(struct payload_reader *r, const char *path, struct json_span *ret)
 {
     if (!is_next(&r->c, '"'))
@@ -104,7 +106,7 @@ static int index_withdrawal(struct payload_reader *r, struct envelope *env)
 
 typedef int (*index_fn)(struct payload_reader *r, struct envelope *env);
 
-/* Calls fn for each item between the brackets. */
+/* Calls `fn` for each element of the array or member of the object at the cursor. `brackets` is "[]" or "{}". */
 static int index_all(struct payload_reader *r, struct envelope *env, const char *brackets, index_fn fn)
 {
     (void)json_consume(&r->c, brackets[0]);
@@ -129,8 +131,9 @@ static int index_array(struct payload_reader *r, struct envelope *env, const cha
     return rc;
 }
 
-/* Go's JSON decoder resolves escapes in names and ignores case, even of non-ASCII letters. When op-node gets the
- * payload back, it would take "block\u0048ash" for a second blockHash. */
+/* Returns whether a field name is printable ASCII without escapes. Other unknown names must not be stored, because Go's
+ * JSON decoder resolves escapes in names and ignores case, even for non-ASCII letters. When the payload is replayed,
+ * op-node would read "block\u0048ash" as a second blockHash. */
 static bool is_plain_name(struct json_span name)
 {
     for (size_t i = 0; i < name.len; i++)
@@ -139,7 +142,7 @@ static bool is_plain_name(struct json_span name)
     return true;
 }
 
-/* FIELD_COUNT: unknown. */
+/* Returns the enum field with this name, or FIELD_COUNT if the name is unknown. */
 static int find_field(struct json_span name)
 {
     int f = 0;
@@ -153,7 +156,8 @@ static bool is_unknown_payload_field(struct json_span name)
     return find_field(name) == FIELD_COUNT;
 }
 
-/* A field whose name is not plain is dropped rather than refused, because earlier releases accept such an envelope. */
+/* Returns whether this is an unknown envelope field that the record must preserve. A field whose name fails
+ * is_plain_name is dropped instead of rejected, because earlier releases accept such envelopes. */
 static bool is_unknown_envelope_field(struct json_span name)
 {
     return !json_name_is(name, root_spec.name) && !json_name_is(name, "executionPayload") && is_plain_name(name);
@@ -161,13 +165,13 @@ static bool is_unknown_envelope_field(struct json_span name)
 
 static int index_unknown(struct payload_reader *r, struct unknown_fields *fields, struct json_span name)
 {
-    const char *const start = name.at - 1; /* the opening quote */
+    const char *const start = name.at - 1; /* The field starts at the opening quote of its name. */
     if (!json_consume_value(&r->c, NULL))
         return reader_fail_syntax(r);
     if (fields->bytes == 0)
         fields->start = start;
     else
-        fields->bytes++; /* the comma */
+        fields->bytes++; /* One byte for the separating comma. */
     fields->bytes += (size_t)(r->c.at - start);
     fields->end = r->c.at;
     return 0;
@@ -188,7 +192,7 @@ static int index_field(struct payload_reader *r, struct envelope *env)
         return reader_fail(r, OC_ESYNTAX, "%s is given twice", spec->path);
     env->seen |= 1u << f;
     if (spec->kind == FIELD_TRANSACTIONS) {
-        env->fields[f] = name; /* not missing, even if the value is null: null means [] */
+        env->fields[f] = name; /* This marks the field as present even if its value is null, which means []. */
         return index_array(r, env, spec->path, index_transaction, &env->fields[f]);
     }
     if (spec->kind == FIELD_WITHDRAWALS)
@@ -235,7 +239,8 @@ static int index_envelope(struct payload_reader *r, struct envelope *env)
     return env->has_payload ? 0 : reader_fail(r, OC_ESYNTAX, "executionPayload is missing");
 }
 
-/* The newest field determines the version. All older fields must be there too. */
+/* Determines the payload version from the newest field that is present, and checks that no field of that version is
+ * missing. */
 static int choose_version(struct payload_reader *r, const struct envelope *env, unsigned *ret_version)
 {
     unsigned version = PAYLOAD_V1;
@@ -251,7 +256,7 @@ static int choose_version(struct payload_reader *r, const struct envelope *env, 
     return 0;
 }
 
-/* ---- second pass: write the record ---- */
+/* ---- second pass: writing the record ---- */
 
 static struct json_cursor enter_array(struct json_span array)
 {
@@ -321,11 +326,13 @@ static int write_withdrawals(struct payload_reader *r, const struct envelope *en
     return rc;
 }
 
-/* Call this after the known fields were decoded. The first pass does not look into their strings, so only then is this
- * scan certain to find the same fields. */
+/* Copies the unknown fields of one object to `dst`, separated by commas. Call this only after the known fields were
+ * decoded. The first pass does not validate their hex strings, and with an escaped quote in one of them, this scan
+ * could find different fields than the first pass did. */
 static void write_unknown(const struct unknown_fields *fields, bool (*is_wanted)(struct json_span name), uint8_t *dst)
 {
-    /* Between two fields of the envelope, the payload is one level deeper than its own fields may be. */
+    /* The depth limit is raised because the scan may have to skip the whole executionPayload object, which is nested
+     * one level deeper than its own fields. */
     struct json_cursor c = {.at = fields->start, .end = fields->end, .depth_max = JSON_DEPTH_MAX};
     struct json_span name;
     size_t used = 0;
@@ -365,7 +372,7 @@ static int write_payload(struct payload_reader *r, const struct envelope *env, c
     return rc;
 }
 
-/* Computes where the variable parts start, and the size of the SSZ payload. */
+/* Computes the offsets of the SSZ payload's variable-length parts, and the payload's total size. */
 static int lay_out(struct payload_reader *r, const struct envelope *env, unsigned version, struct ssz_parts *ret,
                    size_t *ret_bytes)
 {

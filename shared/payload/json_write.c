@@ -1,3 +1,4 @@
+/* Converts a payload record to the JSON that op-node expects. */
 #include "shared/payload/hex.h"
 #include "shared/payload/json.h"
 
@@ -7,8 +8,8 @@
 
 #include <stdlib.h>
 
-/* For names, punctuation and PAYLOAD_WITHDRAWALS_MAX withdrawals. Everything else takes at most two characters per byte
- * of SSZ. */
+/* Extra buffer space for field names, punctuation and PAYLOAD_WITHDRAWALS_MAX withdrawals. Everything else needs at
+ * most two JSON characters per byte of SSZ. */
 #define JSON_OVERHEAD_BYTES 8192
 
 static char *put_text(char *p, const char *text)
@@ -136,8 +137,8 @@ static char *put_envelope(char *p, const struct payload_view *view, const struct
 
 size_t payload_json_content_bytes(const struct payload_view *view)
 {
-    /* A transaction has five characters more: quotes, 0x and comma. Its offset in the SSZ, which is not in the JSON,
-     * makes room for eight. */
+    /* Besides its hex digits, a transaction needs five characters: two quotes, "0x" and a comma. Its 4-byte SSZ offset,
+     * which the JSON omits, adds eight characters to this bound and so covers them. */
     return 2 * (size_t)view->header.ssz_bytes + payload_record_unknown_bytes(&view->header);
 }
 

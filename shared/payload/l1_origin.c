@@ -4,16 +4,17 @@
 #include "shared/payload/record_ssz.h"
 
 #define DEPOSIT_TYPE 0x7e
-#define DATA_ITEM                                                                                                      \
-    7 /* the place of the call's data in a deposit, after sourceHash, from, to, mint, value, gas, isSystemTx */
+/* The index of the calldata among the RLP fields of a deposit transaction. It follows sourceHash, from, to, mint,
+ * value, gas and isSystemTx. */
+#define DATA_ITEM 7
 
-/* The data of the call starts with its selector. Before Ecotone, it was ABI-encoded. Since then, it is packed, and
- * the forks so far have only added fields at the end. All numbers are big-endian. */
+/* The calldata of the L1 attributes deposit starts with a function selector. Before Ecotone, the arguments were
+ * ABI-encoded. Since Ecotone they are packed, and later forks have only appended fields. All numbers are big-endian. */
 static const uint8_t BEDROCK_SELECTOR[4] = {0x01, 0x5d, 0x8e, 0xb9};
 static const uint8_t PACKED_SELECTORS[][4] = {
-    {0x44, 0x0a, 0x5e, 0x20}, /* Ecotone */
-    {0x09, 0x89, 0x99, 0xbe}, /* Isthmus */
-    {0x3d, 0xb6, 0xbe, 0x2b}, /* Jovian */
+    {0x44, 0x0a, 0x5e, 0x20}, /* The selector of setL1BlockValuesEcotone(). */
+    {0x09, 0x89, 0x99, 0xbe}, /* The selector of setL1BlockValuesIsthmus(). */
+    {0x3d, 0xb6, 0xbe, 0x2b}, /* The selector of setL1BlockValuesJovian(). */
 };
 enum { BEDROCK_NUMBER = 28, BEDROCK_HASH = 100, BEDROCK_SEQUENCE = 156, BEDROCK_BYTES = 260 };
 enum { PACKED_SEQUENCE = 12, PACKED_TIME = 20, PACKED_NUMBER = 28, PACKED_HASH = 100, PACKED_BYTES = 164 };
@@ -31,7 +32,8 @@ struct bytes {
     size_t len;
 };
 
-/* Takes one RLP item off the front of `from`. Returns false if it is not complete. */
+/* Consumes one RLP item from the front of `from`, and stores the item's content in *ret_content. Returns false if the
+ * item is truncated. */
 static bool consume_rlp_item(struct bytes *from, struct bytes *ret_content)
 {
     if (from->len == 0)
@@ -66,10 +68,11 @@ static bool read_deposit(const uint8_t *transaction, size_t len, struct bytes *r
     return true;
 }
 
-/* A fork with a new selector may have moved the fields. A misread origin is not on L1, so it would count as evidence of
- * a reorg. But giving up on every new selector would end automatic reorg recovery at most forks. The deposit's source
- * hash commits to the origin's hash and the sequence number, so it shows whether they are still in place. The origin's
- * time and number, which lie between them, can only be checked for plausibility. */
+/* Returns whether the calldata has Ecotone's packed layout. A known selector proves that. A future fork with a new
+ * selector may have moved the fields, and a misread origin would not be found on L1, so it would count as evidence of a
+ * reorg. Rejecting every new selector, however, would disable automatic reorg recovery after most forks. The deposit's
+ * source hash commits to the origin's hash and the sequence number, so recomputing it proves that these two fields are
+ * still in place. The origin's timestamp and number, which lie between them, can only be checked for plausibility. */
 static bool has_packed_layout(const uint8_t data[PACKED_BYTES], struct bytes source_hash, uint64_t block_time_s)
 {
     static const uint8_t L1_INFO_DOMAIN[32] = {[31] = 1};
@@ -97,7 +100,7 @@ struct l1_origin l1_origin_read(const struct payload_view *payload)
     const uint8_t *first = ssz_transaction(payload->ssz, &parts, 0, &len);
     size_t at = (size_t)(first - (payload->ssz + parts.transactions));
     if (at > parts.transactions_bytes ||
-        len > parts.transactions_bytes - at) /* payload_view_open does not check this */
+        len > parts.transactions_bytes - at) /* payload_view_open does not check the transaction offsets. */
         return origin;
     if (!read_deposit(first, len, &source_hash, &data) || data.len < PACKED_BYTES)
         return origin;

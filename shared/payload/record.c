@@ -125,7 +125,7 @@ int64_t payload_record_from_ssz(const uint8_t *envelope, size_t len, uint8_t *ds
         .block_number = ssz_get_u64(ssz + SSZ_BLOCK_NUMBER),
         .timestamp = ssz_get_u64(ssz + SSZ_TIMESTAMP),
     };
-    /* Blocks before Ecotone have no beacon root. Their envelope has zeros instead. */
+    /* Blocks before Ecotone have no beacon root, and their SSZ envelope has 32 zero bytes in its place. */
     if (version >= PAYLOAD_V3 || !is_zero(envelope, SSZ_BEACON_ROOT_BYTES))
         h.flags = PAYLOAD_HAS_BEACON_ROOT;
     memcpy(h.block_hash, ssz + SSZ_BLOCK_HASH, sizeof h.block_hash);

@@ -41,7 +41,7 @@ enum ssz_offset {
 #define SSZ_BEACON_ROOT_BYTES 32
 #define SSZ_WITHDRAWAL_BYTES 44
 
-/* Offsets in a withdrawal. */
+/* The field offsets within one SSZ withdrawal. */
 enum { SSZ_WD_INDEX = 0, SSZ_WD_VALIDATOR = 8, SSZ_WD_ADDRESS = 16, SSZ_WD_AMOUNT = 36 };
 
 static inline uint32_t ssz_get_u32(const uint8_t *p)
@@ -63,25 +63,25 @@ static inline void ssz_put_u32(uint8_t *p, uint32_t v)
     memcpy(p, &v, sizeof v);
 }
 
-/* Offsets and sizes of the three variable parts of a checked payload. */
+/* The offsets and sizes of the three variable-length parts of a validated SSZ payload. */
 struct ssz_parts {
     uint32_t extra_data, extra_data_bytes;
     uint32_t transactions, transactions_bytes;
     uint32_t transaction_count;
-    uint32_t withdrawals, withdrawals_bytes; /* empty for V1 */
+    uint32_t withdrawals, withdrawals_bytes; /* The size is 0 for PAYLOAD_V1. */
 };
 
-/* The size of the fixed part. 0: unknown version. */
+/* Returns the size of the SSZ payload's fixed part for an enum payload_version, or 0 if the version is unknown. */
 uint32_t ssz_fixed_bytes(unsigned version);
 
-/* The version whose fixed part has this size. 0: none. */
+/* Returns the enum payload_version whose fixed part has this size, or 0 if there is none. */
 unsigned ssz_version_of_fixed(uint32_t fixed_bytes);
 
-/* Checks a payload that has exactly `len` bytes. Checks the offset of each transaction only if `walk` is true. Returns
- * 0, OC_ECORRUPT, OC_EVERSION or OC_ERANGE. */
+/* Validates an SSZ payload of exactly `len` bytes. The offset of each transaction is checked only if `walk` is true.
+ * Returns 0, OC_ECORRUPT, OC_EVERSION or OC_ERANGE. */
 int ssz_check(const uint8_t *ssz, size_t len, unsigned version, bool walk, struct ssz_parts *ret_parts);
 
-/* Returns transaction i of a checked payload. */
+/* Returns transaction `i` of a payload that ssz_check has validated, and stores its length in *ret_len. */
 const uint8_t *ssz_transaction(const uint8_t *ssz, const struct ssz_parts *parts, uint32_t i, uint32_t *ret_len);
 
 #endif

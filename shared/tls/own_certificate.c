@@ -17,7 +17,7 @@ int tls_fail(char error[TLS_ERROR_SIZE], const char *format, ...)
     return -1;
 }
 
-/* An encrypted key must not make OpenSSL ask for its password on a terminal. */
+/* This password callback always fails, so that an encrypted key does not make OpenSSL prompt on the terminal. */
 static int no_password(char *buffer, int size, int is_writing, void *ctx)
 {
     (void)buffer, (void)size, (void)is_writing, (void)ctx;
@@ -42,7 +42,8 @@ static int read_key(SSL_CTX *context, const struct tls_own_files *files, char er
     if (key == NULL)
         rc = tls_fail(error, "the file of %s.key has no private key in PEM format, or one with a password",
                       files->flags);
-    /* OpenSSL keeps a certificate for each kind of key, so it takes a key of another kind without a word. */
+    /* OpenSSL stores one certificate per key type, so SSL_CTX_use_PrivateKey silently accepts a key of another type
+     * than the certificate's. SSL_CTX_check_private_key detects that mismatch. */
     else if (SSL_CTX_use_PrivateKey(context, key) != 1 || SSL_CTX_check_private_key(context) != 1)
         rc = tls_fail(error, "the key of %s.key does not belong to the certificate of %s.cert%s", files->flags,
                       files->flags, has_chain ? ". In a chain, the server's own must come first" : "");

@@ -1,4 +1,4 @@
-/* Reads the certificate that a server shows, and its key. */
+/* Loads the certificate chain and private key with which this conductor identifies itself in TLS handshakes. */
 #ifndef OC_SHARED_TLS_OWN_CERTIFICATE_H
 #define OC_SHARED_TLS_OWN_CERTIFICATE_H
 
@@ -8,35 +8,38 @@
 #include <stdint.h>
 
 #define TLS_ERROR_SIZE 512
-/* Why OpenSSL fails before it has any input: its configuration demands a provider, such as FIPS, that does not load. */
+/* The error message for when OpenSSL cannot even create a context. The usual cause is that openssl.cnf requires a
+ * provider, such as FIPS, that fails to load. */
 #define TLS_UNUSABLE "OpenSSL cannot set up TLS: check the providers in openssl.cnf, or set OPENSSL_CONF"
 
-/* The contents of two files, in PEM format. The first certificate is our own. Those of the CAs between it and a trusted
- * one may follow. */
+/* The contents of a certificate file and a key file, in PEM format. The first certificate is the conductor's own, and
+ * intermediate CA certificates may follow it. */
 struct tls_own_files {
-    const char *flags; /* for messages: the flags are FLAGS.cert and FLAGS.key */
+    /* The common prefix of the two flags for error messages, to which ".cert" or ".key" is appended. */
+    const char *flags;
     const char *cert, *key;
     size_t cert_bytes, key_bytes;
-    int chain_max, chain_max_bytes; /* the most certificates, and their size in DER */
+    int chain_max, chain_max_bytes; /* Limits on the chain's number of certificates and total DER size. */
 };
 
-/* Returns 0, or -1 with a message in `error`. */
+/* Installs the certificate chain and the key in `context`. Returns 0, or -1 with a message in `error`. */
 int tls_use_own_certificate(SSL_CTX *context, const struct tls_own_files *files, char error[TLS_ERROR_SIZE]);
 
-/* Returns NULL at the end, or if the next certificate is damaged. */
+/* Reads the next PEM certificate from `in`. Returns NULL at the end of the input, or if the certificate is malformed,
+ * which sets *ret_is_damaged. */
 X509 *tls_read_certificate(BIO *in, bool *ret_is_damaged);
 
-/* Writes the message, forgets OpenSSL's errors, and returns -1. */
+/* Formats a message into `error`, clears OpenSSL's error queue, and returns -1. */
 __attribute__((format(printf, 2, 3))) int tls_fail(char error[TLS_ERROR_SIZE], const char *format, ...);
 
-/* When all of some certificates are valid. Unix time. */
+/* The period during which every certificate of a set is valid, in Unix seconds. */
 struct tls_validity {
     int64_t begin_s, expire_s;
 };
 #define TLS_ALWAYS_VALID ((struct tls_validity){0, INT64_MAX})
 
 void tls_validity_narrow(struct tls_validity *valid, const X509 *certificate);
-/* Returns NULL if they are valid at this time, else what is wrong. */
+/* Returns NULL if `now_s` lies within the validity period, and otherwise an error message. */
 const char *tls_validity_check(const struct tls_validity *valid, int64_t now_s);
 
 #endif

@@ -9,15 +9,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A record has up to 16 KiB of data, a header, a type and a checksum. */
+/* A TLS 1.3 record holds up to 16 KiB of data, and adds a header, a content type and an authentication tag. */
 #define REPORT_BYTES 16384
 #define RECORD_EXTRA_BYTES 22
-#define OUTPUT_SPARE_BYTES 512 /* a handshake writes several small pieces */
+#define OUTPUT_SPARE_BYTES 512 /* Spare capacity avoids a realloc for each small write of a handshake. */
 
 struct tls_stream {
     SSL *ssl;
     bool has_failed;
-    bool has_ended; /* the other side sends no more */
+    bool has_ended; /* The peer has sent close_notify. */
     const uint8_t *in;
     size_t in_len;
     uint8_t *out;
@@ -25,7 +25,7 @@ struct tls_stream {
     char error[160];
 };
 
-/* ---- OpenSSL's side of the buffers ---- */
+/* ---- the BIO through which OpenSSL accesses the buffers ---- */
 
 static int on_read(BIO *bio, char *buf, int size)
 {
@@ -73,7 +73,7 @@ static long on_control(BIO *bio, int command, long number, void *pointer)
 
 static BIO *make_buffers(struct tls_stream *s)
 {
-    static BIO_METHOD *method; /* for ever */
+    static BIO_METHOD *method; /* Created on first use, and never freed. */
     if (method == NULL) {
         method = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "connection");
         if (method == NULL)
@@ -90,7 +90,7 @@ static BIO *make_buffers(struct tls_stream *s)
     return bio;
 }
 
-/* ---- errors ---- */
+/* ---- error messages ---- */
 
 static void explain(struct tls_stream *s)
 {
@@ -112,7 +112,7 @@ static void explain(struct tls_stream *s)
         snprintf(s->error, sizeof s->error, "TLS failed: %s", code != 0 ? ERR_reason_error_string(code) : "no reason");
 }
 
-/* ---- the stream ---- */
+/* ---- public functions ---- */
 
 struct tls_stream *tls_stream_open(SSL_CTX *context, bool is_client)
 {
@@ -126,7 +126,7 @@ struct tls_stream *tls_stream_open(SSL_CTX *context, bool is_client)
     SSL_set_bio(s->ssl, buffers, buffers);
     if (is_client) {
         SSL_set_connect_state(s->ssl);
-        (void)SSL_do_handshake(s->ssl); /* only writes its greeting: there is no answer yet */
+        (void)SSL_do_handshake(s->ssl); /* This only produces the ClientHello, because there is no input yet. */
     } else {
         SSL_set_accept_state(s->ssl);
     }
@@ -149,7 +149,8 @@ void tls_stream_set_input(struct tls_stream *s, const void *at, size_t len)
     s->in_len = len;
 }
 
-/* What a call of OpenSSL means that has not succeeded. */
+/* Interprets the result of an unsuccessful OpenSSL call. Returns 0 if OpenSSL only needs more input. Otherwise records
+ * the reason and returns OC_EPROTO. */
 static int handle_failure(struct tls_stream *s, int result)
 {
     const int why = SSL_get_error(s->ssl, result);

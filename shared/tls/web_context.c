@@ -4,7 +4,8 @@
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
-/* Keys of at least 112 bits of strength, such as RSA with 2048 bits. Browsers take no others. */
+/* OpenSSL's security level 2 requires keys with at least 112 bits of strength, such as 2048-bit RSA. Browsers reject
+ * weaker keys. */
 #define SECURITY_LEVEL 2
 
 static SSL_CTX *make_context(void)
@@ -12,7 +13,8 @@ static SSL_CTX *make_context(void)
     SSL_CTX *context = SSL_CTX_new(TLS_server_method());
     if (context == NULL)
         return NULL;
-    /* Many load balancers know only TLS 1.2. The groups leave out those that let a client order a slow computation. */
+    /* TLS 1.2 is allowed because many load balancers support nothing newer. Slow key exchange groups are excluded, so
+     * that a client cannot force an expensive computation. */
     if (SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) != 1 ||
         SSL_CTX_set_cipher_list(context, "ECDHE+AESGCM:ECDHE+CHACHA20") != 1 ||
         SSL_CTX_set1_groups_list(context, "X25519:P-256:P-384") != 1 || SSL_CTX_set_num_tickets(context, 0) != 1) {
@@ -38,7 +40,8 @@ SSL_CTX *tls_web_context_new(const struct tls_own_files *files, struct tls_valid
         SSL_CTX_free(context);
         return NULL;
     }
-    /* Only the server's own counts: a client may know a way around an expired one of a CA. */
+    /* Only the validity of the server's own certificate matters, because a client may build a chain that avoids an
+     * expired CA certificate. */
     *ret_valid = TLS_ALWAYS_VALID;
     tls_validity_narrow(ret_valid, SSL_CTX_get0_certificate(context));
     ERR_clear_error();

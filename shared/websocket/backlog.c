@@ -7,8 +7,8 @@
 
 struct backlog_message {
     struct backlog_message *next;
-    unsigned references;   /* places, the message before it, and backlog.newest */
-    uint64_t bytes_before; /* the memory of all earlier messages, freed or not */
+    unsigned references;   /* Counts the cursors at this message, the previous message's `next`, and backlog.newest. */
+    uint64_t bytes_before; /* The total size of all earlier messages, including those already freed. */
     uint64_t added_ms;
     uint64_t tag;
     size_t len;
@@ -35,7 +35,7 @@ static void move_to_next(struct backlog_message **reference)
     struct backlog_message *old = *reference;
     *reference = old->next;
     if (--old->references == 0)
-        free(old); /* the holder inherits its hold on the next one */
+        free(old); /* The freed message's reference to its successor passes to *reference. */
     else
         add_reference(old->next);
 }
@@ -47,7 +47,8 @@ static uint64_t bytes_up_to(const struct backlog_message *m)
 
 int backlog_init(struct backlog *b, backlog_filter_fn filter, void *ctx)
 {
-    struct backlog_message *empty = calloc(1, sizeof *empty); /* the place of clients that come before any message */
+    /* This empty message is the cursor position of clients that connect before the first real one. */
+    struct backlog_message *empty = calloc(1, sizeof *empty);
     struct frames *frames = empty != NULL ? frames_new(WEBSOCKET_SERVER, 0) : NULL;
     if (frames == NULL) {
         free(empty);
@@ -65,7 +66,8 @@ void backlog_free(struct backlog *b)
 
 int backlog_add(struct backlog *b, const uint8_t *payload, size_t len, uint64_t tag, uint64_t now_ms)
 {
-    /* Clients must hang up if a text is not UTF-8. */
+    /* RFC 6455 makes clients close the connection on a text frame with invalid UTF-8, so such data is sent as
+     * binary. */
     enum wslay_opcode opcode = utf8_is_valid((const char *)payload, len) ? WSLAY_TEXT_FRAME : WSLAY_BINARY_FRAME;
     struct backlog_message *m = malloc(sizeof *m + FRAMES_HEADER_MAX_BYTES + len);
     if (m == NULL)

@@ -13,19 +13,22 @@
 #define CLOSE_LIMIT_MS 1000
 #define CONTROL_BYTES 1024
 
-/* A server expects only pings and pongs, so it reads little. Whoever sends more has to wait. */
+/* The server expects only pings and pongs, so it reads at most this much per WEBSOCKET_CHECK_EVERY_MS. A client that
+ * sends more is throttled. */
 #define SERVER_READ_BYTES 2048
 #define SERVER_READS_PER_CHECK 4
 
-/* What one connection may do in one turn of the loop. */
+/* These limit how much one connection writes in one iteration of the event loop. */
 #define WRITE_BYTES ((size_t)256 << 10)
 #define WRITES_MAX 16
 
 /* A connection goes through these states in this order, and may skip some. */
 enum state {
     STATE_OPEN,
-    STATE_CLOSING,   /* sends the rest of its message and the close frame */
-    STATE_LINGERING, /* waits until the client hangs up. To close earlier could destroy what it has not read yet. */
+    STATE_CLOSING, /* The rest of the current message and the close frame are being sent. */
+    /* The server waits for the client to disconnect, because closing earlier could discard data that the client has not
+     * read yet. */
+    STATE_LINGERING,
     STATE_ENDED,
 };
 
@@ -37,17 +40,17 @@ struct websocket {
     enum state state;
     const char *close_reason;
     uint64_t next_ping_ms;
-    uint64_t deadline_ms; /* for a sign of life, or for the end of closing; UINT64_MAX: none */
+    uint64_t deadline_ms; /* The deadline for a pong or for the end of closing, or UINT64_MAX if there is none. */
     bool is_socket_full;
-    unsigned read_count; /* since websocket_check_deadlines */
-    /* Pings, pongs and the close frame. They overtake the messages that wait. */
+    unsigned read_count; /* The number of reads since the last websocket_check_deadlines. */
+    /* Queued pings, pongs and the close frame. They are sent before any waiting message. */
     uint8_t control[CONTROL_BYTES];
     size_t control_len, control_sent_bytes;
 };
 
 const char websocket_too_slow[] = "the other side does not keep up";
 
-/* ---- the end ---- */
+/* ---- disconnecting ---- */
 
 static const char *explain_error(int rc)
 {
@@ -72,13 +75,15 @@ static void end(struct websocket *ws, const char *reason)
 void websocket_abort(struct websocket *ws, const char *reason)
 {
     const struct sockaddr nowhere = {.sa_family = AF_UNSPEC};
-    (void)connect(ws->options.fd, &nowhere, sizeof nowhere); /* resets it; the sandbox does not allow SO_LINGER */
+    /* Connecting to AF_UNSPEC resets the TCP connection. SO_LINGER would do the same, but the sandbox forbids it. */
+    (void)connect(ws->options.fd, &nowhere, sizeof nowhere);
     end(ws, reason);
 }
 
 /* ---- sending ---- */
 
-/* Only a flood of pings fills the buffer. Some of them get no answer then. */
+/* Queues a control frame, or drops it if the buffer is full. Only a flood of pings fills the buffer, and some of those
+ * pings then get no pong. */
 static void queue_control(struct websocket *ws, enum wslay_opcode opcode, const uint8_t *payload, size_t len)
 {
     if (ws->control_len + FRAMES_HEADER_MAX_BYTES + len <= sizeof ws->control)
@@ -99,7 +104,7 @@ static void begin_closing(struct websocket *ws, enum wslay_status_code code, con
 struct unsent {
     const uint8_t *data;
     size_t len;
-    size_t *sent_bytes; /* counts what goes out */
+    size_t *sent_bytes; /* The counter to which the sender adds the bytes that it has written. */
 };
 
 static struct unsent find_unsent(struct websocket *ws)
@@ -116,7 +121,8 @@ static struct unsent find_unsent(struct websocket *ws)
     return next;
 }
 
-/* Returns 0 if all is sent, OC_ENOTYET if it has had its share, or -errno. */
+/* Writes pending data. Returns 0 if everything was sent, OC_ENOTYET if `allowed_bytes` or WRITES_MAX was reached first,
+ * or -errno. */
 static int write_some(struct websocket *ws, size_t allowed_bytes)
 {
     for (unsigned i = 0; i < WRITES_MAX && allowed_bytes > 0; i++) {
@@ -141,7 +147,8 @@ static void update_events(struct websocket *ws)
         ws->polled_events = wanted;
 }
 
-/* All callers but websocket_send allow only CONTROL_BYTES, so that the server decides whose messages go first. */
+/* Writes up to `allowed_bytes`, and updates the connection's state. Every caller except websocket_send allows only
+ * CONTROL_BYTES, so that server.c alone decides which client's messages are sent first. */
 static void flush(struct websocket *ws, size_t allowed_bytes)
 {
     int rc = write_some(ws, allowed_bytes);
@@ -186,7 +193,7 @@ static void on_frame(void *ctx, enum wslay_opcode opcode, const uint8_t *payload
 
 static void receive_bytes(struct websocket *ws, const uint8_t *data, size_t len)
 {
-    ws->deadline_ms = UINT64_MAX; /* any byte counts as a pong */
+    ws->deadline_ms = UINT64_MAX; /* Any received byte counts as a pong. */
     int rc = frames_read(ws->frames, data, len, on_frame, ws);
     if (rc == -EMSGSIZE)
         begin_closing(ws, WSLAY_CODE_MESSAGE_TOO_BIG, "the other side sent a message that is too large");
@@ -194,7 +201,7 @@ static void receive_bytes(struct websocket *ws, const uint8_t *data, size_t len)
         begin_closing(ws, rc == OC_EPROTO ? WSLAY_CODE_PROTOCOL_ERROR : WSLAY_CODE_INTERNAL_SERVER_ERROR, err_text(rc));
 }
 
-/* Returns 0, or a negative code if the connection is gone. */
+/* Reads once from the socket. Returns 0, or a negative error code if the connection has ended. */
 static int read_some(struct websocket *ws)
 {
     uint8_t buf[SERVER_READ_BYTES];
@@ -218,7 +225,7 @@ static void on_socket(uv_poll_t *poll, int status, int events)
         flush(ws, CONTROL_BYTES);
 }
 
-/* ---- opening, and time ---- */
+/* ---- opening and deadlines ---- */
 
 struct websocket *websocket_open(uv_loop_t *loop, const struct websocket_options *options)
 {
@@ -230,7 +237,7 @@ struct websocket *websocket_open(uv_loop_t *loop, const struct websocket_options
         (void)close(options->fd);
         return NULL;
     }
-    /* Otherwise the kernel would deliver old messages when a broken network comes back. */
+    /* Without TCP_USER_TIMEOUT, the kernel would deliver stale messages when a network partition heals. */
     (void)setsockopt(options->fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &(int){BACKLOG_MAX_AGE_MS}, sizeof(int));
     ws->options = *options;
     ws->poll.data = ws;

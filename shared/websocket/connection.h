@@ -1,4 +1,5 @@
-/* The server side of an open WebSocket. It answers pings, sends its own, and ends if the client ignores one. */
+/* The server side of one open WebSocket. It answers pings, sends its own, and disconnects a client that does not
+ * respond to one. */
 #ifndef OC_SHARED_WEBSOCKET_CONNECTION_H
 #define OC_SHARED_WEBSOCKET_CONNECTION_H
 
@@ -6,35 +7,37 @@
 
 #include <uv.h>
 
-/* How often the owner calls websocket_check_deadlines. */
+/* The interval at which the server must call websocket_check_deadlines. */
 #define WEBSOCKET_CHECK_EVERY_MS 500
 
 struct websocket;
 
-/* One of the reasons why a connection ends. */
+/* The `reason` that on_end receives for a client that is too slow. Callers identify it by comparing pointers. */
 extern const char websocket_too_slow[];
 
 struct websocket_options {
     int fd;
     size_t message_max_bytes;
-    struct backlog_cursor *outgoing; /* borrowed */
-    void (*on_can_send)(void *ctx);  /* more waits, and the socket has room: call websocket_send again */
+    struct backlog_cursor *outgoing; /* The client's position in the backlog. The caller owns it. */
+    void (*on_can_send)(void *ctx); /* More data is waiting and the socket is writable, so call websocket_send again. */
 
-    /* The connection is gone, and frees itself. Any function below that changes the connection may call this. */
+    /* Reports that the connection has ended, after which it frees itself. Any websocket_* function that changes the
+     * connection may invoke this callback. */
     void (*on_end)(void *ctx, const char *reason);
     void *ctx;
 };
 
-/* Takes over fd, even on failure. Returns NULL if out of memory. */
+/* Starts serving a WebSocket, and takes ownership of options->fd even on failure. Returns NULL if out of memory. */
 struct websocket *websocket_open(uv_loop_t *loop, const struct websocket_options *options);
 
-/* Sends a part of the backlog. */
+/* Sends a limited amount of the client's backlog, and calls on_can_send if more could be sent. */
 void websocket_send(struct websocket *ws);
 void websocket_check_deadlines(struct websocket *ws);
 
-/* Ends in good order: finishes the current message, and tells the other side that we go away. */
+/* Closes the connection gracefully: finishes the current message, and then sends a close frame with the code "going
+ * away". */
 void websocket_close(struct websocket *ws);
-/* Ends at once. The kernel drops what it has not sent. */
+/* Resets the connection immediately. The kernel discards any unsent data. */
 void websocket_abort(struct websocket *ws, const char *reason);
 
 #endif

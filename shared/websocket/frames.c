@@ -1,5 +1,5 @@
-/* Uses wslay's frame layer. Its message layer would copy each message for each client, and queue pongs without a
- * limit. */
+/* This file uses wslay's frame API. wslay's event API would copy each message for each client, and would queue pongs
+ * without a limit. */
 #include "shared/websocket/frames.h"
 
 #include "shared/base/err.h"
@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* A larger buffer is freed after its message. */
+/* A message buffer up to this size is reused for the next message. A larger one is freed. */
 #define REUSED_BUFFER_MAX_BYTES ((size_t)1 << 20)
 
 struct frames {
@@ -17,12 +17,12 @@ struct frames {
     enum websocket_side side;
     size_t message_max_bytes;
 
-    const uint8_t *input; /* during frames_read */
+    const uint8_t *input; /* The unread input, valid only during frames_read. */
     size_t input_len;
-    uint8_t *output; /* during frames_write */
+    uint8_t *output; /* The write position, valid only during frames_write. */
 
-    size_t frame_read_bytes;          /* of the current frame's payload */
-    enum wslay_opcode message_opcode; /* WSLAY_CONTINUATION_FRAME: no message has begun */
+    size_t frame_read_bytes;          /* How many payload bytes of the current frame have been read. */
+    enum wslay_opcode message_opcode; /* WSLAY_CONTINUATION_FRAME if no message is in progress. */
     uint8_t *message;
     size_t message_len, message_size;
     uint8_t control[FRAMES_CONTROL_MAX_BYTES];
@@ -80,7 +80,7 @@ bool frames_is_inside_message(const struct frames *f)
     return f->message_opcode != WSLAY_CONTINUATION_FRAME;
 }
 
-/* Checks what wslay leaves to its caller. */
+/* Checks the rules that wslay does not enforce: reserved bits, masking, opcodes, fragmentation and the message size. */
 static int check_header(const struct frames *f, const struct wslay_frame_iocb *frame)
 {
     if (frame->rsv != 0 || (frame->mask != 0) != (f->side == WEBSOCKET_SERVER))
@@ -93,7 +93,8 @@ static int check_header(const struct frames *f, const struct wslay_frame_iocb *f
     return frame->payload_length > f->message_max_bytes - f->message_len ? -EMSGSIZE : 0;
 }
 
-/* The buffer grows with the bytes that arrive, not with the length that a header claims. */
+/* Appends data to the current message. The buffer grows with the bytes that actually arrive, not with the length that a
+ * frame header declares. */
 static int append_piece(struct frames *f, const uint8_t *data, size_t len)
 {
     if (f->message_len + len >= f->message_size) {
@@ -127,7 +128,7 @@ static void reset_message(struct frames *f)
     }
 }
 
-/* wslay hands out a frame in pieces. */
+/* Processes one piece of a frame. wslay delivers a frame's payload in several pieces if it arrives in several reads. */
 static int process_piece(struct frames *f, const struct wslay_frame_iocb *piece, frames_handler_fn handler, void *ctx)
 {
     const size_t offset = f->frame_read_bytes;
@@ -137,7 +138,8 @@ static int process_piece(struct frames *f, const struct wslay_frame_iocb *piece,
         return rc;
     f->frame_read_bytes = ends_frame ? 0 : offset + piece->data_length;
     if (wslay_is_ctrl_frame(piece->opcode)) {
-        memcpy(f->control + offset, piece->data, piece->data_length); /* wslay refuses longer ones */
+        /* This fits, because wslay rejects control frames above FRAMES_CONTROL_MAX_BYTES. */
+        memcpy(f->control + offset, piece->data, piece->data_length);
         if (ends_frame)
             handler(ctx, piece->opcode, f->control, piece->payload_length);
         return 0;

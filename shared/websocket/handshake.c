@@ -3,7 +3,8 @@
 #include "shared/base/err.h"
 #include "shared/base/url.h"
 
-/* The newer functions for SHA-1 allocate. If that fails once, they may fail for good. */
+/* The deprecated SHA1_* functions are used because their EVP replacements allocate memory, and after one failed
+ * allocation may fail permanently. */
 #define OPENSSL_SUPPRESS_DEPRECATED
 
 #include <curl/curl.h>
@@ -18,7 +19,8 @@
 
 #define PROOF_SIZE 29
 
-/* The value of Sec-WebSocket-Accept. It proves that the server has understood the request. */
+/* Computes the value of Sec-WebSocket-Accept, with which a server proves that it has processed the WebSocket
+ * request. */
 static void make_proof(const char *key, char ret[PROOF_SIZE])
 {
     char text[64];
@@ -31,7 +33,7 @@ static void make_proof(const char *key, char ret[PROOF_SIZE])
     (void)EVP_EncodeBlock((unsigned char *)ret, digest, sizeof digest);
 }
 
-/* Whether a header such as "keep-alive, Upgrade" lists the word. */
+/* Returns whether a comma-separated header value, such as "keep-alive, Upgrade", contains the token, ignoring case. */
 static bool has_token(const char *list, const char *token)
 {
     while (list != NULL && *list != '\0') {
@@ -50,7 +52,8 @@ static bool is_key(const char *key)
     return key != NULL && strspn(key, base64) == 22 && strcmp(key + 22, "==") == 0;
 }
 
-/* Browsers name the page that opens a connection. Other clients name none. */
+/* Returns whether a web page on another host opened the connection. Browsers identify the page in the Origin header,
+ * which other clients do not send. */
 static bool is_from_foreign_page(const struct handshake_request *r)
 {
     if (r->origin == NULL || r->origin[0] == '\0')
@@ -98,7 +101,7 @@ int handshake_make_key(char ret[HANDSHAKE_KEY_SIZE])
     return 0;
 }
 
-/* Appends `before` and a part of the URL, if the URL has that part. */
+/* Appends `before` and one component of the URL to `text`, unless the URL lacks that component. */
 static void append_part(char text[URL_HTTP_SIZE], const char *before, CURLU *url, CURLUPart which, unsigned flags)
 {
     char *part = NULL;

@@ -13,8 +13,9 @@
 #define HANDSHAKE_BODY_MAX_BYTES 4096
 #define SEND_TURN_NS 2000000
 
-/* The kernel would keep up to 4 MiB for each client that does not read, out of the memory that all TCP connections of
- * the machine share. With a lower limit, a 200 KiB flashblock takes several writes whenever TCP paces its segments. */
+/* The value for TCP_NOTSENT_LOWAT. Without it, the kernel would buffer up to 4 MiB for each client that does not read,
+ * from the memory that all of the machine's TCP connections share. With a lower value, a 200 KiB flashblock would need
+ * several writes whenever TCP paces its segments. */
 #define KERNEL_UNSENT_BYTES (128 << 10)
 #define KERNEL_UNREAD_BYTES (16 << 10)
 
@@ -32,9 +33,9 @@ struct websocket_server {
     struct websocket_server_options options;
     struct http_server *http;
     struct backlog backlog;
-    struct client_list clients; /* the oldest first */
+    struct client_list clients; /* The connected clients, oldest first. */
     uint32_t client_count;
-    uv_idle_t send; /* active while a client can take more */
+    uv_idle_t send; /* Active while a client with a writable socket has unsent messages. */
     uv_timer_t check;
 };
 
@@ -45,7 +46,7 @@ static void report(const struct websocket_server *s, enum websocket_server_event
         s->options.on_event(s->options.ctx, event, address, reason);
 }
 
-/* ---- clients come and go ---- */
+/* ---- connecting and disconnecting clients ---- */
 
 static void on_send(uv_idle_t *idle);
 
@@ -126,10 +127,10 @@ static void on_request(void *ctx, struct http_request *req)
     http_respond_text(req, refusal->status, refusal->text);
 }
 
-/* ---- all clients ---- */
+/* ---- broadcasting ---- */
 
-/* Sends for a short time only, and always begins with the oldest client. So if there are more clients than this machine
- * can serve, the newest fall behind and are dropped. */
+/* Sends queued messages for at most SEND_TURN_NS, always starting with the oldest client. If there are more clients
+ * than this machine can serve, the newest ones therefore fall behind and are disconnected. */
 static void on_send(uv_idle_t *idle)
 {
     struct websocket_server *s = idle->data;
@@ -149,7 +150,7 @@ static void on_send(uv_idle_t *idle)
         uv_idle_start(idle, on_send);
 }
 
-/* A visit may end its client. */
+/* Calls `action` for each client's connection. The action may disconnect and free that client. */
 static void for_each_connection(struct websocket_server *s, void (*action)(struct websocket *ws))
 {
     for (struct client *c = TAILQ_FIRST(&s->clients), *next; c != NULL; c = next) {
@@ -161,7 +162,7 @@ static void for_each_connection(struct websocket_server *s, void (*action)(struc
 static void on_check(uv_timer_t *timer)
 {
     struct websocket_server *s = timer->data;
-    on_send(&s->send); /* finds the clients whose time has run out */
+    on_send(&s->send); /* on_send also disconnects the clients whose backlog has become too old. */
     for_each_connection(s, websocket_check_deadlines);
 }
 
@@ -182,7 +183,7 @@ uint32_t websocket_server_client_count(const struct websocket_server *s)
     return s->client_count;
 }
 
-/* ---- set-up ---- */
+/* ---- initialization ---- */
 
 static struct http_server *make_http_server(struct websocket_server *s, uv_loop_t *loop)
 {

@@ -1,5 +1,6 @@
-/* A WebSocket server on a libuv loop. It sends the same messages to all its clients, on any path, and ignores theirs.
- * A client that is too slow (backlog.h) is dropped, and the others do not notice. */
+/* A WebSocket server on a libuv loop. It broadcasts the same messages to all clients, on any path, and ignores the
+ * messages that clients send. A client that is too slow (see backlog.h) is disconnected without affecting the
+ * others. */
 #ifndef OC_SHARED_WEBSOCKET_SERVER_H
 #define OC_SHARED_WEBSOCKET_SERVER_H
 
@@ -12,28 +13,30 @@ struct websocket_server;
 enum websocket_server_event {
     WEBSOCKET_JOINED,
     WEBSOCKET_LEFT,
-    WEBSOCKET_TOO_SLOW, /* instead of WEBSOCKET_LEFT */
-    WEBSOCKET_REFUSED,  /* the server is full */
+    WEBSOCKET_TOO_SLOW, /* A slow client was disconnected. WEBSOCKET_LEFT is not reported in addition. */
+    WEBSOCKET_REFUSED,  /* A client was rejected because clients_max was reached. */
     WEBSOCKET_SERVER_EVENT_COUNT
 };
 
-/* Both callbacks may be NULL. */
+/* The callbacks may_send and on_event may be NULL. */
 struct websocket_server_options {
-    uint32_t clients_max;       /* half as many more connections may be in their handshake */
-    backlog_filter_fn may_send; /* asked right before a message begins to go out to a client */
+    uint32_t clients_max; /* The client limit. Up to clients_max / 2 further connections may be in their handshake. */
+    /* Called just before a message is sent to a client. If it returns false, that client skips the message. */
+    backlog_filter_fn may_send;
     void (*on_event)(void *ctx, enum websocket_server_event event, const char *address, const char *reason);
     void *ctx;
 };
 
-/* The server lives until the process ends. Returns NULL if out of memory. */
+/* Creates a server, which exists until the process exits. Returns NULL if out of memory. */
 struct websocket_server *websocket_server_new(uv_loop_t *loop, const struct websocket_server_options *options);
-/* Takes over the fd, even on failure. Returns 0 or -errno. */
+/* Accepts clients on a listening socket, and takes ownership of the fd even on failure. Returns 0 or -errno. */
 int websocket_server_add_listener(struct websocket_server *s, int listen_fd);
 
-/* Copies the message once, and sends it before the loop sleeps again. may_send gets the tag. Returns 0 or -ENOMEM. */
+/* Queues one copy of the message for all clients. Sending starts before the loop next blocks. `tag` is passed to
+ * may_send. Returns 0 or -ENOMEM. */
 int websocket_server_broadcast(struct websocket_server *s, const uint8_t *payload, size_t len, uint64_t tag);
 
-/* Accepts no more clients, and asks all to leave. */
+/* Stops accepting clients, and sends a close frame to every connected client. */
 void websocket_server_stop(struct websocket_server *s);
 uint32_t websocket_server_client_count(const struct websocket_server *s);
 

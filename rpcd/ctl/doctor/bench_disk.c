@@ -1,4 +1,4 @@
-/* conductorctl bench-disk, and its measurement. */
+/* Implements `conductorctl bench-disk`, and the disk measurement that `conductorctl doctor` also uses. */
 #include "rpcd/ctl/doctor/bench_disk.h"
 
 #include "rpcd/ctl/conductorctl.h"
@@ -18,7 +18,8 @@
 #define WRITES_MAX 200
 #define LIMIT_MS 1500
 
-/* Unlinks the file at once, so that nothing is left behind. */
+/* Creates a scratch file for synchronous writes, and unlinks it immediately so that nothing is left behind. Returns the
+ * fd, or -1 with errno set. */
 static int open_file(const char *dir)
 {
     char path[PATH_MAX];
@@ -29,8 +30,8 @@ static int open_file(const char *dir)
     return fd;
 }
 
-/* Does not measure the first pass over the file, which allocates its space, because the log allocates before it writes.
- * Returns the number of measured writes, or 0 with errno set. */
+/* Stores the duration of each write in `ret_us`, and returns the number of measured writes, or 0 with errno set. The
+ * first pass over the file allocates its space and is not measured, because the Raft log preallocates its segments. */
 static unsigned measure(int fd, size_t bytes, uint64_t *ret_us)
 {
     static char block[WRITE_MAX_BYTES];
@@ -39,7 +40,7 @@ static unsigned measure(int fd, size_t bytes, uint64_t *ret_us)
     memset(block, 'b', bytes);
     for (unsigned i = 0; i < FILE_BLOCKS + WRITES_MAX && (count == 0 || clock_mono_ms() < end_ms); i++) {
         uint64_t begin_ns = clock_mono_ns();
-        errno = ENOSPC; /* of a short write */
+        errno = ENOSPC; /* A short write sets no errno, and is reported as a full disk. */
         if (pwrite(fd, block, bytes, (off_t)(i % FILE_BLOCKS * bytes)) != (ssize_t)bytes)
             return 0;
         if (i >= FILE_BLOCKS)
@@ -119,7 +120,7 @@ static void print_json(const size_t *sizes, const struct bench_result *r, size_t
                i + 1 == count ? "]" : ",");
 }
 
-/* People get one size, programs three. */
+/* The text output covers one write size, and the JSON output covers three. */
 int ctl_bench_disk(const struct ctl_request *req)
 {
     static const size_t all_sizes[] = {4 << 10, BENCH_BLOCK_BYTES, WRITE_MAX_BYTES};

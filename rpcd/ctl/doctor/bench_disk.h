@@ -17,13 +17,15 @@ struct bench_result {
     uint64_t p50_us, p90_us, p99_us, max_us;
 };
 
-/* Times durable writes of `bytes`, at most 1 MiB, for about a second. Leaves no file behind. Returns 0 or -errno. */
+/* Measures the latency of durable writes of `bytes` bytes, at most 1 MiB, in `dir`. Takes up to about 1.5 s, and leaves
+ * no file behind. Returns 0 or -errno. */
 int bench_measure(const char *dir, size_t bytes, struct bench_result *ret);
-/* Pure. A quarter of a block time leaves room for the network and for the disk's worse moments. The usual write
- * must also stay within limit_slow_disk_ms. */
+/* Rates a measurement. A 99th percentile of a whole block time is an error. A quarter of a block time is a warning,
+ * because a commit also needs time for the network and for slower writes. A median above limit_slow_disk_ms is a
+ * warning too, because it delays elections. The function is pure. */
 enum doctor_severity bench_assess(const struct bench_result *r, const struct base_intervals *pace);
-/* The election timeout: by --heartbeat-timeout unless that is NULL, else the node's unless that is 0, else the default.
- */
+/* Returns the election timeout against which to rate the disk: the value of --heartbeat-timeout if `option` is not
+ * NULL, otherwise the node's own timeout if `of_node_ms` is not 0, and otherwise the default. */
 uint64_t bench_election_ms(const char *option, uint64_t of_node_ms);
 
 #endif

@@ -1,4 +1,4 @@
-/* conductorctl doctor: finds problems and says how to fix them. */
+/* Implements `conductorctl doctor`, which finds problems and says how to fix them. */
 #include "rpcd/ctl/doctor/doctor.h"
 
 #include "rpcd/ctl/conductorctl.h"
@@ -42,7 +42,7 @@ static void print_text(const struct doctor_report *r)
            counts[DOCTOR_WARNING], counts[DOCTOR_WARNING] == 1 ? "" : "s");
 }
 
-/* Calls a method without parameters on a member, through the node that was asked. */
+/* Calls a method without parameters on the member `name`. The conductor at req->rpc forwards the call. */
 static struct call ask_member(const struct ctl_request *req, const char *name, const char *method)
 {
     struct call call = {
@@ -51,7 +51,7 @@ static struct call ask_member(const struct ctl_request *req, const char *name, c
     return call;
 }
 
-/* `name_or_url` is the name of a member, or a URL. */
+/* Checks a conductor that was given on the command line, either by its member name or by its RPC URL. */
 static void check_peer(struct doctor_report *r, const struct ctl_request *req, const struct conductor_status *status,
                        const char *name_or_url)
 {
@@ -75,7 +75,8 @@ static void check_peer(struct doctor_report *r, const struct ctl_request *req, c
     ctl_status_free(peer);
 }
 
-/* Status reports do not carry the override, so each member is asked. */
+/* Reports the other members whose leader override is on. Status reports do not include the override, so each member is
+ * queried. */
 static void check_overrides(struct doctor_report *r, const struct ctl_request *req,
                             const struct conductor_status *status)
 {
@@ -110,7 +111,8 @@ static void check_settings(struct doctor_report *r, const struct ctl_request *re
         m->name = member->id;
         if (!status->can_forward) {
             snprintf(m->problem, sizeof m->problem, "the node that was asked runs an earlier release");
-        } else if (!member->is_current && !member->is_self) { /* the call would only time out */
+        } else if (!member->is_current && !member->is_self) {
+            /* A call to a member without a recent status report would only time out. */
             snprintf(m->problem, sizeof m->problem, member->is_reachable ? "not reporting" : "unreachable");
         } else {
             const struct call call = ask_member(req, m->name, "conductor_settings");
@@ -124,7 +126,8 @@ static void check_settings(struct doctor_report *r, const struct ctl_request *re
         cJSON_Delete(members[i].answer);
 }
 
-/* Only the leader passes this question on to its op-node. */
+/* Returns the block time from --block-time, otherwise from op-node's rollup configuration, and otherwise the default.
+ * Only the leader forwards optimism_rollupConfig to its op-node. */
 static uint64_t find_block_time_ms(const struct ctl_request *req)
 {
     cJSON *config = NULL;

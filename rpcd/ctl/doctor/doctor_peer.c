@@ -1,11 +1,12 @@
-/* conductorctl doctor URL: what another conductor says of itself. */
+/* Checks the status of another conductor, for `conductorctl doctor URL`. */
 #include "rpcd/ctl/doctor/doctor.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-/* Release 0.1.0-alpha shows more of the id than later ones. */
+/* Only this many digits of two cluster IDs are compared, because release 0.1.0-alpha reports a longer ID than later
+ * releases. */
 #define CLUSTER_NAME_DIGITS 16
 
 static void check_membership(struct doctor_report *r, const struct conductor_status *status,

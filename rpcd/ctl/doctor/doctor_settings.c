@@ -1,7 +1,8 @@
-/* conductorctl doctor: the settings in which members differ.
+/* Finds the settings and JWT secrets that differ between members, for `conductorctl doctor`.
  *
- * All of this is advice. A cluster whose members differ can be sound, and scripts count on the exit code 0 from it.
- * Where a difference does harm, another check finds the harm. */
+ * All of these findings are advice, which does not affect the exit code. A cluster with differing settings can be
+ * healthy, and scripts rely on exit code 0 for it. If a difference causes a problem, another check reports that
+ * problem. */
 #include "rpcd/ctl/doctor/doctor.h"
 #include "rpcd/fields/json_field.h"
 #include "rpcd/report/phrase.h"
@@ -13,7 +14,7 @@
     "conductorctl "                                                                                                    \
     "reload on each. Until then, halt, transfer and the other commands for the leader may work only on the leader"
 
-/* Cut when it is full. */
+/* A text buffer for one finding. Text that does not fit is truncated. */
 struct sentence {
     char text[DOCTOR_TEXT_SIZE];
 };
@@ -25,7 +26,7 @@ static void append_name(struct sentence *s, const char *name)
     phrase_list(s->text, sizeof s->text, ", ", name);
 }
 
-/* NULL: the member was not asked, or its release lacks that setting. */
+/* Returns the member's value of a setting, or NULL if the member did not answer or its release lacks the setting. */
 static const char *find_value(const struct doctor_settings *member, const char *name)
 {
     const cJSON *setting;
@@ -37,7 +38,8 @@ static const char *find_value(const struct doctor_settings *member, const char *
     return NULL;
 }
 
-/* The first member that has the setting; with `value`, the first that has this value. */
+/* Returns the index of the first member that has the setting, or `count` if there is none. If `value` is not NULL, the
+ * setting must also have that value. */
 static unsigned find_first(const struct doctor_settings *members, unsigned count, const char *name, const char *value)
 {
     for (unsigned i = 0; i < count; i++) {
@@ -48,7 +50,7 @@ static unsigned find_first(const struct doctor_settings *members, unsigned count
     return count;
 }
 
-/* Returns whether they differ. */
+/* Adds advice if the members have different values for the setting `name`, and returns whether they do. */
 static bool check_setting(struct doctor_report *r, const struct doctor_settings *members, unsigned count,
                           const char *name)
 {
@@ -94,7 +96,8 @@ static bool share_secret(const struct doctor_settings *a, const struct doctor_se
     return false;
 }
 
-/* One pair is enough to send the operator to the files. */
+/* Reports the first member that shares no JWT secret with some other member. One finding is enough to make the operator
+ * compare the secret files. */
 static void check_secret_pairs(struct doctor_report *r, const struct doctor_settings *members, unsigned count)
 {
     for (const struct doctor_settings *a = members; a < members + count; a++) {
@@ -140,7 +143,8 @@ static void check_secrets(struct doctor_report *r, const struct doctor_settings 
     }
 }
 
-/* Reports the members that have the same problem once, at the first of them. */
+/* Reports that members[at] returned no settings. Members that failed for the same reason share one finding, which is
+ * added when `at` is the first of them. */
 static void check_unanswered(struct doctor_report *r, const struct doctor_settings *members, unsigned count,
                              unsigned at)
 {

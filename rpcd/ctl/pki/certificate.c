@@ -6,10 +6,11 @@
 #include <stdio.h>
 #include <time.h>
 
-/* A certificate that expires at night stops a chain, and hinders nobody who has stolen a key: against him helps a new
- * CA. So both last longer than the machines. */
+/* The CA and the members' certificates are valid for longer than any deployment. An unnoticed expiry would stop the
+ * chain, and a short lifetime would not stop someone who has stolen a key: only replacing the CA does. */
 #define VALID_DAYS (30 * 365)
-/* Apple's systems refuse a web server's certificate of more than 825 days, with the one before today. */
+/* Apple's systems reject server certificates that are valid for more than 825 days, including the day by which
+ * notBefore is backdated. */
 #define WEB_VALID_DAYS 823
 #define SERIAL_BITS 127
 
@@ -57,7 +58,8 @@ static bool add_extensions(X509 *cert, X509 *ca, const struct extension *list)
     return true;
 }
 
-/* `ca` is NULL for the certificate of a CA, which signs itself. days: 0 for as long as `ca`. */
+/* Creates and signs a certificate. `ca` is NULL for a self-signed CA certificate. If `days` is 0, the certificate
+ * expires together with `ca`. */
 static X509 *make(const char *name, const struct extension *extensions, int days, EVP_PKEY *key, X509 *ca,
                   EVP_PKEY *ca_key)
 {
@@ -66,7 +68,7 @@ static X509 *make(const char *name, const struct extension *extensions, int days
         X509_NAME_add_entry_by_NID(X509_get_subject_name(cert), NID_commonName, MBSTRING_UTF8,
                                    (const unsigned char *)name, -1, -1, 0) == 1 &&
         X509_set_issuer_name(cert, X509_get_subject_name(issuer)) == 1 && X509_set_pubkey(cert, key) == 1 &&
-        /* A day earlier, for machines whose clocks are slow. */
+        /* notBefore is backdated by one day, for machines whose clocks are behind. */
         X509_time_adj_ex(X509_getm_notBefore(cert), -1, 0, NULL) != NULL &&
         X509_time_adj_ex(X509_getm_notAfter(cert), days, 0, NULL) != NULL &&
         (days > 0 || X509_set1_notAfter(cert, X509_get0_notAfter(ca)) == 1) &&
@@ -81,7 +83,7 @@ X509 *certificate_make_ca(const char *title, EVP_PKEY *key)
     char name[CERTIFICATE_NAME_MAX + 1], date[sizeof "2000-01-01 00:00:00"];
     struct tm tm;
     time_t now = time(NULL);
-    /* While a cluster changes its CA, it has two. The time tells them apart. */
+    /* The name includes the creation time, to distinguish the two CAs that a cluster trusts during a CA rotation. */
     (void)strftime(date, sizeof date, "%Y-%m-%d %H:%M:%S", gmtime_r(&now, &tm));
     snprintf(name, sizeof name, "%s of %s", title, date);
     return make(name, ca_extensions, VALID_DAYS, key, NULL, key);

@@ -1,6 +1,8 @@
-/* conductorctl invite: prints all that a new member needs. op-conductor-install --join reads it.
+/* Implements `conductorctl invite`, which prints the credentials and settings that a new member needs.
+ * `op-conductor-install --join` reads the invitation.
  *
- * The new member's key is made here and not kept. The CA's key stays here. */
+ * The new member's private key is generated here and appears only in the invitation. The CA's private key never leaves
+ * this machine. */
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/ctl/pki/pki.h"
 #include "shared/base/redact.h"
@@ -15,7 +17,7 @@
 
 #define FILE_MAX CONFIG_AUTHORITIES_MAX_BYTES
 
-/* Files are sent as one line each, as base64. */
+/* Appends a file to the invitation as one line of the form NAME=base64. */
 static bool add_file(BIO *invitation, const char *name, BIO *text)
 {
     char *data;
@@ -32,7 +34,8 @@ static bool add_file(BIO *invitation, const char *name, BIO *text)
     return is_added;
 }
 
-/* A shell makes files that everybody can read. */
+/* If stdout is redirected to a file, makes that file readable only by its owner. The invitation contains secrets, and a
+ * shell usually creates world-readable files. */
 static void protect_output(void)
 {
     struct stat st;
@@ -40,7 +43,8 @@ static void protect_output(void)
         (void)fchmod(STDOUT_FILENO, S_IRUSR | S_IWUSR);
 }
 
-/* The installer finds out by the last line whether something was lost on the way. */
+/* Prints the invitation, followed by a line with its SHA-256, with which the installer detects a truncated or altered
+ * copy. */
 static bool print(BIO *invitation)
 {
     char *text, sum_text[2 * EVP_MAX_MD_SIZE];
@@ -53,10 +57,10 @@ static bool print(BIO *invitation)
     return printf("%.*sSHA256=%.*s\n", (int)len, text, (int)(2 * sum_bytes), sum_text) > 0;
 }
 
-/* Returns whether the file was read. If not, says why. */
+/* Appends the file's contents to `ret`. On failure, prints the reason and returns false. */
 static bool read_file(const char *path, BIO *ret)
 {
-    static char data[FILE_MAX + 1]; /* too large for the stack */
+    static char data[FILE_MAX + 1]; /* The buffer is static because it is too large for the stack. */
     FILE *file = fopen(path, "re");
     size_t len = file != NULL ? fread(data, 1, sizeof data, file) : 0;
     bool is_read = len > 0 && len < sizeof data && BIO_write(ret, data, (int)len) == (int)len;
@@ -70,7 +74,8 @@ static bool read_file(const char *path, BIO *ret)
     return is_read;
 }
 
-/* Where the new member finds this one: HOST:PORT of its RPC. */
+/* Writes HOST:PORT of this conductor's RPC port, which the new member contacts to join. On failure, prints the reason
+ * and returns false. */
 static bool find_address(char *ret, size_t size)
 {
     char host[CTL_RPC_SIZE], port[16];

@@ -1,7 +1,7 @@
-/* conductorctl pki issue NAME,HOST...: a certificate for the RPC port, in DIR/rpc/.
+/* Implements `conductorctl pki issue NAME,HOST...`, which writes a certificate for the RPC port to DIR/rpc/.
  *
- * It has a CA of its own. On the consensus port, every DNS name in a certificate counts as the name of a member. And
- * rpcd, which gets the key, must not be able to speak there at all. */
+ * RPC certificates are signed by a separate CA. The consensus port treats every DNS name in a certificate as a member's
+ * name, and rpcd, which holds the RPC key, must not be able to authenticate on the consensus port at all. */
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/ctl/pki/pem_file.h"
 #include "rpcd/ctl/pki/pki.h"
@@ -17,7 +17,8 @@
 #define DIGITS "0123456789"
 #define LABEL_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ" DIGITS "-_"
 
-/* What ends with a number is a mistyped address. */
+/* Returns whether `host` is a valid DNS name. A name whose last label is numeric is rejected as a mistyped IP
+ * address. */
 static bool is_host_name(const char *host)
 {
     for (const char *label = host;; label++) {
@@ -30,7 +31,8 @@ static bool is_host_name(const char *host)
     }
 }
 
-/* Turns ",HOST,HOST" into the list that OpenSSL reads. Prints why it fails. */
+/* Converts ",HOST,HOST" to OpenSSL's syntax for subject alternative names, such as "DNS:HOST,IP:HOST". On failure,
+ * prints the reason and returns false. */
 static bool list_hosts(const char *hosts, char *ret, size_t size)
 {
     char host[HOST_NAME_MAX_BYTES + 1];
@@ -56,7 +58,8 @@ static bool list_hosts(const char *hosts, char *ret, size_t size)
     return true;
 }
 
-/* The CA is made only beside that of the members, so that a command on the wrong machine makes no second one. */
+/* Opens the RPC CA, and creates it if it does not exist. Creating it requires the members' CA in `dir`, so that running
+ * the command on the wrong machine does not create a second RPC CA. */
 static bool open_ca(const char *dir, const char *rpc_dir, struct pki_ca *ret)
 {
     struct pki_files files;
@@ -82,8 +85,9 @@ int pki_issue_rpc(const char *name_and_hosts, const char *dir)
     bool is_written = false;
     EVP_PKEY *key = NULL;
     X509 *cert = NULL;
-    snprintf(name, sizeof name, "%.*s", name_len, name_and_hosts); /* if it is cut, it is still too long */
-    snprintf(rpc_dir, sizeof rpc_dir, "%s/rpc", dir);              /* likewise */
+    /* A truncated name is still too long for pki_check_name. */
+    snprintf(name, sizeof name, "%.*s", name_len, name_and_hosts);
+    snprintf(rpc_dir, sizeof rpc_dir, "%s/rpc", dir); /* A truncated path is still too long for pki_build_paths. */
     if (!pki_check_name(name) || !list_hosts(name_and_hosts + name_len, hosts, sizeof hosts) ||
         !pki_build_paths(rpc_dir, name, &files) || !open_ca(dir, rpc_dir, &ca))
         goto out;

@@ -11,7 +11,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Writes beside the file first. Then gives it its name, at once. An old file's owner and rights stay. */
+/* Writes a temporary file and renames it to `path`, so that the replacement is atomic. An existing file's owner and
+ * mode are preserved. Returns false with errno set on failure. */
 static bool write_file(const char *path, BIO *text, mode_t mode)
 {
     char temporary[PATH_MAX], *data;
@@ -39,10 +40,11 @@ static bool write_file(const char *path, BIO *text, mode_t mode)
     return rc == 0;
 }
 
-/* Takes over `text`. */
+/* Writes `text` to the file and frees `text`. `is_complete` is false if encoding the PEM text has failed, in which case
+ * only an error is printed. */
 static bool write_text(const char *path, BIO *text, bool is_complete, mode_t mode)
 {
-    errno = ENOMEM; /* nothing else can fail before the file */
+    errno = ENOMEM; /* Encoding the PEM text can fail only for lack of memory. */
     bool is_written = is_complete && write_file(path, text, mode);
     if (!is_written)
         fprintf(stderr, "conductorctl: cannot write %s: %s\n", path, strerror(errno));
@@ -52,7 +54,7 @@ static bool write_text(const char *path, BIO *text, bool is_complete, mode_t mod
 
 bool pem_write_key(const char *path, EVP_PKEY *key)
 {
-    BIO *text = BIO_new(BIO_s_secmem()); /* which is cleared */
+    BIO *text = BIO_new(BIO_s_secmem()); /* A secure-memory BIO is wiped when it is freed. */
     bool is_complete = text != NULL && PEM_write_bio_PrivateKey(text, key, NULL, NULL, 0, NULL, NULL) == 1;
     return write_text(path, text, is_complete, S_IRUSR | S_IWUSR);
 }

@@ -1,5 +1,5 @@
-/* Keys and certificates as PEM files. A file is complete or not there. The functions print what went wrong to stderr,
- * and name the file. */
+/* Reads and writes keys and certificates as PEM files. Files are replaced atomically. On failure, each function prints
+ * the file's name and the reason to stderr. */
 #ifndef OC_RPCD_CTL_PKI_PEM_FILE_H
 #define OC_RPCD_CTL_PKI_PEM_FILE_H
 
@@ -7,14 +7,15 @@
 #include <openssl/x509.h>
 #include <stdbool.h>
 
-/* Only the owner may read the file of a key, unless an older file allowed more. */
+/* Writes a private key. A new file is readable only by its owner, and a replaced file keeps its permissions. */
 bool pem_write_key(const char *path, EVP_PKEY *key);
-/* Everybody may read the file of a certificate. */
+/* Writes a certificate. A new file is world-readable, and a replaced file keeps its permissions. */
 bool pem_write_certificate(const char *path, X509 *cert);
 
-/* NULL on failure. The caller frees what they return. */
+/* Both read functions return NULL on failure. The caller frees the result. */
 EVP_PKEY *pem_read_key(const char *path);
-/* The first certificate in the file that belongs to the key: a file may hold those of several CAs. */
+/* Returns the first certificate in the file that matches `key`. During a CA rotation, one file holds the certificates
+ * of several CAs. */
 X509 *pem_read_certificate(const char *path, EVP_PKEY *key);
 
 #endif

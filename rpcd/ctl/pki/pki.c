@@ -71,7 +71,8 @@ bool pki_make_ca(const char *dir, const char *title, const char *users)
     struct pki_files files;
     if (!pki_build_paths(dir, PKI_CA, &files))
         return false;
-    (void)umask(S_IWGRP | S_IWOTH); /* the conductor must find its certificate here, whatever root's own umask is */
+    /* The conductor's user must be able to enter the new directory, even if root has a restrictive umask. */
+    (void)umask(S_IWGRP | S_IWOTH);
     if (mkdir(dir, S_IRWXU | S_IRGRP | S_IXGRP | S_IROTH | S_IXOTH) != 0 && errno != EEXIST) {
         fprintf(stderr, "conductorctl: cannot make %s: %s\n", dir, strerror(errno));
         return false;
@@ -86,7 +87,7 @@ bool pki_make_ca(const char *dir, const char *title, const char *users)
         fprintf(stderr, "conductorctl: cannot make a CA: %s\n", ERR_reason_error_string(ERR_get_error()));
     bool is_written = cert != NULL && pem_write_certificate(files.cert, cert);
     if (is_written && !pem_write_key(files.key, key)) {
-        (void)unlink(files.cert); /* half a CA would be in the way of the next try */
+        (void)unlink(files.cert); /* A certificate without its key would make the next attempt report an existing CA. */
         is_written = false;
     }
     if (is_written)
@@ -116,7 +117,7 @@ int ctl_pki_issue(const struct ctl_request *req)
     X509 *cert = NULL;
     if (!pki_open_ca(dir, &ca) || !pki_build_paths(dir, name, &files))
         goto out;
-    key = certificate_make_key(); /* also when it is renewed: the old one may have been stolen */
+    key = certificate_make_key(); /* A renewal also gets a new key, because the old key may have been stolen. */
     cert = key != NULL ? pki_issue(&ca, name, key) : NULL;
     is_written = cert != NULL && pem_write_key(files.key, key) && pem_write_certificate(files.cert, cert);
     if (is_written)

@@ -1,4 +1,4 @@
-/* conductorctl pki: a CA for the conductors of a cluster, and certificates for its members. */
+/* Implements `conductorctl pki`, which creates a cluster's CA and issues certificates for its members. */
 #ifndef OC_RPCD_CTL_PKI_PKI_H
 #define OC_RPCD_CTL_PKI_PKI_H
 
@@ -7,12 +7,12 @@
 #include <limits.h>
 #include <stdbool.h>
 
-/* Where `conductorctl pki` and the installer keep keys and certificates. */
+/* The default directory in which `conductorctl pki` and the installer store keys and certificates. */
 #define PKI_DIR "/etc/op-conductor/tls"
 
 #define PKI_CA "ca"
 
-/* The files of a member, or of the CA, whose name is PKI_CA. */
+/* The paths of a key and its certificate. They belong to a member, or to the CA, whose file name is PKI_CA. */
 struct pki_files {
     char key[PATH_MAX], cert[PATH_MAX];
 };
@@ -22,16 +22,18 @@ struct pki_ca {
     X509 *cert;
 };
 
-/* These functions print why they fail. */
+/* On failure, the functions below print the reason to stderr. */
 bool pki_build_paths(const char *dir, const char *name, struct pki_files *ret);
 bool pki_open_ca(const char *dir, struct pki_ca *ret);
 void pki_close_ca(struct pki_ca *ca);
-/* title: its name. users: who needs its certificate, for the message. */
+/* Creates a CA in `dir`, unless there already is one. `title` starts the CA's common name. `users` completes the
+ * success message by saying who needs the CA's certificate. */
 bool pki_make_ca(const char *dir, const char *title, const char *users);
 bool pki_check_name(const char *name);
-/* Makes the certificate of a member, after a check of its name. */
+/* Validates a member's name and issues its certificate. Returns NULL on failure. */
 X509 *pki_issue(const struct pki_ca *ca, const char *name, EVP_PKEY *key);
-/* Makes and writes a certificate for the RPC port. name_and_hosts: NAME,HOST[,HOST...]. Returns an exit code. */
+/* Issues and writes a certificate for the RPC port. `name_and_hosts` has the form NAME,HOST[,HOST...]. Returns an exit
+ * code. */
 int pki_issue_rpc(const char *name_and_hosts, const char *dir);
 
 #endif

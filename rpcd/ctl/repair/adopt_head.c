@@ -1,5 +1,6 @@
-/* Checks whether adopt-head would discard acknowledged blocks. Consensus does not know the ancestors of a block that
- * was never committed. The execution client does, and a leader's rpcd forwards calls to it. */
+/* Prepares `conductorctl adopt-head`, and checks whether it would discard acknowledged blocks. The consensus worker has
+ * no record of the ancestors of a block that was never committed. The check therefore queries the execution client, to
+ * which the leader's rpcd proxies calls. */
 #include "rpcd/ctl/call.h"
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/fields/json_field.h"
@@ -19,14 +20,14 @@ const char *ctl_check_ancestry(const struct ctl_request *req, const struct condu
         is_reported |= strcasecmp(m->unsafe_head.hash, wanted) == 0;
     if (!is_reported || !head->is_known || strtoull(req->words[0], NULL, 10) <= head->number || !status->is_leader)
         return NULL;
-    if (req->node != NULL) /* no member passes calls on to an execution client */
+    if (req->node != NULL) /* A call that is forwarded to another member is not proxied to its execution client. */
         return "only conductorctl on the leader can confirm that the block builds on it";
     if (strcasecmp(at_wanted, wanted) != 0)
         return "this node's execution client cannot confirm that the block builds on it";
     return strcasecmp(at_head, head->hash) != 0 ? "the block does not build on it" : NULL;
 }
 
-/* Asks the execution client for the hash of the block at this height; "" if it does not know. */
+/* Writes the hash of the execution client's block at this height, or "" if the client has none or cannot be queried. */
 static void ask_hash(const struct ctl_request *req, uint64_t number, char *ret, size_t size)
 {
     char params[64];
@@ -37,7 +38,8 @@ static void ask_hash(const struct ctl_request *req, uint64_t number, char *ret, 
     cJSON_Delete(block);
 }
 
-/* Up to 0.2.0, a leader takes a stall of 5 s as proof of loss, and then rewinds even below the finalized block. */
+/* Returns whether the command would adopt a rewind that a leader of release 0.2.0 or earlier advises. Those releases
+ * treat a stall of 5 s as proof that blocks are lost, and then rewind even below the finalized block. */
 static bool is_unchecked_rewind(const struct ctl_request *req, const struct conductor_status *status)
 {
     return !status->recovery.is_reported && !status->refused_block.is_known &&
@@ -82,7 +84,8 @@ int ctl_resolve_head(struct ctl_request *req)
     int code = ctl_ask_status(stderr, req, CALL_TIMEOUT_LONG_MS, &status);
     if (code != CTL_OK)
         return code;
-    /* The leader decides whether that head needs --force. Earlier releases have only the second field. */
+    /* The head from the recovery advice is used in any case, and the leader decides whether adopting it needs --force.
+     * Earlier releases report only majority_head. */
     const struct status_block *head = status->recovery.is_reported ? &status->recovery.head : &status->majority_head;
     snprintf(req->head_number, sizeof req->head_number, "%" PRIu64, head->number);
     snprintf(req->head_hash, sizeof req->head_hash, "%s", head->hash);

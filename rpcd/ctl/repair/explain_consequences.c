@@ -9,9 +9,9 @@
 
 struct impact {
     const struct conductor_status *status;
-    unsigned voters, reachable; /* without the node that stops or loses its vote */
-    char unreachable[256];      /* "b, c" */
-    char ready[256];            /* the voters that can take over: "b or c" */
+    unsigned voters, reachable; /* Both counts exclude the node that stops or loses its vote. */
+    char unreachable[256];      /* The names of the unreachable voters, as in "b, c". */
+    char ready[256];            /* The names of the ready voters, as in "b or c". */
     char *out;
     size_t size;
 };
@@ -78,7 +78,8 @@ static bool describe_member_change(struct impact *o, const struct conductor_stat
     return true;
 }
 
-/* Without --force, consensus refuses a rewind that it has not advised, so no confirmation is needed. */
+/* Describes adopt-head, and returns whether it needs confirmation. A rewind that is neither forced nor advised needs
+ * none, because the leader rejects it. */
 static bool describe_head(struct impact *o, const struct ctl_request *req, const struct conductor_status *status)
 {
     const struct status_block *present = &status->consensus_head;
@@ -120,7 +121,8 @@ bool ctl_describe_impact(const struct ctl_request *req, const struct conductor_s
     } else if (strcmp(command, "stop") == 0) {
         APPEND(&o, "%s will not sequence until op-conductor is restarted. It keeps its vote.", status->node);
         describe_node_stop(&o, status);
-    } else if (status->op_node != NULL) { /* else it will be refused */
+    } else if (status->op_node != NULL) {
+        /* Without a managed op-node, the conductor rejects `node stop` and `node restart`. */
         APPEND(&o,
                is_restart ? "This restarts op-node of %s."
                           : "This stops op-node of %s until you run conductorctl node start.",

@@ -1,13 +1,14 @@
-/* conductorctl discarded: prints the quarantined payloads of one node. */
+/* Implements `conductorctl discarded`, which prints the quarantined payloads of one node. */
 #include "rpcd/ctl/call.h"
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/fields/json_field.h"
 
 #include <inttypes.h>
 
-#define RANGE_BLOCKS_MAX (UINT64_C(1) << 18) /* the block index holds no more */
+#define RANGE_BLOCKS_MAX (UINT64_C(1) << 18) /* The capacity of the block index, which bounds a discarded range. */
 
-/* Consensus remembers only the newest discarded hashes, so this follows the parent hashes. */
+/* Prints the payloads of one discarded range, from the highest block down. Each payload's parent hash identifies the
+ * next block to request, because the block index keeps only the newest discarded hashes. */
 static int print_range(const struct ctl_request *req, const struct status_range *range)
 {
     const uint64_t first = range->first, last = range->last;

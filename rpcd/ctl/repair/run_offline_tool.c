@@ -1,4 +1,5 @@
-/* Runs op-conductor-consensus, which alone knows the format of the storage. */
+/* Runs the commands for a stopped conductor's storage by executing op-conductor-consensus, which is the only program
+ * that implements the storage format. */
 #include "rpcd/ctl/conductorctl.h"
 
 #include <limits.h>

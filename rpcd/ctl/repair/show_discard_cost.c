@@ -1,4 +1,5 @@
-/* Shows the cost of a destructive command, as consensus prices it: before the confirmation, and for --dry-run. */
+/* Shows which blocks a destructive command would discard, before the confirmation prompt and for --dry-run. The
+ * consensus worker computes this cost. */
 #include "rpcd/ctl/call.h"
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/fields/json_field.h"
@@ -8,7 +9,8 @@
 
 #define IMPACT_SIZE 1024
 
-/* Leaves `method` NULL for a command that discards no blocks. The caller deletes the result. */
+/* Calls conductor_discardCost for the command. If the command never discards blocks, no call is made and call->method
+ * stays NULL. The caller deletes call->result. */
 static void ask_cost(const struct ctl_request *req, struct call *call)
 {
     const bool is_head = strncmp(req->command, "adopt-head", strlen("adopt-head")) == 0;
@@ -29,7 +31,8 @@ static void ask_cost(const struct ctl_request *req, struct call *call)
     cJSON_Delete(params);
 }
 
-/* ret_impact is "" if the command needs no confirmation. */
+/* Fetches the status, and writes how the command would affect sequencing, or "" if the command needs no confirmation.
+ * Returns an exit code. */
 static int ask_impact(const struct ctl_request *req, char ret_impact[IMPACT_SIZE])
 {
     struct conductor_status *status = NULL;
@@ -53,7 +56,7 @@ int ctl_confirm_request(const struct ctl_request *req)
     if (!req->is_yes && impact[0] == '\0' && field_number(cost.result, "blocks") > 0 &&
         !field_is(cost.result, "needs_force"))
         snprintf(impact, sizeof impact, "The cluster may then be unable to recover these blocks.");
-    /* With --yes, a command that costs nothing stays as quiet as scripts know it. */
+    /* With --yes, a command that discards no blocks prints nothing here, because existing scripts expect no output. */
     if (cost.result != NULL && (impact[0] != '\0' || field_number(cost.result, "blocks") > 0))
         fprintf(stderr, "%s\n", field_text(cost.result, "text"));
     else if (cost.method != NULL && impact[0] != '\0')

@@ -1,5 +1,8 @@
-/* conductorctl rollout guard and rollout prepare. They keep no state outside the StatefulSet, so several may run at
- * once: each write that can lead to a stopped pod is conditional on the resource version. */
+/* Implements `conductorctl rollout guard` and `conductorctl rollout prepare`, which apply the decisions of plan.c to
+ * the StatefulSet. The guard runs continuously, and prepare runs once before Helm applies an update.
+ *
+ * All state is stored in the StatefulSet, so several instances may run at once. Each write that can lead to a stopped
+ * pod is conditional on the StatefulSet's resource version, and therefore fails if another instance has acted first. */
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/ctl/rollout/observe.h"
 #include "shared/base/clock.h"
@@ -12,16 +15,17 @@
 #include <unistd.h>
 
 #define POLL_MS 500
-/* Exiting makes a guard that cannot work visible as a crashing pod. */
+/* The command exits after failing for this long, so that a broken guard is visible as a crashing pod. */
 #define FAILING_MAX_MS 20000
-/* How long it may take until an announced change is visible: the deletion of a pod, and Helm's update. */
+/* How long the lock annotation lasts before a pod deletion and before a Helm update. Each change must become visible in
+ * the API within that time. */
 #define DELETE_LOCK_S 3
 #define UPDATE_LOCK_S 20
 #define LINE_SIZE 1024
 
 struct guard {
     struct kube_client client;
-    unsigned next_replicas; /* of rollout prepare; 0 for rollout guard */
+    unsigned next_replicas; /* The upcoming number of replicas for `rollout prepare`, or 0 for `rollout guard`. */
     char last_line[LINE_SIZE];
 };
 
@@ -59,7 +63,8 @@ static int patch(struct guard *g, const struct rollout_observation *o, const cha
     return kube_call(&g->client, "PATCH", "apis/apps/v1", path, body, NULL);
 }
 
-/* Holding is always safe, so it is unconditional. */
+/* Holds the rollout by raising the partition above all ordinals. Holding never stops a pod, so the patch is not
+ * conditional on the resource version. */
 static int hold(struct guard *g, const struct rollout_observation *o)
 {
     char body[128];
@@ -78,7 +83,8 @@ static int release(struct guard *g, const struct rollout_observation *o)
     return patch(g, o, "", body);
 }
 
-/* Holds the rollout, and keeps all guards from releasing it or replacing a pod. */
+/* Holds the rollout, and sets the lock annotation, which keeps every guard from releasing the hold or replacing a pod
+ * before `until_s`. */
 static int lock(struct guard *g, const struct rollout_observation *o, int64_t until_s)
 {
     char body[256];
@@ -89,8 +95,9 @@ static int lock(struct guard *g, const struct rollout_observation *o, int64_t un
     return patch(g, o, "", body);
 }
 
-/* No partition gives pod 0 the update while it protects pod 2. The StatefulSet controller takes the revision for the
- * pods below the partition from this field, and changes it only when a rollout is complete. */
+/* Selects the revision with which pods are recreated during a hold. A partition alone cannot update pod 0 while it
+ * protects pod 2. The StatefulSet controller creates pods below the partition from status.currentRevision, and changes
+ * that field itself only when a rollout is complete, so the guard can set it. */
 static int set_current_revision(struct guard *g, const struct rollout_observation *o, const char *revision)
 {
     char body[256];
@@ -195,7 +202,7 @@ static void on_terminate(int signal_number)
 
 int ctl_rollout_guard(const struct ctl_request *req)
 {
-    (void)signal(SIGTERM, on_terminate); /* process 1 of a container ignores signals without a handler */
+    (void)signal(SIGTERM, on_terminate); /* PID 1 in a container ignores signals for which it has no handler. */
     return run(req->words[0], 0);
 }
 

@@ -63,7 +63,7 @@ static void on_reply(void *ctx, struct outbound_reply *reply)
     reply->body = NULL;
 }
 
-/* Returns the HTTP status, or 0. */
+/* Sends the request and waits for the reply. Returns the HTTP status, or 0 if no reply arrived. */
 static long perform(struct kube_client *c, struct outbound_request *request, const char *body)
 {
     request->body = body != NULL ? strdup(body) : NULL;
@@ -96,7 +96,8 @@ int kube_call(struct kube_client *c, const char *method, const char *group, cons
               cJSON **ret)
 {
     char url[1024], token[8192] = "", authorization[sizeof token + 32];
-    const int rc = read_line(c, ACCOUNT_DIR "token", token, sizeof token); /* each time, because kubelet rotates it */
+    /* The token is read again for each call, because kubelet rotates it. */
+    const int rc = read_line(c, ACCOUNT_DIR "token", token, sizeof token);
     if (rc < 0)
         return rc;
     snprintf(url, sizeof url, "%s/%s/namespaces/%s/%s", c->server, group, c->namespace, path);
@@ -106,7 +107,8 @@ int kube_call(struct kube_client *c, const char *method, const char *group, cons
         .timeout_ms = API_TIMEOUT_MS,
         .method = method,
         .content_type = strcmp(method, "PATCH") == 0 ? "application/merge-patch+json" : NULL,
-        .headers = {authorization, "User-Agent: conductorctl"}, /* which also names the field manager */
+        /* Kubernetes also records the User-Agent as the field manager of a patch. */
+        .headers = {authorization, "User-Agent: conductorctl"},
         .ca_file = ACCOUNT_DIR "ca.crt",
     };
     const long status = perform(c, &request, body);

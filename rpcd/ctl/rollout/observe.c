@@ -8,7 +8,7 @@
 #include <string.h>
 #include <time.h>
 
-/* The chart does not let these change. */
+/* The Helm chart fixes these ports. */
 #define RPC_PORT 8547
 #define METRICS_PORT 7300
 #define RETRY_MS 700
@@ -45,15 +45,16 @@ static struct rollout_pod read_pod(const cJSON *metadata, const cJSON *status)
     return pod;
 }
 
-/* The chart raised this threshold when it introduced the guard. */
+/* Returns whether the pod was created by a chart without the guard. The chart release that introduced the guard also
+ * raised the readiness probe's successThreshold above 1. */
 static bool predates_guard(const cJSON *spec)
 {
     const cJSON *container = find_item(field_get(spec, "containers"), "name", "op-conductor");
     return field_number(field_get(container, "readinessProbe"), "successThreshold") <= 1;
 }
 
-/* The Ready condition is not enough: it gives no reason, and outlives a dead Kubernetes node by most of a minute.
- * Returns whether the conductor answered. */
+/* Classifies the pod by querying its conductor, and returns whether the conductor answered. The pod's Ready condition
+ * is not enough, because it gives no reason, and stays true for most of a minute after a Kubernetes node has failed. */
 static bool probe(struct kube_client *c, struct rollout_pod *pod, const cJSON *status)
 {
     const cJSON *container = find_item(field_get(status, "containerStatuses"), "name", "op-conductor");
@@ -63,7 +64,8 @@ static bool probe(struct kube_client *c, struct rollout_pod *pod, const cJSON *s
         return false;
     snprintf(ready, sizeof ready, "%s", kube_probe(c, address, RPC_PORT, "/ready"));
     rollout_classify(pod, ready, "");
-    if (pod->state != POD_READY && pod->has_ready_condition) { /* perhaps only a leadership transfer */
+    /* A leadership transfer makes a pod briefly unready, so the probe is repeated once. */
+    if (pod->state != POD_READY && pod->has_ready_condition) {
         ctl_sleep_ms(RETRY_MS);
         snprintf(ready, sizeof ready, "%s", kube_probe(c, address, RPC_PORT, "/ready"));
         rollout_classify(pod, ready, "");
@@ -89,7 +91,8 @@ static void read_pods(struct kube_client *c, struct rollout_observation *o)
         pods[ordinal].predates_guard = predates_guard(field_get(item, "spec"));
         has_answer |= probe(c, &pods[ordinal], status);
     }
-    /* A network policy may block all probes, as that of chart 0.2.0 does. */
+    /* If no pod answered, the Ready conditions are trusted instead, because a network policy may block all probes, as
+     * that of chart 0.2.0 does. */
     for (unsigned i = 0; i < ROLLOUT_PODS_MAX && !has_answer; i++)
         if (pods[i].state == POD_UNREACHABLE && pods[i].has_ready_condition)
             pods[i].state = POD_READY;

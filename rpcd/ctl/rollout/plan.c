@@ -6,12 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* An election or a restart makes a pod unready for less than this. */
+/* A pod must be unready for this long before the guard acts on that. An election or a restart takes less time. */
 #define SETTLE_S 10
 #define CONTACT_MAX_S 3.0
 #define VOTERS_MIN 3
 
-/* ---- the state of a pod ---- */
+/* ---- pod classification ---- */
 
 static bool has_reason(const char *ready, enum ready_reason reason)
 {
@@ -31,7 +31,8 @@ static bool has_peer_contact(const char *metrics)
     return false;
 }
 
-/* /ready gives only the first reason, so "paused" hides a failed health check, and "unhealthy" a lost connection. */
+/* /ready reports only the first reason why a node is not ready, so the metrics are consulted too. The reason "paused"
+ * can mask a failed health check, and "unhealthy" can mask the loss of contact with all peers. */
 static enum pod_state find_state(const char *ready, const char *metrics)
 {
     if (strcmp(ready, "ready\n") == 0)
@@ -68,7 +69,7 @@ static bool is_settled(const struct rollout *r, const struct rollout_pod *pod, i
            now_s - pod->changed_s >= (is_ready ? r->min_ready_s : SETTLE_S);
 }
 
-/* ---- whether Kubernetes may proceed ---- */
+/* ---- conditions for holding the rollout ---- */
 
 static const struct rollout_pod *find_highest_outdated(const struct rollout *r)
 {
@@ -78,8 +79,9 @@ static const struct rollout_pod *find_highest_outdated(const struct rollout *r)
     return NULL;
 }
 
-/* A working pod without the update, if a pod with the update does not work. Kubernetes recreates an evicted or force
- * deleted pod before the guard sees it terminate, so this pod's revision must be selected in advance. */
+/* If an updated pod is failing, returns a working pod that still has an old revision. Otherwise returns NULL, as it
+ * does while any pod is missing or terminating. Kubernetes recreates an evicted or force-deleted pod before the guard
+ * sees it terminate, so the working revision must be selected in advance. */
 static const struct rollout_pod *find_fallback(const struct rollout *r)
 {
     const struct rollout_pod *fallback = NULL;
@@ -99,8 +101,10 @@ static bool is_awaited_by_kubernetes(const struct rollout *r, const struct rollo
 {
     if (pod == &r->pods[r->replicas - 1])
         return pod->is_terminating || !pod->has_ready_condition;
-    /* A lower pod is awaited only until the template changes again. Still, the hold must not begin while all pods
-     * count as ready, because kubectl and helm would then report the rollout as complete. */
+    /* Kubernetes waits for a pod below the highest ordinal only until the template changes again, so such a pod
+     * normally needs a hold. The exception is a pod that the rollout has just begun to terminate, while the StatefulSet
+     * still counts all pods as ready. A hold at that moment would make kubectl and helm report the rollout as
+     * complete. */
     return pod->is_terminating && pod == find_highest_outdated(r) && !r->is_held && r->ready_replicas >= r->replicas;
 }
 
@@ -112,8 +116,9 @@ static bool is_scaling_down(const struct rollout *r)
     return false;
 }
 
-/* Pod 4 has replaced pod 0 as a voter, and a scale-down removes it. Until pod 0 is promoted, all three pods are ready
- * but the quorum needs both of the others. */
+/* Returns whether non-voters leave fewer than VOTERS_MIN voters among the replicas. For example, pod 4 has replaced pod
+ * 0 as a voter, and then a scale-down to three removes pod 4. Until pod 0 is promoted again, all three pods are ready,
+ * but the quorum needs both pod 1 and pod 2. */
 static bool lacks_voters(const struct rollout *r)
 {
     unsigned non_voters = 0;
@@ -138,10 +143,12 @@ bool rollout_needs_lock(const struct rollout *r, unsigned next_replicas)
     return next_replicas < r->replicas || find_highest_outdated(r) != NULL;
 }
 
-/* ---- which pod the guard replaces ---- */
+/* ---- choice of the pod to replace ---- */
 
-/* A bad update breaks pod 2, and later pod 0 restarts. With the update, pod 0 would break too and the quorum would be
- * lost for good. In contrast, a pod that failed before the update was tried may need it as a repair. */
+/* Returns whether `pod` must be recreated with its old revision, because an updated pod that was created before `pod`
+ * went down is failing. For example, a bad update breaks pod 2, and later pod 0 restarts. With the update, pod 0 would
+ * break too, and the quorum would be lost permanently. In contrast, a pod that failed before the update was tried may
+ * need the update as a repair. */
 static bool must_keep_revision(const struct rollout *r, const struct rollout_pod *pod)
 {
     for (const struct rollout_pod *other = r->pods; other < r->pods + r->replicas; other++)
@@ -171,7 +178,8 @@ static bool can_spare(const struct rollout *r, const struct rollout_pod *pod, in
     return is_stalled || (are_others_as_healthy && (has_successor || !needs_successor));
 }
 
-/* The sequencer is the last among equals: if all members are paused, stopping it would halt the chain. */
+/* Ranks a pod by the harm of stopping it. Among pods in the same state, the sequencer ranks highest, because stopping
+ * it while all members are paused would halt the chain. */
 static unsigned cost_of_stopping(const struct rollout_pod *pod)
 {
     return 2 * (unsigned)pod->state + (pod->may_be_sequencing ? 1 : 0);
@@ -187,7 +195,8 @@ static const struct rollout_pod *choose_pod(const struct rollout *r, int64_t now
     return best;
 }
 
-/* The revision for the pod that is recreated next. A pod on a dead node terminates forever, so the latest counts. */
+/* Returns the revision for the pod that Kubernetes recreates next. That is assumed to be the terminating pod that went
+ * down most recently, because a pod on a failed Kubernetes node stays terminating forever. */
 static const char *choose_revision(const struct rollout *r)
 {
     const struct rollout_pod *latest = NULL;
@@ -211,7 +220,8 @@ struct rollout_plan rollout_decide(const struct rollout *r, int64_t now_s)
     if (!is_busy && !are_all_ready)
         plan.replace = choose_pod(r, now_s);
     plan.is_held |= plan.replace != NULL;
-    /* The fallback takes effect only during a hold, which would outlast a rollback to a chart without a guard. */
+    /* The fallback revision takes effect only during a hold. No hold is made for a fallback pod from a chart without a
+     * guard, because after a rollback to that chart nothing would release the hold. */
     const struct rollout_pod *fallback = is_busy ? NULL : find_fallback(r);
     plan.is_held |= fallback != NULL && !fallback->predates_guard;
     if (plan.replace != NULL)

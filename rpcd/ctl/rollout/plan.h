@@ -1,9 +1,18 @@
-/* Decides how far the rollout of a StatefulSet may go.
+/* Decides how far the rolling update of a StatefulSet may proceed without losing the quorum or the sequencer. The
+ * functions are pure: observe.c collects their input, and guard.c applies the result.
  *
  * Kubernetes replaces the outdated pod with the highest ordinal once all pods above it are available. It ignores the
- * pods below, so with pod 0 down it stops pod 2 and the quorum is lost. While that would be unsafe, the guard holds the
- * rollout by raising its partition, and itself replaces the pods that can be spared. The strategy is not OnDelete,
- * because kubectl rollout status rejects it and helm --wait would not wait. */
+ * pods below, so with pod 0 down it stops pod 2, and a cluster of three loses its quorum. The guard prevents that:
+ *
+ * 1. While a pod that Kubernetes does not wait for is unready, the guard holds the rollout by raising the partition
+ *    above all ordinals. Kubernetes then replaces no pod.
+ * 2. During a hold, the guard itself deletes the outdated pods that the cluster can spare, one at a time and the least
+ *    healthy first. An update can therefore still repair a broken pod.
+ * 3. The guard selects the revision with which Kubernetes recreates a pod. While an updated pod is failing, a working
+ *    pod that restarts keeps its old revision, so that a bad update does not spread to a quorum.
+ *
+ * The update strategy is not OnDelete, because `kubectl rollout status` rejects that strategy, and `helm --wait` would
+ * not wait for the update. */
 #ifndef OC_RPCD_CTL_ROLLOUT_PLAN_H
 #define OC_RPCD_CTL_ROLLOUT_PLAN_H
 
@@ -12,52 +21,55 @@
 
 #define ROLLOUT_PODS_MAX 16
 
-/* In ascending order of what the cluster loses if the pod stops. */
+/* The states are ordered by how much the cluster loses if the pod stops, from least to most. */
 enum pod_state {
-    POD_DOWN,        /* does not vote: missing, terminating, crashed or cut off */
-    POD_UNREACHABLE, /* runs but does not answer the guard, so it may or may not vote */
-    POD_VOTING,      /* votes, but cannot sequence */
-    POD_UNHEALTHY,   /* fails a health check, but may be able to sequence */
-    POD_IDLE,        /* healthy, but paused, stopped, drained or in hold-down */
+    POD_DOWN,        /* The pod does not vote: it is missing, terminating, crashed or partitioned. */
+    POD_UNREACHABLE, /* The pod runs but does not answer the guard, so it may or may not vote. */
+    POD_VOTING,      /* The pod votes, but cannot sequence. */
+    POD_UNHEALTHY,   /* The pod fails a health check, but may be able to sequence. */
+    POD_IDLE,        /* The pod is healthy, but paused, stopped, drained or in hold-down. */
     POD_READY,
 };
 
-/* All times are Unix seconds. */
+/* The observed state of one pod. All times are in Unix seconds. */
 struct rollout_pod {
-    const char *name, *uid, *revision; /* NULL if the pod is missing */
+    const char *name, *uid, *revision; /* All three are NULL if the pod does not exist. */
     enum pod_state state;
     bool is_terminating;
     bool may_be_sequencing;
-    bool is_non_voter;        /* known only while the pod is ready */
-    bool has_ready_condition; /* Kubernetes' view, which lags behind `state` */
-    bool predates_guard;      /* created by chart 0.2.0 or earlier */
+    bool is_non_voter;        /* The member is a non-voter. This is detected only in the state POD_READY. */
+    bool has_ready_condition; /* The pod's Ready condition in Kubernetes, which lags behind `state`. */
+    bool predates_guard;      /* The pod was created by chart 0.2.0 or earlier, which has no guard. */
     int64_t created_s;
-    int64_t changed_s; /* when that condition last changed, or when the pod was deleted while it was ready */
+    /* When the Ready condition last changed, or when the pod was deleted if it was ready until then. */
+    int64_t changed_s;
 };
 
 struct rollout {
-    struct rollout_pod pods[ROLLOUT_PODS_MAX]; /* by ordinal, including those that a scale-down is removing */
+    struct rollout_pod pods[ROLLOUT_PODS_MAX]; /* Indexed by ordinal. Includes pods that a scale-down is removing. */
     unsigned replicas, ready_replicas;
     const char *update_revision;
-    const char *current_revision; /* Kubernetes creates the pods below the partition from this revision */
+    const char *current_revision; /* The revision from which Kubernetes creates pods below the partition. */
     bool is_held;
     int64_t min_ready_s;
-    int64_t locked_until_s; /* a change has been announced, and may not be visible yet */
+    int64_t locked_until_s; /* Until this time, a pod deletion or Helm update may be under way but not yet visible. */
 };
 
 struct rollout_plan {
     bool is_held;
     const char *current_revision;
-    const struct rollout_pod *replace; /* NULL: none */
+    const struct rollout_pod *replace; /* The pod that the guard should delete now, or NULL. */
 };
 
 struct rollout_plan rollout_decide(const struct rollout *r, int64_t now_s);
-/* A scale-down stops its pods at once, and removing them from the membership needs the old quorum. */
+/* Returns whether scaling down to `next_replicas` would lose a quorum that exists now. A scale-down stops the surplus
+ * pods immediately, but removing them from the Raft membership needs a quorum of the old size. */
 bool rollout_scaling_loses_quorum(const struct rollout *r, unsigned next_replicas);
-/* Whether applying an update with this number of replicas could stop two pods before the guard reacts. */
+/* Returns whether a Helm update with this number of replicas could stop two pods before the guard reacts. That is
+ * possible during a scale-down, and while an earlier rollout is unfinished. */
 bool rollout_needs_lock(const struct rollout *r, unsigned next_replicas);
 bool rollout_is_outdated(const struct rollout *r, const struct rollout_pod *pod);
-/* Classifies the pod by the bodies of GET /ready and GET /metrics, which are "" if unavailable. */
+/* Sets the pod's state from the response bodies of GET /ready and GET /metrics. Each is "" if it is unavailable. */
 void rollout_classify(struct rollout_pod *pod, const char *ready, const char *metrics);
 
 #endif

@@ -1,4 +1,4 @@
-/* Prints the cluster as a table, as one node sees it. */
+/* Prints the cluster's members as a table, based on the status of one node. */
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/findings/verdict.h"
 #include "rpcd/report/phrase.h"
@@ -15,7 +15,8 @@ static void describe_member(const struct conductor_status *s, const struct membe
 {
     const struct member_state verdict = verdict_member_state(s, m);
     const char *readiness = verdict.is_overruled ? verdict.text : m->readiness_name;
-    const bool waits = m->is_self && s->wait != WAIT_NONE; /* only its own conductor knows what a leader waits for */
+    /* The status includes the wait reason only for the node that was queried. */
+    const bool waits = m->is_self && s->wait != WAIT_NONE;
     if (!m->is_current)
         member_describe_absence(m, ret);
     else if (m->is_leader)

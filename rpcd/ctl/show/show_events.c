@@ -1,4 +1,4 @@
-/* conductorctl events: prints the event record. */
+/* Implements `conductorctl events`, which prints a conductor's event history. */
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/ctl/event_position.h"
 
@@ -11,7 +11,8 @@
 
 #define FOLLOW_PERIOD_MS 300
 #define RECONNECT_PERIOD_MS 1000
-/* Beyond this number, the recorder drops some of the repeated events. */
+/* When an event repeats more often than this in a row, only some occurrences are recorded, so the repeat count is
+ * printed. */
 #define REPEATS_RECORDED 8
 
 static void format_duration(uint64_t us, char *ret, size_t size)
@@ -84,7 +85,7 @@ void ctl_print_event(FILE *out, const cJSON *event)
     ctl_print_member_event(out, event, 0);
 }
 
-/* Prints the events of one answer. Returns whether there are newer ones. */
+/* Prints the events in one result of conductor_events. Returns whether more events are available immediately. */
 static bool show(const struct ctl_request *req, const cJSON *result, struct event_position *p)
 {
     const cJSON *event;

@@ -1,4 +1,5 @@
-/* conductorctl flashblocks: shows the state of the relay, or what its clients receive. */
+/* Implements `conductorctl flashblocks`, which shows the relay's state, or with --follow the flashblocks that its
+ * clients receive. */
 #include "rpcd/ctl/call.h"
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/fields/json_field.h"
@@ -20,7 +21,7 @@ struct followed_relay {
     struct subscription client;
     char name[URL_SIZE];
     bool is_json;
-    bool is_outage_reported; /* and the user has been told */
+    bool is_outage_reported; /* The relay is disconnected, and a message about that has been printed. */
 };
 
 static void print_summary(const struct followed_relay *f, const cJSON *flashblock, size_t len)
@@ -45,7 +46,7 @@ static void on_message(void *ctx, const uint8_t *payload, size_t len)
     if (!f->is_json)
         print_summary(f, flashblock, len);
     else if (flashblock != NULL)
-        ctl_print_json_text(line); /* cJSON would round large numbers */
+        ctl_print_json_text(line); /* The original text is printed, because cJSON would round large numbers. */
     else
         fprintf(stderr, "conductorctl: %s sent %zu bytes that are not JSON\n", f->name, len);
     cJSON_Delete(flashblock);
@@ -64,7 +65,8 @@ static void on_event(void *ctx, enum subscription_event event, const char *reaso
     f->is_outage_reported = event != SUBSCRIPTION_CONNECTED;
 }
 
-/* Merges the streams, as the websocket proxy does. Runs until Ctrl-C. */
+/* Prints the flashblocks of all the URLs as one merged stream, as the flashblocks WebSocket proxy would deliver them.
+ * Runs until Ctrl-C. */
 static int follow(char *const *urls, unsigned count, bool is_json)
 {
     static struct followed_relay all[CTL_WORDS_MAX];
@@ -101,7 +103,8 @@ static int follow_given_urls(const struct ctl_request *req)
     return CTL_USAGE;
 }
 
-/* A relay that listens on all addresses is where its conductor's RPC is. */
+/* Builds the relay's WebSocket URL. If the relay listens on all addresses, the URL uses the host of the conductor's RPC
+ * address. */
 static void find_url(const struct ctl_request *req, const struct status_flashblocks *relay, char ret[URL_SIZE])
 {
     const struct url_server rpc = url_find_server(req->rpc);

@@ -1,4 +1,4 @@
-/* conductorctl node logs: prints the newest output of the managed op-node. */
+/* Implements `conductorctl node logs`, which prints the newest output of the managed op-node. */
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/fields/json_field.h"
 
@@ -8,22 +8,25 @@
 
 #define FOLLOW_PERIOD_MS 500
 
-/* How far the log has been read. */
+/* The read position in op-node's log. */
 struct position {
     bool is_known;
     uint64_t instance;
-    uint64_t last; /* sequence of the last line printed */
-    uint64_t end;  /* without --follow, stop before this one: op-node may write faster than we read */
+    uint64_t last; /* The sequence number of the last line printed. */
+    /* Without --follow, printing stops before this sequence number, because op-node may write faster than conductorctl
+     * reads. */
+    uint64_t end;
 };
 
-/* The length of the escape sequence for a colour at `text`; 0: there is none. */
+/* Returns the length of the ANSI colour sequence at the start of `text`, or 0 if there is none. */
 static size_t colour_len(const char *text)
 {
     size_t len = text[0] == '\033' && text[1] == '[' ? 2 + strspn(text + 2, "0123456789;:") : 0;
     return len > 0 && text[len] == 'm' ? len + 1 : 0;
 }
 
-/* Keeps colours on a terminal. Nothing else may control it: op-node logs what strangers send. */
+/* Prints one log line. Colour sequences are passed through to a terminal, and removed otherwise. Other control
+ * characters except tabs are escaped, because op-node logs text from untrusted peers. */
 static void print_text(const char *text)
 {
     const bool is_terminal = isatty(STDOUT_FILENO) != 0;
@@ -59,7 +62,7 @@ static void print_line(const struct ctl_request *req, cJSON *line, uint64_t inst
     }
 }
 
-/* Prints the lines of one answer. Returns whether to ask again at once. */
+/* Prints the log lines in one RPC result. Returns whether more lines should be requested immediately. */
 static bool show(const struct ctl_request *req, const cJSON *result, struct position *p)
 {
     const uint64_t instance = field_number(result, "instance"), next = field_number(result, "next_sequence");

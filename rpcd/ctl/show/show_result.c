@@ -1,4 +1,4 @@
-/* Prints results. */
+/* Prints the results of RPC calls, as text or as JSON. */
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/fields/json_field.h"
 #include "shared/base/control_char.h"
@@ -58,7 +58,7 @@ static void print_settings(const cJSON *result)
 int ctl_flush(void)
 {
     static bool is_reported;
-    errno = 0; /* after an earlier failure, the reason is unknown */
+    errno = 0; /* If only an earlier write failed, errno stays 0, and the message gives no reason. */
     if (fflush(stdout) == 0 && !ferror(stdout))
         return CTL_OK;
     if (errno != EPIPE && !is_reported)
@@ -71,7 +71,8 @@ int ctl_flush(void)
 void ctl_print_json_text(const char *json)
 {
     for (const char *at = json, *end = json + strlen(json); at < end;) {
-        /* cJSON escapes the controls below U+0020, so those are white space here. The others occur only in strings. */
+        /* Control characters from U+007F upwards can occur only inside JSON strings, and are escaped here. cJSON has
+         * already escaped those below U+0020 in strings, so the remaining ones are white space between tokens. */
         int32_t code;
         const size_t len = utf8_decode(at, (size_t)(end - at), &code);
         if (code >= 0x20 && control_char_length(at, len) > 0)

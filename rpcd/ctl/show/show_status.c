@@ -1,4 +1,5 @@
-/* conductorctl status: the cluster, then the node that was asked. */
+/* Prints the text of `conductorctl status`: a summary, the cluster's members, and details of the node that was
+ * queried. */
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/findings/verdict.h"
 #include "rpcd/report/status_names.h"

@@ -1,4 +1,5 @@
-/* conductorctl status --watch: the status and the newest events on the whole screen, four times a second. */
+/* Implements `conductorctl status --watch`, a full-screen view of the status and the newest events that refreshes four
+ * times per second. */
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/fields/json_field.h"
 #include "shared/base/redact.h"
@@ -14,12 +15,13 @@
 #define PERIOD_MS 250
 #define CALL_TIMEOUT_MS 2000
 #define ROWS_DEFAULT 24
-/* A screen of its own, no cursor, and long lines are cut. */
+/* SCREEN_BEGIN switches to the terminal's alternate screen, hides the cursor and disables line wrapping. SCREEN_END
+ * reverts all three. */
 #define SCREEN_BEGIN "\033[?1049h\033[?25l\033[?7l"
 #define SCREEN_END "\033[?7h\033[?25h\033[?1049l"
 
 struct view {
-    cJSON *status, *events; /* the newest answers */
+    cJSON *status, *events; /* The results of the most recent successful calls. */
     bool is_lost;
 };
 
@@ -31,7 +33,8 @@ static void on_signal(int number)
     is_over = 1;
 }
 
-/* The terminal must get its settings back, however this ends. */
+/* Handles the termination signals and ignores Ctrl-Z, so that the terminal's settings are always restored before the
+ * shell resumes. */
 static void catch_signals(void)
 {
     static const int numbers[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT};
@@ -41,7 +44,8 @@ static void catch_signals(void)
     (void)signal(SIGTSTP, SIG_IGN);
 }
 
-/* Lets keys come one by one, unseen. Returns false if the input is no terminal. */
+/* Disables line buffering and echo on stdin, and stores the previous settings in *ret_before. Returns false if stdin is
+ * not a terminal. */
 static bool enable_key_input(struct termios *ret_before)
 {
     if (tcgetattr(STDIN_FILENO, ret_before) != 0)
@@ -51,7 +55,7 @@ static bool enable_key_input(struct termios *ret_before)
     return tcsetattr(STDIN_FILENO, TCSANOW, &raw) == 0;
 }
 
-/* Waits for the next frame. Returns true after q, or at the end of the input. */
+/* Waits until the next refresh is due or a key is pressed. Returns true if the key was q or stdin has ended. */
 static bool wait_for_quit(bool has_keys)
 {
     struct pollfd p = {.fd = has_keys ? STDIN_FILENO : -1, .events = POLLIN};
@@ -59,7 +63,7 @@ static bool wait_for_quit(bool has_keys)
     return poll(&p, 1, PERIOD_MS) > 0 && (read(STDIN_FILENO, &key, 1) != 1 || key == 'q' || key == 'Q');
 }
 
-/* Keeps the previous answer if there is no new one. */
+/* Replaces *answer with the result of a new call. If the call fails, keeps the previous result and returns false. */
 static bool refresh(const struct ctl_request *req, const char *method, const char *params, cJSON **answer)
 {
     cJSON *next = NULL;
