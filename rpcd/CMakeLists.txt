@@ -7,7 +7,7 @@ add_custom_command(OUTPUT status_page_files.c
                            -P ${CMAKE_CURRENT_SOURCE_DIR}/status_page/embed.cmake
                    DEPENDS ${page_files} status_page/embed.cmake VERBATIM)
 
-# The typed status and its findings: the status page and conductorctl.
+# The status page and conductorctl share the decoded status and the findings that are derived from it.
 file(GLOB OC_FINDINGS_SOURCES CONFIGURE_DEPENDS fields/*.c report/*.c findings/*.c)
 add_library(oc_findings STATIC ${OC_FINDINGS_SOURCES})
 target_link_libraries(oc_findings PUBLIC oc_shared PkgConfig::CJSON)
@@ -22,7 +22,7 @@ add_executable(op-conductor-rpcd main.c)
 target_link_libraries(op-conductor-rpcd PRIVATE oc_rpcd oc_sandbox)
 install(TARGETS op-conductor-rpcd DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/op-conductor)
 
-# The flashblocks relay finds out who leads with the same code as rpcd.
+# The flashblocks relay shares status.c with rpcd, so that both read leadership in the same way.
 add_executable(op-conductor-relay relay/gate.c relay/main.c relay/relay.c status/status.c)
 target_link_libraries(op-conductor-relay PRIVATE oc_outbound oc_websocket oc_loop oc_sandbox)
 install(TARGETS op-conductor-relay DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/op-conductor)

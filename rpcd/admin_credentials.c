@@ -4,10 +4,10 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 
-/* If a peer has more supplementary groups, only its user and primary group count. */
+/* If a peer has more supplementary groups than this, only its user and primary group are checked. */
 #define GROUPS_MAX 1024
 
-static uid_t owner_uid; /* root until it is known */
+static uid_t owner_uid; /* The owner of the admin socket. It is root until admin_set_socket_owner is called. */
 static gid_t owner_gid;
 
 bool admin_peer_is_allowed(uid_t uid, gid_t gid, const gid_t *groups, size_t group_count, uid_t owner,

@@ -16,7 +16,8 @@ static struct caller refuse(struct rpcd *app, struct http_request *req, enum ref
     char from[64], text[512];
     http_request_peer(req, from, sizeof from);
     refusals_add(&app->refusals, refusal, from, problem, clock_mono_ms());
-    if (refusal == REFUSED_TOKEN) /* lets a browser ask for the token and send it with everything that the page loads */
+    /* This header makes a browser prompt for the token, and send it with all requests of the status page. */
+    if (refusal == REFUSED_TOKEN)
         http_request_add_header(req, "WWW-Authenticate: Basic realm=\"op-conductor\"\r\n");
     snprintf(text, sizeof text, "%s\n", problem);
     http_respond_text(req, refusal == REFUSED_TOKEN ? 401 : 403, text);
@@ -34,7 +35,8 @@ static bool is_own_host(const struct rpcd *app, const struct http_request *req)
            web_origins_have_host(&app->origins, host);
 }
 
-/* A browser asks this before it lets a page send JSON or a token. The question itself has no token. */
+/* Answers the request and returns true if it is a CORS preflight. A browser sends one, without a token, before it lets
+ * a page send JSON or a token to another origin. */
 static bool answer_preflight(struct http_request *req)
 {
     if (strcmp(http_request_method(req), "OPTIONS") != 0 ||
@@ -52,8 +54,9 @@ struct caller admit_request(struct rpcd *app, struct http_request *req)
     const char *problem;
     if (http_request_is_guarded(req))
         return (struct caller){.access = ACCESS_ALL, .keys = app->credentials.keys};
-    /* Browsers add this header to what the scripts of a page send, except when a page loads from its own site. Our
-     * status page does only that, and other clients do not send the header. */
+    /* Browsers add an Origin header to the requests of scripts, except to same-origin GET requests. The status page
+     * makes only those, and other clients do not send the header. A request with an Origin thus comes from a foreign
+     * page. */
     const char *origin = http_request_header(req, "origin");
     if (origin != NULL) {
         const char *allowance = web_origins_allow(&app->origins, origin);
@@ -64,7 +67,8 @@ struct caller admit_request(struct rpcd *app, struct http_request *req)
         if (answer_preflight(req))
             return NOBODY;
     }
-    /* With tokens, a browser has none for a foreign name. */
+    /* The check for DNS rebinding is needed only without authentication, because a browser has no token for an
+     * attacker's host name. */
     if (!app->credentials.is_required && app->config.status_page != 0 && page_is_wanted(req) && !is_own_host(app, req))
         return refuse(
             app, req, REFUSED_WEB_PAGE,

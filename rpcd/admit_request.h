@@ -1,14 +1,16 @@
-/* The check that every request to the RPC port passes before anything reads it. */
+/* The access control that requests to the RPC port pass before they are served. Only the probes for load balancers
+ * bypass it. */
 #ifndef OC_RPCD_ADMIT_REQUEST_H
 #define OC_RPCD_ADMIT_REQUEST_H
 
 #include "rpcd/core/rpcd.h"
 
-/* Returns the caller. If it may do nothing, it has answered the request: with a refusal, or
- * to a browser's preflight. Everybody may do everything over the admin socket, which checks its users itself, and while
- * there is no --rpc.jwt-secret. */
+/* Authenticates the request and returns its caller. A result with access 0 means that the request has already been
+ * answered, either with a refusal or as a CORS preflight. Callers have all permissions if there is no --rpc.jwt-secret,
+ * and on the admin socket, whose peers were checked when they connected. */
 struct caller admit_request(struct rpcd *app, struct http_request *req);
-/* What the sender of a request may call. Neither answers nor counts it. */
+/* Returns the permissions of the request's sender as bits of enum access, without answering the request or counting a
+ * refusal. */
 unsigned admit_find_access(struct rpcd *app, const struct http_request *req);
 
 #endif

@@ -1,8 +1,8 @@
-/* New settings while rpcd runs. Open connections stay. */
+/* Applies reloaded JWT secrets and TLS settings while rpcd runs. Open connections are preserved. */
 #ifndef OC_RPCD_APPLY_SETTINGS_H
 #define OC_RPCD_APPLY_SETTINGS_H
 
-/* For struct worker. ctx: the struct rpcd. config: a struct config_rpcd. */
+/* The reload callback of struct worker. `ctx` is the struct rpcd, and `config` is the new struct config_rpcd. */
 int rpcd_apply_settings(void *ctx, const void *config, char *ret_error);
 
 #endif

@@ -1,21 +1,25 @@
-/* The budgets that bound rpcd's memory and descriptors. docs/architecture.md states their sum. Commits and all other
- * requests never share one. */
+/* The budgets that bound rpcd's memory and file descriptors. docs/architecture.md states their sum. Commits never share
+ * a budget with other requests, so that readers cannot starve them. */
 #ifndef OC_RPCD_BUDGETS_H
 #define OC_RPCD_BUDGETS_H
 
 #include <stddef.h>
 
-/* The budgets for bodies and answers grow with --rpc.max-body-size if that is raised above its default. */
+/* The default of --rpc.max-body-size. The budgets for bodies and answers are derived from this size, or from the flag
+ * if it is larger. */
 #define BUDGET_DEFAULT_BODY_BYTES ((size_t)64 << 20)
-/* The largest commit fits beside an ordinary one. The HTTP server keeps a spare buffer of this size too. */
+/* The budget for commit bodies exceeds the maximum body size by this much, so that an ordinary commit fits beside the
+ * largest one. The HTTP server also keeps a spare buffer of this size. */
 #define BUDGET_COMMIT_BODIES_EXTRA_BYTES ((size_t)16 << 20)
-/* The JSON of the largest payload fits beside the record that it is made from, and beside other answers. */
+/* The budget for answers is this multiple of the maximum body size. The JSON of the largest payload must fit beside the
+ * record from which it is encoded, and beside other answers. */
 #define BUDGET_ANSWERS_PER_BODY 2
 #define BUDGET_PROXY_ANSWER_BYTES ((size_t)64 << 20)
 
 #define BUDGET_RPC_CONNECTIONS 1024
 #define BUDGET_METRICS_CONNECTIONS 64
-/* No RPC connection may take these. They are for metrics, the proxy with its name lookups, channels and payloads. */
+/* The file descriptors that RPC connections may not use. They are reserved for the metrics port, the proxy and its name
+ * lookups, the channels, and payload files. */
 #define BUDGET_RESERVED_DESCRIPTORS 256
 
 #endif

@@ -30,7 +30,8 @@ static uint32_t find_connection_limit(uint64_t descriptors)
     return (uint32_t)(descriptors - reserved);
 }
 
-/* Each connection holds at most one request or answer, and few bytes of the next request. */
+/* Sets the options that both servers share. To bound memory, a connection holds at most one request or answer, plus a
+ * few bytes of the next request. */
 static void init_options(struct http_server_options *options, struct rpcd *app)
 {
     http_server_options_init(options);
@@ -91,7 +92,8 @@ _Noreturn void http_servers_exit(struct rpcd *app, int code)
 
 static void on_drain(uv_timer_t *timer)
 {
-    static unsigned quiet_periods; /* without a pending request; answers may still be in transit */
+    /* Counts consecutive periods without a pending request. Answers may still be in transit during them. */
+    static unsigned quiet_periods;
     struct rpcd *app = timer->data;
     quiet_periods = http_server_pending_count(app->rpc_server) == 0 ? quiet_periods + 1 : 0;
     bool is_done = quiet_periods > 0 && http_server_connection_count(app->rpc_server) == 0;

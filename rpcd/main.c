@@ -23,8 +23,9 @@
 #define MMAP_THRESHOLD_BYTES (128 << 10)
 #define TRIM_THRESHOLD_BYTES (4 << 20)
 
-/* By default, glibc serves blocks of up to 32 MiB from the heap once it has freed one, and keeps their pages. Many
- * half-sent bodies would then leave far more memory resident than the budgets allow. */
+/* Makes malloc return large allocations to the kernel when they are freed. By default, once glibc has freed an
+ * allocation of up to 32 MiB, it serves that size from the heap and keeps the pages. Many partly sent bodies would then
+ * leave far more memory resident than the budgets allow. */
 static void return_large_blocks_at_once(void)
 {
     (void)mallopt(M_MMAP_THRESHOLD, MMAP_THRESHOLD_BYTES);
@@ -70,7 +71,8 @@ static int build(struct rpcd *app)
                                     .count = metrics_count_call,
                                     .metrics = app->metrics,
                                     .refusals = &app->refusals};
-    app->channels = channels_new(app); /* last, because messages may arrive from now on */
+    /* The channels are opened last, because their message handlers use everything above. */
+    app->channels = channels_new(app);
     return app->channels == NULL ? -1 : 0;
 }
 
@@ -90,7 +92,8 @@ int main(int argc, char **argv)
     if (code != 0)
         return code;
     return_large_blocks_at_once();
-    credentials_init(&app.credentials, &app.config); /* now, because OpenSSL may read its configuration */
+    /* This must precede the sandbox, because OpenSSL may read its configuration file. */
+    credentials_init(&app.credentials, &app.config);
     if (rpc_tls_load_initial(&app) < 0)
         return WORKER_EXIT_CONFIG;
     app.worker.apply_settings = rpcd_apply_settings;
@@ -101,7 +104,8 @@ int main(int argc, char **argv)
         LOG_CRIT("rpcd cannot start: out of memory or file descriptors");
         return WORKER_EXIT_TRY_LATER;
     }
-    page_publish(app.worker.page, &page, clock_mono_ns()); /* once: the supervisor goes by its pings */
-    uv_run(&app.loop, UV_RUN_DEFAULT);                     /* until http_servers_exit */
+    /* rpcd publishes its page only once, because the supervisor checks its liveness with pings. */
+    page_publish(app.worker.page, &page, clock_mono_ns());
+    uv_run(&app.loop, UV_RUN_DEFAULT); /* The loop runs until http_servers_exit ends the process. */
     return WORKER_EXIT_INTERNAL;
 }

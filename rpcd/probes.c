@@ -13,7 +13,8 @@ static void answer(struct http_request *req, bool is_yes, const char *line)
 
 void probes_serve_leader(const struct status *s, struct http_request *req)
 {
-    /* The previous probe may be long ago, so its answer says nothing about now. */
+    /* Unlike the relay, the probe passes no previous term as a fallback, because the previous probe may be arbitrarily
+     * old. */
     uint64_t term = status_leading_term(s, 0);
     if (term != 0)
         answer(req, true, term == STATUS_OVERRIDDEN ? "leader by override\n" : "leader\n");
@@ -21,7 +22,8 @@ void probes_serve_leader(const struct status *s, struct http_request *req)
         answer(req, false, status_answers_leader(s) ? "not the leader: its lease has ended\n" : "not the leader\n");
 }
 
-/* The page of a supervisor that hangs goes on saying "ready". Its reports to consensus end. */
+/* Detects a hung supervisor by the age of its last status report to consensus. The supervisor's shared page cannot show
+ * a hang, because it would keep saying "ready". */
 static bool is_supervisor_silent(const struct status *s, const struct page_consensus *consensus)
 {
     for (unsigned i = 0; i < consensus->server_count; i++)

@@ -1,5 +1,5 @@
-/* GET /leader and GET /ready, for load balancers and scripts: status 200 or 503, and one line that says why. They need
- * no token, so the line has no names, addresses or texts of op-node. */
+/* GET /leader and GET /ready, for load balancers and scripts. They answer with status 200 or 503 and one line of
+ * explanation. They need no token, so that line contains no names, addresses or texts from op-node. */
 #ifndef OC_RPCD_PROBES_H
 #define OC_RPCD_PROBES_H
 

@@ -82,7 +82,7 @@ static void serve(void *ctx)
     struct caller caller;
     if (http_request_is_disconnected(req))
         http_respond_abort(req);
-    else if (is_healthz(path)) /* for load balancers, without a token */
+    else if (is_healthz(path)) /* The three probes for load balancers need no token. */
         serve_version(app, req);
     else if (strcmp(path, "/leader") == 0)
         probes_serve_leader(&app->status, req);
@@ -119,7 +119,8 @@ void routes_on_rpc(void *ctx, struct http_request *req)
     client_queue_add(&app->client_queue, choose_lane(req), serve, req);
 }
 
-/* Without authentication everybody may commit, so the content has to tell a commit from a read. */
+/* The caller's permissions alone cannot identify a commit, because without authentication everybody may commit. The
+ * request's content is therefore checked too. */
 bool routes_is_commit(void *ctx, struct http_request *req)
 {
     const char *path = http_request_path(req);
@@ -135,7 +136,8 @@ void routes_on_rejected_body(void *ctx, struct http_request *req, int status, co
     struct rpcd *app = ctx;
     const char *path = http_request_path(req);
     char reason[TEXT_SIZE];
-    /* A body above the limit is rejected unread, so its method is unknown. Only commits are that large. */
+    /* A body above the size limit is rejected unread, so its JSON-RPC method is unknown. It counts as a commit, because
+     * only commits are that large. */
     const bool is_too_large = status == 413;
     const bool is_commit =
         strcmp(path, COMMIT_PATH) == 0 || (strcmp(path, "/") == 0 && (is_too_large || rpc_names_commit(req)));

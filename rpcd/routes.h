@@ -1,12 +1,13 @@
-/* HTTP routing. Commits are served first; all other requests take turns. */
+/* Routes HTTP requests by their path. Each request first waits in a lane of the client queue, where commits have
+ * priority. */
 #ifndef OC_RPCD_ROUTES_H
 #define OC_RPCD_ROUTES_H
 
 #include "rpcd/core/rpcd.h"
 
-/* The request handlers of the two HTTP servers. ctx: struct rpcd. */
+/* The request handler of the RPC server. In all callbacks of this file, `ctx` is the struct rpcd. */
 void routes_on_rpc(void *ctx, struct http_request *req);
-/* Whether a request gets the capacity that is reserved for commits. */
+/* Returns whether the request may use the memory and the lane that are reserved for commits. */
 bool routes_is_commit(void *ctx, struct http_request *req);
 void routes_on_metrics(void *ctx, struct http_request *req);
 /* Counts and logs a commit whose body the HTTP server has rejected. */

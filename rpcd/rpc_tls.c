@@ -15,7 +15,7 @@
 #define CHAIN_MAX_BYTES 16384
 
 static struct {
-    SSL_CTX *context; /* NULL: no TLS */
+    SSL_CTX *context; /* NULL if the RPC port has no TLS. */
     struct tls_validity valid;
     uv_timer_t check;
     uint64_t next_plain_log_ms, next_failure_log_ms;
@@ -49,7 +49,8 @@ static void on_check(uv_timer_t *timer)
         return;
     const char *problem = tls_validity_check(&port.valid, now_s());
     const int64_t days = (port.valid.expire_s - now_s()) / TLS_DAY_S;
-    if (problem != NULL) /* no reason to stop: op-node on this machine needs no TLS */
+    /* rpcd keeps running with an invalid certificate, because a local op-node can still commit without TLS. */
+    if (problem != NULL)
         LOG_ERROR("Clients refuse the certificate of the RPC port", LOG_S("reason", problem));
     else if (tls_needs_renewal(port.valid.expire_s, now_s()))
         LOG_WARN("The certificate of the RPC port expires soon: renew it", LOG_I("days", days));
@@ -90,7 +91,7 @@ static bool is_same_certificate(const struct config_tls *a, const struct config_
 static int replace_certificate(struct rpcd *app, const struct config_tls *tls, char error[TLS_ERROR_SIZE])
 {
     struct tls_validity valid;
-    if (tls->cert_bytes == 0) /* that would open the port to plain clients */
+    if (tls->cert_bytes == 0) /* A reload must not open the port to plaintext clients. */
         return tls_fail(error, "TLS on the RPC port can be turned off only by a restart");
     SSL_CTX *context = load(tls, &valid, error);
     if (context == NULL)
@@ -110,14 +111,14 @@ static int replace_certificate(struct rpcd *app, const struct config_tls *tls, c
 
 int rpc_tls_change(struct rpcd *app, const struct config_tls *tls, char error[TLS_ERROR_SIZE])
 {
-    /* A certificate that has expired while in use must not stand in the way of other changes. */
+    /* An unchanged certificate is not validated again, so that its expiry does not block a reload of other settings. */
     if (!is_same_certificate(&app->config.tls, tls) && replace_certificate(app, tls, error) < 0)
         return -1;
     app->config.tls = *tls;
     return 0;
 }
 
-/* Anybody can cause these lines. */
+/* Limits the rate of a log line that any remote client can trigger. */
 static bool may_log(uint64_t *next_ms)
 {
     const uint64_t now_ms = clock_mono_ms();
@@ -127,7 +128,8 @@ static bool may_log(uint64_t *next_ms)
     return true;
 }
 
-/* These need no token and tell no secret, and many load balancers cannot ask them with TLS. */
+/* Probes are allowed without TLS, because they carry no token, reveal no secret, and many load balancers cannot send
+ * them over TLS. */
 static bool is_probe(const struct http_request *req)
 {
     static const char *const paths[] = {"/healthz", "/healthz/", "/leader", "/ready"};

@@ -1,4 +1,4 @@
-/* TLS on the RPC port: its certificate, and who may do without. */
+/* TLS on the RPC port: loads and replaces its certificate, and decides which plaintext requests are allowed. */
 #ifndef OC_RPCD_RPC_TLS_H
 #define OC_RPCD_RPC_TLS_H
 
@@ -6,14 +6,15 @@
 #include "shared/http/server.h"
 #include "shared/tls/own_certificate.h"
 
-/* Reads the certificate of app->config, if there is one. Logs why it fails. Returns 0 or -1. */
+/* Loads the certificate in app->config, if there is one. Returns 0, or -1 after logging the reason. */
 int rpc_tls_load_initial(const struct rpcd *app);
-/* Gives it to app->rpc_server, and begins to watch its time. */
+/* Installs the loaded certificate in app->rpc_server, and starts a daily check of its expiry. */
 void rpc_tls_start(struct rpcd *app);
-/* Uses these settings from now on. Returns 0, or -1 with a message in `error`, and has then changed nothing. */
+/* Applies reloaded TLS settings. Returns 0, or -1 with a message in `error`, in which case nothing has changed. */
 int rpc_tls_change(struct rpcd *app, const struct config_tls *tls, char error[TLS_ERROR_SIZE]);
 
-/* For struct http_server_options. ctx: the struct rpcd. */
+/* The callback for a plaintext request from another machine to a port with TLS. Returns NULL to allow the request, or
+ * the message of the refusal. `ctx` is the struct rpcd. */
 const char *rpc_tls_check_plaintext(void *ctx, const struct http_request *req);
 void rpc_tls_log_failure(void *ctx, const char *peer, const char *reason);
 

@@ -1,4 +1,4 @@
-/* Who has made a request, and what they may do. */
+/* The identity and the permissions of the sender of an RPC request. */
 #ifndef OC_RPCD_ACCESS_CALLER_H
 #define OC_RPCD_ACCESS_CALLER_H
 
@@ -7,26 +7,29 @@
 
 #include <stdbool.h>
 
-/* Made from the secrets. They sign the calls that are passed on to other members (forwarded_call.h). */
+/* The keys that sign calls forwarded to other members (forwarded_call.h). Each is derived from one JWT secret. */
 struct call_keys {
     unsigned count;
     uint8_t key[JWT_SECRETS_MAX][JWT_MAC_BYTES];
 };
 
 struct caller {
-    unsigned access;         /* enum access; 0: refused */
-    const char *token_label; /* "operate token", …; NULL: the admin socket */
-    bool is_managed_node;    /* the managed op-node: its token is good on this node only */
-    struct call_keys keys;   /* of the secrets that the caller has a right to */
+    unsigned access; /* The permissions as bits of enum access, or 0 if the caller is refused. */
+    /* The credential's name for events, such as "operate token", or NULL for the admin socket. */
+    const char *token_label;
+    bool is_managed_node;  /* The caller has the managed op-node's token, which is valid on this node only. */
+    struct call_keys keys; /* The signing keys of the JWT secrets that the caller's credential stands for. */
 };
 
 #define CALLER_CLAIM_HEADER "x-conductor-user"
 #define CALLER_CLAIM_MAX_BYTES 32
 
-/* Writes "uid 0", or "alice (uid 0)". claim: the name that the client gives, or NULL. Nobody checks it, so it loses
- * all characters with which it could pass for a fact. Pure. */
+/* Describes a caller for the event history, as "uid 0" or "alice (uid 0)". `origin` is what rpcd has verified about the
+ * caller. `claim` is the user name that the client sent, or NULL. The claim is not verified, so spaces, parentheses and
+ * other characters with which it could imitate `origin` are replaced. */
 void caller_describe(const char *claim, const char *origin, char ret[WHO_SIZE]);
-/* Writes "WHO via MEMBER". `who` comes from that member, and is cut rather than the member's name. Pure. */
+/* Describes the caller of a forwarded call as "WHO via MEMBER". `who` comes from the forwarding member, so it is
+ * sanitized. If the result is too long, `who` is truncated and the member's name is preserved. */
 void caller_describe_via(const char *who, const char *member, char ret[WHO_SIZE]);
 
 #endif

@@ -4,12 +4,13 @@
 #include <string.h>
 #include <strings.h>
 
-/* Fits a JSON web token and a user name. */
+/* The buffer for a decoded Basic credential. It fits a user name and a JSON web token. */
 #define PASSWORD_MAX_BYTES 1024
 
 void credentials_init(struct credentials *c, const struct config_rpcd *config)
 {
-    /* Calls have a key of their own, so that no signature of a call is ever a token. */
+    /* Forwarded calls are signed with a derived key instead of the JWT secret, so that the signature of a call can
+     * never be used as a token. */
     static const char KEY_TEXT[] = "op-conductor key for calls";
     if (config->jwt_secret_count == 0)
         return;
@@ -32,7 +33,8 @@ static struct caller caller_of_secret(const struct credentials *c, size_t secret
     return caller;
 }
 
-/* Compares with every token, in constant time. */
+/* Returns the caller that `token` identifies, with access 0 if there is none. All valid tokens are compared in constant
+ * time, so that the timing reveals nothing about them. */
 static struct caller find_token(const struct credentials *c, const char *token)
 {
     static const char *const label[TOKEN_KIND_COUNT] = {"read token", "node token", "batcher token", "operate token"};
@@ -58,7 +60,8 @@ static struct caller check_jwt(const struct credentials *c, const char *jwt, uin
     return *ret_problem == NULL ? caller_of_secret(c, s, ACCESS_ALL, "JSON web token") : (struct caller){.access = 0};
 }
 
-/* Skips the name of the scheme and the spaces after it. Returns NULL if it is another scheme. */
+/* Returns the credential that follows `scheme` in an Authorization header, or NULL if the header uses another
+ * scheme. */
 static const char *skip_scheme(const char *authorization, const char *scheme)
 {
     size_t len = strlen(scheme);

@@ -1,4 +1,4 @@
-/* Decides what a caller may do, from the credentials in its request. */
+/* Authenticates the sender of an RPC request by its Authorization header. token.h describes the tokens. */
 #ifndef OC_RPCD_ACCESS_CREDENTIALS_H
 #define OC_RPCD_ACCESS_CREDENTIALS_H
 
@@ -6,22 +6,22 @@
 
 #include <stdbool.h>
 
-/* Starts as all zero. */
+/* The secrets and tokens that rpcd accepts. The struct must start zeroed. */
 struct credentials {
-    bool is_required;      /* false: there is no secret, and everybody may do everything */
-    struct call_keys keys; /* one for each secret */
+    bool is_required;      /* False if no JWT secret is configured, in which case every caller has all permissions. */
+    struct call_keys keys; /* One signing key for each JWT secret. */
     uint8_t secrets[JWT_SECRETS_MAX][JWT_SECRET_BYTES];
     char tokens[JWT_SECRETS_MAX][TOKEN_KIND_COUNT][RPC_TOKEN_SIZE];
-    char node_token[RPC_TOKEN_SIZE]; /* of the managed op-node */
+    char node_token[RPC_TOKEN_SIZE]; /* The token of the managed op-node. */
 };
 
-/* Makes the tokens that callers may show. Can be called again with other secrets. Without any, the old ones stay: only
- * a restart opens the port. */
+/* Derives the accepted tokens from the JWT secrets in `config`, at the start and after a reload. If `config` has no
+ * secret, the previous tokens stay in force, so that only a restart can turn authentication off. */
 void credentials_init(struct credentials *c, const struct config_rpcd *config);
 
-/* authorization: the header of that name, NULL if there is none. It has a JSON web token or one of the tokens: as
- * Bearer, or as the password of Basic, which is how clients send the user and password of a URL. If the caller may do
- * nothing, *ret_problem says how to fix it. */
+/* Authenticates a request. `authorization` is its Authorization header, or NULL. The header carries a JSON web token or
+ * a static token, either as a Bearer credential or as the password of Basic, which is how clients send the password of
+ * a URL. If the result has access 0, *ret_problem tells the caller what is wrong and how to fix it. */
 struct caller credentials_check(const struct credentials *c, const char *authorization, uint64_t now_s,
                                 const char **ret_problem);
 

@@ -1,9 +1,18 @@
-/* A call that one member's rpcd passes on to another's. It has the caller's rights, but not the token: a signature
- * shows that the first member knows the secret. All functions are pure.
+/* The encoding and authentication of a call that one member's rpcd forwards to another's (conductor_onMember). All
+ * functions are pure.
+ *
+ * The forwarding rpcd authenticates the caller, and sends the caller's permissions instead of the token. It signs the
+ * call with keys derived from the JWT secrets, so a member that lacks the secret cannot command one that has it. The
+ * layout, with byte offsets, is:
  *
  *   0 signature | 32 signature | 64 {"to":NAME,"access":BITS,"by":WHO,"time_ms":N,"number":N,"call":JSON-RPC REQUEST}
  *
- * A signature is HMAC-SHA256 of the JSON text, or all zero. Members that a release does not know are ignored. */
+ * Each signature is the HMAC-SHA256 of the JSON text, or all zero if it is unused. There are two because two secrets
+ * are valid during a rotation, and one match is enough. Unknown JSON keys are ignored, so later releases can add some.
+ *
+ * Three checks keep a recorded call from being replayed. It names its recipient, it expires after 60 s, and the
+ * recipient remembers the latest commands. A recipient without a JWT secret serves everybody anyway, so it checks only
+ * the name. */
 #ifndef OC_RPCD_ACCESS_FORWARDED_CALL_H
 #define OC_RPCD_ACCESS_FORWARDED_CALL_H
 
@@ -17,28 +26,30 @@
 
 struct forwarded_call {
     char to[SERVER_ID_SIZE];
-    unsigned access; /* enum access */
+    unsigned access; /* The caller's permissions, as bits of enum access. */
     char who[WHO_SIZE];
     uint64_t wall_ms;
-    uint64_t nonce;        /* tells equal calls apart */
-    struct json_span call; /* borrowed */
-    bool has_wrong_secret; /* set when forwarded_call_decode rejects the signature */
+    uint64_t nonce;        /* Distinguishes otherwise identical calls. Its JSON key is "number". */
+    struct json_span call; /* The JSON-RPC request. The text is borrowed. */
+    bool has_wrong_secret; /* Set when forwarded_call_decode rejects the signatures. */
 };
 
-/* The newest signed commands, so that none is carried out twice. Starts as all zero. */
+/* A ring of the digests of the latest signed commands, which keeps a replayed command from running twice. It must start
+ * zeroed. */
 struct forwarded_history {
     uint8_t digests[FORWARDED_CALLS_REMEMBERED][16];
     unsigned next;
 };
 
-/* Returns the length, or OC_ERANGE if it does not fit. */
+/* Encodes the call and signs it with each of `keys`. Returns the length, or OC_ERANGE if the call does not fit. */
 int forwarded_call_encode(const struct forwarded_call *p, const struct call_keys *keys,
                           uint8_t ret[CALL_REQUEST_MAX_BYTES]);
-/* For the member `self`, which has these keys; without any, it wants no signature. Returns NULL, or why it refuses the
- * call. That text continues a sentence that begins with the member's name. */
+/* Verifies and decodes a call that the member named `self` has received. If `keys` is empty, no signature is required.
+ * Returns NULL on success, and otherwise the reason for the refusal, as a phrase that follows the member's name. */
 const char *forwarded_call_decode(const uint8_t *data, size_t len, const struct call_keys *keys, const char *self,
                                   uint64_t wall_ms, struct forwarded_call *ret);
-/* Takes a call that forwarded_call_decode has accepted. Returns false if it has been here before. */
+/* Adds a call that forwarded_call_decode has accepted to the history. Returns false if the history already had the
+ * call. */
 bool forwarded_call_is_new(struct forwarded_history *h, const uint8_t *data, size_t len, const struct call_keys *keys);
 
 #endif

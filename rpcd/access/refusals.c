@@ -2,7 +2,7 @@
 
 #include "shared/base/log.h"
 
-/* Clients try again and again. */
+/* Refused clients keep retrying, so at most one refusal is logged per period. */
 #define LOG_PERIOD_MS 10000
 
 const char *refusal_name(enum refusal refusal)

@@ -1,13 +1,13 @@
-/* Counts the requests that were refused because of who sent them, and logs some of them. */
+/* Counts the requests that access control has refused, and logs them at a limited rate. */
 #ifndef OC_RPCD_ACCESS_REFUSALS_H
 #define OC_RPCD_ACCESS_REFUSALS_H
 
 #include <stdint.h>
 
 enum refusal {
-    REFUSED_TOKEN,    /* none, or a wrong one */
-    REFUSED_ACCESS,   /* the token does not allow the method */
-    REFUSED_WEB_PAGE, /* from a foreign web page */
+    REFUSED_TOKEN,    /* The token is missing or wrong. */
+    REFUSED_ACCESS,   /* The token does not allow the method. */
+    REFUSED_WEB_PAGE, /* The request came from a web page whose origin is not allowed. */
     REFUSAL_COUNT
 };
 
@@ -16,10 +16,10 @@ struct refusals {
     uint64_t logged_ms, unlogged;
 };
 
-/* "token", "access" or "web_page" */
+/* Returns the label for metrics: "token", "access" or "web_page". */
 const char *refusal_name(enum refusal refusal);
 
-/* from: the caller's address. */
+/* Counts a refusal, and logs it unless another was logged recently. `from` is the caller's address. */
 void refusals_add(struct refusals *r, enum refusal refusal, const char *from, const char *problem, uint64_t now_ms);
 
 #endif

@@ -63,7 +63,7 @@ int base64_decode(const char *text, size_t len, char *ret, size_t size)
 
 /* ---- JSON web tokens ---- */
 
-/* Reads when the token was issued. Some clients write fractions of a second. */
+/* Reads the "iat" (issued at) claim. Some clients write fractions of a second, which are dropped. */
 static bool read_issue_time(const char *claims, size_t len, uint64_t *ret_s)
 {
     struct json_walk walk;
@@ -80,7 +80,8 @@ static bool read_issue_time(const char *claims, size_t len, uint64_t *ret_s)
     return is_found;
 }
 
-/* This decides, whatever algorithm the header names. */
+/* The signature is always checked as HMAC-SHA256. The algorithm that the JWT header names is ignored, so "none" cannot
+ * bypass the check. */
 bool jwt_is_signed_with(const uint8_t secret[JWT_SECRET_BYTES], const char *jwt)
 {
     const char *last = strrchr(jwt, '.');

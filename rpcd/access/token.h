@@ -1,5 +1,12 @@
-/* The tokens that callers of the RPC show. All are made from the secret of --rpc.jwt-secret, so nobody has to store
- * them. Whoever has one of them cannot make another. */
+/* The tokens that authenticate callers on the RPC port. There are two kinds, and both derive from the JWT secret
+ * (--rpc.jwt-secret), so no token has to be stored:
+ *
+ * - A static token is the HMAC of a role's name: read, node, batcher or operate. It is for clients that can only put a
+ *   password into a URL, and is valid until the secret changes. Its holder cannot derive the secret or another token.
+ * - A JSON web token is signed by a caller that has the secret itself. It allows everything, but expires after 60 s.
+ *
+ * In addition, a managed op-node gets a token of its own from the supervisor, which credentials.c accepts on this node
+ * only. */
 #ifndef OC_RPCD_ACCESS_TOKEN_H
 #define OC_RPCD_ACCESS_TOKEN_H
 
@@ -9,36 +16,36 @@
 
 #include <stdbool.h>
 
-/* What a method of the RPC needs (rpc/method_table.h). */
+/* The permissions. Each RPC method requires one of them (rpc/method_table.h), and a token grants a set. */
 enum access {
     ACCESS_READ = 1,
-    ACCESS_NODE = 2,    /* op-node commits blocks */
-    ACCESS_BATCHER = 4, /* op-batcher limits the size of blocks */
+    ACCESS_NODE = 2,    /* Allows committing blocks, as op-node does. */
+    ACCESS_BATCHER = 4, /* Allows limiting the size of blocks, as op-batcher does. */
     ACCESS_OPERATE = 8,
     ACCESS_ALL = 15
 };
 
-/* A token that stays the same until the secret changes. For clients that cannot sign. */
+/* A role for which there is a static token. */
 struct token_kind {
     const char *name;
-    unsigned access; /* of its owner: enum access */
+    unsigned access; /* The permissions of the token's holder, as bits of enum access. */
 };
 #define TOKEN_KIND_COUNT 4
 extern const struct token_kind token_kinds[TOKEN_KIND_COUNT];
 
-/* The name of the token that allows this besides reading. */
+/* Returns the name of the least privileged static token that grants `access`. */
 const char *token_name(enum access access);
 
 void token_make(const uint8_t secret[JWT_SECRET_BYTES], const struct token_kind *kind, char ret[RPC_TOKEN_SIZE]);
 
-/* A JSON web token allows everything, for JWT_MAX_AGE_S. */
+/* A JSON web token is accepted if its issue time is within this many seconds of the local clock. */
 #define JWT_MAX_AGE_S 60
 bool jwt_is_signed_with(const uint8_t secret[JWT_SECRET_BYTES], const char *jwt);
-/* Returns NULL if it is valid, else what is wrong and how to fix it. */
+/* Returns NULL if the JSON web token is valid, and otherwise a message that says what is wrong and how to fix it. */
 const char *jwt_check(const uint8_t secret[JWT_SECRET_BYTES], const char *jwt, uint64_t now_s);
 
-/* Decodes base64, with or without padding, also in the alphabet for URLs. Adds a NUL. Returns the length, or OC_ESYNTAX
- * if it is malformed or does not fit. */
+/* Decodes standard or URL-safe base64, with or without padding, and appends a NUL. Returns the decoded length, or
+ * OC_ESYNTAX if the text is malformed or the result does not fit. */
 int base64_decode(const char *text, size_t len, char *ret, size_t size);
 
 #endif

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
-/* The length of the host in HOST or HOST:PORT. */
+/* Returns the length of HOST in a text of the form HOST or HOST:PORT. */
 static size_t host_len(const char *text)
 {
     return strcspn(text, ":");
@@ -46,7 +46,7 @@ const char *web_origins_allow(const struct web_origins *o, const char *origin)
 bool web_origins_have_host(const struct web_origins *o, const char *host)
 {
     for (uint64_t i = 0; i < o->list.count; i++) {
-        const char *slashes = strstr(o->list.origins[i], "//"); /* only "*" has none */
+        const char *slashes = strstr(o->list.origins[i], "//"); /* Only the wildcard origin "*" lacks the slashes. */
         if (slashes == NULL || is_same_host(slashes + 2, host))
             return true;
     }

@@ -1,5 +1,5 @@
-/* Keeps foreign web pages away. A page that an operator has open in a browser can send requests to every address that
- * the operator can reach. */
+/* Protects the RPC port from cross-origin requests and DNS rebinding. Without these checks, any web page that an
+ * operator has open could send requests to every conductor that the operator's browser can reach. */
 #ifndef OC_RPCD_ACCESS_WEB_ORIGINS_H
 #define OC_RPCD_ACCESS_WEB_ORIGINS_H
 
@@ -7,22 +7,21 @@
 
 #include <stdbool.h>
 
-/* The pages that an operator has let in (--rpc.allowed-origins). */
+/* The origins in --rpc.allowed-origins, each with its prepared CORS response headers. */
 struct web_origins {
     struct origin_list list;
     char headers[ORIGINS_MAX][ORIGIN_SIZE + 64];
 };
 
 void web_origins_init(struct web_origins *o, const struct origin_list *list);
-/* If pages of this origin are allowed, returns the headers that tell their browser so. Else NULL. */
+/* Returns the CORS response headers for an allowed origin, or NULL if the origin is not allowed. */
 const char *web_origins_allow(const struct web_origins *o, const char *origin);
-/* Whether the Host header names the site of an allowed page. */
+/* Returns whether `host`, a Host header, names the host of an allowed origin. */
 bool web_origins_have_host(const struct web_origins *o, const char *host);
 
-/* Whether a browser that asks for this host can show only our own page. `host` is the Host header. A foreign page can
- * let the name of its own site point to this machine ("DNS rebinding"), and would then count as ours. That works
- * neither with an address nor with a name without a dot. own_name and own_addr (HOST:PORT) are names that are known to
- * be ours. */
+/* Returns whether `host`, a Host header, is safe from DNS rebinding. In that attack, a foreign site points its own DNS
+ * name at this machine, so that browsers treat its scripts as same-origin. IP addresses and names without a dot cannot
+ * be used for it. This machine's own names, `own_name` and `own_addr` (HOST:PORT), are trusted as well. */
 bool web_host_is_trusted(const char *host, const char *own_name, const char *own_addr);
 
 #endif

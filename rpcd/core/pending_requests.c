@@ -8,7 +8,8 @@
 
 #define SLOTS 64
 #define READ_SLOTS 2
-/* A connection has one call at a time, so this is above the number of callers. */
+/* The limit for queued reads of one type. A connection makes one call at a time, so this exceeds the number of possible
+ * callers. */
 #define WAITING_MAX 2048
 #define DEADLINE_PERIOD_MS 10
 
@@ -18,10 +19,11 @@ struct pending_request {
     struct chan_poll *chan;
     pending_answer_fn fn;
     void *ctx;
-    unsigned char body[]; /* only of a request that had to wait */
+    unsigned char body[]; /* A copy of the message body, present only if the request had to wait for a slot. */
 };
 
-/* MSG_CALL is not listed, because it can take 28 s and has a limit of its own. */
+/* Returns whether requests of this type are reads, which get few slots but may wait for one. Forwarded calls (MSG_CALL)
+ * are not treated as reads, because they can take 28 s and have a limit of their own. */
 static bool is_read(enum msg_type type)
 {
     return type == MSG_PAYLOAD_GET || type == MSG_COST || type == MSG_ASK_SETTINGS || type == MSG_NODE_LOG;
@@ -71,7 +73,8 @@ static void send_waiting(struct pending_requests *all, enum msg_type type)
     }
 }
 
-/* Fails the requests that are overdue or that belong to `closed`. Callbacks only append to the lists. */
+/* Fails the requests that are overdue or that belong to the channel `closed`. Callbacks can only append to the list, so
+ * the iteration stays valid. */
 static void fail_in_list(struct pending_requests *all, struct pending_list *list, const struct chan_poll *closed,
                          uint64_t now_ns)
 {

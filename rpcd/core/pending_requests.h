@@ -1,15 +1,16 @@
-/* The requests that rpcd has sent to the supervisor or to consensus, and that are not answered yet.
+/* Tracks the requests that rpcd has sent to the supervisor or to consensus until they are answered or time out.
  *
- * Each type of message has its own slots, so no caller can take the slot of a commit. The slots also bound the answers
- * that the other process has to queue, and the work that it does between two commits. A read that finds no free slot
- * waits here. Any other request is refused. */
+ * Each message type has its own fixed number of slots, so that other requests cannot use up the slots of commits. The
+ * slots also bound the answers that the other process must queue, and the work that it does between two commits. A read
+ * that finds no free slot waits here, and any other request is refused. */
 #ifndef OC_RPCD_CORE_PENDING_REQUESTS_H
 #define OC_RPCD_CORE_PENDING_REQUESTS_H
 
 #include "shared/loop/chan_poll.h"
 
-/* Receives the answer to a request. With a negative `rc` there is none. *fd is -1 or an fd, which the callback may take
- * over by setting it to -1. Called exactly once, and never from within pending_start. */
+/* Receives the answer to a request, or a negative `rc` and no body if the request has failed. *fd is the answer's file
+ * descriptor or -1, and the callback takes ownership by setting it to -1. The callback runs exactly once, and never
+ * from within pending_start. */
 typedef void (*pending_answer_fn)(void *ctx, int rc, const void *body, int *fd);
 
 struct pending_list {
@@ -25,12 +26,13 @@ struct pending_requests {
 };
 
 void pending_init(struct pending_requests *all, uv_loop_t *loop);
-/* Copies the body and borrows `fd` (-1: none). Returns 0, OC_ECLOSED or OC_EFULL. */
+/* Sends a request, or queues it if it is a read without a free slot. The body is copied, and `fd` (-1 for none) is
+ * borrowed. Returns 0, OC_ECLOSED or OC_EFULL. After an error, `fn` is not called. */
 int pending_start(struct pending_requests *all, struct chan_poll *chan, enum msg_type type, const void *body, int fd,
                   uint64_t deadline_ns, pending_answer_fn fn, void *ctx);
-/* Ignores an answer that arrives after its deadline. */
+/* Passes an answer to the callback of its request. The answer is ignored if the request has already timed out. */
 void pending_handle_answer(struct pending_requests *all, const struct chan_poll *chan, struct chan_msg *msg);
-/* Ends the requests of a closed channel with OC_ECLOSED. */
+/* Fails the requests of the closed channel `chan` with OC_ECLOSED, and all overdue requests with OC_EDEADLINE. */
 void pending_fail(struct pending_requests *all, const struct chan_poll *chan);
 
 #endif

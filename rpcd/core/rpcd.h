@@ -1,4 +1,4 @@
-/* The state of rpcd: its event loop and everything that runs on it. */
+/* The state that rpcd's routes and method handlers share. It is used only on the event loop's thread. */
 #ifndef OC_RPCD_CORE_RPCD_H
 #define OC_RPCD_CORE_RPCD_H
 
@@ -24,7 +24,7 @@ struct rpcd {
     struct event_stream event_stream;
     struct credentials credentials;
     struct forwarded_history forwarded_history;
-    unsigned forwarded_in_flight; /* calls to other members that are under way */
+    unsigned forwarded_in_flight; /* The number of calls forwarded to other members and not yet answered. */
     struct web_origins origins;
     struct refusals refusals;
     struct rpc_service rpc;

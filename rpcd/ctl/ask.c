@@ -1,4 +1,4 @@
-/* Makes one call, and prints why it failed. */
+/* Makes a single JSON-RPC call for a command, and prints the reason if it fails. */
 #include "rpcd/ctl/call.h"
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/ctl/leader_route.h"
@@ -46,7 +46,8 @@ int ctl_ask_within(FILE *err, const struct ctl_request *req, const char *method,
         fprintf(err,
                 "conductorctl: the other voter has not taken over in time. If it hangs, it may still do so when it "
                 "wakes up: see conductorctl status\n");
-    /* The operator has named no member, and the conductor that was named has answered. */
+    /* An unreachable leader gives CTL_REFUSED instead of CTL_UNREACHABLE, because the conductor that the operator
+     * addressed did answer. */
     return call.failure == CALL_NOT_REACHED && req->is_for_leader ? CTL_REFUSED : code;
 }
 

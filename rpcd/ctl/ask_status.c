@@ -4,11 +4,11 @@
 #include <stdlib.h>
 
 struct owned_status {
-    struct conductor_status status; /* first, so that both have the same address */
+    struct conductor_status status; /* This must be the first member, because ctl_status_free casts its address. */
     cJSON *json;
 };
 
-/* Shared by all failed calls, so that they leave nothing to free. */
+/* The status that all failed calls return, so that their callers have nothing to free. */
 static struct conductor_status no_answer;
 
 static struct conductor_status *decode_and_own(cJSON *json, void (*decode)(const cJSON *, struct conductor_status *))
@@ -25,7 +25,7 @@ static struct conductor_status *decode_and_own(cJSON *json, void (*decode)(const
     }
     owned->json = json;
     decode(json, &owned->status);
-    /* Not an error, because one odd field must not prevent a halt. */
+    /* A field of the wrong type is only a warning, because it must not prevent an emergency command such as halt. */
     if (owned->status.invalid_key != NULL && !has_warned) {
         fprintf(stderr, "conductorctl: warning: the status field \"%s\" has an unexpected type and is ignored\n",
                 owned->status.invalid_key);

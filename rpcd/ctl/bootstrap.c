@@ -9,8 +9,8 @@
 #include <string.h>
 
 #define TIMEOUT_DEFAULT_S 60
-/* A conductor answers a moment after its start. Without --timeout, one that is silent for so long has not started or
- * has exited. */
+/* Without --timeout, this is how long to wait for a conductor's RPC. A conductor answers soon after its start, so one
+ * that takes longer has not been started or has exited. */
 #define UNREACHABLE_MAX_MS 5000
 #define SETTLE_MS 2000
 #define POLL_PERIOD_MS 200
@@ -18,21 +18,21 @@
 
 struct member {
     char name[128], addr[256];
-    char rpc[300]; /* "" if not given */
+    char rpc[300]; /* The member's RPC address, or "" if none was given. */
 };
 
 struct bootstrap {
     const struct ctl_request *req;
     struct member members[CTL_WORDS_MAX];
-    unsigned count, unlisted; /* members that are on the list, and that are not */
-    char self[128];           /* the conductor that was asked */
+    unsigned count, unlisted; /* The numbers of listed members, and of cluster members that the list omits. */
+    char self[128];           /* The name of the conductor to which conductorctl is connected. */
     const char *leader_rpc;
     uint64_t end_ms;
 };
 
-/* ---- the list ---- */
+/* ---- parsing the list of members ---- */
 
-/* Parses NAME=HOST:PORT[@RPC]. http:// may be left out. */
+/* Parses NAME=HOST:PORT[@RPC]. The RPC address may omit "http://". */
 static bool parse_member(const char *word, struct member *ret)
 {
     const char *equals = strchr(word, '='), *at = strchr(word, '@');
@@ -90,7 +90,8 @@ static bool is_past_deadline(const struct bootstrap *b)
     return clock_mono_ms() >= b->end_ms;
 }
 
-/* Waits until a conductor answers. Reports a timeout or a rejection on stderr; the status then lacks has_answered. */
+/* Polls a conductor until it answers, and returns its status. After a timeout or a refusal, it prints the reason on
+ * stderr and returns a status without has_answered. */
 static struct conductor_status *wait_status(const struct bootstrap *b, const char *who, const char *rpc)
 {
     uint64_t end_ms = b->req->timeout != NULL ? b->end_ms : clock_mono_ms() + UNREACHABLE_MAX_MS;
@@ -98,7 +99,8 @@ static struct conductor_status *wait_status(const struct bootstrap *b, const cha
     for (;;) {
         struct conductor_status *status = NULL;
         int code = ctl_call_status(NULL, rpc, STATUS_TIMEOUT_MS, &status);
-        if (code == CTL_REFUSED) /* for want of a token: waiting does not help, so say why */
+        /* The token is missing or wrong. Waiting cannot help, so repeat the call to print the reason. */
+        if (code == CTL_REFUSED)
             code = ctl_call_status(stderr, rpc, STATUS_TIMEOUT_MS, &status);
         if (code == CTL_OK || code == CTL_REFUSED)
             return status;
@@ -116,9 +118,9 @@ static struct conductor_status *wait_status(const struct bootstrap *b, const cha
     }
 }
 
-/* ---- the leader ---- */
+/* ---- finding the leader ---- */
 
-/* What to do if no leader is found. */
+/* Returns the advice for the operator when no leader is found. */
 static const char *find_fix(const struct conductor_status *status)
 {
     if (status->is_consensus_down)
@@ -128,7 +130,7 @@ static const char *find_fix(const struct conductor_status *status)
     return "start exactly one node of the list with --raft.bootstrap, and run this there";
 }
 
-/* Sets self and leader_rpc. */
+/* Waits until the cluster has a leader, and sets b->self and b->leader_rpc. Returns an exit code. */
 static int find_leader(struct bootstrap *b)
 {
     bool has_printed = false;
@@ -173,14 +175,15 @@ static int find_leader(struct bootstrap *b)
     }
 }
 
-/* ---- the members ---- */
+/* ---- adding the members ---- */
 
 static bool is_alone_without_blocks(const struct conductor_status *status)
 {
     return status->member_count <= 1 && !status->consensus_head.is_known;
 }
 
-/* Either cluster may be the one that sequences, and it must keep its members. */
+/* Explains that a listed node belongs to another cluster. The advice does not simply say to wipe that node, because its
+ * cluster may be the one that sequences. */
 static void explain_other_cluster(const struct conductor_status *leader, const struct conductor_status *other)
 {
     const char *name = other->node;
@@ -193,8 +196,9 @@ static void explain_other_cluster(const struct conductor_status *leader, const s
                         "of the other one, and empty their storage directories\n");
 }
 
-/* Refuses a member of another cluster at once. The leader would refuse it each time, until the timeout. A node that is
- * alone and has no blocks gives its cluster up when it is added. */
+/* Checks a listed node through its RPC address, if it has one. A member of another cluster is refused at once, because
+ * the leader would reject every attempt to add it until the timeout. A single-node cluster without blocks is accepted,
+ * because the node abandons it when it is added. */
 static int check_member(const struct bootstrap *b, const struct member *m, const struct conductor_status *leader)
 {
     if (m->rpc[0] == '\0')
@@ -224,7 +228,7 @@ static int add_member(const struct bootstrap *b, const struct member *m)
     (void)fflush(stdout);
     for (unsigned tries = 0; text != NULL && code != CTL_OK; tries++) {
         bool is_last = is_past_deadline(b);
-        /* The leader answers when the member has caught up. */
+        /* The leader answers only when the new member has caught up with the log. */
         code =
             ctl_call(tries == 0 || is_last ? stderr : NULL, b->leader_rpc, "conductor_addServerAsVoter", text, &result);
         if (is_last)
@@ -241,8 +245,8 @@ static int add_member(const struct bootstrap *b, const struct member *m)
     return code;
 }
 
-/* Adds voters as well: the name may be all that is left of one. The leader asks who is at the address, and changes
- * nothing if that is the voter. */
+/* Adds the node even if it is already listed as a voter, because it may have lost its storage. The leader checks which
+ * node is at the address, and changes nothing if that is the existing voter. */
 static int make_voter(const struct bootstrap *b, const struct member *m, const struct conductor_status *leader)
 {
     int code = check_member(b, m, leader);
@@ -296,7 +300,8 @@ static int resume_one(const struct bootstrap *b, const char *name, const char *r
     printf("resuming %s\n", name);
     (void)fflush(stdout);
     if (ctl_call(NULL, rpc, "conductor_resume", "[]", &result) != CTL_OK) {
-        /* For a moment, a node that was just added takes the cluster's blocks for another sequencer's. */
+        /* A node that was just added may briefly mistake the cluster's blocks for those of a foreign sequencer, and
+         * refuse to resume. Retry once after a delay. */
         ctl_sleep_ms(SETTLE_MS);
         code = ctl_call(stderr, rpc, "conductor_resume", "[]", &result);
     }
@@ -304,7 +309,7 @@ static int resume_one(const struct bootstrap *b, const char *name, const char *r
     return code;
 }
 
-/* Resumes all members whose RPC is known. */
+/* Resumes all listed members whose RPC address is known. */
 static int resume_all(const struct bootstrap *b, bool is_halted)
 {
     int code = CTL_OK;
@@ -319,7 +324,8 @@ static int resume_all(const struct bootstrap *b, bool is_halted)
     return code;
 }
 
-/* Scripts repeat this command, and one conductor_resume would end a halt by pauses. It does not end an ordered halt. */
+/* Resumes the members unless the chain is halted by pausing. Scripts run bootstrap repeatedly, and a single
+ * conductor_resume would end such a halt. An ordered halt is safe, because conductor_resume does not end it. */
 static int resume_without_ending_halt(const struct bootstrap *b)
 {
     struct conductor_status *status = wait_status(b, "the leader", b->leader_rpc);

@@ -1,4 +1,3 @@
-/* Implements call.h. */
 #include "rpcd/ctl/call.h"
 
 #include "rpcd/ctl/conductorctl.h"
@@ -27,7 +26,7 @@
 struct pending_call {
     struct outbound *client;
     struct call *call;
-    unsigned secret; /* which line of the secret's file makes the token */
+    unsigned secret; /* The index of the JWT secret from which the token is derived. */
     const char *trust_problem;
 };
 
@@ -40,8 +39,8 @@ __attribute__((format(printf, 3, 4))) static void fail(struct call *c, enum call
     c->failure = failure;
 }
 
-/* Why a connection to a Unix socket fails: an errno, or 0 if it works now. curl's own message names a host and a port,
- * and some versions of curl lose the errno. */
+/* Connects to a Unix socket again to find out why curl failed. Returns an errno, or 0 if the connection works now.
+ * curl's own message names a host and a port, and some versions of curl lose the errno. */
 static int find_socket_problem(const char *path)
 {
     struct sockaddr_un addr = {.sun_family = AF_UNIX};
@@ -80,7 +79,8 @@ static char *make_body(const struct call *c)
     return len < 0 ? NULL : body;
 }
 
-/* A call that is passed on needs the rights of its own method. A URL with a password brings its own token. */
+/* Writes the Authorization header for a call, and returns whether there is one. A forwarded call needs the permission
+ * of its inner method. The admin socket needs no token, and a URL with a password already has one. */
 static bool authorize(const struct call *c, unsigned secret, char *ret, size_t size)
 {
     if (c->rpc[0] == '/' || strchr(c->rpc, '@') != NULL)
@@ -128,8 +128,8 @@ static const char *hint_at_tls(const struct pending_call *t, const struct outbou
         return t->trust_problem;
     if (reply->is_untrusted)
         return "Use a name that its certificate has, and give the certificate of its CA with --ca FILE";
-    /* OpenSSL's words for a plain answer. After any other failure, this hint would only get a token sent in the clear.
-     */
+    /* OpenSSL reports these errors when a server answers in plaintext. After any other TLS failure, suggesting http://
+     * would only get a token sent unencrypted. */
     if (!reply->was_sent &&
         (strstr(reply->text, "wrong version number") != NULL || strstr(reply->text, "packet length too long") != NULL))
         return "If that port has no TLS, use http://";
@@ -165,8 +165,8 @@ static void read_http_error(struct call *c, int status, char *body)
         fail(c, CALL_NO_CONDUCTOR, "%s answered with HTTP status %d: is it an op-conductor's RPC?", rpc, status);
 }
 
-/* A server that lacks one of our methods is of an earlier release, or another program: usually the execution client,
- * which has the same default port. */
+/* Classifies a JSON-RPC error. A server that lacks a conductor_* method either runs an earlier release or is another
+ * program, usually the execution client, which has the same default port. */
 static void read_error(struct call *c, const cJSON *error)
 {
     const cJSON *number = field_get(error, "code");
@@ -205,7 +205,8 @@ static void on_reply(void *ctx, struct outbound_reply *reply)
 {
     struct pending_call *t = ctx;
     char authorization[256];
-    /* While the secret changes, that conductor may know only the other one. */
+    /* During a rotation of the JWT secret, the conductor may know only one of the two secrets, so retry with the next
+     * one. */
     if (reply->status == 401 && authorize(t->call, ++t->secret, authorization, sizeof authorization))
         begin(t);
     else if (reply->rc < 0)
@@ -216,7 +217,8 @@ static void on_reply(void *ctx, struct outbound_reply *reply)
         read_answer(t->call, reply);
 }
 
-/* Uses a new client each time. If a reused connection broke, libcurl would send the command again. */
+/* Every invocation uses a new HTTP client. If a reused connection broke, libcurl would silently send a command a second
+ * time. */
 void call_all(struct call *calls, unsigned count)
 {
     static const struct outbound_options options = {
@@ -230,7 +232,8 @@ void call_all(struct call *calls, unsigned count)
         calls[i].result = NULL;
         calls[i].reason = REASON_NONE;
         calls[i].needs_token = false;
-        fail(&calls[i], CALL_NO_CONDUCTOR, "out of memory or file descriptors"); /* until it ends */
+        /* This outcome remains if the call cannot be started. */
+        fail(&calls[i], CALL_NO_CONDUCTOR, "out of memory or file descriptors");
         if (client == NULL)
             continue;
         pending[i] = (struct pending_call){.client = client, .call = &calls[i]};

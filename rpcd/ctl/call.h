@@ -1,4 +1,4 @@
-/* JSON-RPC calls to one conductor, which may pass them on to other members. */
+/* JSON-RPC calls from conductorctl to one conductor, which may forward them to other members. */
 #ifndef OC_RPCD_CTL_CALL_H
 #define OC_RPCD_CTL_CALL_H
 
@@ -7,39 +7,39 @@
 #include <cjson/cJSON.h>
 #include <stdbool.h>
 
-/* Longer than rpcd takes for any method. */
+/* A timeout that is longer than rpcd's own timeout for any method. */
 #define CALL_TIMEOUT_LONG_MS 40000L
-/* For a question to a member, which answers from its memory. */
+/* The timeout for reads that a conductor answers from memory. */
 #define CALL_TIMEOUT_SHORT_MS 2000L
 #define CALL_PROBLEM_SIZE 1024
 
 enum call_failure {
     CALL_SUCCEEDED,
-    CALL_REFUSED,        /* a JSON-RPC error, or the caller lacks the right */
-    CALL_NO_CONDUCTOR,   /* the conductor at `rpc` cannot be reached */
-    CALL_UNKNOWN_METHOD, /* it is another program, or of an earlier release */
-    CALL_NOT_REACHED,    /* the member gave no answer. It may have got the call */
+    CALL_REFUSED,        /* The answer is a JSON-RPC error, or the caller lacks the permission. */
+    CALL_NO_CONDUCTOR,   /* The conductor at `rpc` is unreachable. */
+    CALL_UNKNOWN_METHOD, /* The server is another program, or runs an earlier release. */
+    CALL_NOT_REACHED,    /* `member` did not answer, but it may have received the call. */
 };
 
 struct call {
     const char *rpc;
-    const char *member; /* NULL: the conductor at `rpc` itself */
-    const char *method; /* NULL: no call is made, and the outcome stays as it is */
+    const char *member; /* The member to forward the call to, or NULL for the conductor at `rpc`. */
+    const char *method; /* If this is NULL, call_all skips the call and preserves its outcome. */
     const char *params;
     long timeout_ms;
-    /* The outcome. */
+    /* call_all writes the outcome into the following fields. */
     enum call_failure failure;
     enum reason_code reason;
     bool needs_token;
-    cJSON *result; /* the caller deletes it */
+    cJSON *result; /* The result after a success, which the caller must delete. */
     char problem[CALL_PROBLEM_SIZE];
 };
 
-/* Makes the calls at the same time, so that a member that hangs delays no other. */
+/* Makes the calls concurrently, so that a hung member delays no other call, and returns when all have ended. */
 void call_all(struct call *calls, unsigned count);
-/* `problem` without the word that marks it as a rejection. */
+/* Returns call->problem without its "refused: " prefix. */
 const char *call_cause(const struct call *call);
-/* An exit code. */
+/* Returns the enum ctl_exit that corresponds to the call's outcome. */
 int call_exit_code(const struct call *call);
 
 #endif

@@ -1,4 +1,5 @@
-/* packaging/generate-docs and tests/upgrade/surface.py parse this output by its headings and indentation. */
+/* packaging/generate-docs and tests/upgrade/surface.py parse the help that this file prints, so they depend on its
+ * headings and indentation. */
 #include "rpcd/ctl/command_help.h"
 
 #include "rpcd/ctl/command_lookup.h"
@@ -9,7 +10,7 @@
 
 #define LABEL_SIZE 64
 
-/* A command with its arguments, or an option with its value. */
+/* Joins a command and its arguments, or an option and its value, into one label. Returns `ret`. */
 static const char *make_label(const char *name, const char *rest, char ret[LABEL_SIZE])
 {
     const bool has_rest = rest != NULL && rest[0] != '\0';
@@ -23,7 +24,7 @@ static void print_section(FILE *out, const char *heading, const char *text)
     wrap_print(out, text, 2, COMMAND_HELP_COLUMNS);
 }
 
-/* `group` is NULL for all commands. */
+/* Lists the commands of a group such as "node", or all commands if `group` is NULL. */
 static void list_commands(FILE *out, const char *group)
 {
     char label[LABEL_SIZE];

@@ -6,8 +6,8 @@
 
 #define COMMAND_HELP_COLUMNS 100
 
-/* `topic` is a command, a group such as "node", or NULL for the general help. For a request with `is_help`, ctl_parse
- * leaves the topic in `command`. */
+/* Prints the help for `topic`, which is a command, a group such as "node", or NULL for the general help. When ctl_parse
+ * sets `is_help`, it stores the topic in the request's `command`. */
 void command_print_help(FILE *out, const char *topic);
 
 #endif

@@ -12,10 +12,11 @@
 struct arguments {
     char *words[CTL_WORDS_MAX];
     unsigned count;
-    bool is_given[CTL_OPTIONS_MAX]; /* by row of option_table */
+    bool is_given[CTL_OPTIONS_MAX]; /* Indexed by the row in option_table. */
 };
 
-/* Keeps the first error. Scanning continues after an error, because --help may follow. */
+/* Records a usage error unless one is already recorded, and returns CTL_USAGE. Scanning continues after an error,
+ * because --help may follow. */
 __attribute__((format(printf, 2, 3))) static int fail(struct ctl_request *req, const char *fmt, ...)
 {
     if (req->error[0] != '\0')
@@ -53,9 +54,10 @@ static int build_params(const struct command *c, struct ctl_request *ret)
     const struct method *m = method_get(c->method);
     cJSON *params = cJSON_CreateArray();
     int rc = CTL_OK;
-    const char *types = m->params + (m->params[0] == '?' && ret->word_count > 0); /* optional, but given */
+    const char *types = m->params + (m->params[0] == '?' && ret->word_count > 0);
     for (unsigned i = 0; types[i] != '\0' && types[i] != '?' && rc == CTL_OK; i++) {
-        /* Only VERSION has a default. The command looks up a missing address. */
+        /* An omitted VERSION defaults to 0. An omitted address is left empty here, and the command looks it up
+         * later. */
         const char *word = i < ret->word_count ? ret->words[i] : types[i] == 's' ? "" : "0";
         if (!add_param(params, types[i], word))
             rc = fail(ret, "%s: '%s' is not %s", c->name, REDACTED(SECRET_OR_PATH, word),
@@ -78,7 +80,8 @@ static int build_call(struct ctl_request *ret)
     if (!is_array)
         return fail(ret, "call: PARAMS-JSON must be a JSON array, for example '[]'");
     ret->method = ret->words[0];
-    ret->params = strdup(text); /* not printed by cJSON, which would round large numbers */
+    /* The original text is sent, because printing it with cJSON would round large numbers. */
+    ret->params = strdup(text);
     return CTL_OK;
 }
 
@@ -119,7 +122,7 @@ static int parse_command(char *const *words, unsigned count, struct ctl_request 
     return c->run == NULL ? build_call(ret) : CTL_OK;
 }
 
-/* Sets `command` to the help topic. Mistakes in the rest of the command line do not matter. */
+/* Stores the help topic in ret->command. Errors in the rest of the command line are ignored. */
 static int parse_help(char *const *words, unsigned count, struct ctl_request *ret)
 {
     ret->is_help = true;
@@ -133,7 +136,8 @@ static int parse_help(char *const *words, unsigned count, struct ctl_request *re
     return CTL_OK;
 }
 
-/* Parses --name, --name VALUE, --name=VALUE or -nVALUE at argv[*i]. Returns its row, or NULL with req->error set. */
+/* Parses --name, --name VALUE, --name=VALUE or -nVALUE at argv[*i]. Returns the option's row, or NULL with req->error
+ * set. */
 static const struct ctl_option *parse_option(char **argv, int argc, int *i, struct ctl_request *req)
 {
     const char *word = argv[*i], *value = NULL;
@@ -149,12 +153,12 @@ static const struct ctl_option *parse_option(char **argv, int argc, int *i, stru
         memcpy(field, &yes, sizeof yes);
         return o;
     }
-    /* -h is never a separate value: "halt --yes --reason -h" must not halt the chain. */
+    /* -h is never consumed as an option's value, because "halt --yes --reason -h" must not halt the chain. */
     if (word[len] != '\0')
         value = word + len + (word[len] == '=');
     else if (*i + 1 < argc && strncmp(argv[*i + 1], "--", 2) != 0 && strcmp(argv[*i + 1], "-h") != 0)
         value = argv[++*i];
-    /* A script whose reason is empty must still be able to halt the chain. */
+    /* Only --reason may be empty, so that a script with an unset reason can still halt the chain. */
     const bool may_be_empty = o->field == offsetof(struct ctl_request, reason);
     if (value == NULL || (*value == '\0' && !may_be_empty) || (!o->is_text && !is_number(value))) {
         (void)fail(req, "%s needs a %s: %s %s", o->name, o->is_text ? "value" : "number", o->name, o->value);
@@ -197,7 +201,7 @@ static int check_combination(struct ctl_request *ret)
         ret->run = ctl_watch_status;
     if (ret->is_rolling) {
         ret->run = ctl_rolling_restart;
-        ret->is_dangerous = false; /* it asks after its own checks */
+        ret->is_dangerous = false; /* A rolling restart asks for confirmation itself, after its initial checks. */
     }
     return CTL_OK;
 }

@@ -36,7 +36,8 @@ const struct command *command_next_form(const struct command *c)
     return c + 1 < command_table + command_count && strcmp(c[1].name, c->name) == 0 ? c + 1 : NULL;
 }
 
-/* Whether the words differ by at most one inserted, deleted or replaced letter, or by two swapped neighbours. */
+/* Returns whether the words differ by at most one inserted, deleted or replaced letter, or by one swap of adjacent
+ * letters. */
 static bool is_typo(const char *a, const char *b)
 {
     while (*a != '\0' && *a == *b) {

@@ -4,9 +4,10 @@
 
 #include "rpcd/ctl/command_table.h"
 
-/* The first row with the longest name that `words` begin with, or NULL. */
+/* Returns the first row of the command with which `words` begin, or NULL. A two-word command takes precedence over a
+ * one-word command. */
 const struct command *command_find(char *const *words, unsigned count);
-/* The next row with the same name, or NULL. */
+/* Returns the next row of the same command, which takes other arguments, or NULL. */
 const struct command *command_next_form(const struct command *c);
 
 /* A group is the first word of two-word commands, such as "node". */

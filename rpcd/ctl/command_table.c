@@ -1,4 +1,5 @@
-/* After changing this table, run packaging/generate-docs. Texts mark literals with backticks, as Markdown does. */
+/* After changing this table, run packaging/generate-docs. The help texts mark literals with backticks, as Markdown
+ * does. */
 #include "rpcd/ctl/command_table.h"
 
 const struct command command_table[] = {

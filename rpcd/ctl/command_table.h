@@ -6,28 +6,28 @@
 #include "rpcd/rpc/method_table.h"
 
 enum command_trait {
-    COMMAND_CONFIRMS = 1,        /* asks for confirmation before it runs */
-    COMMAND_CONFIRMS_TWICE = 2,  /* with COMMAND_CONFIRMS: it can discard committed blocks */
-    COMMAND_CONFIRMS_ITSELF = 4, /* its `run` function asks */
-    COMMAND_FOR_LEADER = 8,      /* is forwarded to the leader */
-    COMMAND_LOCAL = 16,          /* contacts no conductor */
-    COMMAND_ONE_FORMAT = 32,     /* --json does not change its output */
+    COMMAND_CONFIRMS = 1,        /* conductorctl asks for confirmation before it runs the command. */
+    COMMAND_CONFIRMS_TWICE = 2,  /* Added to COMMAND_CONFIRMS if the command can discard committed blocks. */
+    COMMAND_CONFIRMS_ITSELF = 4, /* The command's `run` function asks for confirmation. */
+    COMMAND_FOR_LEADER = 8,      /* The command is forwarded to the leader. */
+    COMMAND_LOCAL = 16,          /* The command contacts no conductor. */
+    COMMAND_ONE_FORMAT = 32,     /* --json does not change the command's output. */
 };
 
-/* Rows with the same name are adjacent and differ in their number of arguments. Only the first of them has the fields
- * from `description` on. */
+/* One form of a command. The forms of a command are adjacent rows that differ in their number of arguments. Only the
+ * first form sets `description` and the fields after it. */
 struct command {
-    const char *name; /* one word, or a group and a subcommand */
+    const char *name; /* One word, or a group and a subcommand such as "node stop". */
     const char *args;
     unsigned args_min, args_max;
     unsigned traits;
-    enum method_id method; /* METHOD_COUNT: not a single fixed method */
-    ctl_run_fn run;        /* NULL: the command is one call */
+    enum method_id method; /* The RPC method to call, or METHOD_COUNT if there is no single fixed one. */
+    ctl_run_fn run;        /* The command's implementation, or NULL if the command is a single RPC call. */
     const char *summary;
     const char *description;
-    const char *risks;    /* NULL: the command changes nothing */
-    const char *examples; /* one command line per line */
-    const char *manual;   /* a page in docs/, with an optional anchor */
+    const char *risks;    /* The risks for the help, or NULL if the command is read-only. */
+    const char *examples; /* Example command lines, separated by newlines. */
+    const char *manual;   /* A page in docs/, with an optional anchor. */
 };
 
 extern const struct command command_table[];

@@ -1,4 +1,4 @@
-/* conductorctl: the operator's command line. */
+/* The entry point of conductorctl, the operator's command-line tool. */
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/ctl/call.h"
 #include "rpcd/ctl/command_help.h"
@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Without a leader, rpcd answers an empty name, like the Go op-conductor. */
+/* Explains an empty leader name, with which rpcd answers when no leader is known, as the Go op-conductor does. */
 static int explain_no_leader(const struct ctl_request *req, const cJSON *answer)
 {
     struct conductor_status *status = NULL;
@@ -54,7 +54,8 @@ int main(int argc, char **argv)
 {
     struct ctl_request req;
     char rpc_default[CTL_RPC_SIZE];
-    (void)fd_fill_standard(O_RDONLY); /* read-only, so that writing to a closed stdout still fails */
+    /* Closed standard descriptors are filled with read-only ones, so that writing to a closed stdout still fails. */
+    (void)fd_fill_standard(O_RDONLY);
     ctl_default_rpc(rpc_default, sizeof rpc_default);
     int code = ctl_parse(argc, argv, rpc_default, &req);
     if (code != CTL_OK) {
@@ -72,6 +73,6 @@ int main(int argc, char **argv)
             ctl_hint_unreachable(&req);
     }
     free(req.params);
-    int flushed = ctl_flush(); /* a truncated answer must not look complete */
+    int flushed = ctl_flush(); /* Lost output fails the command, so that a truncated answer does not look complete. */
     return code == CTL_OK ? flushed : code;
 }

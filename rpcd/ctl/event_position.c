@@ -1,4 +1,3 @@
-/* Implements event_position.h. */
 #include "rpcd/ctl/event_position.h"
 
 enum events_progress event_position_advance(struct event_position *p, const cJSON *result)
@@ -7,8 +6,8 @@ enum events_progress event_position_advance(struct event_position *p, const cJSO
     uint64_t next = field_number(result, "next_sequence"), run = field_number(result, "run");
     bool is_restarted = p->is_known && run != p->run;
     p->run = run;
-    /* After a crash, events that did not reach the file lose their numbers, and new events reuse them. So ask again
-     * from the start of the new run. */
+    /* Events that were not yet on disk when the conductor crashed are lost, and the next run reuses their sequence
+     * numbers. To miss none of the new events, ask again from the start of the new run. */
     if (is_restarted && field_number(result, "run_first_sequence") <= p->last) {
         p->last = field_number(result, "run_first_sequence") - 1;
         return EVENTS_ASK_AGAIN;
@@ -17,7 +16,7 @@ enum events_progress event_position_advance(struct event_position *p, const cJSO
     bool is_empty = cJSON_GetArraySize(field_get(result, "events")) == 0;
     if (is_empty && !p->is_known && next > 0)
         p->last = next - 1;
-    if (next <= p->last) /* numbers start again if the file is gone */
+    if (next <= p->last) /* Sequence numbers restart if the conductor's event file was deleted. */
         p->last = 0;
     p->is_known = true;
     return !is_empty && p->last + 1 < next ? EVENTS_MORE : EVENTS_COMPLETE;

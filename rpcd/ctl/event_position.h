@@ -1,25 +1,25 @@
-/* Pure: how far the event record of one node has been read. */
+/* Tracks how far one node's event history has been read, also across restarts of that node. */
 #ifndef OC_RPCD_CTL_EVENT_POSITION_H
 #define OC_RPCD_CTL_EVENT_POSITION_H
 
 #include "rpcd/fields/json_field.h"
 
-/* rpcd's limit for one answer. */
+/* The maximum number of events that rpcd returns in one answer. */
 #define EVENT_PAGE_LIMIT "1000"
 
 struct event_position {
     bool is_known;
-    uint64_t last; /* sequence number of the last event printed */
-    uint64_t run;  /* which start of op-conductor it belongs to */
+    uint64_t last; /* The sequence number of the last event printed. */
+    uint64_t run;  /* The run of op-conductor that sent the last answer. Each start begins a new run. */
 };
 
 enum events_progress {
     EVENTS_COMPLETE,
-    EVENTS_MORE,      /* there are newer ones */
-    EVENTS_ASK_AGAIN, /* do not show this answer */
+    EVENTS_MORE,      /* The node has newer events than those in this answer. */
+    EVENTS_ASK_AGAIN, /* The position was moved back, so discard this answer and ask again. */
 };
 
-/* Takes a result of conductor_events. */
+/* Advances the position past the events in `result`, an answer of conductor_events. */
 enum events_progress event_position_advance(struct event_position *p, const cJSON *result);
 
 #endif

@@ -1,4 +1,4 @@
-/* Finds the conductor to ask, and explains what to do if it does not answer. */
+/* Chooses conductorctl's default RPC address, and explains what to do if no conductor answers there. */
 #include "rpcd/ctl/conductorctl.h"
 
 #include <grp.h>
@@ -8,7 +8,7 @@
 
 #define DEFAULT_PORT "8545"
 
-/* The admin socket of this machine's conductor; "": it has none. */
+/* Returns the path of the local conductor's admin socket, or "" if its configuration disables the socket. */
 static const char *admin_socket(void)
 {
     static char path[CTL_RPC_SIZE];

@@ -1,4 +1,4 @@
-/* Who calls, and whose certificates the caller trusts. */
+/* The user name that conductorctl sends with its calls, and the CAs that it trusts for HTTPS. */
 #include "rpcd/ctl/conductorctl.h"
 #include "shared/curl/authorities.h"
 
@@ -7,7 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Where the installer puts the certificate of the cluster's CA, and pki issue that of the CA for RPC ports. */
+/* The installer puts the certificate of the cluster's CA at CA_PATH, and conductorctl pki issue puts that of the CA for
+ * RPC ports at RPC_CA_PATH. */
 #define CA_PATH "/etc/op-conductor/tls/ca.crt"
 #define RPC_CA_PATH "/etc/op-conductor/tls/rpc/ca.crt"
 
@@ -22,7 +23,8 @@ void ctl_format_user_header(char *ret, size_t size)
         snprintf(ret, size, "X-Conductor-User: %.64s", name);
     else
         snprintf(ret, size, "X-Conductor-User: %u", (unsigned)geteuid());
-    for (char *at = ret; *at != '\0'; at++) /* a line break would begin another header */
+    /* Unprintable characters are replaced, because a line break would inject another header. */
+    for (char *at = ret; *at != '\0'; at++)
         if (*at < ' ' || *at > '~')
             *at = '?';
 }

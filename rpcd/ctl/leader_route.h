@@ -1,4 +1,5 @@
-/* Pure: whether a command can be routed to the leader, and what to do if not. */
+/* Determines from a status whether a command can be forwarded to the leader, and what the operator should do if not.
+ * The "connected node" is the conductor that conductorctl calls directly. */
 #ifndef OC_RPCD_CTL_LEADER_ROUTE_H
 #define OC_RPCD_CTL_LEADER_ROUTE_H
 
@@ -8,20 +9,21 @@
 #define ROUTE_TEXT_SIZE 1024
 
 enum route {
-    ROUTE_OPEN,        /* the status is the leader's */
-    ROUTE_NOT_MEMBER,  /* the node asked is not a member */
-    ROUTE_NO_LEADER,   /* it knows none, or cannot reach it. This may be transient */
-    ROUTE_REJECTED,    /* the leader rejects its calls, usually because their JWT secrets differ */
-    ROUTE_UNSUPPORTED, /* the leader or the node asked runs a release that does not forward calls */
+    ROUTE_OPEN,        /* The leader is reachable, and the status is its own. */
+    ROUTE_NOT_MEMBER,  /* The connected node is not a member. */
+    ROUTE_NO_LEADER,   /* The connected node knows no leader or cannot reach it. This may be transient. */
+    ROUTE_REJECTED,    /* The leader rejects forwarded calls, usually because the JWT secrets differ. */
+    ROUTE_UNSUPPORTED, /* The leader or the connected node runs a release without forwarding. */
 };
 
-/* Records in the status of the node asked why its call to the leader has failed. */
+/* Records in `own`, the connected node's status, why a call that it forwarded to the leader has failed. */
 void route_note_failure(struct conductor_status *own, const struct call *call);
-/* `status` comes from cluster_fetch_status. Unless the route is open, ret_why gets the cause. It may be NULL. */
+/* Classifies a status from cluster_fetch_status. Unless the result is ROUTE_OPEN, `ret_why` receives the cause.
+ * `ret_why` may be NULL. */
 enum route route_check(const struct conductor_status *status, char ret_why[ROUTE_TEXT_SIZE]);
-/* The cause and the next step. */
+/* Writes why a command did not reach the leader, and the operator's next step. */
 void route_explain(const struct conductor_status *status, char ret[ROUTE_TEXT_SIZE]);
-/* Whether a call has failed only because its node is not, or is no longer, the leader. */
+/* Returns whether a call has failed only because its recipient is not, or is no longer, the leader. */
 bool route_was_stale(const struct call *call);
 
 #endif

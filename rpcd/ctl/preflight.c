@@ -32,7 +32,7 @@ bool preflight_has_other_ready(const struct conductor_status *status, const char
     return false;
 }
 
-/* Such a member would transfer leadership again at once. */
+/* Returns whether the member would immediately transfer leadership away again if it received it. */
 static bool declines_leadership(const struct member_status *m, enum ready_reason readiness)
 {
     return m->is_drained || readiness == READY_STOPPED || readiness == READY_WITNESS;
@@ -43,7 +43,8 @@ bool preflight_is_disabled(const struct member_status *m, enum ready_reason read
     return !m->is_voter || declines_leadership(m, readiness) || readiness == READY_PAUSED;
 }
 
-/* A sequencer that does not commit its blocks here, as before a migration, continues whoever leads. */
+/* Returns whether block production depends on this leader. It does not if the sequencer runs without committing its
+ * blocks here, as before a migration, or if the chain is halted anyway. */
 static bool depends_on_leader(const struct conductor_status *status)
 {
     return status->sequencer_active == NODE_YES && status->conductor_enabled != NODE_NO &&
@@ -57,7 +58,6 @@ bool preflight_transfer(const struct conductor_status *status, char ret_why[PREF
         if (m->is_self || !m->is_voter || !m->is_reachable || declines_leadership(m, m->readiness))
             continue;
         can_lead++;
-        /* Other faults may be transient, or leave it able to build blocks. */
         can_sequence += m->readiness != READY_PAUSED && m->readiness != READY_NODE_DOWN &&
                         m->readiness != READY_CONDUCTOR_DISABLED && m->readiness != READY_OTHER_CHAIN &&
                         m->readiness != READY_REJECTS_BLOCK;
@@ -86,7 +86,7 @@ bool confirmed_removed(const struct conductor_status *status, const char *name)
     return status->is_leader && !member_find(status, name)->exists;
 }
 
-/* A new leader without a lease may show a change that no quorum has stored yet. */
+/* The lease is required because a new leader may show a membership change that no quorum has stored yet. */
 bool confirmed_voter(const struct conductor_status *status, const char *name)
 {
     return status->is_leader && status->has_lease && member_find(status, name)->is_voter;

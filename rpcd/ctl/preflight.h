@@ -1,4 +1,5 @@
-/* Pure checks that conductorctl makes before it changes the cluster, and to confirm the change afterwards. */
+/* Checks on a status that conductorctl makes before it changes the cluster, and afterwards to confirm the change. They
+ * have no side effects. */
 #ifndef OC_RPCD_CTL_PREFLIGHT_H
 #define OC_RPCD_CTL_PREFLIGHT_H
 
@@ -6,23 +7,25 @@
 
 #define PREFLIGHT_WHY_SIZE 320
 
-/* Whether the member is reachable, and with `needs_ready` also eligible to take over. If not, ret_why gets a sentence.
- */
+/* Returns whether the member is reachable or, with `needs_ready`, whether it is a voter that is ready to take over. If
+ * not, ret_why receives the reason. */
 bool preflight_target(const struct conductor_status *status, const char *name, bool needs_ready,
                       char ret_why[PREFLIGHT_WHY_SIZE]);
 bool preflight_has_other_ready(const struct conductor_status *status, const char *name);
-/* Whether a member with this readiness will not sequence unless an operator acts. */
+/* Returns whether a member with this readiness reason will not sequence until an operator acts. */
 bool preflight_is_disabled(const struct member_status *m, enum ready_reason readiness);
-/* Whether `transfer` without a target can succeed without stalling the chain. `status` is the leader's. If not, ret_why
- * gets the cause and the next step. */
+/* Returns whether `conductorctl transfer` without a target can succeed without stalling the chain, given the leader's
+ * `status`. If not, ret_why receives the cause and the operator's next step. */
 bool preflight_transfer(const struct conductor_status *status, char ret_why[PREFLIGHT_WHY_SIZE]);
 
-/* Whether the leader has no such member, or the node asked is that member and knows that it was removed. */
+/* Returns whether `status` confirms the removal of `name`: either it is the leader's and lacks the member, or it is
+ * that member's own and says that it was removed. */
 bool confirmed_removed(const struct conductor_status *status, const char *name);
-/* Whether a leader that has applied its log has such a member. */
+/* These return whether `status` comes from a leader with a lease, and lists `name` as a voter or as a non-voter,
+ * respectively. */
 bool confirmed_voter(const struct conductor_status *status, const char *name);
 bool confirmed_nonvoter(const struct conductor_status *status, const char *name);
-/* A member that no longer reports, and was sequencing when it last did. NULL if there is none. */
+/* Returns the name of a member that has stopped sending status reports and was sequencing in its last one, or NULL. */
 const char *preflight_find_unreported_sequencer(const struct conductor_status *status);
 
 #endif

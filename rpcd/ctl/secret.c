@@ -1,4 +1,5 @@
-/* The secret of --rpc.jwt-secret, and the tokens that are made from it. Over the admin socket, nobody needs one. */
+/* Reads the JWT secret (--rpc.jwt-secret), and derives from it the tokens for conductorctl's calls and for
+ * `conductorctl token`. Calls over the admin socket need no token. */
 #include "rpcd/access/token.h"
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/rpc/method_table.h"
@@ -9,10 +10,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Where the installer puts the secret. */
+/* The path at which the installer stores the JWT secret. */
 #define SECRET_PATH "/etc/op-conductor/jwt.hex"
 
-/* Returns their number, or a negative code. */
+/* Reads the local conductor's JWT secrets. Returns their number, or a negative code with a message in `error`. */
 static int read_secrets(uint8_t ret[JWT_SECRETS_MAX][JWT_SECRET_BYTES], char *error, size_t error_size)
 {
     char path[CTL_RPC_SIZE];
@@ -20,7 +21,8 @@ static int read_secrets(uint8_t ret[JWT_SECRETS_MAX][JWT_SECRET_BYTES], char *er
     return jwt_secrets_read(path[0] != '\0' ? path : SECRET_PATH, ret, error, error_size);
 }
 
-/* It allows no more than the call needs, because another program may listen there. */
+/* A read method gets only the read token, and any other method a short-lived JSON web token. This limits the damage if
+ * another program listens at the RPC address. */
 bool ctl_authorize(const char *method, unsigned secret, char *ret, size_t size)
 {
     const struct method *m = method_find(method);
@@ -44,7 +46,8 @@ void ctl_hint_secret(FILE *err)
         fprintf(err, "conductorctl: %s. Use sudo, or set $OP_CONDUCTOR_RPC_JWT_SECRET to a copy of the file\n", error);
 }
 
-/* A script that reads both outputs as one would take a warning for a part of the token. */
+/* Returns whether stdout and stderr go to the same pipe or file. A script that captures both would mistake a warning
+ * for part of the token. */
 static bool are_outputs_joined(void)
 {
     struct stat out, err;

@@ -12,10 +12,10 @@
 #define POLL_PERIOD_MS 100
 #define CALL_TIMEOUT_MS 2000
 #define TIMEOUT_DEFAULT_S 60
-/* Prints nothing if the wait is shorter. */
+/* Progress messages begin only after this time, so that a short wait prints none. */
 #define QUIET_MS 1000
 
-/* Whether the node is in the requested state. If not, ret_why says why. */
+/* Returns whether the node is ready or, with --leading, leads and sequences. If not, ret_why receives the reason. */
 static bool is_reached(const struct ctl_request *req, const struct conductor_status *s, char *ret_why, size_t size)
 {
     const char *leader = s->leader_id, *reason = s->readiness_name;
@@ -49,7 +49,8 @@ int ctl_wait_ready(const struct ctl_request *req)
     for (;;) {
         struct conductor_status *status = NULL;
         int code = ctl_ask_status(NULL, req, CALL_TIMEOUT_MS, &status);
-        if (code == CTL_REFUSED) /* for want of a token: waiting does not help, so say why */
+        /* The token is missing or wrong. Waiting cannot help, so repeat the call to print the reason. */
+        if (code == CTL_REFUSED)
             return ctl_ask_status(stderr, req, CALL_TIMEOUT_MS, &status);
         if (code != CTL_OK)
             snprintf(why, sizeof why, "%.200s does not answer",

@@ -1,4 +1,3 @@
-/* Implements json_field.h. */
 #include "rpcd/fields/json_field.h"
 
 #include "shared/base/control_char.h"

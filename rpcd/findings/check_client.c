@@ -1,11 +1,12 @@
-/* Checks the kind of consensus client, and what keeps it from accepting blocks. */
+/* Checks the kind of consensus client, and the faults that keep it from importing blocks. */
 #include "rpcd/findings/findings.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <time.h>
 
-/* A byte of a transaction costs at least this much gas since Isthmus, and is two characters in JSON. */
+/* Since Isthmus, a byte of transaction data costs at least this much gas, so the gas limit bounds the size of a
+ * block. */
 #define GAS_PER_BYTE 10
 #define SET_ENGINE "set --engine.rpc and --engine.jwt-secret on the conductors"
 
@@ -30,8 +31,9 @@ static void check_kind(struct doctor_report *r, const struct conductor_status *s
                       "the client is %s: %s", client->name, client->caveat);
 }
 
-/* This is only advice, because most chains have such a gas limit, and scripts expect exit code 0 from a healthy
- * cluster. */
+/* Advises setting --engine.rpc if the gas limit allows blocks that are too large to replay through op-node's RPC, where
+ * each byte takes two hex digits. It is not a warning, because most chains have such a gas limit, and scripts expect
+ * exit code 0 from a healthy cluster. */
 static void check_block_size(struct doctor_report *r, const struct conductor_status *s)
 {
     const uint64_t max_bytes = client_of(s->client.kind)->request_max_bytes / 2, gas_limit = s->client.gas_limit;
@@ -61,7 +63,8 @@ static void check_engine(struct doctor_report *r, const struct conductor_status 
         doctor_pass(r, FINDING_ENGINE_UNUSABLE, "the Engine API accepts this conductor's JWT");
 }
 
-/* A fork that the chain has survived is only advice, or a chain with forks of its own would never pass doctor. */
+/* Reports a hard fork that this release does not know. Once the fork is active, the finding is only advice, because a
+ * chain with custom forks would otherwise never pass doctor. */
 static void check_forks(struct doctor_report *r, const struct conductor_status *s)
 {
     const time_t activation = (time_t)s->unknown_fork.time_s;
@@ -83,7 +86,8 @@ static void check_forks(struct doctor_report *r, const struct conductor_status *
             s->unknown_fork.name, when);
 }
 
-/* The block is retained, so discarding it is a last resort, and pointless while another op-node has it. */
+/* Reports a block that is too large to replay. Discarding it is mentioned only as a last resort, because its payload is
+ * retained, and only if consensus gives recovery advice, because otherwise another op-node has the block. */
 static void report_too_large(struct doctor_report *r, const struct conductor_status *s)
 {
     char fix[DOCTOR_FIX_SIZE];
@@ -140,7 +144,7 @@ static void check_fault(struct doctor_report *r, const struct conductor_status *
     }
 }
 
-/* For a client that does not notice when an L1 reorg orphans its blocks. */
+/* These checks apply to a client that does not notice when an L1 reorg orphans its blocks. */
 static void check_orphaned_blocks(struct doctor_report *r, const struct conductor_status *s)
 {
     const char *name = client_of(s->client.kind)->name;

@@ -38,7 +38,7 @@ static void check_quorum(struct doctor_report *r, const struct conductor_status 
 static void check_failover_targets(struct doctor_report *r, const struct conductor_status *s)
 {
     unsigned ready = 0;
-    FOR_EACH_MEMBER (m, s) /* a hang has a finding of its own */
+    FOR_EACH_MEMBER (m, s)
         ready += m->is_voter && m->is_current && (expected_ready(s, m) || member_op_node_hangs(m));
     if (s->voters > 1 && ready < 2)
         doctor_add(r, ready == 0 ? DOCTOR_ERROR : DOCTOR_WARNING, FINDING_NO_FAILOVER_TARGET,
@@ -47,7 +47,8 @@ static void check_failover_targets(struct doctor_report *r, const struct conduct
                               : "there is no failover target: no other voter is ready to take over");
 }
 
-/* A halt, a leader that is not ready, and this node's own wait have their own findings. */
+/* Reports a missing, unconfirmed or idle leader. A halt, an unready leader and this node's own wait reason are reported
+ * by other checks. */
 static void check_leader(struct doctor_report *r, const struct conductor_status *s)
 {
     char fix[DOCTOR_FIX_SIZE];
@@ -55,7 +56,8 @@ static void check_leader(struct doctor_report *r, const struct conductor_status 
     if (!s->has_leader)
         doctor_add(r, DOCTOR_ERROR, FINDING_NO_LEADER, CHECK_QUORUM,
                    "this node knows no leader, so it cannot commit blocks");
-    else if (s->is_leader && !s->has_lease && !s->is_transferring) /* long before the others count as unreachable */
+    /* The lease expires long before the other voters count as unreachable. */
+    else if (s->is_leader && !s->has_lease && !s->is_transferring)
         doctor_add(r, DOCTOR_ERROR, FINDING_LEADER_UNCONFIRMED, "if this persists, " CHECK_QUORUM,
                    "no quorum confirms that this node is the leader, so it cannot commit blocks");
     else if (!s->is_leader && !expected_no_blocks(s) && s->leader->readiness == READY_OK && !s->leader->is_sequencing)
@@ -64,8 +66,9 @@ static void check_leader(struct doctor_report *r, const struct conductor_status 
         doctor_pass(r, FINDING_NO_LEADER, "%s leads", s->leader_id);
 }
 
-/* After admin_overrideLeader, op-node commits no blocks until it is restarted. An op-node on another branch is also
- * ahead of the consensus head, but it builds nothing. */
+/* Detects a leader whose op-node builds blocks without committing them, as it does after admin_overrideLeader until it
+ * is restarted. An op-node on another branch is excluded: it can also be ahead of the consensus head, but it builds
+ * nothing. */
 static void check_commits(struct doctor_report *r, const struct conductor_status *s)
 {
     const struct member_status *leader = s->leader;
@@ -80,7 +83,8 @@ static void check_commits(struct doctor_report *r, const struct conductor_status
                    leader->id, leader->unsafe_head.number, s->consensus_head.number);
 }
 
-/* Only the leader knows what it waits for, so a follower would otherwise describe a stalled chain as running. */
+/* Reports a stall that no earlier finding explains. Only the leader knows its own wait reason, so without this check a
+ * follower would describe a stalled chain as running. */
 static void check_progress(struct doctor_report *r, const struct conductor_status *s)
 {
     const struct member_status *leader = s->leader;
@@ -98,7 +102,8 @@ static void check_progress(struct doctor_report *r, const struct conductor_statu
                s->head_unchanged_ms / 1000, member_op_node_hangs(leader) ? ", because its op-node hangs" : "");
 }
 
-/* A leader replicates the missing entries again. Without a leader, they may be the reason why there is none. */
+/* Reports a lost log tail. With a leader it is a warning, because the leader replicates the missing entries again.
+ * Without a leader it is an error, because this node's restricted vote may be what prevents an election. */
 static void check_log_tail(struct doctor_report *r, const struct conductor_status *s)
 {
     char names[200] = "";
@@ -128,7 +133,8 @@ static void check_feature_level(struct doctor_report *r, const struct conductor_
                    "when you no longer need to be able to downgrade, upgrade that node or remove its --raft.max-level",
                    "%s keeps the cluster at feature level %" PRIu64 ", and this release supports level %" PRIu64, m->id,
                    m->level, s->highest_level);
-    /* A restarted node learns the cluster's level only when a leader has committed its log. */
+    /* This case requires a leader, because a restarted node learns the cluster's feature level only once a leader has
+     * committed its log. */
     else if (m->level == 0 && s->level < s->highest_level && s->has_leader)
         doctor_add(r, DOCTOR_WARNING, FINDING_FEATURE_LEVEL, "start that node. formats.md lists what each level adds",
                    "%s has not announced its feature level, so the cluster stays at level %" PRIu64 " of %" PRIu64,

@@ -5,7 +5,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* Providers often differ by a block or two, and a fast L1 adds many blocks between two checks. */
+/* An L1 endpoint counts as stuck only if it exceeds both of these lags. Providers often differ by a block or two, and a
+ * fast L1 adds many blocks between two checks. */
 #define ENDPOINT_LAG_MAX_BLOCKS 5
 #define ENDPOINT_LAG_MAX_S 30
 #define NAMES_SIZE 160
@@ -26,7 +27,7 @@ static void check_chain(struct doctor_report *r, const struct conductor_status *
         doctor_add(r, DOCTOR_ERROR, FINDING_OTHER_CHAIN, fix, "op-node of %s follows another chain", m->id);
 }
 
-/* Reports each group once, at its first member. */
+/* Reports members that share one op-node. Each such group is reported once, when `m` is its first member. */
 static void check_shared_op_node(struct doctor_report *r, const struct conductor_status *s,
                                  const struct member_status *m)
 {
@@ -76,7 +77,8 @@ static void check_endpoint(struct doctor_report *r, const struct conductor_statu
             m->l1.head.number, m->l1.lag);
 }
 
-/* A voter sees L1 through its op-node or through --l1.rpc, so only a witness can have no view of it. */
+/* Checks that a quorum could still attest an L1 reorg after a sequencer fails. A voter gets its view of L1 from its
+ * op-node or from --l1.rpc, so only a witness can lack one. */
 static void check_attesting_voters(struct doctor_report *r, const struct conductor_status *s)
 {
     char without_endpoint[NAMES_SIZE] = "", without_view[NAMES_SIZE] = "";

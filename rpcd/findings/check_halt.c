@@ -1,4 +1,4 @@
-/* Reports what operators have done to the whole cluster: halts, drains, and pausing every sequencer. */
+/* Reports the operator actions that affect the whole cluster: halts, drains, and pauses of all voters. */
 #include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/findings.h"
 
@@ -7,7 +7,8 @@
 
 #define RESUME "when the chain may continue, run conductorctl resume"
 
-/* In UTC, because the status page and conductorctl may run in different time zones. */
+/* Writes " since TIME", or "" if the halt's start is unknown. The time is in UTC, because the status page and
+ * conductorctl may run in different time zones. */
 static void describe_start(const struct status_halt *halt, char *ret, size_t size)
 {
     const time_t since = (time_t)(halt->wall_ms / 1000);

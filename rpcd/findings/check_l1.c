@@ -1,10 +1,11 @@
-/* Checks whether batches reach L1, what the op-nodes see of L1, and whether they are on the same branch. */
+/* Checks whether batches reach L1, whether the op-nodes' L1 heads are current, and whether the op-nodes are on the same
+ * branch. */
 #include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/findings.h"
 
 #include <inttypes.h>
 
-/* 15 slots of Ethereum, which never misses that many in a row. */
+/* An L1 head older than this is stale. It equals 15 slots, and Ethereum never misses that many in a row. */
 #define L1_LAG_MAX_S 180
 
 static void check_safe_head(struct doctor_report *r, const struct conductor_status *s)
@@ -23,7 +24,8 @@ static void check_safe_head(struct doctor_report *r, const struct conductor_stat
         doctor_pass(r, FINDING_SAFE_HEAD_LAG, "the safe head is %" PRIu64 " s behind the unsafe head", s->safe_lag_s);
 }
 
-/* The timestamp of the L1 head of a member's op-node. 0: it is unknown or stale, or belongs to another chain. */
+/* Returns the timestamp of the L1 head of a member's op-node, or 0 if that head is unknown, outdated or from another
+ * chain. */
 static uint64_t l1_time_s(const struct member_status *m)
 {
     return m->is_current && m->readiness != READY_OTHER_CHAIN && !expected_stale_heads(m) ? m->l1_timestamp : 0;
@@ -55,7 +57,8 @@ static const struct status_range *find_discarded(const struct conductor_status *
     return NULL;
 }
 
-/* A fork does not imply an L1 fault: when the cluster discards invalid blocks, their builder stays on them. */
+/* Reports a member whose op-node is on another branch. The fix does not presume an L1 fault, because an op-node also
+ * stays on its own invalid blocks after the cluster has discarded them. */
 static void report_fork(struct doctor_report *r, const struct conductor_status *s, const struct member_status *m)
 {
     static const char fix[] = "if this persists, look for discarded blocks in conductorctl timeline, and for invalid "
@@ -82,6 +85,7 @@ void doctor_check_l1(struct doctor_report *r, const struct conductor_status *s)
     check_safe_head(r, s);
     check_l1_heads(r, s);
     FOR_EACH_MEMBER (m, s)
-        if (m->is_forked && m->readiness != READY_OTHER_CHAIN) /* that has its own finding */
+        /* check_evidence.c reports an op-node on another chain. */
+        if (m->is_forked && m->readiness != READY_OTHER_CHAIN)
             report_fork(r, s, m);
 }

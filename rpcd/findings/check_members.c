@@ -73,7 +73,8 @@ static void check_readiness(struct doctor_report *r, const struct conductor_stat
                m->readiness_name);
 }
 
-/* A member on another branch or chain may have a higher head, which the others should not follow. */
+/* Reports a member whose unsafe head lags the highest one. Members on another branch or chain are left out of the
+ * comparison, because the others should not follow their heads. */
 static void check_lag(struct doctor_report *r, const struct conductor_status *s, const struct member_status *m)
 {
     uint64_t highest = 0;
@@ -125,7 +126,7 @@ void doctor_check_members(struct doctor_report *r, const struct conductor_status
 void doctor_check_disks(struct doctor_report *r, const struct conductor_status *s)
 {
     const struct base_intervals pace = {.election_ms = s->election_timeout_ms};
-    if (pace.election_ms == 0) /* an earlier release, or consensus is down */
+    if (pace.election_ms == 0) /* The node runs an earlier release, or its consensus process is down. */
         return;
     FOR_EACH_MEMBER (m, s) {
         const uint64_t disk_ms = m->is_self ? s->disk_ms : m->is_current ? m->disk_ms : 0;

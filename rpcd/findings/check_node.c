@@ -1,4 +1,4 @@
-/* Checks the node that was asked: its processes, its op-node and its local settings. */
+/* Checks the node that sent the status: its processes, its op-node and its local settings. */
 #include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/findings.h"
 #include "rpcd/report/status_names.h"
@@ -51,7 +51,8 @@ static void check_processes(struct doctor_report *r, const struct conductor_stat
         doctor_pass(r, FINDING_PROCESS_DOWN, "all processes are running");
 }
 
-/* `health` names only the first failing check, so an expected failure could hide a real one. */
+/* Checks the health of a node whose head is stale for an expected reason, such as a halt. All failing checks are
+ * examined, because s->health names only the first, and the expected failure could mask a real one. */
 static void check_health_with_old_head(struct doctor_report *r, const struct conductor_status *s)
 {
     const uint32_t others = s->self->failing & ~HEALTH_BITS_OF_AGE;
@@ -138,8 +139,8 @@ static void check_op_node(struct doctor_report *r, const struct conductor_status
                    "op-node sequences although this node is not the leader");
 }
 
-/* The sender need not be the sequencer. If a block was committed since, this is only advice, so that a stray request
- * does not change doctor's exit code. */
+/* Reports a recent commit that rpcd could not decode. Any caller can send one, so it is only advice if a block has been
+ * committed since. A stray request thus does not change doctor's exit code. */
 static void check_unreadable_commit(struct doctor_report *r, const struct conductor_status *s)
 {
     static const char fix[] =
@@ -160,7 +161,7 @@ static void check_unreadable_commit(struct doctor_report *r, const struct conduc
         doctor_add(r, is_stalled ? DOCTOR_ERROR : DOCTOR_WARNING, FINDING_COMMIT_UNREADABLE, fix, "%s", text);
 }
 
-/* Covers the readiness reasons that no other check explains. */
+/* Reports the readiness reasons that no other check explains. */
 static void check_readiness(struct doctor_report *r, const struct conductor_status *s)
 {
     if (s->readiness == READY_SPLIT_BRAIN)
@@ -178,7 +179,8 @@ static void check_readiness(struct doctor_report *r, const struct conductor_stat
                    "op-node has rewound its unsafe head, and the cluster waits for evidence of an L1 reorg");
 }
 
-/* conductorctl resume also ends a halt, so it must not be advised for a mere pause while there may be one. */
+/* Reports a stop, a pause or an override. During a halt, the fix for a pause avoids `conductorctl resume`, which would
+ * also end the halt. */
 static void check_operator_mode(struct doctor_report *r, const struct conductor_status *s)
 {
     if (s->is_stopped)
@@ -230,7 +232,7 @@ static void check_flashblocks(struct doctor_report *r, const struct conductor_st
 {
     const struct status_flashblocks *relay = &s->flashblocks;
     enum doctor_severity severity = DOCTOR_OK;
-    if (!relay->is_configured || relay->is_down) /* check_processes reports that */
+    if (!relay->is_configured || relay->is_down) /* check_processes reports a relay that is down. */
         return;
     if (relay->lacks_source || (relay->is_silent && s->wait != WAIT_SAFE_HEAD && !expected_no_blocks(s)))
         severity = s->sequencer_active == NODE_YES && !expected_catch_up(s, s->self) ? DOCTOR_ERROR : DOCTOR_WARNING;

@@ -1,4 +1,5 @@
-/* Names a standby whose promotion would improve the cluster's fault tolerance. */
+/* Suggests a non-voter whose promotion would improve the cluster's fault tolerance. Messages and the finding's code
+ * call a non-voter "standby". */
 #include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/findings.h"
 
@@ -23,8 +24,8 @@ static const struct member_status *find_non_voter(const struct conductor_status 
     return best != NULL ? best : witness;
 }
 
-/* An unreachable voter is demoted first, because a promotion alone would raise the quorum. A reachable one is demoted
- * last, because its vote still counts. */
+/* The order of the suggested commands matters. An unreachable voter is demoted before the promotion, which alone would
+ * raise the quorum. A reachable voter is demoted after the promotion, because its vote is still useful. */
 void doctor_check_non_voters(struct doctor_report *r, const struct conductor_status *s)
 {
     const struct member_status *unreachable = NULL, *unready = NULL;
@@ -33,7 +34,8 @@ void doctor_check_non_voters(struct doctor_report *r, const struct conductor_sta
     FOR_EACH_MEMBER (m, s) {
         if (!m->is_voter)
             continue;
-        if (can_take_over(s, m) || (m->is_current && m->readiness == READY_PAUSED)) /* a resume is the simpler fix */
+        /* A paused voter counts as ready, because resuming it is simpler than replacing it. */
+        if (can_take_over(s, m) || (m->is_current && m->readiness == READY_PAUSED))
             ready++;
         else if (!m->is_reachable)
             unreachable = m;
@@ -41,7 +43,8 @@ void doctor_check_non_voters(struct doctor_report *r, const struct conductor_sta
             unready = m;
     }
     const struct member_status *non_voter = find_non_voter(s, ready >= 2);
-    if (non_voter == NULL || !s->has_leader || s->reachable_voters < s->quorum) /* no change could be committed */
+    /* Without a leader and a quorum, no membership change could be committed. */
+    if (non_voter == NULL || !s->has_leader || s->reachable_voters < s->quorum)
         return;
     if (s->voters % 2 == 0) {
         snprintf(fix, sizeof fix, "run conductorctl add-voter %.128s", non_voter->id);

@@ -1,4 +1,4 @@
-/* Checks that committed blocks are of use outside the cluster: they are published, and they include transactions. */
+/* Checks that committed blocks are published by gossip, and that they include transactions. */
 #include "rpcd/findings/findings.h"
 
 #include <inttypes.h>
@@ -34,7 +34,7 @@ void doctor_check_publishing(struct doctor_report *r, const struct conductor_sta
                    "%s commits blocks, but they are not published. No follower receives them by gossip, so its signer "
                    "or the P2P network has probably failed",
                    leader->id);
-        return; /* this explains what the other members report */
+        return; /* The followers' missing gossip is only a symptom, so it is not reported. */
     }
     FOR_EACH_MEMBER (m, s)
         if (m->is_current)

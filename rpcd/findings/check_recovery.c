@@ -1,6 +1,6 @@
-/* The findings that may lead to discarding blocks. Consensus decides what is advised and what it costs
- * (consensus/recovery/recovery_advice.h). Where the decision needs a fact that only the operator can get, the command
- * that is named is a dry run. */
+/* The findings that may lead an operator to discard blocks. Consensus computes the recovery advice and its cost
+ * (consensus/recovery/recovery_advice.h). Where the decision depends on a fact that only the operator can establish,
+ * the fix suggests a dry run first. */
 #include "rpcd/findings/findings.h"
 #include "rpcd/report/phrase.h"
 #include "shared/base/min_max.h"
@@ -74,7 +74,8 @@ static void check_missing_blocks(struct doctor_report *r, const struct conductor
                    "the chain is stalled: no op-node has the blocks from %" PRIu64 " to %" PRIu64
                    ", and waiting will not bring them back. %s",
                    highest + 1, head, cost_of(s));
-    else if (s->majority_head.is_known) /* releases up to 0.2.0 set it after a stall of 5 s */
+    /* Releases up to 0.2.0 give no recovery advice, and set majority_head after any stall of 5 s. */
+    else if (s->majority_head.is_known)
         doctor_add(r, DOCTOR_ERROR, FINDING_BLOCKS_LOST,
                    "wait until op-node has derived all batches from L1: this node's release cannot tell whether it "
                    "has. See " PROCEDURE,

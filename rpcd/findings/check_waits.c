@@ -1,4 +1,4 @@
-/* Explains why a node does not act: what it waits for, and whether it is in hold-down. */
+/* Explains why a node does not act, by reporting its wait reason and its hold-down. */
 #include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/findings.h"
 #include "rpcd/report/phrase.h"
@@ -7,8 +7,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* The steps of a start or a transfer have no entry, because each has a deadline. WAIT_OPERATOR and WAIT_HALT have their
- * own findings, which know when a resume would do harm. */
+/* The finding and the fix for each wait reason. The steps of a sequencer start or a transfer have no entry, because
+ * they end at a deadline. WAIT_OPERATOR and WAIT_HALT have none because other checks report them, and avoid advising a
+ * resume that would do harm. */
 static const struct remedy {
     enum finding_id id;
     const char *fix;
@@ -46,7 +47,7 @@ static const struct remedy {
     [WAIT_REASON_COUNT] = {FINDING_WAITING, "use the conductorctl of that node's release, which knows this reason"},
 };
 
-/* op-node does not say why it builds nothing, so this lists the facts that may explain it. */
+/* Lists the facts that may explain a stall, because op-node does not report why it builds no blocks. */
 static void describe_stall(const struct conductor_status *s, char ret[DOCTOR_TEXT_SIZE])
 {
     const char *comma = "";
@@ -73,9 +74,9 @@ static void check_wait(struct doctor_report *r, const struct conductor_status *s
     if (remedy->id == FINDING_NONE || member_op_node_hangs(s->self))
         return;
     if (s->wait == WAIT_BETTER_VOTER && expected_no_blocks(s))
-        return; /* "halted" or "drained" says why */
+        return; /* The finding "halted" or "drained" already explains the wait. */
     if (s->wait == WAIT_OTHER_SEQUENCER && s->readiness == READY_SPLIT_BRAIN)
-        return; /* "split_brain" has the steps for a new cluster */
+        return; /* The finding "split_brain" already has the fix for a new cluster. */
     if (s->wait == WAIT_SAFE_HEAD || s->wait == WAIT_BETTER_VOTER)
         describe_stall(s, facts);
     doctor_add(r, remedy->id == FINDING_WAITING ? DOCTOR_WARNING : DOCTOR_ERROR,

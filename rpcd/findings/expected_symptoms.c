@@ -18,7 +18,8 @@ struct sequencer_counts expected_count_sequencers(const struct conductor_status 
     return count;
 }
 
-/* Without a leader, the chain would stall with or without the drains. */
+/* If undrained voters exist but none is available, the drains are blamed only while there is a leader. Without one, the
+ * chain would stall regardless of the drains. */
 bool expected_stall_by_drain(const struct conductor_status *s)
 {
     const struct sequencer_counts count = expected_count_sequencers(s);
@@ -26,15 +27,16 @@ bool expected_stall_by_drain(const struct conductor_status *s)
            conductor_status_find_sequencer(s) == NULL;
 }
 
-/* During a halt by pausing, a sequencer that was started by hand still commits. */
+/* During a halt by pausing, blocks are still expected if an operator has started a sequencer manually. */
 bool expected_no_blocks(const struct conductor_status *s)
 {
     return s->halt.kind == HALT_ORDERED ||
            (s->halt.kind == HALT_PAUSED && conductor_status_find_sequencer(s) == NULL) || expected_stall_by_drain(s);
 }
 
-/* A leader that has missed its deadline loses ELIGIBILITY_FULL, one that gains no ground reports is_behind, and one
- * that waits at --sequencer.max-safe-lag fails HEALTH_SAFE_LAG. */
+/* Returns whether the leader's status report shows no obstacle to building blocks. A leader that has missed its
+ * progress deadline is no longer fully eligible, one whose old head is not catching up reports is_behind, and one that
+ * waits at --sequencer.max-safe-lag fails HEALTH_SAFE_LAG. */
 static bool can_build(const struct member_status *leader)
 {
     return leader->is_current && leader->eligibility == ELIGIBILITY_FULL && !leader->is_behind &&
@@ -42,15 +44,17 @@ static bool can_build(const struct member_status *leader)
            (leader->failing & HEALTH_BIT(HEALTH_SAFE_LAG)) == 0;
 }
 
-/* This ignores the progress deadline, which can grow to minutes. Just after a halt, the head is as old as the halt, so
- * a leader that is still starting its sequencer is not overdue unless it replaces a late one. */
+/* The limit is independent of the progress deadline, which can grow to minutes. Just after a halt, the consensus head
+ * is as old as the halt. A leader that is still starting its sequencer is therefore not overdue, unless it replaces a
+ * late leader. */
 bool expected_block_is_overdue(const struct conductor_status *s)
 {
     const bool is_starting = can_build(s->leader) && !s->leader->is_sequencing && s->leader->timeouts == 0;
     return !is_starting && s->head_unchanged_ms > max_u64(LIMIT_RECOVERY_MS, 2 * s->block_time_ms);
 }
 
-/* A follower may trail a leader that builds at full speed, but not one that has caught up. */
+/* A follower that is behind is excused only while the leader itself is still catching up, and thus builds at full
+ * speed. */
 bool expected_catch_up(const struct conductor_status *s, const struct member_status *m)
 {
     const struct member_status *leader = s->leader;

@@ -1,34 +1,37 @@
-/* Which symptoms are expected during a halt or a drain, while the chain catches up afterwards, and while an op-node is
- * down. The checks do not report these as faults. */
+/* Determines which symptoms are expected during a halt or a drain, while the chain catches up afterwards, and while an
+ * op-node is down. The checks do not report expected symptoms as faults. */
 #ifndef OC_RPCD_FINDINGS_EXPECTED_SYMPTOMS_H
 #define OC_RPCD_FINDINGS_EXPECTED_SYMPTOMS_H
 
 #include "rpcd/report/conductor_status.h"
 
-/* The health checks that fail merely because the newest block is old. rollup-boost checks the age of its head, too. */
+/* The health checks that fail merely because the newest block is old. They include rollup-boost's, because it also
+ * checks the age of its head. */
 #define HEALTH_BITS_OF_AGE                                                                                             \
     (HEALTH_BIT(HEALTH_UNSAFE_LAG) | HEALTH_BIT(HEALTH_SAFE_LAG) | HEALTH_BIT(HEALTH_BOOST_PARTIAL) |                  \
      HEALTH_BIT(HEALTH_BOOST_UNHEALTHY))
 
-/* Counts the voters other than witnesses. */
+/* The numbers of voters in each state, not counting witnesses. */
 struct sequencer_counts {
     unsigned drained, undrained;
-    unsigned available; /* undrained, reporting, not stopped, and with a running op-node */
-    unsigned paused;    /* of those available */
+    unsigned available; /* Undrained voters that send status reports, are not stopped, and have a running op-node. */
+    unsigned paused;    /* Available voters that are paused. */
 };
 
 struct sequencer_counts expected_count_sequencers(const struct conductor_status *s);
-/* Whether the chain is stalled only because every available sequencer is drained. */
+/* Returns whether the chain is stalled only because every voter that could sequence is drained. */
 bool expected_stall_by_drain(const struct conductor_status *s);
-/* Whether no blocks are due, because of a halt or of drains. */
+/* Returns whether no blocks are due, because of a halt or because of drains. */
 bool expected_no_blocks(const struct conductor_status *s);
-/* Whether the consensus head is old enough for a stall, provided that blocks are due. */
+/* Returns whether the consensus head has been unchanged for long enough to indicate a stall, provided that blocks are
+ * due. */
 bool expected_block_is_overdue(const struct conductor_status *s);
-/* Whether an old head on this member only means that the leader is still building the blocks that it missed. */
+/* Returns whether the member's stale head only means that the leader is still building the blocks missed during a halt
+ * or stall. */
 bool expected_catch_up(const struct conductor_status *s, const struct member_status *m);
-/* Whether the member's op-node does not answer, so that all its heads are those of its last answer. */
+/* Returns whether the member's op-node is down or hangs, so that its reported heads are outdated. */
 bool expected_stale_heads(const struct member_status *m);
-/* Whether the member is ready, or would be without a halt, a drain or a catch-up. */
+/* Returns whether the member is ready, or would be ready without a halt, a drain or the chain's catching up. */
 bool expected_ready(const struct conductor_status *s, const struct member_status *m);
 
 #endif

@@ -1,4 +1,4 @@
-/* The list of findings, their priority and their JSON. */
+/* Collects findings in a report, picks the most important one, and encodes them as JSON. */
 #include "rpcd/findings/findings.h"
 
 #include <stdarg.h>
@@ -17,7 +17,8 @@ static const struct {
 #undef FINDING
 };
 
-/* `remedy` is the fix, or with DOCTOR_OK the advice. */
+/* Appends a finding to the report. `remedy` is the fix of a warning or an error. With DOCTOR_OK it is advice, or "" for
+ * a check that has passed. */
 __attribute__((format(printf, 5, 0))) static void add(struct doctor_report *r, enum doctor_severity severity,
                                                       enum finding_id id, const char *remedy, const char *format,
                                                       va_list args)
@@ -113,7 +114,8 @@ cJSON *doctor_report_to_json(const struct doctor_report *r)
 
 struct doctor_report *doctor_check_status(const struct conductor_status *s)
 {
-    struct doctor_report *r = malloc(sizeof *r); /* not zeroed, so that only the findings in use take memory */
+    /* The large report is not zeroed, so that only the findings in use occupy memory. */
+    struct doctor_report *r = malloc(sizeof *r);
     if (r == NULL)
         return NULL;
     r->count = 0;

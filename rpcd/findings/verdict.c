@@ -29,7 +29,8 @@ struct member_state verdict_member_state(const struct conductor_status *s, const
     return (struct member_state){ready_reason_texts(own)->name, ready_reason_texts(own)->state, false};
 }
 
-/* An override is the operator's answer to an outage, and a stopped node serves nobody, so both go first. */
+/* Returns the finding that the verdict quotes, or NULL. A stop or an override takes precedence over an outage: a
+ * stopped node never sequences, and an override is the operator's response to the outage. */
 static const struct doctor_finding *find_headline(const struct doctor_report *r)
 {
     for (const struct doctor_finding *f = r->findings; f < r->findings + r->count; f++)
@@ -38,7 +39,7 @@ static const struct doctor_finding *find_headline(const struct doctor_report *r)
     return doctor_find_outage(r);
 }
 
-/* Adds the first sentence of the finding. A member's name keeps its case. */
+/* Appends the first sentence of the finding, and capitalizes it unless it begins with a member's name. */
 static void append_finding(const struct conductor_status *s, const struct doctor_finding *f, struct verdict *v)
 {
     const char *end = strstr(f->text, ". ");
@@ -88,7 +89,7 @@ void verdict_summarize(const struct conductor_status *s, const struct doctor_rep
         APPEND(ret, "The chain is halted. %s leads, and waits for an operator to end the halt.", s->leader_id);
     } else if (s->halt.kind == HALT_PAUSED && !s->leader->is_sequencing) {
         APPEND(ret, "The chain is halted. %s leads, but all conductors are paused.", s->leader_id);
-    } else if (s->is_leader && s->wait != WAIT_NONE) { /* only its own conductor knows what a leader waits for */
+    } else if (s->is_leader && s->wait != WAIT_NONE) { /* Only the leader's own status has the leader's wait reason. */
         APPEND(ret, "%s leads, and waits for %s.", s->leader_id, s->wait_text);
     } else if (!s->leader->is_sequencing) {
         APPEND(ret, "%s leads, but its sequencer is not running (%s).", s->leader_id,

@@ -1,5 +1,6 @@
-/* The state of the cluster in one sentence, for conductorctl status and the status page. It is derived from doctor's
- * findings: it is never good while doctor warns, and bad only if doctor reports an error. */
+/* Summarizes the state of the cluster in one sentence, for conductorctl status and the status page. The verdict is
+ * derived from doctor's findings: it is never good while doctor warns, and it is bad only if doctor reports an
+ * error. */
 #ifndef OC_RPCD_FINDINGS_VERDICT_H
 #define OC_RPCD_FINDINGS_VERDICT_H
 
@@ -7,8 +8,8 @@
 
 enum verdict_level {
     VERDICT_GOOD,
-    VERDICT_WARN, /* something needs attention, or leadership is moving */
-    VERDICT_BAD,  /* no block is being committed, as far as this node can tell */
+    VERDICT_WARN, /* Something needs attention, or leadership is moving. */
+    VERDICT_BAD,  /* No blocks are being committed, as far as this node can tell. */
 };
 
 struct verdict {
@@ -17,11 +18,12 @@ struct verdict {
 };
 
 void verdict_summarize(const struct conductor_status *s, const struct doctor_report *r, struct verdict *ret);
-/* "good", "warn" or "bad". */
+/* Returns "good", "warn" or "bad". */
 const char *verdict_level_name(enum verdict_level level);
 
-/* A member's readiness reason, or what overrules it: "unreachable", "no_quorum" or "no_leader". A member reports only
- * on its own op-node, so it calls itself ready even in a cluster that cannot commit. */
+/* The state to display for a member. It is the member's readiness reason, unless "unreachable", "no_quorum" or
+ * "no_leader" overrules that. A member reports only on its own op-node, so it calls itself ready even in a cluster that
+ * cannot commit. */
 struct member_state {
     const char *code, *text;
     bool is_overruled;

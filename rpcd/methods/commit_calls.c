@@ -17,25 +17,28 @@
 #include <strings.h>
 
 #define COMMITS_MAX 64
-/* How often held commits check whether they can be sent. */
+/* The interval at which rpcd checks whether held commits can be sent. */
 #define HOLD_PERIOD_MS 2
-/* The delay before a commit that consensus returned is sent again. */
+/* The delay before a commit is sent again after a transient error from consensus. */
 #define RETRY_NS UINT64_C(5000000)
-/* How long rpcd waits for consensus after a commit's deadline. The supervisor replaces a hung process much sooner. */
+/* How long after a commit's deadline rpcd still waits for consensus before it frees the payload. The supervisor
+ * replaces a hung consensus process much sooner. */
 #define ANSWER_MAX_NS UINT64_C(60000000000)
-/* Some clients repeat a refused commit without a pause. If it comes back sooner than op-node would send it, it waits.
- */
+/* Some clients retry a refused commit in a busy loop. A retry counts as a repeat if it arrives within REPEAT_SOON_NS of
+ * the refusal, which is sooner than op-node would send it. From the REPEATS_BEFORE_DELAY-th consecutive repeat on, each
+ * is delayed by REPEAT_DELAY_NS. */
 #define REPEAT_SOON_NS UINT64_C(25000000)
 #define REPEAT_DELAY_NS UINT64_C(250000000)
 #define REPEATS_BEFORE_DELAY 8
 #define MS UINT64_C(1000000)
-/* The parent beacon block root, which precedes the payload in an SSZ envelope. */
+/* The size of the parent beacon block root, which precedes the payload in an SSZ envelope. */
 #define SSZ_ENVELOPE_ROOT_BYTES 32
 
 struct commit {
-    struct commit *next, **link; /* link: the pointer to this commit */
+    struct commit *next, **link; /* `link` is the address of the list pointer that points to this commit. */
     struct commits *all;
-    /* Who waits for the answer: one of these two. Both are NULL after the answer. */
+    /* The waiting caller is either a JSON-RPC `call` or a `binary` (SSZ) request. Both are NULL once the caller has
+     * been answered. */
     struct rpc_call *call;
     struct http_request *binary;
     struct commit_record record;
@@ -43,7 +46,7 @@ struct commit {
     struct commit_stamps stamps;
     uint64_t sent_ns;
     bool is_sent;
-    int last_rc; /* why consensus returned it */
+    int last_rc; /* The transient error of the last attempt, or 0 if there was none or the channel closed. */
     char last_text[TEXT_SIZE];
 };
 
@@ -53,9 +56,9 @@ struct commits {
     uint32_t count, held_count;
     uv_timer_t timer;
     uint64_t memfd_bytes;
-    struct block_id refused; /* last … */
+    struct block_id refused; /* The block of the most recently refused commit. */
     uint64_t refused_ns;
-    unsigned repeats; /* … and how often it has come back that soon */
+    unsigned repeats; /* The number of consecutive immediate retries of the refused block. */
 };
 
 struct commits *commits_new(struct rpcd *app)
@@ -79,7 +82,7 @@ uint32_t commits_sent_count(const struct commits *cs)
     return cs->count - cs->held_count;
 }
 
-/* ---- answering ---- */
+/* ---- answers to the caller ---- */
 
 void commit_note_unreadable(struct rpcd *app, const struct http_request *req, const char *reason)
 {
@@ -120,7 +123,7 @@ static void answer(struct commit *c, int rc, const char *text)
     metrics_count_commit(app->metrics, rc == 0, binary != NULL, took_ns, c->record.len);
     commit_history_add(&app->status.commits, c->record.block.number, clock_wall_ms(), took_ns / 1000, rc == 0);
     if (rc != 0) {
-        if (rc == OC_EVERSION) /* the feature level is too low for this record */
+        if (rc == OC_EVERSION) /* The cluster's feature level is too low for this payload's format. */
             commit_note_unreadable(app, call != NULL ? rpc_call_request(call) : binary, text);
         else
             failed_commits_add(&app->status.failed_commits, &c->record.block, text, clock_mono_ms());
@@ -137,7 +140,7 @@ static void answer(struct commit *c, int rc, const char *text)
         http_respond_text(binary, 500, text);
 }
 
-/* Answers and frees a commit. Must not be called while consensus may still read the payload. */
+/* Answers the caller and frees the commit. This must not be called while consensus may still read the payload. */
 static void finish(struct commit *c, int rc, const char *text)
 {
     answer(c, rc, text);
@@ -150,7 +153,7 @@ static bool is_caller_gone(const struct commit *c)
     return req == NULL || http_request_client_closed(req);
 }
 
-/* ---- sending ---- */
+/* ---- holding, and sending to consensus ---- */
 
 enum commit_action commit_choose_action(const struct page_consensus *consensus, bool has_channel, const char *self_id)
 {
@@ -167,7 +170,7 @@ enum commit_action commit_choose_action(const struct page_consensus *consensus, 
 
 static void on_result(void *ctx, int rc, const void *body, int *fd);
 
-/* Returns whether it was sent. */
+/* Returns whether the commit was sent to consensus. If not, the commit stays held. */
 static bool send_commit(struct commit *c, uint64_t now_ns)
 {
     struct commits *cs = c->all;
@@ -188,7 +191,7 @@ static bool send_commit(struct commit *c, uint64_t now_ns)
     return true;
 }
 
-/* Sends or refuses a held commit, or keeps holding it. May free c. */
+/* Sends a held commit, refuses it, or keeps holding it. A refusal frees `c`. */
 static void step(struct commit *c, uint64_t now_ns)
 {
     struct commits *cs = c->all;
@@ -260,7 +263,8 @@ static void on_timer(uv_timer_t *timer)
     commits_wake(timer->data);
 }
 
-/* Whether another try may succeed while the caller waits, for example after an election. */
+/* Returns whether an error from consensus is transient, so that another attempt may succeed while the caller waits, for
+ * example after an election. */
 static bool is_retryable(int rc)
 {
     return rc == OC_ECLOSED || rc == OC_ETRANSFER || rc == OC_ENOTLEADER || rc == OC_ELOST || rc == OC_EFULL ||
@@ -291,7 +295,7 @@ static void on_result(void *ctx, int rc, const void *body, int *fd)
     set_timer(cs);
 }
 
-/* ---- receiving ---- */
+/* ---- incoming commits ---- */
 
 static struct commit *commit_new(struct commits *cs, const struct http_request *req, const struct commit_record *record,
                                  uint64_t parsed_ns)
@@ -317,8 +321,8 @@ static struct commit *commit_new(struct commits *cs, const struct http_request *
     return c;
 }
 
-/* Creates a commit, which takes over the record. On failure, releases the record, puts the error message into `text`,
- * and returns NULL. */
+/* Creates a held commit, which takes ownership of the record. On failure, it releases the record, writes the error
+ * message to `text`, and returns NULL. */
 static struct commit *admit_commit(struct commits *cs, const struct http_request *req, struct commit_record *record,
                                    char *text, size_t text_size)
 {
@@ -343,11 +347,12 @@ static void start(struct commit *c)
     set_timer(cs);
 }
 
-/* The payload of a JSON-RPC call, while it is decoded. */
+/* The state of a JSON-RPC commit while its payload is being decoded. */
 struct json_commit {
     struct rpc_call *call;
     struct json_span payload;
-    bool is_guess; /* the end of the payload was guessed, so a syntax error need not be the caller's */
+    /* The fast path guessed where the payload ends, so a syntax error may only mean that the guess was wrong. */
+    bool is_guess;
     struct commit_record record;
     int rc;
     char text[512];
@@ -417,8 +422,9 @@ void commit_payload(struct rpc_call *call)
     read_call(call, call->args.value[0], false);
 }
 
-/* The content type that op-node sends. It keeps web pages from sending blocks: a browser asks the server for permission
- * before it sends this type to another site, but not if there is no type. */
+/* Checks for the content type that op-node sends. Requiring it keeps foreign web pages from submitting blocks: a
+ * browser sends this type to another origin only after a CORS preflight, but it would send a body without a type
+ * directly. */
 static bool is_octet_stream(const char *type)
 {
     static const char wanted[] = "application/octet-stream";

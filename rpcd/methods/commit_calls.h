@@ -1,9 +1,24 @@
-/* Commits of unsafe payloads. rpcd decodes the payload into the ring (or a memfd) and sends it to consensus.
+/* The commit path in rpcd: conductor_commitUnsafePayload (JSON) and POST /commit-unsafe-payload (SSZ).
  *
- * While the leader is unknown, changing or restarting, rpcd holds a commit for up to commit_hold_ms after its first
- * byte arrived. When another node leads, rpcd refuses the commit at once. Every commit is answered within
- * commit_timeout_ms of its first byte. The payload stays in the ring until consensus has answered or died, because
- * consensus may read it until then. */
+ * op-node gossips a block only after this call succeeds. rpcd reports success only when consensus does, so nothing here
+ * decides whether a block is committed. In particular, a stale view of leadership can only delay or fail a commit.
+ *
+ * rpcd decodes the payload once, into memory that it shares with consensus (decode_payload.h). The commit is then in
+ * one of two states:
+ *
+ *   held  rpcd polls the shared page of consensus (commit_choose_action). It sends the commit if this node is a ready
+ *         leader, and refuses it at once if another node leads. During an election, a leadership transfer or a restart
+ *         of consensus it keeps waiting, for up to commit_hold_ms after the request's first byte.
+ *   sent  rpcd waits for consensus. A transient error, such as a lost leadership or a closed channel, puts the commit
+ *         back on hold. Sending it again is safe, because committing an already committed block succeeds.
+ *
+ * Holding hides short interruptions from op-node: if this node wins the election, the commit still succeeds.
+ *
+ * The caller is answered within commit_timeout_ms of the first byte. A commit that times out while sent may still take
+ * effect, and consensus may still be reading its payload. The commit and its memory therefore outlive the answer, until
+ * consensus replies, its channel closes, or another 60 s have passed.
+ *
+ * Errors of JSON commits go through refuse_commit.h, because some clients gossip a block even if its commit fails. */
 #ifndef OC_RPCD_METHODS_COMMIT_CALLS_H
 #define OC_RPCD_METHODS_COMMIT_CALLS_H
 
@@ -12,27 +27,28 @@
 
 struct commits;
 
-/* Borrows app for as long as it lives. Returns NULL when out of memory. */
+/* Creates the list of commits in progress, which borrows `app` for its lifetime. Returns NULL when out of memory. */
 struct commits *commits_new(struct rpcd *app);
 
-/* Serves conductor_commitUnsafePayload when the end of the payload was only guessed (jsonrpc_peek_commit). If
- * the payload is malformed, the call is parsed again as a whole. */
+/* Serves conductor_commitUnsafePayload on the fast path, where jsonrpc_peek_commit has only guessed the end of the
+ * payload. If the payload turns out to be malformed, the whole request is parsed again. */
 void commit_try_fast_path(struct rpc_call *call, struct json_span payload);
 /* Serves POST /commit-unsafe-payload, whose body is an SSZ envelope. */
 void commit_binary(struct rpcd *app, struct http_request *req);
-/* Counts and logs a commit that fails because of its encoding or size. Does not answer it. req may be NULL. */
+/* Counts and logs a commit that fails because of its encoding or size, without answering it. `req` may be NULL. */
 void commit_note_unreadable(struct rpcd *app, const struct http_request *req, const char *reason);
 
-/* Checks the held commits now instead of waiting for the timer. */
+/* Re-evaluates the held commits and the deadlines now, instead of waiting for the timer. */
 void commits_wake(struct commits *cs);
-/* The number of commits that wait for a leader, and of those that wait for consensus. */
+/* These return the number of held commits, which wait for a leader, and of sent commits, which wait for consensus. */
 uint32_t commits_held_count(const struct commits *cs);
 uint32_t commits_sent_count(const struct commits *cs);
 
-/* COMMIT_REFUSE_OTHER: another node leads. */
+/* What to do with a held commit. It is refused if another node leads (OTHER) or if Raft has stopped on this node
+ * (STOPPED). */
 enum commit_action { COMMIT_SEND, COMMIT_HOLD, COMMIT_REFUSE_OTHER, COMMIT_REFUSE_STOPPED };
-/* Decides what to do with a commit now. Pure. consensus: as read by status_read_leadership, NULL if the page is stale.
- * has_channel: whether consensus is connected. */
+/* Decides what to do with a held commit, without side effects. `consensus` comes from status_read_leadership, or is
+ * NULL if that page is stale. `has_channel` says whether the channel to consensus is open. */
 enum commit_action commit_choose_action(const struct page_consensus *consensus, bool has_channel, const char *self_id);
 
 #endif

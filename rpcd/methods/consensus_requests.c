@@ -1,4 +1,5 @@
-/* Requests to consensus other than commits: changes of the membership and of the head, and their cost. */
+/* The methods that consensus executes: membership changes, adopting a head, accepting a lost log tail, and computing
+ * how many blocks such a command would discard. */
 #include "rpcd/core/channels.h"
 #include "rpcd/core/rpcd.h"
 #include "rpcd/methods/methods.h"
@@ -9,10 +10,11 @@
 #include <stdio.h>
 #include <string.h>
 
-/* A new voter must catch up before it is added. Clients must not time out before that. */
+/* A membership change may take this long, because a new voter must catch up with the log before it is added. */
 #define MEMBER_TIMEOUT_MS 25000
 #define HEAD_TIMEOUT_MS 5000
-/* Consensus gets a deadline this much before rpcd's own, so that its error message arrives in time. */
+/* The deadline for consensus is this much earlier than rpcd's own, so that its more specific error message arrives in
+ * time. */
 #define MARGIN_MS 500
 
 void reply_consensus_failure(struct rpc_call *call, int rc)
@@ -32,7 +34,7 @@ static void ask_consensus(struct rpc_call *call, enum msg_type type, const void 
         reply_consensus_failure(call, rc);
 }
 
-/* Tells the supervisor about a request, so that the event record has it. */
+/* Reports an operator's request and its outcome to the supervisor, which records them in the event history. */
 static void report_request(const struct rpc_call *call, int rc, const char *text)
 {
     struct msg_note note;
@@ -79,11 +81,12 @@ void change_member(struct rpc_call *call)
     if ((verb == MEMBER_ADD_VOTER || verb == MEMBER_ADD_NONVOTER) &&
         !rpc_arg_string(call, next++, op.addr, sizeof op.addr))
         return;
-    if (strchr(op.addr, '@') != NULL) { /* before the events get it, with its password */
+    /* A URL with credentials is rejected here, so that its password never reaches the event history. */
+    if (strchr(op.addr, '@') != NULL) {
         rpc_reply_error(call, JSONRPC_INVALID_PARAMS, "invalid argument 1: want HOST:PORT of consensus, not a URL");
         return;
     }
-    (void)rpc_arg_u64(call, next, &op.version); /* null leaves 0 */
+    (void)rpc_arg_u64(call, next, &op.version); /* A null argument leaves the version 0. */
     op.is_forced = rpc_arg_flag(call, next + 1);
     op.deadline_mono_ns = clock_mono_ns() + (MEMBER_TIMEOUT_MS - MARGIN_MS) * UINT64_C(1000000);
     ask_consensus(call, MSG_MEMBER_OP, &op, MEMBER_TIMEOUT_MS, on_answer);

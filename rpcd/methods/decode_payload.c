@@ -86,12 +86,14 @@ int commit_body_read(struct commit_record *ret, const void *data, size_t len, bo
     memset(ret, 0, sizeof *ret);
     ret->fd = -1;
     size_t bound = is_ssz ? PAYLOAD_RECORD_HEADER_BYTES + len : payload_json_record_bound(len);
-    /* The record of a large JSON body, which is mostly hex, nearly always fits into a little more than half of its
-     * length. Reserve no more, to avoid memfds: they are slower, as each new page costs a page fault. */
+    /* A large JSON body is mostly hex, so its record nearly always fits into a little more than half of its length.
+     * Reserving only that much makes the ring suffice more often. The fallback, a memfd, is slower because each new
+     * page costs a page fault. */
     size_t reserved = is_ssz || len < LARGE_JSON_BYTES ? bound : len / 2 + len / 16;
     uint8_t *dst = ring_reserve(ring, reserved, &ret->offset);
     int64_t n = dst != NULL ? parse(data, len, is_ssz, dst, reserved, text, text_size) : 0;
-    if (n == OC_ERANGE && reserved < bound) { /* unknown fields, for example, keep their length */
+    /* The estimate was too small, for example because unknown fields do not shrink. Retry with the upper bound. */
+    if (n == OC_ERANGE && reserved < bound) {
         ring_release(ring, ret->offset);
         dst = ring_reserve(ring, bound, &ret->offset);
         n = dst != NULL ? parse(data, len, is_ssz, dst, bound, text, text_size) : 0;

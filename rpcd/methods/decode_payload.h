@@ -1,5 +1,5 @@
-/* Decodes the body of a commit into a payload record that consensus can read: in the ring, or in a sealed memfd when
- * the ring has no room. */
+/* Decodes the body of a commit into a payload record in memory that consensus can read. The record goes into the shared
+ * ring buffer, or into a sealed memfd if the ring is full. */
 #ifndef OC_RPCD_METHODS_DECODE_PAYLOAD_H
 #define OC_RPCD_METHODS_DECODE_PAYLOAD_H
 
@@ -11,22 +11,23 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The limit for all memfds together. The largest payload fits twice, because op-node may send it again while consensus
- * still has the first copy. */
+/* The limit for the total size of all memfds. The largest payload fits twice, because op-node may send it again while
+ * consensus still holds the first copy. */
 #define COMMIT_MEMFD_MAX_BYTES (2 * (uint64_t)PAYLOAD_SSZ_MAX_BYTES + (1 << 20))
 
 struct commit_record {
-    int fd; /* -1: in the ring */
+    int fd; /* The memfd that holds the record, or -1 if the record is in the ring at `offset`. */
     uint64_t offset;
     uint64_t len;
     struct block_id block;
 };
 
-/* Reads JSON or an SSZ envelope. *memfd_bytes counts the bytes of all memfds. Returns 0, or OC_ESYNTAX, OC_ERANGE (too
- * large) or OC_EFULL with an error message in `text`. */
+/* Decodes a JSON or SSZ payload envelope. *memfd_bytes is the running total of all memfds, which this function updates.
+ * Returns 0, or else OC_ESYNTAX, OC_ERANGE (too large) or OC_EFULL with an error message in `text`. */
 int commit_body_read(struct commit_record *ret, const void *data, size_t len, bool is_ssz, struct ring *ring,
                      uint64_t *memfd_bytes, char *text, size_t text_size);
-/* The same for JSON in three steps. Only the second is slow. It touches nothing shared, so it may run in a thread. */
+/* These three functions, called in order, do the work of commit_body_read for a very large JSON body, always with a
+ * memfd. Only the second is slow. It touches no shared state, so it may run in a thread. */
 int commit_body_reserve(size_t len, uint64_t *memfd_bytes, char *text, size_t text_size);
 int commit_body_read_reserved(struct commit_record *ret, const void *data, size_t len, char *text, size_t text_size);
 void commit_body_trim_reservation(const struct commit_record *record, size_t len, uint64_t *memfd_bytes);

@@ -1,4 +1,4 @@
-/* rpc.discover: the methods that this conductor serves, as an OpenRPC document. */
+/* rpc.discover returns an OpenRPC document that describes the methods this conductor serves. */
 #include "rpcd/core/rpcd.h"
 #include "rpcd/methods/methods.h"
 #include "rpcd/methods/openrpc_file.h"
@@ -10,7 +10,8 @@ static bool walk_over(struct json_walk *walk, struct json_span value)
     return json_walk_start(walk, (struct json_cursor){.at = value.at, .end = value.at + value.len});
 }
 
-/* The name is the first member of a description. */
+/* Returns whether this conductor serves the method that an OpenRPC description is about. The generator always writes
+ * the method's name as the first JSON member. */
 static bool is_served(const struct rpcd *app, struct json_span description)
 {
     struct json_walk walk;

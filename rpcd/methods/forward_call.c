@@ -1,4 +1,16 @@
-/* conductor_onMember: runs a method on any member. */
+/* conductor_onMember runs a method on any member, so that an operator needs access to only one node. This file is the
+ * sending side.
+ *
+ * 1. This rpcd checks that the method may be forwarded and that the caller's token allows it. A call to this node
+ * itself is then served locally.
+ * 2. It signs the call together with the caller's permissions (access/forwarded_call.h). The token is never sent.
+ * 3. The two consensus processes carry the call over their Raft connection, without parsing it.
+ * 4. The other rpcd verifies the signature, checks the permissions again and runs the method (serve_forwarded_call.c).
+ *    Its answer arrives here in a sealed memfd, and is relayed unchanged.
+ *
+ * A call is never retried here, because commands need not be idempotent. Instead, the error tells the caller whether
+ * the call cannot have run (REASON_UNREACHABLE, among others), or whether a command may have run although no answer
+ * arrived (REASON_UNCONFIRMED). */
 #include "rpcd/core/channels.h"
 #include "rpcd/core/rpcd.h"
 #include "rpcd/methods/methods.h"
@@ -11,9 +23,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Consensus gives up first, and knows why. */
+/* This is longer than the timeout of consensus, so that the caller gets the more specific error from consensus. */
 #define TIMEOUT_MS (CALL_LONGEST_MS + 1000)
-/* Those who only read leave room for a command. */
+/* Reads may not use the last few slots, so that monitoring cannot block an operator's command. */
 #define READS_IN_FLIGHT_MAX (CALLS_IN_FLIGHT_MAX - 8)
 
 #define UNREADABLE "gave an answer that cannot be read"
@@ -23,10 +35,10 @@ struct forwarding {
     char member[SERVER_ID_SIZE];
     bool is_command;
     struct text request;
-    int fd; /* with the answer of another member */
+    int fd; /* The memfd with the other member's answer, or -1. */
     struct http_buffer *answer;
-    struct json_span result, error; /* in the answer */
-    int rc;                         /* of reading the answer */
+    struct json_span result, error; /* Spans that point into `answer`. */
+    int rc;                         /* The result of reading and parsing the answer. */
 };
 
 static void forwarding_free(struct forwarding *p)
@@ -43,7 +55,8 @@ static void refuse(struct forwarding *p, int code, enum reason_code reason, cons
     forwarding_free(p);
 }
 
-/* REASON_UNCONFIRMED: the member may have received the call. That matters only for a command. */
+/* Reports that the member's answer did not arrive. REASON_UNCONFIRMED means that the member may have received the call.
+ * A read has no effects, so for a read that reason becomes REASON_UNREACHABLE. */
 static void reply_not_reached(struct forwarding *p, const char *why, enum reason_code reason)
 {
     char text[2 * TEXT_SIZE];
@@ -56,7 +69,7 @@ static void reply_not_reached(struct forwarding *p, const char *why, enum reason
 
 /* ---- the answer ---- */
 
-/* May run in a thread. */
+/* Loads and parses the member's answer. This may run in a thread. */
 static void read_answer(void *ctx)
 {
     struct forwarding *p = ctx;
@@ -81,7 +94,8 @@ static void reply(void *ctx)
     forwarding_free(p);
 }
 
-/* Takes over `answer`, which is the text itself, or the room for the text in p->fd. NULL: there is no answer. */
+/* Takes ownership of `answer`, or reports a failure if it is NULL. For a local call, `answer` is the response text. For
+ * a forwarded call, it is an empty buffer into which the text in p->fd will be read. */
 static void handle_answer(void *ctx, char *answer, size_t len)
 {
     struct forwarding *p = ctx;
@@ -173,7 +187,8 @@ static void forward(struct forwarding *p)
                           REASON_UNREACHABLE);
 }
 
-/* Returns false if it has answered the call with an error. */
+/* Checks that the inner method exists, may be forwarded, and is allowed for the caller. If not, answers the call with
+ * an error and returns false. */
 static bool check_method(struct rpc_call *call, const char *name, const struct method *m)
 {
     struct jsonrpc_error e = {.code = 0};
@@ -188,7 +203,8 @@ static bool check_method(struct rpc_call *call, const char *name, const struct m
     return false;
 }
 
-/* Replaces "" by the leader's name. Returns false if it has answered the call with an error. */
+/* Reads the target member's name from the first argument, where "" stands for the leader. On failure, answers the call
+ * with an error and returns false. */
 static bool read_member_name(struct rpc_call *call, char ret[SERVER_ID_SIZE])
 {
     struct page_consensus consensus;

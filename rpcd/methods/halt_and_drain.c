@@ -1,4 +1,6 @@
-/* Orders for the whole cluster: halts and drains. Consensus writes them into the log. */
+/* conductor_halt, conductor_endHalt, conductor_drain and conductor_undrain. Consensus commits each as a log entry that
+ * changes the cluster's orders. If consensus does not answer, that entry may still be committed, so the caller is told
+ * that the outcome is unconfirmed. */
 #include "rpcd/core/channels.h"
 #include "rpcd/core/rpcd.h"
 #include "rpcd/methods/methods.h"
@@ -9,9 +11,11 @@
 #include <string.h>
 
 #define TIMEOUT_NS UINT64_C(5000000000)
-/* Consensus gets a deadline this much before rpcd's own, so that its error message arrives in time. */
+/* The deadline for consensus is this much earlier than rpcd's own, so that its more specific error message arrives in
+ * time. */
 #define MARGIN_NS UINT64_C(500000000)
-/* A longer reason is cut, not refused: in an emergency, the halt matters. */
+/* A halt's reason is accepted up to this length, and truncated to fit the log entry. An emergency halt must not fail
+ * because of a wordy reason. */
 #define TEXT_MAX_BYTES 16384
 
 static void reply_failure(struct rpc_call *call, int rc)

@@ -1,4 +1,5 @@
-/* The handlers of the methods in rpc/method_table.h. Each answers its call, at once or later. */
+/* Declares the handlers of the methods in rpc/method_table.h. Each handler answers its call, either at once or
+ * later. */
 #ifndef OC_RPCD_METHODS_METHODS_H
 #define OC_RPCD_METHODS_METHODS_H
 
@@ -8,7 +9,7 @@
 METHOD_LIST(X)
 #undef X
 
-/* Answers a call whose request to consensus has failed with this code. */
+/* Answers a call with an error after its request to consensus has failed with `rc`. */
 void reply_consensus_failure(struct rpc_call *call, int rc);
 
 extern const rpc_handler_fn method_handlers[METHOD_COUNT];

@@ -1,5 +1,5 @@
-/* conductor_nodeLogs: the newest output of the managed op-node, which the supervisor keeps. It may contain secrets, so
- * only the admin socket serves it. */
+/* conductor_nodeLogs returns the newest output of the managed op-node, which the supervisor buffers. The output may
+ * contain secrets, so the method is served only on the admin socket. */
 #include "rpcd/core/channels.h"
 #include "rpcd/core/rpcd.h"
 #include "rpcd/methods/methods.h"
@@ -12,7 +12,7 @@
 #define LINES_DEFAULT 100
 #define TIMEOUT_NS UINT64_C(5000000000)
 
-/* A NUL becomes a blank, because many readers of JSON cannot take it. */
+/* Writes the bytes as a JSON string. NUL bytes become spaces, because many JSON parsers cannot handle them. */
 static void put_bytes(struct text *o, const char *at, size_t len)
 {
     char copy[NODE_LOG_RESULT_BYTES + 1];

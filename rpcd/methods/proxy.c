@@ -1,5 +1,5 @@
-/* Forwards methods to op-node or the execution client, most of them only while this node leads. Parameters and results
- * are not changed. */
+/* Proxies methods to op-node or the execution client, without changing parameters or results. Most of these methods are
+ * served only while this node leads. */
 #include "rpcd/core/rpcd.h"
 #include "rpcd/methods/methods.h"
 #include "shared/base/err.h"
@@ -13,12 +13,12 @@
 
 static const char not_leader[] = "refusing to proxy request to non-leader sequencer";
 
-/* The largest hex numbers. The Go op-conductor reads block numbers as int64. */
+/* The maximum widths of the hex arguments. The Go op-conductor parses block numbers as int64. */
 #define BLOCK_BITS 63
 #define OUTPUT_BITS 64
 #define SIZE_BITS 256
 
-/* The number of bits of a hex number that begins with `first`. */
+/* Returns the bit length of a hex number that has `digits` digits and begins with the digit `first`. */
 static size_t count_bits(char first, size_t digits)
 {
     static const char bits[] = "0122333344444444";
@@ -26,7 +26,8 @@ static size_t count_bits(char first, size_t digits)
     return 4 * (digits - 1) + (size_t)(bits[value] - '0');
 }
 
-/* Returns what is wrong with a hex number, or NULL if it is as Ethereum writes them ("0x", no leading zeros). */
+/* Returns NULL if `value` is a valid Ethereum quantity ("0x", no leading zeros) of at most `max_bits` bits, and
+ * otherwise the error message. */
 static const char *check_hex(struct json_span value, unsigned max_bits)
 {
     if (value.len < 2 || value.at[0] != '"')
@@ -62,8 +63,8 @@ static bool is_tag(struct json_span value)
     return false;
 }
 
-/* Must be called before must_refuse_as_non_leader, as in the Go op-conductor. If an argument is invalid, answers the
- * call and returns false. */
+/* If an argument is invalid, answers the call with an error and returns false. As in the Go op-conductor, this check
+ * precedes the check for leadership. */
 static bool check_args(struct rpc_call *call)
 {
     const struct json_span *args = call->args.value;
@@ -90,22 +91,22 @@ static bool check_args(struct rpc_call *call)
     return problem == NULL;
 }
 
-/* Only the leader forwards methods that read: clients use them to find the active sequencer. */
+/* Only the leader proxies read methods, because clients such as op-batcher use them to find the active sequencer. */
 static bool must_refuse_as_non_leader(const struct rpc_call *call)
 {
     return call->msg.method->access == ACCESS_READ && !status_answers_leader(&call->app->status);
 }
 
-/* An answer from op-node or the execution client, on its way to the caller. */
+/* An answer from op-node or the execution client that has yet to be relayed to the caller. */
 struct answer {
     struct rpc_call *call;
     int status;
     struct http_buffer *body;
-    int rc; /* of parsing the body */
+    int rc; /* The result of parsing `body`. */
     struct json_span result, error;
 };
 
-/* May run in a thread. */
+/* Parses the upstream answer. This may run in a thread. */
 static void read_answer(void *ctx)
 {
     struct answer *a = ctx;
@@ -120,7 +121,7 @@ static void reply_answer(void *ctx)
                         a->status / 100 == 2 ? "answer is not JSON-RPC" : "from the upstream");
     else if (a->error.len > 0)
         rpc_reply_error_json(a->call, a->error.at, a->error.len);
-    else if (must_refuse_as_non_leader(a->call)) /* leadership was lost in the meantime */
+    else if (must_refuse_as_non_leader(a->call)) /* This node lost leadership while the call was in progress. */
         rpc_reply_error(a->call, JSONRPC_SERVER, "%s", not_leader);
     else
         rpc_reply_buffer(a->call, a->body, a->result);
@@ -137,7 +138,7 @@ static void on_answer(void *ctx, struct outbound_reply *reply)
     }
     struct http_buffer *body = http_buffer_new(call->app->rpc.answer_budget, reply->body, reply->body_len);
     struct answer *a = body != NULL ? malloc(sizeof *a) : NULL;
-    reply->body = NULL; /* taken over */
+    reply->body = NULL; /* http_buffer_new has taken ownership of the body. */
     if (a == NULL) {
         http_buffer_unref(body);
         rpc_reply_error(call, JSONRPC_SERVER, HTTP_TOO_MANY_ANSWERS);
@@ -157,11 +158,13 @@ static void forward(struct rpc_call *call, const char *url)
         rpc_reply_error(call, JSONRPC_SERVER, "%s", not_leader);
         return;
     }
-    if (url[0] == '\0') { /* not -32601, on which op-batcher exits */
+    /* A witness must not answer "method not found" (-32601), because op-batcher exits on that error. */
+    if (url[0] == '\0') {
         rpc_reply_error(call, JSONRPC_SERVER, "this node is a witness and has no clients to proxy to: use a sequencer");
         return;
     }
-    /* The arguments were checked and are short, but the params may have megabytes of white space between them. */
+    /* The request is rebuilt from the validated arguments, which are short. The original params could contain megabytes
+     * of white space. */
     text_put(&body, "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"%s\",\"params\":[", call->msg.method->name);
     for (unsigned i = 0; i < call->args.count; i++) {
         if (i > 0)

@@ -14,9 +14,9 @@
 #include <sys/mman.h>
 
 #define TIMEOUT_MS 5000
-/* The JSON is freed when nobody has asked for this long. */
+/* The cached JSON is freed after this long without a reader. */
 #define KEEP_MS 5000
-/* For the names and punctuation of the known fields. */
+/* The allowance for the key names and punctuation in a payload's JSON. */
 #define JSON_FRAME_BYTES ((size_t)8 << 10)
 
 struct reader {
@@ -24,8 +24,8 @@ struct reader {
     struct rpc_call *call;
     struct msg_payload_get request;
     uint64_t deadline_ns;
-    /* The outcome of its round: */
-    struct http_buffer *json; /* NULL: `rc` says why there is none */
+    /* The following fields hold the outcome of the reader's round. */
+    struct http_buffer *json; /* The payload as JSON, or NULL after the error `rc`. */
     int rc;
     const char *text;
 };
@@ -33,11 +33,11 @@ struct reader {
 struct payload_readers {
     struct rpcd *app;
     struct reader *waiting, **waiting_end;
-    struct reader *round; /* NULL: no round is under way */
+    struct reader *round; /* The readers of the current round, or NULL if no round is in progress. */
     struct http_buffer *json;
-    struct payload_identity version; /* of `json`, or of the record that is being encoded */
+    struct payload_identity version; /* Identifies the payload in `json`, or the one that is being encoded. */
     uv_timer_t expiry;
-    /* While a record is encoded: */
+    /* The following fields are valid only while a record is being encoded as JSON. */
     void *record;
     size_t record_bytes, share;
     struct payload_view view;
@@ -73,7 +73,8 @@ static void answer(void *ctx)
     free(r);
 }
 
-/* With rc 0, the readers get all->json. `text` is a literal, or NULL for the usual text of `rc`. */
+/* Answers all readers of the round, with all->json if `rc` is 0, and starts the next round. `text` is the error message
+ * as a string literal, or NULL for the default message of `rc`. */
 static void finish_round(struct payload_readers *all, int rc, const char *text)
 {
     struct reader *round = all->round;
@@ -86,12 +87,14 @@ static void finish_round(struct payload_readers *all, int rc, const char *text)
         next = r->next;
         client_queue_add(&all->app->client_queue, CLIENT_QUEUE_OTHERS, answer, r);
     }
-    all->round = NULL; /* only now, so that a reader who asks again at once waits for the others */
+    /* The round ends only here, so that a reader that asks again from within its answer cannot start a round ahead of
+     * the waiting readers. */
+    all->round = NULL;
     uv_timer_start(&all->expiry, on_expiry, KEEP_MS, 0);
     start_round(all);
 }
 
-/* May run in a thread. */
+/* Encodes the mapped record as JSON and unmaps it. This may run in a thread. */
 static void encode(void *ctx)
 {
     struct payload_readers *all = ctx;
@@ -108,7 +111,7 @@ static void on_encoded(void *ctx)
     finish_round(all, all->json != NULL ? 0 : OC_ECORRUPT, "cannot convert the payload to JSON");
 }
 
-/* Returns why it cannot, or NULL. */
+/* Maps the payload record in `fd` and starts to encode it as JSON. Returns NULL, or an error message. */
 static const char *start_encoding(struct payload_readers *all, int fd)
 {
     uint64_t bytes;
@@ -155,7 +158,7 @@ static bool is_same_request(const struct msg_payload_get *a, const struct msg_pa
     return a->is_discarded == b->is_discarded && block_id_equal(&a->block, &b->block);
 }
 
-/* Moves all readers with that request from the waiting ones to the round. Returns the latest of their deadlines. */
+/* Moves all waiting readers that ask for `request` into the round. Returns the latest of their deadlines. */
 static uint64_t gather_round(struct payload_readers *all, const struct msg_payload_get *request)
 {
     struct reader **round_end = &all->round, **link = &all->waiting;

@@ -8,9 +8,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* Such a client waits without a limit, and the supervisor may hang. */
+/* The timeout for killing the client is very long, because releasing the refusal earlier would let the client gossip
+ * the block. The client waits without a limit, and the supervisor may be hung. */
 #define KILL_TIMEOUT_MS UINT64_C(3600000)
-/* A client that is only busy for longer than this is killed needlessly, which is the safe mistake. */
+/* A client that is merely busy for longer than this is killed needlessly, which is safer than letting it gossip a
+ * refused block. */
 #define PROBE_TIMEOUT_MS 500
 
 struct held_refusal {
@@ -58,16 +60,19 @@ static void on_probe(void *ctx, struct outbound_reply *result)
         kill_node(r);
 }
 
-/* kona-node commits and serves admin calls in the same task (see "commit hangs" in tests/contract). If it answers one
- * while this commit is still open, the commit came from someone else. Returns whether the probe was sent.
+/* Sends the managed client an admin call, to find out whether it is the sender of the refused commit. Returns whether
+ * the probe was sent. kona-node commits and serves admin calls in the same task (see "commit hangs" in tests/contract).
+ * If it answers while the commit is still unanswered, the commit came from another caller, and the client need not be
+ * killed.
  *
- * The execution client cannot tell us: gossip from a new leader may already have replaced the block there. A missing
- * token proves nothing either, because the operator may have given the client another URL. */
+ * Asking the execution client for the block would not work, because gossip from a new leader may already have replaced
+ * the block there. A commit without the managed client's token proves nothing either, because the operator may have
+ * given the client another URL. */
 static bool probe_node(struct held_refusal *r)
 {
     static const char body[] = "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"admin_sequencerActive\",\"params\":[]}";
     const struct rpcd *app = r->call->app;
-    /* Without the proxy, the sandbox denies the connection. */
+    /* The sandbox allows connections to op-node only if the proxy is enabled. */
     if (!app->config.enable_proxy)
         return false;
     const struct outbound_request request = {
@@ -78,10 +83,12 @@ static bool probe_node(struct held_refusal *r)
 static bool must_hold(struct rpc_call *call, int rc)
 {
     struct page_supervisor supervisor;
-    /* A gap means that the block before is out already. Nobody else builds, so consensus can adopt both. */
+    /* OC_EGAP means that the client has already gossiped an earlier, uncommitted block. No other node is building, so
+     * consensus can adopt both blocks, and the client need not be killed. */
     if (rc == OC_EGAP || !is_caller_waiting(call))
         return false;
-    /* The client sends a malformed payload only after an unknown fork. Anyone else's must not get it killed. */
+    /* The managed client sends a malformed payload only after an unknown hard fork. A malformed payload from any other
+     * caller must not get the client killed. */
     if (rc == OC_ESYNTAX && !rpc_call_caller(call)->is_managed_node)
         return false;
     return !status_read_supervisor(&call->app->status, &supervisor) || supervisor.kills_node_on_refusal != 0;

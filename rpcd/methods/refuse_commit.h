@@ -1,11 +1,15 @@
-/* Tells the caller that its commit has failed. Some clients gossip the block as soon as they hear that. If op-node is
- * one of them, is managed and may be the caller, the supervisor kills it first. */
+/* Answers a JSON-RPC commit with an error.
+ *
+ * Some consensus clients gossip a block as soon as its commit fails, which would publish a block that the cluster has
+ * not committed. If the managed client has this quirk and may be the caller, rpcd withholds the error until the
+ * supervisor has killed the client. */
 #ifndef OC_RPCD_METHODS_REFUSE_COMMIT_H
 #define OC_RPCD_METHODS_REFUSE_COMMIT_H
 
 #include "rpcd/rpc/calls.h"
 
-/* Answers the call, now or later. `prefix` is a literal; "": the payload has not been read. */
+/* Answers the call with `prefix` and `text` as the error message, now or after the client has been killed. `prefix` is
+ * a string literal, and is "" if the payload could not be decoded. */
 void refuse_commit(struct rpc_call *call, int rc, const char *prefix, const char *text);
 
 #endif

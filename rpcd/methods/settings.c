@@ -1,4 +1,4 @@
-/* conductor_settings and conductor_reload. The supervisor has the settings, and writes the result. */
+/* conductor_settings and conductor_reload. The supervisor owns the settings, and returns the JSON result in a memfd. */
 #include "rpcd/core/channels.h"
 #include "rpcd/core/rpcd.h"
 #include "rpcd/methods/methods.h"
@@ -18,8 +18,9 @@
 #define FINGERPRINT_BYTES 4
 #define FINGERPRINTS_SIZE 64
 
-/* Shows whether two members have the same secret, and nothing else of it. The supervisor has no hash function. Writes
- * the end of a JSON object, and returns its length. */
+/* Writes a short fingerprint of each JWT secret as the last member of a JSON object, closes the object, and returns the
+ * length. Fingerprints show whether members share a secret without revealing it. rpcd adds them because the supervisor
+ * has no hash function. */
 static size_t put_fingerprints(const struct config_rpcd *config, char ret[FINGERPRINTS_SIZE])
 {
     static const char purpose[] = "op-conductor fingerprint";

@@ -1,4 +1,5 @@
-/* Methods that are answered from the shared pages, without asking another process, and the table of all handlers. */
+/* The methods that rpcd answers from the shared pages, without asking another process. This file also has the table of
+ * all method handlers. */
 #include "rpcd/core/rpcd.h"
 #include "rpcd/methods/methods.h"
 #include "rpcd/status/events_json.h"
@@ -45,7 +46,8 @@ void answer_switch(struct rpc_call *call)
                                                 : s.overridden != 0);
 }
 
-/* A new node that nobody has added yet may be healthy: op-conductor-ops waits for that before it adds the node. */
+/* A node that was a member, or is meant to be one, reports itself as unhealthy while it is outside its cluster. A new
+ * node that has not been added yet may be healthy, because op-conductor-ops waits for that before it adds the node. */
 void answer_healthy(struct rpc_call *call)
 {
     struct page_supervisor s;

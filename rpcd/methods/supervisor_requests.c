@@ -1,4 +1,5 @@
-/* Methods that the supervisor carries out. */
+/* The methods that the supervisor executes: pause, resume, stop, override, leadership transfers, and the control of
+ * processes. */
 #include "rpcd/core/channels.h"
 #include "rpcd/core/rpcd.h"
 #include "rpcd/methods/methods.h"
@@ -7,7 +8,8 @@
 
 #include <string.h>
 
-/* Requests that move leadership or start and stop processes take longer than switches. */
+/* Requests that only set a flag get the short timeout. Those that may transfer leadership, or start or stop a process,
+ * get the long one. */
 #define SWITCH_TIMEOUT_MS 5000
 #define LONG_TIMEOUT_MS 20000
 
@@ -49,7 +51,7 @@ void ask_supervisor(struct rpc_call *call)
     memset(&admin, 0, sizeof admin);
     admin.verb = (uint32_t)row->verb;
     memcpy(admin.who, call->who, sizeof admin.who);
-    /* Some clients call conductor_overrideLeader without parameters, and mean true. */
+    /* Some clients call conductor_overrideLeader without parameters to turn the override on. */
     admin.flag = call->args.count > 0 ? rpc_arg_flag(call, 0) : row->verb == ADMIN_OVERRIDE;
     if (call->args.count > 0 && row->verb != ADMIN_OVERRIDE && !rpc_arg_string(call, 0, admin.id, sizeof admin.id))
         return;

@@ -10,7 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Responses are counted by these codes. Any other code counts as JSONRPC_SERVER. */
+/* The JSON-RPC error codes that have their own response counter, with 0 for success. Any other code counts as
+ * JSONRPC_SERVER. */
 static const int codes[] = {
     0, JSONRPC_SERVER, JSONRPC_INVALID_PARAMS, JSONRPC_METHOD_NOT_FOUND, JSONRPC_INVALID_REQUEST, JSONRPC_TIMED_OUT};
 enum { CODE_COUNT = sizeof codes / sizeof codes[0] };
@@ -38,7 +39,7 @@ struct method_counts {
 
 struct metrics {
     const struct status *status;
-    struct method_counts methods[METHOD_COUNT + 1]; /* the last: unknown methods */
+    struct method_counts methods[METHOD_COUNT + 1]; /* The last element counts unknown methods. */
     struct histogram commit_binary[2], commit_total, commit_parse, commit_raft, commit_store, commit_apply, commit_size;
     struct histogram stages[STAGE_COUNT];
     uint64_t scrapes;
@@ -117,7 +118,8 @@ static const char *method_name(size_t i)
     return i < METHOD_COUNT ? method_get((enum method_id)i)->name : "unknown";
 }
 
-/* Writes one counter of each method. offset: of the counter in struct method_counts. */
+/* Writes one series of the counter `name` for each method that has been called. `offset` locates the counter in struct
+ * method_counts. */
 static void put_call_counter(const struct metrics *m, struct text *out, const char *name, const char *help,
                              size_t offset)
 {
@@ -211,7 +213,8 @@ static void put_refusals(const struct refusals *r, struct text *out)
         text_put(out, "%s{reason=\"%s\"} %" PRIu64 "\n", name, refusal_name((enum refusal)i), r->count[i]);
 }
 
-/* Metrics of the Go op-conductor that have no meaning here. They are declared for dashboards, but have no series. */
+/* Declares the metrics of the Go op-conductor that do not apply to this implementation. They have no series, and exist
+ * only for dashboards that refer to them. */
 static void put_unused(struct text *out)
 {
     static const struct {
@@ -229,7 +232,7 @@ static void put_unused(struct text *out)
         metrics_put_head(out, unused[i].name, unused[i].type, unused[i].help);
 }
 
-/* The metrics that Prometheus's HTTP handler for Go has about itself. */
+/* Writes the promhttp_* metrics, with which Go's Prometheus library describes its own HTTP handler. */
 static void put_scrapes(struct metrics *m, struct text *out)
 {
     static const char total[] = "promhttp_metric_handler_requests_total";
@@ -245,7 +248,7 @@ void metrics_serve(struct metrics *m, const struct metrics_gauges *gauges, struc
     struct text out = {0};
     metrics_put_head(&out, "op_conductor_info", "gauge", "Tracking version and config info.");
     text_put(&out, "op_conductor_info{version=");
-    text_add_json(&out, m->status->config->version); /* the same escapes as a label's */
+    text_add_json(&out, m->status->config->version); /* Prometheus labels use the same escapes as JSON strings. */
     text_put(&out, "} 1\n");
     metrics_put_gauge(&out, "op_conductor_up", "1 if the op-conductor has finished starting up.", 1);
     metrics_put_pages(m->status, &m->cpu, &out);

@@ -19,13 +19,14 @@ extern const struct histogram_buckets buckets_of_calls, buckets_of_commits, buck
 struct histogram {
     uint64_t count;
     double sum;
-    uint64_t buckets[HISTOGRAM_BUCKETS_MAX]; /* not cumulative */
+    /* The count of each bucket alone. histogram_put makes the counts cumulative. */
+    uint64_t buckets[HISTOGRAM_BUCKETS_MAX];
 };
 
 void histogram_add(struct histogram *h, const struct histogram_buckets *buckets, double value);
-/* Converts durations that the supervisor counted. Their buckets are buckets_of_calls. */
+/* Converts a histogram of durations from the supervisor's shared page. The result uses buckets_of_calls. */
 struct histogram histogram_from_page(const struct page_histogram *page);
-/* Writes the series. labels: "" or `a="b",c="d"`. */
+/* Writes the bucket, sum and count series of a histogram. `labels` is empty or has the form `a="b",c="d"`. */
 void histogram_put(const struct histogram *h, const struct histogram_buckets *buckets, struct text *out,
                    const char *name, const char *labels);
 

@@ -44,7 +44,8 @@ static void put_health(struct text *out, const struct page_health *h)
     metrics_put_head(out, name, "counter", "Number of healthchecks.");
     if (h->checks_ok_total > 0)
         text_put(out, "%s{error=\"\",success=\"true\"} %" PRIu64 "\n", name, h->checks_ok_total);
-    /* Several reasons share the text "sequencer is not healthy". */
+    /* Several failure reasons share the label "sequencer is not healthy", so their counts are summed into one
+     * series. */
     for (unsigned i = 0; i < sizeof h->checks_failed_total / sizeof h->checks_failed_total[0]; i++) {
         const char *text = health_reason_text((enum health_reason)i);
         if (strcmp(text, health_reason_text(HEALTH_UNSAFE_LAG)) == 0)
@@ -139,7 +140,7 @@ static void put_supervisor(struct text *out, const struct page_supervisor *p)
                 "Log lines dropped because standard output was not read in time.", p->log_dropped_total);
 }
 
-/* Returns false if the worker does not run. */
+/* Reads a worker's CPU and memory usage. Returns false if the worker is not running. */
 static bool read_usage(const struct status *status, const struct page_supervisor *p, unsigned child,
                        struct process_usage *ret)
 {
@@ -189,13 +190,13 @@ static void put_connection_attempts(struct text *out, const struct page_relay *r
     metrics_put_head(out, name, "counter", "Attempts to connect to the source of the flashblocks.");
     for (int is_ok = 0; is_ok <= 1 && r->source[0] != '\0'; is_ok++) {
         text_put(out, "%s{source=", name);
-        text_add_json(out, r->source); /* the same escapes as a label's */
+        text_add_json(out, r->source); /* Prometheus labels use the same escapes as JSON strings. */
         text_put(out, ",success=\"%s\"} %" PRIu64 "\n", is_ok ? "true" : "false",
                  is_ok ? r->dials_ok_total : r->dials_failed_total);
     }
 }
 
-/* Without a relay, all values are 0. */
+/* Writes the metrics of the flashblocks relay. If no relay is configured, all values are 0. */
 static void put_flashblocks(const struct status *status, struct text *out, const struct page_supervisor *p)
 {
     struct page_relay r;
@@ -219,7 +220,7 @@ static void put_flashblocks(const struct status *status, struct text *out, const
 static void put_server(struct text *out, const char *name, const struct page_server *s, double value)
 {
     text_put(out, "%s{server=", name);
-    text_add_json(out, s->id); /* the same escapes as a label's */
+    text_add_json(out, s->id); /* Prometheus labels use the same escapes as JSON strings. */
     text_put(out, "} %.15g\n", value);
 }
 
@@ -301,7 +302,7 @@ static const struct page_server *find_member(const struct page_consensus *p, con
     return &no_member;
 }
 
-/* Returns `no_member` unless that member's status report is recent. */
+/* Returns the member named `id` if its status report is recent, and otherwise `no_member`. */
 static const struct page_server *find_reporting(const struct page_consensus *p, const char *id)
 {
     const struct page_server *s = find_member(p, id);
@@ -334,7 +335,8 @@ static void put_orders(struct text *out, const struct page_consensus *p, const c
         put_server(out, "op_conductor_peer_drained", &p->servers[i], p->servers[i].is_drained != 0);
 }
 
-/* Of this node only. Outside of a cluster, nothing is known of it. */
+/* Writes the state of this node's L1 endpoint. The state comes from the node's own status report, so it is unknown
+ * while the node is not a member. */
 static void put_l1_endpoint(struct text *out, const struct page_consensus *p, const char *own_id)
 {
     const struct page_server *self = find_member(p, own_id);
@@ -378,7 +380,7 @@ static void put_failover(struct text *out, const struct page_consensus *p, const
                 "Commits rejected for a timestamp ahead of a quorum's clocks.", p->future_blocks_total);
 }
 
-/* The standard process metrics, summed over the supervisor and the workers. op-node is not included. */
+/* Writes Prometheus's standard process metrics, summed over the supervisor and the workers. op-node is not included. */
 static void put_process(const struct status *status, struct text *out, const struct page_supervisor *p,
                         struct metrics_cpu *cpu)
 {
@@ -417,7 +419,8 @@ void metrics_put_pages(const struct status *status, struct metrics_cpu *cpu, str
     struct page_consensus consensus;
     struct page_health health;
     struct page_supervisor supervisor;
-    /* An old page still has useful numbers, but it must not claim that any node leads. Missing pages read as zeros. */
+    /* A stale consensus page still provides useful numbers, but the metrics must not claim from it that any node leads.
+     * Missing pages read as zeros. */
     bool is_fresh = status_read_consensus(status, &consensus);
     if (!is_fresh && status_read_consensus_any_age(status, &consensus)) {
         consensus.leader_ready = 0;

@@ -1,10 +1,10 @@
-/* The metrics that come from the shared pages. */
+/* Writes the Prometheus metrics whose values come from the shared pages of the other processes. */
 #ifndef OC_RPCD_METRICS_NODE_METRICS_H
 #define OC_RPCD_METRICS_NODE_METRICS_H
 
 #include "rpcd/status/status.h"
 
-/* Remembers the CPU time of processes that have ended, so that the total never decreases. Starts zeroed. */
+/* Accumulates the CPU time of workers that have exited, so that the total never decreases. It must start zeroed. */
 struct metrics_cpu {
     uint32_t incarnation[CHILD_COUNT];
     uint64_t us[CHILD_COUNT];

@@ -1,4 +1,5 @@
-/* op-conductor-relay: passes the leader's flashblocks on. This file has its loop and its channel to the supervisor. */
+/* op-conductor-relay forwards the leader's flashblocks to WebSocket clients. This file has its event loop and its
+ * channel to the supervisor. */
 #include "rpcd/relay/relay.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
@@ -13,7 +14,7 @@
 #include <string.h>
 
 #define CLIENTS_MAX 2048
-/* How long before the supervisor's deadline a stopping relay gives up waiting for its clients. */
+/* A stopping relay waits for its clients to disconnect until this long before the supervisor's deadline. */
 #define DRAIN_MARGIN_NS (UINT64_C(2000000) * PAGE_BEAT_MS)
 
 struct process {
@@ -68,7 +69,7 @@ static void on_supervisor_end(void *ctx, int rc)
     _Exit(rc == OC_ECLOSED ? WORKER_EXIT_OK : WORKER_EXIT_INTERNAL);
 }
 
-/* Only wakes the loop. */
+/* The timer only wakes the event loop, so that before_sleep runs at least every PAGE_BEAT_MS. */
 static void on_beat(uv_timer_t *timer)
 {
     (void)timer;
@@ -86,7 +87,8 @@ static void before_sleep(uv_prepare_t *prepare)
         _Exit(WORKER_EXIT_OK);
 }
 
-/* Clients get half of the file descriptors, because handshakes and the source need some too. */
+/* Clients may use at most half of the file descriptors, because handshakes and the connection to the source need some
+ * too. */
 static uint32_t find_client_limit(uint64_t descriptors)
 {
     if (descriptors / 2 >= CLIENTS_MAX)
@@ -103,7 +105,8 @@ int main(void)
     if (code != 0)
         return code;
     const uint32_t clients_max = find_client_limit(p.worker.descriptor_limit);
-    const CURLcode curl_code = curl_global_init(CURL_GLOBAL_DEFAULT); /* now, because OpenSSL reads its configuration */
+    /* This must precede the sandbox, because OpenSSL reads its configuration file. */
+    const CURLcode curl_code = curl_global_init(CURL_GLOBAL_DEFAULT);
     const int reserve_fd = loop_open_reserve();
     const struct sandbox_needs needs = {.serves = true, .urls = {p.config.source_url, p.config.proxy}};
     authorities_load_for(needs.urls, SANDBOX_URLS_MAX);
@@ -121,6 +124,6 @@ int main(void)
     uv_prepare_init(&p.loop, &p.before_sleep);
     p.before_sleep.data = &p;
     uv_prepare_start(&p.before_sleep, before_sleep);
-    uv_run(&p.loop, UV_RUN_DEFAULT); /* until _Exit */
+    uv_run(&p.loop, UV_RUN_DEFAULT); /* The loop runs until a callback exits the process. */
     return WORKER_EXIT_INTERNAL;
 }

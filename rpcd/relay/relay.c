@@ -1,4 +1,4 @@
-/* Where the Go op-conductor logs the same event, the text is the same: people search for it. */
+/* Log messages that the Go op-conductor also has use its exact text, because operators search their logs for it. */
 #include "rpcd/relay/relay.h"
 
 #include "shared/base/clock.h"
@@ -25,7 +25,7 @@ static bool may_log(struct log_budget *budget)
     return true;
 }
 
-/* Tells the gate whether this node leads. Returns the time. */
+/* Updates the gate with the term in which this node leads. Returns the current monotonic time. */
 static uint64_t read_leadership(struct relay *r)
 {
     const uint64_t term = status_leading_term(&r->status, r->gate.term), now_ms = clock_mono_ms();
@@ -70,7 +70,8 @@ static void on_source_event(void *ctx, enum subscription_event event, const char
 
 /* ---- the clients ---- */
 
-/* A flashblock may wait for a slow client until another node leads. It must not go out then. */
+/* Checks, just before a queued flashblock is sent, that leadership has not changed since it arrived. A slow client
+ * could otherwise receive it when another node already leads. */
 static bool still_leads(void *ctx, uint64_t changes)
 {
     struct relay *r = ctx;
@@ -96,7 +97,7 @@ static void on_client_event(void *ctx, enum websocket_server_event event, const 
         LOG_WARN("Refused a flashblocks client", from, why, clients);
 }
 
-/* ---- both ---- */
+/* ---- start and periodic update ---- */
 
 int relay_start(struct relay *r, uv_loop_t *loop, const struct config_relay *config, uint32_t clients_max)
 {
@@ -120,7 +121,8 @@ int relay_start(struct relay *r, uv_loop_t *loop, const struct config_relay *con
 
 void relay_update(struct relay *r)
 {
-    /* The term comes first. What arrives after the socket was empty then belongs to that term. */
+    /* The term is read before the socket is checked. Everything that arrives after the socket was found empty then
+     * belongs to that term. */
     const uint64_t now_ms = read_leadership(r);
     if (subscription_is_drained(&r->source))
         gate_on_drained(&r->gate, now_ms);

@@ -1,5 +1,5 @@
-/* The result of conductor_status as a typed struct. conductorctl, the findings and the status page all read this, so
- * the JSON keys and the differences between releases are known only to decode_status.c.
+/* The result of the RPC method conductor_status as a typed struct. conductorctl, the findings and the status page all
+ * read this struct, so only decode_status.c knows the JSON keys and the differences between releases.
  *
  * No string is NULL, and none contains control characters. A `…_name` beside an enum is the value as it was sent, which
  * may come from a later release. rpcd/methods/descriptions.toml describes the fields. */
@@ -30,7 +30,7 @@ struct status_chain {
 
 struct status_process {
     const char *name, *state_name;
-    enum lifecycle_state state; /* LIFE_STATE_COUNT: unknown */
+    enum lifecycle_state state; /* LIFE_STATE_COUNT if this release does not know the state. */
     uint64_t pid, incarnation, restarts, failures;
 };
 
@@ -38,25 +38,25 @@ struct member_status {
     const char *id, *addr, *version, *refusal;
     enum reason_code refusal_reason;
     uint64_t suffrage, level;
-    uint64_t contact_age_ms; /* or STATUS_NEVER */
-    bool exists;             /* false: the stand-in for a name that is not a member */
+    uint64_t contact_age_ms; /* The time since the member's last message, or STATUS_NEVER. */
+    bool exists;             /* False for the placeholder that member_find returns for a non-member. */
     bool is_self, is_leader, is_voter, is_drained, is_awaited, is_forked, is_reachable;
     bool has_report;
-    bool is_current; /* it is reachable, and its last status report is recent */
+    bool is_current; /* The member is reachable, and its last status report is recent. */
 
-    /* From its last status report: */
+    /* The following fields come from the member's last status report. */
     bool is_sequencing, is_behind, is_suspected;
     enum gossip_state gossip;
     enum ready_reason readiness;
     enum eligibility eligibility;
-    uint32_t failing; /* HEALTH_BIT of each failing check */
+    uint32_t failing; /* The HEALTH_BIT of each failing health check. */
     const char *readiness_name, *op_node_id;
     uint64_t failures, priority, disk_ms, l1_timestamp, timeouts, empty_blocks;
-    uint64_t clock_ms; /* what its clock showed when this status was taken; 0: unknown */
+    uint64_t clock_ms; /* The member's wall clock at the time of this status, or 0 if unknown. */
     struct status_block unsafe_head;
     struct status_chain chain;
     struct {
-        enum l1_endpoint state; /* L1_ENDPOINT_COUNT: not reported */
+        enum l1_endpoint state; /* L1_ENDPOINT_COUNT if the member does not report its L1 endpoint. */
         uint64_t chain_id, lag, lag_s;
         int quota_code;
         struct status_block head;
@@ -64,13 +64,13 @@ struct member_status {
 };
 
 struct status_halt {
-    enum halt_kind kind; /* never HALT_PREPARED */
+    enum halt_kind kind; /* HALT_NONE, HALT_ORDERED or HALT_PAUSED. */
     uint64_t wall_ms;
     const char *reason, *by;
 };
 
 struct status_recovery {
-    bool is_reported; /* since 0.3.0 */
+    bool is_reported; /* False for releases before 0.3.0, which give no recovery advice. */
     enum recovery_state state;
     enum node_tristate from_l1, from_member, from_retention;
     uint64_t current_l1, target_l1, eta_s;
@@ -89,34 +89,35 @@ struct status_range {
     const char *last_hash;
 };
 
-/* It points into itself and into the JSON, so it must not be copied. */
+/* A decoded status has pointers into itself and into the JSON, so it must not be copied. */
 struct conductor_status {
     const cJSON *json;
     bool has_answered;
-    bool can_forward;        /* it has conductor_onMember, halts and drains: since 0.2.0 */
-    const char *missing_key; /* the first key that was absent, as in earlier releases; NULL: none */
-    const char *invalid_key; /* the first key whose value had the wrong type; NULL: none */
+    bool can_forward;        /* The node runs 0.2.0 or later, which has conductor_onMember, halts and drains. */
+    const char *missing_key; /* The first absent JSON key, as is normal for earlier releases, or NULL. */
+    const char *invalid_key; /* The first JSON key whose value had the wrong type, or NULL. */
 
-    /* The conductor. */
+    /* The state of the conductor that sent the status. */
     const char *node, *version, *readiness_name, *wait_name, *wait_text;
     enum ready_reason readiness;
-    enum wait_reason wait; /* WAIT_REASON_COUNT: unknown */
+    enum wait_reason wait; /* WAIT_REASON_COUNT if this release does not know the wait reason. */
     bool is_active, is_paused, is_stopped, is_overridden, has_unusable_certificate;
     uint64_t certificate_expires_s, rpc_certificate_expires_s;
     unsigned process_count;
     struct status_process processes[STATUS_PROCESSES_MAX];
-    const struct status_process *op_node; /* NULL unless it is managed */
+    const struct status_process *op_node; /* The managed op-node's entry in `processes`, or NULL. */
     struct status_flashblocks flashblocks;
 
-    /* Its op-node. */
+    /* The state of that conductor's op-node. */
     bool is_healthy;
-    enum health_reason health; /* HEALTH_REASON_COUNT: a check of a later release fails */
+    enum health_reason health; /* HEALTH_REASON_COUNT if this release does not know the failing check. */
     enum node_tristate sequencer_active, conductor_enabled, el_syncing;
     const char *health_name, *health_text;
     struct status_block node_head, safe_head;
     uint64_t safe_lag_s, safe_interval_s, l1_lag_s, block_time_ms;
     struct {
-        enum client_kind kind; /* CLIENT_AUTO: a witness, an earlier release, or op-node has never answered */
+        /* CLIENT_AUTO for a witness, an earlier release, or an op-node that has never answered. */
+        enum client_kind kind;
         enum client_fault fault;
         enum engine_state engine;
         bool is_managed, has_engine;
@@ -125,20 +126,20 @@ struct conductor_status {
     } client;
     struct {
         const char *name;
-        uint64_t time_s; /* 0: there is none */
+        uint64_t time_s; /* The activation time, or 0 if op-node schedules no unknown hard fork. */
         bool is_active;
     } unknown_fork;
 
-    /* Raft. */
+    /* The state of Raft and of the members. */
     bool is_consensus_down, has_leader, is_leader, has_lease, is_transferring;
-    enum reason_code non_member_reason; /* REASON_NONE: it is a member */
+    enum reason_code non_member_reason; /* Why the node is not a member, or REASON_NONE. */
     const char *role_name, *leader_id, *leader_addr, *cluster_id, *non_member_text;
     uint64_t term, lost_index, membership_version, level, highest_level, election_timeout_ms, disk_ms;
     unsigned member_count, voters, reachable_voters, quorum;
     struct member_status members[CLUSTER_SERVERS_MAX], no_member;
-    const struct member_status *self, *leader; /* never NULL: see member_find */
+    const struct member_status *self, *leader; /* Never NULL. They point to `no_member` if there is no such member. */
 
-    /* The replicated state. */
+    /* The replicated state, and the statistics of commits and retained payloads. */
     struct status_halt halt;
     struct status_chain chain;
     struct status_block consensus_head, refused_block, majority_head, unproven, last_good;
@@ -153,10 +154,11 @@ struct conductor_status {
 
     struct {
         uint64_t age_ms;
-        const char *from, *reason; /* reason is "" if there was none */
+        const char *from, *reason; /* `reason` is "" if no commit has been unreadable. */
     } unreadable_commit;
 
-    /* Not from the JSON: why conductorctl could not reach the leader through this node. */
+    /* Why conductorctl could not reach the leader through this node. route_note_failure sets these fields, which are
+     * not part of the JSON. */
     struct {
         bool is_rejected;
         enum reason_code reason;
@@ -167,9 +169,11 @@ struct conductor_status {
 #define FOR_EACH_MEMBER(m, status)                                                                                     \
     for (const struct member_status *(m) = (status)->members; (m) < (status)->members + (status)->member_count; (m)++)
 
-/* Borrows `json`, and replaces control characters in its strings. NULL gives a status without has_answered. */
+/* Decodes a result of conductor_status. The status borrows `json`, in whose strings control characters are replaced. A
+ * NULL `json` gives a status without has_answered. */
 void conductor_status_decode(const cJSON *json, struct conductor_status *ret);
-/* The same for the result of conductor_clusterMembership, which has only the members' names, addresses and suffrage. */
+/* Like conductor_status_decode, but for a result of conductor_clusterMembership, which has only the membership version
+ * and the members' names, addresses and suffrage. */
 void conductor_status_decode_membership(const cJSON *json, struct conductor_status *ret);
 
 /* Explains why no leader is known, as a phrase that follows the node's name. Returns NULL if one is known. */
@@ -177,27 +181,31 @@ const char *conductor_status_explain_no_leader(const struct conductor_status *s)
 /* Returns the name of a node that is known to sequence now, or NULL. */
 const char *conductor_status_find_sequencer(const struct conductor_status *s);
 
-/* Never returns NULL: for an unknown name, `exists` and all other flags of the result are false. */
+/* Returns the member named `id`. For an unknown name, it returns a placeholder whose `exists` and other flags are all
+ * false, never NULL. */
 const struct member_status *member_find(const struct conductor_status *s, const char *id);
-/* The one definition of "reachable" for everything that operators see. */
+/* Defines "reachable" for all output that operators see, so that the status, doctor and the status page agree. */
 static inline bool member_counts_as_reachable(bool is_connected, uint64_t contact_age_ms)
 {
     return is_connected && contact_age_ms <= LIMIT_UNREACHABLE_MS;
 }
-/* Whether it is a voter that could take over now. */
+/* Returns whether the member is a failover target: an undrained voter whose recent status report says that it is
+ * ready. */
 bool member_is_ready(const struct member_status *m);
-/* "voter", "standby" or "joining". */
+/* Returns "voter", "standby" (the displayed name of a non-voter) or "joining". */
 const char *member_suffrage(const struct member_status *m);
-/* For a member that is not current: "unreachable for 9 s", "not reporting its status", … */
+/* The buffer size for member_describe_absence, which says why a member has no recent status report, such as
+ * "unreachable for 9 s". */
 #define MEMBER_ABSENCE_SIZE 64
 void member_describe_absence(const struct member_status *m, char ret[MEMBER_ABSENCE_SIZE]);
-/* How far its clock is ahead of that of the node that answered; 0 if unknown. */
+/* Returns how far the member's clock is ahead of the clock of the node that sent the status, or 0 if that is
+ * unknown. */
 int64_t member_clock_ahead_ms(const struct conductor_status *s, const struct member_status *m);
 static inline bool member_op_node_hangs(const struct member_status *m)
 {
     return (m->failing & HEALTH_BIT(HEALTH_NODE_HANGS)) != 0;
 }
-/* From this offset on, clocks are reported as skewed. */
+/* Clocks that differ by at least this much are reported as skewed. */
 #define MEMBER_CLOCK_SKEW_MS 500
 
 #endif

@@ -1,5 +1,6 @@
-/* Decodes the JSON of conductor_status from any release. Every read goes through `get`, which records absent keys. A
- * test checks that none is absent from this release's own status, so a misspelled key cannot pass as a zero. */
+/* Decodes the JSON of conductor_status from any release. Every field is read through `get`, which records absent keys.
+ * A test checks that no key is absent from this release's own status, so a misspelled key cannot silently decode as
+ * zero. */
 #include "rpcd/fields/json_field.h"
 #include "rpcd/report/conductor_status.h"
 #include "rpcd/report/status_names.h"
@@ -9,7 +10,8 @@
 /* Members below this feature level do not report their L1 endpoint. */
 #define LEVEL_WITH_L1_ENDPOINT 3
 
-/* Returns NULL unless the key has a value of one of these cJSON types. */
+/* Returns the value of `key` if it has one of the cJSON `types`, and otherwise NULL. The first missing key and the
+ * first key of a wrong type are recorded in `s`. */
 static const cJSON *get(struct conductor_status *s, const cJSON *parent, const char *key, int types)
 {
     const cJSON *item = field_get(parent, key);
@@ -27,7 +29,7 @@ static const cJSON *object(struct conductor_status *s, const cJSON *parent, cons
     return get(s, parent, key, cJSON_Object);
 }
 
-/* The first element of an array, or NULL. */
+/* Returns the first element of the array under `key`, or NULL. */
 static const cJSON *first(struct conductor_status *s, const cJSON *parent, const char *key)
 {
     return cJSON_GetArrayItem(get(s, parent, key, cJSON_Array), 0);
@@ -67,7 +69,8 @@ static struct status_chain chain(struct conductor_status *s, const cJSON *parent
                                  text(s, json, "genesis")};
 }
 
-/* Releases up to 0.2.0 send only the sentence. */
+/* Returns the reason code with this `name`. Releases up to 0.2.0 send no name, so their code is inferred from the
+ * message. */
 static enum reason_code membership_reason(const char *name, const char *sentence)
 {
     return name[0] != '\0' ? reason_from_name(name) : reason_from_text(REASON_OF_MEMBERSHIP, sentence);
@@ -122,7 +125,8 @@ static void decode_report(struct conductor_status *s, const cJSON *json, struct 
 
 static void decode_member(struct conductor_status *s, const cJSON *json, struct member_status *m)
 {
-    const bool is_connected = tristate(s, json, "connected") != NODE_NO; /* 0.1.0 does not say */
+    /* Release 0.1.0 lacks this key, so a missing value counts as connected. */
+    const bool is_connected = tristate(s, json, "connected") != NODE_NO;
     const bool was_seen = get(s, json, "contact_age_ms", cJSON_Number) != NULL;
     m->id = text(s, json, "id");
     m->addr = text(s, json, "addr");
@@ -169,7 +173,8 @@ static void decode_processes(struct conductor_status *s, const cJSON *json)
         p->pid = number(s, at, "pid");
         p->incarnation = number(s, at, "incarnation");
         p->restarts = number(s, at, "restarts");
-        /* Releases up to 0.2.0 do not tell requested restarts from crashes. */
+        /* Releases up to 0.2.0 do not distinguish requested restarts from crashes, so all their restarts count as
+         * failures. */
         p->failures = get(s, at, "failures", cJSON_Number) != NULL ? number(s, at, "failures") : p->restarts;
         p->state_name = text(s, at, "state");
         p->state = status_value_of(NAMES_OF_LIFECYCLE, p->state_name, LIFE_STATE_COUNT);

@@ -1,4 +1,4 @@
-/* Builds a message in a fixed buffer that already holds a string. What does not fit is cut off. */
+/* Appends to a message in a fixed buffer that already holds a string. Text that does not fit is truncated. */
 #ifndef OC_RPCD_REPORT_PHRASE_H
 #define OC_RPCD_REPORT_PHRASE_H
 

@@ -5,7 +5,8 @@
 
 bool rpc_arg_u64(const struct rpc_call *call, unsigned index, uint64_t *ret)
 {
-    return index < call->args.count && json_u64_decode(call->args.value[index], ret) == 0; /* not null */
+    /* A JSON null fails to decode. */
+    return index < call->args.count && json_u64_decode(call->args.value[index], ret) == 0;
 }
 
 bool rpc_arg_string(struct rpc_call *call, unsigned index, char *buf, size_t size)

@@ -10,9 +10,10 @@
 #include <string.h>
 
 #define JSON_TYPE "application/json"
-/* Shorter bodies do not take the shortcut for commits. */
+/* Only bodies of at least this size take the fast path for commits. rpc_names_commit also searches only this many
+ * bytes. */
 #define PEEK_MIN_BYTES 2048
-/* More than a response has besides its id and its value. */
+/* An upper bound for the size of a JSON-RPC response without its id and its value. */
 #define RESPONSE_FRAME_BYTES 64
 #define LEADER_CHECK_MAX_BYTES 256
 /* When the answers of a batch reach this size, its remaining calls fail. This is geth's default limit. */
@@ -20,20 +21,22 @@
 
 struct rpc_exchange {
     const struct rpc_service *service;
-    struct http_request *req; /* NULL: the call was passed on, and `done` gets the answer */
+    struct http_request *req; /* The HTTP request, or NULL for a forwarded call, whose answer goes to `done`. */
     rpc_done_fn done;
     void *done_ctx;
     struct caller caller;
     struct json_walk batch;
     bool is_batch, is_running, is_answered;
-    bool is_over_budget;                             /* the batch ends early, because its answers do not fit */
-    enum { NEXT_UNREAD, NEXT_READ, NEXT_NONE } next; /* call of the batch */
-    struct rpc_call call;                            /* the current one: calls are executed in order */
+    bool is_over_budget; /* The batch ends early, because its answers exceed the memory budget. */
+    /* Whether the batch's next call has been parsed, or does not exist. */
+    enum { NEXT_UNREAD, NEXT_READ, NEXT_NONE } next;
+    struct rpc_call call; /* The current call. Calls are executed one at a time. */
     struct text out;
-    size_t out_share;        /* of the answer budget, while a batch collects its answers */
-    struct http_part result; /* a single call's result that follows `out`, if it lies in a buffer */
+    size_t out_share; /* The bytes of the answer budget that a batch has reserved for `out`. */
+    /* The result of a single call if it is in a shared buffer. It is sent after `out`, without a copy. */
+    struct http_part result;
     struct json_span body;
-    int count; /* of the calls in the body; negative: malformed */
+    int count; /* The number of calls in the body, or -1 if the body is malformed. */
     struct jsonrpc_error error;
 };
 
@@ -49,7 +52,7 @@ const struct caller *rpc_call_caller(const struct rpc_call *call)
 
 /* ---- answers ---- */
 
-/* Adds a response object up to its value. member: "result" or "error". */
+/* Writes the start of a response object, up to the value of `member`, which is "result" or "error". */
 static void begin_response(struct text *out, struct json_span id, const char *member)
 {
     text_put(out, "{\"jsonrpc\":\"2.0\",\"id\":");
@@ -111,7 +114,8 @@ static void exchange_finish(struct rpc_exchange *x)
 
 static void exchange_run(void *ctx);
 
-/* The answer is in the exchange's `out`. result_bytes: 0 for an error. */
+/* Counts a call whose answer has been written to the exchange, and continues the exchange. `result_bytes` is 0 for an
+ * error. */
 static void finish_call(struct rpc_call *call, int code, size_t result_bytes)
 {
     struct rpc_exchange *x = call->exchange;
@@ -122,7 +126,9 @@ static void finish_call(struct rpc_call *call, int code, size_t result_bytes)
     if (!x->is_running && x->is_batch)
         client_queue_add(service->client_queue, CLIENT_QUEUE_OTHERS, exchange_run, x);
     else if (!x->is_running)
-        exchange_run(x); /* without queueing: it only has to send the answer, and op-node may be waiting for it */
+        /* A single call bypasses the queue, because only the answer remains to be sent, and op-node may be waiting for
+         * it. */
+        exchange_run(x);
 }
 
 static void reply(struct rpc_call *call, const char *member, const char *json, size_t len, int code)
@@ -181,7 +187,7 @@ void rpc_reply_failure(struct rpc_call *call, const struct jsonrpc_error *e)
 {
     char text[JSONRPC_ERROR_TEXT_BYTES];
     struct jsonrpc_error sent = *e;
-    /* The errors of Go's methods stay identical to Go's, which have no `data`. */
+    /* Methods that the Go op-conductor also has must return identical errors, so they get no `data` with a reason. */
     if (call->msg.method == NULL || method_is_from_go(call->msg.method))
         sent.reason = REASON_NONE;
     else if (sent.reason == REASON_NONE && sent.code == JSONRPC_SERVER)
@@ -226,7 +232,8 @@ static bool is_served(const struct rpc_service *service, const struct method *m)
     return service->has_proxy || m->kind != KIND_PROXY;
 }
 
-/* May run in a thread, so it must not answer or count anything. */
+/* Parses one call and checks its arguments. This may run in a thread, so it must not answer the call or update
+ * counters. */
 static void read_call(struct rpc_call *call, struct json_span text, struct jsonrpc_error *ret_error)
 {
     jsonrpc_parse(text, &call->msg, ret_error);
@@ -267,7 +274,8 @@ bool rpc_is_forwardable(const struct method *m, struct jsonrpc_error *ret_error)
     return false;
 }
 
-/* rpcd's sandbox has no user database, so a user is a number. */
+/* Sets call->who for the event history. A user of the admin socket is identified by uid, because rpcd's sandbox has no
+ * user database. */
 static void describe_caller(struct rpc_call *call)
 {
     const struct rpc_exchange *x = call->exchange;
@@ -296,7 +304,8 @@ bool rpc_may_commit(unsigned access)
     return (access & method_get(METHOD_COMMIT)->access) != 0;
 }
 
-/* m: NULL if the whole body is refused, and its method is unknown. */
+/* Reports a refused request as an unreadable commit if it is a commit from a caller that may commit. `m` is NULL if the
+ * method is unknown, as when the whole body is refused. */
 static void note_if_commit(const struct rpc_exchange *x, const struct method *m, const char *reason)
 {
     if (x->req != NULL && rpc_may_commit(x->caller.access) &&
@@ -319,7 +328,7 @@ static void execute(struct rpc_call *call, struct jsonrpc_error *e)
     call->exchange->service->handlers[m->id](call);
 }
 
-/* May run in a thread, like read_call. */
+/* Parses the next call of a batch. This may run in a thread, so it must not answer the call or update counters. */
 static void read_next(void *ctx)
 {
     struct rpc_exchange *x = ctx;
@@ -329,7 +338,7 @@ static void read_next(void *ctx)
         read_call(&x->call, x->batch.value, &x->error);
 }
 
-/* Executes calls until one has to wait for its answer, the time is up, or all are done. */
+/* Executes the calls of a request until one must wait for its answer, the time slice is used up, or all are done. */
 static void exchange_run(void *ctx)
 {
     struct rpc_exchange *x = ctx;
@@ -339,7 +348,8 @@ static void exchange_run(void *ctx)
             exchange_finish(x);
             return;
         }
-        /* One call may be all of the batch. A batch that begins with a commit is short enough for the loop. */
+        /* In a large batch, each call is parsed in a thread, because a single call may make up most of it. A batch that
+         * begins with a commit stays on the event loop: the size limit of batches keeps it short enough. */
         if (x->next == NEXT_UNREAD && x->body.len > CLIENT_QUEUE_LOOP_MAX_BYTES && !http_request_has_priority(x->req)) {
             client_queue_work(x->service->client_queue, CLIENT_QUEUE_OTHERS, x->body.len, read_next, exchange_run, x);
             return;
@@ -361,7 +371,7 @@ static void exchange_run(void *ctx)
     x->is_running = false;
 }
 
-/* Answers the whole body with one error. Like the Go op-conductor, it does not end this answer with a newline. */
+/* Answers the whole request with one error. As in the Go op-conductor, this answer does not end with a newline. */
 static void refuse_body(struct rpc_exchange *x, int code, const char *message)
 {
     struct jsonrpc_error e;
@@ -373,7 +383,8 @@ static void refuse_body(struct rpc_exchange *x, int code, const char *message)
     free(x);
 }
 
-/* Returns the number of calls, or -1 if the text is malformed. Ignores what follows the batch. */
+/* Returns the number of calls in a batch, or -1 if it is malformed. Counting stops above JSONRPC_BATCH_MAX, and text
+ * after the batch is ignored. */
 static int count_batch(struct json_span body)
 {
     struct json_walk walk;
@@ -385,7 +396,8 @@ static int count_batch(struct json_span body)
     return rc < 0 ? -1 : count;
 }
 
-/* May run in a thread, like read_call. */
+/* Counts the calls of a batch, or parses a single call. This may run in a thread, so it must not answer or update
+ * counters. */
 static void read_body(void *ctx)
 {
     struct rpc_exchange *x = ctx;
@@ -463,11 +475,12 @@ void rpc_serve(const struct rpc_service *service, struct http_request *req, cons
     x->call = (struct rpc_call){.exchange = x, .app = service->app};
     x->body = (struct json_span){c.at, (size_t)(c.end - c.at)};
     x->call.start_ns = clock_mono_ns();
-    /* The shortcut for a large commit in the form that op-node sends. A caller that may not commit is refused later. */
+    /* A large commit in the form that op-node sends takes a fast path, which scans the payload only once. A caller that
+     * may not commit takes the normal path, and is refused there. */
     struct json_span payload;
     if (len >= PEEK_MIN_BYTES && rpc_may_commit(caller->access) &&
         jsonrpc_peek_commit(body, len, &x->call.msg, &payload)) {
-        x->call.msg.params = payload; /* for the metrics */
+        x->call.msg.params = payload; /* The metrics count the size of the params. */
         service->try_commit(&x->call, payload);
     } else {
         rpc_serve_with_full_parse(&x->call);

@@ -7,7 +7,8 @@
 #include <unistd.h>
 
 #define BUDGET_NS (CLIENT_QUEUE_BUDGET_US * 1000)
-/* When a thread and the event loop compete for a CPU, the thread gets about a thirtieth of the loop's share. */
+/* The niceness of background threads. When one competes with the event loop for a CPU, it gets about a thirtieth of the
+ * loop's share. */
 #define THREAD_NICE 15
 
 struct client_queue_waiting {
@@ -18,7 +19,7 @@ struct client_queue_waiting {
 
 static void run(struct client_queue *t, enum client_queue_lane lane, client_work_fn fn, void *ctx)
 {
-    uint64_t outer_ns = t->started_ns; /* 0, except when a nested call could not be queued for lack of memory */
+    uint64_t outer_ns = t->started_ns; /* This is 0 unless nested work could not be queued for lack of memory. */
     uint64_t started_ns = clock_mono_ns();
     t->started_ns = started_ns;
     fn(ctx);
@@ -26,7 +27,7 @@ static void run(struct client_queue *t, enum client_queue_lane lane, client_work
     t->started_ns = outer_ns;
 }
 
-/* The loop does not sleep while an idle handle is active. */
+/* The callback has nothing to do. An active idle handle only keeps libuv from sleeping while work is queued. */
 static void on_idle(uv_idle_t *idle)
 {
     (void)idle;
@@ -35,7 +36,8 @@ static void on_idle(uv_idle_t *idle)
 static void run_waiting(struct client_queue *t, enum client_queue_lane lane)
 {
     struct client_queue_waiting *w;
-    /* After one long piece of other work, the following turns are short, because a commit needs several of them. */
+    /* If the lane for other requests has overrun its budget, half of the used time carries over into this loop
+     * iteration. The following iterations thus stay short, which matters because a commit needs several of them. */
     const bool has_overrun = lane == CLIENT_QUEUE_OTHERS && t->lanes[lane].used_ns > BUDGET_NS;
     t->lanes[lane].used_ns = has_overrun ? t->lanes[lane].used_ns / 2 : 0;
     while ((w = t->lanes[lane].first) != NULL && t->lanes[lane].used_ns < BUDGET_NS) {
@@ -72,7 +74,8 @@ void client_queue_init(struct client_queue *t, uv_loop_t *loop)
 
 void client_queue_add(struct client_queue *t, enum client_queue_lane lane, client_work_fn fn, void *ctx)
 {
-    /* Do not run work from within other work: pipelined requests would exhaust the stack. */
+    /* Work that is added from within other work is always queued, because pipelined requests would otherwise recurse
+     * until the stack overflows. */
     bool is_now = t->started_ns == 0 && t->lanes[lane].first == NULL && t->lanes[lane].used_ns < BUDGET_NS;
     struct client_queue_waiting *const w = is_now ? NULL : malloc(sizeof *w);
     if (w == NULL) {
@@ -97,8 +100,8 @@ struct client_thread_work {
     struct client_queue *queue;
     client_work_fn work, done;
     void *ctx;
-    uv_work_t request;  /* in the background */
-    uv_thread_t thread; /* for a commit */
+    uv_work_t request;  /* Used for background work in libuv's thread pool. */
+    uv_thread_t thread; /* Used for a commit, which gets a dedicated thread. */
     uv_async_t finished;
 };
 
@@ -111,7 +114,8 @@ static void run_in_background(uv_work_t *request)
 
 static void on_background_done(uv_work_t *request, int status);
 
-/* One at a time, so that readers get at most one core, and TLS handshakes find a free thread in libuv's pool. */
+/* Background work runs one item at a time, so that readers use at most one core, and TLS handshakes still find a free
+ * thread in libuv's pool. */
 static void start_first_in_background(struct client_queue *t)
 {
     t->background->request.data = t->background;
@@ -122,7 +126,7 @@ static void on_background_done(uv_work_t *request, int status)
 {
     struct client_thread_work *w = request->data;
     struct client_queue *t = w->queue;
-    (void)status; /* never cancelled */
+    (void)status; /* The work is never cancelled, so the status is always 0. */
     t->background = w->next;
     if (t->background != NULL)
         start_first_in_background(t);
@@ -152,7 +156,8 @@ static void on_own_thread_done(uv_async_t *finished)
     client_queue_add(w->queue, CLIENT_QUEUE_COMMITS, w->done, w->ctx);
 }
 
-/* The threads of libuv's pool have lowered their priority, and may not raise it again. Takes over `w`. */
+/* Starts a dedicated thread for a commit, and returns whether that worked. It takes ownership of `w` in either case.
+ * libuv's pool is unsuitable, because its threads have lowered their priority and may not raise it again. */
 static bool start_own_thread(struct client_thread_work *w)
 {
     if (uv_async_init(w->queue->check.loop, &w->finished, on_own_thread_done) != 0) {

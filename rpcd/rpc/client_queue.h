@@ -1,6 +1,18 @@
-/* Queues of work for clients, in short pieces. Each turn of the event loop spends about CLIENT_QUEUE_BUDGET_US on each
- * queue; the rest waits for the next turn. So clients cannot keep rpcd from serving consensus and the supervisor, and
- * other requests delay a commit by one piece of work at most. */
+/* Schedules the work for clients on rpcd's single event loop, so that a flood of requests neither delays commits nor
+ * keeps rpcd from answering the supervisor's ping, which would get rpcd restarted.
+ *
+ * Work is split into short pieces, and each piece belongs to one of three lanes: commits, probes and other requests.
+ * Each lane is a FIFO queue with its own budget of CLIENT_QUEUE_BUDGET_US per loop iteration. A piece runs immediately
+ * if its lane is empty and has budget left, as is usual for a commit. Otherwise it is queued. After the loop has polled
+ * its sockets, the lanes run in the order above, each until its budget is spent. No lane can starve another.
+ *
+ * A running piece is never interrupted, so long work must be kept off the loop:
+ *
+ * - A batch checks client_queue_is_out_of_time between its calls, and queues the remainder.
+ * - Parsing or encoding a large text goes to a thread (client_queue_work). Other requests share one low-priority thread
+ *   at a time. A very large commit gets a dedicated thread at normal priority, so it never waits behind them.
+ *
+ * Other requests therefore delay each step of a commit by little more than one piece of work. */
 #ifndef OC_RPCD_RPC_CLIENT_QUEUE_H
 #define OC_RPCD_RPC_CLIENT_QUEUE_H
 
@@ -15,37 +27,42 @@ typedef void (*client_work_fn)(void *ctx);
 
 enum client_queue_lane {
     CLIENT_QUEUE_COMMITS,
-    /* conductor_leader and the probes. op-node asks before it starts to sequence, and a late probe restarts a pod. */
+    /* conductor_leader and the HTTP probes. op-node calls conductor_leader before it starts to sequence, and a late
+     * answer to a probe can get a pod restarted. */
     CLIENT_QUEUE_PROBES,
     CLIENT_QUEUE_OTHERS,
     CLIENT_QUEUE_LANE_COUNT
 };
 
 struct client_queue {
-    uv_check_t check;     /* runs after the sockets were served */
-    uv_idle_t stay_awake; /* active while work is waiting */
+    uv_check_t check;     /* Runs the queued work after the loop has polled its sockets. */
+    uv_idle_t stay_awake; /* Keeps the loop from sleeping while work is queued. */
     struct {
         struct client_queue_waiting *first, **end;
-        uint64_t used_ns; /* in this turn of the loop */
+        uint64_t used_ns; /* The time that the lane has used in this loop iteration. */
     } lanes[CLIENT_QUEUE_LANE_COUNT];
-    uint64_t started_ns; /* when the running piece of work began; 0: none is running */
-    struct client_thread_work *background, **background_end; /* the first one is running */
+    uint64_t started_ns; /* When the running piece of work began, or 0 if none is running. */
+    /* The queue of background work. Its first item is running. */
+    struct client_thread_work *background, **background_end;
 };
 
 void client_queue_init(struct client_queue *q, uv_loop_t *loop);
 
-/* Calls fn(ctx) once: now if the queue is empty and has time left in this turn of the loop, else later. */
+/* Calls fn(ctx) exactly once. The call is immediate if no other piece of work is running, and the lane is empty and has
+ * budget left. Otherwise it is queued. */
 void client_queue_add(struct client_queue *q, enum client_queue_lane lane, client_work_fn fn, void *ctx);
 
-/* Whether the running piece of work has used up its time. It should then queue the rest of itself and return. */
+/* Returns whether the running piece of work has used up its time slice. If so, the piece should queue its remainder and
+ * return. */
 bool client_queue_is_out_of_time(const struct client_queue *q);
 
-/* Longer texts are parsed or written in the background, one at a time and with low priority. */
+/* Texts above this size are parsed or encoded in a background thread, one at a time and with low priority. */
 #define CLIENT_QUEUE_LOOP_MAX_BYTES ((size_t)256 << 10)
-/* A commit is fastest on the loop. A longer one gets a thread of its own, because parsing millions of small values
- * would keep rpcd from answering the supervisor's ping. */
+/* Commits up to this size are parsed on the event loop, which is fastest. A larger one gets a dedicated thread, because
+ * parsing millions of small values would keep rpcd from answering the supervisor's ping. */
 #define CLIENT_QUEUE_COMMIT_LOOP_MAX_BYTES ((size_t)8 << 20)
-/* Calls work(ctx), which handles `bytes` bytes, in a thread if they are many. Then calls done(ctx) from that line. */
+/* Calls work(ctx) and then done(ctx). If `bytes`, the size of the input, exceeds the lane's limit above, `work` runs in
+ * a thread and `done` runs later on the event loop. Otherwise both run before this function returns. */
 void client_queue_work(struct client_queue *q, enum client_queue_lane lane, size_t bytes, client_work_fn work,
                        client_work_fn done, void *ctx);
 

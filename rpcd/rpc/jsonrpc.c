@@ -7,9 +7,9 @@
 #include <string.h>
 #include <strings.h>
 
-/* How much of an overlong method name is repeated in the error. */
+/* The number of bytes of an overlong method name that the error message quotes. */
 #define METHOD_SHOWN_BYTES 100
-/* In a commit, all members in front of the params must fit into this. */
+/* The fast path for commits requires the params to begin within this many bytes. */
 #define PEEK_MAX_BYTES 1024
 
 void jsonrpc_set_error(struct jsonrpc_error *e, int code, const char *fmt, ...)
@@ -78,7 +78,7 @@ void jsonrpc_parse(struct json_span text, struct jsonrpc_message *ret, struct js
     int rc;
     memset(ret, 0, sizeof *ret);
     ret_error->code = 0;
-    ret->has_id = true; /* invalid requests are answered with the id null */
+    ret->has_id = true; /* An invalid request is answered even if it has no id, with the id null. */
     if (!json_walk_start(&walk, jsonrpc_read(text)) || walk.closer != '}') {
         jsonrpc_set_error(ret_error, JSONRPC_INVALID_REQUEST, "invalid request");
         return;
@@ -133,7 +133,8 @@ static const char *skip_space_back(const char *at, const char *end)
     return end;
 }
 
-/* Removes a closing bracket and the space around it from the end of a text. */
+/* Moves *end back over the closing bracket `closer` and the white space around it. Returns false if the text does not
+ * end with that bracket. */
 static bool cut_closer(const char *at, const char **end, char closer)
 {
     *end = skip_space_back(at, *end);
@@ -197,7 +198,7 @@ static void check_type(unsigned index, char type, struct json_span value, struct
 {
     uint64_t number;
     const char first = value.at[0];
-    bool ok = first == 'n'; /* null stands for the zero value */
+    bool ok = first == 'n'; /* As in Go, null is accepted for every type and stands for the zero value. */
     if (type == 's')
         ok = ok || first == '"';
     else if (type == 'b')

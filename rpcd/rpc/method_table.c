@@ -21,7 +21,8 @@ const struct method *method_get(enum method_id id)
     return &methods[id];
 }
 
-/* Blocks are too large, and op-node's output is only for the admin socket. */
+/* Methods that carry blocks are too large to forward, op-node's log is only for the admin socket, and forwarding cannot
+ * be nested. */
 bool method_is_forwardable(const struct method *m)
 {
     return m->kind != KIND_PROXY && m->id != METHOD_COMMIT && m->id != METHOD_LATEST_PAYLOAD &&

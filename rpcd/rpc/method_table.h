@@ -9,12 +9,13 @@
 
 enum method_kind {
     KIND_OWN,
-    KIND_LEADER, /* a change that only the leader can make */
-    KIND_PROXY,  /* op-node or the execution client answers */
+    KIND_LEADER, /* The method makes a change that only the leader can make. */
+    KIND_PROXY,  /* The method is proxied to op-node or the execution client. */
 };
 
-/* X(id, name, parameters, kind, what the caller must be allowed to do, handler in methods/). Parameters: s string, b
- * bool, u unsigned integer, e payload envelope, j any JSON. Those after a "?" are optional. */
+/* Each row is X(id, name, parameters, kind, required permission, handler in methods/). The letters for parameters are s
+ * (string), b (bool), u (unsigned integer), e (payload envelope) and j (any JSON). Parameters after a "?" are
+ * optional. */
 #define METHOD_LIST(X)                                                                                                 \
     X(LEADER, "conductor_leader", "", KIND_OWN, READ, answer_leader)                                                   \
     X(LEADER_WITH_ID, "conductor_leaderWithID", "", KIND_OWN, READ, answer_leader_with_id)                             \
@@ -39,10 +40,10 @@ enum method_kind {
     X(STOP, "conductor_stop", "", KIND_OWN, OPERATE, ask_supervisor)                                                   \
     X(TRANSFER_LEADER, "conductor_transferLeader", "", KIND_LEADER, OPERATE, ask_supervisor)                           \
     X(TRANSFER_LEADER_TO, "conductor_transferLeaderToServer", "ss", KIND_LEADER, OPERATE, ask_supervisor)              \
-    X(HALT, "conductor_halt", "?s", KIND_LEADER, OPERATE, submit_order)                                                  \
-    X(END_HALT, "conductor_endHalt", "", KIND_LEADER, OPERATE, submit_order)                                             \
-    X(DRAIN, "conductor_drain", "s?b", KIND_LEADER, OPERATE, submit_order)                                               \
-    X(UNDRAIN, "conductor_undrain", "s", KIND_LEADER, OPERATE, submit_order)                                             \
+    X(HALT, "conductor_halt", "?s", KIND_LEADER, OPERATE, submit_order)                                                \
+    X(END_HALT, "conductor_endHalt", "", KIND_LEADER, OPERATE, submit_order)                                           \
+    X(DRAIN, "conductor_drain", "s?b", KIND_LEADER, OPERATE, submit_order)                                             \
+    X(UNDRAIN, "conductor_undrain", "s", KIND_LEADER, OPERATE, submit_order)                                           \
     X(START_NODE, "conductor_startNode", "", KIND_OWN, OPERATE, ask_supervisor)                                        \
     X(STOP_NODE, "conductor_stopNode", "", KIND_OWN, OPERATE, ask_supervisor)                                          \
     X(RESTART_NODE, "conductor_restartNode", "", KIND_OWN, OPERATE, ask_supervisor)                                    \
@@ -83,9 +84,9 @@ struct method {
 /* Returns NULL if there is no method with this name. */
 const struct method *method_find(const char *name);
 const struct method *method_get(enum method_id id);
-/* Whether the Go op-conductor has it, too. */
+/* Returns whether the Go op-conductor also has the method. */
 bool method_is_from_go(const struct method *m);
-/* Whether conductor_onMember runs it. */
+/* Returns whether conductor_onMember may forward the method to another member. */
 bool method_is_forwardable(const struct method *m);
 
 #endif

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Both, or nothing if the text is empty. */
+/* Expands to two printf arguments for "%s%s": the prefix and the text. The prefix is omitted if the text is empty. */
 #define AFTER(prefix, text) ((text)[0] != '\0' ? (prefix) : ""), (text)
 #define COLON(text) AFTER(": ", text)
 

@@ -1,4 +1,4 @@
-/* Describes an event in one English sentence. Pure. */
+/* Describes an event in one English sentence. */
 #ifndef OC_RPCD_STATUS_EVENT_SENTENCE_H
 #define OC_RPCD_STATUS_EVENT_SENTENCE_H
 
@@ -8,7 +8,7 @@
 
 #define EVENT_SENTENCE_SIZE 1200
 
-/* The sentence has neither the time nor the duration of the event. It is cut if `size` is too small. */
+/* Writes the sentence, which omits the event's time and duration. It is truncated if `size` is too small. */
 void event_sentence_make(const struct event_record *r, char *ret, size_t size);
 
 #endif

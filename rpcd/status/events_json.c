@@ -6,7 +6,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* Removes control characters, because the text may contain what a process printed. */
+/* Writes a string member of a JSON object. Control characters are removed, because the text may quote a process's
+ * output. */
 static void put_member(struct text *o, const char *name, const char *text)
 {
     char clean[EVENT_SENTENCE_SIZE];
@@ -95,7 +96,7 @@ void events_put_json(const struct event_reader *ring, const char *node, const ui
     if (ring != NULL && (since == NULL || *since < newest)) {
         for (uint64_t at = first_sequence(ring, newest, since, limit); at <= newest && count < limit; at++) {
             if (event_reader_get(ring, at, &r) < 0)
-                continue; /* torn, or overwritten in the meantime */
+                continue; /* The supervisor was writing the event, or has overwritten it meanwhile. */
             if (count++ > 0)
                 text_put(out, ",");
             put_event(out, &r);

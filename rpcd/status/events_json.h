@@ -1,5 +1,5 @@
-/* The answer of conductor_events. rpcd reads the events from shared memory.
- * rpcd/methods/descriptions.toml describes the fields. */
+/* Encodes the result of conductor_events from the event ring in shared memory. rpcd/methods/descriptions.toml describes
+ * the fields. */
 #ifndef OC_RPCD_STATUS_EVENTS_JSON_H
 #define OC_RPCD_STATUS_EVENTS_JSON_H
 
@@ -9,7 +9,8 @@
 #define EVENTS_DEFAULT 100
 #define EVENTS_MAX 1000
 
-/* since: NULL for the newest events. ring: NULL if there are no events. */
+/* Writes up to `limit` events that follow the sequence number *since, or the newest events if `since` is NULL. A NULL
+ * `ring` counts as empty. */
 void events_put_json(const struct event_reader *ring, const char *node, const uint64_t *since, uint64_t limit,
                      struct text *out);
 

@@ -8,7 +8,8 @@
 #define LOG_PERIOD_MS 10000
 #define LOG_LINES_PER_PERIOD 5
 
-/* Whether a line may be logged. If so, *ret_unlogged is the number of lines that were left out before it. */
+/* Returns whether the rate limit allows another log line. If so, *ret_unlogged receives the number of lines suppressed
+ * since the previous one. */
 static bool may_log(struct commit_log_budget *b, uint64_t now_ms, uint64_t *ret_unlogged)
 {
     if (now_ms >= b->until_ms) {
@@ -41,7 +42,8 @@ void failed_commits_add_unreadable(struct failed_commits *f, const char *from, c
     f->unreadable_ms = now_ms;
     snprintf(f->from, sizeof f->from, "%s", from);
     snprintf(f->reason, sizeof f->reason, "%s", reason);
-    for (char *p = f->reason; *p != '\0'; p++) /* it may quote the request, and reaches an operator's terminal */
+    /* The reason is sanitized, because it may quote the request and is shown on an operator's terminal. */
+    for (char *p = f->reason; *p != '\0'; p++)
         if (*p < ' ' || *p > '~')
             *p = '?';
     if (may_log(&f->unreadable_lines, now_ms, &unlogged))

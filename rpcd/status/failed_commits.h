@@ -1,5 +1,5 @@
-/* Counts and logs the commits that rpcd answers with an error. Anyone who may commit can cause these, so the supervisor
- * never sees them, and they have no part in a failover. */
+/* Counts and logs the commits that rpcd answers with an error. Any caller that may commit can cause such failures, so
+ * they are not reported to the supervisor and cannot trigger a failover. */
 #ifndef OC_RPCD_STATUS_FAILED_COMMITS_H
 #define OC_RPCD_STATUS_FAILED_COMMITS_H
 
@@ -8,21 +8,23 @@
 
 struct failed_commits {
     uint64_t count;
-    /* Separate budgets, so that malformed requests cannot hide why the sequencer's blocks fail. */
+    /* Failed and unreadable commits have separate log rate limits, so that malformed requests cannot crowd out the
+     * reasons why the sequencer's blocks fail. */
     struct commit_log_budget {
         uint64_t until_ms, unlogged;
         unsigned left;
     } block_lines, unreadable_lines;
-    /* The last unreadable commit. */
-    uint64_t unreadable_ms; /* monotonic; 0: none */
+    /* The following fields describe the last unreadable commit. */
+    uint64_t unreadable_ms; /* Its monotonic time, or 0 if no commit has been unreadable. */
     char from[64], reason[TEXT_SIZE];
 };
 
-/* A valid block was not committed. */
+/* Counts and logs a commit whose payload was decoded but not committed. */
 void failed_commits_add(struct failed_commits *f, const struct block_id *block, const char *reason, uint64_t now_ms);
-/* rpcd could not read a commit, or a member would be unable to. from: the caller's address. */
+/* Counts and logs a commit that rpcd could not decode, or that a member at a lower feature level could not. `from` is
+ * the caller's address. */
 void failed_commits_add_unreadable(struct failed_commits *f, const char *from, const char *reason, uint64_t now_ms);
-/* Writes its fields of conductor_status, each after a comma. */
+/* Appends "commits_failed" and "unreadable_commit" to the open JSON object of conductor_status. */
 void failed_commits_put_json(const struct failed_commits *f, uint64_t now_ms, struct text *out);
 
 #endif

@@ -19,13 +19,14 @@ enum flashblocks_state flashblocks_assess(const struct page_supervisor *supervis
         return FLASHBLOCKS_NO_SOURCE;
     if (relay->forwards_since_ms == 0)
         return FLASHBLOCKS_STANDBY;
-    /* A follower's builder may be silent, so a new leader gets time. */
+    /* A follower's builder may send nothing, so silence counts as a fault only after this node has led for the whole
+     * silence limit. */
     const bool are_due = supervisor->active == NODE_YES && now_ms > relay->forwards_since_ms + FLASHBLOCKS_SILENCE_MS;
     return are_due && flashblocks_silence_ms(relay, now_ms) > FLASHBLOCKS_SILENCE_MS ? FLASHBLOCKS_SILENT
                                                                                      : FLASHBLOCKS_FORWARDING;
 }
 
-/* Writes a few words for people, and returns the name of the state. */
+/* Writes a short human-readable description of the state into `ret`, and returns the state's JSON name. */
 static const char *describe(enum flashblocks_state state, const struct page_relay *r, uint64_t silence_ms, char *ret,
                             size_t size)
 {

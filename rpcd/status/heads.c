@@ -30,7 +30,7 @@ static bool are_conflicting(const struct block_id *a, const struct block_id *b)
     return heads_is_known(a) && heads_is_known(b) && a->number == b->number && !block_id_equal(a, b);
 }
 
-/* A stale status report does not count, because it may predate a reorg. */
+/* A stale status report is ignored, because it may predate a reorg. */
 bool heads_are_forked(const struct page_consensus *c, const struct page_server *member)
 {
     const struct page_server *leader = NULL;
@@ -61,9 +61,10 @@ struct endpoint_lag heads_endpoint_lag(const struct page_consensus *c, const str
         highest = max_u64(highest, r->facts.node_l1.head.number);
         newest_s = max_u64(newest_s, r->rank_inputs.l1_timestamp);
     }
-    /* An earlier release reports no timestamp. */
+    /* An earlier release reports no timestamp, so its lag in seconds is estimated from the number of blocks. */
     const uint64_t seconds = own_s != 0 ? newest_s - own_s : (highest - own) * L1_SLOT_S;
-    /* Alerts on the number of blocks must not fire just because a fast L1 has advanced since the last check. */
+    /* A short lag is reported as 0 blocks, so that alerts do not fire merely because a fast L1 has advanced since the
+     * last check. */
     return (struct endpoint_lag){.blocks = seconds > LIMIT_L1_CHECK_LAG_S ? highest - own : 0, .seconds = seconds};
 }
 
@@ -85,5 +86,6 @@ uint64_t heads_block_age_ms(const struct page_consensus *p, const struct msg_hea
     const uint64_t age_ms = mono_ms - min_u64(p->head_changed_ms, mono_ms);
     if (!block_id_equal(&h->unsafe_head, &p->head) || h->unsafe_timestamp == 0 || h->unsafe_timestamp >= wall_ms / 1000)
         return age_ms;
-    return max_u64(age_ms, wall_ms - (h->unsafe_timestamp + 1) * 1000); /* a timestamp stands for a whole second */
+    /* Block timestamps are whole seconds, so the age counts from the end of that second. */
+    return max_u64(age_ms, wall_ms - (h->unsafe_timestamp + 1) * 1000);
 }

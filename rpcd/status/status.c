@@ -21,7 +21,8 @@ int status_set_page(struct status *s, const struct msg_page *page, int fd)
     struct page_reader *reader = page_open(fd, (enum proc_role)owner, bytes[owner]);
     if (reader == NULL)
         return -errno;
-    if (owner == ROLE_CONSENSUS) /* the new page stays empty until its owner has read the log */
+    /* Cache the halt from the old page, because the new page stays empty until consensus has read its log. */
+    if (owner == ROLE_CONSENSUS)
         (void)status_read_halt(s);
     page_close(s->pages[owner]);
     s->pages[owner] = reader;
@@ -76,8 +77,10 @@ bool status_read_leadership(const struct status *s, struct page_consensus *ret)
     return is_there;
 }
 
-/* After a standstill, consensus takes a moment to notice that it no longer leads. The followers wait longer than the
- * lease lasts. That time counts here too, so that a leader on a busy machine does not deny that it leads. */
+/* Returns whether this node is a ready leader whose followers' grants are still valid. The lease is checked against the
+ * clock here, because a consensus process that was suspended takes a moment to notice that it no longer leads. The
+ * published lease ends half an election timeout before the grants do. That margin is added back, so that a leader on a
+ * busy machine does not deny that it leads. */
 static bool is_only_leader(const struct page_consensus *p)
 {
     const uint64_t now_ms = clock_mono_ms();
@@ -85,7 +88,8 @@ static bool is_only_leader(const struct page_consensus *p)
     return p->leader_ready != 0 && now_ms - min_u64(now_ms, spare_ms) < p->lease_end_ms;
 }
 
-/* The page may hold garbage if its owner misbehaves: terminates every string and limits the count. */
+/* Reads the whole consensus page. A faulty owner could write garbage to it, so its strings are terminated and the
+ * member count is capped. */
 static bool read_consensus(const struct page_reader *page, struct page_consensus *ret)
 {
     bool is_there = read_page(page, ret, sizeof *ret);
@@ -142,7 +146,8 @@ bool status_read_supervisor(const struct status *s, struct page_supervisor *ret)
     return read_page(s->pages[ROLE_SUPERVISOR], ret, sizeof *ret);
 }
 
-/* The relay's texts quote strangers, and one becomes the label of a metric. */
+/* Sanitizes a text from the relay's page. Such texts can quote a remote server, and one becomes the label of a
+ * metric. */
 static void make_printable(char text[TEXT_SIZE])
 {
     text[TEXT_SIZE - 1] = '\0';
@@ -153,7 +158,9 @@ static void make_printable(char text[TEXT_SIZE])
 
 void status_read_relay(const struct status *s, const struct page_supervisor *supervisor, struct page_relay *ret)
 {
-    static struct page_relay last_read; /* rpcd carries commits, so it does not wait for the relay */
+    /* While the relay is writing its page, the previous copy is used, because waiting for the relay would delay
+     * commits. */
+    static struct page_relay last_read;
     if (s->pages[ROLE_RELAY] != NULL && page_try_read(s->pages[ROLE_RELAY], ret, sizeof *ret) == 0)
         last_read = *ret;
     *ret = last_read;

@@ -1,4 +1,9 @@
-/* Writes the shared pages as JSON. rpcd/methods/descriptions.toml describes the fields. */
+/* Encodes the shared pages as the results of conductor_status and conductor_clusterMembership.
+ * rpcd/methods/descriptions.toml describes the fields.
+ *
+ * The JSON keys are public, and some differ from the terms in the code: "record" is the status report, "fitness" the
+ * rank inputs, "ability" the eligibility, "kept" the retained payloads, "handover" a transfer, "trouble" a client
+ * fault, and "outside" the reason for not being a member. */
 #include "rpcd/report/conductor_status.h"
 #include "rpcd/report/status_names.h"
 #include "rpcd/status/flashblocks.h"
@@ -122,7 +127,8 @@ static void put_status_report(struct text *o, const struct page_consensus *p, co
     text_put(o, ",\"wall_ms\":%" PRIu64 ",\"priority\":%" PRIu64 "}", s->report.wall_ms, s->report.priority);
 }
 
-/* Writes the members that both answers have. The caller closes the object. */
+/* Opens a member's JSON object with the fields that conductor_status and conductor_clusterMembership share. The caller
+ * closes the object. */
 static void put_server(struct text *o, const struct page_server *s, bool is_first)
 {
     text_put(o, "%s{\"id\":", is_first ? "" : ",");

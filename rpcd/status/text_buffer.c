@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Makes room for `len` bytes. Returns false after a failure. */
+/* Ensures that `len` more bytes fit. Returns false if this or an earlier addition has failed. */
 static bool reserve(struct text *t, size_t len)
 {
     if (t->failed || t->size - t->len >= len)
@@ -35,7 +35,7 @@ void text_add(struct text *t, const char *at, size_t len)
 
 void text_add_json(struct text *t, const char *text)
 {
-    size_t size = 6 * strlen(text) + 16; /* an escape has six characters */
+    size_t size = 6 * strlen(text) + 16; /* In the worst case, every byte becomes a six-character escape. */
     if (reserve(t, size))
         t->len += json_string_encode(text, t->at + t->len, size);
 }

@@ -1,4 +1,5 @@
-# Writes the files of the status page as C arrays: cmake -DOUTPUT=status_page_files.c "-DFILES=status_page.html;status_page.css;status_page.js" -P embed.cmake
+# Writes a C file with one NUL-terminated array for each input file:
+#   cmake -DOUTPUT=status_page_files.c "-DFILES=status_page.html;status_page.css;status_page.js" -P embed.cmake
 set(text "/* Made from rpcd/status_page/ by embed.cmake. */\n#include \"rpcd/status_page/status_page_files.h\"\n")
 foreach(file IN LISTS FILES)
   get_filename_component(name ${file} NAME)

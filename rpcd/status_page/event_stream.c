@@ -12,9 +12,10 @@
 #define POLL_PERIOD_MS 100
 #define HEADS_PERIOD_MS 250
 #define HEARTBEAT_PERIOD_MS 1000
-/* More wait for the next look. */
+/* The maximum number of events sent per poll. Any others follow in the next poll. */
 #define NEW_EVENTS_MAX 100
-/* More than the greeting takes. */
+/* A viewer is disconnected if more than this is queued for it. The limit exceeds the initial data that a new viewer
+ * receives. */
 #define QUEUE_MAX_BYTES ((size_t)512 << 10)
 
 void event_stream_init(struct event_stream *s, uv_loop_t *loop, const struct status *status)
@@ -24,7 +25,8 @@ void event_stream_init(struct event_stream *s, uv_loop_t *loop, const struct sta
     s->timer.data = s;
 }
 
-/* Checksums tell whether something has changed. Ages are left out, because they always have. */
+/* Computes one checksum over the roles and health, and one over the heads, to detect changes. Ages are left out,
+ * because they change all the time. */
 static void compute_checksums(const struct status *status, uint32_t *ret_roles, uint32_t *ret_heads)
 {
     struct page_consensus c;
@@ -75,8 +77,8 @@ static void put_commits(const struct event_stream *s, uint64_t since, struct tex
     text_put(o, "\n\n");
 }
 
-/* Sends to the viewers from `first` on, and frees the text. Without memory it ends their streams, so that they start
- * anew instead of missing something. */
+/* Sends the text to the viewers from index `first` on, and frees it. If the text is incomplete or cannot be queued, the
+ * viewer's stream is closed, so that the viewer reconnects instead of missing an update. */
 static void send_to_viewers(struct event_stream *s, unsigned first, struct text *o)
 {
     for (unsigned i = s->viewer_count; i-- > first;) {
@@ -118,7 +120,9 @@ void event_stream_serve(struct event_stream *s, struct http_request *req)
 {
     struct text o = {0};
     if (s->viewer_count > 0)
-        on_poll(&s->timer); /* what the others have not got yet would come twice to this one */
+        /* Bring the existing viewers up to date first. Otherwise the new viewer would receive the pending updates
+         * twice. */
+        on_poll(&s->timer);
     if (s->viewer_count == EVENT_STREAM_VIEWERS_MAX) {
         http_request_add_header(req, "Retry-After: 10\r\n");
         http_respond_text(req, 503, "too many viewers of " EVENT_STREAM_PATH ": close one, or poll /status.json\n");
@@ -132,7 +136,7 @@ void event_stream_serve(struct event_stream *s, struct http_request *req)
         uv_timer_start(&s->timer, on_poll, POLL_PERIOD_MS, POLL_PERIOD_MS);
     }
     s->viewers[s->viewer_count++] = req;
-    http_request_add_header(req, "X-Accel-Buffering: no\r\n"); /* for nginx */
+    http_request_add_header(req, "X-Accel-Buffering: no\r\n"); /* This header keeps nginx from buffering the stream. */
     http_stream_begin(req, EVENT_STREAM_TYPE);
     text_put(&o, "retry: 500\nevent: reset\ndata: {}\n\n");
     put_status(s, &o);

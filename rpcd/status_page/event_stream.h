@@ -1,11 +1,11 @@
-/* GET /events: what the status page shows, as server-sent events. Each has one JSON value:
+/* GET /events streams the contents of the status page as server-sent events. Each event carries one JSON value:
  *
- *   reset    {}; comes first: forget what an earlier connection has brought
- *   status   the summary of status_page.h, and `viewers`; when leadership or readiness change, and once a second
- *   events   as conductor_events
- *   commits  [[sequence, block number, time_ms, took_us, ok], …] that this node has answered
+ *   reset    {}. It comes first, and tells the viewer to drop the data from an earlier connection.
+ *   status   The summary of status_page.h, plus `viewers`. It is sent on changes, and at least once a second.
+ *   events   New events, in the format of conductor_events.
+ *   commits  [[sequence, block number, time_ms, took_us, ok], …] for the commits that this node has answered.
  *
- * A viewer that does not read is cut off. Nothing runs while there is none. */
+ * A viewer that does not read its stream is disconnected. No timer runs while there are no viewers. */
 #ifndef OC_RPCD_STATUS_PAGE_EVENT_STREAM_H
 #define OC_RPCD_STATUS_PAGE_EVENT_STREAM_H
 
@@ -21,13 +21,14 @@ struct event_stream {
     uv_timer_t timer;
     struct http_request *viewers[EVENT_STREAM_VIEWERS_MAX];
     unsigned viewer_count;
-    /* what all viewers have got: */
+    /* The following fields describe what has already been sent to all viewers. */
     uint64_t event_sequence, commit_sequence, status_ms;
     uint32_t roles_crc, heads_crc;
 };
 
 void event_stream_init(struct event_stream *s, uv_loop_t *loop, const struct status *status);
-/* Answers with the stream, or with 503 if there are too many viewers. */
+/* Adds the request as a viewer and starts its event stream, or answers with status 503 if there are too many
+ * viewers. */
 void event_stream_serve(struct event_stream *s, struct http_request *req);
 
 #endif

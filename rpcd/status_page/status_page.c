@@ -57,7 +57,8 @@ static void put_verdict(const struct conductor_status *s, const struct doctor_re
     put_next_step(doctor_next_step(report), o);
 }
 
-/* Decodes the JSON that conductorctl would get, so that both reach the same verdict. */
+/* The status is encoded and then decoded again, so that the verdict is derived from exactly the JSON that conductorctl
+ * would get. */
 void page_put_summary(const struct status *s, struct text *o)
 {
     struct conductor_status decoded;
@@ -74,7 +75,8 @@ void page_put_summary(const struct status *s, struct text *o)
     cJSON_Delete(json);
 }
 
-/* Answers the summary, with commits (see commit_history.h) and events (as conductor_events). */
+/* Serves /status.json: the summary, the recent commits (commit_history.h), and the recent events in the format of
+ * conductor_events. */
 static void serve_status(const struct status *s, struct http_request *req)
 {
     struct text o = {0};
@@ -101,7 +103,7 @@ bool page_is_wanted(const struct http_request *req)
     const struct file *file = find_file(req);
     if (strcmp(http_request_method(req), "GET") != 0)
         return false;
-    /* Other clients get an empty answer to GET /, as from the Go op-conductor. */
+    /* Only browsers get the page at "/". Other clients get an empty answer, as from the Go op-conductor. */
     if (file == &files[0])
         return accept != NULL && strcasestr(accept, "text/html") != NULL;
     if (strcmp(http_request_path(req), EVENT_STREAM_PATH) == 0)

@@ -1,5 +1,5 @@
-/* The status page for browsers: the answer to GET / when the client accepts text/html. Its script polls /status.json.
- * Names and texts from other machines are only in that JSON, never in the HTML. */
+/* The status page for browsers, which answers GET / if the client accepts text/html. Its script fetches the data as
+ * JSON. Names and texts from other machines appear only in that JSON, never in the HTML. */
 #ifndef OC_RPCD_STATUS_PAGE_STATUS_PAGE_H
 #define OC_RPCD_STATUS_PAGE_STATUS_PAGE_H
 
@@ -7,15 +7,15 @@
 #include "rpcd/status_page/event_stream.h"
 #include "shared/http/server.h"
 
-/* Whether the request is for the status page, for what it loads, or for the same as a stream. */
+/* Returns whether the request is for the status page, one of its files, /status.json or the event stream. */
 bool page_is_wanted(const struct http_request *req);
-/* Answers a request that page_is_wanted. */
+/* Answers a request for which page_is_wanted is true. */
 void page_serve(const struct status *s, struct event_stream *stream, struct http_request *req);
 
 #define PAGE_EVENTS_SHOWN 60
-/* Begins an object with time_ms, level ("good", "warn", "bad"), verdict (a sentence), states (a few words for each of
- * status.servers), status (as conductor_status) and next_step (doctor's: {severity, check, text, fix}, or null). The
- * caller closes it. */
+/* Opens a JSON object, which the caller closes, and writes these fields: time_ms, status (as conductor_status), level
+ * ("good", "warn" or "bad"), verdict (a sentence), states and state_codes (one for each of status.servers), and
+ * next_step (doctor's most important finding, or null). */
 void page_put_summary(const struct status *s, struct text *out);
 
 #endif

@@ -1,4 +1,4 @@
-/* The files of the status page as NUL-terminated strings, made by embed.cmake. */
+/* The files of the status page as NUL-terminated strings, which embed.cmake generates. */
 #ifndef OC_RPCD_STATUS_PAGE_STATUS_PAGE_FILES_H
 #define OC_RPCD_STATUS_PAGE_STATUS_PAGE_FILES_H
 

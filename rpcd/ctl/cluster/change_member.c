@@ -1,11 +1,12 @@
-/* conductorctl add-voter, add-nonvoter, demote and remove. */
+/* The conductorctl commands that change the membership: add-voter, add-nonvoter, demote and remove. */
 #include "rpcd/ctl/cluster/cluster.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-/* Like the Go op-conductor, rpcd reports success for changes of the membership that change nothing. Says so, so that
- * the operator does not read "done". `before` is the membership before the change. */
+/* Prints "nothing to do" and returns true if the membership is the same as `before` the command. Like the Go
+ * op-conductor, rpcd reports success for a membership change that has no effect, and "done" would mislead the
+ * operator. */
 static bool explain_no_effect(const struct ctl_request *req, const struct conductor_status *before)
 {
     struct conductor_status *now = NULL;
@@ -24,7 +25,8 @@ static bool explain_no_effect(const struct ctl_request *req, const struct conduc
     return is_same;
 }
 
-/* For a member that is known. NULL after a message. */
+/* Builds the params of an add command that was given no address, using the address of the existing member. On failure,
+ * prints a message and returns NULL. */
 static char *add_address(const struct ctl_request *req, const struct conductor_status *members)
 {
     const struct member_status *member = member_find(members, req->words[0]);
@@ -42,7 +44,8 @@ static char *add_address(const struct ctl_request *req, const struct conductor_s
     return params;
 }
 
-/* NULL: a status cannot show that this change has worked, because it showed the same before. */
+/* Returns the predicate that confirms from a status that the membership change has taken effect. Returns NULL if no
+ * status could confirm the change, for example because the predicate was already true before. */
 static cluster_goal_fn find_goal(const struct ctl_request *req, const struct conductor_status *before)
 {
     const struct member_status *member = member_find(before, req->words[0]);
@@ -53,7 +56,8 @@ static cluster_goal_fn find_goal(const struct ctl_request *req, const struct con
     return (strcmp(req->command, "demote") == 0 ? member->is_voter : !member->exists) ? confirmed_nonvoter : NULL;
 }
 
-/* The answer gets lost if leadership moves, or if one end of the call is removed. So look whether it has worked. */
+/* Requests the membership change. The answer is lost if leadership moves, or if the leader or the forwarding node is
+ * the one removed. In that case the status is polled to see whether the change has taken effect. */
 static int change(const struct ctl_request *req, const char *params, const struct conductor_status *before)
 {
     struct call call = {.rpc = req->rpc,

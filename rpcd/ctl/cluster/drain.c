@@ -1,4 +1,4 @@
-/* conductorctl drain and undrain: keep a member from leading. */
+/* conductorctl drain and undrain, which exclude a member from leadership and admit it again. */
 #include "rpcd/ctl/cluster/cluster.h"
 
 #include <stdlib.h>
@@ -11,7 +11,8 @@ static bool is_led_by_other(const struct conductor_status *status, const char *n
     return status->is_leader && strcmp(status->leader_id, name) != 0;
 }
 
-/* A paused conductor leaves its sequencer alone, so it hands nothing over. */
+/* A paused conductor does not control its sequencer, so a paused leader does not transfer leadership when it is
+ * drained. */
 static bool leads_paused(const struct conductor_status *status, const char *name)
 {
     return status->is_leader && strcmp(status->leader_id, name) == 0 && status->is_paused;
@@ -22,7 +23,8 @@ static bool is_decided(const struct conductor_status *status, const char *name)
     return is_led_by_other(status, name) || leads_paused(status, name);
 }
 
-/* The leader refuses by itself what is wrong in other ways. */
+/* Returns false only if the member is an undrained voter and no other voter is ready to sequence. All other errors,
+ * such as an unknown name, are left to the leader. */
 static bool may_drain(const struct conductor_status *status, const char *name)
 {
     const struct member_status *member = member_find(status, name);

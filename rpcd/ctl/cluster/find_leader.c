@@ -1,10 +1,11 @@
-/* Finds the member that a command is for, and watches the cluster through the leader's eyes. */
+/* Resolves which member a command is sent to, and fetches and polls the leader's status through the connected node. */
 #include "rpcd/ctl/cluster/cluster.h"
 #include "shared/base/clock.h"
 
 #include <string.h>
 
-/* NULL if the node asked leads itself, or cannot reach a leader. */
+/* Fetches the leader's status through the connected node, whose status is `own`. Returns NULL if that node is the
+ * leader itself, or cannot reach a leader. */
 static struct conductor_status *ask_leader(const struct ctl_request *req, struct conductor_status *own)
 {
     struct call call = {.rpc = req->rpc,
@@ -39,7 +40,8 @@ struct conductor_status *cluster_wait(const struct ctl_request *req, cluster_goa
 {
     const uint64_t begin_ms = clock_mono_ms();
     for (;;) {
-        /* A look at a leader that hangs takes long, and ends with old news. So the last one begins after the time. */
+        /* Polling a hung leader takes long, and yields a status that is outdated by then. The last poll therefore
+         * begins after the timeout has expired. */
         const bool is_last = clock_mono_ms() - begin_ms >= timeout_ms;
         struct conductor_status *status = cluster_fetch_status(req);
         if ((status->has_answered && is_reached(status, name)) || is_last)
@@ -127,7 +129,8 @@ int ctl_resolve_target(struct ctl_request *req)
     req->is_reached = code == CTL_OK;
     if (code == CTL_OK && req->is_for_leader)
         code = resolve_leader(req, own);
-    else if (can_wait && own->member_count == 0) /* it may be starting */
+    /* The conductor may still be starting, and wait-ready retries by itself. */
+    else if (can_wait && own->member_count == 0)
         code = CTL_OK;
     else if (code == CTL_OK)
         code = resolve_node(req, own);

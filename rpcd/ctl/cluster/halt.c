@@ -1,4 +1,17 @@
-/* conductorctl halt: stops the chain, and sees that it has stopped. */
+/* conductorctl halt stops the chain, and verifies that it has stopped. It is an emergency command, so its output must
+ * never claim more than is known. It has two steps:
+ *
+ * 1. Record the halt. The leader commits it to the Raft log, after which every leader rejects all commits. The call is
+ *    retried if leadership moves, which is safe because halting twice is harmless. A failure is reported in one of two
+ *    ways: nothing was recorded, or the halt is unconfirmed because a call got no clear answer and may still take
+ * effect.
+ * 2. Wait until no sequencer runs. This is a separate matter, because an op-node that does not stop can no longer
+ *    commit, but some clients would keep gossiping blocks.
+ *
+ * The command succeeds only if the halt shows in the status, no member reports a running sequencer, no member that has
+ * stopped reporting was last seen sequencing, and the leader's op-node is not in an unknown state.
+ *
+ * pause.c ends a halt, and also implements the commands for a halt by pausing. */
 #include "rpcd/ctl/cluster/cluster.h"
 #include "shared/base/clock.h"
 
@@ -7,7 +20,7 @@
 #include <string.h>
 
 #define STOP_TIMEOUT_S 10
-/* Leadership may move while the call is on its way. */
+/* The call is attempted this many times, because leadership may move while it is in transit. */
 #define TRIES 3
 #define RETRY_MS 300
 
@@ -22,7 +35,8 @@ static bool has_stopped(const struct conductor_status *status, const char *unuse
     return is_ordered(status) && conductor_status_find_sequencer(status) == NULL;
 }
 
-/* An earlier release is asked at once, and says that it lacks the method. */
+/* Returns whether to send conductor_halt now, which requires a reachable leader with a lease. A release without
+ * forwarding is called regardless, so that the operator learns that it lacks the method. */
 static bool can_be_asked(const struct conductor_status *status)
 {
     return status->has_answered &&
@@ -35,14 +49,15 @@ static bool may_take_effect(const struct call *call)
            call->reason == REASON_UNCONFIRMED || call->reason == REASON_LEADERSHIP_LOST;
 }
 
-/* Whether another try would end the same way. */
+/* Returns whether the call has failed in a way that a retry cannot fix. */
 static bool is_final(const struct call *call)
 {
     return call->failure != CALL_SUCCEEDED && !may_take_effect(call) && !route_was_stale(call) &&
            call->reason != REASON_IN_PROGRESS;
 }
 
-/* `last` is the latest call, if one was made. is_pending: one of the calls may still take effect. */
+/* Explains why the halt was not recorded, and what to do. `last` is the latest call, whose method is NULL if none was
+ * made. `is_pending` says whether one of the calls may still take effect. */
 static void explain_failure(const struct conductor_status *status, const struct call *last, bool is_pending)
 {
     static const char by_pausing[] = "To halt the chain anyway, run conductorctl pause on every node, then call "
@@ -75,7 +90,8 @@ static void explain_failure(const struct conductor_status *status, const struct 
         fprintf(stderr, "conductorctl: %s\n", step);
 }
 
-/* `self` is the node that was asked. ret_leader gets the member that led. */
+/* Asks the leader to record the halt, with retries, and returns whether the halt is recorded. `self` is the name of the
+ * connected node. `ret_leader` receives the leader's name. */
 static bool record_halt(const struct ctl_request *req, const char *self, const char *params,
                         char ret_leader[CTL_NAME_SIZE])
 {
@@ -107,7 +123,8 @@ static bool record_halt(const struct ctl_request *req, const char *self, const c
     }
 }
 
-/* Only a member's own status tells an op-node that has stopped from one that does not answer. */
+/* Polls the member `name` until `end_ms`, and returns true if it still cannot tell whether its op-node sequences.
+ * Status reports show an unresponsive op-node as "not sequencing", so the member must be asked directly. */
 static bool is_sequencer_state_unknown(const struct ctl_request *req, const char *self, const char *name,
                                        uint64_t end_ms)
 {
@@ -124,7 +141,7 @@ static bool is_sequencer_state_unknown(const struct ctl_request *req, const char
     }
 }
 
-/* Returns how many there are. */
+/* Prints a warning for each unreachable member, and returns their number. */
 static unsigned print_unreachable_members(const struct ctl_request *req, const struct conductor_status *status)
 {
     unsigned count = 0;

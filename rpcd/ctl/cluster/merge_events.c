@@ -1,9 +1,8 @@
-/* Implements merge_events.h. */
 #include "rpcd/ctl/cluster/merge_events.h"
 
 #include "rpcd/fields/json_field.h"
 
-/* Returns `count` if all are empty. */
+/* Returns the index of the list whose first event is the earliest, or `count` if all lists are empty. */
 static unsigned find_earliest(cJSON *const *lists, unsigned count)
 {
     unsigned best = count;
@@ -23,7 +22,8 @@ cJSON *merge_events(cJSON *const *lists, const char *const *names, unsigned coun
             cJSON_Delete(event);
             continue;
         }
-        cJSON_DeleteItemFromObjectCaseSensitive(event, "node"); /* no member speaks for another */
+        /* A member must not be able to attribute its events to another node. */
+        cJSON_DeleteItemFromObjectCaseSensitive(event, "node");
         (void)cJSON_AddStringToObject(event, "node", names[i]);
         (void)cJSON_AddItemToArray(merged, event);
     }

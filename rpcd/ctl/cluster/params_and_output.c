@@ -1,10 +1,10 @@
-/* Parameters and messages of the commands for the whole cluster. */
+/* Builds JSON-RPC params and prints messages for the commands that concern the whole cluster. */
 #include "rpcd/ctl/cluster/cluster.h"
 
 #include <stdarg.h>
 #include <stdlib.h>
 
-/* Over a year: as good as no limit, and far from an overflow. */
+/* Durations are capped at a little over a year, which is effectively unlimited and cannot overflow in milliseconds. */
 #define SECONDS_MAX 40000000
 
 char *cluster_make_params(const char *first, const char *second, bool is_forced)

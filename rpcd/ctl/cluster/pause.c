@@ -1,13 +1,14 @@
-/* conductorctl pause and resume, for one node or for all. */
+/* conductorctl pause and resume, for one node or for all. resume also ends a halt of either kind: an ordered halt, or a
+ * halt by pausing. */
 #include "rpcd/ctl/cluster/cluster.h"
 #include "shared/base/clock.h"
 
 #include <string.h>
 
-/* Conductors that have just started need a moment to elect a leader. */
+/* How long resume waits for a leader. Conductors that have just started need this time for an election. */
 #define ELECTION_MS 3000
 
-/* Calls the leader alone, or all others at once. */
+/* Calls the method on the leader alone if `wants_leader`, and otherwise on all other nodes concurrently. */
 static void ask_part(struct survey *s, const char *method, bool wants_leader)
 {
     for (unsigned i = 0; i < s->count; i++)
@@ -16,14 +17,16 @@ static void ask_part(struct survey *s, const char *method, bool wants_leader)
     survey_send(s);
 }
 
-/* An active follower would take over from a paused leader. So the leader is paused last, and resumed first. */
+/* Pauses or resumes all nodes. An active follower would take over from a paused leader, so the leader is paused last
+ * and resumed first. */
 static int switch_all(const struct ctl_request *req, bool is_resume)
 {
     struct survey s;
     int code = survey_begin(stderr, req, &s);
     if (code != CTL_OK)
         return code;
-    survey_ask_all(&s, "conductor_paused", "[]", CALL_TIMEOUT_SHORT_MS); /* finds those that hang */
+    /* This short call marks hung nodes as failed, so that the long calls below skip them. */
+    survey_ask_all(&s, "conductor_paused", "[]", CALL_TIMEOUT_SHORT_MS);
     ask_part(&s, req->method, is_resume);
     ask_part(&s, req->method, !is_resume);
     if (req->is_json)
@@ -61,7 +64,8 @@ static bool has_no_halt(const struct conductor_status *status, const char *unuse
     return status->has_answered && status->halt.kind == HALT_NONE;
 }
 
-/* Asks all members until none knows of a halt, because until then each may count as paused. */
+/* Polls all members until none reports a halt, for a limited time. A member that has not yet learned of the halt's end
+ * may still report itself as paused. */
 static void poll_until_halt_cleared(struct survey *s)
 {
     const uint64_t begin_ms = clock_mono_ms();
@@ -79,13 +83,14 @@ static void poll_until_halt_cleared(struct survey *s)
     }
 }
 
-/* After a halt: names the members that stay paused, and fails if the chain cannot go on. */
+/* Checks the voters after a halt has ended. It lists the members that remain paused, and fails if no voter may
+ * sequence. */
 static int check_sequencers(const struct ctl_request *req)
 {
     struct survey s;
     unsigned may_sequence = 0, paused = 0;
     if (survey_begin(NULL, req, &s) != CTL_OK)
-        return CTL_OK; /* the halt has ended all the same */
+        return CTL_OK; /* The halt has ended, even though this check is impossible. */
     poll_until_halt_cleared(&s);
     for (unsigned i = 0; i < s.count; i++) {
         const struct member_status *member = member_find(s.status, s.names[i]);
@@ -108,8 +113,9 @@ static int check_sequencers(const struct ctl_request *req)
     return may_sequence > 0 ? CTL_OK : CTL_REFUSED;
 }
 
-/* The resume itself can cause a failover, because a leader whose op-node is down transfers leadership as soon as it is
- * unpaused. So a rejected call is repeated with the new leader. Ending a halt twice is harmless. */
+/* Calls conductor_endHalt on the leader, and retries a failed call with whichever node leads by then. The preceding
+ * resume can itself cause a failover, because a leader whose op-node is down transfers leadership as soon as it is
+ * unpaused. Ending a halt twice is harmless. */
 static int ask_leader_to_end_halt(const struct ctl_request *req)
 {
     const uint64_t begin_ms = clock_mono_ms();
@@ -134,7 +140,8 @@ static int end_halt(const struct ctl_request *req, const struct conductor_status
     const bool is_halt_by_pausing = before->halt.kind == HALT_PAUSED;
     char text[CTL_HALT_SIZE];
     int code;
-    if (is_halt_by_pausing && !before->is_leader) { /* the leader takes no call, but it hears of the resume */
+    /* The leader cannot be called, but it ends a halt by pausing when a status report shows it the resume. */
+    if (is_halt_by_pausing && !before->is_leader) {
         struct conductor_status *after = cluster_wait(req, has_no_halt, NULL, CLUSTER_SETTLE_MS);
         code = has_no_halt(after, NULL) ? CTL_OK : CTL_REFUSED;
         ctl_status_free(after);
@@ -151,14 +158,15 @@ static int end_halt(const struct ctl_request *req, const struct conductor_status
     return check_sequencers(req);
 }
 
-/* Pauses end first, so that the leader is active when the halt ends. */
+/* Ends the pauses first and a halt afterwards, so that the leader is already active when the halt ends. */
 static int resume(const struct ctl_request *req, const struct conductor_status *status)
 {
     char why[ROUTE_TEXT_SIZE];
     const enum route route = route_check(status, why);
     const bool is_halted = status->halt.kind != HALT_NONE;
     const bool is_cut_off = route == ROUTE_NO_LEADER || route == ROUTE_NOT_MEMBER;
-    /* A resume that is noted now would end a halt by pauses later, when nobody expects it. */
+    /* A node that has no contact with a leader is not resumed during a halt. Its resume would end a halt by pausing
+     * whenever contact returns, when no operator expects it. */
     if (is_halted && is_cut_off) {
         cluster_explain_route("the chain stays halted, and nothing was changed: ", status);
         return CTL_REFUSED;
@@ -171,7 +179,8 @@ static int resume(const struct ctl_request *req, const struct conductor_status *
                     why);
         return code;
     }
-    /* A command that is refused must not start the chain. With --all, a member that is down must not prevent it. */
+    /* If the resume has failed, the halt stays in force, so that a failed command never starts the chain. With --all,
+     * however, one member that is down must not prevent the end of the halt. */
     if (code == CTL_UNREACHABLE || (code != CTL_OK && !req->is_all)) {
         fprintf(stderr, "conductorctl: the halt was not ended. For that, resume on another member, or with --all\n");
         return code;
@@ -186,7 +195,8 @@ int ctl_resume(const struct ctl_request *req)
     int code = ctl_call_status(stderr, req->rpc, CALL_TIMEOUT_LONG_MS, &status);
     if (code != CTL_OK)
         return code;
-    /* Only a leader that has applied its log knows for sure whether there is a halt. */
+    /* Prefer the leader's status, because only a leader that has applied its log knows for certain whether there is a
+     * halt. */
     struct conductor_status *newer = cluster_wait(req, cluster_is_settled, NULL, ELECTION_MS);
     code = resume(req, newer->has_answered ? newer : status);
     if (code == CTL_OK && !req->is_all)

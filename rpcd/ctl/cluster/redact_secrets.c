@@ -1,4 +1,3 @@
-/* Implements hide_secrets.h. */
 #include "rpcd/ctl/cluster/redact_secrets.h"
 
 #include "rpcd/fields/json_field.h"
@@ -7,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Deeper than any answer of ours. */
+/* The limit for the nesting of a report. No answer of a conductor is nested this deeply. */
 #define DEPTH_MAX 32
 
 static bool redact_item(const cJSON *parent, cJSON *item)

@@ -1,4 +1,4 @@
-/* conductorctl reload, for one node or for all. */
+/* conductorctl reload makes one node or all nodes reread their configuration, and prints what has changed. */
 #include "rpcd/ctl/cluster/cluster.h"
 
 static void print_prefix(const char *node)
@@ -7,7 +7,7 @@ static void print_prefix(const char *node)
         printf("%s: ", node);
 }
 
-/* Returns whether the list has anything. */
+/* Prints a list of strings on one line after `label`. Returns false, without printing, if the list is empty. */
 static bool print_list(const char *node, const char *label, const char *separator, const cJSON *list)
 {
     const cJSON *item;
@@ -43,8 +43,10 @@ static int reload_all(const struct ctl_request *req)
     int code = survey_begin(stderr, req, &s);
     if (code != CTL_OK)
         return code;
-    survey_ask_all(&s, "conductor_paused", "[]", CALL_TIMEOUT_SHORT_MS); /* finds those that hang */
-    /* The node that was asked goes last: afterwards it may take another secret, or show another certificate. */
+    /* This short call marks hung nodes as failed, so that the long calls below skip them. */
+    survey_ask_all(&s, "conductor_paused", "[]", CALL_TIMEOUT_SHORT_MS);
+    /* The connected node reloads last, because afterwards it may require another JWT secret or present another
+     * certificate. */
     for (unsigned i = 0; i < s.count; i++)
         if (i != s.self)
             survey_prepare(&s, i, req->method, "[]", CALL_TIMEOUT_LONG_MS);

@@ -1,4 +1,5 @@
-/* conductorctl report: writes what a bug report needs of all members into one file. */
+/* conductorctl report writes the status, events, settings and findings of all members into one file for a bug
+ * report. */
 #include "rpcd/ctl/cluster/cluster.h"
 #include "rpcd/ctl/cluster/redact_secrets.h"
 #include "rpcd/ctl/event_position.h"
@@ -13,7 +14,7 @@
 #include <time.h>
 #include <unistd.h>
 
-/* The event record of a member has a few hundred kilobytes. */
+/* The timeout is longer than for a status, because a member's event history is a few hundred kilobytes. */
 #define EVENTS_TIMEOUT_MS 5000
 
 static void add_findings(cJSON *entry)
@@ -26,7 +27,8 @@ static void add_findings(cJSON *entry)
     free(r);
 }
 
-/* `part`: the field of the result to keep; NULL: all of it. */
+/* Calls the method on all nodes, and adds each result to that node's entry in `members`. `part` names the field of the
+ * result to add. If it is NULL, the whole result is added as "status". */
 static void collect(struct survey *s, cJSON *members, const char *method, const char *params, const char *part)
 {
     survey_ask_all(s, method, params, part == NULL ? CALL_TIMEOUT_SHORT_MS : EVENTS_TIMEOUT_MS);
@@ -53,7 +55,8 @@ static cJSON *make_report(const struct ctl_request *req, struct survey *s)
     }
     collect(s, members, "conductor_status", "[]", NULL);
     collect(s, members, "conductor_events", "[null," EVENT_PAGE_LIMIT "]", "events");
-    collect(s, members, "conductor_settings", "[]", "settings"); /* last, because earlier releases lack it */
+    /* This call comes last, because it fails on earlier releases, and a failed node gets no further calls. */
+    collect(s, members, "conductor_settings", "[]", "settings");
     for (unsigned i = 0; i < s->count; i++) {
         cJSON *entry = cJSON_GetArrayItem(members, (int)i);
         add_findings(entry);
@@ -63,7 +66,8 @@ static cJSON *make_report(const struct ctl_request *req, struct survey *s)
     return root;
 }
 
-/* root may run this in a directory that others can write to. Returns why it failed, or NULL. */
+/* Writes the report, and returns NULL or the reason for a failure. Links and other users' files are refused, because
+ * root may run the command in a directory that others can write to. */
 static const char *write_file(const char *path, const char *text)
 {
     struct stat st;

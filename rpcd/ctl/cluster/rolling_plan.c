@@ -1,4 +1,3 @@
-/* Implements rolling_plan.h. */
 #include "rpcd/ctl/cluster/rolling_plan.h"
 
 #include <inttypes.h>
@@ -23,7 +22,8 @@ uint64_t rolling_incarnation(const struct conductor_status *own)
     return own->op_node != NULL ? own->op_node->incarnation : 0;
 }
 
-/* These are an operator's choice, and hide how op-node is. */
+/* Returns whether an operator has paused, drained or stopped the member. These readiness reasons mask the health of its
+ * op-node, which must therefore be checked separately. */
 static bool is_disabled_by_operator(const struct conductor_status *own)
 {
     return own->readiness == READY_PAUSED || own->readiness == READY_DRAINED || own->readiness == READY_STOPPED;
@@ -36,7 +36,7 @@ static enum rolling_result check_health(const struct conductor_status *own, char
         return ROLLING_GOOD;
     if (!is_disabled_by_operator(own))
         return explain(ROLLING_NOT_YET, why, "not ready: %s%s%s", own->readiness_name, colon, text);
-    /* While the chain is stalled, every head is old. */
+    /* A stale unsafe head is tolerated here, because every head is stale while the chain is halted or stalled. */
     if (own->health != HEALTH_OK && own->health != HEALTH_UNSAFE_LAG)
         return explain(ROLLING_NOT_YET, why, "not healthy: %s%s%s", own->health_name, colon, text);
     if (own->el_syncing == NODE_YES)
@@ -49,7 +49,8 @@ static enum rolling_result check_health(const struct conductor_status *own, char
 void rolling_classify(struct rolling_member *m, const struct conductor_status *own)
 {
     const struct status_process *op_node = own->op_node;
-    /* A paused witness does not say that it is one, but it has no client. */
+    /* A paused witness reports "paused" instead of "witness" as its readiness reason, so it is recognized by having no
+     * client. */
     const bool is_witness =
         own->readiness == READY_WITNESS || (op_node == NULL && is_disabled_by_operator(own) &&
                                             !own->node_head.is_known && own->client.kind == CLIENT_AUTO);
@@ -88,7 +89,9 @@ enum rolling_result rolling_check_restarted(const struct conductor_status *own, 
 
 /* ---- the next step ---- */
 
-/* The first leader goes last, so that an untouched op-node is there until a new one has built blocks. */
+/* Returns the index of the member to restart next, and adds the number of pending members to *ret_count. The current
+ * leader goes last, and the original leader just before it, so that a proven op-node remains until a restarted one has
+ * built blocks. */
 static unsigned find_pending(const struct rolling_plan *plan, const char *leader, unsigned *ret_count)
 {
     unsigned best = plan->count, best_rank = 0;
@@ -106,7 +109,8 @@ static unsigned find_pending(const struct rolling_plan *plan, const char *leader
     return best;
 }
 
-/* A restarted voter before one that is not ours to restart, then the higher --raft.priority. */
+/* Returns the index of the best transfer target, or plan->count if there is none. Among the ready voters that are not
+ * pending, a restarted one is preferred over an unmanaged or skipped one, and then the higher --raft.priority. */
 static unsigned find_target(const struct rolling_plan *plan, const struct conductor_status *status)
 {
     unsigned best = plan->count;
@@ -132,7 +136,8 @@ static unsigned find_unverified(const struct rolling_plan *plan, const char *lea
     return plan->verified == NULL ? i : plan->count;
 }
 
-/* Then nobody is ready, and nobody has to be. */
+/* Returns whether the chain is halted by pausing and no sequencer runs. No voter is ready in that state, and none has
+ * to be, because a restart cannot interrupt anything. */
 static bool is_halted_by_pausing(const struct conductor_status *status)
 {
     return status->halt.kind == HALT_PAUSED && conductor_status_find_sequencer(status) == NULL;
@@ -197,7 +202,8 @@ struct rolling_step rolling_choose(const struct rolling_plan *plan, const struct
 
 /* ---- the grace period ---- */
 
-/* The new version may accept its own mistakes. So the op-node that was not restarted must take its blocks, too. */
+/* Checks that the op-node that was not restarted accepts the new leader's blocks. A faulty new version could build
+ * invalid blocks that only op-nodes of the same version accept. */
 static enum rolling_result check_not_restarted(const struct rolling_grace *p, const struct conductor_status *status,
                                                uint64_t now_ms, char why[PREFLIGHT_WHY_SIZE])
 {

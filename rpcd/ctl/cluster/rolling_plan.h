@@ -1,79 +1,100 @@
-/* Pure: the decisions of a rolling restart. rolling_restart.c makes the calls. */
+/* The decisions of a rolling restart, as functions without I/O. rolling_restart.c executes them.
+ *
+ * A restart usually loads a new op-node version, which may be faulty. The procedure therefore keeps the chain running,
+ * and keeps one op-node on the old version until the new version has built blocks:
+ *
+ * 1. The followers restart one at a time, each only while another voter is ready to sequence. Each must be healthy and
+ *    at the consensus head again before the next one restarts.
+ * 2. When only the leader is left, leadership is transferred to a ready voter, preferably a restarted one.
+ * 3. During a grace period, the new leader must keep leading and committing blocks, and the op-node that was not
+ *    restarted must import them. Otherwise leadership is transferred back, and the rolling restart ends.
+ * 4. The former leader restarts.
+ *
+ * Each step is chosen from a fresh status, because a failover can move leadership at any time. If it has already moved
+ * to a restarted member, step 2 is skipped, but step 3 still precedes the last restart.
+ *
+ * During an ordered halt no blocks are built, so the new leader only has to stay healthy. During a halt by pausing with
+ * no running sequencer, steps 2 and 3 are skipped, and no voter has to be ready. */
 #ifndef OC_RPCD_CTL_CLUSTER_ROLLING_PLAN_H
 #define OC_RPCD_CTL_CLUSTER_ROLLING_PLAN_H
 
 #include "rpcd/ctl/preflight.h"
 #include "shared/proto/chain_facts.h"
 
-/* An op-node that has exited this often by itself will not come back. */
+/* A restart counts as failed once op-node has exited this many times afterwards. */
 #define ROLLING_EXITS_MAX 3
-/* Its conductor samples op-node's head, and a follower may lack the newest block. */
+/* An op-node counts as caught up within this many blocks of the consensus head, because its head is only sampled, and a
+ * follower may lack the newest block. */
 #define ROLLING_LAG_MAX_BLOCKS 2
 
 enum rolling_state {
     ROLLING_PENDING,
-    ROLLING_BEGUN, /* restarted, but not seen ready yet */
+    ROLLING_BEGUN, /* Its op-node was restarted, but has not yet been seen ready. */
     ROLLING_DONE,
-    ROLLING_SKIPPED,   /* down or not ready */
-    ROLLING_UNMANAGED, /* a witness, or another program runs its op-node */
+    ROLLING_SKIPPED,   /* The member is down or not ready, so it is not restarted. */
+    ROLLING_UNMANAGED, /* The member is a witness, or its op-node is unmanaged. */
 };
 
 struct rolling_member {
     const char *name;
     enum rolling_state state;
-    bool is_ready;                /* by its own word, before the start */
-    char why[PREFLIGHT_WHY_SIZE]; /* of the last two states */
+    bool is_ready; /* Whether the member's own status was ready or in hold-down when the command began. */
+    char why[PREFLIGHT_WHY_SIZE]; /* The explanation for ROLLING_SKIPPED and ROLLING_UNMANAGED. */
 };
 
 struct rolling_plan {
     unsigned count;
     struct rolling_member members[CLUSTER_SERVERS_MAX + 1];
     const char *first_leader;
-    const char *verified; /* the member that has led through the grace period; NULL: none */
+    const char *verified; /* The member that has passed the grace period as leader, or NULL if none has. */
 };
 
 enum rolling_action {
     ROLLING_FINISH,
-    ROLLING_WAIT,     /* for `why` to end */
-    ROLLING_RESTART,  /* `member` */
-    ROLLING_TRANSFER, /* to `member`, which must then prove itself */
-    ROLLING_VERIFY,   /* `member` leads already */
+    ROLLING_WAIT,     /* Wait until the obstacle described in `why` is gone. */
+    ROLLING_RESTART,  /* Restart the op-node of `member`. */
+    ROLLING_TRANSFER, /* Transfer leadership to `member`, and then run its grace period. */
+    ROLLING_VERIFY,   /* Run the grace period of `member`, which already leads. */
 };
 
 struct rolling_step {
     enum rolling_action action;
     unsigned member;
-    unsigned not_restarted; /* of a transfer or a proof: who leads again if it fails */
+    unsigned not_restarted; /* The pending member to which leadership returns if the grace period fails. */
     char why[PREFLIGHT_WHY_SIZE];
 };
 
 enum rolling_result { ROLLING_GOOD, ROLLING_NOT_YET, ROLLING_BAD };
 
-/* Sets the state of a member from its own status. */
+/* Sets the initial state of a member from `own`, the member's own status. */
 void rolling_classify(struct rolling_member *m, const struct conductor_status *own);
-/* Whether another voter could sequence during each restart. If not, ret_why gets the cause and the next step. */
+/* Returns whether another voter could sequence during each restart. If not, ret_why receives the cause and the
+ * operator's next step. */
 bool rolling_can_finish(const struct rolling_plan *plan, const struct conductor_status *status,
                         char ret_why[PREFLIGHT_WHY_SIZE]);
-/* `status` is that of the leader, if there is one. */
+/* Chooses the next step. `status` is the leader's, or the connected node's if no leader is reachable. */
 struct rolling_step rolling_choose(const struct rolling_plan *plan, const struct conductor_status *status);
 
-/* Counts the processes of the managed op-node. 0: there is none. */
+/* Returns the incarnation of the member's managed op-node, which increases with each start, or 0 if op-node is
+ * unmanaged. */
 uint64_t rolling_incarnation(const struct conductor_status *own);
-/* Whether a member has a newer op-node than `incarnation`, which is checked and at the head.  */
+/* Checks whether the member runs an op-node that is newer than `incarnation`, healthy, and at the consensus head. If
+ * not, ret_why receives the reason. */
 enum rolling_result rolling_check_restarted(const struct conductor_status *own, uint64_t incarnation,
                                             char ret_why[PREFLIGHT_WHY_SIZE]);
 
-/* The grace period of a new leader. */
+/* The state of a new leader's grace period. */
 struct rolling_grace {
     const char *leader, *not_restarted;
     uint64_t grace_ms, stall_ms;
-    /* Start these at zero. */
+    /* The following fields must start at zero. */
     uint64_t term, incarnation, head;
-    uint64_t last_block;  /* the last block of the grace period */
-    uint64_t progress_ms; /* when the head last rose */
+    uint64_t last_block;  /* The last block of the grace period, which the `not_restarted` member must import. */
+    uint64_t progress_ms; /* When the consensus head last advanced, or the leader was last healthy during a halt. */
 };
 
-/* now_ms counts from the start of the grace period. */
+/* Evaluates the grace period with a fresh status, and updates `p`. `now_ms` counts from the start of the grace period.
+ * For ROLLING_BAD, ret_why receives the reason. */
 enum rolling_result rolling_check_grace(struct rolling_grace *p, const struct conductor_status *status, uint64_t now_ms,
                                         char ret_why[PREFLIGHT_WHY_SIZE]);
 

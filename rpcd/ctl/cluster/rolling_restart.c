@@ -1,5 +1,8 @@
-/* conductorctl node restart --rolling: restarts every managed op-node, one at a time. It stores nothing in the cluster,
- * so it can be interrupted at any point. */
+/* conductorctl node restart --rolling restarts every managed op-node, one at a time. This file makes the calls and
+ * waits. rolling_plan.h explains the procedure and makes the decisions.
+ *
+ * All progress is tracked in this process and nothing is stored in the cluster, so the command can be interrupted at
+ * any point without cleanup. */
 #include "rpcd/ctl/cluster/cluster.h"
 #include "rpcd/ctl/cluster/rolling_plan.h"
 #include "shared/base/clock.h"
@@ -11,10 +14,11 @@
 
 #define GRACE_DEFAULT_S 30
 #define TIMEOUT_DEFAULT_S 120
-/* Longer than any block time. A leader that is late gives way much sooner by itself. */
+/* A new leader fails its grace period after this long without a block. It exceeds any block time, and a failover
+ * normally replaces a late leader much sooner. */
 #define STALL_MS 30000
 #define TRANSFER_BACK_MS 10000
-/* Leadership that keeps coming back to the old leader must not keep us for ever. */
+/* The limit for leadership transfers, so that the command ends even if leadership keeps returning to the old leader. */
 #define TRANSFERS_MAX 3
 
 struct rolling {
@@ -33,7 +37,8 @@ static void on_signal(int number)
     is_interrupted = 1;
 }
 
-/* A second signal ends the program at once. */
+/* The first signal stops the rolling restart before its next step. A second signal of the same kind ends the program at
+ * once. */
 static void catch_signals(void)
 {
     static const int numbers[] = {SIGINT, SIGTERM, SIGHUP};
@@ -41,11 +46,11 @@ static void catch_signals(void)
     for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
         struct sigaction before;
         if (sigaction(numbers[i], &action, &before) == 0 && before.sa_handler == SIG_IGN && numbers[i] == SIGHUP)
-            (void)sigaction(SIGHUP, &before, NULL); /* nohup */
+            (void)sigaction(SIGHUP, &before, NULL); /* Under nohup, SIGHUP must stay ignored. */
     }
 }
 
-/* The request, aimed at a member. */
+/* Returns a copy of the request whose calls go to the member `name`. */
 static struct ctl_request request_for_member(const struct rolling *r, const char *name)
 {
     struct ctl_request targeted = *r->req;
@@ -70,7 +75,7 @@ static bool send_command(FILE *err, const struct rolling *r, const char *name, c
     return code == CTL_OK;
 }
 
-/* Says what it waits for, but not twice in a row, nor for a wait that is over at once. */
+/* Prints the reason for a wait, unless the wait is still short or the same reason was printed last. */
 static void print_wait_reason(const struct rolling *r, const char *name, const char *why, uint64_t waited_ms,
                               char last_printed[PREFLIGHT_WHY_SIZE])
 {
@@ -80,7 +85,7 @@ static void print_wait_reason(const struct rolling *r, const char *name, const c
     snprintf(last_printed, PREFLIGHT_WHY_SIZE, "%s", why);
 }
 
-/* ---- the steps: each returns whether to go on ---- */
+/* ---- steps (each returns whether the rolling restart continues) ---- */
 
 static bool wait_until_ready_again(const struct rolling *r, const char *name, uint64_t incarnation)
 {
@@ -113,7 +118,7 @@ static bool restart(struct rolling *r, struct rolling_member *m)
     const bool runs = own->op_node != NULL && own->op_node->state == LIFE_RUNNING;
     const char *why = !own->has_answered ? "it does not answer" : "its op-node does not run";
     ctl_status_free(own);
-    if (!runs) { /* perhaps somebody has stopped it on purpose */
+    if (!runs) { /* An operator may have stopped this op-node on purpose, so it is not started again. */
         fprintf(stderr, "conductorctl: %s: %s any more\n", m->name, why);
         m->state = ROLLING_SKIPPED;
         return r->req->is_forced;
@@ -154,7 +159,7 @@ static bool transfer(FILE *err, const struct rolling *r, const struct conductor_
 static void transfer_back(const struct rolling *r, const char *name)
 {
     bool is_back = false;
-    /* A leader that fails may be handing over by itself. */
+    /* The transfer is retried, because it can collide with a transfer that the failing leader has started by itself. */
     for (unsigned tries = 0; tries < TRANSFERS_MAX && !is_back && is_interrupted == 0; tries++) {
         ctl_sleep_ms(tries * CLUSTER_SETTLE_MS / 4);
         struct conductor_status *status = cluster_wait(r->req, can_lead, name, TRANSFER_BACK_MS);
@@ -214,7 +219,8 @@ static bool run_step(struct rolling *r, const struct rolling_step *step, const s
         return false;
     }
     cluster_print_line(r->req, "%s: transferring leadership to %s", status->leader_id, m->name);
-    /* If it failed, leadership may have moved meanwhile: choose anew. */
+    /* After a failed transfer, the rolling restart continues and chooses its step again, because leadership may have
+     * moved meanwhile. */
     return !transfer(stderr, r, status, m->name) || run_grace_period(r, step, status);
 }
 
@@ -242,7 +248,7 @@ static void run_steps(struct rolling *r)
     }
 }
 
-/* ---- before and after ---- */
+/* ---- initial checks and final summary ---- */
 
 static unsigned count_state(const struct rolling *r, enum rolling_state state)
 {

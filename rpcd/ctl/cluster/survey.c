@@ -1,4 +1,4 @@
-/* Calls all members at once, and says which of them failed. */
+/* Calls all members concurrently, and reports which calls have failed. */
 #include "rpcd/ctl/cluster/cluster.h"
 
 #include <string.h>

@@ -1,4 +1,4 @@
-/* conductorctl timeline: the events of all members, in the order of time. */
+/* conductorctl timeline prints the events of all members, sorted by time. */
 #include "rpcd/ctl/cluster/cluster.h"
 #include "rpcd/ctl/cluster/merge_events.h"
 #include "rpcd/ctl/event_position.h"
@@ -10,7 +10,7 @@
 #define LIMIT_DEFAULT "100"
 #define FOLLOW_PERIOD_MS 300
 
-/* What has been shown of one member. */
+/* Tracks how far the events of one member have been printed. */
 struct reader {
     char name[CTL_NAME_SIZE];
     struct event_position position;
@@ -24,7 +24,8 @@ struct timeline {
     struct reader readers[CLUSTER_NODES_MAX];
 };
 
-/* A new member takes the place of one that has left. */
+/* Returns the reader for the node `name`. A new node gets an unused reader, or else that of a node that has left the
+ * cluster. */
 static struct reader *find_reader(struct timeline *t, const struct survey *s, const char *name)
 {
     struct reader *spare = t->readers;
@@ -67,7 +68,7 @@ static void print_events(const struct timeline *t, const struct survey *s, const
     }
 }
 
-/* Shows what is new. */
+/* Fetches the events that have not been printed yet from all nodes, and prints them merged. */
 static void read_all(struct timeline *t, struct survey *s, bool is_first)
 {
     struct reader *readers[CLUSTER_NODES_MAX];
@@ -120,7 +121,8 @@ int ctl_timeline(const struct ctl_request *req)
 {
     struct timeline t = {.req = req, .limit = req->limit != NULL ? req->limit : LIMIT_DEFAULT};
     struct survey s;
-    if (req->since != NULL) /* each node counts its own events */
+    /* Sequence numbers are local to a node, so --since shows only the connected node's events. */
+    if (req->since != NULL)
         return ctl_events(req);
     int code = survey_begin(stderr, req, &s);
     if (code != CTL_OK)

@@ -1,11 +1,11 @@
-/* conductorctl transfer: checks the target, and asks the leader to hand over. */
+/* conductorctl transfer checks the transfer target, and asks the leader to transfer leadership. */
 #include "rpcd/ctl/cluster/cluster.h"
 #include "shared/base/clock.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-/* What a member has just become, by a resume or a start, takes a moment to reach the leader. */
+/* How long to wait for a member's status report to reach the leader, in case the member was just resumed or started. */
 #define REPORT_DELAY_MS 1000
 
 static bool is_reachable(const struct conductor_status *status, const char *name)
@@ -18,7 +18,8 @@ static bool is_ready(const struct conductor_status *status, const char *name)
     return member_is_ready(member_find(status, name));
 }
 
-/* With an address, the target need not be ready: runbooks move leadership to paused nodes that way. */
+/* Checks that the named transfer target is ready. If the operator also gave its address, the target only has to be
+ * reachable, because runbooks use that form to move leadership to a paused node. */
 static int check_state(const struct ctl_request *req)
 {
     const bool needs_ready = req->word_count == 1;
@@ -38,7 +39,8 @@ static int check_state(const struct ctl_request *req)
     return is_suitable ? CTL_OK : CTL_REFUSED;
 }
 
-/* So that the next command, to the same node, finds the new leader. */
+/* After a forwarded transfer, waits until the connected node knows the new leader, so that the operator's next command
+ * reaches that leader. */
 static void wait_for_new_leader(const struct ctl_request *req)
 {
     const uint64_t begin_ms = clock_mono_ms();
@@ -71,7 +73,8 @@ static bool has_target(const struct conductor_status *status, const char *unused
     return status->is_leader && preflight_transfer(status, why);
 }
 
-/* A member's report may be older than a pause that was just ordered, so each is asked. */
+/* Replaces the readiness reasons in `status` with those that the members give when asked directly. The leader's copy of
+ * a status report may predate a pause. */
 static void refresh_reasons(const struct ctl_request *req, struct conductor_status *status)
 {
     struct survey s;
@@ -88,7 +91,8 @@ static void refresh_reasons(const struct ctl_request *req, struct conductor_stat
     survey_end(&s);
 }
 
-/* Returns an exit code. ret_leader gets who leads now. */
+/* Checks that there is a leader and, without --force, a suitable transfer target. Returns an exit code. `ret_leader`
+ * receives the current leader's name. */
 static int check_targets(const struct ctl_request *req, char ret_leader[CTL_NAME_SIZE])
 {
     char why[PREFLIGHT_WHY_SIZE];
@@ -112,7 +116,8 @@ static bool has_moved(const struct conductor_status *status, const char *old)
     return status->has_leader && strcmp(status->leader_id, old) != 0;
 }
 
-/* The answer proves nothing: like the Go op-conductor, a node that has just lost leadership reports success, too. */
+/* Lets the leader choose the transfer target, and verifies that leadership has moved. The call's success does not prove
+ * that: as in the Go op-conductor, a node that has just lost leadership reports success too. */
 static int transfer_to_best(const struct ctl_request *req)
 {
     char old[CTL_NAME_SIZE];
