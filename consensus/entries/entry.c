@@ -1,7 +1,7 @@
 #include "consensus/entries/entry.h"
 #include "shared/base/crc32c.h"
 
-#include <linux/mman.h> /* glibc 2.34 lacks MADV_POPULATE_WRITE */
+#include <linux/mman.h> /* The kernel's header provides MADV_POPULATE_WRITE, which glibc 2.34 lacks. */
 #include <pthread.h>
 #include <stdbool.h>
 #include <stdlib.h>
@@ -12,39 +12,42 @@ struct entry {
     int refs;
     enum entry_type type;
     uint64_t term;
-    uint64_t crc; /* CRC_KNOWN and the checksum; 0: not computed yet */
+    uint64_t crc; /* CRC_KNOWN plus the checksum, or 0 if the checksum is not computed yet. */
     size_t len;
-    size_t bytes; /* of the record: header, payload, padding */
-    size_t room;  /* of the buffer */
-    size_t there; /* how many bytes of the buffer have physical memory */
+    size_t bytes; /* The size of the disk record: header, payload and padding. */
+    size_t room;  /* The allocated size of `buffer`. */
+    size_t there; /* How many bytes of `buffer` are backed by physical memory. */
     uint8_t *buffer;
 };
 
 #define CRC_KNOWN (UINT64_C(1) << 32)
 
-/* ---- reuse of large buffers ----
- * New memory costs a page fault for every 4 KiB, which takes several times as long as copying the payload. After a
- * snapshot, the log frees about as much memory as the next entries need. */
+/* ---- Spare buffers ----
+ * The buffers of large entries are reused. New memory costs a page fault for every 4 KiB, which takes several times as
+ * long as copying the payload. After a snapshot, the log frees about as much memory as the next entries need.
+ */
 
 enum { KEPT_MIN_BYTES = 64 << 10, KEPT_COUNT = 512 };
 #define KEPT_MAX_BYTES ((size_t)48 << 20)
-#define AHEAD_MAX_BYTES ((size_t)4 << 20) /* a larger buffer would keep the loop busy for too long */
+/* The largest buffer that is allocated in advance. A larger one would block the event loop for too long. */
+#define AHEAD_MAX_BYTES ((size_t)4 << 20)
 
-/* How much memory an announced payload gets ahead of its bytes. */
+/* How much physical memory an announced payload gets beyond the bytes that have arrived. */
 #define ANNOUNCED_STEP_BYTES ((size_t)256 << 10)
 
 static struct {
     pthread_mutex_t mutex;
     unsigned count;
     size_t bytes, max_bytes;
-    size_t lacked; /* the size of the last buffer that was needed, if there is no second one; else 0 */
+    size_t lacked; /* The size of the last requested buffer if no spare of that size is left, otherwise 0. */
     struct {
         uint8_t *buffer;
         size_t room;
-    } list[KEPT_COUNT]; /* oldest first */
+    } list[KEPT_COUNT]; /* Oldest first. */
 } kept = {.mutex = PTHREAD_MUTEX_INITIALIZER, .max_bytes = KEPT_MAX_BYTES};
 
-/* With the mutex held. Finds the newest buffer that is large enough, and at most a quarter larger. -1: none. */
+/* Returns the position of the newest spare buffer that is large enough and at most a quarter too large, or -1. The
+ * caller must hold the mutex. */
 static int find_kept(size_t need)
 {
     int i = (int)kept.count - 1;
@@ -53,7 +56,7 @@ static int find_kept(size_t need)
     return i;
 }
 
-/* With the mutex held. */
+/* Removes a spare buffer from the list, and returns it. The caller must hold the mutex. */
 static uint8_t *remove_kept(unsigned i)
 {
     uint8_t *buffer = kept.list[i].buffer;
@@ -62,7 +65,7 @@ static uint8_t *remove_kept(unsigned i)
     return buffer;
 }
 
-/* NULL: there is none. */
+/* Returns a spare buffer of at least `need` bytes, or NULL if none fits. */
 static uint8_t *take_kept(size_t need, size_t *ret_room)
 {
     uint8_t *buffer = NULL;
@@ -77,7 +80,8 @@ static uint8_t *take_kept(size_t need, size_t *ret_room)
     return buffer;
 }
 
-/* The oldest buffers make room: blocks of their size may never come again. */
+/* Keeps a buffer for reuse. The oldest spare buffers are evicted first, because blocks of their size may never
+ * recur. */
 static void give_kept(uint8_t *buffer, size_t room)
 {
     pthread_mutex_lock(&kept.mutex);
@@ -142,7 +146,8 @@ static bool buffer_new(struct entry *e)
     return true;
 }
 
-/* Gets physical memory with one call, instead of one page fault for each page. */
+/* Backs the first `until` bytes of the buffer with physical memory, in one system call instead of one fault per
+ * page. */
 static void populate(struct entry *e, size_t until)
 {
     if (until > e->room)
@@ -231,7 +236,7 @@ uint32_t entry_crc(struct entry *e)
 {
     uint64_t known = __atomic_load_n(&e->crc, __ATOMIC_RELAXED);
     if (known == 0) {
-        /* Two threads may do this at the same time: they get the same result. */
+        /* Two threads may compute the checksum at once. That is harmless, because both store the same value. */
         known = CRC_KNOWN | crc32c(0, entry_payload(e), e->len);
         __atomic_store_n(&e->crc, known, __ATOMIC_RELAXED);
     }

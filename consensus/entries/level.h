@@ -1,36 +1,38 @@
-/* A level names a set of entries and messages. Each member announces its level in its hello: the highest that it knows,
- * or a lower one if an operator holds it back. A cluster uses only what belongs to the lowest level of its members. So
- * members of different releases understand each other, and an earlier release can come back.
+/* Feature levels. A level names a set of log entries and peer messages. Each member announces a level in its hello: the
+ * highest that it supports, or the lower --raft.max-level. A cluster uses only the features of its members' lowest
+ * level. Members of different releases can therefore share a cluster, and a member can be downgraded.
  *
- * If you add a kind of entry or message, raise LEVEL_HIGHEST, and use the kind only from that level on
- * (docs/formats.md). Pure. */
+ * To add a kind of entry or message, raise LEVEL_HIGHEST, and use the new kind only from that level on
+ * (docs/formats.md).
+ */
 #ifndef OC_CONSENSUS_ENTRIES_LEVEL_H
 #define OC_CONSENSUS_ENTRIES_LEVEL_H
 
 #include <stdint.h>
 
 #define LEVEL_HIGHEST 5
-/* Every release that can share a cluster with this one knows this level. Never raise it with LEVEL_HIGHEST. */
+/* Every release that can share a cluster with this release supports this level. Do not raise it along with
+ * LEVEL_HIGHEST. */
 #define LEVEL_COMMON 2
-/* From this level on, blocks are kept on disk and members ask each other for them. */
+/* From this level on, payloads are retained on disk, and members fetch missing ones from each other. */
 #define LEVEL_RETAINED_PAYLOADS 3
-/* From this level on, the log has the orders of operators. */
+/* From this level on, the log stores halts and drains. */
 #define LEVEL_ORDERS 4
 /* From this level on, the safe and finalized marks are replicated, and the block index survives an adopted head. */
 #define LEVEL_SAFE_MARKS 5
-/* From this level on, one configuration entry may demote a voter and name the standby that replaces it. */
+/* From this level on, one configuration entry may demote a voter and name the non-voter that replaces it. */
 #define LEVEL_VOTER_SWAP 5
 /* From this level on, a block may be a payload record of version 2, which holds unknown fields of any size. */
 #define LEVEL_RECORD_V2 5
 
-/* What this server announces. max_level: --raft.max-level; 0: not set. */
+/* Returns the level that this server announces. `max_level` is --raft.max-level, or 0 if that flag is not set. */
 static inline unsigned level_announce(uint64_t max_level)
 {
     return max_level != 0 && max_level < LEVEL_HIGHEST ? (unsigned)max_level : LEVEL_HIGHEST;
 }
 
-/* The level that is left for a cluster with one more member. announced: 0 if that member was not heard yet. Silence is
- * no sign that it was upgraded. */
+/* Returns the level that a cluster at `level` can use with one more member. `announced` is that member's level, or 0 if
+ * it has not connected yet. Such a member counts as LEVEL_COMMON, because it may not have been upgraded. */
 static inline unsigned level_with_member(unsigned level, unsigned announced)
 {
     unsigned known = announced != 0 ? announced : LEVEL_COMMON;

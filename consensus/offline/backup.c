@@ -24,18 +24,19 @@
 struct copy {
     const char *from;
     char to[PATH_MAX - sizeof PARTIAL_SUFFIX];
-    char partial[PATH_MAX]; /* its name until it is complete and checked */
+    char partial[PATH_MAX]; /* The copy's path until it is complete and verified. */
     int from_fd, lock_fd, partial_fd, parent_fd;
     bool is_restore, is_dry_run;
-    int (*inspect)(const char *copy); /* in place of the check */
+    int (*inspect)(const char *copy); /* If set, this function replaces the verification of the copy. */
     struct identity_file identity;
 };
 
-/* ---- each file ---- */
+/* ---- Operations on each file ---- */
 
 typedef int (*file_fn)(const struct copy *c, const char *name);
 
-/* Stops at the first error, and names its file. */
+/* Calls `fn` for each file in the directory, except those whose name begins with a dot. The first error ends the loop,
+ * and is printed with the file's name and `what`. */
 static int for_each_file(const struct copy *c, int dir_fd, file_fn fn, const char *what)
 {
     struct dirent **names;
@@ -53,7 +54,8 @@ static int for_each_file(const struct copy *c, int dir_fd, file_fn fn, const cha
     return code;
 }
 
-/* Zeros become holes, because most of a log file is empty. Recovery allocates the space again. */
+/* Copies a file, leaving holes for zeros, because most of a log segment is empty. Storage recovery allocates the space
+ * again. */
 static int copy_bytes(int in, int out)
 {
     static uint8_t piece[PIECE_BYTES];
@@ -72,9 +74,11 @@ static int copy_file(const struct copy *c, const char *name)
 {
     if (strcmp(name, STORAGE_LOCK_FILE) == 0 || strcmp(name, "lost+found") == 0 || disk_file_is_temporary(name))
         return 0;
-    if (c->is_dry_run && strstr(name, RETAINED_SUFFIX) != NULL) /* gigabytes that recovery does not need */
+    /* A dry run skips retained payloads, which can be gigabytes and which storage recovery does not need. */
+    if (c->is_dry_run && strstr(name, RETAINED_SUFFIX) != NULL)
         return 0;
-    int in = openat(c->from_fd, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK); /* it may be a pipe */
+    /* O_NONBLOCK keeps the call from hanging if the file is a named pipe. */
+    int in = openat(c->from_fd, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
     int out = in < 0 ? -1 : openat(c->partial_fd, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     int rc = out < 0 ? -errno : copy_bytes(in, out);
     fd_close(&in);
@@ -96,7 +100,7 @@ static int remove_file(const struct copy *c, const char *name)
     return unlinkat(c->partial_fd, name, 0) != 0 ? -errno : 0;
 }
 
-/* ---- the steps ---- */
+/* ---- The steps of a copy ---- */
 
 static int open_source(struct copy *c)
 {
@@ -106,7 +110,8 @@ static int open_source(struct copy *c)
     int code = offline_check_directory(c->from);
     if (code != EXIT_DONE)
         return code;
-    /* Without the file no server runs there. Root must not create it: the server could not open it. */
+    /* A missing lock file means that no server uses the directory. The file is not created here, because the server
+     * could not open a file that root owns. */
     c->lock_fd = openat(c->from_fd, STORAGE_LOCK_FILE, O_RDONLY | O_CLOEXEC);
     if (c->lock_fd < 0 ? errno != ENOENT : flock(c->lock_fd, LOCK_EX | LOCK_NB) != 0) {
         if (errno != EWOULDBLOCK)
@@ -144,7 +149,8 @@ static int begin_copy(struct copy *c)
     char parent[sizeof c->to];
     memcpy(parent, c->to, sizeof parent);
     c->parent_fd = open(dirname(parent), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    /* An inspection's copy lies in the directory that we have locked, so one that exists is from an interrupted run. */
+    /* An existing directory is reused only for an inspection. That copy lies inside the locked source directory, so it
+     * can only be left over from an interrupted run. */
     if (c->parent_fd < 0 || (mkdir(c->partial, 0700) != 0 && (errno != EEXIST || c->inspect == NULL)))
         return offline_fail(
             c->partial, errno == EEXIST ? "it is left over from an interrupted copy: remove it" : "cannot create it",
@@ -180,7 +186,7 @@ static int check_copy(const struct copy *c)
     return code;
 }
 
-/* The owner comes last, because the check may have written files. */
+/* Makes the verified copy final. The owner is set only now, because the verification may have created files. */
 static int finish_copy(const struct copy *c)
 {
     bool has_new_owner = c->is_restore && geteuid() == 0;
@@ -246,7 +252,8 @@ int backup_inspect(const char *dir, int (*inspect)(const char *copy))
 {
     char to[PATH_MAX];
     struct copy c = {.from = dir, .is_dry_run = true, .inspect = inspect};
-    /* Inside the directory, because its parent may be read-only. Copies skip names that begin with a dot. */
+    /* The copy goes inside `dir`, because the parent may be read-only. Its name begins with a dot, so it is not copied
+     * itself. */
     snprintf(to, sizeof to, "%s/.dry-run", dir);
     return run(&c, to);
 }

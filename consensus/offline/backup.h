@@ -1,23 +1,25 @@
-/* Copies of a stopped server's storage, for the day when all of them are lost. Both functions return an exit code.
+/* Backs up and restores the storage of a stopped server, in case a cluster loses all its disks. The functions print
+ * their own messages, and return an exit code.
  *
- * Since a copy was made, its server may have voted and acknowledged blocks. So a restored storage gets a new UUID,
- * which makes it another member (see identity.h). It votes only after the leader has added it again and it has caught
- * up, or in a cluster of its own (see force_new_cluster.h). */
+ * The server may have voted and acknowledged entries since the backup was made, and Raft is unsafe if a member forgets
+ * either. A restored storage therefore gets a new storage ID, which makes it a different member (identity.h). That
+ * member votes only after the leader has added it and it has caught up, or in a new cluster (force_new_cluster.h).
+ */
 #ifndef OC_CONSENSUS_OFFLINE_BACKUP_H
 #define OC_CONSENSUS_OFFLINE_BACKUP_H
 
 #include <stdbool.h>
 
-/* Copies the storage directory `dir` to `to`, which must not exist. The copy gets that name only after it was read
- * back.
- */
+/* Copies the storage directory `dir` to `to`, which must not exist. The copy is renamed to `to` only after it has been
+ * verified. */
 int backup_make(const char *dir, const char *to);
 
-/* Makes the storage directory `dir` from a backup of this or an earlier release. `dir` must be missing or empty, and
- * have the server's name. If root runs this, the files get the owner of the directory above. A dry run
- * checks and prices a temporary copy, and leaves `dir` alone. */
+/* Restores the storage directory `dir` from a backup of this or an earlier release. `dir` must be missing or empty, and
+ * be named after the server. Under root, the files get the owner of the parent directory. A dry run verifies a
+ * temporary copy and prints the block loss, without changing `dir`. */
 int backup_restore(const char *from, const char *dir, bool is_dry_run);
-/* Opening a storage directory repairs it, so a dry run inspects a temporary copy. Returns an exit code. */
+/* Calls `inspect` on a temporary copy of `dir`, and returns its exit code. Dry runs need the copy, because opening a
+ * storage directory may repair it. */
 int backup_inspect(const char *dir, int (*inspect)(const char *copy));
 
 #endif

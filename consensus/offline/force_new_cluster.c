@@ -16,13 +16,14 @@ struct force {
     const char *dir;
     struct offline_storage log;
     const struct storage_identity *identity;
-    struct membership members; /* by the newest configuration in the log */
-    /* This server's entry there. It has the old id if the storage was emptied and the log does not have the new one. */
+    struct membership members; /* The newest configuration in the log. */
+    /* This server's entry in `members`. It has an outdated Raft ID if the storage ID has changed since that
+     * configuration. */
     const struct member *self;
     uint64_t raft_id;
 };
 
-/* An operator runs this as root, but the service runs as another user, who must be able to read the files. */
+/* Switches from root to the owner of `dir`, so that the service's user can read the files that this command writes. */
 static int become_owner(const char *dir)
 {
     struct stat owner;

@@ -1,4 +1,5 @@
-/* What the tools for the storage of a stopped server share. They print their own messages and return an exit code. */
+/* Helpers for the commands that work on the storage of a stopped server. Those that can fail print their own messages
+ * and return an exit code. */
 #ifndef OC_CONSENSUS_OFFLINE_OFFLINE_H
 #define OC_CONSENSUS_OFFLINE_OFFLINE_H
 
@@ -13,17 +14,17 @@ struct offline_storage {
     struct storage *storage;
     struct driver_recovered found;
     uint64_t last_index, last_term;
-    struct state_machine *state; /* the state at the end of the log, committed or not */
+    struct state_machine *state; /* The state after applying every entry of the log, committed or not. */
 };
 
-/* Prints "PATH: WHAT: the text of rc". Returns EXIT_NOT_DONE. */
+/* Prints "PATH: WHAT: ERROR", where ERROR is the text of `rc`. Returns EXIT_NOT_DONE. */
 int offline_fail(const char *path, const char *what, int rc);
-/* Refuses a directory that has no identity file. */
+/* Returns EXIT_USAGE if the directory has no identity file, otherwise EXIT_DONE. */
 int offline_check_directory(const char *dir);
-/* Locks the storage and reads it as a server does at its start. Call offline_close in any case. */
+/* Locks and recovers the storage, as a server does at startup. Call offline_close() even if this function fails. */
 int offline_open(const char *dir, struct offline_storage *ret);
 void offline_close(struct offline_storage *s);
-/* Prints what it costs to continue the chain from this log, and a halt that would stay in force. */
+/* Prints the block loss of continuing the chain from this log, and any halt that would stay in force. */
 void offline_print_cost(const struct offline_storage *s);
 
 #endif

@@ -8,20 +8,21 @@
 #include <stdio.h>
 
 #define NAME_SHOWN_BYTES 64
-/* For "%.*s". */
+/* Expands to the two arguments that print a member's name with "%.*s". */
 #define NAME_OF(member) (int)min_u64(strcspn((member)->address, "@"), NAME_SHOWN_BYTES), (member)->address
 
-/* Where copies of the blocks are. */
+/* The block sources that the members report. */
 struct sources {
     struct safe_marks marks;
-    const struct member_report *holder;  /* the op-node with the highest head on this chain; NULL: none */
-    const struct member_report *unknown; /* a member that may have more; NULL: all have reported */
-    const struct member_report *deriver; /* the one with the highest safe head on this chain; NULL: none */
+    const struct member_report *holder;  /* The member with the highest unsafe head on the committed chain, or NULL. */
+    const struct member_report *unknown; /* A member whose blocks are unknown, or NULL if all have reported. */
+    const struct member_report *deriver; /* The member with the highest safe head on the committed chain, or NULL. */
     uint64_t retained_from;
-    bool has_sequencer; /* some voter is no witness */
+    bool has_sequencer; /* At least one voter is not a witness. */
 };
 
-/* An op-node that does not derive is resetting or syncing, so its head may still jump. */
+/* Returns whether the member's report settles which blocks it has. An op-node that is not deriving is resetting or
+ * syncing, so its head may still jump. A release that reports no `retained_from` reports no derivation either. */
 static bool has_reported(const struct member_report *m)
 {
     const bool derives = m->derivation.current_l1 != 0 || m->retained_from == 0;
@@ -49,7 +50,8 @@ static struct sources find_sources(const struct discard_input *c, uint64_t witho
         if (m->is_recent && m->retained_from != 0)
             s.retained_from = min_u64(s.retained_from, m->retained_from);
     }
-    if (c->operation == DISCARD_LOG_TAIL && s.holder != NULL) { /* the marks end with the log */
+    /* The stored marks cannot exceed the truncated log's head, so an op-node's own heads are used too. */
+    if (c->operation == DISCARD_LOG_TAIL && s.holder != NULL) {
         s.marks.safe = max_u64(s.marks.safe, s.holder->safe_head.number);
         s.marks.finalized = max_u64(s.marks.finalized, s.holder->facts.finalized.number);
     }
@@ -66,7 +68,8 @@ static uint64_t held_number(const struct sources *s)
     return s->holder != NULL ? s->holder->head.number : 0;
 }
 
-/* How far a replay of retained payloads takes an op-node that stands at this block. Adopted blocks have no payload. */
+/* Returns the highest block that an op-node at block `number` can reach by a replay of retained payloads. A replay
+ * stops before an adopted range, which has no payloads. */
 static uint64_t replay_from(const struct discard_input *c, const struct sources *s, uint64_t number)
 {
     uint64_t last = number + 1 >= s->retained_from ? head_number(c) : number;
@@ -77,7 +80,7 @@ static uint64_t replay_from(const struct discard_input *c, const struct sources 
     return max_u64(last, number);
 }
 
-/* ---- which blocks ---- */
+/* ---- Discarded blocks ---- */
 
 static void set_above(struct discard_cost *cost, enum cost_bound bound, uint64_t kept, uint64_t last)
 {
@@ -89,7 +92,7 @@ static void set_above(struct discard_cost *cost, enum cost_bound bound, uint64_t
 static void find_adoption(const struct discard_input *c, struct discard_cost *cost)
 {
     const struct block_id *head = block_index_head(c->block_index), *shared = &c->head;
-    /* A higher block shows its branch by its ancestor at the height of the head. */
+    /* For a block above the consensus head, its ancestor at the head's height shows which branch it is on. */
     for (unsigned i = 0; head != NULL && c->head.number > head->number && i < c->members->count; i++) {
         const struct member_report *m = &c->members->of[i];
         if (block_id_equal(&m->head, &c->head) && m->facts.ancestor.number == head->number)
@@ -108,7 +111,7 @@ static uint64_t find_reach(const struct discard_input *c, const struct sources *
     return min_u64(replay_from(c, s, max_u64(s->marks.safe, held_number(s))), head_number(c));
 }
 
-/* The blocks that the cluster can recover with that member, but not without it. */
+/* Finds the blocks that the cluster can recover with the member to be removed, but not without that member. */
 static void find_removal(const struct discard_input *c, const struct sources *others, struct discard_cost *cost)
 {
     const struct sources all = find_sources(c, 0);
@@ -136,7 +139,7 @@ static uint64_t count_up_to(const struct discard_cost *cost, uint64_t number)
     return number >= cost->first ? min_u64(number - cost->first + 1, cost->count) : 0;
 }
 
-/* ---- the text ---- */
+/* ---- The explanation for operators ---- */
 
 __attribute__((format(printf, 2, 3))) static void say(struct discard_cost *cost, const char *format, ...)
 {
@@ -198,14 +201,16 @@ void discard_cost_find(const struct discard_input *c, struct discard_cost *cost)
     memset(cost, 0, sizeof *cost);
     find_blocks(c, &s, cost);
     const enum node_tristate otherwise = c->members == NULL || s.unknown != NULL ? NODE_DONT_KNOW : NODE_NO;
-    /* A retained payload helps only an op-node that has its parent. */
+    /* A retained payload can be replayed only to an op-node that has its parent, so the replay starts at the highest
+     * block that the other sources provide. */
     const uint64_t reached = max_u64(max_u64(cost->first - 1, s.marks.safe), held_number(&s));
     const uint64_t replayed = replay_from(c, &s, reached);
     const bool is_retained = replayed > reached || replay_from(c, &s, cost->first - 1) >= cost->first;
     cost->safe_count = count_up_to(cost, s.marks.safe);
     cost->finalized_count = count_up_to(cost, s.marks.finalized);
     cost->recoverable_count = count_up_to(cost, replayed);
-    /* A quorum that is stuck also freezes the safe mark. One report cannot raise the mark, but it forbids a rewind. */
+    /* The safe mark cannot rise while a quorum is stuck. One op-node's safe head therefore suffices to count L1 as a
+     * source, which prevents the advice to rewind. */
     const bool is_on_l1 =
         cost->safe_count > 0 || (s.deriver != NULL && count_up_to(cost, s.deriver->derived.number) > 0);
     cost->from_l1 = is_on_l1 ? NODE_YES : c->is_l1_exhausted ? NODE_NO : NODE_DONT_KNOW;

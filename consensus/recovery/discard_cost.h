@@ -1,5 +1,6 @@
-/* Prices a destructive operation: which blocks it discards, how many of them are safe or finalized, and whether they
- * could return without it. Prompts, --dry-run, doctor and the log all show this one answer. Pure. */
+/* Computes the block loss of a destructive operation: which blocks it discards, how many of them are safe or finalized,
+ * and whether they could be recovered without the operation. Prompts, --dry-run, doctor and the log all show this one
+ * result. */
 #ifndef OC_CONSENSUS_RECOVERY_DISCARD_COST_H
 #define OC_CONSENSUS_RECOVERY_DISCARD_COST_H
 
@@ -9,11 +10,11 @@
 struct discard_input {
     enum discard_operation operation;
     const struct block_index *block_index;
-    const struct member_reports *members; /* NULL for the storage of a stopped node */
-    bool is_l1_exhausted;                 /* an op-node has read all of L1 and found no further batch */
-    struct block_id head;                 /* ADOPT_HEAD: the new head. LOG_TAIL: the last block of the log */
-    uint64_t lost_entries;                /* LOG_TAIL; UINT64_MAX: unknown */
-    uint64_t member_id;                   /* MEMBER */
+    const struct member_reports *members; /* NULL when the storage of a stopped node is inspected. */
+    bool is_l1_exhausted;                 /* An op-node has read all of L1 and found no further batch. */
+    struct block_id head;  /* The new head for DISCARD_ADOPT_HEAD, or the log's last block for DISCARD_LOG_TAIL. */
+    uint64_t lost_entries; /* For DISCARD_LOG_TAIL, how many entries are lost, or UINT64_MAX if unknown. */
+    uint64_t member_id;    /* For DISCARD_MEMBER, the Raft ID of the member to remove or demote. */
 };
 
 void discard_cost_find(const struct discard_input *c, struct discard_cost *ret_cost);

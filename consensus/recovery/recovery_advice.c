@@ -3,7 +3,8 @@
 #include "consensus/recovery/unproven_reorg.h"
 #include "shared/base/min_max.h"
 
-/* Only a voter can sequence, so the blocks of a non-voter do not end a stall. */
+/* Returns the highest unsafe head of any voter on the committed chain. A non-voter cannot sequence, so its blocks do
+ * not end a stall. */
 static struct block_id find_highest(const struct head_input *c)
 {
     struct block_id highest = {0};
@@ -13,7 +14,8 @@ static struct block_id find_highest(const struct head_input *c)
     return highest;
 }
 
-/* How far the op-nodes on that head have read L1. Without such a head, any op-node counts. */
+/* Returns the highest L1 block that an op-node on `head` is deriving from. If `head` is unknown, every op-node
+ * counts. */
 static uint64_t find_current_l1(const struct member_reports *members, const struct block_id *head)
 {
     uint64_t current_l1 = 0;
@@ -37,7 +39,8 @@ static uint64_t find_l1_head(const struct member_reports *members, uint64_t *ret
     return number;
 }
 
-/* The L1 blocks that take as long as L1_FINALITY_BLOCKS on Ethereum, at L1's speed since the stall began. */
+/* Returns how many L1 blocks take as long as L1_FINALITY_BLOCKS do on Ethereum, at the L1 block rate since the stall
+ * began. */
 static uint64_t find_l1_margin(const struct member_reports *members, const struct stall_watch *w)
 {
     uint64_t timestamp;
@@ -48,14 +51,16 @@ static uint64_t find_l1_margin(const struct member_reports *members, const struc
     return min_u64(max_u64(blocks, L1_FINALITY_BLOCKS), ORIGINS_DEPTH_MAX);
 }
 
-/* op-node may stay some blocks below L1's head for ever (--verifier.l1-confs), and a stuck endpoint makes it look as
- * if it had arrived. So the target is fixed when the L2 head stops moving, and derivation has to pass it. The last
- * reports of all members must be newer than that moment, too. */
+/* Tracks whether derivation has exhausted L1. Comparing it with the current L1 head would not work: op-node may always
+ * stay some blocks behind (--verifier.l1-confs), and a stuck L1 node makes op-node look up to date. So the target is
+ * fixed when the unsafe head stops moving, and derivation must pass that target. LIMIT_EVIDENCE_MS must pass too, so
+ * that all recent reports are newer than the target. */
 static void watch_derivation(const struct recovery_input *c, struct stall_watch *w, struct recovery_advice *a)
 {
     const uint64_t margin = find_l1_margin(c->head_input->members, w);
     if (max_u64(w->stall_l1, w->target_l1) > c->head_input->members->l1_number + margin)
-        *w = (struct stall_watch){0}; /* the target came from a member that was connected to another network */
+        /* A target far above every L1 head came from a member that was connected to another network. */
+        *w = (struct stall_watch){0};
     if (w->stall_l1 == 0)
         w->stall_l1 = find_l1_head(c->head_input->members, &w->stall_l1_s);
     a->head = find_highest(c->head_input);
@@ -68,12 +73,14 @@ static void watch_derivation(const struct recovery_input *c, struct stall_watch 
         w->target_l1 = a->current_l1 != 0 ? max_u64(c->head_input->members->l1_number, a->current_l1) : 0;
     }
     a->target_l1 = w->target_l1;
-    /* An L1 node that restarted as well reports a low head at first. */
+    /* Derivation must also be near the current L1 head, because an L1 node that restarted may have supplied too low a
+     * target. */
     w->is_l1_exhausted = a->current_l1 > w->target_l1 && c->now_ms >= w->highest_ms + LIMIT_EVIDENCE_MS &&
                          a->current_l1 + margin >= c->head_input->members->l1_number;
 }
 
-/* Seconds until `number` reaches `goal` at its average speed so far; 0: unknown. */
+/* Returns the seconds until `number` reaches `goal` at its average rate since `first`, or 0 if unknown. Sets `first` on
+ * the first call, and whenever `number` has fallen below it. */
 static uint64_t estimate_s(struct progress_sample *first, uint64_t number, uint64_t goal, uint64_t now_ms)
 {
     if (first->number == 0 || number < first->number)
@@ -83,7 +90,8 @@ static uint64_t estimate_s(struct progress_sample *first, uint64_t number, uint6
     return min_u64(goal - number, UINT32_MAX) * (now_ms - first->at_ms) / (number - first->number) / 1000 + 1;
 }
 
-/* Batches arrive in bursts, so progress on L1 predicts better. It does not cover a replay of retained payloads. */
+/* Estimates the remaining time. Batches arrive in bursts, so derivation's progress on L1 is the better predictor.
+ * Progress in L2 blocks is the fallback, which covers a replay of retained payloads. */
 static void estimate(const struct recovery_input *c, struct stall_watch *w, struct recovery_advice *a)
 {
     const uint64_t head_number = block_index_head(c->head_input->block_index)->number;
@@ -107,8 +115,9 @@ static void propose(const struct recovery_input *c, const struct stall_watch *w,
     a->origin = epoch != NULL && a->cost.count > 0 ? epoch->origin : (struct block_id){0};
 }
 
-/* A member that is partitioned, or whose disk hangs, misses a rewind. Its op-node follows the new branch by gossip and
- * contradicts the stale index. The leader cannot correct advice that includes --force, so this member gives none. */
+/* Returns whether this member has recent reports from a quorum, and no member has applied more of the log. A member
+ * that is partitioned, or whose disk hangs, can miss a rewind. Its op-node follows the new branch by gossip and
+ * contradicts the outdated index, so the member would suggest a forced rewind that the leader cannot veto. */
 static bool is_up_to_date(const struct recovery_input *c)
 {
     const struct member_reports *members = c->head_input->members;
@@ -133,7 +142,8 @@ static void advise_in_stall(const struct recovery_input *c, struct stall_watch *
     if (a->is_advised) {
         a->state = RECOVERY_LOST;
     } else if (c->now_ms >= c->head_changed_ms + LIMIT_NO_BLOCK_MS && is_up_to_date(c)) {
-        /* A replay passes the end of every epoch, where an op-node would also stand after a reorg. */
+        /* An op-node that is catching up passes the end of every epoch, where it looks as if it had rewound after an L1
+         * reorg. While the best head still advances, only direct evidence therefore counts. */
         const bool is_advancing = c->now_ms < w->peak.at_ms + LIMIT_EVIDENCE_MS;
         const struct block_id suspect = unproven_reorg_find(c->head_input, c->verdict, is_advancing ? 0 : w->stall_l1);
         if (hash_is_known(suspect.hash))

@@ -1,32 +1,48 @@
-/* Decides what to tell an operator when the op-nodes cannot follow consensus: wait, or rewind. A rewind is advised only
- * when every source of the next block has been ruled out, or when a quorum rejects that block, and never below the
- * safe mark. A stall alone proves nothing: op-node's head stands still while it reads L1 between two batches. Pure. */
+/* Decides what to tell an operator when the op-nodes cannot follow the consensus head: wait, or rewind. Advice to
+ * rewind lets adopt-head discard acknowledged blocks without --force, so wrong advice loses blocks.
+ *
+ * A stall alone proves nothing, because op-node's unsafe head stays put while it reads L1 between two batches. When the
+ * chain has stalled and no voter's op-node has the consensus head, the state advances like this:
+ *
+ * 1. CATCHING_UP. Whenever the best unsafe head changes, the current L1 head becomes the target.
+ * 2. STUCK. The op-node on that unsafe head has derived past the target, and is near the L1 head, without finding the
+ * next block. L1 is ruled out as a source, unless the safe mark or an op-node's safe head covers that block.
+ * 3. LOST, which advises the rewind. No source is left: not L1, no member's op-node, and no retained payload. Every
+ * member must have reported, because an unreachable one may have the block. This member must also know the safe mark,
+ * have recent reports from a quorum, and not be behind in the log.
+ *
+ * Two states have other causes. REFUSED means that a quorum rejects a block, and advises the rewind unless that block
+ * is known to be safe. UNPROVEN means that an L1 reorg is suspected (unproven_reorg.h). It never advises the rewind:
+ * the operator must check L1 and use --force. While a quorum proves an L1 reorg, there is no advice, because the leader
+ * rewinds by itself.
+ */
 #ifndef OC_CONSENSUS_RECOVERY_RECOVERY_ADVICE_H
 #define OC_CONSENSUS_RECOVERY_RECOVERY_ADVICE_H
 
 #include "consensus/recovery/discard_cost.h"
 #include "consensus/rules/validate_head_move.h"
 
-/* A counter's value at some time, from which its speed follows. */
+/* A block number and the time at which it was observed, for estimating progress. */
 struct progress_sample {
     uint64_t number, at_ms;
 };
 
-/* What is remembered of one stall. All zero: blocks are being committed. */
+/* The observations of the current stall. All fields are zero while blocks are being committed. */
 struct stall_watch {
-    struct block_id highest;                            /* the best head of any op-node on the chain … */
-    uint64_t highest_ms, target_l1;                     /* … when it was reached, and L1's height at that time */
-    uint64_t stall_l1;                                  /* the highest L1 head of an op-node when the stall began */
-    uint64_t stall_l1_s;                                /* its timestamp */
-    struct progress_sample first_block, first_l1, peak; /* peak: the greatest value of `highest` */
-    bool is_l1_exhausted;                               /* see struct discard_input */
+    struct block_id highest;        /* The highest unsafe head of any voter on the committed chain. */
+    uint64_t highest_ms, target_l1; /* When `highest` was reached, and the L1 head at that time. */
+    uint64_t stall_l1;              /* The highest L1 head of any op-node when the stall began. */
+    uint64_t stall_l1_s;            /* The timestamp of L1 block `stall_l1`. */
+    /* The first observed unsafe head and derivation position, and the greatest value of `highest`. */
+    struct progress_sample first_block, first_l1, peak;
+    bool is_l1_exhausted; /* Derivation has passed `target_l1` without finding the next block. */
 };
 
 struct recovery_input {
     const struct head_input *head_input;
     const struct head_verdict *verdict;
     uint64_t now_ms, head_changed_ms, applied_index;
-    bool are_marks_known; /* below level 5, a restart forgets which blocks were safe */
+    bool are_marks_known; /* False if a restart may have lost the safe mark, as below feature level 5. */
 };
 
 void recovery_advise(const struct recovery_input *c, struct stall_watch *watch, struct recovery_advice *ret_advice);

@@ -5,19 +5,19 @@
 #include "consensus/rules/safe_mark.h"
 #include "shared/base/min_max.h"
 
-/* What the members say for and against the consensus head. */
+/* What the counted members report for and against the consensus head. */
 struct support {
     member_set on_head;
-    bool is_confirmed;     /* some member has seen the head's origin on L1 … */
-    uint64_t confirmed_l1; /* … and this is the highest L1 head among those */
-    bool is_origin_lost;   /* some member has seen another L1 block in place of an origin */
+    bool is_confirmed;     /* Some member confirms the L1 origin of the consensus head. */
+    uint64_t confirmed_l1; /* The highest L1 head among the members that confirm that origin. */
+    bool is_origin_lost;   /* Some member has another L1 block in place of an indexed origin. */
     uint64_t stall_l1;
 };
 
 enum suspicion {
     SUSPICION_NONE,
-    SUSPICION_WEAK,   /* an op-node that lost data, or is syncing, looks the same */
-    SUSPICION_STRONG, /* the op-node has seen L1 contradict the chain */
+    SUSPICION_WEAK,   /* A reorg is possible, but an op-node that lost data or is syncing looks the same. */
+    SUSPICION_STRONG, /* The op-node has seen L1 contradict the committed chain. */
 };
 
 static struct support find_support(const struct head_input *c)
@@ -46,15 +46,17 @@ static bool has_derived_another(const struct head_input *c, const struct member_
     return theirs->number != 0 && block_index_history_contradicts(c->block_index, theirs);
 }
 
-/* While an op-node derives from old L1 blocks, its head says nothing about the newer ones. */
+/* Returns whether the member's derivation has passed the start of the stall. While op-node derives from older L1
+ * blocks, its unsafe head says nothing about a reorg of newer ones. */
 static bool has_read_l1(const struct support *s, const struct member_report *m)
 {
     return s->stall_l1 != 0 && m->derivation.current_l1 > s->stall_l1;
 }
 
-/* After a forced rewind, a slow op-node stays on the discarded blocks while the chain grows again. At the next stall
- * it contradicts the chain, but adopting its head would discard the good blocks. It is right only if L1 has returned
- * to the old branch. Then the new branch has lost an origin or has no block yet, or today's L1 yields the old one. */
+/* Returns whether L1 may have returned to the branch of the discarded blocks that the member's op-node is on. Normally
+ * such an op-node is only slow: it stays on those blocks after a forced rewind while the chain grows, and adopting its
+ * head at the next stall would discard good blocks. If L1 has returned, the op-node derives the old blocks from the
+ * current L1, or the new branch has lost an origin or has no block yet. */
 static bool may_have_returned(const struct head_input *c, const struct support *s, const struct member_report *m,
                               enum head_position placement)
 {
@@ -67,8 +69,8 @@ static bool may_have_returned(const struct head_input *c, const struct support *
                                 (placement == POSITION_ON_DISCARDED && !s->is_confirmed && is_new_branch_void));
 }
 
-/* Its sequencer has built the next block on another L1 block of the same height. This counts even if op-node has just
- * restarted, when a lower head alone could also mean lost data. */
+/* Returns whether the local sequencer has built the next block on another L1 block at the height of the indexed origin.
+ * This counts even just after a restart of op-node, when a lower unsafe head alone could also mean lost data. */
 static bool builds_on_other_fork(const struct head_input *c, const struct member_report *m)
 {
     const struct epoch *e = block_index_epoch_of(c->block_index, m->head.number + 1);
@@ -83,7 +85,7 @@ static enum suspicion suspect(const struct head_input *c, const struct support *
     const bool chose_other_origin =
         placement == POSITION_REWOUND && m->is_self && hash_is_known(c->rebuilt.origin.hash);
     const bool saw_reorg = s->is_origin_lost || chose_other_origin || m->facts.l1_reorg_number > m->origin.number;
-    /* A confirmation from a stuck endpoint may be older than the reorg. */
+    /* A confirmation refutes the reorg only if it is current, because a stuck view of L1 may predate the reorg. */
     const bool is_contradicted = s->is_confirmed && s->confirmed_l1 + 1 >= c->members->l1_number;
     if (member_is_on_discarded(m, c->block_index))
         return may_have_returned(c, s, m, placement) ? SUSPICION_STRONG : SUSPICION_NONE;
@@ -100,7 +102,8 @@ struct block_id unproven_reorg_find(const struct head_input *c, const struct hea
     const struct safe_marks marks = safe_marks_find(c->block_index, c->members);
     struct block_id weak = {0};
     s.stall_l1 = stall_l1;
-    if (member_reports_have_quorum(c->members, s.on_head)) /* the stall has another cause, such as a halt */
+    /* If a quorum is on the consensus head, the stall has another cause, such as a halt. */
+    if (member_reports_have_quorum(c->members, s.on_head))
         return weak;
     for (const struct member_report *m = c->members->of; m < c->members->of + c->members->count; m++) {
         if (!m->counts_for_quorum || !member_has_live_node(m) || m->head.number < marks.finalized)
@@ -108,7 +111,9 @@ struct block_id unproven_reorg_find(const struct head_input *c, const struct hea
         const enum suspicion suspicion = suspect(c, &s, m, head_position_find(c, verdict, m));
         if (suspicion == SUSPICION_STRONG)
             return m->head;
-        /* Below the safe mark, lost data is far more likely. But that stalls the chain only if it hit every op-node. */
+        /* Below the safe mark, lost data is far more likely than a reorg. A weak suspicion counts there only if an
+         * origin was replaced, or if some op-node has the consensus head, in which case lost data would not explain the
+         * stall. */
         if (suspicion == SUSPICION_WEAK && m->head.number >= weak.number &&
             (m->head.number >= marks.safe || s.is_origin_lost || s.on_head != 0))
             weak = m->head;

@@ -1,6 +1,7 @@
 #include "consensus/rules/halt_by_pausing.h"
 
-/* The next block may have been on its way when the sequencer was stopped. */
+/* How many more blocks prove that the sequencer still runs. One is not enough, because its commit may have been in
+ * progress when the sequencer was stopped. */
 #define BLOCKS_THAT_SHOW_IT 2
 
 static struct seen_sequencer see_sequencer(const struct pause_input *c, const struct pause_history *memory)
@@ -8,20 +9,23 @@ static struct seen_sequencer see_sequencer(const struct pause_input *c, const st
     struct seen_sequencer seen = memory->sequencer;
     if (c->is_sequencing)
         return (struct seen_sequencer){.id = c->leader_id, .term = c->term};
-    /* A paused leader starts no sequencer, so leadership may pass through several of them before the halt is logged. */
+    /* A paused leader starts no sequencer, so the last sequencer stays the same through consecutive terms of paused
+     * leaders. */
     if (c->is_paused && seen.term + 1 == c->term)
         seen.term = c->term;
     return seen;
 }
 
-/* In a term between the one that was seen and this one, any member may have led. */
+/* Returns whether member `id` may be the last one that sequenced. If this member missed a term, any member may have led
+ * it. */
 static bool may_have_sequenced_last(const struct pause_input *c, const struct seen_sequencer *seen, uint64_t id)
 {
     return seen->id == 0 || seen->id == id || seen->term + 1 < c->term;
 }
 
-/* Returns how many voters are paused, or 0 if that is not all of them. A member that is down cannot be paused, so it
- * does not count. But if it may have sequenced last, the chain may stand only because it is being restarted. */
+/* Returns the number of paused voters if the first step of a halt is complete, otherwise 0. An unreachable voter cannot
+ * be paused, so it is ignored, unless it may have sequenced last: the chain may have stopped only because that voter is
+ * restarting. */
 static unsigned count_paused(const struct pause_input *c, const struct seen_sequencer *seen)
 {
     unsigned voters = 0, paused = 0;
@@ -35,9 +39,9 @@ static unsigned count_paused(const struct pause_input *c, const struct seen_sequ
     return c->is_paused && paused > voters / 2 ? paused : 0;
 }
 
-/* Returns the position of a voter that is known not to be paused, or c->count. That knowledge outlasts its silence if
- * it has reported since the last pause: the operator could have paused it, too. Otherwise two paused members, a network
- * fault at the third and a crash of op-node would add up to a halt. */
+/* Returns the position of a voter that is known not to be paused, or the number of members if there is none. An
+ * unreachable voter still counts if it reported after the last pause, because the operator could have paused it too.
+ * Otherwise two paused members, a network fault at the third and a crash of op-node would add up to a halt. */
 static unsigned find_unpaused(const struct pause_input *c, const struct pause_history *memory)
 {
     for (unsigned i = 0; i < c->count; i++) {
@@ -57,7 +61,8 @@ static struct halt_decision judge_prepared(const struct pause_input *c, struct p
         return (struct halt_decision){.verb = ORDER_VERB_HALT_BY_PAUSING};
     if (unpaused == c->count)
         memory->ends_at_number = 0;
-    else if (memory->ends_at_number == 0 || memory->ends_at_number > proof_number) /* the head may have been rewound */
+    /* The countdown starts now. It also restarts after a rewind, which would otherwise prolong it. */
+    else if (memory->ends_at_number == 0 || memory->ends_at_number > proof_number)
         memory->ends_at_number = proof_number;
     else if (c->head_number >= memory->ends_at_number)
         return (struct halt_decision){.verb = ORDER_VERB_END_HALT, .member = unpaused};
@@ -94,7 +99,8 @@ struct halt_decision halt_by_pausing_decide(const struct pause_input *c, const s
         return (struct halt_decision){.verb = ORDER_VERB_HALT_BY_PAUSING};
     if (halt->kind == HALT_NONE && find_unpaused(c, memory) < c->count)
         return (struct halt_decision){.verb = ORDER_VERB_NOOP};
-    if (halt->kind == HALT_NONE) /* a single pause ends at a restart, also in a cluster of one */
+    /* At least two voters must be paused, so that a single pause always ends at a restart, even in a cluster of one. */
+    if (halt->kind == HALT_NONE)
         return (struct halt_decision){.verb = paused > 1 && c->has_head ? ORDER_VERB_PREPARE_HALT : ORDER_VERB_NOOP};
     for (unsigned i = 0; i < c->count && halt->kind != HALT_ORDERED; i++)
         if (c->members[i].resumed_halt_serial == halt->serial)

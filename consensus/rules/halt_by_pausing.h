@@ -1,16 +1,21 @@
-/* With the Go op-conductor, operators halt a chain in two steps: they pause every member, and stop the leader's
- * sequencer. A pause ends at a restart, and the leader may restart before it has seen the second step. So the first
- * step already goes into the log. Pure.
+/* Decides when the leader writes a halt by pausing into the log, and when it ends that halt.
  *
- *   the log has     the leader sees                                     it writes
- *   no halt         that all members are paused                         HALT_PREPARED
- *   no halt         both steps (supervisor: pause_watch.h)              HALT_PAUSED
- *   HALT_PREPARED   that its sequencer does not run                     HALT_PAUSED
- *   HALT_PREPARED   that blocks commit while a voter is not paused      no halt
- *   either          that a member was resumed                           no halt
+ * With the Go op-conductor, operators halt a chain in two steps: they pause every member, and then stop the leader's
+ * sequencer. A pause is held in memory, so a member that restarts would be unpaused and would restart the chain. The
+ * halt is therefore replicated. Because the leader itself may restart between the two steps, the first step already
+ * goes into the log, as HALT_PREPARED. Under either kind of halt, every member counts as paused.
  *
- * A voter that has been silent since before the last pause counts as paused, so that a chain can be halted with one
- * member down. If it was only frozen or partitioned, its next report cancels HALT_PREPARED, but never HALT_PAUSED.
+ *   the log has     the leader observes                                 the leader writes
+ *   no halt         all voters are paused                               HALT_PREPARED
+ *   no halt         both steps (the supervisor's pause_watch.h)         HALT_PAUSED
+ *   HALT_PREPARED   its sequencer is not running                        HALT_PAUSED
+ *   HALT_PREPARED   blocks are committed while a voter is not paused    no halt
+ *   either kind     a member was resumed                                no halt
+ *
+ * A voter that has not reported since before the last pause counts as paused, so that a chain can be halted with one
+ * member down. If that voter was only frozen or partitioned, its next report cancels HALT_PREPARED, but never
+ * HALT_PAUSED. A voter that may have sequenced last never counts as paused without a report. HALT_PREPARED also
+ * needs at least two voters, and a quorum, that really are paused.
  */
 #ifndef OC_CONSENSUS_RULES_HALT_BY_PAUSING_H
 #define OC_CONSENSUS_RULES_HALT_BY_PAUSING_H
@@ -20,11 +25,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* A member's last report, however old. All zero: there was none. */
+/* The pause-related part of a member's last status report, however old. Without a report, only `id` and `is_voter` are
+ * set. */
 struct pause_report {
     uint64_t id;
     bool is_voter, is_recent;
-    uint64_t received_ms; /* when it arrived */
+    uint64_t received_ms; /* When the report arrived. */
     enum pause_state pause_state;
     uint64_t resumed_halt_serial;
 };
@@ -33,34 +39,34 @@ struct pause_input {
     unsigned count;
     struct pause_report members[CLUSTER_SERVERS_MAX];
     uint64_t now_ms, term, leader_id;
-    bool is_paused, is_sequencing, saw_both_steps; /* the leader */
+    bool is_paused, is_sequencing, saw_both_steps; /* These three describe the leader. */
     bool has_head;
     uint64_t head_number;
 };
 
 struct seen_sequencer {
-    uint64_t id;   /* 0: none */
-    uint64_t term; /* no other member has sequenced up to this term */
+    uint64_t id;   /* The Raft ID of the last leader that was seen sequencing, or 0. */
+    uint64_t term; /* No other member has sequenced since, up to and including this term. */
 };
 
 struct pause_history {
-    struct seen_sequencer sequencer; /* the last leader that this member has seen sequencing */
-    unsigned paused_count;           /* voters */
-    uint64_t last_pause_ms;          /* when that count last rose */
-    /* What the leader remembers of its term: */
-    bool are_all_paused;     /* apart from silent voters */
-    uint64_t ends_at_number; /* this block will show that the chain has gone on; 0: none */
+    struct seen_sequencer sequencer;
+    unsigned paused_count;  /* The number of paused voters. */
+    uint64_t last_pause_ms; /* When `paused_count` last rose. */
+    /* Only a leader sets the next two fields. */
+    bool are_all_paused;     /* Every voter is paused, inactive or unreachable. */
+    uint64_t ends_at_number; /* The block number at which an unpaused voter cancels HALT_PREPARED, or 0. */
 };
 
 struct halt_decision {
-    enum order_verb verb; /* ORDER_VERB_NOOP: nothing is to be done */
-    unsigned member;      /* ORDER_VERB_END_HALT: because of this one */
-    bool was_resumed;     /* else it has restarted, or was never paused */
+    enum order_verb verb; /* The command to write, or ORDER_VERB_NOOP. */
+    unsigned member;      /* For ORDER_VERB_END_HALT, the position of the member that ends the halt. */
+    bool was_resumed;     /* That member was resumed. If false, it has restarted or was never paused. */
 };
 
 struct halt_decision halt_by_pausing_decide(const struct pause_input *c, const struct halt *halt,
                                             struct pause_history *memory);
-/* Instead of that, while this member does not lead. */
+/* Updates the history on a member that does not lead. The leader calls halt_by_pausing_decide() instead. */
 void halt_by_pausing_observe(const struct pause_input *c, struct pause_history *memory);
 
 #endif

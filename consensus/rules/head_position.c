@@ -2,8 +2,9 @@
 
 #include "consensus/rules/l1_evidence.h"
 
-/* A member that is catching up with the log judges by an old record. Its op-node may be on the blocks that have taken
- * the place of the lost ones. */
+/* Classifies an unsafe head at a height that the verdict discards. The head is orphaned only if the index contains it
+ * or its ancestor. A member that is catching up has an outdated index, and its op-node may already be on the
+ * replacement blocks. */
 static enum head_position place_above_verdict(const struct block_index *r, const struct member_report *m)
 {
     return block_index_has(r, &m->head) || block_index_has(r, &m->facts.ancestor) ? POSITION_ON_ORPHANED
@@ -18,7 +19,8 @@ enum head_position head_position_find(const struct head_input *c, const struct h
         block_index_hash(c->block_index, m->head.number) != NULL && !block_index_has(c->block_index, &m->head);
     if (!hash_is_known(m->head.hash) || m->is_on_other_chain)
         return POSITION_ON_CHAIN;
-    /* The derived block is all that the verdict knows. An op-node that has come as far has left the others. */
+    /* With EVIDENCE_DERIVED, the fork point is unknown. An op-node has left the orphaned blocks if it has derived a
+     * block outside the index at or above the verdict's height, or if its unsafe head contradicts the index. */
     bool has_derived = m->derived.number >= v->head.number && !block_index_has(c->block_index, &m->derived);
     if (v->evidence.kind == EVIDENCE_DERIVED && (has_derived || is_other))
         return POSITION_BELOW_ORPHANED;

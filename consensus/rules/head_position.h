@@ -1,10 +1,11 @@
-/* Where an op-node stands, by the record of the chain and the judge's verdict. Pure. */
+/* Classifies an op-node's unsafe head relative to the block index and to the rewind that the evidence permits. The
+ * supervisor chooses between a replay, a reset and waiting from this position (enum head_position). */
 #ifndef OC_CONSENSUS_RULES_HEAD_POSITION_H
 #define OC_CONSENSUS_RULES_HEAD_POSITION_H
 
 #include "consensus/rules/validate_head_move.h"
 
-/* member: one of c->members. */
+/* `v` is the result of validate_head_move() for the same input, and `member` is one of the input's reports. */
 enum head_position head_position_find(const struct head_input *c, const struct head_verdict *v,
                                       const struct member_report *member);
 

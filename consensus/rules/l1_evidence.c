@@ -4,26 +4,28 @@
 
 #include <stddef.h>
 
-/* Whether that view has this epoch's origin: it has confirmed it, or a later origin of the chain. */
+/* Returns whether the view contains the epoch's L1 origin. Confirming a later indexed origin implies that it does. */
 static bool view_confirms(const struct block_index *r, const struct l1_view *view, const struct epoch *e)
 {
     return view->confirmed.number >= e->origin.number && block_index_epoch_by_origin(r, &view->confirmed) != NULL;
 }
 
-/* Members ask at different moments, so one may lack the newest block. */
+/* Members poll L1 at different moments, so a view that lacks only the newest L1 block is not stuck. */
 static bool is_stuck(const struct head_input *c, const struct l1_view *view)
 {
     return view->head.number + 1 < c->members->l1_number;
 }
 
-/* On a fast L1, a healthy endpoint looks stuck between two checks. If the op-nodes' provider then jumps to a fork, they
- * would discard good blocks before the next check could contradict them. */
+/* Returns whether the member's endpoint lags by no more than the time between two checks. On a fast L1, a healthy
+ * endpoint looks stuck during that time. If its confirmation were ignored, and the op-nodes' L1 provider jumped to a
+ * fork, the cluster would discard good blocks before the next check. */
 static bool is_between_checks(const struct head_input *c, const struct member_report *m)
 {
     return m->endpoint_timestamp != 0 && m->endpoint_timestamp + LIMIT_L1_CHECK_LAG_S >= c->members->l1_timestamp;
 }
 
-/* An endpoint that has an opinion is newer than op-node, which may ask only every 12 s. */
+/* Chooses which of the member's two views of L1 decides about epoch `e`. The endpoint is preferred if it confirms the
+ * origin or reports a replaced origin, because op-node may poll L1 only every 12 s. */
 static const struct l1_view *view_of(const struct head_input *c, const struct member_report *m, const struct epoch *e)
 {
     const struct l1_view *endpoint = member_reports_endpoint(c->members, m);
@@ -35,21 +37,23 @@ static const struct l1_view *view_of(const struct head_input *c, const struct me
     return has_opinion ? endpoint : &m->facts.node_l1;
 }
 
-/* The epoch that begins right above this block of the chain; NULL: none does. */
+/* Returns the epoch that begins directly after `block`, or NULL if none does or if `block` is not indexed. */
 static const struct epoch *epoch_above(const struct block_index *r, const struct block_id *block)
 {
     const struct epoch *e = block_index_has(r, block) ? block_index_epoch_of(r, block->number + 1) : NULL;
     return e != NULL && e->is_start_known != 0 && e->first == block->number + 1 ? e : NULL;
 }
 
-/* Only from blocks that the chain still has: else it has merely followed an earlier verdict. */
+/* Returns whether the member's op-node rewound to `block` from a block that is indexed, or older than the index. A
+ * rewind from discarded blocks does not count, because it only followed an earlier rewind of the consensus head. */
 static bool went_back_to(const struct block_index *r, const struct member_report *m, const struct block_id *block)
 {
     return hash_is_known(block->hash) && block_id_equal(&m->rewound_to, block) &&
            (block_index_has(r, &m->rewound_from) || m->rewound_from.number < block_index_first(r));
 }
 
-/* Whether this node's op-node has left that epoch and has built a block in its place, on an L1 head that is current. */
+/* Returns whether `m` is this node, and its op-node has rewound to just before epoch `e` and built a block with another
+ * origin there. The node must not confirm the epoch's origin, and op-node's view of L1 must not be stuck. */
 static bool has_rebuilt(const struct head_input *c, const struct member_report *m, const struct epoch *e)
 {
     const struct rebuilt_block *block = &c->rebuilt;
@@ -59,7 +63,7 @@ static bool has_rebuilt(const struct head_input *c, const struct member_report *
            !is_stuck(c, &m->facts.node_l1);
 }
 
-/* ---- by hash ---- */
+/* ---- Rule 1: by hash ---- */
 
 static void find_by_hash(const struct head_input *c, const struct l1_view *claim, struct head_verdict *v)
 {
@@ -90,7 +94,9 @@ static void find_by_hash(const struct head_input *c, const struct l1_view *claim
     v->must_wait = !is_current;
 }
 
-/* An endpoint that claims too high a head makes all others look stuck. If it agrees with them, they do not need it. */
+/* Tries the claimant's evidence again without the claimant's own report. An endpoint that reports too high an L1 head
+ * makes all other views look stuck. If the other voters form a quorum for the same evidence, that endpoint is not
+ * needed. */
 static void find_without(const struct head_input *c, const struct member_report *claimant, struct head_verdict *v)
 {
     const struct l1_view *claim = member_reports_endpoint(c->members, claimant);
@@ -115,9 +121,10 @@ void l1_evidence_by_hash(const struct head_input *c, const struct member_report 
         find_without(c, claimant, v);
 }
 
-/* ---- by the sequencer ---- */
+/* ---- Rule 2: by the sequencer ---- */
 
-/* Whether both views have the same block at this height or above. */
+/* Returns whether the views share an L1 block at height `number` or above: their heads are equal, or parent and
+ * child. */
 static bool share_head(const struct l1_view *a, const struct l1_view *b, uint64_t number)
 {
     const struct l1_view *low = a->head.number < b->head.number ? a : b, *high = low == a ? b : a;
@@ -135,7 +142,8 @@ void l1_evidence_by_sequencer(const struct head_input *c, const struct member_re
     if (!has_rebuilt(c, claimant, e))
         return;
     bool has_other = block->origin.number == e->origin.number;
-    /* Else op-node may have its head from one branch, and have met another one since. */
+    /* The other hash alone is not proof. Without an observed L1 reorg or a repeated rewind, op-node may have its L1
+     * head from the canonical branch, and the new origin from a wrong fork. */
     bool is_named = has_other && (claimant->facts.l1_reorg_number >= e->origin.number || block->is_repeated);
     *v = (struct head_verdict){.evidence = {.kind = is_named ? EVIDENCE_NEW_ORIGIN : EVIDENCE_REWOUND,
                                             .lost = e->origin,
@@ -157,7 +165,7 @@ void l1_evidence_by_sequencer(const struct head_input *c, const struct member_re
     }
 }
 
-/* ---- below the record ---- */
+/* ---- Rule 3: below the index ---- */
 
 bool l1_evidence_is_below_index(const struct block_index *r, const struct block_id *block)
 {
@@ -181,7 +189,8 @@ void l1_evidence_below_index(const struct head_input *c, const struct member_rep
         bool has_no_origin = f->endpoint_state == L1_ENDPOINT_OTHER_CHAIN && f->endpoint_id == c->members->chain.l1_id;
         bool confirms = block_index_epoch_by_origin(c->block_index, &f->endpoint.confirmed) != NULL ||
                         block_index_epoch_by_origin(c->block_index, &f->node_l1.confirmed) != NULL;
-        /* A member that is on the chain again has used its report up: the record may have begun anew since. */
+        /* A member whose op-node is on an indexed block again does not attest. Its rewind may predate a restart of the
+         * index. */
         if (went_back_to(c->block_index, m, &claimant->head) && !block_index_has(c->block_index, &m->head) &&
             share_head(own, &f->node_l1, next_origin) && !confirms &&
             (f->l1_reorg_number >= next_origin || has_no_origin))

@@ -1,22 +1,32 @@
-/* The judge's rules for a reorg of L1 (validate_head_move.h). A reorg takes whole epochs, so the chain goes back to the
- * last block before the first lost origin. Pure.
+/* The rules that prove an L1 reorg, and so permit a rewind (validate_head_move.h). If an L1 origin is reorged out, its
+ * epoch and all later epochs are orphaned. The head must return to the last block before the first orphaned epoch, and
+ * no further. Each rule needs a quorum of attesting voters. tests/model/l1_evidence.pml checks the first two rules.
  *
- * By hash: the members have asked L1, and name another block in place of that origin. Each confirms the origin before
- * it, and none is stuck behind the others. op-node's own L1 heads count too, if they happen to cover both origins.
- * So does a block that the leader's op-node builds on that other hash after it has gone back.
+ * A member has up to two views of L1 (struct l1_view): one from its --l1.rpc, called its endpoint, and one from the L1
+ * heads that its op-node has reported. A view "confirms" an origin if it contains that origin or a later one. A view is
+ * "stuck" if it is more than one block behind the highest known L1 head. Stuck views may predate another reorg.
  *
- * By the sequencer, for members that cannot ask: an L1 head stands for all blocks below it. The leader's op-node has
- * gone back, and has built a block that does not use the origin. The witnesses share its L1 head, and have not seen the
- * origin on the way to it: their heads broke or skipped. The depth comes from the block, if it names another hash for
- * the origin and that op-node saw L1 break, or went back on two L1 heads. Else all witnesses must have gone back to its
- * parent. A block on the earlier origin may only show a slow endpoint, so then each witness must have seen a break, not
- * just a skip.
+ * 1. By hash, the normal rule with --l1.rpc. Each attesting voter has the same other hash in place of the origin,
+ *    confirms the preceding origin, which fixes the depth, and is not stuck. op-node's view serves too, if it covers
+ * both origins. The leader also attests if its op-node rewound and then built a block on that other hash.
  *
- * Below the record, which begins anew with each adopted head, no origin is known to compare with. The witnesses must
- * all have gone back to one block, and have seen a break above its origin, or an endpoint without any known origin.
+ * 2. By the sequencer, for members without --l1.rpc, which cannot look up an L1 block by number. The leader's op-node
+ * has rewound to the end of an epoch, and built a block there that does not use the next origin. Each attesting voter
+ *    shares that op-node's L1 head, and thus its L1 ancestors, and does not confirm the origin. In addition:
+ *    a. If the new block names another hash for the origin, and the leader's op-node saw an L1 reorg or made the same
+ *       rewind on two L1 heads, nothing more is needed (EVIDENCE_NEW_ORIGIN).
+ *    b. Otherwise each attesting voter must have rewound to the same block (EVIDENCE_REWOUND), because the leader's
+ *       op-node alone may have met a wrong fork after it got its L1 head.
+ *    c. If the new block stays on the preceding origin, the leader's L1 node may only be slow. In addition to (b), each
+ *       attesting voter must have seen one L1 head contradict another. Skipped L1 heads are not enough.
  *
- * The last two rules take op-node's word for what lies below a shared head. They prove nothing if it gets its head from
- * one branch and older blocks from another, or if crashes that nobody notices come together with a harmless reorg. */
+ * 3. Below the index, where no origin is known, as after an adoption. Each attesting voter has rewound to the same
+ * block, shares one L1 head, and confirms no indexed origin. It has also seen an L1 reorg above that block's origin, or
+ * its endpoint is on the right L1 chain but has none of the indexed origins.
+ *
+ * Rules 2 and 3 trust op-node about the blocks below its L1 head. They can be wrong if op-node gets its L1 head from
+ * one fork and older blocks from another, or if unnoticed client crashes coincide with a harmless reorg.
+ */
 #ifndef OC_CONSENSUS_RULES_L1_EVIDENCE_H
 #define OC_CONSENSUS_RULES_L1_EVIDENCE_H
 
@@ -26,15 +36,17 @@ void l1_evidence_by_hash(const struct head_input *c, const struct member_report 
 void l1_evidence_by_sequencer(const struct head_input *c, const struct member_report *claimant, struct head_verdict *v);
 void l1_evidence_below_index(const struct head_input *c, const struct member_report *claimant, struct head_verdict *v);
 
-/* Whether the record cannot say which origin the block above this one has. */
+/* Returns whether `block` is below the consensus head, and the index lacks the L1 origin of the block after it. */
 bool l1_evidence_is_below_index(const struct block_index *r, const struct block_id *block);
-/* Whether this member has seen the origin of the consensus head on L1. */
+/* Returns whether the member's view of L1 confirms the L1 origin of the consensus head. */
 bool l1_evidence_confirms_head(const struct head_input *c, const struct member_report *member);
-/* Whether the block above this member's head begins an epoch whose origin the member has not seen on L1. */
+/* Returns whether the block after the member's unsafe head begins an epoch whose origin the member does not confirm. */
 bool l1_evidence_lacks_next_origin(const struct head_input *c, const struct member_report *member);
-/* Whether a reorg of L1 can be why this member's op-node stands where it went back to, as far as the member knows. */
+/* Returns whether the member's op-node is on the block that it rewound to, and an L1 reorg could explain that
+ * rewind. */
 bool l1_evidence_may_explain_rewind(const struct head_input *c, const struct member_report *member);
-/* Whether this member's view of L1 is current, and has lost the origin of that block or an earlier origin. */
+/* Returns whether the member's view of L1 is not stuck, and has replaced the origin of block `number` or an earlier
+ * origin. */
 bool l1_evidence_shows_orphaned(const struct head_input *c, const struct member_report *member, uint64_t number);
 
 #endif

@@ -23,7 +23,8 @@ const struct l1_view *member_reports_endpoint(const struct member_reports *m, co
     return f->endpoint_state == L1_ENDPOINT_OK && is_right ? &f->endpoint : NULL;
 }
 
-/* The chain of the op-nodes that stand on its blocks, if they agree. Before the first block: that of a majority. */
+/* Returns the cluster's chain ID. Until the block index stores one, it is the ID that the op-nodes on indexed blocks
+ * report, or all zeros if they disagree. Before the first block, it is the ID that a quorum reports. */
 static struct chain_id find_chain(const struct member_reports *m, const struct block_index *record)
 {
     struct chain_id found = {0};
@@ -43,7 +44,8 @@ static struct chain_id find_chain(const struct member_reports *m, const struct b
     return found;
 }
 
-/* An op-node that several voters share speaks through this node, or else through the first of them. */
+/* Returns whether another voter's report already represents the op-node of `a`. A shared op-node is represented by this
+ * node if possible, and otherwise by the first voter that shares it. */
 static bool is_echo(const struct member_reports *m, const struct member_report *a)
 {
     for (const struct member_report *b = m->of; b < m->of + m->count; b++)

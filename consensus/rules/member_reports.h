@@ -1,65 +1,73 @@
-/* What the members report about their op-nodes and about L1, and whose word counts. Pure. */
+/* The members' status reports as the rules see them, and which members count towards a quorum.
+ *
+ * A quorum is more than half of the configured voters, reachable or not. A voter counts towards it only if its report
+ * is recent and its op-node does not follow another chain. Voters that share one op-node count once, so that a single
+ * faulty op-node cannot supply a quorum's evidence.
+ */
 #ifndef OC_CONSENSUS_RULES_MEMBER_REPORTS_H
 #define OC_CONSENSUS_RULES_MEMBER_REPORTS_H
 
 #include "consensus/state/block_index.h"
 
 struct member_report {
-    uint64_t id;         /* for Raft */
-    const char *address; /* NAME@HOST:PORT, borrowed */
+    uint64_t id;         /* The member's Raft ID. */
+    const char *address; /* NAME@HOST:PORT, borrowed from the Raft configuration. */
     bool is_self;
     bool is_voter;
-    bool is_placeholder;     /* an initial member that has never started */
-    bool is_recent;          /* its report is recent */
-    bool is_head_known;      /* its head is known, however old the report is */
-    bool is_node_up;         /* its op-node does */
-    bool is_witness;         /* it has no op-node */
-    bool rejects_next_block; /* its op-node does not take the next block */
+    bool is_placeholder;     /* The member is an initial member that has never started. */
+    bool is_recent;          /* The report is at most LIMIT_EVIDENCE_MS old. */
+    bool is_head_known;      /* The last report, however old, has an unsafe head or comes from a witness. */
+    bool is_node_up;         /* The member's op-node answers health checks. */
+    bool is_witness;         /* The member is a witness, which has no op-node. */
+    bool rejects_next_block; /* The member's op-node rejects the next committed block. */
     struct block_id head, safe_head;
-    struct block_id origin;                                   /* of its head */
-    struct block_id rewound_to, rewound_from, unacknowledged; /* see msg_status_report */
+    struct block_id origin;                                   /* The L1 origin of `head`. */
+    struct block_id rewound_to, rewound_from, unacknowledged; /* As in struct msg_status_report. */
     struct chain_facts facts;
-    uint64_t l1_timestamp;       /* of its op-node's L1 head */
-    uint64_t endpoint_timestamp; /* of the head of its --l1.rpc; 0: its release does not report it */
+    uint64_t l1_timestamp;       /* The timestamp of op-node's L1 head. */
+    uint64_t endpoint_timestamp; /* The timestamp of the head of --l1.rpc, or 0 if it is not reported. */
     struct derivation_report derivation;
-    uint64_t retained_from; /* the oldest payload that it may retain; 0: its release reports neither of these two */
-    uint64_t applied_index; /* 0: its release does not report it */
-    /* Set by member_reports_evaluate: */
-    struct block_id derived; /* the newest block that its op-node has derived from L1 */
-    bool is_on_other_chain;  /* its op-node follows another chain */
-    bool counts_for_quorum;  /* a voter that is heard, is not foreign, and has an op-node of its own or none */
+    /* The oldest block whose payload the member may retain. 0 means that its release reports neither this field nor
+     * `derivation`. */
+    uint64_t retained_from;
+    uint64_t applied_index; /* The member's applied log index, or 0 if its release does not report it. */
+    /* member_reports_evaluate() sets the remaining fields. */
+    struct block_id derived; /* The newest block that op-node has derived from L1. */
+    bool is_on_other_chain;  /* The member's op-node follows another chain than the cluster. */
+    bool counts_for_quorum;  /* The member is a voter whose evidence counts (see above). */
 };
 
 struct member_reports {
-    unsigned count; /* all configured members, this one included */
+    unsigned count; /* The number of configured members, including this node. */
     struct member_report of[CLUSTER_SERVERS_MAX];
-    /* Set by member_reports_evaluate: */
+    /* member_reports_evaluate() sets the remaining fields. */
     unsigned voters;
-    struct chain_id chain; /* by the record; until that names one, by the op-nodes */
-    uint64_t l1_number;    /* the highest L1 head of all that count, or the newest origin if that is higher */
-    uint64_t l1_timestamp; /* of the newest L1 head of all that count */
+    struct chain_id chain; /* The cluster's chain, from the block index or else from the op-nodes. */
+    uint64_t l1_number;    /* The highest L1 block number among the counted members' heads and the indexed origins. */
+    uint64_t l1_timestamp; /* The newest timestamp among the counted members' L1 heads. */
 };
 
-/* A set of members: bit i is of[i]. */
+/* A set of members, in which bit i stands for member_reports.of[i]. */
 typedef uint32_t member_set;
 
-/* Call it when all reports are filled in. */
+/* Computes the derived fields. Call it after filling in all reports, and before any other function here. */
 void member_reports_evaluate(struct member_reports *m, const struct block_index *record);
 
-/* Whether these are more than half of the configured voters, heard or not. Only members that count do. */
+/* Returns whether the counted members in `set` are more than half of the configured voters. */
 bool member_reports_have_quorum(const struct member_reports *m, member_set set);
-/* NULL: this node is no member. */
+/* Returns this node's report, or NULL if this node is not a member. */
 const struct member_report *member_reports_self(const struct member_reports *m);
-/* What this member's --l1.rpc shows; NULL: it has none that counts. */
+/* Returns the view of the member's --l1.rpc, or NULL if that endpoint is unset, unreachable or on another chain. */
 const struct l1_view *member_reports_endpoint(const struct member_reports *m, const struct member_report *member);
 
-/* Whether its op-node has just reported a head, and follows this cluster's chain. */
+/* Returns whether a recent report shows that the member's op-node is up, has a head, and is not on another chain. */
 bool member_has_live_node(const struct member_report *member);
-/* Whether its op-node has the highest known L1 head, and has derived a later L1 block than that one (0: none). */
+/* Returns whether the member's op-node has the highest known L1 head, and its derivation has passed L1 block
+ * `l1_number`. Returns false if `l1_number` is 0. */
 bool member_has_derived_past(const struct member_reports *all, const struct member_report *member, uint64_t l1_number);
-/* Whether its op-node stands on blocks that the cluster has discarded. */
+/* Returns whether the member's op-node is on blocks that the cluster has discarded. */
 bool member_is_on_discarded(const struct member_report *member, const struct block_index *record);
-/* Whether it is live, and nothing shows that it is on another branch. */
+/* Returns whether the member has a live op-node, and nothing shows that this op-node is on another branch. */
 bool member_is_on_chain(const struct member_report *member, const struct block_index *record);
 
 #endif

@@ -3,8 +3,9 @@
 #include "shared/base/min_max.h"
 #include "shared/base/time_limits.h"
 
-/* After a freeze or a partition, old reports arrive from all voters at once. They look fresh and agree on a time in the
- * past. Only a recent round trip shows that no such backlog is left. */
+/* Returns the voter's current wall clock, or 0 if it is unknown. After a freeze or a partition, delayed reports arrive
+ * from all voters at once, look fresh, and agree on a time in the past. Only a recent round trip rules out such a
+ * backlog. */
 static uint64_t estimate_ms(const struct voter_clock *v)
 {
     const bool is_current = v->age_ms <= LIMIT_UNREACHABLE_MS && v->round_trip_age_ms <= LIMIT_UNREACHABLE_MS;

@@ -5,8 +5,9 @@
 
 typedef uint64_t (*number_fn)(const struct block_index *record, const struct member_report *m);
 
-/* The index lacks the blocks from before the cluster's first commit, and adopted ones. Such a block counts if the
- * op-node's unsafe head is in the index, because both are on one chain. */
+/* Returns the number of `block` if it is on the committed chain, otherwise 0. The index lacks adopted blocks and those
+ * from before the cluster's first commit. Such a block counts if the same op-node's unsafe head is indexed, because the
+ * block is an ancestor of that head. */
 static uint64_t number_on_chain(const struct block_index *record, const struct member_report *m,
                                 const struct block_id *block)
 {
@@ -36,7 +37,7 @@ static uint64_t l1_time_of(const struct block_index *record, const struct member
     return l1_head_of(record, m) != 0 ? m->l1_timestamp : 0;
 }
 
-/* The highest number that a quorum has reached; 0: none. */
+/* Returns the highest value of `number_of` that a quorum has reached, or 0 if there is none. */
 static uint64_t find_reached(const struct block_index *record, const struct member_reports *members,
                              number_fn number_of)
 {
@@ -65,7 +66,8 @@ void safe_marks_attach(const struct pending_chain *chain, const struct member_re
                        struct proposal *p)
 {
     p->has_marks = level >= LEVEL_SAFE_MARKS && block_index_level(chain->block_index) >= LEVEL_ORDERS;
-    /* The reports were checked against the applied chain. After a move, the same heights may hold other blocks. */
+    /* The reports are compared with the applied chain. After a move or a replacement, the same heights may hold other
+     * blocks, so such a proposal, and any proposal behind a pending move, raises no mark. */
     if (p->has_marks && !chain->has_pending_move && p->kind != PROPOSAL_MOVE && p->kind != PROPOSAL_REPLACE)
         p->marks = safe_marks_find(chain->block_index, members);
     p->marks.safe = min_u64(p->marks.safe, p->block.number);

@@ -1,26 +1,36 @@
-/* How far the chain is safe and finalized on L1, and which retained payloads that makes unnecessary. Pure. */
+/* Computes how far the chain is safe and finalized on L1, and which retained payloads may therefore be deleted.
+ * Deleting a payload too early loses its block if all op-nodes lose it too, so both steps are conservative.
+ *
+ * 1. The safe and finalized marks are the highest blocks that a quorum's op-nodes report as safe and as finalized. One
+ *    op-node is not enough, because after execution-layer sync it declares blocks finalized without checking L1. A
+ *    reported block counts only if it is on the committed chain. From feature level 5 on, the leader attaches the marks
+ *    to its proposals, so they survive restarts. Only a rewind lowers them.
+ * 2. The prune mark is local to each member, and trails the safe mark, because an L1 reorg can remove a batch and make
+ *    its blocks unsafe again. A safe block becomes the candidate, and the prune mark reaches it once a quorum's L1
+ * heads have advanced by both SAFE_MARGIN_L1_BLOCKS and LIMIT_SAFE_MARGIN_S. If the quorum's safe head falls meanwhile,
+ * the candidate falls with it. Finalized blocks need no margin.
+ */
 #ifndef OC_CONSENSUS_RULES_SAFE_MARK_H
 #define OC_CONSENSUS_RULES_SAFE_MARK_H
 
 #include "consensus/rules/member_reports.h"
 #include "consensus/state/pending_chain.h"
 
-/* An L1 reorg can remove a batch again. So a payload is pruned only when its block has been safe for one Ethereum
- * epoch, both in L1 blocks and in L1 time, or is finalized. */
+/* The length of one Ethereum epoch. A block must stay safe for this many L1 blocks before its payload is pruned. */
 #define SAFE_MARGIN_L1_BLOCKS 32
 
-/* The marks of the record, or what a quorum reports now if that is higher. */
+/* Returns the stored marks, raised to what a quorum reports now. */
 struct safe_marks safe_marks_find(const struct block_index *record, const struct member_reports *members);
-/* Lets a proposal carry them, if the cluster's feature level allows it. */
+/* Adds the current marks to a proposal, if the cluster's feature level allows it. */
 void safe_marks_attach(const struct pending_chain *chain, const struct member_reports *members, unsigned level,
                        struct proposal *p);
 
 struct prune_mark {
-    uint64_t number;        /* payloads up to this block may be deleted. It never exceeds the record's safe mark */
-    uint64_t next, next_l1; /* a higher safe block, and L1's height when it became safe */
-    uint64_t next_l1_s;     /* L1's timestamp then */
-    /* The highest block that any one op-node has called safe. After execution-layer sync, op-node does that without
-     * asking L1, so this only silences the alarm about the retention cap. */
+    uint64_t number;        /* Payloads up to this block may be deleted. It never exceeds the stored safe mark. */
+    uint64_t next, next_l1; /* The candidate for `number`, and the quorum's L1 head when the candidate was chosen. */
+    uint64_t next_l1_s;     /* The quorum's L1 timestamp when the candidate was chosen. */
+    /* The highest block that any single op-node has reported as safe. That report is no proof, so it never permits
+     * pruning. It only suppresses the alert when the retention cap evicts such a block. */
     uint64_t claimed;
 };
 

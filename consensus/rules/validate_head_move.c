@@ -7,10 +7,12 @@
 #include <stddef.h>
 #include <stdio.h>
 
-/* Each rule looks at what one member claims. It fills in the verdict with all members that claim the same. */
+/* A rule takes the head move that one member's report suggests, and fills in the verdict with every member that attests
+ * to the same move. If the report suggests no move, the rule leaves the verdict unchanged. */
 typedef void (*rule_fn)(const struct head_input *c, const struct member_report *claimant, struct head_verdict *v);
 
-/* The members whose op-nodes answer, and that report this block at that offset of struct member_report. */
+/* Returns the members whose op-node is up, and whose report has `block` in the field at `offset`. A block with an
+ * unknown hash matches no member. */
 static member_set find_same(const struct member_reports *m, size_t offset, const struct block_id *block)
 {
     member_set set = 0;
@@ -21,7 +23,7 @@ static member_set find_same(const struct member_reports *m, size_t offset, const
 }
 #define SAME(members, field, block) find_same(members, offsetof(struct member_report, field), block)
 
-/* All zero if the record does not have it. */
+/* Returns the indexed block at this height, or all zeros if there is none. */
 static struct block_id recorded(const struct block_index *r, uint64_t number)
 {
     struct block_id block = {0};
@@ -33,7 +35,7 @@ static struct block_id recorded(const struct block_index *r, uint64_t number)
     return block;
 }
 
-/* ---- blocks go ---- */
+/* ---- Rules that discard blocks ---- */
 
 static enum rewind_reason find_why_discarded(const struct block_index *r, const struct block_id *block)
 {
@@ -41,7 +43,8 @@ static enum rewind_reason find_why_discarded(const struct block_index *r, const 
     return gone != REWIND_NONE ? gone : block_index_discard_reason_by_height(r, block);
 }
 
-/* The cluster returns to discarded blocks only if no op-node can continue without them. */
+/* Returns whether a counted op-node is on an indexed block. Such an op-node can continue the committed chain, so the
+ * cluster must not return to discarded blocks. */
 static bool is_any_on_chain(const struct head_input *c)
 {
     for (const struct member_report *a = c->members->of; a < c->members->of + c->members->count; a++)
@@ -50,10 +53,14 @@ static bool is_any_on_chain(const struct head_input *c)
     return false;
 }
 
-/* L1 reorgs, the cluster rewinds, and one node builds new blocks and restarts. The others have not noticed the reorg,
- * and still call a discarded block safe. That counts only from an op-node that has read an L1 block which appeared
- * during the stall, because derivation would have found the reorg there. It is not enough in follow mode, where the
- * safe head stays until the replacements are batched, so the stall must also be long. */
+/* Returns the members whose op-node has derived from an L1 block that appeared during the stall. Only those may attest
+ * that a discarded block is safe, because their derivation would have noticed an L1 reorg.
+ *
+ * Without this check, the following sequence discards good blocks. L1 reorgs, the cluster rewinds, and one node builds
+ * replacement blocks and restarts. The other op-nodes have not noticed the reorg, and still report a discarded block
+ * as safe. In follow mode, the old safe head even stays until the replacements are batched, so the caller also
+ * requires a long stall.
+ */
 static member_set find_up_to_date(const struct head_input *c)
 {
     member_set set = 0;
@@ -62,9 +69,13 @@ static member_set find_up_to_date(const struct head_input *c)
     return set;
 }
 
-/* In follow mode, no stall is long enough: while the only op-node with the replacement blocks is down, they are never
- * batched, so the others keep their orphaned safe head. A replacement is therefore discarded only if a voter sees that
- * it is orphaned, or if every op-node contradicts it, which includes the one that built it. */
+/* Returns whether the replacement block at height `number` may be discarded in favour of a block that was discarded
+ * earlier. `contradicting` holds the members that report the earlier block as safe.
+ *
+ * In follow mode, a long stall is not enough. While the only op-node with the replacement blocks is down, those blocks
+ * are never batched, so the other op-nodes keep their orphaned safe head. A replacement is therefore discarded only if
+ * a voter sees that it is orphaned, or if every op-node contradicts it, including the one that built it.
+ */
 static bool may_discard_replacement(const struct head_input *c, uint64_t number, member_set contradicting)
 {
     bool is_unanimous = true;
@@ -72,8 +83,8 @@ static bool may_discard_replacement(const struct head_input *c, uint64_t number,
         const struct member_report *m = &c->members->of[i];
         if (m->counts_for_quorum && l1_evidence_shows_orphaned(c, m, number))
             return true;
-        /* L1 went back before the replacements were built. Both then have the same origins, so neither is orphaned,
-         * and the batches decide. */
+        /* If L1 returned to its old branch before the replacements were built, both L2 branches have the same L1
+         * origins. Neither branch is orphaned, so the branch that was batched wins. */
         if (m->counts_for_quorum && (contradicting >> i & 1) != 0 &&
             block_index_epoch_by_origin(c->block_index, &m->origin) != NULL &&
             block_index_discard_reason(c->block_index, &m->derived) == REWIND_L1_REORG)
@@ -98,7 +109,8 @@ static void rule_derived(const struct head_input *c, const struct member_report 
         v->attesting_voters &= SAME(c->members, facts.ancestor, theirs);
     if (find_why_discarded(c->block_index, safe) == REWIND_NONE)
         return;
-    /* After a rewind below the index, newly derived blocks look discarded too. A dead node must not block those. */
+    /* The stricter test applies only to a block that is known by hash to be discarded. After a rewind below the index,
+     * newly derived blocks also match by height, and one unreachable member must not prevent their adoption. */
     if (block_index_discard_reason(c->block_index, safe) != REWIND_NONE &&
         !may_discard_replacement(c, ours.number, v->attesting_voters))
         v->attesting_voters = 0;
@@ -129,10 +141,11 @@ static void rule_refused(const struct head_input *c, const struct member_report 
             v->attesting_voters &= ~(1u << i);
 }
 
-/* ---- the chain went on without consensus ---- */
+/* ---- Rules that adopt a descendant ---- */
 
-/* Taking discarded blocks back on top of the head loses nothing, but op-nodes get time to leave them first. An
- * operator's choice of a head that nobody has is undone at once. */
+/* Proposes to adopt `block`, which the members in `have` report, if it descends from the consensus head. Adopting a
+ * discarded block loses nothing, but would undo a rewind, so op-nodes first get a long stall in which to leave it. No
+ * stall is needed if an operator discarded the block: the operator chose a head that no op-node is on. */
 static void find_descendant(const struct head_input *c, const struct block_id *block, member_set have,
                             struct head_verdict *v)
 {
@@ -158,12 +171,13 @@ static void rule_higher_safe_head(const struct head_input *c, const struct membe
     find_descendant(c, &a->derived, SAME(c->members, derived, &a->derived), v);
 }
 
-/* ---- an operator ---- */
+/* ---- An operator's adopt-head ---- */
 
 static void judge_order(const struct head_input *c, struct head_verdict *v)
 {
     const struct block_id *head = block_index_head(c->block_index), *wanted = c->requested_head;
-    const struct block_id *other = NULL; /* what the wanted block has in place of the head */
+    /* The requested block's ancestor at the height of the consensus head, if known. */
+    const struct block_id *other = NULL;
     bool descends = head == NULL;
     *v = (struct head_verdict){.reason = REWIND_OPERATOR, .head = *wanted, .evidence.found = *wanted};
     for (unsigned i = 0; i < c->members->count; i++) {
@@ -201,11 +215,11 @@ static void judge_order(const struct head_input *c, struct head_verdict *v)
     }
 }
 
-/* ---- the judge ---- */
+/* ---- Entry points ---- */
 
 static void judge_reports(const struct head_input *c, struct head_verdict *v)
 {
-    /* The first rule that a majority supports decides. */
+    /* The first rule that a quorum supports decides. */
     static const rule_fn RULES[] = {
         l1_evidence_by_hash, l1_evidence_by_sequencer, l1_evidence_below_index, rule_derived, rule_bad_hash,
         rule_refused,        rule_higher_head,         rule_higher_safe_head};
@@ -220,8 +234,9 @@ static void judge_reports(const struct head_input *c, struct head_verdict *v)
     *v = (struct head_verdict){0};
 }
 
-/* The index has no hashes inside an adopted range. An op-node that stands there shows its ancestry by the block just
- * below the range, or by having rewound from the chain. */
+/* Returns whether the new head is known to descend from the indexed blocks below it. The index has no hashes inside an
+ * adopted range. For a new head there, the proof is its ancestor just below the range, or else that op-nodes reached
+ * the new head by rewinding from the committed chain. */
 static bool keeps_history(const struct head_input *c, const struct head_verdict *v)
 {
     const struct block_range *adopted = block_index_adopted_range_of(c->block_index, v->head.number);

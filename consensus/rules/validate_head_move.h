@@ -1,49 +1,73 @@
-/* The one judge of every move of the head that is not a commit. Pure: it reads the record of the chain and what the
- * members report, and no clock. So silence, a timeout or a lower head can prove nothing.
+/* Decides whether the consensus head may move without a commit: a rewind, which discards blocks, or an adoption, which
+ * skips heights. The inputs are the block index and the members' status reports. These functions have no side effects.
  *
- * Acknowledged blocks go only if a majority of the configured voters gives the same positive evidence (enum
- * evidence_kind), or if an operator says so. l1_evidence.h has the rules for a reorg of L1. A verdict only permits a
- * move: consensus/rewind/move_head.c chooses the moment. tests/model checks these rules. */
+ * Acknowledged blocks may have been gossiped, so discarding them is an unsafe reorg. That requires an operator's
+ * --force, or the same positive evidence from a quorum of the configured voters. An unreachable member, a timeout or a
+ * lower head alone is never evidence: a crash that loses blocks causes the same symptoms, and needs a replay instead.
+ *
+ * The rules are tried in this order, and the first that a quorum supports decides:
+ *
+ *   evidence             what each attesting voter reports                  the new head
+ *   L1_HASH, NEW_ORIGIN  an L1 origin was reorged out (l1_evidence.h)       the last block before that epoch
+ *     and REWOUND
+ *   DERIVED              the same safe block, on another branch             that safe block
+ *   BAD_HASH             a committed block's hash does not match its body   the parent of that block
+ *   REFUSED              its op-node rejects the block after its own head   that op-node's head
+ *   DESCENDS             the same descendant of the consensus head          that descendant; nothing is discarded
+ *
+ * After a rewind, slow op-nodes still report the discarded blocks, which look like DERIVED or DESCENDS evidence.
+ * Following them would undo the rewind and discard the replacement blocks. Yet L1 can really return to its old branch.
+ * The two rules therefore accept a discarded block only if no counted op-node is on the committed chain, and only under
+ * the further conditions that validate_head_move.c gives for each.
+ *
+ * An operator's adopt-head bypasses the quorum, but some member must report the block as its unsafe head. Without
+ * --force, the block must descend from the consensus head.
+ *
+ * A verdict only permits a move. The leader chooses when to propose it, and stores the evidence in the log entry.
+ */
 #ifndef OC_CONSENSUS_RULES_VALIDATE_HEAD_MOVE_H
 #define OC_CONSENSUS_RULES_VALIDATE_HEAD_MOVE_H
 
 #include "consensus/rules/member_reports.h"
 
-/* A block that this node's sequencer has built since op-node went back, in place of an acknowledged one. */
+/* A block that the local sequencer built in place of an acknowledged block after op-node rewound. Its commit is
+ * rejected, but its L1 origin reveals which L1 branch op-node follows. */
 struct rebuilt_block {
-    struct block_id parent, origin; /* all zero: there is none */
-    bool is_repeated;               /* op-node had gone back to that parent on an earlier L1 head, too */
+    struct block_id parent, origin; /* The block's parent and L1 origin, or all zero if there is no such block. */
+    bool is_repeated;               /* op-node also rewound to `parent` while it had an earlier L1 head. */
 };
 
 struct head_input {
     const struct block_index *block_index;
     const struct member_reports *members;
     struct rebuilt_block rebuilt;
-    /* The head has not changed for longer than op-node needs to notice a reorg. This is no evidence. It only says that
-     * an op-node on blocks that were given up is not merely late. */
+    /* Whether the consensus head has been unchanged for longer than op-node needs to notice an L1 reorg. This is not
+     * evidence. It only shows that an op-node which is still on discarded blocks is not merely slow. */
     bool is_long_stall;
-    uint64_t stall_l1; /* the highest L1 head of any op-node when the chain had stalled; 0: it has not */
-    const struct block_id *requested_head; /* the head that an operator asks for; NULL: nobody asks */
-    bool is_forced;                        /* the operator knows that blocks may go */
+    uint64_t stall_l1; /* The highest L1 head of any op-node at the start of the stall, or 0 without a stall. */
+    const struct block_id *requested_head; /* The head that an operator wants adopted, or NULL. */
+    bool is_forced;                        /* The operator passed --force, and so accepts that blocks are discarded. */
 };
 
 struct head_verdict {
-    struct evidence evidence; /* EVIDENCE_NONE: the head stays */
+    struct evidence evidence; /* The kind is EVIDENCE_NONE if the head must not move. */
     enum rewind_reason reason;
-    struct block_id head; /* the new one */
-    bool keeps_history;   /* see struct proposal */
+    struct block_id head; /* The new consensus head. */
+    bool keeps_history;   /* The new head descends from the indexed blocks below it. */
     member_set attesting_voters;
-    /* Somebody has a newer L1 block than the witnesses: they are about to get it too, or they hang on an orphan. For an
-     * order that is refused: the ancestry of its block is not known yet. */
+    /* The verdict is not ready to be acted on. For L1 evidence, another voter has a newer L1 head than the attesting
+     * voters, which may be on an abandoned L1 fork. For a rejected adopt-head, the block's ancestry is not known
+     * yet. */
     bool must_wait;
-    int rc; /* why an operator's order is refused */
+    int rc; /* The error code if an operator's adopt-head is rejected, otherwise 0. `text` explains it. */
     char text[TEXT_SIZE];
 };
 
-/* EVIDENCE_REFUSED is no proof: act on it only with --raft.drop-refused-blocks. */
+/* Finds the head move that the evidence or the operator's request permits. EVIDENCE_REFUSED does not prove that the
+ * block is invalid, so the caller may act on it only with --raft.drop-refused-blocks. */
 void validate_head_move(const struct head_input *c, struct head_verdict *ret_verdict);
 
-/* Whether the verdict says that L1 has no place for some blocks. Then op-nodes leave them by themselves. */
+/* Returns whether the verdict discards blocks that L1 contradicts. op-nodes rewind from such blocks by themselves. */
 bool head_verdict_is_by_l1(const struct head_verdict *v);
 
 #endif

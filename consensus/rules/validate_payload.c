@@ -28,20 +28,21 @@ static void propose(const struct payload_input *in, struct payload_verdict *v, e
     v->proposal.block = in->block;
 }
 
-/* Whether op-node was seen on the consensus head in this term. */
+/* Returns whether the supervisor has seen op-node on the consensus head in this term. */
 static bool is_permitted(const struct payload_input *in)
 {
     return in->permit.granted && in->permit.term == in->term;
 }
 
-/* Whether it was seen there before it sent this block. Only then may the block replace others, or be one that was given
- * up: if L1 returns to its old branch, op-node may build the same block again. */
+/* Returns whether op-node was seen on the consensus head before it sent this payload. Only such a payload may replace
+ * blocks, or restore a discarded block, which op-node may build again if L1 returns to its old branch. */
 static bool may_replace(const struct payload_input *in)
 {
     return is_permitted(in) && in->received_ns > in->permit.granted_ns;
 }
 
-/* Whether the blocks from `number` on were acknowledged: the worst answer among them. */
+/* Summarizes the blocks from height `number` on: ACK_YES if any was acknowledged, otherwise ACK_PENDING if any commit
+ * call is unanswered, otherwise ACK_NEVER. */
 static enum acknowledgement worst_displaced(const struct payload_input *in, uint64_t number)
 {
     enum acknowledgement worst = ACK_NEVER;
@@ -53,13 +54,14 @@ static enum acknowledgement worst_displaced(const struct payload_input *in, uint
     return worst;
 }
 
-/* Whether the chain has a block of this height. The oldest hash does not count: it may only be a parent's. */
+/* Returns whether the chain is known well enough to compare the payload: it has the head's height, or the hash below it
+ * is known. The oldest known hash does not qualify, because it may come only from its child's parent hash. */
 static bool is_recorded(const struct payload_input *in, const struct block_id *head)
 {
     return in->block.number == head->number || pending_chain_hash(in->chain, in->block.number - 1) != NULL;
 }
 
-/* The block is at or below the head's height, and the chain does not have it. */
+/* Handles a payload that is not above the head, and that the chain does not contain. */
 static void judge_conflicting(const struct payload_input *in, struct payload_verdict *v, const struct block_id *head)
 {
     if (!is_recorded(in, head)) {
@@ -97,8 +99,8 @@ static void judge_conflicting(const struct payload_input *in, struct payload_ver
     }
 }
 
-/* Only the leader whose op-node sequences may extend the head. The permit shows this earlier than is_idle does, and
- * also while the health worker is down. */
+/* Only a leader whose op-node sequences may extend the head. The permit also proves that op-node sequences, earlier
+ * than `is_idle` does and even while healthd is down. */
 static void judge_extension(const struct payload_input *in, struct payload_verdict *v)
 {
     if (in->is_idle && !is_permitted(in))
@@ -108,8 +110,9 @@ static void judge_extension(const struct payload_input *in, struct payload_verdi
         propose(in, v, PAYLOAD_EXTEND);
 }
 
-/* The first head of a cluster: no member may have a higher one. For a member that is down, its last report counts.
- * Only a new chain does not wait for members that have never started. */
+/* Handles the first block of a cluster, which must lie above every member's unsafe head. For an unreachable member, the
+ * last report counts. An initial member that has never started is skipped only for block 1, which begins a new
+ * chain. */
 static void judge_first(const struct payload_input *in, struct payload_verdict *v)
 {
     for (unsigned i = 0; i < in->members->count; i++) {
@@ -132,7 +135,8 @@ static void judge_first(const struct payload_input *in, struct payload_verdict *
     judge_extension(in, v);
 }
 
-/* OC_EGAP lets the block go out, so that consensus can adopt it. That would bring back a parent that was given up. */
+/* Handles a payload that is more than one block above the head. After OC_EGAP, the block may be gossiped, so that the
+ * cluster can adopt it. That would also restore a discarded parent, so such a payload gets OC_ECONFLICT instead. */
 static void judge_gap(const struct payload_input *in, struct payload_verdict *v, const struct block_id *head)
 {
     struct block_id parent = {.number = in->block.number - 1};
@@ -163,7 +167,8 @@ void validate_payload(const struct payload_input *in, struct payload_verdict *v)
         answer(v, PAYLOAD_RETRY, OC_ENOTYET,
                "this cluster is new, and its op-node may sequence for another one. If not, and conductorctl "
                "status shows no halt, use conductorctl resume");
-    else if (gone != REWIND_NONE && gone != REWIND_OPERATOR && !may_replace(in)) /* an operator may want it again */
+    /* A block that an operator discarded needs no permit, because the operator may want it back. */
+    else if (gone != REWIND_NONE && gone != REWIND_OPERATOR && !may_replace(in))
         answer(v, PAYLOAD_REJECT, OC_ECONFLICT, "payload %" PRIu64 " was discarded", in->block.number);
     else if (head == NULL)
         judge_first(in, v);

@@ -1,4 +1,25 @@
-/* The rules of the unsafe head: what happens to a payload that op-node wants committed. Uses no clock and no settings.
+/* Decides what the leader does with a payload that op-node wants to commit. The rules use no clock and no settings, and
+ * compare the payload with the pending chain, which includes the entries that are not applied yet.
+ *
+ * The guarantee is that no commit displaces an acknowledged block. op-node gossips a block once its commit call
+ * succeeds, so displacing that block would be an unsafe reorg. Only validate_head_move.h can permit one.
+ *
+ *   the payload                                          the action
+ *   is a child of the head                               EXTEND
+ *   is already in the chain (a retry)                    DUPLICATE
+ *   competes with blocks that were never acknowledged    REPLACE, but only with the permit
+ *   competes with a block whose commit is unanswered     RETRY
+ *   competes with an acknowledged block                  CONFLICT
+ *   has a parent that is not in the chain                CONFLICT, or GAP if it is more than one above the head
+ *
+ * A replacement is needed when a commit times out for op-node, but still reaches a quorum. op-node has not gossiped
+ * that block, and may build another at the same height. The permit, which the supervisor grants once it has seen
+ * op-node on the consensus head, must be older than the request. Otherwise a delayed request could displace a newer
+ * block. The same condition guards the commit of a block that was discarded, unless an operator discarded it.
+ *
+ * Before these rules, a payload is rejected if this node is not a ready leader, if the chain is halted (except for a
+ * duplicate), or if the cluster is new and there is no permit. The first block of a cluster must lie above every
+ * member's unsafe head, so that it cannot displace blocks that were gossiped before the cluster existed.
  */
 #ifndef OC_CONSENSUS_RULES_VALIDATE_PAYLOAD_H
 #define OC_CONSENSUS_RULES_VALIDATE_PAYLOAD_H
@@ -10,40 +31,40 @@
 struct replace_permit {
     bool granted;
     uint64_t term;
-    uint64_t granted_ns; /* when it arrived: only payloads received later may replace others */
+    uint64_t granted_ns; /* When the permit arrived. Only payloads that were received later may replace blocks. */
 };
 
 struct payload_input {
     uint64_t term;
-    bool leader_ready; /* leader, and has applied an entry of its own term */
+    bool leader_ready; /* This node leads, and has applied an entry of its own term. */
     bool transferring;
-    bool is_halted;      /* by an order in the log */
-    bool is_new_cluster; /* the cluster is new, and no operator has resumed it or this node */
+    bool is_halted;      /* The log has an ordered halt. */
+    bool is_new_cluster; /* The cluster is new, and no operator has resumed it or this node. */
     const struct pending_chain *chain;
     const struct acknowledgements *acknowledgements;
     const struct member_reports *members;
     struct replace_permit permit;
     struct block_id block;
     uint8_t parent_hash[HASH_SIZE];
-    uint64_t received_ns; /* when the request's first byte arrived */
-    bool is_idle;         /* this node's op-node is not known to sequence */
+    uint64_t received_ns; /* When the first byte of the commit request arrived. */
+    bool is_idle;         /* The local op-node is not known to be sequencing. */
 };
 
 enum payload_action {
-    PAYLOAD_EXTEND,    /* propose `proposal` (kind extend) */
-    PAYLOAD_DUPLICATE, /* the chain has the block: succeed if it still has it after a barrier */
-    PAYLOAD_REPLACE,   /* propose `proposal` (kind replace): it removes only blocks that were never acknowledged */
-    PAYLOAD_CONFLICT,  /* refuse for now: op-node left acknowledged blocks, and gets them back (commit_permit.h) */
-    PAYLOAD_GAP,       /* refuse for now: op-node is ahead of the consensus head */
-    PAYLOAD_RETRY,     /* refuse for now, for the reason in `text` */
-    PAYLOAD_REJECT,    /* refuse for good */
+    PAYLOAD_EXTEND,    /* Propose the block as a child of the head. */
+    PAYLOAD_DUPLICATE, /* Succeed if the chain still contains the block after a Raft barrier. */
+    PAYLOAD_REPLACE,   /* Propose the block in place of blocks that were never acknowledged. */
+    PAYLOAD_CONFLICT,  /* Reject it: op-node has left the committed chain, and needs a replay or a rewind. */
+    PAYLOAD_GAP,       /* Reject it: op-node is ahead of the consensus head, which must catch up. */
+    PAYLOAD_RETRY,     /* Reject it for a temporary reason, which `text` gives. */
+    PAYLOAD_REJECT,    /* Reject it for a reason that a retry does not remove. */
 };
 
 struct payload_verdict {
     enum payload_action action;
-    int rc;                   /* 0 for EXTEND, SAME, REPLACE; else OC_ECONFLICT, OC_EGAP, OC_ENOTLEADER, … */
-    struct proposal proposal; /* EXTEND, REPLACE: complete except for proposer and record */
-    char text[TEXT_SIZE];     /* the reason, for the caller */
+    int rc;                   /* 0 unless the payload is rejected, otherwise the error code for op-node. */
+    struct proposal proposal; /* For PAYLOAD_EXTEND and PAYLOAD_REPLACE: the kind, block and expected head. */
+    char text[TEXT_SIZE];     /* The error message for op-node. */
 };
 
 void validate_payload(const struct payload_input *in, struct payload_verdict *ret_verdict);

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-/* Returns ACKNOWLEDGEMENTS_MAX if the block is not in the list. */
+/* Returns the block's slot, or ACKNOWLEDGEMENTS_MAX if the block is not tracked in `term`. */
 static unsigned find(const struct acknowledgements *a, uint64_t term, const uint8_t hash[HASH_SIZE])
 {
     for (unsigned i = 0; a->term == term && i < ACKNOWLEDGEMENTS_MAX; i++)
@@ -16,7 +16,7 @@ void acknowledgements_add(struct acknowledgements *a, uint64_t term, const uint8
     if (a->term != term)
         *a = (struct acknowledgements){.term = term};
     if (find(a, term, hash) == ACKNOWLEDGEMENTS_MAX) {
-        /* The oldest block makes room. From then on it counts as acknowledged. */
+        /* The oldest slot is reused. The block that it held counts as acknowledged from now on. */
         a->blocks[a->next].waiting = 0;
         a->blocks[a->next].state = ACK_PENDING;
         memcpy(a->blocks[a->next].hash, hash, HASH_SIZE);
@@ -36,7 +36,8 @@ void acknowledgements_add_caller(struct acknowledgements *a, uint64_t term, cons
 
 void acknowledgements_answer(struct acknowledgements *a, uint64_t term, const uint8_t hash[HASH_SIZE], bool success)
 {
-    unsigned i = find(a, success ? a->term : term, hash); /* op-node may retry the block in a later term */
+    /* A success counts in any term, because op-node may retry the commit in a later term. */
+    unsigned i = find(a, success ? a->term : term, hash);
     if (i == ACKNOWLEDGEMENTS_MAX)
         return;
     if (a->blocks[i].waiting > 0)

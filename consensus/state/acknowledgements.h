@@ -1,6 +1,6 @@
-/* Which proposed blocks were never acknowledged to a caller. Only the leader that proposed a block can know this, and
- * only in the same term. All other blocks count as acknowledged.
- */
+/* Tracks which proposed blocks were never acknowledged to op-node. op-node gossips a block only after its commit call
+ * has succeeded, so an unacknowledged block can be replaced without an unsafe reorg. Only the leader that proposed a
+ * block has this information, and only during the same term. Every other block counts as acknowledged. */
 #ifndef OC_CONSENSUS_STATE_ACKNOWLEDGEMENTS_H
 #define OC_CONSENSUS_STATE_ACKNOWLEDGEMENTS_H
 
@@ -9,9 +9,9 @@
 #define ACKNOWLEDGEMENTS_MAX 128
 
 enum acknowledgement {
-    ACK_YES = 0, /* answered with success, or unknown */
-    ACK_PENDING, /* a caller still waits for the answer */
-    ACK_NEVER,   /* all callers were told of a failure, or are gone */
+    ACK_YES = 0, /* A commit call succeeded, or the block is not tracked. */
+    ACK_PENDING, /* A commit call for the block is still unanswered. */
+    ACK_NEVER,   /* Every commit call for the block has failed, or its caller has disconnected. */
 };
 
 struct acknowledgements {
@@ -20,15 +20,16 @@ struct acknowledgements {
     struct {
         uint8_t hash[HASH_SIZE];
         enum acknowledgement state;
-        unsigned waiting; /* callers without an answer */
+        unsigned waiting; /* The number of unanswered commit calls. */
     } blocks[ACKNOWLEDGEMENTS_MAX];
 };
 
-/* A block was proposed in `term`, and its caller waits. Forgets the blocks of earlier terms. */
+/* Tracks a block that was proposed in `term`, with one waiting caller. Blocks of other terms are dropped. */
 void acknowledgements_add(struct acknowledgements *a, uint64_t term, const uint8_t hash[HASH_SIZE]);
-/* One more caller waits for a block that was proposed before. */
+/* Counts one more waiting caller for a block that is already tracked. */
 void acknowledgements_add_caller(struct acknowledgements *a, uint64_t term, const uint8_t hash[HASH_SIZE]);
-/* A caller is gone, or will get this answer. Call it before you send the answer. */
+/* Records the result of one commit call. A caller that has disconnected counts as a failure. Call this function before
+ * sending the answer, so that a block never counts as unacknowledged once op-node may gossip it. */
 void acknowledgements_answer(struct acknowledgements *a, uint64_t term, const uint8_t hash[HASH_SIZE], bool success);
 enum acknowledgement acknowledgements_get(const struct acknowledgements *a, uint64_t term,
                                           const uint8_t hash[HASH_SIZE]);

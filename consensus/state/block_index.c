@@ -9,7 +9,7 @@
 
 #define FIRST_ROOM 64
 
-/* ---- series ---- */
+/* ---- Bounded arrays ---- */
 
 int series_reserve(struct series *s, size_t count)
 {
@@ -35,11 +35,12 @@ static void series_drop_oldest(struct series *s, size_t count)
 static void series_push(struct series *s, const void *item)
 {
     if (series_reserve(s, s->count + 1) != 0)
-        series_drop_oldest(s, s->count / 8); /* so that not every push moves all items */
+        /* Dropping an eighth at once spares the next pushes from moving every item. */
+        series_drop_oldest(s, s->count / 8);
     memcpy(series_at(s, s->count++), item, s->item_bytes);
 }
 
-/* ---- life ---- */
+/* ---- Creation and destruction ---- */
 
 struct block_index *block_index_new(void)
 {
@@ -69,7 +70,7 @@ void block_index_free(struct block_index *r)
     free(r);
 }
 
-/* ---- questions ---- */
+/* ---- Queries ---- */
 
 const struct chain_id *block_index_chain_id(const struct block_index *r)
 {
@@ -162,7 +163,7 @@ const struct epoch *block_index_recent_epoch(const struct block_index *r, size_t
     return e != NULL && e->first >= newest_adopted(r) ? e : NULL;
 }
 
-/* How many epochs begin at or below this block. */
+/* Returns how many epochs begin at or below block `number`. */
 static size_t count_epochs_up_to(const struct block_index *r, uint64_t number)
 {
     size_t low = 0, high = r->epochs.count;
@@ -187,7 +188,8 @@ const struct epoch *block_index_epoch_by_origin(const struct block_index *r, con
     const struct epoch *e = block_index_recent_epoch(r, 0);
     if (e == NULL || !hash_is_known(origin->hash))
         return NULL;
-    /* Origins have consecutive numbers, unless some blocks name none. */
+    /* L1 origins normally have consecutive numbers, which gives the epoch's position. Blocks without an origin break
+     * that sequence, so a linear search of the newest epochs follows. */
     const uint64_t depth = e->origin.number - origin->number;
     if (depth < ORIGINS_DEPTH_MAX && (e = block_index_recent_epoch(r, depth)) != NULL &&
         block_id_equal(&e->origin, origin))
@@ -229,7 +231,7 @@ const uint8_t *block_index_discarded_hash(const struct block_index *r, uint64_t 
     return NULL;
 }
 
-/* ---- changes ---- */
+/* ---- Updates ---- */
 
 void block_index_raise_marks(struct block_index *r, struct safe_marks marks)
 {
@@ -265,7 +267,8 @@ static void add_block(struct block_index *r, const struct block_id *block, const
     r->head = *block;
 }
 
-/* Keeps the blocks up to this one. If the record does not have it, it begins anew there. */
+/* Makes `block` the head, and drops the blocks above it. If the index does not contain `block`, the index restarts at
+ * that block. */
 static void go_to(struct block_index *r, const struct block_id *block)
 {
     if (!block_index_history_has(r, block)) {
@@ -280,8 +283,8 @@ static void go_to(struct block_index *r, const struct block_id *block)
         r->adopted_ranges.count--;
 }
 
-/* Makes a descendant the head. It lies above the present head, or inside a range that was adopted earlier. Returns
- * false if the blocks below it cannot stay. */
+/* Makes `block` the head, and records the skipped heights as an adopted range. The block lies above the current head,
+ * or inside an earlier adopted range. Returns false, and changes nothing, if the older blocks cannot be kept. */
 static bool adopt_descendant(struct block_index *r, const struct block_id *block)
 {
     static const uint8_t UNKNOWN[HASH_SIZE];
@@ -292,7 +295,8 @@ static bool adopt_descendant(struct block_index *r, const struct block_id *block
         return false;
     memcpy(base.hash, hash, HASH_SIZE);
     go_to(r, &base);
-    if (series_reserve(&r->adopted_ranges, r->adopted_ranges.count + 1) != 0) { /* every zero hash needs its range */
+    /* A zero hash is valid only inside an adopted range, so the oldest range is evicted together with its blocks. */
+    if (series_reserve(&r->adopted_ranges, r->adopted_ranges.count + 1) != 0) {
         const struct block_range *oldest = series_at(&r->adopted_ranges, 0);
         forget_oldest(r, oldest->last - min_u64(block_index_history_first(r), oldest->last));
     }
@@ -303,7 +307,8 @@ static bool adopt_descendant(struct block_index *r, const struct block_id *block
     return true;
 }
 
-/* Where the new head is on an unknown branch, any indexed block may be among the discarded ones. */
+/* Records the heights that the proposal discards, so that their payloads stay on disk. If the new head is on an unknown
+ * branch, the fork point is unknown, so every block above the oldest known one is quarantined. */
 static void note_quarantine(struct block_index *r, uint64_t index, const struct proposal *p)
 {
     const bool is_on_chain = p->keeps_history || block_index_history_has(r, &p->block);
@@ -315,12 +320,15 @@ static void note_quarantine(struct block_index *r, uint64_t index, const struct 
     memcpy(r->quarantines[0].last_hash, r->head.hash, HASH_SIZE);
 }
 
-/* Below another block of the same height, it is not known which blocks go. Those are not noted. */
+/* Records the blocks that the proposal discards. If the new head is on another branch, the fork point is unknown, so
+ * blocks below the new head's height are recorded only if the evidence names them. */
 static void note_given_up(struct block_index *r, const struct proposal *p)
 {
     size_t count = r->hashes.count < BLOCK_INDEX_DISCARDED_MAX ? r->hashes.count : BLOCK_INDEX_DISCARDED_MAX;
-    struct discarded g = {.reason = p->reason != REWIND_NONE ? p->reason : REWIND_MAJORITY}; /* level 1 names none */
-    if (p->block.number + 1 < block_index_first(r)) { /* one note without a hash stands for those below the record */
+    /* PROPOSAL_ADOPT, the only move at feature level 1, carries no reason. */
+    struct discarded g = {.reason = p->reason != REWIND_NONE ? p->reason : REWIND_MAJORITY};
+    /* One item without a hash represents all discarded blocks below the index. */
+    if (p->block.number + 1 < block_index_first(r)) {
         g.block.number = block_index_first(r) - 1;
         series_push(&r->discarded, &g);
     }
@@ -336,12 +344,13 @@ static void note_given_up(struct block_index *r, const struct proposal *p)
     }
 }
 
-/* A head that was given up is back, as when L1 returns to its old branch. So are the blocks below it. Nor does the
- * proof still hold against those above it that the same reorg took. */
+/* Handles a new head that was discarded earlier, as when L1 returns to its old branch. That block and all lower ones no
+ * longer count as discarded. Nor do the higher blocks that the same L1 reorg orphaned, because the evidence against
+ * them no longer holds. */
 static void take_back(struct block_index *r, const struct block_id *head)
 {
     size_t kept = 0;
-    uint64_t next = 0; /* of the blocks that went with the head */
+    uint64_t next = 0; /* The next height in the run of blocks that were orphaned together with `head`, or 0. */
     if (block_index_discard_reason(r, head) == REWIND_NONE)
         return;
     for (size_t i = 0; i < r->discarded.count; i++) {
@@ -361,7 +370,7 @@ static void move_head(struct block_index *r, uint64_t index, const struct propos
     if (p->evidence.kind == EVIDENCE_OPERATOR || p->evidence.kind == EVIDENCE_REFUSED)
         note_quarantine(r, index, p);
     if (p->evidence.kind == EVIDENCE_OPERATOR && !p->keeps_history && !block_index_history_has(r, &p->block)) {
-        r->id = (struct chain_id){0}; /* the operator may have begun another chain */
+        r->id = (struct chain_id){0}; /* The operator may have switched the cluster to another chain. */
         r->marks = (struct safe_marks){0};
     }
     if (p->kind >= PROPOSAL_ADOPT) {
@@ -383,7 +392,8 @@ void block_index_apply(struct block_index *r, uint64_t index, const struct propo
 {
     if (proposal_kind_level(p->kind) > r->level)
         r->level = proposal_kind_level(p->kind);
-    if (p->has_marks && r->level == LEVEL_ORDERS) /* a snapshot of level 5 needs the orders of level 4 */
+    /* Level 5 is entered only from level 4, because a snapshot of level 5 must contain an orders entry. */
+    if (p->has_marks && r->level == LEVEL_ORDERS)
         r->level = LEVEL_SAFE_MARKS;
     if (p->kind == PROPOSAL_SET_CHAIN_ID)
         r->id = p->chain;
@@ -398,6 +408,6 @@ void block_index_prune_below(struct block_index *r, uint64_t number)
     uint64_t count = number > block_index_history_first(r) ? number - block_index_history_first(r) : 0;
     if (count > spare)
         count = spare;
-    if (count >= BLOCK_INDEX_BLOCKS_MIN / 8) /* fewer are not worth moving all others */
+    if (count >= BLOCK_INDEX_BLOCKS_MIN / 8) /* Pruning moves all remaining hashes, so it waits for a batch. */
         forget_oldest(r, count);
 }

@@ -1,83 +1,99 @@
-/* The replicated record of the chain: which chain it is, the hashes and L1 origins of its blocks, and the blocks that
- * were given up. It holds no payloads, so it reaches back to the finalized block whatever the limits on those are.
- * Every member applies the same entries to it. Only how much each has forgotten differs. Pure.
+/* The block index: the replicated record of the chain's ID, its block hashes and L1 origins, its safe and finalized
+ * marks, and the blocks that were discarded. The index holds no payloads, so it reaches back to the finalized block
+ * whatever the retention limits are. The rules in consensus/rules compare the members' reports with it.
  *
- * Blocks that were adopted instead of committed leave a gap: their hashes, L1 origins and payloads are unknown. The
- * evidence rules need unbroken L1 origins, so most functions see only the blocks from the newest adopted head on. The
- * chain_history functions also see those below it, which retention still needs. */
+ * Every member applies the same entries, but each prunes its index at its own pace. Whether an entry takes effect
+ * therefore never depends on the index (see proposal_accept()).
+ *
+ * An entry changes the index in one of three ways:
+ *
+ * 1. A committed block is appended to its parent, and replaces any blocks above the parent. A rewind to an indexed
+ *    block truncates the index there.
+ * 2. From feature level 5 on, adopting a descendant keeps the older blocks. The heights after the old head, up to the
+ *    new head, form an adopted range. Only the last hash of the range is known, and none of its L1 origins.
+ * 3. Any other new head restarts the index at that block, because nothing links the block to the indexed ones.
+ *
+ * The L1 evidence rules need an unbroken sequence of L1 origins. Most functions therefore see only the blocks from
+ * the newest adopted head on, and "indexed" refers to those. The block_index_history_*() functions also see the
+ * older blocks, which retention, the safe mark and recovery advice need.
+ *
+ * Discarded blocks are remembered with the reason. Otherwise an op-node that is slow to leave them would look as if
+ * it were ahead of the consensus head, and the cluster would adopt the discarded blocks again.
+ */
 #ifndef OC_CONSENSUS_STATE_BLOCK_INDEX_H
 #define OC_CONSENSUS_STATE_BLOCK_INDEX_H
 
 #include "consensus/state/proposal.h"
 
-/* It never forgets the newest blocks, and has an end if nothing becomes final. L1 takes no batch that is older than 12
- * hours, which are 216,000 blocks of 200 ms. */
+/* Pruning always leaves the newest BLOCK_INDEX_BLOCKS_MIN blocks. The maximum bounds the index while nothing is
+ * finalized. It covers the 12 hours in which a batch must reach L1, which are 216,000 blocks of 200 ms. */
 #define BLOCK_INDEX_BLOCKS_MIN 1024
 #define BLOCK_INDEX_BLOCKS_MAX (1u << 18)
 #define BLOCK_INDEX_DISCARDED_MAX 8192
 #define BLOCK_INDEX_ADOPTED_RANGES_MAX 1024
 
-/* The blocks that build on one L1 block. */
+/* An epoch: the consecutive L2 blocks that have the same L1 origin. */
 struct epoch {
-    uint64_t first;          /* the number of its first block in the record */
-    uint64_t is_start_known; /* that is its first block in the chain, too */
-    struct block_id origin;  /* all zero: the blocks do not name one, or only their hashes are known */
+    uint64_t first;          /* The number of the epoch's first block that was added to the index. */
+    uint64_t is_start_known; /* 1 if `first` is known to be the epoch's first block in the chain. */
+    struct block_id origin;  /* All zero if the blocks name no origin, or if only their hashes are known. */
 };
 
 struct block_index;
 
-struct block_index *block_index_new(void);    /* NULL: out of memory */
-void block_index_free(struct block_index *r); /* accepts NULL */
+struct block_index *block_index_new(void);    /* Returns NULL if out of memory. */
+void block_index_free(struct block_index *r); /* Accepts NULL. */
 
-/* Takes a proposal that proposal_accept has accepted on this record's head, or orders for their level. Without memory,
- * old blocks are forgotten.
- */
+/* Applies a proposal that proposal_accept() has accepted on the head of the index. An orders proposal only raises the
+ * feature level. This function cannot fail: if memory runs out, it drops the oldest blocks. */
 void block_index_apply(struct block_index *r, uint64_t index, const struct proposal *p);
-/* Marks only rise, except that a rewind takes them down to the new head. Entries of level 5 carry them. Below that
- * level, each member calls this with what it hears, and a restart forgets them. */
+/* Raises the safe and finalized marks, and caps them at the head, so only a rewind lowers them. From feature level 5
+ * on, log entries carry the marks. Below that level, each member derives them from status reports, and loses them at a
+ * restart. */
 void block_index_raise_marks(struct block_index *r, struct safe_marks marks);
-/* Nothing below this block is needed any more. */
+/* Allows the blocks below `number` to be dropped. They are dropped in batches, so some may remain. */
 void block_index_prune_below(struct block_index *r, uint64_t number);
 
-/* All results are borrowed until the next change. */
+/* The pointers that the following functions return are valid until the index changes. */
 const struct chain_id *block_index_chain_id(const struct block_index *r);
-/* The highest level of any entry so far (level.h). No member can have a lower one. */
+/* Returns the highest feature level of any applied entry (level.h). Every member must support that level. */
 unsigned block_index_level(const struct block_index *r);
-const struct block_id *block_index_head(const struct block_index *r);          /* NULL: there is none */
-uint64_t block_index_first(const struct block_index *r);                       /* the oldest block that it has */
-const uint8_t *block_index_hash(const struct block_index *r, uint64_t number); /* NULL: not in the record */
+const struct block_id *block_index_head(const struct block_index *r);          /* NULL if the index is empty. */
+uint64_t block_index_first(const struct block_index *r);                       /* The oldest indexed block. */
+const uint8_t *block_index_hash(const struct block_index *r, uint64_t number); /* NULL if not indexed. */
 bool block_index_has(const struct block_index *r, const struct block_id *block);
-/* The epoch of this block; NULL: not in the record. */
+/* Returns the epoch of block `number`, or NULL if that block is not indexed. */
 const struct epoch *block_index_epoch_of(const struct block_index *r, uint64_t number);
-/* The newest epoch is number 0; NULL: there are not so many. */
+/* Returns the epoch that lies `back` epochs before the newest one, or NULL if the index has too few epochs. */
 const struct epoch *block_index_recent_epoch(const struct block_index *r, size_t back);
-/* The epoch on this L1 block, if it is one of the newest ORIGINS_DEPTH_MAX. Else NULL. */
+/* Returns the epoch with this L1 origin, or NULL if it is not among the newest ORIGINS_DEPTH_MAX epochs. */
 const struct epoch *block_index_epoch_by_origin(const struct block_index *r, const struct block_id *origin);
-/* Why this block was given up. REWIND_NONE: it was not, or it has come back. */
+/* Returns why the block was discarded, or REWIND_NONE if it never was or has been restored. */
 enum rewind_reason block_index_discard_reason(const struct block_index *r, const struct block_id *block);
-/* The same for a block that may have gone with a move below the record. Only the heights of those are known, so this
- * also fits a new block that this member has not heard of yet. */
+/* Returns why the block may have been discarded by a rewind to below the index, or REWIND_NONE. Only the heights of
+ * such blocks are known, so a new block that this member has not applied yet can match too. */
 enum rewind_reason block_index_discard_reason_by_height(const struct block_index *r, const struct block_id *block);
 
 struct safe_marks block_index_marks(const struct block_index *r);
-/* QUARANTINES_MAX slots, newest first. */
+/* Returns QUARANTINES_MAX slots, newest first. */
 const struct quarantine *block_index_quarantines(const struct block_index *r);
-/* The hash of the block that was last discarded at this height; NULL: none is known. */
+/* Returns the hash of the block that was last discarded at this height, or NULL if none is known. */
 const uint8_t *block_index_discarded_hash(const struct block_index *r, uint64_t number);
 
 uint64_t block_index_history_first(const struct block_index *r);
-const uint8_t *block_index_history_hash(const struct block_index *r, uint64_t number); /* NULL: not known */
+const uint8_t *block_index_history_hash(const struct block_index *r, uint64_t number); /* NULL if unknown. */
 bool block_index_history_has(const struct block_index *r, const struct block_id *block);
-/* Whether the chain is known to have another block at that height. */
+/* Returns whether the chain is known to have a different block at the height of `block`. */
 bool block_index_history_contradicts(const struct block_index *r, const struct block_id *block);
-/* The ranges of adopted blocks. The newest is number 0; NULL: there are not so many. */
+/* Returns the adopted range that lies `back` ranges before the newest one, or NULL if there are too few ranges. */
 const struct block_range *block_index_recent_adopted_range(const struct block_index *r, size_t back);
-/* The range that has this block; NULL: the block was not adopted. */
+/* Returns the adopted range that contains block `number`, or NULL if there is none. */
 const struct block_range *block_index_adopted_range_of(const struct block_index *r, uint64_t number);
 
-/* The record as one part of a snapshot. NULL: out of memory. */
+/* Encodes the index as one part of a snapshot. Returns NULL if out of memory. */
 struct entry *block_index_save(const struct block_index *r);
-/* Checks every byte, because they may come from another member. Returns 0, OC_ECORRUPT, OC_EVERSION or -ENOMEM. */
+/* Decodes and fully validates a snapshot part, which may come from another member. Returns 0, OC_ECORRUPT, OC_EVERSION
+ * or -ENOMEM. */
 int block_index_load(struct entry *part, struct block_index **ret_record);
 
 #endif

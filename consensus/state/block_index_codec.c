@@ -1,6 +1,6 @@
-/* The record of the chain as a part of a snapshot: a header, the hashes, the epochs, and the blocks that were given up,
- * each oldest first. Version 2 appends the marks, the quarantines and the adopted ranges. All integers are
- * little-endian. The snapshot has the checksum. */
+/* Encodes and decodes the block index as one part of a snapshot. The part holds a header, the hashes, the epochs and
+ * the discarded blocks, each oldest first. Version 2 appends the marks, the quarantines and the adopted ranges. All
+ * integers are little-endian. The part has no checksum of its own, because the snapshot has one. */
 #include "consensus/state/block_index_internal.h"
 
 #include "consensus/entries/level.h"
@@ -10,9 +10,9 @@
 #include <endian.h>
 #include <errno.h>
 
-#define PART_MAGIC 0x31524843u /* "CHR1" */
+#define PART_MAGIC 0x31524843u /* The bytes "CHR1". */
 #define PART_VERSION 2
-#define PART_VERSION_PLAIN 1 /* below level 5 */
+#define PART_VERSION_PLAIN 1 /* The version that is written below feature level 5. */
 
 struct header {
     uint32_t magic;
@@ -23,7 +23,7 @@ struct header {
 };
 _Static_assert(sizeof(struct header) == 88 && sizeof(struct epoch) == 56, "layout of the part");
 
-/* Also converts back. */
+/* The copy_*() functions convert between host order and little-endian, in either direction. */
 static void copy_epoch(void *to, const void *from)
 {
     struct epoch e;
@@ -43,7 +43,7 @@ static void copy_given_up(void *to, const void *from)
     memcpy(to, &g, sizeof g);
 }
 
-/* For structs that have only 64-bit integers. Returns `bytes`. */
+/* Copies a struct that consists only of 64-bit integers. Returns `bytes`. */
 static size_t copy_words(void *to, const void *from, size_t bytes)
 {
     for (size_t at = 0; at < bytes; at += sizeof(uint64_t)) {
@@ -72,7 +72,7 @@ static uint16_t version_of(unsigned level)
     return level >= LEVEL_SAFE_MARKS ? PART_VERSION : PART_VERSION_PLAIN;
 }
 
-/* The size of what version 2 appends. */
+/* Returns the size of the fields that version 2 appends, or 0 for version 1. */
 static size_t tail_bytes(const struct block_index *r)
 {
     _Static_assert(sizeof r->marks + sizeof r->quarantines == 912, "layout of the part");

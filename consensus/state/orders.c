@@ -5,7 +5,7 @@
 
 _Static_assert(sizeof(struct orders) == 2984, "layout of the orders");
 
-/* Returns CLUSTER_SERVERS_MAX if the name is not there. */
+/* Returns the slot of `name` among the drained members, or CLUSTER_SERVERS_MAX if there is none. */
 static unsigned find_place(const struct orders *o, const char *name)
 {
     unsigned i = 0;
@@ -19,13 +19,16 @@ bool orders_is_drained(const struct orders *o, const char *name)
     return name[0] != '\0' && find_place(o, name) < CLUSTER_SERVERS_MAX;
 }
 
-/* A second halt changes nothing, so that it cannot hide who has ordered the first one, and why. */
+/* Only a stronger kind of halt replaces an existing halt, so that a repeated command cannot overwrite the original
+ * author and reason. */
 static enum order_effect set_halt(struct orders *o, enum halt_kind kind, const struct order_command *order,
                                   uint64_t wall_ms)
 {
     if (kind == HALT_NONE ? o->halt.kind == HALT_NONE : o->halt.kind >= kind)
         return ORDER_REDUNDANT;
-    if (o->halt.kind != HALT_PREPARED || kind != HALT_PAUSED) { /* else a resume may be on its way */
+    /* HALT_PAUSED keeps the serial of the preceding HALT_PREPARED, because a resume that names that serial may be in
+     * transit. */
+    if (o->halt.kind != HALT_PREPARED || kind != HALT_PAUSED) {
         memset(&o->halt, 0, sizeof o->halt);
         memset(o->unresumed_ids, 0, sizeof o->unresumed_ids);
     }
@@ -93,7 +96,7 @@ struct halt_drain_state orders_for_member(const struct orders *o, uint64_t raft_
     return own;
 }
 
-/* Also converts back. */
+/* Converts between host order and little-endian, in either direction. */
 static void convert(struct orders *o)
 {
     o->serial = htole64(o->serial);

@@ -10,7 +10,7 @@ bool window_init(struct payload_window *w, unsigned payloads, size_t bytes)
 
 static struct window_item *slot_at(const struct payload_window *w, unsigned i)
 {
-    unsigned at = w->first + i; /* i <= count <= limit */
+    unsigned at = w->first + i; /* The sum wraps at most once, because i <= count <= limit. */
     return &w->slots[at < w->limit ? at : at - w->limit];
 }
 

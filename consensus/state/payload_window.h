@@ -1,5 +1,6 @@
-/* The newest payloads up to the unsafe head, as references to their log entries. Its limits are a local setting, so
- * members may hold different numbers of them. A payload is released from memory once it is retained on disk. */
+/* The window: the newest payloads up to the consensus head, held as references to their log entries. Its limits are
+ * local settings, so members may hold different numbers of payloads. Once a payload is retained on disk, its item is
+ * "released": the item stays in the window, but its entry is freed. */
 #ifndef OC_CONSENSUS_STATE_PAYLOAD_WINDOW_H
 #define OC_CONSENSUS_STATE_PAYLOAD_WINDOW_H
 
@@ -14,38 +15,40 @@
 
 struct window_item {
     struct block_id block;
-    uint64_t index;        /* of its log entry */
-    struct entry *entry;   /* NULL: released */
-    const uint8_t *record; /* payload record; NULL: released, or adopted without one */
-    size_t record_len;     /* also if it is released */
+    uint64_t index;        /* The index of the block's log entry. */
+    struct entry *entry;   /* NULL if the item is released. */
+    const uint8_t *record; /* The payload record, or NULL if the item is released or was adopted without one. */
+    size_t record_len;     /* The length of the payload record, which a released item keeps. */
 };
 
 struct payload_window {
     unsigned limit;
     size_t limit_bytes;
-    unsigned first, count; /* slots in use, circular */
-    unsigned released;     /* so many of the oldest have no entry */
+    unsigned first, count; /* The slots in use, as a ring buffer. */
+    unsigned released;     /* The number of released items, which are always the oldest. */
     size_t bytes;
-    struct window_item *slots; /* limit of them */
+    struct window_item *slots; /* An array of `limit` items. */
 };
 
-/* The newest payload stays even if it is larger than `bytes`. Returns false if out of memory. */
+/* Limits the window to `payloads` items and `bytes` bytes. The newest payload is kept even if it exceeds `bytes`.
+ * Returns false if out of memory. */
 bool window_init(struct payload_window *w, unsigned payloads, size_t bytes);
 void window_destroy(struct payload_window *w);
 
-/* Appends a block, and evicts the oldest ones if a limit is reached. Takes its own reference to e, which is NULL for a
- * released block. */
+/* Appends a block, and evicts the oldest blocks if a limit is reached. The window takes its own reference to `e`. Pass
+ * NULL to append a released item. */
 void window_push(struct payload_window *w, uint64_t index, const struct proposal *p, struct entry *e);
-/* The window must not be empty. */
+/* Removes the newest item. The window must not be empty. */
 void window_drop_newest(struct payload_window *w);
-/* Releases the entry of window_oldest_held(). Returns false, and does nothing, if that is the newest item. */
+/* Releases the oldest item that still has its entry. The newest item is never released, so this function returns false
+ * if no other item is left. */
 bool window_release_oldest(struct payload_window *w);
 
 unsigned window_count(const struct payload_window *w);
-size_t window_bytes(const struct payload_window *w); /* including released payloads */
-/* The i-th oldest item; NULL past the end. Borrowed until the window changes. */
+size_t window_bytes(const struct payload_window *w); /* Includes released payloads. */
+/* Returns the i-th oldest item, or NULL past the end. The pointer is valid until the window changes. */
 const struct window_item *window_at(const struct payload_window *w, unsigned i);
-/* The oldest item that is not released; NULL: there is none. */
+/* Returns the oldest item that is not released, or NULL if there is none. */
 const struct window_item *window_oldest_held(const struct payload_window *w);
 
 #endif

@@ -43,7 +43,8 @@ static void push(struct pending_chain *c, uint64_t number, const uint8_t hash[HA
     c->has_head = true;
 }
 
-/* Keeps the blocks up to this one. If the chain does not have it, it begins anew there. */
+/* Makes the given block the head, and drops the blocks above it. If the chain does not contain the block, the chain
+ * restarts at that block. */
 static void go_to(struct pending_chain *c, uint64_t number, const uint8_t hash[HASH_SIZE])
 {
     if (pending_chain_has(c, number, hash))

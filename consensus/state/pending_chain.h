@@ -1,5 +1,6 @@
-/* The chain as it will be when the whole log is applied: the record, and over it the entries that are still pending.
- * The leader judges new payloads by it. It lives for one decision. Pure. */
+/* The chain as it will be once the whole log is applied: the block index, overlaid with the entries that are not
+ * applied yet. The leader validates new payloads against this chain, so that it can propose a block before the parent
+ * is committed. A pending chain is built for one decision and then dropped. */
 #ifndef OC_CONSENSUS_STATE_PENDING_CHAIN_H
 #define OC_CONSENSUS_STATE_PENDING_CHAIN_H
 
@@ -9,19 +10,19 @@
 
 struct pending_chain {
     const struct block_index *block_index;
-    uint64_t index_end; /* the record's blocks from this one on are no longer in the chain */
+    /* Pending entries override the indexed blocks from this number on. UINT64_MAX: none is overridden. */
+    uint64_t index_end;
     bool has_head;
-    bool has_pending_move; /* a pending entry changes something else than the newest block */
+    bool has_pending_move; /* A pending entry adopts or rewinds a head, or sets the chain ID. */
     struct block_id head;
-    unsigned count; /* of the newest blocks, which only pending entries have */
+    unsigned count; /* The number of hashes in `pending`, which ends at the head. */
     uint8_t pending[PENDING_CHAIN_BLOCKS_MAX][HASH_SIZE];
 };
 
-/* Starts with the applied state. Then call pending_chain_apply for each COMMAND entry that is not applied yet, in
- * order. */
+/* Starts from the applied state. Next, call pending_chain_apply() for each unapplied COMMAND entry, in log order. */
 void pending_chain_init(struct pending_chain *c, const struct block_index *block_index);
 enum proposal_result pending_chain_apply(struct pending_chain *c, struct entry *e);
-/* NULL when there is none. Borrowed until the next apply. */
+/* These two return NULL if the chain has no such block. The result is valid until the next pending_chain_apply(). */
 const struct block_id *pending_chain_head(const struct pending_chain *c);
 const uint8_t *pending_chain_hash(const struct pending_chain *c, uint64_t number);
 bool pending_chain_has(const struct pending_chain *c, uint64_t number, const uint8_t hash[HASH_SIZE]);

@@ -13,18 +13,18 @@ enum { FLAG_EXPECTED_VALID = 1, FLAG_KEEPS_HISTORY = 2 };
 #define MARK_BYTES 7
 #define MARK_MAX ((UINT64_C(1) << 8 * MARK_BYTES) - 1)
 
-/* All integers are little-endian. */
+/* The stored header of a proposal. All integers are little-endian. */
 struct header {
     uint32_t magic;
     uint16_t version;
     uint8_t kind, flags;
     struct block_id expected;
-    uint64_t truncate_height; /* REPLACE: the block's own; else 0 */
+    uint64_t truncate_height; /* The block's number in PROPOSAL_REPLACE, otherwise 0. */
     struct block_id block;
     uint64_t proposer;
     uint64_t record_len;
-    uint8_t reason; /* REWIND, MOVE: enum rewind_reason; else 0 */
-    /* Zero in version 1: */
+    uint8_t reason; /* An enum rewind_reason in PROPOSAL_REWIND and PROPOSAL_MOVE, otherwise 0. */
+    /* The remaining fields are zero in version 1. */
     uint8_t unacknowledged;
     uint8_t safe[MARK_BYTES], finalized[MARK_BYTES];
 };
@@ -33,7 +33,7 @@ _Static_assert(sizeof(struct evidence) == 216 && sizeof(struct chain_id) == 48, 
 
 unsigned proposal_kind_level(enum proposal_kind kind)
 {
-    switch (kind) { /* no default, so that the compiler asks for the level of a new kind */
+    switch (kind) { /* The switch has no default, so that the compiler reports a new kind that lacks a level. */
     case PROPOSAL_EXTEND:
     case PROPOSAL_REPLACE:
     case PROPOSAL_ADOPT:
@@ -54,7 +54,7 @@ struct entry *proposal_entry_new(size_t record_len)
     return entry_new(ENTRY_COMMAND, 0, PROPOSAL_HEADER_BYTES + record_len);
 }
 
-/* What follows the header in place of a record. */
+/* Returns the size of the evidence or chain ID that follows the header, or 0 if the kind has neither. */
 static size_t body_len(enum proposal_kind kind)
 {
     return kind == PROPOSAL_MOVE           ? sizeof(struct evidence)
@@ -85,7 +85,7 @@ size_t proposal_entry_record_len(const struct entry *e)
     return entry_len(e) - PROPOSAL_HEADER_BYTES;
 }
 
-/* Also converts back. */
+/* Converts between host order and little-endian, in either direction. */
 static struct block_id to_little_endian(struct block_id b)
 {
     b.number = htole64(b.number);
@@ -240,7 +240,7 @@ int proposal_check(const uint8_t *data, size_t len)
     return rc;
 }
 
-/* All zero if the entry is no proposal of this release. */
+/* Returns the entry's stored header, or all zeros if the entry is not a proposal that this release knows. */
 static struct header peek_header(struct entry *e)
 {
     struct header h = {0};
@@ -263,7 +263,9 @@ unsigned proposal_entry_level(struct entry *e)
     const struct header h = peek_header(e);
     if (h.kind == 0)
         return 1;
-    if (has_record_v2(e, &h)) /* the first block of a cluster has a proposal of version 1 at any level */
+    /* The payload record decides first, because a cluster's first block has a version 1 header at every feature
+     * level. */
+    if (has_record_v2(e, &h))
         return LEVEL_RECORD_V2;
     return le16toh(h.version) == PROPOSAL_VERSION ? LEVEL_SAFE_MARKS : proposal_kind_level((enum proposal_kind)h.kind);
 }
@@ -309,8 +311,8 @@ enum proposal_result proposal_accept(struct entry *e, const struct block_id *hea
         return PROPOSAL_ORDERS_ONLY;
     if (p->expected_valid != (head != NULL) || (head != NULL && !block_id_equal(head, &p->expected)))
         return PROPOSAL_REFUSED;
-    /* The leader has checked the parent of a replacement. Members must not: each has its own setting for how many
-     * blocks it keeps, so they could decide differently. */
+    /* The parent of a PROPOSAL_REPLACE is checked only by the leader. Members hold different numbers of older blocks,
+     * so checking that parent here could give different results. */
     if (p->kind == PROPOSAL_EXTEND && head != NULL && memcmp(p->parent_hash, head->hash, HASH_SIZE) != 0)
         return PROPOSAL_REFUSED;
     return PROPOSAL_ACCEPTED;
@@ -323,7 +325,7 @@ bool proposal_displaces(const struct proposal *p, const struct block_id *newest)
         return newest->number >= p->block.number;
     case PROPOSAL_ADOPT:
         return true;
-    case PROPOSAL_REWIND: /* a member that no longer has the block drops all */
+    case PROPOSAL_REWIND: /* A member whose window lacks the new head drops its whole window. */
     case PROPOSAL_MOVE:
         return !block_id_equal(newest, &p->block);
     default:

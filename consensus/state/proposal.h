@@ -1,8 +1,12 @@
-/* A COMMAND entry of the log proposes a new unsafe head. Its header names the new block and the head that the proposal
- * expects. The payload record follows, or the evidence. All members accept or refuse proposals by the rule below. Pure.
+/* A proposal is the content of a COMMAND entry in the Raft log. Its header names the new consensus head and the head
+ * that the leader expects it to follow. The body is a payload record, evidence, a chain ID or the orders.
  *
- *   struct entry *e = proposal_entry_new(record_len);
- *   copy the record to proposal_entry_record(e); check and judge it; proposal_entry_seal(e, &p)
+ * The leader validates a change before proposing it (consensus/rules). When the entry is applied, a member only checks
+ * that the expected head is still the head, like a compare-and-swap (proposal_accept()). That check uses no local
+ * setting, so all members compute the same head.
+ *
+ * To build an entry, call proposal_entry_new(), copy the payload record to proposal_entry_record(), validate the
+ * payload, and call proposal_entry_seal().
  */
 #ifndef OC_CONSENSUS_STATE_PROPOSAL_H
 #define OC_CONSENSUS_STATE_PROPOSAL_H
@@ -18,85 +22,87 @@
 
 #define PROPOSAL_MAGIC 0x50434f31u
 #define PROPOSAL_VERSION 2
-#define PROPOSAL_VERSION_WITHOUT_MARKS 1 /* below level 5, and for orders */
+#define PROPOSAL_VERSION_WITHOUT_MARKS 1 /* Written below feature level 5, and for orders. */
 #define PROPOSAL_HEADER_BYTES 128
 
 enum proposal_kind {
-    PROPOSAL_EXTEND = 1,   /* on top of the expected head, or the very first */
-    PROPOSAL_REPLACE,      /* drop all blocks from this height on, then add this one */
-    PROPOSAL_ADOPT,        /* drop all blocks, then make this one the head; may have no record */
-    PROPOSAL_REWIND,       /* drop all blocks above this one, for the reason given; has no record */
-    PROPOSAL_MOVE,         /* the same with evidence. The block may also be above the head */
-    PROPOSAL_SET_CHAIN_ID, /* says which chain this is, and leaves the head alone */
-    PROPOSAL_ORDERS,       /* has the standing orders; names no block and expects none */
+    PROPOSAL_EXTEND = 1,   /* Appends a block to the expected head, or sets the first head. */
+    PROPOSAL_REPLACE,      /* Drops all blocks from the new block's height on, and appends it. */
+    PROPOSAL_ADOPT,        /* Drops all blocks, and makes the new block the head. The payload is optional. */
+    PROPOSAL_REWIND,       /* Drops all blocks above the new head, for `reason`. It has no payload. */
+    PROPOSAL_MOVE,         /* Rewinds the head or adopts a higher one, and stores the evidence. */
+    PROPOSAL_SET_CHAIN_ID, /* Stores the chain ID and the marks. The head does not change. */
+    PROPOSAL_ORDERS,       /* Stores the orders. It names neither a block nor an expected head. */
 };
 
-/* The level that all members must have before this kind is proposed (see level.h). */
+/* Returns the feature level that all members must support before this kind is proposed (level.h). */
 unsigned proposal_kind_level(enum proposal_kind kind);
 
 struct proposal {
     enum proposal_kind kind;
-    bool expected_valid; /* false: "no head yet" is expected */
+    bool expected_valid; /* False if the proposal expects that there is no head yet. */
     struct block_id expected;
-    struct block_id block;     /* what the head will be */
-    uint64_t proposer;         /* raft id */
-    enum rewind_reason reason; /* only for REWIND and MOVE */
-    struct evidence evidence;  /* only for MOVE */
-    struct chain_id chain;     /* only for NAME_CHAIN; may be unknown */
-    /* Version 2 adds the following. They fit into the header, so that they cost no disk write of their own. */
-    bool has_marks; /* selects version 2 */
+    struct block_id block;     /* The new head. */
+    uint64_t proposer;         /* The Raft ID of the leader that proposed the entry. */
+    enum rewind_reason reason; /* Set only in PROPOSAL_REWIND and PROPOSAL_MOVE. */
+    struct evidence evidence;  /* Set only in PROPOSAL_MOVE. */
+    struct chain_id chain;     /* Set only in PROPOSAL_SET_CHAIN_ID, where it may be all zero. */
+    /* Version 2 adds the next four fields. They fit into the header, so the marks need no disk write of their own. */
+    bool has_marks; /* Whether the entry is written in version 2. */
     struct safe_marks marks;
-    bool keeps_history;     /* MOVE: the block descends from the indexed blocks below it */
-    uint8_t unacknowledged; /* MOVE: how many of the newest blocks were committed, but never acknowledged */
-    /* These come from the record. */
-    uint8_t parent_hash[HASH_SIZE]; /* all zero without a record */
+    bool keeps_history;     /* PROPOSAL_MOVE only: the new head descends from the indexed blocks below it. */
+    uint8_t unacknowledged; /* PROPOSAL_MOVE only: how many of the newest blocks were never acknowledged. */
+    /* proposal_decode() derives the remaining fields from the payload record. */
+    uint8_t parent_hash[HASH_SIZE]; /* All zero if there is no payload record. */
     struct l1_origin origin;
-    const uint8_t *record; /* NULL when record_len is 0 */
-    size_t record_len;     /* never 0 for EXTEND and REPLACE */
+    const uint8_t *record; /* The payload record, or NULL if `record_len` is 0. */
+    size_t record_len;     /* Never 0 in PROPOSAL_EXTEND and PROPOSAL_REPLACE. */
 };
 
-/* NULL: out of memory, or the record is too large. */
+/* Allocates an entry for a payload record of this length. Returns NULL if out of memory, or if the record is too
+ * large. */
 struct entry *proposal_entry_new(size_t record_len);
-/* The same for a kind of proposal without a record. */
+/* Allocates an entry for a kind of proposal that has no payload record. Returns NULL if out of memory. */
 struct entry *proposal_entry_new_bare(enum proposal_kind kind);
-/* The same for PROPOSAL_ORDERS. */
+/* Allocates an entry for PROPOSAL_ORDERS, and writes its body. Returns NULL if out of memory. */
 struct entry *proposal_entry_new_orders(const struct orders *orders);
 uint8_t *proposal_entry_record(struct entry *e);
 size_t proposal_entry_record_len(const struct entry *e);
-/* Writes all but the record. */
+/* Writes the header, and the evidence or chain ID if the kind has one. The payload record is left as it is. */
 void proposal_entry_seal(struct entry *e, const struct proposal *p);
 
-/* Checks everything but the payload's contents. ret_proposal borrows `data`. Returns 0, OC_EVERSION if a later version
- * may understand the entry, or OC_ECORRUPT if no version does. So if you change what the fields of a known kind mean,
- * raise PROPOSAL_VERSION. */
+/* Decodes and validates a proposal, except for its transactions. `ret_proposal` points into `data`. Returns 0,
+ * OC_EVERSION if a later release may understand the entry, or OC_ECORRUPT if no release does. Members skip corrupt
+ * entries, so raise PROPOSAL_VERSION whenever the fields of a known kind change their meaning. */
 int proposal_decode(const uint8_t *data, size_t len, struct proposal *ret_proposal);
-/* The same for another member's entry. Also checks the payload's transactions. */
+/* Validates an entry from another member, including its transactions. Returns the same codes as proposal_decode(). */
 int proposal_check(const uint8_t *data, size_t len);
 
-/* The level that this entry belongs to, by its headers alone; 1 if it is no proposal of this release. */
+/* Returns the feature level that the entry requires, from its headers alone, or 1 if it is not a known proposal. */
 unsigned proposal_entry_level(struct entry *e);
-/* Whether it is a proposal about the head, or may be one. */
+/* Returns true for every COMMAND entry except an orders proposal. */
 bool proposal_entry_may_change_head(struct entry *e);
-/* Returns false if the entry has something else. */
+/* Decodes the orders in an entry. Returns false if the entry is not a valid orders proposal. */
 bool proposal_read_orders(struct entry *e, struct orders *ret_orders);
 
-/* Whether these bytes are a proposal that only a later release understands. If so, ret_text names its version. */
+/* Returns whether `data` is a proposal that only a later release understands. If so, `ret_text` names its version. */
 bool proposal_is_too_new(const uint8_t *data, size_t len, char ret_text[TEXT_SIZE]);
 
 enum proposal_result {
-    PROPOSAL_ACCEPTED,    /* the head is now this block */
-    PROPOSAL_REFUSED,     /* the head is not the expected one: nothing changes */
-    PROPOSAL_ORDERS_ONLY, /* valid, but not about the head */
-    PROPOSAL_INVALID,     /* not a proposal of any version: nothing changes on any member */
-    PROPOSAL_TOO_NEW,     /* from a later version: this member cannot apply it, but others may */
+    PROPOSAL_ACCEPTED,    /* The proposal's block becomes the head. */
+    PROPOSAL_REFUSED,     /* The proposal does not fit the current head, so nothing changes. */
+    PROPOSAL_ORDERS_ONLY, /* The entry holds valid orders, and the head does not change. */
+    PROPOSAL_INVALID,     /* The entry is corrupt, so every member skips it. */
+    PROPOSAL_TOO_NEW,     /* This release cannot apply the entry, but members of a later release may. */
 };
 
-/* What an entry does to a chain that ends in `head` (NULL: no head yet). It depends on nothing else, so all members
- * decide alike. */
+/* Decides what an entry does to a chain that ends in `head`, which is NULL if there is no head yet. The result depends
+ * only on these two arguments, so it is the same on all members. */
 enum proposal_result proposal_accept(struct entry *e, const struct block_id *head, struct proposal *ret_proposal);
-/* Whether an accepted proposal removes this block, which is the newest of the chain. */
+/* Returns whether an accepted proposal removes `newest`, the newest block of the window. */
 bool proposal_displaces(const struct proposal *p, const struct block_id *newest);
-/* Whether it adds its block when those are removed. is_empty: no block is left. */
+/* Returns whether an accepted proposal appends its block to the window, once the displaced blocks are removed.
+ * `is_empty` says whether the window is empty at that point. */
 bool proposal_adds_block(const struct proposal *p, bool is_empty);
 
 #endif

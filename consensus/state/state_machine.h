@@ -1,5 +1,5 @@
-/* The replicated state machine. Applying the log yields the block index up to the unsafe head, the newest payloads,
- * and the halts and drains. proposal_accept() decides which entries take effect. */
+/* The replicated state machine. Applying the log yields the block index, the window of the newest payloads, and the
+ * orders (halts and drains). proposal_accept() decides which entries take effect. */
 #ifndef OC_CONSENSUS_STATE_STATE_MACHINE_H
 #define OC_CONSENSUS_STATE_STATE_MACHINE_H
 
@@ -12,31 +12,34 @@ struct state_machine {
     struct payload_window window;
     struct block_index *block_index;
     struct orders orders;
-    struct entry *orders_entry; /* NULL: there was none */
+    struct entry *orders_entry; /* The newest orders entry, which snapshots include, or NULL. */
 };
 
-/* The arguments limit the window. payloads: 1 to WINDOW_PAYLOADS_MAX. NULL: out of memory. */
+/* Creates an empty state whose window holds at most `payloads` items (1 to WINDOW_PAYLOADS_MAX) and `bytes` bytes.
+ * Returns NULL if out of memory. */
 struct state_machine *state_new(unsigned payloads, size_t bytes);
-void state_free(struct state_machine *sm); /* accepts NULL */
+void state_free(struct state_machine *sm); /* Accepts NULL. */
 
-/* Applies one COMMAND entry; takes its own reference when it keeps the entry. */
+/* Applies one COMMAND entry. The state takes its own reference if it keeps the entry. */
 enum proposal_result state_apply(struct state_machine *sm, uint64_t index, struct entry *e);
-/* Replaces the halts and drains with those of this entry. Returns false if it has none. */
+/* Replaces the orders with those in `e`. Returns false if `e` is not a valid orders entry. */
 bool state_set_orders(struct state_machine *sm, struct entry *e);
 
-/* Borrowed until the next restore. */
+/* The block index is valid until the next state_snapshot_restore(). */
 struct block_index *state_block_index(const struct state_machine *sm);
-/* All zero before the first. Borrowed until the next apply or restore. */
+/* Returns the orders, which are all zero before the first orders entry. The next apply or restore may change them. */
 const struct orders *state_orders(const struct state_machine *sm);
-/* NULL when there is none yet. Borrowed until the next apply or restore. */
+/* Returns the consensus head, or NULL if there is none yet. The pointer is valid until the next apply or restore. */
 const struct block_id *state_head(const struct state_machine *sm);
-/* Whether the window and the block index have the same head. */
+/* Returns whether the window and the block index have the same head. */
 bool state_is_consistent(const struct state_machine *sm);
 
-/* See window_release_oldest(). Below level 3 it returns false, because a snapshot needs all payloads. */
+/* Calls window_release_oldest(). Below feature level 3, it returns false instead, because snapshots of those levels
+ * contain all payloads of the window. */
 bool state_release_oldest(struct state_machine *sm);
 
-/* The block that an entry with this start holds, if any. Nothing is checked (see storage_peek_fn). */
+/* Reads the block's number and hash from the first `len` bytes of an entry, without validating them (storage_peek_fn).
+ * Returns false if the entry holds no payload record. */
 bool state_peek_block(const uint8_t *start, size_t len, struct block_id *ret_block);
 
 #endif

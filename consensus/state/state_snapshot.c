@@ -1,6 +1,10 @@
-/* The first part is a head with one item for each block of the window, oldest first. From version 3 on, the record of
- * the chain comes next, and from version 4 on the newest entry with orders. Then there is one part for each item that
- * is not released: the payload of its entry (proposal header and record). All integers are little-endian. */
+/* A snapshot consists of these parts, with little-endian integers:
+ *
+ * 1. A header, followed by one item for each block of the window, oldest first.
+ * 2. From version 3 on, the block index.
+ * 3. From version 4 on, the newest orders entry.
+ * 4. For each window item that is not released, the content of its log entry (proposal header and payload record).
+ */
 #include "consensus/state/state_snapshot.h"
 
 #include "consensus/entries/level.h"
@@ -17,14 +21,14 @@
 
 struct head_item {
     uint64_t index;
-    uint32_t bytes, crc; /* of the entry. Released: crc is 0 */
+    uint32_t bytes, crc; /* The size and checksum of the log entry. The checksum is 0 for a released item. */
 };
 
 struct head {
     uint32_t magic;
     uint16_t version, zero;
     uint32_t count;
-    uint32_t crc; /* of all items; the seed is their count */
+    uint32_t crc; /* The checksum of all items, seeded with `count`. */
 };
 _Static_assert(sizeof(struct head_item) == 16 && sizeof(struct head) == 16, "layout of the head");
 _Static_assert(WINDOW_PAYLOADS_MAX + 2 < SNAPSHOT_PARTS_MAX && WINDOW_PAYLOADS_MAX <= BLOCK_INDEX_BLOCKS_MIN &&
@@ -33,7 +37,8 @@ _Static_assert(WINDOW_PAYLOADS_MAX + 2 < SNAPSHOT_PARTS_MAX && WINDOW_PAYLOADS_M
                        SNAPSHOT_MAX_BYTES,
                "every window fits into a snapshot");
 
-/* Where the items begin that the record has. A faulty leader may have replaced a block by one with another parent. */
+/* Returns the position from which all window items are in the block index. Older items are left out of the snapshot.
+ * They exist only if a faulty leader replaced a block with one that has another parent, which restarts the index. */
 static unsigned first_recorded(const struct state_machine *sm)
 {
     unsigned first = sm->window.count;
@@ -65,7 +70,7 @@ static struct entry *make_head(const struct state_machine *sm, unsigned first, u
     return e;
 }
 
-/* Takes over the reference. */
+/* Adds `part` to the snapshot, and drops the caller's reference. A NULL part yields -ENOMEM. */
 static int add_new_part(struct snapshot *s, struct entry *part)
 {
     int rc = part != NULL ? snapshot_add_part(s, part) : -ENOMEM;
@@ -88,7 +93,7 @@ int state_snapshot_save(const struct state_machine *sm, struct snapshot *s)
     return rc;
 }
 
-/* Returns 0 if the part is no head. */
+/* Returns the snapshot version, or 0 if `part` does not begin with a snapshot header. */
 static unsigned version_of(struct entry *part)
 {
     struct head head;
@@ -104,14 +109,14 @@ unsigned state_snapshot_level(const struct snapshot *s)
     return version < LEVEL_RETAINED_PAYLOADS ? LEVEL_COMMON : (unsigned)min_u64(version, STATE_SNAPSHOT_VERSION);
 }
 
-/* How many parts come before those of the items. */
+/* Returns how many parts precede the window's entries. */
 static unsigned count_leading_parts(const struct snapshot *s)
 {
     unsigned level = state_snapshot_level(s);
     return 1u + (level >= LEVEL_RETAINED_PAYLOADS) + (level >= LEVEL_ORDERS);
 }
 
-/* Checks the head against the parts. Returns the number of items or a negative code. */
+/* Validates the snapshot's header against its parts. Returns the number of window items, or a negative error code. */
 static int check_head(const struct snapshot *s)
 {
     struct head head;
@@ -142,7 +147,8 @@ static struct head_item item_of(const struct snapshot *s, unsigned i)
     return (struct head_item){.index = le64toh(item.index), .bytes = le32toh(item.bytes), .crc = le32toh(item.crc)};
 }
 
-/* Checks that the part is the item's, and that it can follow the window's head. */
+/* Decodes the entry `e`, after checking that it matches `item`. The entry must also follow the window's newest
+ * block. */
 static int decode_part(const struct state_machine *sm, const struct head_item *item, struct entry *e,
                        struct proposal *p)
 {
@@ -158,7 +164,7 @@ static int decode_part(const struct state_machine *sm, const struct head_item *i
     return p->kind < PROPOSAL_ADOPT && p->block.number == before->number + 1 && linked ? 0 : OC_ECORRUPT;
 }
 
-/* The record gets only what the payloads tell. */
+/* Restores a snapshot that has no block index. The index is rebuilt from the window's payloads. */
 static int restore_plain(struct state_machine *sm, const struct snapshot *s, unsigned count)
 {
     for (unsigned i = 0; i < count; i++) {
@@ -185,7 +191,8 @@ static int restore_with_record(struct state_machine *sm, const struct snapshot *
     const bool has_orders = state_snapshot_level(s) >= LEVEL_ORDERS;
     if (block_index_level(record) != state_snapshot_level(s) || (has_orders && !state_set_orders(sm, s->parts[2])))
         return OC_ECORRUPT;
-    if (head == NULL) /* orders may come before the first block */
+    /* A snapshot without blocks is valid only if it holds orders, which may precede the first block. */
+    if (head == NULL)
         return has_orders && count == 0 ? 0 : OC_ECORRUPT;
     if (count == 0 || head->number - block_index_first(record) < count - 1)
         return OC_ECORRUPT;
@@ -231,7 +238,7 @@ int state_snapshot_check(const struct state_machine *sm, const struct snapshot *
     if (scratch == NULL)
         return -ENOMEM;
     int rc = state_snapshot_restore(scratch, s);
-    /* A cluster that has a head never loses it, nor does it go back to earlier orders. */
+    /* A later snapshot cannot lack a head that this member already has, or hold older orders. */
     if (rc == 0 && ((sm->window.count > 0 && scratch->window.count == 0) || scratch->orders.serial < sm->orders.serial))
         rc = OC_ECORRUPT;
     uint64_t before = 0;

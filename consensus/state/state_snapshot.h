@@ -5,20 +5,23 @@
 #include "consensus/entries/snapshot.h"
 #include "consensus/state/state_machine.h"
 
-#define STATE_SNAPSHOT_VERSION 5               /* from 3 on, a snapshot has the number of its level */
-#define STATE_SNAPSHOT_VERSION_WITHOUT_INDEX 2 /* below level 3: all payloads, and no block index */
+#define STATE_SNAPSHOT_VERSION 5 /* From 3 on, a snapshot's version equals its feature level. */
+/* The version below feature level 3, which holds all payloads of the window. */
+#define STATE_SNAPSHOT_VERSION_WITHOUT_INDEX 2
 
 /* Adds the whole state to an empty snapshot, with references to the entries. Returns 0, OC_ERANGE or -ENOMEM. */
 int state_snapshot_save(const struct state_machine *sm, struct snapshot *s);
-/* The level that it belongs to; LEVEL_COMMON if it is that or a lower one. */
+/* Returns the feature level that the snapshot requires, but at least LEVEL_COMMON. */
 unsigned state_snapshot_level(const struct snapshot *s);
 /* Replaces the state with the snapshot's, and takes references to its parts. On error nothing changes. Returns 0,
  * OC_ECORRUPT, OC_EVERSION or -ENOMEM. */
 int state_snapshot_restore(struct state_machine *sm, const struct snapshot *s);
-/* Whether another member's snapshot can be restored, and can follow this state. Returns the same codes. */
+/* Checks that another member's snapshot can be restored, and is a possible successor of the state in `sm`. Returns the
+ * same codes as state_snapshot_restore(). */
 int state_snapshot_check(const struct state_machine *sm, const struct snapshot *s);
 
-/* Whether only a later release understands this log entry or part of a snapshot. If so, ret_text names its version. */
+/* Returns whether only a later release understands this log entry or snapshot part. If so, `ret_text` names its
+ * version. */
 bool state_is_too_new(struct entry *e, char ret_text[TEXT_SIZE]);
 
 #endif

@@ -1,5 +1,6 @@
-/* What a member knows about the chain and about L1, and what consensus makes of it. Members report facts and never
- * conclusions: consensus/rules/validate_head_move.h draws those. In all of these structs, zero means "not known". */
+/* What a member observes about the chain and about L1, and the conclusions that consensus draws from those
+ * observations. Members report only facts, and consensus/rules evaluates them. In all of these structs, zero means
+ * unknown. */
 #ifndef OC_SHARED_PROTO_CHAIN_FACTS_H
 #define OC_SHARED_PROTO_CHAIN_FACTS_H
 
@@ -26,12 +27,12 @@ static inline bool hash_is_known(const uint8_t hash[HASH_SIZE])
     return memcmp(hash, NONE, HASH_SIZE) != 0;
 }
 
-/* Consecutive block numbers, both inclusive. */
+/* A range of block numbers, including both ends. */
 struct block_range {
     uint64_t first, last;
 };
 
-/* Which chain it is. */
+/* Identifies a chain by its L1 and L2 chain IDs and its L2 genesis hash. */
 struct chain_id {
     uint64_t l1_id, l2_id;
     uint8_t genesis[HASH_SIZE];
@@ -42,83 +43,90 @@ static inline bool chain_id_is_known(const struct chain_id *c)
     return c->l2_id != 0;
 }
 
-/* A chain that is not known differs from none. */
+/* Returns true only if both chains are known and are different. */
 static inline bool chain_id_differs(const struct chain_id *a, const struct chain_id *b)
 {
     return chain_id_is_known(a) && chain_id_is_known(b) && memcmp(a, b, sizeof *a) != 0;
 }
 
-/* L1 as one source shows it. An origin is an L1 block that blocks of this chain build on. */
+/* A view of L1 from one source (--l1.rpc or op-node), compared with the L1 origins of the committed chain. */
 struct l1_view {
     struct block_id head;
-    uint8_t parent_hash[HASH_SIZE];      /* of the head */
-    struct block_id confirmed;           /* the newest origin that it has */
-    struct block_id replaced;            /* the origin after that one, if it has another block there … */
-    uint8_t replacement_hash[HASH_SIZE]; /* … and that block */
+    uint8_t parent_hash[HASH_SIZE];      /* The parent hash of `head`. */
+    struct block_id confirmed;           /* The newest origin that the source has on its L1 chain. */
+    struct block_id replaced;            /* The origin after `confirmed`, if the source has another block there. */
+    uint8_t replacement_hash[HASH_SIZE]; /* The hash that the source has in place of `replaced`. */
 };
 
 enum l1_endpoint {
-    L1_ENDPOINT_NONE,        /* the member has no --l1.rpc */
-    L1_ENDPOINT_UNREACHABLE, /* no recent answer */
-    L1_ENDPOINT_OTHER_CHAIN, /* its chain id is wrong, or it has none of the origins */
+    L1_ENDPOINT_NONE,        /* The member has no --l1.rpc. */
+    L1_ENDPOINT_UNREACHABLE, /* The endpoint has not answered recently. */
+    L1_ENDPOINT_OTHER_CHAIN, /* The endpoint has the wrong chain ID, or none of the chain's origins. */
     L1_ENDPOINT_OK,
     L1_ENDPOINT_COUNT
 };
 
 struct chain_facts {
-    struct chain_id chain;     /* that op-node follows */
-    uint64_t node_id;          /* a checksum of op-node's peer id */
-    struct block_id finalized; /* op-node's finalized_l2 */
-    struct block_id ancestor;  /* of op-node's head, at the height that consensus has asked for */
-    struct block_id invalid;   /* op-node says that the hash of this block does not match its contents */
-    struct l1_view node_l1;    /* from the L1 heads that op-node has seen without a break or a skip */
-    uint64_t l1_reorg_number;  /* where one of op-node's L1 heads has last contradicted an earlier one */
-    uint64_t endpoint_state;   /* enum l1_endpoint */
-    uint64_t endpoint_id;      /* the chain id that --l1.rpc answers */
-    struct l1_view endpoint;   /* only with L1_ENDPOINT_OK */
+    struct chain_id chain;     /* The chain that op-node follows. */
+    uint64_t node_id;          /* A checksum of op-node's peer ID, which reveals a shared op-node. */
+    struct block_id finalized; /* op-node's finalized_l2. */
+    struct block_id ancestor;  /* The ancestor of op-node's unsafe head at msg_question.ancestor_number. */
+    struct block_id invalid;   /* A block whose hash, according to op-node, does not match its contents. */
+    struct l1_view node_l1;    /* The view from op-node's latest unbroken sequence of L1 heads. */
+    uint64_t l1_reorg_number;  /* The number of the last L1 head of op-node that contradicted an earlier one. */
+    uint64_t endpoint_state;   /* An enum l1_endpoint. */
+    uint64_t endpoint_id;      /* The chain ID that --l1.rpc reports. */
+    struct l1_view endpoint;   /* The view from --l1.rpc, which is valid only with L1_ENDPOINT_OK. */
 };
 
 /* How far an op-node has derived the chain from L1. */
 struct derivation_report {
-    /* local_safe_l2. With interop, safe_l2 also waits for other chains, but op-node reorgs by this head. */
+    /* op-node's local_safe_l2. With interop, safe_l2 also waits for other chains, but op-node reorgs according to this
+     * head. */
     struct block_id local_safe;
-    uint64_t current_l1; /* the L1 block that it is reading; 0 while it resets or its execution client syncs */
+    uint64_t current_l1; /* The L1 block being derived, or 0 while op-node resets or its execution client syncs. */
 };
 
-/* More about --l1.rpc, for operators. No decision depends on it. */
+/* Further details about --l1.rpc: the timestamp of its head, and whether it is rate-limited. */
 struct endpoint_report {
     uint64_t head_timestamp;
-    /* If the last request exceeded a rate limit or quota: its JSON-RPC error code, or else its HTTP status. */
+    /* If the last request exceeded a rate limit or quota, this is its JSON-RPC error code or, failing that, its HTTP
+     * status. */
     int64_t quota_code;
 };
 
-/* Margins in L1 blocks are chosen for Ethereum. On a faster L1, they must last as long as this many seconds a block. */
+/* Ethereum's block time. Margins are given in Ethereum blocks, and this constant converts them to time for a faster
+ * L1. */
 #define L1_SLOT_S UINT64_C(12)
-/* Ethereum is normally final after 96 blocks at most. */
+/* The margin for L1 finality. An Ethereum block is normally final after at most 96 more blocks. */
 #define L1_FINALITY_BLOCKS 128
 
-/* How many origins a reorg may remove: the same time at four L1 blocks a second. They do not fit into one message, so
- * a question names the newest ones, and one per stride of the older ones. */
+/* The deepest L1 reorg that can be proved, in origins: the duration of L1_FINALITY_BLOCKS at four L1 blocks per second.
+ * These origins do not fit into one message, so struct msg_question lists the newest ones and one per stride of the
+ * rest. */
 #define ORIGINS_DEPTH_MAX (L1_FINALITY_BLOCKS * L1_SLOT_S * 4)
 #define ORIGINS_NEWEST_MAX L1_FINALITY_BLOCKS
 #define ORIGINS_STRIDE 64
 #define ORIGINS_OLDER_MAX (ORIGINS_DEPTH_MAX / ORIGINS_STRIDE + ORIGINS_STRIDE)
 
-/* What consensus wants to know from healthd. */
+/* What consensus asks healthd to look up. healthd answers in the struct chain_facts of its health reports. */
 struct msg_question {
-    uint64_t ancestor_number;   /* see chain_facts.ancestor; 0: none */
-    uint64_t l1_id;             /* of the chain */
-    uint64_t l1_number;         /* the highest L1 head that any member has */
-    uint64_t reorg_fingerprint; /* changes with each new sign of a reorg: then ask the endpoint again */
-    uint64_t suspects_reorg;    /* a decision may be waiting for the endpoint, so the request budget does not apply */
+    uint64_t ancestor_number; /* The height for chain_facts.ancestor, or 0 if none is needed. */
+    uint64_t l1_id;           /* The L1 chain ID of the cluster's chain. */
+    uint64_t l1_number;       /* The highest L1 head that any member has. */
+    /* Changes with each new sign of an L1 reorg, which makes healthd query --l1.rpc again. */
+    uint64_t reorg_fingerprint;
+    uint64_t suspects_reorg; /* A rewind may be waiting for --l1.rpc, so the request budget does not apply. */
     uint64_t first_origin, origin_count;
-    uint8_t origins[ORIGINS_NEWEST_MAX][HASH_SIZE]; /* the newest ones of the chain, oldest first */
-    /* Ascending. The stride of the origin that the endpoint last confirmed is complete: a deep reorg begins there. */
+    /* The hashes of the chain's newest origins, from `first_origin` on. */
+    uint8_t origins[ORIGINS_NEWEST_MAX][HASH_SIZE];
+    /* Older origins in ascending order, one per ORIGINS_STRIDE. The stride that contains the endpoint's last confirmed
+     * origin is listed completely, because a deep reorg begins there. */
     uint64_t older_count;
     struct block_id older[ORIGINS_OLDER_MAX];
 };
 
-/* ---- conclusions ---- */
+/* ---- Conclusions of consensus ---- */
 
 /* The highest blocks that the op-nodes of a quorum have reported as safe and as finalized. */
 struct safe_marks {
@@ -127,45 +135,48 @@ struct safe_marks {
 
 #define QUARANTINES_MAX 16
 
-/* Blocks that an operator has discarded. Their payloads stay on disk while the retention cap leaves room. */
+/* A range of blocks that were discarded by an operator or by --raft.drop-refused-blocks. Their payloads stay on disk as
+ * long as the retention cap allows. */
 struct quarantine {
     struct block_range blocks;
     uint8_t last_hash[HASH_SIZE];
-    uint64_t index; /* of the log entry that discarded them; 0: the slot is unused */
+    uint64_t index; /* The index of the log entry that discarded the blocks, or 0 in an unused slot. */
 };
 
-/* These numbers are stored in the log. */
+/* What justified a move of the consensus head. `lost` and `found` are the fields of struct evidence. The values are
+ * stored in the log. */
 enum evidence_kind {
     EVIDENCE_NONE,
-    EVIDENCE_L1_HASH,    /* a majority has `found` in place of the origin `replaced` */
-    EVIDENCE_NEW_ORIGIN, /* a majority shares an L1 head, on which the sequencer builds on `found` in place of
-                            `replaced` */
-    EVIDENCE_REWOUND, /* a majority shares the L1 head `found`, and has left all blocks from the origin `replaced` on */
-    EVIDENCE_DERIVED, /* a majority has derived `found` from L1, and it does not lead to or from the block `replaced` */
-    EVIDENCE_BAD_HASH, /* a majority says that the hash of the block `replaced` does not match its contents */
-    EVIDENCE_REFUSED,  /* a majority does not take the block `replaced`, and --raft.drop-refused-blocks is set */
+    EVIDENCE_L1_HASH, /* A quorum has the L1 block `found` in place of the origin `lost`. */
+    /* A quorum shares the sequencer's L1 head, and the sequencer uses `found` in place of `lost`. */
+    EVIDENCE_NEW_ORIGIN,
+    EVIDENCE_REWOUND,  /* A quorum shares the L1 head `found`, and rewound to before the origin `lost`. */
+    EVIDENCE_DERIVED,  /* A quorum has derived `found` from L1, on another branch than the block `lost`. */
+    EVIDENCE_BAD_HASH, /* A quorum reports that the hash of the block `lost` does not match its contents. */
+    EVIDENCE_REFUSED,  /* A quorum rejects the block `lost`, and --raft.drop-refused-blocks is set. */
     EVIDENCE_OPERATOR,
-    EVIDENCE_DESCENDS, /* the witnesses have `found`, which builds on the head: no block goes */
+    EVIDENCE_DESCENDS, /* The block `found` descends from the consensus head, so nothing is discarded. */
     EVIDENCE_KIND_COUNT
 };
 
-/* Why the head moved without a commit. */
+/* Why the consensus head moved without a commit. The log entry of the move stores this struct. */
 struct evidence {
-    uint32_t kind;   /* enum evidence_kind */
-    uint32_t voters; /* how many the cluster had */
+    uint32_t kind;   /* An enum evidence_kind. */
+    uint32_t voters; /* The number of configured voters at the time. */
     struct block_id lost, found;
-    uint64_t attesting_voters[CLUSTER_SERVERS_MAX]; /* their raft ids; then zeros */
+    /* Raft IDs, followed by zeros. JSON calls these voters `witnesses`. */
+    uint64_t attesting_voters[CLUSTER_SERVERS_MAX];
 };
 
-/* Where an op-node's head is, by the record of the chain and by what the members report. */
+/* The position of an op-node's unsafe head relative to the committed chain (consensus/rules/head_position.h). */
 enum head_position {
-    POSITION_ON_CHAIN, /* at the head, below it, or on a block that consensus has not heard of yet */
-    POSITION_REWOUND, /* it went back to the end of an epoch, and nothing shows yet whether L1 still has the next one */
-    POSITION_REWOUND_BELOW_INDEX, /* as IN_DOUBT, but below the record: a new block there would show nothing */
-    POSITION_BELOW_ORPHANED,      /* it is below blocks that must go */
-    POSITION_ON_ORPHANED,         /* on a block that must go, and has not gone yet */
-    POSITION_ON_DISCARDED,        /* on a block that was given up because of L1 */
-    POSITION_DIVERGED, /* on one that was given up for another reason, or on another block than the chain has there */
+    POSITION_ON_CHAIN,            /* On the committed chain, ahead of it, or not known to be anywhere else. */
+    POSITION_REWOUND,             /* Rewound to the end of an epoch, with no evidence yet about the next origin. */
+    POSITION_REWOUND_BELOW_INDEX, /* Rewound to a block whose successor has no indexed origin to compare with. */
+    POSITION_BELOW_ORPHANED,      /* Already off the orphaned blocks, whose rewind is not committed yet. */
+    POSITION_ON_ORPHANED,         /* On an orphaned block whose rewind is not committed yet. */
+    POSITION_ON_DISCARDED,        /* On a block that was discarded because of L1. */
+    POSITION_DIVERGED,            /* On a block that was discarded for another reason, or on another branch. */
 };
 
 #endif

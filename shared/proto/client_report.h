@@ -1,19 +1,19 @@
-/* What healthd reports about the kind of client, and about replaying blocks to it. */
+/* What healthd reports about the kind of consensus client, and about problems with replaying blocks to it. */
 #ifndef OC_SHARED_PROTO_CLIENT_REPORT_H
 #define OC_SHARED_PROTO_CLIENT_REPORT_H
 
 #include "shared/proto/chain_facts.h"
 
-/* What keeps op-node from going on, until it is restarted or an operator acts. */
+/* A fault that stops op-node until it is restarted or an operator intervenes. JSON calls this `trouble`. */
 enum client_fault {
     CLIENT_FAULT_NONE,
-    CLIENT_FAULT_WEDGED,       /* it has answered neither of two stops: its sequencer holds on to a block */
-    CLIENT_FAULT_NO_HEAD,      /* it has no head, and consensus has no block that would give it one */
-    CLIENT_FAULT_TOO_LARGE,    /* it lacks a block that does not fit into a request */
-    CLIENT_FAULT_BLOCK_UNSEEN, /* its execution client has got that block by the Engine API, but op-node does not look
-                                  there */
-    CLIENT_FAULT_STUCK,        /* it has got blocks, and has not moved: see QUIRK_RETRIES_FOREVER */
-    CLIENT_FAULT_GAP,          /* its execution client lacks the blocks below its head, and does not get them */
+    CLIENT_FAULT_WEDGED,    /* Two stop calls went unanswered, because the sequencer is blocked on a block. */
+    CLIENT_FAULT_NO_HEAD,   /* op-node has no head, and consensus has no block that would give it one. */
+    CLIENT_FAULT_TOO_LARGE, /* op-node lacks a block that is too large for a request. */
+    /* The execution client got such a block over the Engine API, but op-node has not noticed. */
+    CLIENT_FAULT_BLOCK_UNSEEN,
+    CLIENT_FAULT_STUCK, /* op-node accepted replayed blocks, but its head has not moved. */
+    CLIENT_FAULT_GAP,   /* The execution client lacks blocks below op-node's head, and cannot be given them. */
     CLIENT_FAULT_COUNT
 };
 
@@ -22,21 +22,21 @@ enum engine_state { ENGINE_UNCHECKED, ENGINE_OK, ENGINE_UNREACHABLE, ENGINE_UNAU
 
 struct hard_fork {
     char name[32];
-    uint64_t time_s; /* of its activation; 0: there is no such fork */
+    uint64_t time_s; /* The activation time, or 0 if there is no such fork. */
 };
 
 struct client_report {
-    uint32_t kind;  /* enum client_kind; CLIENT_AUTO: not asked yet */
-    uint32_t fault; /* enum client_fault */
-    /* op-node has no head, or one that its execution client lacks. Blocks from this one on would help. 0: not so. */
+    uint32_t kind;  /* An enum client_kind, which is CLIENT_AUTO until the client is identified. */
+    uint32_t fault; /* An enum client_fault. */
+    /* The first block to replay if op-node has no head, or a head that its execution client lacks. Otherwise 0. */
     uint64_t needs_from;
-    struct block_id block; /* that is too large … */
-    uint64_t block_bytes;  /* … and its size */
-    uint64_t gas_limit;    /* of the newest block; 0: not known */
-    uint64_t status_ms;    /* how long a status takes; 0: it is answered from memory */
-    uint64_t silent_ms;    /* for how long healthd has seen op-node answer no call at all */
+    struct block_id block; /* The block that `fault` refers to. */
+    uint64_t block_bytes;  /* The size of that block, if it is too large. */
+    uint64_t gas_limit;    /* The gas limit of the newest block, or 0 if unknown. */
+    uint64_t status_ms;    /* How long a sync status call takes, or 0 if the client answers from memory. */
+    uint64_t silent_ms;    /* How long op-node has answered no call at all. */
     uint32_t has_engine;
-    uint32_t engine; /* enum engine_state */
+    uint32_t engine; /* An enum engine_state. */
     struct hard_fork unknown_fork;
 };
 

@@ -5,12 +5,12 @@
 
 #include "shared/proto/chain_facts.h"
 
-/* The inputs of the cluster's progress deadline. They refer to blocks instead of times, so members can forward them to
- * each other without prolonging them. */
+/* The inputs of the cluster's progress deadline. They are tied to blocks instead of times, so forwarding them between
+ * members cannot extend their lifetime. */
 struct deadline_state {
-    struct block_id head;          /* the consensus head that `timeouts` refers to */
-    uint64_t timeouts;             /* leaders that were replaced for being late with the next block */
-    uint64_t slow_ms, slow_number; /* the duration and number of the slowest recent block */
+    struct block_id head;          /* The consensus head that `timeouts` refers to. */
+    uint64_t timeouts;             /* How many leaders were replaced for being late with the next block. */
+    uint64_t slow_ms, slow_number; /* The duration and number of the slowest recent block. */
 };
 
 /* Whether a follower's op-node receives the leader's blocks over P2P. */
@@ -18,11 +18,13 @@ enum gossip_state { GOSSIP_UNKNOWN, GOSSIP_RECEIVED, GOSSIP_MISSING };
 
 struct failover_report {
     struct deadline_state deadline;
-    uint64_t gossip;         /* enum gossip_state. A leader reports the verdict of all followers on its blocks */
-    uint64_t gossip_term;    /* the Raft term that `gossip` refers to */
-    uint64_t suspected_term; /* the term in which this member did not publish its blocks; 0: it is not suspected */
-    uint64_t sequencers;     /* the possible sequencers that it hears, as bits by position in the membership */
-    uint64_t empty_blocks;   /* see msg_health */
+    /* An enum gossip_state. A leader reports the combined result of all followers for its own blocks. */
+    uint64_t gossip;
+    uint64_t gossip_term;    /* The Raft term that `gossip` refers to. */
+    uint64_t suspected_term; /* The term in which this member is suspected of not gossiping its blocks, or 0. */
+    /* The possible sequencers that this member can reach, as one bit per position in the configuration. */
+    uint64_t sequencers;
+    uint64_t empty_blocks; /* A copy of msg_health.empty_blocks. */
 };
 
 #endif

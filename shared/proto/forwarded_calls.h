@@ -1,4 +1,4 @@
-/* The bodies of the messages for calls that are passed on to another member (consensus/calls/calls.h). */
+/* The message bodies with which rpcd and consensus forward a call to another member (consensus/calls/calls.h). */
 #ifndef OC_SHARED_PROTO_FORWARDED_CALLS_H
 #define OC_SHARED_PROTO_FORWARDED_CALLS_H
 
@@ -6,16 +6,17 @@
 
 #define CALL_REQUEST_MAX_BYTES 2048
 #define CALL_ANSWER_MAX_BYTES ((size_t)4 << 20)
-#define CALL_LONGEST_MS 28000 /* the slowest method takes 25 s */
+#define CALL_LONGEST_MS 28000 /* The deadline of a forwarded call. The slowest method takes 25 s. */
 #define CALLS_IN_FLIGHT_MAX 32
 
 struct msg_call {
-    char member[SERVER_ID_SIZE]; /* CALL: to whom. SERVE: from whom */
+    char member[SERVER_ID_SIZE]; /* The destination in MSG_CALL, or the sender in MSG_SERVE. */
     uint64_t len;
-    uint8_t request[CALL_REQUEST_MAX_BYTES]; /* see rpcd/access/forwarded_call.h */
+    uint8_t request[CALL_REQUEST_MAX_BYTES]; /* The encoded call, which only rpcd interprets. */
 };
 
-/* After CALL_LOST, the command may have been carried out. After the other failures, it has not. */
+/* The outcome of a forwarded call. After CALL_LOST, the member may have executed the call. After any other failure, it
+ * has not. */
 enum call_outcome {
     CALL_ANSWERED,
     CALL_NO_MEMBER,
@@ -29,7 +30,7 @@ enum call_outcome {
 };
 
 struct msg_call_result {
-    uint32_t outcome; /* enum call_outcome */
+    uint32_t outcome; /* An enum call_outcome. */
     uint32_t reserved;
 };
 

@@ -13,7 +13,8 @@ const char *health_reason_text(enum health_reason reason)
         [HEALTH_BOOST_PARTIAL] = ("rollup boost is partially healthy, meaning that rbuilder is not healthy but the "
                                   "execution client is healthy"),
         [HEALTH_BOOST_UNHEALTHY] = "rollup boost is not healthy",
-        /* The Go op-conductor has the text of the error here. That would create a metric label for every error. */
+        /* The Go op-conductor uses the error's own text for this reason, which would create a metric label for every
+         * error. */
         [HEALTH_EL_PEERS_ERROR] = "cannot read the execution client's peers",
     };
     const char *text = (unsigned)reason < HEALTH_REASON_COUNT ? texts[reason] : NULL;

@@ -4,7 +4,7 @@
 
 #include "shared/proto/message_bodies.h"
 
-/* "" for HEALTH_OK; several reasons have the same text. */
+/* Returns "" for HEALTH_OK. Several reasons share one text. */
 const char *health_reason_text(enum health_reason reason);
 
 #endif

@@ -1,6 +1,7 @@
+/* Builds the table of message specifications from messages.def, and checks the sizes of the bodies. */
 #include "shared/proto/proto.h"
 
-/* The short names in messages.def. */
+/* The abbreviations that messages.def uses. */
 #define SUP ROLE_SUPERVISOR
 #define CONS ROLE_CONSENSUS
 #define HEALTH ROLE_HEALTHD

@@ -1,27 +1,27 @@
-/* What operators have ordered for the whole cluster. Orders stand in the log, so they outlast restarts and lost disks.
- * The numbers here are stored and sent to peers. */
+/* The types for halts, drains and pauses that several processes share. Halts and drains are stored in the Raft log, so
+ * they survive restarts and lost disks. The enum values are stored and sent to peers, so they must not change. */
 #ifndef OC_SHARED_PROTO_ORDERS_H
 #define OC_SHARED_PROTO_ORDERS_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-#define WHO_SIZE 128 /* who has asked for something, for people */
+#define WHO_SIZE 128 /* The size of a readable description of who made a request. */
 #define HALT_REASON_SIZE 256
 
 enum halt_kind {
     HALT_NONE,
-    /* In the next two, every member counts as paused, until one of them is resumed (consensus/rules/halt_by_pausing.h).
-     */
-    HALT_PREPARED, /* operators have paused all members. The chain still runs, so people are shown no halt */
-    HALT_PAUSED,   /* and then the sequencer has stopped */
-    HALT_ORDERED,  /* no commit is accepted */
+    /* Under the next two kinds, every member counts as paused until one is resumed
+     * (consensus/rules/halt_by_pausing.h). */
+    HALT_PREPARED, /* All members are paused, but the chain still runs, so the status shows no halt. */
+    HALT_PAUSED,   /* All members were paused, and the sequencer has stopped. */
+    HALT_ORDERED,  /* An operator ran `halt`, so every commit is rejected. */
     HALT_KIND_COUNT
 };
 
 struct halt {
-    uint64_t kind;   /* enum halt_kind. With HALT_NONE, all is zero */
-    uint64_t serial; /* of the orders that began it */
+    uint64_t kind;   /* An enum halt_kind. With HALT_NONE, the whole struct is zero. */
+    uint64_t serial; /* The serial of the orders entry that began the halt. */
     uint64_t wall_ms;
     char by[WHO_SIZE];
     char reason[HALT_REASON_SIZE];
@@ -39,25 +39,25 @@ enum order_verb {
 };
 
 struct order_command {
-    uint64_t verb; /* enum order_verb. ORDER_VERB_NOOP changes nothing: it raises the cluster to the level of orders */
+    uint64_t verb; /* An enum order_verb. ORDER_VERB_NOOP only raises the cluster to LEVEL_ORDERS. */
     char by[WHO_SIZE];
-    char text[HALT_REASON_SIZE]; /* the reason of a halt, or the name of a member */
+    char text[HALT_REASON_SIZE]; /* The reason for a halt, or the name of the member to drain or undrain. */
 };
 
-/* What a member says about its own pause. */
+/* A member's own pause state, as its status report gives it. */
 enum pause_state {
-    PAUSE_STATE_UNREPORTED, /* an earlier release */
-    PAUSE_STATE_INITIAL,    /* nobody has paused or resumed it since its start */
-    PAUSE_STATE_PAUSED,     /* by conductor_pause */
-    PAUSE_STATE_RESUMED,    /* by conductor_resume */
-    PAUSE_STATE_INACTIVE,   /* it does not sequence for another reason: a flag, a drain, or it is a witness */
+    PAUSE_STATE_UNREPORTED, /* The member runs a release that does not report this state. */
+    PAUSE_STATE_INITIAL,    /* The member was neither paused nor resumed since it started. */
+    PAUSE_STATE_PAUSED,     /* The member was paused by conductor_pause. */
+    PAUSE_STATE_RESUMED,    /* The member was resumed by conductor_resume. */
+    PAUSE_STATE_INACTIVE,   /* The member does not sequence for another reason, such as a drain or being a witness. */
     PAUSE_STATE_COUNT
 };
 
-/* What the orders mean for one member. */
+/* The halt and drain state of one member, as the orders define it. */
 struct halt_drain_state {
-    uint32_t halt;          /* enum halt_kind */
-    uint32_t was_unresumed; /* of a halt by pauses: this member had not been resumed when the halt was written */
+    uint32_t halt;          /* An enum halt_kind. */
+    uint32_t was_unresumed; /* In a halt by pausing, this member had not been resumed when the halt was written. */
     uint64_t halt_serial;
     uint64_t is_drained;
 };

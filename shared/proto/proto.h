@@ -1,4 +1,4 @@
-/* Roles, phases and the table of messages. */
+/* The protocol between the processes of a conductor: roles, phases, message types and the message header. */
 #ifndef OC_SHARED_PROTO_PROTO_H
 #define OC_SHARED_PROTO_PROTO_H
 
@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Bits, so that a row of messages.def can name several. */
+/* The roles are bits, so that a row of messages.def can name several. */
 enum proc_role {
     ROLE_SUPERVISOR = 1,
     ROLE_CONSENSUS = 2,
@@ -18,7 +18,7 @@ enum proc_role {
     ROLE_RPCD = 8,
     ROLE_RELAY = 16,
 };
-/* "supervisor", "consensus", "healthd", "rpcd", "relay". */
+/* Returns "supervisor", "consensus", "healthd", "rpcd" or "relay". */
 const char *proc_role_name(enum proc_role role);
 
 enum msg_phase { PHASE_HANDSHAKE = 1, PHASE_STARTING = 2, PHASE_RUNNING = 4 };
@@ -40,13 +40,13 @@ struct msg_spec {
     unsigned phases;
     enum msg_fd_rule fd_rule;
     size_t body_bytes;
-    enum msg_type answer; /* MSG_INVALID: none */
+    enum msg_type answer; /* The type of the answer, or MSG_INVALID if there is none. */
 };
 
-/* Returns NULL for an unknown type. */
+/* Returns the row of messages.def for a message type, or NULL if the type is unknown. */
 const struct msg_spec *msg_spec_get(unsigned type);
 
-/* Precedes each body. Both processes are on the same machine, so the byte order is native. */
+/* The header that precedes each body. Both processes run on the same machine, so the byte order is native. */
 struct msg_header {
     uint32_t body_bytes;
     uint32_t type;
@@ -56,7 +56,7 @@ struct msg_header {
 };
 _Static_assert(sizeof(struct msg_header) == 24, "header layout");
 
-/* The kernel's limit for a SEQPACKET message is about 208 KiB. */
+/* The largest body, which is well below the kernel's limit of about 208 KiB for a SEQPACKET message. */
 #define MSG_BODY_MAX_BYTES 16384
 
 #endif

@@ -13,7 +13,8 @@ static const char *const names[REASON_COUNT] = {
 #undef X
 };
 
-/* The first match wins. OUTSIDE_KEEPS_LOG and OUTSIDE_TOO_FEW precede the peers' rejections, which they can quote. */
+/* Maps parts of released messages to codes. The first match wins, so OUTSIDE_KEEPS_LOG and OUTSIDE_TOO_FEW come before
+ * the peers' rejections, which those two messages can quote. */
 static const struct {
     enum reason_source source;
     enum reason_code code;

@@ -1,11 +1,11 @@
-/* Stable codes for what is also explained in a sentence. Programs branch on the code, so that the sentence can change.
- */
+/* Stable codes that accompany error messages and explanations. Programs branch on the code, so that the wording can
+ * change. */
 #ifndef OC_SHARED_PROTO_REASON_CODES_H
 #define OC_SHARED_PROTO_REASON_CODES_H
 
 #include "shared/proto/message_bodies.h"
 
-/* X(id, public name). docs/rpc.md explains each name. */
+/* Each row is X(suffix of the enum constant, public name). docs/rpc.md explains each name. */
 #define REASON_LIST(X)                                                                                                 \
     X(NONE, "")                                                                                                        \
     X(OTHER, "other")                                                                                                  \
@@ -53,7 +53,7 @@ enum reason_code {
 #define OUTSIDE_NOT_ADDED "it waits until the leader of"
 #define OUTSIDE_CATCHES_UP "it is catching up with the log"
 #define OUTSIDE_REMOVED "it was removed"
-/* It also matches "may still" in every error whose code is REASON_UNCONFIRMED. */
+/* The conductorctl of 0.2.0 also matches "may still" in every error whose code is REASON_UNCONFIRMED. */
 #define UNCONFIRMED_TEXT "It may still take effect: repeat it"
 
 struct reason {
@@ -63,13 +63,13 @@ struct reason {
 
 __attribute__((format(printf, 3, 4))) void reason_set(struct reason *r, enum reason_code code, const char *format, ...);
 const char *reason_name(uint64_t code);
-/* Returns REASON_OTHER for a name from a later release. */
+/* Returns the code with this public name, or REASON_OTHER for an unknown name, such as one from a later release. */
 enum reason_code reason_from_name(const char *name);
-/* `rc` is a negative code of shared/base/err.h. */
+/* Returns the code for `rc`, a negative error code of shared/base/err.h. */
 enum reason_code reason_from_rc(int rc);
 
-/* Some sentences arrive without a code: those of releases up to 0.2.0, the errors of the Go op-conductor's methods, and
- * rejections in the peer protocol. This is the only place that may match them. */
+/* Some messages arrive without a code: those of releases up to 0.2.0, the errors of the Go op-conductor's methods, and
+ * rejections in the peer protocol. reason_from_text() is the only function that may match their wording. */
 enum reason_source { REASON_OF_ERROR, REASON_OF_MEMBERSHIP };
 enum reason_code reason_from_text(enum reason_source source, const char *text);
 

@@ -1,4 +1,4 @@
-/* Destructive operations: what they cost, when they are advised, and the messages that request them. */
+/* Operations that can discard blocks: their block loss, the recovery advice, and the messages that request them. */
 #ifndef OC_SHARED_PROTO_RECOVERY_H
 #define OC_SHARED_PROTO_RECOVERY_H
 
@@ -8,65 +8,67 @@
 
 enum discard_operation {
     DISCARD_ADOPT_HEAD,
-    DISCARD_LOG_TAIL, /* accept-loss, force-new-cluster and restore all continue from a log that may be too short */
-    DISCARD_MEMBER,   /* remove and demote */
+    DISCARD_LOG_TAIL, /* accept-loss, force-new-cluster and restore, which continue from a log that may be too short. */
+    DISCARD_MEMBER,   /* Removing or demoting a member. */
 };
 
 enum cost_bound {
     COST_EXACT,
-    COST_AT_LEAST, /* the new head is on another branch, and the fork point is unknown */
-    COST_AT_MOST,  /* lost log entries need not all have been blocks */
+    COST_AT_LEAST, /* The new head is on another branch, and the fork point is unknown. */
+    COST_AT_MOST,  /* Some lost entries may not be blocks, or an unreachable member may lack the blocks. */
     COST_UNKNOWN,
 };
 
 struct discard_cost {
-    uint64_t bound; /* enum cost_bound */
+    uint64_t bound; /* An enum cost_bound, which qualifies `count`. */
     uint64_t first, count;
     uint64_t safe_count, finalized_count;
-    uint64_t recoverable_count;                    /* that are known to come back without the operation */
-    uint64_t from_l1, from_member, from_retention; /* enum node_tristate: whether that source has some of them */
-    char text[COST_TEXT_SIZE];                     /* all of this for people */
+    uint64_t recoverable_count; /* How many of the blocks are known to be recoverable without the operation. */
+    /* For each block source, an enum node_tristate that says whether it has some of the blocks. */
+    uint64_t from_l1, from_member, from_retention;
+    char text[COST_TEXT_SIZE]; /* The same information in sentences, for operators. */
 };
 
 enum recovery_state {
     RECOVERY_NONE,
-    RECOVERY_CATCHING_UP, /* no op-node has the head, and the missing blocks may come back */
-    RECOVERY_STUCK,       /* the same, but op-node has read all of L1 and makes no progress */
-    RECOVERY_LOST,        /* no source has the next block */
-    RECOVERY_REFUSED,     /* a quorum of the op-nodes rejects a block */
-    RECOVERY_UNPROVEN,    /* L1 may have reorganised, and no quorum can confirm that */
+    RECOVERY_CATCHING_UP, /* No op-node has the consensus head, but the missing blocks may be recoverable. */
+    RECOVERY_STUCK,       /* No op-node has the consensus head, although derivation has exhausted L1. */
+    RECOVERY_LOST,        /* No block source has the next block. */
+    RECOVERY_REFUSED,     /* A quorum's op-nodes reject a block. */
+    RECOVERY_UNPROVEN,    /* L1 may have reorged, but no quorum can confirm the reorg. */
     RECOVERY_STATE_COUNT
 };
 
-/* Why the op-nodes cannot follow consensus, and whether an operator must act. */
+/* Why the op-nodes cannot follow the consensus head, and whether an operator must act. */
 struct recovery_advice {
-    uint64_t state;                 /* enum recovery_state */
-    struct block_id head;           /* where the op-nodes could continue */
-    uint64_t is_advised;            /* rewinding to it is the way out, so adopt-head needs no --force */
-    uint64_t current_l1, target_l1; /* op-node's derivation must pass the target before L1 is ruled out as a source */
-    uint64_t eta_s;                 /* until it has done that, or has caught up; 0: unknown */
-    /* The L1 origin of the first block that the rewind discards; all zero: unknown. If L1 has lost it, every discarded
-     * block is orphaned. The origin of a later block would not show that. */
+    uint64_t state;       /* An enum recovery_state. */
+    struct block_id head; /* The block from which the op-nodes could continue. */
+    uint64_t is_advised;  /* A rewind to `head` is advised, so adopt-head needs no --force. */
+    /* Derivation (`current_l1`) must pass `target_l1` before L1 is ruled out as a block source. */
+    uint64_t current_l1, target_l1;
+    uint64_t eta_s; /* The seconds until op-node passes `target_l1` or catches up, or 0 if unknown. */
+    /* The L1 origin of the first block that the rewind discards, or all zero if unknown. If that origin was reorged
+     * out, every discarded block is orphaned. The origin of a later block would not prove this. */
     struct block_id origin;
-    struct discard_cost cost; /* of rewinding to `head` */
+    struct discard_cost cost; /* The block loss of a rewind to `head`. */
 };
 
-/* An operator tells consensus to adopt another head. At least one member must have reported it. */
+/* An operator's adopt-head. At least one member must report `head` as its unsafe head. */
 struct msg_adopt_head {
     struct block_id head;
     uint64_t deadline_mono_ns;
-    uint32_t is_forced; /* even if it replaces acknowledged blocks */
+    uint32_t is_forced; /* Adopt the head even if that discards acknowledged blocks. */
     uint32_t reserved;
 };
 
 struct msg_cost {
-    uint64_t operation; /* enum discard_operation */
+    uint64_t operation; /* An enum discard_operation. */
     struct block_id head;
     char member[SERVER_ID_SIZE];
 };
 
 struct msg_cost_result {
-    int32_t rc; /* the operation would fail even with --force; cost.text says why */
+    int32_t rc; /* Nonzero if the operation would fail even with --force. `cost.text` gives the reason. */
     uint32_t needs_force;
     struct discard_cost cost;
 };
