@@ -14,9 +14,9 @@ struct entry {
     uint64_t term;
     uint64_t crc; /* CRC_KNOWN plus the checksum, or 0 if the checksum is not computed yet. */
     size_t len;
-    size_t bytes; /* The size of the disk record: header, payload and padding. */
-    size_t room;  /* The allocated size of `buffer`. */
-    size_t there; /* How many bytes of `buffer` are backed by physical memory. */
+    size_t bytes;     /* The size of the disk record: header, payload and padding. */
+    size_t capacity;  /* The allocated size of `buffer`. */
+    size_t populated; /* How many bytes of `buffer` are backed by physical memory. */
     uint8_t *buffer;
 };
 
@@ -27,10 +27,10 @@ struct entry {
  * long as copying the payload. After a snapshot, the log frees about as much memory as the next entries need.
  */
 
-enum { KEPT_MIN_BYTES = 64 << 10, KEPT_COUNT = 512 };
-#define KEPT_MAX_BYTES ((size_t)48 << 20)
+enum { SPARE_MIN_BYTES = 64 << 10, SPARES_MAX = 512 };
+#define SPARES_MAX_BYTES ((size_t)48 << 20)
 /* The largest buffer that is allocated in advance. A larger one would block the event loop for too long. */
-#define AHEAD_MAX_BYTES ((size_t)4 << 20)
+#define PREALLOCATE_MAX_BYTES ((size_t)4 << 20)
 
 /* How much physical memory an announced payload gets beyond the bytes that have arrived. */
 #define ANNOUNCED_STEP_BYTES ((size_t)256 << 10)
@@ -39,110 +39,110 @@ static struct {
     pthread_mutex_t mutex;
     unsigned count;
     size_t bytes, max_bytes;
-    size_t lacked; /* The size of the last requested buffer if no spare of that size is left, otherwise 0. */
+    size_t missing_bytes; /* The size of the last requested buffer if no spare of that size is left, otherwise 0. */
     struct {
         uint8_t *buffer;
-        size_t room;
-    } list[KEPT_COUNT]; /* Oldest first. */
-} kept = {.mutex = PTHREAD_MUTEX_INITIALIZER, .max_bytes = KEPT_MAX_BYTES};
+        size_t capacity;
+    } list[SPARES_MAX]; /* Oldest first. */
+} spares = {.mutex = PTHREAD_MUTEX_INITIALIZER, .max_bytes = SPARES_MAX_BYTES};
 
 /* Returns the position of the newest spare buffer that is large enough and at most a quarter too large, or -1. The
  * caller must hold the mutex. */
-static int find_kept(size_t need)
+static int find_spare(size_t need)
 {
-    int i = (int)kept.count - 1;
-    while (i >= 0 && (kept.list[i].room < need || kept.list[i].room > need + need / 4))
+    int i = (int)spares.count - 1;
+    while (i >= 0 && (spares.list[i].capacity < need || spares.list[i].capacity > need + need / 4))
         i--;
     return i;
 }
 
 /* Removes a spare buffer from the list, and returns it. The caller must hold the mutex. */
-static uint8_t *remove_kept(unsigned i)
+static uint8_t *remove_spare(unsigned i)
 {
-    uint8_t *buffer = kept.list[i].buffer;
-    kept.bytes -= kept.list[i].room;
-    memmove(&kept.list[i], &kept.list[i + 1], (--kept.count - i) * sizeof kept.list[0]);
+    uint8_t *buffer = spares.list[i].buffer;
+    spares.bytes -= spares.list[i].capacity;
+    memmove(&spares.list[i], &spares.list[i + 1], (--spares.count - i) * sizeof spares.list[0]);
     return buffer;
 }
 
 /* Returns a spare buffer of at least `need` bytes, or NULL if none fits. */
-static uint8_t *take_kept(size_t need, size_t *ret_room)
+static uint8_t *acquire_spare(size_t need, size_t *ret_capacity)
 {
     uint8_t *buffer = NULL;
-    pthread_mutex_lock(&kept.mutex);
-    int i = find_kept(need);
+    pthread_mutex_lock(&spares.mutex);
+    int i = find_spare(need);
     if (i >= 0) {
-        *ret_room = kept.list[i].room;
-        buffer = remove_kept((unsigned)i);
+        *ret_capacity = spares.list[i].capacity;
+        buffer = remove_spare((unsigned)i);
     }
-    kept.lacked = need <= AHEAD_MAX_BYTES && find_kept(need) < 0 ? need : 0;
-    pthread_mutex_unlock(&kept.mutex);
+    spares.missing_bytes = need <= PREALLOCATE_MAX_BYTES && find_spare(need) < 0 ? need : 0;
+    pthread_mutex_unlock(&spares.mutex);
     return buffer;
 }
 
 /* Keeps a buffer for reuse. The oldest spare buffers are evicted first, because blocks of their size may never
  * recur. */
-static void give_kept(uint8_t *buffer, size_t room)
+static void add_spare(uint8_t *buffer, size_t capacity)
 {
-    pthread_mutex_lock(&kept.mutex);
-    if (room <= kept.max_bytes) {
-        while (kept.count == KEPT_COUNT || kept.bytes + room > kept.max_bytes)
-            free(remove_kept(0));
-        kept.list[kept.count].buffer = buffer;
-        kept.list[kept.count++].room = room;
-        kept.bytes += room;
-        kept.lacked = find_kept(kept.lacked) < 0 ? kept.lacked : 0;
+    pthread_mutex_lock(&spares.mutex);
+    if (capacity <= spares.max_bytes) {
+        while (spares.count == SPARES_MAX || spares.bytes + capacity > spares.max_bytes)
+            free(remove_spare(0));
+        spares.list[spares.count].buffer = buffer;
+        spares.list[spares.count++].capacity = capacity;
+        spares.bytes += capacity;
+        spares.missing_bytes = find_spare(spares.missing_bytes) < 0 ? spares.missing_bytes : 0;
         buffer = NULL;
     }
-    pthread_mutex_unlock(&kept.mutex);
+    pthread_mutex_unlock(&spares.mutex);
     free(buffer);
 }
 
 void entry_limit_spare_bytes(size_t bytes)
 {
-    pthread_mutex_lock(&kept.mutex);
-    kept.max_bytes = bytes;
-    pthread_mutex_unlock(&kept.mutex);
+    pthread_mutex_lock(&spares.mutex);
+    spares.max_bytes = bytes;
+    pthread_mutex_unlock(&spares.mutex);
 }
 
 size_t entry_missing_spare_bytes(void)
 {
-    pthread_mutex_lock(&kept.mutex);
-    size_t bytes = kept.lacked;
-    pthread_mutex_unlock(&kept.mutex);
+    pthread_mutex_lock(&spares.mutex);
+    size_t bytes = spares.missing_bytes;
+    pthread_mutex_unlock(&spares.mutex);
     return bytes;
 }
 
 void entry_make_spare(void)
 {
     void *buffer = NULL;
-    pthread_mutex_lock(&kept.mutex);
-    size_t room = kept.lacked;
-    kept.lacked = 0;
-    pthread_mutex_unlock(&kept.mutex);
-    if (room == 0 || posix_memalign(&buffer, ENTRY_ALIGN, room) != 0)
+    pthread_mutex_lock(&spares.mutex);
+    size_t capacity = spares.missing_bytes;
+    spares.missing_bytes = 0;
+    pthread_mutex_unlock(&spares.mutex);
+    if (capacity == 0 || posix_memalign(&buffer, ENTRY_ALIGN, capacity) != 0)
         return;
-    (void)madvise(buffer, room, MADV_POPULATE_WRITE);
-    give_kept(buffer, room);
+    (void)madvise(buffer, capacity, MADV_POPULATE_WRITE);
+    add_spare(buffer, capacity);
 }
 
 static bool buffer_new(struct entry *e)
 {
     void *buffer = NULL;
-    e->room = e->bytes;
-    if (e->bytes >= KEPT_MIN_BYTES) {
-        size_t room = (e->bytes + KEPT_MIN_BYTES - 1) & ~(size_t)(KEPT_MIN_BYTES - 1);
-        e->buffer = take_kept(room, &e->room);
+    e->capacity = e->bytes;
+    if (e->bytes >= SPARE_MIN_BYTES) {
+        size_t capacity = (e->bytes + SPARE_MIN_BYTES - 1) & ~(size_t)(SPARE_MIN_BYTES - 1);
+        e->buffer = acquire_spare(capacity, &e->capacity);
         if (e->buffer != NULL) {
-            e->there = e->room;
+            e->populated = e->capacity;
             return true;
         }
-        e->room = room;
+        e->capacity = capacity;
     }
-    if (posix_memalign(&buffer, ENTRY_ALIGN, e->room) != 0)
+    if (posix_memalign(&buffer, ENTRY_ALIGN, e->capacity) != 0)
         return false;
     e->buffer = buffer;
-    e->there = e->bytes >= KEPT_MIN_BYTES ? 0 : e->room;
+    e->populated = e->bytes >= SPARE_MIN_BYTES ? 0 : e->capacity;
     return true;
 }
 
@@ -150,18 +150,18 @@ static bool buffer_new(struct entry *e)
  * page. */
 static void populate(struct entry *e, size_t until)
 {
-    if (until > e->room)
-        until = e->room;
-    if (until <= e->there)
+    if (until > e->capacity)
+        until = e->capacity;
+    if (until <= e->populated)
         return;
-    (void)madvise(e->buffer + e->there, until - e->there, MADV_POPULATE_WRITE);
-    e->there = until;
+    (void)madvise(e->buffer + e->populated, until - e->populated, MADV_POPULATE_WRITE);
+    e->populated = until;
 }
 
 static void buffer_free(const struct entry *e)
 {
-    if (e->room >= KEPT_MIN_BYTES && e->there == e->room)
-        give_kept(e->buffer, e->room);
+    if (e->capacity >= SPARE_MIN_BYTES && e->populated == e->capacity)
+        add_spare(e->buffer, e->capacity);
     else
         free(e->buffer);
 }
@@ -188,16 +188,16 @@ struct entry *entry_new(enum entry_type type, uint64_t term, size_t len)
 {
     struct entry *e = entry_new_announced(type, term, len);
     if (e != NULL)
-        populate(e, e->room);
+        populate(e, e->capacity);
     return e;
 }
 
 size_t entry_writable_bytes(struct entry *e, size_t have)
 {
     size_t at = ENTRY_HEADER_BYTES + have, end = ENTRY_HEADER_BYTES + e->len;
-    if (at >= e->there)
+    if (at >= e->populated)
         populate(e, (at + ANNOUNCED_STEP_BYTES) & ~(size_t)(ENTRY_ALIGN - 1));
-    return (e->there < end ? e->there : end) - at;
+    return (e->populated < end ? e->populated : end) - at;
 }
 
 bool entry_shorten(struct entry *e, size_t len)

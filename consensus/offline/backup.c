@@ -19,7 +19,7 @@
 #include <unistd.h>
 
 #define PARTIAL_SUFFIX ".partial"
-#define PIECE_BYTES ((size_t)1 << 20)
+#define CHUNK_BYTES ((size_t)1 << 20)
 
 struct copy {
     const char *from;
@@ -58,12 +58,12 @@ static int for_each_file(const struct copy *c, int dir_fd, file_fn fn, const cha
  * again. */
 static int copy_bytes(int in, int out)
 {
-    static uint8_t piece[PIECE_BYTES];
+    static uint8_t chunk[CHUNK_BYTES];
     for (off_t offset = 0;;) {
-        ssize_t n = read(in, piece, sizeof piece);
+        ssize_t n = read(in, chunk, sizeof chunk);
         if (n <= 0)
             return n < 0 || ftruncate(out, offset) != 0 || fsync(out) != 0 ? -errno : 0;
-        int rc = disk_file_is_zero(piece, (size_t)n) ? 0 : disk_file_write_at(out, piece, (size_t)n, (uint64_t)offset);
+        int rc = disk_file_is_zero(chunk, (size_t)n) ? 0 : disk_file_write_at(out, chunk, (size_t)n, (uint64_t)offset);
         if (rc != 0)
             return rc;
         offset += n;
@@ -86,7 +86,7 @@ static int copy_file(const struct copy *c, const char *name)
     return rc;
 }
 
-static int give_file_to_owner(const struct copy *c, const char *name)
+static int set_file_owner(const struct copy *c, const char *name)
 {
     struct stat owner;
     return fstat(c->parent_fd, &owner) != 0 ||
@@ -190,10 +190,10 @@ static int check_copy(const struct copy *c)
 static int finish_copy(const struct copy *c)
 {
     bool has_new_owner = c->is_restore && geteuid() == 0;
-    int code = has_new_owner ? for_each_file(c, c->partial_fd, give_file_to_owner, "cannot set the owner") : EXIT_DONE;
+    int code = has_new_owner ? for_each_file(c, c->partial_fd, set_file_owner, "cannot set the owner") : EXIT_DONE;
     if (code != EXIT_DONE)
         return code;
-    int rc = has_new_owner ? give_file_to_owner(c, ".") : 0;
+    int rc = has_new_owner ? set_file_owner(c, ".") : 0;
     if (rc == 0 && (fsync(c->partial_fd) != 0 || rename(c->partial, c->to) != 0))
         rc = -errno;
     return rc != 0 ? offline_fail(c->to, "cannot create it", rc) : EXIT_DONE;

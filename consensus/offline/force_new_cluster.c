@@ -57,7 +57,7 @@ static int find_members(struct force *f)
     return EXIT_NOT_DONE;
 }
 
-static void show_head(const struct force *f)
+static void print_head(const struct force *f)
 {
     const struct block_id *head = state_head(f->log.state);
     if (head != NULL)
@@ -66,27 +66,27 @@ static void show_head(const struct force *f)
         printf("  no unsafe head\n");
 }
 
-static void show(const struct force *f)
+static void print_storage(const struct force *f)
 {
     printf("Server %s, log up to entry %" PRIu64 " of term %" PRIu64 "\n", f->identity->name, f->log.last_index,
            f->log.last_term);
-    show_head(f);
+    print_head(f);
     for (unsigned i = 0; i < f->members.count; i++)
         printf("  member %s%s\n", f->members.members[i].address,
                f->members.members[i].role == MEMBER_VOTER ? "" : " (non-voter)");
 }
 
-static bool is_answer(const char *question, const char *wanted)
+static bool ask(const char *question, const char *expected)
 {
     char line[SERVER_ID_SIZE + 8];
     fprintf(stderr, "%s ", question);
     if (fgets(line, sizeof line, stdin) == NULL)
         return false;
     line[strcspn(line, "\n")] = '\0';
-    return strcmp(line, wanted) == 0;
+    return strcmp(line, expected) == 0;
 }
 
-static bool is_wanted(const struct force *f)
+static bool ask_confirmation(const struct force *f)
 {
     fprintf(stderr,
             "This makes %s the only member of a new cluster. Blocks that only the other members have are lost. Those "
@@ -96,8 +96,8 @@ static bool is_wanted(const struct force *f)
         fprintf(stderr, "Cannot ask for confirmation without a terminal: add --yes to confirm.\n");
         return false;
     }
-    if (is_answer("Are all other members permanently lost or stopped? (yes/no)", "yes") &&
-        is_answer("Type the name of this server to confirm:", f->identity->name))
+    if (ask("Are all other members permanently lost or stopped? (yes/no)", "yes") &&
+        ask("Type the name of this server to confirm:", f->identity->name))
         return true;
     fprintf(stderr, "Nothing was done.\n");
     return false;
@@ -119,7 +119,7 @@ static int run(struct force *f, enum offline_mode mode)
     int code = find_members(f);
     if (code)
         return code;
-    show(f);
+    print_storage(f);
     if (f->members.count == 1 && f->self->role == MEMBER_VOTER && f->self->id == f->raft_id) {
         printf("It is the only member already: nothing to do.\n");
         return EXIT_DONE;
@@ -130,7 +130,7 @@ static int run(struct force *f, enum offline_mode mode)
         return EXIT_DONE;
     }
     (void)fflush(stdout);
-    if (mode == OFFLINE_ASK && !is_wanted(f))
+    if (mode == OFFLINE_ASK && !ask_confirmation(f))
         return EXIT_USAGE;
     int rc = storage_force_new_cluster(f->log.storage, f->raft_id, f->self->address, f->log.last_index);
     if (rc != 0)

@@ -14,9 +14,10 @@
 /* The block sources that the members report. */
 struct sources {
     struct safe_marks marks;
-    const struct member_report *holder;  /* The member with the highest unsafe head on the committed chain, or NULL. */
-    const struct member_report *unknown; /* A member whose blocks are unknown, or NULL if all have reported. */
-    const struct member_report *deriver; /* The member with the highest safe head on the committed chain, or NULL. */
+    const struct member_report
+        *best_unsafe; /* The member with the highest unsafe head on the committed chain, or NULL. */
+    const struct member_report *unreported; /* A member whose blocks are unknown, or NULL if all have reported. */
+    const struct member_report *best_safe;  /* The member with the highest safe head on the committed chain, or NULL. */
     uint64_t retained_from;
     bool has_sequencer; /* At least one voter is not a witness. */
 };
@@ -30,51 +31,52 @@ static bool has_reported(const struct member_report *m)
            (member_has_live_node(m) && derives);
 }
 
-static struct sources find_sources(const struct discard_input *c, uint64_t without_id)
+static struct sources find_sources(const struct discard_input *in, uint64_t without_id)
 {
-    struct sources s = {.marks = block_index_marks(c->block_index), .retained_from = UINT64_MAX};
-    if (c->members == NULL)
+    struct sources s = {.marks = block_index_marks(in->block_index), .retained_from = UINT64_MAX};
+    if (in->members == NULL)
         return s;
-    s.marks = safe_marks_find(c->block_index, c->members);
-    for (const struct member_report *m = c->members->of; m < c->members->of + c->members->count; m++) {
+    s.marks = safe_marks_find(in->block_index, in->members);
+    for (const struct member_report *m = in->members->of; m < in->members->of + in->members->count; m++) {
         if (without_id != 0 && m->id == without_id)
             continue;
         s.has_sequencer |= m->is_voter && !m->is_witness;
-        if (member_is_on_chain(m, c->block_index) && (s.holder == NULL || m->head.number > s.holder->head.number))
-            s.holder = m;
-        if (member_is_on_chain(m, c->block_index) &&
-            (s.deriver == NULL || m->derived.number > s.deriver->derived.number))
-            s.deriver = m;
+        if (member_is_on_chain(m, in->block_index) &&
+            (s.best_unsafe == NULL || m->head.number > s.best_unsafe->head.number))
+            s.best_unsafe = m;
+        if (member_is_on_chain(m, in->block_index) &&
+            (s.best_safe == NULL || m->derived.number > s.best_safe->derived.number))
+            s.best_safe = m;
         if (!has_reported(m))
-            s.unknown = m;
+            s.unreported = m;
         if (m->is_recent && m->retained_from != 0)
             s.retained_from = min_u64(s.retained_from, m->retained_from);
     }
     /* The stored marks cannot exceed the truncated log's head, so an op-node's own heads are used too. */
-    if (c->operation == DISCARD_LOG_TAIL && s.holder != NULL) {
-        s.marks.safe = max_u64(s.marks.safe, s.holder->safe_head.number);
-        s.marks.finalized = max_u64(s.marks.finalized, s.holder->facts.finalized.number);
+    if (in->operation == DISCARD_LOG_TAIL && s.best_unsafe != NULL) {
+        s.marks.safe = max_u64(s.marks.safe, s.best_unsafe->safe_head.number);
+        s.marks.finalized = max_u64(s.marks.finalized, s.best_unsafe->facts.finalized.number);
     }
     return s;
 }
 
-static uint64_t head_number(const struct discard_input *c)
+static uint64_t head_number(const struct discard_input *in)
 {
-    return block_index_head(c->block_index) != NULL ? block_index_head(c->block_index)->number : 0;
+    return block_index_head(in->block_index) != NULL ? block_index_head(in->block_index)->number : 0;
 }
 
-static uint64_t held_number(const struct sources *s)
+static uint64_t best_unsafe_number(const struct sources *s)
 {
-    return s->holder != NULL ? s->holder->head.number : 0;
+    return s->best_unsafe != NULL ? s->best_unsafe->head.number : 0;
 }
 
 /* Returns the highest block that an op-node at block `number` can reach by a replay of retained payloads. A replay
  * stops before an adopted range, which has no payloads. */
-static uint64_t replay_from(const struct discard_input *c, const struct sources *s, uint64_t number)
+static uint64_t replay_from(const struct discard_input *in, const struct sources *s, uint64_t number)
 {
-    uint64_t last = number + 1 >= s->retained_from ? head_number(c) : number;
+    uint64_t last = number + 1 >= s->retained_from ? head_number(in) : number;
     const struct block_range *a;
-    for (size_t back = 0; (a = block_index_recent_adopted_range(c->block_index, back)) != NULL && a->last > number;
+    for (size_t back = 0; (a = block_index_recent_adopted_range(in->block_index, back)) != NULL && a->last > number;
          back++)
         last = min_u64(last, a->first - 1);
     return max_u64(last, number);
@@ -82,56 +84,57 @@ static uint64_t replay_from(const struct discard_input *c, const struct sources 
 
 /* ---- Discarded blocks ---- */
 
-static void set_above(struct discard_cost *cost, enum cost_bound bound, uint64_t kept, uint64_t last)
+static void set_range_above(struct discard_cost *cost, enum cost_bound bound, uint64_t last_remaining, uint64_t last)
 {
     cost->bound = bound;
-    cost->first = kept + 1;
-    cost->count = last - min_u64(kept, last);
+    cost->first = last_remaining + 1;
+    cost->count = last - min_u64(last_remaining, last);
 }
 
-static void find_adoption(const struct discard_input *c, struct discard_cost *cost)
+static void find_adoption_loss(const struct discard_input *in, struct discard_cost *cost)
 {
-    const struct block_id *head = block_index_head(c->block_index), *shared = &c->head;
+    const struct block_id *head = block_index_head(in->block_index), *shared = &in->head;
     /* For a block above the consensus head, its ancestor at the head's height shows which branch it is on. */
-    for (unsigned i = 0; head != NULL && c->head.number > head->number && i < c->members->count; i++) {
-        const struct member_report *m = &c->members->of[i];
-        if (block_id_equal(&m->head, &c->head) && m->facts.ancestor.number == head->number)
+    for (unsigned i = 0; head != NULL && in->head.number > head->number && i < in->members->count; i++) {
+        const struct member_report *m = &in->members->of[i];
+        if (block_id_equal(&m->head, &in->head) && m->facts.ancestor.number == head->number)
             shared = &m->facts.ancestor;
     }
-    if (block_index_history_contradicts(c->block_index, shared))
-        set_above(cost, COST_AT_LEAST, shared->number - (shared->number > 0), head_number(c));
+    if (block_index_history_contradicts(in->block_index, shared))
+        set_range_above(cost, COST_AT_LEAST, shared->number - (shared->number > 0), head_number(in));
     else if (head != NULL && shared->number > head->number)
         cost->bound = COST_UNKNOWN;
     else
-        set_above(cost, COST_EXACT, shared->number, head_number(c));
+        set_range_above(cost, COST_EXACT, shared->number, head_number(in));
 }
 
-static uint64_t find_reach(const struct discard_input *c, const struct sources *s)
+static uint64_t find_highest_recoverable(const struct discard_input *in, const struct sources *s)
 {
-    return min_u64(replay_from(c, s, max_u64(s->marks.safe, held_number(s))), head_number(c));
+    return min_u64(replay_from(in, s, max_u64(s->marks.safe, best_unsafe_number(s))), head_number(in));
 }
 
 /* Finds the blocks that the cluster can recover with the member to be removed, but not without that member. */
-static void find_removal(const struct discard_input *c, const struct sources *others, struct discard_cost *cost)
+static void find_removal_loss(const struct discard_input *in, const struct sources *others, struct discard_cost *cost)
 {
-    const struct sources all = find_sources(c, 0);
-    const uint64_t kept = find_reach(c, others);
-    set_above(cost, COST_EXACT, kept, find_reach(c, &all));
-    for (const struct member_report *m = c->members->of; m < c->members->of + c->members->count; m++)
-        if (m->id == c->member_id && !has_reported(m) && kept < head_number(c))
-            set_above(cost, COST_AT_MOST, kept, head_number(c));
+    const struct sources all = find_sources(in, 0);
+    const uint64_t last_remaining = find_highest_recoverable(in, others);
+    set_range_above(cost, COST_EXACT, last_remaining, find_highest_recoverable(in, &all));
+    for (const struct member_report *m = in->members->of; m < in->members->of + in->members->count; m++)
+        if (m->id == in->member_id && !has_reported(m) && last_remaining < head_number(in))
+            set_range_above(cost, COST_AT_MOST, last_remaining, head_number(in));
 }
 
-static void find_blocks(const struct discard_input *c, const struct sources *s, struct discard_cost *cost)
+static void find_discarded_range(const struct discard_input *in, const struct sources *s, struct discard_cost *cost)
 {
-    if (c->operation == DISCARD_ADOPT_HEAD)
-        find_adoption(c, cost);
-    else if (c->operation == DISCARD_MEMBER)
-        find_removal(c, s, cost);
-    else if (c->lost_entries < UINT64_MAX - c->head.number)
-        set_above(cost, COST_AT_MOST, c->head.number, max_u64(c->head.number + c->lost_entries, held_number(s)));
+    if (in->operation == DISCARD_ADOPT_HEAD)
+        find_adoption_loss(in, cost);
+    else if (in->operation == DISCARD_MEMBER)
+        find_removal_loss(in, s, cost);
+    else if (in->lost_entries < UINT64_MAX - in->head.number)
+        set_range_above(cost, COST_AT_MOST, in->head.number,
+                        max_u64(in->head.number + in->lost_entries, best_unsafe_number(s)));
     else
-        set_above(cost, COST_UNKNOWN, c->head.number, held_number(s));
+        set_range_above(cost, COST_UNKNOWN, in->head.number, best_unsafe_number(s));
 }
 
 static uint64_t count_up_to(const struct discard_cost *cost, uint64_t number)
@@ -141,7 +144,7 @@ static uint64_t count_up_to(const struct discard_cost *cost, uint64_t number)
 
 /* ---- The explanation for operators ---- */
 
-__attribute__((format(printf, 2, 3))) static void say(struct discard_cost *cost, const char *format, ...)
+__attribute__((format(printf, 2, 3))) static void append_text(struct discard_cost *cost, const char *format, ...)
 {
     const size_t len = strlen(cost->text);
     va_list args;
@@ -150,80 +153,83 @@ __attribute__((format(printf, 2, 3))) static void say(struct discard_cost *cost,
     va_end(args);
 }
 
-static void say_blocks(const struct discard_input *c, struct discard_cost *cost)
+static void describe_blocks(const struct discard_input *in, struct discard_cost *cost)
 {
-    if (cost->bound == COST_UNKNOWN && c->operation == DISCARD_ADOPT_HEAD)
-        say(cost,
-            "The cost is unknown: no execution client has shown yet whether block %" PRIu64
-            " descends from the unsafe head, %" PRIu64 ".",
-            c->head.number, head_number(c));
+    if (cost->bound == COST_UNKNOWN && in->operation == DISCARD_ADOPT_HEAD)
+        append_text(cost,
+                    "The cost is unknown: no execution client has shown yet whether block %" PRIu64
+                    " descends from the unsafe head, %" PRIu64 ".",
+                    in->head.number, head_number(in));
     else if (cost->bound == COST_UNKNOWN)
-        say(cost, "The cost is unknown: this log ends at block %" PRIu64 ", and any later block would be discarded.",
-            c->head.number);
+        append_text(cost,
+                    "The cost is unknown: this log ends at block %" PRIu64 ", and any later block would be discarded.",
+                    in->head.number);
     else if (cost->count == 0)
-        say(cost, "No block would be discarded.");
+        append_text(cost, "No block would be discarded.");
     else
-        say(cost,
-            "%s%" PRIu64 " block%s (%" PRIu64 " to %" PRIu64 ") would be discarded. Known to be safe: %" PRIu64
-            ", finalized: %" PRIu64 ", recoverable: %" PRIu64 ".",
-            cost->bound == COST_AT_LEAST  ? "The new head is on another branch, so at least "
-            : cost->bound == COST_AT_MOST ? "At most "
-                                          : "",
-            cost->count, cost->count == 1 ? "" : "s", cost->first, cost->first + cost->count - 1, cost->safe_count,
-            cost->finalized_count, cost->recoverable_count);
+        append_text(cost,
+                    "%s%" PRIu64 " block%s (%" PRIu64 " to %" PRIu64 ") would be discarded. Known to be safe: %" PRIu64
+                    ", finalized: %" PRIu64 ", recoverable: %" PRIu64 ".",
+                    cost->bound == COST_AT_LEAST  ? "The new head is on another branch, so at least "
+                    : cost->bound == COST_AT_MOST ? "At most "
+                                                  : "",
+                    cost->count, cost->count == 1 ? "" : "s", cost->first, cost->first + cost->count - 1,
+                    cost->safe_count, cost->finalized_count, cost->recoverable_count);
 }
 
-static void say_sources(const struct discard_input *c, const struct sources *s, struct discard_cost *cost)
+static void describe_sources(const struct discard_input *in, const struct sources *s, struct discard_cost *cost)
 {
     if (cost->safe_count > 0)
-        say(cost, " L1 has batches up to block %" PRIu64 ".", s->marks.safe);
-    else if (s->deriver != NULL && cost->from_l1 == NODE_YES)
-        say(cost, " %.*s reports block %" PRIu64 " as safe.", NAME_OF(s->deriver), s->deriver->derived.number);
+        append_text(cost, " L1 has batches up to block %" PRIu64 ".", s->marks.safe);
+    else if (s->best_safe != NULL && cost->from_l1 == NODE_YES)
+        append_text(cost, " %.*s reports block %" PRIu64 " as safe.", NAME_OF(s->best_safe),
+                    s->best_safe->derived.number);
     else
-        say(cost, cost->from_l1 == NODE_NO ? " L1 has no further batch." : " L1 may have batches for them.");
-    if (s->holder != NULL && cost->from_member == NODE_YES)
-        say(cost, " The op-node of %.*s is at block %" PRIu64 ".", NAME_OF(s->holder), s->holder->head.number);
-    if (s->unknown != NULL)
-        say(cost, " %.*s is down, starting or syncing, and may have them.", NAME_OF(s->unknown));
-    else if (c->members == NULL)
-        say(cost, " Other members and execution clients may have them.");
+        append_text(cost, cost->from_l1 == NODE_NO ? " L1 has no further batch." : " L1 may have batches for them.");
+    if (s->best_unsafe != NULL && cost->from_member == NODE_YES)
+        append_text(cost, " The op-node of %.*s is at block %" PRIu64 ".", NAME_OF(s->best_unsafe),
+                    s->best_unsafe->head.number);
+    if (s->unreported != NULL)
+        append_text(cost, " %.*s is down, starting or syncing, and may have them.", NAME_OF(s->unreported));
+    else if (in->members == NULL)
+        append_text(cost, " Other members and execution clients may have them.");
     else if (cost->from_member == NODE_NO)
-        say(cost, " No %sop-node in the cluster has them.", c->operation == DISCARD_MEMBER ? "other " : "");
+        append_text(cost, " No %sop-node in the cluster has them.", in->operation == DISCARD_MEMBER ? "other " : "");
     if (cost->from_retention == NODE_YES)
-        say(cost, " The conductors retain payloads from block %" PRIu64 ".", s->retained_from);
+        append_text(cost, " The conductors retain payloads from block %" PRIu64 ".", s->retained_from);
     else if (cost->from_retention == NODE_NO && cost->recoverable_count < cost->count)
-        say(cost, " No conductor retains block %" PRIu64 ".", cost->first + cost->recoverable_count);
+        append_text(cost, " No conductor retains block %" PRIu64 ".", cost->first + cost->recoverable_count);
 }
 
-void discard_cost_find(const struct discard_input *c, struct discard_cost *cost)
+void discard_cost_find(const struct discard_input *in, struct discard_cost *cost)
 {
-    const struct sources s = find_sources(c, c->operation == DISCARD_MEMBER ? c->member_id : 0);
+    const struct sources s = find_sources(in, in->operation == DISCARD_MEMBER ? in->member_id : 0);
     memset(cost, 0, sizeof *cost);
-    find_blocks(c, &s, cost);
-    const enum node_tristate otherwise = c->members == NULL || s.unknown != NULL ? NODE_DONT_KNOW : NODE_NO;
+    find_discarded_range(in, &s, cost);
+    const enum node_tristate otherwise = in->members == NULL || s.unreported != NULL ? NODE_DONT_KNOW : NODE_NO;
     /* A retained payload can be replayed only to an op-node that has its parent, so the replay starts at the highest
      * block that the other sources provide. */
-    const uint64_t reached = max_u64(max_u64(cost->first - 1, s.marks.safe), held_number(&s));
-    const uint64_t replayed = replay_from(c, &s, reached);
-    const bool is_retained = replayed > reached || replay_from(c, &s, cost->first - 1) >= cost->first;
+    const uint64_t reached = max_u64(max_u64(cost->first - 1, s.marks.safe), best_unsafe_number(&s));
+    const uint64_t replayed = replay_from(in, &s, reached);
+    const bool is_retained = replayed > reached || replay_from(in, &s, cost->first - 1) >= cost->first;
     cost->safe_count = count_up_to(cost, s.marks.safe);
     cost->finalized_count = count_up_to(cost, s.marks.finalized);
     cost->recoverable_count = count_up_to(cost, replayed);
     /* The safe mark cannot rise while a quorum is stuck. One op-node's safe head therefore suffices to count L1 as a
      * source, which prevents the advice to rewind. */
     const bool is_on_l1 =
-        cost->safe_count > 0 || (s.deriver != NULL && count_up_to(cost, s.deriver->derived.number) > 0);
-    cost->from_l1 = is_on_l1 ? NODE_YES : c->is_l1_exhausted ? NODE_NO : NODE_DONT_KNOW;
-    cost->from_member = count_up_to(cost, held_number(&s)) > 0 ? NODE_YES : otherwise;
-    cost->from_retention = c->operation == DISCARD_LOG_TAIL ? NODE_DONT_KNOW
-                           : cost->count > 0 && is_retained ? NODE_YES
-                                                            : otherwise;
-    say_blocks(c, cost);
-    if (cost->count > 0 || c->operation == DISCARD_LOG_TAIL)
-        say_sources(c, &s, cost);
-    if (c->operation == DISCARD_MEMBER && !s.has_sequencer)
-        say(cost,
-            " This is the last sequencer: the chain stalls until another one is added, and %" PRIu64
-            " blocks are not known to be safe.",
-            head_number(c) - s.marks.safe);
+        cost->safe_count > 0 || (s.best_safe != NULL && count_up_to(cost, s.best_safe->derived.number) > 0);
+    cost->from_l1 = is_on_l1 ? NODE_YES : in->is_l1_exhausted ? NODE_NO : NODE_DONT_KNOW;
+    cost->from_member = count_up_to(cost, best_unsafe_number(&s)) > 0 ? NODE_YES : otherwise;
+    cost->from_retention = in->operation == DISCARD_LOG_TAIL ? NODE_DONT_KNOW
+                           : cost->count > 0 && is_retained  ? NODE_YES
+                                                             : otherwise;
+    describe_blocks(in, cost);
+    if (cost->count > 0 || in->operation == DISCARD_LOG_TAIL)
+        describe_sources(in, &s, cost);
+    if (in->operation == DISCARD_MEMBER && !s.has_sequencer)
+        append_text(cost,
+                    " This is the last sequencer: the chain stalls until another one is added, and %" PRIu64
+                    " blocks are not known to be safe.",
+                    head_number(in) - s.marks.safe);
 }

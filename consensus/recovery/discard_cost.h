@@ -17,6 +17,6 @@ struct discard_input {
     uint64_t member_id;    /* For DISCARD_MEMBER, the Raft ID of the member to remove or demote. */
 };
 
-void discard_cost_find(const struct discard_input *c, struct discard_cost *ret_cost);
+void discard_cost_find(const struct discard_input *in, struct discard_cost *ret_cost);
 
 #endif

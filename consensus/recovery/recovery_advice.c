@@ -5,11 +5,11 @@
 
 /* Returns the highest unsafe head of any voter on the committed chain. A non-voter cannot sequence, so its blocks do
  * not end a stall. */
-static struct block_id find_highest(const struct head_input *c)
+static struct block_id find_highest(const struct head_input *in)
 {
     struct block_id highest = {0};
-    for (const struct member_report *m = c->members->of; m < c->members->of + c->members->count; m++)
-        if (m->is_voter && member_is_on_chain(m, c->block_index) && m->head.number >= highest.number)
+    for (const struct member_report *m = in->members->of; m < in->members->of + in->members->count; m++)
+        if (m->is_voter && member_is_on_chain(m, in->block_index) && m->head.number >= highest.number)
             highest = m->head;
     return highest;
 }
@@ -55,28 +55,28 @@ static uint64_t find_l1_margin(const struct member_reports *members, const struc
  * stay some blocks behind (--verifier.l1-confs), and a stuck L1 node makes op-node look up to date. So the target is
  * fixed when the unsafe head stops moving, and derivation must pass that target. LIMIT_EVIDENCE_MS must pass too, so
  * that all recent reports are newer than the target. */
-static void watch_derivation(const struct recovery_input *c, struct stall_watch *w, struct recovery_advice *a)
+static void watch_derivation(const struct recovery_input *in, struct stall_watch *w, struct recovery_advice *a)
 {
-    const uint64_t margin = find_l1_margin(c->head_input->members, w);
-    if (max_u64(w->stall_l1, w->target_l1) > c->head_input->members->l1_number + margin)
+    const uint64_t margin = find_l1_margin(in->head_input->members, w);
+    if (max_u64(w->stall_l1, w->target_l1) > in->head_input->members->l1_number + margin)
         /* A target far above every L1 head came from a member that was connected to another network. */
         *w = (struct stall_watch){0};
     if (w->stall_l1 == 0)
-        w->stall_l1 = find_l1_head(c->head_input->members, &w->stall_l1_s);
-    a->head = find_highest(c->head_input);
+        w->stall_l1 = find_l1_head(in->head_input->members, &w->stall_l1_s);
+    a->head = find_highest(in->head_input);
     if (a->head.number > w->peak.number)
-        w->peak = (struct progress_sample){.number = a->head.number, .at_ms = c->now_ms};
-    a->current_l1 = find_current_l1(c->head_input->members, &a->head);
+        w->peak = (struct progress_sample){.number = a->head.number, .at_ms = in->now_ms};
+    a->current_l1 = find_current_l1(in->head_input->members, &a->head);
     if (!block_id_equal(&a->head, &w->highest) || a->current_l1 == 0 || w->target_l1 == 0) {
         w->highest = a->head;
-        w->highest_ms = c->now_ms;
-        w->target_l1 = a->current_l1 != 0 ? max_u64(c->head_input->members->l1_number, a->current_l1) : 0;
+        w->highest_ms = in->now_ms;
+        w->target_l1 = a->current_l1 != 0 ? max_u64(in->head_input->members->l1_number, a->current_l1) : 0;
     }
     a->target_l1 = w->target_l1;
     /* Derivation must also be near the current L1 head, because an L1 node that restarted may have supplied too low a
      * target. */
-    w->is_l1_exhausted = a->current_l1 > w->target_l1 && c->now_ms >= w->highest_ms + LIMIT_EVIDENCE_MS &&
-                         a->current_l1 + margin >= c->head_input->members->l1_number;
+    w->is_l1_exhausted = a->current_l1 > w->target_l1 && in->now_ms >= w->highest_ms + LIMIT_EVIDENCE_MS &&
+                         a->current_l1 + margin >= in->head_input->members->l1_number;
 }
 
 /* Returns the seconds until `number` reaches `goal` at its average rate since `first`, or 0 if unknown. Sets `first` on
@@ -92,78 +92,79 @@ static uint64_t estimate_s(struct progress_sample *first, uint64_t number, uint6
 
 /* Estimates the remaining time. Batches arrive in bursts, so derivation's progress on L1 is the better predictor.
  * Progress in L2 blocks is the fallback, which covers a replay of retained payloads. */
-static void estimate(const struct recovery_input *c, struct stall_watch *w, struct recovery_advice *a)
+static void estimate_eta(const struct recovery_input *in, struct stall_watch *w, struct recovery_advice *a)
 {
-    const uint64_t head_number = block_index_head(c->head_input->block_index)->number;
-    const uint64_t by_l1 = estimate_s(&w->first_l1, a->current_l1, a->target_l1, c->now_ms);
-    const uint64_t by_blocks = estimate_s(&w->first_block, a->head.number, head_number, c->now_ms);
+    const uint64_t head_number = block_index_head(in->head_input->block_index)->number;
+    const uint64_t by_l1 = estimate_s(&w->first_l1, a->current_l1, a->target_l1, in->now_ms);
+    const uint64_t by_blocks = estimate_s(&w->first_block, a->head.number, head_number, in->now_ms);
     a->eta_s = w->is_l1_exhausted ? 0 : by_l1 != 0 ? by_l1 : by_blocks;
 }
 
-static void propose(const struct recovery_input *c, const struct stall_watch *w, enum recovery_state state,
-                    struct block_id head, struct recovery_advice *a)
+static void set_advice(const struct recovery_input *in, const struct stall_watch *w, enum recovery_state state,
+                       struct block_id head, struct recovery_advice *a)
 {
     a->state = state;
     a->head = head;
     discard_cost_find(&(struct discard_input){.operation = DISCARD_ADOPT_HEAD,
-                                              .block_index = c->head_input->block_index,
-                                              .members = c->head_input->members,
+                                              .block_index = in->head_input->block_index,
+                                              .members = in->head_input->members,
                                               .is_l1_exhausted = w->is_l1_exhausted,
                                               .head = head},
                       &a->cost);
-    const struct epoch *epoch = block_index_epoch_of(c->head_input->block_index, a->cost.first);
+    const struct epoch *epoch = block_index_epoch_of(in->head_input->block_index, a->cost.first);
     a->origin = epoch != NULL && a->cost.count > 0 ? epoch->origin : (struct block_id){0};
 }
 
 /* Returns whether this member has recent reports from a quorum, and no member has applied more of the log. A member
  * that is partitioned, or whose disk hangs, can miss a rewind. Its op-node follows the new branch by gossip and
  * contradicts the outdated index, so the member would suggest a forced rewind that the leader cannot veto. */
-static bool is_up_to_date(const struct recovery_input *c)
+static bool is_up_to_date(const struct recovery_input *in)
 {
-    const struct member_reports *members = c->head_input->members;
-    unsigned heard = 0;
+    const struct member_reports *members = in->head_input->members;
+    unsigned recent = 0;
     for (const struct member_report *m = members->of; m < members->of + members->count; m++) {
-        if (m->applied_index > c->applied_index && m->is_recent)
+        if (m->applied_index > in->applied_index && m->is_recent)
             return false;
-        heard += m->is_voter && m->is_recent;
+        recent += m->is_voter && m->is_recent;
     }
-    return heard > members->voters / 2;
+    return recent > members->voters / 2;
 }
 
-static void advise_in_stall(const struct recovery_input *c, struct stall_watch *w, struct recovery_advice *a)
+static void advise_in_stall(const struct recovery_input *in, struct stall_watch *w, struct recovery_advice *a)
 {
-    const bool is_behind = a->head.number < block_index_head(c->head_input->block_index)->number;
+    const bool is_behind = a->head.number < block_index_head(in->head_input->block_index)->number;
     if (is_behind && hash_is_known(a->head.hash)) {
-        propose(c, w, w->is_l1_exhausted ? RECOVERY_STUCK : RECOVERY_CATCHING_UP, a->head, a);
-        estimate(c, w, a);
-        a->is_advised = c->are_marks_known && is_up_to_date(c) && a->cost.from_l1 == NODE_NO &&
+        set_advice(in, w, w->is_l1_exhausted ? RECOVERY_STUCK : RECOVERY_CATCHING_UP, a->head, a);
+        estimate_eta(in, w, a);
+        a->is_advised = in->are_marks_known && is_up_to_date(in) && a->cost.from_l1 == NODE_NO &&
                         a->cost.from_member == NODE_NO && a->cost.from_retention == NODE_NO;
     }
     if (a->is_advised) {
         a->state = RECOVERY_LOST;
-    } else if (c->now_ms >= c->head_changed_ms + LIMIT_NO_BLOCK_MS && is_up_to_date(c)) {
+    } else if (in->now_ms >= in->head_changed_ms + LIMIT_NO_BLOCK_MS && is_up_to_date(in)) {
         /* An op-node that is catching up passes the end of every epoch, where it looks as if it had rewound after an L1
          * reorg. While the best head still advances, only direct evidence therefore counts. */
-        const bool is_advancing = c->now_ms < w->peak.at_ms + LIMIT_EVIDENCE_MS;
-        const struct block_id suspect = unproven_reorg_find(c->head_input, c->verdict, is_advancing ? 0 : w->stall_l1);
+        const bool is_advancing = in->now_ms < w->peak.at_ms + LIMIT_EVIDENCE_MS;
+        const struct block_id suspect =
+            unproven_reorg_find(in->head_input, in->verdict, is_advancing ? 0 : w->stall_l1);
         if (hash_is_known(suspect.hash))
-            propose(c, w, RECOVERY_UNPROVEN, suspect, a);
+            set_advice(in, w, RECOVERY_UNPROVEN, suspect, a);
     }
 }
 
-void recovery_advise(const struct recovery_input *c, struct stall_watch *w, struct recovery_advice *a)
+void recovery_advise(const struct recovery_input *in, struct stall_watch *w, struct recovery_advice *a)
 {
     const bool is_stalled =
-        block_index_head(c->head_input->block_index) != NULL && c->now_ms >= c->head_changed_ms + LIMIT_EVIDENCE_MS;
+        block_index_head(in->head_input->block_index) != NULL && in->now_ms >= in->head_changed_ms + LIMIT_EVIDENCE_MS;
     memset(a, 0, sizeof *a);
     if (is_stalled)
-        watch_derivation(c, w, a);
+        watch_derivation(in, w, a);
     else
         *w = (struct stall_watch){0};
-    if (c->verdict->evidence.kind == EVIDENCE_REFUSED) {
-        propose(c, w, RECOVERY_REFUSED, c->verdict->head, a);
+    if (in->verdict->evidence.kind == EVIDENCE_REFUSED) {
+        set_advice(in, w, RECOVERY_REFUSED, in->verdict->head, a);
         a->is_advised = a->cost.from_l1 != NODE_YES;
-    } else if (is_stalled && !head_verdict_is_by_l1(c->verdict)) {
-        advise_in_stall(c, w, a);
+    } else if (is_stalled && !head_verdict_is_by_l1(in->verdict)) {
+        advise_in_stall(in, w, a);
     }
 }

@@ -45,6 +45,6 @@ struct recovery_input {
     bool are_marks_known; /* False if a restart may have lost the safe mark, as below feature level 5. */
 };
 
-void recovery_advise(const struct recovery_input *c, struct stall_watch *watch, struct recovery_advice *ret_advice);
+void recovery_advise(const struct recovery_input *in, struct stall_watch *watch, struct recovery_advice *ret_advice);
 
 #endif

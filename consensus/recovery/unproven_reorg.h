@@ -7,6 +7,6 @@
 
 /* Returns the unsafe head of that op-node, or all zeros if there is none. `stall_l1` is the L1 head at the start of the
  * stall. If it is 0, only direct signs of a reorg count, and an op-node that is merely behind is not suspected. */
-struct block_id unproven_reorg_find(const struct head_input *c, const struct head_verdict *verdict, uint64_t stall_l1);
+struct block_id unproven_reorg_find(const struct head_input *in, const struct head_verdict *verdict, uint64_t stall_l1);
 
 #endif

@@ -64,9 +64,9 @@ struct halt_decision {
     bool was_resumed;     /* That member was resumed. If false, it has restarted or was never paused. */
 };
 
-struct halt_decision halt_by_pausing_decide(const struct pause_input *c, const struct halt *halt,
-                                            struct pause_history *memory);
+struct halt_decision halt_by_pausing_decide(const struct pause_input *in, const struct halt *halt,
+                                            struct pause_history *history);
 /* Updates the history on a member that does not lead. The leader calls halt_by_pausing_decide() instead. */
-void halt_by_pausing_observe(const struct pause_input *c, struct pause_history *memory);
+void halt_by_pausing_observe(const struct pause_input *in, struct pause_history *history);
 
 #endif

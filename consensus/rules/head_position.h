@@ -6,7 +6,7 @@
 #include "consensus/rules/validate_head_move.h"
 
 /* `v` is the result of validate_head_move() for the same input, and `member` is one of the input's reports. */
-enum head_position head_position_find(const struct head_input *c, const struct head_verdict *v,
+enum head_position head_position_find(const struct head_input *in, const struct head_verdict *v,
                                       const struct member_report *member);
 
 #endif

@@ -32,21 +32,22 @@
 
 #include "consensus/rules/validate_head_move.h"
 
-void l1_evidence_by_hash(const struct head_input *c, const struct member_report *claimant, struct head_verdict *v);
-void l1_evidence_by_sequencer(const struct head_input *c, const struct member_report *claimant, struct head_verdict *v);
-void l1_evidence_below_index(const struct head_input *c, const struct member_report *claimant, struct head_verdict *v);
+void l1_evidence_by_hash(const struct head_input *in, const struct member_report *claimant, struct head_verdict *v);
+void l1_evidence_by_sequencer(const struct head_input *in, const struct member_report *claimant,
+                              struct head_verdict *v);
+void l1_evidence_below_index(const struct head_input *in, const struct member_report *claimant, struct head_verdict *v);
 
 /* Returns whether `block` is below the consensus head, and the index lacks the L1 origin of the block after it. */
-bool l1_evidence_is_below_index(const struct block_index *r, const struct block_id *block);
+bool l1_evidence_is_below_index(const struct block_index *index, const struct block_id *block);
 /* Returns whether the member's view of L1 confirms the L1 origin of the consensus head. */
-bool l1_evidence_confirms_head(const struct head_input *c, const struct member_report *member);
+bool l1_evidence_confirms_head(const struct head_input *in, const struct member_report *member);
 /* Returns whether the block after the member's unsafe head begins an epoch whose origin the member does not confirm. */
-bool l1_evidence_lacks_next_origin(const struct head_input *c, const struct member_report *member);
+bool l1_evidence_lacks_next_origin(const struct head_input *in, const struct member_report *member);
 /* Returns whether the member's op-node is on the block that it rewound to, and an L1 reorg could explain that
  * rewind. */
-bool l1_evidence_may_explain_rewind(const struct head_input *c, const struct member_report *member);
+bool l1_evidence_may_explain_rewind(const struct head_input *in, const struct member_report *member);
 /* Returns whether the member's view of L1 is not stuck, and has replaced the origin of block `number` or an earlier
  * origin. */
-bool l1_evidence_shows_orphaned(const struct head_input *c, const struct member_report *member, uint64_t number);
+bool l1_evidence_shows_orphaned(const struct head_input *in, const struct member_report *member, uint64_t number);
 
 #endif

@@ -19,22 +19,22 @@ const struct member_report *member_reports_self(const struct member_reports *m)
 const struct l1_view *member_reports_endpoint(const struct member_reports *m, const struct member_report *member)
 {
     const struct chain_facts *f = &member->facts;
-    bool is_right = m->chain.l1_id == 0 || f->endpoint_id == m->chain.l1_id;
-    return f->endpoint_state == L1_ENDPOINT_OK && is_right ? &f->endpoint : NULL;
+    bool is_right_chain = m->chain.l1_id == 0 || f->endpoint_id == m->chain.l1_id;
+    return f->endpoint_state == L1_ENDPOINT_OK && is_right_chain ? &f->endpoint : NULL;
 }
 
 /* Returns the cluster's chain ID. Until the block index stores one, it is the ID that the op-nodes on indexed blocks
  * report, or all zeros if they disagree. Before the first block, it is the ID that a quorum reports. */
-static struct chain_id find_chain(const struct member_reports *m, const struct block_index *record)
+static struct chain_id find_chain_id(const struct member_reports *m, const struct block_index *index)
 {
     struct chain_id found = {0};
-    if (chain_id_is_known(block_index_chain_id(record)))
-        return *block_index_chain_id(record);
+    if (chain_id_is_known(block_index_chain_id(index)))
+        return *block_index_chain_id(index);
     for (const struct member_report *a = m->of; a < m->of + m->count; a++) {
         unsigned same = 0;
         for (const struct member_report *b = m->of; b < m->of + m->count; b++)
             same += b->is_voter && b->is_recent && memcmp(&a->facts.chain, &b->facts.chain, sizeof found) == 0;
-        bool has_say = block_index_head(record) != NULL ? block_index_has(record, &a->head) : same > m->voters / 2;
+        bool has_say = block_index_head(index) != NULL ? block_index_has(index, &a->head) : same > m->voters / 2;
         if (!has_say || !a->is_recent || !chain_id_is_known(&a->facts.chain))
             continue;
         if (chain_id_differs(&found, &a->facts.chain))
@@ -46,7 +46,7 @@ static struct chain_id find_chain(const struct member_reports *m, const struct b
 
 /* Returns whether another voter's report already represents the op-node of `a`. A shared op-node is represented by this
  * node if possible, and otherwise by the first voter that shares it. */
-static bool is_echo(const struct member_reports *m, const struct member_report *a)
+static bool is_duplicate_node(const struct member_reports *m, const struct member_report *a)
 {
     for (const struct member_report *b = m->of; b < m->of + m->count; b++)
         if (a != b && a->facts.node_id != 0 && a->facts.node_id == b->facts.node_id && b->is_voter && b->is_recent &&
@@ -55,20 +55,20 @@ static bool is_echo(const struct member_reports *m, const struct member_report *
     return false;
 }
 
-void member_reports_evaluate(struct member_reports *m, const struct block_index *record)
+void member_reports_evaluate(struct member_reports *m, const struct block_index *index)
 {
-    const struct epoch *newest = block_index_recent_epoch(record, 0);
+    const struct epoch *newest = block_index_recent_epoch(index, 0);
     m->voters = 0;
     m->l1_timestamp = 0;
     m->l1_number = newest != NULL ? newest->origin.number : 0;
     for (unsigned i = 0; i < m->count; i++)
         m->voters += m->of[i].is_voter;
-    m->chain = find_chain(m, record);
+    m->chain = find_chain_id(m, index);
     for (struct member_report *a = m->of; a < m->of + m->count; a++) {
         const struct l1_view *endpoint = member_reports_endpoint(m, a);
         a->derived = a->derivation.local_safe.number > a->safe_head.number ? a->derivation.local_safe : a->safe_head;
         a->is_on_other_chain = chain_id_differs(&m->chain, &a->facts.chain);
-        a->counts_for_quorum = a->is_voter && a->is_recent && !a->is_on_other_chain && !is_echo(m, a);
+        a->counts_for_quorum = a->is_voter && a->is_recent && !a->is_on_other_chain && !is_duplicate_node(m, a);
         if (a->counts_for_quorum && a->facts.node_l1.head.number > m->l1_number)
             m->l1_number = a->facts.node_l1.head.number;
         if (a->counts_for_quorum && a->l1_timestamp > m->l1_timestamp)
@@ -90,18 +90,18 @@ bool member_has_derived_past(const struct member_reports *all, const struct memb
     return l1_number != 0 && m->derivation.current_l1 > l1_number && m->facts.node_l1.head.number >= all->l1_number;
 }
 
-bool member_is_on_discarded(const struct member_report *m, const struct block_index *record)
+bool member_is_on_discarded(const struct member_report *m, const struct block_index *index)
 {
-    return !block_index_history_has(record, &m->head) &&
-           (block_index_discard_reason(record, &m->head) != REWIND_NONE ||
-            block_index_discard_reason_by_height(record, &m->head) != REWIND_NONE ||
-            block_index_discard_reason(record, &m->derived) != REWIND_NONE ||
-            block_index_discard_reason(record, &m->facts.ancestor) != REWIND_NONE);
+    return !block_index_history_has(index, &m->head) &&
+           (block_index_discard_reason(index, &m->head) != REWIND_NONE ||
+            block_index_discard_reason_by_height(index, &m->head) != REWIND_NONE ||
+            block_index_discard_reason(index, &m->derived) != REWIND_NONE ||
+            block_index_discard_reason(index, &m->facts.ancestor) != REWIND_NONE);
 }
 
-bool member_is_on_chain(const struct member_report *m, const struct block_index *record)
+bool member_is_on_chain(const struct member_report *m, const struct block_index *index)
 {
-    return member_has_live_node(m) && !block_index_history_contradicts(record, &m->head) &&
-           !block_index_history_contradicts(record, &m->facts.ancestor) &&
-           (block_index_history_has(record, &m->facts.ancestor) || !member_is_on_discarded(m, record));
+    return member_has_live_node(m) && !block_index_history_contradicts(index, &m->head) &&
+           !block_index_history_contradicts(index, &m->facts.ancestor) &&
+           (block_index_history_has(index, &m->facts.ancestor) || !member_is_on_discarded(m, index));
 }

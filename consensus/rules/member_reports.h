@@ -51,7 +51,7 @@ struct member_reports {
 typedef uint32_t member_set;
 
 /* Computes the derived fields. Call it after filling in all reports, and before any other function here. */
-void member_reports_evaluate(struct member_reports *m, const struct block_index *record);
+void member_reports_evaluate(struct member_reports *m, const struct block_index *index);
 
 /* Returns whether the counted members in `set` are more than half of the configured voters. */
 bool member_reports_have_quorum(const struct member_reports *m, member_set set);
@@ -66,8 +66,8 @@ bool member_has_live_node(const struct member_report *member);
  * `l1_number`. Returns false if `l1_number` is 0. */
 bool member_has_derived_past(const struct member_reports *all, const struct member_report *member, uint64_t l1_number);
 /* Returns whether the member's op-node is on blocks that the cluster has discarded. */
-bool member_is_on_discarded(const struct member_report *member, const struct block_index *record);
+bool member_is_on_discarded(const struct member_report *member, const struct block_index *index);
 /* Returns whether the member has a live op-node, and nothing shows that this op-node is on another branch. */
-bool member_is_on_chain(const struct member_report *member, const struct block_index *record);
+bool member_is_on_chain(const struct member_report *member, const struct block_index *index);
 
 #endif

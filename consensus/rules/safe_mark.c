@@ -3,47 +3,47 @@
 #include "consensus/entries/level.h"
 #include "shared/base/min_max.h"
 
-typedef uint64_t (*number_fn)(const struct block_index *record, const struct member_report *m);
+typedef uint64_t (*number_fn)(const struct block_index *index, const struct member_report *m);
 
 /* Returns the number of `block` if it is on the committed chain, otherwise 0. The index lacks adopted blocks and those
  * from before the cluster's first commit. Such a block counts if the same op-node's unsafe head is indexed, because the
  * block is an ancestor of that head. */
-static uint64_t number_on_chain(const struct block_index *record, const struct member_report *m,
+static uint64_t number_on_chain(const struct block_index *index, const struct member_report *m,
                                 const struct block_id *block)
 {
-    const bool is_ancestor = block_index_history_hash(record, block->number) == NULL &&
-                             block->number < m->head.number && block_index_history_has(record, &m->head);
-    return is_ancestor || block_index_history_has(record, block) ? block->number : 0;
+    const bool is_ancestor = block_index_history_hash(index, block->number) == NULL && block->number < m->head.number &&
+                             block_index_history_has(index, &m->head);
+    return is_ancestor || block_index_history_has(index, block) ? block->number : 0;
 }
 
-static uint64_t finalized_of(const struct block_index *record, const struct member_report *m)
+static uint64_t finalized_of(const struct block_index *index, const struct member_report *m)
 {
-    return number_on_chain(record, m, &m->facts.finalized);
+    return number_on_chain(index, m, &m->facts.finalized);
 }
 
-static uint64_t safe_of(const struct block_index *record, const struct member_report *m)
+static uint64_t safe_of(const struct block_index *index, const struct member_report *m)
 {
-    return number_on_chain(record, m, &m->safe_head);
+    return number_on_chain(index, m, &m->safe_head);
 }
 
-static uint64_t l1_head_of(const struct block_index *record, const struct member_report *m)
+static uint64_t l1_head_of(const struct block_index *index, const struct member_report *m)
 {
-    (void)record;
+    (void)index;
     return m->facts.node_l1.head.number;
 }
 
-static uint64_t l1_time_of(const struct block_index *record, const struct member_report *m)
+static uint64_t l1_time_of(const struct block_index *index, const struct member_report *m)
 {
-    return l1_head_of(record, m) != 0 ? m->l1_timestamp : 0;
+    return l1_head_of(index, m) != 0 ? m->l1_timestamp : 0;
 }
 
 /* Returns the highest value of `number_of` that a quorum has reached, or 0 if there is none. */
-static uint64_t find_reached(const struct block_index *record, const struct member_reports *members,
-                             number_fn number_of)
+static uint64_t find_quorum_number(const struct block_index *index, const struct member_reports *members,
+                                   number_fn number_of)
 {
     uint64_t numbers[CLUSTER_SERVERS_MAX], best = 0;
     for (unsigned i = 0; i < members->count; i++)
-        numbers[i] = number_of(record, &members->of[i]);
+        numbers[i] = number_of(index, &members->of[i]);
     for (unsigned candidate = 0; candidate < members->count; candidate++) {
         member_set reached = 0;
         for (unsigned i = 0; i < members->count; i++)
@@ -54,11 +54,11 @@ static uint64_t find_reached(const struct block_index *record, const struct memb
     return best;
 }
 
-struct safe_marks safe_marks_find(const struct block_index *record, const struct member_reports *members)
+struct safe_marks safe_marks_find(const struct block_index *index, const struct member_reports *members)
 {
-    struct safe_marks marks = block_index_marks(record);
-    marks.finalized = max_u64(marks.finalized, find_reached(record, members, finalized_of));
-    marks.safe = max_u64(max_u64(marks.safe, marks.finalized), find_reached(record, members, safe_of));
+    struct safe_marks marks = block_index_marks(index);
+    marks.finalized = max_u64(marks.finalized, find_quorum_number(index, members, finalized_of));
+    marks.safe = max_u64(max_u64(marks.safe, marks.finalized), find_quorum_number(index, members, safe_of));
     return marks;
 }
 
@@ -74,15 +74,16 @@ void safe_marks_attach(const struct pending_chain *chain, const struct member_re
     p->marks.finalized = min_u64(p->marks.finalized, p->block.number);
 }
 
-void prune_mark_update(struct prune_mark *mark, const struct block_index *record, const struct member_reports *members)
+void prune_mark_update(struct prune_mark *mark, const struct block_index *index, const struct member_reports *members)
 {
-    const struct block_id *head = block_index_head(record);
-    const struct safe_marks stored = block_index_marks(record);
-    const uint64_t safe = find_reached(record, members, safe_of), l1_number = find_reached(record, members, l1_head_of);
+    const struct block_id *head = block_index_head(index);
+    const struct safe_marks stored = block_index_marks(index);
+    const uint64_t safe = find_quorum_number(index, members, safe_of),
+                   l1_number = find_quorum_number(index, members, l1_head_of);
     if (head == NULL)
         return;
     if (safe != 0 && l1_number != 0) {
-        const uint64_t l1_s = find_reached(record, members, l1_time_of);
+        const uint64_t l1_s = find_quorum_number(index, members, l1_time_of);
         mark->next = min_u64(mark->next, safe);
         if (mark->next > mark->number && l1_number >= mark->next_l1 + SAFE_MARGIN_L1_BLOCKS &&
             l1_s >= mark->next_l1_s + LIMIT_SAFE_MARGIN_S)
@@ -98,5 +99,5 @@ void prune_mark_update(struct prune_mark *mark, const struct block_index *record
     mark->claimed = min_u64(max_u64(mark->claimed, stored.safe), head->number);
     for (const struct member_report *m = members->of; m < members->of + members->count; m++)
         if (m->counts_for_quorum)
-            mark->claimed = max_u64(mark->claimed, safe_of(record, m));
+            mark->claimed = max_u64(mark->claimed, safe_of(index, m));
 }

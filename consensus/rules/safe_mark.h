@@ -20,7 +20,7 @@
 #define SAFE_MARGIN_L1_BLOCKS 32
 
 /* Returns the stored marks, raised to what a quorum reports now. */
-struct safe_marks safe_marks_find(const struct block_index *record, const struct member_reports *members);
+struct safe_marks safe_marks_find(const struct block_index *index, const struct member_reports *members);
 /* Adds the current marks to a proposal, if the cluster's feature level allows it. */
 void safe_marks_attach(const struct pending_chain *chain, const struct member_reports *members, unsigned level,
                        struct proposal *p);
@@ -34,6 +34,6 @@ struct prune_mark {
     uint64_t claimed;
 };
 
-void prune_mark_update(struct prune_mark *mark, const struct block_index *record, const struct member_reports *members);
+void prune_mark_update(struct prune_mark *mark, const struct block_index *index, const struct member_reports *members);
 
 #endif

@@ -65,7 +65,7 @@ struct head_verdict {
 
 /* Finds the head move that the evidence or the operator's request permits. EVIDENCE_REFUSED does not prove that the
  * block is invalid, so the caller may act on it only with --raft.drop-refused-blocks. */
-void validate_head_move(const struct head_input *c, struct head_verdict *ret_verdict);
+void validate_head_move(const struct head_input *in, struct head_verdict *ret_verdict);
 
 /* Returns whether the verdict discards blocks that L1 contradicts. op-nodes rewind from such blocks by themselves. */
 bool head_verdict_is_by_l1(const struct head_verdict *v);

@@ -6,22 +6,22 @@
 #include <stdio.h>
 #include <string.h>
 
-__attribute__((format(printf, 4, 5))) static void answer(struct payload_verdict *v, enum payload_action what, int rc,
+__attribute__((format(printf, 4, 5))) static void reject(struct payload_verdict *v, enum payload_action action, int rc,
                                                          const char *format, ...)
 {
     va_list args;
-    v->action = what;
+    v->action = action;
     v->rc = rc;
     va_start(args, format);
     vsnprintf(v->text, sizeof v->text, format, args);
     va_end(args);
 }
 
-static void propose(const struct payload_input *in, struct payload_verdict *v, enum payload_action what)
+static void propose(const struct payload_input *in, struct payload_verdict *v, enum payload_action action)
 {
     const struct block_id *head = pending_chain_head(in->chain);
-    v->action = what;
-    v->proposal.kind = what == PAYLOAD_EXTEND ? PROPOSAL_EXTEND : PROPOSAL_REPLACE;
+    v->action = action;
+    v->proposal.kind = action == PAYLOAD_EXTEND ? PROPOSAL_EXTEND : PROPOSAL_REPLACE;
     v->proposal.expected_valid = head != NULL;
     if (head != NULL)
         v->proposal.expected = *head;
@@ -43,56 +43,56 @@ static bool may_replace(const struct payload_input *in)
 
 /* Summarizes the blocks from height `number` on: ACK_YES if any was acknowledged, otherwise ACK_PENDING if any commit
  * call is unanswered, otherwise ACK_NEVER. */
-static enum acknowledgement worst_displaced(const struct payload_input *in, uint64_t number)
+static enum acknowledgement summarize_displaced(const struct payload_input *in, uint64_t number)
 {
-    enum acknowledgement worst = ACK_NEVER;
-    for (const uint8_t *hash; worst != ACK_YES && (hash = pending_chain_hash(in->chain, number)) != NULL; number++) {
+    enum acknowledgement summary = ACK_NEVER;
+    for (const uint8_t *hash; summary != ACK_YES && (hash = pending_chain_hash(in->chain, number)) != NULL; number++) {
         enum acknowledgement s = acknowledgements_get(in->acknowledgements, in->term, hash);
-        if (s < worst)
-            worst = s;
+        if (s < summary)
+            summary = s;
     }
-    return worst;
+    return summary;
 }
 
 /* Returns whether the chain is known well enough to compare the payload: it has the head's height, or the hash below it
  * is known. The oldest known hash does not qualify, because it may come only from its child's parent hash. */
-static bool is_recorded(const struct payload_input *in, const struct block_id *head)
+static bool is_comparable(const struct payload_input *in, const struct block_id *head)
 {
     return in->block.number == head->number || pending_chain_hash(in->chain, in->block.number - 1) != NULL;
 }
 
 /* Handles a payload that is not above the head, and that the chain does not contain. */
-static void judge_conflicting(const struct payload_input *in, struct payload_verdict *v, const struct block_id *head)
+static void validate_replacement(const struct payload_input *in, struct payload_verdict *v, const struct block_id *head)
 {
-    if (!is_recorded(in, head)) {
-        answer(v, PAYLOAD_CONFLICT, OC_ECONFLICT,
+    if (!is_comparable(in, head)) {
+        reject(v, PAYLOAD_CONFLICT, OC_ECONFLICT,
                "payload %" PRIu64 " is older than all retained blocks (the unsafe head is %" PRIu64 ")",
                in->block.number, head->number);
         return;
     }
     if (!pending_chain_has(in->chain, in->block.number - 1, in->parent_hash)) {
-        answer(v, PAYLOAD_CONFLICT, OC_ECONFLICT,
+        reject(v, PAYLOAD_CONFLICT, OC_ECONFLICT,
                "payload %" PRIu64 " is on another branch: the chain of the unsafe head %" PRIu64 " does not have its "
                "parent",
                in->block.number, head->number);
         return;
     }
-    switch (worst_displaced(in, in->block.number)) {
+    switch (summarize_displaced(in, in->block.number)) {
     case ACK_NEVER:
         if (may_replace(in))
             propose(in, v, PAYLOAD_REPLACE);
         else
-            answer(v, PAYLOAD_CONFLICT, OC_ECONFLICT,
+            reject(v, PAYLOAD_CONFLICT, OC_ECONFLICT,
                    "payload %" PRIu64 " would replace an earlier one, but op-node has not been seen on the unsafe head "
                    "%" PRIu64 " yet",
                    in->block.number, head->number);
         return;
     case ACK_PENDING:
-        answer(v, PAYLOAD_RETRY, OC_ENOTYET, "another payload in the place of %" PRIu64 " is still being committed",
+        reject(v, PAYLOAD_RETRY, OC_ENOTYET, "another payload in the place of %" PRIu64 " is still being committed",
                in->block.number);
         return;
     default:
-        answer(v, PAYLOAD_CONFLICT, OC_ECONFLICT,
+        reject(v, PAYLOAD_CONFLICT, OC_ECONFLICT,
                "payload %" PRIu64 " conflicts with acknowledged blocks up to the unsafe head %" PRIu64,
                in->block.number, head->number);
         return;
@@ -101,10 +101,10 @@ static void judge_conflicting(const struct payload_input *in, struct payload_ver
 
 /* Only a leader whose op-node sequences may extend the head. The permit also proves that op-node sequences, earlier
  * than `is_idle` does and even while healthd is down. */
-static void judge_extension(const struct payload_input *in, struct payload_verdict *v)
+static void validate_extension(const struct payload_input *in, struct payload_verdict *v)
 {
     if (in->is_idle && !is_permitted(in))
-        answer(v, PAYLOAD_RETRY, OC_ENOTYET,
+        reject(v, PAYLOAD_RETRY, OC_ENOTYET,
                "payload %" PRIu64 " is refused: this node leads, but its op-node does not sequence", in->block.number);
     else
         propose(in, v, PAYLOAD_EXTEND);
@@ -113,74 +113,74 @@ static void judge_extension(const struct payload_input *in, struct payload_verdi
 /* Handles the first block of a cluster, which must lie above every member's unsafe head. For an unreachable member, the
  * last report counts. An initial member that has never started is skipped only for block 1, which begins a new
  * chain. */
-static void judge_first(const struct payload_input *in, struct payload_verdict *v)
+static void validate_first_block(const struct payload_input *in, struct payload_verdict *v)
 {
     for (unsigned i = 0; i < in->members->count; i++) {
         const struct member_report *m = &in->members->of[i];
         if (m->is_on_other_chain)
             continue;
         if (!m->is_head_known && !(m->is_placeholder && in->block.number == 1)) {
-            answer(v, PAYLOAD_RETRY, OC_ENOTYET,
+            reject(v, PAYLOAD_RETRY, OC_ENOTYET,
                    "there is no unsafe head yet, and not all members have reported theirs. To decide without them, use "
                    "conductorctl adopt-head");
             return;
         }
         if (m->head.number > 0 && (in->block.number == 0 || in->block.number - 1 < m->head.number)) {
-            answer(v, PAYLOAD_REJECT, OC_ECONFLICT,
+            reject(v, PAYLOAD_REJECT, OC_ECONFLICT,
                    "there is no unsafe head yet, and payload %" PRIu64 " is not above the head of a member, %" PRIu64,
                    in->block.number, m->head.number);
             return;
         }
     }
-    judge_extension(in, v);
+    validate_extension(in, v);
 }
 
 /* Handles a payload that is more than one block above the head. After OC_EGAP, the block may be gossiped, so that the
  * cluster can adopt it. That would also restore a discarded parent, so such a payload gets OC_ECONFLICT instead. */
-static void judge_gap(const struct payload_input *in, struct payload_verdict *v, const struct block_id *head)
+static void reject_gap(const struct payload_input *in, struct payload_verdict *v, const struct block_id *head)
 {
     struct block_id parent = {.number = in->block.number - 1};
     memcpy(parent.hash, in->parent_hash, HASH_SIZE);
-    enum rewind_reason gone = block_index_discard_reason(in->chain->block_index, &parent);
-    if (gone != REWIND_NONE && gone != REWIND_OPERATOR)
-        answer(v, PAYLOAD_GAP, OC_ECONFLICT, "payload %" PRIu64 " builds on a block that was discarded",
+    enum rewind_reason discard_reason = block_index_discard_reason(in->chain->block_index, &parent);
+    if (discard_reason != REWIND_NONE && discard_reason != REWIND_OPERATOR)
+        reject(v, PAYLOAD_GAP, OC_ECONFLICT, "payload %" PRIu64 " builds on a block that was discarded",
                in->block.number);
     else
-        answer(v, PAYLOAD_GAP, OC_EGAP, "payload %" PRIu64 " leaves a gap after the unsafe head %" PRIu64,
+        reject(v, PAYLOAD_GAP, OC_EGAP, "payload %" PRIu64 " leaves a gap after the unsafe head %" PRIu64,
                in->block.number, head->number);
 }
 
 void validate_payload(const struct payload_input *in, struct payload_verdict *v)
 {
     const struct block_id *head = pending_chain_head(in->chain);
-    enum rewind_reason gone = block_index_discard_reason(in->chain->block_index, &in->block);
-    bool is_same =
-        head != NULL && is_recorded(in, head) && pending_chain_has(in->chain, in->block.number, in->block.hash);
+    enum rewind_reason discard_reason = block_index_discard_reason(in->chain->block_index, &in->block);
+    bool is_duplicate =
+        head != NULL && is_comparable(in, head) && pending_chain_has(in->chain, in->block.number, in->block.hash);
     memset(v, 0, sizeof *v);
     if (in->transferring)
-        answer(v, PAYLOAD_RETRY, OC_ETRANSFER, "%s", err_text(OC_ETRANSFER));
+        reject(v, PAYLOAD_RETRY, OC_ETRANSFER, "%s", err_text(OC_ETRANSFER));
     else if (!in->leader_ready)
-        answer(v, PAYLOAD_RETRY, OC_ENOTLEADER, "%s", err_text(OC_ENOTLEADER));
-    else if (in->is_halted && !is_same)
-        answer(v, PAYLOAD_REJECT, OC_EHALTED, "%s: see conductorctl status", err_text(OC_EHALTED));
+        reject(v, PAYLOAD_RETRY, OC_ENOTLEADER, "%s", err_text(OC_ENOTLEADER));
+    else if (in->is_halted && !is_duplicate)
+        reject(v, PAYLOAD_REJECT, OC_EHALTED, "%s: see conductorctl status", err_text(OC_EHALTED));
     else if (in->is_new_cluster && !is_permitted(in))
-        answer(v, PAYLOAD_RETRY, OC_ENOTYET,
+        reject(v, PAYLOAD_RETRY, OC_ENOTYET,
                "this cluster is new, and its op-node may sequence for another one. If not, and conductorctl "
                "status shows no halt, use conductorctl resume");
     /* A block that an operator discarded needs no permit, because the operator may want it back. */
-    else if (gone != REWIND_NONE && gone != REWIND_OPERATOR && !may_replace(in))
-        answer(v, PAYLOAD_REJECT, OC_ECONFLICT, "payload %" PRIu64 " was discarded", in->block.number);
+    else if (discard_reason != REWIND_NONE && discard_reason != REWIND_OPERATOR && !may_replace(in))
+        reject(v, PAYLOAD_REJECT, OC_ECONFLICT, "payload %" PRIu64 " was discarded", in->block.number);
     else if (head == NULL)
-        judge_first(in, v);
-    else if (is_same)
+        validate_first_block(in, v);
+    else if (is_duplicate)
         v->action = PAYLOAD_DUPLICATE;
     else if (in->block.number <= head->number)
-        judge_conflicting(in, v, head);
+        validate_replacement(in, v, head);
     else if (in->block.number - 1 > head->number)
-        judge_gap(in, v, head);
+        reject_gap(in, v, head);
     else if (memcmp(in->parent_hash, head->hash, HASH_SIZE) == 0)
-        judge_extension(in, v);
+        validate_extension(in, v);
     else
-        answer(v, PAYLOAD_CONFLICT, OC_ECONFLICT, "payload %" PRIu64 " does not build on the unsafe head %" PRIu64,
+        reject(v, PAYLOAD_CONFLICT, OC_ECONFLICT, "payload %" PRIu64 " does not build on the unsafe head %" PRIu64,
                in->block.number, head->number);
 }

@@ -41,59 +41,59 @@ struct epoch {
 
 struct block_index;
 
-struct block_index *block_index_new(void);    /* Returns NULL if out of memory. */
-void block_index_free(struct block_index *r); /* Accepts NULL. */
+struct block_index *block_index_new(void);        /* Returns NULL if out of memory. */
+void block_index_free(struct block_index *index); /* Accepts NULL. */
 
 /* Applies a proposal that proposal_accept() has accepted on the head of the index. An orders proposal only raises the
  * feature level. This function cannot fail: if memory runs out, it drops the oldest blocks. */
-void block_index_apply(struct block_index *r, uint64_t index, const struct proposal *p);
+void block_index_apply(struct block_index *index, uint64_t log_index, const struct proposal *p);
 /* Raises the safe and finalized marks, and caps them at the head, so only a rewind lowers them. From feature level 5
  * on, log entries carry the marks. Below that level, each member derives them from status reports, and loses them at a
  * restart. */
-void block_index_raise_marks(struct block_index *r, struct safe_marks marks);
+void block_index_raise_marks(struct block_index *index, struct safe_marks marks);
 /* Allows the blocks below `number` to be dropped. They are dropped in batches, so some may remain. */
-void block_index_prune_below(struct block_index *r, uint64_t number);
+void block_index_prune_below(struct block_index *index, uint64_t number);
 
 /* The pointers that the following functions return are valid until the index changes. */
-const struct chain_id *block_index_chain_id(const struct block_index *r);
+const struct chain_id *block_index_chain_id(const struct block_index *index);
 /* Returns the highest feature level of any applied entry (level.h). Every member must support that level. */
-unsigned block_index_level(const struct block_index *r);
-const struct block_id *block_index_head(const struct block_index *r);          /* NULL if the index is empty. */
-uint64_t block_index_first(const struct block_index *r);                       /* The oldest indexed block. */
-const uint8_t *block_index_hash(const struct block_index *r, uint64_t number); /* NULL if not indexed. */
-bool block_index_has(const struct block_index *r, const struct block_id *block);
+unsigned block_index_level(const struct block_index *index);
+const struct block_id *block_index_head(const struct block_index *index);          /* NULL if the index is empty. */
+uint64_t block_index_first(const struct block_index *index);                       /* The oldest indexed block. */
+const uint8_t *block_index_hash(const struct block_index *index, uint64_t number); /* NULL if not indexed. */
+bool block_index_has(const struct block_index *index, const struct block_id *block);
 /* Returns the epoch of block `number`, or NULL if that block is not indexed. */
-const struct epoch *block_index_epoch_of(const struct block_index *r, uint64_t number);
+const struct epoch *block_index_epoch_of(const struct block_index *index, uint64_t number);
 /* Returns the epoch that lies `back` epochs before the newest one, or NULL if the index has too few epochs. */
-const struct epoch *block_index_recent_epoch(const struct block_index *r, size_t back);
+const struct epoch *block_index_recent_epoch(const struct block_index *index, size_t back);
 /* Returns the epoch with this L1 origin, or NULL if it is not among the newest ORIGINS_DEPTH_MAX epochs. */
-const struct epoch *block_index_epoch_by_origin(const struct block_index *r, const struct block_id *origin);
+const struct epoch *block_index_epoch_by_origin(const struct block_index *index, const struct block_id *origin);
 /* Returns why the block was discarded, or REWIND_NONE if it never was or has been restored. */
-enum rewind_reason block_index_discard_reason(const struct block_index *r, const struct block_id *block);
+enum rewind_reason block_index_discard_reason(const struct block_index *index, const struct block_id *block);
 /* Returns why the block may have been discarded by a rewind to below the index, or REWIND_NONE. Only the heights of
  * such blocks are known, so a new block that this member has not applied yet can match too. */
-enum rewind_reason block_index_discard_reason_by_height(const struct block_index *r, const struct block_id *block);
+enum rewind_reason block_index_discard_reason_by_height(const struct block_index *index, const struct block_id *block);
 
-struct safe_marks block_index_marks(const struct block_index *r);
+struct safe_marks block_index_marks(const struct block_index *index);
 /* Returns QUARANTINES_MAX slots, newest first. */
-const struct quarantine *block_index_quarantines(const struct block_index *r);
+const struct quarantine *block_index_quarantines(const struct block_index *index);
 /* Returns the hash of the block that was last discarded at this height, or NULL if none is known. */
-const uint8_t *block_index_discarded_hash(const struct block_index *r, uint64_t number);
+const uint8_t *block_index_discarded_hash(const struct block_index *index, uint64_t number);
 
-uint64_t block_index_history_first(const struct block_index *r);
-const uint8_t *block_index_history_hash(const struct block_index *r, uint64_t number); /* NULL if unknown. */
-bool block_index_history_has(const struct block_index *r, const struct block_id *block);
+uint64_t block_index_history_first(const struct block_index *index);
+const uint8_t *block_index_history_hash(const struct block_index *index, uint64_t number); /* NULL if unknown. */
+bool block_index_history_has(const struct block_index *index, const struct block_id *block);
 /* Returns whether the chain is known to have a different block at the height of `block`. */
-bool block_index_history_contradicts(const struct block_index *r, const struct block_id *block);
+bool block_index_history_contradicts(const struct block_index *index, const struct block_id *block);
 /* Returns the adopted range that lies `back` ranges before the newest one, or NULL if there are too few ranges. */
-const struct block_range *block_index_recent_adopted_range(const struct block_index *r, size_t back);
+const struct block_range *block_index_recent_adopted_range(const struct block_index *index, size_t back);
 /* Returns the adopted range that contains block `number`, or NULL if there is none. */
-const struct block_range *block_index_adopted_range_of(const struct block_index *r, uint64_t number);
+const struct block_range *block_index_adopted_range_of(const struct block_index *index, uint64_t number);
 
 /* Encodes the index as one part of a snapshot. Returns NULL if out of memory. */
-struct entry *block_index_save(const struct block_index *r);
+struct entry *block_index_save(const struct block_index *index);
 /* Decodes and fully validates a snapshot part, which may come from another member. Returns 0, OC_ECORRUPT, OC_EVERSION
  * or -ENOMEM. */
-int block_index_load(struct entry *part, struct block_index **ret_record);
+int block_index_load(struct entry *part, struct block_index **ret_index);
 
 #endif

@@ -12,7 +12,7 @@
 
 #define PART_MAGIC 0x31524843u /* The bytes "CHR1". */
 #define PART_VERSION 2
-#define PART_VERSION_PLAIN 1 /* The version that is written below feature level 5. */
+#define PART_VERSION_WITHOUT_MARKS 1 /* The version that is written below feature level 5. */
 
 struct header {
     uint32_t magic;
@@ -34,13 +34,13 @@ static void copy_epoch(void *to, const void *from)
     memcpy(to, &e, sizeof e);
 }
 
-static void copy_given_up(void *to, const void *from)
+static void copy_discarded(void *to, const void *from)
 {
-    struct discarded g;
-    memcpy(&g, from, sizeof g);
-    g.block.number = htole64(g.block.number);
-    g.reason = htole64(g.reason);
-    memcpy(to, &g, sizeof g);
+    struct discarded_block item;
+    memcpy(&item, from, sizeof item);
+    item.block.number = htole64(item.block.number);
+    item.reason = htole64(item.reason);
+    memcpy(to, &item, sizeof item);
 }
 
 /* Copies a struct that consists only of 64-bit integers. Returns `bytes`. */
@@ -69,93 +69,96 @@ static size_t copy_quarantines(void *to, const void *from)
 
 static uint16_t version_of(unsigned level)
 {
-    return level >= LEVEL_SAFE_MARKS ? PART_VERSION : PART_VERSION_PLAIN;
+    return level >= LEVEL_SAFE_MARKS ? PART_VERSION : PART_VERSION_WITHOUT_MARKS;
 }
 
 /* Returns the size of the fields that version 2 appends, or 0 for version 1. */
-static size_t tail_bytes(const struct block_index *r)
+static size_t tail_bytes(const struct block_index *index)
 {
-    _Static_assert(sizeof r->marks + sizeof r->quarantines == 912, "layout of the part");
-    if (version_of(r->level) == PART_VERSION_PLAIN)
+    _Static_assert(sizeof index->marks + sizeof index->quarantines == 912, "layout of the part");
+    if (version_of(index->level) == PART_VERSION_WITHOUT_MARKS)
         return 0;
-    return sizeof r->marks + sizeof r->quarantines + r->adopted_ranges.count * sizeof(struct block_range);
+    return sizeof index->marks + sizeof index->quarantines + index->adopted_ranges.count * sizeof(struct block_range);
 }
 
-static size_t part_bytes(size_t hashes, size_t epochs, size_t given_up)
+static size_t part_bytes(size_t hashes, size_t epochs, size_t discarded)
 {
     return sizeof(struct header) + hashes * HASH_SIZE + epochs * sizeof(struct epoch) +
-           given_up * sizeof(struct discarded);
+           discarded * sizeof(struct discarded_block);
 }
 
-struct entry *block_index_save(const struct block_index *r)
+struct entry *block_index_save(const struct block_index *index)
 {
-    struct header h = {.magic = htole32(PART_MAGIC),
-                       .version = htole16(version_of(r->level)),
-                       .level = htole16((uint16_t)r->level),
-                       .id = {.l1_id = htole64(r->id.l1_id), .l2_id = htole64(r->id.l2_id)},
-                       .head_number = htole64(r->head.number),
-                       .counts = {htole64(r->hashes.count), htole64(r->epochs.count), htole64(r->discarded.count)}};
+    struct header h = {
+        .magic = htole32(PART_MAGIC),
+        .version = htole16(version_of(index->level)),
+        .level = htole16((uint16_t)index->level),
+        .id = {.l1_id = htole64(index->id.l1_id), .l2_id = htole64(index->id.l2_id)},
+        .head_number = htole64(index->head.number),
+        .counts = {htole64(index->hashes.count), htole64(index->epochs.count), htole64(index->discarded.count)}};
     struct entry *part =
-        entry_new(ENTRY_COMMAND, 0, part_bytes(r->hashes.count, r->epochs.count, r->discarded.count) + tail_bytes(r));
+        entry_new(ENTRY_COMMAND, 0,
+                  part_bytes(index->hashes.count, index->epochs.count, index->discarded.count) + tail_bytes(index));
     if (part == NULL)
         return NULL;
     uint8_t *at = entry_payload(part);
-    memcpy(h.id.genesis, r->id.genesis, HASH_SIZE);
+    memcpy(h.id.genesis, index->id.genesis, HASH_SIZE);
     at = mempcpy(at, &h, sizeof h);
-    at = mempcpy(at, r->hashes.items, r->hashes.count * HASH_SIZE);
-    for (size_t i = 0; i < r->epochs.count; i++, at += sizeof(struct epoch))
-        copy_epoch(at, series_at(&r->epochs, i));
-    for (size_t i = 0; i < r->discarded.count; i++, at += sizeof(struct discarded))
-        copy_given_up(at, series_at(&r->discarded, i));
-    if (tail_bytes(r) > 0) {
-        at += copy_words(at, &r->marks, sizeof r->marks);
-        at += copy_quarantines(at, r->quarantines);
-        (void)copy_words(at, r->adopted_ranges.items, r->adopted_ranges.count * sizeof(struct block_range));
+    at = mempcpy(at, index->hashes.items, index->hashes.count * HASH_SIZE);
+    for (size_t i = 0; i < index->epochs.count; i++, at += sizeof(struct epoch))
+        copy_epoch(at, series_at(&index->epochs, i));
+    for (size_t i = 0; i < index->discarded.count; i++, at += sizeof(struct discarded_block))
+        copy_discarded(at, series_at(&index->discarded, i));
+    if (tail_bytes(index) > 0) {
+        at += copy_words(at, &index->marks, sizeof index->marks);
+        at += copy_quarantines(at, index->quarantines);
+        (void)copy_words(at, index->adopted_ranges.items, index->adopted_ranges.count * sizeof(struct block_range));
     }
     return part;
 }
 
-static bool is_consistent(const struct block_index *r)
+static bool is_consistent(const struct block_index *index)
 {
-    for (size_t i = 0; i < r->epochs.count; i++) {
-        const struct epoch *e = series_at(&r->epochs, i);
-        if (e->is_start_known > 1 || e->first > r->head.number || (i > 0 && e[-1].first >= e->first))
+    for (size_t i = 0; i < index->epochs.count; i++) {
+        const struct epoch *e = series_at(&index->epochs, i);
+        if (e->is_start_known > 1 || e->first > index->head.number || (i > 0 && e[-1].first >= e->first))
             return false;
     }
-    for (size_t i = 0; i < r->discarded.count; i++)
-        if (((const struct discarded *)series_at(&r->discarded, i))->reason > UINT8_MAX)
+    for (size_t i = 0; i < index->discarded.count; i++)
+        if (((const struct discarded_block *)series_at(&index->discarded, i))->reason > UINT8_MAX)
             return false;
-    for (size_t i = 0; i < r->adopted_ranges.count; i++) {
-        const struct block_range *a = series_at(&r->adopted_ranges, i);
-        if (a->first <= (i > 0 ? a[-1].last : 0) || a->first > a->last || a->last > r->head.number)
+    for (size_t i = 0; i < index->adopted_ranges.count; i++) {
+        const struct block_range *a = series_at(&index->adopted_ranges, i);
+        if (a->first <= (i > 0 ? a[-1].last : 0) || a->first > a->last || a->last > index->head.number)
             return false;
     }
-    for (const struct quarantine *q = r->quarantines; q < r->quarantines + QUARANTINES_MAX; q++)
+    for (const struct quarantine *q = index->quarantines; q < index->quarantines + QUARANTINES_MAX; q++)
         if (q->index != 0 && (q->blocks.first == 0 || q->blocks.first > q->blocks.last))
             return false;
-    if (r->marks.finalized > r->marks.safe || r->marks.safe > r->head.number)
+    if (index->marks.finalized > index->marks.safe || index->marks.safe > index->head.number)
         return false;
-    return r->hashes.count > 0 ? r->hashes.count - 1 <= r->head.number : r->epochs.count + r->adopted_ranges.count == 0;
+    return index->hashes.count > 0 ? index->hashes.count - 1 <= index->head.number
+                                   : index->epochs.count + index->adopted_ranges.count == 0;
 }
 
-static int read_tail(struct block_index *r, const uint8_t *at, size_t len)
+static int read_tail(struct block_index *index, const uint8_t *at, size_t len)
 {
-    r->adopted_ranges.count = (len - min_u64(tail_bytes(r), len)) / sizeof(struct block_range);
-    if (len != tail_bytes(r) || r->adopted_ranges.count > r->adopted_ranges.max)
+    index->adopted_ranges.count = (len - min_u64(tail_bytes(index), len)) / sizeof(struct block_range);
+    if (len != tail_bytes(index) || index->adopted_ranges.count > index->adopted_ranges.max)
         return OC_ECORRUPT;
-    if (series_reserve(&r->adopted_ranges, r->adopted_ranges.count) != 0)
+    if (series_reserve(&index->adopted_ranges, index->adopted_ranges.count) != 0)
         return -ENOMEM;
     if (len > 0) {
-        at += copy_words(&r->marks, at, sizeof r->marks);
-        at += copy_quarantines(r->quarantines, at);
-        (void)copy_words(r->adopted_ranges.items, at, r->adopted_ranges.count * sizeof(struct block_range));
+        at += copy_words(&index->marks, at, sizeof index->marks);
+        at += copy_quarantines(index->quarantines, at);
+        (void)copy_words(index->adopted_ranges.items, at, index->adopted_ranges.count * sizeof(struct block_range));
     }
     return 0;
 }
 
-static int read_part(struct block_index *r, const struct header *h, const uint8_t *at, size_t len)
+static int read_part(struct block_index *index, const struct header *h, const uint8_t *at, size_t len)
 {
-    struct series *const all[] = {&r->hashes, &r->epochs, &r->discarded};
+    struct series *const all[] = {&index->hashes, &index->epochs, &index->discarded};
     for (size_t i = 0; i < 3; i++)
         if (le64toh(h->counts[i]) > all[i]->max)
             return OC_ECORRUPT;
@@ -167,20 +170,20 @@ static int read_part(struct block_index *r, const struct header *h, const uint8_
             return -ENOMEM;
         all[i]->count = le64toh(h->counts[i]);
     }
-    memcpy(r->hashes.items, at, r->hashes.count * HASH_SIZE);
-    at += r->hashes.count * HASH_SIZE;
-    for (size_t i = 0; i < r->epochs.count; i++, at += sizeof(struct epoch))
-        copy_epoch(series_at(&r->epochs, i), at);
-    for (size_t i = 0; i < r->discarded.count; i++, at += sizeof(struct discarded))
-        copy_given_up(series_at(&r->discarded, i), at);
-    r->level = le16toh(h->level);
-    r->id = (struct chain_id){.l1_id = le64toh(h->id.l1_id), .l2_id = le64toh(h->id.l2_id)};
-    memcpy(r->id.genesis, h->id.genesis, HASH_SIZE);
-    r->head.number = le64toh(h->head_number);
-    if (r->hashes.count > 0)
-        memcpy(r->head.hash, series_at(&r->hashes, r->hashes.count - 1), HASH_SIZE);
-    int rc = read_tail(r, at, len - bytes);
-    return rc != 0 || is_consistent(r) ? rc : OC_ECORRUPT;
+    memcpy(index->hashes.items, at, index->hashes.count * HASH_SIZE);
+    at += index->hashes.count * HASH_SIZE;
+    for (size_t i = 0; i < index->epochs.count; i++, at += sizeof(struct epoch))
+        copy_epoch(series_at(&index->epochs, i), at);
+    for (size_t i = 0; i < index->discarded.count; i++, at += sizeof(struct discarded_block))
+        copy_discarded(series_at(&index->discarded, i), at);
+    index->level = le16toh(h->level);
+    index->id = (struct chain_id){.l1_id = le64toh(h->id.l1_id), .l2_id = le64toh(h->id.l2_id)};
+    memcpy(index->id.genesis, h->id.genesis, HASH_SIZE);
+    index->head.number = le64toh(h->head_number);
+    if (index->hashes.count > 0)
+        memcpy(index->head.hash, series_at(&index->hashes, index->hashes.count - 1), HASH_SIZE);
+    int rc = read_tail(index, at, len - bytes);
+    return rc != 0 || is_consistent(index) ? rc : OC_ECORRUPT;
 }
 
 int block_index_load(struct entry *part, struct block_index **ret)
@@ -193,11 +196,11 @@ int block_index_load(struct entry *part, struct block_index **ret)
         return OC_ECORRUPT;
     if (le16toh(h.version) > PART_VERSION || le16toh(h.level) > LEVEL_HIGHEST)
         return OC_EVERSION;
-    struct block_index *r = block_index_new();
-    int rc = r != NULL ? read_part(r, &h, entry_payload(part) + sizeof h, entry_len(part)) : -ENOMEM;
+    struct block_index *index = block_index_new();
+    int rc = index != NULL ? read_part(index, &h, entry_payload(part) + sizeof h, entry_len(part)) : -ENOMEM;
     if (rc == 0)
-        *ret = r;
+        *ret = index;
     else
-        block_index_free(r);
+        block_index_free(index);
     return rc;
 }

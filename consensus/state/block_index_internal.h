@@ -10,7 +10,7 @@ struct series {
     size_t item_bytes, count, capacity, max;
 };
 
-struct discarded {
+struct discarded_block {
     struct block_id block;
     uint64_t reason; /* An enum rewind_reason. */
 };
@@ -21,7 +21,7 @@ struct block_index {
     struct block_id head;
     struct series hashes;    /* One hash per height, ending at the head. */
     struct series epochs;    /* Items of struct epoch. The first may begin below the oldest hash. */
-    struct series discarded; /* Items of struct discarded, in the order of discarding. */
+    struct series discarded; /* Items of struct discarded_block, in the order of discarding. */
     /* Items of struct block_range, ascending. In each range, `hashes` is zero for all blocks but the last. */
     struct series adopted_ranges;
     struct safe_marks marks;

@@ -6,7 +6,7 @@
 _Static_assert(sizeof(struct orders) == 2984, "layout of the orders");
 
 /* Returns the slot of `name` among the drained members, or CLUSTER_SERVERS_MAX if there is none. */
-static unsigned find_place(const struct orders *o, const char *name)
+static unsigned find_drained_slot(const struct orders *o, const char *name)
 {
     unsigned i = 0;
     while (i < CLUSTER_SERVERS_MAX && strcmp(o->drained[i], name) != 0)
@@ -16,7 +16,7 @@ static unsigned find_place(const struct orders *o, const char *name)
 
 bool orders_is_drained(const struct orders *o, const char *name)
 {
-    return name[0] != '\0' && find_place(o, name) < CLUSTER_SERVERS_MAX;
+    return name[0] != '\0' && find_drained_slot(o, name) < CLUSTER_SERVERS_MAX;
 }
 
 /* Only a stronger kind of halt replaces an existing halt, so that a repeated command cannot overwrite the original
@@ -48,15 +48,15 @@ static enum order_effect set_drained(struct orders *o, const char *name, bool is
     const size_t len = strlen(name);
     if (orders_is_drained(o, name) == is_drained)
         return ORDER_REDUNDANT;
-    const unsigned place = find_place(o, is_drained ? "" : name);
-    if (place == CLUSTER_SERVERS_MAX || len == 0 || len >= SERVER_ID_SIZE)
+    const unsigned slot = find_drained_slot(o, is_drained ? "" : name);
+    if (slot == CLUSTER_SERVERS_MAX || len == 0 || len >= SERVER_ID_SIZE)
         return ORDER_INVALID;
-    memset(o->drained[place], 0, SERVER_ID_SIZE);
-    memcpy(o->drained[place], name, is_drained ? len : 0);
+    memset(o->drained[slot], 0, SERVER_ID_SIZE);
+    memcpy(o->drained[slot], name, is_drained ? len : 0);
     return ORDER_APPLIED;
 }
 
-static enum order_effect change(struct orders *o, const struct order_command *order, uint64_t wall_ms)
+static enum order_effect apply_verb(struct orders *o, const struct order_command *order, uint64_t wall_ms)
 {
     switch (order->verb) {
     case ORDER_VERB_NOOP:
@@ -79,7 +79,7 @@ static enum order_effect change(struct orders *o, const struct order_command *or
 
 enum order_effect orders_apply(struct orders *o, const struct order_command *order, uint64_t wall_ms)
 {
-    const enum order_effect effect = change(o, order, wall_ms);
+    const enum order_effect effect = apply_verb(o, order, wall_ms);
     if (effect == ORDER_APPLIED) {
         o->serial++;
         o->last = *order;
@@ -89,15 +89,15 @@ enum order_effect orders_apply(struct orders *o, const struct order_command *ord
 
 struct halt_drain_state orders_for_member(const struct orders *o, uint64_t raft_id, const char *name)
 {
-    struct halt_drain_state own = {
+    struct halt_drain_state state = {
         .halt = (uint32_t)o->halt.kind, .halt_serial = o->halt.serial, .is_drained = orders_is_drained(o, name)};
     for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++)
-        own.was_unresumed |= o->unresumed_ids[i] == raft_id;
-    return own;
+        state.was_unresumed |= o->unresumed_ids[i] == raft_id;
+    return state;
 }
 
 /* Converts between host order and little-endian, in either direction. */
-static void convert(struct orders *o)
+static void convert_byte_order(struct orders *o)
 {
     o->serial = htole64(o->serial);
     o->halt.kind = htole64(o->halt.kind);
@@ -111,21 +111,21 @@ static void convert(struct orders *o)
 void orders_write(const struct orders *o, uint8_t *to)
 {
     struct orders stored = *o;
-    convert(&stored);
+    convert_byte_order(&stored);
     memcpy(to, &stored, sizeof stored);
 }
 
-#define ENDS(text) ((text)[sizeof(text) - 1] == '\0')
+#define IS_TERMINATED(text) ((text)[sizeof(text) - 1] == '\0')
 
 bool orders_read(const uint8_t *from, struct orders *ret)
 {
     memcpy(ret, from, sizeof *ret);
-    convert(ret);
+    convert_byte_order(ret);
     for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++)
-        if (!ENDS(ret->drained[i]))
+        if (!IS_TERMINATED(ret->drained[i]))
             return false;
     return ret->serial != 0 && ret->serial != UINT64_MAX && ret->halt.kind < HALT_KIND_COUNT &&
            (ret->halt.kind == HALT_NONE) == (ret->halt.serial == 0) && ret->halt.serial <= ret->serial &&
-           ret->last.verb < ORDER_VERB_COUNT && ENDS(ret->halt.by) && ENDS(ret->halt.reason) && ENDS(ret->last.by) &&
-           ENDS(ret->last.text);
+           ret->last.verb < ORDER_VERB_COUNT && IS_TERMINATED(ret->halt.by) && IS_TERMINATED(ret->halt.reason) &&
+           IS_TERMINATED(ret->last.by) && IS_TERMINATED(ret->last.text);
 }

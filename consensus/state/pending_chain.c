@@ -1,9 +1,9 @@
 #include "consensus/state/pending_chain.h"
 
-void pending_chain_init(struct pending_chain *c, const struct block_index *record)
+void pending_chain_init(struct pending_chain *c, const struct block_index *index)
 {
-    const struct block_id *head = block_index_head(record);
-    c->block_index = record;
+    const struct block_id *head = block_index_head(index);
+    c->block_index = index;
     c->index_end = UINT64_MAX;
     c->has_head = head != NULL;
     c->has_pending_move = false;
@@ -27,8 +27,8 @@ const uint8_t *pending_chain_hash(const struct pending_chain *c, uint64_t number
 
 bool pending_chain_has(const struct pending_chain *c, uint64_t number, const uint8_t hash[HASH_SIZE])
 {
-    const uint8_t *ours = pending_chain_hash(c, number);
-    return ours != NULL && memcmp(ours, hash, HASH_SIZE) == 0;
+    const uint8_t *known = pending_chain_hash(c, number);
+    return known != NULL && memcmp(known, hash, HASH_SIZE) == 0;
 }
 
 static void push(struct pending_chain *c, uint64_t number, const uint8_t hash[HASH_SIZE])
@@ -45,7 +45,7 @@ static void push(struct pending_chain *c, uint64_t number, const uint8_t hash[HA
 
 /* Makes the given block the head, and drops the blocks above it. If the chain does not contain the block, the chain
  * restarts at that block. */
-static void go_to(struct pending_chain *c, uint64_t number, const uint8_t hash[HASH_SIZE])
+static void truncate_or_restart_at(struct pending_chain *c, uint64_t number, const uint8_t hash[HASH_SIZE])
 {
     if (pending_chain_has(c, number, hash))
         c->count = c->head.number - number < c->count ? c->count - 1 - (unsigned)(c->head.number - number) : 0;
@@ -62,9 +62,9 @@ enum proposal_result pending_chain_apply(struct pending_chain *c, struct entry *
         return result;
     c->has_pending_move |= p.kind >= PROPOSAL_ADOPT;
     if (p.record == NULL || p.block.number == 0) {
-        go_to(c, p.block.number, p.block.hash);
+        truncate_or_restart_at(c, p.block.number, p.block.hash);
     } else {
-        go_to(c, p.block.number - 1, p.parent_hash);
+        truncate_or_restart_at(c, p.block.number - 1, p.parent_hash);
         push(c, p.block.number, p.block.hash);
     }
     return PROPOSAL_ACCEPTED;

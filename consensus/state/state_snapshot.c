@@ -19,27 +19,27 @@
 
 #define SNAPSHOT_MAGIC 0x31575756u
 
-struct head_item {
+struct stored_item {
     uint64_t index;
     uint32_t bytes, crc; /* The size and checksum of the log entry. The checksum is 0 for a released item. */
 };
 
-struct head {
+struct header {
     uint32_t magic;
     uint16_t version, zero;
     uint32_t count;
     uint32_t crc; /* The checksum of all items, seeded with `count`. */
 };
-_Static_assert(sizeof(struct head_item) == 16 && sizeof(struct head) == 16, "layout of the head");
+_Static_assert(sizeof(struct stored_item) == 16 && sizeof(struct header) == 16, "layout of the head");
 _Static_assert(WINDOW_PAYLOADS_MAX + 2 < SNAPSHOT_PARTS_MAX && WINDOW_PAYLOADS_MAX <= BLOCK_INDEX_BLOCKS_MIN &&
-                   WINDOW_BYTES_MAX + ENTRY_PAYLOAD_MAX_BYTES + sizeof(struct head) +
-                           (size_t)WINDOW_PAYLOADS_MAX * (sizeof(struct head_item) + PROPOSAL_HEADER_BYTES) <=
+                   WINDOW_BYTES_MAX + ENTRY_PAYLOAD_MAX_BYTES + sizeof(struct header) +
+                           (size_t)WINDOW_PAYLOADS_MAX * (sizeof(struct stored_item) + PROPOSAL_HEADER_BYTES) <=
                        SNAPSHOT_MAX_BYTES,
                "every window fits into a snapshot");
 
 /* Returns the position from which all window items are in the block index. Older items are left out of the snapshot.
  * They exist only if a faulty leader replaced a block with one that has another parent, which restarts the index. */
-static unsigned first_recorded(const struct state_machine *sm)
+static unsigned first_indexed(const struct state_machine *sm)
 {
     unsigned first = sm->window.count;
     while (first > 0 && block_index_has(sm->block_index, &window_at(&sm->window, first - 1)->block))
@@ -47,26 +47,26 @@ static unsigned first_recorded(const struct state_machine *sm)
     return first;
 }
 
-static struct entry *make_head(const struct state_machine *sm, unsigned first, uint16_t version)
+static struct entry *make_header(const struct state_machine *sm, unsigned first, uint16_t version)
 {
     unsigned count = sm->window.count - first;
-    struct entry *e = entry_new(ENTRY_COMMAND, 0, sizeof(struct head) + count * sizeof(struct head_item));
+    struct entry *e = entry_new(ENTRY_COMMAND, 0, sizeof(struct header) + count * sizeof(struct stored_item));
     if (e == NULL)
         return NULL;
-    uint8_t *items = entry_payload(e) + sizeof(struct head);
+    uint8_t *items = entry_payload(e) + sizeof(struct header);
     for (unsigned i = 0; i < count; i++) {
         const struct window_item *s = window_at(&sm->window, first + i);
         size_t bytes = s->entry != NULL ? entry_len(s->entry) : PROPOSAL_HEADER_BYTES + s->record_len;
-        struct head_item item = {.index = htole64(s->index),
-                                 .bytes = htole32((uint32_t)bytes),
-                                 .crc = htole32(s->entry != NULL ? entry_crc(s->entry) : 0)};
+        struct stored_item item = {.index = htole64(s->index),
+                                   .bytes = htole32((uint32_t)bytes),
+                                   .crc = htole32(s->entry != NULL ? entry_crc(s->entry) : 0)};
         memcpy(items + i * sizeof item, &item, sizeof item);
     }
-    const struct head head = {.magic = htole32(SNAPSHOT_MAGIC),
-                              .version = htole16(version),
-                              .count = htole32(count),
-                              .crc = htole32(crc32c(count, items, count * sizeof(struct head_item)))};
-    memcpy(entry_payload(e), &head, sizeof head);
+    const struct header header = {.magic = htole32(SNAPSHOT_MAGIC),
+                                  .version = htole16(version),
+                                  .count = htole32(count),
+                                  .crc = htole32(crc32c(count, items, count * sizeof(struct stored_item)))};
+    memcpy(entry_payload(e), &header, sizeof header);
     return e;
 }
 
@@ -80,11 +80,11 @@ static int add_new_part(struct snapshot *s, struct entry *part)
 
 int state_snapshot_save(const struct state_machine *sm, struct snapshot *s)
 {
-    bool has_record = block_index_level(sm->block_index) >= LEVEL_RETAINED_PAYLOADS;
-    unsigned first = has_record ? first_recorded(sm) : 0;
-    uint16_t version = has_record ? (uint16_t)block_index_level(sm->block_index) : STATE_SNAPSHOT_VERSION_WITHOUT_INDEX;
-    int rc = add_new_part(s, make_head(sm, first, version));
-    if (rc == 0 && has_record)
+    bool has_index = block_index_level(sm->block_index) >= LEVEL_RETAINED_PAYLOADS;
+    unsigned first = has_index ? first_indexed(sm) : 0;
+    uint16_t version = has_index ? (uint16_t)block_index_level(sm->block_index) : STATE_SNAPSHOT_VERSION_WITHOUT_INDEX;
+    int rc = add_new_part(s, make_header(sm, first, version));
+    if (rc == 0 && has_index)
         rc = add_new_part(s, block_index_save(sm->block_index));
     if (rc == 0 && sm->orders_entry != NULL)
         rc = snapshot_add_part(s, sm->orders_entry);
@@ -96,11 +96,11 @@ int state_snapshot_save(const struct state_machine *sm, struct snapshot *s)
 /* Returns the snapshot version, or 0 if `part` does not begin with a snapshot header. */
 static unsigned version_of(struct entry *part)
 {
-    struct head head;
-    if (entry_len(part) < sizeof head)
+    struct header header;
+    if (entry_len(part) < sizeof header)
         return 0;
-    memcpy(&head, entry_payload(part), sizeof head);
-    return le32toh(head.magic) == SNAPSHOT_MAGIC ? le16toh(head.version) : 0;
+    memcpy(&header, entry_payload(part), sizeof header);
+    return le32toh(header.magic) == SNAPSHOT_MAGIC ? le16toh(header.version) : 0;
 }
 
 unsigned state_snapshot_level(const struct snapshot *s)
@@ -117,39 +117,39 @@ static unsigned count_leading_parts(const struct snapshot *s)
 }
 
 /* Validates the snapshot's header against its parts. Returns the number of window items, or a negative error code. */
-static int check_head(const struct snapshot *s)
+static int check_header(const struct snapshot *s)
 {
-    struct head head;
+    struct header header;
     unsigned version = s->part_count > 0 ? version_of(s->parts[0]) : 0;
     if (version == 0)
         return OC_ECORRUPT;
-    memcpy(&head, entry_payload(s->parts[0]), sizeof head);
-    if (head.zero != 0)
+    memcpy(&header, entry_payload(s->parts[0]), sizeof header);
+    if (header.zero != 0)
         return OC_ECORRUPT;
     if (version > STATE_SNAPSHOT_VERSION || version < STATE_SNAPSHOT_VERSION_WITHOUT_INDEX)
         return OC_EVERSION;
-    uint32_t count = le32toh(head.count);
-    size_t bytes = count * sizeof(struct head_item);
+    uint32_t count = le32toh(header.count);
+    size_t bytes = count * sizeof(struct stored_item);
     const unsigned leading = count_leading_parts(s);
-    bool has_its_parts = version == STATE_SNAPSHOT_VERSION_WITHOUT_INDEX
+    bool has_all_parts = version == STATE_SNAPSHOT_VERSION_WITHOUT_INDEX
                              ? count == s->part_count - leading
                              : s->part_count >= leading && s->part_count - leading <= count;
-    if (count > WINDOW_PAYLOADS_MAX || !has_its_parts || entry_len(s->parts[0]) != sizeof head + bytes ||
-        le32toh(head.crc) != crc32c(count, entry_payload(s->parts[0]) + sizeof head, bytes))
+    if (count > WINDOW_PAYLOADS_MAX || !has_all_parts || entry_len(s->parts[0]) != sizeof header + bytes ||
+        le32toh(header.crc) != crc32c(count, entry_payload(s->parts[0]) + sizeof header, bytes))
         return OC_ECORRUPT;
     return (int)count;
 }
 
-static struct head_item item_of(const struct snapshot *s, unsigned i)
+static struct stored_item item_of(const struct snapshot *s, unsigned i)
 {
-    struct head_item item;
-    memcpy(&item, entry_payload(s->parts[0]) + sizeof(struct head) + i * sizeof item, sizeof item);
-    return (struct head_item){.index = le64toh(item.index), .bytes = le32toh(item.bytes), .crc = le32toh(item.crc)};
+    struct stored_item item;
+    memcpy(&item, entry_payload(s->parts[0]) + sizeof(struct header) + i * sizeof item, sizeof item);
+    return (struct stored_item){.index = le64toh(item.index), .bytes = le32toh(item.bytes), .crc = le32toh(item.crc)};
 }
 
 /* Decodes the entry `e`, after checking that it matches `item`. The entry must also follow the window's newest
  * block. */
-static int decode_part(const struct state_machine *sm, const struct head_item *item, struct entry *e,
+static int decode_part(const struct state_machine *sm, const struct stored_item *item, struct entry *e,
                        struct proposal *p)
 {
     const struct block_id *before = state_head(sm);
@@ -160,15 +160,15 @@ static int decode_part(const struct state_machine *sm, const struct head_item *i
         return OC_ECORRUPT;
     if (rc != 0 || before == NULL)
         return rc;
-    bool linked = p->kind != PROPOSAL_EXTEND || memcmp(p->parent_hash, before->hash, HASH_SIZE) == 0;
-    return p->kind < PROPOSAL_ADOPT && p->block.number == before->number + 1 && linked ? 0 : OC_ECORRUPT;
+    bool is_linked = p->kind != PROPOSAL_EXTEND || memcmp(p->parent_hash, before->hash, HASH_SIZE) == 0;
+    return p->kind < PROPOSAL_ADOPT && p->block.number == before->number + 1 && is_linked ? 0 : OC_ECORRUPT;
 }
 
 /* Restores a snapshot that has no block index. The index is rebuilt from the window's payloads. */
-static int restore_plain(struct state_machine *sm, const struct snapshot *s, unsigned count)
+static int restore_without_index(struct state_machine *sm, const struct snapshot *s, unsigned count)
 {
     for (unsigned i = 0; i < count; i++) {
-        struct head_item item = item_of(s, i);
+        struct stored_item item = item_of(s, i);
         struct proposal p;
         int rc = decode_part(sm, &item, s->parts[i + 1], &p);
         if (rc != 0)
@@ -179,29 +179,29 @@ static int restore_plain(struct state_machine *sm, const struct snapshot *s, uns
     return 0;
 }
 
-static int restore_with_record(struct state_machine *sm, const struct snapshot *s, unsigned count)
+static int restore_with_index(struct state_machine *sm, const struct snapshot *s, unsigned count)
 {
-    struct block_index *record;
-    int rc = block_index_load(s->parts[1], &record);
+    struct block_index *index;
+    int rc = block_index_load(s->parts[1], &index);
     if (rc != 0)
         return rc;
     block_index_free(sm->block_index);
-    sm->block_index = record;
-    const struct block_id *head = block_index_head(record);
+    sm->block_index = index;
+    const struct block_id *head = block_index_head(index);
     const bool has_orders = state_snapshot_level(s) >= LEVEL_ORDERS;
-    if (block_index_level(record) != state_snapshot_level(s) || (has_orders && !state_set_orders(sm, s->parts[2])))
+    if (block_index_level(index) != state_snapshot_level(s) || (has_orders && !state_set_orders(sm, s->parts[2])))
         return OC_ECORRUPT;
     /* A snapshot without blocks is valid only if it holds orders, which may precede the first block. */
     if (head == NULL)
         return has_orders && count == 0 ? 0 : OC_ECORRUPT;
-    if (count == 0 || head->number - block_index_first(record) < count - 1)
+    if (count == 0 || head->number - block_index_first(index) < count - 1)
         return OC_ECORRUPT;
     for (unsigned i = 0; i < count; i++) {
-        struct head_item item = item_of(s, i);
+        struct stored_item item = item_of(s, i);
         struct entry *e =
             count - i <= s->part_count - count_leading_parts(s) ? s->parts[s->part_count - (count - i)] : NULL;
         struct block_id block = {.number = head->number - (count - 1 - i)};
-        memcpy(block.hash, block_index_hash(record, block.number), HASH_SIZE);
+        memcpy(block.hash, block_index_hash(index, block.number), HASH_SIZE);
         struct proposal p = {.block = block, .record_len = item.bytes - PROPOSAL_HEADER_BYTES};
         if (item.bytes < PROPOSAL_HEADER_BYTES || item.bytes > ENTRY_PAYLOAD_MAX_BYTES)
             return OC_ECORRUPT;
@@ -215,14 +215,14 @@ static int restore_with_record(struct state_machine *sm, const struct snapshot *
 
 int state_snapshot_restore(struct state_machine *sm, const struct snapshot *s)
 {
-    int count = check_head(s);
+    int count = check_header(s);
     if (count < 0)
         return count;
     struct state_machine *fresh = state_new(sm->window.limit, sm->window.limit_bytes);
     if (fresh == NULL)
         return -ENOMEM;
-    int rc = state_snapshot_level(s) >= LEVEL_RETAINED_PAYLOADS ? restore_with_record(fresh, s, (unsigned)count)
-                                                                : restore_plain(fresh, s, (unsigned)count);
+    int rc = state_snapshot_level(s) >= LEVEL_RETAINED_PAYLOADS ? restore_with_index(fresh, s, (unsigned)count)
+                                                                : restore_without_index(fresh, s, (unsigned)count);
     if (rc == 0) {
         struct state_machine old = *sm;
         *sm = *fresh;
