@@ -14,8 +14,12 @@ size_t control_char_length(const char *text, size_t len)
     if (len == 0)
         return 0;
     const size_t n = utf8_decode(text, len, &code);
-    const bool is_control = (code >= 0 && code < 0x20) || (code >= 0x7f && code <= 0x9f);
-    return is_control || is_bidi_control(code) || code == 0x2028 || code == 0x2029 ? n : 0;
+    const bool is_c0 = code >= 0 && code < 0x20;
+    const bool is_del_or_c1 = code >= 0x7f && code <= 0x9f;
+    const bool is_separator = code == 0x2028 || code == 0x2029;
+    if (is_c0 || is_del_or_c1 || is_bidi_control(code) || is_separator)
+        return n;
+    return 0;
 }
 
 size_t control_char_replace(char *text, size_t len, char substitute)
@@ -23,8 +27,13 @@ size_t control_char_replace(char *text, size_t len, char substitute)
     size_t new_len = 0;
     for (size_t at = 0; at < len; new_len++) {
         const size_t n = control_char_length(text + at, len - at);
-        text[new_len] = n > 0 ? substitute : text[at];
-        at += n > 0 ? n : 1;
+        if (n > 0) {
+            text[new_len] = substitute;
+            at += n;
+        } else {
+            text[new_len] = text[at];
+            at++;
+        }
     }
     return new_len;
 }

@@ -21,10 +21,11 @@ static int parse_port(const char *text, uint16_t *ret_port)
 const char *host_port_split(const char *host_port, char *ret_host, size_t host_size, uint16_t *ret_port)
 {
     bool has_brackets = host_port[0] == '[';
-    const char *host = host_port + has_brackets, *end = strchr(host, has_brackets ? ']' : ':');
+    const char *host = has_brackets ? host_port + 1 : host_port;
+    const char *end = strchr(host, has_brackets ? ']' : ':');
     if (end == NULL)
         return has_brackets ? "missing ']' in address" : "missing port in address";
-    const char *colon = end + has_brackets;
+    const char *colon = has_brackets ? end + 1 : end;
     if (*colon != ':')
         return "missing port in address";
     if (!has_brackets && strchr(colon + 1, ':') != NULL)

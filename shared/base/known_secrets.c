@@ -110,8 +110,11 @@ void known_secrets_find(struct known_secrets *k, char *const entries[])
 void known_secrets_redact(const struct known_secrets *k, char *line, size_t len)
 {
     const char *end = line + len;
-    for (const struct known_secret *s = k->all; s < k->all + k->count; s++)
-        for (char *at = line; (at = memmem(at, (size_t)(end - at), s->text, s->len)) != NULL; at += s->len)
+    for (const struct known_secret *s = k->all; s < k->all + k->count; s++) {
+        for (char *at = line; (at = memmem(at, (size_t)(end - at), s->text, s->len)) != NULL; at += s->len) {
             /* A newline at the end of the secret is preserved, so that the log line stays terminated. */
-            memset(at, 'x', s->len - (at[s->len - 1] == '\n'));
+            const bool ends_line = at[s->len - 1] == '\n';
+            memset(at, 'x', ends_line ? s->len - 1 : s->len);
+        }
+    }
 }

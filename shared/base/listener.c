@@ -10,15 +10,23 @@
 
 #define MAPPED_IPV4_OFFSET 12 /* The offset of the IPv4 address within ::ffff:a.b.c.d. */
 
-static int open_exactly(const struct sockaddr *addr, int backlog)
+/* Sets the socket's options, binds it and starts listening. Returns false with errno set on failure. */
+static bool bind_and_listen(int fd, const struct sockaddr *addr, int backlog)
 {
     const bool is_v6 = addr->sa_family == AF_INET6;
+    const socklen_t addr_len = is_v6 ? sizeof(struct sockaddr_in6) : sizeof(struct sockaddr_in);
+    if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int)) != 0)
+        return false;
+    /* IPV6_V6ONLY is cleared explicitly, because the sysctl bindv6only may set it by default. */
+    if (is_v6 && setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &(int){0}, sizeof(int)) != 0)
+        return false;
+    return bind(fd, addr, addr_len) == 0 && listen(fd, backlog) == 0;
+}
+
+static int open_exactly(const struct sockaddr *addr, int backlog)
+{
     int fd = socket(addr->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int)) == 0 &&
-        /* IPV6_V6ONLY is cleared explicitly, because the sysctl bindv6only may set it by default. */
-        (!is_v6 || setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &(int){0}, sizeof(int)) == 0) &&
-        bind(fd, addr, is_v6 ? sizeof(struct sockaddr_in6) : sizeof(struct sockaddr_in)) == 0 &&
-        listen(fd, backlog) == 0)
+    if (fd >= 0 && bind_and_listen(fd, addr, backlog))
         return fd;
     const int rc = -errno;
     fd_close(&fd);

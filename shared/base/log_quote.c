@@ -78,14 +78,23 @@ static void put_quoted(struct log_buf *b, const char *text, size_t len)
     log_put(b, "\"", 1);
 }
 
+/* Returns whether a string that contains this character must be quoted in logfmt. `code` is -1 for invalid UTF-8. */
+static bool needs_logfmt_quotes(const char *character, size_t len, int32_t code)
+{
+    if (code < 0 || control_char_length(character, len) > 0)
+        return true;
+    if (code < 0x80)
+        return code == ' ' || code == '=' || code == '"';
+    return code == 0xfffd || !is_printable(code);
+}
+
 void log_put_logfmt(struct log_buf *b, const char *text, size_t len)
 {
     bool quote = len == 0;
     for (size_t i = 0; i < len && !quote;) {
         int32_t code;
         size_t n = utf8_decode(text + i, len - i, &code);
-        quote = code < 0 || control_char_length(text + i, n) > 0 || code == ' ' || code == '=' || code == '"' ||
-                (code >= 0x80 && (code == 0xfffd || !is_printable(code)));
+        quote = needs_logfmt_quotes(text + i, n, code);
         i += n;
     }
     if (quote)
@@ -141,8 +150,12 @@ void log_put_json(struct log_buf *b, const char *text, size_t len)
         } else if (code == '"' || code == '\\') {
             log_put(b, "\\", 1);
             log_put(b, text + i, 1);
-        } else if (code == '\n' || code == '\r' || code == '\t') {
-            log_puts(b, code == '\n' ? "\\n" : code == '\r' ? "\\r" : "\\t");
+        } else if (code == '\n') {
+            log_puts(b, "\\n");
+        } else if (code == '\r') {
+            log_puts(b, "\\r");
+        } else if (code == '\t') {
+            log_puts(b, "\\t");
         } else if (control_char_length(text + i, n) > 0) {
             snprintf(escape, sizeof escape, "\\u%04x", (unsigned)code & 0xffff);
             log_puts(b, escape);

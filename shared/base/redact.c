@@ -41,14 +41,22 @@ static const char *find(const char *at, const char *end, const char *characters)
  * looks like a DNS label is skipped, because the host names of cloud providers contain long runs too. */
 static const char *find_key(const char *at, const char *end)
 {
-    for (const char *next = at; at < end; at = next + (next < end)) {
-        for (next = at; next < end && isalnum((unsigned char)*next);)
-            next++;
-        const bool is_label = next - at <= DNS_LABEL_MAX_CHARS && next < end && (*next == '-' || *next == '.');
-        if (next - at >= KEY_MIN_CHARS && !is_label)
+    while (at < end) {
+        const char *run_end = at;
+        while (run_end < end && isalnum((unsigned char)*run_end))
+            run_end++;
+        const bool has_label_end = run_end < end && (*run_end == '-' || *run_end == '.');
+        const bool is_label = run_end - at <= DNS_LABEL_MAX_CHARS && has_label_end;
+        if (run_end - at >= KEY_MIN_CHARS && !is_label)
             return at;
+        at = run_end < end ? run_end + 1 : end;
     }
     return end;
+}
+
+static bool is_host_character(char c)
+{
+    return isalnum((unsigned char)c) || strchr(".-_:[]%", c) != NULL;
 }
 
 /* Returns whether the text is a host with an optional numeric port. Other characters after the colon may be the
@@ -58,10 +66,14 @@ static bool is_host_and_port(const char *at, const char *end)
     if (find_key(at, end) < end)
         return false;
     const char *host_end = at < end && *at == '[' ? find(at, end, "]") : find(at, end, ":");
-    const char *port = find(host_end, end, ":");
-    for (; at < end; at++)
-        if (at > port ? !isdigit((unsigned char)*at) : !isalnum((unsigned char)*at) && find(at, at + 1, ".-_:[]%") > at)
+    const char *colon = find(host_end, end, ":");
+    for (; at < end; at++) {
+        const bool is_in_port = at > colon;
+        if (is_in_port && !isdigit((unsigned char)*at))
             return false;
+        if (!is_in_port && !is_host_character(*at))
+            return false;
+    }
     return true;
 }
 
@@ -80,15 +92,19 @@ static void put_url(struct out *out, const char *at, const char *end)
 {
     const char *user_end = memrchr(at, '@', (size_t)(end - at)), *path = find(at, end, "/?#");
     const char *host = user_end != NULL ? user_end + 1 : at;
-    /* For example, the password contains a slash, or an API key in the path contains an '@'. */
+    /* If no plain host and port can be identified, the whole URL is redacted. That happens if the password contains a
+     * slash, or if an API key in the path contains an '@'. */
     if (host > path || !is_host_and_port(host, path)) {
         put_text(out, REDACTION_MARK);
         return;
     }
     const char *query = find(path, end, "?#");
-    put(out, host, is_well_known_path(path, query) ? query : path);
-    if (!is_well_known_path(path, query))
+    if (is_well_known_path(path, query)) {
+        put(out, host, query);
+    } else {
+        put(out, host, path);
         put_text(out, "/" REDACTION_MARK);
+    }
 }
 
 /* ---- values entered by an operator ---- */
@@ -106,24 +122,33 @@ bool redact_looks_like_path(const char *value)
     return is_plain_path(value) || (dot != NULL && strlen(dot + 1) <= EXTENSION_MAX_CHARS && strchr(dot, '/') == NULL);
 }
 
+/* Returns the position just past the first "://" in the text, or NULL if there is none. */
+static const char *skip_next_scheme(const char *text)
+{
+    const char *scheme_end = strstr(text, SCHEME_END);
+    return scheme_end != NULL ? scheme_end + SCHEME_END_LEN : NULL;
+}
+
 /* Returns the first position at which a secret may begin in a value that should contain none, or `end` if the whole
  * value is safe to show. */
 static const char *find_possible_secret(const char *value, const char *end)
 {
-    const char *scheme = strstr(value, SCHEME_END), *stop = find_key(value, end);
-    const char *url = scheme != NULL ? scheme + SCHEME_END_LEN : NULL, *user_end = strchr(value, '@');
+    const char *stop = find_key(value, end);
+    const char *url = skip_next_scheme(value), *user_end = strchr(value, '@');
     if (user_end != NULL && (url == NULL || url > user_end))
         return value;
-    for (; url != NULL && url < stop;
-         url = (scheme = strstr(url, SCHEME_END)) != NULL ? scheme + SCHEME_END_LEN : NULL) {
+    for (; url != NULL && url < stop; url = skip_next_scheme(url)) {
         const char *url_end = find(url, end, ","), *path = find(url, url_end, "/");
         if (user_end != NULL || !is_host_and_port(url, path) || !is_well_known_path(path, url_end))
             stop = url;
     }
     /* With a missing closing quote, the value also contains the following lines or flags, which may hold secrets. */
-    for (const char *at = value; at < stop; at++)
-        if ((*at == ' ' && at[1] == '-') || (iscntrl((unsigned char)*at) && at[strspn(at, " \t\r\n")] != '\0'))
+    for (const char *at = value; at < stop; at++) {
+        const bool starts_flag = *at == ' ' && at[1] == '-';
+        const bool starts_line = iscntrl((unsigned char)*at) && at[strspn(at, " \t\r\n")] != '\0';
+        if (starts_flag || starts_line)
             return at + 1;
+    }
     return stop;
 }
 
@@ -153,9 +178,12 @@ static void put_url_value(struct out *out, const char *value, const char *end)
 
 static bool may_be_file_name(const char *value, const char *end)
 {
-    return is_plain_path(value) ||
-           (find_possible_secret(value, end) == end &&
-            (redact_looks_like_path(value) || (end - value < KEY_MIN_CHARS && strpbrk(value, "/?") == NULL)));
+    if (is_plain_path(value))
+        return true;
+    if (find_possible_secret(value, end) != end)
+        return false;
+    const bool is_short_name = end - value < KEY_MIN_CHARS && strpbrk(value, "/?") == NULL;
+    return redact_looks_like_path(value) || is_short_name;
 }
 
 const char *redact_value(enum secrecy secrecy, const char *value, char *ret, size_t size)
@@ -167,8 +195,10 @@ const char *redact_value(enum secrecy secrecy, const char *value, char *ret, siz
         put_plain_value(&out, value, end);
     else if (secrecy == SECRET_IN_URL)
         put_url_value(&out, value, end);
+    else if (secrecy == SECRET_OR_PATH && may_be_file_name(value, end))
+        put_text(&out, value);
     else
-        put_text(&out, secrecy == SECRET_OR_PATH && may_be_file_name(value, end) ? value : REDACTION_MARK);
+        put_text(&out, REDACTION_MARK);
     return ret;
 }
 
@@ -185,23 +215,34 @@ static bool ends_with_mark(const char *url, const char *end)
 /* Returns whether `at` is the comma before the next URL in a comma-separated list. */
 static bool is_next_url(const char *at, const char *end)
 {
+    if (*at != ',')
+        return false;
     const char *scheme_end = at + 1;
-    while (*at == ',' && scheme_end < end && scheme_end - at <= SCHEME_MAX_CHARS && isalpha((unsigned char)*scheme_end))
+    while (scheme_end < end && scheme_end - at <= SCHEME_MAX_CHARS && isalpha((unsigned char)*scheme_end))
         scheme_end++;
-    return *at == ',' && (size_t)(end - scheme_end) >= SCHEME_END_LEN &&
-           memcmp(scheme_end, SCHEME_END, SCHEME_END_LEN) == 0;
+    return (size_t)(end - scheme_end) >= SCHEME_END_LEN && memcmp(scheme_end, SCHEME_END, SCHEME_END_LEN) == 0;
 }
 
-/* Returns the end of a URL within a text, without trailing punctuation. A "\u" escape belongs to the URL, because Go's
- * JSON encoder writes '&' as \u0026. Any other backslash escapes a character that ends the URL, such as a quote. */
+/* Returns whether the character at `at` ends a URL within a text. */
+static bool is_url_delimiter(const char *at, const char *end)
+{
+    if (is_next_url(at, end) || (unsigned char)*at <= ' ' || *at == '"')
+        return true;
+    /* A "\u" escape belongs to the URL, because Go's JSON encoder writes '&' as \u0026. Any other backslash escapes a
+     * character that ends the URL, such as a quote. */
+    const bool is_unicode_escape = *at == '\\' && end - at > 1 && at[1] == 'u';
+    return *at == '\\' && !is_unicode_escape;
+}
+
+/* Returns the end of a URL within a text, without trailing punctuation. */
 static const char *find_url_end(const char *url, const char *end)
 {
     const char *at = url;
-    while (at < end && !is_next_url(at, end) && (unsigned char)*at > ' ' && *at != '"' &&
-           (*at != '\\' || (end - at > 1 && at[1] == 'u')))
+    while (at < end && !is_url_delimiter(at, end))
         at++;
     const bool is_bracketed = memchr(url, '[', (size_t)(at - url)) != NULL;
-    while (at > url && strchr(is_bracketed ? ").,:;'>" : ").,:;'>]", at[-1]) != NULL && !ends_with_mark(url, at))
+    const char *punctuation = is_bracketed ? ").,:;'>" : ").,:;'>]";
+    while (at > url && strchr(punctuation, at[-1]) != NULL && !ends_with_mark(url, at))
         at--;
     return at;
 }

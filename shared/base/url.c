@@ -23,21 +23,36 @@ static const char *find_host(const char *url)
     return user_end != NULL ? user_end + 1 : at;
 }
 
+/* Parses the text that follows a URL's host. Returns the port, `default_port` if there is none, or 0 if the port is
+ * malformed. */
+static uint16_t parse_port(const char *at, uint16_t default_port)
+{
+    size_t digits = 0;
+    if (*at == ':') {
+        at++;
+        digits = strspn(at, "0123456789");
+    }
+    const unsigned long port = digits > 0 ? strtoul(at, NULL, 10) : default_port;
+    if (port > UINT16_MAX || digits != strcspn(at, "/?#"))
+        return 0;
+    return (uint16_t)port;
+}
+
 struct url_server url_find_server(const char *url)
 {
     struct url_server server = {.is_tls = starts_with(url, "https:") || starts_with(url, "wss:")};
     const char *at = find_host(url);
     const bool is_bracketed = *at == '[';
-    at += is_bracketed;
+    if (is_bracketed)
+        at++;
     const size_t len = strcspn(at, is_bracketed ? "]" : ":/?#");
     if (len >= sizeof server.host || (is_bracketed && at[len] != ']'))
         return server;
     memcpy(server.host, at, len);
-    at += len + is_bracketed;
-    const size_t digits = *at == ':' ? strspn(++at, "0123456789") : 0;
-    const unsigned long port = digits > 0 ? strtoul(at, NULL, 10) : server.is_tls ? 443 : 80;
-    if (port <= UINT16_MAX && digits == strcspn(at, "/?#"))
-        server.port = (uint16_t)port;
+    at += len;
+    if (is_bracketed)
+        at++;
+    server.port = parse_port(at, server.is_tls ? 443 : 80);
     return server;
 }
 

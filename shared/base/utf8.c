@@ -2,11 +2,25 @@
 
 #include <string.h>
 
+/* Returns the length of the UTF-8 sequence that starts with this byte, or 0 if no sequence can start with it. */
+static size_t sequence_length(unsigned char first)
+{
+    if (first < 0x80)
+        return 1;
+    if (first >> 5 == 0x6)
+        return 2;
+    if (first >> 4 == 0xe)
+        return 3;
+    if (first >> 3 == 0x1e)
+        return 4;
+    return 0;
+}
+
 size_t utf8_decode(const char *text, size_t len, int32_t *ret_code)
 {
     const unsigned char *p = (const unsigned char *)text;
     static const int32_t smallest[] = {0, 0, 0x80, 0x800, 0x10000};
-    size_t need = p[0] < 0x80 ? 1 : p[0] >> 5 == 0x6 ? 2 : p[0] >> 4 == 0xe ? 3 : p[0] >> 3 == 0x1e ? 4 : 0;
+    const size_t need = sequence_length(p[0]);
     *ret_code = -1;
     if (need == 0 || need > len)
         return 1;

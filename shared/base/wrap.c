@@ -19,6 +19,8 @@ void wrap_print(FILE *out, const char *text, unsigned indent, unsigned columns)
     while (*text != '\0') {
         const size_t len = measure_line(text, columns > indent ? columns - indent : 0);
         fprintf(out, "%*s%.*s\n", len > 0 ? (int)indent : 0, "", (int)len, text);
-        text += len + (text[len] != '\0');
+        text += len;
+        if (*text != '\0')
+            text++;
     }
 }

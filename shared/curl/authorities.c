@@ -190,7 +190,8 @@ void authorities_load_for(const char *const *urls, size_t count)
 {
     bool has_tls = false;
     for (size_t i = 0; i < count; i++)
-        has_tls |= urls[i] != NULL && url_find_server(urls[i]).is_tls;
+        if (urls[i] != NULL && url_find_server(urls[i]).is_tls)
+            has_tls = true;
     const char *problem = has_tls ? authorities_load() : NULL;
     if (problem != NULL)
         LOG_ERROR("Some certificate authorities are missing, so TLS connections may fail", LOG_S("err", problem));

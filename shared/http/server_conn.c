@@ -219,8 +219,10 @@ static size_t feed(struct http_conn *c, char *data, size_t len)
     size_t done = 0;
     c->is_feeding = true;
     while (done < len && (c->state == CONN_HEAD || c->state == CONN_BODY)) {
-        done +=
-            c->state == CONN_HEAD ? feed_head(c, data + done, len - done) : http_parse_feed(c, data + done, len - done);
+        if (c->state == CONN_HEAD)
+            done += feed_head(c, data + done, len - done);
+        else
+            done += http_parse_feed(c, data + done, len - done);
         if (c->state == CONN_CLOSED)
             break;
         if (c->reject_status != 0)
@@ -365,12 +367,13 @@ void http_conn_check_deadline(struct http_conn *c, uint64_t now, uint64_t write_
     }
     bool is_idle_too_long = c->state == CONN_HEAD && c->req == NULL && age_ms > o->idle_timeout_ms;
     bool is_linger_over = c->state == CONN_LINGER && queued == 0 && age_ms > HTTP_LINGER_MS;
+    bool is_head_late = c->state == CONN_HEAD && c->req != NULL && age_ms > o->header_timeout_ms;
+    bool is_body_late = c->state == CONN_BODY && age_ms > o->body_timeout_ms;
     if (is_idle_too_long || is_linger_over)
         http_conn_close(c);
     else if (c->state == CONN_HANDSHAKE && age_ms > o->handshake_timeout_ms)
         http_handshake_fail(c, "the handshake took too long");
-    else if ((c->state == CONN_HEAD && c->req != NULL && age_ms > o->header_timeout_ms) ||
-             (c->state == CONN_BODY && age_ms > o->body_timeout_ms))
+    else if (is_head_late || is_body_late)
         http_conn_reject(c, 408, "the request took too long to arrive");
 }
 

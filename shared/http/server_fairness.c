@@ -28,7 +28,8 @@ bool http_fairness_allow_read(struct http_conn *c)
     if (was_served && !may_continue)
         return false;
     if (group->read_bytes >= (c->has_priority ? PRIORITY_TURN_BYTES : HTTP_TURN_BYTES)) {
-        group->has_waiting |= !was_served;
+        if (!was_served)
+            group->has_waiting = true;
         return false;
     }
     c->read_turn = turn;

@@ -49,8 +49,10 @@ static struct http_conn *find_victim(const struct http_server *s)
     uint32_t total = 0, counts[HTTP_SOURCE_COUNT] = {0};
     struct http_conn *victim = NULL;
     for (const struct http_conn *c = s->conns; c != NULL; c = c->next) {
-        total += c->state == CONN_HANDSHAKE;
-        counts[c->source] += c->state == CONN_HANDSHAKE;
+        if (c->state == CONN_HANDSHAKE) {
+            total++;
+            counts[c->source]++;
+        }
     }
     for (struct http_conn *c = s->conns; c != NULL && total >= s->options.max_handshakes; c = c->next) {
         if (c->state != CONN_HANDSHAKE)
@@ -140,7 +142,9 @@ static bool goes_before(const struct http_handshakes *h, const struct http_conn 
 {
     if (a->source != b->source)
         return h->last_step[a->source] < h->last_step[b->source];
-    return a->has_had_step != b->has_had_step ? a->has_had_step : a->state_since_ms > b->state_since_ms;
+    if (a->has_had_step != b->has_had_step)
+        return a->has_had_step;
+    return a->state_since_ms > b->state_since_ms;
 }
 
 static void start_next_step(struct http_server *s)

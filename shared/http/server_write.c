@@ -219,7 +219,10 @@ static bool queue_output(struct http_conn *c, struct http_part part)
         return false;
     }
     *output = (struct http_output){.rest = part};
-    *(c->output == NULL ? &c->output : &c->output_last->next) = output;
+    if (c->output == NULL)
+        c->output = output;
+    else
+        c->output_last->next = output;
     c->output_last = output;
     c->output_bytes += part.len;
     return true;

@@ -104,10 +104,17 @@ static bool consume_string(struct json_cursor *c, struct json_span *ret_span)
             c->at++;
             return true;
         }
-        if (ch < 0x20 || (ch == '\\' && !consume_escape(c)) || (ch >= 0x80 && !consume_utf8(c)))
+        if (ch < 0x20)
             return false;
-        if (ch != '\\' && ch < 0x80)
+        if (ch == '\\') {
+            if (!consume_escape(c))
+                return false;
+        } else if (ch >= 0x80) {
+            if (!consume_utf8(c))
+                return false;
+        } else {
             c->at++;
+        }
     }
     return false;
 }
@@ -203,7 +210,9 @@ bool json_consume_value(struct json_cursor *c, struct json_span *ret_span)
             depth--;
         if (depth == 0)
             break;
-        if ((is_complete && !json_consume(c, ',')) || (closers[depth - 1] == '}' && !json_consume_name(c, NULL)))
+        if (is_complete && !json_consume(c, ','))
+            return false;
+        if (closers[depth - 1] == '}' && !json_consume_name(c, NULL))
             return false;
     }
     if (ret_span != NULL)
@@ -253,10 +262,10 @@ size_t json_count_values(const char *text, size_t len)
     for (size_t i = 0; i < len; i++) {
         if (text[i] == '"')
             is_in_string = !is_in_string;
-        else if (is_in_string)
-            i += text[i] == '\\';
-        else
-            count += text[i] == ',' || text[i] == '[' || text[i] == '{';
+        else if (is_in_string && text[i] == '\\')
+            i++; /* The escaped character is skipped, because it may be a quote. */
+        else if (!is_in_string && (text[i] == ',' || text[i] == '[' || text[i] == '{'))
+            count++;
     }
     return count;
 }

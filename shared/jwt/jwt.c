@@ -24,8 +24,12 @@ void jwt_encode(const uint8_t *data, size_t len, char *ret)
 {
     ret[EVP_EncodeBlock((uint8_t *)ret, data, (int)len)] = '\0';
     ret[strcspn(ret, "=")] = '\0';
-    for (char *c = ret; *c != '\0'; c++)
-        *c = *c == '+' ? '-' : *c == '/' ? '_' : *c;
+    for (char *c = ret; *c != '\0'; c++) {
+        if (*c == '+')
+            *c = '-';
+        else if (*c == '/')
+            *c = '_';
+    }
 }
 
 void jwt_make(const uint8_t secret[JWT_SECRET_BYTES], uint64_t now_s, char ret[JWT_SIZE])

@@ -97,6 +97,28 @@ static void read_idle(struct polled_socket *s)
     }
 }
 
+/* Converts libuv's poll events to the flags of curl_multi_socket_action. */
+static int to_curl_flags(int events)
+{
+    int flags = 0;
+    if ((events & READ_EVENTS) != 0)
+        flags |= CURL_CSELECT_IN;
+    if ((events & UV_WRITABLE) != 0)
+        flags |= CURL_CSELECT_OUT;
+    return flags;
+}
+
+/* Converts the CURL_POLL_* value of libcurl's socket callback to libuv's poll events. */
+static int to_uv_events(int what)
+{
+    int events = 0;
+    if ((what & CURL_POLL_IN) != 0)
+        events |= READ_EVENTS;
+    if ((what & CURL_POLL_OUT) != 0)
+        events |= UV_WRITABLE;
+    return events;
+}
+
 static void on_event(uv_poll_t *poll, int status, int events)
 {
     struct polled_socket *s = poll->data;
@@ -109,9 +131,7 @@ static void on_event(uv_poll_t *poll, int status, int events)
     if (s->is_idle)
         read_idle(s);
     else
-        drive(s->client, s->fd,
-              ((events & READ_EVENTS) != 0 ? CURL_CSELECT_IN : 0) |
-                  ((events & UV_WRITABLE) != 0 ? CURL_CSELECT_OUT : 0));
+        drive(s->client, s->fd, to_curl_flags(events));
 }
 
 static struct polled_socket **find_socket(struct outbound *o, int fd)
@@ -166,7 +186,7 @@ static int set_socket(CURL *easy, curl_socket_t fd, int what, void *ctx, void *s
     if (s->is_idle && !s->is_pooled && curl_easy_getinfo(easy, CURLINFO_PRIVATE, (char **)&t) == CURLE_OK)
         schedule_wake(t);
     if (!s->is_idle)
-        poll_for(s, ((what & CURL_POLL_IN) != 0 ? READ_EVENTS : 0) | ((what & CURL_POLL_OUT) != 0 ? UV_WRITABLE : 0));
+        poll_for(s, to_uv_events(what));
     else if (s->is_pooled)
         poll_for(s, READ_EVENTS);
     else
@@ -218,7 +238,8 @@ void curl_loop_watch_pooled(const struct curl_transfer *t, bool reports_loss)
         poll_for(s, READ_EVENTS);
     }
     s->is_pooled = true;
-    s->reports_loss |= reports_loss && t->client->lost != NULL;
+    if (reports_loss && t->client->lost != NULL)
+        s->reports_loss = true;
 }
 
 void curl_loop_attach(struct outbound *o)

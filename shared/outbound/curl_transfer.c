@@ -24,7 +24,8 @@ static char *translate_no_proxy(const char *list, uint16_t port)
     const size_t suffix_len = (size_t)snprintf(suffix, sizeof suffix, ":%u", port);
     char *end = stpcpy(result, LOOPBACK_HOSTS);
     for (size_t len = 0; *(list += strspn(list, ", ")) != '\0'; list += len) {
-        list += strncmp(list, "*.", 2) == 0;
+        if (strncmp(list, "*.", 2) == 0)
+            list++;
         len = strcspn(list, ", ");
         if (len == 1 && *list == '*')
             return memcpy(result, "*", sizeof "*");
@@ -98,14 +99,22 @@ void curl_transfer_close(struct curl_transfer *t)
     t->easy = NULL;
 }
 
-void curl_transfer_explain(const struct curl_transfer *t, CURLcode code, struct outbound_reply *ret)
+/* Returns the value of outbound_reply.rc for a libcurl error. */
+static int classify_error(const struct curl_transfer *t, CURLcode code)
 {
     /* libcurl also reports CURLE_COULDNT_CONNECT when this process is out of file descriptors, which must not be
      * mistaken for a server that has exited. */
     const bool is_refused = code == CURLE_COULDNT_CONNECT && t->socket_errno != EMFILE && t->socket_errno != ENFILE;
-    const bool is_broken = is_refused || code == CURLE_SEND_ERROR || code == CURLE_RECV_ERROR ||
-                           code == CURLE_GOT_NOTHING || code == CURLE_PARTIAL_FILE;
-    const int rc = is_broken ? -ECONNRESET : code == CURLE_OPERATION_TIMEDOUT ? -ETIMEDOUT : -EIO;
+    const bool is_broken =
+        code == CURLE_SEND_ERROR || code == CURLE_RECV_ERROR || code == CURLE_GOT_NOTHING || code == CURLE_PARTIAL_FILE;
+    if (is_refused || is_broken)
+        return -ECONNRESET;
+    return code == CURLE_OPERATION_TIMEDOUT ? -ETIMEDOUT : -EIO;
+}
+
+void curl_transfer_explain(const struct curl_transfer *t, CURLcode code, struct outbound_reply *ret)
+{
+    const int rc = classify_error(t, code);
     const char *text = t->error[0] != '\0' ? t->error : curl_easy_strerror(code);
     long redirect_count = 0;
     (void)curl_easy_getinfo(t->easy, CURLINFO_REDIRECT_COUNT, &redirect_count);

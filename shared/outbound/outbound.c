@@ -49,7 +49,8 @@ static void remove_call(struct outbound *o, struct outbound_call *call)
         link = &(*link)->next;
     *link = call->next;
     for (struct outbound_call *later = call->next; later != NULL; later = later->next)
-        later->ahead_count -= strcmp(later->url, call->url) == 0;
+        if (strcmp(later->url, call->url) == 0)
+            later->ahead_count--;
     free_call(call);
 }
 
@@ -58,7 +59,9 @@ static void start_if_allowed(struct outbound_call *call)
     if (call->state != OUTBOUND_WAITING || call->ahead_count >= OUTBOUND_CONNECTIONS_MAX)
         return;
     call->state = OUTBOUND_RUNNING;
-    if ((call->curl_transfer.easy != NULL ? curl_transfer_start(&call->curl_transfer) : pool_start(call)) < 0) {
+    const bool is_http = call->curl_transfer.easy != NULL;
+    const int rc = is_http ? curl_transfer_start(&call->curl_transfer) : pool_start(call);
+    if (rc < 0) {
         reply_fail(&call->reply, -EIO, "out of memory");
         outbound_set_state(call, OUTBOUND_DONE);
     }
@@ -146,9 +149,14 @@ int outbound_start(struct outbound *o, const struct outbound_request *request, o
     /* The extra millisecond prevents an early timeout, because clock_mono_ms rounds down. */
     call->deadline_ms = clock_mono_ms() + call->timeout_ms + 1;
     for (; *end != NULL; end = &(*end)->next)
-        call->ahead_count += strcmp((*end)->url, call->url) == 0;
+        if (strcmp((*end)->url, call->url) == 0)
+            call->ahead_count++;
     const bool is_http = call->body == NULL || !(url_is_ipc(call->url) || url_has_websocket_scheme(call->url));
-    const int rc = call->ahead_count >= OUTBOUND_CALLS_MAX ? OC_EFULL : is_http ? http_call_prepare(call, request) : 0;
+    int rc = 0;
+    if (call->ahead_count >= OUTBOUND_CALLS_MAX)
+        rc = OC_EFULL;
+    else if (is_http)
+        rc = http_call_prepare(call, request);
     if (rc < 0) {
         free_call(call);
         return rc;

@@ -1,6 +1,7 @@
 #include "shared/outbound/reply.h"
 
 #include "shared/base/err.h"
+#include "shared/base/min_max.h"
 
 #include <curl/curl.h>
 #include <errno.h>
@@ -61,5 +62,7 @@ uint64_t reply_parse_retry_after(const char *value, uint64_t now_wall_ms)
     const bool is_number = line[strspn(line, "0123456789. \t")] == '\0';
     const long long seconds =
         is_number ? strtoll(line, NULL, 10) : curl_getdate(line, NULL) - (long long)(now_wall_ms / 1000);
-    return seconds <= 0 ? 0 : (seconds < UINT32_MAX ? (uint64_t)seconds : UINT32_MAX) * 1000;
+    if (seconds <= 0)
+        return 0;
+    return min_u64((uint64_t)seconds, UINT32_MAX) * 1000;
 }

@@ -41,6 +41,14 @@ static void fail_as_closed(struct stream *s)
                                              : "the connection was lost");
 }
 
+/* Converts the result of curl_easy_recv or curl_easy_send to a byte count or -errno. */
+static ssize_t to_io_result(CURLcode code, size_t bytes)
+{
+    if (code == CURLE_OK)
+        return (ssize_t)bytes;
+    return code == CURLE_AGAIN ? -EAGAIN : -ECONNRESET;
+}
+
 /* Reads from the socket, through libcurl for a WebSocket. Returns the number of bytes read, 0 at EOF, or -errno. */
 static ssize_t socket_read(struct stream *s, char *buf, size_t size)
 {
@@ -49,7 +57,7 @@ static ssize_t socket_read(struct stream *s, char *buf, size_t size)
         return n < 0 ? -errno : n;
     }
     const CURLcode code = curl_easy_recv(s->transfer.easy, buf, size, &size);
-    return code == CURLE_OK ? (ssize_t)size : code == CURLE_AGAIN ? -EAGAIN : -ECONNRESET;
+    return to_io_result(code, size);
 }
 
 /* Writes to the socket, through libcurl for a WebSocket. Returns the number of bytes written, or -errno. */
@@ -60,7 +68,7 @@ static ssize_t socket_write(struct stream *s, const uint8_t *data, size_t len)
         return n < 0 ? -errno : n;
     }
     const CURLcode code = curl_easy_send(s->transfer.easy, data, len, &len);
-    return code == CURLE_OK ? (ssize_t)len : code == CURLE_AGAIN ? -EAGAIN : -ECONNRESET;
+    return to_io_result(code, len);
 }
 
 static void read_some(struct stream *s)

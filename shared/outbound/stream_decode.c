@@ -91,6 +91,15 @@ static int decode_ipc(struct stream *s, const char *data, size_t len)
     return 0;
 }
 
+static enum wslay_status_code close_code_for(int rc)
+{
+    if (rc == -EMSGSIZE)
+        return WSLAY_CODE_MESSAGE_TOO_BIG;
+    if (rc == OC_EPROTO)
+        return WSLAY_CODE_PROTOCOL_ERROR;
+    return WSLAY_CODE_INTERNAL_SERVER_ERROR;
+}
+
 void stream_decode(struct stream *s, const char *data, size_t len)
 {
     struct memory_budget *budget = s->transfer.client->options.reply_budget;
@@ -101,9 +110,7 @@ void stream_decode(struct stream *s, const char *data, size_t len)
         memory_budget_release(budget, &s->input_share);
     if (rc == 0 || s->state == STREAM_ENDED)
         return;
-    end_with_close_frame(s, rc == -EMSGSIZE   ? WSLAY_CODE_MESSAGE_TOO_BIG
-                            : rc == OC_EPROTO ? WSLAY_CODE_PROTOCOL_ERROR
-                                              : WSLAY_CODE_INTERNAL_SERVER_ERROR);
+    end_with_close_frame(s, close_code_for(rc));
     reply_fail_to_read(&s->end, rc, max_bytes(s));
 }
 

@@ -217,12 +217,14 @@ static int index_member(struct payload_reader *r, struct envelope *env)
     bool is_root = json_name_is(name, root_spec.name), is_payload = json_name_is(name, "executionPayload");
     if ((is_root && env->has_root) || (is_payload && env->has_payload))
         return reader_fail(r, OC_ESYNTAX, "%s is given twice", is_root ? root_spec.path : "executionPayload");
-    env->has_root |= is_root;
-    env->has_payload |= is_payload;
-    if (is_root)
+    if (is_root) {
+        env->has_root = true;
         return consume_string_member(r, root_spec.path, &env->beacon_root);
-    if (is_payload)
+    }
+    if (is_payload) {
+        env->has_payload = true;
         return index_object(r, env, "executionPayload", index_field);
+    }
     if (is_unknown_envelope_field(name))
         return index_unknown(r, &env->envelope_unknown, name);
     return json_consume_value(&r->c, NULL) ? 0 : reader_fail_syntax(r);
@@ -357,9 +359,10 @@ static int write_payload(struct payload_reader *r, const struct envelope *env, c
         ssz_put_u32(ssz + SSZ_WITHDRAWALS_OFFSET, parts->withdrawals);
     for (int f = 0; f < FIELD_COUNT; f++) {
         const struct field_spec *spec = &json_fields[f];
-        int rc = env->fields[f].at == NULL || spec->bytes == 0
-                     ? 0
-                     : reader_decode(r, spec, env->fields[f], ssz + spec->offset);
+        const bool is_fixed_size = spec->bytes != 0;
+        if (env->fields[f].at == NULL || !is_fixed_size)
+            continue;
+        int rc = reader_decode(r, spec, env->fields[f], ssz + spec->offset);
         if (rc != 0)
             return rc;
     }

@@ -39,8 +39,14 @@ static bool consume_rlp_item(struct bytes *from, struct bytes *ret_content)
     if (from->len == 0)
         return false;
     uint8_t tag = *from->at;
-    bool is_list = tag >= 0xc0;
-    size_t skip = tag < 0x80 ? 0 : 1, len = tag < 0x80 ? 1 : (size_t)tag - (is_list ? 0xc0 : 0x80);
+    /* A tag below 0x80 is itself a one-byte string. Any other tag encodes the length of a string (from 0x80) or of a
+     * list (from 0xc0). A value above 55 means that the length follows in value - 55 bytes. */
+    size_t skip = 0, len = 1;
+    if (tag >= 0x80) {
+        const bool is_list = tag >= 0xc0;
+        skip = 1;
+        len = (size_t)tag - (is_list ? 0xc0 : 0x80);
+    }
     if (len > 55) {
         size_t digits = len - 55;
         if (digits > sizeof(uint32_t) || from->len < 1 + digits)
@@ -105,7 +111,9 @@ struct l1_origin l1_origin_read(const struct payload_view *payload)
     if (!read_deposit(first, len, &source_hash, &data) || data.len < PACKED_BYTES)
         return origin;
     bool is_packed = memcmp(data.at, BEDROCK_SELECTOR, sizeof BEDROCK_SELECTOR) != 0;
-    if (is_packed ? !has_packed_layout(data.at, source_hash, payload->header.timestamp) : data.len < BEDROCK_BYTES)
+    if (is_packed && !has_packed_layout(data.at, source_hash, payload->header.timestamp))
+        return origin;
+    if (!is_packed && data.len < BEDROCK_BYTES)
         return origin;
     origin.is_known = true;
     origin.is_epoch_start = get_big_endian(data.at + (is_packed ? PACKED_SEQUENCE : BEDROCK_SEQUENCE), 8) == 0;

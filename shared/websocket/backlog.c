@@ -114,6 +114,8 @@ bool backlog_is_inside_message(const struct backlog_cursor *p)
 bool backlog_is_too_slow(const struct backlog_cursor *p, uint64_t now_ms)
 {
     const struct backlog_message *oldest = p->sent_bytes < p->message->len ? p->message : p->message->next;
-    return oldest != NULL && (bytes_up_to(p->backlog->newest) - p->message->bytes_before > BACKLOG_MAX_BYTES ||
-                              now_ms > oldest->added_ms + BACKLOG_MAX_AGE_MS);
+    if (oldest == NULL)
+        return false;
+    const uint64_t backlog_bytes = bytes_up_to(p->backlog->newest) - p->message->bytes_before;
+    return backlog_bytes > BACKLOG_MAX_BYTES || now_ms > oldest->added_ms + BACKLOG_MAX_AGE_MS;
 }

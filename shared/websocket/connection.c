@@ -142,7 +142,11 @@ static void on_socket(uv_poll_t *poll, int status, int events);
 
 static void update_events(struct websocket *ws)
 {
-    int wanted = (ws->read_count < SERVER_READS_PER_CHECK ? UV_READABLE : 0) | (ws->is_socket_full ? UV_WRITABLE : 0);
+    int wanted = 0;
+    if (ws->read_count < SERVER_READS_PER_CHECK)
+        wanted |= UV_READABLE;
+    if (ws->is_socket_full)
+        wanted |= UV_WRITABLE;
     if (wanted != ws->polled_events && uv_poll_start(&ws->poll, wanted, on_socket) == 0)
         ws->polled_events = wanted;
 }
@@ -207,8 +211,10 @@ static int read_some(struct websocket *ws)
     uint8_t buf[SERVER_READ_BYTES];
     ws->read_count++;
     const ssize_t n = recv(ws->options.fd, buf, sizeof buf, 0);
-    if (n <= 0)
-        return n == 0 ? OC_ECLOSED : errno == EAGAIN ? 0 : -errno;
+    if (n == 0)
+        return OC_ECLOSED;
+    if (n < 0)
+        return errno == EAGAIN ? 0 : -errno;
     if (ws->state == STATE_OPEN)
         receive_bytes(ws, buf, (size_t)n);
     return 0;

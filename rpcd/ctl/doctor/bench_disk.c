@@ -52,7 +52,9 @@ static unsigned measure(int fd, size_t bytes, uint64_t *ret_us)
 static int compare(const void *a, const void *b)
 {
     uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-    return (x > y) - (x < y);
+    if (x == y)
+        return 0;
+    return x < y ? -1 : 1;
 }
 
 int bench_measure(const char *dir, size_t bytes, struct bench_result *ret)
@@ -75,14 +77,19 @@ int bench_measure(const char *dir, size_t bytes, struct bench_result *ret)
 
 uint64_t bench_election_ms(const char *option, uint64_t of_node_ms)
 {
-    return option != NULL ? strtoull(option, NULL, 10) : of_node_ms != 0 ? of_node_ms : BENCH_ELECTION_DEFAULT_MS;
+    if (option != NULL)
+        return strtoull(option, NULL, 10);
+    return of_node_ms != 0 ? of_node_ms : BENCH_ELECTION_DEFAULT_MS;
 }
 
 static enum doctor_severity assess_for_block_time(const struct bench_result *r, uint64_t block_time_ms)
 {
-    return r->p99_us / 1000 >= block_time_ms  ? DOCTOR_ERROR
-           : r->p99_us / 250 >= block_time_ms ? DOCTOR_WARNING
-                                              : DOCTOR_OK;
+    const uint64_t p99_ms = r->p99_us / 1000, four_times_p99_ms = r->p99_us / 250;
+    if (p99_ms >= block_time_ms)
+        return DOCTOR_ERROR;
+    if (four_times_p99_ms >= block_time_ms)
+        return DOCTOR_WARNING;
+    return DOCTOR_OK;
 }
 
 static bool delays_elections(const struct bench_result *r, const struct base_intervals *pace)

@@ -159,7 +159,11 @@ static void check_disk(struct doctor_report *r, const struct ctl_request *req, c
 
 int doctor_exit_code(enum doctor_severity worst)
 {
-    return worst == DOCTOR_ERROR ? CTL_UNMET : worst == DOCTOR_WARNING ? CTL_WARNED : CTL_OK;
+    if (worst == DOCTOR_ERROR)
+        return CTL_UNMET;
+    if (worst == DOCTOR_WARNING)
+        return CTL_WARNED;
+    return CTL_OK;
 }
 
 int ctl_doctor(const struct ctl_request *req)

@@ -120,7 +120,8 @@ static void check_secrets(struct doctor_report *r, const struct doctor_settings 
     bool has_tokens = false;
     for (const struct doctor_settings *m = members; m < members + count; m++) {
         const int secrets = cJSON_GetArraySize(secrets_of(m));
-        has_tokens |= secrets > 0;
+        if (secrets > 0)
+            has_tokens = true;
         if (secrets == 0 && cJSON_IsArray(secrets_of(m)))
             append_name(&open, m->name);
         else if (secrets > 1)
@@ -177,12 +178,15 @@ void doctor_check_settings(struct doctor_report *r, const struct doctor_settings
     unsigned answered = 0, differing = 0;
     for (unsigned i = 0; i < count; i++) {
         const cJSON *setting;
-        answered += members[i].answer != NULL;
+        if (members[i].answer != NULL)
+            answered++;
         cJSON_ArrayForEach(setting, field_get(members[i].answer, "settings"))
         {
             const char *name = field_text(setting, "name");
-            if (field_is(setting, "should_match") && find_first(members, count, name, NULL) == i)
-                differing += check_setting(r, members, count, name);
+            if (!field_is(setting, "should_match") || find_first(members, count, name, NULL) != i)
+                continue;
+            if (check_setting(r, members, count, name))
+                differing++;
         }
         check_unanswered(r, members, count, i);
     }

@@ -58,6 +58,24 @@ static bool add_extensions(X509 *cert, X509 *ca, const struct extension *list)
     return true;
 }
 
+/* Sets the subject's common name, and then the issuer's name. `issuer` may be `cert` itself. */
+static bool set_names(X509 *cert, const char *name, const X509 *issuer)
+{
+    return X509_NAME_add_entry_by_NID(X509_get_subject_name(cert), NID_commonName, MBSTRING_UTF8,
+                                      (const unsigned char *)name, -1, -1, 0) == 1 &&
+           X509_set_issuer_name(cert, X509_get_subject_name(issuer)) == 1;
+}
+
+static bool set_validity(X509 *cert, int days, const X509 *ca)
+{
+    /* notBefore is backdated by one day, for machines whose clocks are behind. */
+    if (X509_time_adj_ex(X509_getm_notBefore(cert), -1, 0, NULL) == NULL)
+        return false;
+    if (X509_time_adj_ex(X509_getm_notAfter(cert), days, 0, NULL) == NULL)
+        return false;
+    return days > 0 || X509_set1_notAfter(cert, X509_get0_notAfter(ca)) == 1;
+}
+
 /* Creates and signs a certificate. `ca` is NULL for a self-signed CA certificate. If `days` is 0, the certificate
  * expires together with `ca`. */
 static X509 *make(const char *name, const struct extension *extensions, int days, EVP_PKEY *key, X509 *ca,
@@ -65,13 +83,7 @@ static X509 *make(const char *name, const struct extension *extensions, int days
 {
     X509 *cert = X509_new(), *issuer = ca != NULL ? ca : cert;
     if (cert != NULL && X509_set_version(cert, X509_VERSION_3) == 1 && set_serial(cert) &&
-        X509_NAME_add_entry_by_NID(X509_get_subject_name(cert), NID_commonName, MBSTRING_UTF8,
-                                   (const unsigned char *)name, -1, -1, 0) == 1 &&
-        X509_set_issuer_name(cert, X509_get_subject_name(issuer)) == 1 && X509_set_pubkey(cert, key) == 1 &&
-        /* notBefore is backdated by one day, for machines whose clocks are behind. */
-        X509_time_adj_ex(X509_getm_notBefore(cert), -1, 0, NULL) != NULL &&
-        X509_time_adj_ex(X509_getm_notAfter(cert), days, 0, NULL) != NULL &&
-        (days > 0 || X509_set1_notAfter(cert, X509_get0_notAfter(ca)) == 1) &&
+        set_names(cert, name, issuer) && X509_set_pubkey(cert, key) == 1 && set_validity(cert, days, ca) &&
         add_extensions(cert, issuer, extensions) && X509_sign(cert, ca_key, EVP_sha256()) > 0)
         return cert;
     X509_free(cert);

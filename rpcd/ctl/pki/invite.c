@@ -64,11 +64,14 @@ static bool read_file(const char *path, BIO *ret)
     FILE *file = fopen(path, "re");
     size_t len = file != NULL ? fread(data, 1, sizeof data, file) : 0;
     bool is_read = len > 0 && len < sizeof data && BIO_write(ret, data, (int)len) == (int)len;
-    if (!is_read)
-        fprintf(stderr, "conductorctl: cannot read %s: %s\n", REDACTED(SECRET_OR_PATH, path),
-                file == NULL ? strerror(errno)
-                : len == 0   ? "it is empty"
-                             : "it is too large");
+    if (!is_read) {
+        const char *reason = "it is too large";
+        if (file == NULL)
+            reason = strerror(errno);
+        else if (len == 0)
+            reason = "it is empty";
+        fprintf(stderr, "conductorctl: cannot read %s: %s\n", REDACTED(SECRET_OR_PATH, path), reason);
+    }
     if (file != NULL)
         (void)fclose(file);
     return is_read;
@@ -123,8 +126,11 @@ int ctl_invite(const struct ctl_request *req)
     char address[CTL_RPC_SIZE];
     BIO *files[FILE_COUNT], *invitation = BIO_new(BIO_s_secmem());
     bool is_made = invitation != NULL && find_address(address, sizeof address);
-    for (unsigned i = 0; i < FILE_COUNT; i++)
-        is_made &= (files[i] = BIO_new(BIO_s_secmem())) != NULL;
+    for (unsigned i = 0; i < FILE_COUNT; i++) {
+        files[i] = BIO_new(BIO_s_secmem());
+        if (files[i] == NULL)
+            is_made = false;
+    }
     is_made = is_made && make_files(dir, name, files);
     if (is_made)
         printf("# Whoever has this invitation can speak as %s. Delete it when %s has joined.\n", name, name);

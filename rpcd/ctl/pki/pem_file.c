@@ -11,12 +11,24 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+/* Copies the owner and mode of the existing file at `path` to `fd`, or sets `mode` if there is no such file. Returns 0
+ * or -errno. */
+static int set_permissions(int fd, const char *path, mode_t mode)
+{
+    struct stat old;
+    if (stat(path, &old) == 0) {
+        if (fchown(fd, old.st_uid, old.st_gid) != 0)
+            return -errno;
+        mode = old.st_mode;
+    }
+    return fchmod(fd, mode) != 0 ? -errno : 0;
+}
+
 /* Writes a temporary file and renames it to `path`, so that the replacement is atomic. An existing file's owner and
  * mode are preserved. Returns false with errno set on failure. */
 static bool write_file(const char *path, BIO *text, mode_t mode)
 {
     char temporary[PATH_MAX], *data;
-    struct stat old;
     long len = BIO_get_mem_data(text, &data);
     if (snprintf(temporary, sizeof temporary, "%s.XXXXXX", path) >= (int)sizeof temporary) {
         errno = ENAMETOOLONG;
@@ -25,10 +37,9 @@ static bool write_file(const char *path, BIO *text, mode_t mode)
     int fd = mkostemp(temporary, O_CLOEXEC);
     if (fd < 0)
         return false;
-    const bool is_old = stat(path, &old) == 0;
-    int rc = (is_old && fchown(fd, old.st_uid, old.st_gid) != 0) || fchmod(fd, is_old ? old.st_mode : mode) != 0
-                 ? -errno
-                 : fd_write_all(fd, data, (size_t)len);
+    int rc = set_permissions(fd, path, mode);
+    if (rc == 0)
+        rc = fd_write_all(fd, data, (size_t)len);
     if (rc == 0 && fsync(fd) != 0)
         rc = -errno;
     if (rc == 0 && rename(temporary, path) != 0)

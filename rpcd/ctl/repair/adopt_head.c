@@ -17,7 +17,8 @@ const char *ctl_check_ancestry(const struct ctl_request *req, const struct condu
     const char *wanted = req->words[1];
     bool is_reported = false;
     FOR_EACH_MEMBER (m, status)
-        is_reported |= strcasecmp(m->unsafe_head.hash, wanted) == 0;
+        if (strcasecmp(m->unsafe_head.hash, wanted) == 0)
+            is_reported = true;
     if (!is_reported || !head->is_known || strtoull(req->words[0], NULL, 10) <= head->number || !status->is_leader)
         return NULL;
     if (req->node != NULL) /* A call that is forwarded to another member is not proxied to its execution client. */

@@ -24,10 +24,12 @@ static void count_voters(struct impact *o, const char *leaving)
         if (!m->is_voter || strcmp(m->id, leaving) == 0)
             continue;
         o->voters++;
-        o->reachable += m->is_reachable;
-        if (!m->is_reachable)
+        if (!m->is_reachable) {
             phrase_list(o->unreachable, sizeof o->unreachable, ", ", m->id);
-        else if (member_is_ready(m))
+            continue;
+        }
+        o->reachable++;
+        if (member_is_ready(m))
             phrase_list(o->ready, sizeof o->ready, " or ", m->id);
     }
 }

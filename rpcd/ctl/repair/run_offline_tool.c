@@ -13,8 +13,17 @@ int ctl_run_offline_tool(const struct ctl_request *req)
     char self[PATH_MAX], path[PATH_MAX + 64], option[64];
     ssize_t n = readlink("/proc/self/exe", self, sizeof self - 1);
     char *slash = n > 0 ? memrchr(self, '/', (size_t)n) : NULL;
-    const char *mode = req->is_dry_run ? "--dry-run" : req->is_yes ? "--yes" : NULL;
-    const char *second = req->word_count == 2 ? req->words[1] : mode, *third = req->word_count == 2 ? mode : NULL;
+    const char *mode = NULL;
+    if (req->is_dry_run)
+        mode = "--dry-run";
+    else if (req->is_yes)
+        mode = "--yes";
+    /* The mode option follows the command's one or two arguments. execl stops at the first NULL. */
+    const char *second = mode, *third = NULL;
+    if (req->word_count == 2) {
+        second = req->words[1];
+        third = mode;
+    }
     snprintf(option, sizeof option, "--%s", req->command);
     if (slash != NULL) {
         *slash = '\0';

@@ -15,7 +15,7 @@ static void ask_cost(const struct ctl_request *req, struct call *call)
 {
     const bool is_head = strncmp(req->command, "adopt-head", strlen("adopt-head")) == 0;
     const bool is_member = strcmp(req->command, "remove") == 0 || strcmp(req->command, "demote") == 0;
-    const char *const texts[] = {is_head ? "adopt-head" : req->command, req->words[is_head]};
+    const char *const texts[] = {is_head ? "adopt-head" : req->command, req->words[is_head ? 1 : 0]};
     *call = (struct call){.rpc = req->rpc, .member = req->node, .timeout_ms = CALL_TIMEOUT_LONG_MS};
     if (!is_head && !is_member && strcmp(req->command, "accept-loss") != 0)
         return;

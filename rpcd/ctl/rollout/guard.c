@@ -49,7 +49,11 @@ static void report(struct guard *g, const struct rollout *r, const struct rollou
     size_t used = (size_t)snprintf(line, sizeof line, "Updates %s", plan->is_held ? "are held" : "may proceed");
     for (unsigned i = 0; i < r->replicas && used < sizeof line; i++) {
         const struct rollout_pod *pod = &r->pods[i];
-        const char *note = pod == plan->replace ? " (replacing it)" : rollout_is_outdated(r, pod) ? " (outdated)" : "";
+        const char *note = "";
+        if (pod == plan->replace)
+            note = " (replacing it)";
+        else if (rollout_is_outdated(r, pod))
+            note = " (outdated)";
         const char *state = pod->is_non_voter ? "a standby" : states[pod->state];
         used += (size_t)snprintf(line + used, sizeof line - used, "; pod %u is %s%s", i, state, note);
     }
@@ -170,10 +174,14 @@ static int repeat(struct guard *g, const char *name)
     uint64_t worked_ms = clock_mono_ms();
     for (;;) {
         const int rc = step(g, name);
-        if (rc == 0)
+        const bool is_prepare = g->next_replicas != 0;
+        if (rc == 0) {
             worked_ms = clock_mono_ms();
-        if (rc == 0 ? g->next_replicas != 0 : clock_mono_ms() - worked_ms > FAILING_MAX_MS)
+            if (is_prepare)
+                return 0;
+        } else if (clock_mono_ms() - worked_ms > FAILING_MAX_MS) {
             return rc;
+        }
         ctl_sleep_ms(POLL_MS);
     }
 }

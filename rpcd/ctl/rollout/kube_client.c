@@ -17,7 +17,11 @@
 static int read_line(struct kube_client *c, const char *path, char *ret, int size)
 {
     FILE *file = fopen(path, "re");
-    const int rc = file == NULL ? -errno : fgets(ret, size, file) == NULL ? -ENODATA : 0;
+    int rc = 0;
+    if (file == NULL)
+        rc = -errno;
+    else if (fgets(ret, size, file) == NULL)
+        rc = -ENODATA;
     if (file != NULL)
         (void)fclose(file);
     if (rc < 0) {
@@ -83,7 +87,12 @@ static int parse_response(struct kube_client *c, long status, cJSON **ret)
     int rc = 0;
     if (status / 100 != 2 || json == NULL) {
         snprintf(c->error, sizeof c->error, "the Kubernetes API answered %ld: %s", status, field_text(json, "message"));
-        rc = status == 404 ? -ENOENT : status == 409 ? -EAGAIN : -EIO;
+        if (status == 404)
+            rc = -ENOENT;
+        else if (status == 409)
+            rc = -EAGAIN;
+        else
+            rc = -EIO;
     }
     if (rc == 0 && ret != NULL)
         *ret = json;

@@ -89,7 +89,8 @@ static void read_pods(struct kube_client *c, struct rollout_observation *o)
             continue;
         pods[ordinal] = read_pod(metadata, status);
         pods[ordinal].predates_guard = predates_guard(field_get(item, "spec"));
-        has_answer |= probe(c, &pods[ordinal], status);
+        if (probe(c, &pods[ordinal], status))
+            has_answer = true;
     }
     /* If no pod answered, the Ready conditions are trusted instead, because a network policy may block all probes, as
      * that of chart 0.2.0 does. */

@@ -39,9 +39,10 @@ static enum pod_state find_state(const char *ready, const char *metrics)
         return POD_READY;
     if (strstr(ready, "not ready: ") != ready)
         return POD_UNREACHABLE;
-    if (has_reason(ready, READY_NO_LEADER) || has_reason(ready, READY_NOT_MEMBER) ||
-        has_reason(ready, READY_NO_CONSENSUS) ||
-        (strstr(metrics, "\nop_conductor_") != NULL && !has_peer_contact(metrics)))
+    const bool is_outside_cluster = has_reason(ready, READY_NO_LEADER) || has_reason(ready, READY_NOT_MEMBER) ||
+                                    has_reason(ready, READY_NO_CONSENSUS);
+    const bool has_metrics = strstr(metrics, "\nop_conductor_") != NULL;
+    if (is_outside_cluster || (has_metrics && !has_peer_contact(metrics)))
         return POD_DOWN;
     if (has_reason(ready, READY_PAUSED) || has_reason(ready, READY_STOPPED) || has_reason(ready, READY_DRAINED) ||
         has_reason(ready, READY_HELD_DOWN))
@@ -62,11 +63,14 @@ bool rollout_is_outdated(const struct rollout *r, const struct rollout_pod *pod)
     return pod->revision != NULL && strcmp(pod->revision, r->update_revision) != 0;
 }
 
+/* Returns whether Kubernetes agrees with the guard on the pod's readiness, and that readiness has lasted long enough to
+ * act on. */
 static bool is_settled(const struct rollout *r, const struct rollout_pod *pod, int64_t now_s)
 {
     const bool is_ready = pod->state == POD_READY;
-    return is_ready == (pod->has_ready_condition && !pod->is_terminating) &&
-           now_s - pod->changed_s >= (is_ready ? r->min_ready_s : SETTLE_S);
+    const bool is_ready_in_kubernetes = pod->has_ready_condition && !pod->is_terminating;
+    const int64_t required_s = is_ready ? r->min_ready_s : SETTLE_S;
+    return is_ready == is_ready_in_kubernetes && now_s - pod->changed_s >= required_s;
 }
 
 /* ---- conditions for holding the rollout ---- */
@@ -89,14 +93,17 @@ static const struct rollout_pod *find_fallback(const struct rollout *r)
     for (const struct rollout_pod *pod = r->pods; pod < r->pods + r->replicas; pod++) {
         if (pod->name == NULL || pod->is_terminating)
             return NULL;
-        if (!rollout_is_outdated(r, pod))
-            is_update_suspect |= pod->state < POD_IDLE;
-        else if (fallback == NULL && pod->state >= POD_IDLE)
+        const bool is_outdated = rollout_is_outdated(r, pod), is_healthy = pod->state >= POD_IDLE;
+        if (!is_outdated && !is_healthy)
+            is_update_suspect = true;
+        if (is_outdated && is_healthy && fallback == NULL)
             fallback = pod;
     }
     return is_update_suspect ? fallback : NULL;
 }
 
+/* Returns whether Kubernetes itself waits for this unready pod before stopping another, which makes a hold
+ * unnecessary. */
 static bool is_awaited_by_kubernetes(const struct rollout *r, const struct rollout_pod *pod)
 {
     if (pod == &r->pods[r->replicas - 1])
@@ -123,7 +130,8 @@ static bool lacks_voters(const struct rollout *r)
 {
     unsigned non_voters = 0;
     for (unsigned i = 0; i < r->replicas; i++)
-        non_voters += r->pods[i].is_non_voter ? 1 : 0;
+        if (r->pods[i].is_non_voter)
+            non_voters++;
     return non_voters > 0 && r->replicas - non_voters < VOTERS_MIN;
 }
 
@@ -131,7 +139,8 @@ bool rollout_scaling_loses_quorum(const struct rollout *r, unsigned next_replica
 {
     unsigned running = 0, remaining = 0;
     for (unsigned i = 0; i < r->replicas; i++) {
-        running += r->pods[i].state >= POD_VOTING ? 1 : 0;
+        if (r->pods[i].state >= POD_VOTING)
+            running++;
         if (i < next_replicas)
             remaining = running;
     }
@@ -151,13 +160,20 @@ bool rollout_needs_lock(const struct rollout *r, unsigned next_replicas)
  * need the update as a repair. */
 static bool must_keep_revision(const struct rollout *r, const struct rollout_pod *pod)
 {
-    for (const struct rollout_pod *other = r->pods; other < r->pods + r->replicas; other++)
-        if (other->name != NULL && !other->is_terminating && !rollout_is_outdated(r, other) &&
-            other->state < POD_IDLE && other->created_s < pod->changed_s)
+    for (const struct rollout_pod *other = r->pods; other < r->pods + r->replicas; other++) {
+        const bool runs_update = other->name != NULL && !other->is_terminating && !rollout_is_outdated(r, other);
+        if (runs_update && other->state < POD_IDLE && other->created_s < pod->changed_s)
             return true;
+    }
     return false;
 }
 
+/* Returns whether the guard may delete `pod` now. A pod that is down may be deleted once is_settled holds for it. For
+ * any other pod, is_settled must hold for all pods, and one of these cases must apply:
+ * - No pod is healthy or may be sequencing, so the chain has already stalled.
+ * - Every other pod is healthy, or votes and is at least as healthy as `pod`. If `pod` is ready, or may be sequencing
+ *   and is not idle, another pod must also be ready to succeed it.
+ */
 static bool can_spare(const struct rollout *r, const struct rollout_pod *pod, int64_t now_s)
 {
     bool is_stalled = true, are_others_as_healthy = true, has_successor = false;
@@ -168,30 +184,42 @@ static bool can_spare(const struct rollout *r, const struct rollout_pod *pod, in
     for (const struct rollout_pod *other = r->pods; other < r->pods + r->replicas; other++) {
         if (!is_settled(r, other, now_s))
             return false;
-        is_stalled &= other->state < POD_IDLE && !other->may_be_sequencing;
+        const bool is_healthy = other->state >= POD_IDLE;
+        if (is_healthy || other->may_be_sequencing)
+            is_stalled = false;
         if (other == pod)
             continue;
-        are_others_as_healthy &= other->state >= POD_IDLE || (other->state >= POD_VOTING && other->state >= pod->state);
-        has_successor |= other->state == POD_READY;
+        if (!is_healthy && (other->state < POD_VOTING || other->state < pod->state))
+            are_others_as_healthy = false;
+        if (other->state == POD_READY)
+            has_successor = true;
     }
+    if (is_stalled)
+        return true;
     const bool needs_successor = pod->state == POD_READY || (pod->may_be_sequencing && pod->state != POD_IDLE);
-    return is_stalled || (are_others_as_healthy && (has_successor || !needs_successor));
+    return are_others_as_healthy && (has_successor || !needs_successor);
 }
 
-/* Ranks a pod by the harm of stopping it. Among pods in the same state, the sequencer ranks highest, because stopping
- * it while all members are paused would halt the chain. */
-static unsigned cost_of_stopping(const struct rollout_pod *pod)
+/* Returns whether stopping `a` does more harm than stopping `b`. Among pods in the same state, stopping the sequencer
+ * is the most harmful, because it would halt the chain if all members are paused. */
+static bool is_costlier_to_stop(const struct rollout_pod *a, const struct rollout_pod *b)
 {
-    return 2 * (unsigned)pod->state + (pod->may_be_sequencing ? 1 : 0);
+    if (a->state != b->state)
+        return a->state > b->state;
+    return a->may_be_sequencing && !b->may_be_sequencing;
 }
 
 static const struct rollout_pod *choose_pod(const struct rollout *r, int64_t now_s)
 {
     const struct rollout_pod *best = NULL;
-    for (const struct rollout_pod *pod = r->pods; pod < r->pods + r->replicas; pod++)
-        if (rollout_is_outdated(r, pod) && !pod->is_terminating && !must_keep_revision(r, pod) &&
-            can_spare(r, pod, now_s) && (best == NULL || cost_of_stopping(pod) <= cost_of_stopping(best)))
+    for (const struct rollout_pod *pod = r->pods; pod < r->pods + r->replicas; pod++) {
+        if (!rollout_is_outdated(r, pod) || pod->is_terminating)
+            continue;
+        if (must_keep_revision(r, pod) || !can_spare(r, pod, now_s))
+            continue;
+        if (best == NULL || !is_costlier_to_stop(pod, best))
             best = pod;
+    }
     return best;
 }
 
@@ -214,16 +242,21 @@ struct rollout_plan rollout_decide(const struct rollout *r, int64_t now_s)
     struct rollout_plan plan = {.is_held = is_busy || lacks_voters(r), .current_revision = r->current_revision};
     bool are_all_ready = true;
     for (const struct rollout_pod *pod = r->pods; pod < r->pods + r->replicas; pod++) {
-        are_all_ready &= pod->state == POD_READY;
-        plan.is_held |= pod->state != POD_READY && !is_awaited_by_kubernetes(r, pod);
+        if (pod->state == POD_READY)
+            continue;
+        are_all_ready = false;
+        if (!is_awaited_by_kubernetes(r, pod))
+            plan.is_held = true;
     }
     if (!is_busy && !are_all_ready)
         plan.replace = choose_pod(r, now_s);
-    plan.is_held |= plan.replace != NULL;
+    if (plan.replace != NULL)
+        plan.is_held = true;
     /* The fallback revision takes effect only during a hold. No hold is made for a fallback pod from a chart without a
      * guard, because after a rollback to that chart nothing would release the hold. */
     const struct rollout_pod *fallback = is_busy ? NULL : find_fallback(r);
-    plan.is_held |= fallback != NULL && !fallback->predates_guard;
+    if (fallback != NULL && !fallback->predates_guard)
+        plan.is_held = true;
     if (plan.replace != NULL)
         plan.current_revision = r->update_revision;
     else if (plan.is_held)

@@ -46,7 +46,9 @@ static void print_detail(FILE *out, const char *label, const char *lines)
     while (*lines != '\0') {
         size_t len = strcspn(lines, "\n");
         fprintf(out, "    %s%.*s\n", label, (int)len, lines);
-        lines += len + (lines[len] == '\n');
+        lines += len;
+        if (*lines == '\n')
+            lines++;
     }
 }
 

@@ -96,7 +96,8 @@ static int follow_given_urls(const struct ctl_request *req)
 {
     bool is_valid = req->is_follow;
     for (unsigned i = 0; i < req->word_count; i++)
-        is_valid &= url_is_websocket(req->words[i]);
+        if (!url_is_websocket(req->words[i]))
+            is_valid = false;
     if (is_valid)
         return follow(req->words, req->word_count, req->is_json);
     fprintf(stderr, "conductorctl: usage: conductorctl flashblocks --follow ws://HOST:PORT/ws...\n");

@@ -34,15 +34,24 @@ static void print_text(const char *text)
     while (*text != '\0') {
         const unsigned char *c = (const unsigned char *)text;
         const size_t colour = colour_len(text);
-        const bool is_wide = c[0] == 0xc2 && c[1] >= 0x80 && c[1] <= 0x9f;
-        if (colour > 0)
-            printf("%.*s", is_terminal ? (int)colour : 0, text);
-        else if (is_wide || (c[0] < 0x20 && c[0] != '\t') || c[0] == 0x7f)
-            printf("\\x%02x", c[is_wide]);
-        else
+        const bool is_c1_control = c[0] == 0xc2 && c[1] >= 0x80 && c[1] <= 0x9f;
+        const bool is_ascii_control = (c[0] < 0x20 && c[0] != '\t') || c[0] == 0x7f;
+        if (colour > 0) {
+            if (is_terminal) {
+                printf("%.*s", (int)colour, text);
+                is_coloured = true;
+            }
+            text += colour;
+        } else if (is_c1_control) {
+            printf("\\x%02x", c[1]);
+            text += 2;
+        } else if (is_ascii_control) {
+            printf("\\x%02x", c[0]);
+            text++;
+        } else {
             (void)putchar(c[0]);
-        is_coloured |= colour > 0 && is_terminal;
-        text += colour > 0 ? colour : 1u + is_wide;
+            text++;
+        }
     }
     printf("%s\n", is_coloured ? "\033[0m" : "");
 }

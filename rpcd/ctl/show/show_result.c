@@ -87,7 +87,9 @@ void ctl_print_json_text(const char *json)
 
 static void print_json(const cJSON *value, bool is_compact)
 {
-    char *json = value == NULL ? NULL : is_compact ? cJSON_PrintUnformatted(value) : cJSON_Print(value);
+    char *json = NULL;
+    if (value != NULL)
+        json = is_compact ? cJSON_PrintUnformatted(value) : cJSON_Print(value);
     ctl_print_json_text(json != NULL ? json : "out of memory");
     free(json);
 }

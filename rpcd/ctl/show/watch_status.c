@@ -102,7 +102,9 @@ static void draw(const char *rpc, const struct view *v)
     for (unsigned row = 0; row < rows && *line != '\0'; row++) {
         const size_t len = strcspn(line, "\n");
         printf("%s%.*s\033[K", row > 0 ? "\n" : "", (int)len, line);
-        line += len + (line[len] == '\n');
+        line += len;
+        if (*line == '\n')
+            line++;
     }
     printf("\033[J");
     free(text);
