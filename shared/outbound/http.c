@@ -37,17 +37,17 @@ static void on_done(void *ctx, CURLcode code)
     struct outbound_call *call = ctx;
     struct curl_header *header = NULL;
     long status = 0;
-    (void)curl_easy_getinfo(call->curl_transfer.easy, CURLINFO_RESPONSE_CODE, &status);
+    (void)curl_easy_getinfo(call->transfer.easy, CURLINFO_RESPONSE_CODE, &status);
     call->reply.has_status_line = status != 0;
-    if (curl_easy_header(call->curl_transfer.easy, "Retry-After", 0, CURLH_HEADER, -1, &header) == CURLHE_OK)
+    if (curl_easy_header(call->transfer.easy, "Retry-After", 0, CURLH_HEADER, -1, &header) == CURLHE_OK)
         call->reply.retry_after_ms = reply_parse_retry_after(header->value, clock_wall_ms());
     if (code == CURLE_OK) {
         call->reply.status = (int)status;
         call->reply.body_len = call->received.len;
         call->reply.body = reply_buffer_detach(&call->received);
-        curl_loop_watch_pooled(&call->curl_transfer, !outbound_find_endpoint(call->client, call->url)->is_provider);
+        curl_loop_watch_pooled(&call->transfer, !outbound_find_endpoint(call->client, call->url)->is_provider);
     } else if (call->reply.rc == 0) {
-        curl_transfer_explain(&call->curl_transfer, code, &call->reply);
+        curl_transfer_explain(&call->transfer, code, &call->reply);
     }
     outbound_set_state(call, OUTBOUND_DONE);
 }
@@ -90,11 +90,11 @@ static void set_provider_options(CURL *easy, const char *url)
 int http_call_prepare(struct outbound_call *call, const struct outbound_request *request)
 {
     const struct outbound_endpoint *endpoint = outbound_find_endpoint(call->client, call->url);
-    call->curl_transfer = (struct curl_transfer){.client = call->client, .done = on_done, .ctx = call};
-    if (curl_transfer_open(&call->curl_transfer, call->url, request->ca_file, call->timeout_ms) < 0 ||
+    call->transfer = (struct curl_transfer){.client = call->client, .done = on_done, .ctx = call};
+    if (curl_transfer_open(&call->transfer, call->url, request->ca_file, call->timeout_ms) < 0 ||
         !add_headers(call, request, endpoint->jwt_secret))
         return -ENOMEM;
-    CURL *easy = call->curl_transfer.easy;
+    CURL *easy = call->transfer.easy;
     (void)curl_easy_setopt(easy, CURLOPT_HTTPHEADER, call->headers);
     (void)curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, on_connected);
     (void)curl_easy_setopt(easy, CURLOPT_PREREQDATA, call);
@@ -115,7 +115,7 @@ int http_call_prepare(struct outbound_call *call, const struct outbound_request 
 
 void http_call_release(struct outbound_call *call)
 {
-    curl_transfer_close(&call->curl_transfer);
+    curl_transfer_close(&call->transfer);
     curl_slist_free_all(call->headers);
     call->headers = NULL;
     free(reply_buffer_detach(&call->received));

@@ -59,8 +59,8 @@ static void start_if_allowed(struct outbound_call *call)
     if (call->state != OUTBOUND_WAITING || call->ahead_count >= OUTBOUND_CONNECTIONS_MAX)
         return;
     call->state = OUTBOUND_RUNNING;
-    const bool is_http = call->curl_transfer.easy != NULL;
-    const int rc = is_http ? curl_transfer_start(&call->curl_transfer) : pool_start(call);
+    const bool is_http = call->transfer.easy != NULL;
+    const int rc = is_http ? curl_transfer_start(&call->transfer) : pool_start(call);
     if (rc < 0) {
         reply_fail(&call->reply, -EIO, "out of memory");
         outbound_set_state(call, OUTBOUND_DONE);
@@ -75,7 +75,7 @@ static const char *name_phase(const struct outbound_call *call)
         return "Waiting for a free connection";
     if (call->reply.was_sent)
         return "Operation";
-    return call->curl_transfer.easy != NULL && !call->curl_transfer.has_address ? "Resolving" : "Connection";
+    return call->transfer.easy != NULL && !call->transfer.has_address ? "Resolving" : "Connection";
 }
 
 static void on_deadline(uv_timer_t *timer)

@@ -54,7 +54,7 @@ struct outbound_call {
     /* This field is used only for WebSocket and IPC calls. */
     struct pooled_stream *stream;
     /* The next three fields are used only for HTTP calls. */
-    struct curl_transfer curl_transfer;
+    struct curl_transfer transfer;
     struct curl_slist *headers;
     struct reply_buffer received;
     char url[];

@@ -105,7 +105,7 @@ static void test_large_blocks_are_mentioned_where_gas_allows_them(void **state)
     }
 }
 
-static void test_each_trouble_has_a_way_out(void **state)
+static void test_each_problem_has_a_fix(void **state)
 {
     static const struct {
         enum client_fault trouble;
@@ -148,7 +148,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_each_kind_says_what_cannot_hold),
         cmocka_unit_test(test_large_blocks_are_mentioned_where_gas_allows_them),
-        cmocka_unit_test(test_each_trouble_has_a_way_out),
+        cmocka_unit_test(test_each_problem_has_a_fix),
         cmocka_unit_test(test_a_lost_origin_is_named_where_the_client_stays_on_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

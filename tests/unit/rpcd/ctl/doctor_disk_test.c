@@ -1,4 +1,4 @@
-/* doctor and bench-disk judge a disk against the election timeout. */
+/* doctor and bench-disk assess a disk against the election timeout. */
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/ctl/doctor/bench_disk.h"
 #include "tests/unit/shared/testing.h"

@@ -204,7 +204,7 @@ static void a_shared_op_node_is_named_once(void **state)
     expect_part(report.findings[0].fix, "p2p key");
 }
 
-static void a_blind_witness_leaves_no_majority_after_a_failure(void **state)
+static void a_witness_without_l1_leaves_no_quorum_after_a_failure(void **state)
 {
     (void)state;
     c->report.reason = READY_WITNESS;
@@ -276,7 +276,7 @@ int main(void)
         CASE(an_endpoint_is_stuck_behind_fresh_reports_of_this_chain),
         CASE(a_foreign_op_node_is_named),
         CASE(a_shared_op_node_is_named_once),
-        CASE(a_blind_witness_leaves_no_majority_after_a_failure),
+        CASE(a_witness_without_l1_leaves_no_quorum_after_a_failure),
         CASE(a_known_cause_gets_no_advice_for_another),
         CASE(a_reached_cap_is_named),
         CASE(an_unproven_reorg_gets_its_check_and_its_command),

@@ -70,7 +70,7 @@ static void expect(const char *json, const char *problems, const char *next)
     expect_part(found, next);
 }
 
-static void a_standby_is_named_when_it_would_help(void **state)
+static void a_non_voter_is_named_when_it_would_help(void **state)
 {
 #define WITH_STANDBY(a, c, reason)                                                                                     \
     "{" WELL SERVERS(a, SEQUENCING("b", "ready"),                                                                      \
@@ -98,7 +98,7 @@ static void a_standby_is_named_when_it_would_help(void **state)
     }
 }
 
-static void the_feature_level_is_not_judged_without_a_leader(void **state)
+static void the_feature_level_is_not_assessed_without_a_leader(void **state)
 {
 #define AT_LEVEL_2 "'level':2,'highest_level':5," SERVERS(READY("a"), SILENT("b"), SILENT("c")) "}"
     static const char *const rows[] = {"{'node':'a','role':'follower'," AT_LEVEL_2, "{" WELL AT_LEVEL_2};
@@ -312,8 +312,8 @@ static void secrets_are_compared(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_standby_is_named_when_it_would_help),
-        cmocka_unit_test(the_feature_level_is_not_judged_without_a_leader),
+        cmocka_unit_test(a_non_voter_is_named_when_it_would_help),
+        cmocka_unit_test(the_feature_level_is_not_assessed_without_a_leader),
         cmocka_unit_test(a_halt_is_named_and_nobody_is_blamed),
         cmocka_unit_test(a_halt_hides_no_other_fault),
         cmocka_unit_test(drained_members_are_named),

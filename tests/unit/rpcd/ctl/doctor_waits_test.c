@@ -169,7 +169,7 @@ static void test_every_reason_is_shown(void **state)
     }
 }
 
-static void test_a_standstill_is_explained(void **state)
+static void test_a_stall_is_explained(void **state)
 {
     (void)state;
     own.wait_reason = WAIT_SAFE_HEAD;
@@ -211,7 +211,7 @@ static void test_an_unreadable_commit(void **state)
     assert_null(find("commits"));
 }
 
-static void test_a_new_cluster_gets_one_advice_about_a_rival(void **state)
+static void test_a_new_cluster_gets_one_advice_about_split_brain(void **state)
 {
     (void)state;
     own.wait_reason = WAIT_OTHER_SEQUENCER;
@@ -383,9 +383,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         CASE(test_a_leader_that_commits_waits_for_nothing),
         CASE(test_every_reason_is_shown),
-        CASE(test_a_standstill_is_explained),
+        CASE(test_a_stall_is_explained),
         CASE(test_an_unreadable_commit),
-        CASE(test_a_new_cluster_gets_one_advice_about_a_rival),
+        CASE(test_a_new_cluster_gets_one_advice_about_split_brain),
         CASE(test_a_reason_of_a_later_release),
         CASE(test_a_follower_sees_that_the_leader_does_not_sequence),
         CASE(test_the_ranking),

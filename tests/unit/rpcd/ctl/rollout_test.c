@@ -10,7 +10,7 @@
 
 /* One letter per pod, in upper case if the pod has the update: Down, unreachable (X), Voting, Unhealthy, Idle or Ready.
  * Marks after a letter: * sequencing, - terminating, ! Kubernetes has not noticed the state, + changed a moment ago,
- * > changed after the updated pods were created, < from a chart without a guard, ~ a standby. */
+ * > changed after the updated pods were created, < from a chart without a guard, ~ a non-voter. */
 static struct rollout parse(const char *text)
 {
     static const char letters[] = "dxvuir";

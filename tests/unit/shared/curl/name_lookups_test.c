@@ -18,8 +18,8 @@
 #define PATIENCE_MS 10000
 
 static atomic_bool is_silent;
-/* Look-ups of other names fail at once. A thread of an earlier play may start late, and must not count for this one. */
-static const char *_Atomic played_name;
+/* Look-ups of other names fail at once. A thread of an earlier case may start late, and must not count for this one. */
+static const char *_Atomic tested_name;
 static atomic_uint waiting_count, other_count;
 static struct outbound *client;
 static bool is_done;
@@ -30,7 +30,7 @@ int getaddrinfo(const char *name, const char *service, const struct addrinfo *re
     (void)service;
     (void)req;
     (void)pai;
-    if (!is_silent || strcmp(name, played_name) != 0) {
+    if (!is_silent || strcmp(name, tested_name) != 0) {
         other_count++;
         return EAI_NONAME;
     }
@@ -56,10 +56,10 @@ static void ask(const char *url, uint32_t timeout_ms)
     assert_true(is_done);
 }
 
-static void play(const char *url)
+static void run_case(const char *url)
 {
     const uint64_t end_ms = clock_mono_ms() + PATIENCE_MS;
-    played_name = strstr(url, "//") + 2;
+    tested_name = strstr(url, "//") + 2;
     is_silent = true;
     for (int i = 0; i < 4 * NAME_LOOKUPS_BATCH; i++) {
         ask(url, 3);
@@ -78,8 +78,8 @@ static void nothing_blocks_and_threads_are_limited(void **state)
 {
     (void)state;
     client = test_outbound_new(NULL);
-    play("http://a.invalid");
-    play("ws://b.invalid");
+    run_case("http://a.invalid");
+    run_case("ws://b.invalid");
     test_outbound_free(client);
 }
 

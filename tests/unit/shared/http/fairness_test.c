@@ -127,7 +127,7 @@ static void test_many_bodies_take_many_turns(void **state)
 }
 
 /* Who has had an answer before does not wait for those who have had none. */
-static void test_regulars_do_not_wait(void **state)
+static void test_established_connections_do_not_wait(void **state)
 {
     (void)state;
     post(other, "/other");
@@ -182,13 +182,13 @@ static void check_share(void)
     assert_int_equal(others_handled, before + 1);
 }
 
-static void test_newcomers_get_their_share(void **state)
+static void test_new_connections_get_their_share(void **state)
 {
     (void)state;
     check_share();
 }
 
-static void test_regulars_get_their_share(void **state)
+static void test_established_connections_get_their_share(void **state)
 {
     (void)state;
     for (int i = 0; i < CROWD; i++)
@@ -203,10 +203,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_many_bodies_take_many_turns, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_regulars_do_not_wait, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_established_connections_do_not_wait, setup, teardown),
         cmocka_unit_test_setup_teardown(test_request_with_priority_takes_one_turn, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_newcomers_get_their_share, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_regulars_get_their_share, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_new_connections_get_their_share, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_established_connections_get_their_share, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,4 @@
-/* An HTTP server that echoes, dawdles and floods (see http_fixture.h). */
+/* An HTTP server that echoes requests, answers late, or sends large responses (see http_fixture.h). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -353,7 +353,7 @@ static void test_connection_cap(void **state)
 }
 
 /* Nor does a crowd of clients that begin a request and do not end it, long before their time is up. */
-static void test_dawdlers_make_room(void **state)
+static void test_incomplete_requests_are_evicted(void **state)
 {
     (void)state;
     static const char *const parts[] = {"POST /echo HTTP/1.1\r\nHo",
@@ -374,38 +374,38 @@ static void test_dawdlers_make_room(void **state)
         close(fds[i]);
 }
 
-/* A client that comes back keeps its connection, whatever crowds do: half a request, none, answers that are not read.
+/* A client that comes back keeps its connection, whatever floods do: half a request, none, answers that are not read.
  */
-static void test_regulars_stay(void **state)
+static void test_established_connections_survive_a_flood(void **state)
 {
-    static const char *const crowds[] = {
+    static const char *const floods[] = {
         "POST /echo HTTP/1.1\r\nHo",
         "POST /echo HTTP/1.1\r\nHost: a\r\nContent-Length: 9\r\n\r\na",
         "",
         "GET /big?4000000 HTTP/1.1\r\nHost: a\r\n\r\n",
     };
     (void)state;
-    int regular = helper_connect(http_fixture.port);
-    for (size_t i = 0; i < sizeof crowds / sizeof crowds[0]; i++) {
+    int established = helper_connect(http_fixture.port);
+    for (size_t i = 0; i < sizeof floods / sizeof floods[0]; i++) {
         int fds[20];
-        helper_send_text(regular, "GET /x HTTP/1.1\r\nHost: a\r\n\r\n");
-        struct http_answer a = helper_read(regular, 0);
+        helper_send_text(established, "GET /x HTTP/1.1\r\nHost: a\r\n\r\n");
+        struct http_answer a = helper_read(established, 0);
         assert_int_equal(a.status, 404);
         helper_free(&a);
         usleep(20 * 1000); /* idle for longer than any of them */
         for (int k = 0; k < 20; k++) {
             fds[k] = helper_connect(http_fixture.port);
-            helper_send_text(fds[k], crowds[i]);
+            helper_send_text(fds[k], floods[i]);
         }
         usleep(20 * 1000);
         for (int k = 0; k < 20; k++)
             close(fds[k]);
     }
-    close(regular);
+    close(established);
 }
 
 /* Large bodies that stop short of their end do not use up the room of those that arrive whole. */
-static void test_half_bodies_make_room(void **state)
+static void test_incomplete_bodies_are_evicted(void **state)
 {
     static char part[MAX_BODY - 1];
     char head[128];
@@ -427,7 +427,7 @@ static void test_half_bodies_make_room(void **state)
 }
 
 /* Its body is the oldest, and its connection the one that has been idle longest. */
-static void test_request_with_priority_keeps_its_room(void **state)
+static void test_request_with_priority_keeps_its_budget(void **state)
 {
     static char part[MAX_BODY - 1];
     static const char format[] = "POST /echo%s HTTP/1.1\r\nHost: a\r\nContent-Length: %u\r\n\r\n";
@@ -473,11 +473,13 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_readers_that_do_not_read, http_fixture_setup, http_fixture_teardown),
         cmocka_unit_test_setup_teardown(test_disconnect_before_answer, http_fixture_setup, http_fixture_teardown),
         cmocka_unit_test_setup_teardown(test_connection_cap, http_fixture_setup, http_fixture_teardown),
-        cmocka_unit_test_setup_teardown(test_dawdlers_make_room, http_fixture_setup, http_fixture_teardown),
-        cmocka_unit_test_setup_teardown(test_regulars_stay, http_fixture_setup, http_fixture_teardown),
-        cmocka_unit_test_setup_teardown(test_request_with_priority_keeps_its_room, http_fixture_setup,
+        cmocka_unit_test_setup_teardown(test_incomplete_requests_are_evicted, http_fixture_setup,
                                         http_fixture_teardown),
-        cmocka_unit_test_setup_teardown(test_half_bodies_make_room, http_fixture_setup, http_fixture_teardown),
+        cmocka_unit_test_setup_teardown(test_established_connections_survive_a_flood, http_fixture_setup,
+                                        http_fixture_teardown),
+        cmocka_unit_test_setup_teardown(test_request_with_priority_keeps_its_budget, http_fixture_setup,
+                                        http_fixture_teardown),
+        cmocka_unit_test_setup_teardown(test_incomplete_bodies_are_evicted, http_fixture_setup, http_fixture_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -50,7 +50,7 @@ static int close_stream(void **state)
     return uv_loop_close(&loop);
 }
 
-static void a_client_that_does_not_read_is_given_up(void **state)
+static void a_client_that_does_not_read_is_disconnected(void **state)
 {
     static const char piece[4096];
     unsigned count = 0;
@@ -61,7 +61,7 @@ static void a_client_that_does_not_read_is_given_up(void **state)
     assert_in_range(http_conn_unsent_bytes(server->conns), 1, QUEUE_MAX_BYTES + sizeof piece);
 }
 
-static void it_ends_when_the_client_goes(void **state)
+static void it_ends_when_the_client_disconnects(void **state)
 {
     (void)state;
     assert_int_equal(shutdown(client, SHUT_RDWR), 0);
@@ -80,8 +80,8 @@ int main(void)
 {
     (void)signal(SIGPIPE, SIG_IGN);
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_client_that_does_not_read_is_given_up, open_stream, close_stream),
-        cmocka_unit_test_setup_teardown(it_ends_when_the_client_goes, open_stream, close_stream),
+        cmocka_unit_test_setup_teardown(a_client_that_does_not_read_is_disconnected, open_stream, close_stream),
+        cmocka_unit_test_setup_teardown(it_ends_when_the_client_disconnects, open_stream, close_stream),
         cmocka_unit_test_setup_teardown(it_ends_when_the_server_stops, open_stream, close_stream),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -168,7 +168,7 @@ static void test_pipelined_answers_keep_their_order(void **state)
     expect_clean_end(ssl);
 }
 
-static void test_client_that_has_said_goodbye_gets_its_answer(void **state)
+static void test_client_that_sent_close_notify_gets_its_answer(void **state)
 {
     SSL *ssl = dial(TLS1_3_VERSION);
     (void)state;
@@ -237,7 +237,7 @@ static void test_handshakes_have_a_cap(void **state)
     hang_up(ssl);
 }
 
-static void test_a_crowd_of_handshakes_displaces_its_own(void **state)
+static void test_a_flood_of_handshakes_evicts_its_own(void **state)
 {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK + 1)};
     int crowd[10], lone = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -346,12 +346,12 @@ int main(void)
         SERVED(test_one_port_serves_both),
         SERVED(test_large_body),
         SERVED(test_pipelined_answers_keep_their_order),
-        SERVED(test_client_that_has_said_goodbye_gets_its_answer),
+        SERVED(test_client_that_sent_close_notify_gets_its_answer),
         HASTY(writes, test_client_that_does_not_read_is_closed),
         SERVED(test_damaged_record_ends_the_connection),
         HASTY(handshakes, test_handshakes_have_a_deadline),
         SERVED(test_handshakes_have_a_cap),
-        SERVED(test_a_crowd_of_handshakes_displaces_its_own),
+        SERVED(test_a_flood_of_handshakes_evicts_its_own),
         SERVED(test_close_during_handshakes),
         cmocka_unit_test(test_who_is_on_this_machine),
         cmocka_unit_test(test_unusable_files),

@@ -180,7 +180,7 @@ static void expect_message(int fd, enum wslay_opcode opcode, const char *text)
     free(got);
 }
 
-static int take_request(int fd, const char *text)
+static int read_request(int fd, const char *text)
 {
     expect_message(fd, WSLAY_TEXT_FRAME, text);
     return fd;
@@ -200,7 +200,7 @@ static int make_idle_one(void)
 {
     struct outcome o;
     ask(&o, REQUEST, PATIENCE_MS);
-    const int fd = take_request(accept_one(), REQUEST);
+    const int fd = read_request(accept_one(), REQUEST);
     answer(fd, "{}");
     expect(&o, 0, 200, "{}");
     return fd;
@@ -225,9 +225,9 @@ static void calls_do_not_wait_for_each_other(void **state)
     (void)state;
     const int first = make_idle_one();
     ask(&slow, "[1]", PATIENCE_MS);
-    take_request(first, "[1]");
+    read_request(first, "[1]");
     ask(&quick, "[2]", PATIENCE_MS);
-    const int second = take_request(accept_one(), "[2]");
+    const int second = read_request(accept_one(), "[2]");
     answer(second, "{\"method\":\"eth_subscription\",\"params\":{}}");
     answer(second, "[22]");
     expect(&quick, 0, 200, "[22]");
@@ -247,7 +247,7 @@ static void calls_do_not_wait_for_each_other(void **state)
     (void)close(first);
 }
 
-static void a_call_that_is_given_up_takes_its_connection_along(void **state)
+static void an_abandoned_call_closes_its_connection(void **state)
 {
     struct outcome o;
     (void)state;
@@ -258,9 +258,9 @@ static void a_call_that_is_given_up_takes_its_connection_along(void **state)
         uv_run(uv_default_loop(), UV_RUN_DEFAULT);
     assert_in_range(clock_mono_ms() - start_ms, 50, PATIENCE_MS / 2);
     assert_int_equal(o.rc, -ETIMEDOUT);
-    expect_end(take_request(fd, REQUEST));
+    expect_end(read_request(fd, REQUEST));
     struct outbound_call *call = ask(&o, REQUEST, PATIENCE_MS);
-    fd = take_request(accept_one(), REQUEST);
+    fd = read_request(accept_one(), REQUEST);
     outbound_cancel(call);
     expect_end(fd);
     assert_false(o.is_done);
@@ -278,18 +278,18 @@ static void the_end_of_the_server_is_noticed(void **state)
 
     int fd = make_idle_one(); /* it closes an old connection as the request comes */
     ask(&o, REQUEST, PATIENCE_MS);
-    (void)close(take_request(fd, REQUEST));
-    fd = take_request(accept_one(), REQUEST);
+    (void)close(read_request(fd, REQUEST));
+    fd = read_request(accept_one(), REQUEST);
     answer(fd, "[2]");
     expect(&o, 0, 200, "[2]");
 
     ask(&o, REQUEST, PATIENCE_MS); /* it has begun to answer, so the request is not repeated */
-    write_bytes(take_request(fd, REQUEST), is_websocket ? "\x81\x09{" : "{\"a", 3);
+    write_bytes(read_request(fd, REQUEST), is_websocket ? "\x81\x09{" : "{\"a", 3);
     (void)close(fd);
     expect(&o, -ECONNRESET, 0, "");
 
     ask(&o, REQUEST, PATIENCE_MS); /* nor on a new connection */
-    (void)close(take_request(accept_one(), REQUEST));
+    (void)close(read_request(accept_one(), REQUEST));
     expect(&o, -ECONNRESET, 0, "");
 
     assert_int_equal(shutdown(listener, SHUT_RDWR), 0);
@@ -305,12 +305,12 @@ static void large_messages(void **state)
     char *too_much = make_large(TEST_REPLY_MAX_BYTES + 1);
     (void)state;
     ask(&o, request, PATIENCE_MS);
-    const int fd = take_request(accept_one(), request);
+    const int fd = read_request(accept_one(), request);
     answer(fd, most);
     STEP_UNTIL(o.is_done);
     assert_int_equal(o.len, TEST_REPLY_MAX_BYTES);
     ask(&o, REQUEST, PATIENCE_MS);
-    answer(take_request(fd, REQUEST), too_much);
+    answer(read_request(fd, REQUEST), too_much);
     expect(&o, OC_ERANGE, 0, "");
     (void)close(fd);
     free(request);
@@ -326,10 +326,10 @@ static void further_calls_wait_for_a_connection(void **state)
     for (size_t i = 0; i <= OUTBOUND_CONNECTIONS_MAX; i++)
         ask(&o[i], i < OUTBOUND_CONNECTIONS_MAX ? REQUEST : "[\"last\"]", PATIENCE_MS);
     for (size_t i = 0; i < OUTBOUND_CONNECTIONS_MAX; i++)
-        fds[i] = take_request(accept_one(), REQUEST);
+        fds[i] = read_request(accept_one(), REQUEST);
     assert_true(accept(listener, NULL, NULL) < 0);
     answer(fds[3], "{}");
-    answer(take_request(fds[3], "[\"last\"]"), "[3]");
+    answer(read_request(fds[3], "[\"last\"]"), "[3]");
     expect(&o[OUTBOUND_CONNECTIONS_MAX], 0, 200, "[3]");
     for (size_t i = 0; i < OUTBOUND_CONNECTIONS_MAX; i++)
         (void)close(fds[i]);
@@ -340,7 +340,7 @@ static void garbage(void **state)
     struct outcome o;
     (void)state;
     ask(&o, REQUEST, PATIENCE_MS);
-    const int fd = take_request(accept_one(), REQUEST);
+    const int fd = read_request(accept_one(), REQUEST);
     write_bytes(fd, "HTTP/1.1 400 Bad Request\r\n\r\n", 28);
     expect(&o, -EIO, 0, "");
     if (is_websocket)
@@ -382,7 +382,7 @@ static void only_on_websocket(void **state)
     send_message(fd, WSLAY_PING, "still there?");
     expect_message(fd, WSLAY_PONG, "still there?");
     ask(&o, REQUEST, PATIENCE_MS);
-    send_message(take_request(fd, REQUEST), WSLAY_CONNECTION_CLOSE, "\x03\xf1too big");
+    send_message(read_request(fd, REQUEST), WSLAY_CONNECTION_CLOSE, "\x03\xf1too big");
     expect(&o, 0, 413, "");
     expect_message(fd, WSLAY_CONNECTION_CLOSE, "\x03\xe8");
     expect_end(fd);
@@ -416,7 +416,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         OVER_BOTH(calls_do_not_wait_for_each_other),
-        OVER_BOTH(a_call_that_is_given_up_takes_its_connection_along),
+        OVER_BOTH(an_abandoned_call_closes_its_connection),
         OVER_BOTH(the_end_of_the_server_is_noticed),
         OVER_BOTH(large_messages),
         OVER_BOTH(further_calls_wait_for_a_connection),

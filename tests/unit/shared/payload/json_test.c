@@ -203,7 +203,7 @@ static void test_every_prefix_and_flipped_character(void **state)
     }
 }
 
-static void test_too_little_room(void **state)
+static void test_destination_too_small(void **state)
 {
     const char *json = vector_json("jovian");
     size_t need, len = strlen(json);
@@ -221,7 +221,7 @@ static void test_too_little_room(void **state)
     free(dst);
 }
 
-static void test_unknown_fields_come_back(void **state)
+static void test_unknown_fields_survive_a_round_trip(void **state)
 {
     static const char added[] =
         "\"newRoot\":\"0x12\",\"list\" : [1, {\"a\":[]}, \"\\u00e9\xc3\xa9\", -1.5e3, null, true ],\"gasUsed\":";
@@ -430,7 +430,7 @@ static void test_withdrawals_both_ways(void **state)
 }
 
 /* Many transactions of many lengths, so that SIMD tails and offsets meet every alignment. */
-static void test_a_big_block_comes_back(void **state)
+static void test_a_big_block_survives_a_round_trip(void **state)
 {
     enum { COUNT = 20000 };
     size_t room = 16u << 20, used = 0, len, json_len;
@@ -500,8 +500,8 @@ int main(void)
         cmocka_unit_test(test_null_is_an_empty_list_of_transactions),
         cmocka_unit_test(test_trailing_text_is_refused),
         cmocka_unit_test(test_every_prefix_and_flipped_character),
-        cmocka_unit_test(test_too_little_room),
-        cmocka_unit_test(test_unknown_fields_come_back),
+        cmocka_unit_test(test_destination_too_small),
+        cmocka_unit_test(test_unknown_fields_survive_a_round_trip),
         cmocka_unit_test(test_unknown_fields_count_against_the_block_limit),
         cmocka_unit_test(test_layout_of_record_version_2),
         cmocka_unit_test(test_any_number_of_unknown_fields),
@@ -509,7 +509,7 @@ int main(void)
         cmocka_unit_test(test_deep_nesting_is_refused),
         cmocka_unit_test(test_key_case_does_not_matter),
         cmocka_unit_test(test_withdrawals_both_ways),
-        cmocka_unit_test(test_a_big_block_comes_back),
+        cmocka_unit_test(test_a_big_block_survives_a_round_trip),
         cmocka_unit_test(test_limits_of_size_and_count),
     };
     vector_count = vectors_load(vectors);

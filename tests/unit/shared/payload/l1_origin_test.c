@@ -186,7 +186,7 @@ static void damaged_deposits_do_no_harm(void **state)
 }
 
 /* The place of the transaction may lie, too, if its record is opened without looking at each transaction. */
-static void wrong_places_do_no_harm(void **state)
+static void wrong_offsets_do_no_harm(void **state)
 {
     uint8_t transaction[TRANSACTION_MAX];
     size_t transaction_len = decode(reals[3].transaction, transaction), len;
@@ -227,7 +227,7 @@ int main(void)
         cmocka_unit_test(made_up_deposits_are_read),
         cmocka_unit_test(cut_deposits_have_no_origin),
         cmocka_unit_test(damaged_deposits_do_no_harm),
-        cmocka_unit_test(wrong_places_do_no_harm),
+        cmocka_unit_test(wrong_offsets_do_no_harm),
         cmocka_unit_test(a_payload_without_transactions_has_no_origin),
         cmocka_unit_test(a_new_selector_is_read_only_if_the_fields_are_in_place),
     };
