@@ -1,4 +1,4 @@
-/* Binds the admin socket and removes it (see admin_socket.h). */
+/* Creates, repairs and removes the admin socket (see admin_socket.h). */
 #include "supervisor/admin_socket.h"
 
 #include "shared/base/err.h"
@@ -18,7 +18,7 @@
 #define FILE_NAME "admin.sock"
 #define BACKLOG 64
 #define CHECK_PERIOD_NS UINT64_C(2000000000)
-/* 0660: user and group. */
+/* This umask gives the socket mode 0660, so that only its user and group can connect. */
 #define SOCKET_UMASK 0117
 
 _Static_assert(OPTIONS_SOCKET_SIZE == sizeof((struct sockaddr_un *)NULL)->sun_path,
@@ -32,7 +32,8 @@ static bool is_our_directory(const char *path)
 
 void admin_socket_choose_path(const struct options *opts, char *const envp[], char *ret, size_t ret_size)
 {
-    const char *dirs = env_find(envp, "RUNTIME_DIRECTORY"); /* may be several, separated by colons */
+    /* systemd may list several directories, separated by colons. The first one is used. */
+    const char *dirs = env_find(envp, "RUNTIME_DIRECTORY");
     size_t len = dirs != NULL ? strcspn(dirs, ":") : 0;
     ret[0] = '\0';
     if (opts->admin_socket_given)
@@ -43,8 +44,8 @@ void admin_socket_choose_path(const struct options *opts, char *const envp[], ch
         snprintf(ret, ret_size, "/run/op-conductor/" FILE_NAME);
 }
 
-/* Returns 0 if no process uses the socket, -EADDRINUSE if one does. A stream socket refuses datagrams, so this finds
- * out without a connection. */
+/* Returns 0 if no process is bound to the socket file, -EADDRINUSE if one is, or another -errno. The probe is a
+ * datagram: a bound stream socket rejects it with EPROTOTYPE, so no connection is needed. */
 static int check_unused(const struct sockaddr_un *addr)
 {
     int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
@@ -52,7 +53,7 @@ static int check_unused(const struct sockaddr_un *addr)
     if (fd < 0)
         return -errno;
     if (sendto(fd, "", 0, MSG_DONTWAIT | MSG_NOSIGNAL, (const struct sockaddr *)addr, sizeof *addr) == 0 ||
-        errno == EPROTOTYPE) /* in use, by a datagram socket or by another type */
+        errno == EPROTOTYPE) /* A stream socket is bound to the path. */
         rc = -EADDRINUSE;
     else if (errno != ECONNREFUSED)
         rc = -errno;
@@ -79,7 +80,8 @@ static const char *advice(int err)
     }
 }
 
-/* Removes a socket that no process uses any more. */
+/* Unlinks a socket file that an earlier process left behind. Fails if the socket is in use or the file is not a
+ * socket. */
 static int clear_path(const struct sockaddr_un *addr)
 {
     struct stat st;

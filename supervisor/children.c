@@ -1,4 +1,5 @@
-/* Starts the workers and op-node, and reacts when their state changes. */
+/* Connects the child processes to the rest of the supervisor: starts the workers and op-node, reacts to their state
+ * changes, and dispatches the workers' messages. */
 #include "supervisor/runtime_internal.h"
 
 #include "shared/base/clock.h"
@@ -13,13 +14,14 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Commits wait while rpcd is down. Its restart is therefore delayed only if it exits so often that the node is no
- * longer eligible, and another voter leads meanwhile. */
+/* After running for this long, rpcd is restarted without backoff. The period is short because commits wait while rpcd
+ * is down. A restart is delayed only if rpcd exits so often that the node is no longer eligible, in which case another
+ * voter leads. */
 #define RPCD_STABLE_MS 1000
 _Static_assert(RPCD_STABLE_MS + LIMIT_RESPONSE_MS < LIMIT_CRASH_LOOP_MS,
                "a delayed restart costs the node its eligibility");
 
-/* NULL for op-node, which has no channel. */
+/* Returns the child's control channel, or NULL for op-node, which has none. */
 static struct worker_channel *channel_of(struct runtime *rt, const struct child *c)
 {
     return c->kind == LIFE_KIND_WORKER ? &rt->channels[c - rt->children] : NULL;
@@ -51,7 +53,7 @@ static void answer_node_log(struct runtime *rt, const struct chan_msg *msg)
     (void)worker_channel_send(&rt->channels[CHILD_RPCD], MSG_NODE_LOG_RESULT, msg->request_id, &result, -1);
 }
 
-/* ---- starting ---- */
+/* ---- spawning ---- */
 
 static int on_prepare(void *ctx, struct child *c, struct spawn_spec *spec, char *error, size_t error_size)
 {
@@ -72,7 +74,7 @@ static void on_spawned(void *ctx, struct child *c, bool ok)
 {
     struct runtime *rt = ctx;
     struct worker_channel *channel = channel_of(rt, c);
-    /* If the child's end stayed open here, the channel would not end when the child dies. */
+    /* The supervisor must close its copy of the child's end, or the channel would stay open after the child exits. */
     fd_close(&rt->spawn_control_fd);
     fd_close(&rt->spawn_config_fd);
     if (!ok && channel == NULL)
@@ -91,7 +93,7 @@ static void on_send_drain(void *ctx, struct child *c, uint64_t deadline_ns)
     worker_channel_send_drain(channel_of(ctx, c), deadline_ns);
 }
 
-/* ---- changes of state ---- */
+/* ---- state changes and messages ---- */
 
 static void remember_consensus(struct runtime *rt, const struct worker_channel *channel)
 {
@@ -155,7 +157,7 @@ static void node_changed(struct runtime *rt, struct child *c, enum lifecycle_sta
     }
 }
 
-/* The supervisor's exit code if `c` cannot be restarted. */
+/* Returns the exit code with which the supervisor stops because child `c` cannot be restarted. */
 static int exit_code_after(const struct child *c)
 {
     if (c->exit_signal != 0 || c->kind == LIFE_KIND_NODE)
@@ -221,7 +223,7 @@ static int on_message(void *ctx, enum proc_role from, struct chan_msg *msg)
     return conductor_on_message(rt->conductor, now_ns, msg);
 }
 
-/* ---- set-up ---- */
+/* ---- setup ---- */
 
 void children_init(struct runtime *rt)
 {
@@ -232,7 +234,8 @@ void children_init(struct runtime *rt)
         uint64_t drain_ms;
         bool is_optional;
     } specs[CHILD_NODE] = {
-        /* On a slow disk, consensus takes long to read its log at the start and to write it at the end. */
+        /* Consensus has longer limits, because on a slow disk it needs time to read its log at startup and to finish
+         * its writes at shutdown. */
         [CHILD_CONSENSUS] = {ROLE_CONSENSUS, sizeof(struct page_consensus), 120000, 5000, false},
         [CHILD_HEALTHD] = {ROLE_HEALTHD, sizeof(struct page_health), 15000, 3000, false},
         [CHILD_RPCD] = {ROLE_RPCD, 0, 15000, 3000, false},
@@ -257,7 +260,8 @@ void children_init(struct runtime *rt)
     for (unsigned i = 0; i < CHILD_NODE; i++) {
         struct child *c = &rt->children[i];
         const char *name = proc_role_name(specs[i].role);
-        /* Workers write our log format. Any other line comes from a library or the C runtime, often before a crash. */
+        /* Workers already log in the supervisor's format. Any other line comes from a library or the C runtime, often
+         * before a crash, and is therefore logged as a warning. */
         const struct child_line_style style = {
             .format = rt->opts->log_format, .role = name, .prefix = "", .level = LOG_WARN};
 
@@ -305,7 +309,7 @@ void children_start_node_when_due(struct runtime *rt)
 {
     if (rt->node_was_started || rt->op_node.argv == NULL || rt->stage != STOP_NOT_BEGUN)
         return;
-    /* op-node calls rpcd, and healthd must watch op-node from the start. */
+    /* op-node starts after rpcd, which it calls, and after healthd, which must monitor it from the beginning. */
     if (rt->children[CHILD_RPCD].state != LIFE_RUNNING || rt->children[CHILD_HEALTHD].state != LIFE_RUNNING)
         return;
     rt->node_was_started = true;
@@ -329,7 +333,8 @@ void children_sweep_orphans(struct runtime *rt)
     orphans_reap(is_own_child, rt);
     if (!rt->must_kill_orphans)
         return;
-    /* The children of killed processes become ours. SIGCHLD brings us back here until none is left. */
+    /* The supervisor adopts the children of each orphan that it kills. Every exit raises SIGCHLD, which repeats this
+     * sweep until no orphan is left. */
     unsigned count = orphans_kill(is_own_child, rt);
     if (count > 0)
         LOG_DEBUG("Killed processes that op-node left behind", LOG_U("count", count));

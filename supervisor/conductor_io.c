@@ -1,4 +1,5 @@
-/* Does what the conductor asks for: sends messages, starts and stops children, publishes the shared page. */
+/* Implements struct conductor_io, the callbacks through which supervisor/conductor sends messages, starts and stops
+ * child processes, and publishes the shared page. */
 #include "supervisor/runtime_internal.h"
 
 #include "shared/base/clock.h"
@@ -21,7 +22,8 @@ static int io_send(void *ctx, enum proc_role to, enum msg_type type, uint64_t re
     return worker_channel_send(channel, type, request_id, body, fd);
 }
 
-/* Operators can start and stop op-node until the supervisor itself stops. */
+/* Passes an operator's start, stop or restart request to the managed op-node. Returns 0, OC_EUNKNOWN if op-node is
+ * unmanaged, or OC_ESHUTDOWN if the supervisor is stopping. */
 static int request_node_change(struct runtime *rt, void (*ask)(struct child *c))
 {
     if (rt->op_node.argv == NULL)
@@ -71,7 +73,8 @@ static void io_publish(void *ctx, const struct page_supervisor *status)
 {
     struct runtime *rt = ctx;
     rt->status = *status;
-    /* Publish at once: operators get their answer only when the shared page shows the change. */
+    /* Publish immediately, because an operator's command must not be answered before the shared page shows its
+     * effect. */
     runtime_publish(rt, clock_mono_ns());
 }
 

@@ -1,4 +1,4 @@
-/* Writes events to the ring, without most of those that repeat (see event_recorder.h). */
+/* Writes events to the event ring, and thins out those that repeat (see event_recorder.h). */
 #include "supervisor/event_recorder.h"
 
 #include "shared/base/clock.h"
@@ -18,7 +18,7 @@
 #define REPEAT_COUNTERS 64
 
 struct repeat_counter {
-    uint64_t key; /* 0: free */
+    uint64_t key; /* A hash of the event's kind, code, subject and text, or 0 if the counter is unused. */
     uint64_t last_ns;
     uint32_t count;
 };
@@ -29,11 +29,12 @@ struct recorder {
     struct repeat_counter table[REPEAT_COUNTERS];
 };
 
-/* ---- the file of earlier runs ---- */
+/* ---- events of earlier runs ---- */
 
 static int read_file(const char *path, unsigned char *image)
 {
-    /* The flags and the check below make sure that only a regular file is read. */
+    /* O_NOFOLLOW, O_NONBLOCK and the S_ISREG check below keep the supervisor from following a link or blocking on a
+     * pipe. */
     int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     struct stat st;
     if (fd < 0)
@@ -57,7 +58,8 @@ static const char *describe_previous_run(const struct event_ring *ring)
     uint64_t newest = event_reader_newest(reader);
     if (newest == 0)
         text = "first start";
-    /* Other events may follow the end: from consensus, which stops last, and from conductorctl. */
+    /* Search the whole previous run for its RECORDED_ENDED event, which need not be the last one: consensus, which
+     * stops last, and conductorctl may add events after it. */
     for (; event_reader_get(reader, newest, &r) == 0 && r.kind != RECORDED_STARTED; newest--)
         if (r.kind == RECORDED_ENDED)
             text = "the previous run shut down cleanly";
@@ -134,7 +136,7 @@ static struct repeat_counter *find_or_replace_oldest(struct recorder *rec, uint6
     return oldest;
 }
 
-/* Sets r->repeats. Returns whether to keep the event. */
+/* Counts this occurrence of the event in r->repeats. Returns whether the occurrence should be stored. */
 static bool count_repeat(struct recorder *rec, uint64_t now_ns, struct event_record *r)
 {
     struct repeat_counter *s = find_or_replace_oldest(rec, key_of(r));
@@ -142,7 +144,8 @@ static bool count_repeat(struct recorder *rec, uint64_t now_ns, struct event_rec
         s->count = 0;
     s->last_ns = now_ns;
     r->repeats = ++s->count;
-    return s->count <= RECORDER_REPEATS_MAX || (s->count & (s->count - 1)) == 0; /* a power of two */
+    /* The second test is true for a power of two. */
+    return s->count <= RECORDER_REPEATS_MAX || (s->count & (s->count - 1)) == 0;
 }
 
 void recorder_put(struct recorder *rec, uint64_t now_ns, struct event_record *r)

@@ -1,5 +1,6 @@
-/* Writes events to a ring in memory. consensus copies the ring to a file (consensus/disk/event_file.h), so that the
- * supervisor never waits for a disk. The supervisor reads that file only once, before it starts the workers. */
+/* Records the conductor's events (`conductorctl events`) in a ring in shared memory. Consensus copies the ring to a
+ * file (consensus/disk/event_file.h), so that the supervisor never waits for a disk. The supervisor reads that file
+ * only once, before it starts the workers. */
 #ifndef OC_SUPERVISOR_EVENT_RECORDER_H
 #define OC_SUPERVISOR_EVENT_RECORDER_H
 
@@ -7,21 +8,23 @@
 
 #include <stdint.h>
 
-/* Of an event that repeats, the first RECORDER_REPEATS_MAX are kept, then the 16th, 32nd, 64th and so on, so that a
- * loop does not push its cause out of the ring. After a pause, the count starts again. */
+/* If an event repeats, its first RECORDER_REPEATS_MAX occurrences are stored, and then only the 16th, 32nd, 64th and so
+ * on. A failure loop therefore cannot push the event that caused it out of the ring. The count restarts after
+ * RECORDER_REPEAT_RESET_NS without an occurrence. */
 #define RECORDER_REPEATS_MAX 8
 #define RECORDER_REPEAT_RESET_NS UINT64_C(60000000000)
 
 struct recorder;
 
-/* Loads the events of earlier runs from the file at `path`. NULL when out of memory, errno set. */
+/* Creates a recorder that holds the events of earlier runs from the file at `path`. Returns NULL, with errno set, when
+ * out of memory. */
 struct recorder *recorder_new(const char *path);
-void recorder_free(struct recorder *rec);    /* accepts NULL */
-int recorder_fd(const struct recorder *rec); /* the ring's fd; borrowed */
-/* "first start", "the previous run shut down cleanly" or "the previous run did not shut down cleanly". */
+void recorder_free(struct recorder *rec);    /* Accepts NULL. */
+int recorder_fd(const struct recorder *rec); /* Returns the event ring's fd, which the recorder still owns. */
+/* Returns "first start", "the previous run shut down cleanly" or "the previous run did not shut down cleanly". */
 const char *recorder_describe_previous_run(const struct recorder *rec);
 
-/* Adds the time and stores the event, unless it repeats too often. No effect if `rec` is NULL. */
+/* Timestamps the event and stores it, unless the event repeats too often. Does nothing if `rec` is NULL. */
 void recorder_put(struct recorder *rec, uint64_t now_ns, struct event_record *r);
 
 #endif

@@ -15,10 +15,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define LOG_READ_BUDGET_BYTES 4096 /* per turn of the loop */
+#define LOG_READ_BUDGET_BYTES 4096 /* The most hook output that one turn of the event loop reads. */
 #define VARIABLE_SIZE (SERVER_ID_SIZE + 32)
-/* The kernel tells only our child that the supervisor was killed. The hook's other processes would go on, and could
- * overtake the hook of the next conductor. So this outer shell kills the whole group. */
+/* The hook runs inside this wrapper script. If the supervisor is killed, the kernel sends SIGTERM only to its direct
+ * child. The hook's other processes would keep running, and could finish after the hook of the restarted conductor. The
+ * wrapper therefore kills its whole process group on SIGTERM. */
 #define OUTER_SCRIPT "trap 'kill -s KILL 0' TERM; /bin/sh -c \"$0\" & wait $!"
 #define FAILED "The leader-change hook failed"
 
@@ -42,7 +43,7 @@ static bool is_self(const struct leader_hook *h, const char *id)
     return strcmp(id, h->opts->server_id) == 0;
 }
 
-/* ---- the command ---- */
+/* ---- running the command ---- */
 
 static void close_log(struct leader_hook *h)
 {
@@ -58,7 +59,7 @@ static void on_log_ready(void *ctx, uint32_t events)
         close_log(h);
 }
 
-/* Of our environment, which may hold secrets, the command gets only PATH. */
+/* Starts the hook's shell. The hook inherits only PATH, because the supervisor's environment may hold secrets. */
 static int spawn_shell(struct leader_hook *h, int null_fd, int log_fd, int directory_fd)
 {
     char variables[5][VARIABLE_SIZE], path[PATH_MAX] = "", shell[] = "/bin/sh", option[] = "-c", outer[] = OUTER_SCRIPT;
@@ -92,7 +93,8 @@ static void start(struct leader_hook *h, uint64_t now_ns)
     int null_fd = open("/dev/null", O_RDONLY | O_CLOEXEC), root_fd = open("/", O_PATH | O_CLOEXEC), log_fd = -1;
     int rc = null_fd < 0 || root_fd < 0 ? -errno : child_output_open(&h->log, h->out, &h->log_style, &log_fd);
     if (rc == 0) {
-        /* What is left in the pipe at the end is forwarded in one turn, so it must be little. */
+        /* Keep the pipe small, because all output that remains in it when the hook exits is forwarded in one turn of
+         * the event loop. */
         (void)fcntl(log_fd, F_SETPIPE_SZ, LOG_READ_BUDGET_BYTES);
         rc = loop_add(h->loop, &h->log_source, h->log.fd, EPOLLIN, on_log_ready, h);
     }
@@ -126,9 +128,10 @@ static void reap_or_kill(struct leader_hook *h, bool has_timed_out)
     (void)pid_fd_collect(h->process.pidfd, WNOWAIT, &end);
     if (end.si_pid == 0 && !has_timed_out)
         return;
-    /* What it left in the background could overtake the next run. The number is still its own: it is not reaped. */
+    /* Kill the hook's process group, because its background processes could otherwise finish after the next run. The
+     * hook has not been reaped yet, so its pid cannot have been reused. */
     (void)kill(-h->process.pid, SIGKILL);
-    (void)kill(h->process.pid, SIGKILL); /* it may have left its group */
+    (void)kill(h->process.pid, SIGKILL); /* The hook itself may have left its process group. */
     if (end.si_pid == 0)
         return;
     (void)pid_fd_collect(h->process.pidfd, 0, &end);
@@ -139,11 +142,11 @@ static void reap_or_kill(struct leader_hook *h, bool has_timed_out)
     h->process.pid = 0;
 }
 
-/* ---- when it runs ---- */
+/* ---- detecting leader changes ---- */
 
 static void update_leadership(struct leader_hook *h, const struct msg_leadership *m, bool is_stopping, uint64_t now_ns)
 {
-    if (is_stopping) { /* another leader goes on without this node */
+    if (is_stopping) { /* A stopping node reports only the end of its own leadership. */
         if (is_self(h, h->newest.leader))
             h->newest.leader[0] = '\0';
     } else if (m->leader_id[0] != '\0' && (m->leader_ready != 0 || !is_self(h, m->leader_id))) {
@@ -162,7 +165,8 @@ void leader_hook_tick(struct leader_hook *h, const struct msg_leadership *m, boo
     update_leadership(h, m, is_stopping, now_ns);
     if (h->process.pid != 0)
         reap_or_kill(h, now_ns >= h->started_ns + (is_stopping ? HOOK_STOP_LIMIT_NS : HOOK_LIMIT_NS));
-    /* The same leader in a new term counts: another one may have led, and run its hook, in between. */
+    /* The hook also runs for the same leader in a new term, because another node may have led, and run its own hook, in
+     * between. */
     if (h->process.pid == 0 &&
         (h->newest.term != h->notified.term || strcmp(h->newest.leader, h->notified.leader) != 0))
         start(h, now_ns);

@@ -1,5 +1,6 @@
-/* Runs --hook.leader-change when the leader or its term changes. One command runs at a time. Changes that happen
- * meanwhile become one more run, with the newest facts. Never blocks. */
+/* Runs the command of --hook.leader-change when the leader or its term changes. Only one command runs at a time. All
+ * changes during a run are coalesced into one more run, which receives the newest leader and term. No function here
+ * blocks. */
 #ifndef OC_SUPERVISOR_LEADER_HOOK_H
 #define OC_SUPERVISOR_LEADER_HOOK_H
 
@@ -10,39 +11,43 @@
 #include "supervisor/process/spawn.h"
 
 #define HOOK_LIMIT_NS (30000 * MS_NS)
-/* The limit when op-conductor stops: the cluster lacks a voter until it is back. */
+/* The hook's time limit while op-conductor shuts down. It is short, because the cluster lacks a voter until this node
+ * has restarted. */
 #define HOOK_STOP_LIMIT_NS (2000 * MS_NS)
-/* Every change passes through a moment without a leader. That is news only if it lasts. */
+/* The hook is told that there is no leader only after this long, because every leader change includes a moment without
+ * one. */
 #define HOOK_NO_LEADER_NS (2000 * MS_NS)
 
 struct hook_leadership {
-    char leader[SERVER_ID_SIZE]; /* "": none */
-    uint64_t term;               /* of the last leader that was known */
+    char leader[SERVER_ID_SIZE]; /* The leader's name, or "" if there is no leader. */
+    uint64_t term;               /* The term of the most recent known leader. */
 };
 
 struct leader_hook {
     const struct options *opts;
-    const char *search_path; /* NULL: the shell's default */
+    const char *search_path; /* The hook's PATH, or NULL for the shell's default. */
     struct role_user user;
     struct loop *loop;
     struct output *out;
     struct child_line_style log_style;
 
-    struct hook_leadership newest, notified;
+    struct hook_leadership newest;   /* The current leader and term. */
+    struct hook_leadership notified; /* The leader and term that the last run of the hook received. */
     uint64_t leader_seen_ns;
 
-    struct spawned process; /* pid 0: no command runs */
+    struct spawned process; /* The running command. Its pid is 0 if none runs. */
     uint64_t started_ns;
     struct child_output log;
     struct loop_source log_source;
 };
 
-/* Borrows all arguments. Returns 0, or a negative code with a message in `error`. */
+/* Borrows all pointer arguments. Returns 0, or a negative code with a message in `error`. */
 int leader_hook_init(struct leader_hook *h, const struct options *opts, char *const envp[], struct loop *loop,
                      struct output *out, char *error, size_t error_size);
 
-/* Starts, kills and reaps the command. Call it in every turn of the loop: SIGCHLD and the page's heartbeat bring enough
- * of them. is_stopping: consensus is stopped for good. */
+/* Starts, kills and reaps the hook command. Call this in every turn of the event loop. No timer is needed, because
+ * SIGCHLD and the page's heartbeat wake the loop often enough. `is_stopping` means that the shutdown has reached
+ * consensus. */
 void leader_hook_tick(struct leader_hook *h, const struct msg_leadership *m, bool is_stopping, uint64_t now_ns);
 
 #endif

@@ -1,4 +1,4 @@
-/* op-conductor: reads the options, sets up the log and runs the supervisor. */
+/* The entry point of op-conductor: reads the options, sets up the log and runs the supervisor. */
 #include "shared/base/fd.h"
 #include "shared/base/log.h"
 #include "shared/worker/memory_policy.h"
@@ -12,7 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* How long to wait at the end until the log is written. */
+/* How long the exiting process waits for buffered log lines to be written. */
 #define LAST_LINES_MS 500
 
 static int run(struct options *opts, const struct config_file *config, const struct options_report *report,

@@ -6,13 +6,13 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* `host` is "localhost" or a numeric address, IPv6 without brackets. With port 0 the system picks a port. `flags_text`
- * names the flags in the error message. Returns the fd (non-blocking, close-on-exec) and sets *ret_port, or returns a
- * negative code with a message in `error`. */
+/* Opens a listening socket. `host` is "localhost" or a numeric address, IPv6 without brackets. If `port` is 0, the
+ * system picks a port. Returns the fd (non-blocking, close-on-exec) and sets *ret_port to the bound port, or returns a
+ * negative code with a message in `error`. That message names the flags in `flags_text`. */
 int port_open(const char *host, uint32_t port, const char *flags_text, uint32_t *ret_port, char *error,
               size_t error_size);
 
-/* The host that stands for all addresses of this machine: "::", or "0.0.0.0" if it has no IPv6. */
+/* Returns the wildcard address: "::", or "0.0.0.0" if this machine has no IPv6. */
 const char *port_any_address(void);
 
 /* Writes the "host:port" at which local clients reach a listener. A wildcard address becomes loopback. */

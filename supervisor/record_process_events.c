@@ -1,4 +1,4 @@
-/* Writes every event to the log and to the event record. */
+/* Writes each start and exit of a child process both to the log and to the event history. */
 #include "supervisor/record_process_events.h"
 
 #include "shared/base/log.h"
@@ -25,7 +25,7 @@ static void record_end(struct recorder *rec, const struct child *c, uint64_t now
     r.count = (uint64_t)c->last_pid;
     r.code = c->exit_signal != 0 ? -c->exit_signal : c->exit_code;
     r.duration_us = (now_ns - c->spawned_ns) / 1000;
-    /* The last lines only matter if nobody asked the process to stop. */
+    /* The process's last output lines are recorded only for an unexpected exit, which they may explain. */
     if (!was_asked) {
         last_lines_copy(&c->log.last_lines, r.detail, sizeof r.detail);
         event_copy_text(r.detail, sizeof r.detail, r.detail);

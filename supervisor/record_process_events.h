@@ -5,7 +5,8 @@
 #include "supervisor/event_recorder.h"
 #include "supervisor/process/child.h"
 
-/* Call it when the process has left the state `old`. Writes to the log and to `rec`, which may be NULL. */
+/* Call this after child `c` has changed from state `old` to c->state. Writes to the log and to `rec`, which may be
+ * NULL. */
 void process_events_record(struct recorder *rec, const struct child *c, enum lifecycle_state old, uint64_t now_ns);
 
 #endif

@@ -1,5 +1,12 @@
-/* Changes settings while everything runs. Only rpcd can tell whether a key fits its certificate, so it gets the new
- * settings first. When it has taken them, they are in effect, and the other workers follow. */
+/* Reloads settings without a restart, on SIGHUP, on a conductor_reload call, or when the RPC port's certificate files
+ * change. One reload runs at a time:
+ *
+ * 1. The supervisor reads the files again, and computes the settings that can change now.
+ * 2. It sends those settings to rpcd first, because only rpcd can check that the RPC port's key matches its
+ *    certificate.
+ * 3. If rpcd accepts them, they take effect in the supervisor and are sent to the other workers. Otherwise nothing
+ *    changes.
+ */
 #include "supervisor/runtime_internal.h"
 
 #include "shared/base/err.h"
@@ -15,7 +22,8 @@
 
 /* ---- results ---- */
 
-/* With an error, `text` says why. Otherwise it is the result, or NULL for lack of memory. */
+/* Answers a settings request of rpcd. If `rc` is an error, `text` is the error message. Otherwise `text` is the JSON
+ * result, or NULL if memory ran out. */
 static void answer(struct runtime *rt, uint64_t request_id, int rc, const char *text)
 {
     struct msg_admin_result result = {.rc = rc};
@@ -52,7 +60,7 @@ static void finish(struct runtime *rt, uint64_t now_ns, int rc, const char *erro
     reload_free(rt);
 }
 
-/* ---- reading ---- */
+/* ---- reading the files ---- */
 
 static void note_new_certificates(const struct config_tls *old, const struct config_tls *new, struct changes *changes)
 {
@@ -74,7 +82,8 @@ static int read_everything(struct runtime *rt, char *error, size_t error_size)
         goto out;
     changes_decide(rt->opts, &wanted, &r->next, &changes);
     r->next_tls = rt->workers.rpc_tls;
-    if (*changes_of(&changes, "rpc.tls.cert") != CHANGE_AT_RESTART) /* else the files may be gone already */
+    /* If TLS is being turned off, the old certificate files may already be deleted. */
+    if (*changes_of(&changes, "rpc.tls.cert") != CHANGE_AT_RESTART)
         rc = certificate_files_read_rpc(&r->next, &r->next_tls, error, error_size);
     if (rc < 0)
         goto out;
@@ -94,7 +103,7 @@ static int read_certificates(struct runtime *rt, char *error, size_t error_size)
     return certificate_files_read_rpc(rt->opts, &r->next_tls, error, error_size);
 }
 
-/* ---- the workers ---- */
+/* ---- applying the settings ---- */
 
 static int send_settings(struct runtime *rt, unsigned child, const struct options *opts, const struct config_tls *tls)
 {
@@ -137,7 +146,8 @@ static void put_into_effect(struct runtime *rt)
         r->needs_settings[i] = i != CHILD_RPCD;
 }
 
-/* Whether the files have changed, and are not those in use. A reload may have taken them already. */
+/* Returns whether the RPC port's certificate files have changed and are unreadable or differ from those in use. They do
+ * not differ if a full reload has already applied them. */
 static bool has_new_certificates(struct runtime *rt, uint64_t now_ns)
 {
     struct reload *r = &rt->reload;
@@ -177,14 +187,15 @@ void reload_tick(struct runtime *rt, uint64_t now_ns)
         begin(rt, now_ns);
 }
 
-/* ---- news ---- */
+/* ---- signals and messages ---- */
 
 bool reload_on_signal(struct runtime *rt)
 {
     if (rt->reload.config->path == NULL && rt->opts->jwt_secret_count == 0 && rt->opts->rpc_tls_cert[0] == '\0' &&
         !rt->certificates.is_tls_enabled)
         return false;
-    certificate_files_read_again(&rt->certificates); /* also if the rest is bad */
+    /* The mTLS certificates are reloaded even if the other settings are invalid. */
+    certificate_files_read_again(&rt->certificates);
     rt->reload.is_signalled = true;
     return true;
 }
@@ -228,7 +239,7 @@ void reload_on_result(struct runtime *rt, enum proc_role role, const struct chan
 void reload_on_rpcd_gone(struct runtime *rt, uint64_t now_ns)
 {
     struct reload *r = &rt->reload;
-    r->waiting_count = 0; /* the calls end with it */
+    r->waiting_count = 0; /* The waiting reload calls ended with the rpcd process that received them. */
     if (r->current.cause == RELOAD_CERTIFICATES)
         r->certificates.read_stamp = 0;
     if (r->current.cause != RELOAD_NONE)

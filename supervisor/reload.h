@@ -1,4 +1,4 @@
-/* The state of reloads. runtime_internal.h has the functions. */
+/* The state of settings reloads. reload.c describes how they work, and runtime_internal.h declares the functions. */
 #ifndef OC_SUPERVISOR_RELOAD_H
 #define OC_SUPERVISOR_RELOAD_H
 
@@ -12,32 +12,33 @@ enum reload_cause {
     RELOAD_NONE,
     RELOAD_CALL,
     RELOAD_SIGNAL,
-    RELOAD_CERTIFICATES, /* the files of the RPC port have changed; nothing else is read */
+    RELOAD_CERTIFICATES, /* The RPC port's certificate files changed. No other file is read. */
 };
 
 struct reload_request {
     enum reload_cause cause;
-    uint64_t request_id; /* of a call */
+    uint64_t request_id; /* For RELOAD_CALL, the ID of rpcd's request. */
     char who[WHO_SIZE];
 };
 
 struct reload {
-    const struct config_file *config; /* borrowed */
+    const struct config_file *config; /* Borrowed. */
     struct reload_request waiting[RELOAD_WAITING_MAX];
     unsigned waiting_count;
     bool is_signalled;
 
-    /* The reload that waits for rpcd. It answers, or its ping runs out and it is killed. */
+    /* The reload that awaits rpcd's answer. It needs no deadline, because an rpcd that hangs misses a ping and is
+     * killed. */
     struct reload_request current;
     uint64_t sequence;
     struct options next;
     struct config_tls next_tls;
-    char *result; /* JSON; owned */
+    char *result; /* The JSON result for the caller of the reload; owned. */
     char summary[TEXT_SIZE];
 
-    bool needs_settings[CHILD_NODE]; /* this worker has not been sent the settings in effect */
+    bool needs_settings[CHILD_NODE]; /* For each worker, whether the current settings still have to be sent to it. */
     struct file_watch certificates;
-    bool are_certificates_rejected; /* the newest files of the RPC port cannot be used */
+    bool are_certificates_rejected; /* The RPC port's certificate files on disk are unusable. */
 };
 
 #endif

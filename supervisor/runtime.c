@@ -12,12 +12,13 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
-/* If a turn starts this late, the supervisor itself was not running for a while. */
+/* If a turn of the event loop starts this much later than planned, the supervisor is assumed to have been suspended or
+ * starved of CPU. The delay is not counted against the workers' pings. */
 #define LATE_NS (50 * MS_NS)
 #define DROP_REPORT_EVERY_NS (10000 * MS_NS)
-/* How soon to write the log again when its disk is full. */
+/* The interval between attempts to write the log while its disk is full. */
 #define FULL_RETRY_NS (100 * MS_NS)
-/* How often to publish counters and memory use. Other changes are published at once. */
+/* How often the shared page's counters and memory usage are refreshed. State changes are published immediately. */
 #define PUBLISH_EVERY_NS (1000 * MS_NS)
 
 static uint64_t earliest(uint64_t a, uint64_t b)
@@ -53,7 +54,8 @@ static int watch_signals(struct runtime *rt)
     sigemptyset(&set);
     for (size_t i = 0; i < sizeof watched / sizeof watched[0]; i++)
         sigaddset(&set, watched[i]);
-    /* If our parent ignored SIGCHLD, the kernel would reap our children. (SIGHUP may stay ignored, for nohup.) */
+    /* An ignored SIGCHLD is inherited from the parent, and would make the kernel reap the children and discard their
+     * exit codes. SIGHUP is not reset, so that nohup works. */
     (void)signal(SIGCHLD, SIG_DFL);
     if (sigprocmask(SIG_BLOCK, &set, NULL) < 0)
         return -errno;
@@ -97,12 +99,13 @@ static void update_page(struct runtime *rt, uint64_t now_ns)
 
 static void on_stdout_ready(void *ctx, uint32_t events)
 {
-    /* Nothing to do: every turn ends with flush_log. */
+    /* This callback only has to wake the event loop, because every turn ends with flush_log. */
     (void)ctx;
     (void)events;
 }
 
-/* Returns when to try again. UINT64_MAX: not needed, or epoll will tell. */
+/* Writes buffered log lines without blocking. Returns the time of the next attempt, or UINT64_MAX if nothing is left or
+ * epoll will report that standard output is writable. */
 static uint64_t flush_log(struct runtime *rt, uint64_t now_ns)
 {
     uint64_t dropped = output_dropped_count(rt->out);
@@ -116,9 +119,11 @@ static uint64_t flush_log(struct runtime *rt, uint64_t now_ns)
         loop_remove(rt->loop, &rt->stdout_source);
         return UINT64_MAX;
     }
+    /* If standard output is a regular file, epoll cannot watch it, and a timer retries the write instead. */
     if (rt->stdout_source.fd < 0 &&
         loop_add(rt->loop, &rt->stdout_source, STDOUT_FILENO, EPOLLOUT, on_stdout_ready, rt) < 0)
-        return now_ns + (output_is_out_of_space(rt->out) ? FULL_RETRY_NS : MS_NS); /* epoll cannot watch a file */
+
+        return now_ns + (output_is_out_of_space(rt->out) ? FULL_RETRY_NS : MS_NS);
     return UINT64_MAX;
 }
 
@@ -148,9 +153,10 @@ static void send_certificates(struct runtime *rt, uint64_t now_ns)
     fd_close(&fd);
 }
 
-/* ---- the loop ---- */
+/* ---- the event loop ---- */
 
-/* Does everything that is due. Returns when the next turn must start. */
+/* Runs one turn of the event loop, which does all work that is due. Returns the latest time at which the next turn must
+ * start. */
 static uint64_t turn(struct runtime *rt, uint64_t now_ns, uint64_t overslept_ns)
 {
     children_start_node_when_due(rt);
@@ -166,14 +172,16 @@ static uint64_t turn(struct runtime *rt, uint64_t now_ns, uint64_t overslept_ns)
     uint64_t deadline_ns = broker_tick(&rt->broker, now_ns);
     conductor_set_rpcd_cut_off(rt->conductor, now_ns, broker_is_rpcd_cut_off(&rt->broker, now_ns));
     deadline_ns = earliest(deadline_ns, conductor_tick(rt->conductor, now_ns));
-    /* Right after the conductor's record, so that consensus wakes up once for both. */
+    /* Ping right after conductor_tick has sent the status report, so that consensus wakes only once for both
+     * messages. */
     for (unsigned i = 0; i < CHILD_NODE; i++)
         worker_channel_ping(&rt->channels[i], rt->status.leader != 0, now_ns);
     stop_processes_advance(rt, now_ns);
     report_ready(rt);
     update_page(rt, now_ns);
     leader_hook_tick(&rt->leader_hook, conductor_leadership(rt->conductor), rt->stage >= STOP_CONSENSUS, now_ns);
-    /* Tick again: if messages were queued since, the loop must wait until their channel is writable. */
+    /* Tick the channels again, so that the loop waits for writability on each channel whose messages were queued in
+     * this turn. */
     for (unsigned i = 0; i < CHILD_NODE; i++) {
         worker_channel_tick(&rt->channels[i], now_ns, 0);
         deadline_ns = earliest(deadline_ns, worker_channel_next_deadline(&rt->channels[i]));
@@ -181,14 +189,15 @@ static uint64_t turn(struct runtime *rt, uint64_t now_ns, uint64_t overslept_ns)
     for (unsigned i = 0; i < CHILD_COUNT; i++)
         deadline_ns = earliest(deadline_ns, child_next_deadline(&rt->children[i]));
     deadline_ns = earliest(deadline_ns, stop_processes_deadline(rt));
-    /* No message says that the page of consensus has changed. A leader looks at it once more between two pings. */
+    /* Changes to the page of consensus are not announced by a message, so the supervisor polls the page. A leader polls
+     * more often than it pings. */
     deadline_ns =
         earliest(deadline_ns, now_ns + (rt->status.leader ? PAGE_BEAT_MS : WORKER_CHANNEL_PING_EVERY_MS) * MS_NS);
     deadline_ns = earliest(deadline_ns, service_manager_tick(&rt->service_manager, now_ns));
     return earliest(deadline_ns, flush_log(rt, now_ns));
 }
 
-/* Returns the exit code. */
+/* Runs the event loop until the shutdown is complete. Returns the supervisor's exit code. */
 static int run_loop(struct runtime *rt)
 {
     uint64_t now_ns = clock_mono_ns();

@@ -1,4 +1,4 @@
-/* Shared by the files that make up the running supervisor. */
+/* The state of the running supervisor, and the functions that the top-level files of supervisor/ call in each other. */
 #ifndef OC_SUPERVISOR_RUNTIME_INTERNAL_H
 #define OC_SUPERVISOR_RUNTIME_INTERNAL_H
 
@@ -16,8 +16,9 @@
 #include "supervisor/runtime.h"
 #include "supervisor/service_manager.h"
 
-/* The steps of an ordered stop. Each begins when the previous one has finished or run out of time. rpcd stops after
- * op-node, which still calls it while stopping. consensus stops last: rpcd needs it to answer the last commits. */
+/* The stages of the shutdown, in order. Each begins when the previous one has finished or timed out. rpcd stops after
+ * op-node, because op-node still calls rpcd while stopping. Consensus stops last, because rpcd needs it to answer the
+ * last commits. */
 enum stop_stage {
     STOP_NOT_BEGUN,
     STOP_TRANSFER,
@@ -30,7 +31,7 @@ enum stop_stage {
 };
 
 struct runtime {
-    struct options *opts; /* only a reload changes them */
+    struct options *opts; /* The settings in effect. Only a reload changes them. */
     struct output *out;
     struct loop *loop;
     struct service_manager service_manager;
@@ -43,21 +44,22 @@ struct runtime {
     struct op_node op_node;
     struct leader_hook leader_hook;
     struct child_hooks hooks;
-    struct child children[CHILD_COUNT];         /* indexed by CHILD_CONSENSUS, … */
-    struct worker_channel channels[CHILD_NODE]; /* same index */
-    int spawn_control_fd;                       /* fds for the new process; -1 except during a spawn */
+    struct child children[CHILD_COUNT];         /* Indexed by CHILD_CONSENSUS to CHILD_NODE. */
+    struct worker_channel channels[CHILD_NODE]; /* The workers' control channels, indexed like `children`. */
+    /* The control socket and configuration file for the worker being spawned, or -1 outside a spawn. */
+    int spawn_control_fd;
     int spawn_config_fd;
 
     struct certificate_files certificates;
     struct reload reload;
     struct admin_socket admin;
-    struct broker broker;   /* also holds the fds of the ports */
-    const char *relay_host; /* where the relay listens; "": there is none */
+    struct broker broker;   /* The broker also stores the fds of the listening ports. */
+    const char *relay_host; /* The relay's listen address, or "" if there is no relay. */
 
-    struct recorder *recorder; /* NULL: events are not recorded */
+    struct recorder *recorder; /* NULL if events are not recorded. */
     struct conductor *conductor;
     struct page_writer *page;
-    struct page_supervisor status; /* what the page shows */
+    struct page_supervisor status; /* The contents of the supervisor's shared page. */
     struct page_histogram loop_times;
     bool status_changed;
     uint64_t published_ns;
@@ -76,40 +78,46 @@ struct runtime {
     uint64_t next_drop_report_ns;
 };
 
-/* runtime.c: publishes rt->status on the shared page. */
+/* Publishes rt->status on the supervisor's shared page (runtime.c). */
 void runtime_publish(struct runtime *rt, uint64_t now_ns);
 
-/* setup.c: creates what the supervisor needs. Returns 0, or a negative code with a message in `error`. */
+/* Creates the sockets, event loop, shared page and conductor (setup.c). Returns 0, or a negative code with a message in
+ * `error`. */
 int setup_make(struct runtime *rt, char *const envp[], char *error, size_t error_size);
-/* Also works after a failed setup_make. */
+/* Frees what setup_make created, even if setup_make failed partway. */
 void setup_free(struct runtime *rt);
 
-/* children.c: starts the workers and op-node, and reacts when their state changes. */
+/* Initializes the state of the workers and op-node, without starting them. The children_ functions are in
+ * children.c. */
 void children_init(struct runtime *rt);
-/* Passes on the options that a reload can change. */
+/* Copies the reloadable options, such as op-node's stop timeout, into the children's state. */
 void children_apply_options(struct runtime *rt);
 void children_start_workers(struct runtime *rt);
-/* Starts op-node as soon as healthd and rpcd run. */
+/* Requests the first start of the managed op-node once healthd and rpcd are running. */
 void children_start_node_when_due(struct runtime *rt);
-/* Reaps children that have ended. */
+/* Reaps each worker or guardian that has exited, and then sweeps the orphans. */
 void children_check_exits(struct runtime *rt, uint64_t now_ns);
-/* Reaps orphans of op-node, and kills them if op-node has ended. */
+/* Reaps adopted processes that have exited. If op-node's guardian was killed, also kills the adopted processes that
+ * still run. */
 void children_sweep_orphans(struct runtime *rt);
 
-/* reload.c: changes settings while everything runs. Call reload_tick in every turn of the loop. */
+/* Begins the next reload, and sends changed settings to the workers. Call this in every turn of the event loop. The
+ * reload_ functions are in reload.c. */
 void reload_tick(struct runtime *rt, uint64_t now_ns);
-/* Returns false if this conductor has no file that it could read again. */
+/* Schedules a reload for SIGHUP. Returns false if this conductor has no configuration, secret or certificate file to
+ * reload. */
 bool reload_on_signal(struct runtime *rt);
 void reload_on_request(struct runtime *rt, const struct chan_msg *msg);
 void reload_on_result(struct runtime *rt, enum proc_role role, const struct chan_msg *msg, uint64_t now_ns);
 void reload_on_rpcd_gone(struct runtime *rt, uint64_t now_ns);
 void reload_free(struct runtime *rt);
 
-/* conductor_io.c: the callbacks of the conductor. */
+/* Fills *ret with the callbacks through which the conductor acts (conductor_io.c). */
 void conductor_io_fill(struct runtime *rt, struct conductor_io *ret);
 
-/* stop_processes.c: the ordered stop. An exit code other than 0 means that `why` is a failure. */
+/* Begins the shutdown (stop_processes.c). `why` is the reason, which is logged as a failure unless `exit_code` is 0. */
 void stop_processes_begin(struct runtime *rt, uint64_t now_ns, int exit_code, const char *why);
+/* Skips the wait of the current shutdown stage, after the operator has repeated the stop signal. */
 void stop_processes_skip_wait(struct runtime *rt, uint64_t now_ns);
 void stop_processes_advance(struct runtime *rt, uint64_t now_ns);
 uint64_t stop_processes_deadline(const struct runtime *rt);

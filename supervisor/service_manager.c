@@ -1,4 +1,4 @@
-/* Sends datagrams to the service manager. */
+/* Sends sd_notify datagrams to the service manager (see service_manager.h). */
 #include "supervisor/service_manager.h"
 
 #include "shared/base/fd.h"
@@ -26,7 +26,7 @@ void service_manager_open(struct service_manager *n, uint64_t now_ns)
         return;
     n->addr.sun_family = AF_UNIX;
     memcpy(n->addr.sun_path, path, len);
-    /* '@' stands for the NUL byte that starts an abstract name. */
+    /* A leading '@' stands for the NUL byte that begins the name of an abstract socket. */
     if (path[0] == '@')
         n->addr.sun_path[0] = '\0';
     n->addr_len = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + len);

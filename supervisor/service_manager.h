@@ -1,5 +1,5 @@
-/* Tells the service manager about our state, with the protocol of sd_notify. Without NOTIFY_SOCKET these functions have
- * no effect. Errors are ignored. */
+/* Reports the supervisor's state to the service manager (systemd) with the sd_notify protocol. These functions ignore
+ * errors, and do nothing if NOTIFY_SOCKET is not set. */
 #ifndef OC_SUPERVISOR_SERVICE_MANAGER_H
 #define OC_SUPERVISOR_SERVICE_MANAGER_H
 
@@ -8,21 +8,22 @@
 #include <sys/un.h>
 
 struct service_manager {
-    int fd; /* -1: no service manager */
+    int fd; /* The socket, or -1 if there is no service manager. */
     struct sockaddr_un addr;
     socklen_t addr_len;
-    uint64_t watchdog_ns; /* how often to send WATCHDOG=1: half the manager's limit; 0: never */
+    /* The interval between WATCHDOG=1 messages, which is half of WATCHDOG_USEC, or 0 if there is no watchdog. */
+    uint64_t watchdog_ns;
     uint64_t next_watchdog_ns;
 };
 
-/* Reads NOTIFY_SOCKET, WATCHDOG_USEC and WATCHDOG_PID. */
+/* Initializes *n from the environment variables NOTIFY_SOCKET, WATCHDOG_USEC and WATCHDOG_PID. */
 void service_manager_open(struct service_manager *n, uint64_t now_ns);
 void service_manager_close(struct service_manager *n);
 
-/* Sends lines such as "READY=1\nSTATUS=running". Never blocks. */
+/* Sends a notification such as "READY=1\nSTATUS=running", without blocking. */
 void service_manager_send(struct service_manager *n, const char *text);
 
-/* Sends WATCHDOG=1 if it is due. Returns when to call this again; UINT64_MAX: never. */
+/* Sends WATCHDOG=1 if that message is due. Returns the time of the next one, or UINT64_MAX if there is no watchdog. */
 uint64_t service_manager_tick(struct service_manager *n, uint64_t now_ns);
 
 #endif

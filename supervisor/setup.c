@@ -1,4 +1,5 @@
-/* Creates and frees what the running supervisor needs. */
+/* Creates the supervisor's resources at startup (listening sockets, event loop, shared page and conductor), and frees
+ * them at exit. */
 #include "supervisor/runtime_internal.h"
 
 #include "shared/base/clock.h"
@@ -13,11 +14,13 @@
 #include <poll.h>
 #include <stdio.h>
 
-/* If a conductor is killed, its workers hold its sockets until they have noticed that and exited. */
+/* How long startup retries an address that is in use. After a supervisor is killed, its workers hold its listening
+ * sockets until they have exited too. */
 #define SOCKET_WAIT_MS 2000
 #define SOCKET_RETRY_MS 10
 
-/* Sleeps, and returns true, if the socket should be tried again. The loop does not run yet. */
+/* If the address was in use and SOCKET_WAIT_MS has not passed, sleeps briefly and returns true to request a retry.
+ * Sleeping is allowed here, because the event loop has not started. */
 static bool await_socket(int rc, uint64_t begun_ms)
 {
     return rc == -EADDRINUSE && clock_mono_ms() < begun_ms + SOCKET_WAIT_MS && poll(NULL, 0, SOCKET_RETRY_MS) == 0;
@@ -66,7 +69,8 @@ static int open_relay_port(struct runtime *rt, char *error, size_t error_size)
     return b->relay_fd < 0 ? b->relay_fd : 0;
 }
 
-/* Fails only if the operator chose the path. The default socket is optional. */
+/* Opens the admin socket. A failure is fatal only if the operator set --rpc.admin-socket, because the default socket is
+ * optional. */
 static int open_admin_socket(struct runtime *rt, char *const envp[], char *error, size_t error_size)
 {
     char path[OPTIONS_SOCKET_SIZE];
@@ -166,7 +170,7 @@ void setup_free(struct runtime *rt)
     reload_free(rt);
     conductor_free(rt->conductor);
     for (unsigned i = 0; i < CHILD_NODE; i++)
-        if (rt->channels[i].loop != NULL) /* NULL: the setup failed before children_init */
+        if (rt->channels[i].loop != NULL) /* `loop` is NULL if the setup failed before children_init. */
             worker_channel_close(&rt->channels[i]);
     page_free(rt->page);
     recorder_free(rt->recorder);

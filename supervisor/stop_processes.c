@@ -1,9 +1,11 @@
-/* The ordered stop: hands over leadership, then stops op-node, the relay, rpcd, healthd and consensus. */
+/* The supervisor's shutdown: transfers leadership, and then stops op-node, the relay, rpcd, healthd and consensus in
+ * that order. */
 #include "supervisor/runtime_internal.h"
 
 #include "shared/base/log.h"
 
-/* Used only if the conductor misses its own deadlines for the handover. */
+/* The limit for the leadership transfer at shutdown. It is a backstop, because each step of the transfer has its own
+ * deadline. */
 #define TRANSFER_LIMIT_NS UINT64_C(30000000000)
 
 static const unsigned stage_child[] = {
@@ -56,7 +58,8 @@ void stop_processes_advance(struct runtime *rt, uint64_t now_ns)
         rt->stage++;
         if (rt->stage == STOP_DONE)
             return;
-        /* Record the end now: consensus saves the events for the last time when it stops. */
+        /* Record the end of the run before consensus stops, because consensus is the process that saves events to
+         * disk. */
         if (rt->stage == STOP_CONSENSUS)
             record(rt, now_ns, RECORDED_ENDED, "");
         child_request_stop(&rt->children[stage_child[rt->stage]]);

@@ -1,8 +1,10 @@
-/* Runs a program of the unpacked archive, wherever that lies: the one that has the name of the link to this file.
+/* A launcher that runs the programs of the release archive from wherever the archive was unpacked. Each program has a
+ * link to this launcher, and the link's name selects the program.
  *
- * A program can name its loader only by a fixed path, which exists once it is installed. So this one is static, and
- * runs the loader beside it. The supervisor then takes the loader's directory for its own, and looks there for its
- * workers: they are links to this file, too. */
+ * The programs use a bundled dynamic loader, but an executable can name its loader only by a fixed path, which exists
+ * only after installation. This launcher is therefore linked statically, and runs the program through the ld.so in its
+ * own directory. The supervisor's /proc/self/exe is then that ld.so, so the supervisor looks for its workers in the
+ * same directory, where they are links to this launcher too. */
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
@@ -29,7 +31,7 @@ int main(int argc, char *argv[])
     if (access(program, F_OK) < 0)
         snprintf(program, sizeof program, "%s/../files/usr/bin/%s", here, name);
 
-    /* Without the RPATH, which leads to the libraries of an installed release. */
+    /* The program's RPATH is disabled, because it points at the libraries of an installed release. */
     char *const first[] = {loader, "--inhibit-rpath", "", "--library-path", libraries, "--argv0", argv[0], program};
     const size_t first_count = sizeof first / sizeof *first;
     char **words = calloc(first_count + (size_t)argc, sizeof *words);

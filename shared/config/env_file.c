@@ -19,12 +19,12 @@
 struct reader {
     const char *at, *end;
     unsigned line;
-    char *out; /* never ahead of `at` by more than the last NUL */
+    char *out; /* The write position. The output is never longer than the input, apart from a final NUL. */
     struct env_file *file;
-    /* The entry before ends with a backslash that does not continue it; NULL: no. If the next line is bad, that is why.
-     */
+    /* If the previous entry ends with a backslash that failed to continue its line, a description of that mistake, and
+     * otherwise NULL. A malformed next line is attributed to that mistake. */
     const char *broken_end;
-    unsigned end_line; /* of that entry */
+    unsigned end_line; /* The line on which the previous entry ends. */
 };
 
 static bool is_at(const struct reader *r, const char *characters)
@@ -71,7 +71,8 @@ static bool sets_a_variable(struct reader ahead)
     return has_name && is_at(&ahead, "=");
 }
 
-/* A backslash continues even a comment. From systemd 254 on, it does not. */
+/* Skips a comment. In systemd 252, a final backslash continues the comment onto the next line, but from systemd 254 on
+ * it does not. A variable on that next line is therefore reported as a mistake. */
 static void skip_comment(struct reader *r)
 {
     while (!is_line_over(r)) {
@@ -83,7 +84,8 @@ static void skip_comment(struct reader *r)
     }
 }
 
-/* Call it behind a backslash. */
+/* `ahead` is just after a backslash. Returns a description of the mistake if the backslash looks like a line
+ * continuation but is not one, and otherwise NULL. */
 static const char *find_broken_end(struct reader ahead)
 {
     if (is_at_text(&ahead, "\r\n"))
@@ -93,7 +95,7 @@ static const char *find_broken_end(struct reader ahead)
     return has_blanks && is_line_over(&ahead) ? "blanks follow the backslash at its end: remove them" : NULL;
 }
 
-/* Returns whether the quote is closed. */
+/* Copies a quoted string without its quotes and escapes. Returns whether the closing quote was found. */
 static bool copy_quoted(struct reader *r)
 {
     const char quote = next_char(r);
@@ -111,7 +113,7 @@ static bool copy_quoted(struct reader *r)
     return false;
 }
 
-/* Copies the rest of the line, without the blanks at its end. Quotes mean nothing here. */
+/* Copies the unquoted rest of a value, without trailing blanks. Quote characters are copied literally here. */
 static void copy_bare(struct reader *r)
 {
     char *kept = r->out;
@@ -132,7 +134,8 @@ static void copy_bare(struct reader *r)
     r->out = kept;
 }
 
-/* Copies up to the first '='. Returns false if the line has none. */
+/* Copies a variable's name, which ends at the first '=', without trailing blanks. Returns false if the line has no
+ * '='. */
 static bool copy_name(struct reader *r)
 {
     char *kept = r->out;
@@ -157,7 +160,8 @@ static int add_entry(struct env_file *file, char *entry, unsigned line)
     return 0;
 }
 
-/* Names the usual causes of a line that systemd ignores. */
+/* Reports the common mistakes at the start of a line that make systemd ignore the line, such as "export" or a byte
+ * order mark. */
 static void check_line_start(struct reader *r)
 {
     if (is_at_text(r, "\xef\xbb\xbf"))
@@ -241,7 +245,7 @@ int env_file_read(const char *path, struct env_file *ret)
         goto out;
     text = malloc((size_t)st.st_size + 1);
     rc = text != NULL ? fd_pread_all(fd, text, (size_t)st.st_size, 0) : -ENOMEM;
-    if (rc == OC_ERANGE) /* somebody is writing it */
+    if (rc == OC_ERANGE) /* The file shrank after fstat, so another process is rewriting it. */
         rc = -EAGAIN;
     if (rc == 0)
         rc = env_file_parse(text, (size_t)st.st_size, ret);

@@ -1,5 +1,6 @@
-/* Reads a file of NAME=VALUE lines as systemd 252 reads an EnvironmentFile, so that all who read the file of the
- * service see the same values. A line that later versions read differently counts as a mistake. */
+/* Parses a file of NAME=VALUE lines exactly as systemd 252 parses an EnvironmentFile, so that systemd and op-conductor
+ * get the same values from the service's configuration file. A line that later systemd versions parse differently is
+ * reported as a mistake. */
 #ifndef OC_SHARED_CONFIG_ENV_FILE_H
 #define OC_SHARED_CONFIG_ENV_FILE_H
 
@@ -9,22 +10,23 @@
 #define ENV_FILE_ENTRIES_MAX 1024
 
 struct env_file {
-    char *entries[ENV_FILE_ENTRIES_MAX + 1]; /* "NAME=VALUE", each name once, then NULL */
-    unsigned lines[ENV_FILE_ENTRIES_MAX];    /* where each of them begins */
+    char *entries[ENV_FILE_ENTRIES_MAX + 1]; /* The "NAME=VALUE" strings, one for each name, followed by NULL. */
+    unsigned lines[ENV_FILE_ENTRIES_MAX];    /* The number of the line on which each entry begins. */
     size_t count;
-    /* The first line that is surely a mistake; 0: none. The entries are still what systemd makes of the file. */
+    /* The number of the first line that is certainly a mistake, or 0 if there is none. Even with a bad line, the
+     * entries are those that systemd would read. */
     unsigned bad_line;
-    const char *problem; /* what is wrong with that line; a literal */
-    char *text;          /* of the entries; owned */
+    const char *problem; /* A string literal that describes the mistake in bad_line. */
+    char *text;          /* The buffer that the entries point into; owned. */
 };
 
-/* Both return 0, OC_ERANGE above a limit, or -errno. *ret is then empty. Reading never waits for the writer of a pipe:
- * what is no regular file gives -EINVAL. */
+/* These two functions return 0, OC_ERANGE if the file exceeds a limit, or -errno. On failure, *ret is empty.
+ * env_file_read returns -EINVAL for anything but a regular file, so that it never blocks on a pipe. */
 int env_file_parse(const char *text, size_t len, struct env_file *ret);
 int env_file_read(const char *path, struct env_file *ret);
-void env_file_free(struct env_file *file); /* accepts a zeroed struct */
+void env_file_free(struct env_file *file); /* Accepts a zeroed struct. */
 
-/* The index of the entry for a name, which ends at its NUL or at '='. -1: none. */
+/* Returns the index of the entry called `name`, or -1 if there is none. `name` ends at its NUL or at '='. */
 int env_file_find(const struct env_file *file, const char *name);
 
 #endif

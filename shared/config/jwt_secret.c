@@ -12,12 +12,12 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Leaves room for white space. */
+/* This limit is enough for two secrets and plenty of white space. */
 #define FILE_MAX_BYTES 512
 #define SECRET_DIGITS ((size_t)2 * JWT_SECRET_BYTES)
 
-/* Two secrets need no separator. Releases up to 0.2.0 wrote the file without a final newline, so a secret that is
- * appended to it continues the first line. */
+/* Parses up to `max` secrets, and returns their number or OC_ESYNTAX. No separator is required, because releases up to
+ * 0.2.0 wrote the file without a final newline, so that an appended secret continues the first line. */
 static int parse(const char *text, size_t len, uint8_t (*ret)[JWT_SECRET_BYTES], int max)
 {
     int count = 0;
@@ -45,7 +45,7 @@ static const char *choose_advice(const char *text, size_t len)
 static int read_secrets(const char *path, uint8_t (*ret)[JWT_SECRET_BYTES], int max, char *error, size_t error_size)
 {
     char text[FILE_MAX_BYTES];
-    int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC); /* do not wait for the writer of a pipe */
+    int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC); /* O_NONBLOCK avoids blocking if the path is a pipe. */
     ssize_t len = fd < 0 ? -1 : read(fd, text, sizeof text);
     int rc = len < 0 ? -errno : parse(text, (size_t)len, ret, max);
     const char *advice = len < 0 ? "" : choose_advice(text, (size_t)len);

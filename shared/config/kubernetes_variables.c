@@ -6,7 +6,8 @@
 #define OURS "OP_CONDUCTOR"
 #define HOST "_SERVICE_HOST="
 
-/* What may follow the name of a service. */
+/* Returns whether `rest`, the part of an entry after the service's name, has one of the forms that Kubernetes
+ * generates. */
 static bool is_form(const char *rest)
 {
     static const char *const forms[] = {
@@ -27,7 +28,8 @@ static bool has_service(char *const envp[], const char *name, size_t len)
     return false;
 }
 
-/* The form alone is not enough: a person who writes OP_CONDUCTOR_RPC_PORT=tcp://… must hear that it is wrong. */
+/* A matching NAME_SERVICE_HOST variable must exist too. Without that check, an operator's mistaken
+ * OP_CONDUCTOR_RPC_PORT=tcp://… would be ignored instead of rejected. */
 bool kubernetes_variable_is_injected(const char *entry, char *const envp[])
 {
     if (strncmp(entry, OURS, strlen(OURS)) != 0)

@@ -1,4 +1,4 @@
-/* The members that --raft.initial-members and --raft.optional-members name. */
+/* The list of members that --raft.initial-members and --raft.optional-members configure. */
 #ifndef OC_SHARED_CONFIG_MEMBER_LIST_H
 #define OC_SHARED_CONFIG_MEMBER_LIST_H
 
@@ -9,16 +9,17 @@
 
 struct listed_member {
     char name[SERVER_ID_SIZE];
-    char address[SERVER_ADDR_SIZE]; /* host:port */
+    char address[SERVER_ADDR_SIZE]; /* The consensus address, as host:port. */
 };
 
-/* The initial members come first, sorted by name. The optional ones follow. */
+/* The first `initial_count` entries of `members` are the initial members, sorted by name. The optional members
+ * follow. */
 struct member_list {
     uint32_t count, initial_count;
     struct listed_member members[CLUSTER_SERVERS_MAX];
 };
 
-/* NULL: not listed. */
+/* Returns the member called `name`, or NULL if the list has no such member. */
 static inline const struct listed_member *member_list_find(const struct member_list *list, const char *name)
 {
     for (unsigned i = 0; i < list->count; i++)

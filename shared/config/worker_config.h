@@ -13,20 +13,21 @@
 #define CONFIG_URL_SIZE 1024
 #define CONFIG_PATH_SIZE 1024
 #define CONFIG_HOST_LIST_SIZE 16384
-#define CONFIG_PEM_SIZE 65536                  /* of a certificate, its chain and its key together */
-#define CONFIG_AUTHORITIES_MAX_BYTES (1 << 20) /* of --consensus.tls.ca. Debian's bundle has 0.2 MB */
-#define RPC_TOKEN_SIZE 65                      /* 64 hex digits and a NUL */
-#define WINDOW_PAYLOADS_MAX 1024               /* of --raft.window-payloads */
-#define WINDOW_BYTES_MAX (UINT64_C(1) << 30)   /* of --raft.window-bytes */
+#define CONFIG_PEM_SIZE 65536 /* The limit for a certificate, its chain and its key together. */
+/* The limit for --consensus.tls.ca. Debian's whole CA bundle has 0.2 MB. */
+#define CONFIG_AUTHORITIES_MAX_BYTES (1 << 20)
+#define RPC_TOKEN_SIZE 65                    /* A token has 64 hex digits and a NUL. */
+#define WINDOW_PAYLOADS_MAX 1024             /* The maximum of --raft.window-payloads. */
+#define WINDOW_BYTES_MAX (UINT64_C(1) << 30) /* The maximum of --raft.window-bytes. */
 #define WORKER_CONFIG_MAGIC UINT64_C(0x6f70636f6e640001)
 
 struct config_common {
     uint64_t magic;
-    uint64_t bytes; /* of the whole struct */
+    uint64_t bytes; /* The size of the worker's whole configuration struct. */
     uint32_t role;
     uint32_t incarnation;
     char build_id[BUILD_ID_SIZE];
-    char version[64]; /* as in the answer of /healthz */
+    char version[64]; /* op-conductor's version, as /healthz reports it. */
     char server_id[SERVER_ID_SIZE];
     uint32_t log_level;
     uint32_t log_format;
@@ -34,34 +35,34 @@ struct config_common {
     uint32_t log_pid;
 };
 
-/* The contents of a certificate's file and of its key's, one behind the other. Consensus gets this in a sealed file of
- * its own, in which the authorities follow the struct: they may be too large to keep room for them. */
+/* A certificate file and its key file, concatenated in `pem`. Consensus receives this struct in a separate sealed file,
+ * followed by `ca_bytes` of CA certificates, which can be too large for a fixed field. */
 struct config_tls {
-    uint32_t cert_bytes, key_bytes, ca_bytes; /* 0: no TLS */
+    uint32_t cert_bytes, key_bytes, ca_bytes; /* The sizes of the three files, or 0 without TLS. */
     uint32_t allow_plain;
     char pem[CONFIG_PEM_SIZE];
 };
 
 struct config_consensus {
     struct config_common common;
-    char storage_dir[CONFIG_PATH_SIZE]; /* <raft.storage.dir>/<raft.server.id> */
+    char storage_dir[CONFIG_PATH_SIZE]; /* The path <raft.storage.dir>/<raft.server.id>. */
     char bind_host[256];
-    char advertised[SERVER_ADDR_SIZE]; /* "" = the bound address */
-    uint32_t bind_port;                /* 0 = any free port */
+    char advertised[SERVER_ADDR_SIZE]; /* The advertised address, or "" to advertise the bound address. */
+    uint32_t bind_port;                /* The listen port, or 0 for any free port. */
     uint32_t bootstrap;
     uint32_t election_timeout_ms;
-    uint32_t drop_refused; /* --raft.drop-refused-blocks */
+    uint32_t drop_refused; /* The value of --raft.drop-refused-blocks. */
     uint64_t snapshot_interval_ms;
-    uint64_t snapshot_threshold; /* entries since the last snapshot */
+    uint64_t snapshot_threshold; /* The number of new log entries after which a snapshot is due. */
     uint64_t trailing_logs;
     uint64_t window_payloads;
     uint64_t window_bytes;
-    uint64_t retention_cap_bytes;    /* --raft.keep-bytes */
-    uint64_t max_level;              /* 0: not set */
-    uint64_t replace_voter_after_ms; /* 0: never */
+    uint64_t retention_cap_bytes;    /* The retention cap, from --raft.keep-bytes. */
+    uint64_t max_level;              /* The highest feature level to use, or 0 for no limit. */
+    uint64_t replace_voter_after_ms; /* If 0, voters are never replaced. */
     uint32_t auto_rejoin;
-    uint32_t had_blocks; /* an earlier process of this conductor was in a cluster with blocks */
-    uint32_t has_tls;    /* the certificates are in WORKER_FD_CERTIFICATES */
+    uint32_t had_blocks; /* An earlier consensus process of this supervisor was in a cluster that had blocks. */
+    uint32_t has_tls;    /* mTLS is on, and the certificates are in WORKER_FD_CERTIFICATES. */
     uint32_t allows_plain;
     struct member_list listed;
 };
@@ -75,8 +76,8 @@ struct config_healthd {
     char supervisor_rpc[CONFIG_URL_SIZE];
     char el_p2p_rpc[CONFIG_URL_SIZE];
     char boost_next_url[CONFIG_URL_SIZE];
-    char l1_rpc[CONFIG_URL_SIZE];   /* HTTP(S) or WebSocket; may hold a key, so never log it */
-    char l1_proxy[CONFIG_URL_SIZE]; /* "": none */
+    char l1_rpc[CONFIG_URL_SIZE];   /* An HTTP(S) or WebSocket URL. It may contain an API key, so never log it. */
+    char l1_proxy[CONFIG_URL_SIZE]; /* The HTTPS proxy for l1_rpc, or "" to connect directly. */
     char no_proxy[CONFIG_HOST_LIST_SIZE];
     char engine_rpc[CONFIG_URL_SIZE];
     uint8_t engine_secret[JWT_SECRET_BYTES];
@@ -90,18 +91,18 @@ struct config_healthd {
     uint64_t boost_timeout_ms;
     uint32_t safe_enabled;
     uint32_t el_p2p_enabled;
-    uint32_t el_p2p_api; /* enum el_p2p_api */
+    uint32_t el_p2p_api; /* An enum el_p2p_api. */
     uint32_t boost_enabled;
     uint32_t boost_next_enabled;
     uint32_t node_managed;
-    uint32_t is_witness; /* there is no op-node: only L1 is asked */
-    uint32_t node_kind;  /* enum client_kind */
+    uint32_t is_witness; /* This node is a witness, so healthd has no op-node to check and polls only L1. */
+    uint32_t node_kind;  /* The enum client_kind from --node.kind. */
 };
 
 #define ORIGINS_MAX 16
 #define ORIGIN_SIZE 272
 
-/* Of web pages that may call the RPC: "https://host[:port]", or "*" for all. */
+/* The browser origins that may call the RPC. Each is "https://host[:port]", the same with http, or "*" for all. */
 struct origin_list {
     uint64_t count;
     char origins[ORIGINS_MAX][ORIGIN_SIZE];
@@ -112,15 +113,17 @@ struct config_rpcd {
     char node_rpc[CONFIG_URL_SIZE];
     char execution_rpc[CONFIG_URL_SIZE];
     uint64_t max_body_bytes;
-    uint64_t commit_timeout_ms; /* from the first byte of a commit */
-    uint64_t commit_hold_ms;    /* how long a commit may wait for a leader */
+    uint64_t commit_timeout_ms; /* The time limit for a commit, measured from the first byte of its request. */
+    uint64_t commit_hold_ms;    /* How long a commit may wait for a leader. */
     uint32_t enable_proxy;
     uint32_t status_page;
-    uint32_t jwt_secret_count; /* 0: no tokens. The first one makes tokens, and all are accepted */
+    /* The number of secrets, or 0 without authentication. New tokens are made from the first secret, and those of any
+     * secret are accepted. */
+    uint32_t jwt_secret_count;
     uint8_t jwt_secrets[JWT_SECRETS_MAX][JWT_SECRET_BYTES];
-    char node_token[RPC_TOKEN_SIZE]; /* of the managed op-node */
+    char node_token[RPC_TOKEN_SIZE]; /* The token with which the managed op-node authenticates. */
     struct origin_list allowed_origins;
-    struct config_tls tls; /* of the RPC port; has no authority */
+    struct config_tls tls; /* The RPC port's certificate and key, without CA certificates. */
 };
 
 struct config_relay {

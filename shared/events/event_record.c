@@ -72,7 +72,8 @@ void event_copy_text(char *dst, size_t size, const char *text)
     size_t len = strlen(text);
     size_t end = len < size ? len : size - 1;
     size_t begin = end;
-    /* Do not cut a UTF-8 character: go back to its first byte. It has at most three continuation bytes. */
+    /* If the cut falls inside a UTF-8 character, move it back to the character's first byte. A character has at most
+     * three continuation bytes. */
     while (end < len && begin > 0 && end - begin < 3 && is_continuation(text[begin]))
         begin--;
     if (!is_continuation(text[begin]))

@@ -1,5 +1,6 @@
-/* The records of the event record: what happened on this node, when, why, and how long it took. Every record has a
- * checksum, so a torn one does not affect the others. Records are the same in memory and in the file. */
+/* The format of one event in a conductor's history (`conductorctl events`): what happened on this node, when, why, and
+ * how long it took. Records have the same layout in memory and in the file. Each has its own checksum, so a torn record
+ * does not affect the others. */
 #ifndef OC_SHARED_EVENTS_EVENT_RECORD_H
 #define OC_SHARED_EVENTS_EVENT_RECORD_H
 
@@ -12,30 +13,57 @@
 #define EVENT_RECORD_BYTES 1024
 #define EVENT_DETAIL_SIZE 520
 
-/* X(name, name for users). Add new kinds at the end, because files contain their numbers. */
+/* The kinds of event, as X(constant, public name). Add new kinds only at the end, because event files store the kinds
+ * as numbers. Each kind uses the fields of struct event_record as follows:
+ *
+ *   STARTED       op-conductor started. `text` says how the previous run ended.
+ *   STOPPING      op-conductor began its shutdown. `text` is the reason.
+ *   ENDED         All children except consensus have stopped. `code` is op-conductor's exit code.
+ *   PROCESS_UP    The child `subject` became ready after `duration_us`. `count` is its pid.
+ *   PROCESS_DOWN  The child `subject` exited after running for `duration_us`. `code` is its exit code or the negated
+ *                 signal, and `detail` its last output.
+ *   LEADERSHIP    `subject` became the leader, or is "" if none is known. `code` is 1 if this node leads.
+ *   DECISION      The conductor decided on the action `subject`. `text` is the reason, and `detail` the inputs.
+ *   SEQ_START     The conductor started the sequencer after replaying `count` payloads. `code` is 0 or the error.
+ *   SEQ_ADOPT     The same as SEQ_START, for a sequencer that was already running.
+ *   SEQ_STOP      The conductor stopped the sequencer.
+ *   SEQ_SEEN      op-node reported that it is sequencing (`code` 1) or is not (`code` 0).
+ *   TRANSFER      This node transferred leadership to `subject`.
+ *   TAKEN_OVER    After this node's leadership transfer, another node is sequencing.
+ *   PERMIT        op-node's permission to commit was granted (`code` 1) or withdrawn (`code` 0).
+ *   HEALTH        The node's health changed. `code` is an enum health_reason, and `text` says what failed.
+ *   READY         The node's readiness changed. `code` is an enum ready_reason, and `text` describes it.
+ *   MEMBERSHIP    The membership changed. `count` is its version, and `detail` lists the members.
+ *   OPERATOR      An operator made the request `subject`. `text` has its arguments, or the error if `code` is not 0.
+ *   HEAD          An unsafe head moved. `subject` is left, ahead, rewound or adopted; `code` is an enum evidence_kind.
+ *   CONTACT       Contact with the member `subject` was lost (`code` 0), or regained (`code` 1) after `duration_us`.
+ *   REPAIR        The cluster automatically repairs the membership of `subject`. `text` describes the action.
+ *   ORDER         `subject` is halt, pause, resume, drain or undrain. `text` is the reason or the member, and `detail`
+ *                 names the caller.
+ */
 #define EVENT_KINDS(X)                                                                                                 \
-    X(STARTED, "started")           /* op-conductor started; text: how the previous run ended */                       \
-    X(STOPPING, "stopping")         /* op-conductor began to stop; text: why */                                        \
-    X(ENDED, "ended")               /* everything except consensus has stopped; code: exit code */                     \
-    X(PROCESS_UP, "process_up")     /* subject: process; count: pid; duration: from spawn to ready */                  \
-    X(PROCESS_DOWN, "process_down") /* code: exit code or -signal; duration: its life; detail: its last output */      \
-    X(LEADERSHIP, "leadership")     /* subject: the leader, "" if unknown; code: 1 if it is this node */               \
-    X(DECISION, "decision")         /* subject: the action; text: why; detail: the inputs */                           \
-    X(SEQ_START, "sequencer_start") /* code: 0 or what failed; count: payloads posted */                               \
-    X(SEQ_ADOPT, "sequencer_adopt") /* the same, for a sequencer that was already running */                           \
+    X(STARTED, "started")                                                                                              \
+    X(STOPPING, "stopping")                                                                                            \
+    X(ENDED, "ended")                                                                                                  \
+    X(PROCESS_UP, "process_up")                                                                                        \
+    X(PROCESS_DOWN, "process_down")                                                                                    \
+    X(LEADERSHIP, "leadership")                                                                                        \
+    X(DECISION, "decision")                                                                                            \
+    X(SEQ_START, "sequencer_start")                                                                                    \
+    X(SEQ_ADOPT, "sequencer_adopt")                                                                                    \
     X(SEQ_STOP, "sequencer_stop")                                                                                      \
-    X(SEQ_SEEN, "sequencer_seen") /* op-node reports that it sequences (code 1) or does not (code 0) */                \
-    X(TRANSFER, "transfer")       /* subject: the target */                                                            \
-    X(TAKEN_OVER, "taken_over")   /* after a handover: another node sequences */                                       \
-    X(PERMIT, "permit")           /* code: 1 granted, 0 withdrawn */                                                   \
-    X(HEALTH, "health")           /* code: enum health_reason; text: what failed */                                    \
-    X(READY, "ready")             /* code: enum ready_reason; text: the reason in words */                             \
-    X(MEMBERSHIP, "membership")   /* count: version; detail: the servers */                                            \
-    X(OPERATOR, "operator")       /* subject: the request; text: its arguments, or the error if there is a code */     \
-    X(HEAD, "unsafe_head")        /* subject: left, ahead, rewound or adopted; code: enum evidence_kind */             \
-    X(CONTACT, "contact")         /* subject: a member; code: 1 regained, 0 lost; duration: without contact */         \
-    X(REPAIR, "repair")           /* subject: a server; text: what the cluster does about it by itself */              \
-    X(ORDER, "order") /* subject: halt, pause, resume, drain or undrain; text: reason or member; detail: who asked */
+    X(SEQ_SEEN, "sequencer_seen")                                                                                      \
+    X(TRANSFER, "transfer")                                                                                            \
+    X(TAKEN_OVER, "taken_over")                                                                                        \
+    X(PERMIT, "permit")                                                                                                \
+    X(HEALTH, "health")                                                                                                \
+    X(READY, "ready")                                                                                                  \
+    X(MEMBERSHIP, "membership")                                                                                        \
+    X(OPERATOR, "operator")                                                                                            \
+    X(HEAD, "unsafe_head")                                                                                             \
+    X(CONTACT, "contact")                                                                                              \
+    X(REPAIR, "repair")                                                                                                \
+    X(ORDER, "order")
 
 enum event_kind {
     RECORDED_NONE,
@@ -45,69 +73,73 @@ enum event_kind {
         EVENT_KIND_COUNT
 };
 
-/* Of an unsafe_head event whose code is not 0. A release that does not know it reads only the names, as the detail. */
+/* The evidence in an unsafe_head event whose code is not 0. This struct overlays `detail`, so a release that predates
+ * it shows only the voters' names. */
 struct event_evidence {
-    char attesting_voters[TEXT_SIZE]; /* their names, with ", " between them */
+    char attesting_voters[TEXT_SIZE]; /* The attesting voters' names, separated by ", ". JSON calls them `witnesses`. */
     uint32_t attesting_count, voters;
-    struct block_id lost, found; /* see enum evidence_kind */
+    struct block_id lost, found; /* The two blocks whose meaning enum evidence_kind defines for each kind. */
 };
 
-/* Of an operator event. A release that does not know it reads only the parameters, as the detail, and leaves `by`
- * empty. */
+/* The parameters and caller in an operator event. This struct overlays `detail`, so a release that predates it shows
+ * only the parameters, and writes events with an empty `by`. */
 struct event_request {
     char params[TEXT_SIZE];
     char by[WHO_SIZE];
 };
 
 struct event_record {
-    uint64_t sequence; /* starts at 1 and has no gaps; 0: an empty slot */
-    uint64_t mono_ns;  /* only comparable within a run */
+    uint64_t sequence; /* The event's number, from 1 and without gaps. 0 marks an empty slot. */
+    uint64_t mono_ns;  /* The monotonic time, which is comparable only within one run. */
     uint64_t wall_ms;
-    uint32_t run;  /* counts the starts of op-conductor */
-    uint32_t kind; /* enum event_kind */
+    uint32_t run;  /* The number of the run, which increases with each start of op-conductor. */
+    uint32_t kind; /* An enum event_kind. */
     uint64_t term;
-    struct block_id head; /* all zero: none */
-    uint64_t duration_us; /* 0: none */
+    struct block_id head; /* The block that the event concerns, or all zero if there is none. */
+    uint64_t duration_us; /* How long the event took, or 0 if it has no duration. */
     uint64_t count;
     int32_t code;
-    uint32_t repeats; /* how often this event happened in a row; some of these were not recorded */
+    uint32_t repeats; /* How often this event has recently occurred, including the repeats that were not stored. */
     uint64_t reserved;
     char subject[SERVER_ID_SIZE];
     char text[TEXT_SIZE];
     union {
-        char detail[EVENT_DETAIL_SIZE]; /* may have several lines */
+        char detail[EVENT_DETAIL_SIZE]; /* Free text, which may have several lines. */
         struct event_evidence evidence;
         struct event_request request;
     };
     uint32_t reserved2;
-    uint32_t checksum; /* CRC-32C of everything before it */
+    uint32_t checksum; /* The CRC-32C of all preceding bytes of the record. */
 };
 _Static_assert(sizeof(struct event_record) == EVENT_RECORD_BYTES, "records have one size");
 _Static_assert(sizeof(struct event_evidence) < EVENT_DETAIL_SIZE, "the detail ends with a NUL");
 _Static_assert(sizeof(struct event_request) < EVENT_DETAIL_SIZE, "the detail ends with a NUL");
 
-/* "leadership", …; "unknown" for a kind that this version does not have. */
+/* Returns the public name of an event kind, such as "leadership", or "unknown" for a kind that this release does not
+ * have. */
 const char *event_kind_name(uint32_t kind);
 
-/* Gets who asked for what the event records; "" if that is not known. */
+/* Copies the name of the caller who requested an operator or order event to `ret`, or "" if the caller is unknown. */
 void event_get_by(const struct event_record *r, char ret[WHO_SIZE]);
-/* For an operator event. `who` need not end with a NUL. */
+/* Stores the caller's name in an operator event. `who` need not be NUL-terminated. */
 void event_set_by(struct event_record *r, const char who[WHO_SIZE]);
 
 bool event_has_evidence(const struct event_record *r);
-/* "l1_hash", …; "unknown" for a kind that this version does not have. */
+/* Returns the name of the event's evidence kind, such as "l1_hash", or "unknown" for a kind that this release does not
+ * have. */
 const char *event_evidence_name(const struct event_record *r);
 
-/* Terminates the strings and sets the checksum. */
+/* NUL-terminates the record's strings and sets its checksum. */
 void event_record_seal(struct event_record *r);
-/* Checks the checksum, the sequence and the ends of the strings. */
+/* Returns whether the record has a correct checksum, a sequence number other than 0, and NUL-terminated strings. */
 bool event_record_is_valid(const struct event_record *r);
 
 /* Copies a text and replaces its control characters, except newlines, by spaces. A text that does not fit is cut
  * between two UTF-8 characters. */
 void event_copy_text(char *dst, size_t size, const char *text);
 
-/* Makes a record with two texts (see event_copy_text). The other fields are zero. */
+/* Returns a record with the given kind, subject and text, which are copied with event_copy_text. All other fields are
+ * zero. */
 struct event_record event_record_make(enum event_kind kind, const char *subject, const char *text);
 
 #endif

@@ -15,7 +15,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#define HEADER_MAGIC UINT64_C(0x3154484749464f43) /* "COFIGHT1" */
+#define HEADER_MAGIC UINT64_C(0x3154484749464f43) /* The ASCII text "COFIGHT1" in little-endian order. */
 
 struct header {
     uint64_t magic;
@@ -41,7 +41,7 @@ struct shared_ring {
     _Atomic uint64_t newest;
     _Atomic uint64_t run_first;
     _Atomic uint32_t run;
-    _Atomic uint32_t wake_counter; /* a futex that changes with every record */
+    _Atomic uint32_t wake_counter; /* The futex that readers wait on. Each new record increments it. */
     uint64_t reserved[507];
     struct slot slots[EVENT_SLOTS];
 };
@@ -87,7 +87,8 @@ int event_header_check(const void *header)
     return 0;
 }
 
-/* Readers may copy the slot at the same time. Then they get a record whose checksum is wrong. */
+/* Writes a record into a slot without a lock. A reader that copies the slot at the same time gets a record with a wrong
+ * checksum, and rejects it. */
 static void store(struct slot *slot, const struct event_record *r)
 {
     uint64_t words[WORDS];
@@ -130,7 +131,8 @@ int event_ring_fd(const struct event_ring *g)
     return g->fd;
 }
 
-/* No node gets this far. After higher numbers, new records would begin at 0 again. */
+/* Records in the file whose sequence or run number exceeds these limits are ignored. No real node counts this far, and
+ * continuing from such a number could overflow to 0. */
 #define OLD_SEQUENCE_MAX (UINT64_C(1) << 62)
 #define OLD_RUN_MAX (UINT32_C(1) << 30)
 
@@ -162,7 +164,8 @@ int event_ring_load(struct event_ring *g, const void *file, size_t len)
     }
     for (size_t i = 0; i < EVENT_SLOTS; i++) {
         r = record_at(file, i, &buf);
-        /* A record that is older than one turn of the ring: the newer record in its slot was torn. */
+        /* Skip a record that is more than one lap of the ring old. The write of the newer record for that slot never
+         * reached the disk. */
         if (r == NULL || newest - r->sequence >= EVENT_SLOTS)
             continue;
         store(&g->shared->slots[i], r);

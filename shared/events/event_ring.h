@@ -1,37 +1,43 @@
-/* The event record in memory: a ring of records in a sealed memfd. The supervisor writes it and never blocks. Any
- * number of processes can read it. All of the memory is allocated at the start, so writing a record cannot fail. */
+/* The event history in memory: a ring of the newest EVENT_SLOTS records in a sealed memfd. The supervisor is the only
+ * writer. rpcd reads the ring for `conductorctl events`, and consensus copies it to the event file.
+ *
+ * The writer never blocks and cannot fail: all memory is allocated at the start, and a new record overwrites the oldest
+ * one without regard to readers. Readers take no lock. A reader copies a slot, and accepts the copy only if its
+ * sequence number is the expected one and its checksum is correct, which detects a concurrent overwrite. The same
+ * checks detect records that a crash has torn in the file. */
 #ifndef OC_SHARED_EVENTS_EVENT_RING_H
 #define OC_SHARED_EVENTS_EVENT_RING_H
 
 #include "shared/events/event_record.h"
 
-#define EVENT_SLOTS 1024 /* how many events are kept */
+#define EVENT_SLOTS 1024 /* The number of events that the ring and the file hold. */
 
-/* ---- the file ----
- * It has a header, then EVENT_SLOTS records. Its byte order is native, because it never leaves its machine. */
+/* ---- the event file ---- */
 
+/* The file has a header, followed by EVENT_SLOTS records. It uses native byte order, because it never leaves its
+ * machine. */
 #define EVENT_FILE_BYTES ((size_t)EVENT_RECORD_BYTES * (EVENT_SLOTS + 1))
 #define EVENT_FILE_VERSION 1
 /* The file is <raft.storage.dir>/<raft.server.id>.events, next to the storage directory. */
 #define EVENT_FILE_SUFFIX ".events"
 
-/* The slot of a record in the file and in the ring. */
+/* Returns the slot of the record with this sequence number, which is the same in the file and in the ring. */
 size_t event_slot_of(uint64_t sequence);
 
-/* The header of the file has EVENT_RECORD_BYTES bytes. */
+/* Writes the event file's header, which has EVENT_RECORD_BYTES bytes, to `ret_header`. */
 void event_header_make(void *ret_header);
-/* Returns 0, OC_EVERSION or OC_ECORRUPT. */
+/* Validates an event file's header. Returns 0, OC_EVERSION or OC_ECORRUPT. */
 int event_header_check(const void *header);
 
 /* ---- writer ---- */
 struct event_ring;
-/* Returns NULL on failure, with errno set. */
+/* Creates an empty ring. Returns NULL on failure, with errno set. */
 struct event_ring *event_ring_new(void);
-void event_ring_free(struct event_ring *g);    /* accepts NULL */
-int event_ring_fd(const struct event_ring *g); /* borrowed from the ring */
+void event_ring_free(struct event_ring *g);    /* Accepts NULL. */
+int event_ring_fd(const struct event_ring *g); /* Returns the fd to send to readers. The ring still owns it. */
 
-/* Copies the records of earlier runs from their file, except torn ones. Must be called before the first event_ring_put.
- * Returns the number of copied records, OC_ECORRUPT or OC_EVERSION. */
+/* Loads the records of earlier runs from `file`, the event file's contents, and skips torn records. Call this before
+ * the first event_ring_put. Returns the number of loaded records, OC_ECORRUPT or OC_EVERSION. */
 int event_ring_load(struct event_ring *g, const void *file, size_t len);
 
 /* Sets the record's sequence, run and checksum, stores it, and wakes the readers. Returns the sequence. */
@@ -39,16 +45,19 @@ uint64_t event_ring_put(struct event_ring *g, struct event_record *r);
 
 /* ---- reader ---- */
 struct event_reader;
-/* Borrows fd. Checks seals, size and version. Returns NULL on failure, with errno set. */
+/* Maps an event ring after checking its seals, size and version. `fd` is borrowed. Returns NULL on failure, with errno
+ * set. */
 struct event_reader *event_reader_open(int fd);
-void event_reader_close(struct event_reader *g); /* accepts NULL */
-/* The newest sequence; 0: there are no records. */
+void event_reader_close(struct event_reader *g); /* Accepts NULL. */
+/* Returns the sequence number of the newest record, or 0 if the ring is empty. */
 uint64_t event_reader_newest(const struct event_reader *g);
-/* The oldest sequence that the ring may still have. */
+/* Returns the lowest sequence number that the ring may still hold. */
 uint64_t event_reader_oldest(const struct event_reader *g);
-/* Returns the current run. *ret_first is the sequence of its first record, even if that does not exist yet. */
+/* Returns the number of the current run of op-conductor. *ret_first is the sequence number of that run's first record,
+ * even if the record has not been written yet. */
 uint32_t event_reader_run(const struct event_reader *g, uint64_t *ret_first);
-/* Returns 0, or OC_ESTALE if the record is overwritten, torn or does not exist yet. */
+/* Copies the record with this sequence number. Returns 0, or OC_ESTALE if the record is overwritten, torn or not yet
+ * written. */
 int event_reader_get(const struct event_reader *g, uint64_t sequence, struct event_record *ret);
 /* Blocks until there is a record newer than `seen`, event_reader_wake is called, or the time is up. */
 void event_reader_wait(const struct event_reader *g, uint64_t seen, unsigned timeout_ms);

@@ -15,13 +15,14 @@
 #include <sys/socket.h>
 #include <sys/uio.h>
 
-/* A message may have one fd. Room for a few more lets the receiver close them. */
+/* How many fds one receive can hold. A legal message has at most one, and the extra space lets the receiver detect and
+ * close surplus fds. */
 #define CHAN_CONTROL_FDS 4
 
 struct chan_queued {
     struct chan_queued *next;
     struct msg_header header;
-    int fd; /* owned, or -1 */
+    int fd; /* The queue's own copy of the attached fd, or -1. */
     unsigned char body[];
 };
 
@@ -31,8 +32,8 @@ struct chan {
     enum proc_role peer;
     uint32_t self_incarnation;
     enum msg_phase phase;
-    bool broken;     /* the peer violated the protocol */
-    bool send_ended; /* the peer is gone, but its last messages may not have been read yet */
+    bool broken;     /* The peer has violated the protocol. */
+    bool send_ended; /* Sending has failed for good, but the peer's last messages may still be unread. */
     size_t queue_cap_bytes;
     size_t queued_bytes;
     struct chan_queued *queue_head;
@@ -139,7 +140,8 @@ static void log_lost_fd(struct chan *c, const struct msg_spec *spec)
                  LOG_S("peer", proc_role_name(c->peer)), LOG_S("type", spec->name), LOG_E(-EMFILE));
 }
 
-/* Returns 0, -EAGAIN, OC_EFULL (out of memory), -EMFILE (too many fds in transit) or OC_ECLOSED. */
+/* Sends one message without queueing. Returns 0, -EAGAIN, OC_EFULL (out of memory), -EMFILE (too many fds in transit)
+ * or OC_ECLOSED. */
 static int send_now(struct chan *c, const struct msg_header *header, const void *body, int fd)
 {
     struct iovec iov[2] = {
@@ -179,7 +181,8 @@ static int send_now(struct chan *c, const struct msg_header *header, const void 
             LOG_ERROR("Cannot send to another process", LOG_S("peer", proc_role_name(c->peer)), LOG_E(-errno));
             break;
         }
-        /* A peer that is still alive must see the end, or it would wait for answers on a half-open channel. */
+        /* Shut down the sending side, so that a peer that is still alive sees the channel end instead of waiting for
+         * answers. */
         (void)shutdown(c->fd, SHUT_WR);
         c->send_ended = true;
         queue_drop_all(c);
@@ -196,7 +199,9 @@ static int queue_push(struct chan *c, const struct msg_header *header, const voi
     q->header = *header;
     q->fd = fd;
     memcpy(q->body, body, header->body_bytes);
-    /* A supervisor that was suspended pings before it has read its backlog. Only one PONG is ever due. */
+    /* A PONG is queued even beyond the cap. A supervisor that was suspended pings before it has read its backlog, and
+     * would kill the worker for a dropped PONG. The excess is bounded, because only one PING is outstanding at a
+     * time. */
     if (c->queued_bytes + queued_cost(q) > c->queue_cap_bytes && header->type != MSG_PONG) {
         free(q);
         return OC_EFULL;
@@ -241,7 +246,8 @@ int chan_send(struct chan *c, enum msg_type type, uint64_t request_id, const voi
     return rc;
 }
 
-/* Ignores errors: reading finds out when the peer is gone. */
+/* Sends queued messages until one fails. Errors are ignored here, because the receive path detects a peer that is
+ * gone. */
 static void flush_queue(struct chan *c)
 {
     while (c->queue_head != NULL && !c->send_ended) {
@@ -251,7 +257,8 @@ static void flush_queue(struct chan *c)
     }
 }
 
-/* Puts the first fd of a received message into *ret_fd (-1: none) and closes the others. Returns their number. */
+/* Stores the first fd of a received message in *ret_fd, or -1 if there is none, and closes any others. Returns the
+ * total number of fds received. */
 static size_t extract_fds(struct msghdr *msg, int *ret_fd)
 {
     size_t count = 0;
@@ -272,7 +279,8 @@ static size_t extract_fds(struct msghdr *msg, int *ret_fd)
     return count;
 }
 
-/* Receives one message and calls the handler. Returns 1, 0 if there is no message, or a negative code. */
+/* Receives one message and calls the handler. Returns 1 if a message was handled, 0 if none was waiting, or a negative
+ * code. */
 static int receive_one(struct chan *c, chan_handler_fn handler, void *ctx)
 {
     struct msg_header header = {0};
@@ -288,8 +296,8 @@ static int receive_one(struct chan *c, chan_handler_fn handler, void *ctx)
 
     do {
         n = recvmsg(c->fd, &msg, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
-        /* If the peer exits with unread messages, the socket reports one reset. The peer's own messages can still be
-         * read after that. */
+        /* If the peer exits with unread messages, one receive fails with ECONNRESET. The messages that the peer sent
+         * can still be read afterwards. */
     } while (n < 0 && (errno == EINTR || errno == ECONNRESET));
     if (n < 0) {
         if (errno == EAGAIN)

@@ -15,7 +15,7 @@
 
 struct ring_slot {
     size_t offset;
-    size_t bytes; /* a multiple of RING_STEP */
+    size_t bytes; /* The slot's size, which is a multiple of RING_STEP. */
     bool released;
 };
 
@@ -23,7 +23,7 @@ struct ring {
     uint8_t *base;
     size_t bytes;
     int fd;
-    /* A circular array of slots in the order of their reservation. */
+    /* A circular array of the slots, oldest first. It holds `count` slots, beginning at index `first`. */
     struct ring_slot *slots;
     size_t slots_cap;
     size_t first;
@@ -84,7 +84,8 @@ static bool grow_slots(struct ring *r)
     return true;
 }
 
-/* Finds free contiguous space behind the newest slot. */
+/* Finds `bytes` of contiguous free space after the newest slot, or else at the start of the ring. Returns false if
+ * neither place has enough. */
 static bool find_free_space(const struct ring *r, size_t bytes, size_t *ret_offset)
 {
     if (r->count == 0) {
@@ -94,7 +95,7 @@ static bool find_free_space(const struct ring *r, size_t bytes, size_t *ret_offs
     size_t oldest = slot_at(r, 0)->offset;
     size_t end = slot_at(r, r->count - 1)->offset + slot_at(r, r->count - 1)->bytes;
     *ret_offset = end;
-    if (end <= oldest) /* wrapped: the only free space is between the two */
+    if (end <= oldest) /* The slots have wrapped, so the only free space lies between the newest and the oldest. */
         return bytes <= oldest - end;
     if (bytes <= r->bytes - end)
         return true;
@@ -137,7 +138,7 @@ void ring_release(struct ring *r, uint64_t offset)
         r->first = (r->first + 1) % r->slots_cap;
         r->count--;
     }
-    /* Released slots at the end are free at once, too. */
+    /* Also reclaim released slots at the newest end, without waiting for the older slots. */
     while (r->count > 0 && slot_at(r, r->count - 1)->released)
         r->count--;
 }

@@ -9,7 +9,8 @@
 
 static void on_event(uv_poll_t *poll, int status, int events);
 
-/* Polls for what the channel wants. Calls uv_poll_start only for a change, because each call costs system calls. */
+/* Polls for writability only while the channel has queued messages. uv_poll_start is called only when the events
+ * change, because each call costs system calls. */
 static void update_events(struct chan_poll *p)
 {
     int wanted = UV_READABLE | ((chan_want(p->chan) & POLLOUT) != 0 ? UV_WRITABLE : 0);
@@ -22,7 +23,7 @@ static void on_event(uv_poll_t *poll, int status, int events)
     struct chan_poll *const p = poll->data;
     (void)events;
     if (status < 0)
-        p->events = 0; /* libuv has stopped polling */
+        p->events = 0; /* After an error, libuv has stopped polling, so update_events must restart it. */
     int rc = chan_step(p->chan, p->on_message, p->ctx);
     if (rc < 0 && rc != OC_ECLOSED)
         LOG_ERROR("The channel to another process failed", LOG_S("peer", p->peer), LOG_E(rc));

@@ -1,15 +1,16 @@
-/* A libuv loop in a sandbox. */
+/* Initializes a libuv event loop that works inside a worker's sandbox. */
 #ifndef OC_SHARED_LOOP_LOOP_INIT_H
 #define OC_SHARED_LOOP_LOOP_INIT_H
 
 #include <uv.h>
 
-/* libuv keeps a descriptor in reserve: it closes it to turn clients away when no other is free. It cannot open one in a
- * sandbox, so call this before sandbox_enter. Returns -1 on failure. */
+/* Opens the spare fd that libuv needs when the process runs out of fds: libuv closes the spare in order to accept and
+ * reject waiting clients. Call this before sandbox_enter, which forbids opening it. Returns the fd, or -1 on
+ * failure. */
 int loop_open_reserve(void);
 
-/* Like uv_loop_init. Call it in the sandbox: before, libuv would open an io_uring, which it could not use afterwards.
- */
+/* Calls uv_loop_init, and gives the loop the fd from loop_open_reserve. Call this after sandbox_enter. Otherwise libuv
+ * would set up an io_uring, which the sandbox would then deny. */
 int loop_init(uv_loop_t *loop, int reserve_fd);
 
 #endif

@@ -15,7 +15,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-/* Features of newer Landlock versions. The system's headers may be older than its kernel. */
+/* These constants of newer Landlock versions are defined here, because the build system's headers may be older than the
+ * running kernel. */
 #define ACCESS_TRUNCATE (UINT64_C(1) << 14)
 #define ACCESS_UNIX_SOCKET (UINT64_C(1) << 16)
 #define ACCESS_CONNECT (UINT64_C(1) << 1)
@@ -36,7 +37,7 @@ struct port_rule {
     uint64_t access, port;
 };
 
-/* What does not exist needs no rule. */
+/* Allows `access` to `path` and everything beneath it. A path that cannot be opened is skipped without an error. */
 static int allow_path(int ruleset, const char *path, int open_flags, uint64_t access)
 {
     struct landlock_path_beneath_attr rule = {.allowed_access = access};
@@ -54,7 +55,8 @@ static int allow_directory(int ruleset, const char *path, uint64_t access)
     return allow_path(ruleset, path, O_DIRECTORY, access);
 }
 
-/* The directory of the file which this one links to. If that is the root, only the file. */
+/* Resolves the symbolic links in `file`, and allows reading the directory that holds the target. If that directory is
+ * the root, only the target itself is allowed. */
 static int allow_link_target(int ruleset, const char *file)
 {
     char target[PATH_MAX];
@@ -65,8 +67,10 @@ static int allow_link_target(int ruleset, const char *file)
     return allow_directory(ruleset, dirname(target), READ);
 }
 
-/* Whole directories, because an edited file is usually a new one. What is secret there belongs to other users.
- * /etc/resolv.conf may link to a file below /run that does not exist yet. SUSE links its authorities to /var/lib. */
+/* Allows reading the system files for name resolution and TLS. The rules cover whole directories, because a Landlock
+ * rule is tied to an inode, and editing a file usually replaces it. File permissions still protect the secrets there,
+ * which belong to other users. /run is included because /etc/resolv.conf may link to a file there that does not exist
+ * yet. Link targets are included because SUSE keeps its CA certificates in /var/lib. */
 static int allow_system_files(int ruleset)
 {
     const char *const directories[] = {"/etc", "/usr", "/lib", "/lib64", "/run", SYSTEM_AUTHORITY_DIRECTORIES};
@@ -80,9 +84,9 @@ static int allow_system_files(int ruleset)
     return rc;
 }
 
-/* A rule holds for one directory, not for its name. A server makes its socket anew at each start, and systemd also the
- * directory of it. So the rule is for the directory above that, unless this is the root, or for the nearest that
- * exists. */
+/* Allows connecting to the Unix sockets near `socket_path`. A Landlock rule is tied to an inode, but a server recreates
+ * its socket at each start, and systemd also recreates the socket's directory. The rule is therefore placed on the
+ * parent of that directory, unless the parent is the root, or else on the nearest ancestor that exists. */
 static int allow_sockets_near(int ruleset, const char *socket_path)
 {
     char path[PATH_MAX];
@@ -95,7 +99,7 @@ static int allow_sockets_near(int ruleset, const char *socket_path)
     return allow_directory(ruleset, directory, ACCESS_UNIX_SOCKET);
 }
 
-/* Also where the socket, or its directory, links to. */
+/* Allows connecting to the Unix socket at `socket_path`, also if the socket or its directory is a symbolic link. */
 static int allow_unix_socket(int ruleset, const char *socket_path)
 {
     char path[PATH_MAX], target[PATH_MAX];
@@ -114,7 +118,8 @@ static int allow_port(int ruleset, uint16_t port)
     return syscall(SYS_landlock_add_rule, ruleset, RULE_PORT, &rule, 0) < 0 ? -errno : 0;
 }
 
-/* What is handled here and has no rule is denied. */
+/* Returns the kinds of access that Landlock should restrict at this ABI version. Landlock denies each "handled" kind
+ * unless a rule allows it, and leaves all other kinds unrestricted. */
 static struct ruleset find_handled(int abi, const struct sandbox_limits *limits)
 {
     struct ruleset handled = {
@@ -124,7 +129,8 @@ static struct ruleset find_handled(int abi, const struct sandbox_limits *limits)
     };
     if (abi >= KERNEL_LANDLOCK_TRUNCATE)
         handled.files |= ACCESS_TRUNCATE;
-    if (abi >= KERNEL_LANDLOCK_UNIX_SOCKETS && limits->socket_count > 0) /* otherwise, seccomp allows none */
+    /* Without any sockets, seccomp already forbids creating one. */
+    if (abi >= KERNEL_LANDLOCK_UNIX_SOCKETS && limits->socket_count > 0)
         handled.files |= ACCESS_UNIX_SOCKET;
     if (abi >= KERNEL_LANDLOCK_PORTS && limits->port_count > 0)
         handled.network = ACCESS_CONNECT;
@@ -139,12 +145,12 @@ int sandbox_limit_files_and_ports(const struct sandbox_limits *limits)
     if (abi < 0)
         return abi;
     const struct ruleset handled = find_handled(abi, limits);
-    /* An older kernel accepts the longer struct, because its new fields are zero. */
+    /* An older kernel accepts this longer struct, because the fields that it does not support are zero. */
     int fd = (int)syscall(SYS_landlock_create_ruleset, &handled, sizeof handled, 0);
     int rc = fd < 0 ? -errno : 0;
 #ifdef __SANITIZE_ADDRESS__
     if (rc == 0)
-        rc = allow_directory(fd, "/proc", READ); /* sanitizers read about their process */
+        rc = allow_directory(fd, "/proc", READ); /* The sanitizers read /proc/self. */
 #endif
     if (rc == 0 && limits->reads_system)
         rc = allow_system_files(fd);

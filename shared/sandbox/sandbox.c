@@ -1,4 +1,4 @@
-/* Derives the limits from the needs, and sets them (see sandbox.h). */
+/* Translates a worker's needs into limits, and applies them with Landlock and seccomp (see sandbox.h). */
 #include "shared/sandbox/sandbox.h"
 
 #include "shared/base/log.h"
@@ -39,15 +39,17 @@ static struct sandbox_limits find_limits(const struct sandbox_needs *needs)
         limits.connects = true;
         limits.reads_system |= sandbox_url_needs_files(url, &limits.ports[limits.port_count++]);
     }
+    /* DNS falls back to TCP for answers that do not fit into a datagram. */
     if (limits.reads_system && limits.port_count > 0)
-        limits.ports[limits.port_count++] = DNS_PORT; /* for answers that do not fit into a datagram */
+        limits.ports[limits.port_count++] = DNS_PORT;
     return limits;
 }
 
 void sandbox_enter(const struct sandbox_needs *needs)
 {
     const struct sandbox_limits limits = find_limits(needs);
-    (void)prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); /* the kernel demands it for the rest */
+    /* Landlock and seccomp both require this of an unprivileged process. */
+    (void)prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
     int rc = sandbox_limit_files_and_ports(&limits);
     if (rc < 0 && kernel_find_landlock() > 0)
         LOG_WARN("This process can open all files of its user, because Landlock does not work here", LOG_E(rc));

@@ -1,5 +1,6 @@
-/* Limits the system calls of this process with seccomp. A call that is not on its lists fails with ENOSYS, as on an
- * older kernel: a newer C library then takes its older way, where EPERM would end the process. */
+/* Limits the system calls of this process with seccomp. A call that is not on the allowlists fails with ENOSYS, as it
+ * would on an older kernel. A newer C library then falls back to an older call, whereas it would treat EPERM as
+ * fatal. */
 #include "shared/sandbox/sandbox_internal.h"
 
 #include <errno.h>
@@ -11,9 +12,10 @@
 #include <unistd.h>
 
 #define CALL(name) SCMP_SYS(name)
-#define SOCKET_TYPE_BITS 0xf /* without SOCK_CLOEXEC and SOCK_NONBLOCK */
+#define SOCKET_TYPE_BITS 0xf /* The mask that removes SOCK_CLOEXEC and SOCK_NONBLOCK from a socket type. */
 
-/* Memory, threads, time, and descriptors that are open. Getting information about a file is harmless. */
+/* The calls that every worker may make: memory, threads, time, and I/O on open descriptors. The stat calls are
+ * included, because reading a file's metadata is harmless. */
 /* clang-format off */
 static const int for_all[] = {
     CALL(brk), CALL(mmap), CALL(munmap), CALL(mprotect), CALL(mremap), CALL(madvise), CALL(memfd_create),
@@ -37,13 +39,14 @@ static const int for_all[] = {
 /* clang-format on */
 static const int to_serve[] = {CALL(listen), CALL(accept), CALL(accept4)};
 static const int to_connect[] = {CALL(connect)};
-/* bind: the look-up of a name asks the kernel for our addresses. */
+/* The calls for reading files. bind is included because getaddrinfo binds a netlink socket to list the local
+ * addresses. */
 static const int to_open_files[] = {CALL(open),     CALL(openat),     CALL(access),  CALL(faccessat), CALL(faccessat2),
                                     CALL(readlink), CALL(readlinkat), CALL(fstatfs), CALL(statfs),    CALL(bind)};
 static const int to_store_files[] = {CALL(mkdir),    CALL(mkdirat),   CALL(unlink), CALL(unlinkat),  CALL(rename),
                                      CALL(renameat), CALL(renameat2), CALL(fsync),  CALL(fdatasync), CALL(flock)};
 
-/* Calls that are allowed if the bits of `mask` in argument `index` equal `value`. */
+/* A system call that is allowed only if argument `index`, masked with `mask`, equals `value`. */
 struct checked_call {
     int number;
     unsigned index;
@@ -54,7 +57,7 @@ static int allow_calls(scmp_filter_ctx filter, const int *calls, size_t count)
 {
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < count; i++)
-        if (calls[i] >= 0) /* else this processor has no such call */
+        if (calls[i] >= 0) /* A negative number means that this architecture has no such call. */
             rc = seccomp_rule_add(filter, SCMP_ACT_ALLOW, calls[i], 0);
     return rc;
 }
@@ -66,7 +69,7 @@ static int allow_checked(scmp_filter_ctx filter, const struct checked_call *call
     return seccomp_rule_add_array(filter, SCMP_ACT_ALLOW, call->number, 1, &check);
 }
 
-/* socket and socketpair, for one family and type. */
+/* Allows the system call `number`, which is socket or socketpair, for one address family and socket type. */
 static int allow_socket(scmp_filter_ctx filter, int number, int family, int type)
 {
     const struct scmp_arg_cmp checks[] = {
@@ -76,7 +79,8 @@ static int allow_socket(scmp_filter_ctx filter, int number, int family, int type
     return seccomp_rule_add_array(filter, SCMP_ACT_ALLOW, number, 2, checks);
 }
 
-/* Datagrams are for the look-up of names only, because Landlock does not limit where they go. */
+/* Allows IPv4 and IPv6 sockets. UDP is allowed only for workers that resolve host names, because Landlock cannot limit
+ * where datagrams go. */
 static int allow_internet(scmp_filter_ctx filter, bool has_datagrams)
 {
     static const int families[] = {AF_INET, AF_INET6};
@@ -89,8 +93,9 @@ static int allow_internet(scmp_filter_ctx filter, bool has_datagrams)
     return rc;
 }
 
-/* Allows the options whose number differs from SO_LINGER in one of its bits. To close a socket that lingers can take
- * for ever, and a worker could send one to the supervisor. */
+/* Allows setsockopt for every option except SO_LINGER. A compromised worker could pass a lingering socket to the
+ * supervisor, which would block indefinitely when closing it. Each rule allows the option numbers that differ from
+ * SO_LINGER in one particular bit. */
 static int allow_socket_options(scmp_filter_ctx filter)
 {
     int rc = 0;
@@ -103,9 +108,9 @@ static int add_rules(scmp_filter_ctx filter, const struct sandbox_limits *limits
 {
     const uint64_t exactly = UINT32_MAX;
     const struct checked_call checked[] = {
-        {CALL(clone), 0, CLONE_THREAD, CLONE_THREAD}, /* threads, but no processes */
+        {CALL(clone), 0, CLONE_THREAD, CLONE_THREAD}, /* Threads may be created, but processes may not. */
         {CALL(tgkill), 0, exactly, (uint64_t)getpid()},
-        {CALL(prlimit64), 2, UINT64_MAX, 0}, /* read limits */
+        {CALL(prlimit64), 2, UINT64_MAX, 0}, /* Resource limits may be read, but not changed. */
         {CALL(ioctl), 1, exactly, FIONBIO},
         {CALL(ioctl), 1, exactly, FIONREAD},
         {CALL(prctl), 0, exactly, PR_SET_NAME},
@@ -116,7 +121,7 @@ static int add_rules(scmp_filter_ctx filter, const struct sandbox_limits *limits
         rc = allow_checked(filter, &checked[i]);
     if (rc == 0)
         rc = allow_socket_options(filter);
-    if (rc == 0) /* a pair for datagrams could send them to any local server */
+    if (rc == 0) /* Only stream pairs are allowed, because a datagram socket could send to any local server. */
         rc = allow_socket(filter, CALL(socketpair), AF_UNIX, SOCK_STREAM);
     if (rc == 0 && limits->connects)
         rc = allow_internet(filter, limits->reads_system);
@@ -138,7 +143,7 @@ static int add_rules(scmp_filter_ctx filter, const struct sandbox_limits *limits
 int sandbox_limit_system_calls(const struct sandbox_limits *limits)
 {
 #ifdef __SANITIZE_ADDRESS__
-    (void)limits; /* sanitizers need more calls, and change them with each compiler */
+    (void)limits; /* Sanitizer builds skip seccomp, because the calls that they need vary with the compiler. */
     return 0;
 #endif
     scmp_filter_ctx filter = seccomp_init(SCMP_ACT_ERRNO(ENOSYS));

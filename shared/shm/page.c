@@ -11,7 +11,8 @@
 #include <string.h>
 
 #define PAGE_MAGIC UINT64_C(0x6f70636f70616765)
-/* A write takes microseconds. A reader spins at first, then yields to a writer that may be preempted, then gives up. */
+/* A write takes microseconds, so a reader first spins for PAGE_READ_SPINS tries. It then yields the CPU before each
+ * further try, in case the writer was preempted, and fails after PAGE_READ_TRIES. */
 #define PAGE_READ_SPINS 50
 #define PAGE_READ_TRIES 250
 #define PAGE_USAGE_EVERY_NS UINT64_C(1000000000)
@@ -22,8 +23,8 @@ struct page_shared {
     uint64_t body_bytes;
     uint32_t owner;
     uint32_t incarnation;
-    _Atomic uint64_t heartbeat_ns; /* 0 = none yet */
-    _Atomic uint64_t sequence;     /* odd while being written; 0 = never published */
+    _Atomic uint64_t heartbeat_ns; /* The monotonic time of the last heartbeat, or 0 before the first. */
+    _Atomic uint64_t sequence;     /* The seqlock: odd during a write, and 0 if the body was never published. */
     _Atomic uint64_t usage[PAGE_USAGE_WORDS];
     _Atomic uint64_t body[];
 };
@@ -68,7 +69,7 @@ struct page_writer *page_create(enum proc_role owner, uint32_t incarnation, size
     w->shared->body_bytes = body_bytes;
     w->shared->owner = owner;
     w->shared->incarnation = incarnation;
-    publish_usage(w); /* also opens what it reads, before there is a sandbox */
+    publish_usage(w); /* This first call also opens the /proc files, which the sandbox would deny later. */
     return w;
 }
 
@@ -152,7 +153,8 @@ static int read_body(const struct page_reader *r, void *ret_body, size_t len, in
 {
     const struct page_shared *s = r->shared;
     unsigned char *dst = ret_body;
-    /* Check against the mapped size. A broken writer could change body_bytes at any time. */
+    /* Check `len` against the size of the mapping, because a faulty writer could change the shared body_bytes at any
+     * time. */
     if (len % 8 != 0 || len > r->map_bytes - sizeof *s)
         return OC_ERANGE;
     for (int try = 0; try < tries; try++) {

@@ -1,15 +1,16 @@
-/* Durations that the supervisor counts in its shared page. rpcd turns them into Prometheus histograms. */
+/* Histograms of durations in the supervisor's shared page. rpcd exports them as Prometheus histograms. */
 #ifndef OC_SHARED_SHM_PAGE_HISTOGRAM_H
 #define OC_SHARED_SHM_PAGE_HISTOGRAM_H
 
 #include <stdint.h>
 
-/* Upper bounds in seconds: the default buckets of Prometheus clients. */
+/* The buckets' upper bounds in seconds, which are the defaults of the Prometheus client libraries. */
 #define PAGE_BUCKET_BOUNDS .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10
 #define PAGE_BUCKET_COUNT 11
 
 struct page_histogram {
-    uint64_t counts[PAGE_BUCKET_COUNT + 1]; /* not cumulative; the last: above all bounds */
+    /* The count of each bucket, not cumulative. The last bucket is above all bounds. */
+    uint64_t counts[PAGE_BUCKET_COUNT + 1];
     uint64_t sum_us;
 };
 

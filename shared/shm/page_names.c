@@ -1,3 +1,4 @@
+/* The names of the lifecycle states that the supervisor's shared page contains. */
 #include "shared/shm/page_contents.h"
 
 #include <stddef.h>

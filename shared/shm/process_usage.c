@@ -14,7 +14,8 @@
 #include <time.h>
 #include <unistd.h>
 
-/* Keeps the directory open, because a process in a sandbox cannot open it again. */
+/* Returns the number of this process's open fds. /proc/self/fd stays open between calls, because a sandboxed process
+ * cannot open it again. */
 static uint64_t count_own_fds(void)
 {
     static DIR *dir;
@@ -24,7 +25,7 @@ static uint64_t count_own_fds(void)
         dir = opendir("/proc/self/fd");
     if (dir == NULL)
         return 0;
-    if (fstat(dirfd(dir), &st) == 0 && st.st_size > 0) /* since Linux 6.2, this is the count */
+    if (fstat(dirfd(dir), &st) == 0 && st.st_size > 0) /* Since Linux 6.2, the directory's size is the number of fds. */
         return (uint64_t)st.st_size;
     rewinddir(dir);
     for (const struct dirent *e; (e = readdir(dir)) != NULL;)
@@ -33,7 +34,8 @@ static uint64_t count_own_fds(void)
     return count;
 }
 
-/* Reads /proc/PID/stat. Keeps the file of this process (0) open, for the same reason. */
+/* Reads /proc/PID/stat, or /proc/self/stat if `pid` is 0. The latter stays open between calls, because a sandboxed
+ * process cannot open it again. */
 static ssize_t read_stat(pid_t pid, char *ret, size_t size)
 {
     static int own_fd = -1;
@@ -51,7 +53,7 @@ static ssize_t read_stat(pid_t pid, char *ret, size_t size)
     return n > 0 ? n : -EIO;
 }
 
-/* Reads the n-th field after the process name; 0 if there are fewer. */
+/* Returns the n-th field after the process name in a line of /proc/PID/stat, or 0 if the line has fewer fields. */
 static uint64_t field_u64(const char *fields, unsigned n)
 {
     for (; n > 0 && fields != NULL; n--)
@@ -59,7 +61,8 @@ static uint64_t field_u64(const char *fields, unsigned n)
     return fields != NULL ? strtoull(fields + 1, NULL, 10) : 0;
 }
 
-/* When the machine started, in Unix time. The value is cached, so that start times do not vary between calls. */
+/* Returns the machine's boot time in Unix seconds. The value is cached, so that the start times derived from it do not
+ * vary between calls. */
 static uint64_t boot_seconds(void)
 {
     static uint64_t cached;

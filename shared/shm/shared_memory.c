@@ -15,7 +15,8 @@ void *shared_memory_create(const char *name, size_t bytes, int *ret_fd)
     void *at = MAP_FAILED;
     int rc = fd < 0 ? fd : 0;
     if (rc == 0) {
-        /* Map before allocating: mmap fails at once if the machine does not have that much memory. */
+        /* Map the file before allocating its pages, because mmap fails immediately if the machine does not have that
+         * much memory. */
         at = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
         rc = at == MAP_FAILED ? -errno : -posix_fallocate(fd, 0, (off_t)bytes);
     }

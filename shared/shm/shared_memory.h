@@ -1,5 +1,5 @@
-/* Memory that one process writes and others read. Seals prevent changes of its size, and all writes except through the
- * creator's mapping. */
+/* Shared memory that one process writes and others read. File seals prevent any change of its size, and all writes
+ * except through the creator's mapping. */
 #ifndef OC_SHARED_SHM_SHARED_MEMORY_H
 #define OC_SHARED_SHM_SHARED_MEMORY_H
 
@@ -9,10 +9,11 @@
  * mapping and *ret_fd, which is for the readers. Returns NULL on failure, with errno set. */
 void *shared_memory_create(const char *name, size_t bytes, int *ret_fd);
 
-/* Maps memory that another process created with the same size. Borrows fd. Returns NULL on failure, with errno set. */
+/* Maps another process's shared memory read-only, after checking its seals and that its size is `bytes`. `fd` is
+ * borrowed. Returns NULL on failure, with errno set. */
 const void *shared_memory_open(int fd, size_t bytes);
 
-/* Accepts NULL. */
+/* Unmaps memory that one of the functions above returned. Accepts NULL. */
 void shared_memory_unmap(const void *at, size_t bytes);
 
 #endif

@@ -1,4 +1,4 @@
-/* This is the only file that is compiled again when the build stamp changes. */
+/* Defines the build ID in a file of its own, so that only this file is recompiled when the build stamp changes. */
 #include "shared/worker/worker.h"
 
 const char *build_id(void)

@@ -1,4 +1,5 @@
-/* The signal handler must not allocate memory or use stdio. */
+/* Writes the crash report from a signal handler, and therefore neither allocates memory nor uses stdio (see
+ * crash.h). */
 #include "shared/worker/crash.h"
 
 #include <execinfo.h>
@@ -11,7 +12,7 @@
 #include <unistd.h>
 
 #define FRAMES_MAX 32
-#define FRAMES_OWN 1 /* of the handler itself */
+#define FRAMES_OWN 1 /* The number of frames that belong to the signal handler, which the report omits. */
 #define FRAMES_SHOWN 10
 #define STACK_BYTES ((size_t)64 << 10)
 
@@ -20,12 +21,12 @@ struct line {
     size_t len;
 };
 
-/* The linker defines these: the start of the mapped executable and the end of its code. */
+/* The linker defines these two symbols: the start of the mapped executable and the end of its code. */
 extern const char __ehdr_start[];
 extern const char etext[];
 
 static const char *crash_build = "";
-/* After a stack overflow the normal stack cannot be used. */
+/* The handler runs on this separate stack, because the normal stack is unusable after a stack overflow. */
 static char crash_stack[STACK_BYTES];
 
 static void add(struct line *l, const char *text)
@@ -51,7 +52,8 @@ static bool is_ours(const void *frame)
     return (uintptr_t)frame >= (uintptr_t)__ehdr_start && (uintptr_t)frame < (uintptr_t)etext;
 }
 
-/* Writes offsets into the executable, as addr2line needs them. "?" stands for one or more frames of libraries. */
+/* Appends the backtrace as offsets into the executable, which addr2line accepts. A "?" stands for one or more frames in
+ * shared libraries. */
 static void add_frames(struct line *l, void *const *frames, int count)
 {
     bool was_ours = true;
@@ -88,7 +90,7 @@ static void on_crash(int number, siginfo_t *info, void *context)
     l.at[l.len++] = '\n';
     ssize_t n = write(STDERR_FILENO, l.at, l.len);
     (void)n;
-    (void)raise(number); /* ends the process, because SA_RESETHAND has removed the handler */
+    (void)raise(number); /* This ends the process, because SA_RESETHAND has restored the default action. */
 }
 
 void crash_install(const char *build)
@@ -98,7 +100,7 @@ void crash_install(const char *build)
     struct sigaction action, old;
     void *frame;
     crash_build = build;
-    /* The first call to backtrace loads a library, which must not happen in the handler. */
+    /* Call backtrace once now, because its first call loads a library, which is unsafe in a signal handler. */
     (void)backtrace(&frame, 1);
     (void)sigaltstack(&stack, NULL);
     memset(&action, 0, sizeof action);

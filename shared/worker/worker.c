@@ -20,7 +20,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* The limit for messages that wait until the supervisor reads them. */
+/* The most bytes of messages that a worker queues while the supervisor is not reading them. */
 #define WORKER_QUEUE_CAP_BYTES ((size_t)256 << 10)
 
 __attribute__((format(printf, 3, 4))) static int fail(enum proc_role role, enum worker_exit code, const char *fmt, ...)
@@ -34,7 +34,8 @@ __attribute__((format(printf, 3, 4))) static int fail(enum proc_role role, enum 
     return (int)code;
 }
 
-/* Ctrl-C and service managers signal all processes. Only the supervisor may stop workers, with DRAIN or SIGKILL. */
+/* Workers ignore stop signals, because Ctrl-C and service managers send them to all processes at once. Only the
+ * supervisor may stop a worker, with DRAIN or SIGKILL, so that the shutdown keeps its order. */
 static void ignore_signals(void)
 {
     static const int ignored[] = {SIGPIPE, SIGINT, SIGTERM, SIGHUP};
@@ -42,7 +43,8 @@ static void ignore_signals(void)
         (void)signal(ignored[i], SIG_IGN);
 }
 
-/* The usual soft limit of 1,024 exists for programs that use select(). No worker does. */
+/* Raises the soft limit of open files to the hard limit, and returns the limit in effect. The usual soft limit of 1,024
+ * only protects programs that use select(), which no worker does. */
 static uint64_t raise_descriptor_limit(void)
 {
     struct rlimit files = {0};
@@ -58,7 +60,8 @@ static bool is_seqpacket_socket(int fd)
     return getsockopt(fd, SOL_SOCKET, SO_TYPE, &type, &len) == 0 && type == SOCK_SEQPACKET;
 }
 
-/* Checks the build before the other fields, because their meaning depends on it. */
+/* Reads and validates the configuration on fd 4. The build ID is checked before the role and size, because another
+ * build may lay the struct out differently. Returns 0 or an exit code. */
 static int read_config(enum proc_role role, void *ret_config, size_t config_bytes)
 {
     struct config_common common;
@@ -99,7 +102,7 @@ static void start_logging(const struct config_common *common)
     };
     struct stat st;
     log_init(&options);
-    /* Do not block when the supervisor does not read the pipe: lines are dropped and counted instead. */
+    /* Make the log pipe non-blocking, so that lines are dropped and counted if the supervisor stops reading. */
     if (fstat(STDOUT_FILENO, &st) == 0 && S_ISFIFO(st.st_mode))
         (void)fd_set_nonblocking(STDOUT_FILENO);
 }
@@ -139,7 +142,7 @@ int worker_open(struct worker *w, enum proc_role role, void *ret_config, size_t 
     if (role != ROLE_CONSENSUS)
         memory_raise_oom_score();
     memory_forbid_dumps();
-    /* The kernel cuts process names at 15 characters, so use a short one. */
+    /* The process is named "oc-ROLE", because the kernel truncates names to 15 characters. */
     snprintf(thread_name, sizeof thread_name, "oc-%s", proc_role_name(role));
     (void)prctl(PR_SET_NAME, thread_name);
 

@@ -1,6 +1,6 @@
-/* The common part of all workers. The supervisor starts a worker with the control channel as fd 3 and the configuration
- * as fd 4. The worker calls worker_open, then chan_step(w.sup, …) in its own event loop. On MSG_START it prepares its
- * work and calls worker_ready. */
+/* The startup code and control protocol that all workers share. The supervisor starts a worker with the control channel
+ * as fd 3 and the configuration as fd 4. The worker calls worker_open, and then chan_step(w.sup, …) from its own event
+ * loop. On MSG_START, the worker prepares its work and calls worker_ready. */
 #ifndef OC_SHARED_WORKER_WORKER_H
 #define OC_SHARED_WORKER_WORKER_H
 
@@ -13,9 +13,10 @@
 
 #define WORKER_FD_CONTROL 3
 #define WORKER_FD_CONFIG 4
-#define WORKER_FD_CERTIFICATES 5 /* only consensus, with TLS */
+#define WORKER_FD_CERTIFICATES 5 /* Only consensus receives this fd, and only with mTLS. */
 
-/* Exit codes. The supervisor does not restart a worker after 77 to 79, because that cannot help. */
+/* The workers' exit codes. The supervisor does not restart a worker after codes 77 to 79, because a restart cannot fix
+ * those failures. */
 enum worker_exit {
     WORKER_EXIT_OK = 0,
     WORKER_EXIT_INTERNAL = 70,
@@ -32,29 +33,33 @@ struct worker {
     struct page_writer *page;
     bool draining;
     uint64_t drain_deadline_ns;
-    uint64_t descriptor_limit; /* the soft limit, which worker_open has raised as far as possible */
+    uint64_t descriptor_limit; /* The soft limit of open files, after worker_open has raised it to the hard limit. */
     size_t config_bytes;
-    /* Optional; set both after worker_open. Gets new settings: the struct of this role, valid only during the call.
-     * Returns 0, or a negative code with a message of at most TEXT_SIZE bytes, and has then changed nothing. */
+    /* An optional callback for reloads, which the worker sets, with `ctx`, after worker_open. `config` is the
+     * configuration struct of this worker's role, and is valid only during the call. The callback returns 0, or changes
+     * nothing and returns a negative code with a message of at most TEXT_SIZE bytes in `ret_error`. */
     int (*apply_settings)(void *ctx, const void *config, char *ret_error);
     void *ctx;
 };
 
-/* All executables of a build have the same id. */
+/* Returns the build ID, which is the same in all executables of one build. */
 const char *build_id(void);
 
-/* Reads the configuration, sets up logging, the shared page and the channel, and sends HELLO. config_bytes: the size of
- * the struct for this role. Returns 0, or an exit code (enum worker_exit) after it has printed the reason. */
+/* Reads the configuration into *ret_config, sets up logging, the shared page and the control channel, and sends HELLO.
+ * `config_bytes` is the size of this role's configuration struct. Returns 0, or prints the reason and returns an exit
+ * code (enum worker_exit). */
 int worker_open(struct worker *w, enum proc_role role, void *ret_config, size_t config_bytes, size_t page_body_bytes);
 void worker_close(struct worker *w);
 
-/* For op-conductor --check, which starts a worker with this argument and without a channel. The worker only judges its
- * configuration, logs what it finds, and exits. Returns like worker_open. */
+/* op-conductor --check starts a worker with this argument and without a control channel. The worker reads its
+ * configuration with worker_open_for_check, which returns 0 or an exit code. It then validates the configuration, logs
+ * any problem, and exits. */
 #define WORKER_CHECK_ARGUMENT "--check"
 int worker_open_for_check(enum proc_role role, void *ret_config, size_t config_bytes);
 
-/* Must be called first for each message from the supervisor. Returns 1 if it has handled the message (PING, DRAIN,
- * SETTINGS), 0 if the worker must handle it (START, among others), or a negative code to end the channel. */
+/* The worker must pass every message from the supervisor to this function first. Returns 1 if the message has been
+ * handled (PING, DRAIN, SETTINGS), 0 if the worker must handle it (START, among others), or a negative code to end the
+ * channel. */
 int worker_handle(struct worker *w, const struct chan_msg *msg);
 
 /* Tells the supervisor that the worker is ready. Returns 0 or a negative code. */

@@ -14,14 +14,16 @@ static int check_op_node(struct options *opts, char *const envp[], char *error, 
 {
     static struct op_node op_node;
     const struct role_user unchanged = {.is_dedicated = false};
-    if (role_users_is_for_op_node(opts->node_user)) /* before the first installation, it does not exist */
+    /* The packaged user does not exist before the first installation. */
+    if (role_users_is_for_op_node(opts->node_user))
         opts->node_user[0] = '\0';
     int rc = op_node_init(&op_node, opts, &unchanged, envp, "", error, error_size);
     op_node_free(&op_node);
     return rc;
 }
 
-/* In the order of a start. Users are left out: they depend on who starts op-conductor, not on the settings. */
+/* Runs the checks in the same order as a real startup. The processes' users are not checked, because they depend on who
+ * starts op-conductor and not on the settings. */
 static int check_setup(struct options *opts, char *const envp[], char *error, size_t error_size)
 {
     static const struct role_users unchanged;
@@ -53,7 +55,8 @@ int check_run(struct options *opts, const struct config_file *config, const stru
 {
     char error[2 * CONFIG_PATH_SIZE] = "";
     log_init_plain();
-    options_log_warnings(opts); /* also before an error: a misspelt variable may be its cause */
+    /* Log the warnings even if there is an error, which a misspelt variable may have caused. */
+    options_log_warnings(opts);
     if (report->outcome != OPTIONS_RUN) {
         LOG_CRIT(options_error_cause(report));
         return EXIT_FAILURE;

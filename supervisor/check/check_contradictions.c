@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define OP_NODE_METRICS_PORT 7300 /* its default, and ours */
+#define OP_NODE_METRICS_PORT 7300 /* The default of both op-node and op-conductor. */
 
 static bool is_same_server(const char *a_url, const char *b_url)
 {
@@ -56,7 +56,7 @@ static void warn_about_switches(const struct options *o, char *const envp[])
                      LOG_S("variable", switches[i].variable), LOG_S("value", switches[i].wrong ? "true" : "false"));
 }
 
-/* Returns 0 if op-node's setting is absent or no number. */
+/* Returns the port that a setting of the managed op-node names, or 0 if the setting is absent or not a number. */
 static uint64_t find_node_port(const struct options *o, char *const envp[], const char *flag, const char *variable)
 {
     const char *text = options_find_node_setting(o, envp, flag, variable);
@@ -85,8 +85,9 @@ static void warn_about_clients(const struct options *o, char *const envp[])
         LOG_WARN("The conductor and op-node have the same --metrics.port", LOG_U("port", o->metrics_port));
 }
 
-/* The secrets may differ if op-node uses another endpoint, such as rollup-boost. healthd tries the secret at startup.
- */
+/* Returns whether op-node and the conductor have different JWT secrets for the same Engine API. Different secrets are
+ * valid if op-node uses another endpoint, such as rollup-boost; healthd tests the conductor's secret at startup in any
+ * case. */
 static bool has_wrong_engine_secret(const struct options *o, char *const envp[])
 {
     const char *url = options_find_node_setting(o, envp, "l2", "OP_NODE_L2_ENGINE_RPC");

@@ -1,4 +1,5 @@
-/* The supervisor has no OpenSSL and looks up no names, so the workers judge what needs them. */
+/* Runs a worker with --check to validate its own configuration. The supervisor cannot validate certificates or host
+ * names itself, because it links no OpenSSL and resolves no names. */
 #include "supervisor/check/check.h"
 
 #include "shared/base/err.h"
@@ -13,9 +14,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define ANSWER_MS 60000 /* a name server may be slow */
+#define ANSWER_MS 60000 /* The limit is long, because a name server may be slow. */
 
-/* `end_fd` reads a pipe that only the worker holds open. */
+/* Waits for the worker to exit, and returns 0 if it succeeded. `end_fd` is the read end of a pipe whose only writer is
+ * the worker, so it becomes readable when the worker exits. */
 static int await(const struct spawned *worker, const char *path, int end_fd, char *error, size_t error_size)
 {
     struct spawn_failure failure;
@@ -41,7 +43,7 @@ int check_in_worker(struct workers *workers, enum proc_role role, char *error, s
     struct spawn_spec spec = {.fds = {STDIN_FILENO, STDERR_FILENO, STDERR_FILENO}};
     struct spawned worker = {.pidfd = -1, .status_fd = -1};
     int end[2] = {-1, -1}, config_fd = -1;
-    (void)signal(SIGCHLD, SIG_DFL); /* if our parent ignored it, the exit code would be lost */
+    (void)signal(SIGCHLD, SIG_DFL); /* With an inherited SIG_IGN, the kernel would discard the worker's exit code. */
     snprintf(error, error_size, "cannot ask %s: out of processes or file descriptors", proc_role_name(role));
     int rc = pipe2(end, O_CLOEXEC) < 0 ? -errno : 0;
     if (rc == 0)

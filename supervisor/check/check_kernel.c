@@ -17,7 +17,8 @@ static const char *landlock_advice(int rc)
            "system calls";
 }
 
-/* No warning: most kernels in use lack one of these. */
+/* Logs the Landlock features that this kernel lacks. The level is only INFO, because most kernels in use lack at least
+ * one. */
 static void log_older_landlock(int version, const char *kernel)
 {
     static const struct {

@@ -1,10 +1,12 @@
-/* Looks at the start whether the kernel has what op-conductor needs, and what protects it. */
+/* Checks at startup that the kernel has pidfds, which op-conductor requires, and Landlock and seccomp, which sandbox
+ * the workers. */
 #ifndef OC_SUPERVISOR_CHECK_CHECK_KERNEL_H
 #define OC_SUPERVISOR_CHECK_CHECK_KERNEL_H
 
 #include <stddef.h>
 
-/* Logs each protection that is missing. Returns 0, or -errno with a message in `error` if op-conductor cannot run. */
+/* Logs each missing sandbox feature. Returns 0, or -errno with a message in `error` if op-conductor cannot run on this
+ * kernel. */
 int kernel_check(char *error, size_t error_size);
 
 #endif

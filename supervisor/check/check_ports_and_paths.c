@@ -1,4 +1,5 @@
-/* Looks at the addresses and paths that a start would take, without taking them. */
+/* Checks the listen addresses, ports and paths that op-conductor would use, without listening on or creating any of
+ * them. */
 #include "supervisor/check/check.h"
 
 #include "shared/base/err.h"
@@ -19,7 +20,7 @@ struct listener {
     const char *host_flag, *port_flag, *host;
     uint32_t port;
     bool is_used;
-    bool may_be_name; /* its worker checks the host */
+    bool may_be_name; /* The host may be a DNS name, which the worker validates instead. */
 };
 
 static const char *numeric(const char *host)
@@ -55,7 +56,8 @@ static bool collide(const struct listener *a, const struct listener *b)
            (is_wildcard(a->host) || is_wildcard(b->host) || strcmp(numeric(a->host), numeric(b->host)) == 0);
 }
 
-/* The RPC ports of the conductor and of op-geth both default to 8545. */
+/* Fails if the URL of op-node or the execution client points at the conductor's own listener `l`. That mistake is easy
+ * to make, because the RPC ports of the conductor and of op-geth both default to 8545. */
 static int check_endpoints(const struct options *o, const struct listener *l, char *error, size_t error_size)
 {
     const char *const endpoints[][2] = {
@@ -102,7 +104,8 @@ static int check_listeners(const struct options *o, char *error, size_t error_si
     return 0;
 }
 
-/* A directory that is missing is no mistake: a start or the service manager creates it. */
+/* Fails if `path` exists with a file type other than `type`. A missing path is valid, because startup or the service
+ * manager creates it. */
 static int check_type(const char *flag, const char *path, mode_t type, char *error, size_t error_size)
 {
     struct stat st;

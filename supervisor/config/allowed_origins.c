@@ -1,4 +1,4 @@
-/* Reads --rpc.allowed-origins. */
+/* Parses --rpc.allowed-origins, the list of browser origins that may call the RPC (CORS). */
 #include "supervisor/config/options_internal.h"
 
 #include "shared/base/err.h"
@@ -9,7 +9,8 @@
 
 #define HOST_PORT_CHARACTERS "abcdefghijklmnopqrstuvwxyz0123456789.-_:[]"
 
-/* Brings an origin into the form that browsers send. Returns false if it is none. */
+/* Converts an origin in place to the form that browsers send: lower case, without a default port or a final slash.
+ * Returns false if the text is not a valid origin. */
 static bool normalise(char *origin)
 {
     for (char *c = origin; *c != '\0'; c++)

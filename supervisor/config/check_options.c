@@ -15,9 +15,9 @@
 #define RAFT_TIMEOUT_MIN_MS 5
 #define RAFT_TIMEOUT_MAX_MS 60000
 #define UPSTREAM_HEARTBEAT_MS 1000
-#define LOG_ENTRIES_MAX 65536 /* even the smallest entry takes 4 KiB of memory and disk */
+#define LOG_ENTRIES_MAX 65536 /* The cap exists because even the smallest log entry takes 4 KiB of memory and disk. */
 #define BODY_MIN_BYTES 4096
-#define BODY_MAX_BYTES (1 << 30) /* the code that prints and proxies bodies keeps their length in an int */
+#define BODY_MAX_BYTES (1 << 30) /* The code that prints and proxies bodies stores their length in an int. */
 #define COMMIT_TIMEOUT_MIN_MS 10
 #define REPLACE_VOTER_MIN_MS 1000
 #define BOOST_TOLERANCE "--healthcheck.rollup-boost-partial-healthiness-tolerance-"
@@ -55,7 +55,7 @@ static int check_required(const struct check *c)
     return FAIL(c, "missing required flags: flag %s is required: set --%s or %s%s", first, first, env, others);
 }
 
-/* Whether the value turns the flag's feature on: "", false and the flag's default do not. */
+/* Returns whether the value `text` enables the flag's feature. An empty value, false and the flag's default do not. */
 static bool turns_feature_on(const struct flag *flag, const char *text)
 {
     bool value;
@@ -73,14 +73,15 @@ static void warn_about_inert_flags(const struct check *c)
     }
 }
 
-/* Later messages show a host as it is. One that could be looked up stays valid, however random it looks. */
+/* Returns whether a host flag seems to hold a secret by mistake. Such a value must be rejected, because later messages
+ * print hosts unredacted. A value that could be a DNS name is accepted, however random it looks. */
 static bool is_secret_in_place_of_host(const char *flag, const char *host)
 {
     return strcmp(FLAG_SHOWN(flag, host), host) != 0 &&
            (strpbrk(host, "/@= \t\r\n") != NULL || strcspn(host, ".:") > DNS_LABEL_MAX_CHARS);
 }
 
-/* Removes the brackets around an IPv6 address. Refuses a host that includes a port. */
+/* Validates a listen host, and removes the brackets around an IPv6 address. Rejects a host that includes a port. */
 static int check_host(const struct check *c, const char *flag, const char *what, char *host)
 {
     size_t len = strlen(host);
@@ -107,7 +108,9 @@ static int check_advertised(const struct check *c)
     uint64_t port = 0;
     const bool is_wildcard =
         strcmp(c->opts->consensus_host, "0.0.0.0") == 0 || strcmp(c->opts->consensus_host, "::") == 0;
-    if (*addr == '\0' && is_wildcard && c->opts->listed.count > 0) /* a listed node takes its address from its entry */
+    /* A node in the member list would have taken its advertised address from its entry, so this node is missing from
+     * the list. */
+    if (*addr == '\0' && is_wildcard && c->opts->listed.count > 0)
         return FAIL_CONFIG(
             c,
             "--raft.server.id is \"%s\", which --raft.initial-members does not list: correct the name or the "
@@ -168,10 +171,11 @@ static int check_url(const struct check *c, const char *flag, const char *what, 
     return 0;
 }
 
-/* For JSON-RPC, which also works over WebSocket and IPC. */
+/* Validates a JSON-RPC endpoint, which may be an HTTP or WebSocket URL or the path of an IPC socket. */
 static int check_endpoint(const struct check *c, const char *flag, const char *what, char *url, bool required)
 {
-    if (*url != '\0' && strchr("\"' \t", *url) != NULL) /* the message below would hide this */
+    /* The generic message below redacts the value, so the stray character would not be visible. */
+    if (*url != '\0' && strchr("\"' \t", *url) != NULL)
         return FAIL_CONFIG(c, "%s: --%s begins with a quote or whitespace", what, flag);
     if (*url == '\0' || strncmp(url, "http://", 7) == 0 || strncmp(url, "https://", 8) == 0)
         return check_url(c, flag, what, url, required);
@@ -198,7 +202,8 @@ static int check_identity(const struct check *c)
     return 0;
 }
 
-/* A larger value only asks for more than consensus keeps in any case, so it must not prevent the start. */
+/* Clamps *value to `max` with a warning. A larger value is not an error, because it only asks consensus to retain more
+ * than it ever does. */
 static void limit_with_warning(const struct check *c, const char *flag, uint64_t *value, uint64_t max)
 {
     if (*value <= max)
@@ -217,8 +222,8 @@ static int check_raft(const struct check *c)
         return FAIL_CONFIG(c, "failed to create raft: --raft.heartbeat-timeout is %llums; want %dms to %dms",
                            (unsigned long long)o->election_timeout_ms, RAFT_TIMEOUT_MIN_MS, RAFT_TIMEOUT_MAX_MS);
     if (lease_text != NULL && go_parse_duration(lease_text, &lease_ns) == 0) {
-        /* The Go op-conductor's default lease timeout (500ms) must stay valid. Its default heartbeat timeout is 1s,
-         * longer than ours. */
+        /* The Go op-conductor's default lease timeout (500ms) must stay valid although our default heartbeat timeout is
+         * shorter. Unless --raft.heartbeat-timeout is set, the limit is therefore Go's default of 1s. */
         if (given_text(c->given, "raft.heartbeat-timeout") == NULL)
             limit_ms = UPSTREAM_HEARTBEAT_MS;
         if (lease_ns < RAFT_TIMEOUT_MIN_MS * UINT64_C(1000000) || lease_ns / 1000000 > limit_ms)
@@ -238,13 +243,15 @@ static int check_raft(const struct check *c)
         return FAIL_CONFIG(c, "--node.hang-timeout must be at least 3s, or 0 to turn it off");
     if (o->max_level == 0 && given_text(c->given, "raft.max-level") != NULL)
         return FAIL_CONFIG(c, "--raft.max-level is 0; want at least 1, or leave it out");
-    /* A node that lags by less than the window counts as ready, so consensus must be able to keep that many. */
+    /* A node that is at most one window behind counts as ready, so the window must not exceed what consensus can retain
+     * for replay. */
     if (o->window_payloads == 0 || o->window_payloads > WINDOW_PAYLOADS_MAX)
         return FAIL_CONFIG(c, "invalid window: --raft.window-payloads is %llu; want 1 to %d",
                            (unsigned long long)o->window_payloads, WINDOW_PAYLOADS_MAX);
     limit_with_warning(c, "raft.snapshot-threshold", &o->snapshot_threshold, LOG_ENTRIES_MAX);
     limit_with_warning(c, "raft.trailing-logs", &o->trailing_logs, LOG_ENTRIES_MAX);
-    limit_with_warning(c, "raft.window-bytes", &o->window_bytes, WINDOW_BYTES_MAX); /* must fit into a snapshot */
+    /* The window must fit into a snapshot. */
+    limit_with_warning(c, "raft.window-bytes", &o->window_bytes, WINDOW_BYTES_MAX);
     return 0;
 }
 
@@ -300,7 +307,8 @@ static int check_health(const struct check *c)
     return 0;
 }
 
-/* Returns an argument that would make op-node sequence without the conductor, or not at all. NULL: none. */
+/* Returns an op-node argument that would make op-node sequence without the conductor, or not at all. Returns NULL if
+ * there is none. */
 static const char *find_bad_argument(char *const *argv)
 {
     static const char *const must_be_true[] = {"sequencer.stopped", "conductor.enabled", "sequencer.enabled"};
@@ -374,7 +382,8 @@ static int check_files(const struct check *c)
     return 0;
 }
 
-/* Later messages show the names of files as they are. */
+/* Rejects a file flag whose value looks like a secret and names no existing file. Later messages print file names
+ * unredacted, and would leak the secret. */
 static int check_file_names(const struct check *c)
 {
     for (unsigned i = 0; i < flag_count; i++) {
@@ -475,7 +484,8 @@ static int check_rpc(const struct check *c)
     return 0;
 }
 
-/* The variables for proxies have two spellings. */
+/* Returns the value of a proxy variable, preferring the upper-case name to the lower-case one, or "" if neither is
+ * set. */
 static const char *find_proxy_variable(const struct check *c, const char *upper, const char *lower)
 {
     const char *value = env_find(c->given->envp, upper);
@@ -501,8 +511,8 @@ static int check_relay(const struct check *c)
     return *o->relay_host != '\0' ? check_host(c, "websocket.server-addr", "invalid relay config", o->relay_host) : 0;
 }
 
-/* An L1 endpoint without TLS is on a private network, and is reached directly. Variables that are too long cannot be an
- * error here, because earlier releases started with them. */
+/* Chooses the proxy for L1. An L1 endpoint without TLS is assumed to be on a private network, and is reached directly.
+ * Overlong proxy variables cause only a warning, because earlier releases started with them. */
 static void find_l1_proxy(const struct check *c)
 {
     struct options *o = c->opts;

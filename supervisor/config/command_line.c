@@ -54,7 +54,8 @@ struct line {
     char err[512];
 };
 
-/* Reads the flag at argv[0]; `rest` is the number of arguments left. Returns how many it used, 0 on error. */
+/* Reads the flag at argv[0], where `rest` arguments remain. Returns the number of arguments consumed, or 0 with a
+ * message in line->err. */
 static int line_read_flag(struct line *line, int rest, char *const argv[])
 {
     const char *name = argv[0] + (argv[0][1] == '-' ? 2 : 1);
@@ -78,7 +79,9 @@ static int line_read_flag(struct line *line, int rest, char *const argv[])
         return 1;
     }
     index = flag_find(name, len);
-    /* Each fork brings new ones, of types that we cannot know. No other argument may follow a boolean. */
+    /* Ignore unknown --override.* flags, because each hard fork adds some. Their type is unknown, so the next argument
+     * is consumed as the value unless it starts with '-'. That is safe, because a boolean flag is never followed by a
+     * bare argument. */
     if (index < 0 && len > strlen(OVERRIDE_PREFIX) && strncmp(name, OVERRIDE_PREFIX, strlen(OVERRIDE_PREFIX)) == 0)
         return value == NULL && rest > 1 && argv[1][0] != '-' ? 2 : 1;
     if (index < 0) {
@@ -135,7 +138,8 @@ static int line_read(struct line *line, int argc, char *const argv[])
 
 /* ---- the environment ---- */
 
-/* An empty variable sets a string to "" and a boolean to false. For all other types it is ignored. */
+/* Reads the environment variables of the flags that the command line did not set. An empty variable sets a string to ""
+ * and a boolean to false, and is ignored for all other types. */
 static void env_read(struct given *given, char *const envp[])
 {
     for (unsigned i = 0; i < flag_count; i++) {
@@ -160,7 +164,8 @@ static void env_warn_unknown(struct options *opts, char *const envp[])
 
         if (!env_is_unknown(*envp))
             continue;
-        /* Nothing tells which flag was meant, so only what is too short for a secret shows. */
+        /* The variable may be a misspelling of a secret flag, so its value is logged only if it is too short to be a
+         * secret. */
         const bool is_short = strlen(*envp + strcspn(*envp, "=")) <= strlen("=false");
         snprintf(redacted, sizeof redacted, "%.*s=" REDACTION_MARK, (int)strcspn(*envp, "="), *envp);
         options_warn(opts, is_short ? *envp : redacted, "Unknown env var");
@@ -191,8 +196,8 @@ static void describe_bad_value(const struct flag *flag, enum given_by by, const 
                  text, env, flag->name, want);
 }
 
-/* Stores defaults and given values. Continues after an invalid value, so that the log options are always set.
- * Reports the first error. */
+/* Stores the defaults and the given values in `opts`, and reports the first invalid value. The remaining values are
+ * still stored, so that the error can be logged with the chosen log options. */
 static int values_store(struct options *opts, const struct given *given, struct options_report *report, char *err,
                         size_t err_size)
 {

@@ -1,4 +1,4 @@
-/* Word splitting of --node.command. */
+/* Splits the value of --node.command into words, as a POSIX shell would. */
 #include "supervisor/config/options_internal.h"
 
 #include "shared/base/err.h"
@@ -12,7 +12,8 @@ static bool is_blank(char c)
     return c == ' ' || c == '\t' || c == '\n' || c == '\r';
 }
 
-/* The length of a backslash and the line end behind it, or 0. Editors and web pages put blanks between them. */
+/* Returns the length of the line continuation (backslash and newline) at `text`, or 0 if there is none. Blanks may
+ * precede the newline, because editors and web pages add them. */
 static size_t continuation_len(const char *text)
 {
     const size_t len = *text == '\\' ? 1 + strspn(text + 1, " \t\r") : 0;
@@ -38,13 +39,14 @@ static int split_word(const char **text, char **dst)
         } else if (quote != '\0' && *p == quote) {
             quote = '\0';
         } else if (quote != '\'' && continuation_len(p) > 0) {
-            if (quote == '\0' && (p[1] == ' ' || p[1] == '\t')) /* these blanks end the word */
+            if (quote == '\0' && (p[1] == ' ' || p[1] == '\t')) /* Unquoted blanks after the backslash end the word. */
                 break;
             p += continuation_len(p) - 1;
         } else if (*p == '\\' && quote != '\'') {
             if (p[1] == '\0')
                 return OC_ESYNTAX;
-            /* Within double quotes, a backslash only escapes these characters. */
+            /* Within double quotes, a backslash escapes only ", \, $ and `. Before any other character, the backslash
+             * is kept. */
             if (quote == '"' && strchr("\"\\$`", p[1]) == NULL)
                 *out++ = '\\';
             *out++ = *++p;
@@ -63,7 +65,7 @@ static int split_word(const char **text, char **dst)
 int command_words_split(const char *text, char ***ret_argv)
 {
     size_t len = strlen(text);
-    /* Every word has at least one character, and a blank between it and the next. */
+    /* Each word takes at least one character and one separating blank, which bounds the number of words. */
     size_t max_words = len / 2 + 1;
     char **words = calloc(1, (max_words + 1) * sizeof *words + len + 2);
     if (words == NULL)

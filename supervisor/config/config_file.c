@@ -26,7 +26,8 @@ static bool is_in_environment(const struct env_file *file, char *const envp[])
     return true;
 }
 
-/* Those that were set on purpose. NULL when out of memory. */
+/* Returns the variables of `envp` that were set on purpose, which excludes copies of the file's lines and Kubernetes
+ * service variables. Returns NULL when out of memory. */
 static char **pick_own_variables(const struct env_file *file, char *const envp[])
 {
     const bool has_copies = is_in_environment(file, envp);
@@ -67,7 +68,8 @@ static const char *why_unreadable(int rc)
     }
 }
 
-/* The line of the first flag that a message names. 0: its value is not from the file. */
+/* Returns the number of the line that sets `flag_name`, or if that is NULL, the first flag that `message` names.
+ * Returns 0 if the flag's value did not come from the file. */
 static unsigned find_line(const struct env_file *file, const struct options *opts, const char *flag_name,
                           const char *message)
 {
@@ -117,7 +119,8 @@ enum options_outcome config_file_start(struct config_file *c, int argc, char *co
         snprintf(cause, sizeof cause, "cannot read %.200s of --config: %s",
                  c->path != NULL ? FLAG_SHOWN("config", c->path) : "the file",
                  why_unreadable(is_joined ? c->start_rc : -ENOMEM));
-        /* The service names its file in the variable, and has its values in any case. */
+        /* An unreadable file is only a warning if OP_CONDUCTOR_CONFIG names it and the options are valid. The packaged
+         * service sets that variable, and systemd has already loaded the file's values into the environment. */
         if (!is_joined || is_flag || has_failed || ret_report->is_check)
             return add_cause(ret_report, is_flag, cause);
         options_warn(ret_opts, "", "Configuration reloads will fail: %s", cause);
@@ -126,7 +129,7 @@ enum options_outcome config_file_start(struct config_file *c, int argc, char *co
         config_file_append_line_number(c, ret_opts, ret_report->bad_flag, ret_report->error, sizeof ret_report->error);
     if (file->bad_line == 0)
         return ret_report->outcome;
-    /* What is missing may stand in that line. */
+    /* Mention the malformed line in any error, because that line may hold the setting that is reported as missing. */
     snprintf(cause, sizeof cause, "line %u of %.200s: %s", file->bad_line, c->path, file->problem);
     if (has_failed || ret_report->is_check)
         return add_cause(ret_report, ret_report->is_check, cause);
@@ -155,7 +158,8 @@ static int read_strictly(const struct config_file *c, struct env_file *ret, char
         snprintf(error, error_size, "cannot read %s: %s", FLAG_SHOWN("config", c->path), why_unreadable(rc));
         return rc;
     }
-    if (c->start_rc < 0) { /* then nothing tells which variables came from the file */
+    /* Without the file's contents at startup, the environment's copies of its variables cannot be identified. */
+    if (c->start_rc < 0) {
         snprintf(error, error_size, "%s could not be read at startup: restart once to enable reloads", c->path);
         return c->start_rc;
     }
@@ -165,7 +169,8 @@ static int read_strictly(const struct config_file *c, struct env_file *ret, char
     return OC_ESYNTAX;
 }
 
-/* The error of a reload reaches those who may not read the file. The value may have quotes of its own. */
+/* Copies `message` with everything from its first to its last double quote redacted, because the quoted value may
+ * itself contain quotes. A reload's error reaches callers who may not be allowed to read the file. */
 static void drop_quoted_value(const char *message, char *ret, size_t size)
 {
     const char *last = strrchr(message, '"');

@@ -1,41 +1,46 @@
-/* The file of --config. Its lines are variables, and stand behind those of the environment.
+/* Reads the --config file, whose lines are environment variables. A variable in the real environment overrides the same
+ * variable in the file.
  *
- * A service manager may have put the same file into the environment, where it would hide every later change. So if the
- * environment has all variables of the file at the start, those with the same value count as the file's. Any other one
- * was set on purpose, and keeps winning. Reading again thus gives what a restart would give. */
+ * A service manager may have loaded the same file into the environment, where the old values would override every later
+ * edit. Therefore, if the environment at startup has all of the file's variables, those with equal values are
+ * attributed to the file. Any other variable was set on purpose, and keeps its precedence. A reload thus yields the
+ * same settings as a restart. */
 #ifndef OC_SUPERVISOR_CONFIG_CONFIG_FILE_H
 #define OC_SUPERVISOR_CONFIG_CONFIG_FILE_H
 
 #include "shared/config/env_file.h"
 #include "supervisor/config/options.h"
 
-/* The file at one moment. */
+/* The contents of the --config file at one point in time. */
 struct config_snapshot {
     struct env_file file;
-    char **envp; /* the environment with the file's variables; the array is owned */
+    char **envp; /* The environment merged with the file's variables. The array is owned, but its strings are not. */
 };
 
 struct config_file {
     int argc;
-    char *const *argv; /* borrowed */
+    char *const *argv; /* Borrowed. */
     bool stdout_is_tty;
-    const char *path; /* NULL: there is no file */
-    int start_rc;     /* of reading it at the start */
-    char **own_envp;  /* the variables that did not come from the file; the array is owned */
+    const char *path; /* The value of --config, or NULL if there is no file. */
+    int start_rc;     /* The result of reading the file at startup: 0 or a negative code. */
+    /* The environment variables that did not come from the file. The array is owned, but its strings are not. */
+    char **own_envp;
     struct config_snapshot at_start;
 };
 
-/* Like options_parse, but with the file. The options borrow from `c`. */
+/* Parses the options like options_parse, and also reads the --config file. *ret_opts holds pointers into *c. */
 enum options_outcome config_file_start(struct config_file *c, int argc, char *const argv[], char *const envp[],
                                        bool stdout_is_tty, struct options *ret_opts, struct options_report *ret_report);
 void config_file_free(struct config_file *c);
 
-/* Adds to a message of the start where the file sets a flag. `flag_name` NULL: the first that the message names. */
+/* If the flag's value came from the --config file, appends " (line N of FILE)" to a startup error message. If
+ * `flag_name` is NULL, the flag is the first one that the message names. */
 void config_file_append_line_number(const struct config_file *c, const struct options *opts, const char *flag_name,
                                     char *message, size_t size);
 
-/* Reads the file, if there is one, and the secrets again. The options borrow from *ret. Returns 0, or a negative code
- * with a message in `error`, which shows no value. The caller frees *ret and *ret_opts in both cases. */
+/* Parses the options again for a reload, rereading the --config file, if any, and the secret files. *ret_opts holds
+ * pointers into *ret. Returns 0, or a negative code with a message in `error` that contains no setting's value. The
+ * caller frees *ret and *ret_opts in either case. */
 int config_file_read_again(const struct config_file *c, struct config_snapshot *ret, struct options *ret_opts,
                            char *error, size_t error_size);
 void config_snapshot_free(struct config_snapshot *reading);

@@ -1,4 +1,4 @@
-/* Names, finds and checks environment variables. */
+/* Maps flags to their environment variables (see env.h). */
 #include "supervisor/config/env.h"
 
 #include "supervisor/config/flags_and_defaults.h"
@@ -42,7 +42,8 @@ bool env_is_unknown(const char *entry)
 {
     if (strncmp(entry, ENV_PREFIX, sizeof ENV_PREFIX - 1) != 0)
         return false;
-    if (strncmp(entry, ENV_PREFIX "_OVERRIDE_", strlen(ENV_PREFIX "_OVERRIDE_")) == 0) /* any --override.* is a flag */
+    /* Every --override.* flag is accepted, even if flag_table does not list it. */
+    if (strncmp(entry, ENV_PREFIX "_OVERRIDE_", strlen(ENV_PREFIX "_OVERRIDE_")) == 0)
         return false;
     return env_find_flag(entry) < 0;
 }

@@ -1,4 +1,4 @@
-/* The environment variables that belong to the flags. Pure. */
+/* Maps flags to their environment variables, and looks up variables. The functions have no side effects. */
 #ifndef OC_SUPERVISOR_CONFIG_ENV_H
 #define OC_SUPERVISOR_CONFIG_ENV_H
 
@@ -7,17 +7,17 @@
 #define ENV_PREFIX "OP_CONDUCTOR"
 #define ENV_NAME_SIZE 128
 
-/* "raft.server.id" -> "OP_CONDUCTOR_RAFT_SERVER_ID". */
+/* Writes the name of a flag's variable. For example, "raft.server.id" gives "OP_CONDUCTOR_RAFT_SERVER_ID". */
 void env_name_from_flag(const char *flag_name, char ret_name[ENV_NAME_SIZE]);
 
-/* The value of `name` in envp, or NULL. Borrowed from envp. Like getenv, it returns the first match. The
- * name ends at its NUL or at '='. */
+/* Returns the value of the first variable in `envp` that is called `name`, or NULL. The result points into `envp`.
+ * `name` ends at its NUL or at '='. */
 const char *env_find(char *const envp[], const char *name);
 
-/* The index in flag_table of the flag that an entry "NAME=VALUE" sets, or -1. */
+/* Returns the index in flag_table of the flag that an entry "NAME=VALUE" sets, or -1 if the entry sets none. */
 int env_find_flag(const char *entry);
 
-/* Whether an entry "NAME=VALUE" starts with OP_CONDUCTOR but belongs to no flag. */
+/* Returns whether an entry "NAME=VALUE" starts with OP_CONDUCTOR but belongs to no flag. */
 bool env_is_unknown(const char *entry);
 
 #endif

@@ -5,7 +5,8 @@
 
 #define CHECK_PERIOD_NS (UINT64_C(2) * 1000000000)
 
-/* A number that changes with the files. */
+/* Returns a hash of the files' metadata, which changes when any file is replaced, written, or given another owner or
+ * mode. */
 static uint64_t stamp(const char *const paths[])
 {
     uint64_t sum = 0;

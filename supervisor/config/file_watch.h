@@ -1,5 +1,6 @@
-/* Notices that files have changed. Several files change one after the other, so they count as new when they have stayed
- * the same for one period. */
+/* Detects changes to a set of files by polling their metadata. Related files, such as a certificate and its key, are
+ * replaced one after the other. A change is therefore reported only after two consecutive polls have found the same
+ * metadata. */
 #ifndef OC_SUPERVISOR_CONFIG_FILE_WATCH_H
 #define OC_SUPERVISOR_CONFIG_FILE_WATCH_H
 
@@ -7,14 +8,15 @@
 #include <stdint.h>
 
 struct file_watch {
-    uint64_t read_stamp; /* of the files that were read last */
-    uint64_t seen_stamp; /* of the files at the last check */
+    uint64_t read_stamp; /* The hash of the files' metadata when the caller last read the files. */
+    uint64_t seen_stamp; /* The hash of the files' metadata at the last poll. */
     uint64_t next_check_ns;
 };
 
-/* `paths` ends with NULL. Neither reads the files, so neither waits for a disk. */
+/* Returns whether the files have changed since file_watch_note_read, and have been stable for one polling period.
+ * `paths` ends with NULL. Only metadata is read, so the call does not wait for a disk. */
 bool file_watch_has_changed(struct file_watch *w, const char *const paths[], uint64_t now_ns);
-/* Call it just before reading them. */
+/* Marks the current version of the files as read. Call this just before reading the files. */
 void file_watch_note_read(struct file_watch *w, const char *const paths[]);
 
 #endif

@@ -1,4 +1,4 @@
-/* The table of all flags, their lookup and the conversion of one value. */
+/* Defines all flags and their defaults, looks flags up by name, and parses their values. */
 #include "supervisor/config/flags_and_defaults.h"
 
 #include "shared/base/err.h"
@@ -9,7 +9,7 @@
 
 #define FIELD_THAT(traits, f) offsetof(struct options, f), sizeof(((struct options *)NULL)->f), traits
 #define FIELD(f) FIELD_THAT(0, f)
-/* options_check reads the text. */
+/* A TEXT flag has no field in struct options. options_check parses the flag's text instead. */
 #define TEXT_THAT(traits) FLAG_NO_FIELD, 0, traits
 #define TEXT TEXT_THAT(0)
 #define NOWHERE TEXT_THAT(FLAG_UNUSED)
@@ -95,7 +95,7 @@ const struct flag flag_table[] = {
     {"raft.max-level", FLAG_UINT, GROUP_RAFT, NEED_NO, "N", "",
      "Highest feature level to use for log entries and messages. Set it before an upgrade to keep a downgrade "
      "possible.", FIELD(max_level)},
-    /* ---- the node ---- */
+    /* ---- op-node and the execution client ---- */
     {"node.rpc", FLAG_STRING, GROUP_NODE, NEED_UNLESS_WITNESS, "URL", "",
      "URL (http, ws) or IPC path of op-node's RPC, which must include the admin API.", FIELD_THAT(URL_KEY, node_rpc)},
     {"execution.rpc", FLAG_STRING, GROUP_NODE, NEED_UNLESS_WITNESS, "URL", "",
@@ -375,7 +375,7 @@ static int store_string(const struct flag *flag, const char *text, void *field)
     return 0;
 }
 
-/* Accepts a sign, as Go does. */
+/* Parses a port number. A leading sign is accepted, because the Go op-conductor parses ports as signed integers. */
 static int store_port(const char *text, uint32_t *ret_port)
 {
     bool is_negative = *text == '-';

@@ -1,4 +1,5 @@
-/* The table of all flags. env.h derives the environment variables from the names. */
+/* The table of all flags, with their defaults and help texts. env.h derives each flag's environment variable from the
+ * flag's name. */
 #ifndef OC_SUPERVISOR_CONFIG_FLAGS_AND_DEFAULTS_H
 #define OC_SUPERVISOR_CONFIG_FLAGS_AND_DEFAULTS_H
 
@@ -11,9 +12,9 @@ enum flag_type {
     FLAG_STRING,
     FLAG_BOOL,
     FLAG_UINT,
-    FLAG_INT,      /* a port, 0 to 65535 */
-    FLAG_DURATION, /* Go duration with its unit; stored in ms */
-    FLAG_SECONDS,  /* whole seconds, as in the Go op-conductor, or a Go duration; stored in ms */
+    FLAG_INT,      /* A port number, from 0 to 65535. */
+    FLAG_DURATION, /* A Go duration with its unit, stored in milliseconds. */
+    FLAG_SECONDS,  /* Whole seconds, as in the Go op-conductor, or a Go duration; stored in milliseconds. */
     FLAG_LEVEL,
     FLAG_FORMAT,
     FLAG_EL_API,
@@ -39,10 +40,10 @@ enum flag_group {
 enum flag_need { NEED_NO, NEED_YES, NEED_UNLESS_WITNESS };
 
 enum flag_trait {
-    FLAG_RELOADS = 1, /* a reload applies it; reload_changes.c has the exceptions */
-    FLAG_MATCHES = 2, /* all members should have the same value */
-    FLAG_UNUSED = 4,  /* its value changes nothing */
-    /* What of its value may be secret: see enum secrecy. */
+    FLAG_RELOADS = 1, /* A reload applies the flag. reload_changes.c has the exceptions. */
+    FLAG_MATCHES = 2, /* All members should have the same value. */
+    FLAG_UNUSED = 4,  /* The flag is accepted, but its value has no effect. */
+    /* These traits say which part of the flag's value must be redacted (see enum secrecy). */
     FLAG_SECRET_IN_URL = 8,
     FLAG_SECRET_OR_PATH = 16,
     FLAG_SECRET_ALWAYS = 32,
@@ -51,14 +52,14 @@ enum flag_trait {
 struct flag {
     const char *name;
     enum flag_type type;
-    enum flag_group group; /* setting a GROUP_INERT flag gives a warning */
+    enum flag_group group; /* The section of --help. Setting a flag of GROUP_INERT causes a warning. */
     enum flag_need need;
-    const char *value_name;   /* in --help; NULL for booleans */
-    const char *default_text; /* "": none */
+    const char *value_name;   /* The value's placeholder in --help, or NULL for a boolean. */
+    const char *default_text; /* The default value, or "" if there is none. */
     const char *help;
-    size_t offset;   /* in struct options; FLAG_NO_FIELD: the value is not stored */
-    size_t size;     /* of the field in bytes */
-    unsigned traits; /* enum flag_trait */
+    size_t offset;   /* The field's offset in struct options, or FLAG_NO_FIELD if the value is not stored. */
+    size_t size;     /* The field's size in bytes. */
+    unsigned traits; /* A bit set of enum flag_trait. */
 };
 
 #define FLAG_NO_FIELD ((size_t)-1)
@@ -66,20 +67,20 @@ struct flag {
 extern const struct flag flag_table[];
 extern const unsigned flag_count;
 
-/* Index in flag_table, or -1. The name has no dashes in front and need not be terminated. */
+/* Returns the flag's index in flag_table, or -1. `name` has no leading dashes and need not be NUL-terminated. */
 int flag_find(const char *name, size_t len);
 const char *flag_group_title(enum flag_group group);
 
 enum secrecy flag_secrecy(const struct flag *flag);
 enum secrecy flag_secrecy_by_name(const char *name);
-/* What a message may show of a flag's value. */
+/* Yields the flag's value with its secret parts redacted, for use in a message. */
 #define FLAG_SHOWN(name, value) REDACTED(flag_secrecy_by_name(name), (value))
 
-/* Checks `text` and stores it in the flag's field of `opts`, if it has one. Returns 0, OC_ESYNTAX or OC_ERANGE. On
- * error, *ret_want says which values are valid. */
+/* Parses `text` and stores the value in the flag's field of `opts`, if the flag has a field. Returns 0, OC_ESYNTAX or
+ * OC_ERANGE. On error, *ret_want describes the valid values. */
 int flag_store(const struct flag *flag, const char *text, struct options *opts, const char **ret_want);
 
-/* The type's name in Go, for error messages; "" if it has none. */
+/* Returns the Go name of a flag type for error messages, or "" if Go has no such type. */
 const char *flag_type_name(enum flag_type type);
 
 #endif

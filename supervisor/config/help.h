@@ -1,14 +1,14 @@
-/* What --help and --version print. Pure. */
+/* Renders the output of --help and --version. The functions have no side effects. */
 #ifndef OC_SUPERVISOR_CONFIG_HELP_H
 #define OC_SUPERVISOR_CONFIG_HELP_H
 
 #define HELP_COLUMNS 100
 
-/* The text of --help, at most HELP_COLUMNS wide. If `first_line` is not NULL, the text starts with it and an empty
- * line. The caller frees the text. NULL when out of memory. */
+/* Returns the text of --help, at most HELP_COLUMNS wide, or NULL when out of memory. If `first_line` is not NULL, that
+ * line and an empty one come first. The caller frees the text. */
 char *help_render(const char *first_line);
 
-/* "op-conductor version vX.Y.Z+COMMIT\n"; the caller frees it. NULL when out of memory. */
+/* Returns "op-conductor version vX.Y.Z+COMMIT\n", or NULL when out of memory. The caller frees the text. */
 char *help_render_version(void);
 
 #endif

@@ -1,5 +1,5 @@
-/* Chooses the L1 endpoint: --l1.rpc, or else the one that the managed op-node uses. Providers put keys into the path,
- * the query or the password of such a URL, so no message here repeats those. */
+/* Chooses the L1 endpoint: --l1.rpc, or else the one that the managed op-node uses. Providers put API keys into the
+ * path, query or password of such a URL, so no message in this file prints those parts. */
 #include "supervisor/config/options_internal.h"
 
 #include "shared/base/err.h"
@@ -15,7 +15,7 @@ static bool starts_with(const char *text, const char *prefix)
     return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
-/* Why healthd cannot ask this URL. NULL: it can. */
+/* Returns why healthd cannot use `url` as its L1 endpoint, or NULL if the URL is usable. */
 static const char *find_url_problem(const char *url)
 {
     if (!starts_with(url, "http://") && !starts_with(url, "https://") && !url_has_websocket_scheme(url))
@@ -31,7 +31,8 @@ static const char *find_url_problem(const char *url)
     return NULL;
 }
 
-/* op-node's built-in default is left out, because that is also the default address of our own RPC. */
+/* Copies the L1 URL from the managed op-node's command or environment. op-node's built-in default is never used,
+ * because it is also the default address of the conductor's own RPC. */
 static void use_node_url(struct options *opts, const struct given *given)
 {
     const char *url = options_find_node_setting(opts, given->envp, CLIENT_L1_FLAG_LONG, NULL);
@@ -52,9 +53,10 @@ static void use_node_url(struct options *opts, const struct given *given)
 int options_read_l1(struct options *opts, const struct given *given, char *err, size_t err_size)
 {
     const char *text = given_text(given, "l1.rpc");
-    char url[CONFIG_URL_SIZE + 2]; /* what is cut here is too long in any case */
+    char url[CONFIG_URL_SIZE + 2]; /* A URL that this buffer truncates is still rejected as too long. */
     const size_t len = (size_t)snprintf(url, sizeof url, "%s", text != NULL ? text : "");
-    if (len > 0 && len < sizeof url && url[len - 1] == '\n') /* as in a secret that was made from a file */
+    /* A Kubernetes secret that was made from a file often ends with a newline. */
+    if (len > 0 && len < sizeof url && url[len - 1] == '\n')
         url[len - 1] = '\0';
     if (*url == '\0') {
         if (opts->node_argv != NULL)
@@ -73,7 +75,8 @@ int options_read_l1(struct options *opts, const struct given *given, char *err, 
     return 0;
 }
 
-/* Some providers put the key into a subdomain. So the first label is hidden, and at most the last two are shown. */
+/* Returns the suffix of `host` that may be logged: at most the last two labels, and never the first of several, because
+ * some providers put the API key into a subdomain. */
 static const char *find_domain(const char *host)
 {
     const char *last = strrchr(host, '.');
@@ -90,7 +93,8 @@ void options_log_l1(const struct options *opts)
     }
     authority += strlen("://");
     const struct url_server server = url_find_server(url);
-    /* With an unescaped slash in the password, the credentials are taken for the host and the port. */
+    /* If a password contains an unescaped slash, the credentials are parsed as the host and port, which must then not
+     * be logged. */
     const bool is_ambiguous = strchr(authority + strcspn(authority, "/?#"), '@') != NULL;
     const char *shown = is_ambiguous ? "" : url_server_is_address(&server) ? server.host : find_domain(server.host);
     char scheme[sizeof "https"], host[sizeof REDACTION_MARK + sizeof server.host];

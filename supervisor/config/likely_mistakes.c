@@ -1,4 +1,5 @@
-/* Finds settings that are valid, but that nobody means. Earlier releases started with them, so a start only warns. */
+/* Finds settings that are valid but probably mistakes, such as a comment that became part of a value. --check rejects
+ * them, but a normal startup only warns, because earlier releases started with them. */
 #include "supervisor/config/options_internal.h"
 
 #include "shared/base/url.h"
@@ -31,7 +32,8 @@ static const char *find_mistake_in_word(const char *word)
 static const char *find_mistake_in_value(const struct flag *flag, const char *text)
 {
     const enum secrecy secrecy = flag_secrecy(flag);
-    if (secrecy == SECRET_ALWAYS || (flag->traits & FLAG_UNUSED) != 0) /* a command may have anything */
+    /* Commands, which are SECRET_ALWAYS, may legitimately contain any text. */
+    if (secrecy == SECRET_ALWAYS || (flag->traits & FLAG_UNUSED) != 0)
         return NULL;
     if (strstr(text, " #") != NULL || strstr(text, "\t#") != NULL)
         return "has a comment, which counts as a part of the value: put it on a line of its own";

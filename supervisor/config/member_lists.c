@@ -1,4 +1,4 @@
-/* Reads the lists of members: NAME=HOST:PORT,NAME=HOST:PORT,... */
+/* Parses --raft.initial-members and --raft.optional-members, which have the form NAME=HOST:PORT,NAME=HOST:PORT,... */
 #include "supervisor/config/options_internal.h"
 
 #include "shared/base/err.h"
@@ -8,9 +8,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define SEPARATORS ", \t\r\n" /* a list in a YAML file is often folded */
+#define SEPARATORS ", \t\r\n" /* White space is allowed, because lists in YAML files are often folded. */
 
-/* Adds the entry of len bytes. Returns NULL, or what is wrong with it. */
+/* Parses one NAME=HOST:PORT entry of `len` bytes and appends it to `list`. Returns NULL, or a description of the
+ * error. */
 static const char *add_entry(struct member_list *list, const char *entry, size_t len)
 {
     struct listed_member m = {"", ""};

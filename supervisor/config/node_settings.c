@@ -8,7 +8,8 @@
 #include <string.h>
 #include <strings.h>
 
-/* A switch without a value is true, and does not take the next argument. */
+/* Implements options_find_node_setting. `is_switch` marks a boolean flag, which means true without a value and does not
+ * consume the next argument. */
 static const char *find_setting(const struct options *opts, char *const envp[], const char *flag_name,
                                 const char *env_name, bool is_switch)
 {

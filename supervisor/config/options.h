@@ -12,32 +12,34 @@
 #define OPTIONS_HOST_SIZE 256
 #define OPTIONS_COMMAND_SIZE 4096
 #define OPTIONS_USER_SIZE 64
-#define OPTIONS_SOCKET_SIZE 108 /* of a Unix socket's path */
+#define OPTIONS_SOCKET_SIZE 108 /* The size of a Unix socket's path. */
 #define OPTIONS_WARNINGS_MAX 32
 #define FLAG_COUNT_MAX 128
 
-/* A problem that does not prevent the start. It is logged when the log is set up. */
+/* A configuration problem that does not prevent startup. Warnings are collected during parsing, and logged once the log
+ * is set up. */
 struct options_warning {
     char message[512];
-    char env_var[256]; /* "NAME=VALUE" for "Unknown env var", else "" */
+    char env_var[256]; /* "NAME=VALUE" for an "Unknown env var" warning, otherwise "". */
 };
 
 struct options {
     /* ---- consensus ---- */
-    char consensus_host[OPTIONS_HOST_SIZE]; /* to listen on; IPv6 without brackets */
-    uint32_t consensus_port;                /* 0: the system picks */
+    char consensus_host[OPTIONS_HOST_SIZE]; /* The listen address; IPv6 without brackets. */
+    uint32_t consensus_port;                /* If 0, the system picks a port. */
     char consensus_advertised[SERVER_ADDR_SIZE];
-    char tls_cert[CONFIG_PATH_SIZE], tls_key[CONFIG_PATH_SIZE], tls_ca[CONFIG_PATH_SIZE]; /* "": no TLS */
+    /* The files for mTLS between conductors, or "" if mTLS is off. */
+    char tls_cert[CONFIG_PATH_SIZE], tls_key[CONFIG_PATH_SIZE], tls_ca[CONFIG_PATH_SIZE];
     bool tls_allow_plain;
     bool raft_bootstrap;
     struct member_list listed;
     bool start_active;
     bool auto_rejoin;
-    uint64_t replace_voter_after_ms; /* 0: never */
+    uint64_t replace_voter_after_ms; /* If 0, voters are never replaced. */
     bool raft_witness;
     bool drop_refused;
     char server_id[SERVER_ID_SIZE];
-    char storage_dir[CONFIG_PATH_SIZE]; /* this node uses storage_dir/server_id */
+    char storage_dir[CONFIG_PATH_SIZE]; /* This node's storage is the subdirectory named after server_id. */
     uint64_t snapshot_interval_ms;
     uint64_t snapshot_threshold;
     uint64_t trailing_logs;
@@ -46,20 +48,20 @@ struct options {
     uint64_t window_payloads;
     uint64_t window_bytes;
     uint64_t retention_cap_bytes;
-    uint64_t max_level; /* 0: not set */
+    uint64_t max_level; /* The highest feature level to use, or 0 for no limit. */
 
-    /* ---- the node and its health ---- */
+    /* ---- clients and health checks ---- */
     char node_rpc[CONFIG_URL_SIZE];
     char execution_rpc[CONFIG_URL_SIZE];
     enum client_kind node_kind;
-    char engine_rpc[CONFIG_URL_SIZE]; /* "": none */
+    char engine_rpc[CONFIG_URL_SIZE]; /* The Engine API's URL, or "" if not set. */
     char engine_secret_path[CONFIG_PATH_SIZE];
-    uint8_t engine_secret[JWT_SECRET_BYTES]; /* read from that file */
+    uint8_t engine_secret[JWT_SECRET_BYTES]; /* The secret read from engine_secret_path. */
     char supervisor_rpc[CONFIG_URL_SIZE];
-    char l1_rpc[CONFIG_URL_SIZE]; /* "": none. May hold a key, so never log it */
-    bool is_l1_from_node;         /* it is the managed op-node's URL */
+    char l1_rpc[CONFIG_URL_SIZE]; /* The L1 URL, or "" if there is none. It may contain an API key, so never log it. */
+    bool is_l1_from_node;         /* Whether l1_rpc was copied from the managed op-node's settings. */
     uint64_t min_deadline_ms, max_deadline_ms;
-    uint64_t max_safe_lag; /* in blocks, as op-node has it; 0: no limit */
+    uint64_t max_safe_lag; /* op-node's --sequencer.max-safe-lag in blocks, or 0 for no limit. */
     uint64_t health_interval_ms;
     uint64_t unsafe_interval_ms;
     bool safe_enabled;
@@ -67,7 +69,7 @@ struct options {
     uint64_t min_peer_count;
     bool el_p2p_enabled;
     uint64_t el_p2p_min_peer_count;
-    char el_p2p_rpc[CONFIG_URL_SIZE]; /* execution_rpc if not set */
+    char el_p2p_rpc[CONFIG_URL_SIZE]; /* The URL for the execution client's peer check; defaults to execution_rpc. */
     enum el_p2p_api el_p2p_api;
     bool boost_enabled;
     bool boost_next_enabled;
@@ -77,70 +79,78 @@ struct options {
     uint64_t boost_tolerance_interval_ms;
 
     /* ---- the managed op-node ---- */
-    char *const *node_argv; /* what follows `--`, or command_words; NULL: op-node runs on its own */
-    char **command_words;   /* of --node.command; owned */
-    bool node_uses_el_sync; /* see CLIENT_SYNC_NEEDS_BLOCK */
-    bool node_engine_sync;  /* see CLIENT_ENGINE_SYNC_FLAG */
+    /* The managed op-node's command: the arguments after `--`, or command_words. NULL if op-node is unmanaged. */
+    char *const *node_argv;
+    char **command_words;   /* The value of --node.command, split into words; owned. */
+    bool node_uses_el_sync; /* op-node uses execution-layer sync, in which it has no head until it receives a block. */
+    bool node_engine_sync;  /* op-node's deprecated --l2.engine-sync enables execution-layer sync. */
     uint64_t node_stop_timeout_ms;
-    uint64_t node_hang_timeout_ms; /* 0: never restart it for that */
+    uint64_t node_hang_timeout_ms; /* If 0, a hung op-node is never restarted. */
     uint64_t node_restart_delay_max_ms;
-    char node_user[OPTIONS_USER_SIZE]; /* "": the supervisor's user */
+    char node_user[OPTIONS_USER_SIZE]; /* The user that runs op-node (--node.user), or "" if not set. */
 
     /* ---- RPC and metrics ---- */
     char rpc_host[OPTIONS_HOST_SIZE];
-    uint32_t rpc_port; /* 0: the system picks */
+    uint32_t rpc_port; /* If 0, the system picks a port. */
     bool rpc_enable_proxy;
     bool rpc_status_page;
     struct origin_list allowed_origins;
     uint64_t rpc_max_body_bytes;
     uint64_t commit_timeout_ms;
-    char jwt_secret_path[CONFIG_PATH_SIZE]; /* "": none */
+    char jwt_secret_path[CONFIG_PATH_SIZE]; /* The file of --rpc.jwt-secret, or "" without authentication. */
     uint32_t jwt_secret_count;
-    uint8_t jwt_secrets[JWT_SECRETS_MAX][JWT_SECRET_BYTES];             /* read from that file */
-    bool admin_socket_given;                                            /* false: use the default path */
-    char admin_socket[OPTIONS_SOCKET_SIZE];                             /* "": none */
-    char rpc_tls_cert[CONFIG_PATH_SIZE], rpc_tls_key[CONFIG_PATH_SIZE]; /* "": no TLS */
+    uint8_t jwt_secrets[JWT_SECRETS_MAX][JWT_SECRET_BYTES]; /* The secrets read from jwt_secret_path. */
+    bool admin_socket_given; /* Whether --rpc.admin-socket is set. If not, the default path is used. */
+    /* The path in --rpc.admin-socket. If the flag is given, "" disables the socket. */
+    char admin_socket[OPTIONS_SOCKET_SIZE];
+    /* The files for TLS on the RPC port, or "" if TLS is off. */
+    char rpc_tls_cert[CONFIG_PATH_SIZE], rpc_tls_key[CONFIG_PATH_SIZE];
     bool rpc_tls_allow_plain;
     bool metrics_enabled;
     char metrics_host[OPTIONS_HOST_SIZE];
     uint32_t metrics_port;
 
     /* ---- flashblocks ---- */
-    char relay_source[CONFIG_URL_SIZE];            /* "": no relay */
-    char relay_host[OPTIONS_HOST_SIZE];            /* "": all addresses */
-    uint32_t relay_port;                           /* 0: the system picks */
-    const char *relay_proxy, *l1_proxy, *no_proxy; /* borrowed from the environment */
+    char relay_source[CONFIG_URL_SIZE];            /* The URL that flashblocks come from, or "" if there is no relay. */
+    char relay_host[OPTIONS_HOST_SIZE];            /* The relay's listen address, or "" for all addresses. */
+    uint32_t relay_port;                           /* If 0, the system picks a port. */
+    const char *relay_proxy, *l1_proxy, *no_proxy; /* The proxy variables' values, which point into the environment. */
 
     /* ---- operation ---- */
-    char config_path[CONFIG_PATH_SIZE]; /* "": none */
+    char config_path[CONFIG_PATH_SIZE]; /* The file of --config, or "" if not set. */
     bool paused;
-    char leader_hook[OPTIONS_COMMAND_SIZE]; /* "": none */
+    char leader_hook[OPTIONS_COMMAND_SIZE]; /* The command of --hook.leader-change, or "" if not set. */
     enum log_level log_level;
     enum log_format log_format;
     bool log_color;
     bool log_pid;
 
-    /* What each flag of flag_table was set to when these options were parsed; NULL: not set. Borrowed. */
+    /* The text that each flag was set to, or NULL if the flag was not set. The array is indexed like flag_table, and
+     * points into argv and envp. */
     const char *given[FLAG_COUNT_MAX];
 
-    const char *mistaken_flag, *mistake; /* a valid setting that nobody means, and why; NULL: none */
+    /* The first flag whose value is valid but probably a mistake, and a description of the mistake. Both are NULL if
+     * there is none. */
+    const char *mistaken_flag, *mistake;
     unsigned warning_count;
     struct options_warning warnings[OPTIONS_WARNINGS_MAX];
 };
 
 enum options_outcome {
     OPTIONS_RUN,
-    OPTIONS_PRINT,        /* --help or --version: print `out`, exit 0 */
-    OPTIONS_USAGE_ERROR,  /* print `out` (error and full help), log crit, exit 1 */
-    OPTIONS_CONFIG_ERROR, /* log crit, exit 1 */
+    OPTIONS_PRINT,        /* For --help or --version: print report.out and exit with 0. */
+    OPTIONS_USAGE_ERROR,  /* Print report.out (the error and the help), log report.error and exit with 1. */
+    OPTIONS_CONFIG_ERROR, /* Log report.error and exit with 1. */
 };
 
 struct options_report {
     enum options_outcome outcome;
-    bool is_check;                   /* --check: judge the options, but start nothing. It has no variable */
-    char *out;                       /* text for stdout; owned; NULL: none */
-    char error[1024];                /* why the start failed */
-    const char *bad_flag, *expected; /* if a value was refused: whose, and which values are valid; literals */
+    /* --check was given: validate the options, but start nothing. This flag has no environment variable. */
+    bool is_check;
+    char *out;        /* The text for standard output, or NULL; owned. */
+    char error[1024]; /* The error message, if the options are invalid. */
+    /* If a value was rejected, the flag's name and a description of its valid values. Both are string literals. */
+    const char *bad_flag, *expected;
 };
 
 /* Parses argv and envp, both NULL-terminated. The log options are set even on error, so that the error is logged in the
@@ -148,25 +158,26 @@ struct options_report {
 enum options_outcome options_parse(int argc, char *const argv[], char *const envp[], bool stdout_is_tty,
                                    struct options *opts, struct options_report *ret_report);
 
-/* The error without the words that the Go op-conductor puts before it. */
+/* Returns report->error without the prefix that imitates the Go op-conductor (CONFIG_ERROR_PREFIX). */
 const char *options_error_cause(const struct options_report *report);
 
 void options_log_warnings(const struct options *opts);
-/* Logs which L1 endpoint is used and why, without its key. */
+/* Logs which L1 endpoint is used and why, with any API key redacted. */
 void options_log_l1(const struct options *opts);
 
-/* Both accept zeroed structs. */
+/* The two free functions accept zeroed structs. */
 void options_free(struct options *opts);
 void options_report_free(struct options_report *report);
 
-/* "vX.Y.Z+COMMIT", as /healthz and the info metric report it. */
+/* Returns the version as "vX.Y.Z+COMMIT", the form that /healthz and the info metric report. */
 const char *options_version(void);
 
-/* A setting of the managed op-node, as op-node reads it: one dash or two, the last flag wins, and a flag beats the
- * variable. NULL: it is not set or empty, or op-node is not managed. */
+/* Returns the value of a setting of the managed op-node, or NULL if the setting is absent or empty, or op-node is
+ * unmanaged. The rules are op-node's own: a flag has one dash or two, its last occurrence wins, and a flag overrides
+ * the variable `env_name`. */
 const char *options_find_node_setting(const struct options *opts, char *const envp[], const char *flag_name,
                                       const char *env_name);
-/* Whether a boolean setting of the managed op-node is set to that value. */
+/* Returns whether a boolean setting of the managed op-node is explicitly set to `wanted`. */
 bool options_node_switch_is(const struct options *opts, char *const envp[], const char *flag_name, const char *env_name,
                             bool wanted);
 

@@ -1,4 +1,4 @@
-/* Shared by the files that parse and check options. */
+/* The types and functions that the files of supervisor/config share to parse and validate options. */
 #ifndef OC_SUPERVISOR_CONFIG_OPTIONS_INTERNAL_H
 #define OC_SUPERVISOR_CONFIG_OPTIONS_INTERNAL_H
 
@@ -11,15 +11,16 @@ enum given_by { GIVEN_NO, GIVEN_BY_ENV, GIVEN_BY_LINE };
 
 struct given {
     enum given_by by[FLAG_COUNT_MAX];
-    const char *text[FLAG_COUNT_MAX]; /* borrowed from argv or envp */
-    char *const *command;             /* what follows `--`; NULL when there is no `--` */
+    const char *text[FLAG_COUNT_MAX]; /* Each flag's unparsed value, which points into argv or envp. */
+    char *const *command;             /* The arguments after `--`, or NULL if there is no `--`. */
     char *const *envp;
 };
 
-/* The text that a flag was set to. NULL: it was not set. */
+/* Returns the text that a flag was set to, or NULL if the flag was not set. */
 const char *given_text(const struct given *given, const char *flag_name);
 
-/* The value of --config, or NULL. Reads no file. NULL also if nothing will run, as with --help. */
+/* Returns the value of --config without reading the file. Returns NULL if the flag is not set or nothing will run, as
+ * with --help. *ret_is_flag tells whether the value came from the command line. */
 const char *options_find_config(int argc, char *const argv[], char *const envp[], bool *ret_is_flag);
 
 void options_warn(struct options *opts, const char *env_var, const char *format, ...)
@@ -29,32 +30,36 @@ void options_warn(struct options *opts, const char *env_var, const char *format,
  * Returns 0, or OC_ESYNTAX with the reason in `err`. */
 int options_check(struct options *opts, const struct given *given, char *err, size_t err_size);
 
-/* Reads --raft.initial-members and --raft.optional-members, and advertises this node at its entry. Returns like
- * options_check. */
+/* Parses --raft.initial-members and --raft.optional-members. Unless --consensus.advertised is set, this node's entry
+ * becomes its advertised address. Returns 0, or OC_ESYNTAX with the reason in `err`. */
 int options_read_members(struct options *opts, const struct given *given, char *err, size_t err_size);
 
-/* Sets opts->slip. */
+/* Looks for a valid setting that is probably a mistake, and describes the first one in opts->mistaken_flag and
+ * opts->mistake. */
 void options_find_likely_mistake(struct options *opts, const struct given *given);
 
-/* Reads --rpc.allowed-origins. Returns like options_check. */
+/* Parses --rpc.allowed-origins. Returns 0, or OC_ESYNTAX with the reason in `err`. */
 int options_read_origins(struct options *opts, const struct given *given, char *err, size_t err_size);
 
-/* Checks an endpoint that is not http:// or https://, and makes a relative path absolute. Returns what is wrong with
- * it, or NULL. */
+/* Validates a WebSocket URL or the path of an IPC socket, and makes a relative path absolute in place. Returns NULL, or
+ * a description of the error. */
 const char *options_check_endpoint(char endpoint[CONFIG_URL_SIZE]);
 
-/* Reads --l1.rpc, or takes the L1 URL from node_argv and the environment. Returns like options_check. */
+/* Sets opts->l1_rpc from --l1.rpc, or else from the managed op-node's command and environment. Returns 0, or OC_ESYNTAX
+ * with the reason in `err`. */
 int options_read_l1(struct options *opts, const struct given *given, char *err, size_t err_size);
 
-/* Takes the limit on the safe lag from the managed op-node, unless --sequencer.max-safe-lag is given. */
+/* Copies opts->max_safe_lag from the managed op-node's settings, unless the conductor's own --sequencer.max-safe-lag is
+ * set. */
 void options_read_safe_lag(struct options *opts, const struct given *given);
 
-/* Finds out whether the managed op-node has no head until it gets a block. */
+/* Determines whether the managed op-node uses execution-layer sync, in which it has no head until it receives a
+ * block. */
 void options_read_sync_mode(struct options *opts, const struct given *given);
 
-/* Splits a command line into words like a POSIX shell: quotes and backslashes work, nothing is expanded. A line end is
- * a blank. *ret_argv is NULL-terminated; the caller frees it with one free(). Returns 0, OC_ESYNTAX (an open quote or a
- * trailing backslash) or -ENOMEM. */
+/* Splits a command line into words like a POSIX shell: quotes and backslashes work, but nothing is expanded, and a
+ * newline counts as a blank. *ret_argv is NULL-terminated, and the caller frees it with one free(). Returns 0,
+ * OC_ESYNTAX (an open quote or a trailing backslash) or -ENOMEM. */
 int command_words_split(const char *text, char ***ret_argv);
 
 #endif

@@ -43,7 +43,8 @@ static int parse_part(const char **text, uint64_t *ret_ns)
     if (*p == '.') {
         for (p++; *p >= '0' && *p <= '9'; p++) {
             digits = true;
-            /* 15 digits are enough for one nanosecond of an hour. */
+            /* Digits after the 15th are ignored: even in the largest unit, hours, they amount to less than a
+             * nanosecond. */
             if (scale < 1000000000000000ull) {
                 fraction = fraction * 10 + (uint64_t)(*p - '0');
                 scale *= 10;
@@ -121,7 +122,7 @@ int go_parse_u64(const char *text, uint64_t *ret_value)
         int digit;
 
         if (*text == '_') {
-            /* Allowed only between digits, or between the base prefix and a digit. */
+            /* An underscore is allowed only between digits, or between the base prefix and a digit. */
             if (after_underscore || (!digits && !prefixed))
                 return OC_ESYNTAX;
             after_underscore = true;

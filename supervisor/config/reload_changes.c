@@ -25,7 +25,8 @@ static const char *text_of(const struct options *opts, unsigned index)
     return opts->given[index] != NULL ? opts->given[index] : flag_table[index].default_text;
 }
 
-/* What counts beside the flag's value. */
+/* Returns whether something that is derived from the flag differs, such as the contents of a secret file whose path is
+ * unchanged. */
 static bool derived_value_differs(const struct flag *flag, const struct options *a, const struct options *b)
 {
     if (has_name_prefix(flag, "rpc.jwt-secret"))
@@ -45,7 +46,8 @@ static bool differs(unsigned index, const struct options *a, const struct option
         return true;
     if ((flag->traits & FLAG_RELOADS) != 0)
         return field_differs(flag, a, b);
-    /* The text alone may be another spelling. The field alone may follow another flag. */
+    /* Both the text and the parsed field must differ. Different texts may spell the same value, and a field may differ
+     * only because it defaults to another flag. */
     return strcmp(text_of(a, index), text_of(b, index)) != 0 &&
            (flag->offset == FLAG_NO_FIELD || field_differs(flag, a, b));
 }
@@ -54,12 +56,14 @@ static bool can_change_now(const struct flag *flag, const struct options *in_eff
 {
     if ((flag->traits & FLAG_RELOADS) == 0)
         return false;
-    /* A reload never opens the RPC. And a managed op-node that was started without a token would be locked out. */
+    /* A reload never turns authentication off. Nor can it turn authentication on with a managed op-node, which was
+     * started without a token and would be locked out. */
     if (has_name_prefix(flag, "rpc.jwt-secret"))
         return wanted->jwt_secret_count > 0 && (in_effect->jwt_secret_count > 0 || in_effect->node_argv == NULL);
     if (has_name_prefix(flag, "rpc.tls."))
         return wanted->rpc_tls_cert[0] != '\0' || in_effect->rpc_tls_cert[0] == '\0';
-    /* The limits of a witness were not checked, and may be 0. Nor was that of a check which is being turned off. */
+    /* Health limits that were not validated may be 0, and must not take effect. options_check skips the limits of a
+     * disabled peer check, and all health limits of a witness. */
     if (has_name_prefix(flag, "healthcheck.execution-p2p-") && in_effect->el_p2p_enabled && !wanted->el_p2p_enabled)
         return false;
     return flag->group != GROUP_HEALTH || in_effect->raft_witness == wanted->raft_witness;

@@ -1,4 +1,4 @@
-/* Decides what a reload changes, and what must wait for a restart. Pure. */
+/* Decides which changed settings a reload applies, and which need a restart. The functions have no side effects. */
 #ifndef OC_SUPERVISOR_CONFIG_RELOAD_CHANGES_H
 #define OC_SUPERVISOR_CONFIG_RELOAD_CHANGES_H
 
@@ -7,15 +7,15 @@
 enum change { CHANGE_NONE, CHANGE_NOW, CHANGE_AT_RESTART };
 
 struct changes {
-    enum change of_flag[FLAG_COUNT_MAX]; /* as in flag_table */
+    enum change of_flag[FLAG_COUNT_MAX]; /* Indexed like flag_table. */
 };
 
-/* Makes *ret_next from the options in effect and from those flags of `wanted` that can change now. It borrows nothing
- * from `wanted`. */
+/* Sets *ret_next to a copy of `in_effect` with those values of `wanted` that can change without a restart, and
+ * classifies each flag in *ret. *ret_next holds no pointers into `wanted`. */
 void changes_decide(const struct options *in_effect, const struct options *wanted, struct options *ret_next,
                     struct changes *ret);
 
-/* The flag must exist. */
+/* Returns the entry of `changes` for the named flag, which must exist in flag_table. */
 enum change *changes_of(struct changes *changes, const char *flag_name);
 
 #endif

@@ -1,4 +1,5 @@
-/* Checks the address of a JSON-RPC server. It takes what geth's rpc.Dial takes: HTTP, WebSocket or a Unix socket. */
+/* Validates the address of a JSON-RPC server. Like geth's rpc.Dial, the conductor accepts HTTP, WebSocket and Unix
+ * sockets. */
 #include "supervisor/config/options_internal.h"
 
 #include "shared/base/url.h"
@@ -9,16 +10,18 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-/* geth takes any text without a scheme for a path. But "op-node" or "localhost:8545" is rather a mistake. */
+/* Returns whether `text` is the path of an IPC socket. geth treats any text without a scheme as a path, but this test
+ * is stricter, because "op-node" or "localhost:8545" is more likely a mistake. */
 static bool is_path(const char *text)
 {
     const size_t len = strlen(text);
     if (url_is_ipc(text))
-        return text[1] != '/'; /* a URL that has lost its scheme */
+        return text[1] != '/'; /* "//host" is a URL without its scheme. */
     return strchr(text, ':') == NULL && (text[0] == '.' || (len > 4 && strcmp(text + len - 4, ".ipc") == 0));
 }
 
-/* Workers do not run in our directory. */
+/* Makes a socket path absolute, because the workers have another working directory. Returns NULL, or a description of
+ * the error. */
 static const char *make_absolute(char path[CONFIG_URL_SIZE])
 {
     char directory[PATH_MAX] = "";

@@ -12,13 +12,13 @@
 #include <string.h>
 
 #define VALUE_SIZE (CLUSTER_SERVERS_MAX * sizeof(struct listed_member))
-#define LIST_MAX 160 /* items of one list, so that the result stays small */
+#define LIST_MAX 160 /* The most items in one list of a result, which keeps the result small. */
 
 struct json {
     FILE *out;
     char *text;
     size_t len;
-    unsigned item_count; /* of the list that is being written */
+    unsigned item_count; /* The number of items in the list that is being written. */
 };
 
 static char *finish(struct json *j)
@@ -48,14 +48,15 @@ __attribute__((format(printf, 3, 4))) static void append(char *text, size_t size
 
 static void show_text(const struct flag *flag, const char *text, char *ret)
 {
-    /* The URL of a check that is off may be anything. */
+    /* The URL of a disabled health check is not validated and may hold anything, so a value that is no URL is fully
+     * redacted. */
     const bool is_no_url = flag_secrecy(flag) == SECRET_IN_URL && !url_is_ipc(text) && strstr(text, "://") == NULL;
     redact_value(is_no_url ? SECRET_ALWAYS : flag_secrecy(flag), text, ret, VALUE_SIZE);
 }
 
 static void show_members(const struct member_list *list, unsigned from, unsigned to, char *ret)
 {
-    /* By name, because the order means nothing. */
+    /* List the members sorted by name, so that the same members give the same text on every node. */
     for (const char *last = "";;) {
         const struct listed_member *next = NULL;
         for (const struct listed_member *m = list->members + from; m < list->members + to; m++)
@@ -84,7 +85,7 @@ static void show_without_field(const struct options *o, unsigned index, char *re
         show_text(flag, o->given[index], ret);
 }
 
-/* Equal values get the same text, however they were written. */
+/* Formats a flag's parsed value, so that equal values give the same text however the operator wrote them. */
 static void show_field(const struct options *o, unsigned index, char *ret)
 {
     const struct flag *flag = &flag_table[index];
@@ -111,7 +112,7 @@ static void show_field(const struct options *o, unsigned index, char *ret)
     case FLAG_LEVEL:
         append(ret, VALUE_SIZE, "%s", log_level_name(o->log_level));
         break;
-    default: /* a word from a list, which no reload changes */
+    default: /* The other types are keywords that no reload changes, so their original text is still current. */
         append(ret, VALUE_SIZE, "%s", o->given[index] != NULL ? o->given[index] : flag->default_text);
         break;
     }
@@ -148,12 +149,12 @@ char *settings_show(const struct options *opts)
     return finish(&j);
 }
 
-/* ---- a reload ---- */
+/* ---- the result of a reload ---- */
 
 struct summary {
     char *text;
     size_t size;
-    const char *title; /* of the list that is being written */
+    const char *title; /* The text that precedes the first item of the current list. */
 };
 
 static void begin_list(struct json *j, const char *text)
@@ -170,12 +171,14 @@ static void put_item(struct json *j, const char *text)
     put_string(j, text);
 }
 
-/* `name` may go on with '=' and a value. */
+/* Adds a flag's or variable's name to the current list and to the summary. Anything from the first '=' on is
+ * dropped. */
 static void put_name(struct json *j, const struct summary *s, const char *name)
 {
     char text[ENV_NAME_SIZE];
     snprintf(text, sizeof text, "%.*s", (int)strcspn(name, "="), name);
-    const char *shown = REDACTED(SECRET_BY_MISTAKE, text); /* a pasted key that ends with '=' is taken for a name */
+    /* A pasted base64 key that ends with '=' is parsed as a variable's name. */
+    const char *shown = REDACTED(SECRET_BY_MISTAKE, text);
     append(s->text, s->size, "%s%s", j->item_count == 0 ? s->title : ", ", shown);
     put_item(j, shown);
 }
@@ -192,7 +195,7 @@ static bool is_ours(const char *entry)
     return strncmp(entry, ENV_PREFIX, strlen(ENV_PREFIX)) == 0;
 }
 
-/* The variables of others, such as op-node. */
+/* Lists the changed, added and removed variables that are not the conductor's own, such as op-node's. */
 static void put_variables(struct json *j, const struct summary *s, char *const before[], char *const now[])
 {
     for (char *const *entry = now; *entry != NULL; entry++) {
@@ -205,7 +208,7 @@ static void put_variables(struct json *j, const struct summary *s, char *const b
             put_name(j, s, *entry);
 }
 
-/* Why a line of the file does nothing. NULL: it counts. */
+/* Returns why an entry of the --config file has no effect, or NULL if the entry is effective. */
 static const char *explain_ignored_line(const struct config_file *config, const struct options *wanted,
                                         const char *entry)
 {

@@ -8,10 +8,10 @@
 #include <stdio.h>
 #include <string.h>
 
-/* How long a commit may wait for a leader. op-node gives up after 1 s. */
+/* The longest time that a commit may wait for a leader. It is below op-node's commit timeout of 1 s. */
 #define COMMIT_HOLD_MAX_MS 800
 
-/* A witness has no op-node to check. */
+/* The health check interval of a witness is one day, because a witness has no op-node to check. */
 #define WITNESS_INTERVAL_MS UINT64_C(86400000)
 
 static void pack_string(char *dst, size_t dst_size, const char *src)
@@ -40,7 +40,7 @@ void worker_settings_for_consensus(const struct options *opts, uint32_t incarnat
     size_t dir_len = strlen(opts->storage_dir);
     memset(ret, 0, sizeof *ret);
     pack_common(opts, ROLE_CONSENSUS, incarnation, sizeof *ret, &ret->common);
-    /* options_check made sure that both fit. */
+    /* options_check has verified that the directory and the server ID fit together. */
     memcpy(ret->storage_dir, opts->storage_dir, dir_len);
     ret->storage_dir[dir_len] = '/';
     pack_string(ret->storage_dir + dir_len + 1, sizeof ret->storage_dir - dir_len - 1, opts->server_id);

@@ -1,4 +1,4 @@
-/* Converts the lines of children into our log format (see child_line.h). */
+/* Converts the output lines of child processes into the supervisor's log format (see child_line.h). */
 #include "supervisor/output/child_line.h"
 
 #include "shared/base/clock.h"
@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* JSON escapes one byte with up to six. */
+/* The largest line after wrapping it in JSON, which escapes one byte with up to six. */
 #define WRAPPED_BYTES (CHILD_LINE_MAX_BYTES * 6 + 256)
 
 bool child_line_is_json(enum log_format format)
@@ -15,7 +15,7 @@ bool child_line_is_json(enum log_format format)
     return format == LOG_FMT_JSON || format == LOG_FMT_JSONMS;
 }
 
-/* Finds the level of a logfmt line, which starts with t=… lvl=… */
+/* Returns the level of a logfmt line that starts with "t=… lvl=…", or `fallback` for any other line. */
 static enum log_level find_level(const char *text, enum log_level fallback)
 {
     const char *at = strstr(text, " lvl=");
@@ -64,7 +64,7 @@ static void write_json(struct output *out, const struct child_line_style *style,
     if (!is_json_object(line, len)) {
         write_wrapped(out, style, line, len);
     } else if (memmem(line, len, "\"role\":", strlen("\"role\":")) != NULL) {
-        output_write_pieces(out, "", line, len, "\n"); /* a worker wrote it */
+        output_write_pieces(out, "", line, len, "\n"); /* A worker's line already has its role. */
     } else {
         bool is_empty = memchr(line, ':', len) == NULL;
         const char *members = (const char *)memchr(line, '{', len) + 1;

@@ -1,6 +1,6 @@
-/* Writes one line of a child's output to our log. In the JSON formats, every line of the log must be a JSON object: an
- * object from the child gets a "role", any other line becomes the message of a new object. In the other formats, the
- * line gets a prefix. */
+/* Writes one line of a child process's output to the supervisor's log. In the JSON log formats, every line must be a
+ * JSON object: an object from the child gains a "role" field, and any other line becomes the message of a new object.
+ * In the other formats, the line is given a prefix. */
 #ifndef OC_SUPERVISOR_OUTPUT_CHILD_LINE_H
 #define OC_SUPERVISOR_OUTPUT_CHILD_LINE_H
 
@@ -12,22 +12,22 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* All borrowed. */
+/* How a child's lines are logged. All pointers are borrowed. */
 struct child_line_style {
     enum log_format format;
-    const char *role;                    /* for JSON formats: the child's name */
-    const char *prefix;                  /* for other formats */
-    enum log_level level;                /* for JSON formats: the level of a line that has none */
-    const struct known_secrets *secrets; /* NULL: none */
-    struct node_log *node_log;           /* gets every line, too; NULL: none */
+    const char *role;                    /* The child's name, for the "role" field of the JSON formats. */
+    const char *prefix;                  /* The line prefix for the formats other than JSON. */
+    enum log_level level;                /* In the JSON formats, the level of a line that names none. */
+    const struct known_secrets *secrets; /* Secrets to redact from the lines, or NULL. */
+    struct node_log *node_log;           /* A buffer that also receives every line, or NULL. */
 };
 
 bool child_line_is_json(enum log_format format);
 
-/* Longer lines are split. */
+/* A child's output line that is longer than this is split. */
 #define CHILD_LINE_MAX_BYTES 8192
 
-/* `len` includes the newline. The JSON formats drop blank lines. */
+/* Logs one line of a child. `len` includes the newline. The JSON formats drop blank lines. */
 void child_line_write(struct output *out, const struct child_line_style *style, const char *line, size_t len);
 
 #endif

@@ -11,9 +11,10 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Room for bursts, so that the child does not block. If the kernel refuses, the pipe keeps its 64 KiB. */
+/* The requested pipe size, which lets a child write a burst without blocking. If the kernel refuses, the pipe keeps its
+ * default of 64 KiB. */
 #define PIPE_BYTES (1 << 20)
-/* After the child has ended, read no more than the pipe can hold: its own children may still be writing. */
+/* After a child has exited, at most one full pipe is read, because its descendants may keep writing forever. */
 #define CLOSE_BUDGET_BYTES ((size_t)PIPE_BYTES)
 
 int child_output_open(struct child_output *p, struct output *out, const struct child_line_style *style,
@@ -34,7 +35,7 @@ int child_output_open(struct child_output *p, struct output *out, const struct c
     return 0;
 }
 
-/* `len` includes the newline. */
+/* Redacts one line and passes it to the log and to the buffers of recent lines. `len` includes the newline. */
 static void forward(struct child_output *p, char *line, size_t len)
 {
     static char shown[REDACT_TEXT_SIZE(CHILD_LINE_MAX_BYTES)];
@@ -48,7 +49,8 @@ static void forward(struct child_output *p, char *line, size_t len)
     child_line_write(p->out, p->style, line, len);
 }
 
-/* Between two words, if possible: the halves of a secret would not be found. */
+/* Returns where to split an overlong line. The split is between two words if possible, because redaction would not
+ * recognize the halves of a secret. */
 static size_t find_split(const struct child_output *p)
 {
     for (size_t len = p->used; len > p->used / 2; len--)
@@ -68,7 +70,8 @@ static void split(struct child_output *p)
     }
     p->used = (size_t)(end - line);
     memmove(p->buf, line, p->used);
-    /* A line that fills the buffer is split. The last byte is reserved for the newline. */
+    /* Split a line that fills the buffer. The buffer's last byte is reserved for the newline that ends the first
+     * part. */
     if (p->used >= sizeof p->buf - 1) {
         const size_t len = find_split(p);
         const char first_left = p->buf[len];

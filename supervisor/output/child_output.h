@@ -10,7 +10,7 @@
 #include <stddef.h>
 
 struct child_output {
-    int fd; /* read end; -1 when closed */
+    int fd; /* The read end of the pipe, or -1 when closed. */
     struct output *out;
     const struct child_line_style *style;
     size_t used;
@@ -23,10 +23,12 @@ struct child_output {
 int child_output_open(struct child_output *p, struct output *out, const struct child_line_style *style,
                       int *ret_write_fd);
 
-/* Reads at most `budget_bytes` without blocking. Returns false at end of file or on an error; then close it. */
+/* Reads and forwards at most `budget_bytes` without blocking. Returns false at end of file or on an error, after which
+ * the caller calls child_output_close. */
 bool child_output_read(struct child_output *p, size_t budget_bytes);
 
-/* Forwards what is left in the pipe, including an unfinished line, and closes it. No effect if closed. */
+/* Forwards what is left in the pipe, including an unfinished line, and closes the pipe. Does nothing if the pipe is
+ * already closed. */
 void child_output_close(struct child_output *p);
 
 #endif

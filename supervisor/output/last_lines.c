@@ -6,11 +6,11 @@
 #include <string.h>
 
 #define VALUE_BYTES LAST_LINE_BYTES
-#define LINE_BYTES 200 /* of each line in the tail */
+#define LINE_BYTES 200 /* The limit for each line in last_lines.tail. */
 
-/* ---- keeping ---- */
+/* ---- storing lines ---- */
 
-/* Drops the oldest lines to make room. */
+/* Appends a line to the tail, dropping the oldest lines if space is short. */
 static void add_to_tail(struct last_lines *w, const char *line, size_t len)
 {
     if (len >= LINE_BYTES)
@@ -60,9 +60,9 @@ void last_lines_copy(const struct last_lines *w, char *ret, size_t size)
     ret[len] = '\0';
 }
 
-/* ---- one line in short ---- */
+/* ---- extracting the message from a log line ---- */
 
-/* key=value or "key":value */
+/* One field of a log line: key=value in logfmt, or "key":value in JSON. */
 struct pair {
     char key[32];
     char value[VALUE_BYTES];
@@ -95,7 +95,7 @@ static const char *read_word(const char *at, const char *stop, char *ret, size_t
     return quoted && *at == '"' ? at + 1 : at;
 }
 
-/* Reads the next pair. Returns the rest of the line, or NULL if there is no pair. */
+/* Reads the next key and value of a log line. Returns the rest of the line, or NULL if no field follows. */
 static const char *read_pair(const char *at, struct pair *p)
 {
     at += strspn(at, " {,");
@@ -107,7 +107,8 @@ static const char *read_pair(const char *at, struct pair *p)
     return read_word(at + 1, " ,}", p->value, sizeof p->value);
 }
 
-/* Copies the message from "LVL [time] the message   key=value". Returns the rest of the line, or NULL. */
+/* Copies the message from a line in the terminal format, "LVL [time] the message   key=value". Returns the rest of the
+ * line, or NULL if the line has another format. */
 static const char *read_terminal_message(const char *line, char *ret, size_t size)
 {
     const char *at = line;
@@ -124,7 +125,7 @@ static const char *read_terminal_message(const char *line, char *ret, size_t siz
     return gap;
 }
 
-/* Copies a line without terminal colours and line ends. */
+/* Copies a line without its ANSI colour codes, and replaces line breaks with spaces. */
 static void copy_plain(const char *line, char *ret, size_t size)
 {
     size_t len = 0;

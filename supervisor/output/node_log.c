@@ -24,7 +24,7 @@ void node_log_add(struct node_log *l, uint64_t wall_ms, enum node_log_kind kind,
     l->added_bytes += len;
 }
 
-/* Returns how many lines come before the first one that is wanted. */
+/* Returns how many lines, including evicted ones, precede the first line of the answer to `ask`. */
 static uint64_t count_skipped(const struct node_log *l, const struct msg_node_log *ask)
 {
     if (ask->is_newest != 0)

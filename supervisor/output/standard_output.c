@@ -9,17 +9,19 @@
 #include <string.h>
 #include <unistd.h>
 
-/* PIPE_BUF: if poll says that a pipe is writable, a write of this size does not block. */
+/* The size of each write. It is PIPE_BUF, the most that can be written without blocking after poll has reported a pipe
+ * as writable. */
 #define WRITE_STEP_BYTES 4096
-/* Limit per flush, so that a flood of lines does not hold up the loop. */
+/* The most bytes that one output_flush writes, so that a flood of log lines does not stall the event loop. */
 #define FLUSH_BUDGET_BYTES ((size_t)256 << 10)
-/* How often output_finish retries when the disk is full. poll says that the file is writable even then. */
+/* The pause between the attempts of output_finish while the disk is full. poll cannot provide the wait, because it
+ * always reports a file as writable. */
 #define FULL_RETRY_MS 10
 
 struct output {
     int fd;
-    bool broken;       /* the reader is gone */
-    bool out_of_space; /* the last write failed because the disk is full */
+    bool broken;       /* A write failed permanently, usually because the reader is gone. */
+    bool out_of_space; /* The last write failed because the disk is full. */
     size_t size;
     size_t start;
     size_t used;
@@ -73,7 +75,8 @@ void output_sink(void *ctx, const char *line, size_t len)
     output_write(ctx, line, len);
 }
 
-/* Writes at most WRITE_STEP_BYTES. Returns how many bytes were written, 0 if it would block or failed. */
+/* Writes at most WRITE_STEP_BYTES from the buffer. Returns the number of bytes written, or 0 if the write would block
+ * or has failed. */
 static size_t write_step(struct output *o, int wait_ms)
 {
     struct pollfd p = {.fd = o->fd, .events = POLLOUT};

@@ -11,25 +11,26 @@
 
 struct output;
 
-/* `fd` is borrowed and stays blocking, because other processes may share it. NULL when out of memory. */
+/* Returns a new buffer for `fd`, or NULL when out of memory. `fd` is borrowed and stays in blocking mode, because other
+ * processes may share it. */
 struct output *output_new(int fd, size_t buffer_bytes);
-void output_free(struct output *o); /* accepts NULL */
+void output_free(struct output *o); /* Accepts NULL. */
 
-/* Appends a line, which includes its newline. Drops and counts it if it does not fit. */
+/* Appends a line, including its newline, to the buffer. A line that does not fit is dropped and counted. */
 void output_write(struct output *o, const char *line, size_t len);
-/* The same for log_set_sink; ctx is a struct output *. */
+/* Calls output_write, and has the signature that log_set_sink requires. `ctx` is a struct output *. */
 void output_sink(void *ctx, const char *line, size_t len);
-/* Appends all three pieces as one line. */
+/* Appends `before`, `line` and `after` as one line, which is buffered or dropped as a whole. */
 void output_write_pieces(struct output *o, const char *before, const char *line, size_t len, const char *after);
 
-/* Writes what it can without blocking. Returns true if something is left. */
+/* Writes as much of the buffer as possible without blocking. Returns true if bytes remain in the buffer. */
 bool output_flush(struct output *o);
-/* Waits up to `timeout_ms` until everything is written. */
+/* Writes the rest of the buffer, blocking for at most `timeout_ms`. */
 void output_finish(struct output *o, int timeout_ms);
 
-uint64_t output_dropped_count(const struct output *o); /* lines */
+uint64_t output_dropped_count(const struct output *o); /* Returns the number of dropped lines. */
 size_t output_queued_bytes(const struct output *o);
-/* Whether the last write failed because the disk is full. Retry later. */
+/* Returns whether the last write failed because the disk is full, in which case the caller should flush again later. */
 bool output_is_out_of_space(const struct output *o);
 
 #endif

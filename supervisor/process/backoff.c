@@ -26,7 +26,8 @@ uint64_t backoff_on_exit(struct backoff *b, bool was_ready, uint64_t ran_ms, uin
 
 bool backoff_is_final(const struct backoff *b, bool is_worker, int exec_err, int code, int sig)
 {
-    /* If the program has run before, an upgrade may just be replacing the executable. */
+    /* A failed exec is retried if the program has run before, because an upgrade may be replacing the executable at
+     * this moment. */
     if (exec_err != 0)
         return !b->was_ever_ready;
     if (!is_worker)

@@ -14,15 +14,16 @@
 
 #define PATHS(o) ((const char *const[]){(o)->tls_cert, (o)->tls_key, (o)->tls_ca, NULL})
 
-/* Where files are read to, one behind the other. */
+/* A buffer that receives the contents of several PEM files, concatenated. */
 struct room {
     char *at;
     size_t bytes;
-    const char *what; /* for messages: all that shares the room */
+    const char *what; /* What the buffer holds, for error messages. */
     int limit;
 };
 
-/* Returns 0, or a negative code with a message in `error`. */
+/* Appends the file at `path` to the buffer and stores the file's size in *ret_bytes. Returns 0, or a negative code with
+ * a message in `error`. */
 static int append(struct room *room, const char *flag, const char *path, uint32_t *ret_bytes, char *error,
                   size_t error_size)
 {

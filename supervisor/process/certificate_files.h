@@ -1,5 +1,9 @@
-/* The files with the certificates for TLS between conductors. The supervisor reads them, also when they have changed,
- * and passes them on to consensus. So consensus needs no access to them, and no other process gets the key. */
+/* Reads the certificate files for mTLS between conductors, and reads them again when they change. The supervisor passes
+ * the contents to consensus in a sealed memory file, so consensus needs no access to the files, and no other worker
+ * receives the key.
+ *
+ * Changed certificates are `pending` until consensus has validated them. If consensus rejects them, the old ones stay
+ * in use. */
 #ifndef OC_SUPERVISOR_PROCESS_CERTIFICATE_FILES_H
 #define OC_SUPERVISOR_PROCESS_CERTIFICATE_FILES_H
 
@@ -13,32 +17,33 @@
 #include <stdint.h>
 
 struct certificate_files {
-    const struct options *opts;         /* borrowed */
-    bool is_tls_enabled;                /* false: no TLS */
-    struct worker_certificates in_use;  /* consensus starts with these */
-    struct worker_certificates pending; /* consensus is checking these */
-    bool is_awaiting_result;            /* `pending` waits for the answer */
+    const struct options *opts;         /* Borrowed. */
+    bool is_tls_enabled;                /* Whether --consensus.tls.cert is set. */
+    struct worker_certificates in_use;  /* The certificates that the next consensus process starts with. */
+    struct worker_certificates pending; /* The changed certificates that consensus is validating. */
+    bool is_awaiting_result;            /* Consensus has not yet accepted or rejected `pending`. */
     struct file_watch watch;
-    bool is_read_requested; /* read them now */
-    bool is_rejected;       /* the newest files cannot be used, so the next start would fail */
+    bool is_read_requested; /* The next poll must read the files, even if they are unchanged. */
+    bool is_rejected;       /* The files on disk are unusable, so a restart of op-conductor would fail. */
 };
 
-/* Reads the files for the first time. Returns 0, or a negative code with a message in `error`. */
+/* Reads the certificate files at startup. Returns 0, or a negative code with a message in `error`. */
 int certificate_files_init(struct certificate_files *f, const struct options *opts, char *error, size_t error_size);
 
-/* Reads them again, changed or not, with the next call of certificate_files_poll. */
+/* Makes the next certificate_files_poll read the files, whether or not they have changed. */
 void certificate_files_read_again(struct certificate_files *f);
 
-/* Call it in every turn of the loop. When the files have changed and are complete, returns an fd with a struct
- * config_tls for consensus, which the caller closes. Otherwise returns -1. */
+/* Call this in every turn of the event loop. If the files have changed, or a read was requested, returns a sealed file
+ * with a struct config_tls, which the caller sends to consensus and closes. Otherwise returns -1. */
 int certificate_files_poll(struct certificate_files *f, uint64_t now_ns);
 
-/* Takes the answer of consensus. */
+/* Handles the struct msg_certificates_result with which consensus accepts or rejects the pending certificates. */
 void certificate_files_on_result(struct certificate_files *f, const void *result);
-/* Consensus has ended, and may not have answered. */
+/* Call this when consensus has exited. If certificates were pending, the files are read again for the next process. */
 void certificate_files_on_restart(struct certificate_files *f);
 
-/* Reads the certificate and the key of the RPC port; all zero without them. Returns like certificate_files_init. */
+/* Reads the certificate and key of the RPC port into *ret, which is all zero if --rpc.tls.cert is not set. Returns 0,
+ * or a negative code with a message in `error`. */
 int certificate_files_read_rpc(const struct options *opts, struct config_tls *ret, char *error, size_t error_size);
 
 #endif

@@ -7,9 +7,11 @@
 
 #include <sys/socket.h>
 
-/* The shortest time between two channels, so that one which always fails does not keep three processes busy. */
+/* The minimum time between two attempts to open the peer channel, so that a channel that always fails does not keep
+ * three processes busy. */
 #define REOPEN_PAUSE_NS (50 * MS_NS)
-/* A consensus process that is silent for this long has been killed as hung, so the channel must be at fault. */
+/* How long rpcd has to confirm a new peer channel. A hung consensus would have been killed sooner, so after this time
+ * the channel itself must be at fault. */
 #define CONFIRM_LIMIT_NS ((WORKER_CHANNEL_PONG_LIMIT_CONSENSUS_MS + 1000) * MS_NS)
 
 static bool is_up(const struct worker_channel *w)
@@ -24,7 +26,7 @@ static void send_page(struct worker_channel *to, enum proc_role owner, uint32_t 
         (void)worker_channel_send(to, MSG_PAGE, 0, &page, fd);
 }
 
-/* The reader needs the owner's page whenever one of the two has started. */
+/* Sends the page of `owner` to `reader` if either of them is the worker that has just started. */
 static void share_page(const struct worker_channel *owner, struct worker_channel *reader,
                        const struct worker_channel *started)
 {
@@ -37,7 +39,7 @@ static void send_listener(struct worker_channel *to, enum listener_kind kind, ui
     const struct msg_listener listener = {.kind = (uint32_t)kind, .port = port};
     if (fd < 0)
         return;
-    (void)listen(fd, SOMAXCONN); /* a worker that was taken over may have shut it down */
+    (void)listen(fd, SOMAXCONN); /* Listen again, in case a compromised worker has shut the socket down. */
     (void)worker_channel_send(to, MSG_LISTENER, 0, &listener, fd);
 }
 
@@ -72,7 +74,7 @@ void broker_on_peer_state(struct broker *b, const struct msg_peer_state *state, 
         p->is_reopened = true;
         return;
     }
-    /* The end of a channel is not logged, because it usually means that consensus is exiting. */
+    /* Only the reopening is logged. The end of a channel is not, because it usually means that consensus is exiting. */
     if (p->is_reopened && log_repeat_should_log(&p->reopen_log, 0, now_ns))
         LOG_WARN("The channel between rpcd and consensus had ended, and was reopened");
     p->state = PEER_CHANNEL_OPEN;
@@ -82,7 +84,8 @@ void broker_on_peer_state(struct broker *b, const struct msg_peer_state *state, 
 uint64_t broker_tick(struct broker *b, uint64_t now_ns)
 {
     struct peer_channel *p = &b->peers;
-    /* While consensus starts, it may read its log for minutes without answering. */
+    /* The channel counts as missing only while both workers are RUNNING. A starting consensus may read its log for
+     * minutes without answering. */
     if (p->state == PEER_CHANNEL_OPEN || b->consensus->child->state != LIFE_RUNNING ||
         b->rpcd->child->state != LIFE_RUNNING) {
         p->missing_since_ns = 0;
@@ -113,7 +116,8 @@ void broker_replace_admin_socket(struct broker *b, int fd)
 void broker_on_started(struct broker *b, struct worker_channel *w, uint64_t now_ns)
 {
     const struct msg_empty empty = {0};
-    /* Connect first: once rpcd names a leader, clients send requests that need consensus. */
+    /* Send the peer channel before the pages and listening sockets. Once rpcd can name a leader, clients send requests
+     * that need consensus. */
     if (b->peers.state == PEER_CHANNEL_NONE && is_up(b->consensus) && is_up(b->rpcd))
         connect_peers(b, now_ns);
     if (w == b->rpcd || w == b->relay)

@@ -1,8 +1,26 @@
-/* Connects the workers with each other. Consensus and rpcd get a channel between them, and both get the event ring.
- * rpcd and the relay get their listening sockets, and the shared pages that they read.
+/* The channel broker connects the workers with each other. A worker starts with only its control channel to the
+ * supervisor, over which the broker passes it file descriptors:
  *
- * The broker owns the channel between rpcd and consensus, which carries all commits. rpcd reports when that channel
- * works and when it ends, and the broker opens a new one for as long as both workers run. */
+ *   consensus  the peer channel to rpcd, and the event ring
+ *   rpcd       the peer channel to consensus, the event ring, the shared pages of all other processes, and the
+ *              listening sockets for RPC, metrics and the admin socket
+ *   relay      the shared pages of the supervisor and consensus, and the listening socket for flashblocks
+ *
+ * A restarted worker has a new page, so a page is sent again whenever its writer or its reader has started. The
+ * supervisor keeps the listening sockets open, so that connections queue up while a worker restarts.
+ *
+ * The peer channel between rpcd and consensus carries all commits. It can end while both processes stay alive and keep
+ * answering pings, for example after a protocol error. No restart would follow, and this node could never commit again.
+ * The broker therefore owns the channel, and repairs it:
+ *
+ * 1. When both workers have started, the broker sends each one end of a new socket pair (UNCONFIRMED).
+ * 2. rpcd reports when a message from consensus has arrived (OPEN), and when the channel ends (NONE).
+ * 3. While both workers run, the broker replaces a channel that has ended or was not confirmed in time.
+ * 4. When either worker stops, the other receives MSG_PEER_DOWN, and the next start returns to step 1.
+ *
+ * Each socket pair has a serial number that rpcd's reports repeat, so a late report about an old channel cannot change
+ * the state of its replacement. If the repair takes longer than op-node waits for a commit, broker_is_rpcd_cut_off
+ * makes the node not ready. */
 #ifndef OC_SUPERVISOR_PROCESS_CHANNEL_BROKER_H
 #define OC_SUPERVISOR_PROCESS_CHANNEL_BROKER_H
 
@@ -14,16 +32,17 @@
 
 enum peer_channel_state {
     PEER_CHANNEL_NONE,
-    PEER_CHANNEL_UNCONFIRMED, /* both ends were sent, and rpcd has not heard from consensus yet */
+    PEER_CHANNEL_UNCONFIRMED, /* Both ends were sent, but rpcd has not yet reported a message from consensus. */
     PEER_CHANNEL_OPEN,
 };
 
 struct peer_channel {
     enum peer_channel_state state;
     uint64_t serial;
-    uint64_t attempt_ns;       /* of the last attempt to open it */
-    uint64_t missing_since_ns; /* since when both workers have run without an open channel; 0: they have not */
-    bool is_reopened;          /* these two processes have had an earlier one */
+    uint64_t attempt_ns; /* The time of the last attempt to open the channel. */
+    /* Since when both workers have been running without an open channel, or 0 if the channel is not missing. */
+    uint64_t missing_since_ns;
+    bool is_reopened; /* An earlier channel between the same two processes has ended. */
     struct log_repeat failure_log, reopen_log;
 };
 
@@ -32,8 +51,8 @@ struct broker {
     struct worker_channel *healthd;
     struct worker_channel *rpcd;
     struct worker_channel *relay;
-    /* All fds are borrowed; -1: none. */
-    int page_fd; /* of the supervisor's shared page */
+    /* The following fds are borrowed. Each is -1 if its resource does not exist. */
+    int page_fd; /* The supervisor's shared page. */
     int events_fd;
     int rpc_fd;
     int metrics_fd;
@@ -45,17 +64,22 @@ struct broker {
     struct peer_channel peers;
 };
 
-/* Connects a worker to the others. Call it right after START was sent to the worker. */
+/* Sends worker `w` the channels, pages and sockets that it needs, and sends its page to the readers. Call this right
+ * after sending MSG_START to the worker. */
 void broker_on_started(struct broker *b, struct worker_channel *w, uint64_t now_ns);
+/* Handles rpcd's report that the channel to consensus works or has ended. */
 void broker_on_peer_state(struct broker *b, const struct msg_peer_state *state, uint64_t now_ns);
-/* Reopens the channel between rpcd and consensus if that is due. Returns when to call it again. */
+/* Replaces the channel between rpcd and consensus if it has ended or was not confirmed in time. Returns the time at
+ * which to call this again. */
 uint64_t broker_tick(struct broker *b, uint64_t now_ns);
-/* Whether rpcd and consensus both run, but have had no channel for longer than op-node waits for a commit. */
+/* Returns whether rpcd and consensus are both running, but have had no channel for longer than op-node waits for a
+ * commit. */
 bool broker_is_rpcd_cut_off(const struct broker *b, uint64_t now_ns);
-/* Gives a running rpcd the admin socket that replaces its present one. */
+/* Records `fd` as the new admin socket, and sends the socket to rpcd if rpcd is running. */
 void broker_replace_admin_socket(struct broker *b, int fd);
 
-/* Tells the worker's peers that the worker is stopping or gone. Repeated calls do no harm. */
+/* Sends MSG_PEER_DOWN to the workers that depend on `w`, which is stopping or has exited. Repeated calls are
+ * harmless. */
 void broker_on_gone(struct broker *b, struct worker_channel *w);
 
 #endif

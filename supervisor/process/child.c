@@ -17,7 +17,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Limit per turn of the loop, so that a child that logs without end does not hold up the others. */
+/* The most output that is read from one child per turn of the event loop, so that a child that logs endlessly cannot
+ * starve the others. */
 #define LOG_READ_BUDGET_BYTES ((size_t)256 << 10)
 
 void child_init(struct child *c, enum life_kind kind, const char *name, const struct child_line_style *log_style,
@@ -58,7 +59,8 @@ static void advance_stop(struct child *c, enum guardian_stage stage)
     send_signal(c, SIGCONT);
 }
 
-/* A guardian needs at most this long to stop op-node. */
+/* Returns the longest time that a guardian can need to stop op-node: the stop timeout, plus the SIGQUIT and SIGKILL
+ * stages. */
 static uint64_t longest_stop_ms(const struct child *c)
 {
     return c->limits_ms[LIFE_TERMINATING] + 2 * (uint64_t)GUARDIAN_DUMP_MS;
@@ -90,7 +92,7 @@ static void on_log_ready(void *ctx, uint32_t events)
     }
 }
 
-/* Returns whether more may come. */
+/* Reads the guardian's newest report. Returns whether the guardian can send further reports. */
 static bool read_guardian(struct child *c)
 {
     const bool was_waiting = c->report.is_waiting;
@@ -106,7 +108,7 @@ static void read_status(struct child *c)
 {
     if (c->status_fd < 0 || (c->kind == LIFE_KIND_NODE && read_guardian(c)))
         return;
-    /* A worker writes the whole record or nothing. */
+    /* A worker's status pipe yields either a complete struct spawn_failure, or end of file if exec succeeded. */
     if (c->kind == LIFE_KIND_WORKER && read(c->status_fd, &c->failure, sizeof c->failure) != (ssize_t)sizeof c->failure)
         c->failure = (struct spawn_failure){0};
     loop_remove(c->loop, &c->status_source);
@@ -205,7 +207,7 @@ static void spawn(struct child *c, uint64_t now_ns)
               LOG_U("incarnation", c->incarnation));
 }
 
-/* ---- the table's actions ---- */
+/* ---- actions of the state table ---- */
 
 static void act(struct child *c, uint64_t now_ns, enum life_event event, enum life_action action)
 {
@@ -254,7 +256,8 @@ void child_event(struct child *c, uint64_t now_ns, enum life_event event)
     c->deadline_ns = limit_ms != 0 ? now_ns + limit_ms * MS_NS : UINT64_MAX;
     if (c->state == LIFE_RUNNING)
         c->ready_ns = now_ns;
-    /* SPAWN must come after the hook: if it fails, it changes the state again and calls the hook for that. */
+    /* LIFE_ACT_SPAWN runs after the `changed` hook, because a failed spawn changes the state again, and the hook must
+     * see the two changes in order. */
     if (step.action != LIFE_ACT_SPAWN)
         act(c, now_ns, event, step.action);
     if (old != c->state)
@@ -263,7 +266,7 @@ void child_event(struct child *c, uint64_t now_ns, enum life_event event)
         act(c, now_ns, event, step.action);
 }
 
-/* ---- the end of a process ---- */
+/* ---- process exit ---- */
 
 static void release_process(struct child *c)
 {
@@ -298,7 +301,7 @@ void child_describe_exit(const struct child *c, char *ret, size_t size)
                  c->kill_reason != NULL ? c->kill_reason : "");
 }
 
-/* Sets c->reason from the exit, unless the reason is known already. */
+/* Describes the exit and the process's last log line in c->reason, unless a reason is already set. */
 static void explain_failure(struct child *c)
 {
     char how[256], last_line[LAST_LINE_BYTES];
@@ -343,7 +346,8 @@ void child_check_exit(struct child *c, uint64_t now_ns)
     if (c->pidfd < 0 || pid_fd_collect(c->pidfd, 0, &info) < 0)
         return;
     if (info.si_pid == 0) {
-        /* SIGCHLD also reports that a child was suspended. Nothing else watches the guardian. */
+        /* The child is alive, but SIGCHLD may mean that it was suspended. Resume a guardian here, because unlike a
+         * worker it receives no pings that would detect the suspension. */
         if (c->kind == LIFE_KIND_NODE)
             send_signal(c, SIGCONT);
         return;
@@ -362,7 +366,7 @@ void child_check_exit(struct child *c, uint64_t now_ns)
     decide_after_exit(c, now_ns);
 }
 
-/* ---- requests and time ---- */
+/* ---- requests and deadlines ---- */
 
 void child_request_start(struct child *c)
 {
@@ -382,7 +386,7 @@ void child_request_stop(struct child *c)
 void child_request_restart(struct child *c)
 {
     c->should_run = true;
-    c->start_requested = true; /* in case it is not running */
+    c->start_requested = true; /* A restart also starts a child that is not running. */
     c->stop_requested = true;
     c->restart_requested = true;
 }
@@ -408,7 +412,8 @@ void child_tick(struct child *c, uint64_t now_ns)
     if (c->stop_requested) {
         bool alive = lifecycle_is_alive(c->state);
         c->stop_requested = false;
-        /* A restart does not cancel a start that waits for its delay; the start happens below, at once. */
+        /* If a restart is requested during the backoff delay, no STOP is needed. The START below ends the delay
+         * immediately. */
         if (alive || !c->should_run)
             child_event(c, now_ns, LIFE_EV_STOP);
         if (!alive)

@@ -1,5 +1,5 @@
-/* One supervised process, a worker or op-node. It is started, watched, stopped and restarted here, by the state table
- * in lifecycle.h. Hooks do what differs between workers and op-node. */
+/* One supervised process, which is a worker or op-node. This module starts, watches, stops and restarts the process by
+ * executing the state table of lifecycle.h. The caller's hooks do the parts that differ between workers and op-node. */
 #ifndef OC_SUPERVISOR_PROCESS_CHILD_H
 #define OC_SUPERVISOR_PROCESS_CHILD_H
 
@@ -14,7 +14,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* The time from fork to exec. */
+/* The time limit between fork and a successful exec. */
 #define CHILD_SPAWN_MS 5000
 #define CHILD_REASON_SIZE (LAST_LINE_BYTES + 512)
 
@@ -22,98 +22,103 @@ struct child;
 
 struct child_hooks {
     void *ctx;
-    /* Fills `spec`, except for fds 0-2, which are set. Returns 0, or a negative code with a message in `error`. -ENOENT
+    /* Fills `spec`, whose fds 0 to 2 are already set. Returns 0, or a negative code with a message in `error`. -ENOENT
      * and -EACCES count as a failed exec. */
     int (*prepare)(void *ctx, struct child *c, struct spawn_spec *spec, char *error, size_t error_size);
-    /* Called after every attempt to spawn: close what only the child needs. */
+    /* This hook runs after every spawn attempt, and closes the fds that only the child needs. */
     void (*spawned)(void *ctx, struct child *c, bool ok);
     void (*send_start)(void *ctx, struct child *c);
     void (*send_drain)(void *ctx, struct child *c, uint64_t deadline_ns);
-    /* Called after the state has changed. Must not change it again. */
+    /* This hook runs after each state change, and must not change the state again. */
     void (*changed)(void *ctx, struct child *c, enum lifecycle_state old, uint64_t now_ns);
 };
 
 struct child {
-    /* ---- set once ---- */
+    /* ---- configuration ---- */
     enum life_kind kind;
     const char *name;
     struct child_line_style log_style;
-    uint64_t limits_ms[LIFE_STATE_COUNT]; /* how long each state may last; 0: no limit */
+    uint64_t limits_ms[LIFE_STATE_COUNT]; /* The time limit of each state, or 0 for no limit. */
     uint64_t backoff_cap_ms;
-    uint64_t node_key; /* see guardian_options */
-    bool is_optional;  /* the conductor works without it: no failure is final, and nobody waits for its start */
+    /* For op-node, the key that identifies this conductor's guardians (see struct guardian_options). */
+    uint64_t node_key;
+    /* The conductor works without this child, so it is always restarted, and startup does not wait for it. */
+    bool is_optional;
     const struct child_hooks *hooks;
     struct loop *loop;
     struct output *out;
 
-    /* ---- its state ---- */
+    /* ---- lifecycle ---- */
     enum lifecycle_state state;
-    uint64_t deadline_ns; /* of the state; UINT64_MAX: none */
-    uint64_t spawned_ns;  /* of this incarnation */
-    uint64_t ready_ns;    /* when it became ready; 0: not yet */
-    uint32_t incarnation;
-    uint32_t failures; /* see struct page_child */
+    uint64_t deadline_ns; /* When the current state times out, or UINT64_MAX for never. */
+    uint64_t spawned_ns;  /* When the current process was spawned. */
+    uint64_t ready_ns;    /* When the current process became ready, or 0 if it has not. */
+    uint32_t incarnation; /* The number of start attempts so far, which identifies the current process. */
+    uint32_t failures;    /* The number of unrequested exits and failed starts. */
     bool should_run;
     struct backoff backoff;
-    uint64_t delay_ms; /* before the next start */
+    uint64_t delay_ms; /* The backoff delay before the next start. */
 
-    /* ---- requests, carried out by child_tick ---- */
+    /* ---- requests that child_tick executes ---- */
     bool start_requested;
     bool stop_requested;
-    bool restart_requested;  /* until it exits; that exit is not a crash */
-    const char *kill_reason; /* why it must be killed; a literal; NULL: it is fine */
-    bool wants_dump;         /* before it is killed */
+    bool restart_requested;  /* Stays set until the process exits, so that the exit is not counted as a crash. */
+    const char *kill_reason; /* Why the process must be killed (a string literal), or NULL if no kill was requested. */
+    bool wants_dump;         /* Whether op-node should write a goroutine dump before it is killed. */
 
     /* ---- the process ---- */
-    pid_t pid;      /* of the supervisor's child, which for op-node is the guardian; 0: none */
-    pid_t last_pid; /* of the newest worker or managed command, even after its exit; 0: it was not started */
+    pid_t pid; /* The supervisor's direct child, which for op-node is the guardian, or 0 if there is none. */
+    /* The pid of the newest worker or op-node command, even after its exit, or 0 if it was not started. */
+    pid_t last_pid;
     struct guardian_report report;
-    bool has_lost_guardian; /* at the newest exit, so the processes of op-node are now children of the supervisor */
+    /* The last guardian was killed by a signal, so the supervisor has adopted op-node's processes. */
+    bool has_lost_guardian;
     int pidfd;
     int status_fd;
     struct spawn_failure failure;
-    int final_code; /* enum worker_exit; replaces the exit code if not 0 */
+    int final_code; /* If not 0, an enum worker_exit that is used instead of the process's real exit code. */
     struct child_output log;
     struct loop_source pid_source, status_source, log_source;
 
-    int exit_code; /* of the newest exit */
+    int exit_code; /* The exit code of the last process, or 0 if a signal ended it. */
     int exit_signal;
-    char reason[CHILD_REASON_SIZE]; /* why it is not restarted, or could not be started */
+    char reason[CHILD_REASON_SIZE]; /* Why the child could not be started or will not be restarted. */
 };
 
-/* Sets the state DOWN. The strings, hooks, loop and out are borrowed. */
+/* Initializes *c in state LIFE_DOWN. The strings, `hooks`, `loop` and `out` are borrowed. */
 void child_init(struct child *c, enum life_kind kind, const char *name, const struct child_line_style *log_style,
                 const struct child_hooks *hooks, struct loop *loop, struct output *out);
 
-/* child_tick carries these requests out, so they may be called from any callback. */
+/* The child_request_ functions only record a request for the next child_tick, so any callback may call them. */
 void child_request_start(struct child *c);
 void child_request_stop(struct child *c);
 void child_request_restart(struct child *c);
-/* Kills the process because it misbehaves. `why` must be a literal; only the first call counts. */
+/* Requests that a misbehaving process be killed. `why` must be a string literal. Only the first reason is recorded. */
 void child_request_kill(struct child *c, const char *why);
 
-/* The same, but a running op-node first gets time to write a goroutine dump. */
+/* Works like child_request_kill, but a running op-node is first given time to write a goroutine dump. */
 void child_request_dump(struct child *c, const char *why);
-/* Sets how long op-node may take to stop, also for the one that runs. */
+/* Sets how long op-node may take to stop. The new timeout also applies to an op-node that is already running. */
 void child_set_stop_timeout(struct child *c, uint64_t timeout_ms);
 
-/* Feeds an event to the state table. For events that child.c cannot see, such as HELLO. */
+/* Applies an event to the state table and executes the resulting action. Other modules call this for events that only
+ * they observe, such as a worker's HELLO. */
 void child_event(struct child *c, uint64_t now_ns, enum life_event event);
 
-/* Carries out requests and checks the deadline. Call it once per turn of the loop. */
+/* Executes the pending requests and checks the current state's deadline. Call this once per turn of the event loop. */
 void child_tick(struct child *c, uint64_t now_ns);
-/* When child_tick must be called next; UINT64_MAX: never. */
+/* Returns when child_tick must next be called, or UINT64_MAX if nothing is pending. */
 uint64_t child_next_deadline(const struct child *c);
 
-/* Whether the process ended because it was told to. */
+/* Returns whether the process exited because a stop or restart was requested. */
 bool child_exit_was_requested(const struct child *c);
-/* How the process ended: "exit code 1", "ended by signal 9 (Killed): it does not answer", … */
+/* Describes the last exit, for example as "exit code 1" or "ended by signal 9 (Killed): it does not answer". */
 void child_describe_exit(const struct child *c, char *ret, size_t size);
 
-/* Reaps the process if it has ended. */
+/* If the process has exited, reaps it and decides whether to restart it. */
 void child_check_exit(struct child *c, uint64_t now_ns);
 
-/* Whether the process has ended and will not be restarted. */
+/* Returns whether the child has no process and no restart is pending. */
 bool child_is_down_for_good(const struct child *c);
 
 void child_fill_page(const struct child *c, struct page_child *ret);

@@ -11,10 +11,10 @@
 
 #define ADDED_PER_CLIENT 4
 #define ADDED_MAX ((size_t)ADDED_PER_CLIENT * CLIENT_KIND_COUNT)
-/* Room for the text of one client's entries, except for the URL. */
+/* The space for the variables that are added for one kind of client, not counting the conductor's URL. */
 #define ADDED_BYTES 256
 
-/* A key that ends with '*' is a prefix. */
+/* Returns whether the name of the entry "NAME=VALUE" is in `keys`. A key that ends with '*' matches as a prefix. */
 static bool key_is_in(const char *entry, const char *const *keys)
 {
     for (; *keys; keys++) {
@@ -33,8 +33,8 @@ static size_t count_entries(char *const envp[])
     return n;
 }
 
-/* Returns the entries whose key is in `keys` (or, if `listed` is false, is not), in one allocation. It has room for
- * ADDED_MAX more entries, and for `bytes` of their text at *ret_text. */
+/* Returns an array of the entries whose name is in `keys`, or if `listed` is false, is not in `keys`. The single
+ * allocation has space for ADDED_MAX more entries, and for `bytes` of their text at *ret_text. */
 static char **pick_entries(char *const envp[], const char *const *keys, bool listed, size_t bytes, char **ret_text)
 {
     size_t room = count_entries(envp) + ADDED_MAX + 1;
@@ -74,7 +74,8 @@ char **child_environment_build_worker(char *const envp[])
     return pick_entries(envp, wanted, true, 0, &text);
 }
 
-/* An entry that the operator has set stays, unless `is_forced`. Returns where the next text goes. */
+/* Adds "key=value" to `env`, storing the string at `text`. A value that the operator has set is replaced only if
+ * `is_forced`. Returns where the next string can be stored. */
 static char *add_entry(char **env, char *text, const char *key, const char *value, bool is_forced)
 {
     if (key == NULL || value == NULL || (!is_forced && env_find(env, key) != NULL))
@@ -88,7 +89,8 @@ static char *add_entry(char **env, char *text, const char *key, const char *valu
     return text + sprintf(text, "%s=%s", key, value) + 1;
 }
 
-/* Which client it is shows only when it runs. By then, one that lacks its variables would be sequencing alone. */
+/* The variables of every supported client are set, because the client's kind is detected only once it runs. A client
+ * that had started without its variables could by then be sequencing without the conductor. */
 char **child_environment_build_node(char *const envp[], const char *rpc_url, bool json_log)
 {
     static const char *const unwanted[] = {

@@ -1,4 +1,4 @@
-/* Users and their groups. */
+/* Looks up a user's IDs, groups and home directory, so that a child process can run as that user. */
 #ifndef OC_SUPERVISOR_PROCESS_FIND_USER_H
 #define OC_SUPERVISOR_PROCESS_FIND_USER_H
 

@@ -18,13 +18,14 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Does not contain "op-conductor", so that `pkill -9 op-conductor` spares the guardian. */
+/* The guardian's name must not contain "op-conductor", so that `pkill -9 op-conductor` spares the guardian. */
 #define PROCESS_NAME "oc-guardian"
-/* The kernel does not report that a process was adopted, so a stop looks for such processes this often. */
+/* The polling interval during a stop. Polling is needed, because the kernel does not notify a subreaper that it has
+ * adopted a process. */
 #define POLL_MS 20
 #define ARGUMENTS_MAX_BYTES (128 << 10)
 
-/* The guardian's descriptors. The first three are the command's. */
+/* The guardian's file descriptors. Numbers 0 to 2 are the command's standard input, output and error. */
 enum { FD_CONTROL = 3, FD_LOG, FD_COUNT };
 
 struct request {
@@ -44,7 +45,7 @@ struct guardian {
     struct guardian_report report;
 };
 
-/* ---- in the guardian, which must not log: the supervisor's output is not its own ---- */
+/* ---- in the guardian process, which must not log, because it has only a copy of the supervisor's log buffer ---- */
 
 static void send_report(const struct guardian *g)
 {
@@ -79,9 +80,9 @@ static void read_requests(struct guardian *g)
     request_stage(g, GUARDIAN_TERM);
 }
 
-/* A conductor is killed and started again at once. Its old op-node is still stopping, and holds the ports and the
- * database. The new one would fail so often that the supervisor gives up. So each guardian holds a name, which the
- * kernel frees when it exits. */
+/* Waits until the guardian of this conductor's previous run has exited. If a killed conductor is restarted immediately,
+ * its old op-node is still stopping, and holds the ports and the database. The new op-node would fail repeatedly. As a
+ * lock, each guardian binds an abstract socket name, which the kernel releases when the guardian exits. */
 static void await_earlier_guardian(struct guardian *g)
 {
     struct sockaddr_un name = {.sun_family = AF_UNIX};
@@ -106,7 +107,8 @@ static int detach(struct guardian *g)
     const int kept[FD_COUNT] = {g->spec.fds[0], g->spec.fds[1], g->spec.fds[2], g->control_fd, g->options.log_fd};
     sigset_t exits;
     (void)prctl(PR_SET_NAME, PROCESS_NAME, 0, 0, 0);
-    (void)prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); /* the supervisor has warned if this system lacks it */
+    /* On a system without subreapers, orphans_adopt has already logged a warning. */
+    (void)prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
     if (setpgid(0, 0) < 0 || spawn_keep_only(kept, FD_COUNT) < 0)
         return -errno;
     g->control_fd = FD_CONTROL;
@@ -118,10 +120,12 @@ static int detach(struct guardian *g)
     return g->signal_fd < 0 ? -errno : 0;
 }
 
-/* `pkill -f op-conductor` would match the arguments too. They are needed until the command has been started. */
+/* Overwrites the command line that the guardian inherited from the supervisor, so that `pkill -f op-conductor` does not
+ * match the guardian. Call this only after starting the command, whose arguments point into that memory. */
 static void erase_arguments(void)
 {
-    /* The kernel puts the environment right behind them, at the top of the address space. */
+    /* The kernel places the environment strings directly after the argument strings, so environ[0] marks the end of the
+     * arguments. */
     const uintptr_t begin = (uintptr_t)program_invocation_name, end = (uintptr_t)environ[0];
     if (end > begin + sizeof PROCESS_NAME && end - begin <= ARGUMENTS_MAX_BYTES)
         (void)strncpy(program_invocation_name, PROCESS_NAME, end - begin);
@@ -160,12 +164,14 @@ static void handle_root_exit(struct guardian *g, const siginfo_t *end)
     g->report.exit_code = sig == 0 ? end->si_status : 0;
     g->report.exit_signal = sig;
     send_report(g);
-    /* If somebody has asked a script to stop, op-node gets its time too. After a crash, the restart must not wait. */
+    /* The command has exited without a stop request, and may have left descendants. If a start script was ended by a
+     * stop signal, op-node is stopped gracefully too. After a crash, the descendants are killed, so that the restart is
+     * not delayed. */
     if (g->requested_stage == GUARDIAN_RUN)
         request_stage(g, sig == SIGTERM || sig == SIGINT || sig == SIGHUP ? GUARDIAN_TERM : GUARDIAN_KILL);
 }
 
-/* Returns whether any child is left. */
+/* Reaps all children that have exited. Returns whether the guardian still has a child. */
 static bool reap(struct guardian *g)
 {
     struct signalfd_siginfo signal;
@@ -198,7 +204,8 @@ static void advance_stop(struct guardian *g, uint64_t now_ns)
     }
 }
 
-/* Without a reader, op-node's next log line would block it or end it with SIGPIPE, in the middle of its stop. */
+/* Drains op-node's output after the supervisor has died. Without a reader, op-node's next log line would block it, or
+ * end it with SIGPIPE, in the middle of its shutdown. */
 static void discard_output(void)
 {
     static char discarded[64 << 10];
@@ -226,17 +233,19 @@ static _Noreturn void run_guardian(void *ctx)
         read_status(g);
         const bool has_children = reap(g);
         const uint64_t now_ns = clock_mono_ns();
-        /* A descendant that is stuck in the kernel cannot be killed. It must not prevent the restart. */
+        /* Stop waiting for a descendant that survives SIGKILL because it is stuck in the kernel, so that op-node can
+         * still be restarted. */
         const bool is_overdue = g->stage == GUARDIAN_KILL && !g->tree.has_root && now_ns >= g->stage_end_ns;
         if (!has_children || is_overdue)
             break;
         advance_stop(g, now_ns);
     }
-    process_tree_kill(&g->tree); /* for systems without subreapers, where only the group is known */
+    /* Without subreaper support, descendants may survive in the command's process group. */
+    process_tree_kill(&g->tree);
     _exit(0);
 }
 
-/* ---- in the supervisor ---- */
+/* ---- in the supervisor process ---- */
 
 int guardian_start(const struct spawn_spec *spec, const struct guardian_options *options, struct spawned *ret)
 {
@@ -263,7 +272,8 @@ bool guardian_read(int fd, struct guardian_report *report)
 {
     for (;;) {
         const ssize_t n = read(fd, report, sizeof *report);
-        /* If the guardian has exited with a request unread, the kernel reports that once, before the last reports. */
+        /* If the guardian exited with a request unread, one read fails with ECONNRESET. The guardian's last reports can
+         * still be read afterwards. */
         if (n == 0 || (n < 0 && errno != ECONNRESET))
             return n < 0 && errno == EAGAIN;
     }

@@ -1,6 +1,28 @@
-/* The guardian is the parent of the managed command. That command may be a script, so signals, the stop timeout and the
- * clean-up apply to all its descendants. The guardian is a process of its own, so that it can still do all that after
- * the supervisor was killed. It is a fork of the supervisor, and exits when the last descendant has. */
+/* The guardian is a process between the supervisor and the managed op-node. It ensures that a stop reaches all of
+ * op-node's processes, even if op-node's command is a start script or the supervisor was killed. A leftover op-node
+ * would hold its ports and database, and could keep sequencing.
+ *
+ * The guardian is a fork of the supervisor, the parent of the command, and a subreaper, so no descendant can escape by
+ * daemonizing. It exits when the last descendant has exited, or is stuck in the kernel after SIGKILL. To the supervisor
+ * (child.c), the guardian's exit therefore means that op-node is gone. A socket pair carries stop requests to the
+ * guardian, and reports about the command back.
+ *
+ * A stop passes through these stages, for as long as any descendant is left (process_tree.h delivers the signals):
+ *
+ *   TERM  SIGTERM, for at most the stop timeout
+ *   QUIT  SIGQUIT, which makes op-node write a goroutine dump, for at most GUARDIAN_DUMP_MS
+ *   KILL  SIGKILL
+ *
+ * A stop begins in three ways:
+ *
+ * * The supervisor requests a stage.
+ * * The socket pair closes, because the supervisor has died. The stop begins at TERM, and the guardian's own timers
+ *   advance it. The guardian also drains op-node's output, which no longer has a reader.
+ * * The command exits but leaves descendants. They get TERM if the command was ended by SIGTERM, SIGINT or SIGHUP, and
+ *   otherwise KILL, so that the restart after a crash is not delayed.
+ *
+ * A restarted supervisor's guardian first waits for the previous one to finish. If a guardian itself is killed, the
+ * supervisor adopts and kills op-node's processes (orphans.h). */
 #ifndef OC_SUPERVISOR_PROCESS_GUARDIAN_H
 #define OC_SUPERVISOR_PROCESS_GUARDIAN_H
 
@@ -8,33 +30,38 @@
 
 #include <stdint.h>
 
-/* The time between SIGQUIT and SIGKILL, for a goroutine dump. */
+/* The time between SIGQUIT and SIGKILL, in which op-node can write a goroutine dump. */
 #define GUARDIAN_DUMP_MS 2000
 
-/* A stop only moves forward. The guardian also enters the next stage by itself when one has lasted too long. */
+/* The stages of a stop, which only advances. The guardian enters the next stage on request, or when the current stage
+ * times out. */
 enum guardian_stage { GUARDIAN_RUN, GUARDIAN_TERM, GUARDIAN_QUIT, GUARDIAN_KILL };
 
 struct guardian_options {
     uint64_t stop_timeout_ms;
-    uint64_t node_key; /* the same for each run of this conductor, and different for other conductors on the machine */
-    uint64_t wait_ms;  /* how long the start may wait for the guardian of an earlier run to finish */
-    int log_fd;        /* the end of the command's output that the supervisor reads */
+    /* Identifies this conductor: equal across its restarts, and different for other conductors on the machine. */
+    uint64_t node_key;
+    uint64_t wait_ms; /* How long the command's start may wait for the guardian of an earlier run to exit. */
+    int log_fd;       /* The read end of the command's output pipe, which the guardian drains if the supervisor dies. */
 };
 
-/* All that the guardian has seen of the command. */
+/* The state of the managed command, which the guardian sends to the supervisor after each change. */
 struct guardian_report {
     pid_t pid;
-    bool is_waiting; /* for an earlier guardian */
+    bool is_waiting; /* The start had to wait for the guardian of an earlier run. */
     bool has_started, has_ended;
     struct spawn_failure failure;
     int exit_code, exit_signal;
 };
 
-/* Like spawn_process, but *ret describes the guardian. Its status_fd is for the two functions below. */
+/* Forks a guardian that runs the command in `spec`. Returns 0 or -errno. *ret describes the guardian process, and its
+ * status_fd is the `fd` for guardian_send_request and guardian_read. */
 int guardian_start(const struct spawn_spec *spec, const struct guardian_options *options, struct spawned *ret);
-/* GUARDIAN_RUN only changes the timeout. */
+/* Asks the guardian to advance to `stage`, and updates its stop timeout. With GUARDIAN_RUN, only the timeout
+ * changes. */
 void guardian_send_request(int fd, enum guardian_stage stage, uint64_t stop_timeout_ms);
-/* Replaces *report if there is a newer one. Returns false if no more will come. */
+/* Overwrites *report with the guardian's newest report, if one has arrived. Returns false once the guardian has
+ * exited. */
 bool guardian_read(int fd, struct guardian_report *report);
 
 #endif

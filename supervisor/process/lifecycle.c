@@ -18,7 +18,8 @@ struct transition {
         kinds, LIFE_##state, LIFE_EV_##event, LIFE_##next, LIFE_ACT_##action                                           \
     }
 
-/* Events that are not in the table are ignored. A process can exit in any state in which it exists. */
+/* Each row lists the kinds of child, a state, an event, the next state and the action. Events without a row are
+ * ignored. EXITED has a row for every state in which a process exists. */
 static const struct transition transitions[] = {
     IF(BOTH, DOWN, START, SPAWNING, SPAWN),
 
@@ -26,7 +27,7 @@ static const struct transition transitions[] = {
     IF(BOTH, SPAWNING, GIVE_UP, FAILED, NONE),
     IF(WORKER, SPAWNING, EXEC_OK, HANDSHAKE, NONE),
     IF(NODE, SPAWNING, EXEC_OK, STARTING, NONE),
-    /* HELLO may arrive before EXEC_OK in the same turn of the loop. */
+    /* A worker's HELLO may be read before its EXEC_OK when both arrive in the same turn of the event loop. */
     IF(WORKER, SPAWNING, HELLO, STARTING, SEND_START),
     IF(WORKER, SPAWNING, CHAN_END, TERMINATING, NONE),
     IF(BOTH, SPAWNING, FAULT, KILLING, KILL),
@@ -39,7 +40,8 @@ static const struct transition transitions[] = {
     IF(WORKER, HANDSHAKE, HELLO, STARTING, SEND_START),
     IF(WORKER, HANDSHAKE, CHAN_END, TERMINATING, NONE),
     IF(WORKER, HANDSHAKE, FAULT, KILLING, KILL),
-    /* The protocol does not allow DRAIN yet, and the worker has nothing to finish. */
+    /* A stop during the handshake kills the worker, because the protocol does not allow DRAIN yet and the worker has no
+     * work to finish. */
     IF(WORKER, HANDSHAKE, STOP, KILLING, KILL),
     IF(WORKER, HANDSHAKE, SKIP_WAIT, KILLING, KILL),
     IF(WORKER, HANDSHAKE, TIMEOUT, KILLING, KILL),
@@ -52,7 +54,7 @@ static const struct transition transitions[] = {
     IF(NODE, STARTING, STOP, TERMINATING, TERM),
     IF(WORKER, STARTING, SKIP_WAIT, KILLING, KILL),
     IF(NODE, STARTING, SKIP_WAIT, TERMINATING, TERM),
-    /* op-node may wait for its L1 without a time limit. */
+    /* Only workers time out while starting, because op-node may wait for L1 indefinitely. */
     IF(WORKER, STARTING, TIMEOUT, KILLING, KILL),
     IF(BOTH, STARTING, EXITED, REAPED, NONE),
 
@@ -71,7 +73,7 @@ static const struct transition transitions[] = {
     IF(WORKER, DRAINING, TIMEOUT, TERMINATING, TERM),
     IF(WORKER, DRAINING, EXITED, REAPED, NONE),
 
-    /* op-node gets only one SIGTERM: a second one would cut its graceful stop short. */
+    /* No row below sends SIGTERM again, because a second SIGTERM would cut op-node's graceful shutdown short. */
     IF(BOTH, TERMINATING, FAULT, KILLING, KILL),
     IF(BOTH, TERMINATING, SKIP_WAIT, KILLING, KILL),
     IF(WORKER, TERMINATING, TIMEOUT, KILLING, KILL),

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 #define LOOP_BATCH 64
-/* The longest wait, in case a deadline is miscalculated. */
+/* The longest epoll wait, which limits the harm of a miscalculated deadline. */
 #define LOOP_WAIT_MAX_MS 1000
 
 struct loop {

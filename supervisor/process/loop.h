@@ -9,7 +9,7 @@
 
 struct loop;
 
-/* One watched fd. Set fd to -1 before the first use. */
+/* One watched file descriptor. Set `fd` to -1 before the source is first used. */
 struct loop_source {
     int fd;
     uint32_t events;
@@ -17,17 +17,17 @@ struct loop_source {
     void *ctx;
 };
 
-/* NULL on failure, errno set. */
+/* Returns a new event loop, or NULL with errno set. */
 struct loop *loop_new(void);
-void loop_free(struct loop *l); /* accepts NULL */
+void loop_free(struct loop *l); /* Accepts NULL. */
 
-/* Watches `fd` (borrowed). Returns 0 or -errno. */
+/* Calls `fn` whenever one of the epoll `events` is ready on `fd`, which is borrowed. Returns 0 or -errno. */
 int loop_add(struct loop *l, struct loop_source *s, int fd, uint32_t events, void (*fn)(void *ctx, uint32_t events),
              void *ctx);
-/* Changes the watched events. */
+/* Replaces the epoll events that the source is watched for. */
 void loop_set_events(struct loop *l, struct loop_source *s, uint32_t events);
-/* Stops watching and drops events that have not been delivered yet. Call it before the fd is closed; callbacks may call
- * it. No effect on a source that is not watched. */
+/* Stops watching a source, and drops its undelivered events. Call this before closing the fd; callbacks may call it
+ * too. Does nothing if the source is not watched. */
 void loop_remove(struct loop *l, struct loop_source *s);
 
 /* Waits for events until `deadline_ns` (CLOCK_MONOTONIC) and calls their callbacks. Returns 0 or -errno. */

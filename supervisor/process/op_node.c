@@ -23,7 +23,8 @@ static int find_program(struct op_node *n, const char *name, char *error, size_t
     return rc;
 }
 
-/* The last of two flags counts. */
+/* Returns a copy of `argv` with `argument` appended, or NULL when out of memory. The appended flag overrides an earlier
+ * one, because op-node uses the last occurrence. */
 static char **add_argument(char *const *argv, char *argument)
 {
     size_t count = 0;
@@ -79,7 +80,7 @@ void op_node_free(struct op_node *n)
 
 int op_node_prepare(struct op_node *n, struct spawn_spec *spec, char *error, size_t error_size)
 {
-    /* Search again: an upgrade may have moved the program. */
+    /* Search for the executable at every start, because an upgrade may have moved it. */
     int rc = find_program(n, n->argv[0], error, error_size);
     if (rc < 0)
         return rc;
@@ -88,7 +89,7 @@ int op_node_prepare(struct op_node *n, struct spawn_spec *spec, char *error, siz
     n->disables_el_sync = false;
     spec->envp = n->envp;
     spec->own_group = true;
-    spec->death_signal = SIGTERM; /* in case the guardian is killed together with the supervisor */
+    spec->death_signal = SIGTERM; /* op-node then stops even if the guardian is killed together with the supervisor. */
     spec->user = n->user.is_dedicated ? &n->user.user : NULL;
     spec->no_new_privs = true;
     return 0;

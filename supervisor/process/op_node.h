@@ -1,4 +1,4 @@
-/* How the managed op-node is started. child.h does the rest. */
+/* Prepares the command, environment and user with which the managed op-node is started. child.h runs the process. */
 #ifndef OC_SUPERVISOR_PROCESS_OP_NODE_H
 #define OC_SUPERVISOR_PROCESS_OP_NODE_H
 
@@ -9,22 +9,23 @@
 #include <limits.h>
 
 struct op_node {
-    char *const *argv;           /* borrowed from the options; NULL: op-node is not managed */
-    char **argv_without_el_sync; /* with an argument that turns execution-layer sync off … */
-    bool disables_el_sync;       /* … for the next start only */
+    char *const *argv;           /* op-node's command, borrowed from the options, or NULL if op-node is unmanaged. */
+    char **argv_without_el_sync; /* A copy of argv with an extra argument that turns execution-layer sync off. */
+    bool disables_el_sync;       /* Whether the next start, and only that one, uses argv_without_el_sync. */
     char **envp;
-    const char *search_path; /* borrowed from the environment */
+    const char *search_path; /* The value of PATH, borrowed from the environment. */
     struct role_user user;
-    char path[PATH_MAX]; /* of the newest start */
+    char path[PATH_MAX]; /* The executable that was found for the most recent start. */
 };
 
-/* Checks the command, and finds the user if --node.user replaces `user`. `rpc_url` is the conductor's RPC, which
- * op-node calls. Returns 0, or a negative code with a message in `error`. */
+/* Checks that op-node's command can be run, and builds its environment. op-node runs as `user` unless --node.user is
+ * set, and calls the conductor at `rpc_url`. Returns 0, or a negative code with a message in `error`. */
 int op_node_init(struct op_node *n, const struct options *opts, const struct role_user *user, char *const envp[],
                  const char *rpc_url, char *error, size_t error_size);
 void op_node_free(struct op_node *n);
 
-/* Fills `spec`, which then borrows from `n`. Returns 0, or a negative code with a message in `error`. */
+/* Fills `spec` for the next start of op-node, with pointers into *n. Returns 0, or a negative code with a message in
+ * `error`. */
 int op_node_prepare(struct op_node *n, struct spawn_spec *spec, char *error, size_t error_size);
 
 #endif

@@ -17,7 +17,7 @@ int orphans_adopt(void)
     const int rc = prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) < 0 ? -errno : 0;
     if (rc != -EINVAL)
         return rc;
-    /* Every kernel has it, but qemu-user 7.2 does not. */
+    /* EINVAL means that subreapers are unsupported. Every supported kernel has them, but qemu-user 7.2 does not. */
     LOG_WARN("Processes that leave op-node's process group may outlive it, because this system cannot adopt them");
     return 0;
 }
@@ -28,7 +28,7 @@ void orphans_reap(orphans_is_own_fn is_own, void *ctx)
         siginfo_t info;
 
         memset(&info, 0, sizeof info);
-        /* Only look at first: child_check_exit reaps our own children. */
+        /* Peek with WNOWAIT first, because the supervisor's own children must be left for child_check_exit to reap. */
         if (waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) < 0 || info.si_pid == 0)
             return;
         if (is_own(ctx, info.si_pid))
@@ -46,7 +46,7 @@ unsigned orphans_kill(orphans_is_own_fn is_own, void *ctx)
     for (unsigned i = 0; i < children.count; i++) {
         if (is_own(ctx, children.processes[i].pid))
             continue;
-        /* The pid cannot have been reused: we have not reaped the process. */
+        /* The pid cannot have been reused, because this process has not reaped the child yet. */
         (void)kill(children.processes[i].pid, SIGKILL);
         count++;
     }

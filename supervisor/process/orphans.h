@@ -12,10 +12,10 @@ typedef bool (*orphans_is_own_fn)(void *ctx, pid_t pid);
 /* Makes this process a subreaper. Returns 0 or -errno. */
 int orphans_adopt(void);
 
-/* Reaps children for which is_own returns false, if they have ended. Does not wait. */
+/* Reaps, without waiting, the exited children for which `is_own` returns false. */
 void orphans_reap(orphans_is_own_fn is_own, void *ctx);
 
-/* Sends SIGKILL to all children for which is_own returns false. Returns how many there were. */
+/* Sends SIGKILL to all children for which `is_own` returns false. Returns the number of those children. */
 unsigned orphans_kill(orphans_is_own_fn is_own, void *ctx);
 
 #endif

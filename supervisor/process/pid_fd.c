@@ -8,7 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define WAIT_FOR_PIDFD 3 /* P_PIDFD */
+#define WAIT_FOR_PIDFD 3 /* The value of P_PIDFD, which older glibc headers lack. */
 
 int pid_fd_open(pid_t pid)
 {
@@ -37,5 +37,5 @@ int pid_fd_check_kernel(void)
     if (rc == 0)
         rc = pid_fd_collect(fd, WNOWAIT, &info);
     fd_close(&fd);
-    return rc == -ECHILD ? 0 : rc; /* we are not our own child */
+    return rc == -ECHILD ? 0 : rc; /* ECHILD is the expected answer, because a process is not its own child. */
 }

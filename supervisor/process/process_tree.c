@@ -13,7 +13,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* The time that a process has to pass its signal on, and the reader of a pipe to pass its input on. */
+/* How long a signalled process has to forward the signal to its children. The reader of a pipe has the same time to
+ * process its last input. */
 #define FORWARD_NS (500 * MS_NS)
 
 /* ---- finding processes ---- */
@@ -25,7 +26,8 @@ static void add_children_of_thread(const char *tasks, long thread, pid_t parent,
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     ssize_t n = fd >= 0 ? read(fd, text, sizeof text - 1) : 0;
     fd_close(&fd);
-    /* A blank follows each pid. Drop a last one without it: it was cut off and would name another process. */
+    /* The kernel writes a blank after each pid. Drop a final pid without one, because it was truncated and would name
+     * another process. */
     while (n > 0 && text[n - 1] != ' ')
         n--;
     text[n > 0 ? n : 0] = '\0';
@@ -50,14 +52,15 @@ static void add_children(pid_t parent, struct process_list *list)
     (void)closedir(threads);
 }
 
-/* This finds nothing if /proc belongs to another namespace, where pids mean other processes. */
+/* If /proc belongs to another PID namespace, /proc/self/task has no entry for getpid(), and the list is empty. That is
+ * intended, because the pids in that /proc would name other processes here. */
 void process_tree_list_children(struct process_list *ret)
 {
     ret->count = 0;
     add_children_of_thread("/proc/self/task", getpid(), getpid(), ret);
 }
 
-/* Follows a link in /proc/PID, such as "fd/0". */
+/* Calls stat on a link in /proc/PID, such as "fd/0". Returns whether the call succeeded. */
 static bool inspect(pid_t pid, const char *name, struct stat *ret)
 {
     char path[64];
@@ -86,7 +89,7 @@ static struct tree_process *find(struct process_list *list, pid_t pid)
     return NULL;
 }
 
-/* ---- what a process is doing ---- */
+/* ---- inspecting processes ---- */
 
 static bool writes_to(pid_t pid, const char *fd_name, const struct stat *pipe)
 {
@@ -94,8 +97,9 @@ static bool writes_to(pid_t pid, const char *fd_name, const struct stat *pipe)
     return inspect(pid, fd_name, &output) && output.st_dev == pipe->st_dev && output.st_ino == pipe->st_ino;
 }
 
-/* With `op-node | tee`, tee must outlive op-node, which would otherwise die of SIGPIPE in the middle of its stop. It
- * then needs a moment for the last lines. */
+/* Returns whether process `pid` reads from a pipe that another descendant writes to, or wrote to within FORWARD_NS.
+ * With `op-node | tee`, tee must outlive op-node, which would otherwise die of SIGPIPE during its shutdown. tee then
+ * needs a moment to copy the last lines. */
 static bool is_still_reading(struct process_tree *t, pid_t pid, const struct process_list *all, uint64_t now_ns)
 {
     struct stat input;
@@ -118,8 +122,9 @@ static bool was_resumed(pid_t pid)
     return name_end != NULL && (name_end[2] == 'R' || name_end[2] == 'S');
 }
 
-/* A script that starts a program after its signal is running a trap, which will stop op-node when it is ready to. And
- * `timeout` passes the signal on with a SIGCONT, so it is no longer pending. */
+/* Returns whether the signalled parent of `child` is stopping the child itself. There are two signs. A script that
+ * starts a new program after its signal is running a trap, which will stop op-node when it is ready. A wrapper such as
+ * `timeout` forwards the signal with SIGCONT, so that the child has resumed and already received the signal. */
 static bool is_handled_by_parent(struct process_tree *t, const struct tree_process *child,
                                  const struct process_list *all)
 {
@@ -151,14 +156,14 @@ static void signal_process(const struct process_tree *t, struct tree_process *p,
     p->signalled_ns = now_ns;
 }
 
-/* A second SIGTERM cuts op-node's graceful stop short. A start script may pass its own on, or not, and we cannot know
- * which. So the signal goes down the tree level by level, and a process is suspended until its turn. A signal that its
- * parent passes on then stays pending, and merges with ours. */
+/* Suspends the descendants and signals the root. A signal that a parent forwards to a suspended child stays pending,
+ * and merges with the one that this module sends later (see process_tree.h). */
 void process_tree_begin_stop(struct process_tree *t, int signal, uint64_t now_ns)
 {
     t->signal = signal;
     list_descendants(&t->known);
-    if (t->has_root && find(&t->known, t->root) == NULL && t->known.count < PROCESS_LIST_MAX) /* /proc is missing */
+    /* Without /proc, only the root is known. */
+    if (t->has_root && find(&t->known, t->root) == NULL && t->known.count < PROCESS_LIST_MAX)
         t->known.processes[t->known.count++] = (struct tree_process){.pid = t->root};
     for (struct tree_process *p = t->known.processes; p < t->known.processes + t->known.count; p++) {
         if (p->pid == t->root || is_still_reading(t, p->pid, &t->known, now_ns))
@@ -169,10 +174,13 @@ void process_tree_begin_stop(struct process_tree *t, int signal, uint64_t now_ns
     struct tree_process *root = t->has_root ? find(&t->known, t->root) : NULL;
     if (root != NULL)
         signal_process(t, root, now_ns);
-    /* bash ignores SIGQUIT. If its children are hidden, only the group leads to op-node. */
+    /* A bash start script ignores SIGQUIT. If /proc also hides the script's children, only a signal to the whole
+     * process group can reach op-node. */
     t->group_signal_ns = signal == SIGQUIT && root != NULL && !may_inspect(t->root) ? now_ns + FORWARD_NS : 0;
 }
 
+/* Signals or resumes one descendant if its turn has come, by rules 2 to 4 of process_tree.h. `now` is the process's
+ * entry in `all`, the current list of descendants. */
 static void advance(struct process_tree *t, const struct tree_process *now, const struct process_list *all,
                     uint64_t now_ns)
 {
@@ -202,7 +210,7 @@ static void advance(struct process_tree *t, const struct tree_process *now, cons
 void process_tree_continue_stop(struct process_tree *t, uint64_t now_ns)
 {
     struct process_list all;
-    signal_group(t, 0);
+    signal_group(t, 0); /* Signal 0 only checks whether the process group still exists. */
     if (t->has_root && t->group_signal_ns != 0 && now_ns >= t->group_signal_ns) {
         t->group_signal_ns = 0;
         signal_group(t, t->signal);

@@ -12,8 +12,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-/* packaging/systemd/op-conductor.sysusers creates them. Consensus has the user who owned the Raft log before there were
- * several. */
+/* packaging/systemd/op-conductor.sysusers creates these users. Consensus runs as plain "op-conductor", because that
+ * user owns the Raft log of installations that predate the dedicated users. */
 #define CONSENSUS_USER "op-conductor"
 #define HEALTHD_USER "op-conductor-healthd"
 #define RPCD_USER "op-conductor-rpcd"
@@ -21,7 +21,8 @@
 #define HOOK_USER "op-conductor-hook"
 #define OP_NODE_USER "op-conductor-node"
 
-/* The supervisor must also be able to stop its children. */
+/* Returns whether the supervisor can run children as other users. That also requires CAP_KILL, or the supervisor could
+ * not stop those children. */
 static bool may_change_users(void)
 {
     const uint32_t needed = 1U << CAP_SETUID | 1U << CAP_SETGID | 1U << CAP_KILL;
@@ -41,7 +42,8 @@ static bool may_write(const char *dir)
     return faccessat(AT_FDCWD, dir, W_OK | X_OK, AT_EACCESS) == 0;
 }
 
-/* Whether this user can execute the workers. A checkout in the home of root cannot be reached by others. */
+/* Returns whether `user` can execute op-conductor's programs, which fails for a checkout in root's home directory, for
+ * example. The caller must be root. */
 static bool may_reach_programs(const struct user *user)
 {
     char path[PATH_MAX];
@@ -53,8 +55,8 @@ static bool may_reach_programs(const struct user *user)
     return seteuid(0) == 0 && may;
 }
 
-/* Whether this user can keep the storage in its directory, which is created if only that is missing. Root's storage
- * stays with root. */
+/* Returns whether `user` can write to the storage directory. A missing directory is created for that user if its parent
+ * exists, but an existing directory never changes its owner. The caller must be root. */
 static bool may_use_storage(const struct options *opts, const struct user *user)
 {
     char own[CONFIG_PATH_SIZE + SERVER_ID_SIZE];
@@ -78,7 +80,8 @@ void role_users_find(const struct options *opts, struct role_users *ret)
     has_all &= find(RPCD_USER, &ret->rpcd);
     if (opts->relay_source[0] != '\0')
         has_all &= find(RELAY_USER, &ret->relay);
-    /* If op-conductor runs as root, op-node's files may belong to root. */
+    /* If op-conductor runs as root, op-node does too by default, because op-node's existing files may belong to
+     * root. */
     if (geteuid() != 0)
         has_all &= find(OP_NODE_USER, &ret->op_node);
     else if (opts->node_argv != NULL && opts->node_user[0] == '\0')

@@ -1,5 +1,5 @@
-/* Decides which user each child runs as. If op-conductor may change users, the workers and op-node get users of their
- * own. Whoever takes one of them over then cannot signal or trace the others, or open their files. */
+/* Decides which user each child process runs as. If op-conductor may change users, each worker and op-node has a
+ * dedicated user. A compromised process then cannot signal or trace the others, or open their files. */
 #ifndef OC_SUPERVISOR_PROCESS_ROLE_USERS_H
 #define OC_SUPERVISOR_PROCESS_ROLE_USERS_H
 
@@ -10,7 +10,7 @@
 #include <stdbool.h>
 
 struct role_user {
-    bool is_dedicated; /* false: the supervisor's user */
+    bool is_dedicated; /* Whether the child runs as `user`. If false, it runs as the supervisor's user. */
     struct user user;
 };
 
@@ -18,17 +18,17 @@ struct role_users {
     struct role_user consensus, healthd, rpcd, relay, op_node;
 };
 
-/* Logs which processes do not get their own user, and why. */
+/* Chooses the users of the workers and op-node. Logs which processes get no dedicated user, and why. */
 void role_users_find(const struct options *opts, struct role_users *ret);
 
-/* The user of --hook.leader-change. If users can be changed, it is never the supervisor's. Returns 0, or -ENOENT with a
- * message in `error`. */
+/* Chooses the user that runs --hook.leader-change. If op-conductor may change users, the hook never runs as the
+ * supervisor's user. Returns 0, or -ENOENT with a message in `error`. */
 int role_users_find_hook(struct role_user *ret, char *error, size_t error_size);
 
-/* Whether the package creates this user for op-node. */
+/* Returns whether `name` is one of the users that the package creates and op-node may run as. */
 bool role_users_is_for_op_node(const char *name);
 
-/* NULL: the supervisor's user. */
+/* Returns the user of the worker with this role, or NULL if the worker runs as the supervisor's user. */
 const struct user *role_users_of_worker(const struct role_users *users, enum proc_role role);
 
 #endif

@@ -16,9 +16,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* ---- in the child, which may only make system calls ---- */
+/* ---- in the child between fork and exec, where only system calls are safe ---- */
 
-/* Returns -1 for "." and "..". */
+/* Parses the name of an entry of /proc/self/fd. Returns -1 for "." and "..". */
 static int parse_fd(const char *name)
 {
     int fd = 0;
@@ -27,7 +27,8 @@ static int parse_fd(const char *name)
     return *name == '\0' ? fd : -1;
 }
 
-/* To try each number instead could take minutes: a container may allow a billion fds. */
+/* Closes all fds from `first` upwards that /proc/self/fd lists. Closing every possible number instead could take
+ * minutes, because a container may allow a billion fds. */
 static int close_listed_fds(int first)
 {
     _Alignas(struct dirent64) char entries[4096];
@@ -48,8 +49,8 @@ static int close_listed_fds(int first)
     return bytes < 0 ? -1 : 0;
 }
 
-/* Copies all fds above the target numbers first. Otherwise a dup2 could overwrite the source of a later one, and a dup2
- * of an fd onto itself would leave close-on-exec set. */
+/* The fds are first duplicated to numbers above the target range. Otherwise one dup2 could overwrite the source of a
+ * later one, and a dup2 of an fd onto itself would leave close-on-exec set. */
 int spawn_keep_only(const int *fds, unsigned count)
 {
     int moved[SPAWN_FDS_MAX + 1];
@@ -62,11 +63,12 @@ int spawn_keep_only(const int *fds, unsigned count)
         if (dup2(moved[i], (int)i) < 0)
             return -1;
     }
-    /* The short way needs Linux 5.9. */
+    /* close_range needs Linux 5.9, so older kernels use the slower fallback. */
     return close_range(count, ~0U, 0) == 0 ? 0 : close_listed_fds((int)count);
 }
 
-/* The status pipe stays open until exec. */
+/* Arranges the child's fds as `spec` says. The status pipe moves to the next number and is close-on-exec, so that it
+ * can report a failure until exec succeeds. */
 static int place_fds(const struct spawn_spec *spec, int *status_fd)
 {
     int fds[SPAWN_FDS_MAX + 1];
@@ -124,15 +126,18 @@ static _Noreturn void run_child(void *ctx)
         fail_child(status_fd, SPAWN_STEP_FDS);
     if (spec->user != NULL && become_user(spec->user) < 0)
         fail_child(status_fd, SPAWN_STEP_USER);
-    if (spec->user != NULL && spec->directory_fd == 0 && chdir(".") < 0) /* this user may not enter it */
+    /* The new user may not be allowed in the inherited directory. */
+    if (spec->user != NULL && spec->directory_fd == 0 && chdir(".") < 0)
         (void)chdir(spec->user->home);
-    /* The service manager may have given the supervisor capabilities that programs inherit. */
+    /* Drop the ambient capabilities that the service manager may have given the supervisor, because they would survive
+     * exec. */
     if (prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0) < 0)
         fail_child(status_fd, SPAWN_STEP_PRCTL);
     if (spec->no_new_privs && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0)
         fail_child(status_fd, SPAWN_STEP_PRCTL);
     if (spec->death_signal != 0) {
-        /* A change of user clears this setting. The parent may have died before it took effect. */
+        /* The death signal is set after the change of user, which would clear it. The getppid check covers a parent
+         * that died before the signal was set. */
         if (prctl(PR_SET_PDEATHSIG, spec->death_signal, 0, 0, 0) < 0)
             fail_child(status_fd, SPAWN_STEP_PRCTL);
         if (getppid() != launch->parent)
@@ -158,7 +163,7 @@ int spawn_fork(void (*run)(void *ctx), void *ctx, struct spawned *ret)
     (void)sigprocmask(SIG_SETMASK, &old, NULL);
     if (rc < 0)
         return rc;
-    /* The pid cannot have been reused: we have not reaped the child. */
+    /* The pid cannot have been reused, because the child has not been reaped yet. */
     const int pidfd = pid_fd_open(pid);
     if (pidfd < 0) {
         (void)kill(pid, SIGKILL);

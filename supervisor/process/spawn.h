@@ -11,18 +11,20 @@
 
 #define SPAWN_FDS_MAX 8
 
-/* Everything is borrowed from the caller. */
+/* Describes the process to create. All pointers and fds are borrowed from the caller. */
 struct spawn_spec {
-    const char *path; /* of the executable; not searched in PATH */
+    const char *path; /* The path of the executable. PATH is not searched. */
     char *const *argv;
     char *const *envp;
-    int fds[SPAWN_FDS_MAX]; /* fds[i] becomes fd i; all others are closed */
+    int fds[SPAWN_FDS_MAX]; /* fds[i] becomes fd i in the child. All other fds are closed. */
     unsigned fd_count;
-    bool own_group;          /* a new process group, so that its children can be killed with it */
-    int death_signal;        /* sent to it when its parent dies; 0: none */
-    bool no_new_privs;       /* set PR_SET_NO_NEW_PRIVS */
-    const struct user *user; /* NULL: the supervisor's user */
-    int directory_fd; /* its working directory; 0: the supervisor's, or its user's home if it may not enter that */
+    bool own_group;          /* Create a process group, so that the child's descendants can be killed with it. */
+    int death_signal;        /* The signal that the child receives when its parent dies, or 0 for none. */
+    bool no_new_privs;       /* Set PR_SET_NO_NEW_PRIVS, so that setuid programs gain no privileges. */
+    const struct user *user; /* The user to run as, or NULL for the supervisor's user. */
+    /* The child's working directory. With 0, the child inherits the supervisor's, or uses the home directory of `user`
+     * if that user may not enter the supervisor's. */
+    int directory_fd;
 };
 
 enum spawn_step {
@@ -34,32 +36,35 @@ enum spawn_step {
     SPAWN_STEP_GUARDIAN
 };
 
-/* What the child writes to its status pipe if it cannot exec. If exec succeeds, the pipe ends without data. */
+/* The record that a child writes to its status pipe if it fails before or at exec. If exec succeeds, the pipe closes
+ * without data. */
 struct spawn_failure {
-    int step; /* enum spawn_step */
-    int err;  /* errno */
+    int step; /* The enum spawn_step that failed. */
+    int err;  /* The errno of the failed step. */
 };
 
 struct spawned {
     pid_t pid;
     int pidfd;
-    int status_fd; /* non-blocking; gives a struct spawn_failure or end of file */
+    int status_fd; /* A non-blocking pipe that yields a struct spawn_failure, or end of file after a successful exec. */
 };
 
-/* Does not wait for exec. Returns 0, or -errno if there is no process. The caller closes the fds in *ret. */
+/* Creates the process, without waiting for its exec. Returns 0, or -errno if no process was created. The caller closes
+ * the fds in *ret. */
 int spawn_process(const struct spawn_spec *spec, struct spawned *ret);
 
-/* Forks a child that calls `run` with all signals blocked. `run` must not return. Sets ret->status_fd to -1, and
- * returns like spawn_process. */
+/* Forks a child that calls `run` with all signals blocked. `run` must not return. Returns 0, or -errno if no process
+ * was created. ret->status_fd is set to -1. */
 int spawn_fork(void (*run)(void *ctx), void *ctx, struct spawned *ret);
-/* For such a child: fds[i] becomes fd i, and all others are closed. Returns 0, or -1 with errno. */
+/* In a child of spawn_fork, makes fds[i] fd number i, and closes all other fds. Returns 0, or -1 with errno set. */
 int spawn_keep_only(const int *fds, unsigned count);
 
-/* An error message for a failed step, such as "cannot execute it". */
+/* Returns the error message for a failed enum spawn_step, such as "cannot execute it". */
 const char *spawn_step_text(int step);
 
-/* Finds an executable like execvp: a name with a slash is a path, others are searched in `path_list` (the value of
- * PATH; NULL: a default). Writes the path to `ret`. Returns 0, -ENOENT, -EACCES or -ENAMETOOLONG. */
+/* Finds an executable as execvp does, and writes its path to `ret`. A name with a slash is used as a path. Other names
+ * are searched in `path_list`, which is the value of PATH, or NULL for a default. Returns 0, -ENOENT, -EACCES or
+ * -ENAMETOOLONG. */
 int spawn_find_program(const char *name, const char *path_list, char *ret, size_t ret_size);
 
 #endif

@@ -14,7 +14,7 @@
 #include <string.h>
 
 #define WORKER_CHANNEL_QUEUE_CAP_BYTES ((size_t)1 << 20)
-/* Constant: a worker only ever talks to the supervisor that started it. */
+/* The supervisor's incarnation never changes, because a worker talks only to the supervisor that started it. */
 #define SUPERVISOR_INCARNATION 1
 
 void worker_channel_init(struct worker_channel *w, enum proc_role role, size_t page_bytes, enum log_level log_level,
@@ -77,7 +77,7 @@ static int on_ready(struct worker_channel *w)
 {
     uint64_t now_ns = clock_mono_ns();
     if (w->child->state != LIFE_STARTING)
-        return 0; /* it has been told to stop since */
+        return 0; /* The worker was asked to stop before its READY arrived. */
     chan_set_phase(w->chan, PHASE_RUNNING);
     w->ping_sent_ns = 0;
     w->next_ping_ns = now_ns;
@@ -203,7 +203,7 @@ void worker_channel_ping(struct worker_channel *w, bool leads, uint64_t now_ns)
     struct msg_ping ping = {.sequence = ++w->ping_sequence};
     if (worker_channel_send(w, MSG_PING, 0, &ping, -1) == 0)
         w->ping_sent_ns = now_ns;
-    /* Round down to a whole interval, so that one wake-up serves all workers. */
+    /* Align the next ping to a multiple of the interval, so that one wake-up of the supervisor serves all workers. */
     w->next_ping_ns = now_ns - now_ns % every_ns + every_ns;
 }
 

@@ -66,7 +66,7 @@ static int make_token(char ret[RPC_TOKEN_SIZE])
     return 0;
 }
 
-/* Nothing can be created in it, because it is deleted. */
+/* Returns the fd of a deleted directory, in which no file can be created, or 0 on failure. */
 static int make_empty_directory(void)
 {
     char path[] = "/tmp/op-conductor.XXXXXX";
@@ -111,7 +111,8 @@ void workers_remember_consensus(struct workers *w, const struct page_consensus *
 {
     const char *colon = strrchr(page->self_addr, ':');
     unsigned long port = colon != NULL ? strtoul(colon + 1, NULL, 10) : 0;
-    /* The port of an advertised address may be translated (NAT), so it may not be the one that consensus listens on. */
+    /* The port is taken from self_addr only if no address is advertised. An advertised port may be translated by NAT,
+     * and differ from the port that consensus listens on. */
     if (w->opts->consensus_port == 0 && w->opts->consensus_advertised[0] == '\0' && port <= UINT16_MAX)
         w->consensus_port = (uint32_t)port;
     w->had_blocks = w->had_blocks || page->head_valid != 0;
@@ -187,10 +188,12 @@ int workers_prepare(struct workers *w, enum proc_role role, uint32_t incarnation
         spec->fd_count = WORKER_FD_CERTIFICATES + 1;
     }
     spec->no_new_privs = true;
-    spec->directory_fd = role == ROLE_CONSENSUS ? 0 : w->empty_dir_fd; /* the path of its storage may be relative */
+    /* Consensus inherits the working directory, because the storage path may be relative. */
+    spec->directory_fd = role == ROLE_CONSENSUS ? 0 : w->empty_dir_fd;
     spec->user = role_users_of_worker(w->users, role);
-    /* If the supervisor dies, workers see the end of their channel and exit. Kill them in any case: if they hang, they
-     * keep the storage or the ports from the next start. Only healthd must live to stop the sequencer. */
+    /* If the supervisor dies, the workers exit when their channel ends. The kernel also kills them, because a hung
+     * worker would keep the storage or the ports locked for the next run. healthd is exempt, because it must survive to
+     * stop the sequencer. */
     if (role != ROLE_HEALTHD)
         spec->death_signal = SIGKILL;
     *ret_config_fd = config_fd;
