@@ -1,11 +1,7 @@
-#include "healthd/checks/monitor.h"
+/* Schedules the rounds, and receives the monitor's inputs. monitor_results.c evaluates the finished rounds. */
+#include "healthd/checks/monitor_internal.h"
 
-#include "healthd/checks/client_watch.h"
-#include "healthd/checks/empty_blocks.h"
-#include "healthd/checks/node_facts.h"
-#include "shared/base/clock.h"
 #include "shared/base/log.h"
-#include "shared/base/min_max.h"
 #include "shared/proto/health_text.h"
 
 #include <stdio.h>
@@ -13,58 +9,15 @@
 #include <string.h>
 
 #define PROBE_TIMEOUT_MS 1000
-#define LONG_CALL_TIMEOUT_MS 30000
-/* The execution client counts as gone after this many failed checks in a row. */
-#define EL_SILENT_CHECKS 2
 
-struct monitor {
-    struct outbound *outbound;
-    const struct config_healthd *config;
-    struct boost_tolerance tolerance;
-    monitor_health_fn health;
-    void *ctx;
-    struct page_health page;
-    struct node_facts facts;
-    struct client_watch client;
-    struct empty_blocks empty;
-    /* The txpool_status call. It is not part of a round, so that no health result waits for it. */
-    struct rpc_call *pool_call;
-    /* A call with a long timeout, outside the rounds, which distinguishes overload from a hang. */
-    struct rpc_call *long_call;
-
-    struct round *round;          /* The full, light or probe round in progress, or NULL. */
-    struct round *liveness_round; /* The liveness or ping round in progress, or NULL. */
-    bool node_down;               /* The managed op-node has exited. */
-    bool has_answered;            /* A command has read op-node's status since `round` began. */
-    bool clock_distrusted;
-    bool el_seen;              /* The execution client has responded at least once. */
-    unsigned el_silent_checks; /* Consecutive full checks that the execution client did not answer. */
-    bool was_el_faulty; /* In the last liveness round, the execution client did not respond or had lost blocks. */
-    bool light_wanted;
-    bool full_wanted;
-    struct check_el_head el_head;
-    /* The execution client's head in the last round, or all zero if that round did not read it. */
-    struct block_id el_latest;
-    uint64_t el_timestamp;
-    uint64_t next_full_ns, next_light_ns, next_probe_ns, next_liveness_ns, next_identity_ns;
-    uint64_t round_begun_ns, round_timeout_ms;
-    unsigned rechecks;          /* Consecutive full checks that kept this node from being ready. */
-    uint64_t fast_until_ns;     /* Until this time, probes run every MONITOR_PROBE_FAST_MS. */
-    uint64_t next_loss_ns;      /* Until this time, lost connections trigger no check. */
-    uint64_t head_moved_ns;     /* When op-node's unsafe head last changed. */
-    unsigned active_generation; /* Incremented whenever the sequencer's state may have changed. */
-    unsigned round_generation;  /* The value of active_generation when `round` began. */
-};
-
-/* op-node may have been restarted or replaced, so the next full check must identify it again. */
-static void invalidate_identity(struct monitor *m)
+void monitor_invalidate_identity(struct monitor *m)
 {
     m->next_identity_ns = 0;
     m->page.last.is_identified = 0;
     client_watch_note_possible_restart(&m->client);
 }
 
-static void emit(struct monitor *m, bool full, uint64_t now_ns)
+void monitor_emit(struct monitor *m, bool full, uint64_t now_ns)
 {
     struct msg_health *h = &m->page.last;
     if (h->sequencer_active == NODE_NO)
@@ -148,280 +101,8 @@ void monitor_note_connection_lost(struct monitor *m, uint64_t now_ns)
     if (m->node_down || now_ns < m->next_loss_ns)
         return;
     m->next_loss_ns = now_ns + MONITOR_LOSS_EVERY_MS * MS_NS;
-    invalidate_identity(m);
+    monitor_invalidate_identity(m);
     m->full_wanted = true;
-}
-
-static void apply_status(struct monitor *m, const struct node_status *given, uint64_t now_ns)
-{
-    struct msg_health *h = &m->page.last;
-    struct node_status filled = *given;
-    const struct node_status *s = &filled;
-    client_watch_note_answer(&m->client, now_ns, &h->client);
-    client_watch_note_status(&m->client, given, now_ns, &h->client);
-    client_watch_fill_status(&h->client, &m->el_latest, m->el_timestamp, &filled);
-    /* A client that accepts any block also rewinds when it receives an old block, so its rewinds are no evidence of an
-     * L1 reorg. */
-    m->facts.may_have_lost_blocks |= client_has(h->client.kind, QUIRK_ACCEPTS_ANY_BLOCK);
-    if (!block_id_equal(&h->unsafe_head, &s->unsafe_head))
-        m->head_moved_ns = now_ns;
-    h->node_reachable = 1;
-    h->node_gone = 0;
-    h->unsafe_head = s->unsafe_head;
-    h->unsafe_timestamp = s->unsafe_timestamp;
-    h->unsafe_origin = s->unsafe_origin;
-    h->safe_head = s->safe_head;
-    h->local_safe_head = s->local_safe_head;
-    if (s->l1_head.number != 0)
-        h->l1_head = s->l1_head;
-    h->derived_l1 = s->derived_l1.number;
-    h->l1_timestamp = s->l1_timestamp;
-    node_facts_note_status(&m->facts, s, h);
-    h->safe_timestamp = s->safe_timestamp;
-}
-
-static void apply_sequencer_state(struct monitor *m, enum node_tristate active)
-{
-    /* If a command has finished during the round, the round's response may be out of date, so read the state again. */
-    if (m->round_generation == m->active_generation)
-        m->page.last.sequencer_active = active;
-    else
-        m->light_wanted = true;
-}
-
-/* Returns true once the execution client has missed EL_SILENT_CHECKS full checks. One is not enough, because a
- * connection can break for other reasons. Timeouts do not count while op-node's head advances. A client that has never
- * responded does not count either, because an operator who does not need its RPC may have configured any address. */
-static bool el_is_gone(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
-{
-    bool is_slow = f->el_timeouts > 0 && now_ns < m->head_moved_ns + LIMIT_CLIENT_MS * MS_NS;
-    m->el_seen |= f->el_answered;
-    if (!m->el_seen || f->el_unanswered < ROUND_EL_CALLS || is_slow) {
-        m->el_silent_checks = 0;
-        return false;
-    }
-    if (m->el_silent_checks < EL_SILENT_CHECKS && ++m->el_silent_checks < EL_SILENT_CHECKS)
-        m->full_wanted = true;
-    return m->el_silent_checks == EL_SILENT_CHECKS;
-}
-
-static bool el_has_lost_blocks(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
-{
-    m->el_head.is_exact = client_has(m->page.last.client.kind, QUIRK_ACCEPTS_ANY_BLOCK);
-    /* op-node responded without a status, as in a ping round, so use its last known head. */
-    if (f->node_answered && !f->check.sync.ok)
-        (void)check_lost_blocks(&m->el_head, m->page.last.unsafe_head.number, f->el_number, now_ns);
-    /* A status without a head is skipped: op-node is resetting, perhaps because of the lost blocks. */
-    else if (!f->check.sync.ok || !node_status_is_blank(&f->status))
-        (void)check_lost_blocks(&m->el_head, f->check.sync.ok ? f->status.unsafe_head.number : 0, f->el_number, now_ns);
-    m->facts.may_have_lost_blocks |= m->el_head.lost_count > 0 || (m->el_seen && !f->el_answered);
-    return check_is_loss_confirmed(&m->el_head);
-}
-
-static void apply_identity(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
-{
-    if (f->identity_answers < ROUND_IDENTITY_CALLS || !f->check.sync.ok)
-        return;
-    if (m->config->node_kind == CLIENT_AUTO && (!f->is_kind_uncertain || m->page.last.client.kind == CLIENT_AUTO))
-        m->page.last.client.kind = client_kind_detect(f->user_agent, f->version);
-    m->page.last.is_identified = 1;
-    m->page.last.facts.chain = f->chain;
-    m->page.last.facts.node_id = f->node_id;
-    m->page.last.block_time_ms = f->block_time_ms;
-    if (f->unknown_fork.time_s != 0 && f->unknown_fork.time_s != m->page.last.client.unknown_fork.time_s)
-        LOG_WARN("op-node's rollup config has a hard fork that this release does not know: see conductorctl doctor",
-                 LOG_S("fork", f->unknown_fork.name), LOG_U("activation_time", f->unknown_fork.time_s));
-    m->page.last.client.unknown_fork = f->unknown_fork;
-    m->next_identity_ns = f->is_kind_uncertain ? 0 : now_ns + MONITOR_IDENTITY_MS * MS_NS;
-}
-
-static void apply_full_round(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
-{
-    bool was_suspect = m->el_head.lost_count > 0, el_lacks = el_has_lost_blocks(m, f, now_ns);
-    struct msg_health *h = &m->page.last;
-    struct check_facts facts = f->check;
-    struct check_result v;
-    facts.wall_s = clock_wall_ms() / 1000;
-    facts.wall_distrusted = m->clock_distrusted;
-    facts.el_gone = el_is_gone(m, f, now_ns);
-    facts.el_lost = f->el_syncing != NODE_YES && el_lacks;
-    facts.hang_ms = f->node_timeouts == ROUND_NODE_CALLS ? h->client.silent_ms : 0;
-    facts.is_wedged = h->client.fault == CLIENT_FAULT_WEDGED;
-    /* client_watch_fill_status may have supplied the missing heads. */
-    if (f->check.sync.ok && node_status_is_blank(&f->status)) {
-        facts.unsafe_timestamp = h->unsafe_timestamp;
-        facts.safe_timestamp = h->safe_timestamp;
-    }
-    /* A second sample confirms or refutes a newly suspected loss of blocks. */
-    m->full_wanted |= m->el_head.lost_count == 1 && !was_suspect;
-    facts.head_unchanged_s = (now_ns - m->head_moved_ns) / (1000 * MS_NS);
-    check_evaluate(m->config, &facts, &m->tolerance, &v);
-    /* Like the Go op-conductor, log every successful check, because alerts use this line as a heartbeat. The supervisor
-     * logs the failures (health_log.h). */
-    if (v.reason == HEALTH_OK)
-        LOG_INFO("sequencer is healthy", LOG_U("unsafe", h->unsafe_head.number));
-    h->healthy = v.reason == HEALTH_OK;
-    h->reason = v.reason;
-    h->failing = v.failing;
-    memcpy(h->text, v.text, sizeof h->text);
-    h->node_reachable = f->check.sync.ok;
-    /* op-node is not gone if it has answered a command since the round began. */
-    h->node_gone = f->node_gone == ROUND_NODE_CALLS && !m->has_answered;
-    m->full_wanted |= m->has_answered && !f->check.sync.ok;
-    h->conductor_enabled = f->enabled;
-    h->el_syncing = f->el_syncing;
-    h->el_times_out = f->el_timeouts > 0;
-    if (f->el_head.number != 0)
-        h->el_head = f->el_head;
-    h->peer_count = f->check.peer_count;
-    h->client.gas_limit = f->gas_limit != 0 ? f->gas_limit : h->client.gas_limit;
-    client_watch_note_el(&m->client, f->el_number, el_lacks, now_ns, &h->client);
-    /* op-node has received its first block, but has not finished execution-layer sync, so it cannot sequence yet. */
-    if (client_has(h->client.kind, QUIRK_SYNCS_FIRST) && f->check.sync.ok && node_status_lacks_safe_head(&f->status))
-        h->el_syncing = NODE_YES;
-    if (v.reason == HEALTH_OK)
-        m->page.checks_ok_total++;
-    else
-        m->page.checks_failed_total[v.reason]++;
-}
-
-static void on_long_call_answer(void *ctx, const struct rpc_answer *a)
-{
-    struct monitor *m = ctx;
-    m->long_call = NULL;
-    if (a->http_status != 0)
-        client_watch_note_answer(&m->client, clock_mono_ns(), &m->page.last.client);
-}
-
-/* Tracks how long op-node has been unresponsive. Only a full round counts against op-node, because it calls several
- * methods. optimism_syncStatus alone may just be waiting for L1. */
-static void track_responsiveness(struct monitor *m, enum round_kind kind, const struct round_facts *f, uint64_t now_ns)
-{
-    const bool asks_boost = m->config->boost_enabled || m->config->boost_next_enabled;
-    const uint64_t longest_ms = max_u64(m->round_timeout_ms, asks_boost ? m->config->boost_timeout_ms : 0);
-    const struct unanswered_check check = {m->round_begun_ns, longest_ms,
-                                           .is_evidence = f->node_gone + f->node_timeouts == ROUND_NODE_CALLS};
-    if (f->node_answered)
-        client_watch_note_answer(&m->client, now_ns, &m->page.last.client);
-    else if (kind == ROUND_FULL)
-        client_watch_note_silence(&m->client, &check, now_ns, &m->page.last.client);
-    /* An overloaded op-node may answer every call, but only after the round has timed out. One call with a long timeout
-     * shows that it does not hang. */
-    if (!f->node_answered && f->node_timeouts > 0 && m->long_call == NULL)
-        m->long_call = rpc_start(m->outbound, m->config->node_rpc, "optimism_version", "[]", LONG_CALL_TIMEOUT_MS,
-                                 on_long_call_answer, m);
-}
-
-/* Schedules an early full check, with backoff, while the node has a fault. Only a full check can clear such a fault,
- * and some operators set an interval of minutes. */
-static void plan_recheck(struct monitor *m, uint64_t now_ns)
-{
-    const struct msg_health *h = &m->page.last;
-    const bool is_faultless = h->healthy && h->is_identified && h->el_syncing != NODE_YES &&
-                              h->conductor_enabled == NODE_YES && h->client.fault == CLIENT_FAULT_NONE &&
-                              h->client.needs_from == 0;
-    m->rechecks = is_faultless ? 0 : m->rechecks + 1;
-    const uint64_t pause_ms = limit_backoff_ms(m->rechecks, LIMIT_RECHECK_FIRST_MS, LIMIT_RECHECK_MAX_MS);
-    if (!is_faultless)
-        m->next_full_ns = min_u64(m->next_full_ns, now_ns + pause_ms * MS_NS);
-}
-
-static void on_pool(void *ctx, const struct rpc_answer *a)
-{
-    struct monitor *m = ctx;
-    uint64_t pending;
-    m->pool_call = NULL;
-    if (a->rc == NODE_OK && rpc_get_quantity(cJSON_GetObjectItemCaseSensitive(a->result, "pending"), &pending) == 0)
-        empty_blocks_note_pool(&m->empty, pending);
-    else if (a->http_status != 0)
-        empty_blocks_note_rejection(&m->empty, clock_mono_ns());
-}
-
-static void sample_block(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
-{
-    const struct block_sample block = {.number = f->el_head.number,
-                                       .transactions = f->el_transactions,
-                                       .starts_epoch = f->el_head.number == f->status.epoch_start};
-    if (f->active == NODE_YES && empty_blocks_note_block(&m->empty, &block, now_ns) && m->pool_call == NULL)
-        m->pool_call =
-            rpc_start(m->outbound, m->config->execution_rpc, "txpool_status", "[]", EMPTY_BLOCKS_POLL_MS, on_pool, m);
-}
-
-static void on_round(void *ctx, enum round_kind kind, const struct round_facts *f)
-{
-    struct monitor *m = ctx;
-    struct msg_health *h = &m->page.last;
-    uint64_t now_ns = clock_mono_ns();
-    bool was_reachable = h->node_reachable != 0;
-    bool fast = now_ns < m->fast_until_ns;
-    m->round = NULL;
-    m->next_light_ns = now_ns + MONITOR_LIGHT_MS * MS_NS;
-    m->next_probe_ns = now_ns + (fast ? MONITOR_PROBE_FAST_MS : MONITOR_PROBE_SLOW_MS) * MS_NS;
-    if (f->check.sync.ok ||
-        /* A failed call counts as slow only if the client is known to be slow and has answered another call. Otherwise
-         * the client may be hanging. */
-        (client_has(h->client.kind, QUIRK_SLOW_STATUS) && f->active != NODE_DONT_KNOW))
-        m->client.status_ms = f->status_ms;
-    h->client.status_ms = client_watch_is_slow(&m->client, &h->client) ? m->client.status_ms : 0;
-    m->el_latest = f->el_head;
-    m->el_timestamp = f->el_timestamp;
-    track_responsiveness(m, kind, f, now_ns);
-    apply_identity(m, f, now_ns);
-    if (f->check.sync.ok && !m->has_answered) /* Skip the round's status if a command has read a newer one. */
-        apply_status(m, &f->status, now_ns);
-    if (f->check.sync.ok) {
-        h->status_ns = m->round_begun_ns;
-        if (block_id_equal(&h->unsafe_head, &f->status.unsafe_head))
-            h->facts.ancestor = f->ancestor;
-    } else { /* op-node may be restarting, and its execution client may have lost blocks meanwhile. */
-        m->facts.may_have_lost_blocks = true;
-        invalidate_identity(m);
-    }
-    if (kind != ROUND_PROBE)
-        apply_sequencer_state(m, f->active);
-    if (kind == ROUND_FULL) {
-        apply_full_round(m, f, now_ns);
-        plan_recheck(m, now_ns);
-        sample_block(m, f, now_ns);
-        emit(m, true, now_ns);
-        return;
-    }
-    /* op-node has started or stopped responding. Only a full check can change the node's health, so request one. */
-    if (f->check.sync.ok != was_reachable)
-        m->full_wanted = true;
-    if (kind == ROUND_LIGHT || f->check.sync.ok) {
-        h->node_reachable = f->check.sync.ok;
-        emit(m, false, now_ns);
-    }
-}
-
-/* Handles the end of a liveness or ping round. The only result that it publishes is that op-node has stopped
- * responding. For any other change, it requests a light or full check. */
-static void on_liveness_round(void *ctx, enum round_kind kind, const struct round_facts *f)
-{
-    struct monitor *m = ctx;
-    struct msg_health *h = &m->page.last;
-    const uint64_t now_ns = clock_mono_ns();
-    bool is_el_faulty = el_has_lost_blocks(m, f, now_ns) || (m->el_seen && !f->el_answered);
-    bool has_stopped_answering = !(kind == ROUND_PING ? f->node_answered : f->check.sync.ok) && h->node_reachable != 0;
-    m->liveness_round = NULL;
-    if (f->node_answered)
-        client_watch_note_answer(&m->client, now_ns, &h->client);
-    if (f->check.sync.ok)
-        m->client.status_ms = f->status_ms;
-    /* If the sequencer has rewound or has a new L1 head, consensus may need that evidence of a reorg. A light check
-     * publishes it. */
-    m->light_wanted |= f->check.sync.ok && !node_status_is_blank(&f->status) &&
-                       (f->status.unsafe_head.number < m->facts.head.number ||
-                        (f->status.l1_head.number != 0 && !block_id_equal(&f->status.l1_head, &h->l1_head)));
-    if (m->el_head.lost_count == 1)
-        m->next_liveness_ns = 0; /* Confirm the suspected loss of blocks with another round at once. */
-    m->full_wanted |= has_stopped_answering || (is_el_faulty && !m->was_el_faulty);
-    m->was_el_faulty = is_el_faulty;
-    if (!has_stopped_answering)
-        return;
-    h->node_reachable = 0;
-    emit(m, false, now_ns);
 }
 
 /* Returns the timeout of a full round. It is short enough to detect a hanging op-node before the last health result
@@ -446,7 +127,7 @@ static void start_round(struct monitor *m, enum round_kind kind, uint64_t now_ns
     }
     if (kind != ROUND_PROBE)
         m->light_wanted = false;
-    m->round = round_start(m->outbound, m->config, kind, timeout_ms, on_round, m);
+    m->round = round_start(m->outbound, m->config, kind, timeout_ms, monitor_on_round, m);
     if (m->round == NULL) {
         m->next_light_ns = m->next_probe_ns = now_ns + MONITOR_LIGHT_MS * MS_NS;
         LOG_ERROR("health check could not be started: out of memory");
@@ -468,7 +149,7 @@ static uint64_t tick_liveness(struct monitor *m, uint64_t now_ns)
         return m->next_liveness_ns;
     m->next_liveness_ns = now_ns + MONITOR_LIVENESS_MS * MS_NS;
     enum round_kind kind = client_watch_is_slow(&m->client, &m->page.last.client) ? ROUND_PING : ROUND_LIVENESS;
-    m->liveness_round = round_start(m->outbound, m->config, kind, PROBE_TIMEOUT_MS, on_liveness_round, m);
+    m->liveness_round = round_start(m->outbound, m->config, kind, PROBE_TIMEOUT_MS, monitor_on_liveness_round, m);
     return m->liveness_round != NULL ? UINT64_MAX : m->next_liveness_ns;
 }
 
@@ -477,7 +158,7 @@ static uint64_t tick_checks(struct monitor *m, uint64_t now_ns)
     bool reachable = m->page.last.node_reachable != 0;
     if (m->node_down && m->full_wanted) {
         m->full_wanted = false; /* op-node has exited, so publish the last result again without a check. */
-        emit(m, true, now_ns);
+        monitor_emit(m, true, now_ns);
     }
     if (m->round != NULL || m->node_down)
         return UINT64_MAX;
@@ -510,7 +191,7 @@ void monitor_node_event(struct monitor *m, bool up, uint32_t incarnation, uint64
     m->full_wanted = false;
     m->light_wanted = false;
     m->facts.may_have_lost_blocks = true;
-    invalidate_identity(m);
+    monitor_invalidate_identity(m);
     m->client.blank_ns = m->client.el_lacks_ns = 0;
     m->rechecks = 0;
     /* Reset silent_ms, which described the previous op-node process. */
@@ -533,7 +214,7 @@ void monitor_node_event(struct monitor *m, bool up, uint32_t incarnation, uint64
     h->reason = HEALTH_NODE_UNREACHABLE;
     h->failing = HEALTH_BIT(HEALTH_NODE_UNREACHABLE);
     snprintf(h->text, sizeof h->text, "%s: op-node has exited", health_reason_text(HEALTH_NODE_UNREACHABLE));
-    emit(m, true, now_ns);
+    monitor_emit(m, true, now_ns);
 }
 
 void monitor_set_query(struct monitor *m, const struct msg_question *query)
@@ -592,7 +273,7 @@ void monitor_note_status(struct monitor *m, const struct node_status *status, ui
     if (m->page.last.node_reachable == 0)
         m->full_wanted = true;
     m->has_answered = true;
-    apply_status(m, status, now_ns);
+    monitor_apply_status(m, status, now_ns);
 }
 
 void monitor_note_command(struct monitor *m, enum node_tristate active, bool may_have_changed, uint64_t now_ns)
@@ -601,5 +282,5 @@ void monitor_note_command(struct monitor *m, enum node_tristate active, bool may
     if (active != NODE_DONT_KNOW || may_have_changed)
         m->page.last.sequencer_active = active;
     m->light_wanted = true;
-    emit(m, false, now_ns);
+    monitor_emit(m, false, now_ns);
 }

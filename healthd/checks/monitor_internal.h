@@ -1,0 +1,66 @@
+/* The state that monitor.c and monitor_results.c share. "el" stands for the execution client. */
+#ifndef OC_HEALTHD_CHECKS_MONITOR_INTERNAL_H
+#define OC_HEALTHD_CHECKS_MONITOR_INTERNAL_H
+
+#include "healthd/checks/client_watch.h"
+#include "healthd/checks/empty_blocks.h"
+#include "healthd/checks/monitor.h"
+#include "healthd/checks/node_facts.h"
+
+struct monitor {
+    struct outbound *outbound;
+    const struct config_healthd *config;
+    struct boost_tolerance tolerance;
+    monitor_health_fn health;
+    void *ctx;
+    struct page_health page;
+    struct node_facts facts;
+    struct client_watch client;
+    struct empty_blocks empty;
+    /* The txpool_status call. It is not part of a round, so that no health result waits for it. */
+    struct rpc_call *pool_call;
+    /* A call with a long timeout, outside the rounds, which distinguishes overload from a hang. */
+    struct rpc_call *long_call;
+
+    struct round *round;          /* The full, light or probe round in progress, or NULL. */
+    struct round *liveness_round; /* The liveness or ping round in progress, or NULL. */
+    bool node_down;               /* The managed op-node has exited. */
+    bool has_answered;            /* A command has read op-node's status since `round` began. */
+    bool clock_distrusted;
+    bool el_seen;              /* The execution client has responded at least once. */
+    unsigned el_silent_checks; /* Consecutive full checks that the execution client did not answer. */
+    bool was_el_faulty; /* In the last liveness round, the execution client did not respond or had lost blocks. */
+    bool light_wanted;
+    bool full_wanted;
+    struct check_el_head el_head;
+    /* The execution client's head in the last round, or all zero if that round did not read it. */
+    struct block_id el_latest;
+    uint64_t el_timestamp;
+    uint64_t next_full_ns, next_light_ns, next_probe_ns, next_liveness_ns, next_identity_ns;
+    uint64_t round_begun_ns, round_timeout_ms;
+    unsigned rechecks;          /* Consecutive full checks that kept this node from being ready. */
+    uint64_t fast_until_ns;     /* Until this time, probes run every MONITOR_PROBE_FAST_MS. */
+    uint64_t next_loss_ns;      /* Until this time, lost connections trigger no check. */
+    uint64_t head_moved_ns;     /* When op-node's unsafe head last changed. */
+    unsigned active_generation; /* Incremented whenever the sequencer's state may have changed. */
+    unsigned round_generation;  /* The value of active_generation when `round` began. */
+};
+
+/* ---- monitor.c ---- */
+
+/* Publishes page.last as a new health report. `full` marks the report as the result of a full check. */
+void monitor_emit(struct monitor *m, bool full, uint64_t now_ns);
+/* Makes the next full check identify op-node again. Call this when op-node may have been restarted or replaced. */
+void monitor_invalidate_identity(struct monitor *m);
+
+/* ---- monitor_results.c ---- */
+
+/* Copies op-node's status into the health report, without publishing the report. */
+void monitor_apply_status(struct monitor *m, const struct node_status *given, uint64_t now_ns);
+/* Handles the end of a full, light or probe round. */
+void monitor_on_round(void *ctx, enum round_kind kind, const struct round_facts *f);
+/* Handles the end of a liveness or ping round. The only result that this function publishes is that op-node has stopped
+ * responding. For any other change, it requests a light or full check. */
+void monitor_on_liveness_round(void *ctx, enum round_kind kind, const struct round_facts *f);
+
+#endif
