@@ -3,6 +3,7 @@
 #include "rpcd/budgets.h"
 #include "rpcd/core/channels.h"
 #include "rpcd/core/rpcd.h"
+#include "rpcd/dispatch_messages.h"
 #include "rpcd/http_servers.h"
 #include "rpcd/methods/commit_calls.h"
 #include "rpcd/methods/methods.h"
@@ -72,7 +73,7 @@ static int build(struct rpcd *app)
                                     .metrics = app->metrics,
                                     .refusals = &app->refusals};
     /* The channels are opened last, because their message handlers use everything above. */
-    app->channels = channels_new(app);
+    app->channels = channels_new(app, &dispatch_handlers);
     return app->channels == NULL ? -1 : 0;
 }
 

@@ -1,5 +1,8 @@
-/* The channels to the supervisor and to consensus. When the channel to consensus ends, its requests fail at once, and
- * the supervisor is told, which opens a new one. */
+/* Owns rpcd's channels to the supervisor and to consensus, and sends messages on them. Incoming messages go to the
+ * handlers that the creator passes in (rpcd/dispatch_messages.c).
+ *
+ * The channel to consensus comes and goes with that process. When the channel closes, its pending requests fail at once
+ * and rpcd notifies the supervisor, which sends a new one. */
 #ifndef OC_RPCD_CORE_CHANNELS_H
 #define OC_RPCD_CORE_CHANNELS_H
 
@@ -9,21 +12,49 @@
 struct channels;
 struct rpcd;
 
-/* Opens the channel to the supervisor. Returns NULL when out of memory. */
-struct channels *channels_new(struct rpcd *app);
+/* The callbacks for incoming messages and for the end of the supervisor's channel. Their `ctx` is the struct rpcd. */
+struct channel_handlers {
+    chan_handler_fn on_supervisor_message, on_consensus_message;
+    void (*on_supervisor_end)(void *ctx, int rc);
+};
 
-/* The payload ring. It is kept when consensus restarts. */
-struct ring *channels_ring(struct channels *l);
-bool channels_have_consensus(const struct channels *l);
+/* Creates the payload ring and starts polling the supervisor's channel. The caller must store the result in
+ * app->channels before the event loop runs. Returns NULL when out of memory. */
+struct channels *channels_new(struct rpcd *app, const struct channel_handlers *handlers);
 
-/* Sends a request to ROLE_SUPERVISOR or ROLE_CONSENSUS: see pending_start. */
+/* ---- sending ---- */
+
+/* Sends a request to ROLE_SUPERVISOR or ROLE_CONSENSUS. pending_start describes the other parameters and the result. */
 int channels_request(struct channels *l, enum proc_role to, enum msg_type type, const void *body, int fd,
                      uint64_t deadline_ns, pending_answer_fn fn, void *ctx);
 
-/* Answers a request of consensus (fd borrowed, -1: none). Errors are ignored: consensus has a deadline. */
+/* Passes an answer from ROLE_SUPERVISOR or ROLE_CONSENSUS to the callback of its request. */
+void channels_handle_answer(struct channels *l, enum proc_role from, struct chan_msg *msg);
+
+/* Answers a request from consensus. `fd` is borrowed, or -1. A failure to send is ignored, because the request then
+ * times out in consensus. */
 void channels_answer_consensus(struct channels *l, enum msg_type type, uint64_t request_id, const void *body, int fd);
 
-/* Sends the supervisor a message that has no answer. Errors are ignored. */
+/* Sends the supervisor a message that has no answer. A failure to send is ignored. */
 void channels_notify_supervisor(struct channels *l, enum msg_type type, const void *body);
+
+/* ---- the channel to consensus ---- */
+
+/* Returns the ring buffer that carries payloads to consensus. The same ring is reused after consensus restarts. */
+struct ring *channels_ring(struct channels *l);
+bool channels_have_consensus(const struct channels *l);
+
+/* Replaces the channel to consensus by the one in a MSG_PEER_UP, and sends consensus the payload ring. Returns 0,
+ * OC_EPROTO or -ENOMEM. */
+int channels_open_consensus(struct channels *l, struct chan_msg *msg);
+
+/* Records that consensus has answered on the new channel, and tells the supervisor that the channel works. */
+void channels_confirm_consensus(struct channels *l);
+
+/* Closes the channel to consensus if it is open, fails its pending requests, and notifies the supervisor. */
+void channels_close_consensus(struct channels *l);
+
+/* Tells the supervisor again that the channel to consensus is closed. Does nothing if the channel is open. */
+void channels_report_if_closed(struct channels *l);
 
 #endif

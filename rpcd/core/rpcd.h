@@ -11,6 +11,7 @@
 #include "shared/outbound/outbound.h"
 #include "shared/worker/worker.h"
 
+/* The state behind these handles is private to the modules that own it. */
 struct channels;
 struct commits;
 struct payload_readers;
