@@ -16,7 +16,7 @@ union any_addr {
     struct sockaddr any;
     struct sockaddr_in v4;
     struct sockaddr_in6 v6;
-    struct sockaddr_storage room;
+    struct sockaddr_storage storage;
 };
 
 static int parse_address(const char *host, uint32_t port, union any_addr *ret)

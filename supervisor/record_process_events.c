@@ -18,7 +18,7 @@ static void record_ready(struct recorder *rec, const struct child *c, uint64_t n
 
 static void record_end(struct recorder *rec, const struct child *c, uint64_t now_ns)
 {
-    bool was_asked = child_exit_was_requested(c);
+    bool was_requested = child_exit_was_requested(c);
     char how[TEXT_SIZE];
     child_describe_exit(c, how, sizeof how);
     struct event_record r = event_record_make(RECORDED_PROCESS_DOWN, c->name, how);
@@ -26,12 +26,12 @@ static void record_end(struct recorder *rec, const struct child *c, uint64_t now
     r.code = c->exit_signal != 0 ? -c->exit_signal : c->exit_code;
     r.duration_us = (now_ns - c->spawned_ns) / 1000;
     /* The process's last output lines are recorded only for an unexpected exit, which they may explain. */
-    if (!was_asked) {
+    if (!was_requested) {
         last_lines_copy(&c->log.last_lines, r.detail, sizeof r.detail);
         event_copy_text(r.detail, sizeof r.detail, r.detail);
     }
     recorder_put(rec, now_ns, &r);
-    LOG_AT(was_asked ? LOG_INFO : LOG_WARN, "Process ended", LOG_S("process", c->name),
+    LOG_AT(was_requested ? LOG_INFO : LOG_WARN, "Process ended", LOG_S("process", c->name),
            LOG_I("process_id", c->last_pid), LOG_S("how", how), LOG_U("ran_ms", r.duration_us / 1000));
 }
 

@@ -116,7 +116,7 @@ static bool copy_quoted(struct reader *r)
 /* Copies the unquoted rest of a value, without trailing blanks. Quote characters are copied literally here. */
 static void copy_bare(struct reader *r)
 {
-    char *kept = r->out;
+    char *trimmed_end = r->out;
     while (!is_line_over(r)) {
         const bool is_blank = is_at(r, BLANKS);
         const char c = next_char(r);
@@ -129,23 +129,23 @@ static void copy_bare(struct reader *r)
         else if (r->at < r->end)
             *r->out++ = next_char(r);
         if (!is_blank)
-            kept = r->out;
+            trimmed_end = r->out;
     }
-    r->out = kept;
+    r->out = trimmed_end;
 }
 
 /* Copies a variable's name, which ends at the first '=', without trailing blanks. Returns false if the line has no
  * '='. */
 static bool copy_name(struct reader *r)
 {
-    char *kept = r->out;
+    char *trimmed_end = r->out;
     do {
         const bool is_blank = is_at(r, BLANKS);
         *r->out++ = next_char(r);
         if (!is_blank)
-            kept = r->out;
+            trimmed_end = r->out;
     } while (!is_line_over(r) && !is_at(r, "="));
-    r->out = kept;
+    r->out = trimmed_end;
     return is_at(r, "=");
 }
 

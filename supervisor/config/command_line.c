@@ -174,7 +174,7 @@ static void env_warn_unknown(struct options *opts, char *const envp[])
 
 /* ---- values ---- */
 
-static void describe_bad_value(const struct flag *flag, enum given_by by, const char *value, const char *want,
+static void describe_bad_value(const struct flag *flag, enum given_by by, const char *value, const char *expected,
                                char *err, size_t err_size)
 {
     const char *type = flag_type_name(flag->type), *text = REDACTED(flag_secrecy(flag), value);
@@ -183,17 +183,17 @@ static void describe_bad_value(const struct flag *flag, enum given_by by, const 
         snprintf(err, err_size,
                  flag->type == FLAG_BOOL ? "invalid boolean value \"%.200s\" for -%s: %s"
                                          : "invalid value \"%.200s\" for flag -%s: %s",
-                 text, flag->name, want);
+                 text, flag->name, expected);
         return;
     }
     env_name_from_flag(flag->name, env);
     if (*type != '\0')
         snprintf(err, err_size,
                  "could not parse \"%.200s\" as %s value from environment variable \"%s\" for flag %s: %s", text, type,
-                 env, flag->name, want);
+                 env, flag->name, expected);
     else
         snprintf(err, err_size, "could not parse \"%.200s\" from environment variable \"%s\" as value for flag %s: %s",
-                 text, env, flag->name, want);
+                 text, env, flag->name, expected);
 }
 
 /* Stores the defaults and the given values in `opts`, and reports the first invalid value. The remaining values are
@@ -204,16 +204,16 @@ static int values_store(struct options *opts, const struct given *given, struct 
     int rc = 0;
     for (unsigned i = 0; i < flag_count; i++) {
         const struct flag *flag = &flag_table[i];
-        const char *want = "";
+        const char *expected = "";
 
         if (*flag->default_text != '\0')
-            (void)flag_store(flag, flag->default_text, opts, &want);
-        if (given->by[i] == GIVEN_NO || flag_store(flag, given->text[i], opts, &want) == 0)
+            (void)flag_store(flag, flag->default_text, opts, &expected);
+        if (given->by[i] == GIVEN_NO || flag_store(flag, given->text[i], opts, &expected) == 0)
             continue;
         if (rc == 0) {
-            describe_bad_value(flag, given->by[i], given->text[i], want, err, err_size);
+            describe_bad_value(flag, given->by[i], given->text[i], expected, err, err_size);
             report->bad_flag = flag->name;
-            report->expected = want;
+            report->expected = expected;
         }
         rc = OC_ESYNTAX;
     }

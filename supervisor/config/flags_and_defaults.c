@@ -388,7 +388,7 @@ static int store_port(const char *text, uint32_t *ret_port)
     return rc;
 }
 
-int flag_store(const struct flag *flag, const char *text, struct options *opts, const char **ret_want)
+int flag_store(const struct flag *flag, const char *text, struct options *opts, const char **ret_expected)
 {
     static const char *const apis[] = {[EL_P2P_NET] = "net", [EL_P2P_ADMIN] = "admin"};
     static const char *const profiles[] = {"", "cpu", "heap", "goroutine", "threadcreate", "block", "mutex", "allocs"};
@@ -403,38 +403,38 @@ int flag_store(const struct flag *flag, const char *text, struct options *opts, 
         field = &unused;
     switch (flag->type) {
     case FLAG_STRING:
-        *ret_want = "too long";
+        *ret_expected = "too long";
         return store_string(flag, text, field);
     case FLAG_BOOL:
-        *ret_want = "want true or false";
+        *ret_expected = "want true or false";
         return go_parse_bool(text, field);
     case FLAG_UINT:
-        *ret_want = "want a whole number that is not negative";
+        *ret_expected = "want a whole number that is not negative";
         return go_parse_u64(text, field);
     case FLAG_INT:
-        *ret_want = "invalid port, want a number from 0 to 65535";
+        *ret_expected = "invalid port, want a number from 0 to 65535";
         return store_port(text, field);
     case FLAG_DURATION:
-        *ret_want = "want a duration with its unit, for example 300ms, 2s or 1m30s";
+        *ret_expected = "want a duration with its unit, for example 300ms, 2s or 1m30s";
         return store_duration_ms(text, field);
     case FLAG_SECONDS:
-        *ret_want = "want whole seconds, for example 2, or a duration, for example 500ms";
+        *ret_expected = "want whole seconds, for example 2, or a duration, for example 500ms";
         return store_seconds_ms(text, field);
     case FLAG_LEVEL:
-        *ret_want = "unknown level, want trace, debug, info, warn, error or crit";
+        *ret_expected = "unknown level, want trace, debug, info, warn, error or crit";
         return log_parse_level(text, field);
     case FLAG_FORMAT:
-        *ret_want = "unrecognized log-format, want text, terminal, logfmt, logfmtms, json or jsonms";
+        *ret_expected = "unrecognized log-format, want text, terminal, logfmt, logfmtms, json or jsonms";
         return log_parse_format(text, field);
     case FLAG_EL_API:
-        *ret_want = "invalid el p2p check api, want net or admin";
+        *ret_expected = "invalid el p2p check api, want net or admin";
         return store_enum(*text != '\0' ? text : "net", apis, 2, field);
     case FLAG_CLIENT:
-        *ret_want = "unknown client, want " CLIENT_KINDS_TEXT;
+        *ret_expected = "unknown client, want " CLIENT_KINDS_TEXT;
         *(enum client_kind *)field = client_kind_parse(text);
         return client_kind_parse(text) < CLIENT_KIND_COUNT ? 0 : OC_ESYNTAX;
     case FLAG_PPROF_TYPE:
-        *ret_want = "unknown profile type, want cpu, heap, goroutine, threadcreate, block, mutex or allocs";
+        *ret_expected = "unknown profile type, want cpu, heap, goroutine, threadcreate, block, mutex or allocs";
         return store_enum(text, profiles, sizeof profiles / sizeof profiles[0], field);
     }
     return OC_ESYNTAX;

@@ -77,8 +77,8 @@ enum secrecy flag_secrecy_by_name(const char *name);
 #define FLAG_SHOWN(name, value) REDACTED(flag_secrecy_by_name(name), (value))
 
 /* Parses `text` and stores the value in the flag's field of `opts`, if the flag has a field. Returns 0, OC_ESYNTAX or
- * OC_ERANGE. On error, *ret_want describes the valid values. */
-int flag_store(const struct flag *flag, const char *text, struct options *opts, const char **ret_want);
+ * OC_ERANGE. On error, *ret_expected describes the valid values. */
+int flag_store(const struct flag *flag, const char *text, struct options *opts, const char **ret_expected);
 
 /* Returns the Go name of a flag type for error messages, or "" if Go has no such type. */
 const char *flag_type_name(enum flag_type type);

@@ -86,8 +86,8 @@ static void split(struct child_output *p)
 bool child_output_read(struct child_output *p, size_t budget_bytes)
 {
     while (p->fd >= 0 && budget_bytes > 0) {
-        size_t room = sizeof p->buf - 1 - p->used;
-        ssize_t n = read(p->fd, p->buf + p->used, room < budget_bytes ? room : budget_bytes);
+        size_t free_bytes = sizeof p->buf - 1 - p->used;
+        ssize_t n = read(p->fd, p->buf + p->used, free_bytes < budget_bytes ? free_bytes : budget_bytes);
 
         if (n == 0)
             return false;

@@ -15,7 +15,7 @@
 #define PATHS(o) ((const char *const[]){(o)->tls_cert, (o)->tls_key, (o)->tls_ca, NULL})
 
 /* A buffer that receives the contents of several PEM files, concatenated. */
-struct room {
+struct pem_buffer {
     char *at;
     size_t bytes;
     const char *what; /* What the buffer holds, for error messages. */
@@ -24,7 +24,7 @@ struct room {
 
 /* Appends the file at `path` to the buffer and stores the file's size in *ret_bytes. Returns 0, or a negative code with
  * a message in `error`. */
-static int append(struct room *room, const char *flag, const char *path, uint32_t *ret_bytes, char *error,
+static int append(struct pem_buffer *buffer, const char *flag, const char *path, uint32_t *ret_bytes, char *error,
                   size_t error_size)
 {
     struct stat st = {.st_size = 0};
@@ -34,29 +34,29 @@ static int append(struct room *room, const char *flag, const char *path, uint32_
         rc = -errno;
     else if (!S_ISREG(st.st_mode) || st.st_size == 0)
         rc = OC_ESYNTAX;
-    else if ((uint64_t)st.st_size > (size_t)room->limit - room->bytes)
+    else if ((uint64_t)st.st_size > (size_t)buffer->limit - buffer->bytes)
         rc = -EFBIG;
     else
-        rc = fd_pread_all(fd, room->at + room->bytes, (size_t)st.st_size, 0);
+        rc = fd_pread_all(fd, buffer->at + buffer->bytes, (size_t)st.st_size, 0);
     fd_close(&fd);
     if (rc == OC_ESYNTAX)
         snprintf(error, error_size, "%s of --%s is empty, or not a file", path, flag);
     else if (rc == -EFBIG)
-        snprintf(error, error_size, "%s of --%s is too large: %s may have %d bytes together", path, flag, room->what,
-                 room->limit);
+        snprintf(error, error_size, "%s of --%s is too large: %s may have %d bytes together", path, flag, buffer->what,
+                 buffer->limit);
     else if (rc < 0)
         snprintf(error, error_size, "cannot read %s of --%s: %s%s", path, flag, err_text(rc),
                  rc == -EACCES ? "; it must belong to the user of op-conductor" : "");
     if (rc < 0)
         return rc;
     *ret_bytes = (uint32_t)st.st_size;
-    room->bytes += (size_t)st.st_size;
+    buffer->bytes += (size_t)st.st_size;
     return 0;
 }
 
-static struct room pem_buffer_of(struct config_tls *tls)
+static struct pem_buffer pem_buffer_of(struct config_tls *tls)
 {
-    return (struct room){.at = tls->pem, .what = "certificates and key", .limit = CONFIG_PEM_SIZE};
+    return (struct pem_buffer){.at = tls->pem, .what = "certificates and key", .limit = CONFIG_PEM_SIZE};
 }
 
 static int read_files(const struct options *o, struct worker_certificates *ret, char *error, size_t error_size)
@@ -66,8 +66,8 @@ static int read_files(const struct options *o, struct worker_certificates *ret, 
         snprintf(error, error_size, "out of memory");
         return -ENOMEM;
     }
-    struct room own = pem_buffer_of(tls);
-    struct room authorities = {
+    struct pem_buffer own = pem_buffer_of(tls);
+    struct pem_buffer authorities = {
         .at = (char *)(tls + 1), .what = "the authorities", .limit = CONFIG_AUTHORITIES_MAX_BYTES};
     tls->allow_plain = o->tls_allow_plain;
     int rc = append(&own, "consensus.tls.cert", o->tls_cert, &tls->cert_bytes, error, error_size);
@@ -90,13 +90,13 @@ out:
 
 int certificate_files_read_rpc(const struct options *o, struct config_tls *ret, char *error, size_t error_size)
 {
-    struct room room = pem_buffer_of(ret);
+    struct pem_buffer buffer = pem_buffer_of(ret);
     memset(ret, 0, sizeof *ret);
     if (o->rpc_tls_cert[0] == '\0')
         return 0;
     ret->allow_plain = o->rpc_tls_allow_plain;
-    int rc = append(&room, "rpc.tls.cert", o->rpc_tls_cert, &ret->cert_bytes, error, error_size);
-    return rc < 0 ? rc : append(&room, "rpc.tls.key", o->rpc_tls_key, &ret->key_bytes, error, error_size);
+    int rc = append(&buffer, "rpc.tls.cert", o->rpc_tls_cert, &ret->cert_bytes, error, error_size);
+    return rc < 0 ? rc : append(&buffer, "rpc.tls.key", o->rpc_tls_key, &ret->key_bytes, error, error_size);
 }
 
 int certificate_files_init(struct certificate_files *f, const struct options *opts, char *error, size_t error_size)

@@ -315,10 +315,10 @@ static void explain_failure(struct child *c)
 static void decide_after_exit(struct child *c, uint64_t now_ns)
 {
     bool was_ready = c->ready_ns != 0;
-    bool asked = child_exit_was_requested(c);
+    bool was_requested = child_exit_was_requested(c);
     int code = c->final_code != 0 ? c->final_code : c->exit_code;
     int sig = c->final_code != 0 ? 0 : c->exit_signal;
-    if (asked) {
+    if (was_requested) {
         c->backoff.was_ever_ready |= was_ready;
         c->delay_ms = 0;
     } else {
@@ -330,7 +330,7 @@ static void decide_after_exit(struct child *c, uint64_t now_ns)
     c->restart_requested = false;
     if (!c->should_run) {
         child_event(c, now_ns, LIFE_EV_STAY_DOWN);
-    } else if (!asked && is_final(c, c->failure.err, code, sig)) {
+    } else if (!was_requested && is_final(c, c->failure.err, code, sig)) {
         explain_failure(c);
         c->exit_code = code;
         c->exit_signal = sig;

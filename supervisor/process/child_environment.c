@@ -37,11 +37,11 @@ static size_t count_entries(char *const envp[])
  * allocation has space for ADDED_MAX more entries, and for `bytes` of their text at *ret_text. */
 static char **pick_entries(char *const envp[], const char *const *keys, bool listed, size_t bytes, char **ret_text)
 {
-    size_t room = count_entries(envp) + ADDED_MAX + 1;
-    char **env = calloc(1, room * sizeof *env + bytes);
+    size_t capacity = count_entries(envp) + ADDED_MAX + 1;
+    char **env = calloc(1, capacity * sizeof *env + bytes);
     if (env == NULL)
         return NULL;
-    *ret_text = (char *)(env + room);
+    *ret_text = (char *)(env + capacity);
     for (size_t n = 0; *envp != NULL; envp++)
         if (key_is_in(*envp, keys) == listed)
             env[n++] = *envp;
@@ -80,12 +80,12 @@ static char *add_entry(char **env, char *text, const char *key, const char *valu
 {
     if (key == NULL || value == NULL || (!is_forced && env_find(env, key) != NULL))
         return text;
-    char **kept = env;
+    char **out = env;
     for (; *env != NULL; env++)
         if (!key_is_in(*env, (const char *const[]){key, NULL}))
-            *kept++ = *env;
-    kept[0] = text;
-    kept[1] = NULL;
+            *out++ = *env;
+    out[0] = text;
+    out[1] = NULL;
     return text + sprintf(text, "%s=%s", key, value) + 1;
 }
 

@@ -104,12 +104,12 @@ static void await_earlier_guardian(struct guardian *g)
 
 static int detach(struct guardian *g)
 {
-    const int kept[FD_COUNT] = {g->spec.fds[0], g->spec.fds[1], g->spec.fds[2], g->control_fd, g->options.log_fd};
+    const int open_fds[FD_COUNT] = {g->spec.fds[0], g->spec.fds[1], g->spec.fds[2], g->control_fd, g->options.log_fd};
     sigset_t exits;
     (void)prctl(PR_SET_NAME, PROCESS_NAME, 0, 0, 0);
     /* On a system without subreapers, orphans_adopt has already logged a warning. */
     (void)prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
-    if (setpgid(0, 0) < 0 || spawn_keep_only(kept, FD_COUNT) < 0)
+    if (setpgid(0, 0) < 0 || spawn_keep_only(open_fds, FD_COUNT) < 0)
         return -errno;
     g->control_fd = FD_CONTROL;
     for (int fd = 0; fd < FD_CONTROL; fd++)

@@ -427,8 +427,8 @@ static void the_handler_can_end_the_channel(void **state)
     close_fixture(&f);
 }
 
-/* The last words of a peer that died with unread messages of ours are heard, then the end. */
-static void last_words_are_heard(void **state)
+/* If a peer dies with unread messages, its own last messages still arrive before the channel ends. */
+static void the_last_messages_of_a_dead_peer_are_received(void **state)
 {
     const struct msg_ping ping = {0};
     struct fixture f;
@@ -447,7 +447,7 @@ static void last_words_are_heard(void **state)
 }
 
 /* Sending finds the end first: what the peer had said is still read, and nothing stays queued. */
-static void sending_to_the_dead_is_no_crash(void **state)
+static void sending_to_a_dead_peer_does_not_crash(void **state)
 {
     const struct msg_ping ping = {0};
     struct fixture f;
@@ -508,9 +508,9 @@ int main(void)
         cmocka_unit_test(closing_closes_queued_fds),
         cmocka_unit_test(a_step_handles_one_batch),
         cmocka_unit_test(the_handler_can_end_the_channel),
-        cmocka_unit_test(last_words_are_heard),
+        cmocka_unit_test(the_last_messages_of_a_dead_peer_are_received),
         cmocka_unit_test(a_lack_of_descriptors_fails_only_one_request),
-        cmocka_unit_test(sending_to_the_dead_is_no_crash),
+        cmocka_unit_test(sending_to_a_dead_peer_does_not_crash),
     };
     log_set_sink(no_line, NULL);
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -44,7 +44,7 @@ static int run(int number, char *text)
     return WTERMSIG(status);
 }
 
-static void it_says_signal_build_and_frames(void **state)
+static void the_report_has_signal_build_and_frames(void **state)
 {
     static const int signals[] = {SIGABRT, SIGTRAP, SIGSYS, SIGSEGV, SIGBUS, SIGFPE, SIGILL};
     char text[TEXT_BYTES], want[64];
@@ -90,7 +90,7 @@ static void handlers_of_others_stay(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(it_says_signal_build_and_frames),
+        cmocka_unit_test(the_report_has_signal_build_and_frames),
         cmocka_unit_test(handlers_of_others_stay),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

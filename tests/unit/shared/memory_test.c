@@ -29,7 +29,7 @@ static int run(int (*fn)(const void *arg), const void *arg)
 }
 
 /* Bits: 1 memory through /proc, 2 by system call, 4 the list of files. */
-static int look_into(const void *arg)
+static int inspect_process(const void *arg)
 {
     pid_t pid = *(const pid_t *)arg;
     char path[64], byte;
@@ -45,7 +45,7 @@ static int look_into(const void *arg)
 }
 
 /* As root everything is open, so this is somebody else, whose memory a change of user has closed for the moment. */
-static int be_looked_into(const void *arg)
+static int run_inspected_process(const void *arg)
 {
     pid_t self = getpid();
     if (geteuid() == 0 && (setresgid(NOBODY, NOBODY, NOBODY) < 0 || setresuid(NOBODY, NOBODY, NOBODY) < 0))
@@ -54,18 +54,18 @@ static int be_looked_into(const void *arg)
     (void)prctl(PR_SET_PTRACER, PR_SET_PTRACER_ANY, 0, 0, 0); /* where Yama would do our work */
     if (*(const bool *)arg)
         memory_forbid_dumps();
-    return run(look_into, &self);
+    return run(inspect_process, &self);
 }
 
 static void memory_is_closed_to_its_own_user(void **state)
 {
     bool no = false, yes = true;
     (void)state;
-    assert_true((run(be_looked_into, &no) & 3) != 0); /* else this test proves nothing */
-    assert_int_equal(run(be_looked_into, &yes), 0);
+    assert_true((run(run_inspected_process, &no) & 3) != 0); /* else this test proves nothing */
+    assert_int_equal(run(run_inspected_process, &yes), 0);
 }
 
-static int offer(const void *arg)
+static int raise_oom_score(const void *arg)
 {
     char text[16] = "";
     (void)arg;
@@ -74,17 +74,17 @@ static int offer(const void *arg)
     return read(fd, text, sizeof text - 1) > 0 ? atoi(text) / 10 : 0;
 }
 
-static void it_goes_first_when_memory_is_out(void **state)
+static void the_oom_score_is_raised(void **state)
 {
     (void)state;
-    assert_int_equal(run(offer, NULL), 100);
+    assert_int_equal(run(raise_oom_score, NULL), 100);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(memory_is_closed_to_its_own_user),
-        cmocka_unit_test(it_goes_first_when_memory_is_out),
+        cmocka_unit_test(the_oom_score_is_raised),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -232,7 +232,7 @@ static struct talk talk_until_ready(struct child *child)
     return t;
 }
 
-static void a_whole_life(void **state)
+static void a_worker_passes_through_its_lifecycle(void **state)
 {
     const struct config_healthd config = good_config();
     const struct msg_ping ping = {.sequence = 8};
@@ -269,7 +269,7 @@ static void a_whole_life(void **state)
     assert_int_equal(count_open_fds(), before);
 }
 
-static void the_parent_is_missed(void **state)
+static void a_worker_exits_when_its_channel_ends(void **state)
 {
     const struct config_healthd config = good_config();
     int config_fd = make_config_fd(&config, sizeof config, FD_SEALS_FINAL);
@@ -284,7 +284,7 @@ static void the_parent_is_missed(void **state)
     fd_close(&config_fd);
 }
 
-static void by_hand_it_explains_itself(void **state)
+static void a_worker_run_by_hand_prints_an_explanation(void **state)
 {
     struct child child = start_child(-1);
     char text[4096];
@@ -379,7 +379,7 @@ static void bad_configs_are_refused(void **state)
 }
 
 /* A supervisor that is gone before the greeting. */
-static void nobody_to_greet(void **state)
+static void open_fails_without_a_supervisor(void **state)
 {
     const struct config_healthd config = good_config();
     int config_fd = make_config_fd(&config, sizeof config, FD_SEALS_FINAL);
@@ -397,11 +397,11 @@ static void nobody_to_greet(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_whole_life),
-        cmocka_unit_test(the_parent_is_missed),
-        cmocka_unit_test(by_hand_it_explains_itself),
+        cmocka_unit_test(a_worker_passes_through_its_lifecycle),
+        cmocka_unit_test(a_worker_exits_when_its_channel_ends),
+        cmocka_unit_test(a_worker_run_by_hand_prints_an_explanation),
         cmocka_unit_test(bad_configs_are_refused),
-        cmocka_unit_test(nobody_to_greet),
+        cmocka_unit_test(open_fails_without_a_supervisor),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

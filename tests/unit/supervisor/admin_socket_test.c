@@ -60,7 +60,7 @@ static void user_and_group_can_connect(void **state)
     admin_socket_close(&s);
 }
 
-static void a_live_one_is_left_alone(void **state)
+static void a_socket_in_use_is_not_replaced(void **state)
 {
     struct admin_socket first, second;
     char error[512] = "";
@@ -74,7 +74,7 @@ static void a_live_one_is_left_alone(void **state)
     admin_socket_close(&first);
 }
 
-static void the_file_of_a_dead_one_is_replaced(void **state)
+static void a_stale_socket_file_is_replaced(void **state)
 {
     struct admin_socket s;
     char error[512] = "";
@@ -101,7 +101,7 @@ static void what_is_no_socket_is_not_replaced(void **state)
     assert_int_equal(stat(path, &st), 0);
 }
 
-static void anothers_file_is_not_removed(void **state)
+static void the_socket_file_of_another_process_is_not_removed(void **state)
 {
     struct admin_socket first, second;
     char error[512] = "";
@@ -126,7 +126,7 @@ static void a_missing_directory_is_named(void **state)
     assert_non_null(strstr(error, "make its directory first"));
 }
 
-static void where_it_is_put(void **state)
+static void the_socket_path_is_chosen(void **state)
 {
     static char long_dir[160] = "RUNTIME_DIRECTORY=/run/";
     static const struct {
@@ -161,12 +161,12 @@ int main(void)
 #define T(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
     const struct CMUnitTest tests[] = {
         T(user_and_group_can_connect),
-        T(a_live_one_is_left_alone),
-        T(the_file_of_a_dead_one_is_replaced),
+        T(a_socket_in_use_is_not_replaced),
+        T(a_stale_socket_file_is_replaced),
         T(what_is_no_socket_is_not_replaced),
-        T(anothers_file_is_not_removed),
+        T(the_socket_file_of_another_process_is_not_removed),
         T(a_missing_directory_is_named),
-        T(where_it_is_put),
+        T(the_socket_path_is_chosen),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -56,7 +56,7 @@ static bool behaves(const struct fake *f, const char *word)
     return strncmp(f->behaviour, word, strlen(word)) == 0;
 }
 
-static void learn(struct fake *f, const char *path)
+static void read_behaviours(struct fake *f, const char *path)
 {
     const char *slash = strrchr(path, '/');
     const char *role = strrchr(path, '-') + 1;
@@ -85,7 +85,7 @@ static void learn(struct fake *f, const char *path)
 }
 
 /* A HELLO of another build, instead of worker_open's. */
-static int say_wrong_hello(void)
+static int send_wrong_hello(void)
 {
     struct msg_hello hello = {.build_id = "another-build"};
     struct page_writer *page = page_create(ROLE_RPCD, 1, 8);
@@ -194,14 +194,14 @@ int main(int argc, char *argv[])
 {
     static struct fake f;
     (void)argc;
-    learn(&f, argv[0]);
+    read_behaviours(&f, argv[0]);
     f.exit_code = -1;
     if (behaves(&f, "silent")) {
         (void)pause();
         return 1;
     }
     if (behaves(&f, "wrong-build"))
-        return say_wrong_hello();
+        return send_wrong_hello();
     int rc = worker_open(&f.worker, f.role, &f.config, f.config_bytes, f.page_bytes);
     if (rc != 0)
         return rc;

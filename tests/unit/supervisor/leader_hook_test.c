@@ -59,7 +59,7 @@ static void expect(const char *wanted)
     assert_string_equal(got, wanted);
 }
 
-static void a_hanging_command_is_killed_and_the_newest_facts_follow(void **state)
+static void a_hanging_command_is_killed_and_the_newest_leader_is_reported(void **state)
 {
     (void)state;
     lead("hang", 1);
@@ -72,7 +72,7 @@ static void a_hanging_command_is_killed_and_the_newest_facts_follow(void **state
     expect("[hook] a-a 5 true\n");
 }
 
-static void only_a_lasting_lack_of_a_leader_is_news(void **state)
+static void only_a_lasting_lack_of_a_leader_runs_the_hook(void **state)
 {
     (void)state;
     lead("b", 1);
@@ -83,7 +83,7 @@ static void only_a_lasting_lack_of_a_leader_is_news(void **state)
     expect("[hook] b- 1 false\n");
 }
 
-static void a_stop_waits_briefly_and_keeps_the_newest_facts(void **state)
+static void a_stop_waits_briefly_and_reports_the_newest_leader(void **state)
 {
     (void)state;
     lead("hang", 1);
@@ -95,7 +95,7 @@ static void a_stop_waits_briefly_and_keeps_the_newest_facts(void **state)
     expect("[hook] hang-b 2 false\n");
 }
 
-static void a_leader_that_stops_says_so(void **state)
+static void a_stopping_leader_runs_the_hook(void **state)
 {
     (void)state;
     lead("a", 1);
@@ -107,10 +107,10 @@ static void a_leader_that_stops_says_so(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_hanging_command_is_killed_and_the_newest_facts_follow, setup, teardown),
-        cmocka_unit_test_setup_teardown(only_a_lasting_lack_of_a_leader_is_news, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_stop_waits_briefly_and_keeps_the_newest_facts, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_leader_that_stops_says_so, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_hanging_command_is_killed_and_the_newest_leader_is_reported, setup, teardown),
+        cmocka_unit_test_setup_teardown(only_a_lasting_lack_of_a_leader_runs_the_hook, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_stop_waits_briefly_and_reports_the_newest_leader, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_stopping_leader_runs_the_hook, setup, teardown),
     };
     return cmocka_run_group_tests_name("leader_hook", tests, NULL, NULL);
 }

@@ -133,7 +133,7 @@ static void a_worker_that_breaks_the_protocol_is_replaced(void **state)
     stop(r, RIG_WAIT_MS);
 }
 
-static void a_flood_stops_nobody(void **state)
+static void an_output_flood_blocks_no_process(void **state)
 {
     struct rig *r = *state;
     int fds[2];
@@ -170,7 +170,7 @@ static void another_build_stops_everything(void **state)
     assert_non_null(strstr(rig_read(r, "log"), "another-build"));
 }
 
-static void a_worker_that_never_starts_is_given_up_on(void **state)
+static void a_worker_that_never_starts_is_not_restarted_forever(void **state)
 {
     struct rig *r = *state;
     rig_set_behaviour(r, "rpcd", "exit 75");
@@ -192,7 +192,7 @@ static void an_op_node_that_dies_is_restarted(void **state)
     stop(r, RIG_WAIT_MS);
 }
 
-static void a_stubborn_op_node_and_its_helpers_are_killed(void **state)
+static void an_op_node_that_ignores_sigterm_is_killed_with_its_helpers(void **state)
 {
     struct rig *r = *state;
     rig_start(r, STUBBORN_NODE, "--node.stop-timeout=100ms", -1);
@@ -201,7 +201,7 @@ static void a_stubborn_op_node_and_its_helpers_are_killed(void **state)
     assert_non_null(strstr(rig_read(r, "log"), "requesting a stack dump"));
 }
 
-static void a_second_signal_hastens(void **state)
+static void a_second_signal_skips_the_wait(void **state)
 {
     struct rig *r = *state;
     /* By itself the stop would take ten minutes. */
@@ -349,13 +349,13 @@ int main(void)
         T(rpcd_is_given_pages_listeners_and_its_peer),
         T(a_hanging_worker_is_replaced),
         T(a_worker_that_breaks_the_protocol_is_replaced),
-        T(a_flood_stops_nobody),
+        T(an_output_flood_blocks_no_process),
         T(a_permanent_exit_stops_everything),
         T(another_build_stops_everything),
-        T(a_worker_that_never_starts_is_given_up_on),
+        T(a_worker_that_never_starts_is_not_restarted_forever),
         T(an_op_node_that_dies_is_restarted),
-        T(a_stubborn_op_node_and_its_helpers_are_killed),
-        T(a_second_signal_hastens),
+        T(an_op_node_that_ignores_sigterm_is_killed_with_its_helpers),
+        T(a_second_signal_skips_the_wait),
         T(a_worker_that_ignores_drain_is_killed),
         T(nobody_outlives_a_killed_supervisor),
         T(op_node_behind_a_script_gets_one_sigterm_and_its_time),

@@ -97,7 +97,7 @@ static void text_is_cut_between_characters(void **state)
     }
 }
 
-static void kinds_have_names_and_slots_go_round(void **state)
+static void kinds_have_names_and_slots_wrap_around(void **state)
 {
     (void)state;
     for (uint32_t kind = 1; kind < EVENT_KIND_COUNT; kind++) {
@@ -135,7 +135,7 @@ int main(void)
         cmocka_unit_test(torn_records_and_empty_slots_are_not_valid),
         cmocka_unit_test(sealing_terminates_strings),
         cmocka_unit_test(text_is_cut_between_characters),
-        cmocka_unit_test(kinds_have_names_and_slots_go_round),
+        cmocka_unit_test(kinds_have_names_and_slots_wrap_around),
         cmocka_unit_test(headers_are_checked),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -72,7 +72,7 @@ static void a_loop_does_not_push_its_cause_out(void **state)
     assert_int_equal(newest().repeats, 65536);
 }
 
-static void what_differs_is_kept_apart(void **state)
+static void different_events_are_counted_separately(void **state)
 {
     static const struct {
         enum event_kind kind;
@@ -104,7 +104,7 @@ static void a_pause_ends_the_count(void **state)
     assert_int_equal(newest().repeats, 1);
 }
 
-static void many_different_ones_are_all_kept(void **state)
+static void many_different_events_are_all_stored(void **state)
 {
     char text[32];
     (void)state;
@@ -120,9 +120,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(records_are_stamped, setup, teardown),
         cmocka_unit_test_setup_teardown(a_loop_does_not_push_its_cause_out, setup, teardown),
-        cmocka_unit_test_setup_teardown(what_differs_is_kept_apart, setup, teardown),
+        cmocka_unit_test_setup_teardown(different_events_are_counted_separately, setup, teardown),
         cmocka_unit_test_setup_teardown(a_pause_ends_the_count, setup, teardown),
-        cmocka_unit_test_setup_teardown(many_different_ones_are_all_kept, setup, teardown),
+        cmocka_unit_test_setup_teardown(many_different_events_are_all_stored, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -67,7 +67,7 @@ static void records_come_out_as_they_went_in(void **state)
     close_pair(&p);
 }
 
-static void the_oldest_go_when_it_is_full(void **state)
+static void a_full_ring_overwrites_the_oldest_records(void **state)
 {
     struct pair p = open_pair();
     uint64_t total = 3 * EVENT_SLOTS + 17;
@@ -186,7 +186,7 @@ static unsigned char *make_file(uint64_t from, uint64_t to)
     return file;
 }
 
-static void a_run_goes_on_where_the_last_one_ended(void **state)
+static void a_run_continues_the_sequence_of_the_last_one(void **state)
 {
     static const struct {
         uint64_t from, to;
@@ -276,11 +276,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(records_come_out_as_they_went_in),
-        cmocka_unit_test(the_oldest_go_when_it_is_full),
+        cmocka_unit_test(a_full_ring_overwrites_the_oldest_records),
         cmocka_unit_test(readers_cannot_write),
         cmocka_unit_test(a_reader_never_sees_half_a_record),
         cmocka_unit_test(a_waiting_reader_is_woken),
-        cmocka_unit_test(a_run_goes_on_where_the_last_one_ended),
+        cmocka_unit_test(a_run_continues_the_sequence_of_the_last_one),
         cmocka_unit_test(torn_records_are_skipped_and_the_rest_is_kept),
         cmocka_unit_test(numbers_without_successors_are_skipped),
         cmocka_unit_test(other_files_are_refused),

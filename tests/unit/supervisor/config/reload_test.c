@@ -129,7 +129,7 @@ static void a_variable_that_was_set_on_purpose_keeps_winning(void **state)
     }
 }
 
-static void only_a_start_overlooks_a_bad_or_missing_file(void **state)
+static void only_startup_tolerates_a_bad_or_missing_file(void **state)
 {
     char text[1024];
     (void)state;
@@ -227,7 +227,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_changes),
         cmocka_unit_test(a_variable_that_was_set_on_purpose_keeps_winning),
-        cmocka_unit_test(only_a_start_overlooks_a_bad_or_missing_file),
+        cmocka_unit_test(only_startup_tolerates_a_bad_or_missing_file),
         cmocka_unit_test(settings_show_no_secret),
         cmocka_unit_test(no_flag_shows_a_secret),
         cmocka_unit_test(every_url_and_command_is_marked),

@@ -14,8 +14,8 @@ static const struct known_secrets secrets = {1, {{"T0KEN", 5}}};
 static const struct child_line_style style = {
     .format = LOG_FMT_LOGFMT, .role = "op-node", .prefix = "", .secrets = &secrets};
 
-/* The last words of a process that wrote `text` and ended. */
-static void say(const char *text, char *ret, size_t size)
+/* Copies the last lines of a process that wrote `text` and exited. */
+static void capture_last_lines(const char *text, char *ret, size_t size)
 {
     int null_fd = open("/dev/null", O_WRONLY | O_CLOEXEC), fd = -1;
     struct output *out = output_new(null_fd, 1 << 20);
@@ -47,7 +47,7 @@ static void short_outputs_are_kept_whole(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        say(rows[i].said, got, sizeof got);
+        capture_last_lines(rows[i].said, got, sizeof got);
         assert_string_equal(got, rows[i].want);
     }
 }
@@ -58,7 +58,7 @@ static void a_long_line_is_not_split_inside_a_secret(void **state)
     char got[512];
     (void)state;
     snprintf(text, sizeof text, "%0*d https://l1/sesame T0KEN", CHILD_LINE_MAX_BYTES - 12, 0);
-    say(text, got, sizeof got);
+    capture_last_lines(text, got, sizeof got);
     assert_string_equal(strchr(got, '\n'), "\nhttps://l1/(hidden) xxxxx");
 }
 
@@ -72,12 +72,12 @@ static char *numbered_lines(const char *first, unsigned count)
     return text;
 }
 
-static void of_much_the_newest_lines_are_kept(void **state)
+static void long_output_keeps_its_newest_lines(void **state)
 {
     char *text = numbered_lines("", 1000);
     char got[512];
     (void)state;
-    say(text, got, sizeof got);
+    capture_last_lines(text, got, sizeof got);
     /* Whole lines, as many as there is room for. */
     assert_int_equal(strlen(got), sizeof((struct last_lines *)NULL)->tail / 10 * 10 - 1);
     assert_int_equal(strncmp(got, "line 0969\nline 0970\n", 20), 0);
@@ -85,7 +85,7 @@ static void of_much_the_newest_lines_are_kept(void **state)
     free(text);
 }
 
-static void the_headline_of_a_crash_survives_what_follows(void **state)
+static void the_crash_line_survives_later_output(void **state)
 {
     static const char *const headlines[] = {
         "panic: runtime error: index out of range\n",
@@ -99,12 +99,12 @@ static void the_headline_of_a_crash_survives_what_follows(void **state)
     for (size_t i = 0; i < sizeof headlines / sizeof headlines[0]; i++) {
         char *text = numbered_lines(headlines[i], 500);
 
-        say(text, got, sizeof got);
+        capture_last_lines(text, got, sizeof got);
         assert_int_equal(strncmp(got, headlines[i], strlen(headlines[i])), 0);
         assert_string_equal(got + strlen(got) - 9, "line 0499");
         free(text);
     }
-    say("a line about panic: is none\n", got, sizeof got);
+    capture_last_lines("a line about panic: is none\n", got, sizeof got);
     assert_string_equal(got, "a line about panic: is none");
 }
 
@@ -116,10 +116,10 @@ static void long_lines_are_cut_and_leave_room(void **state)
     assert_non_null(text);
     memset(text, 'x', 20000);
     snprintf(text + 20000, 10000, "\nthe end\n");
-    say(text, got, sizeof got);
+    capture_last_lines(text, got, sizeof got);
     assert_string_equal(got + strlen(got) - 8, "\nthe end");
     assert_int_equal(got[0], 'x');
-    say(text, small, sizeof small);
+    capture_last_lines(text, small, sizeof small);
     assert_string_equal(small, "xxxxxxx");
     free(text);
 }
@@ -129,8 +129,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(short_outputs_are_kept_whole),
         cmocka_unit_test(a_long_line_is_not_split_inside_a_secret),
-        cmocka_unit_test(of_much_the_newest_lines_are_kept),
-        cmocka_unit_test(the_headline_of_a_crash_survives_what_follows),
+        cmocka_unit_test(long_output_keeps_its_newest_lines),
+        cmocka_unit_test(the_crash_line_survives_later_output),
         cmocka_unit_test(long_lines_are_cut_and_leave_room),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -50,7 +50,7 @@ static void other_lines_stay_as_they_are(void **state)
     check("{\"a\":1", "{\"a\":1");
 }
 
-static void cut_lines_and_small_places(void **state)
+static void truncated_lines_and_small_buffers(void **state)
 {
     char text[8];
     (void)state;
@@ -68,7 +68,7 @@ int main(void)
         cmocka_unit_test(every_format_gives_the_same_sentence),
         cmocka_unit_test(the_reason_comes_before_the_error_code),
         cmocka_unit_test(other_lines_stay_as_they_are),
-        cmocka_unit_test(cut_lines_and_small_places),
+        cmocka_unit_test(truncated_lines_and_small_buffers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

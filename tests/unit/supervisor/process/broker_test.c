@@ -53,7 +53,7 @@ static int on_message(void *ctx, struct chan_msg *msg)
 }
 
 /* A client that hears of a leader adds a voter at once: rpcd has to reach consensus by then. */
-static void rpcd_reaches_consensus_before_it_tells_of_a_leader(void **state)
+static void rpcd_reaches_consensus_before_it_names_a_leader(void **state)
 {
     (void)state;
     for (int consensus_is_first = 0; consensus_is_first < 2; consensus_is_first++) {
@@ -106,7 +106,7 @@ static void a_channel_that_ends_or_stays_silent_is_replaced(void **state)
     broker_on_peer_state(&b, &(struct msg_peer_state){first, false}, 10000 * MS_NS);
     const uint64_t second = tick(&b, &consensus, &rpcd, 10000);
     assert_true(second > first);
-    broker_on_peer_state(&b, &(struct msg_peer_state){first, false}, 10001 * MS_NS); /* old news */
+    broker_on_peer_state(&b, &(struct msg_peer_state){first, false}, 10001 * MS_NS); /* a stale report */
     assert_int_equal(tick(&b, &consensus, &rpcd, 10500), 0);
     assert_false(broker_is_rpcd_cut_off(&b, 10500 * MS_NS));
     assert_true(broker_is_rpcd_cut_off(&b, 11500 * MS_NS));
@@ -121,7 +121,7 @@ static void a_channel_that_ends_or_stays_silent_is_replaced(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(rpcd_reaches_consensus_before_it_tells_of_a_leader),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(rpcd_reaches_consensus_before_it_names_a_leader),
                                        cmocka_unit_test(a_channel_that_ends_or_stays_silent_is_replaced)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

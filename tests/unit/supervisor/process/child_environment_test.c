@@ -62,7 +62,7 @@ static void every_client_starts_stopped_and_finds_its_conductor(void **state)
     free(env);
 }
 
-static void what_is_set_stays(void **state)
+static void variables_set_by_the_operator_stay(void **state)
 {
     char *const given[] = {"OP_NODE_CONDUCTOR_RPC=http://other:1", "OP_NODE_CONDUCTOR_ENABLED=true",
                            "OP_NODE_LOG_FORMAT=logfmt", NULL};
@@ -118,7 +118,7 @@ int main(void)
         cmocka_unit_test(op_node_comes_up_stopped),
         cmocka_unit_test(op_node_logs_json_when_we_do),
         cmocka_unit_test(every_client_starts_stopped_and_finds_its_conductor),
-        cmocka_unit_test(what_is_set_stays),
+        cmocka_unit_test(variables_set_by_the_operator_stay),
         cmocka_unit_test(workers_get_no_proxies_and_no_secrets),
         cmocka_unit_test(a_saved_state_is_refused),
     };

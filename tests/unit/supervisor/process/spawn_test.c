@@ -141,7 +141,7 @@ static void overlapping_fds_are_placed(void **state)
     fd_close(&b);
 }
 
-static void signals_are_as_new(void **state)
+static void signals_are_reset_to_their_defaults(void **state)
 {
     sigset_t set, old;
     char got[1024];
@@ -204,7 +204,7 @@ int main(void)
         cmocka_unit_test(failures_name_step_and_error),
         cmocka_unit_test(exactly_the_given_fds),
         cmocka_unit_test(overlapping_fds_are_placed),
-        cmocka_unit_test(signals_are_as_new),
+        cmocka_unit_test(signals_are_reset_to_their_defaults),
         cmocka_unit_test(a_group_dies_as_one),
         cmocka_unit_test(programs_are_found_as_a_shell_does),
         cmocka_unit_test(users_are_found),
