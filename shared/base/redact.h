@@ -9,7 +9,9 @@
 #define REDACTION_MARK "(hidden)"
 
 enum secrecy {
-    SECRET_BY_MISTAKE, /* Not a secret, but a typo can put one there. The value is cut off where a secret may begin. */
+    /* A value that should hold no secret, but may after a typing or quoting mistake. It is shown up to the first
+     * position at which a secret may begin. */
+    SECRET_BY_MISTAKE,
     /* A URL. Only the scheme, host and port are shown, because providers put API keys in all other parts. */
     SECRET_IN_URL,
     /* The path of a secret file. It is shown only if it looks like a file name, because operators sometimes paste the
@@ -21,18 +23,18 @@ enum secrecy {
 /* Writes the redacted form of `value` to `ret`, and returns `ret`. An empty value stays empty. */
 const char *redact_value(enum secrecy secrecy, const char *value, char *ret, size_t size);
 
-/* REDACTED calls redact_value with a temporary buffer, for use as a printf or log argument. The result is valid until
- * the end of the enclosing block. */
 #define REDACTED_SIZE 256
+/* Calls redact_value with a temporary buffer, for use as a printf or log argument. The result is valid until the end of
+ * the enclosing block. */
 #define REDACTED(secrecy, value) redact_value((secrecy), (value), (char[REDACTED_SIZE]){""}, REDACTED_SIZE)
 
 /* Returns whether the value starts like a path ("/", "./" or "../") or ends with a short file extension. */
 bool redact_looks_like_path(const char *value);
 
-/* redact_text copies `len` bytes of text to `ret`, and redacts each URL in it as for SECRET_IN_URL. Valid JSON stays
- * valid. It appends a NUL, and returns the length without the NUL. The output is never truncated if `size` is at least
- * REDACT_TEXT_SIZE(len). */
 #define REDACT_TEXT_SIZE(len) (3 * (size_t)(len) + 1)
+/* Copies `len` bytes of text to `ret`, and redacts each URL in the text as for SECRET_IN_URL. Valid JSON stays valid.
+ * Appends a NUL, and returns the length without the NUL. The output is never truncated if `size` is at least
+ * REDACT_TEXT_SIZE(len). */
 size_t redact_text(const char *text, size_t len, char *ret, size_t size);
 
 #endif

@@ -25,9 +25,8 @@ bool url_is_ipc(const char *url);
 
 bool url_has_websocket_scheme(const char *url);
 
-/* url_websocket_to_http turns ws:// into http://, and wss:// into https://. The URL must have one of these two
- * WebSocket schemes. */
 #define URL_HTTP_SIZE 2048
+/* Turns ws:// into http://, and wss:// into https://. The URL must have one of these two WebSocket schemes. */
 void url_websocket_to_http(const char *url, char ret[URL_HTTP_SIZE]);
 
 /* Returns whether the URL starts with ws:// or wss://, has a valid host and port, and contains no white space. */

@@ -128,9 +128,9 @@ bool http_request_is_disconnected(const struct http_request *req);
 /* These set and get an opaque pointer that the handler may attach to the request. */
 void http_request_set_data(struct http_request *req, void *data);
 void *http_request_data(const struct http_request *req);
-/* http_request_add_header adds a line of the form "Name: value\r\n" to the response. The line must stay valid until the
- * request is answered. Lines beyond HTTP_EXTRA_HEADERS_MAX are ignored. */
 #define HTTP_EXTRA_HEADERS_MAX 6
+/* Adds a header line of the form "Name: value\r\n" to the response. The line must stay valid until the request is
+ * answered. Lines beyond HTTP_EXTRA_HEADERS_MAX are ignored. */
 void http_request_add_header(struct http_request *req, const char *line);
 
 /* Answers the request with a copy of `body`. `content_type` may be NULL. */

@@ -33,18 +33,19 @@ struct http_listener {
 enum http_read_class { READ_NEW, READ_ANSWERED, READ_PRIORITY, READ_CLASS_COUNT };
 
 struct http_read_group {
-    uint64_t round_start; /* The turn in which the current round began. */
-    size_t read_bytes;    /* The bytes that the group has read in the current turn. */
-    bool has_waiting;     /* The limit blocked a connection that has not yet read in this round. */
+    uint64_t round_start; /* The turn (loop iteration) in which the current round of reads began. */
+    size_t read_bytes;    /* The bytes that the group has read in the current loop iteration. */
+    bool has_waiting;     /* The group's read limit blocked a connection that has not yet read in this round. */
 };
 
-/* The state of the TLS handshake scheduler in server_handshake.c. */
 #define HTTP_SOURCE_COUNT 251 /* Client addresses are hashed into this many buckets, called sources. */
+/* The state of the TLS handshake scheduler in server_handshake.c. */
 struct http_handshakes {
     uv_timer_t pause;
     bool is_computing;
     uint64_t period_start_ms, period_busy_ns;
-    /* The number of steps started so far, and for each source the value of that counter at its latest step. */
+    /* `steps` counts the handshake steps started so far. last_step[source] is the value that `steps` had at the latest
+     * step of that source, which gives the round-robin order. */
     uint64_t steps, last_step[HTTP_SOURCE_COUNT];
 };
 
@@ -118,7 +119,7 @@ struct http_conn {
     int reject_status;   /* The error status to send before closing, or 0 if there is no error. */
     char reject_text[96];
     uint64_t framing_bytes; /* The bytes of chunk framing in the current request's body. */
-    uint64_t read_turn;     /* The last turn in which the connection was allowed to read, or 0 if never. */
+    uint64_t read_turn;     /* The last loop iteration in which the connection could read, or 0 if none. */
     struct http_request *req;
     /* Pipelined bytes that wait until the current request is answered. The unparsed range is [read_ahead_off,
      * read_ahead_len). */
@@ -162,7 +163,7 @@ struct http_request {
     uint32_t query; /* The offset of the query string in `text`. */
     uint32_t header_count;
     enum { PIECE_NONE, PIECE_URL, PIECE_NAME, PIECE_VALUE } piece;
-    struct http_header headers[]; /* Has options.max_header_count elements. */
+    struct http_header headers[]; /* The array has space for options.max_header_count headers. */
 };
 
 /* ---- server.c ---- */
@@ -256,8 +257,9 @@ void http_conn_send(struct http_conn *c, const uv_buf_t *bufs, unsigned count);
 /* Discards the connection's unsent long responses. Call this when the connection closes. */
 void http_conn_drop_output(struct http_conn *c);
 size_t http_conn_unsent_bytes(const struct http_conn *c);
-/* http_format_head writes a response's status line and headers to `buf`, and returns their length. */
-#define HTTP_LENGTH_UNKNOWN SIZE_MAX /* As body_len, it means that the body ends when the connection closes. */
+#define HTTP_LENGTH_UNKNOWN SIZE_MAX
+/* Writes a response's status line and headers to `buf`, and returns their length. A `body_len` of HTTP_LENGTH_UNKNOWN
+ * omits Content-Length, so that the body ends when the connection closes. */
 size_t http_format_head(char *buf, size_t size, int status, const char *content_type, size_t body_len,
                         const char *const *extra, size_t extra_count, const char *connection);
 

@@ -42,15 +42,15 @@ struct outbound_options {
     size_t reply_max_bytes;             /* The size limit for one reply, after decompression. */
     struct memory_budget *reply_budget; /* Each reply is charged to this budget until its callback runs. May be NULL. */
     uint64_t connect_timeout_ms;        /* If 0, the request's own timeout applies to connecting. */
-    /* Honour the proxy environment variables, as the curl command does. Workers leave this false, because their sandbox
-     * would block the connection to the proxy. */
+    /* If true, libcurl uses the proxy environment variables, as the curl command does. Workers leave this false,
+     * because their sandbox would block the connection to the proxy. */
     bool uses_proxy_variables;
     struct outbound_endpoint endpoints[OUTBOUND_ENDPOINTS_MAX];
 };
 
 struct outbound_request {
     const char *url; /* An http://, https://, ws:// or wss:// URL, or the absolute path of an IPC socket. */
-    char *body;      /* Must come from malloc. A NULL body makes an HTTP GET request, even to a WebSocket URL. */
+    char *body;      /* The body, from malloc. NULL makes an HTTP GET request, even to a WebSocket URL. */
     size_t body_len;
     uint64_t timeout_ms;
     /* The remaining fields are optional, and apply only to HTTP. */
