@@ -139,8 +139,8 @@ void routes_on_rejected_body(void *ctx, struct http_request *req, int status, co
     /* A body above the size limit is rejected unread, so its JSON-RPC method is unknown. It counts as a commit, because
      * only commits are that large. */
     const bool is_too_large = status == 413;
-    const bool is_commit =
-        strcmp(path, COMMIT_PATH) == 0 || (strcmp(path, "/") == 0 && (is_too_large || rpc_names_commit(req)));
+    const bool is_json_commit = strcmp(path, "/") == 0 && (is_too_large || rpc_names_commit(req));
+    const bool is_commit = is_json_commit || strcmp(path, COMMIT_PATH) == 0;
     if (!is_commit || !rpc_may_commit(admit_find_access(app, req)))
         return;
     snprintf(reason, sizeof reason, "%s%s", text, is_too_large ? ": raise --rpc.max-body-size" : "");

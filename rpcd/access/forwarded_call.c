@@ -78,7 +78,8 @@ static bool parse(struct json_cursor text, struct forwarded_call *ret)
             ret->call = walk.value;
     }
     ret->access = (unsigned)(access & ACCESS_ALL);
-    return rc == 0 && walk.cursor.at == text.end && ret->access != 0 && ret->call.len > 0 && ret->call.at[0] == '{';
+    const bool is_fully_parsed = rc == 0 && walk.cursor.at == text.end;
+    return is_fully_parsed && ret->access != 0 && ret->call.len > 0 && ret->call.at[0] == '{';
 }
 
 const char *forwarded_call_decode(const uint8_t *data, size_t len, const struct call_keys *keys, const char *self,

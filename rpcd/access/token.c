@@ -40,6 +40,16 @@ void token_make(const uint8_t secret[JWT_SECRET_BYTES], const struct token_kind 
 
 /* ---- base64 ---- */
 
+/* Maps a character of URL-safe base64 to the standard alphabet. */
+static char to_standard_alphabet(char c)
+{
+    if (c == '-')
+        return '+';
+    if (c == '_')
+        return '/';
+    return c;
+}
+
 int base64_decode(const char *text, size_t len, char *ret, size_t size)
 {
     char block[5] = "";
@@ -51,7 +61,7 @@ int base64_decode(const char *text, size_t len, char *ret, size_t size)
     for (; len > 0; text += 4) {
         size_t part = len < 4 ? len : 4;
         for (size_t i = 0; i < 4; i++)
-            block[i] = i >= part ? 'A' : text[i] == '-' ? '+' : text[i] == '_' ? '/' : text[i];
+            block[i] = i < part ? to_standard_alphabet(text[i]) : 'A';
         if (strpbrk(block, " \t\r\n=") != NULL || EVP_DecodeBlock((uint8_t *)ret + used, (uint8_t *)block, 4) != 3)
             return OC_ESYNTAX;
         used += part - 1;

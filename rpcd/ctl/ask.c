@@ -40,7 +40,8 @@ int ctl_ask_within(FILE *err, const struct ctl_request *req, const char *method,
     struct call call = {
         .rpc = req->rpc, .member = req->node, .method = method, .params = params, .timeout_ms = timeout_ms};
     const int code = run_call(err, &call, ret_result);
-    if (err != NULL && route_was_stale(&call) && (req->is_for_leader || req->run == NULL))
+    const bool wants_leader_hint = req->is_for_leader || req->run == NULL;
+    if (err != NULL && route_was_stale(&call) && wants_leader_hint)
         ctl_hint_leader(req);
     else if (err != NULL && req->run == ctl_transfer && call.reason == REASON_TIMEOUT)
         fprintf(err,

@@ -130,6 +130,13 @@ static const char *find_fix(const struct conductor_status *status)
     return "start exactly one node of the list with --raft.bootstrap, and run this there";
 }
 
+/* Returns the RPC address that the list gives for a member, or "" if it gives none. */
+static const char *find_listed_rpc(const struct bootstrap *b, const char *name)
+{
+    const struct member *listed = find_listed(b, name);
+    return listed != NULL ? listed->rpc : "";
+}
+
 /* Waits until the cluster has a leader, and sets b->self and b->leader_rpc. Returns an exit code. */
 static int find_leader(struct bootstrap *b)
 {
@@ -153,9 +160,9 @@ static int find_leader(struct bootstrap *b)
             return CTL_REFUSED;
         }
         bool is_self = strcmp(leader, self) == 0;
-        const struct member *listed = find_listed(b, leader);
-        b->leader_rpc = is_self ? b->req->rpc : listed != NULL ? listed->rpc : "";
-        if (leader[0] != '\0' && (leads || !is_self) && b->leader_rpc[0] != '\0') {
+        b->leader_rpc = is_self ? b->req->rpc : find_listed_rpc(b, leader);
+        const bool awaits_lease = is_self && !leads;
+        if (leader[0] != '\0' && !awaits_lease && b->leader_rpc[0] != '\0') {
             printf("%s leads\n", leader);
             return CTL_OK;
         }

@@ -123,7 +123,8 @@ static void begin(struct pending_call *t)
 static const char *hint_at_tls(const struct pending_call *t, const struct outbound_reply *reply)
 {
     const char *rpc = t->call->rpc;
-    const bool is_cut = reply->was_sent && !reply->has_status_line && (reply->rc == -ECONNRESET || reply->rc == -EIO);
+    const bool is_broken = reply->rc == -ECONNRESET || reply->rc == -EIO;
+    const bool is_cut = reply->was_sent && !reply->has_status_line && is_broken;
     if (t->trust_problem != NULL)
         return t->trust_problem;
     if (reply->is_untrusted)
@@ -252,5 +253,7 @@ const char *call_cause(const struct call *call)
 
 int call_exit_code(const struct call *call)
 {
-    return call->failure == CALL_SUCCEEDED ? CTL_OK : call->failure == CALL_REFUSED ? CTL_REFUSED : CTL_UNREACHABLE;
+    if (call->failure == CALL_SUCCEEDED)
+        return CTL_OK;
+    return call->failure == CALL_REFUSED ? CTL_REFUSED : CTL_UNREACHABLE;
 }

@@ -54,11 +54,15 @@ static int build_params(const struct command *c, struct ctl_request *ret)
     const struct method *m = method_get(c->method);
     cJSON *params = cJSON_CreateArray();
     int rc = CTL_OK;
-    const char *types = m->params + (m->params[0] == '?' && ret->word_count > 0);
+    const char *types = m->params;
+    /* If all parameters are optional, they are sent only when the operator gave arguments. */
+    if (types[0] == '?' && ret->word_count > 0)
+        types++;
     for (unsigned i = 0; types[i] != '\0' && types[i] != '?' && rc == CTL_OK; i++) {
         /* An omitted VERSION defaults to 0. An omitted address is left empty here, and the command looks it up
          * later. */
-        const char *word = i < ret->word_count ? ret->words[i] : types[i] == 's' ? "" : "0";
+        const char *fallback = types[i] == 's' ? "" : "0";
+        const char *word = i < ret->word_count ? ret->words[i] : fallback;
         if (!add_param(params, types[i], word))
             rc = fail(ret, "%s: '%s' is not %s", c->name, REDACTED(SECRET_OR_PATH, word),
                       types[i] == 'u' ? "a number" : "true or false");
@@ -136,6 +140,14 @@ static int parse_help(char *const *words, unsigned count, struct ctl_request *re
     return CTL_OK;
 }
 
+static bool is_valid_value(const struct ctl_option *o, const char *value)
+{
+    if (!o->is_text)
+        return is_number(value);
+    /* Only --reason may be empty, so that a script with an unset reason can still halt the chain. */
+    return *value != '\0' || o->field == offsetof(struct ctl_request, reason);
+}
+
 /* Parses --name, --name VALUE, --name=VALUE or -nVALUE at argv[*i]. Returns the option's row, or NULL with req->error
  * set. */
 static const struct ctl_option *parse_option(char **argv, int argc, int *i, struct ctl_request *req)
@@ -154,13 +166,13 @@ static const struct ctl_option *parse_option(char **argv, int argc, int *i, stru
         return o;
     }
     /* -h is never consumed as an option's value, because "halt --yes --reason -h" must not halt the chain. */
-    if (word[len] != '\0')
-        value = word + len + (word[len] == '=');
+    if (word[len] == '=')
+        value = word + len + 1;
+    else if (word[len] != '\0')
+        value = word + len;
     else if (*i + 1 < argc && strncmp(argv[*i + 1], "--", 2) != 0 && strcmp(argv[*i + 1], "-h") != 0)
         value = argv[++*i];
-    /* Only --reason may be empty, so that a script with an unset reason can still halt the chain. */
-    const bool may_be_empty = o->field == offsetof(struct ctl_request, reason);
-    if (value == NULL || (*value == '\0' && !may_be_empty) || (!o->is_text && !is_number(value))) {
+    if (value == NULL || !is_valid_value(o, value)) {
         (void)fail(req, "%s needs a %s: %s %s", o->name, o->is_text ? "value" : "number", o->name, o->value);
         return NULL;
     }
@@ -194,8 +206,8 @@ static int check_combination(struct ctl_request *ret)
         return fail(ret, "--ready and --leading cannot be combined");
     if (ret->node != NULL && (ret->is_all || ret->is_rolling))
         return fail(ret, "--node and %s cannot be combined", ret->is_all ? "--all" : "--rolling");
-    if (strcmp(ret->command, "node restart") == 0 && !ret->is_rolling &&
-        (ret->grace != NULL || ret->timeout != NULL || ret->is_forced))
+    const bool has_rolling_option = ret->grace != NULL || ret->timeout != NULL || ret->is_forced;
+    if (strcmp(ret->command, "node restart") == 0 && !ret->is_rolling && has_rolling_option)
         return fail(ret, "node restart: --grace, --timeout and --force require --rolling");
     if (ret->is_watch)
         ret->run = ctl_watch_status;
@@ -208,7 +220,10 @@ static int check_combination(struct ctl_request *ret)
 
 static int parse_arguments(const struct arguments *args, struct ctl_request *ret)
 {
-    if (args->count > 0 && strcmp(args->words[0], "help") == 0 && (args->count > 1 || !ret->is_help))
+    const bool is_help_command = args->count > 0 && strcmp(args->words[0], "help") == 0;
+    /* "help --help" asks for the help of the help command itself. */
+    const bool is_about_help = args->count == 1 && ret->is_help;
+    if (is_help_command && !is_about_help)
         return parse_help(args->words + 1, args->count - 1, ret);
     if (ret->is_help)
         return parse_help(args->words, args->count, ret);

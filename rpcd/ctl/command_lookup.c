@@ -46,8 +46,10 @@ static bool is_typo(const char *a, const char *b)
     }
     if (*a == '\0' || *b == '\0')
         return strlen(a) + strlen(b) <= 1;
-    return strcmp(a + 1, b) == 0 || strcmp(a, b + 1) == 0 || strcmp(a + 1, b + 1) == 0 ||
-           (a[0] == b[1] && a[1] == b[0] && strcmp(a + 2, b + 2) == 0);
+    const bool has_extra_letter = strcmp(a + 1, b) == 0 || strcmp(a, b + 1) == 0;
+    const bool has_wrong_letter = strcmp(a + 1, b + 1) == 0;
+    const bool has_swap = a[0] == b[1] && a[1] == b[0] && strcmp(a + 2, b + 2) == 0;
+    return has_extra_letter || has_wrong_letter || has_swap;
 }
 
 static bool is_similar(const char *name, const char *word)

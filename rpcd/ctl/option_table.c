@@ -76,9 +76,12 @@ const struct ctl_option *option_find(const char *word, size_t len)
 static bool has_command(const char *list, const char *name)
 {
     const size_t len = strlen(name);
-    for (const char *at = list; (at = strstr(at, name)) != NULL; at += len)
-        if ((at == list || (at > list + 1 && at[-2] == ',')) && (at[len] == '\0' || at[len] == ','))
+    for (const char *at = list; (at = strstr(at, name)) != NULL; at += len) {
+        const bool begins_item = at == list || (at > list + 1 && at[-2] == ',');
+        const bool ends_item = at[len] == '\0' || at[len] == ',';
+        if (begins_item && ends_item)
             return true;
+    }
     return false;
 }
 

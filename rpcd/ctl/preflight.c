@@ -51,6 +51,14 @@ static bool depends_on_leader(const struct conductor_status *status)
            status->consensus_head.is_known && status->halt.kind != HALT_ORDERED;
 }
 
+/* Returns whether a member with this readiness reason certainly cannot sequence. Any other fault may be transient, or
+ * may still allow the member to build blocks. */
+static bool rules_out_sequencing(enum ready_reason readiness)
+{
+    return readiness == READY_PAUSED || readiness == READY_NODE_DOWN || readiness == READY_CONDUCTOR_DISABLED ||
+           readiness == READY_OTHER_CHAIN || readiness == READY_REJECTS_BLOCK;
+}
+
 bool preflight_transfer(const struct conductor_status *status, char ret_why[PREFLIGHT_WHY_SIZE])
 {
     unsigned can_lead = 0, can_sequence = 0;
@@ -58,9 +66,8 @@ bool preflight_transfer(const struct conductor_status *status, char ret_why[PREF
         if (m->is_self || !m->is_voter || !m->is_reachable || declines_leadership(m, m->readiness))
             continue;
         can_lead++;
-        can_sequence += m->readiness != READY_PAUSED && m->readiness != READY_NODE_DOWN &&
-                        m->readiness != READY_CONDUCTOR_DISABLED && m->readiness != READY_OTHER_CHAIN &&
-                        m->readiness != READY_REJECTS_BLOCK;
+        if (!rules_out_sequencing(m->readiness))
+            can_sequence++;
     }
     if (status->voters == 1 && status->self->is_voter)
         snprintf(ret_why, PREFLIGHT_WHY_SIZE, "%.128s is the only voter. Add one with conductorctl add-voter",

@@ -38,8 +38,13 @@ static void check_quorum(struct doctor_report *r, const struct conductor_status 
 static void check_failover_targets(struct doctor_report *r, const struct conductor_status *s)
 {
     unsigned ready = 0;
-    FOR_EACH_MEMBER (m, s)
-        ready += m->is_voter && m->is_current && (expected_ready(s, m) || member_op_node_hangs(m));
+    FOR_EACH_MEMBER (m, s) {
+        if (!m->is_voter || !m->is_current)
+            continue;
+        /* A hung op-node has its own finding, so it is not reported again as a missing failover target. */
+        if (expected_ready(s, m) || member_op_node_hangs(m))
+            ready++;
+    }
     if (s->voters > 1 && ready < 2)
         doctor_add(r, ready == 0 ? DOCTOR_ERROR : DOCTOR_WARNING, FINDING_NO_FAILOVER_TARGET,
                    "run conductorctl doctor NAME for the members that are not ready",

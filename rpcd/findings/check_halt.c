@@ -54,8 +54,9 @@ static void report_drain(struct doctor_report *r, const struct conductor_status 
 static void check_pauses(struct doctor_report *r, const struct conductor_status *s)
 {
     const struct sequencer_counts count = expected_count_sequencers(s);
-    if (count.paused > 0 && count.paused == count.available && count.undrained + count.drained > 1 && s->has_leader &&
-        conductor_status_find_sequencer(s) == NULL)
+    const bool are_all_paused = count.paused > 0 && count.paused == count.available;
+    const bool has_several_sequencers = count.undrained + count.drained > 1;
+    if (are_all_paused && has_several_sequencers && s->has_leader && conductor_status_find_sequencer(s) == NULL)
         doctor_add(r, DOCTOR_ERROR, FINDING_ALL_PAUSED, RESUME " --all on any node",
                    "every voter that could sequence is paused, and no sequencer runs");
 }

@@ -129,7 +129,8 @@ void doctor_check_disks(struct doctor_report *r, const struct conductor_status *
     if (pace.election_ms == 0) /* The node runs an earlier release, or its consensus process is down. */
         return;
     FOR_EACH_MEMBER (m, s) {
-        const uint64_t disk_ms = m->is_self ? s->disk_ms : m->is_current ? m->disk_ms : 0;
+        const uint64_t reported_ms = m->is_current ? m->disk_ms : 0;
+        const uint64_t disk_ms = m->is_self ? s->disk_ms : reported_ms;
         if (disk_ms > limit_slow_disk_ms(&pace))
             doctor_add(
                 r, DOCTOR_WARNING, FINDING_SLOW_DISK,

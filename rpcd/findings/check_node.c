@@ -234,7 +234,8 @@ static void check_flashblocks(struct doctor_report *r, const struct conductor_st
     enum doctor_severity severity = DOCTOR_OK;
     if (!relay->is_configured || relay->is_down) /* check_processes reports a relay that is down. */
         return;
-    if (relay->lacks_source || (relay->is_silent && s->wait != WAIT_SAFE_HEAD && !expected_no_blocks(s)))
+    const bool are_blocks_due = s->wait != WAIT_SAFE_HEAD && !expected_no_blocks(s);
+    if (relay->lacks_source || (relay->is_silent && are_blocks_due))
         severity = s->sequencer_active == NODE_YES && !expected_catch_up(s, s->self) ? DOCTOR_ERROR : DOCTOR_WARNING;
     doctor_add(r, severity, FINDING_FLASHBLOCKS_MISSING,
                "check that rollup-boost and the builder are running, and that --rollupboost.ws-url is correct. If this "

@@ -24,6 +24,23 @@ static const struct member_status *find_non_voter(const struct conductor_status 
     return best != NULL ? best : witness;
 }
 
+/* Returns whether the unready voter `m` should be demoted in preference to `best`, which may be NULL. The leader is the
+ * last choice, and a witness the second to last. */
+static bool is_better_to_demote(const struct member_status *m, const struct member_status *best)
+{
+    if (best == NULL || best->is_leader)
+        return true;
+    return best->readiness == READY_WITNESS && !m->is_leader;
+}
+
+/* Returns the condition that precedes the advice to replace an unreachable voter. `ready` counts the ready voters. */
+static const char *replacement_caveat(const struct conductor_status *s, unsigned ready)
+{
+    if (!s->is_leader)
+        return "if the leader cannot reach that voter either, ";
+    return ready > 0 ? "unless that voter returns soon, " : "";
+}
+
 /* The order of the suggested commands matters. An unreachable voter is demoted before the promotion, which alone would
  * raise the quorum. A reachable voter is demoted after the promotion, because its vote is still useful. */
 void doctor_check_non_voters(struct doctor_report *r, const struct conductor_status *s)
@@ -39,7 +56,7 @@ void doctor_check_non_voters(struct doctor_report *r, const struct conductor_sta
             ready++;
         else if (!m->is_reachable)
             unreachable = m;
-        else if (unready == NULL || unready->is_leader || (unready->readiness == READY_WITNESS && !m->is_leader))
+        else if (is_better_to_demote(m, unready))
             unready = m;
     }
     const struct member_status *non_voter = find_non_voter(s, ready >= 2);
@@ -54,10 +71,7 @@ void doctor_check_non_voters(struct doctor_report *r, const struct conductor_sta
         snprintf(fix, sizeof fix,
                  "%srun conductorctl demote %.128s && conductorctl add-voter %.128s. From feature level 5 on, "
                  "--raft.replace-voter-after does this automatically",
-                 !s->is_leader ? "if the leader cannot reach that voter either, "
-                 : ready > 0   ? "unless that voter returns soon, "
-                               : "",
-                 unreachable->id, non_voter->id);
+                 replacement_caveat(s, ready), unreachable->id, non_voter->id);
         doctor_add(r, DOCTOR_WARNING, FINDING_STANDBY_AVAILABLE, fix,
                    "standby %s could replace the unreachable voter %s", non_voter->id, unreachable->id);
     } else if (ready < 2 && unready != NULL) {

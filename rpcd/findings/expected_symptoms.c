@@ -8,12 +8,16 @@ struct sequencer_counts expected_count_sequencers(const struct conductor_status 
     FOR_EACH_MEMBER (m, s) {
         if (!m->is_voter || m->readiness == READY_WITNESS)
             continue;
-        count.drained += m->is_drained;
-        count.undrained += !m->is_drained;
-        if (m->is_drained || !m->is_current || m->readiness == READY_STOPPED || m->readiness == READY_NODE_DOWN)
+        if (m->is_drained) {
+            count.drained++;
+            continue;
+        }
+        count.undrained++;
+        if (!m->is_current || m->readiness == READY_STOPPED || m->readiness == READY_NODE_DOWN)
             continue;
         count.available++;
-        count.paused += m->readiness == READY_PAUSED;
+        if (m->readiness == READY_PAUSED)
+            count.paused++;
     }
     return count;
 }
@@ -23,15 +27,19 @@ struct sequencer_counts expected_count_sequencers(const struct conductor_status 
 bool expected_stall_by_drain(const struct conductor_status *s)
 {
     const struct sequencer_counts count = expected_count_sequencers(s);
-    return count.drained > 0 && (count.undrained == 0 || (count.available == 0 && s->has_leader)) &&
-           conductor_status_find_sequencer(s) == NULL;
+    if (count.drained == 0 || conductor_status_find_sequencer(s) != NULL)
+        return false;
+    return count.undrained == 0 || (count.available == 0 && s->has_leader);
 }
 
 /* During a halt by pausing, blocks are still expected if an operator has started a sequencer manually. */
 bool expected_no_blocks(const struct conductor_status *s)
 {
-    return s->halt.kind == HALT_ORDERED ||
-           (s->halt.kind == HALT_PAUSED && conductor_status_find_sequencer(s) == NULL) || expected_stall_by_drain(s);
+    if (s->halt.kind == HALT_ORDERED)
+        return true;
+    if (s->halt.kind == HALT_PAUSED && conductor_status_find_sequencer(s) == NULL)
+        return true;
+    return expected_stall_by_drain(s);
 }
 
 /* Returns whether the leader's status report shows no obstacle to building blocks. A leader that has missed its
@@ -39,9 +47,11 @@ bool expected_no_blocks(const struct conductor_status *s)
  * waits at --sequencer.max-safe-lag fails HEALTH_SAFE_LAG. */
 static bool can_build(const struct member_status *leader)
 {
-    return leader->is_current && leader->eligibility == ELIGIBILITY_FULL && !leader->is_behind &&
-           (leader->readiness == READY_OK || leader->readiness == READY_UNHEALTHY) &&
-           (leader->failing & HEALTH_BIT(HEALTH_SAFE_LAG)) == 0;
+    if (!leader->is_current || leader->eligibility != ELIGIBILITY_FULL || leader->is_behind)
+        return false;
+    if (leader->readiness != READY_OK && leader->readiness != READY_UNHEALTHY)
+        return false;
+    return (leader->failing & HEALTH_BIT(HEALTH_SAFE_LAG)) == 0;
 }
 
 /* The limit is independent of the progress deadline, which can grow to minutes. Just after a halt, the consensus head
@@ -53,23 +63,29 @@ bool expected_block_is_overdue(const struct conductor_status *s)
     return !is_starting && s->head_unchanged_ms > max_u64(LIMIT_RECOVERY_MS, 2 * s->block_time_ms);
 }
 
+static bool has_stale_unsafe_head(const struct member_status *m)
+{
+    return (m->failing & HEALTH_BIT(HEALTH_UNSAFE_LAG)) != 0;
+}
+
 /* A follower that is behind is excused only while the leader itself is still catching up, and thus builds at full
  * speed. */
 bool expected_catch_up(const struct conductor_status *s, const struct member_status *m)
 {
     const struct member_status *leader = s->leader;
     const bool makes_progress = can_build(leader) && !expected_block_is_overdue(s);
-    return makes_progress && (m->failing & HEALTH_BIT(HEALTH_UNSAFE_LAG)) != 0 &&
-           (!m->is_behind || (leader->failing & HEALTH_BIT(HEALTH_UNSAFE_LAG)) != 0);
+    return makes_progress && has_stale_unsafe_head(m) && (!m->is_behind || has_stale_unsafe_head(leader));
 }
 
 bool expected_ready(const struct conductor_status *s, const struct member_status *m)
 {
-    if (m->readiness == READY_UNHEALTHY)
-        return (expected_no_blocks(s) || expected_catch_up(s, m)) && m->failing != 0 &&
-               (m->failing & ~HEALTH_BITS_OF_AGE) == 0;
-    return m->readiness == READY_OK || m->readiness == READY_DRAINED ||
-           (m->readiness == READY_PAUSED && s->halt.kind == HALT_PAUSED);
+    if (m->readiness == READY_UNHEALTHY) {
+        const bool fails_only_by_age = m->failing != 0 && (m->failing & ~HEALTH_BITS_OF_AGE) == 0;
+        return fails_only_by_age && (expected_no_blocks(s) || expected_catch_up(s, m));
+    }
+    if (m->readiness == READY_PAUSED)
+        return s->halt.kind == HALT_PAUSED;
+    return m->readiness == READY_OK || m->readiness == READY_DRAINED;
 }
 
 bool expected_stale_heads(const struct member_status *m)

@@ -66,13 +66,21 @@ const char *doctor_severity_name(enum doctor_severity severity)
     return names[severity];
 }
 
+/* Among findings of equal severity, the order of findings.def decides. */
+static bool has_priority_over(const struct doctor_finding *a, const struct doctor_finding *b)
+{
+    if (a->severity != b->severity)
+        return a->severity > b->severity;
+    return a->id < b->id;
+}
+
 const struct doctor_finding *doctor_next_step(const struct doctor_report *r)
 {
     const struct doctor_finding *next = NULL;
     for (const struct doctor_finding *f = r->findings; f < r->findings + r->count; f++) {
         if (f->severity == DOCTOR_OK)
             continue;
-        if (next == NULL || f->severity > next->severity || (f->severity == next->severity && f->id < next->id))
+        if (next == NULL || has_priority_over(f, next))
             next = f;
     }
     return next;

@@ -14,15 +14,25 @@ const char *verdict_level_name(enum verdict_level level)
     return names[level];
 }
 
+/* Returns the member's readiness reason, corrected for an outdated status report and for a drain that the report does
+ * not reflect yet. */
+static enum ready_reason effective_readiness(const struct member_status *m)
+{
+    if (!m->is_current)
+        return READY_UNKNOWN;
+    if (m->readiness == READY_OK && m->is_drained)
+        return READY_DRAINED;
+    return m->readiness;
+}
+
 struct member_state verdict_member_state(const struct conductor_status *s, const struct member_status *m)
 {
-    const enum ready_reason own = !m->is_current                              ? READY_UNKNOWN
-                                  : m->readiness == READY_OK && m->is_drained ? READY_DRAINED
-                                                                              : m->readiness;
+    const enum ready_reason own = effective_readiness(m);
+    const bool lacks_lease = s->is_leader && !s->has_lease && !s->is_transferring;
     const bool looks_ready = own == READY_OK || own == READY_WITNESS;
     if (!m->is_reachable)
         return (struct member_state){"unreachable", "unreachable", true};
-    if (looks_ready && (s->reachable_voters < s->quorum || (s->is_leader && !s->has_lease && !s->is_transferring)))
+    if (looks_ready && (s->reachable_voters < s->quorum || lacks_lease))
         return (struct member_state){"no_quorum", "no quorum", true};
     if (looks_ready && !s->has_leader)
         return (struct member_state){"no_leader", "no leader", true};
@@ -45,7 +55,8 @@ static void append_finding(const struct conductor_status *s, const struct doctor
     const char *end = strstr(f->text, ". ");
     bool starts_with_name = false;
     FOR_EACH_MEMBER (m, s)
-        starts_with_name |= strncmp(f->text, m->id, strlen(m->id)) == 0 && f->text[strlen(m->id)] == ' ';
+        if (strncmp(f->text, m->id, strlen(m->id)) == 0 && f->text[strlen(m->id)] == ' ')
+            starts_with_name = true;
     APPEND(v, "%.*s.", (int)(end != NULL ? (size_t)(end - f->text) : strlen(f->text)), f->text);
     if (!starts_with_name)
         v->text[0] = (char)toupper((unsigned char)v->text[0]);
@@ -56,7 +67,8 @@ static void append_failover_targets(const struct conductor_status *s, struct ver
     char others[512] = "";
     unsigned ready = 0;
     FOR_EACH_MEMBER (m, s) {
-        if (!m->is_voter || m->is_leader || (m->is_current && m->readiness == READY_WITNESS))
+        const bool is_witness = m->is_current && m->readiness == READY_WITNESS;
+        if (!m->is_voter || m->is_leader || is_witness)
             continue;
         if (member_is_ready(m))
             ready++;

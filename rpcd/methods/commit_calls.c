@@ -340,7 +340,10 @@ static void start(struct commit *c)
     metrics_count_commit_parsed(cs->app->metrics, c->stamps.parsed - c->stamps.body_complete);
     bool is_repeat =
         block_id_equal(&c->record.block, &cs->refused) && c->stamps.first_byte < cs->refused_ns + REPEAT_SOON_NS;
-    cs->repeats = is_repeat ? cs->repeats + (cs->repeats < REPEATS_BEFORE_DELAY) : 0;
+    if (!is_repeat)
+        cs->repeats = 0;
+    else if (cs->repeats < REPEATS_BEFORE_DELAY)
+        cs->repeats++;
     if (cs->repeats == REPEATS_BEFORE_DELAY)
         c->retry_ns = min_u64(c->stamps.parsed + REPEAT_DELAY_NS, c->hold_until_ns);
     step(c, clock_mono_ns());
@@ -365,9 +368,9 @@ static void handle_decoded(struct json_commit *j)
         rpc_serve_with_full_parse(call);
         return;
     }
-    struct commit *c =
-        j->rc == 0 ? admit_commit(call->app->commits, rpc_call_request(call), &j->record, j->text, sizeof j->text)
-                   : NULL;
+    struct commit *c = NULL;
+    if (j->rc == 0)
+        c = admit_commit(call->app->commits, rpc_call_request(call), &j->record, j->text, sizeof j->text);
     if (c == NULL) {
         commit_note_unreadable(call->app, rpc_call_request(call), j->text);
         refuse_commit(call, j->rc != 0 ? j->rc : OC_EFULL, "", j->text);

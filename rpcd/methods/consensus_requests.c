@@ -19,10 +19,12 @@
 
 void reply_consensus_failure(struct rpc_call *call, int rc)
 {
-    rpc_reply_outcome(call, rc,
-                      rc == OC_EDEADLINE ? "timed out enqueuing operation"
-                      : rc == OC_ECLOSED ? "consensus is restarting: try again"
-                                         : "");
+    const char *text = "";
+    if (rc == OC_EDEADLINE)
+        text = "timed out enqueuing operation";
+    else if (rc == OC_ECLOSED)
+        text = "consensus is restarting: try again";
+    rpc_reply_outcome(call, rc, text);
 }
 
 static void ask_consensus(struct rpc_call *call, enum msg_type type, const void *body, uint64_t timeout_ms,

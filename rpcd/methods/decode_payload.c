@@ -29,7 +29,9 @@ static int64_t parse(const void *data, size_t len, bool is_ssz, uint8_t *dst, si
 
 static int code_of(int64_t parsed)
 {
-    return parsed >= 0 ? 0 : parsed == OC_ERANGE ? OC_ERANGE : OC_ESYNTAX;
+    if (parsed >= 0)
+        return 0;
+    return parsed == OC_ERANGE ? OC_ERANGE : OC_ESYNTAX;
 }
 
 static void copy_block_id(struct commit_record *ret, const uint8_t *record)

@@ -49,9 +49,9 @@ static const char *check_hex(struct json_span value, unsigned max_bits)
         return "hex number with leading zero digits";
     if (count_bits(digits[0], count) <= max_bits)
         return NULL;
-    return max_bits == BLOCK_BITS    ? "block number larger than int64"
-           : max_bits == OUTPUT_BITS ? "hex number > 64 bits"
-                                     : "hex number > 256 bits";
+    if (max_bits == BLOCK_BITS)
+        return "block number larger than int64";
+    return max_bits == OUTPUT_BITS ? "hex number > 64 bits" : "hex number > 256 bits";
 }
 
 static bool is_tag(struct json_span value)

@@ -188,9 +188,10 @@ static void start_round(struct payload_readers *all)
     uv_timer_stop(&all->expiry);
     if (all->json != NULL)
         request.known = all->version;
-    const int rc = clock_mono_ns() < deadline_ns ? channels_request(all->app->channels, ROLE_CONSENSUS, MSG_PAYLOAD_GET,
-                                                                    &request, -1, deadline_ns, on_result, all)
-                                                 : OC_EDEADLINE;
+    int rc = OC_EDEADLINE;
+    if (clock_mono_ns() < deadline_ns)
+        rc = channels_request(all->app->channels, ROLE_CONSENSUS, MSG_PAYLOAD_GET, &request, -1, deadline_ns, on_result,
+                              all);
     if (rc < 0)
         finish_round(all, rc, NULL);
 }

@@ -40,10 +40,14 @@ void answer_switch(struct rpc_call *call)
     struct page_supervisor s;
     bool is_known = status_read_supervisor(&call->app->status, &s);
     const enum method_id id = call->msg.method->id;
-    rpc_reply_bool(call, id == METHOD_ACTIVE    ? is_known && status_is_active(&s, status_read_halt(&call->app->status))
-                         : id == METHOD_PAUSED  ? s.paused != 0
-                         : id == METHOD_STOPPED ? s.stopped != 0
-                                                : s.overridden != 0);
+    if (id == METHOD_ACTIVE)
+        rpc_reply_bool(call, is_known && status_is_active(&s, status_read_halt(&call->app->status)));
+    else if (id == METHOD_PAUSED)
+        rpc_reply_bool(call, s.paused != 0);
+    else if (id == METHOD_STOPPED)
+        rpc_reply_bool(call, s.stopped != 0);
+    else
+        rpc_reply_bool(call, s.overridden != 0);
 }
 
 /* A node that was a member, or is meant to be one, reports itself as unhealthy while it is outside its cluster. A new

@@ -20,7 +20,7 @@ enum { CODE_COUNT = sizeof codes / sizeof codes[0] };
 enum stage {
     STAGE_BODY,
     STAGE_PARSE,
-    STAGE_TO_CONSENSUS,
+    STAGE_TO_CONSENSUS, /* The metric's label for this stage is "hand_over". */
     STAGE_PROPOSE,
     STAGE_QUORUM,
     STAGE_APPLY,
@@ -59,15 +59,24 @@ static double seconds(uint64_t ns)
     return (double)ns / 1e9;
 }
 
+/* Returns the index in `codes` under which a response with this code is counted. */
+static size_t find_code_index(int code)
+{
+    size_t server_error = 0;
+    for (size_t i = 0; i < CODE_COUNT; i++) {
+        if (codes[i] == code)
+            return i;
+        if (codes[i] == JSONRPC_SERVER)
+            server_error = i;
+    }
+    return server_error;
+}
+
 void metrics_count_call(struct metrics *m, const struct method *method, int code, uint64_t took_ns,
                         uint64_t params_bytes, uint64_t result_bytes)
 {
     struct method_counts *c = &m->methods[method != NULL ? (size_t)method->id : METHOD_COUNT];
-    size_t i = CODE_COUNT - 1;
-    while (i > 0 && codes[i] != code)
-        i--;
-    if (i == 0 && code != 0)
-        i = 1;
+    const size_t i = find_code_index(code);
     c->requests++;
     c->responses[i]++;
     c->params_bytes += params_bytes;

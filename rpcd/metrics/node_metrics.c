@@ -110,6 +110,7 @@ static void put_supervisor(struct text *out, const struct page_supervisor *p)
              "Sequencer stops; success is false if the sequencer was already stopped.", p->stops_ok_total,
              p->stops_already_total);
     metrics_put_head(out, "op_conductor_state_changes_count", "counter", "Number of state changes.");
+    /* Bits 0, 1 and 2 of the index stand for active, healthy and leader. */
     for (unsigned i = 0; i < 8; i++)
         if (p->state_changes_total[i] > 0)
             text_put(out, "op_conductor_state_changes_count{active=\"%s\",healthy=\"%s\",leader=\"%s\"} %" PRIu64 "\n",
@@ -178,7 +179,8 @@ static void put_children(const struct status *status, struct text *out, const st
     metrics_put_head(out, "op_conductor_worker_resident_memory_bytes", "gauge", "Resident memory of the process.");
     for (unsigned i = 0; i < CHILD_COUNT; i++) {
         struct process_usage usage = {.resident_bytes = p->children[i].resident_bytes};
-        if (i == CHILD_NODE ? usage.resident_bytes != 0 : read_usage(status, p, i, &usage))
+        const bool is_known = i == CHILD_NODE ? usage.resident_bytes != 0 : read_usage(status, p, i, &usage);
+        if (is_known)
             text_put(out, "op_conductor_worker_resident_memory_bytes{worker=\"%s\"} %" PRIu64 "\n",
                      status_child_name(i), usage.resident_bytes);
     }
@@ -257,7 +259,8 @@ static void put_raft(struct text *out, const struct page_consensus *p)
                       p->refused.number);
     uint64_t forked = 0;
     for (uint64_t i = 0; i < p->server_count; i++)
-        forked += heads_are_forked(p, &p->servers[i]);
+        if (heads_are_forked(p, &p->servers[i]))
+            forked++;
     metrics_put_gauge(out, "op_conductor_forked_members",
                       "Members whose op-node is on a different branch from the leader's.", forked);
     metrics_put_head(out, "op_conductor_peer_contact_age_seconds", "gauge",

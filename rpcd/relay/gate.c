@@ -13,7 +13,12 @@ void gate_on_term(struct gate *g, uint64_t term, uint64_t now_ms)
         return;
     g->term = term;
     g->changes++;
-    enter(g, term == 0 ? GATE_CLOSED : was_suspended ? GATE_BEHIND : GATE_OPEN, now_ms);
+    if (term == 0)
+        enter(g, GATE_CLOSED, now_ms);
+    else if (was_suspended)
+        enter(g, GATE_BEHIND, now_ms);
+    else
+        enter(g, GATE_OPEN, now_ms);
 }
 
 void gate_on_drained(struct gate *g, uint64_t now_ms)

@@ -53,8 +53,10 @@ static void on_source_event(void *ctx, enum subscription_event event, const char
     struct relay *r = ctx;
     const struct log_attr url = LOG_S("url", r->page.source), err = LOG_S("err", reason);
     r->page.is_connected = event == SUBSCRIPTION_CONNECTED;
-    r->page.dials_ok_total += event == SUBSCRIPTION_CONNECTED;
-    r->page.dials_failed_total += event == SUBSCRIPTION_CONNECT_FAILED;
+    if (event == SUBSCRIPTION_CONNECTED)
+        r->page.dials_ok_total++;
+    else if (event == SUBSCRIPTION_CONNECT_FAILED)
+        r->page.dials_failed_total++;
     snprintf(r->page.source_error, sizeof r->page.source_error, "%s", reason);
     if (!may_log(&r->source_log))
         return;
@@ -84,7 +86,8 @@ static void on_client_event(void *ctx, enum websocket_server_event event, const 
     struct relay *r = ctx;
     const struct log_attr from = LOG_S("from", address), why = LOG_S("reason", reason);
     const struct log_attr clients = LOG_U("clients", websocket_server_client_count(r->server));
-    r->page.slow_clients_total += event == WEBSOCKET_TOO_SLOW;
+    if (event == WEBSOCKET_TOO_SLOW)
+        r->page.slow_clients_total++;
     if (!may_log(&r->client_logs[event]))
         return;
     if (event == WEBSOCKET_JOINED)

@@ -48,7 +48,9 @@ static uint64_t number(struct conductor_status *s, const cJSON *parent, const ch
 static enum node_tristate tristate(struct conductor_status *s, const cJSON *parent, const char *key)
 {
     const cJSON *item = get(s, parent, key, cJSON_True | cJSON_False);
-    return item == NULL ? NODE_DONT_KNOW : cJSON_IsTrue(item) ? NODE_YES : NODE_NO;
+    if (item == NULL)
+        return NODE_DONT_KNOW;
+    return cJSON_IsTrue(item) ? NODE_YES : NODE_NO;
 }
 
 static bool flag(struct conductor_status *s, const cJSON *parent, const char *key)
@@ -153,8 +155,10 @@ static void decode_members(struct conductor_status *s, const cJSON *json)
          at = at->next) {
         struct member_status *m = &s->members[s->member_count++];
         decode_member(s, at, m);
-        s->voters += m->is_voter;
-        s->reachable_voters += m->is_voter && m->is_reachable;
+        if (m->is_voter)
+            s->voters++;
+        if (m->is_voter && m->is_reachable)
+            s->reachable_voters++;
     }
     decode_member(s, NULL, &s->no_member);
     s->quorum = s->voters / 2 + 1;
@@ -277,7 +281,10 @@ static void decode_raft(struct conductor_status *s, const cJSON *json)
 static void decode_state(struct conductor_status *s, const cJSON *json)
 {
     const cJSON *halt = object(s, json, "halt"), *retained = object(s, json, "kept");
-    s->halt.kind = halt == NULL ? HALT_NONE : strcmp(text(s, halt, "kind"), "paused") == 0 ? HALT_PAUSED : HALT_ORDERED;
+    if (halt == NULL)
+        s->halt.kind = HALT_NONE;
+    else
+        s->halt.kind = strcmp(text(s, halt, "kind"), "paused") == 0 ? HALT_PAUSED : HALT_ORDERED;
     s->halt.wall_ms = number(s, halt, "wall_ms");
     s->halt.reason = text(s, halt, "reason");
     s->halt.by = text(s, halt, "by");

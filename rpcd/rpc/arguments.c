@@ -23,12 +23,17 @@ bool rpc_arg_flag(const struct rpc_call *call, unsigned index)
     return index < call->args.count && json_span_is(call->args.value[index], "true");
 }
 
-bool rpc_arg_hash(struct rpc_call *call, unsigned index, uint8_t ret_hash[HASH_SIZE])
+static bool decode_hash(struct json_span value, uint8_t ret_hash[HASH_SIZE])
 {
     char text[2 * HASH_SIZE + 8];
-    if (index < call->args.count &&
-        json_string_decode(call->args.value[index], text, sizeof text) == 2 + 2 * HASH_SIZE && text[0] == '0' &&
-        text[1] == 'x' && hex_decode(text + 2, 2 * (size_t)HASH_SIZE, ret_hash) == 0)
+    if (json_string_decode(value, text, sizeof text) != 2 + 2 * HASH_SIZE)
+        return false;
+    return text[0] == '0' && text[1] == 'x' && hex_decode(text + 2, 2 * (size_t)HASH_SIZE, ret_hash) == 0;
+}
+
+bool rpc_arg_hash(struct rpc_call *call, unsigned index, uint8_t ret_hash[HASH_SIZE])
+{
+    if (index < call->args.count && decode_hash(call->args.value[index], ret_hash))
         return true;
     rpc_reply_error(call, JSONRPC_INVALID_PARAMS, "invalid argument %u: want a block hash, 0x and 64 hex digits",
                     index);

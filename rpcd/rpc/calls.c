@@ -308,8 +308,10 @@ bool rpc_may_commit(unsigned access)
  * method is unknown, as when the whole body is refused. */
 static void note_if_commit(const struct rpc_exchange *x, const struct method *m, const char *reason)
 {
-    if (x->req != NULL && rpc_may_commit(x->caller.access) &&
-        (m != NULL ? m->id == METHOD_COMMIT : rpc_names_commit(x->req)))
+    if (x->req == NULL || !rpc_may_commit(x->caller.access))
+        return;
+    const bool is_commit = m != NULL ? m->id == METHOD_COMMIT : rpc_names_commit(x->req);
+    if (is_commit)
         x->service->note_unreadable_commit(x->service->app, x->req, reason);
 }
 
@@ -322,8 +324,8 @@ static void execute(struct rpc_call *call, struct jsonrpc_error *e)
         rpc_reply_failure(call, e);
         return;
     }
-    if (call->who[0] == '\0' && call->exchange->req != NULL &&
-        (m->access == ACCESS_OPERATE || m->id == METHOD_ON_MEMBER))
+    const bool may_cause_event = m->access == ACCESS_OPERATE || m->id == METHOD_ON_MEMBER;
+    if (may_cause_event && call->who[0] == '\0' && call->exchange->req != NULL)
         describe_caller(call);
     call->exchange->service->handlers[m->id](call);
 }

@@ -56,7 +56,8 @@ static void on_check(uv_check_t *check)
     for (enum client_queue_lane lane = CLIENT_QUEUE_COMMITS; lane < CLIENT_QUEUE_LANE_COUNT; lane++)
         run_waiting(t, lane);
     for (size_t lane = 0; lane < CLIENT_QUEUE_LANE_COUNT; lane++)
-        has_waiting |= t->lanes[lane].first != NULL;
+        if (t->lanes[lane].first != NULL)
+            has_waiting = true;
     if (!has_waiting)
         uv_idle_stop(&t->stay_awake);
 }

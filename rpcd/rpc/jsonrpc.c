@@ -71,6 +71,11 @@ static bool decode_method(const struct members *m, struct jsonrpc_message *ret)
     return true;
 }
 
+static bool is_object_or_array(struct json_span value)
+{
+    return value.at[0] == '{' || value.at[0] == '[';
+}
+
 void jsonrpc_parse(struct json_span text, struct jsonrpc_message *ret, struct jsonrpc_error *ret_error)
 {
     struct json_walk walk;
@@ -85,7 +90,7 @@ void jsonrpc_parse(struct json_span text, struct jsonrpc_message *ret, struct js
     }
     while ((rc = json_next(&walk)) > 0)
         store_member(&m, walk.name, walk.value);
-    const bool has_bad_id = m.has_id && (m.id.at[0] == '{' || m.id.at[0] == '[' || m.id.len > JSONRPC_TEXT_MAX_BYTES);
+    const bool has_bad_id = m.has_id && (is_object_or_array(m.id) || m.id.len > JSONRPC_TEXT_MAX_BYTES);
     if (m.has_id && !has_bad_id)
         ret->id = m.id;
     if (rc < 0 || has_bad_id || !m.version_ok || !decode_method(&m, ret)) {
@@ -160,8 +165,9 @@ bool jsonrpc_peek_commit(const char *text, size_t len, struct jsonrpc_message *r
         if (!json_consume_name(&c, &name))
             return false;
     }
-    if (!m.version_ok || !m.has_id || m.id.at[0] == '{' || m.id.at[0] == '[' || !decode_method(&m, ret) ||
-        ret->method == NULL || ret->method->id != METHOD_COMMIT)
+    if (!m.version_ok || !m.has_id || is_object_or_array(m.id))
+        return false;
+    if (!decode_method(&m, ret) || ret->method == NULL || ret->method->id != METHOD_COMMIT)
         return false;
     if (!json_consume(&c, '[') || !cut_closer(c.at, &end, '}') || !cut_closer(c.at, &end, ']'))
         return false;
@@ -191,7 +197,9 @@ static const char *json_type_name(struct json_span value)
 
 static const char *go_type_name(char type)
 {
-    return type == 'b' ? "bool" : type == 'u' ? "uint64" : "string";
+    if (type == 'b')
+        return "bool";
+    return type == 'u' ? "uint64" : "string";
 }
 
 static void check_type(unsigned index, char type, struct json_span value, struct jsonrpc_error *e)
@@ -209,7 +217,8 @@ static void check_type(unsigned index, char type, struct json_span value, struct
         ok = true;
     if (ok)
         return;
-    if (type == 'u' && (first == '-' || (first >= '0' && first <= '9')))
+    const bool is_number = first == '-' || (first >= '0' && first <= '9');
+    if (type == 'u' && is_number)
         jsonrpc_set_error(e, JSONRPC_INVALID_PARAMS,
                           "invalid argument %u: json: cannot unmarshal number %.*s into Go value of type uint64", index,
                           value.len > 64 ? 64 : (int)value.len, value.at);
@@ -222,8 +231,9 @@ static void check_type(unsigned index, char type, struct json_span value, struct
 void jsonrpc_check_args(const struct jsonrpc_message *msg, struct jsonrpc_args *ret, struct jsonrpc_error *ret_error)
 {
     const char *types = msg->method->params;
-    unsigned want = (unsigned)strcspn(types, "?"), optional = types[want] == '?';
-    unsigned most = (unsigned)strlen(types) - optional;
+    const unsigned want = (unsigned)strcspn(types, "?");
+    const char *optional_types = types[want] == '?' ? types + want + 1 : "";
+    const unsigned most = want + (unsigned)strlen(optional_types);
     struct json_walk walk;
     memset(ret, 0, sizeof *ret);
     ret_error->code = 0;
@@ -237,7 +247,8 @@ void jsonrpc_check_args(const struct jsonrpc_message *msg, struct jsonrpc_args *
                 jsonrpc_set_error(ret_error, JSONRPC_INVALID_PARAMS, "too many arguments, want at most %u", most);
                 return;
             }
-            check_type(ret->count, types[ret->count + (ret->count >= want ? optional : 0)], walk.value, ret_error);
+            const char type = ret->count < want ? types[ret->count] : optional_types[ret->count - want];
+            check_type(ret->count, type, walk.value, ret_error);
             if (ret_error->code != 0)
                 return;
             ret->value[ret->count++] = walk.value;
@@ -260,7 +271,8 @@ int jsonrpc_parse_answer(const char *text, size_t len, struct json_span *ret_res
         else if (json_span_is(walk.name, "error") && !json_span_is(walk.value, "null"))
             *ret_error = walk.value;
     }
-    if (rc < 0 || (ret_result->len == 0 && (ret_error->len == 0 || ret_error->at[0] != '{')))
+    const bool has_error_object = ret_error->len > 0 && ret_error->at[0] == '{';
+    if (rc < 0 || (ret_result->len == 0 && !has_error_object))
         return OC_ESYNTAX;
     return 0;
 }

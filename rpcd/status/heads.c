@@ -37,11 +37,11 @@ bool heads_are_forked(const struct page_consensus *c, const struct page_server *
     for (uint64_t i = 0; i < c->server_count; i++)
         if (strcmp(c->servers[i].id, c->leader_id) == 0)
             leader = &c->servers[i];
-    return leader != NULL && leader->report_age_ms <= LIMIT_UNREACHABLE_MS &&
-           member->report_age_ms <= LIMIT_UNREACHABLE_MS &&
-           (member->report.reason == READY_OTHER_BRANCH ||
-            are_conflicting(&member->report.safe_head, &leader->report.safe_head) ||
-            are_conflicting(&member->report.unsafe_origin, &leader->report.unsafe_origin));
+    if (leader == NULL || leader->report_age_ms > LIMIT_UNREACHABLE_MS || member->report_age_ms > LIMIT_UNREACHABLE_MS)
+        return false;
+    return member->report.reason == READY_OTHER_BRANCH ||
+           are_conflicting(&member->report.safe_head, &leader->report.safe_head) ||
+           are_conflicting(&member->report.unsafe_origin, &leader->report.unsafe_origin);
 }
 
 struct endpoint_lag heads_endpoint_lag(const struct page_consensus *c, const struct page_server *member)

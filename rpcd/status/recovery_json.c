@@ -10,7 +10,9 @@
 
 static const char *source_text(uint64_t has)
 {
-    return has == NODE_YES ? "true" : has == NODE_NO ? "false" : "null";
+    if (has == NODE_YES)
+        return "true";
+    return has == NODE_NO ? "false" : "null";
 }
 
 void recovery_put_cost(struct text *o, const struct discard_cost *c, bool needs_force)

@@ -172,7 +172,11 @@ void status_read_relay(const struct status *s, const struct page_supervisor *sup
 
 bool status_has_child(const struct page_supervisor *supervisor, unsigned child)
 {
-    return child == CHILD_NODE ? supervisor->node_managed != 0 : child != CHILD_RELAY || supervisor->relay_port != 0;
+    if (child == CHILD_NODE)
+        return supervisor->node_managed != 0;
+    if (child == CHILD_RELAY)
+        return supervisor->relay_port != 0;
+    return true;
 }
 
 bool status_read_usage(const struct status *s, enum proc_role owner, uint32_t incarnation, struct process_usage *ret)
@@ -211,8 +215,9 @@ bool status_answers_leader(const struct status *s)
     bool is_known = read_page(s->pages[ROLE_SUPERVISOR], &supervisor, offsetof(struct page_supervisor, leader));
     if (is_known && (supervisor.shutting_down != 0 || supervisor.denies_leadership != 0))
         return false;
-    return (is_known && supervisor.overridden != 0) ||
-           (status_read_leadership(s, &consensus) && is_only_leader(&consensus));
+    if (is_known && supervisor.overridden != 0)
+        return true;
+    return status_read_leadership(s, &consensus) && is_only_leader(&consensus);
 }
 
 bool status_is_active(const struct page_supervisor *supervisor, const struct halt *halt)

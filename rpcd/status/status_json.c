@@ -91,7 +91,7 @@ static void put_rank_inputs(struct text *o, const struct msg_status_report *r)
     text_put(o, ",\"fitness\":{\"ability\":\"%s\",\"failures\":%u,\"failing\":[",
              status_name_of(NAMES_OF_ELIGIBILITY, f->eligibility), f->failures);
     for (uint32_t reason = HEALTH_OK + 1; reason < HEALTH_REASON_COUNT; reason++) {
-        if ((f->failing >> reason & 1) == 0)
+        if ((f->failing & HEALTH_BIT(reason)) == 0)
             continue;
         text_put(o, "%s\"%s\"", comma, status_name_of(NAMES_OF_HEALTH, reason));
         comma = ",";

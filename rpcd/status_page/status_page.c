@@ -33,7 +33,8 @@ static void put_next_step(const struct doctor_finding *next, struct text *o)
 {
     cJSON *json = next != NULL ? doctor_finding_to_json(next) : cJSON_CreateNull();
     char *text = cJSON_PrintUnformatted(json);
-    o->failed |= text == NULL;
+    if (text == NULL)
+        o->failed = true;
     text_put(o, ",\"next_step\":");
     if (text != NULL)
         text_add(o, text, strlen(text));
@@ -70,7 +71,8 @@ void page_put_summary(const struct status *s, struct text *o)
     struct doctor_report *report = json != NULL ? doctor_check_status(&decoded) : NULL;
     if (report != NULL)
         put_verdict(&decoded, report, o);
-    o->failed |= report == NULL;
+    else
+        o->failed = true;
     free(report);
     cJSON_Delete(json);
 }

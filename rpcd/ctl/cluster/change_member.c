@@ -53,7 +53,9 @@ static cluster_goal_fn find_goal(const struct ctl_request *req, const struct con
         return member->exists ? confirmed_removed : NULL;
     if (strcmp(req->command, "add-voter") == 0)
         return !member->is_voter ? confirmed_voter : NULL;
-    return (strcmp(req->command, "demote") == 0 ? member->is_voter : !member->exists) ? confirmed_nonvoter : NULL;
+    if (strcmp(req->command, "demote") == 0)
+        return member->is_voter ? confirmed_nonvoter : NULL;
+    return !member->exists ? confirmed_nonvoter : NULL;
 }
 
 /* Requests the membership change. The answer is lost if leadership moves, or if the leader or the forwarding node is
@@ -75,10 +77,12 @@ static int change(const struct ctl_request *req, const char *params, const struc
         is_done = has_worked(status, req->words[0]);
         ctl_status_free(status);
     }
-    if (is_done && (is_unconfirmed || !explain_no_effect(req, before) || req->is_json))
-        cluster_print_done(req);
-    if (is_done)
+    if (is_done) {
+        const bool had_no_effect = !is_unconfirmed && explain_no_effect(req, before);
+        if (!had_no_effect || req->is_json)
+            cluster_print_done(req);
         return CTL_OK;
+    }
     fprintf(stderr, "conductorctl: %s%s\n", call.problem,
             is_unconfirmed ? ". The change may still take effect: see conductorctl members" : "");
     if (call.needs_token)

@@ -39,8 +39,11 @@ static bool has_stopped(const struct conductor_status *status, const char *unuse
  * forwarding is called regardless, so that the operator learns that it lacks the method. */
 static bool can_be_asked(const struct conductor_status *status)
 {
-    return status->has_answered &&
-           (!status->can_forward || (route_check(status, NULL) == ROUTE_OPEN && status->has_lease));
+    if (!status->has_answered)
+        return false;
+    if (!status->can_forward)
+        return true;
+    return route_check(status, NULL) == ROUTE_OPEN && status->has_lease;
 }
 
 static bool may_take_effect(const struct call *call)
@@ -65,11 +68,15 @@ static void explain_failure(const struct conductor_status *status, const struct 
     char why[ROUTE_TEXT_SIZE] = "";
     const enum route route = route_check(status, why);
     const char *step = NULL;
-    if (is_final(last) || (route == ROUTE_OPEN && last->method != NULL && can_be_asked(status))) {
+    const bool has_run_out_of_tries = route == ROUTE_OPEN && last->method != NULL && can_be_asked(status);
+    if (is_final(last) || has_run_out_of_tries) {
         snprintf(why, sizeof why, "%s",
                  last->failure == CALL_REFUSED && last->reason == REASON_UNCONFIRMED ? "no quorum has answered in time"
                                                                                      : last->problem);
-        step = !is_final(last) ? "Run halt again" : last->reason != REASON_FORBIDDEN ? by_pausing : NULL;
+        if (!is_final(last))
+            step = "Run halt again";
+        else if (last->reason != REASON_FORBIDDEN)
+            step = by_pausing;
     } else if (route == ROUTE_UNSUPPORTED) {
         step = by_pausing;
     } else if (route == ROUTE_OPEN || route == ROUTE_NO_LEADER) {
@@ -109,7 +116,8 @@ static bool record_halt(const struct ctl_request *req, const char *self, const c
             call_all(&call, 1);
             cJSON_Delete(call.result);
             is_recorded = call.failure == CALL_SUCCEEDED;
-            is_pending |= may_take_effect(&call);
+            if (may_take_effect(&call))
+                is_pending = true;
         } else if (!is_recorded) {
             explain_failure(status, &call, is_pending);
         }
@@ -211,7 +219,8 @@ int ctl_halt(const struct ctl_request *req)
                 "conductorctl: the halt is recorded, but %s was sequencing when it last reported. Make sure that its "
                 "op-node has stopped: some clients continue without their conductor\n",
                 unreported);
-    if (is_ordered(status) && sequencer != NULL && (unreported == NULL || strcmp(unreported, sequencer) != 0))
+    const bool is_already_named = sequencer != NULL && unreported != NULL && strcmp(unreported, sequencer) == 0;
+    if (is_ordered(status) && sequencer != NULL && !is_already_named)
         fprintf(stderr,
                 "conductorctl: no block is committed any more, but the sequencer of %s has not stopped: call "
                 "admin_stopSequencer on its op-node, or stop that\n",

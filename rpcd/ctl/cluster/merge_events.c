@@ -6,10 +6,12 @@
 static unsigned find_earliest(cJSON *const *lists, unsigned count)
 {
     unsigned best = count;
-    for (unsigned i = 0; i < count; i++)
-        if (cJSON_IsArray(lists[i]) && lists[i]->child != NULL &&
-            (best == count || field_number(lists[i]->child, "time_ms") < field_number(lists[best]->child, "time_ms")))
+    for (unsigned i = 0; i < count; i++) {
+        if (!cJSON_IsArray(lists[i]) || lists[i]->child == NULL)
+            continue;
+        if (best == count || field_number(lists[i]->child, "time_ms") < field_number(lists[best]->child, "time_ms"))
             best = i;
+    }
     return best;
 }
 

@@ -75,7 +75,8 @@ static void poll_until_halt_cleared(struct survey *s)
         for (unsigned i = 0; i < s->count; i++) {
             struct conductor_status own;
             conductor_status_decode(s->calls[i].result, &own);
-            is_cleared &= own.halt.kind == HALT_NONE;
+            if (own.halt.kind != HALT_NONE)
+                is_cleared = false;
         }
         if (is_cleared || clock_mono_ms() - begin_ms >= CLUSTER_SETTLE_MS)
             return;
@@ -99,7 +100,8 @@ static int check_sequencers(const struct ctl_request *req)
         const enum ready_reason readiness = own.has_answered ? own.readiness : member->readiness;
         if (!own.has_answered && !member->is_reachable)
             continue;
-        may_sequence += !preflight_is_disabled(member, readiness) || own.sequencer_active == NODE_YES;
+        if (!preflight_is_disabled(member, readiness) || own.sequencer_active == NODE_YES)
+            may_sequence++;
         if (readiness != READY_PAUSED)
             continue;
         cluster_print_line(req, "%s stays paused. To end that: conductorctl resume --node %s", s.names[i], s.names[i]);

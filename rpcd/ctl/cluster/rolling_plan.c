@@ -46,17 +46,23 @@ static enum rolling_result check_health(const struct conductor_status *own, char
     return ROLLING_GOOD;
 }
 
+static bool is_witness(const struct conductor_status *own)
+{
+    if (own->readiness == READY_WITNESS)
+        return true;
+    /* A paused witness reports "paused" instead of "witness" as its readiness reason, so it is recognized by having no
+     * client. */
+    const bool has_client = own->op_node != NULL || own->node_head.is_known || own->client.kind != CLIENT_AUTO;
+    return is_disabled_by_operator(own) && !has_client;
+}
+
 void rolling_classify(struct rolling_member *m, const struct conductor_status *own)
 {
     const struct status_process *op_node = own->op_node;
-    /* A paused witness reports "paused" instead of "witness" as its readiness reason, so it is recognized by having no
-     * client. */
-    const bool is_witness =
-        own->readiness == READY_WITNESS || (op_node == NULL && is_disabled_by_operator(own) &&
-                                            !own->node_head.is_known && own->client.kind == CLIENT_AUTO);
+
     m->state = ROLLING_SKIPPED;
     m->is_ready = own->readiness == READY_OK || own->readiness == READY_HELD_DOWN;
-    if (is_witness) {
+    if (is_witness(own)) {
         m->state = ROLLING_UNMANAGED;
         snprintf(m->why, sizeof m->why, "a witness has no op-node");
     } else if (op_node != NULL && op_node->state != LIFE_RUNNING) {
@@ -89,15 +95,23 @@ enum rolling_result rolling_check_restarted(const struct conductor_status *own, 
 
 /* ---- the next step ---- */
 
-/* Returns the index of the member to restart next, and adds the number of pending members to *ret_count. The current
- * leader goes last, and the original leader just before it, so that a proven op-node remains until a restarted one has
- * built blocks. */
+/* Members with a higher rank restart first. The current leader goes last and the original leader just before it, so
+ * that an op-node that is known to work remains until a restarted one has built blocks. */
+static unsigned restart_rank(const struct rolling_plan *plan, const char *name, const char *leader)
+{
+    if (strcmp(name, leader) == 0)
+        return 1;
+    if (strcmp(name, plan->first_leader) == 0)
+        return 2;
+    return 3;
+}
+
+/* Returns the index of the member to restart next, and adds the number of pending members to *ret_count. */
 static unsigned find_pending(const struct rolling_plan *plan, const char *leader, unsigned *ret_count)
 {
     unsigned best = plan->count, best_rank = 0;
     for (unsigned i = 0; i < plan->count; i++) {
-        const char *name = plan->members[i].name;
-        const unsigned rank = strcmp(name, leader) == 0 ? 1 : strcmp(name, plan->first_leader) == 0 ? 2 : 3;
+        const unsigned rank = restart_rank(plan, plan->members[i].name, leader);
         if (plan->members[i].state != ROLLING_PENDING)
             continue;
         ++*ret_count;
@@ -109,31 +123,41 @@ static unsigned find_pending(const struct rolling_plan *plan, const char *leader
     return best;
 }
 
-/* Returns the index of the best transfer target, or plan->count if there is none. Among the ready voters that are not
- * pending, a restarted one is preferred over an unmanaged or skipped one, and then the higher --raft.priority. */
+/* A restarted member is a better transfer target than an unmanaged or skipped one, because the grace period is meant to
+ * test the new version. Otherwise the higher --raft.priority wins. */
+static bool is_better_target(const struct rolling_member *a, const struct rolling_member *b,
+                             const struct conductor_status *status)
+{
+    if ((a->state == ROLLING_DONE) != (b->state == ROLLING_DONE))
+        return a->state == ROLLING_DONE;
+    return (uint32_t)member_find(status, a->name)->priority > (uint32_t)member_find(status, b->name)->priority;
+}
+
+/* Returns the index of the best transfer target, or plan->count if there is none. The candidates are the ready voters
+ * that are not waiting for their restart. */
 static unsigned find_target(const struct rolling_plan *plan, const struct conductor_status *status)
 {
     unsigned best = plan->count;
-    uint64_t best_rank = 0;
     for (unsigned i = 0; i < plan->count; i++) {
         const struct rolling_member *m = &plan->members[i];
-        const struct member_status *member = member_find(status, m->name);
-        const uint64_t rank =
-            (m->state == ROLLING_DONE ? UINT64_C(2) << 32 : UINT64_C(1) << 32) + (uint32_t)member->priority;
-        if (m->state != ROLLING_PENDING && member_is_ready(member) && rank > best_rank) {
+        if (m->state == ROLLING_PENDING || !member_is_ready(member_find(status, m->name)))
+            continue;
+        if (best == plan->count || is_better_target(m, &plan->members[best], status))
             best = i;
-            best_rank = rank;
-        }
     }
     return best;
 }
 
+/* Returns the leader's index if its op-node has been restarted and no member has passed a grace period yet. Otherwise
+ * returns plan->count. */
 static unsigned find_unverified(const struct rolling_plan *plan, const char *leader)
 {
-    unsigned i = 0;
-    while (i < plan->count && (strcmp(plan->members[i].name, leader) != 0 || plan->members[i].state != ROLLING_DONE))
-        i++;
-    return plan->verified == NULL ? i : plan->count;
+    if (plan->verified != NULL)
+        return plan->count;
+    for (unsigned i = 0; i < plan->count; i++)
+        if (strcmp(plan->members[i].name, leader) == 0 && plan->members[i].state == ROLLING_DONE)
+            return i;
+    return plan->count;
 }
 
 /* Returns whether the chain is halted by pausing and no sequencer runs. No voter is ready in that state, and none has
@@ -154,7 +178,8 @@ bool rolling_can_finish(const struct rolling_plan *plan, const struct conductor_
         last = m;
         ready++;
     }
-    if (is_halted_by_pausing(status) || ready > 1 || (last != NULL && last->state != ROLLING_PENDING))
+    const bool one_keeps_running = last != NULL && last->state != ROLLING_PENDING;
+    if (is_halted_by_pausing(status) || ready > 1 || one_keeps_running)
         return true;
     if (last == NULL)
         snprintf(ret_why, PREFLIGHT_WHY_SIZE,
@@ -183,15 +208,21 @@ struct rolling_step rolling_choose(const struct rolling_plan *plan, const struct
     const char *name = plan->members[next].name;
     const unsigned target = find_target(plan, status), unverified = find_unverified(plan, leader);
     const bool is_leader = strcmp(name, leader) == 0;
-    const bool is_halted = is_halted_by_pausing(status);
+    const bool lacks_transfer_target = is_leader && target == plan->count;
     if (!status->is_leader) {
         snprintf(step.why, sizeof step.why, "no leader is reachable");
-    } else if (!is_halted && (!preflight_has_other_ready(status, name) || (is_leader && target == plan->count))) {
+        return step;
+    }
+    if (is_halted_by_pausing(status)) {
+        step.action = ROLLING_RESTART;
+        return step;
+    }
+    if (!preflight_has_other_ready(status, name) || lacks_transfer_target) {
         snprintf(step.why, sizeof step.why, "no other voter is ready to sequence while %.128s restarts", name);
-    } else if (!is_halted && is_leader) {
+    } else if (is_leader) {
         step.action = ROLLING_TRANSFER;
         step.member = target;
-    } else if (!is_halted && pending == 1 && unverified < plan->count) {
+    } else if (pending == 1 && unverified < plan->count) {
         step.action = ROLLING_VERIFY;
         step.member = unverified;
     } else {
@@ -218,6 +249,15 @@ static enum rolling_result check_not_restarted(const struct rolling_grace *p, co
     return explain(ROLLING_BAD, why, "%s, whose op-node was not restarted, does not follow it", p->not_restarted);
 }
 
+/* Returns whether the new leader has committed another block. During a halt, being healthy counts as progress. */
+static bool has_progressed(const struct rolling_grace *p, const struct conductor_status *status,
+                           char why[PREFLIGHT_WHY_SIZE])
+{
+    if (status->halt.kind != HALT_NONE)
+        return check_health(status, why) == ROLLING_GOOD;
+    return status->consensus_head.number > p->head;
+}
+
 enum rolling_result rolling_check_grace(struct rolling_grace *p, const struct conductor_status *status, uint64_t now_ms,
                                         char ret_why[PREFLIGHT_WHY_SIZE])
 {
@@ -235,18 +275,20 @@ enum rolling_result rolling_check_grace(struct rolling_grace *p, const struct co
     if (is_seen && rolling_incarnation(status) != p->incarnation)
         return explain(ROLLING_BAD, ret_why, "its op-node has exited");
     const bool is_halted = status->halt.kind != HALT_NONE;
-    const bool makes_progress = is_seen && (is_halted ? check_health(status, ret_why) == ROLLING_GOOD
-                                                      : status->consensus_head.number > p->head);
+    const bool makes_progress = is_seen && has_progressed(p, status, ret_why);
     if (makes_progress) {
         p->head = status->consensus_head.number;
         p->progress_ms = now_ms;
     }
-    if (makes_progress && !is_halted && (p->last_block == 0 || now_ms < p->grace_ms))
+    const bool is_last_block_fixed = p->last_block != 0 && now_ms >= p->grace_ms;
+    if (makes_progress && !is_halted && !is_last_block_fixed)
         p->last_block = p->head;
-    const enum rolling_result second =
+    const enum rolling_result follower =
         is_seen && !is_halted ? check_not_restarted(p, status, now_ms, ret_why) : ROLLING_GOOD;
-    if (second == ROLLING_BAD || (second == ROLLING_GOOD && makes_progress && now_ms >= p->grace_ms))
-        return second;
+    if (follower == ROLLING_BAD)
+        return ROLLING_BAD;
+    if (follower == ROLLING_GOOD && makes_progress && now_ms >= p->grace_ms)
+        return ROLLING_GOOD;
     if (now_ms - p->progress_ms >= p->stall_ms)
         return explain(ROLLING_BAD, ret_why, "it has %s for %" PRIu64 " s",
                        is_halted ? "not been ready" : "committed no block", (now_ms - p->progress_ms) / 1000);

@@ -140,10 +140,12 @@ static bool leads(const struct conductor_status *status, const char *name)
     return status->is_leader && strcmp(status->leader_id, name) == 0;
 }
 
+/* A goal for cluster_wait: the member leads or is ready to. An interruption also ends the wait. */
 static bool can_lead(const struct conductor_status *status, const char *name)
 {
-    return is_interrupted != 0 || leads(status, name) ||
-           (status->is_leader && member_is_ready(member_find(status, name)));
+    if (is_interrupted != 0 || leads(status, name))
+        return true;
+    return status->is_leader && member_is_ready(member_find(status, name));
 }
 
 static bool transfer(FILE *err, const struct rolling *r, const struct conductor_status *status, const char *name)
@@ -164,8 +166,8 @@ static void transfer_back(const struct rolling *r, const char *name)
         ctl_sleep_ms(tries * CLUSTER_SETTLE_MS / 4);
         struct conductor_status *status = cluster_wait(r->req, can_lead, name, TRANSFER_BACK_MS);
         const bool is_able = can_lead(status, name) && is_interrupted == 0;
-        is_back =
-            leads(status, name) || (is_able && transfer(tries + 1 == TRANSFERS_MAX ? stderr : NULL, r, status, name));
+        FILE *err = tries + 1 == TRANSFERS_MAX ? stderr : NULL;
+        is_back = leads(status, name) || (is_able && transfer(err, r, status, name));
         ctl_status_free(status);
         if (!is_able)
             break;
@@ -254,7 +256,8 @@ static unsigned count_state(const struct rolling *r, enum rolling_state state)
 {
     unsigned count = 0;
     for (unsigned i = 0; i < r->plan.count; i++)
-        count += r->plan.members[i].state == state;
+        if (r->plan.members[i].state == state)
+            count++;
     return count;
 }
 
@@ -323,11 +326,13 @@ static void print_summary(const struct rolling *r)
         unsigned count = 0;
         for (unsigned i = 0; i < r->plan.count && list != NULL; i++) {
             const struct rolling_member *m = &r->plan.members[i];
-            if (m->state == rows[k].state && r->req->is_json)
+            if (m->state != rows[k].state)
+                continue;
+            if (r->req->is_json)
                 (void)cJSON_AddItemToArray(list, cJSON_CreateString(m->name));
-            else if (m->state == rows[k].state && count++ == 0)
+            else if (count++ == 0)
                 printf("%s: %s", rows[k].label, m->name);
-            else if (m->state == rows[k].state)
+            else
                 printf(", %s", m->name);
         }
         if (count > 0)

@@ -32,8 +32,9 @@ static struct reader *find_reader(struct timeline *t, const struct survey *s, co
     for (struct reader *r = t->readers + CLUSTER_NODES_MAX; r-- > t->readers;) {
         if (strcmp(r->name, name) == 0)
             return r;
-        if (!member_find(s->status, r->name)->exists && strcmp(r->name, s->names[s->self]) != 0 &&
-            (r->name[0] == '\0' || spare->name[0] != '\0'))
+        const bool is_free = !member_find(s->status, r->name)->exists && strcmp(r->name, s->names[s->self]) != 0;
+        const bool is_unused = r->name[0] == '\0', has_unused_spare = spare->name[0] == '\0';
+        if (is_free && (is_unused || !has_unused_spare))
             spare = r;
     }
     *spare = (struct reader){0};

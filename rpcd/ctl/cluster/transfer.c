@@ -47,7 +47,8 @@ static void wait_for_new_leader(const struct ctl_request *req)
     for (bool is_known = req->node == NULL; !is_known && clock_mono_ms() - begin_ms < CLUSTER_SETTLE_MS;) {
         struct conductor_status *own = NULL;
         (void)ctl_call_status(NULL, req->rpc, CALL_TIMEOUT_SHORT_MS, &own);
-        is_known = own->has_leader && strcmp(own->leader_id, req->node) != 0 && (!own->is_leader || own->has_lease);
+        const bool awaits_lease = own->is_leader && !own->has_lease;
+        is_known = own->has_leader && strcmp(own->leader_id, req->node) != 0 && !awaits_lease;
         ctl_status_free(own);
         if (!is_known)
             ctl_sleep_ms(CLUSTER_POLL_MS / 5);
