@@ -50,13 +50,20 @@ static const char *verb_text(uint32_t verb)
     return verb < sizeof names / sizeof names[0] ? names[verb] : "unknown";
 }
 
+static enum log_level choose_log_level(const struct msg_node_result *r, bool is_repeated_failure)
+{
+    const bool is_routine = r->verb == NODE_CMD_FOLLOW && (r->rc == NODE_OK || r->rc == NODE_AHEAD);
+    if (is_routine || is_repeated_failure)
+        return LOG_DEBUG;
+    return r->rc == NODE_OK ? LOG_INFO : LOG_WARN;
+}
+
 static void on_result(void *ctx, uint64_t request_id, const struct msg_node_result *r)
 {
     struct healthd *d = ctx;
-    bool is_routine = r->verb == NODE_CMD_FOLLOW && (r->rc == NODE_OK || r->rc == NODE_AHEAD);
     const uint64_t condition = log_repeat_hash((uint64_t)r->verb * NODE_RC_COUNT + r->rc, r->text);
-    bool is_repeat = !log_repeat_should_log(&d->result_log, condition, clock_mono_ns()) && r->rc != NODE_OK;
-    enum log_level level = is_routine || is_repeat ? LOG_DEBUG : r->rc == NODE_OK ? LOG_INFO : LOG_WARN;
+    bool is_repeated_failure = !log_repeat_should_log(&d->result_log, condition, clock_mono_ns()) && r->rc != NODE_OK;
+    enum log_level level = choose_log_level(r, is_repeated_failure);
     LOG_AT(level, "op-node command done", LOG_S("command", verb_text(r->verb)), LOG_S("result", rc_text(r->rc)),
            LOG_U("took_us", r->duration_us), LOG_U("posted", r->posted_count), LOG_U("head", r->head.number),
            LOG_HASH("hash", r->head.hash), LOG_S("text", r->text));

@@ -56,7 +56,7 @@ static int handle_start(struct loop *l, const struct msg_start *start)
 
 /* Applies reloaded settings. The checks hold a pointer to l->config, so overwriting it is enough. A reload never
  * changes the URLs, because the sandbox allows only the original ones. */
-static int take_settings(void *ctx, const void *config, char *ret_error)
+static int apply_settings(void *ctx, const void *config, char *ret_error)
 {
     struct loop *l = ctx;
     *ret_error = '\0';
@@ -168,7 +168,7 @@ int main(void)
     const int code = worker_open(&l.worker, ROLE_HEALTHD, &l.config, sizeof l.config, sizeof(struct page_health));
     if (code != 0)
         return code;
-    l.worker.apply_settings = take_settings;
+    l.worker.apply_settings = apply_settings;
     l.worker.ctx = &l;
     enter_sandbox(&l.config);
     if (!open_loop(&l)) {

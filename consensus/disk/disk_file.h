@@ -40,7 +40,10 @@ bool disk_file_is_zero(const uint8_t *data, size_t len);
  * power of two. Returns the array, which may have moved, or NULL if out of memory. */
 static inline void *array_grow(void *items, size_t count, size_t item_bytes)
 {
-    return (count & (count - 1)) != 0 ? items : reallocarray(items, count > 0 ? 2 * count : 1, item_bytes);
+    const bool is_full = (count & (count - 1)) == 0;
+    if (!is_full)
+        return items;
+    return reallocarray(items, count > 0 ? 2 * count : 1, item_bytes);
 }
 
 /* ---- numbered files: log segments, snapshots and retained files ---- */

@@ -18,6 +18,7 @@
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
+#include "shared/base/min_max.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -138,7 +139,10 @@ static int save_end_and_back_off(struct disk *d)
     const int rc = save_log_end(d);
     d->end_ns = clock_mono_ns();
     const uint64_t took_ns = d->end_ns - began_ns, backoff_ns = BACKOFF_FACTOR * took_ns;
-    d->backoff_end_ns = took_ns < SLOW_NS ? 0 : d->end_ns + (backoff_ns < BACKOFF_MAX_NS ? backoff_ns : BACKOFF_MAX_NS);
+    if (took_ns < SLOW_NS)
+        d->backoff_end_ns = 0;
+    else
+        d->backoff_end_ns = d->end_ns + min_u64(backoff_ns, BACKOFF_MAX_NS);
     return rc;
 }
 
@@ -149,7 +153,10 @@ static int lower_end(struct disk *d, uint64_t from_index)
     uint64_t term = segments_term_of(d->segments, from_index - 1);
     if (d->end->configuration_index >= from_index)
         d->end->configuration_index = 0;
-    return d->end->end_index >= from_index ? save_end(d, term, term != 0 ? from_index - 1 : 0, term != 0) : 0;
+    if (d->end->end_index < from_index)
+        return 0;
+    const bool is_end_unknown = term == 0;
+    return is_end_unknown ? save_end(d, 0, 0, false) : save_end(d, term, from_index - 1, true);
 }
 
 /* Runs the truncation or append `j`. For an append, `entries` holds the entries of `j` and of the appends queued after
@@ -169,7 +176,8 @@ static unsigned write_log(struct disk *d, const struct job *j, struct entry *con
         /* A power failure can leave a gap inside a batch, and so can later damage to acknowledged entries. Recovery
          * distinguishes the two cases by the `end` file, so a batch is reported only once that file covers it. */
         const int end_rc = rc > 1 ? save_end_and_back_off(d) : 0;
-        rc = end_rc != 0 ? end_rc : rc;
+        if (end_rc != 0)
+            rc = end_rc;
     }
     if (rc < 0)
         fail(d, rc, "cannot write the log", j->index);
@@ -224,7 +232,7 @@ static bool pause_snapshot(void *ctx)
 {
     struct disk *d = ctx;
     uint64_t now = clock_mono_ns();
-    uint64_t until = now + (now - d->piece_ns < PIECE_PAUSE_MAX_NS ? now - d->piece_ns : PIECE_PAUSE_MAX_NS);
+    uint64_t until = now + min_u64(now - d->piece_ns, PIECE_PAUSE_MAX_NS);
     pthread_mutex_lock(&d->mutex);
     struct job *snapshot = STAILQ_FIRST(&d->waiting);
     while (!d->failed && !snapshot->is_cancelled) {
@@ -241,6 +249,21 @@ static bool pause_snapshot(void *ctx)
     pthread_mutex_unlock(&d->mutex);
     d->piece_ns = clock_mono_ns();
     return should_continue;
+}
+
+/* Removes the whole log after a snapshot from the leader has become durable. */
+static int replace_log(struct disk *d, const struct snapshot *snapshot)
+{
+    d->end->configuration_index = snapshot->membership.index;
+    const int rc = save_end(d, snapshot->term, snapshot->index, false);
+    return rc != 0 ? rc : segments_drop_all(d->segments);
+}
+
+/* Removes the segments below keep_from after a snapshot of this server's own state has become durable. */
+static int compact_log(struct disk *d, uint64_t keep_from)
+{
+    const int rc = save_log_end(d);
+    return rc != 0 ? rc : segments_purge(d->segments, keep_from);
 }
 
 static void run_snapshot(struct disk *d, struct job *j)
@@ -264,18 +287,21 @@ static void run_snapshot(struct disk *d, struct job *j)
         (void)snapshot_file_newest(d->dir_fd, &newest, &d->snapshot_bytes);
         return;
     }
-    if (rc == 0 && install)
-        d->end->configuration_index = j->snapshot->membership.index;
     if (rc == 0)
-        rc = install ? save_end(d, j->snapshot->term, j->snapshot->index, false) : save_log_end(d);
-    if (rc == 0)
-        rc = install ? segments_drop_all(d->segments) : segments_purge(d->segments, j->index);
+        rc = install ? replace_log(d, j->snapshot) : compact_log(d, j->index);
     if (rc == 0)
         rc = snapshot_file_purge(d->dir_fd);
     if (rc == 0)
         rc = snapshot_file_newest(d->dir_fd, &newest, &d->snapshot_bytes);
     if (rc != 0)
         fail(d, rc, "cannot replace the log by a snapshot", j->snapshot->index);
+}
+
+static uint64_t pause_before_step_ns(unsigned step)
+{
+    if (step == 0)
+        return IDLE_NS;
+    return step == 1 ? PREPARE_NS : IDLE_STEP_NS;
 }
 
 /* While the disk is idle, saves the `end` file and then prepares the segments for the next writes. Each step is one
@@ -285,7 +311,7 @@ static void use_idle_time(struct disk *d)
 {
     bool more = true;
     for (unsigned step = 0; more; step++) {
-        const uint64_t pause = step == 0 ? IDLE_NS : step == 1 ? PREPARE_NS : IDLE_STEP_NS;
+        const uint64_t pause = pause_before_step_ns(step);
         const uint64_t end = d->backoff_end_ns > clock_mono_ns() + pause ? d->backoff_end_ns : clock_mono_ns() + pause;
         while (STAILQ_EMPTY(&d->waiting) && !d->stopping && clock_mono_ns() < end)
             wait_until(d, end);
@@ -295,7 +321,10 @@ static void use_idle_time(struct disk *d)
             return;
         pthread_mutex_unlock(&d->mutex);
         (void)save_end_and_back_off(d);
-        more = is_idle && (step == 0 || d->backoff_end_ns != 0 || segments_prepare(d->segments));
+        if (!is_idle)
+            more = false;
+        else if (step > 0 && d->backoff_end_ns == 0)
+            more = segments_prepare(d->segments);
         pthread_mutex_lock(&d->mutex);
         d->bytes = segments_bytes(d->segments) + d->snapshot_bytes;
     }

@@ -38,13 +38,28 @@ int identity_file_make(struct identity_file *f, const char *name)
     return getentropy(f->id.uuid, sizeof f->id.uuid) != 0 || getentropy(&f->salt, sizeof f->salt) != 0 ? -errno : 0;
 }
 
+static uint32_t encode_flags(const struct identity_file *f)
+{
+    uint32_t flags = 0;
+    if (f->id.fresh_bootstrap)
+        flags |= FLAG_FRESH;
+    if (f->bootstrapping)
+        flags |= FLAG_BOOTSTRAPPING;
+    if (f->has_log)
+        flags |= FLAG_HAS_LOG;
+    if (f->id.is_forced)
+        flags |= FLAG_FORCED;
+    if (f->id.discarded_cluster)
+        flags |= FLAG_DISCARDED_CLUSTER;
+    if (f->has_end)
+        flags |= FLAG_HAS_END;
+    return flags;
+}
+
 int identity_file_write(const struct identity_file *f, int dir_fd)
 {
     struct image image = {.magic = htole64(IDENTITY_MAGIC), .version = htole32(f->version)};
-    uint32_t flags = (f->has_end ? FLAG_HAS_END : 0u) | (f->id.fresh_bootstrap ? FLAG_FRESH : 0u) |
-                     (f->bootstrapping ? FLAG_BOOTSTRAPPING : 0u) | (f->has_log ? FLAG_HAS_LOG : 0u) |
-                     (f->id.is_forced ? FLAG_FORCED : 0u) | (f->id.discarded_cluster ? FLAG_DISCARDED_CLUSTER : 0u);
-    image.flags = htole32(flags);
+    image.flags = htole32(encode_flags(f));
     memcpy(image.uuid, f->id.uuid, sizeof image.uuid);
     memcpy(image.cluster_id, f->id.cluster_id, sizeof image.cluster_id);
     image.salt = htole64(f->salt);
@@ -64,9 +79,10 @@ int identity_file_read(struct identity_file *f, int dir_fd)
         return OC_ECORRUPT;
     /* Check the version first, because another version of the file may have a different size and checksum. */
     *f = (struct identity_file){.version = le32toh(image.version)};
-    if (f->version != IDENTITY_VERSION_FIRST &&
-        (f->version < IDENTITY_VERSION_RETENTION || f->version > IDENTITY_VERSION))
-        return f->version > IDENTITY_VERSION ? OC_EVERSION : OC_ECORRUPT;
+    if (f->version > IDENTITY_VERSION)
+        return OC_EVERSION;
+    if (f->version != IDENTITY_VERSION_FIRST && f->version < IDENTITY_VERSION_RETENTION)
+        return OC_ECORRUPT;
     if (file_bytes != sizeof image || le64toh(image.crc) != crc32c(0, &image, offsetof(struct image, crc)) ||
         memchr(image.name, 0, sizeof image.name) == NULL)
         return OC_ECORRUPT;

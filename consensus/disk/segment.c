@@ -176,8 +176,10 @@ bool segments_prepare(struct segments *s)
 bool segments_release_spare(struct segments *s, uint64_t bytes)
 {
     const struct segment *g = s->count > 0 ? &s->list[s->count - 1] : NULL;
-    if (s->spare_fd < 0 || g == NULL || g->size - g->end < g->size / 4 ||
-        disk_file_free_bytes(s->dir_fd) / 2 + s->segment_bytes / 2 < bytes / 2)
+    if (s->spare_fd < 0 || g == NULL || g->size - g->end < g->size / 4)
+        return false;
+    /* The terms are halved so that the sum cannot overflow if the free space is unknown (UINT64_MAX). */
+    if (disk_file_free_bytes(s->dir_fd) / 2 + s->segment_bytes / 2 < bytes / 2)
         return false;
     fd_close(&s->spare_fd);
     return unlinkat(s->dir_fd, SEGMENT_SPARE_FILE, 0) == 0;

@@ -143,8 +143,11 @@ static int check_tail(const struct loader *l, const struct segment *g, struct se
         if (!segment_read_header(l->s->salt, block, &h))
             continue;
         const uint64_t index = le64toh(h.index);
-        if (at == g->end ? index != bad_index : index <= bad_index)
+        /* Only the bad record's own header and the headers of later entries say anything about the last write. */
+        const bool is_relevant = at == g->end ? index == bad_index : index > bad_index;
+        if (!is_relevant)
             continue;
+        /* This record's batch began at index - batch_position, which may be after the bad record. */
         tail->has_later_batch = index - bad_index > h.batch_position;
         if (tail->has_later_batch)
             return 0;

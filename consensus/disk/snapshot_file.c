@@ -178,10 +178,14 @@ static int read_header(int fd, uint64_t file_len, uint64_t index, struct header 
     if (le64toh(h.magic) == SNAPSHOT_FILE_MAGIC && le32toh(h.version) != SNAPSHOT_FILE_VERSION)
         return le32toh(h.version) > SNAPSHOT_FILE_VERSION ? OC_EVERSION : OC_ECORRUPT;
     uint64_t conf_len = le32toh(h.membership_bytes), table_len = le32toh(h.part_count) * sizeof(struct table_row);
-    if (le64toh(h.magic) != SNAPSHOT_FILE_MAGIC || crc != crc32c(0, &h, sizeof h) || le64toh(h.index) != index ||
-        h.term == 0 || conf_len > MEMBERSHIP_MAX_BYTES || le32toh(h.part_count) > SNAPSHOT_PARTS_MAX ||
-        le64toh(h.data_bytes) > SNAPSHOT_MAX_BYTES ||
-        sizeof h + conf_len + table_len + le64toh(h.data_bytes) != file_len)
+    if (le64toh(h.magic) != SNAPSHOT_FILE_MAGIC || crc != crc32c(0, &h, sizeof h))
+        return OC_ECORRUPT;
+    if (le64toh(h.index) != index || h.term == 0)
+        return OC_ECORRUPT;
+    if (conf_len > MEMBERSHIP_MAX_BYTES || le32toh(h.part_count) > SNAPSHOT_PARTS_MAX ||
+        le64toh(h.data_bytes) > SNAPSHOT_MAX_BYTES)
+        return OC_ECORRUPT;
+    if (sizeof h + conf_len + table_len + le64toh(h.data_bytes) != file_len)
         return OC_ECORRUPT;
     *ret = h;
     return 0;
@@ -238,7 +242,9 @@ int snapshot_file_read(int dir_fd, uint64_t index, struct snapshot **ret_snapsho
     if (fd < 0)
         return -errno;
     struct snapshot *s = snapshot_new();
-    int rc = s == NULL ? -ENOMEM : fstat(fd, &st) != 0 ? -errno : 0;
+    int rc = s == NULL ? -ENOMEM : 0;
+    if (rc == 0 && fstat(fd, &st) != 0)
+        rc = -errno;
     if (rc == 0)
         rc = read_header(fd, (uint64_t)st.st_size, index, &h);
     if (rc == 0)

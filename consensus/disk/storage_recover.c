@@ -26,6 +26,7 @@
 #include "consensus/disk/snapshot_file.h"
 #include "consensus/disk/storage_internal.h"
 #include "shared/base/err.h"
+#include "shared/base/min_max.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -37,14 +38,20 @@ enum { RECOVER_TRAILING = 64 };
  * would take extra memory, and sending the snapshot instead is cheap. */
 enum { RECOVER_TRAILING_WITH_RETENTION = 8 };
 
+static bool has_same_data(struct entry *a, struct entry *b)
+{
+    return entry_len(a) == entry_len(b) && entry_crc(a) == entry_crc(b) &&
+           memcmp(entry_payload(a), entry_payload(b), entry_len(b)) == 0;
+}
+
 /* Saves memory if the log entry `e` is also a part of the snapshot, by returning that part instead of `e`. A part
  * without a term gets the entry's term. Consumes the reference to `e`, and returns a reference. */
 static struct entry *share_with_snapshot(const struct snapshot *snapshot, struct entry *e)
 {
     for (unsigned i = 0; entry_type(e) == ENTRY_COMMAND && i < snapshot->part_count; i++) {
         struct entry *part = snapshot->parts[i];
-        if ((entry_term(part) != 0 && entry_term(part) != entry_term(e)) || entry_len(part) != entry_len(e) ||
-            entry_crc(part) != entry_crc(e) || memcmp(entry_payload(part), entry_payload(e), entry_len(e)) != 0)
+        const bool has_other_term = entry_term(part) != 0 && entry_term(part) != entry_term(e);
+        if (has_other_term || !has_same_data(part, e))
             continue;
         entry_set_term(part, entry_term(e));
         entry_unref(e);
@@ -106,10 +113,13 @@ static int reconcile_with_snapshot(struct storage *s, const struct snapshot *sna
         memset(s->identity.id.cluster_id, 0, CLUSTER_ID_BYTES);
     if (is_empty && s->segments.count == 0)
         return 0;
-    bool differs = snapshot != NULL && covered >= s->first_index && covered - s->first_index < s->entry_count &&
-                   entry_term(s->entries[covered - s->first_index]) != snapshot->term;
+    const bool has_covered_entry = covered >= s->first_index && covered - s->first_index < s->entry_count;
+    const bool contradicts_snapshot =
+        snapshot != NULL && has_covered_entry && entry_term(s->entries[covered - s->first_index]) != snapshot->term;
     /* An empty segment is usable only if its first index directly follows the snapshot, or is 1 without a snapshot. */
-    if (is_empty ? s->segments.next == covered + 1 : loaded->last >= covered && !differs)
+    if (is_empty && s->segments.next == covered + 1)
+        return 0;
+    if (!is_empty && loaded->last >= covered && !contradicts_snapshot)
         return 0;
     drop_entries(s);
     int rc = segments_drop_all(&s->segments);
@@ -136,7 +146,8 @@ static int record_lost_tail(struct storage *s, const struct segments_loaded *loa
     bool is_unfinished = !loaded->is_cut_short && s->end.end_index > 0 && loaded->lost_tail_index > s->end.end_index;
 
     /* Format 1 did not record where the log ended (migrate.c), so any number of entries may have been cut off. */
-    if (loaded->is_cut_short && loaded->lost_tail_index > 0 && s->end.file_term != 0 && s->end.end_index == 0)
+    const bool is_end_unrecorded = s->end.file_term != 0 && s->end.end_index == 0;
+    if (loaded->is_cut_short && loaded->lost_tail_index > 0 && is_end_unrecorded)
         raise_end(m, m->term, LOG_END_UNKNOWN);
     raise_end(m, s->end.end_term, s->end.end_index);
     if (!is_unfinished && loaded->lost_tail_term > 0)
@@ -251,6 +262,7 @@ int storage_recover(struct storage *s, struct driver_recovered *ret, char ret_te
     s->keep_from = covered > trailing ? covered - trailing : 1;
     s->segments.skip_below = has_retention ? s->keep_from : 0;
     rc = read_log(s, snapshot, &loaded);
+    /* If the `end` file expects a segment and none is left, treat the log as cut off right after the snapshot. */
     if (rc == 0 && s->segments.count == 0 && s->end.file_term != 0) {
         loaded.is_cut_short = true;
         loaded.lost_tail_index = covered + 1;
@@ -265,7 +277,7 @@ int storage_recover(struct storage *s, struct driver_recovered *ret, char ret_te
         last_term = entry_term(s->entries[s->entry_count - 1]);
         last_index = s->first_index + s->entry_count - 1;
     }
-    uint64_t newest_term = last_term > s->end.end_term ? last_term : s->end.end_term;
+    uint64_t newest_term = max_u64(last_term, s->end.end_term);
     if (newest_term > s->meta.term) {
         rc = storage_report(s, OC_ECORRUPT, "%s/%s is older than the log: its term %" PRIu64 " is below %" PRIu64,
                             s->dir, META_FILE, s->meta.term, newest_term);

@@ -86,9 +86,12 @@ static int read_newest(struct meta *m, int dir_fd, const char *name, bool *ret_i
     for (size_t i = 0; i < BLOCKS; i++)
         sequences[i] = decode(file + i * DISK_BLOCK, m);
     for (int i = 0; i < BLOCKS; i++)
-        copies += sequences[i] == m->sequence;
+        if (sequences[i] == m->sequence)
+            copies++;
     *ret_is_whole = copies >= COPIES;
-    return sequences[1] != 0 || sequences[2] != 0 || (sequences[0] != 0 && sequences[3] != 0) ? 0 : OC_ECORRUPT;
+    const bool has_middle_block = sequences[1] != 0 || sequences[2] != 0;
+    const bool has_both_ends = sequences[0] != 0 && sequences[3] != 0;
+    return has_middle_block || has_both_ends ? 0 : OC_ECORRUPT;
 }
 
 int meta_create(int dir_fd, const char *name)

@@ -27,9 +27,12 @@ bool member_mark_exists(const char *storage_dir)
 static int sync_parent(char *path)
 {
     char *slash = strrchr(path, '/');
-    if (slash != NULL)
+    const char *parent = ".";
+    if (slash != NULL) {
         *slash = '\0';
-    int fd = open(slash == NULL ? "." : slash == path ? "/" : path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+        parent = slash == path ? "/" : path;
+    }
+    int fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     int rc = fd < 0 || fsync(fd) < 0 ? -errno : 0;
     fd_close(&fd);
     return rc;

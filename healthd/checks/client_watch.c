@@ -16,9 +16,12 @@ void client_watch_note_possible_restart(struct client_watch *w)
 void client_watch_fill_status(const struct client_report *r, const struct block_id *el_head, uint64_t el_timestamp,
                               struct node_status *s)
 {
-    bool is_genesis = el_head->number == 0; /* op-node's head cannot be below the genesis block. */
-    if (!node_status_is_blank(s) || !hash_is_known(el_head->hash) ||
-        !(client_has(r->kind, QUIRK_OMITS_HEAD) || (is_genesis && r->needs_from != 0)))
+    /* If the execution client has only the genesis block, op-node cannot be on any other block. */
+    const bool is_genesis = el_head->number == 0;
+    const bool waits_at_genesis = is_genesis && r->needs_from != 0;
+    if (!node_status_is_blank(s) || !hash_is_known(el_head->hash))
+        return;
+    if (!client_has(r->kind, QUIRK_OMITS_HEAD) && !waits_at_genesis)
         return;
     s->unsafe_head = *el_head;
     s->unsafe_timestamp = el_timestamp;
@@ -28,33 +31,52 @@ void client_watch_fill_status(const struct client_report *r, const struct block_
     }
 }
 
+/* Returns true if the status, which must have a head, shows that the reported fault is over. */
+static bool disproves_fault(const struct node_status *s, const struct client_report *r)
+{
+    if (r->fault == CLIENT_FAULT_WEDGED || r->fault == CLIENT_FAULT_GAP)
+        return false;
+    if (r->fault == CLIENT_FAULT_STUCK)
+        return !block_id_equal(&s->unsafe_head, &r->block);
+    if (r->fault == CLIENT_FAULT_NO_HEAD && node_status_lacks_safe_head(s))
+        return false;
+    return s->unsafe_head.number >= r->block.number;
+}
+
 void client_watch_note_status(struct client_watch *w, const struct node_status *s, uint64_t now_ns,
                               struct client_report *r)
 {
-    bool is_blank = node_status_is_blank(s);
-    if (!is_blank && w->blank_ns != 0)
+    const bool has_head = !node_status_is_blank(s);
+    if (has_head && w->blank_ns != 0)
         r->needs_from = 0;
-    w->has_had_head |= !is_blank;
-    w->blank_ns = w->has_had_head ? 0 : w->blank_ns != 0 ? w->blank_ns : now_ns;
-    bool is_past = r->fault == CLIENT_FAULT_STUCK ? !block_id_equal(&s->unsafe_head, &r->block)
-                                                  : s->unsafe_head.number >= r->block.number;
-    bool shows_it = r->fault != CLIENT_FAULT_WEDGED && r->fault != CLIENT_FAULT_GAP &&
-                    (r->fault != CLIENT_FAULT_NO_HEAD || !node_status_lacks_safe_head(s));
-    if (!is_blank && shows_it && is_past)
+    if (has_head)
+        w->has_had_head = true;
+    if (w->has_had_head)
+        w->blank_ns = 0;
+    else if (w->blank_ns == 0)
+        w->blank_ns = now_ns;
+    if (has_head && disproves_fault(s, r))
         r->fault = CLIENT_FAULT_NONE;
 }
 
+/* `is_open` means that the execution client lacks blocks that no replay can supply. That gap becomes a fault once the
+ * execution client's head has not moved for LIMIT_NO_BLOCK_MS. */
 static void watch_gap(struct client_watch *w, uint64_t el_number, bool is_open, uint64_t now_ns,
                       struct client_report *r)
 {
-    if (!is_open || el_number != w->el_number || w->el_lacks_ns == 0)
-        w->el_lacks_ns = is_open ? now_ns : 0;
+    if (!is_open)
+        w->el_lacks_ns = 0;
+    else if (el_number != w->el_number || w->el_lacks_ns == 0)
+        w->el_lacks_ns = now_ns;
     w->el_number = el_number;
-    bool has_lasted = is_open && now_ns >= w->el_lacks_ns + LIMIT_NO_BLOCK_MS * MS_NS;
-    if (r->fault != (has_lasted ? CLIENT_FAULT_NONE : CLIENT_FAULT_GAP))
-        return;
-    r->fault = has_lasted ? CLIENT_FAULT_GAP : CLIENT_FAULT_NONE;
-    r->block = (struct block_id){.number = has_lasted ? el_number : 0};
+    const bool has_lasted = is_open && now_ns >= w->el_lacks_ns + LIMIT_NO_BLOCK_MS * MS_NS;
+    if (has_lasted && r->fault == CLIENT_FAULT_NONE) {
+        r->fault = CLIENT_FAULT_GAP;
+        r->block = (struct block_id){.number = el_number};
+    } else if (!has_lasted && r->fault == CLIENT_FAULT_GAP) {
+        r->fault = CLIENT_FAULT_NONE;
+        r->block = (struct block_id){0};
+    }
 }
 
 void client_watch_note_el(struct client_watch *w, uint64_t el_number, bool el_lacks, uint64_t now_ns,
@@ -63,8 +85,10 @@ void client_watch_note_el(struct client_watch *w, uint64_t el_number, bool el_la
     bool awaits_block =
         w->blank_ns != 0 && now_ns >= w->blank_ns + CLIENT_BLANK_MS * MS_NS && !client_has(r->kind, QUIRK_OMITS_HEAD);
     bool can_be_filled = client_has(r->kind, QUIRK_ACCEPTS_ANY_BLOCK) || r->has_engine != 0;
-    r->needs_from = el_number != UINT64_MAX && (awaits_block || (el_lacks && can_be_filled)) ? el_number + 1 : 0;
-    watch_gap(w, el_number, el_lacks && !can_be_filled && el_number != UINT64_MAX, now_ns, r);
+    const bool is_el_head_known = el_number != UINT64_MAX;
+    const bool would_replay_help = awaits_block || (el_lacks && can_be_filled);
+    r->needs_from = is_el_head_known && would_replay_help ? el_number + 1 : 0;
+    watch_gap(w, el_number, el_lacks && !can_be_filled && is_el_head_known, now_ns, r);
     if (awaits_block && now_ns >= w->blank_ns + CLIENT_NO_HEAD_MS * MS_NS && r->fault == CLIENT_FAULT_NONE) {
         r->fault = CLIENT_FAULT_NO_HEAD;
         r->block = (struct block_id){0};
@@ -77,9 +101,10 @@ void client_watch_note_result(const struct msg_node_result *result, struct clien
                                                             [NODE_TOO_LARGE] = CLIENT_FAULT_TOO_LARGE,
                                                             [NODE_BLOCK_UNSEEN] = CLIENT_FAULT_BLOCK_UNSEEN,
                                                             [NODE_STUCK] = CLIENT_FAULT_STUCK};
-    bool has_helped = result->rc == NODE_OK && (result->verb == NODE_CMD_FOLLOW || result->verb == NODE_CMD_TAKEOVER);
-    if (r->fault == CLIENT_FAULT_WEDGED || r->fault == CLIENT_FAULT_GAP ||
-        (faults[result->rc] == CLIENT_FAULT_NONE && !has_helped))
+    bool has_replayed = result->rc == NODE_OK && (result->verb == NODE_CMD_FOLLOW || result->verb == NODE_CMD_TAKEOVER);
+    if (r->fault == CLIENT_FAULT_WEDGED || r->fault == CLIENT_FAULT_GAP)
+        return;
+    if (faults[result->rc] == CLIENT_FAULT_NONE && !has_replayed)
         return;
     r->fault = faults[result->rc];
     r->block = result->large;
@@ -113,6 +138,8 @@ bool client_watch_is_slow(const struct client_watch *w, const struct client_repo
 
 uint64_t client_watch_timeout_ms(const struct client_watch *w, const struct client_report *r, uint64_t usual_ms)
 {
-    return client_watch_is_slow(w, r) ? max_u64(usual_ms, min_u64(SLOW_FACTOR * w->status_ms, SLOW_TIMEOUT_MS))
-                                      : usual_ms;
+    if (!client_watch_is_slow(w, r))
+        return usual_ms;
+    const uint64_t extended_ms = min_u64(SLOW_FACTOR * w->status_ms, SLOW_TIMEOUT_MS);
+    return max_u64(usual_ms, extended_ms);
 }

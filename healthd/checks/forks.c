@@ -24,7 +24,10 @@ static bool is_known(const char *name)
 
 static bool is_more_urgent(uint64_t time_s, uint64_t other_s, uint64_t now_s)
 {
-    return other_s > now_s ? time_s > now_s && time_s < other_s : time_s > other_s;
+    const bool is_other_upcoming = other_s > now_s;
+    if (is_other_upcoming)
+        return time_s > now_s && time_s < other_s;
+    return time_s > other_s;
 }
 
 /* Searches the members of `object` whose keys end in key_suffix, and replaces *found with any unknown fork that is more
@@ -34,8 +37,9 @@ static void search(const cJSON *object, const char *name_prefix, const char *key
 {
     for (const cJSON *item = cJSON_IsObject(object) ? object->child : NULL; item != NULL; item = item->next) {
         const int name_len = (int)strlen(item->string) - (int)strlen(key_suffix);
-        if (name_len <= 0 || strcmp(item->string + name_len, key_suffix) != 0 || !cJSON_IsNumber(item) ||
-            item->valuedouble < ACTIVATION_MIN_S || item->valuedouble > ACTIVATION_MAX_S)
+        if (name_len <= 0 || strcmp(item->string + name_len, key_suffix) != 0)
+            continue;
+        if (!cJSON_IsNumber(item) || item->valuedouble < ACTIVATION_MIN_S || item->valuedouble > ACTIVATION_MAX_S)
             continue;
         struct hard_fork fork = {.time_s = (uint64_t)item->valuedouble};
         snprintf(fork.name, sizeof fork.name, "%s%.*s", name_prefix, name_len, item->string);

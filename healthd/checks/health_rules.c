@@ -1,4 +1,5 @@
 #include "healthd/checks/health_rules.h"
+#include "shared/base/min_max.h"
 
 #include "shared/base/time_limits.h"
 #include "shared/proto/health_text.h"
@@ -53,8 +54,8 @@ static void check_unsafe_head(const struct config_healthd *config, const struct 
              (unsigned long long)f->head_unchanged_s, (unsigned long long)(f->unsafe_timestamp - f->wall_s));
         return;
     }
-    check_age(v, HEALTH_UNSAFE_LAG, "unsafe", f->unsafe_timestamp,
-              lag > f->head_unchanged_s ? lag : f->head_unchanged_s, config->unsafe_interval_ms);
+    check_age(v, HEALTH_UNSAFE_LAG, "unsafe", f->unsafe_timestamp, max_u64(lag, f->head_unchanged_s),
+              config->unsafe_interval_ms);
 }
 
 static bool tolerate_partial(const struct config_healthd *config, uint64_t wall_s, struct boost_tolerance *t)
@@ -126,15 +127,19 @@ bool check_lost_blocks(struct check_el_head *head, uint64_t node_number, uint64_
     /* A lag of one block is normal while a block is being inserted. But the execution client may also import a block,
      * crash and lose it between two samples, and then stays one block behind. That lag therefore counts once both heads
      * have stopped moving. */
-    uint64_t slack = head->is_exact || now_ns >= head->unchanged_since_ns + LIMIT_IMPORT_MS * MS_NS ? 0 : 1;
+    const bool have_heads_stopped = now_ns >= head->unchanged_since_ns + LIMIT_IMPORT_MS * MS_NS;
+    const uint64_t slack = head->is_exact || have_heads_stopped ? 0 : 1;
     bool is_behind = el_number != UINT64_MAX && el_number + slack < node_number;
     bool stays_behind = is_behind && head->is_behind && el_number + slack < head->node_number;
     if (el_number != UINT64_MAX && !is_lower)
         head->number = el_number;
-    if (stays_behind || (is_lower && head->lost_count > 0))
+    const bool stays_lower = is_lower && head->lost_count > 0;
+    if (stays_behind || stays_lower)
         head->lost_count = 2;
+    else if (is_lower || is_behind)
+        head->lost_count = 1;
     else
-        head->lost_count = is_lower || is_behind;
+        head->lost_count = 0;
     head->is_behind = is_behind;
     head->node_number = node_number;
     head->last_number = el_number;

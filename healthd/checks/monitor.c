@@ -2,6 +2,7 @@
 #include "healthd/checks/monitor_internal.h"
 
 #include "shared/base/log.h"
+#include "shared/base/min_max.h"
 #include "shared/proto/health_text.h"
 
 #include <stdio.h>
@@ -9,6 +10,8 @@
 #include <string.h>
 
 #define PROBE_TIMEOUT_MS 1000
+#define FULL_TIMEOUT_MIN_MS 2000
+#define FULL_TIMEOUT_MAX_MS 10000
 
 void monitor_invalidate_identity(struct monitor *m)
 {
@@ -109,8 +112,9 @@ void monitor_note_connection_lost(struct monitor *m, uint64_t now_ns)
  * expires after two intervals, and no longer than the Go op-conductor's timeout. */
 static uint64_t full_timeout_ms(const struct monitor *m)
 {
-    uint64_t ms = m->config->interval_ms;
-    return ms < 2000 ? 2000 : ms > 10000 ? 10000 : ms;
+    if (m->config->interval_ms < FULL_TIMEOUT_MIN_MS)
+        return FULL_TIMEOUT_MIN_MS;
+    return min_u64(m->config->interval_ms, FULL_TIMEOUT_MAX_MS);
 }
 
 static void start_round(struct monitor *m, enum round_kind kind, uint64_t now_ns)
@@ -171,13 +175,13 @@ static uint64_t tick_checks(struct monitor *m, uint64_t now_ns)
     if (m->round != NULL)
         return UINT64_MAX;
     uint64_t next = reachable ? m->next_light_ns : m->next_probe_ns;
-    return m->next_full_ns < next ? m->next_full_ns : next;
+    return min_u64(m->next_full_ns, next);
 }
 
 uint64_t monitor_tick(struct monitor *m, uint64_t now_ns)
 {
     uint64_t checks_ns = tick_checks(m, now_ns), liveness_ns = tick_liveness(m, now_ns);
-    return checks_ns < liveness_ns ? checks_ns : liveness_ns;
+    return min_u64(checks_ns, liveness_ns);
 }
 
 void monitor_node_event(struct monitor *m, bool up, uint32_t incarnation, uint64_t now_ns)
@@ -220,7 +224,8 @@ void monitor_node_event(struct monitor *m, bool up, uint32_t incarnation, uint64
 void monitor_set_query(struct monitor *m, const struct msg_question *query)
 {
     const struct l1_view before = m->page.last.facts.node_l1;
-    m->light_wanted |= query->ancestor_number != 0 && query->ancestor_number != m->facts.query.ancestor_number;
+    if (query->ancestor_number != 0 && query->ancestor_number != m->facts.query.ancestor_number)
+        m->light_wanted = true;
     node_facts_set_query(&m->facts, query, &m->page.last);
     if (memcmp(&before, &m->page.last.facts.node_l1, sizeof before) != 0)
         emit_facts(m);
@@ -256,7 +261,11 @@ void monitor_note_result(struct monitor *m, const struct msg_node_result *result
     client_watch_note_result(result, &m->page.last.client);
     /* Only a full check shows which blocks the execution client lacks. Run one if a replay has filled part of a known
      * gap, or has found a new gap. */
-    m->full_wanted |= m->page.last.client.needs_from != 0 ? result->posted_count > 0 : result->rc == NODE_GAP;
+    const bool is_gap_known = m->page.last.client.needs_from != 0;
+    if (is_gap_known && result->posted_count > 0)
+        m->full_wanted = true;
+    if (!is_gap_known && result->rc == NODE_GAP)
+        m->full_wanted = true;
 }
 
 void monitor_set_wedged(struct monitor *m, bool is_wedged)

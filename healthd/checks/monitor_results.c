@@ -21,7 +21,8 @@ void monitor_apply_status(struct monitor *m, const struct node_status *given, ui
     client_watch_fill_status(&h->client, &m->el_latest, m->el_timestamp, &filled);
     /* A client that accepts any block also rewinds when it receives an old block, so its rewinds are no evidence of an
      * L1 reorg. */
-    m->facts.may_have_lost_blocks |= client_has(h->client.kind, QUIRK_ACCEPTS_ANY_BLOCK);
+    if (client_has(h->client.kind, QUIRK_ACCEPTS_ANY_BLOCK))
+        m->facts.may_have_lost_blocks = true;
     if (!block_id_equal(&h->unsafe_head, &s->unsafe_head))
         m->head_moved_ns = now_ns;
     h->node_reachable = 1;
@@ -54,26 +55,40 @@ static void apply_sequencer_state(struct monitor *m, enum node_tristate active)
 static bool el_is_gone(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
 {
     bool is_slow = f->el_timeouts > 0 && now_ns < m->head_moved_ns + LIMIT_CLIENT_MS * MS_NS;
-    m->el_seen |= f->el_answered;
+    if (f->el_answered)
+        m->el_seen = true;
     if (!m->el_seen || f->el_unanswered < ROUND_EL_CALLS || is_slow) {
         m->el_silent_checks = 0;
         return false;
     }
-    if (m->el_silent_checks < EL_SILENT_CHECKS && ++m->el_silent_checks < EL_SILENT_CHECKS)
+    if (m->el_silent_checks < EL_SILENT_CHECKS)
+        m->el_silent_checks++;
+    if (m->el_silent_checks < EL_SILENT_CHECKS)
         m->full_wanted = true;
     return m->el_silent_checks == EL_SILENT_CHECKS;
 }
 
+static bool el_missed_round(const struct monitor *m, const struct round_facts *f)
+{
+    return m->el_seen && !f->el_answered;
+}
+
+/* Adds the round's heads as a sample for check_lost_blocks, and returns true if a loss of blocks is confirmed. */
 static bool el_has_lost_blocks(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
 {
     m->el_head.is_exact = client_has(m->page.last.client.kind, QUIRK_ACCEPTS_ANY_BLOCK);
-    /* op-node responded without a status, as in a ping round, so use its last known head. */
-    if (f->node_answered && !f->check.sync.ok)
+    if (f->check.sync.ok) {
+        /* A status without a head is skipped: op-node is resetting, perhaps because of the lost blocks. */
+        if (!node_status_is_blank(&f->status))
+            (void)check_lost_blocks(&m->el_head, f->status.unsafe_head.number, f->el_number, now_ns);
+    } else if (f->node_answered) {
+        /* op-node responded without a status, as in a ping round, so use its last known head. */
         (void)check_lost_blocks(&m->el_head, m->page.last.unsafe_head.number, f->el_number, now_ns);
-    /* A status without a head is skipped: op-node is resetting, perhaps because of the lost blocks. */
-    else if (!f->check.sync.ok || !node_status_is_blank(&f->status))
-        (void)check_lost_blocks(&m->el_head, f->check.sync.ok ? f->status.unsafe_head.number : 0, f->el_number, now_ns);
-    m->facts.may_have_lost_blocks |= m->el_head.lost_count > 0 || (m->el_seen && !f->el_answered);
+    } else {
+        (void)check_lost_blocks(&m->el_head, 0, f->el_number, now_ns);
+    }
+    if (m->el_head.lost_count > 0 || el_missed_round(m, f))
+        m->facts.may_have_lost_blocks = true;
     return check_is_loss_confirmed(&m->el_head);
 }
 
@@ -81,7 +96,9 @@ static void apply_identity(struct monitor *m, const struct round_facts *f, uint6
 {
     if (f->identity_answers < ROUND_IDENTITY_CALLS || !f->check.sync.ok)
         return;
-    if (m->config->node_kind == CLIENT_AUTO && (!f->is_kind_uncertain || m->page.last.client.kind == CLIENT_AUTO))
+    /* An uncertain detection must not replace an earlier one. */
+    const bool may_replace_kind = !f->is_kind_uncertain || m->page.last.client.kind == CLIENT_AUTO;
+    if (m->config->node_kind == CLIENT_AUTO && may_replace_kind)
         m->page.last.client.kind = client_kind_detect(f->user_agent, f->version);
     m->page.last.is_identified = 1;
     m->page.last.facts.chain = f->chain;
@@ -96,7 +113,8 @@ static void apply_identity(struct monitor *m, const struct round_facts *f, uint6
 
 static void apply_full_round(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
 {
-    bool was_suspect = m->el_head.lost_count > 0, el_lacks = el_has_lost_blocks(m, f, now_ns);
+    const bool was_suspect = m->el_head.lost_count > 0;
+    const bool el_lacks = el_has_lost_blocks(m, f, now_ns);
     struct msg_health *h = &m->page.last;
     struct check_facts facts = f->check;
     struct check_result v;
@@ -112,7 +130,8 @@ static void apply_full_round(struct monitor *m, const struct round_facts *f, uin
         facts.safe_timestamp = h->safe_timestamp;
     }
     /* A second sample confirms or refutes a newly suspected loss of blocks. */
-    m->full_wanted |= m->el_head.lost_count == 1 && !was_suspect;
+    if (m->el_head.lost_count == 1 && !was_suspect)
+        m->full_wanted = true;
     facts.head_unchanged_s = (now_ns - m->head_moved_ns) / (1000 * MS_NS);
     check_evaluate(m->config, &facts, &m->tolerance, &v);
     /* Like the Go op-conductor, log every successful check, because alerts use this line as a heartbeat. The supervisor
@@ -126,14 +145,16 @@ static void apply_full_round(struct monitor *m, const struct round_facts *f, uin
     h->node_reachable = f->check.sync.ok;
     /* op-node is not gone if it has answered a command since the round began. */
     h->node_gone = f->node_gone == ROUND_NODE_CALLS && !m->has_answered;
-    m->full_wanted |= m->has_answered && !f->check.sync.ok;
+    if (m->has_answered && !f->check.sync.ok)
+        m->full_wanted = true;
     h->conductor_enabled = f->enabled;
     h->el_syncing = f->el_syncing;
     h->el_times_out = f->el_timeouts > 0;
     if (f->el_head.number != 0)
         h->el_head = f->el_head;
     h->peer_count = f->check.peer_count;
-    h->client.gas_limit = f->gas_limit != 0 ? f->gas_limit : h->client.gas_limit;
+    if (f->gas_limit != 0)
+        h->client.gas_limit = f->gas_limit;
     client_watch_note_el(&m->client, f->el_number, el_lacks, now_ns, &h->client);
     /* op-node has received its first block, but has not finished execution-layer sync, so it cannot sequence yet. */
     if (client_has(h->client.kind, QUIRK_SYNCS_FIRST) && f->check.sync.ok && node_status_lacks_safe_head(&f->status))
@@ -158,7 +179,8 @@ static void track_responsiveness(struct monitor *m, enum round_kind kind, const 
 {
     const bool asks_boost = m->config->boost_enabled || m->config->boost_next_enabled;
     const uint64_t longest_ms = max_u64(m->round_timeout_ms, asks_boost ? m->config->boost_timeout_ms : 0);
-    const struct unanswered_check check = {m->round_begun_ns, longest_ms,
+    const struct unanswered_check check = {.begun_ns = m->round_begun_ns,
+                                           .timeout_ms = longest_ms,
                                            .is_evidence = f->node_gone + f->node_timeouts == ROUND_NODE_CALLS};
     if (f->node_answered)
         client_watch_note_answer(&m->client, now_ns, &m->page.last.client);
@@ -216,10 +238,10 @@ void monitor_on_round(void *ctx, enum round_kind kind, const struct round_facts 
     m->round = NULL;
     m->next_light_ns = now_ns + MONITOR_LIGHT_MS * MS_NS;
     m->next_probe_ns = now_ns + (fast ? MONITOR_PROBE_FAST_MS : MONITOR_PROBE_SLOW_MS) * MS_NS;
-    if (f->check.sync.ok ||
-        /* A failed call counts as slow only if the client is known to be slow and has answered another call. Otherwise
-         * the client may be hanging. */
-        (client_has(h->client.kind, QUIRK_SLOW_STATUS) && f->active != NODE_DONT_KNOW))
+    /* A failed status call counts as a slow one only if the client is known to be slow and has answered another call.
+     * Otherwise the client may be hanging. */
+    const bool is_slow_but_alive = client_has(h->client.kind, QUIRK_SLOW_STATUS) && f->active != NODE_DONT_KNOW;
+    if (f->check.sync.ok || is_slow_but_alive)
         m->client.status_ms = f->status_ms;
     h->client.status_ms = client_watch_is_slow(&m->client, &h->client) ? m->client.status_ms : 0;
     m->el_latest = f->el_head;
@@ -254,13 +276,23 @@ void monitor_on_round(void *ctx, enum round_kind kind, const struct round_facts 
     }
 }
 
+static bool may_show_reorg(const struct monitor *m, const struct node_status *s)
+{
+    if (node_status_is_blank(s))
+        return false;
+    const bool has_rewound = s->unsafe_head.number < m->facts.head.number;
+    const bool has_new_l1_head = s->l1_head.number != 0 && !block_id_equal(&s->l1_head, &m->page.last.l1_head);
+    return has_rewound || has_new_l1_head;
+}
+
 void monitor_on_liveness_round(void *ctx, enum round_kind kind, const struct round_facts *f)
 {
     struct monitor *m = ctx;
     struct msg_health *h = &m->page.last;
     const uint64_t now_ns = clock_mono_ns();
-    bool is_el_faulty = el_has_lost_blocks(m, f, now_ns) || (m->el_seen && !f->el_answered);
-    bool has_stopped_answering = !(kind == ROUND_PING ? f->node_answered : f->check.sync.ok) && h->node_reachable != 0;
+    const bool is_el_faulty = el_has_lost_blocks(m, f, now_ns) || el_missed_round(m, f);
+    const bool has_answered = kind == ROUND_PING ? f->node_answered : f->check.sync.ok;
+    const bool has_stopped_answering = !has_answered && h->node_reachable != 0;
     m->liveness_round = NULL;
     if (f->node_answered)
         client_watch_note_answer(&m->client, now_ns, &h->client);
@@ -268,12 +300,13 @@ void monitor_on_liveness_round(void *ctx, enum round_kind kind, const struct rou
         m->client.status_ms = f->status_ms;
     /* If the sequencer has rewound or has a new L1 head, consensus may need that evidence of a reorg. A light check
      * publishes it. */
-    m->light_wanted |= f->check.sync.ok && !node_status_is_blank(&f->status) &&
-                       (f->status.unsafe_head.number < m->facts.head.number ||
-                        (f->status.l1_head.number != 0 && !block_id_equal(&f->status.l1_head, &h->l1_head)));
+    if (f->check.sync.ok && may_show_reorg(m, &f->status))
+        m->light_wanted = true;
     if (m->el_head.lost_count == 1)
         m->next_liveness_ns = 0; /* Confirm the suspected loss of blocks with another round at once. */
-    m->full_wanted |= has_stopped_answering || (is_el_faulty && !m->was_el_faulty);
+    const bool is_new_el_fault = is_el_faulty && !m->was_el_faulty;
+    if (has_stopped_answering || is_new_el_fault)
+        m->full_wanted = true;
     m->was_el_faulty = is_el_faulty;
     if (!has_stopped_answering)
         return;

@@ -89,13 +89,14 @@ static void read_el_peers(struct round_facts *f, const struct rpc_answer *a)
 
 static void read_el_contact(struct round_facts *f, const struct rpc_answer *a)
 {
-    bool is_late = a->rc == NODE_TIMEOUT;
-    if (!a->is_silent && !is_late) {
+    bool is_timeout = a->rc == NODE_TIMEOUT;
+    if (!a->is_silent && !is_timeout) {
         f->el_answered = true;
         return;
     }
     f->el_unanswered++;
-    f->el_timeouts += is_late;
+    if (is_timeout)
+        f->el_timeouts++;
     snprintf(f->check.el_text, sizeof f->check.el_text, "%s", a->text);
 }
 
@@ -135,8 +136,10 @@ static void copy_text(const cJSON *item, char *ret, size_t size)
 
 static void read_identity(struct round_facts *f, enum round_call which, const struct rpc_answer *a)
 {
-    f->identity_answers += a->rc == NODE_OK || a->rc == NODE_REFUSED;
-    f->is_kind_uncertain |= which != CALL_CHAIN && rpc_read_error(a) == CLIENT_ERROR_GENERIC;
+    if (a->rc == NODE_OK || a->rc == NODE_REFUSED)
+        f->identity_answers++;
+    if (which != CALL_CHAIN && rpc_read_error(a) == CLIENT_ERROR_GENERIC)
+        f->is_kind_uncertain = true;
     if (a->rc != NODE_OK)
         return;
     if (which == CALL_CHAIN) {
@@ -154,10 +157,13 @@ static void read_identity(struct round_facts *f, enum round_call which, const st
 static void read_node_contact(struct round_facts *f, enum round_call which, const struct rpc_answer *a)
 {
     const bool is_regular = which == CALL_SYNC || which == CALL_ACTIVE || which == CALL_ENABLED || which == CALL_PEERS;
-    if (is_regular || which == CALL_CHAIN || which == CALL_SELF || which == CALL_VERSION)
-        f->node_answered |= a->http_status != 0;
-    f->node_gone += is_regular && a->is_gone;
-    f->node_timeouts += is_regular && a->rc == NODE_TIMEOUT;
+    const bool is_identity = which == CALL_CHAIN || which == CALL_SELF || which == CALL_VERSION;
+    if ((is_regular || is_identity) && a->http_status != 0)
+        f->node_answered = true;
+    if (is_regular && a->is_gone)
+        f->node_gone++;
+    if (is_regular && a->rc == NODE_TIMEOUT)
+        f->node_timeouts++;
 }
 
 static void on_answer(void *ctx, const struct rpc_answer *a)

@@ -2,12 +2,14 @@
 
 void node_facts_note_status(struct node_facts *f, const struct node_status *s, struct msg_health *h)
 {
-    bool skips = s->l1_head.number > f->l1_heads.end;
-    bool breaks = l1_heads_note(&f->l1_heads, &s->l1_head, s->l1_parent_hash);
-    h->l1_reorg_count += breaks;
-    h->l1_discontinuity_count += skips || breaks;
-    if (breaks)
+    const bool has_skipped = s->l1_head.number > f->l1_heads.end;
+    const bool is_reorg = l1_heads_note(&f->l1_heads, &s->l1_head, s->l1_parent_hash);
+    if (is_reorg) {
+        h->l1_reorg_count++;
         h->facts.l1_reorg_number = s->l1_head.number;
+    }
+    if (has_skipped || is_reorg)
+        h->l1_discontinuity_count++;
     h->facts.node_l1 = l1_heads_view(&f->l1_heads, &f->query);
     if (node_status_is_blank(s))
         return;
@@ -18,8 +20,8 @@ void node_facts_note_status(struct node_facts *f, const struct node_status *s, s
     }
     if (s->unsafe_head.number > f->head.number)
         f->may_have_lost_blocks = false;
+    /* A new head may be on another branch, so the known ancestor no longer applies. */
     if (!block_id_equal(&s->unsafe_head, &f->head))
-        /* The new head may be on another branch, so the known ancestor no longer applies. */
         h->facts.ancestor = (struct block_id){0};
     f->head = s->unsafe_head;
     h->facts.finalized = s->finalized_head;

@@ -74,9 +74,11 @@ static struct rpc_call *make_call(struct commands *c, uint64_t left_ms)
     case STAGE_POST:
         return call_post(c, left_ms);
     case STAGE_NEW_PAYLOAD:
+        return engine_new_payload(c->outbound, c->config, payloads_get(c->job.records, c->next_post), left_ms,
+                                  command_on_answer, c);
     case STAGE_FORKCHOICE:
-        return (c->stage == STAGE_NEW_PAYLOAD ? engine_new_payload : engine_update_forkchoice)(
-            c->outbound, c->config, payloads_get(c->job.records, c->next_post), left_ms, command_on_answer, c);
+        return engine_update_forkchoice(c->outbound, c->config, payloads_get(c->job.records, c->next_post), left_ms,
+                                        command_on_answer, c);
     case STAGE_RESET:
         return call_node(c, "admin_resetDerivationPipeline", "[]", left_ms);
     case STAGE_START:

@@ -95,6 +95,16 @@ static void refuse_job(struct commands *c, const struct job *job, enum node_rc r
     report_result(c, job, &r, now_ns);
 }
 
+static void note_unanswered_stop(struct commands *c, uint64_t now_ns)
+{
+    const bool has_waited = now_ns >= c->asked_ns + SECOND_STOP_TIMEOUT_MS * MS_NS;
+    const bool is_known_to_wedge = client_has(c->job.cmd.client_kind, QUIRK_REPEATS_REFUSED | QUIRK_RETRIES_FOREVER);
+    if (c->stop_state == STOP_UNANSWERED && has_waited && is_known_to_wedge)
+        c->stop_state = STOP_WEDGED;
+    else if (c->stop_state == STOP_ANSWERED && !command_has_quirk(c, QUIRK_DROPS_REFUSED))
+        c->stop_state = STOP_UNANSWERED;
+}
+
 void command_finish(struct commands *c, enum node_rc rc, enum node_tristate active, const char *text, uint64_t now_ns)
 {
     struct msg_node_result r = {.rc = rc, .sequencer_active = active, .posted_count = c->posted_count, .head = c->head};
@@ -105,20 +115,15 @@ void command_finish(struct commands *c, enum node_rc rc, enum node_tristate acti
         r.large = c->large;
         r.large_bytes = c->large_bytes;
     }
-    if (rc == NODE_TIMEOUT && c->is_head_stuck && c->stage < STAGE_START &&
-        client_has(job.cmd.client_kind, QUIRK_RETRIES_FOREVER))
+    const bool has_replay_stalled = rc == NODE_TIMEOUT && c->is_head_stuck && c->stage < STAGE_START;
+    if (has_replay_stalled && command_has_quirk(c, QUIRK_RETRIES_FOREVER))
         r.rc = NODE_STUCK;
     if (r.rc == NODE_STUCK)
         r.large = c->head;
     /* NODE_UNREACHABLE also counts as unanswered, because some servers close the connection of a call that takes too
      * long. */
-    bool is_unanswered = c->stage == STAGE_STOP && (rc == NODE_TIMEOUT || rc == NODE_UNREACHABLE);
-    bool has_waited = now_ns >= c->asked_ns + SECOND_STOP_TIMEOUT_MS * MS_NS;
-    if (is_unanswered && has_waited && c->stop_state == STOP_UNANSWERED &&
-        client_has(job.cmd.client_kind, QUIRK_REPEATS_REFUSED | QUIRK_RETRIES_FOREVER))
-        c->stop_state = STOP_WEDGED;
-    if (is_unanswered && !client_has(job.cmd.client_kind, QUIRK_DROPS_REFUSED) && c->stop_state == STOP_ANSWERED)
-        c->stop_state = STOP_UNANSWERED;
+    if (c->stage == STAGE_STOP && (rc == NODE_TIMEOUT || rc == NODE_UNREACHABLE))
+        note_unanswered_stop(c, now_ns);
     snprintf(r.text, sizeof r.text, "%s", text);
     rpc_cancel(c->call);
     c->call = NULL;
@@ -139,7 +144,8 @@ static size_t waiting_count(const struct commands *c, bool stops_only)
 {
     size_t count = 0;
     for (size_t i = 0; i < c->queued; i++)
-        count += !stops_only || c->queue[i].cmd.verb == NODE_CMD_STOP;
+        if (!stops_only || c->queue[i].cmd.verb == NODE_CMD_STOP)
+            count++;
     return count;
 }
 

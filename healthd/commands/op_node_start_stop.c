@@ -75,12 +75,16 @@ void command_on_start(struct commands *c, const struct rpc_answer *a, uint64_t n
     }
 }
 
+/* Continues a RESTART after a stop. Starting on op-node's own head is safe only if the client drops rejected blocks.
+ * Only such clients reject a stop while they are stopped (was_idle), so a second stop tests an unknown client. */
 static void continue_restart(struct commands *c, bool was_idle, uint64_t now_ns)
 {
-    bool has_stopped = c->has_stopped, is_restart_safe = was_idle || command_has_quirk(c, QUIRK_DROPS_REFUSED);
+    const bool is_first_stop = !c->has_stopped;
     c->has_stopped = true;
-    if (is_restart_safe || !has_stopped)
-        command_call_now(c, is_restart_safe ? STAGE_READ_STATUS : STAGE_STOP, now_ns);
+    if (was_idle || command_has_quirk(c, QUIRK_DROPS_REFUSED))
+        command_call_now(c, STAGE_READ_STATUS, now_ns);
+    else if (is_first_stop)
+        command_call_now(c, STAGE_STOP, now_ns);
     else
         command_finish(c, NODE_REFUSED, NODE_NO, "this client may only sequence on the consensus head", now_ns);
 }
@@ -111,15 +115,18 @@ void command_on_stop(struct commands *c, const struct rpc_answer *a, uint64_t no
 void command_on_active(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
 {
     char text[TEXT_SIZE];
-    bool was_start = c->refused_stage == STAGE_START;
-    bool is_known = a->rc == NODE_OK && cJSON_IsBool(a->result), is_active = cJSON_IsTrue(a->result);
-    enum node_tristate active = !is_known ? NODE_DONT_KNOW : is_active ? NODE_YES : NODE_NO;
+    const bool was_start = c->refused_stage == STAGE_START;
+    const enum node_tristate wanted = was_start ? NODE_YES : NODE_NO;
+    enum node_tristate active = NODE_DONT_KNOW;
+    if (a->rc == NODE_OK && cJSON_IsBool(a->result))
+        active = cJSON_IsTrue(a->result) ? NODE_YES : NODE_NO;
     memcpy(text, c->text, sizeof text);
-    if (is_known && is_active == was_start)
+    if (active == wanted) {
         command_finish(c, NODE_ALREADY, active, text, now_ns);
-    /* The start may just have been slightly too early. */
-    else if (was_start && c->refused_error == CLIENT_ERROR_GENERIC)
+    } else if (was_start && c->refused_error == CLIENT_ERROR_GENERIC) {
+        /* The client gave no reason for rejecting the start, which may just have come slightly too early. */
         retry_start(c, text, now_ns);
-    else
+    } else {
         command_finish(c, NODE_REFUSED, active, text, now_ns);
+    }
 }

@@ -4,6 +4,7 @@
 
 #include "healthd/commands/engine_api.h"
 #include "shared/base/clock.h"
+#include "shared/base/min_max.h"
 #include "shared/payload/json.h"
 
 #include <stdio.h>
@@ -41,7 +42,9 @@ void command_call_later(struct commands *c, enum stage stage, uint64_t at_ns)
 static void read_later(struct commands *c, uint64_t now_ns)
 {
     uint64_t quiet_ns = now_ns - c->progress_ns;
-    uint64_t wait_ns = quiet_ns < POLL_FIRST_NS ? POLL_FIRST_NS : quiet_ns > POLL_LAST_NS ? POLL_LAST_NS : quiet_ns;
+    uint64_t wait_ns = POLL_FIRST_NS;
+    if (quiet_ns > POLL_FIRST_NS)
+        wait_ns = min_u64(quiet_ns, POLL_LAST_NS);
     command_call_later(c, STAGE_READ_STATUS, now_ns + wait_ns);
 }
 
@@ -122,8 +125,8 @@ static void on_at_head(struct commands *c, uint64_t now_ns)
 static void act_if_head_unchanged(struct commands *c, const struct node_status *status, uint64_t now_ns)
 {
     bool is_reset = c->job.cmd.verb == NODE_CMD_RESET;
-    if (node_status_is_blank(status) ||
-        !block_id_equal(is_reset ? &status->unsafe_origin : &status->unsafe_head, &c->job.cmd.head))
+    const struct block_id *current = is_reset ? &status->unsafe_origin : &status->unsafe_head;
+    if (node_status_is_blank(status) || !block_id_equal(current, &c->job.cmd.head))
         command_finish(c, NODE_REWOUND, NODE_DONT_KNOW, "op-node's unsafe head changed during the command", now_ns);
     else
         command_call_now(c, is_reset ? STAGE_RESET : STAGE_START, now_ns);
@@ -179,6 +182,20 @@ static void decide(struct commands *c, uint64_t now_ns)
     post_next(c, now_ns);
 }
 
+static void track_progress(struct commands *c, const struct block_id *unsafe_head, uint64_t now_ns)
+{
+    const bool has_posted = c->posted_count > 0;
+    if (unsafe_head->number != c->replay.own.number)
+        c->progress_ns = now_ns;
+    if (has_posted && hash_is_known(c->shown_head.hash) && !block_id_equal(unsafe_head, &c->shown_head))
+        c->has_moved = true;
+    c->shown_head = *unsafe_head;
+    c->is_head_stuck = has_posted && !c->has_moved && c->asked_ns >= c->first_post_ns + STUCK_NS;
+    /* If the command allowed a rewind, op-node has now performed it. Allow no second one. */
+    if (c->has_moved)
+        c->job.cmd.may_rewind = 0;
+}
+
 static void on_status(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
 {
     struct node_status status;
@@ -194,24 +211,18 @@ static void on_status(struct commands *c, const struct rpc_answer *a, uint64_t n
     }
     c->events.status(c->events.ctx, &status);
     c->failures = 0;
-    if (status.unsafe_head.number != c->replay.own.number)
-        c->progress_ns = now_ns;
-    c->has_moved |= c->posted_count > 0 && hash_is_known(c->shown_head.hash) &&
-                    !block_id_equal(&status.unsafe_head, &c->shown_head);
-    c->shown_head = status.unsafe_head;
-    c->is_head_stuck = c->posted_count > 0 && !c->has_moved && c->asked_ns >= c->first_post_ns + STUCK_NS;
-    if (c->has_moved) /* The permitted rewind has happened, so allow no second one. */
-        c->job.cmd.may_rewind = 0;
-    bool is_known = !node_status_is_blank(&status);
-    bool has_rewound = c->has_read && (!is_known || status.unsafe_head.number < c->head.number);
+    track_progress(c, &status.unsafe_head, now_ns);
+    const bool has_head = !node_status_is_blank(&status);
+    bool has_rewound = c->has_read && (!has_head || status.unsafe_head.number < c->head.number);
     c->head = c->replay.own = status.unsafe_head;
     c->replay.el = (struct el_blocks){0};
     c->skips_status = false;
     c->lacks_safe_head = node_status_lacks_safe_head(&status);
-    c->has_read = is_known && !command_has_quirk(c, QUIRK_ACCEPTS_ANY_BLOCK);
+    c->has_read = has_head && !command_has_quirk(c, QUIRK_ACCEPTS_ANY_BLOCK);
+    const bool is_replay_outdated = c->job.records != NULL && c->rewind_count > c->job.cmd.rewind_count;
     if (c->job.cmd.verb == NODE_CMD_RESET || c->job.cmd.verb == NODE_CMD_RESTART)
         act_if_head_unchanged(c, &status, now_ns);
-    else if (has_rewound || (c->job.records != NULL && c->rewind_count > c->job.cmd.rewind_count))
+    else if (has_rewound || is_replay_outdated)
         /* The rewind may follow an L1 reorg that orphaned these blocks, so do not post them again. */
         command_finish(c, NODE_REWOUND, NODE_DONT_KNOW, "op-node rewound its unsafe head", now_ns);
     else
@@ -221,21 +232,22 @@ static void on_status(struct commands *c, const struct rpc_answer *a, uint64_t n
 static void on_el_block(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
 {
     struct el_blocks *el = &c->replay.el;
-    bool is_latest = c->query_number == REPLAY_LATEST_BLOCK;
-    bool is_read = rpc_read_block(a, is_latest ? &el->latest : &el->lower);
+    const bool is_latest = c->query_number == REPLAY_LATEST_BLOCK;
+    const bool is_read = rpc_read_block(a, is_latest ? &el->latest : &el->lower);
     el->is_asked = true;
-    if (c->skips_status && is_latest && is_read && c->job.cmd.may_rewind == 0 &&
-        el->latest.number < c->job.cmd.head.number) {
-        /* Whatever op-node's own head is, its execution client needs the blocks above this one. */
-        c->replay.own = el->latest;
-    } else if (c->skips_status && is_latest &&
-               /* reported_head may be out of date, so read op-node's status after all. */
-               el->latest.number >= c->replay.own.number) {
-        command_call_now(c, STAGE_READ_STATUS, now_ns);
-        return;
+    if (c->skips_status && is_latest) {
+        if (is_read && c->job.cmd.may_rewind == 0 && el->latest.number < c->job.cmd.head.number) {
+            /* The execution client is below the consensus head. Replay from its head, whatever op-node's head is. */
+            c->replay.own = el->latest;
+        } else if (el->latest.number >= c->replay.own.number) {
+            /* op-node's last reported head may be out of date, so read its status after all. */
+            command_call_now(c, STAGE_READ_STATUS, now_ns);
+            return;
+        }
     }
-    if ((is_read && (is_latest || el->lower.number == c->query_number)) ||
-        (is_latest && !command_has_quirk(c, QUIRK_ACCEPTS_ANY_BLOCK))) {
+    const bool has_requested_block = is_read && (is_latest || el->lower.number == c->query_number);
+    const bool is_block_optional = is_latest && !command_has_quirk(c, QUIRK_ACCEPTS_ANY_BLOCK);
+    if (has_requested_block || is_block_optional) {
         decide(c, now_ns);
         return;
     }

@@ -101,12 +101,19 @@ static bool el_lacks_blocks(const struct replay_input *c)
     return latest->number + 1 < c->own.number;
 }
 
+/* Any head qualifies while the cluster has no consensus head. */
+static bool is_at_consensus_head(const struct replay_input *c, const struct block_id *own)
+{
+    return !c->cmd->head_valid || block_id_equal(own, &c->cmd->head);
+}
+
 static bool must_query_el(const struct replay_input *c)
 {
     bool starts = c->cmd->verb == NODE_CMD_TAKEOVER || c->cmd->verb == NODE_CMD_START;
     if (c->cmd->needs_blocks != 0 || c->too_large != 0 || has_quirk(c, QUIRK_ACCEPTS_ANY_BLOCK))
         return true;
-    return starts && hash_is_known(c->own.hash) && (!c->cmd->head_valid || block_id_equal(&c->own, &c->cmd->head));
+    /* Before the sequencer starts, check that the execution client really has op-node's head. */
+    return starts && hash_is_known(c->own.hash) && is_at_consensus_head(c, &c->own);
 }
 
 /* Handles an op-node that has no head until it receives a block that its execution client can execute. Leaves the step
@@ -124,42 +131,56 @@ static void plan_first_head(const struct replay_input *c, struct replay_step *s)
              latest->number);
 }
 
+/* Returns the execution client's highest block that may still be an ancestor of the consensus head. */
+static const struct block_id *ancestor_candidate(const struct replay_input *c, const struct block_id *own)
+{
+    if (hash_is_known(c->el.lower.hash))
+        return &c->el.lower;
+    return el_lacks_blocks(c) ? &c->el.latest : own;
+}
+
+/* Returns true if block `at` is on another branch, and the command has a payload that could replace it. */
+static bool must_search_lower(const struct replay_input *c, const struct block_id *at)
+{
+    size_t index;
+    return !is_parent(c, at) && find(c, at->number, &index) != NULL && at->number > 0;
+}
+
 /* Handles a client with QUIRK_ACCEPTS_ANY_BLOCK. A replay can rewind such a client or move it to another branch, but
  * posting an old block causes a reorg. The replay therefore starts exactly where the execution client diverges from the
  * chain. It abandons blocks only if the supervisor allows a rewind, or if the execution client has a gap. */
 static void plan_for_any_block_client(const struct replay_input *c, const struct block_id *own, struct replay_step *s)
 {
     const struct block_id *head = &c->cmd->head;
-    const struct block_id *at = hash_is_known(c->el.lower.hash) ? &c->el.lower
-                                : el_lacks_blocks(c)            ? &c->el.latest
-                                                                : own;
+    const struct block_id *at = ancestor_candidate(c, own);
     bool has_gap = el_lacks_blocks(c) || (c->cmd->needs_blocks != 0 && own->number < head->number);
     /* Gossip has carried the client past this command's consensus head. That is no reason to rewind, because the next
      * command will have a newer head. */
     bool is_gossip_ahead = own->number > head->number && (at->number > head->number || block_id_equal(at, head));
-    size_t index;
+    const bool must_keep_blocks = c->cmd->may_rewind == 0 && (!has_gap || is_gossip_ahead);
     if (c->cmd->verb == NODE_CMD_ADOPT && own->number <= head->number)
         fail(s, NODE_MISMATCH, "op-node sequences, but not on the consensus head %" PRIu64, head->number);
-    else if (c->cmd->verb == NODE_CMD_ADOPT || (c->cmd->may_rewind == 0 && (!has_gap || is_gossip_ahead)))
+    else if (c->cmd->verb == NODE_CMD_ADOPT || must_keep_blocks)
         replay_forwards(c, REPLAY_POST, own, s);
     else if (at->number > head->number)
         *s = (struct replay_step){.action = REPLAY_QUERY_EL, .number = head->number};
     else if (block_id_equal(at, head))
         send_from(c, REPLAY_POST, head->number, s);
-    else if (!is_parent(c, at) && find(c, at->number, &index) != NULL && at->number > 0)
+    else if (must_search_lower(c, at))
         *s = (struct replay_step){.action = REPLAY_QUERY_EL, .number = at->number - 1};
     else
         replay_forwards(c, REPLAY_POST, at, s);
 }
 
+/* Handles a replay whose next block is too large for op-node's RPC. */
 static void plan_large_block(const struct replay_input *c, struct replay_step *s)
 {
     const struct block_id *latest = &c->el.latest;
-    bool is_there = c->has_imported || block_id_equal(latest, &c->cmd->head);
-    if (!is_there && !c->has_engine)
+    bool is_in_el = c->has_imported || block_id_equal(latest, &c->cmd->head);
+    if (!is_in_el && !c->has_engine)
         fail(s, NODE_TOO_LARGE, "block %" PRIu64 " is too large for op-node's RPC, and there is no --engine.rpc",
              c->too_large);
-    else if (!is_there)
+    else if (!is_in_el)
         send_from(c, REPLAY_IMPORT, is_parent(c, latest) ? max_u64(latest->number + 1, c->too_large) : c->too_large, s);
     else
         fail(s, NODE_BLOCK_UNSEEN,
@@ -167,6 +188,7 @@ static void plan_large_block(const struct replay_input *c, struct replay_step *s
              c->too_large);
 }
 
+/* Handles an execution client that has lost blocks below op-node's head. */
 static void plan_el_import(const struct replay_input *c, struct replay_step *s)
 {
     if (!c->has_engine || !c->cmd->head_valid)
@@ -184,7 +206,7 @@ void replay_decide(const struct replay_input *c, struct replay_step *s)
         *s = (struct replay_step){.action = REPLAY_QUERY_EL, .number = REPLAY_LATEST_BLOCK};
     else if (!hash_is_known(own.hash))
         plan_first_head(c, s);
-    else if (!el_lacks_blocks(c) && (!c->cmd->head_valid || block_id_equal(&own, &c->cmd->head)))
+    else if (!el_lacks_blocks(c) && is_at_consensus_head(c, &own))
         s->action = REPLAY_AT_HEAD;
     else if (has_quirk(c, QUIRK_ACCEPTS_ANY_BLOCK) && c->cmd->head_valid)
         plan_for_any_block_client(c, &own, s);
@@ -194,9 +216,9 @@ void replay_decide(const struct replay_input *c, struct replay_step *s)
         replay_forwards(c, REPLAY_POST, &own, s);
     if (s->action == REPLAY_POST && payloads_get(c->records, s->first_needed)->header.block_number == c->too_large)
         plan_large_block(c, s);
-    /* The missing blocks are no longer retained. The client could derive them from L1, but only after a restart, so
-     * report it as stuck. */
-    if (s->action == REPLAY_FAIL && s->rc == NODE_GAP && c->cmd->needs_blocks != 0 && el_lacks_blocks(c) &&
-        has_quirk(c, QUIRK_RETRIES_FOREVER))
+    /* The execution client may lack blocks that are no longer retained. A client that retries forever derives them from
+     * L1 only after a restart, so report such a client as stuck. */
+    const bool lacks_payloads = s->action == REPLAY_FAIL && s->rc == NODE_GAP;
+    if (lacks_payloads && c->cmd->needs_blocks != 0 && el_lacks_blocks(c) && has_quirk(c, QUIRK_RETRIES_FOREVER))
         s->rc = NODE_STUCK;
 }

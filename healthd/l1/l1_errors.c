@@ -18,8 +18,11 @@ int64_t l1_error_quota_code(const struct rpc_answer *a)
     bool is_quota = a->http_status == TOO_MANY_REQUESTS || a->http_status == PAYMENT_REQUIRED ||
                     a->code == TOO_MANY_REQUESTS || a->code == LIMIT_EXCEEDED;
     for (size_t i = 0; i < sizeof PHRASES / sizeof PHRASES[0] && a->code != 0; i++)
-        is_quota |= strcasestr(a->text, PHRASES[i]) != NULL;
-    return !is_quota ? 0 : a->code != 0 ? a->code : a->http_status;
+        if (strcasestr(a->text, PHRASES[i]) != NULL)
+            is_quota = true;
+    if (!is_quota)
+        return 0;
+    return a->code != 0 ? a->code : a->http_status;
 }
 
 /* A provider's error message may repeat the API key from the URL, so it is never logged. libcurl's message may name the
@@ -32,11 +35,10 @@ void l1_error_log(const struct rpc_answer *a, const char *url, uint64_t backoff_
     char text[256];
     if (a->http_status >= 300)
         snprintf(text, sizeof text, "HTTP status %ld", a->http_status);
+    else if (a->rc == NODE_OK)
+        snprintf(text, sizeof text, "%s", "the result is malformed");
     else
-        snprintf(text, sizeof text, "%s",
-                 a->rc == NODE_OK    ? "the result is malformed"
-                 : is_providers_text ? "a JSON-RPC error"
-                                     : a->text);
+        snprintf(text, sizeof text, "%s", is_providers_text ? "a JSON-RPC error" : a->text);
     if (!url_server_is_address(&server))
         known_secrets_add(&host, server.host, strlen(server.host));
     known_secrets_redact(&host, text, strlen(text));

@@ -49,8 +49,9 @@ const uint8_t *query_origin_hash(const struct msg_question *q, uint64_t number)
     if (number >= q->first_origin)
         return i < q->origin_count && i < ORIGINS_NEWEST_MAX ? q->origins[i] : NULL;
     const size_t count = query_count_up_to(q, number);
-    return count > 0 && count <= count_older(q) && q->older[count - 1].number == number ? q->older[count - 1].hash
-                                                                                        : NULL;
+    if (count == 0 || count > count_older(q))
+        return NULL;
+    return q->older[count - 1].number == number ? q->older[count - 1].hash : NULL;
 }
 
 bool l1_heads_has(const struct l1_heads *h, const struct block_id *block)
@@ -65,13 +66,15 @@ bool l1_heads_note(struct l1_heads *h, const struct block_id *head, const uint8_
         return false;
     bool builds_on = is_same(below, parent_hash);
     if (!builds_on)
-        h->first = head->number - hash_is_known(parent_hash);
+        h->first = hash_is_known(parent_hash) ? head->number - 1 : head->number;
     h->end = head->number + 1;
     if (h->end - h->first > L1_HEADS_MAX)
         h->first = h->end - L1_HEADS_MAX;
     memcpy(h->hashes[(head->number - 1) % L1_HEADS_MAX], parent_hash, HASH_SIZE);
     memcpy(h->hashes[head->number % L1_HEADS_MAX], head->hash, HASH_SIZE);
-    return there != NULL || (below != NULL && !builds_on && hash_is_known(parent_hash));
+    const bool replaces_head = there != NULL;
+    const bool contradicts_parent = below != NULL && !builds_on && hash_is_known(parent_hash);
+    return replaces_head || contradicts_parent;
 }
 
 struct l1_view l1_heads_view(const struct l1_heads *h, const struct msg_question *q)

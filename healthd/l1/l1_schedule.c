@@ -19,9 +19,12 @@ static uint64_t clamp(uint64_t value, uint64_t low, uint64_t high)
 
 void l1_schedule_note_request(struct l1_schedule *s, uint64_t now_ms)
 {
-    if (!s->is_urgent)
-        s->refilled_ms = clamp(s->refilled_ms, now_ms, now_ms + BURST_MS + L1_PERIOD_MAX_MS) +
-                         clamp(s->block_ms / 4 * 3, COST_MIN_MS, COST_MAX_MS);
+    if (s->is_urgent)
+        return;
+    const uint64_t cost_ms = clamp(s->block_ms / 4 * 3, COST_MIN_MS, COST_MAX_MS);
+    /* Unused budget does not accumulate, and the overdraft is limited. */
+    const uint64_t before_ms = clamp(s->refilled_ms, now_ms, now_ms + BURST_MS + L1_PERIOD_MAX_MS);
+    s->refilled_ms = before_ms + cost_ms;
 }
 
 /* The backoff is shorter while a reorg is suspected, because the chain may be stalled until this endpoint responds.
@@ -36,8 +39,10 @@ uint64_t l1_schedule_backoff_ms(const struct l1_schedule *s)
     if (s->failures == 0)
         return 0;
     const uint64_t doubled_ms = b->first_ms << min_u64(s->failures - 1, DOUBLINGS_MAX);
-    return max_u64(min_u64(doubled_ms, s->is_urgent ? b->urgent_max_ms : b->max_ms),
-                   min_u64(s->retry_after_ms, s->is_urgent ? RETRY_AFTER.urgent_max_ms : RETRY_AFTER.max_ms));
+    const uint64_t own_ms = min_u64(doubled_ms, s->is_urgent ? b->urgent_max_ms : b->max_ms);
+    const uint64_t requested_ms =
+        min_u64(s->retry_after_ms, s->is_urgent ? RETRY_AFTER.urgent_max_ms : RETRY_AFTER.max_ms);
+    return max_u64(own_ms, requested_ms);
 }
 
 uint64_t l1_schedule_due_ms(const struct l1_schedule *s, enum l1_trigger trigger)
@@ -54,6 +59,7 @@ uint64_t l1_schedule_due_ms(const struct l1_schedule *s, enum l1_trigger trigger
         return s->begun_ms + L1_PAUSE_MS;
     if (trigger == L1_TRIGGER_PERIOD)
         return clamp(refilled_ms, s->begun_ms + L1_PERIOD_MS, latest_ms);
-    return clamp(refilled_ms - min_u64(refilled_ms, BURST_MS),
-                 s->begun_ms + (trigger == L1_TRIGGER_BLOCK ? L1_PAUSE_MS : L1_AGAIN_MS), latest_ms);
+    const uint64_t affordable_ms = saturating_sub(refilled_ms, BURST_MS);
+    const uint64_t earliest_ms = s->begun_ms + (trigger == L1_TRIGGER_BLOCK ? L1_PAUSE_MS : L1_AGAIN_MS);
+    return clamp(affordable_ms, earliest_ms, latest_ms);
 }

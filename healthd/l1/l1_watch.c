@@ -43,7 +43,7 @@ struct l1_watch {
     uint64_t head_timestamp;
     size_t position; /* The position in `asked` of the origin that is being requested. */
     size_t low, end; /* The range of positions in `asked` that the bisection has yet to decide. */
-    bool is_any_lost;
+    bool is_any_replaced;
 };
 
 static uint64_t read_clock_ms(void)
@@ -83,7 +83,7 @@ static void finish(struct l1_watch *w, enum l1_endpoint state)
     else
         report(w, state, &w->found, w->head_timestamp);
     /* Read the chain ID again in the next check, because the URL may lead to another network by now. */
-    if (s->is_ignored || w->is_any_lost)
+    if (s->is_ignored || w->is_any_replaced)
         w->chain_id = 0;
 }
 
@@ -171,10 +171,10 @@ static void on_origin(void *ctx, const struct rpc_answer *a)
         w->found.confirmed = query_origin_at(&w->asked, w->position - 1);
         w->found.replaced = origin;
         memcpy(w->found.replacement_hash, block.hash, HASH_SIZE);
-        w->is_any_lost = true;
+        w->is_any_replaced = true;
         w->low = w->end;
     } else {
-        w->is_any_lost = true;
+        w->is_any_replaced = true;
         w->end = w->position;
     }
     if (w->low < w->end)
@@ -205,10 +205,10 @@ static void check_origins(struct l1_watch *w)
     }
     /* If the last check found a reorged origin, start there instead of bisecting again. A bisection is slow, and a view
      * counts as evidence only while its head is still current. */
-    const uint64_t lost = w->view.replaced.number;
-    const bool was_lost =
-        hash_is_known(w->view.replacement_hash) && lost <= newest.number && query_origin_hash(&w->asked, lost) != NULL;
-    ask_origin(w, (was_lost ? query_count_up_to(&w->asked, lost) : w->end) - 1);
+    const uint64_t replaced = w->view.replaced.number;
+    const bool was_replaced = hash_is_known(w->view.replacement_hash) && replaced <= newest.number &&
+                              query_origin_hash(&w->asked, replaced) != NULL;
+    ask_origin(w, (was_replaced ? query_count_up_to(&w->asked, replaced) : w->end) - 1);
 }
 
 static void on_parent(void *ctx, const struct rpc_answer *a)
@@ -265,7 +265,7 @@ static void on_chain_id(void *ctx, const struct rpc_answer *a)
 
 static void begin(struct l1_watch *w, uint64_t now_ms)
 {
-    if (w->has_reorg_sign || w->is_any_lost || w->schedule.is_urgent || w->schedule.failures > 0)
+    if (w->has_reorg_sign || w->is_any_replaced || w->schedule.is_urgent || w->schedule.failures > 0)
         w->reconfirm_ms = 0;
     w->schedule.begun_ms = now_ms;
     /* A sign of a reorg can start a check long before the routine one. If that check fails, the old view must expire
@@ -273,7 +273,7 @@ static void begin(struct l1_watch *w, uint64_t now_ms)
     w->expires_ms = min_u64(w->expires_ms, now_ms + L1_PERIOD_MS + L1_WATCH_GRACE_MS);
     w->has_begun = true;
     w->head_timestamp = 0;
-    w->has_reorg_sign = w->is_any_lost = false;
+    w->has_reorg_sign = w->is_any_replaced = false;
     w->asked = w->query;
     w->found = (struct l1_view){0};
     if (w->chain_id != 0)
@@ -300,8 +300,9 @@ void l1_watch_free(struct l1_watch *w)
 
 void l1_watch_set_query(struct l1_watch *w, const struct msg_question *query)
 {
-    w->has_reorg_sign |= query->reorg_fingerprint != w->query.reorg_fingerprint || query->l1_id != w->query.l1_id ||
-                         query->suspects_reorg > w->query.suspects_reorg;
+    const bool is_newly_suspected = query->suspects_reorg > w->query.suspects_reorg;
+    if (is_newly_suspected || query->reorg_fingerprint != w->query.reorg_fingerprint || query->l1_id != w->query.l1_id)
+        w->has_reorg_sign = true;
     w->schedule.is_urgent = query->suspects_reorg != 0;
     w->query = *query;
 }
@@ -316,8 +317,9 @@ static enum l1_trigger find_trigger(const struct l1_watch *w)
         return L1_TRIGGER_BLOCK;
     /* A reorg counts as evidence only if the endpoint also has the newest L1 block. An endpoint that receives each
      * block just after the other sources would be one block behind at every check, so ask it again soon. */
-    return hash_is_known(w->view.replacement_hash) && w->view.head.number + 1 == highest ? L1_TRIGGER_EVIDENCE
-                                                                                         : L1_TRIGGER_PERIOD;
+    if (hash_is_known(w->view.replacement_hash) && w->view.head.number + 1 == highest)
+        return L1_TRIGGER_EVIDENCE;
+    return L1_TRIGGER_PERIOD;
 }
 
 uint64_t l1_watch_tick(struct l1_watch *w, uint64_t now_ns)
@@ -327,6 +329,10 @@ uint64_t l1_watch_tick(struct l1_watch *w, uint64_t now_ns)
         report(w, L1_ENDPOINT_UNREACHABLE, &(struct l1_view){0}, 0);
     if (w->call == NULL && (!w->has_begun || now_ms >= l1_schedule_due_ms(&w->schedule, find_trigger(w))))
         begin(w, now_ms);
-    return min_u64(w->call == NULL ? l1_schedule_due_ms(&w->schedule, find_trigger(w)) * MS_NS : UINT64_MAX,
-                   now_ms < w->expires_ms ? w->expires_ms * MS_NS : UINT64_MAX);
+    uint64_t next_ns = UINT64_MAX;
+    if (w->call == NULL)
+        next_ns = l1_schedule_due_ms(&w->schedule, find_trigger(w)) * MS_NS;
+    if (now_ms < w->expires_ms)
+        next_ns = min_u64(next_ns, w->expires_ms * MS_NS);
+    return next_ns;
 }

@@ -74,8 +74,8 @@ void retained_index_add(struct retained_index *x, struct retained_file *f, const
                                                .digest = digest_of(block),
                                                .at = (uint32_t)(offset / DISK_BLOCK),
                                                .len = (uint32_t)(bytes / DISK_BLOCK)};
-    f->low = block->number < f->low ? block->number : f->low;
-    f->high = block->number > f->high ? block->number : f->high;
+    f->low = min_u64(f->low, block->number);
+    f->high = max_u64(f->high, block->number);
     f->first_index = min_u64(f->first_index, index);
     f->last_index = max_u64(f->last_index, index);
     f->is_policy_current = false;
@@ -110,11 +110,15 @@ const struct retained_item *retained_index_find(const struct retained_index *x, 
         const struct retained_file *f = &x->files[n];
         if (block->number < f->low || block->number > f->high || (best != NULL && f->is_fetched))
             continue;
-        for (size_t i = 0; i < f->count; i++)
-            if (is_at(f, i, block->number, digest) && (best == NULL || *ret_file != f || f->items[i].at > best->at)) {
+        for (size_t i = 0; i < f->count; i++) {
+            if (!is_at(f, i, block->number, digest))
+                continue;
+            const bool is_newer = best == NULL || *ret_file != f || f->items[i].at > best->at;
+            if (is_newer) {
                 best = &f->items[i];
                 *ret_file = f;
             }
+        }
     }
     return best;
 }
@@ -123,6 +127,7 @@ bool retained_index_has(struct retained_index *x, const struct block_id *block)
 {
     const struct retained_file *f = NULL;
     uint64_t digest = digest_of(block);
+    /* Try the last match and its two neighbours first. */
     for (size_t step = 0; step < 3 && x->hint_file < x->count; step++)
         if (is_at(&x->files[x->hint_file], x->hint_item + step - 1, block->number, digest)) {
             x->hint_item = x->hint_item + step - 1;
@@ -172,7 +177,8 @@ uint64_t retained_file_highest_needed(const struct retained_file *f, const struc
          q++)
         if (!f->is_fetched && f->last_index < q->index)
             high = min_u64(high, q->blocks.first - 1);
-    return f->count > 0 && high >= f->low && high >= policy->from ? high : 0;
+    const bool has_needed_block = f->count > 0 && high >= f->low && high >= policy->from;
+    return has_needed_block ? high : 0;
 }
 
 uint64_t retained_index_quarantine_bytes(const struct retained_index *x, const struct retention_policy *policy)
@@ -187,14 +193,15 @@ uint64_t retained_index_quarantine_bytes(const struct retained_index *x, const s
 struct retained_file *retained_index_least_valuable(const struct retained_index *x,
                                                     const struct retention_policy *policy)
 {
-    struct retained_file *cheapest = NULL;
+    struct retained_file *least = NULL;
     for (size_t i = 0; i < x->count; i++) {
         struct retained_file *f = &x->files[i];
-        if (f->log_first == 0 && (cheapest == NULL || retained_file_highest_needed(f, policy) <
-                                                          retained_file_highest_needed(cheapest, policy)))
-            cheapest = f;
+        if (f->log_first != 0)
+            continue;
+        if (least == NULL || retained_file_highest_needed(f, policy) < retained_file_highest_needed(least, policy))
+            least = f;
     }
-    return cheapest;
+    return least;
 }
 
 struct retained_file *retained_index_next_to_delete(const struct retained_index *x,
@@ -207,13 +214,15 @@ struct retained_file *retained_index_next_to_delete(const struct retained_index 
         if (f->log_first == 0 && retained_file_highest_needed(f, policy) == 0 && !is_quarantined(f, policy))
             return f;
     }
-    struct retained_file *f = retained_index_bytes(x) > cap_bytes ? retained_index_least_valuable(x, policy) : NULL;
+    if (retained_index_bytes(x) <= cap_bytes)
+        return NULL;
+    struct retained_file *f = retained_index_least_valuable(x, policy);
     return f != NULL && retained_file_highest_needed(f, policy) < policy->window_from ? f : NULL;
 }
 
 uint64_t retention_compute_cap(uint64_t max_bytes, uint64_t retained_bytes, uint64_t free_bytes, uint64_t segment_bytes)
 {
     uint64_t half = retained_bytes / 2 + free_bytes / 2, reserved = RESERVED_SEGMENTS * segment_bytes / 2;
-    uint64_t share = half > reserved ? half - reserved : 0;
-    return share < max_bytes ? share : max_bytes;
+    const uint64_t share = saturating_sub(half, reserved);
+    return min_u64(share, max_bytes);
 }

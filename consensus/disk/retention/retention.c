@@ -98,7 +98,7 @@ struct retained_file *retention_next_to_delete(const struct retention *r)
 
 void retention_note_loss(struct retention *r, uint64_t number)
 {
-    r->lost_number = number > r->lost_number ? number : r->lost_number;
+    r->lost_number = max_u64(r->lost_number, number);
     r->changes++;
 }
 
@@ -143,7 +143,7 @@ static void note_truncation(void *ctx, uint64_t first, uint64_t offset)
         retained_index_remove_file(&r->index, f);
     } else if (f != NULL) { /* Truncated entries were never applied, so the event loop is not told of a loss. */
         retained_index_forget(&r->index, f, offset, UINT64_MAX);
-        f->unscanned = offset < f->unscanned ? offset : f->unscanned;
+        f->unscanned = min_u64(f->unscanned, offset);
     }
     pthread_mutex_unlock(&r->mutex);
 }

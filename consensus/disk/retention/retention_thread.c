@@ -54,9 +54,10 @@ static int read_item(const struct retention *r, const struct retained_file *f, c
     int rc = retained_record_read(fd, r->salt, (uint64_t)item->at * DISK_BLOCK, (uint64_t)item->len * DISK_BLOCK,
                                   &read->entry);
     fd_close(&fd);
-    if (rc != 0 ||
-        (r->peek(entry_payload(read->entry), entry_len(read->entry), &found) && block_id_equal(&found, &read->block)))
+    if (rc != 0)
         return rc;
+    if (r->peek(entry_payload(read->entry), entry_len(read->entry), &found) && block_id_equal(&found, &read->block))
+        return 0;
     entry_unref(read->entry);
     read->entry = NULL;
     return OC_ECORRUPT;
@@ -74,8 +75,13 @@ bool retention_note_damage(struct retention *r, uint64_t serial, const struct re
         i++;
     if (i == f->count) /* The log was truncated during the read, so the error shows no damage. */
         return false;
-    retained_index_forget(&r->index, f, is_gone ? 0 : offset, is_gone ? UINT64_MAX : offset + 1);
-    retention_note_loss(r, is_gone ? f->high : item->number);
+    if (is_gone) {
+        retained_index_forget(&r->index, f, 0, UINT64_MAX);
+        retention_note_loss(r, f->high);
+    } else {
+        retained_index_forget(&r->index, f, offset, offset + 1);
+        retention_note_loss(r, item->number);
+    }
     r->damaged_total++;
     wake_loop(r);
     return true;
@@ -126,7 +132,10 @@ static int write_record(const struct retention *r, uint64_t offset, struct entry
     int rc = fd < 0 ? fd : retained_record_write(fd, r->salt, offset, e);
     if (fd >= 0)
         fd_close(&fd);
-    return rc == 0 && offset == 0 && fsync(r->dir_fd) != 0 ? -errno : rc;
+    const bool is_new_file = offset == 0;
+    if (rc == 0 && is_new_file && fsync(r->dir_fd) != 0)
+        return -errno;
+    return rc;
 }
 
 static void write_block(struct retention *r)

@@ -49,6 +49,13 @@ static void find_suspects(struct retention *r)
     }
 }
 
+static bool is_more_urgent(const struct retained_file *f, const struct retained_file *other)
+{
+    if (!f->is_suspect)
+        return false;
+    return !other->is_suspect || f->changed_ns > other->changed_ns;
+}
+
 /* Returns the next file to verify: the suspect that changed last, or else the newest file with unverified items.
  * Returns NULL if the pass is complete. */
 static struct retained_file *choose_file(const struct retained_index *x)
@@ -56,21 +63,26 @@ static struct retained_file *choose_file(const struct retained_index *x)
     struct retained_file *next = NULL;
     for (size_t i = x->count; i-- > 0;) {
         struct retained_file *f = &x->files[i];
-        if (f->unverified > 0 &&
-            (next == NULL || (f->is_suspect && (!next->is_suspect || f->changed_ns > next->changed_ns))))
+        if (f->unverified > 0 && (next == NULL || is_more_urgent(f, next)))
             next = f;
     }
     return next;
+}
+
+static void begin_pass(struct retained_index *x)
+{
+    for (size_t i = 0; i < x->count; i++) {
+        x->files[i].unverified = x->files[i].count;
+        x->files[i].is_suspect = false;
+    }
 }
 
 static void begin_round(struct retention *r)
 {
     r->scrubbed_ms = clock_mono_ms();
     r->scrub_spent_bytes -= min_u64(r->scrub_spent_bytes, ROUND_BYTES);
-    for (size_t i = choose_file(&r->index) == NULL ? r->index.count : 0; i-- > 0;) {
-        r->index.files[i].unverified = r->index.files[i].count;
-        r->index.files[i].is_suspect = false;
-    }
+    if (choose_file(&r->index) == NULL)
+        begin_pass(&r->index);
     find_suspects(r);
 }
 
