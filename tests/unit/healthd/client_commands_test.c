@@ -71,11 +71,11 @@ static enum node_rc stop(struct bench *b, uint64_t timeout_ms)
 
 /* ---- starts and stops ---- */
 
-static void test_an_error_that_says_nothing_is_judged_by_the_state(void **state)
+static void test_an_unclear_error_is_resolved_by_the_state(void **state)
 {
     static const struct {
         enum node_verb verb;
-        enum fake_mood asked;
+        enum fake_mode asked;
         enum node_rc rc;
         enum node_tristate active;
     } rows[] = {
@@ -87,11 +87,11 @@ static void test_an_error_that_says_nothing_is_judged_by_the_state(void **state)
         {NODE_CMD_STOP, FAKE_HTTP_500, NODE_REFUSED, NODE_DONT_KNOW},
     };
     struct bench *b = *state;
-    fake_node_set_mood(b->node, FAKE_START, FAKE_ERROR, "other words");
-    fake_node_set_mood(b->node, FAKE_STOP, FAKE_ERROR, "other words");
+    fake_node_set_mode(b->node, FAKE_START, FAKE_ERROR, "other words");
+    fake_node_set_mode(b->node, FAKE_STOP, FAKE_ERROR, "other words");
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         fake_node_set_active(b->node, rows[i].active == NODE_YES);
-        fake_node_set_mood(b->node, FAKE_ACTIVE, rows[i].asked, NULL);
+        fake_node_set_mode(b->node, FAKE_ACTIVE, rows[i].asked, NULL);
         if (command(b, rows[i].verb, 100) != rows[i].rc || last(b)->sequencer_active != rows[i].active)
             fail_msg("row %zu: code %u, active %u", i, last(b)->rc, last(b)->sequencer_active);
         assert_string_equal(last(b)->text, "other words");
@@ -102,19 +102,19 @@ static void test_a_start_that_fails_without_a_reason_is_tried_again(void **state
 {
     struct bench *b = *state;
     b->kind = CLIENT_BASE;
-    fake_node_set_mood(b->node, FAKE_START, FAKE_NO_REASON, NULL);
+    fake_node_set_mode(b->node, FAKE_START, FAKE_NO_REASON, NULL);
     assert_int_equal(command(b, NODE_CMD_TAKEOVER, 100), NODE_REFUSED); /* but not for ever */
     const unsigned before = fake_node_calls(b->node, FAKE_START);
     begin(b, NODE_CMD_TAKEOVER, 100, 20000);
     RUN_UNTIL(b, fake_node_calls(b->node, FAKE_START) > before);
-    fake_node_set_mood(b->node, FAKE_START, FAKE_NORMAL, NULL);
+    fake_node_set_mode(b->node, FAKE_START, FAKE_NORMAL, NULL);
     assert_int_equal(finish(b), NODE_OK);
 }
 
 static void test_the_head_is_checked_for_a_client_that_starts_anywhere(void **state)
 {
     struct bench *b = *state;
-    fake_node_set_mood(b->node, FAKE_START, FAKE_RESULT, "null");
+    fake_node_set_mode(b->node, FAKE_START, FAKE_RESULT, "null");
     b->kind = CLIENT_KONA;
     assert_int_equal(command(b, NODE_CMD_START, 99), NODE_AHEAD);
     b->kind = CLIENT_UNKNOWN;
@@ -126,7 +126,7 @@ static void test_the_head_is_checked_again_before_a_second_try(void **state)
 {
     struct bench *b = *state;
     b->kind = CLIENT_UNKNOWN;
-    fake_node_set_mood(b->node, FAKE_START, FAKE_NO_REASON, NULL);
+    fake_node_set_mode(b->node, FAKE_START, FAKE_NO_REASON, NULL);
     assert_int_equal(command(b, NODE_CMD_TAKEOVER, 100), NODE_REFUSED);
     assert_true(fake_node_calls(b->node, FAKE_START) > 1);
     assert_int_equal(fake_node_calls(b->node, FAKE_SYNC), fake_node_calls(b->node, FAKE_START));
@@ -149,14 +149,14 @@ static void test_no_start_on_a_head_that_the_execution_client_lacks(void **state
     assert_int_equal(fake_node_calls(b->node, FAKE_START), 0);
     use_engine(b);
     assert_int_equal(command(b, NODE_CMD_TAKEOVER, 100), NODE_OK);
-    assert_int_equal(fake_node_calls(el, FAKE_EXECUTE), 3);
+    assert_int_equal(fake_node_calls(el, FAKE_NEW_PAYLOAD), 3);
     assert_int_equal(fake_node_head(el).number, 100);
 }
 
-static void test_only_a_client_that_takes_any_block_waits_for_its_execution_client(void **state)
+static void test_only_a_client_that_accepts_any_block_waits_for_its_execution_client(void **state)
 {
     struct bench *b = *state;
-    fake_node_set_mood(el, FAKE_BLOCK, FAKE_HTTP_500, NULL);
+    fake_node_set_mode(el, FAKE_BLOCK, FAKE_HTTP_500, NULL);
     b->kind = CLIENT_KONA;
     begin(b, NODE_CMD_TAKEOVER, 102, 200);
     assert_int_equal(finish(b), NODE_TIMEOUT);
@@ -186,16 +186,16 @@ static void test_a_gap_is_filled_without_waiting_for_a_status(void **state)
     b->needs_blocks = true;
     commands_note_head(b->commands, &head);
     move(el, 97);
-    fake_node_set_mood(b->node, FAKE_SYNC, FAKE_HANGS, NULL);
+    fake_node_set_mode(b->node, FAKE_SYNC, FAKE_HANGS, NULL);
     begin(b, NODE_CMD_FOLLOW, 100, 20000);
     RUN_UNTIL(b, fake_node_calls(b->node, FAKE_SYNC) > 0);
     assert_int_equal(fake_node_calls(b->node, FAKE_POST), 3);
 }
 
-static void test_a_client_that_sticks_is_named_when_posts_do_not_move_it(void **state)
+static void test_a_retrying_client_is_stuck_when_posts_do_not_move_it(void **state)
 {
     struct bench *b = *state;
-    fake_node_set_mood(b->node, FAKE_POST, FAKE_IGNORES, NULL);
+    fake_node_set_mode(b->node, FAKE_POST, FAKE_IGNORES, NULL);
     for (unsigned sticks = 0; sticks < 2; sticks++) {
         const unsigned before = fake_node_calls(b->node, FAKE_POST);
         b->kind = sticks ? CLIENT_KONA : CLIENT_OP_NODE;
@@ -212,7 +212,7 @@ static void test_a_client_that_sticks_is_named_when_posts_do_not_move_it(void **
 static void leave_a_stop_unanswered(struct bench *b, enum client_kind kind)
 {
     b->kind = kind;
-    fake_node_set_mood(b->node, FAKE_STOP, FAKE_HANGS, NULL);
+    fake_node_set_mode(b->node, FAKE_STOP, FAKE_HANGS, NULL);
     submit(b, 1, NODE_CMD_STOP, NULL, -1, 0, 20000);
     RUN_UNTIL(b, fake_node_calls(b->node, FAKE_STOP) == 1);
     (void)commands_tick(b->commands, clock_mono_ns() + 20000 * MS_NS);
@@ -233,7 +233,7 @@ static void test_two_unanswered_stops_show_it_until_it_exits(void **state)
 }
 
 /* Its sequencer does not say whether it is active either. */
-static void test_a_client_that_sticks_may_answer_no_stop_at_all(void **state)
+static void test_a_retrying_client_may_answer_no_stop_at_all(void **state)
 {
     struct bench *b = *state;
     leave_a_stop_unanswered(b, CLIENT_KONA);
@@ -283,20 +283,20 @@ static void test_without_the_engine_api_the_block_is_named(void **state)
     move(el, 101);
     expect_large(b, NODE_TOO_LARGE);
     assert_non_null(strstr(last(b)->text, "--engine.rpc"));
-    assert_int_equal(fake_node_calls(el, FAKE_EXECUTE), 0);
+    assert_int_equal(fake_node_calls(el, FAKE_NEW_PAYLOAD), 0);
     const unsigned posts = fake_node_calls(b->node, FAKE_POST);
     expect_large(b, NODE_TOO_LARGE);
     assert_int_equal(fake_node_calls(b->node, FAKE_POST), posts); /* megabytes are not sent again in vain */
 }
 
-static void test_the_engine_api_takes_it_and_a_reset_shows_it(void **state)
+static void test_the_engine_api_imports_a_block_and_a_reset_shows_it(void **state)
 {
     struct bench *b = *state;
     use_engine(b);
     move(el, 101);
     move(b->node, 101);
     expect_large(b, NODE_BLOCK_UNSEEN);
-    assert_int_equal(fake_node_calls(el, FAKE_EXECUTE), 3);
+    assert_int_equal(fake_node_calls(el, FAKE_NEW_PAYLOAD), 3);
     assert_int_equal(fake_node_head(el).number, 104);
     assert_int_equal(fake_node_tokens(el), 6); /* no other call has one, although the server is the same */
     assert_int_equal(fake_node_tokens(b->node), 0);
@@ -326,11 +326,11 @@ static void test_only_a_valid_block_becomes_the_head(void **state)
     move(el, 101);
     move(b->node, 101);
     for (size_t i = 0; i < sizeof ANSWERS / sizeof ANSWERS[0]; i++) {
-        fake_node_set_mood(el, FAKE_EXECUTE, FAKE_RESULT, ANSWERS[i]);
+        fake_node_set_mode(el, FAKE_NEW_PAYLOAD, FAKE_RESULT, ANSWERS[i]);
         expect_large(b, NODE_TOO_LARGE);
         assert_non_null(strstr(last(b)->text, i == 0 ? "bad root" : "--engine.rpc"));
     }
-    assert_int_equal(fake_node_calls(el, FAKE_CHOOSE), 0);
+    assert_int_equal(fake_node_calls(el, FAKE_FORKCHOICE), 0);
 }
 
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -338,22 +338,22 @@ static void test_only_a_valid_block_becomes_the_head(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        T(test_an_error_that_says_nothing_is_judged_by_the_state),
+        T(test_an_unclear_error_is_resolved_by_the_state),
         T(test_a_start_that_fails_without_a_reason_is_tried_again),
         T(test_the_head_is_checked_for_a_client_that_starts_anywhere),
         T(test_the_head_is_checked_again_before_a_second_try),
         T(test_no_start_after_the_deadline),
         T(test_no_start_on_a_head_that_the_execution_client_lacks),
-        T(test_only_a_client_that_takes_any_block_waits_for_its_execution_client),
+        T(test_only_a_client_that_accepts_any_block_waits_for_its_execution_client),
         T(test_a_client_without_a_head_gets_one_block),
         T(test_a_gap_is_filled_without_waiting_for_a_status),
-        T(test_a_client_that_sticks_is_named_when_posts_do_not_move_it),
+        T(test_a_retrying_client_is_stuck_when_posts_do_not_move_it),
         T(test_two_unanswered_stops_show_it_until_it_exits),
-        T(test_a_client_that_sticks_may_answer_no_stop_at_all),
+        T(test_a_retrying_client_may_answer_no_stop_at_all),
         T(test_op_node_gets_no_second_stop),
         T(test_no_second_stop_beside_a_start),
         T(test_without_the_engine_api_the_block_is_named),
-        T(test_the_engine_api_takes_it_and_a_reset_shows_it),
+        T(test_the_engine_api_imports_a_block_and_a_reset_shows_it),
         T(test_no_reset_where_it_harms_or_a_restart_is_at_hand),
         T(test_only_a_valid_block_becomes_the_head),
     };

@@ -42,7 +42,7 @@ static void test_only_a_process_that_never_had_a_head_needs_a_block(void **state
     assert_int_equal(needs_after(&w, &r, 200000), 0);
 }
 
-static void test_lacking_blocks_are_needed_only_where_they_can_be_brought(void **state)
+static void test_missing_blocks_are_requested_only_if_replay_can_help(void **state)
 {
     static const struct {
         enum client_kind kind;
@@ -93,7 +93,7 @@ static void test_which_status_is_filled_in(void **state)
     }
 }
 
-static void test_what_a_result_does_to_a_trouble(void **state)
+static void test_how_a_result_changes_a_fault(void **state)
 {
     static const struct {
         enum client_fault before;
@@ -131,7 +131,7 @@ static void test_an_unsafe_head_alone_is_no_head_to_start_on(void **state)
     assert_int_equal(r.fault, CLIENT_FAULT_NO_HEAD);
 }
 
-static void test_a_gap_is_a_trouble_while_nothing_fills_it(void **state)
+static void test_a_gap_is_a_fault_while_nothing_fills_it(void **state)
 {
     const uint64_t limit_ns = LIMIT_NO_BLOCK_MS * MS_NS;
     struct client_watch w = {0};
@@ -147,7 +147,7 @@ static void test_a_gap_is_a_trouble_while_nothing_fills_it(void **state)
     assert_int_equal(r.fault, CLIENT_FAULT_NONE);
 }
 
-static void test_what_a_status_does_to_a_trouble(void **state)
+static void test_how_a_status_changes_a_fault(void **state)
 {
     static const struct {
         uint64_t block, head; /* 0: none */
@@ -227,12 +227,12 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_only_a_process_that_never_had_a_head_needs_a_block),
-        cmocka_unit_test(test_lacking_blocks_are_needed_only_where_they_can_be_brought),
+        cmocka_unit_test(test_missing_blocks_are_requested_only_if_replay_can_help),
         cmocka_unit_test(test_which_status_is_filled_in),
-        cmocka_unit_test(test_what_a_result_does_to_a_trouble),
+        cmocka_unit_test(test_how_a_result_changes_a_fault),
         cmocka_unit_test(test_an_unsafe_head_alone_is_no_head_to_start_on),
-        cmocka_unit_test(test_a_gap_is_a_trouble_while_nothing_fills_it),
-        cmocka_unit_test(test_what_a_status_does_to_a_trouble),
+        cmocka_unit_test(test_a_gap_is_a_fault_while_nothing_fills_it),
+        cmocka_unit_test(test_how_a_status_changes_a_fault),
         cmocka_unit_test(test_only_silence_that_was_seen_counts),
         cmocka_unit_test(test_who_may_take_long_for_a_status),
     };

@@ -97,18 +97,18 @@ static void test_who_op_node_is(void **state)
 {
     const struct chain_facts *facts = &b.health.facts;
     (void)state;
-    fake_node_set_mood(b.node, FAKE_ROLLUP_CONFIG, FAKE_RESULT, "{\"l1_chain_id\":1,\"l2_chain_id\":10," GENESIS "}");
-    fake_node_set_mood(b.node, FAKE_SELF, FAKE_RESULT, "{\"peerID\":\"16Uiu2a\"}");
+    fake_node_set_mode(b.node, FAKE_ROLLUP_CONFIG, FAKE_RESULT, "{\"l1_chain_id\":1,\"l2_chain_id\":10," GENESIS "}");
+    fake_node_set_mode(b.node, FAKE_SELF, FAKE_RESULT, "{\"peerID\":\"16Uiu2a\"}");
     check();
     check();
     assert_true(facts->chain.l1_id == 1 && facts->chain.l2_id == 10 && facts->chain.genesis[HASH_SIZE - 1] == 7);
     assert_int_equal(fake_node_calls(b.node, FAKE_SELF), 1);
     const uint64_t id = facts->node_id;
     /* After a silence, another process may answer. */
-    fake_node_set_mood(b.node, FAKE_SELF, FAKE_RESULT, "{\"peerID\":\"16Uiu2b\"}");
-    fake_node_set_mood(b.node, FAKE_SYNC, FAKE_HTTP_500, NULL);
+    fake_node_set_mode(b.node, FAKE_SELF, FAKE_RESULT, "{\"peerID\":\"16Uiu2b\"}");
+    fake_node_set_mode(b.node, FAKE_SYNC, FAKE_HTTP_500, NULL);
     check();
-    fake_node_set_mood(b.node, FAKE_SYNC, FAKE_NORMAL, NULL);
+    fake_node_set_mode(b.node, FAKE_SYNC, FAKE_NORMAL, NULL);
     check();
     assert_true(id != 0 && facts->node_id != 0 && facts->node_id != id);
 }
@@ -120,8 +120,8 @@ static void test_one_that_does_not_say_is_unknown_and_healthy(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof ANSWERS / sizeof ANSWERS[0]; i++) {
         start();
-        fake_node_set_mood(b.node, FAKE_ROLLUP_CONFIG, i == 0 ? FAKE_UNKNOWN : FAKE_RESULT, ANSWERS[i]);
-        fake_node_set_mood(b.node, FAKE_SELF, i == 0 ? FAKE_UNKNOWN : FAKE_RESULT, ANSWERS[i]);
+        fake_node_set_mode(b.node, FAKE_ROLLUP_CONFIG, i == 0 ? FAKE_UNKNOWN : FAKE_RESULT, ANSWERS[i]);
+        fake_node_set_mode(b.node, FAKE_SELF, i == 0 ? FAKE_UNKNOWN : FAKE_RESULT, ANSWERS[i]);
         check();
         assert_true(b.health.healthy);
         assert_memory_equal(&b.health.facts, &(struct chain_facts){0}, sizeof b.health.facts);
@@ -140,7 +140,7 @@ static void test_the_ancestor_is_asked_for_at_once(void **state)
     assert_int_equal(b.health.facts.ancestor.number, 0);
 }
 
-static void test_going_back_after_a_crash_of_the_client_says_nothing(void **state)
+static void test_a_lower_head_after_a_crash_is_no_rewind(void **state)
 {
     struct block_id head = fake_block(95);
     (void)state;
@@ -148,7 +148,7 @@ static void test_going_back_after_a_crash_of_the_client_says_nothing(void **stat
     fake_node_set_head(b.node, &head);
     check();
     assert_int_equal(b.health.rewind_count, 1);
-    fake_node_set_mood(b.node, FAKE_BLOCK, FAKE_RESULT, "{\"number\":\"0x5a\",\"hash\":" HASH "}");
+    fake_node_set_mode(b.node, FAKE_BLOCK, FAKE_RESULT, "{\"number\":\"0x5a\",\"hash\":" HASH "}");
     check();
     head = fake_block(90);
     fake_node_set_head(b.node, &head);
@@ -157,20 +157,20 @@ static void test_going_back_after_a_crash_of_the_client_says_nothing(void **stat
     assert_int_equal(b.health.rewind_count, 1);
 }
 
-static void test_another_process_has_left_nothing(void **state)
+static void test_a_restart_is_no_rewind(void **state)
 {
     const struct block_id head = fake_block(95);
     (void)state;
     check();
-    fake_node_set_mood(b.node, FAKE_SYNC, FAKE_HTTP_500, NULL);
+    fake_node_set_mode(b.node, FAKE_SYNC, FAKE_HTTP_500, NULL);
     check();
     fake_node_set_head(b.node, &head);
-    fake_node_set_mood(b.node, FAKE_SYNC, FAKE_NORMAL, NULL);
+    fake_node_set_mode(b.node, FAKE_SYNC, FAKE_NORMAL, NULL);
     RUN_UNTIL(b.health.unsafe_head.number == 95);
     assert_int_equal(b.health.rewind_count, 0);
 }
 
-static void test_a_bad_hash_is_a_fact_until_blocks_are_given_up(void **state)
+static void test_a_bad_hash_is_reported_until_blocks_are_discarded(void **state)
 {
     const struct msg_node_cmd feed = {.verb = NODE_CMD_FOLLOW,
                                       .head_valid = 1,
@@ -179,7 +179,7 @@ static void test_a_bad_hash_is_a_fact_until_blocks_are_given_up(void **state)
                                       .record_count = 2};
     int fd = fake_export(101, 102);
     (void)state;
-    fake_node_set_mood(b.node, FAKE_POST, FAKE_ERROR, "payload has bad block hash: X, actual block hash is: Y");
+    fake_node_set_mode(b.node, FAKE_POST, FAKE_ERROR, "payload has bad block hash: X, actual block hash is: Y");
     healthd_handle_message(b.healthd, MSG_NODE_CMD, 1, &feed, fd);
     fd_close(&fd);
     RUN_UNTIL(b.results == 1);
@@ -192,22 +192,22 @@ static void test_a_bad_hash_is_a_fact_until_blocks_are_given_up(void **state)
 
 static void test_a_witness_asks_only_l1(void **state)
 {
-    struct msg_question question = {.l1_id = 1, .first_origin = 96, .origin_count = 2};
+    struct msg_question query = {.l1_id = 1, .first_origin = 96, .origin_count = 2};
     (void)state;
-    fake_hash(96, question.origins[0]);
-    fake_hash(97, question.origins[1]);
+    fake_hash(96, query.origins[0]);
+    fake_hash(97, query.origins[1]);
     fake_node_set_branch(b.node, 97, 0);
     fake_node_url(b.node, b.config.l1_rpc, sizeof b.config.l1_rpc);
     b.config.is_witness = 1;
     start();
-    healthd_handle_message(b.healthd, MSG_HEALTH_QUESTION, 0, &question, -1);
+    healthd_handle_message(b.healthd, MSG_HEALTH_QUESTION, 0, &query, -1);
     RUN_UNTIL(b.health.facts.endpoint_state == L1_ENDPOINT_OK);
     assert_int_equal(b.health.facts.endpoint_id, 1);
     assert_int_equal(b.health.facts.endpoint.replaced.number, 97);
     assert_int_equal(fake_node_calls(b.node, FAKE_SYNC), 0);
 }
 
-/* ---- the kind of client, and its troubles ---- */
+/* ---- the kind of client, and its faults ---- */
 
 static void start_as(enum client_kind kind)
 {
@@ -221,7 +221,7 @@ static void test_the_kind_is_detected_unless_a_flag_names_it(void **state)
     (void)state;
     start_as(CLIENT_AUTO);
     assert_int_equal(b.health.client.kind, CLIENT_OP_NODE);
-    fake_node_set_mood(b.node, FAKE_SELF, FAKE_RESULT, "{\"userAgent\":\"kona\"}");
+    fake_node_set_mode(b.node, FAKE_SELF, FAKE_RESULT, "{\"userAgent\":\"kona\"}");
     start_as(CLIENT_AUTO);
     assert_int_equal(b.health.client.kind, CLIENT_KONA);
     start_as(CLIENT_OP_NODE);
@@ -231,22 +231,22 @@ static void test_the_kind_is_detected_unless_a_flag_names_it(void **state)
 static void test_a_client_that_cannot_say_its_kind_yet_is_asked_again(void **state)
 {
     (void)state;
-    fake_node_set_mood(b.node, FAKE_VERSION, FAKE_RESULT, "\"0.1.0\"");
-    fake_node_set_mood(b.node, FAKE_SELF, FAKE_NO_REASON, NULL);
+    fake_node_set_mode(b.node, FAKE_VERSION, FAKE_RESULT, "\"0.1.0\"");
+    fake_node_set_mode(b.node, FAKE_SELF, FAKE_NO_REASON, NULL);
     check();
     assert_false(client_has(b.health.client.kind, UINT32_MAX));
-    fake_node_set_mood(b.node, FAKE_SELF, FAKE_RESULT, "{\"userAgent\":\"kona\"}");
+    fake_node_set_mode(b.node, FAKE_SELF, FAKE_RESULT, "{\"userAgent\":\"kona\"}");
     check();
     assert_int_equal(b.health.client.kind, CLIENT_KONA);
     /* After a restart it cannot say it again, but it is the same program. */
-    fake_node_set_mood(b.node, FAKE_SELF, FAKE_NO_REASON, NULL);
+    fake_node_set_mode(b.node, FAKE_SELF, FAKE_NO_REASON, NULL);
     healthd_handle_message(b.healthd, MSG_NODE_EVENT, 0, &(struct msg_node_event){.up = 1, .node_incarnation = 2}, -1);
     check();
     assert_int_equal(fake_node_calls(b.node, FAKE_SELF), 3);
     assert_int_equal(b.health.client.kind, CLIENT_KONA);
 }
 
-static void test_a_hidden_head_is_that_of_the_execution_client(void **state)
+static void test_an_omitted_head_is_that_of_the_execution_client(void **state)
 {
     (void)state;
     fake_node_set_blank(b.node, true);
@@ -257,29 +257,29 @@ static void test_a_hidden_head_is_that_of_the_execution_client(void **state)
     assert_int_equal(b.health.client.needs_from, 0);
 }
 
-static void test_the_pulse_only_knocks_where_a_status_is_slow(void **state)
+static void test_a_ping_replaces_the_liveness_round_if_the_status_is_slow(void **state)
 {
     (void)state;
     fake_node_set_active(b.node, true);
     fake_node_set_delay(b.node, FAKE_SYNC, 900); /* so the next one may take four times as long */
     start_as(CLIENT_KONA);
-    /* A check that hangs keeps the other checks away, so only the pulse calls. */
-    fake_node_set_mood(b.node, FAKE_SYNC, FAKE_HANGS, NULL);
-    const unsigned statuses = fake_node_calls(b.node, FAKE_SYNC), knocks = fake_node_calls(b.node, FAKE_VERSION);
+    /* A check that hangs keeps the other checks away, so only the liveness rounds call. */
+    fake_node_set_mode(b.node, FAKE_SYNC, FAKE_HANGS, NULL);
+    const unsigned statuses = fake_node_calls(b.node, FAKE_SYNC), pings = fake_node_calls(b.node, FAKE_VERSION);
     healthd_handle_message(b.healthd, MSG_NODE_CMD, 0, &(struct msg_node_cmd){.verb = NODE_CMD_CHECK}, -1);
-    RUN_UNTIL(fake_node_calls(b.node, FAKE_VERSION) >= knocks + 4); /* longer than op-node may take */
+    RUN_UNTIL(fake_node_calls(b.node, FAKE_VERSION) >= pings + 4); /* longer than op-node may take */
     assert_int_equal(fake_node_calls(b.node, FAKE_SYNC), statuses + 1);
     assert_true(b.health.node_reachable && b.health.healthy);
     const unsigned full_checks = b.full_checks;
-    fake_node_set_mood(b.node, FAKE_VERSION, FAKE_HANGS, NULL);
+    fake_node_set_mode(b.node, FAKE_VERSION, FAKE_HANGS, NULL);
     RUN_UNTIL(!b.health.node_reachable);
-    assert_int_equal(b.full_checks, full_checks); /* the knock has found that out */
+    assert_int_equal(b.full_checks, full_checks); /* the ping round has found that out */
 }
 
 static void test_a_wedged_client_is_unhealthy_until_it_answers_a_stop(void **state)
 {
     (void)state;
-    fake_node_set_mood(b.node, FAKE_STOP, FAKE_HANGS, NULL);
+    fake_node_set_mode(b.node, FAKE_STOP, FAKE_HANGS, NULL);
     start_as(CLIENT_BASE);
     assert_int_equal(fake_node_calls(b.node, FAKE_STOP), 0); /* it may not be ours to command */
     const struct msg_node_cmd stop = {
@@ -287,12 +287,12 @@ static void test_a_wedged_client_is_unhealthy_until_it_answers_a_stop(void **sta
     healthd_handle_message(b.healthd, MSG_NODE_CMD, 1, &stop, -1);
     RUN_UNTIL(b.health.reason == HEALTH_WEDGED);
     assert_int_equal(b.health.client.fault, CLIENT_FAULT_WEDGED);
-    fake_node_set_mood(b.node, FAKE_STOP, FAKE_NORMAL, NULL);
+    fake_node_set_mode(b.node, FAKE_STOP, FAKE_NORMAL, NULL);
     RUN_UNTIL(b.health.healthy);
     assert_int_equal(b.health.client.fault, CLIENT_FAULT_NONE);
 }
 
-static void test_a_block_that_is_too_large_is_a_trouble_until_op_node_has_it(void **state)
+static void test_an_oversized_block_is_a_fault_until_op_node_has_it(void **state)
 {
     const struct msg_node_cmd feed = {.verb = NODE_CMD_FOLLOW,
                                       .head_valid = 1,
@@ -321,16 +321,16 @@ int main(void)
         T(test_who_op_node_is),
         T(test_one_that_does_not_say_is_unknown_and_healthy),
         T(test_the_ancestor_is_asked_for_at_once),
-        T(test_going_back_after_a_crash_of_the_client_says_nothing),
-        T(test_another_process_has_left_nothing),
-        T(test_a_bad_hash_is_a_fact_until_blocks_are_given_up),
+        T(test_a_lower_head_after_a_crash_is_no_rewind),
+        T(test_a_restart_is_no_rewind),
+        T(test_a_bad_hash_is_reported_until_blocks_are_discarded),
         T(test_a_witness_asks_only_l1),
         T(test_the_kind_is_detected_unless_a_flag_names_it),
         T(test_a_client_that_cannot_say_its_kind_yet_is_asked_again),
-        T(test_a_hidden_head_is_that_of_the_execution_client),
-        T(test_the_pulse_only_knocks_where_a_status_is_slow),
+        T(test_an_omitted_head_is_that_of_the_execution_client),
+        T(test_a_ping_replaces_the_liveness_round_if_the_status_is_slow),
         T(test_a_wedged_client_is_unhealthy_until_it_answers_a_stop),
-        T(test_a_block_that_is_too_large_is_a_trouble_until_op_node_has_it),
+        T(test_an_oversized_block_is_a_fault_until_op_node_has_it),
     };
     curl_global_init(CURL_GLOBAL_DEFAULT);
     int failed = cmocka_run_group_tests_name("facts", tests, NULL, NULL);

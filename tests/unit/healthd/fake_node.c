@@ -74,7 +74,7 @@ struct fake_node {
     uint64_t fork, missing; /* see fake_node_set_branch */
     uint64_t too_large;
     int status; /* of HTTP, for the call that is being answered */
-    enum fake_mood moods[FAKE_METHOD_COUNT];
+    enum fake_mode modes[FAKE_METHOD_COUNT];
     char texts[FAKE_METHOD_COUNT][512];
     unsigned delays_ms[FAKE_METHOD_COUNT];
     unsigned calls[FAKE_METHOD_COUNT], tokens;
@@ -159,7 +159,7 @@ static void answer_post(struct fake_node *n, const cJSON *params, char *ret, siz
 {
     const cJSON *payload = cJSON_GetObjectItemCaseSensitive(cJSON_GetArrayItem(params, 0), "executionPayload");
     struct posted p;
-    enum fake_mood mood = n->moods[FAKE_POST];
+    enum fake_mode mode = n->modes[FAKE_POST];
     if (rpc_get_quantity(cJSON_GetObjectItemCaseSensitive(payload, "blockNumber"), &p.block.number) != 0 ||
         rpc_get_hash(cJSON_GetObjectItemCaseSensitive(payload, "blockHash"), p.block.hash) != 0 ||
         rpc_get_hash(cJSON_GetObjectItemCaseSensitive(payload, "parentHash"), p.parent) != 0) {
@@ -173,7 +173,7 @@ static void answer_post(struct fake_node *n, const cJSON *params, char *ret, siz
     bool first = !n->seen[p.block.number % 1024];
     n->seen[p.block.number % 1024] = true;
     snprintf(ret, size, "\"result\":null");
-    if (mood == FAKE_IGNORES || (mood == FAKE_DROPS_FIRST && first) || n->posted_count == POSTED_MAX)
+    if (mode == FAKE_IGNORES || (mode == FAKE_DROPS_FIRST && first) || n->posted_count == POSTED_MAX)
         return;
     n->posted[n->posted_count++] = p;
 }
@@ -203,7 +203,7 @@ static void answer_stop(struct fake_node *n, char *ret, size_t size)
     snprintf(ret, size, "\"result\":\"%s\"", hash);
 }
 
-static void answer_choose(struct fake_node *n, const cJSON *params, char *ret, size_t size)
+static void answer_forkchoice(struct fake_node *n, const cJSON *params, char *ret, size_t size)
 {
     const cJSON *hash = cJSON_GetObjectItemCaseSensitive(cJSON_GetArrayItem(params, 0), "headBlockHash");
     if (rpc_get_hash(hash, n->head.hash) != 0) {
@@ -216,7 +216,7 @@ static void answer_choose(struct fake_node *n, const cJSON *params, char *ret, s
 
 static void answer(struct fake_node *n, enum fake_method method, const cJSON *params, char *ret, size_t size)
 {
-    switch (n->moods[method]) {
+    switch (n->modes[method]) {
     case FAKE_ERROR:
         answer_error(ret, size, -32000, n->texts[method]);
         return;
@@ -278,11 +278,11 @@ static void answer(struct fake_node *n, enum fake_method method, const cJSON *pa
     case FAKE_VERSION:
         snprintf(ret, size, "\"result\":\"v1.19.0\"");
         break;
-    case FAKE_EXECUTE:
+    case FAKE_NEW_PAYLOAD:
         snprintf(ret, size, "\"result\":{\"status\":\"VALID\"}");
         break;
-    case FAKE_CHOOSE:
-        answer_choose(n, params, ret, size);
+    case FAKE_FORKCHOICE:
+        answer_forkchoice(n, params, ret, size);
         break;
     case FAKE_SYNCING:
     case FAKE_OUTPUT:
@@ -311,14 +311,14 @@ static void handle(struct fake_node *n, struct conn *c, const char *body)
         answer(n, method, cJSON_GetObjectItemCaseSensitive(root, "params"), json, sizeof json);
     }
     cJSON_Delete(root);
-    enum fake_mood mood = method < FAKE_METHOD_COUNT ? n->moods[method] : FAKE_NORMAL;
+    enum fake_mode mode = method < FAKE_METHOD_COUNT ? n->modes[method] : FAKE_NORMAL;
     c->in_len = 0;
-    if (mood == FAKE_HANGS)
+    if (mode == FAKE_HANGS)
         return;
-    if (mood == FAKE_HTTP_500)
+    if (mode == FAKE_HTTP_500)
         n->status = 500;
     snprintf(text, sizeof text,
-             mood == FAKE_GARBAGE || n->status == 413 ? "<html>" : "{\"jsonrpc\":\"2.0\",\"id\":1,%s}", json);
+             mode == FAKE_GARBAGE || n->status == 413 ? "<html>" : "{\"jsonrpc\":\"2.0\",\"id\":1,%s}", json);
     c->out_len = (size_t)snprintf(c->out, sizeof c->out,
                                   "HTTP/1.1 %d X\r\nContent-Type: application/json\r\nContent-Length: %zu\r\n\r\n%s",
                                   n->status, strlen(text), text);
@@ -458,10 +458,10 @@ void fake_node_url(const struct fake_node *n, char *ret, size_t size)
         pthread_mutex_unlock(&(n)->lock);                                                                              \
     } while (0)
 
-void fake_node_set_mood(struct fake_node *n, enum fake_method method, enum fake_mood mood, const char *text)
+void fake_node_set_mode(struct fake_node *n, enum fake_method method, enum fake_mode mode, const char *text)
 {
     pthread_mutex_lock(&n->lock);
-    n->moods[method] = mood;
+    n->modes[method] = mode;
     snprintf(n->texts[method], sizeof n->texts[method], "%s", text != NULL ? text : "");
     pthread_mutex_unlock(&n->lock);
 }

@@ -12,7 +12,7 @@
 struct fake_node;
 
 /* How it answers the calls of a method. */
-enum fake_mood {
+enum fake_mode {
     FAKE_NORMAL,
     FAKE_HANGS,      /* never answers */
     FAKE_HTTP_500,   /* answers without JSON */
@@ -45,8 +45,8 @@ enum fake_method {
     FAKE_SELF,
     FAKE_EL_NUMBER,
     FAKE_VERSION,
-    FAKE_EXECUTE,
-    FAKE_CHOOSE, /* moves the head */
+    FAKE_NEW_PAYLOAD,
+    FAKE_FORKCHOICE, /* moves the head */
     FAKE_METHOD_COUNT
 };
 
@@ -56,7 +56,7 @@ void fake_node_free(struct fake_node *n); /* like a process that dies; accepts N
 
 void fake_node_url(const struct fake_node *n, char *ret, size_t size);
 
-void fake_node_set_mood(struct fake_node *n, enum fake_method method, enum fake_mood mood, const char *text);
+void fake_node_set_mode(struct fake_node *n, enum fake_method method, enum fake_mode mode, const char *text);
 void fake_node_set_head(struct fake_node *n, const struct block_id *head);
 void fake_node_set_timestamp(struct fake_node *n, uint64_t seconds);
 void fake_node_set_peers(struct fake_node *n, unsigned count);

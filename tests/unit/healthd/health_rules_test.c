@@ -217,7 +217,7 @@ static void test_one_block_counts_where_none_is_shown_early(void **state)
     assert_false(check_lost_blocks(&head, 102, 102, 0));
 }
 
-static void test_one_block_counts_when_both_heads_stand_still(void **state)
+static void test_one_block_counts_when_both_heads_stop_moving(void **state)
 {
     const uint64_t second_ns = 1000000000;
     struct check_el_head head = {0};
@@ -343,7 +343,7 @@ int main(void)
         cmocka_unit_test(test_only_an_old_head),
         cmocka_unit_test(test_an_execution_client_that_lost_blocks),
         cmocka_unit_test(test_one_block_counts_where_none_is_shown_early),
-        cmocka_unit_test(test_one_block_counts_when_both_heads_stand_still),
+        cmocka_unit_test(test_one_block_counts_when_both_heads_stop_moving),
         cmocka_unit_test(test_the_first_failing_rule_decides),
         cmocka_unit_test(test_no_head_yet),
         cmocka_unit_test(test_a_distrusted_clock),

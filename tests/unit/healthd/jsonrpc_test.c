@@ -25,7 +25,7 @@ static void an_error_repeats_no_secret_of_the_url(void **state)
     (void)state;
     fake_node_url(node, plain_url, sizeof plain_url);
     snprintf(url, sizeof url, "http://user:" PASSWORD "@%s?key=" KEY, plain_url + strlen("http://"));
-    fake_node_set_mood(node, FAKE_SYNC, FAKE_ERROR, "rejected " PASSWORD " and " KEY);
+    fake_node_set_mode(node, FAKE_SYNC, FAKE_ERROR, "rejected " PASSWORD " and " KEY);
     assert_non_null(rpc_start(client, url, "optimism_syncStatus", "[]", 20000, keep_text, text));
     uv_run(uv_default_loop(), UV_RUN_DEFAULT);
     test_outbound_free(client);

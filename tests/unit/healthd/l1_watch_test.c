@@ -34,7 +34,7 @@ static struct {
     char params[64];
     /* The watch, and what it has done. */
     struct l1_watch *watch;
-    struct msg_question question;
+    struct msg_question query;
     enum l1_endpoint state;
     struct l1_view view;
     struct endpoint_report report;
@@ -155,11 +155,11 @@ static void on_line(void *ctx, const char *line, size_t len)
 
 static void tell_origins(uint64_t newest, unsigned count)
 {
-    b.question.first_origin = newest + 1 - count;
-    b.question.origin_count = count;
+    b.query.first_origin = newest + 1 - count;
+    b.query.origin_count = count;
     for (unsigned i = 0; i < count; i++)
-        memcpy(b.question.origins[i], block(b.question.first_origin + i, 0).hash, HASH_SIZE);
-    l1_watch_set_query(b.watch, &b.question);
+        memcpy(b.query.origins[i], block(b.query.first_origin + i, 0).hash, HASH_SIZE);
+    l1_watch_set_query(b.watch, &b.query);
 }
 
 static int teardown(void **state)
@@ -175,7 +175,7 @@ static int setup(void **state)
 {
     (void)teardown(state);
     b.now_ms = 1000;
-    b.id = b.question.l1_id = 1;
+    b.id = b.query.l1_id = 1;
     b.head = HEAD;
     b.block_ms = 12000;
     log_set_level(LOG_TRACE);
@@ -189,15 +189,15 @@ static int setup(void **state)
 static unsigned check(void)
 {
     b.now_ms += L1_PAUSE_MS;
-    b.question.reorg_fingerprint++;
-    l1_watch_set_query(b.watch, &b.question);
+    b.query.reorg_fingerprint++;
+    l1_watch_set_query(b.watch, &b.query);
     return pass(0);
 }
 
 static void suspect_reorg(void)
 {
-    b.question.suspects_reorg = 1;
-    l1_watch_set_query(b.watch, &b.question);
+    b.query.suspects_reorg = 1;
+    l1_watch_set_query(b.watch, &b.query);
 }
 
 static void expect_view(uint64_t confirmed, uint64_t lost)
@@ -219,7 +219,7 @@ static void expect_view(uint64_t confirmed, uint64_t lost)
 /* A witness hears of L1 blocks from the other members, one status report later. Alone, it hears of none. */
 static const struct cluster {
     const char *name;
-    uint64_t poll_ms, news_delay_ms, endpoint_jitter_ms, confirmations;
+    uint64_t poll_ms, head_delay_ms, endpoint_jitter_ms, confirmations;
     bool is_halted;
 } CLUSTERS[] = {
     {"op-nodes subscribe", 1, 0, 0, 4, false},  {"op-nodes poll", 12000, 7000, 0, 4, false},
@@ -234,11 +234,11 @@ static uint64_t run_chain(const struct cluster *c, uint64_t for_ms)
     uint64_t current_ms = 0, worst_ms = 0, dice = 1;
     for (uint64_t ms = 0; ms < for_ms; ms += step_ms) {
         dice = dice * 6364136223846793005U + 1;
-        const uint64_t heard_ms = (ms - min_u64(ms, c->news_delay_ms)) / c->poll_ms * c->poll_ms;
+        const uint64_t heard_ms = (ms - min_u64(ms, c->head_delay_ms)) / c->poll_ms * c->poll_ms;
         const uint64_t heard = HEAD + heard_ms / b.block_ms;
         b.head = HEAD + (ms - min_u64(ms, (dice >> 63) * c->endpoint_jitter_ms)) / b.block_ms;
-        if (b.question.l1_number != max_u64(heard, b.view.head.number) || ms % 12000 == 0) {
-            b.question.l1_number = max_u64(heard, b.view.head.number);
+        if (b.query.l1_number != max_u64(heard, b.view.head.number) || ms % 12000 == 0) {
+            b.query.l1_number = max_u64(heard, b.view.head.number);
             tell_origins(c->is_halted ? NEWEST : heard - c->confirmations, 8);
         }
         (void)pass(step_ms);
@@ -278,8 +278,8 @@ static void test_a_reorg_does_not_wait_for_the_budget(void **state)
         (void)pass(L1_PAUSE_MS);
         expect_view(b.forks_at - 1, b.forks_at);
         assert_int_equal(b.view.head.number, b.head);
-        b.question.l1_number = ++b.head;
-        l1_watch_set_query(b.watch, &b.question);
+        b.query.l1_number = ++b.head;
+        l1_watch_set_query(b.watch, &b.query);
     }
 }
 
@@ -318,21 +318,21 @@ static void test_no_confirmation_outlives_a_reorg(void **state)
 
 static void test_a_confirmation_from_a_stale_server_is_checked_again(void **state)
 {
-    for (int has_news = 0; has_news < 2; has_news++) {
+    for (int has_reorg_sign = 0; has_reorg_sign < 2; has_reorg_sign++) {
         (void)setup(state);
         b.forks_at = NEWEST;
         b.serves_old_origins = true;
         (void)pass(0);
         expect_view(NEWEST, 0);
         b.serves_old_origins = false;
-        (void)(has_news ? check() : pass(60000 + L1_PERIOD_MAX_MS));
+        (void)(has_reorg_sign ? check() : pass(60000 + L1_PERIOD_MAX_MS));
         expect_view(NEWEST - 1, NEWEST);
     }
 }
 
 /* ---- reorgs ---- */
 
-static void test_it_finds_the_first_lost_origin(void **state)
+static void test_it_finds_the_first_replaced_origin(void **state)
 {
     static const uint64_t FORKS[] = {NEWEST, NEWEST - 1, NEWEST - 7, FIRST + 64, FIRST + 63, FIRST + 2, FIRST + 1};
     (void)state;
@@ -355,10 +355,10 @@ static void test_a_deep_reorg_is_found_in_two_checks(void **state)
         (void)setup(state);
         b.forks_at = FORKS[i];
         for (int round = 0; round < 2; round++) {
-            b.question.older_count = 0;
+            b.query.older_count = 0;
             for (uint64_t n = 6400; n < FIRST; n++)
                 if (n % ORIGINS_STRIDE == 0 || n / ORIGINS_STRIDE == b.view.confirmed.number / ORIGINS_STRIDE)
-                    b.question.older[b.question.older_count++] = block(n, 0);
+                    b.query.older[b.query.older_count++] = block(n, 0);
             assert_in_range(check(), 3, 12);
         }
         expect_view(FORKS[i] - 1, FORKS[i]);
@@ -368,14 +368,14 @@ static void test_a_deep_reorg_is_found_in_two_checks(void **state)
 static void test_it_asks_again_if_only_the_newest_block_is_missing_for_a_proof(void **state)
 {
     (void)state;
-    b.question.l1_number = HEAD + 1;
+    b.query.l1_number = HEAD + 1;
     suspect_reorg();
     assert_int_equal(pass(0), 3);
     assert_int_equal(pass(L1_PERIOD_MS - 1), 0); /* nothing is lost */
     b.forks_at = NEWEST;
     assert_int_not_equal(pass(1), 0);
     assert_int_not_equal(pass(L1_AGAIN_MS), 0);
-    for (b.question.l1_number = HEAD; b.question.l1_number <= HEAD + 2; b.question.l1_number += 2) {
+    for (b.query.l1_number = HEAD; b.query.l1_number <= HEAD + 2; b.query.l1_number += 2) {
         (void)check(); /* it has the newest block, or it is stuck */
         assert_int_equal(pass(L1_AGAIN_MS), 0);
     }
@@ -536,7 +536,7 @@ static void test_a_suspected_reorg_gets_one_request_during_a_backoff(void **stat
             continue;
         }
         for (unsigned i = 0; i < 100; i++) { /* nor does a suspicion that comes and goes get more */
-            b.question.suspects_reorg = i % 2;
+            b.query.suspects_reorg = i % 2;
             assert_int_equal(check(), 0);
         }
     }
@@ -553,7 +553,7 @@ static void test_each_new_cause_of_a_failure_is_logged(void **state)
     assert_non_null(strstr(b.line, "HTTP status 401"));
 }
 
-static void test_only_an_outage_repeats_the_question_for_the_chain_id(void **state)
+static void test_only_an_outage_repeats_the_chain_id_request(void **state)
 {
     for (uint64_t outage_ms = 0; outage_ms <= 1000; outage_ms += 1000) {
         (void)setup(state);
@@ -578,7 +578,7 @@ int main(void)
         T(test_linked_heads_need_no_second_request),
         T(test_no_confirmation_outlives_a_reorg),
         T(test_a_confirmation_from_a_stale_server_is_checked_again),
-        T(test_it_finds_the_first_lost_origin),
+        T(test_it_finds_the_first_replaced_origin),
         T(test_a_deep_reorg_is_found_in_two_checks),
         T(test_it_asks_again_if_only_the_newest_block_is_missing_for_a_proof),
         T(test_another_network_does_not_count),
@@ -588,7 +588,7 @@ int main(void)
         T(test_it_backs_off_and_names_a_quota),
         T(test_a_suspected_reorg_gets_one_request_during_a_backoff),
         T(test_each_new_cause_of_a_failure_is_logged),
-        T(test_only_an_outage_repeats_the_question_for_the_chain_id),
+        T(test_only_an_outage_repeats_the_chain_id_request),
     };
     return cmocka_run_group_tests_name("L1 watch", tests, NULL, NULL);
 }

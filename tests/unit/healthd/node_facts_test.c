@@ -1,4 +1,4 @@
-/* What follows from op-node's statuses: its view of L1 (l1_heads.h), and when it went back. The chain has the origins
+/* What follows from op-node's statuses: its view of L1 (l1_heads.h), and its rewinds. The chain has the origins
  * 25 to 29 of fork 1. */
 #include "healthd/checks/node_facts.h"
 
@@ -111,13 +111,13 @@ static void test_old_heads_are_forgotten_and_not_mixed_up(void **state)
     assert_int_equal(health.facts.node_l1.replaced.number, 0);
     ask(170, 10);
     assert_int_equal(health.facts.node_l1.confirmed.number, 179);
-    ask(170, UINT64_MAX); /* more than a question can hold */
+    ask(170, UINT64_MAX); /* more than a query can hold */
     assert_int_equal(health.facts.node_l1.confirmed.number, 170 + ORIGINS_NEWEST_MAX - 1);
     ask(0, 0);
     assert_int_equal(health.facts.node_l1.confirmed.number, 0);
 }
 
-static void test_a_break_outlasts_the_reset(void **state)
+static void test_an_l1_reorg_is_remembered_across_a_reset(void **state)
 {
     (void)state;
     see_l1(28, 2, 1);
@@ -127,7 +127,7 @@ static void test_a_break_outlasts_the_reset(void **state)
     assert_int_equal(health.facts.l1_reorg_number, 28);
 }
 
-static void test_it_went_back(void **state)
+static void test_a_rewind_is_reported(void **state)
 {
     (void)state;
     see_head(0);
@@ -141,7 +141,7 @@ static void test_it_went_back(void **state)
     assert_int_equal(health.rewound_to.number, 111);
 }
 
-static void test_a_client_that_may_have_lost_blocks_did_not_leave_them(void **state)
+static void test_a_possible_loss_of_blocks_is_no_rewind(void **state)
 {
     (void)state;
     facts.may_have_lost_blocks = true;
@@ -165,7 +165,7 @@ static void test_the_ancestor_is_that_of_one_head(void **state)
     assert_int_equal(health.facts.ancestor.number, 0);
 }
 
-static void test_breaks_and_skips_are_counted(void **state)
+static void test_l1_reorgs_and_skips_are_counted(void **state)
 {
     static const struct {
         uint64_t number;
@@ -186,7 +186,7 @@ static void test_breaks_and_skips_are_counted(void **state)
     }
 }
 
-static void test_it_leaves_a_block_that_no_status_has_shown(void **state)
+static void test_a_rewind_from_a_block_that_no_status_has_shown(void **state)
 {
     const struct block_id none = {0}, next = block(120, 1);
     (void)state;
@@ -210,12 +210,12 @@ int main(void)
         T(test_the_next_l1_head),
         T(test_l1_returns_to_its_old_branch),
         T(test_old_heads_are_forgotten_and_not_mixed_up),
-        T(test_a_break_outlasts_the_reset),
-        T(test_it_went_back),
-        T(test_a_client_that_may_have_lost_blocks_did_not_leave_them),
+        T(test_an_l1_reorg_is_remembered_across_a_reset),
+        T(test_a_rewind_is_reported),
+        T(test_a_possible_loss_of_blocks_is_no_rewind),
         T(test_the_ancestor_is_that_of_one_head),
-        T(test_breaks_and_skips_are_counted),
-        T(test_it_leaves_a_block_that_no_status_has_shown),
+        T(test_l1_reorgs_and_skips_are_counted),
+        T(test_a_rewind_from_a_block_that_no_status_has_shown),
     };
     return cmocka_run_group_tests_name("node facts", tests, NULL, NULL);
 }

@@ -29,7 +29,7 @@ static enum node_rc adopt(struct bench *b, enum node_verb verb, uint64_t head, u
     return (enum node_rc)last(b)->rc;
 }
 
-/* A TAKEOVER that ends at its deadline and says why. On a busy machine the deadline may cut off a question to op-node,
+/* A TAKEOVER that ends at its deadline and says why. On a busy machine the deadline may cut off a call to op-node,
  * and that is what it says: then once more. */
 static void expect_timeout(struct bench *b, uint64_t head, uint64_t from, uint64_t to, uint64_t timeout_ms,
                            const char *why)
@@ -75,13 +75,13 @@ static void test_start_and_stop(void **state)
     assert_int_equal(last(b)->sequencer_active, NODE_NO);
 }
 
-/* Each start is followed by one question that wakes op-node's event loop. Its answer does not matter. */
+/* Each start is followed by one call that wakes op-node's event loop. Its answer does not matter. */
 static void test_a_started_sequencer_is_woken(void **state)
 {
     struct bench *b = *state;
     struct block_id head = fake_block(100);
     uint64_t limit_ns = clock_mono_ns() + 10000 * MS_NS;
-    fake_node_set_mood(b->node, FAKE_OUTPUT, FAKE_HANGS, "");
+    fake_node_set_mode(b->node, FAKE_OUTPUT, FAKE_HANGS, "");
     submit(b, 1, NODE_CMD_START, &head, -1, 0, 5000);
     run_until(b, 1);
     assert_int_equal(last(b)->rc, NODE_OK);
@@ -168,7 +168,7 @@ static void test_takeover_refuses_other_heads(void **state)
 static void test_lost_posts_are_repeated(void **state)
 {
     struct bench *b = *state;
-    fake_node_set_mood(b->node, FAKE_POST, FAKE_DROPS_FIRST, NULL);
+    fake_node_set_mode(b->node, FAKE_POST, FAKE_DROPS_FIRST, NULL);
     assert_int_equal(adopt(b, NODE_CMD_TAKEOVER, 102, 101, 102, 20000), NODE_OK);
     assert_true(last(b)->posted_count >= 4);
     assert_true(fake_node_is_active(b->node));
@@ -177,7 +177,7 @@ static void test_lost_posts_are_repeated(void **state)
 static void test_ignored_posts_end_at_the_deadline(void **state)
 {
     struct bench *b = *state;
-    fake_node_set_mood(b->node, FAKE_POST, FAKE_IGNORES, NULL);
+    fake_node_set_mode(b->node, FAKE_POST, FAKE_IGNORES, NULL);
     expect_timeout(b, 101, 101, 101, 2500, "its unsafe head is 100, not 101");
     assert_true(last(b)->posted_count >= 2);
     assert_true(last(b)->duration_us >= 2500000);
@@ -187,13 +187,13 @@ static void test_ignored_posts_end_at_the_deadline(void **state)
 static void test_refused_posts(void **state)
 {
     struct bench *b = *state;
-    fake_node_set_mood(b->node, FAKE_POST, FAKE_ERROR, "payload has bad block hash: X, actual block hash is: Y");
+    fake_node_set_mode(b->node, FAKE_POST, FAKE_ERROR, "payload has bad block hash: X, actual block hash is: Y");
     assert_int_equal(adopt(b, NODE_CMD_TAKEOVER, 101, 101, 101, 5000), NODE_BAD_HASH);
     assert_int_equal(last(b)->head.number, 101);
     assert_int_equal(fake_node_calls(b->node, FAKE_POST), 1);
     assert_non_null(strstr(last(b)->text, "bad block hash"));
     /* An error that may pass is tried a few times. */
-    fake_node_set_mood(b->node, FAKE_POST, FAKE_ERROR, "engine is busy");
+    fake_node_set_mode(b->node, FAKE_POST, FAKE_ERROR, "engine is busy");
     assert_int_equal(adopt(b, NODE_CMD_TAKEOVER, 101, 101, 101, 5000), NODE_REFUSED);
     assert_true(fake_node_calls(b->node, FAKE_POST) > 2);
     assert_string_equal(last(b)->text, "engine is busy");
@@ -202,15 +202,15 @@ static void test_refused_posts(void **state)
 static void test_refused_starts(void **state)
 {
     struct bench *b = *state;
-    fake_node_set_mood(b->node, FAKE_START, FAKE_ERROR, "sequencer is not the leader, aborting");
+    fake_node_set_mode(b->node, FAKE_START, FAKE_ERROR, "sequencer is not the leader, aborting");
     assert_int_equal(adopt(b, NODE_CMD_TAKEOVER, 100, 0, 0, 5000), NODE_REFUSED);
     assert_true(fake_node_calls(b->node, FAKE_START) > 1);
-    fake_node_set_mood(b->node, FAKE_START, FAKE_ERROR, "out of order");
+    fake_node_set_mode(b->node, FAKE_START, FAKE_ERROR, "out of order");
     unsigned before = fake_node_calls(b->node, FAKE_START);
     assert_int_equal(adopt(b, NODE_CMD_TAKEOVER, 100, 0, 0, 5000), NODE_REFUSED);
     assert_int_equal(fake_node_calls(b->node, FAKE_START), before + 1);
     /* The sequencer's head may be behind the status for a moment, but not for ever. */
-    fake_node_set_mood(b->node, FAKE_START, FAKE_ERROR, "block hash does not match: head X, received Y");
+    fake_node_set_mode(b->node, FAKE_START, FAKE_ERROR, "block hash does not match: head X, received Y");
     expect_timeout(b, 100, 0, 0, 600, "block hash does not match");
     assert_true(fake_node_calls(b->node, FAKE_START) > before + 3);
 }
@@ -219,11 +219,11 @@ static void test_a_start_that_is_refused_for_a_moment(void **state)
 {
     struct bench *b = *state;
     struct block_id head = fake_block(100);
-    fake_node_set_mood(b->node, FAKE_START, FAKE_ERROR, "no prestate, cannot determine if sequencer start is safe");
+    fake_node_set_mode(b->node, FAKE_START, FAKE_ERROR, "no prestate, cannot determine if sequencer start is safe");
     submit(b, 1, NODE_CMD_TAKEOVER, &head, -1, 0, 20000);
     while (fake_node_calls(b->node, FAKE_START) < 2)
         turn(b);
-    fake_node_set_mood(b->node, FAKE_START, FAKE_NORMAL, NULL);
+    fake_node_set_mode(b->node, FAKE_START, FAKE_NORMAL, NULL);
     run_until(b, 1);
     assert_int_equal(last(b)->rc, NODE_OK);
 }
@@ -244,7 +244,7 @@ static void test_a_node_without_head_is_waited_for(void **state)
 
 struct broken_case {
     enum fake_method method;
-    enum fake_mood mood;
+    enum fake_mode mode;
     enum node_rc want;
 };
 
@@ -260,12 +260,12 @@ static void test_hanging_and_broken_answers(void **state)
         struct block_id head = fake_block(100);
         fake_node_set_head(b->node, &head);
         fake_node_set_active(b->node, false);
-        fake_node_set_mood(b->node, cases[i].method, cases[i].mood, NULL);
+        fake_node_set_mode(b->node, cases[i].method, cases[i].mode, NULL);
         uint64_t timeout_ms = cases[i].want == NODE_TIMEOUT ? 700 : 20000;
         enum node_rc rc = adopt(b, NODE_CMD_TAKEOVER, 101, 101, 101, timeout_ms);
         if (rc != cases[i].want)
             fail_msg("case %zu: got %d, want %d (%s)", i, rc, cases[i].want, last(b)->text);
-        fake_node_set_mood(b->node, cases[i].method, FAKE_NORMAL, NULL);
+        fake_node_set_mode(b->node, cases[i].method, FAKE_NORMAL, NULL);
     }
 }
 
@@ -273,7 +273,7 @@ static void test_hanging_stop_ends_at_its_deadline(void **state)
 {
     struct bench *b = *state;
     fake_node_set_active(b->node, true);
-    fake_node_set_mood(b->node, FAKE_STOP, FAKE_HANGS, NULL);
+    fake_node_set_mode(b->node, FAKE_STOP, FAKE_HANGS, NULL);
     submit(b, 1, NODE_CMD_STOP, NULL, -1, 0, 300);
     run_until(b, 1);
     assert_int_equal(last(b)->rc, NODE_TIMEOUT);
@@ -298,7 +298,7 @@ static void test_a_stop_ends_a_takeover(void **state)
     struct bench *b = *state;
     struct block_id head = fake_block(101);
     int fd = fake_export(101, 101);
-    fake_node_set_mood(b->node, FAKE_POST, FAKE_IGNORES, NULL);
+    fake_node_set_mode(b->node, FAKE_POST, FAKE_IGNORES, NULL);
     submit(b, 1, NODE_CMD_TAKEOVER, &head, fd, 1, 30000);
     submit(b, 2, NODE_CMD_ADOPT, &head, fd, 1, 30000);
     fd_close(&fd);
@@ -336,7 +336,7 @@ static void test_a_stop_does_not_wait_for_ever_for_a_start(void **state)
 {
     struct bench *b = *state;
     struct block_id head = fake_block(100);
-    fake_node_set_mood(b->node, FAKE_START, FAKE_HANGS, NULL);
+    fake_node_set_mode(b->node, FAKE_START, FAKE_HANGS, NULL);
     submit(b, 1, NODE_CMD_START, &head, -1, 0, 30000);
     while (fake_node_calls(b->node, FAKE_START) == 0)
         turn(b);
@@ -351,7 +351,7 @@ static void test_node_down_ends_everything(void **state)
 {
     struct bench *b = *state;
     struct block_id head = fake_block(100);
-    fake_node_set_mood(b->node, FAKE_START, FAKE_HANGS, NULL);
+    fake_node_set_mode(b->node, FAKE_START, FAKE_HANGS, NULL);
     submit(b, 1, NODE_CMD_START, &head, -1, 0, 30000);
     submit(b, 2, NODE_CMD_ADOPT, &head, -1, 0, 30000);
     while (fake_node_calls(b->node, FAKE_START) == 0)

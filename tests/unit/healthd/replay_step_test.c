@@ -42,7 +42,7 @@ static void only_the_very_head_is_good_enough(void **state)
     }
 }
 
-static void without_a_consensus_head_its_own_will_do(void **state)
+static void without_a_consensus_head_any_head_qualifies(void **state)
 {
     const struct msg_node_cmd cmd = {.verb = NODE_CMD_FOLLOW};
     struct replay_step step;
@@ -167,7 +167,7 @@ static void a_client_that_only_goes_forwards(void **state)
     check_rows(CLIENT_UNKNOWN, rows, sizeof rows / sizeof rows[0]);
 }
 
-static void a_client_that_takes_any_block(void **state)
+static void a_client_that_accepts_any_block(void **state)
 {
     static const struct row rows[] = {
         {"always a look first", 97, 0, 0, 0, 0, REPLAY_QUERY_EL, LATEST},
@@ -179,7 +179,7 @@ static void a_client_that_takes_any_block(void **state)
         {"a new chain", 0, 7, 0, 0, STARTS | NEW_CHAIN, REPLAY_AT_HEAD, 0},
         {"a running sequencer gets no block", 97, 97, 0, 0, RUNS, REPLAY_FAIL, NODE_MISMATCH},
         {"a running sequencer on the head", 100, 100, 0, 0, RUNS, REPLAY_AT_HEAD, 0},
-        /* Without proof, it leaves no block. */
+        /* Without evidence, the client is not rewound. */
         {"ahead", 103, 103, 0, 0, 0, REPLAY_FAIL, NODE_AHEAD},
         {"a fork", FORK + 98, FORK + 98, 0, 0, 0, REPLAY_FAIL, NODE_MISMATCH},
         {"a fork at the head", FORK + 100, FORK + 100, 0, 0, 0, REPLAY_FAIL, NODE_MISMATCH},
@@ -194,10 +194,10 @@ static void a_client_that_takes_any_block(void **state)
         {"on a fork", 100, FORK + 98, 0, 0, NEEDS, REPLAY_QUERY_EL, 97},
         {"it has another block of that height", 100, FORK + 100, 0, 0, STARTS, REPLAY_QUERY_EL, 99},
         {"a running sequencer is not filled", 100, 99, 0, 0, RUNS, REPLAY_FAIL, NODE_MISMATCH},
-        /* It must leave its blocks. */
+        /* The client must rewind. */
         {"does it have the head?", 103, 103, 0, 0, BACK, REPLAY_QUERY_EL, 100},
         {"it has", 103, 103, 100, 0, BACK, REPLAY_POST, 100},
-        {"it went back, and its client still shows them", 100, 103, 0, 0, BACK, REPLAY_AT_HEAD, 0},
+        {"it rewound, and its client still shows them", 100, 103, 0, 0, BACK, REPLAY_AT_HEAD, 0},
         {"it has another", FORK + 103, FORK + 103, FORK + 100, 0, BACK, REPLAY_QUERY_EL, 99},
         {"where does the fork begin?", FORK + 98, FORK + 98, 0, 0, BACK, REPLAY_QUERY_EL, 97},
         {"lower", FORK + 98, FORK + 98, FORK + 97, 0, BACK, REPLAY_QUERY_EL, 96},
@@ -235,8 +235,10 @@ static void a_block_that_is_too_large(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_the_very_head_is_good_enough), cmocka_unit_test(without_a_consensus_head_its_own_will_do),
-        cmocka_unit_test(a_client_that_only_goes_forwards),  cmocka_unit_test(a_client_that_takes_any_block),
+        cmocka_unit_test(only_the_very_head_is_good_enough),
+        cmocka_unit_test(without_a_consensus_head_any_head_qualifies),
+        cmocka_unit_test(a_client_that_only_goes_forwards),
+        cmocka_unit_test(a_client_that_accepts_any_block),
         cmocka_unit_test(a_block_that_is_too_large),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

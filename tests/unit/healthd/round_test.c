@@ -107,7 +107,7 @@ static void test_optional_calls(void **state)
     assert_int_equal(f->check.el_peer_count, 5);
     assert_true(f->check.supervisor.ok);
     b->config.el_p2p_api = EL_P2P_ADMIN;
-    fake_node_set_mood(b->node, FAKE_SUPERVISOR, FAKE_ERROR, "not ready");
+    fake_node_set_mode(b->node, FAKE_SUPERVISOR, FAKE_ERROR, "not ready");
     f = run_round(b, ROUND_FULL);
     assert_true(f->check.el_peers.ok);
     assert_int_equal(f->check.el_peer_count, 3);
@@ -147,7 +147,7 @@ static void test_odd_answers(void **state)
     struct bench *b = *state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         const struct answer_case *c = &cases[i];
-        fake_node_set_mood(b->node, c->method, c->result != NULL ? FAKE_RESULT : FAKE_UNKNOWN, c->result);
+        fake_node_set_mode(b->node, c->method, c->result != NULL ? FAKE_RESULT : FAKE_UNKNOWN, c->result);
         const struct round_facts *f = run_round(b, ROUND_FULL);
         if (f->active != c->active || f->enabled != c->enabled || f->el_syncing != c->syncing ||
             f->check.sync.ok != c->sync_ok || f->check.peers.ok != c->peers_ok)
@@ -155,7 +155,7 @@ static void test_odd_answers(void **state)
                      f->el_syncing, f->check.sync.ok, f->check.peers.ok);
         assert_int_equal(f->check.sync.text[0] == '\0', f->check.sync.ok);
         assert_int_equal(f->check.peers.text[0] == '\0', f->check.peers.ok);
-        fake_node_set_mood(b->node, c->method, FAKE_NORMAL, NULL);
+        fake_node_set_mode(b->node, c->method, FAKE_NORMAL, NULL);
     }
 }
 
@@ -167,8 +167,8 @@ static void test_syncing_at_block_0(void **state)
     struct block_id first = fake_block(0);
     char genesis[128];
     snprintf(genesis, sizeof genesis, "{\"number\":\"0x0\",\"hash\":\"0x%064d\"}", 1);
-    fake_node_set_mood(b->node, FAKE_SYNCING, FAKE_RESULT, zeros);
-    fake_node_set_mood(b->node, FAKE_BLOCK, FAKE_RESULT, genesis);
+    fake_node_set_mode(b->node, FAKE_SYNCING, FAKE_RESULT, zeros);
+    fake_node_set_mode(b->node, FAKE_BLOCK, FAKE_RESULT, genesis);
     assert_int_equal(run_round(b, ROUND_FULL)->el_syncing, NODE_YES); /* op-node's head is block 100 */
     fake_node_set_head(b->node, &first);
     assert_int_equal(run_round(b, ROUND_FULL)->el_syncing, NODE_NO);
@@ -210,7 +210,7 @@ static void test_rollup_boost(void **state)
 static void test_a_cancelled_round_calls_nobody(void **state)
 {
     struct bench *b = *state;
-    fake_node_set_mood(b->node, FAKE_PEERS, FAKE_HANGS, NULL);
+    fake_node_set_mode(b->node, FAKE_PEERS, FAKE_HANGS, NULL);
     struct round *r = round_start(b->http, &b->config, ROUND_FULL, TIMEOUT_MS, on_done, b);
     for (int i = 0; i < 10; i++)
         test_loop_step(10);
@@ -221,16 +221,16 @@ static void test_a_cancelled_round_calls_nobody(void **state)
 }
 
 /* An op-node that answers anything, or may still answer, is not dead. */
-static void test_a_death_is_told_from_silence(void **state)
+static void test_an_exit_is_distinguished_from_a_hang(void **state)
 {
-    static const enum fake_mood moods[] = {FAKE_NORMAL, FAKE_HANGS, FAKE_HTTP_500, FAKE_GARBAGE, FAKE_UNKNOWN};
+    static const enum fake_mode modes[] = {FAKE_NORMAL, FAKE_HANGS, FAKE_HTTP_500, FAKE_GARBAGE, FAKE_UNKNOWN};
     static const enum fake_method methods[] = {FAKE_SYNC, FAKE_ACTIVE, FAKE_ENABLED, FAKE_PEERS};
     struct bench *b = *state;
-    for (size_t i = 0; i < sizeof moods / sizeof moods[0]; i++) {
+    for (size_t i = 0; i < sizeof modes / sizeof modes[0]; i++) {
         for (size_t k = 0; k < sizeof methods / sizeof methods[0]; k++)
-            fake_node_set_mood(b->node, methods[k], moods[i], NULL);
-        const struct round_facts *f = run_round_within(b, ROUND_FULL, moods[i] == FAKE_HANGS ? 200 : TIMEOUT_MS);
-        assert_int_equal(f->check.sync.ok, moods[i] == FAKE_NORMAL);
+            fake_node_set_mode(b->node, methods[k], modes[i], NULL);
+        const struct round_facts *f = run_round_within(b, ROUND_FULL, modes[i] == FAKE_HANGS ? 200 : TIMEOUT_MS);
+        assert_int_equal(f->check.sync.ok, modes[i] == FAKE_NORMAL);
         assert_int_equal(f->node_gone, 0);
     }
     fake_node_free(b->node);
@@ -244,7 +244,7 @@ static void count_loss(void *ctx)
 }
 
 /* Lost connections are reported when they end, but not while a call is under way: that call fails. */
-static void test_lost_connections_are_told(void **state)
+static void test_lost_connections_are_reported(void **state)
 {
     struct bench *b = *state;
     unsigned losses = 0;
@@ -266,7 +266,7 @@ static void test_lost_connections_are_told(void **state)
     b->node = fake_node_new(100);
     fake_node_url(b->node, b->config.node_rpc, sizeof b->config.node_rpc);
     fake_node_url(b->node, b->config.execution_rpc, sizeof b->config.execution_rpc);
-    fake_node_set_mood(b->node, FAKE_SYNC, FAKE_HANGS, NULL);
+    fake_node_set_mode(b->node, FAKE_SYNC, FAKE_HANGS, NULL);
     assert_non_null(round_start(b->http, &b->config, ROUND_PROBE, TIMEOUT_MS, on_done, b));
     b->done = false;
     for (int i = 0; i < 10; i++)
@@ -290,8 +290,8 @@ int main(void)
         ROUND_TEST(test_syncing_at_block_0),
         ROUND_TEST(test_rollup_boost),
         ROUND_TEST(test_a_cancelled_round_calls_nobody),
-        ROUND_TEST(test_a_death_is_told_from_silence),
-        ROUND_TEST(test_lost_connections_are_told),
+        ROUND_TEST(test_an_exit_is_distinguished_from_a_hang),
+        ROUND_TEST(test_lost_connections_are_reported),
     };
     curl_global_init(CURL_GLOBAL_DEFAULT);
     int failed = cmocka_run_group_tests_name("a round of calls", tests, NULL, NULL);

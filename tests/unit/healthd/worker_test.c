@@ -245,7 +245,7 @@ static void test_a_distrusted_clock(void **state)
     WAIT_FOR(b, b->health.reason == HEALTH_UNSAFE_LAG);
 }
 
-static void test_verdict_follows_the_node(void **state)
+static void test_health_follows_the_node(void **state)
 {
     struct bench *b = *state;
     struct page_health page;
@@ -256,11 +256,11 @@ static void test_verdict_follows_the_node(void **state)
     assert_int_equal(b->health.healthy, 0);
     fake_node_set_peers(b->node, 3);
     WAIT_FOR(b, b->health.healthy);
-    fake_node_set_mood(b->node, FAKE_EL_PEERS, FAKE_ERROR, "no peers api");
+    fake_node_set_mode(b->node, FAKE_EL_PEERS, FAKE_ERROR, "no peers api");
     WAIT_FOR(b, b->health.reason == HEALTH_EL_PEERS_ERROR);
     fake_node_set_timestamp(b->node, 1000);
     WAIT_FOR(b, b->health.reason == HEALTH_UNSAFE_LAG);
-    fake_node_set_mood(b->node, FAKE_SYNC, FAKE_HTTP_500, NULL);
+    fake_node_set_mode(b->node, FAKE_SYNC, FAKE_HTTP_500, NULL);
     WAIT_FOR(b, b->health.reason == HEALTH_NODE_UNREACHABLE && b->health.node_reachable == 0);
     assert_int_equal(b->health.node_gone, 0);
     assert_int_equal(page_read(b->page, &page, sizeof page), 0);
@@ -269,7 +269,7 @@ static void test_verdict_follows_the_node(void **state)
 }
 
 /* When an op-node that runs on its own dies, its closed connections tell it before the next check. */
-static void test_a_death_is_seen_by_its_connections(void **state)
+static void test_an_exit_is_detected_by_lost_connections(void **state)
 {
     struct bench *b = *state;
     b->interval_ms = 30000;
@@ -291,8 +291,8 @@ static void test_a_lost_execution_client(void **state)
     b->client = fake_node_new(100);
     start_worker(b);
     WAIT_FOR(b, b->full_checks >= 1 && b->health.healthy);
-    fake_node_set_mood(b->client, FAKE_SYNCING, FAKE_HANGS, NULL);
-    fake_node_set_mood(b->client, FAKE_BLOCK, FAKE_HTTP_500, NULL);
+    fake_node_set_mode(b->client, FAKE_SYNCING, FAKE_HANGS, NULL);
+    fake_node_set_mode(b->client, FAKE_BLOCK, FAKE_HTTP_500, NULL);
     unsigned seen = b->full_checks;
     WAIT_FOR(b, b->full_checks >= seen + 2);
     assert_int_equal(b->health.reason, HEALTH_OK);
@@ -315,7 +315,7 @@ static void test_an_execution_client_that_never_was(void **state)
 }
 
 /* While op-node sequences, a client that hangs or lost blocks is found without a check being due. */
-static void test_a_useless_execution_client(void **state)
+static void test_a_faulty_execution_client(void **state)
 {
     struct bench *b = *state;
     struct block_id lower = fake_block(90);
@@ -325,10 +325,10 @@ static void test_a_useless_execution_client(void **state)
     start_worker(b);
     WAIT_FOR(b, b->health.sequencer_active == NODE_YES && b->health.healthy);
     unsigned seen = b->full_checks;
-    fake_node_set_mood(b->client, FAKE_EL_NUMBER, FAKE_HANGS, NULL);
+    fake_node_set_mode(b->client, FAKE_EL_NUMBER, FAKE_HANGS, NULL);
     WAIT_FOR(b, b->full_checks > seen);
     assert_int_equal(b->health.node_reachable, 1);
-    fake_node_set_mood(b->client, FAKE_EL_NUMBER, FAKE_NORMAL, NULL);
+    fake_node_set_mode(b->client, FAKE_EL_NUMBER, FAKE_NORMAL, NULL);
     assert_int_equal(b->health.healthy, 1); /* one slow answer is no reason */
     fake_node_set_head(b->client, &lower);
     WAIT_FOR(b, b->health.reason == HEALTH_EL_LOST);
@@ -341,8 +341,8 @@ static void test_an_execution_client_that_hangs(void **state)
     b->client = fake_node_new(100);
     start_worker(b);
     WAIT_FOR(b, b->full_checks >= 1 && b->health.healthy);
-    fake_node_set_mood(b->client, FAKE_SYNCING, FAKE_HANGS, NULL);
-    fake_node_set_mood(b->client, FAKE_BLOCK, FAKE_HANGS, NULL);
+    fake_node_set_mode(b->client, FAKE_SYNCING, FAKE_HANGS, NULL);
+    fake_node_set_mode(b->client, FAKE_BLOCK, FAKE_HANGS, NULL);
     WAIT_FOR(b, b->health.reason == HEALTH_EL_GONE);
 }
 
@@ -354,7 +354,7 @@ static void test_a_sequencing_op_node_hangs(void **state)
     fake_node_set_active(b->node, true);
     start_worker(b);
     WAIT_FOR(b, b->health.sequencer_active == NODE_YES && b->health.healthy);
-    fake_node_set_mood(b->node, FAKE_SYNC, FAKE_HANGS, NULL);
+    fake_node_set_mode(b->node, FAKE_SYNC, FAKE_HANGS, NULL);
     WAIT_FOR(b, b->health.reason == HEALTH_NODE_UNREACHABLE);
 }
 
@@ -398,8 +398,8 @@ static void test_hanging_checks_delay_nothing(void **state)
 {
     struct bench *b = *state;
     const struct msg_ping ping = {.sequence = 1};
-    fake_node_set_mood(b->node, FAKE_PEERS, FAKE_HANGS, NULL);
-    fake_node_set_mood(b->node, FAKE_BLOCK, FAKE_HANGS, NULL);
+    fake_node_set_mode(b->node, FAKE_PEERS, FAKE_HANGS, NULL);
+    fake_node_set_mode(b->node, FAKE_BLOCK, FAKE_HANGS, NULL);
     start_worker(b);
     uint64_t limit_ns = clock_mono_ns() + PATIENCE_MS * MS_NS;
     while (fake_node_calls(b->node, FAKE_PEERS) == 0 && clock_mono_ns() < limit_ns)
@@ -469,7 +469,7 @@ static void test_orphan_ends_though_the_stop_hangs(void **state)
     start_worker(b);
     send_cmd(b, 1, NODE_CMD_START, 100, -1, 0, 5000);
     WAIT_FOR(b, b->results == 1);
-    fake_node_set_mood(b->node, FAKE_STOP, FAKE_HANGS, NULL);
+    fake_node_set_mode(b->node, FAKE_STOP, FAKE_HANGS, NULL);
     chan_close(b->chan);
     b->chan = NULL;
     assert_int_equal(reap(b), WORKER_EXIT_OK);
@@ -509,12 +509,12 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         WORKER_TEST(test_first_answer_is_followed_by_a_full_check),
-        WORKER_TEST(test_verdict_follows_the_node),
+        WORKER_TEST(test_health_follows_the_node),
         WORKER_TEST(test_a_distrusted_clock),
-        WORKER_TEST(test_a_death_is_seen_by_its_connections),
+        WORKER_TEST(test_an_exit_is_detected_by_lost_connections),
         WORKER_TEST(test_a_lost_execution_client),
         WORKER_TEST(test_an_execution_client_that_never_was),
-        WORKER_TEST(test_a_useless_execution_client),
+        WORKER_TEST(test_a_faulty_execution_client),
         WORKER_TEST(test_an_execution_client_that_hangs),
         WORKER_TEST(test_a_sequencing_op_node_hangs),
         WORKER_TEST(test_sequencer_state_is_polled),

@@ -125,7 +125,7 @@ static void punch(const struct fixture *f, size_t offset, size_t len)
 }
 
 /* Entries 1 to 4 as above, with a hole of the file instead of some blocks. */
-static void a_hole_is_judged_like_zeros(void **state)
+static void a_hole_is_treated_like_zeros(void **state)
 {
     struct fixture *f = *state;
     static const struct {
@@ -354,7 +354,7 @@ static void damaged_snapshots_are_refused(void **state)
 }
 
 /* What is left of the log ends before the snapshot: it goes on behind the snapshot. */
-static void a_log_torn_before_the_snapshot_is_begun_anew(void **state)
+static void a_log_torn_before_the_snapshot_is_replaced(void **state)
 {
     struct fixture *f = *state;
     static const uint8_t zeros[5 * BLOCK];
@@ -430,7 +430,7 @@ int main(void)
         T(a_flipped_bit_in_the_middle_is_refused),
         T(a_payload_cannot_pose_as_a_record),
         T(missing_segments_are_refused),
-        T(a_hole_is_judged_like_zeros),
+        T(a_hole_is_treated_like_zeros),
         T(damage_behind_a_hole_is_found),
         T(term_and_vote_survive_damage),
         T(a_torn_vote_leaves_the_one_before),
@@ -438,7 +438,7 @@ int main(void)
         T(damaged_snapshots_are_refused),
         T(an_empty_log_in_the_wrong_place_is_removed),
         T(a_damaged_identity_is_refused),
-        T(a_log_torn_before_the_snapshot_is_begun_anew),
+        T(a_log_torn_before_the_snapshot_is_replaced),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -27,7 +27,7 @@ static void take_snapshot(struct fixture *f, uint64_t index, uint64_t keep_from)
 }
 
 /* How far the log has come, as its note says. Every write of that file covers its second block. */
-static uint64_t read_noted_end(const struct fixture *f)
+static uint64_t read_saved_end(const struct fixture *f)
 {
     enum { AT_END_INDEX = 40 };
     uint64_t index;
@@ -35,9 +35,9 @@ static uint64_t read_noted_end(const struct fixture *f)
     return le64toh(index);
 }
 
-static void wait_until_noted(const struct fixture *f, uint64_t index)
+static void wait_until_end_is_saved(const struct fixture *f, uint64_t index)
 {
-    for (unsigned ms = 0; read_noted_end(f) != index; ms++) {
+    for (unsigned ms = 0; read_saved_end(f) != index; ms++) {
         assert_true(ms < WAIT_MS);
         usleep(1000);
     }
@@ -54,7 +54,7 @@ static void write_log(struct fixture *f, bool has_snapshot, enum ending ending)
             take_snapshot(f, i, i - 5);
     }
     if (ending == KILLED_IDLE)
-        wait_until_noted(f, ENTRIES);
+        wait_until_end_is_saved(f, ENTRIES);
     if (ending != STOPPED)
         files_save(f);
     fixture_close(f);
@@ -159,7 +159,7 @@ static void zeroed_behind_a_record(void **state)
     }
 }
 
-static void the_note_itself_must_be_there(void **state)
+static void the_end_file_must_exist(void **state)
 {
     struct fixture *f = *state;
     write_log(f, true, STOPPED);
@@ -177,10 +177,10 @@ static void truncated_and_replaced(void **state)
     storage_truncate(f->storage, 58);
     fixture_append(f, 58, 3, 10);
     storage_truncate(f->storage, 58);
-    wait_until_noted(f, 57);
+    wait_until_end_is_saved(f, 57);
     storage_truncate(f->storage, 30);
     fixture_append(f, 30, 3, 10);
-    assert_in_range(read_noted_end(f), 29, 30); /* the disk has not been idle since */
+    assert_in_range(read_saved_end(f), 29, 30); /* the disk has not been idle since */
     files_save(f);
     fixture_close(f);
     files_restore(f);
@@ -236,12 +236,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
 #define T(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
-        T(deleted_or_emptied),
-        T(shortened_at_every_block),
-        T(zeroed_behind_a_record),
-        T(truncated_and_replaced),
-        T(the_note_itself_must_be_there),
-        T(without_its_newest_configuration_it_does_not_start),
+        T(deleted_or_emptied),     T(shortened_at_every_block), T(zeroed_behind_a_record),
+        T(truncated_and_replaced), T(the_end_file_must_exist),  T(without_its_newest_configuration_it_does_not_start),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

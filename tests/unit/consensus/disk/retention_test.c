@@ -1,4 +1,4 @@
-/* The blocks that the storage keeps. Entry N holds block N. A file has room for seven blocks. */
+/* The blocks that the storage retains. Entry N holds block N. A file has room for seven blocks. */
 #include "consensus/disk/identity_file.h"
 #include "consensus/disk/retention/retained_index.h"
 #include "consensus/disk/retention/retained_record.h"
@@ -25,7 +25,7 @@
     for (unsigned waited = 0; !(condition); waited++, usleep(1000))                                                    \
     assert_true(waited < 20000)
 
-static const struct fixture *_Atomic full_disk; /* is full while it has more than one kept file */
+static const struct fixture *_Atomic full_disk; /* is full while it has more than one retained file */
 
 int posix_fallocate(int fd, off_t offset, off_t len)
 {
@@ -89,7 +89,7 @@ static void save_snapshot(struct fixture *f, uint64_t index, bool install)
     snapshot_unref(event.snapshot);
 }
 
-/* Five files are kept, with the blocks 2 to 36. The log has 37 to 40. */
+/* Five files are retained, with the blocks 2 to 36. The log has 37 to 40. */
 static struct fixture *fill(void **state)
 {
     struct fixture *f = *state;
@@ -127,9 +127,9 @@ static void assert_lacks(struct fixture *f, uint64_t from, uint64_t to)
             fail_msg("block %u", (unsigned)i);
 }
 
-static void set_rule(struct fixture *f, struct retention_policy rule, unsigned files_left)
+static void set_policy(struct fixture *f, struct retention_policy policy, unsigned files_left)
 {
-    retention_set_policy(f->storage, &rule);
+    retention_set_policy(f->storage, &policy);
     WAIT_FOR(files_count(f, RETAINED_SUFFIX) <= files_left);
 }
 
@@ -155,7 +155,7 @@ static void blocks_outlive_the_log_and_a_restart(void **state)
     assert_lacks(f, 0, 0);
 }
 
-static void below_level_3_nothing_is_kept(void **state)
+static void below_level_3_nothing_is_retained(void **state)
 {
     struct fixture *f = *state;
     struct entry *e = make_entry(3, 1, TX_BYTES);
@@ -169,34 +169,34 @@ static void below_level_3_nothing_is_kept(void **state)
     assert_lacks(f, 2, 36);
 }
 
-static void safe_blocks_go_and_cost_no_alert(void **state)
+static void safe_blocks_are_deleted_without_an_alert(void **state)
 {
     struct fixture *f = fill(state);
-    set_rule(f, (struct retention_policy){.from = 22, .window_from = 38, .head = 40, .max_bytes = PLENTY}, 3);
-    struct retention_status kept = retention_poll_status(f->storage);
-    assert_int_equal(kept.lost_number, 15);
-    assert_int_equal(kept.evicted_number, 0);
+    set_policy(f, (struct retention_policy){.from = 22, .window_from = 38, .head = 40, .max_bytes = PLENTY}, 3);
+    struct retention_status status = retention_poll_status(f->storage);
+    assert_int_equal(status.lost_number, 15);
+    assert_int_equal(status.evicted_number, 0);
     assert_lacks(f, 2, 15);
 }
 
-static void the_cap_takes_the_oldest_but_not_the_floor(void **state)
+static void the_cap_evicts_the_oldest_but_not_the_window(void **state)
 {
     struct fixture *f = fill(state);
-    set_rule(f, (struct retention_policy){.from = 1, .window_from = 25, .head = 40, .max_bytes = 4 * FILE_BYTES}, 4);
+    set_policy(f, (struct retention_policy){.from = 1, .window_from = 25, .head = 40, .max_bytes = 4 * FILE_BYTES}, 4);
     assert_int_equal(retention_poll_status(f->storage).evicted_number, 8);
     assert_lacks(f, 2, 8);
-    set_rule(f, (struct retention_policy){.from = 1, .window_from = 25, .head = 40, .max_bytes = 1}, 2);
+    set_policy(f, (struct retention_policy){.from = 1, .window_from = 25, .head = 40, .max_bytes = 1}, 2);
     assert_lacks(f, 2, 22);
 }
 
-static void files_above_the_head_go(void **state)
+static void files_above_the_head_are_deleted(void **state)
 {
     struct fixture *f = fill(state);
-    set_rule(f, (struct retention_policy){.from = 1, .window_from = 20, .head = 20, .max_bytes = PLENTY}, 3);
+    set_policy(f, (struct retention_policy){.from = 1, .window_from = 20, .head = 20, .max_bytes = PLENTY}, 3);
     assert_lacks(f, 23, 36);
 }
 
-static void a_full_disk_costs_kept_blocks_and_no_entry(void **state)
+static void a_full_disk_evicts_payloads_and_loses_no_entry(void **state)
 {
     struct fixture *f = fill(state);
     restart(f); /* without a spare file */
@@ -204,10 +204,10 @@ static void a_full_disk_costs_kept_blocks_and_no_entry(void **state)
     append(f, 41, 60);
     full_disk = NULL;
     assert_lacks(f, 2, 29);
-    assert_int_equal(retention_poll_status(f->storage).evicted_number, 0); /* no rule has wanted them */
+    assert_int_equal(retention_poll_status(f->storage).evicted_number, 0); /* no policy has wanted them */
 }
 
-static void the_limit_leaves_room_on_the_disk(void **state)
+static void the_cap_leaves_free_space(void **state)
 {
     const uint64_t mib = 1 << 20, segment = 64 * mib;
     (void)state;
@@ -315,18 +315,18 @@ static void a_start_reads_only_the_end_of_the_log(void **state)
 static void quarantined_files_stay_and_are_evicted_first(void **state)
 {
     struct fixture *f = fill(state);
-    struct retention_policy rule = {.from = 9,
-                                    .window_from = 22,
-                                    .head = 22,
-                                    .max_bytes = PLENTY,
-                                    .quarantines = {{.blocks = {23, 40}, .index = 41}}};
+    struct retention_policy policy = {.from = 9,
+                                      .window_from = 22,
+                                      .head = 22,
+                                      .max_bytes = PLENTY,
+                                      .quarantines = {{.blocks = {23, 40}, .index = 41}}};
     restart(f);
-    set_rule(f, rule, 4);
+    set_policy(f, policy, 4);
     assert_lacks(f, 2, 8);
     assert_int_equal(retention_poll_status(f->storage).quarantine_bytes, 2 * FILE_BYTES);
-    rule.head = rule.window_from = 90;
-    rule.max_bytes = 2 * FILE_BYTES;
-    set_rule(f, rule, 2);
+    policy.head = policy.window_from = 90;
+    policy.max_bytes = 2 * FILE_BYTES;
+    set_policy(f, policy, 2);
     for (uint64_t number = 9; number <= 36; number++)
         assert_int_equal(can_read_as(f, number, 1, TX_BYTES), number <= 22);
     assert_int_equal(retention_poll_status(f->storage).evicted_number, 0);
@@ -359,12 +359,12 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(blocks_outlive_the_log_and_a_restart),
-        TEST(below_level_3_nothing_is_kept),
-        TEST(safe_blocks_go_and_cost_no_alert),
-        TEST(the_cap_takes_the_oldest_but_not_the_floor),
-        TEST(files_above_the_head_go),
-        TEST(a_full_disk_costs_kept_blocks_and_no_entry),
-        TEST(the_limit_leaves_room_on_the_disk),
+        TEST(below_level_3_nothing_is_retained),
+        TEST(safe_blocks_are_deleted_without_an_alert),
+        TEST(the_cap_evicts_the_oldest_but_not_the_window),
+        TEST(files_above_the_head_are_deleted),
+        TEST(a_full_disk_evicts_payloads_and_loses_no_entry),
+        TEST(the_cap_leaves_free_space),
         TEST(damage_costs_only_the_blocks_that_it_hits),
         TEST(a_fetched_block_fills_the_gap_for_good),
         TEST(a_truncated_entry_is_gone),
@@ -374,5 +374,5 @@ int main(void)
         TEST(quarantined_files_stay_and_are_evicted_first),
         TEST(damage_is_found_without_a_reader),
     };
-    return cmocka_run_group_tests_name("keeper", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("retention", tests, NULL, NULL);
 }

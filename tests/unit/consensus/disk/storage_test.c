@@ -449,7 +449,7 @@ static void a_crash_before_the_first_entry_is_no_loss(void **state)
     assert_non_null(strstr(f->text, "the log is gone"));
 }
 
-static void nobody_is_told_of_an_entry_whose_loss_would_not_be_seen(void **state)
+static void no_entry_is_reported_whose_loss_would_go_undetected(void **state)
 {
     struct fixture *f = *state;
     assert_int_equal(fixture_recover(f), 0);
@@ -482,7 +482,7 @@ int main(void)
         T(a_full_disk_stops_everything),
         T(an_unfinished_bootstrap_leaves_nothing),
         T(a_crash_before_the_first_entry_is_no_loss),
-        T(nobody_is_told_of_an_entry_whose_loss_would_not_be_seen),
+        T(no_entry_is_reported_whose_loss_would_go_undetected),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,4 @@
-/* The commands that make op-node leave blocks, and the end of work on blocks that were given up. op-node's head is 100,
+/* The commands that make op-node rewind, and the cancelled replay of discarded blocks. op-node's head is 100,
  * and is also its own origin. */
 #include "commands_bench.h"
 
@@ -41,7 +41,7 @@ static void test_a_reset_is_one_call_and_wakes_nothing(void **state)
     assert_int_equal(command(b, NODE_CMD_RESET, 100), NODE_OK);
     assert_int_equal(fake_node_calls(b->node, FAKE_RESET), 1);
     assert_int_equal(fake_node_calls(b->node, FAKE_POST) + fake_node_calls(b->node, FAKE_STOP), 0);
-    fake_node_set_mood(b->node, FAKE_RESET, FAKE_UNKNOWN, NULL);
+    fake_node_set_mode(b->node, FAKE_RESET, FAKE_UNKNOWN, NULL);
     assert_int_equal(command(b, NODE_CMD_RESET, 100), NODE_REFUSED);
     assert_int_equal(fake_node_calls(b->node, FAKE_RESET), 2);
 }
@@ -77,11 +77,11 @@ static void test_no_restart_of_a_client_that_stops_twice(void **state)
 {
     struct bench *b = *state;
     b->kind = CLIENT_UNKNOWN;
-    fake_node_set_mood(b->node, FAKE_STOP, FAKE_RESULT, "null");
+    fake_node_set_mode(b->node, FAKE_STOP, FAKE_RESULT, "null");
     assert_int_equal(command(b, NODE_CMD_RESTART, 100), NODE_REFUSED);
     assert_int_equal(last(b)->sequencer_active, NODE_NO);
     assert_int_equal(fake_node_calls(b->node, FAKE_STOP), 2);
-    fake_node_set_mood(b->node, FAKE_STOP, FAKE_ERROR, "out of order");
+    fake_node_set_mode(b->node, FAKE_STOP, FAKE_ERROR, "out of order");
     assert_int_equal(command(b, NODE_CMD_RESTART, 100), NODE_REFUSED);
     assert_int_equal(fake_node_calls(b->node, FAKE_START), 0);
 }
@@ -90,7 +90,7 @@ static void test_a_stop_ends_a_restart(void **state)
 {
     struct bench *b = *state;
     const struct block_id head = fake_block(100);
-    fake_node_set_mood(b->node, FAKE_SYNC, FAKE_HANGS, NULL);
+    fake_node_set_mode(b->node, FAKE_SYNC, FAKE_HANGS, NULL);
     submit(b, 1, NODE_CMD_RESTART, &head, -1, 0, 20000);
     run_until_called(b, FAKE_SYNC);
     submit(b, 2, NODE_CMD_STOP, NULL, -1, 0, 20000);
@@ -99,11 +99,11 @@ static void test_a_stop_ends_a_restart(void **state)
     assert_int_equal(fake_node_calls(b->node, FAKE_START), 0);
 }
 
-static void test_a_decision_cancels_all_posts(void **state)
+static void test_discarding_blocks_cancels_all_posts(void **state)
 {
     struct bench *b = *state;
     const struct block_id origin = fake_block(100);
-    fake_node_set_mood(b->node, FAKE_POST, FAKE_HANGS, NULL);
+    fake_node_set_mode(b->node, FAKE_POST, FAKE_HANGS, NULL);
     submit_blocks(b, 1, NODE_CMD_TAKEOVER, 101, 110);
     submit_blocks(b, 2, NODE_CMD_FOLLOW, 101, 110);
     submit(b, 3, NODE_CMD_RESET, &origin, -1, 0, 20000);
@@ -131,11 +131,11 @@ static void test_it_does_not_cut_off_a_start(void **state)
     assert_int_equal(last(b)->sequencer_active, NODE_YES);
 }
 
-static void test_blocks_that_it_leaves_meanwhile_are_not_posted_again(void **state)
+static void test_blocks_rewound_meanwhile_are_not_posted_again(void **state)
 {
     struct bench *b = *state;
     const struct block_id lower = fake_block(95);
-    fake_node_set_mood(b->node, FAKE_POST, FAKE_IGNORES, NULL);
+    fake_node_set_mode(b->node, FAKE_POST, FAKE_IGNORES, NULL);
     submit_blocks(b, 1, NODE_CMD_TAKEOVER, 90, 101);
     run_until_called(b, FAKE_POST);
     fake_node_set_head(b->node, &lower);
@@ -146,7 +146,7 @@ static void test_blocks_that_it_leaves_meanwhile_are_not_posted_again(void **sta
     assert_int_equal(last(b)->first_posted.number, 0);
 }
 
-static void test_nothing_is_posted_if_it_went_back_since_the_command_was_made(void **state)
+static void test_nothing_is_posted_after_a_rewind_since_the_command_was_made(void **state)
 {
     struct bench *b = *state;
     commands_note_rewinds(b->commands, 1);
@@ -164,7 +164,7 @@ static void test_nothing_is_posted_if_it_went_back_since_the_command_was_made(vo
 static void test_a_reset_right_after_a_post_names_the_block(void **state)
 {
     struct bench *b = *state;
-    fake_node_set_mood(b->node, FAKE_POST, FAKE_IGNORES, NULL);
+    fake_node_set_mode(b->node, FAKE_POST, FAKE_IGNORES, NULL);
     submit_blocks(b, 1, NODE_CMD_FOLLOW, 101, 103);
     run_until_called(b, FAKE_POST);
     fake_node_set_blank(b->node, true);
@@ -182,7 +182,7 @@ static void test_no_block_at_or_below_its_head_is_posted(void **state)
     assert_int_equal(fake_node_calls(b->node, FAKE_POST), 0);
 }
 
-static void test_feeding_starts_nothing(void **state)
+static void test_follow_starts_nothing(void **state)
 {
     struct bench *b = *state;
     submit_blocks(b, 1, NODE_CMD_FOLLOW, 90, 103);
@@ -192,11 +192,11 @@ static void test_feeding_starts_nothing(void **state)
     assert_false(fake_node_is_active(b->node) || commands_may_be_active(b->commands));
 }
 
-static void test_a_take_over_does_not_wait_for_feeding(void **state)
+static void test_a_takeover_does_not_wait_for_a_follow(void **state)
 {
     struct bench *b = *state;
     const struct block_id head = fake_block(100);
-    fake_node_set_mood(b->node, FAKE_POST, FAKE_IGNORES, NULL);
+    fake_node_set_mode(b->node, FAKE_POST, FAKE_IGNORES, NULL);
     submit_blocks(b, 1, NODE_CMD_FOLLOW, 101, 103);
     run_until_called(b, FAKE_POST);
     submit(b, 2, NODE_CMD_TAKEOVER, &head, -1, 0, 20000);
@@ -213,17 +213,17 @@ int main(void)
         COMMANDS_TEST(test_a_restart),
         COMMANDS_TEST(test_no_restart_of_a_client_that_stops_twice),
         COMMANDS_TEST(test_a_stop_ends_a_restart),
-        COMMANDS_TEST(test_a_decision_cancels_all_posts),
+        COMMANDS_TEST(test_discarding_blocks_cancels_all_posts),
         COMMANDS_TEST(test_it_does_not_cut_off_a_start),
-        COMMANDS_TEST(test_blocks_that_it_leaves_meanwhile_are_not_posted_again),
+        COMMANDS_TEST(test_blocks_rewound_meanwhile_are_not_posted_again),
         COMMANDS_TEST(test_no_block_at_or_below_its_head_is_posted),
-        COMMANDS_TEST(test_feeding_starts_nothing),
-        COMMANDS_TEST(test_a_take_over_does_not_wait_for_feeding),
-        COMMANDS_TEST(test_nothing_is_posted_if_it_went_back_since_the_command_was_made),
+        COMMANDS_TEST(test_follow_starts_nothing),
+        COMMANDS_TEST(test_a_takeover_does_not_wait_for_a_follow),
+        COMMANDS_TEST(test_nothing_is_posted_after_a_rewind_since_the_command_was_made),
         COMMANDS_TEST(test_a_reset_right_after_a_post_names_the_block),
     };
     curl_global_init(CURL_GLOBAL_DEFAULT);
-    int failed = cmocka_run_group_tests_name("leave commands", tests, NULL, NULL);
+    int failed = cmocka_run_group_tests_name("rewind commands", tests, NULL, NULL);
     curl_global_cleanup();
     return failed;
 }
