@@ -49,8 +49,8 @@ static bool is_advertised_valid(const char *address)
 int check_settings_run(void)
 {
     static struct node node;
-    const struct config_consensus *config = &node.config;
-    int code = worker_open_for_check(ROLE_CONSENSUS, &node.config, sizeof node.config);
+    const struct config_consensus *config = &node.core.config;
+    int code = worker_open_for_check(ROLE_CONSENSUS, &node.core.config, sizeof node.core.config);
     if (code != 0)
         return code;
     if (config->replace_voter_after_ms != 0 && level_announce(config->max_level) < LEVEL_VOTER_SWAP)

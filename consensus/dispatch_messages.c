@@ -6,6 +6,7 @@
 #include "consensus/node.h"
 #include "consensus/rewind/adopt_head.h"
 #include "consensus/rewind/cost_request.h"
+#include "consensus/rewind/evidence_query.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/log.h"
@@ -44,11 +45,11 @@ static void close_rpcd(struct channels *l)
     if (l->ring_open)
         ring_view_close(&l->ring);
     l->ring_open = false;
-    commit_drop_callers(l->node);
-    log_wait_cancel(&l->node->waits, &l->node->adoption);
-    orders_drop_callers(l->node);
-    member_changes_drop_callers(l->node);
-    export_drop_callers(l->node);
+    commit_drop_callers(&l->node->core, &l->node->commits);
+    adopt_head_drop_caller(&l->node->core, &l->node->rewind);
+    orders_drop_callers(&l->node->core, &l->node->halts);
+    member_changes_drop_callers(&l->node->member_changes);
+    export_drop_callers(&l->node->exports);
     calls_drop_all(&l->node->calls);
 }
 
@@ -63,31 +64,31 @@ static int open_ring(struct channels *l, struct chan_msg *msg)
 
 static void accept_loss(struct node *n, const struct chan_msg *msg)
 {
-    const struct driver_view view = node_view(n);
+    const struct driver_view view = core_view(&n->core);
     struct msg_cost_result priced;
-    cost_find(n, &(struct msg_cost){.operation = DISCARD_LOG_TAIL}, &priced);
+    cost_find(&n->core, &n->rewind, &(struct msg_cost){.operation = DISCARD_LOG_TAIL}, &priced);
     if (priced.rc != 0) {
-        core_reply(n, msg->request_id, priced.rc, priced.cost.text);
+        core_reply(&n->core, msg->request_id, priced.rc, priced.cost.text);
         return;
     }
-    int rc = storage_accept_lost_tail(n->storage); /* before the driver, or the next start would wait again */
+    int rc = storage_accept_lost_tail(n->core.storage); /* before the driver, or the next start would wait again */
     if (rc == 0) {
         LOG_WARN("An operator accepted the loss of the Raft log tail", LOG_U("last_index", view.last_index),
                  LOG_U("lost_index", view.lost_index), LOG_S("cost", priced.cost.text));
-        rc = driver_accept_lost_tail(n->driver);
-        n->is_dirty = true;
+        rc = driver_accept_lost_tail(n->core.driver);
+        core_mark_dirty(&n->core);
     }
-    core_reply(n, msg->request_id, rc, NULL);
+    core_reply(&n->core, msg->request_id, rc, NULL);
 }
 
 static void log_member_cost(const struct node *n, const struct msg_member_op *op)
 {
     struct msg_cost req = {.operation = DISCARD_MEMBER};
     struct msg_cost_result priced;
-    if ((op->verb != MEMBER_REMOVE && op->verb != MEMBER_DEMOTE) || node_check_leader(n) != 0)
+    if ((op->verb != MEMBER_REMOVE && op->verb != MEMBER_DEMOTE) || core_check_leader(&n->core) != 0)
         return;
     memcpy(req.member, op->id, sizeof req.member - 1);
-    cost_find(n, &req, &priced);
+    cost_find(&n->core, &n->rewind, &req, &priced);
     if (priced.rc == 0)
         LOG_INFO("An operator asks to remove or demote a member", LOG_S("server", req.member),
                  LOG_S("cost", priced.cost.text));
@@ -101,26 +102,26 @@ static int on_rpcd_message(void *ctx, struct chan_msg *msg)
     case MSG_RING:
         return open_ring(l, msg);
     case MSG_COMMIT:
-        commit_request(n, msg, l->ring_open ? &l->ring : NULL);
+        commit_request(&n->core, &n->commits, msg, l->ring_open ? &l->ring : NULL);
         return 0;
     case MSG_MEMBER_OP:
         log_member_cost(n, msg->body);
-        member_changes_request(n, msg);
+        member_changes_request(&n->core, &n->member_changes, msg);
         return 0;
     case MSG_ADOPT_HEAD:
-        adopt_head_request(n, msg);
+        adopt_head_request(&n->core, &n->rewind, msg);
         return 0;
     case MSG_ORDER:
-        orders_request(n, msg);
+        orders_request(&n->core, &n->halts, msg);
         return 0;
     case MSG_ACCEPT_LOSS:
         accept_loss(n, msg);
         return 0;
     case MSG_COST:
-        cost_request(n, msg);
+        cost_request(&n->core, &n->rewind, msg);
         return 0;
     case MSG_PAYLOAD_GET:
-        export_get_payload(n, msg);
+        export_get_payload(&n->core, &n->exports, msg);
         return 0;
     case MSG_CALL:
         return forward_calls_request(n, msg);
@@ -159,10 +160,10 @@ static int open_rpcd(struct channels *l, struct chan_msg *msg)
 
 static int release_hold(struct node *n)
 {
-    int rc = storage_identity(n->storage)->fresh_bootstrap ? storage_note_resumed(n->storage) : 0;
+    int rc = storage_identity(n->core.storage)->fresh_bootstrap ? storage_note_resumed(n->core.storage) : 0;
     if (rc != 0)
-        LOG_ERROR("Cannot store that the conductor was resumed", LOG_S("dir", n->config.storage_dir), LOG_E(rc));
-    n->is_dirty = true;
+        LOG_ERROR("Cannot store that the conductor was resumed", LOG_S("dir", n->core.config.storage_dir), LOG_E(rc));
+    core_mark_dirty(&n->core);
     return 0;
 }
 
@@ -170,10 +171,10 @@ static int release_hold(struct node *n)
 static void take_event_ring(struct channels *l, int fd)
 {
     struct node *n = l->node;
-    char path[sizeof n->config.storage_dir + sizeof EVENT_FILE_SUFFIX];
+    char path[sizeof n->core.config.storage_dir + sizeof EVENT_FILE_SUFFIX];
     if (!n->is_started || n->is_exiting || l->events_file != NULL)
         return;
-    snprintf(path, sizeof path, "%s%s", n->config.storage_dir, EVENT_FILE_SUFFIX);
+    snprintf(path, sizeof path, "%s%s", n->core.config.storage_dir, EVENT_FILE_SUFFIX);
     l->events_file = event_file_start(fd, path);
     if (l->events_file == NULL)
         LOG_WARN("Events are kept in memory only", LOG_S("file", path), LOG_E(-errno));
@@ -184,9 +185,9 @@ static void repeat_news(struct channels *l)
 {
     struct node *n = l->node;
     l->supervisor_missed_news = false;
-    n->publisher.sent_once = false;
-    n->rewind.query = (struct msg_question){0};
-    n->is_dirty = true;
+    publish_forget_leadership(n);
+    evidence_query_forget(&n->rewind);
+    core_mark_dirty(&n->core);
 }
 
 static int on_supervisor_message(void *ctx, struct chan_msg *msg)
@@ -216,16 +217,16 @@ static int on_supervisor_message(void *ctx, struct chan_msg *msg)
     case MSG_PAGE: /* consensus reads no pages */
         return 0;
     case MSG_TRANSFER:
-        transfer_request(n, msg);
+        transfer_request(&n->core, &n->transfer, msg);
         return 0;
     case MSG_LAST_BLOCK:
-        last_block_request(n, msg->body);
+        last_block_request(&n->core, &n->last_blocks, msg->body);
         return 0;
     case MSG_EXPORT:
-        export_request(n, msg);
+        export_request(&n->core, &n->exports, msg);
         return 0;
     case MSG_PERMIT:
-        commit_set_permit(n, msg->body);
+        commit_set_permit(&n->commits, msg->body);
         return 0;
     case MSG_SELF_RECORD:
         node_on_status_report(n, msg->body);
@@ -244,7 +245,7 @@ static int take_settings(void *ctx, const void *config, char *ret_error)
 {
     struct node *n = ctx;
     *ret_error = '\0';
-    n->config.replace_voter_after_ms = ((const struct config_consensus *)config)->replace_voter_after_ms;
+    core_apply_settings(&n->core, config);
     return 0;
 }
 

@@ -9,7 +9,7 @@
 static void send_frame(void *ctx, uint64_t member, const struct frame_call *frame)
 {
     struct node *n = ctx;
-    peers_send_call(n->peers, member, frame);
+    peers_send_call(n->core.peers, member, frame);
 }
 
 static void finish(void *ctx, uint64_t request_id, enum call_outcome outcome, int fd)
@@ -25,7 +25,7 @@ static bool serve(void *ctx, uint64_t ticket, uint64_t member, const uint8_t *re
     struct msg_call call = {.len = len};
     if (!channels_have_rpcd(n->channels))
         return false;
-    node_server_name(n, member, call.member);
+    core_server_name(&n->core, member, call.member);
     memcpy(call.request, request, len);
     channels_send_rpcd(n->channels, MSG_SERVE, ticket, &call, -1);
     return true;
@@ -42,8 +42,8 @@ int forward_calls_request(struct node *n, const struct chan_msg *msg)
     const struct msg_call *call = msg->body;
     if (memchr(call->member, '\0', sizeof call->member) == NULL || call->len == 0 || call->len > sizeof call->request)
         return OC_EPROTO;
-    const struct member *m = n->is_started ? identity_find_name(node_membership(n), call->member) : NULL;
-    const int rc = m != NULL ? peers_check_calls(n->peers, m->id) : OC_ECLOSED;
+    const struct member *m = n->is_started ? identity_find_name(core_membership(&n->core), call->member) : NULL;
+    const int rc = m != NULL ? peers_check_calls(n->core.peers, m->id) : OC_ECLOSED;
     if (rc == 0)
         calls_start(&n->calls, msg->request_id, m->id, call->request, call->len, clock_mono_ms());
     else if (m == NULL && n->is_started)

@@ -47,7 +47,7 @@ static struct load *load_read(struct node *n, int fd)
     if (l == NULL)
         return NULL;
     *l = (struct load){.work.data = l, .node = n, .tls = malloc(bytes)};
-    memcpy(l->own_name, n->config.common.server_id, sizeof l->own_name);
+    memcpy(l->own_name, n->core.config.common.server_id, sizeof l->own_name);
     if (l->tls != NULL && fd_pread_all(fd, l->tls, bytes, 0) == 0 && l->tls->ca_bytes == bytes - sizeof *l->tls &&
         (uint64_t)l->tls->cert_bytes + l->tls->key_bytes <= sizeof l->tls->pem)
         return l;
@@ -78,10 +78,10 @@ static bool is_only_ours(struct load *l)
     const struct node *n = l->node;
     struct member_names names = {.count = 0};
     char reason[NAMES_REASON_SIZE];
-    if (n->peers != NULL)
-        peers_find_names(n->peers, &names);
-    for (unsigned i = 0; i < n->config.listed.count; i++)
-        (void)member_names_add(&names, n->config.listed.members[i].name);
+    if (n->core.peers != NULL)
+        peers_find_names(n->core.peers, &names);
+    for (unsigned i = 0; i < n->core.config.listed.count; i++)
+        (void)member_names_add(&names, n->core.config.listed.members[i].name);
     if (certificates_check_own_name(l->certificates, &names, reason))
         return true;
     snprintf(l->error, sizeof l->error, "the certificate of --consensus.tls.cert is %s", reason);
@@ -95,7 +95,7 @@ static bool load_use(struct load *l)
     const int64_t now_s = (int64_t)(clock_wall_ns() / 1000000000);
     if (l->certificates == NULL || !is_only_ours(l))
         return false;
-    if (n->peers != NULL && !peers_check_renewal(n->peers, l->certificates, l->error, sizeof l->error))
+    if (n->core.peers != NULL && !peers_check_renewal(n->core.peers, l->certificates, l->error, sizeof l->error))
         return false;
     const char *problem = certificates_check_time(l->certificates, now_s);
     if (problem != NULL && n->certificate_expires_s > now_s) {
@@ -109,9 +109,9 @@ static bool load_use(struct load *l)
         LOG_WARN("The certificate expires soon: renew it", LOG_I("days", days));
     n->certificate_expires_s = certificates_expire_s(l->certificates);
     /* Every reload reads the files again. New certificates close all connections, which fails the calls on them. */
-    if (n->peers != NULL && memcmp(n->certificates_digest, l->digest, sizeof l->digest) != 0) {
+    if (n->core.peers != NULL && memcmp(n->certificates_digest, l->digest, sizeof l->digest) != 0) {
         memcpy(n->certificates_digest, l->digest, sizeof l->digest);
-        peers_set_certificates(n->peers, l->certificates, l->tls->allow_plain != 0);
+        peers_set_certificates(n->core.peers, l->certificates, l->tls->allow_plain != 0);
         l->certificates = NULL;
     }
     return true;
@@ -120,7 +120,7 @@ static bool load_use(struct load *l)
 int certificates_load_first(struct node *n)
 {
     int fd = WORKER_FD_CERTIFICATES;
-    if (!n->config.has_tls)
+    if (!n->core.config.has_tls)
         return 0;
     struct load *l = load_read(n, fd);
     fd_close(&fd);

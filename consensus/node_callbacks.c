@@ -3,6 +3,8 @@
 
 #include "consensus/core/leader_view.h"
 #include "consensus/entries/level.h"
+#include "consensus/manual_bootstrap.h"
+#include "consensus/rewind/move_head.h"
 #include "consensus/rewind/report_move.h"
 #include "consensus/state/state_snapshot.h"
 #include "shared/base/clock.h"
@@ -23,8 +25,8 @@ static int io_save_term_vote(void *ctx, uint64_t term, uint64_t voted_for)
 {
     struct node *n = ctx;
     const uint64_t began_ms = clock_mono_ms();
-    int rc = storage_save_term_vote(n->storage, term, voted_for);
-    driver_note_vote_written(n->driver, clock_mono_ms() - began_ms);
+    int rc = storage_save_term_vote(n->core.storage, term, voted_for);
+    driver_note_vote_written(n->core.driver, clock_mono_ms() - began_ms);
     return rc;
 }
 
@@ -33,15 +35,16 @@ static int io_save_term_vote(void *ctx, uint64_t term, uint64_t voted_for)
 static bool join_sender(struct node *n)
 {
     uint8_t id[CLUSTER_ID_BYTES];
-    if (identity_has_cluster(storage_identity(n->storage)->cluster_id) || !peers_get_sender_cluster(n->peers, id))
+    if (identity_has_cluster(storage_identity(n->core.storage)->cluster_id) ||
+        !peers_get_sender_cluster(n->core.peers, id))
         return true;
-    int rc = storage_set_cluster_id(n->storage, id);
+    int rc = storage_set_cluster_id(n->core.storage, id);
     if (rc != 0) {
-        LOG_CRIT("Cannot store the cluster id", LOG_S("dir", n->config.storage_dir), LOG_E(rc));
+        LOG_CRIT("Cannot store the cluster id", LOG_S("dir", n->core.config.storage_dir), LOG_E(rc));
         node_exit(n, WORKER_EXIT_TRY_LATER);
         return false;
     }
-    peers_set_cluster_id(n->peers, id, true);
+    peers_set_cluster_id(n->core.peers, id, true);
     LOG_INFO("Joined a cluster");
     return true;
 }
@@ -49,10 +52,10 @@ static bool join_sender(struct node *n)
 /* Call it before something of this level is stored. Returns false if that must not be. */
 static bool enter_level(struct node *n, unsigned level)
 {
-    int rc = storage_enter_level(n->storage, level);
+    int rc = storage_enter_level(n->core.storage, level);
     if (rc == 0)
         return true;
-    LOG_CRIT("Cannot migrate the raft storage to a newer format", LOG_S("dir", n->config.storage_dir),
+    LOG_CRIT("Cannot migrate the raft storage to a newer format", LOG_S("dir", n->core.config.storage_dir),
              LOG_U("level", level), LOG_E(rc));
     node_exit(n, WORKER_EXIT_TRY_LATER);
     return false;
@@ -61,61 +64,61 @@ static bool enter_level(struct node *n, unsigned level)
 static void io_append(void *ctx, uint64_t index, struct entry *e)
 {
     struct node *n = ctx;
-    n->has_logged_block |= proposal_entry_may_change_head(e);
+    core_note_logged_entry(&n->core, e);
     if (join_sender(n) && enter_level(n, proposal_entry_level(e)))
-        storage_append(n->storage, index, e);
+        storage_append(n->core.storage, index, e);
 }
 
 static void io_truncate(void *ctx, uint64_t from_index)
 {
     struct node *n = ctx;
-    storage_truncate(n->storage, from_index);
+    storage_truncate(n->core.storage, from_index);
 }
 
 static void io_save_snapshot(void *ctx, struct snapshot *s, uint64_t keep_from, bool install)
 {
     struct node *n = ctx;
     if (join_sender(n) && enter_level(n, state_snapshot_level(s)))
-        storage_save_snapshot(n->storage, s, keep_from, install);
+        storage_save_snapshot(n->core.storage, s, keep_from, install);
 }
 
 static void io_send(void *ctx, uint64_t peer_id, const struct wire_msg *msg)
 {
     struct node *n = ctx;
-    peers_send(n->peers, peer_id, msg);
+    peers_send(n->core.peers, peer_id, msg);
 }
 
 /* What happened before this server's start, or before it was added, is no news. */
 static bool is_news(const struct node *n, uint64_t index)
 {
-    return index > n->startup_last_index && identity_find_id(node_view(n).committed_membership, n->raft_id) != NULL;
+    return index > n->core.startup_last_index &&
+           identity_find_id(core_view(&n->core).committed_membership, n->core.raft_id) != NULL;
 }
 
 static enum proposal_result apply_proposal(struct node *n, uint64_t index, struct entry *e)
 {
-    const struct block_id *head = state_head(n->state);
+    const struct block_id *head = state_head(n->core.state);
     const struct block_id before = head != NULL ? *head : (struct block_id){0};
-    const enum halt_kind halt = (enum halt_kind)state_orders(n->state)->halt.kind;
+    const enum halt_kind halt = (enum halt_kind)state_orders(n->core.state)->halt.kind;
     struct msg_head_event rewind;
     struct leader_view view;
-    bool is_rewind = report_move_prepare(n, e, &rewind);
-    enum proposal_result result = state_apply(n->state, index, e);
+    bool is_rewind = report_move_prepare(&n->core, e, &rewind);
+    enum proposal_result result = state_apply(n->core.state, index, e);
     if (result == PROPOSAL_ORDERS_ONLY && is_news(n, index))
-        orders_report_applied(n, halt);
-    if (result != PROPOSAL_ACCEPTED || block_id_equal(&before, state_head(n->state)))
+        orders_report_applied(&n->core, halt);
+    if (result != PROPOSAL_ACCEPTED || block_id_equal(&before, state_head(n->core.state)))
         return result;
     const uint64_t now_ms = clock_mono_ms();
-    if (now_ms > n->head_changed_ms + 2 * LIMIT_REPORT_INTERVAL_MS)
-        n->burst_began_ms = now_ms;
-    n->head_changed_ms = now_ms;
-    n->recovery.has_seen_commit_in_sync |= is_news(n, index) && n->op_node_head.number + 1 >= before.number;
+    core_note_head_changed(&n->core, now_ms);
+    if (is_news(n, index))
+        advice_note_new_head(&n->rewind, before.number);
     /* The page must not show the old verdict with the new head. For example, gossip brings a replacement block before
      * the log does, and op-node would still count as diverged when this node is elected. */
     if ((is_rewind || n->rewind.head_position == POSITION_DIVERGED) && is_news(n, index)) {
-        leader_view_build(n, &view);
-        move_head_assess(n, &view, now_ms);
+        leader_view_build(&n->core, &view);
+        move_head_assess(&n->core, &n->rewind, &view, now_ms);
         if (is_rewind)
-            report_move_rewind(n, &rewind);
+            report_move_rewind(&n->core, &n->rewind, &rewind);
     }
     return result;
 }
@@ -126,7 +129,7 @@ static int io_apply(void *ctx, uint64_t index, uint64_t term, struct entry *e)
     uint64_t quorum_ns = clock_mono_ns();
     enum proposal_result result = entry_type(e) == ENTRY_COMMAND ? apply_proposal(n, index, e) : PROPOSAL_ACCEPTED;
     /* Every member applies the same entry, so an abort here would crash all of them. */
-    if (result == PROPOSAL_INVALID || !state_is_consistent(n->state)) {
+    if (result == PROPOSAL_INVALID || !state_is_consistent(n->core.state)) {
         n->mismatches_total++;
         LOG_ERROR(result == PROPOSAL_INVALID ? "A log entry is invalid: this node and every other member ignore it"
                                              : "The payload window and the block index have different heads",
@@ -138,22 +141,22 @@ static int io_apply(void *ctx, uint64_t index, uint64_t term, struct entry *e)
                  LOG_U("index", index));
         return OC_EVERSION;
     }
-    if (retained_is_on_disk(n)) {
-        driver_limit_log(n->driver, KEPT_SNAPSHOT_THRESHOLD_BYTES, KEPT_TRAILING_BYTES);
+    if (retained_is_on_disk(&n->core)) {
+        driver_limit_log(n->core.driver, KEPT_SNAPSHOT_THRESHOLD_BYTES, KEPT_TRAILING_BYTES);
         entry_limit_spare_bytes(KEPT_SPARE_BYTES);
     }
-    n->is_dirty = true;
-    log_wait_on_applied(&n->waits, index, term, result, quorum_ns);
+    core_mark_dirty(&n->core);
+    log_wait_on_applied(&n->core, index, term, result, quorum_ns);
     return 0;
 }
 
 static int io_restore(void *ctx, const struct snapshot *s)
 {
     struct node *n = ctx;
-    n->is_dirty = true;
-    n->head_changed_ms = clock_mono_ms();
-    retained_reset(&n->retained);
-    return state_snapshot_restore(n->state, s);
+    core_mark_dirty(&n->core);
+    core_reset_head_time(&n->core, clock_mono_ms());
+    retained_reset(&n->backfill.retained);
+    return state_snapshot_restore(n->core.state, s);
 }
 
 /* Limits the log lines, because the sender tries again and again. */
@@ -182,7 +185,7 @@ static int io_check(void *ctx, struct entry *command)
 static int io_check_snapshot(void *ctx, const struct snapshot *s)
 {
     struct node *n = ctx;
-    int rc = state_snapshot_check(n->state, s);
+    int rc = state_snapshot_check(n->core.state, s);
     if (rc != 0)
         warn_refused(n, "a snapshot", rc);
     return rc;
@@ -191,14 +194,14 @@ static int io_check_snapshot(void *ctx, const struct snapshot *s)
 static int io_take(void *ctx, struct snapshot *s)
 {
     struct node *n = ctx;
-    return state_snapshot_save(n->state, s);
+    return state_snapshot_save(n->core.state, s);
 }
 
 static void io_changed(void *ctx)
 {
     struct node *n = ctx;
-    n->is_dirty = true;
-    if (driver_lease_end_ms(n->driver) < n->publisher.lease_end_ms) /* before the peers learn of the release */
+    core_mark_dirty(&n->core);
+    if (driver_lease_end_ms(n->core.driver) < n->publisher.lease_end_ms) /* before the peers learn of the release */
         publish_page(n);
 }
 
@@ -236,41 +239,43 @@ struct driver_io node_driver_io(struct node *n)
 static int peers_receive(void *ctx, uint64_t from_id, struct wire_msg *msg)
 {
     struct node *n = ctx;
-    return driver_receive(n->driver, clock_mono_ms(), from_id, msg);
+    return driver_receive(n->core.driver, clock_mono_ms(), from_id, msg);
 }
 
 static void peers_connected(void *ctx, uint64_t id)
 {
     struct node *n = ctx;
-    n->is_dirty = true; /* the peer may have sent the cluster's id */
-    driver_peer_connected(n->driver, clock_mono_ms(), id);
+    core_mark_dirty(&n->core); /* the peer may have sent the cluster's id */
+    driver_peer_connected(n->core.driver, clock_mono_ms(), id);
 }
 
 static void peers_gone(void *ctx, uint64_t id)
 {
     struct node *n = ctx;
-    driver_peer_gone(n->driver, clock_mono_ms(), id);
+    driver_peer_gone(n->core.driver, clock_mono_ms(), id);
 }
 
 static void peers_added_elsewhere(void *ctx)
 {
-    node_discard_cluster(ctx);
+    manual_bootstrap_discard_cluster(ctx);
 }
 
 static void peers_progress(void *ctx, uint64_t id)
 {
     struct node *n = ctx;
-    driver_peer_progress(n->driver, clock_mono_ms(), id);
+    driver_peer_progress(n->core.driver, clock_mono_ms(), id);
 }
 
 static void peers_wanted(void *ctx, uint64_t from_id, const struct block_id *block)
 {
-    serve_on_request(ctx, from_id, block);
+    struct node *n = ctx;
+    serve_on_request(&n->core, &n->backfill, from_id, block);
 }
 
 static int peers_block(void *ctx, uint64_t from_id, uint64_t number, struct entry *e)
 {
-    int rc = fetch_on_payload(ctx, from_id, number, e);
+    struct node *n = ctx;
+    int rc = fetch_on_payload(&n->core, &n->backfill, from_id, number, e);
     if (rc != 0)
         warn_refused(ctx, "a retained payload", rc);
     return rc;

@@ -17,24 +17,24 @@ static const uint64_t suffrages[] = {
 
 static void fill_server(const struct node *n, const struct member *m, uint64_t now_ms, struct page_server *s)
 {
-    uint64_t heard = peers_contact_ms(n->peers, m->id), raft_heard = driver_last_contact_ms(n->driver, m->id);
+    uint64_t heard = peers_contact_ms(n->core.peers, m->id), raft_heard = driver_last_contact_ms(n->core.driver, m->id);
     if (raft_heard > heard)
         heard = raft_heard;
     (void)identity_parse_address(m->address, s->id, s->addr);
     s->suffrage = suffrages[m->role];
-    if (m->id != n->raft_id)
+    if (m->id != n->core.raft_id)
         s->contact_age_ms = !heard ? UINT64_MAX : now_ms > heard ? now_ms - heard : 0;
-    s->is_connected = m->id == n->raft_id || peers_is_connected(n->peers, m->id);
-    s->is_drained = orders_is_drained(state_orders(n->state), s->id);
-    s->queued_bytes = peers_queued_bytes(n->peers, m->id);
+    s->is_connected = m->id == n->core.raft_id || peers_is_connected(n->core.peers, m->id);
+    s->is_drained = orders_is_drained(state_orders(n->core.state), s->id);
+    s->queued_bytes = peers_queued_bytes(n->core.peers, m->id);
     s->is_placeholder = identity_is_placeholder(m);
-    s->is_absent =
-        node_view(n).state == RAFT_ROLE_LEADER && m->id != n->raft_id && !driver_is_followed_by(n->driver, m->id);
-    s->may_have_lost_tail = driver_awaits_log_end_of(n->driver, m->id);
-    s->level = peers_announced_level(n->peers, m->id);
-    snprintf(s->version, sizeof s->version, "%s", peers_version(n->peers, m->id));
-    snprintf(s->refusal, sizeof s->refusal, "%s", peers_refusal(n->peers, m->id));
-    if (!peers_get_status_report(n->peers, m->id, now_ms, &s->report, &s->report_age_ms))
+    s->is_absent = core_view(&n->core).state == RAFT_ROLE_LEADER && m->id != n->core.raft_id &&
+                   !driver_is_followed_by(n->core.driver, m->id);
+    s->may_have_lost_tail = driver_awaits_log_end_of(n->core.driver, m->id);
+    s->level = peers_announced_level(n->core.peers, m->id);
+    snprintf(s->version, sizeof s->version, "%s", peers_version(n->core.peers, m->id));
+    snprintf(s->refusal, sizeof s->refusal, "%s", peers_refusal(n->core.peers, m->id));
+    if (!peers_get_status_report(n->core.peers, m->id, now_ms, &s->report, &s->report_age_ms))
         s->report_age_ms = UINT64_MAX;
 }
 
@@ -55,36 +55,38 @@ static void fill_servers(const struct node *n, const struct driver_view *view, s
 
 static void fill_retention(const struct node *n, struct page_consensus *page)
 {
-    page->retained_count = retained_count(n);
-    page->replay_depth = retained_replay_depth(n);
-    page->retained_bytes = retained_is_on_disk(n) ? n->retained.disk.block_bytes : window_bytes(&n->state->window);
-    page->retained_limit_bytes = retained_is_on_disk(n) ? n->retained.disk.cap_bytes : n->config.window_bytes;
-    page->retained_is_capped = retained_is_capped(n);
-    page->retained_damaged_total = n->retained.disk.damaged_total;
-    page->quarantine_bytes = n->retained.disk.quarantine_bytes;
-    memcpy(page->quarantines, block_index_quarantines(state_block_index(n->state)), sizeof page->quarantines);
+    page->retained_count = retained_count(&n->core, &n->backfill);
+    page->replay_depth = retained_replay_depth(&n->core, &n->backfill);
+    page->retained_bytes =
+        retained_is_on_disk(&n->core) ? n->backfill.retained.disk.block_bytes : window_bytes(&n->core.state->window);
+    page->retained_limit_bytes =
+        retained_is_on_disk(&n->core) ? n->backfill.retained.disk.cap_bytes : n->core.config.window_bytes;
+    page->retained_is_capped = retained_is_capped(&n->core, &n->backfill);
+    page->retained_damaged_total = n->backfill.retained.disk.damaged_total;
+    page->quarantine_bytes = n->backfill.retained.disk.quarantine_bytes;
+    memcpy(page->quarantines, block_index_quarantines(state_block_index(n->core.state)), sizeof page->quarantines);
 }
 
 void publish_page(struct node *n)
 {
-    const struct driver_view view = node_view(n);
-    const struct block_id *head = state_head(n->state);
+    const struct driver_view view = core_view(&n->core);
+    const struct block_id *head = state_head(n->core.state);
     const struct rewind *watch = &n->rewind;
     const struct chain_id *named =
-        block_index_chain_id(state_block_index(n->state)); /* known before the first verdict */
+        block_index_chain_id(state_block_index(n->core.state)); /* known before the first verdict */
     const size_t used_bytes = page_consensus_bytes(view.membership->count);
     struct page_consensus page; /* an initializer would clear the room for all servers */
     memset(&page, 0, used_bytes);
     page.state = view.state;
     page.leader_ready = view.leader_ready;
     page.term = view.term;
-    page.lease_end_ms = n->publisher.lease_end_ms = driver_lease_end_ms(n->driver);
-    page.election_timeout_ms = n->config.election_timeout_ms;
+    page.lease_end_ms = n->publisher.lease_end_ms = driver_lease_end_ms(n->core.driver);
+    page.election_timeout_ms = n->core.config.election_timeout_ms;
     page.transferring = view.transferring;
-    page.relay_opens_ms = max_u64(last_block_relay_opens_ms(&n->last_block, view.term),
-                                  last_block_relay_opens_ms(&n->members.last_block, view.term));
-    page.head_changed_ms = n->head_changed_ms;
-    page.burst_ms = n->head_changed_ms - n->burst_began_ms;
+    page.relay_opens_ms = max_u64(last_block_relay_opens_ms(&n->last_blocks.for_transfer, view.term),
+                                  last_block_relay_opens_ms(&n->last_blocks.for_membership, view.term));
+    page.head_changed_ms = n->core.head_changed_ms;
+    page.burst_ms = n->core.head_changed_ms - n->core.burst_began_ms;
     page.commit_index = view.commit_index;
     page.applied_index = view.applied_index;
     page.last_index = view.last_index;
@@ -93,12 +95,12 @@ void publish_page(struct node *n)
     page.first_index = view.first_index;
     page.snapshot_index = view.snapshot_index;
     page.elections_total = view.elections;
-    page.rewinds_total = n->rewinds_total;
-    page.rewound_blocks_total = n->rewound_blocks_total;
+    page.rewinds_total = n->rewind.rewinds_total;
+    page.rewound_blocks_total = n->rewind.rewound_blocks_total;
     if (watch->verdict.evidence.kind == EVIDENCE_REFUSED)
         page.refused = watch->verdict.evidence.lost;
-    page.recovery = n->recovery.advice;
-    page.marks = block_index_marks(state_block_index(n->state));
+    page.recovery = n->rewind.recovery.advice;
+    page.marks = block_index_marks(state_block_index(n->core.state));
     page.mismatches_total = n->mismatches_total;
     page.chain = *(chain_id_is_known(named) ? named : &watch->chain);
     page.head_position = watch->head_position;
@@ -110,23 +112,23 @@ void publish_page(struct node *n)
     page.commits_failed_total = n->commits.failed_total;
     page.future_blocks_total = n->commits.future_total;
     page.last_commit_us = n->commits.last_us;
-    page.window_count = window_count(&n->state->window);
-    page.window_bytes = window_bytes(&n->state->window);
-    page.disk_bytes = storage_disk_bytes(n->storage);
-    page.disk_ms = driver_disk_ms(n->driver, clock_mono_ms());
+    page.window_count = window_count(&n->core.state->window);
+    page.window_bytes = window_bytes(&n->core.state->window);
+    page.disk_bytes = storage_disk_bytes(n->core.storage);
+    page.disk_ms = driver_disk_ms(n->core.driver, clock_mono_ms());
     page.certificate_expires_s = (uint64_t)n->certificate_expires_s;
-    page.tls_refused_total = peers_tls_refused_total(n->peers);
-    page.level = node_level(n);
+    page.tls_refused_total = peers_tls_refused_total(n->core.peers);
+    page.level = core_level(&n->core);
     page.highest_level = LEVEL_HIGHEST;
-    page.halt = orders_find_published_halt(n);
-    page.are_all_paused = n->pauses.are_all_paused;
+    page.halt = orders_find_published_halt(&n->core);
+    page.are_all_paused = n->halts.pauses.are_all_paused;
     page.head_valid = head != NULL;
     uint64_t now_ns = clock_mono_ns();
     if (head != NULL)
         page.head = *head;
-    if (node_cluster_is_established(n))
-        memcpy(page.cluster_id, storage_identity(n->storage)->cluster_id, sizeof page.cluster_id);
-    memcpy(page.self_addr, n->advertised, sizeof page.self_addr);
+    if (core_cluster_is_established(&n->core))
+        memcpy(page.cluster_id, storage_identity(n->core.storage)->cluster_id, sizeof page.cluster_id);
+    memcpy(page.self_addr, n->core.advertised, sizeof page.self_addr);
     page.non_member_reason = n->formation.non_member_reason.code;
     memcpy(page.non_member_text, n->formation.non_member_reason.text, sizeof page.non_member_text);
     fill_servers(n, &view, &page);
@@ -143,9 +145,9 @@ void publish_beat(struct node *n, uint64_t now_ns)
 void publish_leadership(struct node *n)
 {
     struct publisher *p = &n->publisher;
-    struct driver_view view = node_view(n);
-    const struct storage_identity *identity = storage_identity(n->storage);
-    const struct block_id *head = state_head(n->state);
+    struct driver_view view = core_view(&n->core);
+    const struct storage_identity *identity = storage_identity(n->core.storage);
+    const struct block_id *head = state_head(n->core.state);
     /* A node that is alone dials nobody, so it would learn too late that the others are back. */
     bool is_lonely = identity->is_forced && view.membership->count == 1;
     struct msg_leadership now = {
@@ -156,10 +158,10 @@ void publish_leadership(struct node *n)
         .fresh_bootstrap = identity->fresh_bootstrap,
         .other_cluster =
             n->other_cluster == OTHER_CLUSTER_NONE && is_lonely ? OTHER_CLUSTER_UNREACHABLE : n->other_cluster,
-        .is_unstarted = n->config.listed.count > 0 && !node_has_blocks(n),
-        .halt_drain = orders_for_member(state_orders(n->state), n->raft_id, n->config.common.server_id),
+        .is_unstarted = n->core.config.listed.count > 0 && !core_has_blocks(&n->core),
+        .halt_drain = orders_for_member(state_orders(n->core.state), n->core.raft_id, n->core.config.common.server_id),
         .head_valid = head != NULL};
-    node_server_name(n, view.leader_id, now.leader_id);
+    core_server_name(&n->core, view.leader_id, now.leader_id);
     if (p->sent_once && memcmp(&now, &p->sent, sizeof now) == 0)
         return;
     if (!p->sent_once || now.state != p->sent.state || strcmp(now.leader_id, p->sent.leader_id) != 0)
@@ -170,4 +172,9 @@ void publish_leadership(struct node *n)
     if (head != NULL)
         now.head = *head;
     channels_send_supervisor(n->channels, MSG_LEADERSHIP, 0, &now, -1);
+}
+
+void publish_forget_leadership(struct node *n)
+{
+    n->publisher.sent_once = false;
 }

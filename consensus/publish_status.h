@@ -19,5 +19,7 @@ void publish_page(struct node *n);
 void publish_beat(struct node *n, uint64_t now_ns);
 /* Sends LEADERSHIP if it was never sent, or if anything but the head has changed. */
 void publish_leadership(struct node *n);
+/* Makes the next publish_leadership send its message even if nothing has changed. */
+void publish_forget_leadership(struct node *n);
 
 #endif

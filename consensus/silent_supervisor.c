@@ -1,42 +1,42 @@
 #include "consensus/silent_supervisor.h"
 
-#include "consensus/node.h"
+#include "consensus/core/core.h"
 #include "shared/base/log.h"
 
-static bool is_ready(const struct node *n, uint64_t id, uint64_t now_ms)
+static bool is_ready(const struct core *core, uint64_t id, uint64_t now_ms)
 {
     struct msg_status_report record;
     uint64_t age_ms;
-    return peers_get_status_report(n->peers, id, now_ms, &record, &age_ms) && age_ms < LIMIT_REPORT_AGE_MS &&
+    return peers_get_status_report(core->peers, id, now_ms, &record, &age_ms) && age_ms < LIMIT_REPORT_AGE_MS &&
            !record.paused && record.reason == READY_OK;
 }
 
 /* Returns 0 if no voter can take over. The search starts at another member every second, in case one fails to. */
-static uint64_t find_successor(const struct node *n, uint64_t now_ms)
+static uint64_t find_successor(const struct core *core, uint64_t now_ms)
 {
-    const struct membership *m = node_membership(n);
+    const struct membership *m = core_membership(core);
     for (unsigned i = 0; i < m->count; i++) {
         const struct member *voter = &m->members[(now_ms / 1000 + i) % m->count];
-        if (voter->role == MEMBER_VOTER && voter->id != n->raft_id && is_ready(n, voter->id, now_ms) &&
-            driver_is_followed_by(n->driver, voter->id))
+        if (voter->role == MEMBER_VOTER && voter->id != core->raft_id && is_ready(core, voter->id, now_ms) &&
+            driver_is_followed_by(core->driver, voter->id))
             return voter->id;
     }
     return 0;
 }
 
-void silent_supervisor_tick(struct node *n, uint64_t now_ms)
+void silent_supervisor_tick(struct core *core, uint64_t now_ms)
 {
-    struct driver_view view = node_view(n);
+    struct driver_view view = core_view(core);
     struct msg_status_report own;
     uint64_t age_ms;
-    if (!peers_get_status_report(n->peers, n->raft_id, now_ms, &own, &age_ms) || age_ms < LIMIT_REPORT_AGE_MS)
+    if (!peers_get_status_report(core->peers, core->raft_id, now_ms, &own, &age_ms) || age_ms < LIMIT_REPORT_AGE_MS)
         return;
-    driver_set_campaign_delay(n->driver, now_ms, CAMPAIGN_DELAY_LONG);
+    driver_set_campaign_delay(core->driver, now_ms, CAMPAIGN_DELAY_LONG);
     /* While blocks arrive, the sequencer needs no supervisor. */
-    if (!view.leader_ready || view.transferring || (own.sequencing && now_ms < n->head_changed_ms + own.late_ms))
+    if (!view.leader_ready || view.transferring || (own.sequencing && now_ms < core->head_changed_ms + own.late_ms))
         return;
-    uint64_t successor = find_successor(n, now_ms);
-    if (successor != 0 && driver_transfer(n->driver, now_ms, successor, false) == 0)
+    uint64_t successor = find_successor(core, now_ms);
+    if (successor != 0 && driver_transfer(core->driver, now_ms, successor, false) == 0)
         LOG_WARN("The supervisor does not respond and nothing is sequenced: transferring leadership to a ready voter",
                  LOG_U("silent_ms", age_ms));
 }

@@ -4,10 +4,10 @@
 
 #include <stdint.h>
 
-struct node;
+struct core;
 
 /* When the supervisor has been silent for a while, this node asks for votes last. If it leads and nothing is sequenced,
  * it transfers leadership to a voter that is ready. This ends when the supervisor reports again. */
-void silent_supervisor_tick(struct node *n, uint64_t now_ms);
+void silent_supervisor_tick(struct core *core, uint64_t now_ms);
 
 #endif

@@ -1,7 +1,9 @@
 #include "consensus/backfill/fetch_payloads.h"
 
+#include "consensus/backfill/backfill.h"
+#include "consensus/core/core.h"
 #include "consensus/entries/level.h"
-#include "consensus/node.h"
+#include "consensus/rewind/rewind.h"
 
 #define ROUND_BYTES ((size_t)1 << 20)
 #define ROUND_MAX_MS 5000
@@ -10,44 +12,46 @@
 #define BACKOFF_MIN_MS 250
 #define BACKOFF_MAX_MS 30000
 
-static bool is_worth_asking(const struct node *n, uint64_t number)
+static bool is_worth_asking(const struct core *core, const struct backfill *backfill, uint64_t number)
 {
-    return retained_should_have(n, number) && retained_has_room(n, number);
+    return retained_should_have(core, backfill, number) && retained_has_room(backfill, number);
 }
 
 /* Fetching newest first stops at a payload that every member has lost. If the op-nodes are stuck below that one, the
  * payloads just above their head can still reduce the loss. */
-static uint64_t find_missing(const struct node *n)
+static uint64_t find_missing(const struct core *core, const struct backfill *backfill)
 {
-    const uint64_t newest = retained_first(n) - 1, next = n->recovery.watch.highest.number + 1;
-    const bool is_stuck = n->recovery.watch.is_l1_exhausted;
+    const uint64_t newest = retained_first(core, backfill) - 1,
+                   next = backfill->rewind->recovery.watch.highest.number + 1;
+    const bool is_stuck = backfill->rewind->recovery.watch.is_l1_exhausted;
     for (uint64_t number = next; is_stuck && number < newest && number - next < LOOK_AHEAD_BLOCKS; number++)
-        if (!retained_has_number(n, number))
-            return is_worth_asking(n, number) ? number : newest;
+        if (!retained_has_number(core, number))
+            return is_worth_asking(core, backfill, number) ? number : newest;
     return newest;
 }
 
-static bool is_due(const struct node *n)
+static bool is_due(const struct core *core, const struct backfill *backfill)
 {
-    return !n->retained.is_scanning && !n->retained.disk.is_loading && is_worth_asking(n, find_missing(n));
+    return !backfill->retained.is_scanning && !backfill->retained.disk.is_loading &&
+           is_worth_asking(core, backfill, find_missing(core, backfill));
 }
 
-static bool can_answer(const struct node *n, uint64_t id)
+static bool can_answer(const struct core *core, uint64_t id)
 {
-    return id != n->raft_id && peers_is_connected(n->peers, id) &&
-           peers_announced_level(n->peers, id) >= LEVEL_RETAINED_PAYLOADS;
+    return id != core->raft_id && peers_is_connected(core->peers, id) &&
+           peers_announced_level(core->peers, id) >= LEVEL_RETAINED_PAYLOADS;
 }
 
 /* The leader comes last, because its connections carry the commits. 0: there are not so many. */
-static uint64_t choose_member(const struct node *n, unsigned turn)
+static uint64_t choose_member(const struct core *core, unsigned turn)
 {
-    const struct driver_view view = node_view(n);
+    const struct driver_view view = core_view(core);
     for (unsigned i = 0; i < view.membership->count; i++) {
         uint64_t id = view.membership->members[i].id;
-        if (id != view.leader_id && can_answer(n, id) && turn-- == 0)
+        if (id != view.leader_id && can_answer(core, id) && turn-- == 0)
             return id;
     }
-    return turn == 0 && can_answer(n, view.leader_id) ? view.leader_id : 0;
+    return turn == 0 && can_answer(core, view.leader_id) ? view.leader_id : 0;
 }
 
 static void back_off(struct payload_fetch *f, uint64_t now_ms)
@@ -60,12 +64,12 @@ static void back_off(struct payload_fetch *f, uint64_t now_ms)
     f->failed_members = 0;
 }
 
-static void begin_round(struct node *n, uint64_t now_ms)
+static void begin_round(struct core *core, struct backfill *backfill, uint64_t now_ms)
 {
-    struct payload_fetch *f = &n->fetch;
+    struct payload_fetch *f = &backfill->fetch;
     size_t most = f->block_bytes > 0 ? ROUND_BYTES / f->block_bytes : 0;
-    f->number = find_missing(n);
-    f->member_id = choose_member(n, f->failed_members);
+    f->number = find_missing(core, backfill);
+    f->member_id = choose_member(core, f->failed_members);
     if (f->member_id == 0) {
         back_off(f, now_ms);
         return;
@@ -74,19 +78,20 @@ static void begin_round(struct node *n, uint64_t now_ms)
     f->began_ms = now_ms;
     f->until_ms = now_ms + ROUND_MAX_MS;
     f->pending_count = 0;
-    for (size_t i = 0; i < FETCH_BLOCKS_MAX && (i == 0 || i < most) && is_worth_asking(n, f->number - i); i++) {
+    for (size_t i = 0; i < FETCH_BLOCKS_MAX && (i == 0 || i < most) && is_worth_asking(core, backfill, f->number - i);
+         i++) {
         struct block_id *block = &f->pending[f->pending_count];
-        if (retained_find_block_id(n, f->number - i, block) && !retained_has(n, block)) {
+        if (retained_find_block_id(core, f->number - i, block) && !retained_has(core, block)) {
             f->pending_count++;
-            peers_request_block(n->peers, f->member_id, block);
+            peers_request_block(core->peers, f->member_id, block);
         }
     }
 }
 
-static void end_round(struct node *n, uint64_t now_ms)
+static void end_round(struct core *core, struct backfill *backfill, uint64_t now_ms)
 {
-    struct payload_fetch *f = &n->fetch;
-    bool has_come = retained_first(n) <= f->number || retained_has_number(n, f->number);
+    struct payload_fetch *f = &backfill->fetch;
+    bool has_come = retained_first(core, backfill) <= f->number || retained_has_number(core, f->number);
     f->state = FETCH_IDLE;
     f->until_ms = now_ms + 1 + (has_come ? now_ms - f->began_ms : 0);
     if (has_come)
@@ -95,28 +100,29 @@ static void end_round(struct node *n, uint64_t now_ms)
         f->failed_members++;
 }
 
-void fetch_tick(struct node *n, uint64_t now_ms)
+void fetch_tick(struct core *core, struct backfill *backfill, uint64_t now_ms)
 {
-    struct payload_fetch *f = &n->fetch;
+    struct payload_fetch *f = &backfill->fetch;
     if (f->state == FETCH_REQUESTING &&
-        (f->pending_count == 0 || now_ms >= f->until_ms || !peers_is_connected(n->peers, f->member_id))) {
+        (f->pending_count == 0 || now_ms >= f->until_ms || !peers_is_connected(core->peers, f->member_id))) {
         f->state = FETCH_STORING;
         f->pending_count = 0;
     }
-    if (f->state == FETCH_STORING && !n->retained.disk.is_writing && !n->retained.is_scanning)
-        end_round(n, now_ms);
-    if (f->state != FETCH_IDLE || !is_due(n))
+    if (f->state == FETCH_STORING && !backfill->retained.disk.is_writing && !backfill->retained.is_scanning)
+        end_round(core, backfill, now_ms);
+    if (f->state != FETCH_IDLE || !is_due(core, backfill))
         return;
-    if (f->backoff_ms != 0 && f->number != find_missing(n)) /* another block is missing now */
+    if (f->backoff_ms != 0 && f->number != find_missing(core, backfill)) /* another block is missing now */
         f->backoff_ms = f->until_ms = f->failed_members = 0;
     if (now_ms >= f->until_ms)
-        begin_round(n, now_ms);
+        begin_round(core, backfill, now_ms);
 }
 
-uint64_t fetch_deadline_ms(const struct node *n)
+uint64_t fetch_deadline_ms(const struct core *core, const struct backfill *backfill)
 {
-    const struct payload_fetch *f = &n->fetch;
-    return f->state == FETCH_REQUESTING || (f->state == FETCH_IDLE && is_due(n)) ? f->until_ms : UINT64_MAX;
+    const struct payload_fetch *f = &backfill->fetch;
+    return f->state == FETCH_REQUESTING || (f->state == FETCH_IDLE && is_due(core, backfill)) ? f->until_ms
+                                                                                              : UINT64_MAX;
 }
 
 static bool is_in_chain(const struct block_index *record, const struct proposal *p)
@@ -126,9 +132,9 @@ static bool is_in_chain(const struct block_index *record, const struct proposal 
            memcmp(parent_hash, p->parent_hash, HASH_SIZE) == 0;
 }
 
-int fetch_on_payload(struct node *n, uint64_t from_id, uint64_t number, struct entry *e)
+int fetch_on_payload(struct core *core, struct backfill *backfill, uint64_t from_id, uint64_t number, struct entry *e)
 {
-    struct payload_fetch *f = &n->fetch;
+    struct payload_fetch *f = &backfill->fetch;
     struct proposal p;
     unsigned i = 0;
     while (i < f->pending_count && f->pending[i].number != number)
@@ -142,16 +148,17 @@ int fetch_on_payload(struct node *n, uint64_t from_id, uint64_t number, struct e
     int rc = proposal_check(entry_payload(e), entry_len(e));
     if (rc == 0)
         rc = proposal_decode(entry_payload(e), entry_len(e), &p);
-    if (rc == 0 && p.block.number == number && is_in_chain(state_block_index(n->state), &p) &&
-        retention_store_block(n->storage, e) == 0)
+    if (rc == 0 && p.block.number == number && is_in_chain(state_block_index(core->state), &p) &&
+        retention_store_block(core->storage, e) == 0)
         f->block_bytes = entry_len(e);
     return rc;
 }
 
-bool fetch_is_expected(const struct node *n, uint64_t number)
+bool fetch_is_expected(const struct core *core, const struct backfill *backfill, uint64_t number)
 {
-    if (!retained_is_on_disk(n) || number < block_index_history_first(state_block_index(n->state)))
+    if (!retained_is_on_disk(core) || number < block_index_history_first(state_block_index(core->state)))
         return false;
-    bool is_stuck = n->fetch.backoff_ms != 0 && n->fetch.number == find_missing(n);
-    return n->retained.is_scanning || n->retained.disk.is_loading || (is_worth_asking(n, number) && !is_stuck);
+    bool is_stuck = backfill->fetch.backoff_ms != 0 && backfill->fetch.number == find_missing(core, backfill);
+    return backfill->retained.is_scanning || backfill->retained.disk.is_loading ||
+           (is_worth_asking(core, backfill, number) && !is_stuck);
 }

@@ -8,7 +8,8 @@
 
 #define FETCH_BLOCKS_MAX 8
 
-struct node;
+struct core;
+struct backfill;
 
 struct payload_fetch {
     enum { FETCH_IDLE, FETCH_REQUESTING, FETCH_STORING } state;
@@ -23,11 +24,11 @@ struct payload_fetch {
 };
 
 /* Call it after retained_tick. */
-void fetch_tick(struct node *n, uint64_t now_ms);
-uint64_t fetch_deadline_ms(const struct node *n); /* UINT64_MAX: none */
+void fetch_tick(struct core *core, struct backfill *backfill, uint64_t now_ms);
+uint64_t fetch_deadline_ms(const struct core *core, const struct backfill *backfill); /* UINT64_MAX: none */
 /* Takes a member's answer; e is borrowed, or NULL. Returns 0, or why no correct member sends that. */
-int fetch_on_payload(struct node *n, uint64_t from_id, uint64_t number, struct entry *e);
+int fetch_on_payload(struct core *core, struct backfill *backfill, uint64_t from_id, uint64_t number, struct entry *e);
 /* Whether this block, which is below retained_first, may be there soon. */
-bool fetch_is_expected(const struct node *n, uint64_t number);
+bool fetch_is_expected(const struct core *core, const struct backfill *backfill, uint64_t number);
 
 #endif

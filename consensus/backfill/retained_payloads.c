@@ -1,7 +1,9 @@
 #include "consensus/backfill/retained_payloads.h"
 
+#include "consensus/backfill/backfill.h"
+#include "consensus/core/core.h"
 #include "consensus/entries/level.h"
-#include "consensus/node.h"
+#include "consensus/rewind/rewind.h"
 #include "shared/base/err.h"
 #include "shared/base/log.h"
 #include "shared/base/min_max.h"
@@ -10,16 +12,17 @@
 #define STORE_AGAIN_MS 1000
 #define DAMAGE_LOG_PERIOD_MS 10000
 
-bool retained_is_on_disk(const struct node *n)
+bool retained_is_on_disk(const struct core *core)
 {
-    return block_index_level(state_block_index(n->state)) >= LEVEL_RETAINED_PAYLOADS && state_head(n->state) != NULL;
+    return block_index_level(state_block_index(core->state)) >= LEVEL_RETAINED_PAYLOADS &&
+           state_head(core->state) != NULL;
 }
 
 /* ---- single blocks ---- */
 
-bool retained_find_block_id(const struct node *n, uint64_t number, struct block_id *ret_block)
+bool retained_find_block_id(const struct core *core, uint64_t number, struct block_id *ret_block)
 {
-    const uint8_t *hash = block_index_history_hash(state_block_index(n->state), number);
+    const uint8_t *hash = block_index_history_hash(state_block_index(core->state), number);
     ret_block->number = number;
     if (hash != NULL)
         memcpy(ret_block->hash, hash, HASH_SIZE);
@@ -34,129 +37,133 @@ static bool is_entry_of(struct entry *e, const struct block_id *block)
 }
 
 /* Borrowed; NULL: not in memory. */
-static struct entry *find_in_memory(const struct node *n, const struct block_id *block)
+static struct entry *find_in_memory(const struct core *core, const struct block_id *block)
 {
-    const struct window_item *oldest = window_at(&n->state->window, 0), *item = NULL;
-    if (oldest != NULL && block->number - oldest->block.number < window_count(&n->state->window))
-        item = window_at(&n->state->window, (unsigned)(block->number - oldest->block.number));
+    const struct window_item *oldest = window_at(&core->state->window, 0), *item = NULL;
+    if (oldest != NULL && block->number - oldest->block.number < window_count(&core->state->window))
+        item = window_at(&core->state->window, (unsigned)(block->number - oldest->block.number));
     if (item != NULL && is_entry_of(item->entry, block))
         return item->entry;
-    if (!retained_is_on_disk(n))
+    if (!retained_is_on_disk(core))
         return NULL;
-    struct entry *e = item != NULL ? driver_entry_at(n->driver, item->index) : NULL;
+    struct entry *e = item != NULL ? driver_entry_at(core->driver, item->index) : NULL;
     if (is_entry_of(e, block))
         return e;
     /* The others may have committed a block that is still on its way to this disk. */
-    const struct driver_view view = node_view(n);
+    const struct driver_view view = core_view(core);
     for (uint64_t index = view.applied_index; index > view.durable_index; index--)
-        if (is_entry_of(driver_entry_at(n->driver, index), block))
-            return driver_entry_at(n->driver, index);
+        if (is_entry_of(driver_entry_at(core->driver, index), block))
+            return driver_entry_at(core->driver, index);
     return NULL;
 }
 
-bool retained_has(const struct node *n, const struct block_id *block)
+bool retained_has(const struct core *core, const struct block_id *block)
 {
-    return (retained_is_on_disk(n) && retention_has_block(n->storage, block)) || find_in_memory(n, block) != NULL;
+    return (retained_is_on_disk(core) && retention_has_block(core->storage, block)) ||
+           find_in_memory(core, block) != NULL;
 }
 
-bool retained_has_number(const struct node *n, uint64_t number)
+bool retained_has_number(const struct core *core, uint64_t number)
 {
     struct block_id block;
-    return retained_find_block_id(n, number, &block) && retained_has(n, &block);
+    return retained_find_block_id(core, number, &block) && retained_has(core, &block);
 }
 
-int retained_read(struct node *n, const struct block_id *block, struct entry **ret_entry)
+int retained_read(struct core *core, const struct block_id *block, struct entry **ret_entry)
 {
-    struct entry *e = find_in_memory(n, block);
+    struct entry *e = find_in_memory(core, block);
     if (e != NULL) {
         *ret_entry = entry_ref(e);
         return 1;
     }
-    if (retained_is_on_disk(n) && retention_has_block(n->storage, block))
-        return retention_read_block(n->storage, block);
+    if (retained_is_on_disk(core) && retention_has_block(core->storage, block))
+        return retention_read_block(core->storage, block);
     return OC_EUNKNOWN;
 }
 
 /* ---- how far back they reach ---- */
 
-uint64_t retained_first(const struct node *n)
+uint64_t retained_first(const struct core *core, const struct backfill *backfill)
 {
-    const struct window_item *oldest = window_at(&n->state->window, 0);
+    const struct window_item *oldest = window_at(&core->state->window, 0);
     if (oldest == NULL)
         return UINT64_MAX;
-    if (!retained_is_on_disk(n))
+    if (!retained_is_on_disk(core))
         return oldest->block.number + (oldest->record == NULL);
-    uint64_t recorded = block_index_history_first(state_block_index(n->state));
-    return n->retained.first > recorded ? n->retained.first : recorded;
+    uint64_t recorded = block_index_history_first(state_block_index(core->state));
+    return backfill->retained.first > recorded ? backfill->retained.first : recorded;
 }
 
-static uint64_t count_from(const struct node *n, uint64_t first)
+static uint64_t count_from(const struct core *core, uint64_t first)
 {
-    const struct block_id *head = state_head(n->state);
+    const struct block_id *head = state_head(core->state);
     return head != NULL && first <= head->number ? head->number - first + 1 : 0;
 }
 
-uint64_t retained_count(const struct node *n)
+uint64_t retained_count(const struct core *core, const struct backfill *backfill)
 {
-    const uint64_t first = retained_first(n);
-    uint64_t count = count_from(n, first);
+    const uint64_t first = retained_first(core, backfill);
+    uint64_t count = count_from(core, first);
     const struct block_range *a;
     for (size_t i = 0;
-         (a = block_index_recent_adopted_range(state_block_index(n->state), i)) != NULL && a->last >= first; i++)
+         (a = block_index_recent_adopted_range(state_block_index(core->state), i)) != NULL && a->last >= first; i++)
         count -= a->last - max_u64(a->first, first) + 1;
     return count;
 }
 
 /* An op-node below a gap gets the blocks up to the gap. One above it must not get those, because kona-node would
  * rewind to them and could not cross the gap again. */
-static uint64_t find_replay_first(const struct node *n)
+static uint64_t find_replay_first(const struct core *core, const struct backfill *backfill)
 {
-    const uint64_t first = retained_first(n), next = n->op_node_head.number + 1;
+    const uint64_t first = retained_first(core, backfill), next = backfill->rewind->op_node_head.number + 1;
     const struct block_range *a;
     if (next < first)
-        return retained_has_number(n, next) ? next : first;
-    for (size_t i = 0; (a = block_index_recent_adopted_range(state_block_index(n->state), i)) != NULL; i++)
+        return retained_has_number(core, next) ? next : first;
+    for (size_t i = 0; (a = block_index_recent_adopted_range(state_block_index(core->state), i)) != NULL; i++)
         if (a->first <= next)
             return max_u64(first, a->last + 1);
     return first;
 }
 
-uint64_t retained_replay_depth(const struct node *n)
+uint64_t retained_replay_depth(const struct core *core, const struct backfill *backfill)
 {
-    return count_from(n, find_replay_first(n));
+    return count_from(core, find_replay_first(core, backfill));
 }
 
-uint64_t retained_first_to_report(const struct node *n)
+uint64_t retained_first_to_report(const struct core *core, const struct backfill *backfill)
 {
-    if (retained_is_on_disk(n) && (n->retained.is_scanning || n->retained.disk.is_loading))
-        return block_index_history_first(state_block_index(n->state)) + 1;
-    const uint64_t needed = n->recovery.watch.highest.number + 1; /* it may lie below a damaged file */
-    if (hash_is_known(n->recovery.watch.highest.hash) && needed < retained_first(n) && retained_has_number(n, needed))
+    if (retained_is_on_disk(core) && (backfill->retained.is_scanning || backfill->retained.disk.is_loading))
+        return block_index_history_first(state_block_index(core->state)) + 1;
+    const uint64_t needed = backfill->rewind->recovery.watch.highest.number + 1; /* it may lie below a damaged file */
+    if (hash_is_known(backfill->rewind->recovery.watch.highest.hash) && needed < retained_first(core, backfill) &&
+        retained_has_number(core, needed))
         return needed;
-    return max_u64(retained_first(n), 1);
+    return max_u64(retained_first(core, backfill), 1);
 }
 
 /* Of the record's first block, mostly only the hash was ever known. */
-bool retained_should_have(const struct node *n, uint64_t number)
+bool retained_should_have(const struct core *core, const struct backfill *backfill, uint64_t number)
 {
-    return retained_is_on_disk(n) && number >= n->retained.rule.from && number <= n->retained.top.number &&
-           number > block_index_history_first(state_block_index(n->state));
+    return retained_is_on_disk(core) && number >= backfill->retained.rule.from &&
+           number <= backfill->retained.top.number &&
+           number > block_index_history_first(state_block_index(core->state));
 }
 
-bool retained_has_room(const struct node *n, uint64_t number)
+bool retained_has_room(const struct backfill *backfill, uint64_t number)
 {
-    const struct retention_status *disk = &n->retained.disk;
+    const struct retention_status *disk = &backfill->retained.disk;
     /* What the limit has cost comes back only when a whole file fits. Else it would come and go for ever. */
     uint64_t needed = number <= disk->evicted_number ? disk->step_bytes : 0;
-    return number >= n->retained.rule.window_from ||
+    return number >= backfill->retained.rule.window_from ||
            disk->file_bytes - disk->quarantine_bytes + needed < disk->cap_bytes;
 }
 
-bool retained_is_capped(const struct node *n)
+bool retained_is_capped(const struct core *core, const struct backfill *backfill)
 {
-    uint64_t missing = retained_first(n) - 1;
-    return !n->retained.is_scanning && !n->retained.disk.is_loading && missing > n->prune.claimed &&
-           retained_should_have(n, missing) && !retained_has_room(n, missing);
+    uint64_t missing = retained_first(core, backfill) - 1;
+    return !backfill->retained.is_scanning && !backfill->retained.disk.is_loading &&
+           missing > backfill->rewind->prune.claimed && retained_should_have(core, backfill, missing) &&
+           !retained_has_room(backfill, missing);
 }
 
 void retained_reset(struct retained_range *k)
@@ -189,12 +196,12 @@ static void follow_head(struct retained_range *k, const struct block_index *reco
     k->is_scanning = true;
 }
 
-static void walk_down(struct node *n)
+static void walk_down(struct core *core, struct backfill *backfill)
 {
-    struct retained_range *k = &n->retained;
+    struct retained_range *k = &backfill->retained;
     for (unsigned step = 0; k->is_scanning && step < WALK_STEPS_MAX; step++) {
-        const struct block_range *adopted = block_index_adopted_range_of(state_block_index(n->state), k->first - 1);
-        k->is_scanning = k->first > 0 && (adopted != NULL || retained_has_number(n, k->first - 1));
+        const struct block_range *adopted = block_index_adopted_range_of(state_block_index(core->state), k->first - 1);
+        k->is_scanning = k->first > 0 && (adopted != NULL || retained_has_number(core, k->first - 1));
         if (!k->is_scanning)
             return;
         k->first = adopted != NULL ? adopted->first : k->first - 1;
@@ -205,25 +212,27 @@ static void walk_down(struct node *n)
 
 /* ---- the disk ---- */
 
-static void set_rule(struct node *n)
+static void set_rule(struct core *core, struct backfill *backfill)
 {
-    uint64_t recorded = block_index_history_first(state_block_index(n->state));
-    struct retention_policy rule = {.head = n->retained.top.number,
-                                    .window_from = window_at(&n->state->window, 0)->block.number,
-                                    .max_bytes = n->config.retention_cap_bytes};
-    rule.from = rule.max_bytes > 0 && n->prune.number < rule.window_from ? n->prune.number + 1 : rule.window_from;
+    uint64_t recorded = block_index_history_first(state_block_index(core->state));
+    struct retention_policy rule = {.head = backfill->retained.top.number,
+                                    .window_from = window_at(&core->state->window, 0)->block.number,
+                                    .max_bytes = core->config.retention_cap_bytes};
+    rule.from = rule.max_bytes > 0 && backfill->rewind->prune.number < rule.window_from
+                    ? backfill->rewind->prune.number + 1
+                    : rule.window_from;
     if (rule.from < recorded)
         rule.from = recorded;
-    memcpy(rule.quarantines, block_index_quarantines(state_block_index(n->state)), sizeof rule.quarantines);
-    if (memcmp(&rule, &n->retained.rule, sizeof rule) != 0)
-        retention_set_policy(n->storage, &rule);
-    n->retained.rule = rule;
+    memcpy(rule.quarantines, block_index_quarantines(state_block_index(core->state)), sizeof rule.quarantines);
+    if (memcmp(&rule, &backfill->retained.rule, sizeof rule) != 0)
+        retention_set_policy(core->storage, &rule);
+    backfill->retained.rule = rule;
 }
 
-static void take_disk_state(struct node *n, uint64_t now_ms)
+static void take_disk_state(struct core *core, struct backfill *backfill, uint64_t now_ms)
 {
-    struct retained_range *k = &n->retained;
-    const struct retention_status state = retention_poll_status(n->storage);
+    struct retained_range *k = &backfill->retained;
+    const struct retention_status state = retention_poll_status(core->storage);
     if (state.lost_number != 0)
         retained_note_missing(k, state.lost_number);
     k->is_scanning |= state.changes != k->disk.changes;
@@ -231,35 +240,35 @@ static void take_disk_state(struct node *n, uint64_t now_ms)
         (k->damage_logged_ms == 0 || now_ms - k->damage_logged_ms >= DAMAGE_LOG_PERIOD_MS)) {
         k->damage_logged_ms = now_ms;
         LOG_WARN("Cannot read a retained payload; fetching it from the other members. Check the disk",
-                 LOG_S("dir", n->config.storage_dir), LOG_U("number", state.lost_number));
+                 LOG_S("dir", core->config.storage_dir), LOG_U("number", state.lost_number));
     }
     k->disk = state;
 }
 
 /* A block that came in a snapshot is not in the log. The window holds it until it is stored. */
-static void release_window(struct node *n, uint64_t now_ms)
+static void release_window(struct core *core, struct backfill *backfill, uint64_t now_ms)
 {
-    struct retained_range *k = &n->retained;
+    struct retained_range *k = &backfill->retained;
     const struct window_item *item;
-    while ((item = window_oldest_held(&n->state->window)) != NULL &&
-           (item->record == NULL || retention_has_block(n->storage, &item->block)))
-        if (!state_release_oldest(n->state))
+    while ((item = window_oldest_held(&core->state->window)) != NULL &&
+           (item->record == NULL || retention_has_block(core->storage, &item->block)))
+        if (!state_release_oldest(core->state))
             return;
-    if (item == NULL || item->index > node_view(n).durable_index || k->disk.is_loading || k->disk.is_writing ||
+    if (item == NULL || item->index > core_view(core).durable_index || k->disk.is_loading || k->disk.is_writing ||
         (item->index == k->stored_index && now_ms - k->stored_ms < STORE_AGAIN_MS))
         return;
     k->stored_index = item->index;
     k->stored_ms = now_ms;
-    k->disk.is_writing = retention_store_block(n->storage, item->entry) == 0;
+    k->disk.is_writing = retention_store_block(core->storage, item->entry) == 0;
 }
 
-void retained_tick(struct node *n, uint64_t now_ms)
+void retained_tick(struct core *core, struct backfill *backfill, uint64_t now_ms)
 {
-    if (!retained_is_on_disk(n))
+    if (!retained_is_on_disk(core))
         return;
-    follow_head(&n->retained, state_block_index(n->state));
-    set_rule(n);
-    take_disk_state(n, now_ms);
-    release_window(n, now_ms);
-    walk_down(n);
+    follow_head(&backfill->retained, state_block_index(core->state));
+    set_rule(core, backfill);
+    take_disk_state(core, backfill, now_ms);
+    release_window(core, backfill, now_ms);
+    walk_down(core, backfill);
 }

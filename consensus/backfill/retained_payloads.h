@@ -6,7 +6,8 @@
 
 #include "consensus/disk/retention/retention.h"
 
-struct node;
+struct core;
+struct backfill;
 
 struct retained_range {
     /* This member has the blocks from `first` to `top`. top is the head, as of the last tick. */
@@ -22,32 +23,32 @@ struct retained_range {
 };
 
 /* Follows the head and the disk. Call it in every turn of the loop. */
-void retained_tick(struct node *n, uint64_t now_ms);
+void retained_tick(struct core *core, struct backfill *backfill, uint64_t now_ms);
 /* A snapshot has replaced the state. */
 void retained_reset(struct retained_range *k);
 /* The storage could not read this block. */
 void retained_note_missing(struct retained_range *k, uint64_t number);
 
-bool retained_is_on_disk(const struct node *n); /* the cluster has reached level 3 */
+bool retained_is_on_disk(const struct core *core); /* the cluster has reached level 3 */
 /* The oldest block that this member can give. Above the head: none. */
-uint64_t retained_first(const struct node *n);
-uint64_t retained_count(const struct node *n);
+uint64_t retained_first(const struct core *core, const struct backfill *backfill);
+uint64_t retained_count(const struct core *core, const struct backfill *backfill);
 /* How far behind the head this member's op-node may be for a replay to help it. */
-uint64_t retained_replay_depth(const struct node *n);
+uint64_t retained_replay_depth(const struct core *core, const struct backfill *backfill);
 /* What the other members are told: the oldest payload that this one has, or may find once it has read its files. */
-uint64_t retained_first_to_report(const struct node *n);
+uint64_t retained_first_to_report(const struct core *core, const struct backfill *backfill);
 /* Whether a block below retained_first should be kept, and whether the limit leaves room for it. */
-bool retained_should_have(const struct node *n, uint64_t number);
-bool retained_has_room(const struct node *n, uint64_t number);
+bool retained_should_have(const struct core *core, const struct backfill *backfill, uint64_t number);
+bool retained_has_room(const struct backfill *backfill, uint64_t number);
 /* Whether the limit has cost blocks that are not safe yet. */
-bool retained_is_capped(const struct node *n);
+bool retained_is_capped(const struct core *core, const struct backfill *backfill);
 
 /* Gets the chain's block of this number. False: the record does not have it. */
-bool retained_find_block_id(const struct node *n, uint64_t number, struct block_id *ret_block);
-bool retained_has(const struct node *n, const struct block_id *block);
-bool retained_has_number(const struct node *n, uint64_t number);
+bool retained_find_block_id(const struct core *core, uint64_t number, struct block_id *ret_block);
+bool retained_has(const struct core *core, const struct block_id *block);
+bool retained_has_number(const struct core *core, uint64_t number);
 /* Returns 1 with a new reference to the block's entry, 0 if retention_poll_read will bring the answer, OC_EUNKNOWN if
  * this member lacks the block, or OC_EFULL. */
-int retained_read(struct node *n, const struct block_id *block, struct entry **ret_entry);
+int retained_read(struct core *core, const struct block_id *block, struct entry **ret_entry);
 
 #endif

@@ -1,6 +1,7 @@
 #include "consensus/backfill/serve_payloads.h"
 
-#include "consensus/node.h"
+#include "consensus/backfill/backfill.h"
+#include "consensus/core/core.h"
 
 static bool has_room_for(const struct payload_requests *w, uint64_t member_id)
 {
@@ -10,27 +11,27 @@ static bool has_room_for(const struct payload_requests *w, uint64_t member_id)
     return w->count < PAYLOAD_REQUESTS_MAX && own < FETCH_BLOCKS_MAX;
 }
 
-void serve_on_request(struct node *n, uint64_t from_id, const struct block_id *block)
+void serve_on_request(struct core *core, struct backfill *backfill, uint64_t from_id, const struct block_id *block)
 {
-    struct payload_requests *w = &n->payload_requests;
+    struct payload_requests *w = &backfill->requests;
     struct entry *e = NULL;
-    if (block_index_history_has(state_block_index(n->state), block) && has_room_for(w, from_id) &&
-        retained_read(n, block, &e) == 0) {
+    if (block_index_history_has(state_block_index(core->state), block) && has_room_for(w, from_id) &&
+        retained_read(core, block, &e) == 0) {
         w->list[w->count].member_id = from_id;
         w->list[w->count++].block = *block;
         return;
     }
-    peers_send_block(n->peers, from_id, block->number, e);
+    peers_send_block(core->peers, from_id, block->number, e);
     entry_unref(e);
 }
 
-void serve_on_disk_read(struct node *n, const struct retention_read *read)
+void serve_on_disk_read(struct core *core, struct backfill *backfill, const struct retention_read *read)
 {
-    struct payload_requests *w = &n->payload_requests;
-    struct entry *e = block_index_history_has(state_block_index(n->state), &read->block) ? read->entry : NULL;
+    struct payload_requests *w = &backfill->requests;
+    struct entry *e = block_index_history_has(state_block_index(core->state), &read->block) ? read->entry : NULL;
     for (unsigned i = 0; i < w->count; i++)
         if (block_id_equal(&w->list[i].block, &read->block)) {
-            peers_send_block(n->peers, w->list[i].member_id, read->block.number, e);
+            peers_send_block(core->peers, w->list[i].member_id, read->block.number, e);
             memmove(&w->list[i], &w->list[i + 1], (--w->count - i) * sizeof w->list[0]);
             return;
         }

@@ -6,7 +6,8 @@
 
 #define PAYLOAD_REQUESTS_MAX 32
 
-struct node;
+struct core;
+struct backfill;
 
 /* The questions that wait for the disk, oldest first. */
 struct payload_requests {
@@ -17,7 +18,7 @@ struct payload_requests {
     } list[PAYLOAD_REQUESTS_MAX];
 };
 
-void serve_on_request(struct node *n, uint64_t from_id, const struct block_id *block);
-void serve_on_disk_read(struct node *n, const struct retention_read *read);
+void serve_on_request(struct core *core, struct backfill *backfill, uint64_t from_id, const struct block_id *block);
+void serve_on_disk_read(struct core *core, struct backfill *backfill, const struct retention_read *read);
 
 #endif

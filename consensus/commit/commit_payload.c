@@ -1,10 +1,12 @@
 #include "consensus/commit/commit_payload.h"
 
+#include "consensus/core/core.h"
 #include "consensus/core/leader_view.h"
-#include "consensus/dispatch_messages.h"
 #include "consensus/entries/level.h"
-#include "consensus/node.h"
+#include "consensus/rewind/move_head.h"
 #include "consensus/rules/quorum_clock.h"
+#include "consensus/rules/safe_mark.h"
+#include "consensus/transfer/last_block.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
@@ -19,62 +21,67 @@
 
 #define WARNING_PERIOD_MS 60000
 
-static void send_result(struct node *n, const struct commit *p, int rc, const char *text)
+static void send_result(struct core *core, struct commits *commits, const struct commit *p, int rc, const char *text)
 {
     struct msg_commit_result result = {.rc = rc, .index = rc ? 0 : p->wait.index, .stamps = p->stamps};
-    const struct block_id *head = state_head(n->state);
+    const struct block_id *head = state_head(core->state);
     if (head != NULL) {
         result.head_valid = 1;
         result.head = *head;
     }
     if (rc != 0) {
         snprintf(result.text, sizeof result.text, "%s", text != NULL ? text : err_text(rc));
-        n->commits.failed_total++;
+        commits->failed_total++;
     } else {
-        n->commits.ok_total++;
-        n->commits.last_us = (p->stamps.applied - p->stamps.copied) / 1000;
+        commits->ok_total++;
+        commits->last_us = (p->stamps.applied - p->stamps.copied) / 1000;
     }
-    channels_send_rpcd(n->channels, MSG_COMMIT_RESULT, p->wait.request_id, &result, -1);
+    core_send_rpcd(core, MSG_COMMIT_RESULT, p->wait.request_id, &result, -1);
 }
 
-static void finish(void *ctx, struct log_wait *w, int rc)
+static void finish(struct core *core, struct log_wait *w, int rc)
 {
-    struct node *n = ctx;
+    struct commits *commits = w->ctx;
     struct commit *p = (struct commit *)w;
     const char *text = rc == OC_EDEADLINE ? "the payload was not committed before its deadline" : NULL;
     p->stamps.quorum = w->quorum_ns;
     p->stamps.applied = clock_mono_ns();
-    if (rc == 0 &&
-        (p->is_duplicate ? !block_index_has(state_block_index(n->state), &p->block) : w->result != PROPOSAL_ACCEPTED)) {
+    if (rc == 0 && (p->is_duplicate ? !block_index_has(state_block_index(core->state), &p->block)
+                                    : w->result != PROPOSAL_ACCEPTED)) {
         rc = OC_ECONFLICT;
         text = "the unsafe head moved before the payload was applied";
     }
-    acknowledgements_answer(&n->commits.acknowledgements, w->term, p->block.hash, rc == 0);
+    acknowledgements_answer(&commits->acknowledgements, w->term, p->block.hash, rc == 0);
     if (rc == 0)
-        last_block_on_commit(n, w->term);
-    send_result(n, p, rc, text);
+        last_block_on_commit(core, commits->last_blocks, w->term);
+    send_result(core, commits, p, rc, text);
 }
 
-void commit_drop_callers(struct node *n)
+void commit_drop_callers(struct core *core, struct commits *commits)
 {
-    for (struct commit *p = n->commits.in_flight; p < n->commits.in_flight + COMMITS_IN_FLIGHT_MAX; p++)
+    for (struct commit *p = commits->in_flight; p < commits->in_flight + COMMITS_IN_FLIGHT_MAX; p++)
         if (p->wait.is_waiting) {
-            log_wait_cancel(&n->waits, &p->wait);
-            acknowledgements_answer(&n->commits.acknowledgements, p->wait.term, p->block.hash, false);
+            log_wait_cancel(core, &p->wait);
+            acknowledgements_answer(&commits->acknowledgements, p->wait.term, p->block.hash, false);
         }
 }
 
-void commit_on_durable(struct node *n, uint64_t index)
+void commit_on_durable(struct commits *commits, uint64_t index)
 {
     uint64_t now = clock_mono_ns();
-    for (struct commit *p = n->commits.in_flight; p < n->commits.in_flight + COMMITS_IN_FLIGHT_MAX; p++)
+    for (struct commit *p = commits->in_flight; p < commits->in_flight + COMMITS_IN_FLIGHT_MAX; p++)
         if (p->wait.is_waiting && p->wait.index <= index && !p->stamps.leader_durable)
             p->stamps.leader_durable = now;
 }
 
-void commit_set_permit(struct node *n, const struct msg_permit *permit)
+void commit_on_status_report(struct commits *commits, const struct msg_status_report *report)
 {
-    n->commits.permit = (struct replace_permit){
+    commits->is_idle = !report->paused && !report->sequencing;
+}
+
+void commit_set_permit(struct commits *commits, const struct msg_permit *permit)
+{
+    commits->permit = (struct replace_permit){
         .granted = permit->is_granted != 0, .term = permit->term, .granted_ns = clock_mono_ns()};
 }
 
@@ -98,26 +105,26 @@ static int take_record(struct chan_msg *msg, const struct msg_commit *req, const
 
 /* While a member may be unable to read a record of version 2, this does what that member's release would do as the
  * leader: it drops the envelope's unknown fields, and refuses a payload whose own are too large. May replace *e. */
-static int fit_record_to_level(struct node *n, struct entry **e, struct payload_view *view,
+static int fit_record_to_level(struct core *core, struct commits *commits, struct entry **e, struct payload_view *view,
                                struct payload_verdict *verdict)
 {
-    if (view->header.record_version == PAYLOAD_RECORD_V1 || node_level(n) >= LEVEL_RECORD_V2)
+    if (view->header.record_version == PAYLOAD_RECORD_V1 || core_level(core) >= LEVEL_RECORD_V2)
         return 0;
     if (view->header.payload_unknown_bytes > PAYLOAD_RECORD_V1_UNKNOWN_MAX_BYTES) {
         snprintf(verdict->text, sizeof verdict->text,
                  "the payload has %" PRIu32 " bytes of unknown fields, and feature level %u allows %zu. Level %d lifts "
                  "this limit: upgrade and start every member, and remove --raft.max-level",
-                 view->header.payload_unknown_bytes, node_level(n), PAYLOAD_RECORD_V1_UNKNOWN_MAX_BYTES,
+                 view->header.payload_unknown_bytes, core_level(core), PAYLOAD_RECORD_V1_UNKNOWN_MAX_BYTES,
                  LEVEL_RECORD_V2);
         verdict->rc = OC_EVERSION;
         return verdict->rc;
     }
     const uint64_t now_ms = clock_mono_ms();
-    if (now_ms >= n->commits.next_level_warning_ms) {
-        n->commits.next_level_warning_ms = now_ms + WARNING_PERIOD_MS;
+    if (now_ms >= commits->next_level_warning_ms) {
+        commits->next_level_warning_ms = now_ms + WARNING_PERIOD_MS;
         LOG_WARN("Dropping unknown fields of payload envelopes, because the feature level is too low. Upgrade and "
                  "start every member, and remove --raft.max-level",
-                 LOG_U("feature_level", node_level(n)), LOG_U("needed", LEVEL_RECORD_V2));
+                 LOG_U("feature_level", core_level(core)), LOG_U("needed", LEVEL_RECORD_V2));
     }
     struct entry *shorter = proposal_entry_new(proposal_entry_record_len(*e) - view->header.envelope_unknown_bytes);
     if (shorter == NULL)
@@ -130,8 +137,8 @@ static int fit_record_to_level(struct node *n, struct entry **e, struct payload_
 
 /* Tells the supervisor what is wrong with op-node's head, so that it can correct that. The block may also be evidence.
  */
-static void note_misfit(struct node *n, const struct payload_input *in, const struct leader_view *leader, bool is_gap,
-                        const struct payload_view *payload)
+static void note_misfit(struct core *core, struct commits *commits, const struct payload_input *in,
+                        const struct leader_view *leader, bool is_gap, const struct payload_view *payload)
 {
     const struct block_id *head = pending_chain_head(in->chain);
     const struct l1_origin origin = l1_origin_read(payload);
@@ -145,40 +152,40 @@ static void note_misfit(struct node *n, const struct payload_input *in, const st
              LOG_U("head", head->number), LOG_U("refused", in->block.number), LOG_HASH("hash", in->block.hash));
     memcpy(rebuilt.parent.hash, in->parent_hash, HASH_SIZE);
     memcpy(rebuilt.origin.hash, origin.hash, HASH_SIZE);
-    channels_send_supervisor(n->channels, MSG_HEAD_EVENT, 0, &event, -1);
-    move_head_on_rejected_block(n, leader, &in->block, &rebuilt, in->received_ns);
+    core_send_supervisor(core, MSG_HEAD_EVENT, 0, &event, -1);
+    move_head_on_rejected_block(core, commits->rewind, leader, &in->block, &rebuilt, in->received_ns);
 }
 
 /* A new cluster may also be led by a member that was paused before it joined. */
-static bool is_held(const struct node *n)
+static bool is_held(const struct core *core)
 {
-    return storage_identity(n->storage)->fresh_bootstrap || (n->commits.is_paused && state_head(n->state) == NULL);
+    return storage_identity(core->storage)->fresh_bootstrap || (core->is_paused && state_head(core->state) == NULL);
 }
 
-static struct voter_clock read_clock(const struct node *n, uint64_t id, uint64_t now_ms)
+static struct voter_clock read_clock(const struct core *core, uint64_t id, uint64_t now_ms)
 {
     struct msg_status_report record;
     uint64_t age_ms;
-    if (id == n->raft_id)
+    if (id == core->raft_id)
         return (struct voter_clock){.wall_ms = clock_wall_ms()};
-    if (!peers_get_status_report(n->peers, id, now_ms, &record, &age_ms))
+    if (!peers_get_status_report(core->peers, id, now_ms, &record, &age_ms))
         return (struct voter_clock){0};
-    return (struct voter_clock){record.wall_ms, age_ms, driver_round_trip_age_ms(n->driver, now_ms, id)};
+    return (struct voter_clock){record.wall_ms, age_ms, driver_round_trip_age_ms(core->driver, now_ms, id)};
 }
 
 /* This check comes last, because a rejection causes a failover. A block that does not fit the chain must cause none. */
-static void check_timestamp(struct node *n, const struct member_reports *members, const struct payload_view *payload,
-                            struct payload_verdict *verdict)
+static void check_timestamp(struct core *core, struct commits *commits, const struct member_reports *members,
+                            const struct payload_view *payload, struct payload_verdict *verdict)
 {
     const uint64_t now_ms = clock_mono_ms();
     struct voter_clock voters[CLUSTER_SERVERS_MAX] = {0};
     unsigned count = 0;
     for (unsigned i = 0; i < members->count; i++)
         if (members->of[i].is_voter)
-            voters[count++] = read_clock(n, members->of[i].id, now_ms);
+            voters[count++] = read_clock(core, members->of[i].id, now_ms);
     const uint64_t quorum_ms = quorum_clock_find_ms(voters, count);
-    if (quorum_ms == 0 && now_ms >= n->commits.next_clock_warning_ms) {
-        n->commits.next_clock_warning_ms = now_ms + WARNING_PERIOD_MS;
+    if (quorum_ms == 0 && now_ms >= commits->next_clock_warning_ms) {
+        commits->next_clock_warning_ms = now_ms + WARNING_PERIOD_MS;
         LOG_WARN("Accepting blocks without checking their timestamps, because no quorum of voters has reported clocks "
                  "that agree. Check time synchronization on all voters");
     }
@@ -189,80 +196,81 @@ static void check_timestamp(struct node *n, const struct member_reports *members
              "the timestamp of payload %" PRIu64 " is %" PRIu64
              " s ahead of the clocks of a quorum: check the clock of op-node's machine",
              payload->header.block_number, payload->header.timestamp - quorum_ms / 1000);
-    n->commits.future_total++;
-    n->is_dirty = true;
+    commits->future_total++;
+    core_mark_dirty(core);
 }
 
-static void judge(struct node *n, const struct block_id *block, const struct payload_view *payload,
-                  uint64_t received_ns, struct payload_verdict *verdict)
+static void judge(struct core *core, struct commits *commits, const struct block_id *block,
+                  const struct payload_view *payload, uint64_t received_ns, struct payload_verdict *verdict)
 {
-    struct driver_view view = node_view(n);
+    struct driver_view view = core_view(core);
     struct leader_view leader;
     struct payload_input in = {
         .term = view.term,
         .leader_ready = view.leader_ready,
         .transferring = view.transferring,
-        .is_new_cluster = is_held(n),
+        .is_new_cluster = is_held(core),
         .chain = &leader.chain,
-        .acknowledgements = &n->commits.acknowledgements,
+        .acknowledgements = &commits->acknowledgements,
         .members = &leader.members,
-        .permit = n->commits.permit,
+        .permit = commits->permit,
         .block = *block,
         .received_ns = received_ns,
-        .is_idle = n->commits.is_idle,
+        .is_idle = commits->is_idle,
     };
     memcpy(in.parent_hash, payload->header.parent_hash, HASH_SIZE);
-    leader_view_build(n, &leader);
+    leader_view_build(core, &leader);
     in.is_halted = leader.is_halted;
     validate_payload(&in, verdict);
     if (verdict->action == PAYLOAD_EXTEND || verdict->action == PAYLOAD_REPLACE)
-        check_timestamp(n, &leader.members, payload, verdict);
-    safe_marks_attach(&leader.chain, &leader.members, node_level(n), &verdict->proposal);
+        check_timestamp(core, commits, &leader.members, payload, verdict);
+    safe_marks_attach(&leader.chain, &leader.members, core_level(core), &verdict->proposal);
     if (verdict->action == PAYLOAD_CONFLICT || verdict->action == PAYLOAD_GAP)
-        note_misfit(n, &in, &leader, verdict->action == PAYLOAD_GAP, payload);
+        note_misfit(core, commits, &in, &leader, verdict->action == PAYLOAD_GAP, payload);
 }
 
 /* Proposes the entry, or a barrier if the chain has the block already. Notes that a caller now waits for the block. */
-static int propose(struct node *n, struct commit *p, struct payload_verdict *verdict, struct entry **e)
+static int propose(struct core *core, struct commits *commits, struct commit *p, struct payload_verdict *verdict,
+                   struct entry **e)
 {
     struct log_wait *w = &p->wait;
     int rc;
     p->is_duplicate = verdict->action == PAYLOAD_DUPLICATE;
     if (p->is_duplicate) {
-        rc = driver_barrier(n->driver, clock_mono_ms(), &w->index, &w->term);
+        rc = driver_barrier(core->driver, clock_mono_ms(), &w->index, &w->term);
         if (rc == 0)
-            acknowledgements_add_caller(&n->commits.acknowledgements, w->term, p->block.hash);
+            acknowledgements_add_caller(&commits->acknowledgements, w->term, p->block.hash);
         return rc;
     }
-    rc = node_propose(n, *e, &verdict->proposal, &w->index, &w->term);
+    rc = core_propose(core, *e, &verdict->proposal, &w->index, &w->term);
     if (rc == 0) {
         *e = NULL; /* the log has it */
-        acknowledgements_add(&n->commits.acknowledgements, w->term, p->block.hash);
+        acknowledgements_add(&commits->acknowledgements, w->term, p->block.hash);
     }
     return rc;
 }
 
-static struct commit *find_free(struct node *n)
+static struct commit *find_free(struct commits *commits)
 {
-    for (struct commit *p = n->commits.in_flight; p < n->commits.in_flight + COMMITS_IN_FLIGHT_MAX; p++)
+    for (struct commit *p = commits->in_flight; p < commits->in_flight + COMMITS_IN_FLIGHT_MAX; p++)
         if (!p->wait.is_waiting)
             return p;
     return NULL;
 }
 
-void commit_request(struct node *n, struct chan_msg *msg, const struct ring_view *ring)
+void commit_request(struct core *core, struct commits *commits, struct chan_msg *msg, const struct ring_view *ring)
 {
     const struct msg_commit *req = msg->body;
     struct commit p = {
-        .wait = {.request_id = msg->request_id, .deadline_ns = req->deadline_mono_ns, .done = finish, .ctx = n},
+        .wait = {.request_id = msg->request_id, .deadline_ns = req->deadline_mono_ns, .done = finish, .ctx = commits},
         .stamps = req->stamps};
-    struct commit *place = find_free(n);
+    struct commit *place = find_free(commits);
     struct entry *e = NULL;
     struct payload_view view;
     struct payload_verdict verdict = {.rc = 0};
     uint64_t now = clock_mono_ns(), first_byte = req->stamps.first_byte;
-    int rc = node_check_leader(n);
-    if (rc == 0 && !node_view(n).leader_ready)
+    int rc = core_check_leader(core);
+    if (rc == 0 && !core_view(core).leader_ready)
         rc = OC_ETRANSFER; /* a leader that is not ready yet soon will be: let rpcd wait */
     if (rc == 0 && place == NULL)
         rc = OC_EFULL;
@@ -273,24 +281,24 @@ void commit_request(struct node *n, struct chan_msg *msg, const struct ring_view
     if (rc == 0)
         rc = payload_view_parse(proposal_entry_record(e), proposal_entry_record_len(e), &view);
     if (rc == 0)
-        rc = fit_record_to_level(n, &e, &view, &verdict);
+        rc = fit_record_to_level(core, commits, &e, &view, &verdict);
     if (rc != 0)
         goto out;
     p.stamps.copied = now;
     p.block.number = view.header.block_number;
     memcpy(p.block.hash, view.header.block_hash, HASH_SIZE);
-    judge(n, &p.block, &view, first_byte && first_byte < now ? first_byte : now, &verdict);
+    judge(core, commits, &p.block, &view, first_byte && first_byte < now ? first_byte : now, &verdict);
     rc = verdict.rc;
     if (rc == 0)
-        rc = propose(n, &p, &verdict, &e);
+        rc = propose(core, commits, &p, &verdict, &e);
     if (rc != 0)
         goto out;
     p.stamps.proposed = clock_mono_ns();
     *place = p;
-    log_wait_start(&n->waits, &place->wait);
+    log_wait_start(core, &place->wait);
 out:
     entry_unref(e);
     fd_close(&msg->fd);
     if (rc != 0)
-        send_result(n, &p, rc, verdict.rc ? verdict.text : NULL);
+        send_result(core, commits, &p, rc, verdict.rc ? verdict.text : NULL);
 }

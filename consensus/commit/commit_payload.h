@@ -12,7 +12,9 @@
 /* Commits that wait for their answer. More are refused. */
 #define COMMITS_IN_FLIGHT_MAX 16
 
-struct node;
+struct core;
+struct last_blocks;
+struct rewind;
 
 struct commit {
     struct log_wait wait; /* must be first: `done` gets only this */
@@ -22,11 +24,12 @@ struct commit {
 };
 
 struct commits {
+    struct rewind *rewind;           /* Receives the blocks that conflict with the chain or leave a gap. */
+    struct last_blocks *last_blocks; /* Is told of each commit before its acknowledgement. */
     struct commit in_flight[COMMITS_IN_FLIGHT_MAX];
     struct acknowledgements acknowledgements;
     struct replace_permit permit;
-    bool is_idle;   /* this node's op-node is not known to sequence, and the node is not paused */
-    bool is_paused; /* the node is paused: its op-node may sequence for another cluster */
+    bool is_idle; /* this node's op-node is not known to sequence, and the node is not paused */
     uint64_t ok_total, failed_total;
     uint64_t future_total; /* blocks that were rejected only because of their timestamp */
     uint64_t next_clock_warning_ms, next_level_warning_ms;
@@ -34,10 +37,11 @@ struct commits {
 };
 
 /* Handles COMMIT; answers now or later. ring: NULL before the RING message. Closes msg->fd. */
-void commit_request(struct node *n, struct chan_msg *msg, const struct ring_view *ring);
+void commit_request(struct core *core, struct commits *commits, struct chan_msg *msg, const struct ring_view *ring);
 /* rpcd is gone, and nobody waits for the answers any more. */
-void commit_drop_callers(struct node *n);
-void commit_set_permit(struct node *n, const struct msg_permit *permit);
-void commit_on_durable(struct node *n, uint64_t index);
+void commit_drop_callers(struct core *core, struct commits *commits);
+void commit_on_status_report(struct commits *commits, const struct msg_status_report *report);
+void commit_set_permit(struct commits *commits, const struct msg_permit *permit);
+void commit_on_durable(struct commits *commits, uint64_t index);
 
 #endif

@@ -4,9 +4,10 @@
 #define OC_CONSENSUS_CORE_LEADER_VIEW_H
 
 #include "consensus/rules/member_reports.h"
+#include "consensus/state/acknowledgements.h"
 #include "consensus/state/pending_chain.h"
 
-struct node;
+struct core;
 
 struct leader_view {
     struct pending_chain chain;
@@ -14,10 +15,10 @@ struct leader_view {
     bool is_halted; /* the log has a HALT_ORDERED. It need not be committed yet */
 };
 
-void leader_view_build(const struct node *n, struct leader_view *ret);
+void leader_view_build(const struct core *core, struct leader_view *ret);
 
 /* The newest committed block that the sequencer can no longer replace. All zero: there is none, or this node does not
  * lead, and so cannot know. */
-struct block_id leader_view_find_acknowledged(const struct node *n);
+struct block_id leader_view_find_acknowledged(const struct core *core, const struct acknowledgements *acknowledgements);
 
 #endif

@@ -1,7 +1,7 @@
 #include "consensus/export/export_payloads.h"
 
-#include "consensus/dispatch_messages.h"
-#include "consensus/node.h"
+#include "consensus/backfill/backfill.h"
+#include "consensus/core/core.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
@@ -12,10 +12,10 @@
 #define PATIENCE_NS UINT64_C(500000000)
 #define LOOK_AGAIN_NS UINT64_C(5000000)
 
-static void send_error(struct node *n, uint64_t request_id, int rc)
+static void send_error(struct core *core, uint64_t request_id, int rc)
 {
-    struct msg_export_result result = {.rc = rc, .term = node_view(n).term};
-    channels_send_supervisor(n->channels, MSG_EXPORT_RESULT, request_id, &result, -1);
+    struct msg_export_result result = {.rc = rc, .term = core_view(core).term};
+    core_send_supervisor(core, MSG_EXPORT_RESULT, request_id, &result, -1);
 }
 
 static void free_job(struct payload_export *job)
@@ -26,7 +26,7 @@ static void free_job(struct payload_export *job)
     job->state = EXPORT_FREE;
 }
 
-static void answer(struct node *n, struct payload_export *job, int rc)
+static void answer(struct core *core, struct payload_export *job, int rc)
 {
     if (job->result.record_count == 0) {
         fd_close(&job->fd);
@@ -37,9 +37,9 @@ static void answer(struct node *n, struct payload_export *job, int rc)
     if (rc == 0 && job->fd >= 0)
         rc = fd_seal(job->fd, FD_SEALS_FINAL);
     if (rc == 0)
-        channels_send_supervisor(n->channels, MSG_EXPORT_RESULT, job->wait.request_id, &job->result, job->fd);
+        core_send_supervisor(core, MSG_EXPORT_RESULT, job->wait.request_id, &job->result, job->fd);
     else
-        send_error(n, job->wait.request_id, rc);
+        send_error(core, job->wait.request_id, rc);
     free_job(job);
 }
 
@@ -47,22 +47,23 @@ static void answer(struct node *n, struct payload_export *job, int rc)
 
 /* Finds the first block. If op-node is further behind than the kept blocks reach, it gets the window at once: its
  * execution client may find the rest by itself. */
-static int choose(struct node *n, struct payload_export *job, uint64_t now_ns)
+static int choose(struct core *core, struct exports *exports, struct payload_export *job, uint64_t now_ns)
 {
     const struct block_id *head = &job->result.head;
     uint64_t number = job->request.above_number + 1;
     if (job->request.above_number >= head->number)
         return 1;
-    retained_tick(n, now_ns / 1000000);
-    job->has_gap = !retained_has_number(n, number);
-    if (job->has_gap && number < retained_first(n) && now_ns < job->soft_deadline_ns && fetch_is_expected(n, number)) {
+    retained_tick(core, exports->backfill, now_ns / 1000000);
+    job->has_gap = !retained_has_number(core, number);
+    if (job->has_gap && number < retained_first(core, exports->backfill) && now_ns < job->soft_deadline_ns &&
+        fetch_is_expected(core, exports->backfill, number)) {
         job->next_step_ns = now_ns + LOOK_AGAIN_NS;
         return 0;
     }
     if (job->has_gap) {
-        uint64_t oldest = window_at(&n->state->window, 0)->block.number;
-        number = oldest > retained_first(n) ? oldest : retained_first(n);
-        const struct block_range *adopted = block_index_recent_adopted_range(state_block_index(n->state), 0);
+        uint64_t oldest = window_at(&core->state->window, 0)->block.number;
+        number = oldest > retained_first(core, exports->backfill) ? oldest : retained_first(core, exports->backfill);
+        const struct block_range *adopted = block_index_recent_adopted_range(state_block_index(core->state), 0);
         if (adopted != NULL && number <= adopted->last)
             number = adopted->last + 1;
     }
@@ -76,9 +77,9 @@ static int choose(struct node *n, struct payload_export *job, uint64_t now_ns)
 }
 
 /* Sends what there is, or begins again. */
-static int miss_block(struct node *n, struct payload_export *job, uint64_t now_ns)
+static int miss_block(struct exports *exports, struct payload_export *job, uint64_t now_ns)
 {
-    retained_note_missing(&n->retained, job->block.number);
+    retained_note_missing(&exports->backfill->retained, job->block.number);
     job->state = EXPORT_CHOOSING;
     job->next_step_ns = now_ns + LOOK_AGAIN_NS;
     return job->result.record_count > 0;
@@ -108,49 +109,50 @@ static int copy_part(struct payload_export *job, size_t *left, uint64_t now_ns)
     return job->last.number == job->result.head.number || (is_full && !job->has_gap);
 }
 
-static int copy(struct node *n, struct payload_export *job, uint64_t now_ns)
+static int copy(struct core *core, struct exports *exports, struct payload_export *job, uint64_t now_ns)
 {
     int rc = 0;
     for (size_t left = TURN_BYTES; rc == 0 && left > 0;) {
         if (job->entry == NULL) {
-            rc = retained_find_block_id(n, job->block.number, &job->block) ? retained_read(n, &job->block, &job->entry)
-                                                                           : OC_EUNKNOWN;
+            rc = retained_find_block_id(core, job->block.number, &job->block)
+                     ? retained_read(core, &job->block, &job->entry)
+                     : OC_EUNKNOWN;
             if (rc == 0)
                 job->state = EXPORT_READING;
             if (rc <= 0)
-                return rc == OC_EUNKNOWN ? miss_block(n, job, now_ns) : rc;
+                return rc == OC_EUNKNOWN ? miss_block(exports, job, now_ns) : rc;
         }
         rc = copy_part(job, &left, now_ns);
     }
     return rc;
 }
 
-static void take_turn(struct node *n, struct payload_export *job, uint64_t now_ns)
+static void take_turn(struct core *core, struct exports *exports, struct payload_export *job, uint64_t now_ns)
 {
     /* The chain may change between two turns. While it has the last block, those below are the same ones. */
-    int rc = block_index_has(state_block_index(n->state), &job->result.head) ? 0 : OC_ESTALE;
+    int rc = block_index_has(state_block_index(core->state), &job->result.head) ? 0 : OC_ESTALE;
     job->next_step_ns = now_ns;
     if (rc == 0 && job->state == EXPORT_CHOOSING)
-        rc = choose(n, job, now_ns);
+        rc = choose(core, exports, job, now_ns);
     if (rc == 0 && job->state == EXPORT_COPYING)
-        rc = copy(n, job, now_ns);
+        rc = copy(core, exports, job, now_ns);
     if (rc != 0)
-        answer(n, job, rc < 0 ? rc : 0);
+        answer(core, job, rc < 0 ? rc : 0);
     else if (job->state == EXPORT_READING)
         job->next_step_ns = job->wait.deadline_ns;
 }
 
-static void on_barrier(void *ctx, struct log_wait *w, int rc)
+static void on_barrier(struct core *core, struct log_wait *w, int rc)
 {
-    struct node *n = ctx;
+    struct exports *exports = w->ctx;
     struct payload_export *job = (struct payload_export *)w;
-    const struct block_id *up_to = &job->request.up_to, *head = up_to->number != 0 ? up_to : state_head(n->state);
+    const struct block_id *up_to = &job->request.up_to, *head = up_to->number != 0 ? up_to : state_head(core->state);
     uint64_t now_ns = clock_mono_ns();
     job->result.term = w->term;
-    if (rc == 0 && up_to->number != 0 && !block_index_has(state_block_index(n->state), up_to))
+    if (rc == 0 && up_to->number != 0 && !block_index_has(state_block_index(core->state), up_to))
         rc = OC_EUNKNOWN;
     if (rc != 0 || head == NULL) {
-        answer(n, job, rc);
+        answer(core, job, rc);
         return;
     }
     job->result.head_valid = 1;
@@ -159,80 +161,82 @@ static void on_barrier(void *ctx, struct log_wait *w, int rc)
     job->soft_deadline_ns = w->deadline_ns > now_ns ? now_ns + (w->deadline_ns - now_ns) / 2 : 0;
     if (job->soft_deadline_ns > now_ns + PATIENCE_NS)
         job->soft_deadline_ns = now_ns + PATIENCE_NS;
-    take_turn(n, job, now_ns);
+    take_turn(core, exports, job, now_ns);
 }
 
-void export_tick(struct node *n, uint64_t now_ns)
+void export_tick(struct core *core, struct exports *exports, uint64_t now_ns)
 {
-    for (struct payload_export *job = n->exports; job < n->exports + EXPORTS_IN_FLIGHT_MAX; job++) {
+    for (struct payload_export *job = exports->jobs; job < exports->jobs + EXPORTS_IN_FLIGHT_MAX; job++) {
         if (job->state != EXPORT_FREE && now_ns >= job->wait.deadline_ns)
-            answer(n, job, OC_EDEADLINE);
+            answer(core, job, OC_EDEADLINE);
         else if (job->state == EXPORT_COPYING || (job->state == EXPORT_CHOOSING && now_ns >= job->next_step_ns))
-            take_turn(n, job, now_ns);
+            take_turn(core, exports, job, now_ns);
     }
 }
 
-uint64_t export_deadline_ns(const struct node *n)
+uint64_t export_deadline_ns(const struct exports *exports)
 {
     uint64_t deadline = UINT64_MAX;
     for (unsigned i = 0; i < EXPORTS_IN_FLIGHT_MAX; i++)
-        if (n->exports[i].state != EXPORT_FREE && n->exports[i].next_step_ns < deadline)
-            deadline = n->exports[i].next_step_ns;
+        if (exports->jobs[i].state != EXPORT_FREE && exports->jobs[i].next_step_ns < deadline)
+            deadline = exports->jobs[i].next_step_ns;
     return deadline;
 }
 
-void export_request(struct node *n, const struct chan_msg *msg)
+void export_request(struct core *core, struct exports *exports, const struct chan_msg *msg)
 {
     const struct msg_export *req = msg->body;
-    struct payload_export *job = n->exports;
-    int rc = req->is_local != 0 ? 0 : node_check_leader(n);
-    while (job < n->exports + EXPORTS_IN_FLIGHT_MAX && (job->wait.is_waiting || job->state != EXPORT_FREE))
+    struct payload_export *job = exports->jobs;
+    int rc = req->is_local != 0 ? 0 : core_check_leader(core);
+    while (job < exports->jobs + EXPORTS_IN_FLIGHT_MAX && (job->wait.is_waiting || job->state != EXPORT_FREE))
         job++;
-    if (rc == 0 && job == n->exports + EXPORTS_IN_FLIGHT_MAX)
+    if (rc == 0 && job == exports->jobs + EXPORTS_IN_FLIGHT_MAX)
         rc = OC_EFULL;
     if (rc == 0) {
-        *job = (struct payload_export){
-            .wait = {.request_id = msg->request_id, .deadline_ns = req->deadline_mono_ns, .done = on_barrier, .ctx = n},
-            .request = *req,
-            .fd = -1};
+        *job = (struct payload_export){.wait = {.request_id = msg->request_id,
+                                                .deadline_ns = req->deadline_mono_ns,
+                                                .done = on_barrier,
+                                                .ctx = exports},
+                                       .request = *req,
+                                       .fd = -1};
         if (req->is_local != 0) {
-            on_barrier(n, &job->wait, 0);
+            on_barrier(core, &job->wait, 0);
             return;
         }
-        rc = driver_barrier(n->driver, clock_mono_ms(), &job->wait.index, &job->wait.term);
+        rc = driver_barrier(core->driver, clock_mono_ms(), &job->wait.index, &job->wait.term);
     }
     if (rc != 0)
-        send_error(n, msg->request_id, rc);
+        send_error(core, msg->request_id, rc);
     else
-        log_wait_start(&n->waits, &job->wait);
+        log_wait_start(core, &job->wait);
 }
 
 /* ---- single payloads ---- */
 
 /* Without an entry, rc is the answer. */
-static void send_payload(struct node *n, const struct payload_read *read, struct entry *e, int rc)
+static void send_payload(struct core *core, const struct payload_read *read, struct entry *e, int rc)
 {
     struct msg_payload_result result = {.rc = rc};
     int fd = -1;
     if (e != NULL) {
-        result.version = (struct payload_identity){read->block, n->head_changed_ms};
+        result.version = (struct payload_identity){read->block, core->head_changed_ms};
         result.bytes = proposal_entry_record_len(e);
         fd = fd_make_memfd("op-conductor-payload", result.bytes);
         result.rc = fd < 0 ? fd : fd_write_all(fd, proposal_entry_record(e), result.bytes);
         if (result.rc == 0)
             result.rc = fd_seal(fd, FD_SEALS_FINAL);
     }
-    channels_send_rpcd(n->channels, MSG_PAYLOAD_RESULT, read->request_id, &result, result.rc == 0 ? fd : -1);
+    core_send_rpcd(core, MSG_PAYLOAD_RESULT, read->request_id, &result, result.rc == 0 ? fd : -1);
     fd_close(&fd);
 }
 
-static bool name_block(const struct node *n, const struct msg_payload_get *req, struct block_id *ret_block)
+static bool name_block(const struct core *core, const struct msg_payload_get *req, struct block_id *ret_block)
 {
-    const struct block_index *record = state_block_index(n->state);
-    const struct block_id *head = state_head(n->state);
+    const struct block_index *record = state_block_index(core->state);
+    const struct block_id *head = state_head(core->state);
     const uint64_t number = req->block.number;
     if (req->is_discarded == 0)
-        return head != NULL && retained_find_block_id(n, number != 0 ? number : head->number, ret_block);
+        return head != NULL && retained_find_block_id(core, number != 0 ? number : head->number, ret_block);
     const uint8_t *hash = hash_is_known(req->block.hash) ? req->block.hash : block_index_discarded_hash(record, number);
     if (hash == NULL)
         return false;
@@ -241,61 +245,61 @@ static bool name_block(const struct node *n, const struct msg_payload_get *req, 
     return !block_index_history_has(record, ret_block);
 }
 
-void export_get_payload(struct node *n, const struct chan_msg *msg)
+void export_get_payload(struct core *core, struct exports *exports, const struct chan_msg *msg)
 {
     const struct msg_payload_get *req = msg->body;
     struct payload_read read = {
         .is_waiting = true, .is_discarded = req->is_discarded != 0, .request_id = msg->request_id};
     struct entry *e = NULL;
-    const bool is_named = name_block(n, req, &read.block);
+    const bool is_named = name_block(core, req, &read.block);
     if (is_named && block_id_equal(&read.block, &req->known.block) &&
-        req->known.head_changed_ms == n->head_changed_ms) {
+        req->known.head_changed_ms == core->head_changed_ms) {
         const struct msg_payload_result unchanged = {.is_unchanged = 1, .version = req->known};
-        channels_send_rpcd(n->channels, MSG_PAYLOAD_RESULT, msg->request_id, &unchanged, -1);
+        core_send_rpcd(core, MSG_PAYLOAD_RESULT, msg->request_id, &unchanged, -1);
         return;
     }
-    int rc = is_named ? retained_read(n, &read.block, &e) : OC_EUNKNOWN;
+    int rc = is_named ? retained_read(core, &read.block, &e) : OC_EUNKNOWN;
     for (unsigned i = 0; rc == 0 && i < EXPORTS_IN_FLIGHT_MAX; i++)
-        if (!n->payload_reads[i].is_waiting) {
-            n->payload_reads[i] = read;
+        if (!exports->reads[i].is_waiting) {
+            exports->reads[i] = read;
             return;
         }
-    send_payload(n, &read, e, rc != 0 ? rc : OC_EFULL);
+    send_payload(core, &read, e, rc != 0 ? rc : OC_EFULL);
     entry_unref(e);
 }
 
-void export_drop_callers(struct node *n)
+void export_drop_callers(struct exports *exports)
 {
-    memset(n->payload_reads, 0, sizeof n->payload_reads);
+    memset(exports->reads, 0, sizeof exports->reads);
 }
 
 /* ---- both ---- */
 
-void export_on_disk_read(struct node *n, const struct block_id *block, struct entry *e)
+void export_on_disk_read(struct core *core, struct exports *exports, const struct block_id *block, struct entry *e)
 {
     uint64_t now_ns = clock_mono_ns();
-    for (struct payload_read *read = n->payload_reads; read < n->payload_reads + EXPORTS_IN_FLIGHT_MAX; read++)
+    for (struct payload_read *read = exports->reads; read < exports->reads + EXPORTS_IN_FLIGHT_MAX; read++)
         if (read->is_waiting && block_id_equal(&read->block, block)) {
             read->is_waiting = false;
-            const bool is_valid = read->is_discarded || block_index_history_has(state_block_index(n->state), block);
-            send_payload(n, read, is_valid ? e : NULL, OC_EUNKNOWN);
+            const bool is_valid = read->is_discarded || block_index_history_has(state_block_index(core->state), block);
+            send_payload(core, read, is_valid ? e : NULL, OC_EUNKNOWN);
         }
-    for (struct payload_export *job = n->exports; job < n->exports + EXPORTS_IN_FLIGHT_MAX; job++) {
+    for (struct payload_export *job = exports->jobs; job < exports->jobs + EXPORTS_IN_FLIGHT_MAX; job++) {
         if (job->state != EXPORT_READING || !block_id_equal(&job->block, block))
             continue;
         if (e != NULL) {
             job->state = EXPORT_COPYING;
             job->entry = entry_ref(e);
-            take_turn(n, job, now_ns);
-        } else if (miss_block(n, job, now_ns) != 0) {
-            answer(n, job, block_index_has(state_block_index(n->state), &job->result.head) ? 0 : OC_ESTALE);
+            take_turn(core, exports, job, now_ns);
+        } else if (miss_block(exports, job, now_ns) != 0) {
+            answer(core, job, block_index_has(state_block_index(core->state), &job->result.head) ? 0 : OC_ESTALE);
         }
     }
 }
 
-void export_close(struct node *n)
+void export_close(struct exports *exports)
 {
-    for (struct payload_export *job = n->exports; job < n->exports + EXPORTS_IN_FLIGHT_MAX; job++)
+    for (struct payload_export *job = exports->jobs; job < exports->jobs + EXPORTS_IN_FLIGHT_MAX; job++)
         if (job->state != EXPORT_FREE)
             free_job(job);
 }

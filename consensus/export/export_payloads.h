@@ -12,7 +12,8 @@
 /* A batch ends when it has reached this, or EXPORT_BLOCKS_MAX. */
 #define EXPORT_BYTES_MAX ((uint64_t)8 << 20)
 
-struct node;
+struct backfill;
+struct core;
 
 struct payload_export {
     struct log_wait wait; /* for a barrier. Must be first: `done` gets only this. */
@@ -36,16 +37,22 @@ struct payload_read {
     struct block_id block;
 };
 
+struct exports {
+    struct backfill *backfill; /* The source of the payloads. */
+    struct payload_export jobs[EXPORTS_IN_FLIGHT_MAX];
+    struct payload_read reads[EXPORTS_IN_FLIGHT_MAX];
+};
+
 /* Handles EXPORT from the supervisor; answers after a barrier in this term. */
-void export_request(struct node *n, const struct chan_msg *msg);
+void export_request(struct core *core, struct exports *exports, const struct chan_msg *msg);
 /* Goes on with large exports. */
-void export_tick(struct node *n, uint64_t now_ns);
-uint64_t export_deadline_ns(const struct node *n); /* UINT64_MAX: none */
+void export_tick(struct core *core, struct exports *exports, uint64_t now_ns);
+uint64_t export_deadline_ns(const struct exports *exports); /* UINT64_MAX: none */
 /* Handles PAYLOAD_GET from rpcd. */
-void export_get_payload(struct node *n, const struct chan_msg *msg);
+void export_get_payload(struct core *core, struct exports *exports, const struct chan_msg *msg);
 /* Takes what the disk has read. e is borrowed; NULL: the block cannot be read. */
-void export_on_disk_read(struct node *n, const struct block_id *block, struct entry *e);
-void export_drop_callers(struct node *n); /* rpcd is gone */
-void export_close(struct node *n);
+void export_on_disk_read(struct core *core, struct exports *exports, const struct block_id *block, struct entry *e);
+void export_drop_callers(struct exports *exports); /* rpcd is gone */
+void export_close(struct exports *exports);
 
 #endif

@@ -1,11 +1,11 @@
 #include "consensus/formation/formation.h"
 
+#include "consensus/core/core.h"
 #include "consensus/disk/was_member_file.h"
-#include "consensus/dispatch_messages.h"
 #include "consensus/formation/auto_bootstrap.h"
-#include "consensus/node.h"
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
+#include "shared/worker/worker.h"
 
 #include <stdio.h>
 
@@ -19,52 +19,51 @@
     "most voters of its cluster have lost their storage, or belong to different clusters now. " OUTSIDE_KEEPS_LOG      \
     ", which has blocks"
 
-void formation_report(struct node *n, const char *name, const char *text)
+void formation_report(struct core *core, const char *name, const char *text)
 {
     struct msg_repair event = {"", ""};
     snprintf(event.id, sizeof event.id, "%s", name);
     snprintf(event.text, sizeof event.text, "%s", text);
     LOG_INFO("Automatic membership change", LOG_S("server", name), LOG_S("what", text));
-    channels_send_supervisor(n->channels, MSG_REPAIR, 0, &event, -1);
+    core_send_supervisor(core, MSG_REPAIR, 0, &event, -1);
 }
 
-void formation_on_probed(void *node, const struct frame_hello *hello)
+void formation_on_probed(struct core *core, struct formation *formation, const struct frame_hello *hello)
 {
-    struct node *n = node;
-    const struct listed_member *listed = member_list_find(&n->config.listed, hello->name);
+    const struct listed_member *listed = member_list_find(&core->config.listed, hello->name);
     if (listed != NULL && hello->formation.list_id != 0)
-        n->formation.probed_ms[listed - n->config.listed.members] = clock_mono_ms();
+        formation->probed_ms[listed - core->config.listed.members] = clock_mono_ms();
 }
 
 /* A server that has become a member no longer asks to be one. Otherwise it would return if it were removed at once,
  * because what was seen of it before lives for some seconds. */
-static void forget_probes_of_members(struct node *n)
+static void forget_probes_of_members(struct core *core, struct formation *formation)
 {
-    for (unsigned i = 0; i < n->config.listed.count; i++) {
-        const struct member *m = identity_find_name(node_membership(n), n->config.listed.members[i].name);
-        if (m != NULL && peers_is_connected(n->peers, m->id))
-            n->formation.probed_ms[i] = 0;
+    for (unsigned i = 0; i < core->config.listed.count; i++) {
+        const struct member *m = identity_find_name(core_membership(core), core->config.listed.members[i].name);
+        if (m != NULL && peers_is_connected(core->peers, m->id))
+            formation->probed_ms[i] = 0;
     }
 }
 
-static void give_way(struct node *n)
+static void give_way(struct core *core)
 {
-    int rc = storage_set_aside(n->storage);
+    int rc = storage_set_aside(core->storage);
     if (rc != 0)
         LOG_CRIT("The other members are in a different cluster, and this server's storage cannot be renamed: empty the "
                  "storage directory",
-                 LOG_S("dir", n->config.storage_dir), LOG_E(rc));
+                 LOG_S("dir", core->config.storage_dir), LOG_E(rc));
     else
-        formation_report(n, n->config.common.server_id,
+        formation_report(core, core->config.common.server_id,
                          "restarts with empty storage, because the other members are in a different cluster. Its old "
                          "storage directory now ends in " STORAGE_ASIDE_SUFFIX);
-    node_exit(n, rc != 0 ? WORKER_EXIT_CONFIG : WORKER_EXIT_TRY_LATER);
+    core_exit(core, rc != 0 ? WORKER_EXIT_CONFIG : WORKER_EXIT_TRY_LATER);
 }
 
 /* Of a path that is too long, the end says more than the beginning. */
-static void name_mark(const struct node *n, struct reason *ret_why)
+static void name_mark(const struct core *core, struct reason *ret_why)
 {
-    const char *dir = n->config.storage_dir;
+    const char *dir = core->config.storage_dir;
     const size_t len = strlen(dir), skipped = len > PATH_SHOWN_BYTES ? len - PATH_SHOWN_BYTES : 0;
     reason_set(ret_why, REASON_STORAGE_LOST,
                OUTSIDE_WAS_MEMBER ". If that is gone for good, delete %s%.*s%s and restart", skipped > 0 ? "..." : "",
@@ -72,17 +71,17 @@ static void name_mark(const struct node *n, struct reason *ret_why)
 }
 
 /* Returns the founder that this empty server supports, as bootstrap_choose_node does. */
-static uint64_t choose_founder(const struct node *n, const struct bootstrap_view *v, uint64_t now_ms,
-                               struct reason *ret_why)
+static uint64_t choose_founder(const struct core *core, const struct formation *formation,
+                               const struct bootstrap_view *v, uint64_t now_ms, struct reason *ret_why)
 {
-    const struct listed_member *own = member_list_find(v->list, n->config.common.server_id);
+    const struct listed_member *own = member_list_find(v->list, core->config.common.server_id);
     uint64_t founder_id = bootstrap_choose_node(v, ret_why);
-    if (own == NULL || strcmp(own->address, n->advertised) != 0)
-        reason_set(ret_why, REASON_NOT_LISTED, OUTSIDE_NOT_LISTED " %.60s=%.120s", n->config.common.server_id,
-                   n->advertised);
-    else if (n->formation.was_member && founder_id != 0)
-        name_mark(n, ret_why);
-    else if (founder_id != 0 && peers_is_dialed_by_other_cluster(n->peers, now_ms))
+    if (own == NULL || strcmp(own->address, core->advertised) != 0)
+        reason_set(ret_why, REASON_NOT_LISTED, OUTSIDE_NOT_LISTED " %.60s=%.120s", core->config.common.server_id,
+                   core->advertised);
+    else if (formation->was_member && founder_id != 0)
+        name_mark(core, ret_why);
+    else if (founder_id != 0 && peers_is_dialed_by_other_cluster(core->peers, now_ms))
         reason_set(ret_why, REASON_AWAITING_REJOIN, WANTED_TEXT);
     else
         return founder_id;
@@ -90,49 +89,48 @@ static uint64_t choose_founder(const struct node *n, const struct bootstrap_view
 }
 
 /* The probes also tell a leader that this server wants in. ret_why: why it is not a member. */
-static void seek_cluster(struct node *n, uint64_t now_ms, struct reason *ret_why)
+static void seek_cluster(struct core *core, struct formation *formation, uint64_t now_ms, struct reason *ret_why)
 {
-    struct formation *f = &n->formation;
-    const bool is_empty = node_membership(n)->count == 0;
+    const bool is_empty = core_membership(core)->count == 0;
     struct probe_result self = {
-        .kind = is_empty ? PROBED_EMPTY : PROBED_MEMBER, .raft_id = n->raft_id, .announced = f->announced};
-    struct bootstrap_view v = {.list = &n->config.listed, .self = &self};
-    memcpy(self.cluster_id, storage_identity(n->storage)->cluster_id, sizeof self.cluster_id);
+        .kind = is_empty ? PROBED_EMPTY : PROBED_MEMBER, .raft_id = core->raft_id, .announced = formation->announced};
+    struct bootstrap_view v = {.list = &core->config.listed, .self = &self};
+    memcpy(self.cluster_id, storage_identity(core->storage)->cluster_id, sizeof self.cluster_id);
     for (unsigned i = 0; i < v.list->count; i++) {
         const struct listed_member *who = &v.list->members[i];
-        bool is_self = strcmp(who->name, n->config.common.server_id) == 0;
-        v.probed[i] = is_self ? &self : prober_poll(&f->prober, n->peers, who, now_ms);
+        bool is_self = strcmp(who->name, core->config.common.server_id) == 0;
+        v.probed[i] = is_self ? &self : prober_poll(&formation->prober, core->peers, who, now_ms);
     }
     if (!is_empty) {
-        const bool is_leaderless = now_ms >= f->leader_seen_ms + GIVE_WAY_AFTER_MS;
-        self.announced.height = node_has_blocks(n); /* f->told is a tick old */
-        if ((is_leaderless && bootstrap_must_discard_cluster(&v, node_membership(n))) || bootstrap_was_redundant(&v))
-            give_way(n);
-        else if (is_leaderless && bootstrap_has_lost_quorum(&v, node_membership(n)))
+        const bool is_leaderless = now_ms >= formation->leader_seen_ms + GIVE_WAY_AFTER_MS;
+        self.announced.height = core_has_blocks(core); /* formation->told is a tick old */
+        if ((is_leaderless && bootstrap_must_discard_cluster(&v, core_membership(core))) || bootstrap_was_redundant(&v))
+            give_way(core);
+        else if (is_leaderless && bootstrap_has_lost_quorum(&v, core_membership(core)))
             reason_set(ret_why, REASON_CLUSTER_LOST, LEFT_ALONE_TEXT);
         return;
     }
-    self.announced.founder_id = choose_founder(n, &v, now_ms, ret_why);
-    if (self.announced.founder_id != f->announced.founder_id)
-        f->chosen_ms = now_ms;
-    f->announced = self.announced;
-    f->leader_seen_ms = now_ms; /* a new cluster gets the full time for its first election */
-    if (bootstrap_is_due(&v, f->chosen_ms, now_ms)) {
+    self.announced.founder_id = choose_founder(core, formation, &v, now_ms, ret_why);
+    if (self.announced.founder_id != formation->announced.founder_id)
+        formation->chosen_ms = now_ms;
+    formation->announced = self.announced;
+    formation->leader_seen_ms = now_ms; /* a new cluster gets the full time for its first election */
+    if (bootstrap_is_due(&v, formation->chosen_ms, now_ms)) {
         struct membership m;
         bootstrap_make_membership(&v, &m);
-        node_form_cluster(n, &m);
-        formation_report(n, n->config.common.server_id, "has formed a cluster of the initial members");
+        formation->restart_raft(formation->ctx, &m);
+        formation_report(core, core->config.common.server_id, "has formed a cluster of the initial members");
     }
 }
 
 /* Sets ret_why if this server is not a member although it should be one. */
-static void find_why_outside(const struct node *n, uint64_t now_ms, struct reason *ret_why)
+static void find_why_outside(const struct core *core, uint64_t now_ms, struct reason *ret_why)
 {
-    const struct driver_view view = node_view(n);
-    const struct member *self = identity_find_id(view.membership, n->raft_id);
+    const struct driver_view view = core_view(core);
+    const struct member *self = identity_find_id(view.membership, core->raft_id);
     const bool lacks_role = view.membership->count > 0 && (self == NULL || self->role == MEMBER_SPARE);
-    const char *refusal = view.leader_id == 0 ? peers_exclusion_reason(n->peers) : NULL;
-    if (!node_cluster_is_established(n) && peers_is_dialed_by_other_cluster(n->peers, now_ms))
+    const char *refusal = view.leader_id == 0 ? peers_exclusion_reason(core->peers) : NULL;
+    if (!core_cluster_is_established(core) && peers_is_dialed_by_other_cluster(core->peers, now_ms))
         reason_set(ret_why, REASON_AWAITING_REJOIN, WANTED_TEXT);
     else if (lacks_role && (self != NULL || view.leader_id != 0))
         reason_set(ret_why, REASON_CATCHING_UP, OUTSIDE_CATCHES_UP);
@@ -143,61 +141,61 @@ static void find_why_outside(const struct node *n, uint64_t now_ms, struct reaso
 }
 
 /* While a cluster wants this server, nobody must be led to delete the mark. */
-static bool is_kept_from_bootstrap(const struct node *n, uint64_t now_ms)
+static bool is_kept_from_bootstrap(const struct core *core, const struct formation *formation, uint64_t now_ms)
 {
-    return n->config.bootstrap && n->formation.was_member && node_membership(n)->count == 0 &&
-           !peers_is_dialed_by_other_cluster(n->peers, now_ms);
+    return core->config.bootstrap && formation->was_member && core_membership(core)->count == 0 &&
+           !peers_is_dialed_by_other_cluster(core->peers, now_ms);
 }
 
-static void tell_peers(struct node *n)
+static void tell_peers(struct core *core, struct formation *formation)
 {
-    const struct block_id *head = state_head(n->state);
-    n->formation.announced.height = head != NULL ? head->number + 1 : node_has_blocks(n);
-    peers_set_formation(n->peers, &n->formation.announced);
+    const struct block_id *head = state_head(core->state);
+    formation->announced.height = head != NULL ? head->number + 1 : core_has_blocks(core);
+    peers_set_formation(core->peers, &formation->announced);
 }
 
-void formation_start(struct node *n, uint64_t now_ms)
+void formation_start(struct core *core, struct formation *formation, uint64_t now_ms)
 {
-    struct formation *f = &n->formation;
-    f->announced.list_id = bootstrap_list_id(&n->config.listed);
-    f->was_member = n->config.had_blocks || member_mark_exists(n->config.storage_dir);
-    f->leader_seen_ms = f->last_not_leader_ms = now_ms;
-    tell_peers(n);
+    formation->announced.list_id = bootstrap_list_id(&core->config.listed);
+    formation->was_member = core->config.had_blocks || member_mark_exists(core->config.storage_dir);
+    formation->leader_seen_ms = formation->last_not_leader_ms = now_ms;
+    tell_peers(core, formation);
 }
 
-void formation_tick(struct node *n, uint64_t now_ms)
+void formation_tick(struct core *core, struct formation *formation, uint64_t now_ms)
 {
-    struct formation *f = &n->formation;
-    if (now_ms < f->next_ms &&
-        !(n->is_dirty && f->non_member_reason.code != REASON_NONE)) /* a server that was added says so at once */
+    if (now_ms < formation->next_ms &&
+        !(core->is_dirty &&
+          formation->non_member_reason.code != REASON_NONE)) /* a server that was added says so at once */
         return;
-    f->next_ms = now_ms + PERIOD_MS;
-    if (storage_is_deleted(n->storage)) {
+    formation->next_ms = now_ms + PERIOD_MS;
+    if (storage_is_deleted(core->storage)) {
         LOG_CRIT("The raft storage was deleted: restarting consensus with empty storage",
-                 LOG_S("dir", n->config.storage_dir));
-        node_exit(n, WORKER_EXIT_TRY_LATER);
+                 LOG_S("dir", core->config.storage_dir));
+        core_exit(core, WORKER_EXIT_TRY_LATER);
         return;
     }
-    const struct driver_view view = node_view(n);
+    const struct driver_view view = core_view(core);
     struct reason why = {REASON_NONE, ""};
-    forget_probes_of_members(n);
-    formation_track_members(n, now_ms);
+    forget_probes_of_members(core, formation);
+    formation_track_members(core, formation, now_ms);
     if (view.leader_ready)
-        formation_start_repair(n, now_ms);
+        formation_start_repair(core, formation, now_ms);
     else
-        f->last_not_leader_ms = now_ms;
+        formation->last_not_leader_ms = now_ms;
     if (view.leader_id != 0) {
-        f->leader_seen_ms = now_ms;
-        f->announced.founder_id = 0;
+        formation->leader_seen_ms = now_ms;
+        formation->announced.founder_id = 0;
     }
-    if (n->config.listed.count > 0 && (!node_has_blocks(n) || now_ms >= f->leader_seen_ms + SEEK_AFTER_MS))
-        seek_cluster(n, now_ms, &why);
-    else if (view.leader_id == 0 && is_kept_from_bootstrap(n, now_ms))
-        name_mark(n, &why);
-    tell_peers(n);
+    if (core->config.listed.count > 0 &&
+        (!core_has_blocks(core) || now_ms >= formation->leader_seen_ms + SEEK_AFTER_MS))
+        seek_cluster(core, formation, now_ms, &why);
+    else if (view.leader_id == 0 && is_kept_from_bootstrap(core, formation, now_ms))
+        name_mark(core, &why);
+    tell_peers(core, formation);
     if (why.code == REASON_NONE)
-        find_why_outside(n, now_ms, &why);
-    if (why.code != REASON_NONE && strcmp(why.text, f->non_member_reason.text) != 0)
+        find_why_outside(core, now_ms, &why);
+    if (why.code != REASON_NONE && strcmp(why.text, formation->non_member_reason.text) != 0)
         LOG_INFO("This server is not a member", LOG_S("reason", why.text));
-    f->non_member_reason = why;
+    formation->non_member_reason = why;
 }

@@ -7,8 +7,10 @@
 #include "consensus/formation/prober.h"
 #include "shared/proto/reason_codes.h"
 
+struct core;
 struct member;
-struct node;
+struct member_changes;
+struct membership;
 
 struct member_sync {
     uint64_t id;
@@ -16,6 +18,11 @@ struct member_sync {
 };
 
 struct formation {
+    /* Restarts Raft on this empty server, with `m` as its first configuration. The worker exits if that fails. */
+    void (*restart_raft)(void *ctx, const struct membership *m);
+    void *ctx;
+    struct member_changes *changes; /* Executes the repairs. */
+
     struct prober prober;
     struct frame_formation announced; /* in this server's hello */
     bool was_member;                  /* of a cluster with blocks: this server never helps to form another one */
@@ -30,18 +37,19 @@ struct formation {
     struct reason non_member_reason; /* see page_consensus */
 };
 
-void formation_start(struct node *n, uint64_t now_ms);
+void formation_start(struct core *core, struct formation *formation, uint64_t now_ms);
 /* Call it before node_publish_changes. The loop wakes up often enough for the status page. */
-void formation_tick(struct node *n, uint64_t now_ms);
+void formation_tick(struct core *core, struct formation *formation, uint64_t now_ms);
 /* For peers_events. */
-void formation_on_probed(void *node, const struct frame_hello *hello);
+void formation_on_probed(struct core *core, struct formation *formation, const struct frame_hello *hello);
 /* Tells the log and the event record what happens to a server. The text continues a sentence after its name. */
-void formation_report(struct node *n, const char *name, const char *text);
+void formation_report(struct core *core, const char *name, const char *text);
 /* On a leader: begins the next repair, if one is needed (start_repairs.c). */
-void formation_start_repair(struct node *n, uint64_t now_ms);
+void formation_start_repair(struct core *core, struct formation *formation, uint64_t now_ms);
 /* Updates `sync` (start_replacement.c). */
-void formation_track_members(struct node *n, uint64_t now_ms);
+void formation_track_members(struct core *core, struct formation *formation, uint64_t now_ms);
 /* On a leader, after formation_track_members: replaces this member with a standby if that is due, and returns true. */
-bool formation_start_replacement(struct node *n, const struct member *failed, uint64_t now_ms);
+bool formation_start_replacement(struct core *core, struct formation *formation, const struct member *failed,
+                                 uint64_t now_ms);
 
 #endif

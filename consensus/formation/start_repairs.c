@@ -1,30 +1,33 @@
 /* Looks at each member and each listed server, and hands one repair at a time to requests/members.c. */
+#include "consensus/core/core.h"
+#include "consensus/formation/formation.h"
 #include "consensus/formation/repair.h"
-#include "consensus/node.h"
+#include "consensus/membership/member_changes.h"
 
 #define PROBED_LIVES_MS 5000 /* a server that wants in probes more often */
 #define RETRY_MS 5000
 
 /* Positions count the members first, then the listed servers. Returns false if there is nothing to look at.
  * ret_may_answer: there is a sign of a server at that address, so it is worth asking. */
-static bool find_server(const struct node *n, unsigned position, uint64_t now_ms, struct listed_member *ret_who,
-                        bool *ret_may_answer)
+static bool find_server(const struct core *core, const struct formation *formation, unsigned position, uint64_t now_ms,
+                        struct listed_member *ret_who, bool *ret_may_answer)
 {
-    const struct membership *members = node_membership(n);
+    const struct membership *members = core_membership(core);
     if (position < members->count) {
         const struct member *m = &members->members[position];
-        *ret_may_answer = peers_refusal(n->peers, m->id)[0] != '\0';
+        *ret_may_answer = peers_refusal(core->peers, m->id)[0] != '\0';
         return identity_parse_address(m->address, ret_who->name, ret_who->address) == 0;
     }
-    const uint64_t probed_ms = n->formation.probed_ms[position - members->count];
-    *ret_who = n->config.listed.members[position - members->count];
+    const uint64_t probed_ms = formation->probed_ms[position - members->count];
+    *ret_who = core->config.listed.members[position - members->count];
     *ret_may_answer = probed_ms != 0 && now_ms < probed_ms + PROBED_LIVES_MS;
     return *ret_may_answer;
 }
 
 /* Returns whether a repair has begun. Servers are probed during another repair, too. Otherwise one that can never
  * catch up would be retried at once, every time before the others have answered. */
-static bool repair_server(struct node *n, const struct listed_member *who, bool may_answer, uint64_t now_ms)
+static bool repair_server(struct core *core, struct formation *formation, const struct listed_member *who,
+                          bool may_answer, uint64_t now_ms)
 {
     static const char *const texts[] = {
         [REPAIR_JOIN] = "is a listed member and is reachable: adding it",
@@ -32,26 +35,26 @@ static bool repair_server(struct node *n, const struct listed_member *who, bool 
         [REPAIR_PROMOTE] = "is not a voter yet: replicating the log before promoting it",
         [REPAIR_LEAVE] = "is an optional member and is unreachable: removing it",
     };
-    const struct member *m = identity_find_name(node_membership(n), who->name);
-    const uint64_t known_id = m != NULL ? m->id : 0, heard_ms = peers_contact_ms(n->peers, known_id);
-    struct repair_input in = {
-        .list = &n->config.listed,
-        .membership = node_membership(n),
-        .cluster_id = storage_identity(n->storage)->cluster_id,
-        .auto_rejoin = n->config.auto_rejoin != 0,
-        .replaces_voters = n->config.replace_voter_after_ms != 0,
-        .name = who->name,
-        .is_connected = peers_is_connected(n->peers, known_id),
-        .contact_ms = heard_ms > n->formation.last_not_leader_ms ? heard_ms : n->formation.last_not_leader_ms};
+    const struct member *m = identity_find_name(core_membership(core), who->name);
+    const uint64_t known_id = m != NULL ? m->id : 0, heard_ms = peers_contact_ms(core->peers, known_id);
+    struct repair_input in = {.list = &core->config.listed,
+                              .membership = core_membership(core),
+                              .cluster_id = storage_identity(core->storage)->cluster_id,
+                              .auto_rejoin = core->config.auto_rejoin != 0,
+                              .replaces_voters = core->config.replace_voter_after_ms != 0,
+                              .name = who->name,
+                              .is_connected = peers_is_connected(core->peers, known_id),
+                              .contact_ms =
+                                  heard_ms > formation->last_not_leader_ms ? heard_ms : formation->last_not_leader_ms};
     struct msg_status_report record;
     uint64_t age_ms;
     in.has_stopped =
-        peers_get_status_report(n->peers, known_id, now_ms, &record, &age_ms) && record.reason == READY_STOPPED;
+        peers_get_status_report(core->peers, known_id, now_ms, &record, &age_ms) && record.reason == READY_STOPPED;
     if (may_answer && !in.is_connected)
-        in.probed = prober_poll(&n->formation.prober, n->peers, who, now_ms);
-    if (n->members.count > 0)
+        in.probed = prober_poll(&formation->prober, core->peers, who, now_ms);
+    if (formation->changes->count > 0)
         return false;
-    if (m != NULL && !repair_may_remove(&in) && formation_start_replacement(n, m, now_ms))
+    if (m != NULL && !repair_may_remove(&in) && formation_start_replacement(core, formation, m, now_ms))
         return true;
     const enum repair repair = repair_choose(&in, now_ms);
     if (repair == REPAIR_NONE)
@@ -66,30 +69,30 @@ static bool repair_server(struct node *n, const struct listed_member *who, bool 
         (void)identity_parse_address(m->address, NULL, op.addr);
     const struct listed_member *listed = member_list_find(in.list, who->name);
     if (listed != NULL) /* it has to ask again, or a server that has just stopped would be added */
-        n->formation.probed_ms[listed - in.list->members] = 0;
-    formation_report(n, who->name, texts[repair]);
-    member_changes_start_repair(n, &op, in.probed != NULL ? in.probed->raft_id : known_id, 0);
+        formation->probed_ms[listed - in.list->members] = 0;
+    formation_report(core, who->name, texts[repair]);
+    member_changes_start_repair(formation->changes, &op, in.probed != NULL ? in.probed->raft_id : known_id, 0);
     return true;
 }
 
-void formation_start_repair(struct node *n, uint64_t now_ms)
+void formation_start_repair(struct core *core, struct formation *formation, uint64_t now_ms)
 {
-    struct formation *f = &n->formation;
-    const uint64_t version = node_membership(n)->index;
-    const unsigned count = node_membership(n)->count + n->config.listed.count;
-    const bool has_just_failed = version == f->repaired_version && now_ms < f->repaired_ms + RETRY_MS;
+    const uint64_t version = core_membership(core)->index;
+    const unsigned count = core_membership(core)->count + core->config.listed.count;
+    const bool has_just_failed = version == formation->repaired_version && now_ms < formation->repaired_ms + RETRY_MS;
     /* A forced cluster, or one beside another sequencer, is paused. It must not take the servers of the real one. */
-    const bool is_held = storage_identity(n->storage)->fresh_bootstrap || (n->commits.is_paused && node_has_blocks(n));
-    if (n->is_stopped || is_held || node_check_leader(n) != 0 || has_just_failed)
+    const bool is_held = storage_identity(core->storage)->fresh_bootstrap || (core->is_paused && core_has_blocks(core));
+    if (core->is_stopped || is_held || core_check_leader(core) != 0 || has_just_failed)
         return;
     for (unsigned i = 0; i < count; i++) {
         struct listed_member who = {"", ""};
         bool may_answer;
-        f->next_repair = (f->next_repair + 1) % count;
-        if (find_server(n, f->next_repair, now_ms, &who, &may_answer) &&
-            strcmp(who.name, n->config.common.server_id) != 0 && repair_server(n, &who, may_answer, now_ms)) {
-            f->repaired_ms = now_ms;
-            f->repaired_version = version;
+        formation->next_repair = (formation->next_repair + 1) % count;
+        if (find_server(core, formation, formation->next_repair, now_ms, &who, &may_answer) &&
+            strcmp(who.name, core->config.common.server_id) != 0 &&
+            repair_server(core, formation, &who, may_answer, now_ms)) {
+            formation->repaired_ms = now_ms;
+            formation->repaired_version = version;
             return;
         }
     }

@@ -1,8 +1,10 @@
 /* Tracks which members are in sync, and starts the replacement that replacement.h chooses. */
+#include "consensus/core/core.h"
 #include "consensus/entries/level.h"
+#include "consensus/formation/formation.h"
 #include "consensus/formation/repair.h"
 #include "consensus/formation/replacement.h"
-#include "consensus/node.h"
+#include "consensus/membership/member_changes.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -12,66 +14,68 @@
 
 /* Only the leader knows how much of the log a member has stored. Followers track reachability, so that a leadership
  * transfer does not restart the wait for a dead voter. */
-static bool is_in_sync(const struct node *n, uint64_t id, uint64_t now_ms)
+static bool is_in_sync(const struct core *core, uint64_t id, uint64_t now_ms)
 {
-    const struct driver_view view = node_view(n);
-    if (id == n->raft_id)
+    const struct driver_view view = core_view(core);
+    if (id == core->raft_id)
         return true;
-    return peers_is_connected(n->peers, id) && now_ms <= peers_contact_ms(n->peers, id) + LIMIT_REPORT_AGE_MS &&
-           (view.state != RAFT_ROLE_LEADER || driver_match_index(n->driver, id) + LAG_MAX_ENTRIES >= view.commit_index);
+    return peers_is_connected(core->peers, id) && now_ms <= peers_contact_ms(core->peers, id) + LIMIT_REPORT_AGE_MS &&
+           (view.state != RAFT_ROLE_LEADER ||
+            driver_match_index(core->driver, id) + LAG_MAX_ENTRIES >= view.commit_index);
 }
 
-void formation_track_members(struct node *n, uint64_t now_ms)
+void formation_track_members(struct core *core, struct formation *formation, uint64_t now_ms)
 {
-    const struct membership *all = node_membership(n);
+    const struct membership *all = core_membership(core);
     struct member_sync next[CLUSTER_SERVERS_MAX] = {0};
     for (unsigned i = 0; i < all->count; i++) {
         next[i] = (struct member_sync){all->members[i].id, now_ms};
-        if (is_in_sync(n, next[i].id, now_ms))
+        if (is_in_sync(core, next[i].id, now_ms))
             continue;
         for (unsigned k = 0; k < CLUSTER_SERVERS_MAX; k++) /* a removal shifts the positions */
-            if (n->formation.sync[k].id == next[i].id)
-                next[i] = n->formation.sync[k];
+            if (formation->sync[k].id == next[i].id)
+                next[i] = formation->sync[k];
     }
-    memcpy(n->formation.sync, next, sizeof next);
+    memcpy(formation->sync, next, sizeof next);
 }
 
-static void describe_member(const struct node *n, unsigned position, uint64_t now_ms, struct member_condition *ret)
+static void describe_member(const struct core *core, const struct formation *formation, unsigned position,
+                            uint64_t now_ms, struct member_condition *ret)
 {
-    const struct member *m = &node_membership(n)->members[position];
+    const struct member *m = &core_membership(core)->members[position];
     char name[SERVER_ID_SIZE];
     uint64_t age_ms;
-    node_server_name(n, m->id, name);
+    core_server_name(core, m->id, name);
     *ret = (struct member_condition){.role = m->role,
-                                     .is_optional = member_list_is_optional(&n->config.listed, name),
-                                     .is_drained = orders_is_drained(state_orders(n->state), name),
-                                     .out_of_sync_ms = now_ms - n->formation.sync[position].in_sync_ms};
-    if (!peers_get_status_report(n->peers, m->id, now_ms, &ret->report, &age_ms) || age_ms > LIMIT_REPORT_AGE_MS)
+                                     .is_optional = member_list_is_optional(&core->config.listed, name),
+                                     .is_drained = orders_is_drained(state_orders(core->state), name),
+                                     .out_of_sync_ms = now_ms - formation->sync[position].in_sync_ms};
+    if (!peers_get_status_report(core->peers, m->id, now_ms, &ret->report, &age_ms) || age_ms > LIMIT_REPORT_AGE_MS)
         ret->report.reason = READY_UNKNOWN;
 }
 
-bool formation_start_replacement(struct node *n, const struct member *failed, uint64_t now_ms)
+bool formation_start_replacement(struct core *core, struct formation *formation, const struct member *failed,
+                                 uint64_t now_ms)
 {
-    const struct membership *all = node_membership(n);
+    const struct membership *all = core_membership(core);
     const unsigned position = (unsigned)(failed - all->members);
     /* After a long partition of the whole network, a leader can be elected before every voter has reconnected. */
-    if (n->formation.sync[position].in_sync_ms == now_ms ||
-        now_ms < n->formation.last_not_leader_ms + LIMIT_EVIDENCE_MS)
+    if (formation->sync[position].in_sync_ms == now_ms || now_ms < formation->last_not_leader_ms + LIMIT_EVIDENCE_MS)
         return false;
-    struct replacement_input in = {.after_ms = n->config.replace_voter_after_ms, .count = all->count};
+    struct replacement_input in = {.after_ms = core->config.replace_voter_after_ms, .count = all->count};
     for (unsigned i = 0; i < all->count; i++)
-        describe_member(n, i, now_ms, &in.members[i]);
+        describe_member(core, formation, i, now_ms, &in.members[i]);
     const int chosen = replacement_choose(&in, position);
-    if (chosen < 0 || node_level(n) < LEVEL_VOTER_SWAP)
+    if (chosen < 0 || core_level(core) < LEVEL_VOTER_SWAP)
         return false;
     struct msg_member_op op = {
         .verb = MEMBER_ADD_VOTER, .version = all->index, .deadline_mono_ns = (now_ms + REPAIR_TIMEOUT_MS) * MS_NS};
     char name[SERVER_ID_SIZE], text[TEXT_SIZE];
     (void)identity_parse_address(all->members[chosen].address, op.id, op.addr);
-    node_server_name(n, failed->id, name);
+    core_server_name(core, failed->id, name);
     snprintf(text, sizeof text, "has been unreachable or lagging for %" PRIu64 " s: replacing it with standby %.128s",
              in.members[position].out_of_sync_ms / 1000, op.id);
-    formation_report(n, name, text);
-    member_changes_start_repair(n, &op, all->members[chosen].id, failed->id);
+    formation_report(core, name, text);
+    member_changes_start_repair(formation->changes, &op, all->members[chosen].id, failed->id);
     return true;
 }

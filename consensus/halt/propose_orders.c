@@ -1,9 +1,8 @@
 #include "consensus/halt/propose_orders.h"
 
-#include "consensus/dispatch_messages.h"
+#include "consensus/core/core.h"
 #include "consensus/entries/identity.h"
 #include "consensus/entries/level.h"
-#include "consensus/node.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/log.h"
@@ -14,78 +13,78 @@
 #include <string.h>
 
 /* The orders at the end of the log. ret_scratch holds them if they are not applied yet. */
-static const struct orders *find_newest(const struct node *n, struct orders *ret_scratch)
+static const struct orders *find_newest(const struct core *core, struct orders *ret_scratch)
 {
-    const struct driver_view view = node_view(n);
+    const struct driver_view view = core_view(core);
     for (uint64_t i = view.last_index; i > view.applied_index; i--) {
-        struct entry *e = driver_entry_at(n->driver, i);
+        struct entry *e = driver_entry_at(core->driver, i);
         if (e != NULL && proposal_read_orders(e, ret_scratch))
             return ret_scratch;
     }
-    return state_orders(n->state);
+    return state_orders(core->state);
 }
 
-static int propose(struct node *n, const struct orders *orders, uint64_t *ret_index, uint64_t *ret_term)
+static int propose(struct core *core, const struct orders *orders, uint64_t *ret_index, uint64_t *ret_term)
 {
     struct proposal p = {.kind = PROPOSAL_ORDERS};
     struct entry *e = proposal_entry_new_orders(orders);
-    int rc = e != NULL ? node_propose(n, e, &p, ret_index, ret_term) : -ENOMEM;
+    int rc = e != NULL ? core_propose(core, e, &p, ret_index, ret_term) : -ENOMEM;
     if (rc != 0)
         entry_unref(e);
     return rc;
 }
 
-static int check_leader(const struct node *n)
+static int check_leader(const struct core *core)
 {
-    int rc = node_check_leader(n);
-    return rc == 0 && !node_view(n).leader_ready ? OC_ETRANSFER : rc;
+    int rc = core_check_leader(core);
+    return rc == 0 && !core_view(core).leader_ready ? OC_ETRANSFER : rc;
 }
 
-static bool get_record(const struct node *n, const struct member *m, struct msg_status_report *ret)
+static bool get_record(const struct core *core, const struct member *m, struct msg_status_report *ret)
 {
     uint64_t age_ms;
-    return peers_get_status_report(n->peers, m->id, clock_mono_ms(), ret, &age_ms) && age_ms <= LIMIT_REPORT_AGE_MS;
+    return peers_get_status_report(core->peers, m->id, clock_mono_ms(), ret, &age_ms) && age_ms <= LIMIT_REPORT_AGE_MS;
 }
 
 /* ---- operators ---- */
 
-static void explain_level(const struct node *n, char ret_text[TEXT_SIZE])
+static void explain_level(const struct core *core, char ret_text[TEXT_SIZE])
 {
-    const struct membership *all = node_membership(n);
+    const struct membership *all = core_membership(core);
     const struct member *m = all->members;
     char name[SERVER_ID_SIZE];
-    while (m + 1 < all->members + all->count && peers_announced_level(n->peers, m->id) >= LEVEL_ORDERS)
+    while (m + 1 < all->members + all->count && peers_announced_level(core->peers, m->id) >= LEVEL_ORDERS)
         m++;
-    node_server_name(n, m->id, name);
+    core_server_name(core, m->id, name);
     snprintf(ret_text, TEXT_SIZE, "this needs level %d on every member, and %.64s %s", LEVEL_ORDERS, name,
-             peers_announced_level(n->peers, m->id) == 0
+             peers_announced_level(core->peers, m->id) == 0
                  ? "has not connected yet: start it, or remove it"
                  : "has a lower one: upgrade it, or remove its --raft.max-level");
 }
 
 /* A voter that is down now may come back, so it counts. */
-static bool leaves_a_sequencer(const struct node *n, const struct orders *orders)
+static bool leaves_a_sequencer(const struct core *core, const struct orders *orders)
 {
-    const struct membership *all = node_membership(n);
+    const struct membership *all = core_membership(core);
     for (const struct member *m = all->members; m < all->members + all->count; m++) {
         struct msg_status_report record;
         char name[SERVER_ID_SIZE];
-        node_server_name(n, m->id, name);
+        core_server_name(core, m->id, name);
         if (m->role == MEMBER_VOTER && !orders_is_drained(orders, name) &&
-            !(get_record(n, m, &record) && record.reason == READY_WITNESS))
+            !(get_record(core, m, &record) && record.reason == READY_WITNESS))
             return true;
     }
     return false;
 }
 
 /* A member that was removed stays drained, until its place is needed. */
-static void make_room(const struct node *n, struct orders *orders)
+static void make_room(const struct core *core, struct orders *orders)
 {
     char *former = NULL;
     for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++) {
         if (orders->drained[i][0] == '\0')
             return;
-        if (identity_find_name(node_membership(n), orders->drained[i]) == NULL)
+        if (identity_find_name(core_membership(core), orders->drained[i]) == NULL)
             former = orders->drained[i];
     }
     if (former != NULL)
@@ -94,75 +93,74 @@ static void make_room(const struct node *n, struct orders *orders)
 
 /* Changes `orders`, and proposes them. If they say so already, the caller still waits for a majority: the entry may
  * not be committed, and this node may no longer lead. */
-static int carry_out(struct node *n, const struct msg_order *m, struct orders *orders, struct log_wait *w,
+static int carry_out(struct core *core, const struct msg_order *m, struct orders *orders, struct log_wait *w,
                      char ret_text[TEXT_SIZE])
 {
     const struct order_command *order = &m->order;
     const bool is_drain = order->verb == ORDER_VERB_DRAIN;
     if ((is_drain || (order->verb == ORDER_VERB_UNDRAIN && !orders_is_drained(orders, order->text))) &&
-        identity_find_name(node_membership(n), order->text) == NULL) {
+        identity_find_name(core_membership(core), order->text) == NULL) {
         snprintf(ret_text, TEXT_SIZE, "no member is called %.128s", order->text);
         return OC_EUNKNOWN;
     }
     if (is_drain)
-        make_room(n, orders);
+        make_room(core, orders);
     const enum order_effect effect = orders_apply(orders, order, clock_wall_ms());
     if (effect != ORDER_APPLIED)
-        return effect == ORDER_REDUNDANT ? driver_barrier(n->driver, clock_mono_ms(), &w->index, &w->term) : OC_ERANGE;
-    if (is_drain && m->is_forced == 0 && !leaves_a_sequencer(n, orders)) {
+        return effect == ORDER_REDUNDANT ? driver_barrier(core->driver, clock_mono_ms(), &w->index, &w->term)
+                                         : OC_ERANGE;
+    if (is_drain && m->is_forced == 0 && !leaves_a_sequencer(core, orders)) {
         snprintf(ret_text, TEXT_SIZE,
                  "no voter would be left that may sequence: undrain another one first, or force it");
         return OC_ECONFLICT;
     }
-    int rc = propose(n, orders, &w->index, &w->term);
+    int rc = propose(core, orders, &w->index, &w->term);
     if (rc == OC_EVERSION)
-        explain_level(n, ret_text);
+        explain_level(core, ret_text);
     return rc;
 }
 
-static void finish(void *ctx, struct log_wait *w, int rc)
+static void finish(struct core *core, struct log_wait *w, int rc)
 {
-    struct node *n = ctx;
     if (rc == 0)
-        publish_page(n); /* the caller may ask for the status next */
-    core_reply(n, w->request_id, rc == 0 ? 0 : OC_EUNCONFIRMED,
+        core_publish_page(core); /* the caller may ask for the status next */
+    core_reply(core, w->request_id, rc == 0 ? 0 : OC_EUNCONFIRMED,
                rc == 0 ? NULL : "no quorum has confirmed the request. " UNCONFIRMED_TEXT);
 }
 
-void orders_request(struct node *n, const struct chan_msg *msg)
+void orders_request(struct core *core, struct halt_state *halts, const struct chan_msg *msg)
 {
     struct msg_order m = *(const struct msg_order *)msg->body;
-    struct orders scratch, orders = *find_newest(n, &scratch);
-    struct log_wait *w = n->order_waits;
+    struct orders scratch, orders = *find_newest(core, &scratch);
+    struct log_wait *w = halts->waits;
     char text[TEXT_SIZE] = "";
     m.order.by[sizeof m.order.by - 1] = m.order.text[sizeof m.order.text - 1] = '\0';
-    while (w < n->order_waits + ORDERS_IN_FLIGHT_MAX && w->is_waiting)
+    while (w < halts->waits + ORDERS_IN_FLIGHT_MAX && w->is_waiting)
         w++;
-    int rc = w < n->order_waits + ORDERS_IN_FLIGHT_MAX ? check_leader(n) : OC_EFULL;
+    int rc = w < halts->waits + ORDERS_IN_FLIGHT_MAX ? check_leader(core) : OC_EFULL;
     if (rc == 0) {
-        *w = (struct log_wait){
-            .request_id = msg->request_id, .deadline_ns = m.deadline_mono_ns, .done = finish, .ctx = n};
-        rc = carry_out(n, &m, &orders, w, text);
+        *w = (struct log_wait){.request_id = msg->request_id, .deadline_ns = m.deadline_mono_ns, .done = finish};
+        rc = carry_out(core, &m, &orders, w, text);
     }
     if (rc == 0)
-        log_wait_start(&n->waits, w);
+        log_wait_start(core, w);
     else
-        core_reply(n, msg->request_id, rc, text);
+        core_reply(core, msg->request_id, rc, text);
 }
 
-void orders_drop_callers(struct node *n)
+void orders_drop_callers(struct core *core, struct halt_state *halts)
 {
     for (unsigned i = 0; i < ORDERS_IN_FLIGHT_MAX; i++)
-        log_wait_cancel(&n->waits, &n->order_waits[i]);
+        log_wait_cancel(core, &halts->waits[i]);
 }
 
 /* ---- what the members report ---- */
 
-static void take_reports(const struct node *n, struct pause_input *ret)
+static void take_reports(const struct core *core, struct pause_input *ret)
 {
-    const struct membership *all = node_membership(n);
-    const struct block_id *head = state_head(n->state);
-    const struct driver_view view = node_view(n);
+    const struct membership *all = core_membership(core);
+    const struct block_id *head = state_head(core->state);
+    const struct driver_view view = core_view(core);
     *ret = (struct pause_input){.count = all->count,
                                 .now_ms = clock_mono_ms(),
                                 .term = view.term,
@@ -175,7 +173,7 @@ static void take_reports(const struct node *n, struct pause_input *ret)
         uint64_t age_ms;
         m->id = all->members[i].id;
         m->is_voter = all->members[i].role == MEMBER_VOTER;
-        if (!peers_get_status_report(n->peers, m->id, ret->now_ms, &record, &age_ms))
+        if (!peers_get_status_report(core->peers, m->id, ret->now_ms, &record, &age_ms))
             continue;
         m->is_recent = age_ms <= LIMIT_REPORT_AGE_MS;
         m->received_ms = ret->now_ms - age_ms;
@@ -190,15 +188,15 @@ static void take_reports(const struct node *n, struct pause_input *ret)
 }
 
 /* Returns whether `orders` have changed. */
-static bool follow_verdict(const struct node *n, const struct pause_input *c, const struct halt_decision *v,
+static bool follow_verdict(const struct core *core, const struct pause_input *c, const struct halt_decision *v,
                            struct orders *orders)
 {
-    const struct member *members = node_membership(n)->members;
+    const struct member *members = core_membership(core)->members;
     const bool is_new = orders->halt.kind == HALT_NONE;
     struct order_command order = {.verb = v->verb};
     char name[SERVER_ID_SIZE];
     if (v->verb == ORDER_VERB_END_HALT) {
-        node_server_name(n, members[v->member].id, name);
+        core_server_name(core, members[v->member].id, name);
         snprintf(order.by, sizeof order.by, "%s %.100s", v->was_resumed ? "a resume on" : "the unpaused voter", name);
     } else {
         snprintf(order.text, sizeof order.text, "the members were paused, and then the sequencer stopped");
@@ -213,41 +211,41 @@ static bool follow_verdict(const struct node *n, const struct pause_input *c, co
 }
 
 /* A member that is down counts with a low level. So the cluster is raised now, not when an operator needs it. */
-static bool open_level(const struct node *n, struct orders *orders)
+static bool open_level(const struct core *core, struct orders *orders)
 {
-    return block_index_level(state_block_index(n->state)) >= LEVEL_RETAINED_PAYLOADS &&
+    return block_index_level(state_block_index(core->state)) >= LEVEL_RETAINED_PAYLOADS &&
            orders_apply(orders, &(struct order_command){.verb = ORDER_VERB_NOOP}, 0) == ORDER_APPLIED;
 }
 
-void orders_review_reports(struct node *n)
+void orders_review_reports(struct core *core, struct halt_state *halts)
 {
     struct orders scratch;
     struct pause_input c;
     uint64_t index, term;
-    take_reports(n, &c);
-    if (check_leader(n) != 0) {
-        halt_by_pausing_observe(&c, &n->pauses);
+    take_reports(core, &c);
+    if (check_leader(core) != 0) {
+        halt_by_pausing_observe(&c, &halts->pauses);
         return;
     }
-    struct orders orders = *find_newest(n, &scratch);
-    const struct halt_decision verdict = halt_by_pausing_decide(&c, &orders.halt, &n->pauses);
-    if (node_level(n) >= LEVEL_ORDERS &&
-        (verdict.verb != ORDER_VERB_NOOP ? follow_verdict(n, &c, &verdict, &orders) : open_level(n, &orders)))
-        (void)propose(n, &orders, &index, &term);
+    struct orders orders = *find_newest(core, &scratch);
+    const struct halt_decision verdict = halt_by_pausing_decide(&c, &orders.halt, &halts->pauses);
+    if (core_level(core) >= LEVEL_ORDERS &&
+        (verdict.verb != ORDER_VERB_NOOP ? follow_verdict(core, &c, &verdict, &orders) : open_level(core, &orders)))
+        (void)propose(core, &orders, &index, &term);
 }
 
 /* ---- every member ---- */
 
-struct halt orders_find_published_halt(const struct node *n)
+struct halt orders_find_published_halt(const struct core *core)
 {
     struct orders scratch;
     /* After a restart, nothing is applied until a leader says how much is committed. */
-    const bool is_behind = node_view(n).applied_index < n->startup_last_index;
-    const struct orders *known = is_behind ? find_newest(n, &scratch) : state_orders(n->state);
+    const bool is_behind = core_view(core).applied_index < core->startup_last_index;
+    const struct orders *known = is_behind ? find_newest(core, &scratch) : state_orders(core->state);
     return known->halt.kind != HALT_PREPARED ? known->halt : (struct halt){0};
 }
 
-void orders_report_applied(struct node *n, enum halt_kind before)
+void orders_report_applied(struct core *core, enum halt_kind before)
 {
     static const char *const texts[ORDER_VERB_COUNT] = {
         [ORDER_VERB_HALT] = "The chain is halted: no commit is accepted until conductorctl resume",
@@ -256,10 +254,10 @@ void orders_report_applied(struct node *n, enum halt_kind before)
         [ORDER_VERB_DRAIN] = "A member is drained",
         [ORDER_VERB_UNDRAIN] = "A member is no longer drained",
     };
-    const struct order_command *order = &state_orders(n->state)->last;
+    const struct order_command *order = &state_orders(core->state)->last;
     if (texts[order->verb] == NULL || (order->verb == ORDER_VERB_END_HALT && before == HALT_PREPARED))
         return;
     LOG_WARN(texts[order->verb], LOG_S(order->verb >= ORDER_VERB_DRAIN ? "member" : "reason", order->text),
              LOG_S("by", order->by));
-    channels_send_supervisor(n->channels, MSG_ORDER_NEWS, 0, order, -1);
+    core_send_supervisor(core, MSG_ORDER_NEWS, 0, order, -1);
 }

@@ -10,17 +10,22 @@
 
 #define ORDERS_IN_FLIGHT_MAX 8
 
-struct node;
+struct core;
+
+struct halt_state {
+    struct log_wait waits[ORDERS_IN_FLIGHT_MAX]; /* The operator commands that await their reply. */
+    struct pause_history pauses;
+};
 
 /* Handles ORDER from rpcd. It is answered when the order is on the disks of a majority. */
-void orders_request(struct node *n, const struct chan_msg *msg);
+void orders_request(struct core *core, struct halt_state *halts, const struct chan_msg *msg);
 /* rpcd is gone. */
-void orders_drop_callers(struct node *n);
+void orders_drop_callers(struct core *core, struct halt_state *halts);
 /* Call it when the members may have reported something new. */
-void orders_review_reports(struct node *n);
+void orders_review_reports(struct core *core, struct halt_state *halts);
 /* Tells the log and the supervisor of the order that was just applied. before: the halt until then. */
-void orders_report_applied(struct node *n, enum halt_kind before);
+void orders_report_applied(struct core *core, enum halt_kind before);
 /* The halt that people are told of. */
-struct halt orders_find_published_halt(const struct node *n);
+struct halt orders_find_published_halt(const struct core *core);
 
 #endif

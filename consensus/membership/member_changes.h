@@ -11,7 +11,7 @@
 
 #define MEMBER_OPS_MAX 8 /* waiting or running; more are refused */
 
-struct node;
+struct core;
 struct peer_probe;
 
 enum member_step {
@@ -43,29 +43,28 @@ struct member_job {
 };
 
 struct member_changes {
+    struct last_blocks *last_blocks;
     struct member_job jobs[MEMBER_OPS_MAX]; /* the first one runs */
     unsigned count;
     uint64_t next_poll_ns;
     /* Of the first job: */
     struct peer_probe *probe;
-    struct last_block last_block;
-    struct log_wait change; /* submitted, but not committed yet */
-    bool is_committed;      /* the change was committed */
-    char text[TEXT_SIZE];   /* why it failed */
+    struct core *probe_core; /* For the callback of the probe, which has only one context pointer. */
+    struct log_wait change;  /* submitted, but not committed yet */
+    bool is_committed;       /* the change was committed */
+    char text[TEXT_SIZE];    /* why it failed */
 };
 
 /* Handles MEMBER_OP from rpcd; answers later, or at once if it refuses the request. */
-void member_changes_request(struct node *n, const struct chan_msg *msg);
+void member_changes_request(struct core *core, struct member_changes *changes, const struct chan_msg *msg);
 /* Begins a change that the leader has decided on itself. No other job may run. raft_id: of the server to add.
  * replaced_id: the member whose vote that server, a standby, takes; 0: none. */
-void member_changes_start_repair(struct node *n, const struct msg_member_op *op, uint64_t raft_id,
+void member_changes_start_repair(struct member_changes *changes, const struct msg_member_op *op, uint64_t raft_id,
                                  uint64_t replaced_id);
-/* Sends MEMBER_RESULT to rpcd. text: NULL or empty for the error code's own text. */
-void core_reply(struct node *n, uint64_t request_id, int rc, const char *text);
 /* rpcd is gone: the running job goes on without an answer, and the waiting ones are dropped. */
-void member_changes_drop_callers(struct node *n);
-void member_changes_on_view(struct node *n);
-void member_changes_tick(struct node *n, uint64_t now_ns);
-uint64_t member_changes_deadline_ns(const struct node *n); /* UINT64_MAX: none */
+void member_changes_drop_callers(struct member_changes *changes);
+void member_changes_on_view(struct core *core, struct member_changes *changes);
+void member_changes_tick(struct core *core, struct member_changes *changes, uint64_t now_ns);
+uint64_t member_changes_deadline_ns(const struct member_changes *changes); /* UINT64_MAX: none */
 
 #endif

@@ -1,9 +1,11 @@
 #include "consensus/rewind/adopt_head.h"
 
+#include "consensus/core/core.h"
 #include "consensus/core/leader_view.h"
-#include "consensus/membership/member_changes.h"
-#include "consensus/node.h"
 #include "consensus/rewind/cost_request.h"
+#include "consensus/rewind/move_head.h"
+#include "consensus/rewind/rewind.h"
+#include "consensus/rewind/update_advice.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/log.h"
@@ -15,52 +17,57 @@
 #define ANCESTRY_NS UINT64_C(4000000000)
 #define ANCESTRY_LOOK_NS UINT64_C(100000000)
 
-static void finish(void *ctx, struct log_wait *w, int rc)
+static void finish(struct core *core, struct log_wait *w, int rc)
 {
-    struct node *n = ctx;
     if (rc == OC_EDEADLINE)
-        core_reply(n, w->request_id, OC_EUNCONFIRMED, NULL);
+        core_reply(core, w->request_id, OC_EUNCONFIRMED, NULL);
     else if (rc == 0 && w->result != PROPOSAL_ACCEPTED)
-        core_reply(n, w->request_id, OC_ECONFLICT, "the unsafe head has changed meanwhile: check it again");
+        core_reply(core, w->request_id, OC_ECONFLICT, "the unsafe head has changed meanwhile: check it again");
     else
-        core_reply(n, w->request_id, rc, NULL);
+        core_reply(core, w->request_id, rc, NULL);
 }
 
-static void try_order(struct node *n, uint64_t request_id);
+static void try_order(struct core *core, struct rewind *rewind, uint64_t request_id);
 
-static void try_again(void *ctx, struct log_wait *w, int rc)
+static void try_again(struct core *core, struct log_wait *w, int rc)
 {
+    struct rewind *rewind = w->ctx;
     if (rc == OC_EDEADLINE)
-        try_order(ctx, w->request_id);
+        try_order(core, rewind, w->request_id);
     else
-        core_reply(ctx, w->request_id, rc, NULL);
+        core_reply(core, w->request_id, rc, NULL);
 }
 
 /* Returns false if the order has waited long enough. */
-static bool wait_for_ancestry(struct node *n, uint64_t request_id)
+static bool wait_for_ancestry(struct core *core, struct rewind *rewind, uint64_t request_id)
 {
     uint64_t again_ns = clock_mono_ns() + ANCESTRY_LOOK_NS;
-    if (again_ns >= n->rewind.adopt_request_ns + ANCESTRY_NS || again_ns >= n->rewind.adopt_request.deadline_mono_ns)
+    if (again_ns >= rewind->adopt_request_ns + ANCESTRY_NS || again_ns >= rewind->adopt_request.deadline_mono_ns)
         return false;
-    n->adoption = (struct log_wait){
-        .request_id = request_id, .term = node_view(n).term, .deadline_ns = again_ns, .done = try_again, .ctx = n};
-    log_wait_start(&n->waits, &n->adoption);
+    rewind->adoption = (struct log_wait){.request_id = request_id,
+                                         .term = core_view(core).term,
+                                         .deadline_ns = again_ns,
+                                         .done = try_again,
+                                         .ctx = rewind};
+    log_wait_start(core, &rewind->adoption);
     return true;
 }
 
-static void judge(struct node *n, const struct leader_view *leader, struct msg_cost_result *priced,
-                  struct head_verdict *verdict)
+static void judge(struct core *core, struct rewind *rewind, const struct leader_view *leader,
+                  struct msg_cost_result *priced, struct head_verdict *verdict)
 {
-    const struct msg_adopt_head *req = &n->rewind.adopt_request;
-    const struct recovery_advice *advice = &n->recovery.advice;
+    const struct msg_adopt_head *req = &rewind->adopt_request;
+    const struct recovery_advice *advice = &rewind->recovery.advice;
     const struct discard_cost *cost = &priced->cost;
-    move_head_assess(n, leader, clock_mono_ms()); /* a report may have withdrawn the advice since the last look */
-    cost_find(n, &(struct msg_cost){.operation = DISCARD_ADOPT_HEAD, .head = req->head}, priced);
-    validate_head_move(&(struct head_input){.block_index = leader->chain.block_index,
-                                            .members = &leader->members,
-                                            .requested_head = &req->head,
-                                            .is_forced = req->is_forced != 0 || advice_recommends_head(n, &req->head)},
-                       verdict);
+    move_head_assess(core, rewind, leader,
+                     clock_mono_ms()); /* a report may have withdrawn the advice since the last look */
+    cost_find(core, rewind, &(struct msg_cost){.operation = DISCARD_ADOPT_HEAD, .head = req->head}, priced);
+    validate_head_move(
+        &(struct head_input){.block_index = leader->chain.block_index,
+                             .members = &leader->members,
+                             .requested_head = &req->head,
+                             .is_forced = req->is_forced != 0 || advice_recommends_head(rewind, &req->head)},
+        verdict);
     const uint64_t state = block_id_equal(&advice->head, &req->head) ? advice->state : RECOVERY_NONE;
     if (state == RECOVERY_REFUSED)
         verdict->reason = REWIND_INVALID;
@@ -76,32 +83,32 @@ static void judge(struct node *n, const struct leader_view *leader, struct msg_c
                  state == RECOVERY_CATCHING_UP || state == RECOVERY_STUCK ? "Waiting may recover them. " : "");
 }
 
-static void try_order(struct node *n, uint64_t request_id)
+static void try_order(struct core *core, struct rewind *rewind, uint64_t request_id)
 {
-    const struct msg_adopt_head *req = &n->rewind.adopt_request;
-    struct log_wait *w = &n->adoption;
+    const struct msg_adopt_head *req = &rewind->adopt_request;
+    struct log_wait *w = &rewind->adoption;
     struct leader_view leader;
     struct head_verdict verdict = {0};
     struct msg_cost_result priced;
-    int rc = node_check_leader(n);
-    if (rc == 0 && !node_view(n).leader_ready)
+    int rc = core_check_leader(core);
+    if (rc == 0 && !core_view(core).leader_ready)
         rc = OC_ETRANSFER;
     if (rc != 0)
         goto out;
-    leader_view_build(n, &leader);
+    leader_view_build(core, &leader);
     const struct block_id before =
         pending_chain_head(&leader.chain) != NULL ? *pending_chain_head(&leader.chain) : (struct block_id){0};
     if (block_id_equal(&before, &req->head))
         goto out; /* it is the head already */
-    judge(n, &leader, &priced, &verdict);
+    judge(core, rewind, &leader, &priced, &verdict);
     rc = verdict.rc;
-    if (verdict.must_wait && wait_for_ancestry(n, request_id))
+    if (verdict.must_wait && wait_for_ancestry(core, rewind, request_id))
         return;
     /* The judge has not seen pending entries. They may put blocks in the way. */
     if (rc == 0 && verdict.evidence.kind == EVIDENCE_DESCENDS && leader.chain.count > 0)
         rc = OC_ETRANSFER;
     if (rc == 0)
-        rc = move_head_propose(n, &leader, &verdict, &w->index, &w->term);
+        rc = move_head_propose(core, rewind, &leader, &verdict, &w->index, &w->term);
     if (rc != 0)
         goto out;
     LOG_WARN("Adopting the unsafe head that an operator has chosen", LOG_U("number", req->head.number),
@@ -110,20 +117,25 @@ static void try_order(struct node *n, uint64_t request_id)
     w->request_id = request_id;
     w->deadline_ns = req->deadline_mono_ns;
     w->done = finish;
-    w->ctx = n;
-    log_wait_start(&n->waits, w);
+    w->ctx = rewind;
+    log_wait_start(core, w);
     return;
 out:
-    core_reply(n, request_id, rc, verdict.text);
+    core_reply(core, request_id, rc, verdict.text);
 }
 
-void adopt_head_request(struct node *n, const struct chan_msg *msg)
+void adopt_head_request(struct core *core, struct rewind *rewind, const struct chan_msg *msg)
 {
-    if (n->adoption.is_waiting) {
-        core_reply(n, msg->request_id, OC_EFULL, NULL);
+    if (rewind->adoption.is_waiting) {
+        core_reply(core, msg->request_id, OC_EFULL, NULL);
         return;
     }
-    n->rewind.adopt_request = *(const struct msg_adopt_head *)msg->body;
-    n->rewind.adopt_request_ns = clock_mono_ns();
-    try_order(n, msg->request_id);
+    rewind->adopt_request = *(const struct msg_adopt_head *)msg->body;
+    rewind->adopt_request_ns = clock_mono_ns();
+    try_order(core, rewind, msg->request_id);
+}
+
+void adopt_head_drop_caller(struct core *core, struct rewind *rewind)
+{
+    log_wait_cancel(core, &rewind->adoption);
 }

@@ -7,10 +7,13 @@
 
 #include "shared/ipc/chan.h"
 
-struct node;
+struct core;
+struct rewind;
 
 /* Handles ADOPT_HEAD; answers with MEMBER_RESULT, now or later. Only on the leader, and one request at a time. A member
  * must report that block as its op-node's unsafe head. */
-void adopt_head_request(struct node *n, const struct chan_msg *msg);
+void adopt_head_request(struct core *core, struct rewind *rewind, const struct chan_msg *msg);
+/* Cancels the reply to the request in progress, because rpcd has disconnected. */
+void adopt_head_drop_caller(struct core *core, struct rewind *rewind);
 
 #endif

@@ -1,8 +1,9 @@
 #include "consensus/rewind/cost_request.h"
 
+#include "consensus/core/core.h"
 #include "consensus/core/leader_view.h"
-#include "consensus/dispatch_messages.h"
-#include "consensus/node.h"
+#include "consensus/rewind/rewind.h"
+#include "consensus/rewind/update_advice.h"
 #include "shared/base/err.h"
 
 #include <stdio.h>
@@ -13,7 +14,7 @@ static void fail(struct msg_cost_result *result, int rc, const char *text)
     snprintf(result->cost.text, sizeof result->cost.text, "%s", text);
 }
 
-static void check_head(const struct node *n, const struct discard_input *c, struct msg_cost_result *result)
+static void check_head(const struct rewind *rewind, const struct discard_input *c, struct msg_cost_result *result)
 {
     const struct block_id *present = block_index_head(c->block_index);
     struct head_verdict verdict;
@@ -24,27 +25,28 @@ static void check_head(const struct node *n, const struct discard_input *c, stru
         &verdict);
     if (verdict.rc == OC_EUNKNOWN)
         fail(result, verdict.rc, verdict.text);
-    result->needs_force = verdict.rc == OC_ECONFLICT && !advice_recommends_head(n, &c->head);
+    result->needs_force = verdict.rc == OC_ECONFLICT && !advice_recommends_head(rewind, &c->head);
 }
 
-void cost_find(const struct node *n, const struct msg_cost *req, struct msg_cost_result *result)
+void cost_find(const struct core *core, const struct rewind *rewind, const struct msg_cost *req,
+               struct msg_cost_result *result)
 {
-    const struct driver_view view = node_view(n);
+    const struct driver_view view = core_view(core);
     const struct member *member = identity_find_name(view.membership, req->member);
     struct leader_view v;
-    leader_view_build(n, &v);
+    leader_view_build(core, &v);
     /* The lost tail may be of a later term, and then no longer than what is left. */
     const bool is_counted = view.lost_index > view.last_index && view.lost_index - view.last_index < UINT32_MAX;
     const struct discard_input c = {.operation = (enum discard_operation)req->operation,
                                     .block_index = v.chain.block_index,
                                     .members = &v.members,
-                                    .is_l1_exhausted = n->recovery.watch.is_l1_exhausted,
+                                    .is_l1_exhausted = rewind->recovery.watch.is_l1_exhausted,
                                     .head = req->operation == DISCARD_LOG_TAIL ? v.chain.head : req->head,
                                     .lost_entries = is_counted ? view.lost_index - view.last_index : UINT64_MAX,
                                     .member_id = member != NULL ? member->id : 0};
     memset(result, 0, sizeof *result);
     if (c.operation == DISCARD_ADOPT_HEAD)
-        check_head(n, &c, result);
+        check_head(rewind, &c, result);
     else if (c.operation == DISCARD_MEMBER && member == NULL)
         fail(result, OC_EUNKNOWN, "no member has that name");
     else if (c.operation == DISCARD_LOG_TAIL && view.lost_index == 0)
@@ -53,11 +55,11 @@ void cost_find(const struct node *n, const struct msg_cost *req, struct msg_cost
         discard_cost_find(&c, &result->cost);
 }
 
-void cost_request(struct node *n, const struct chan_msg *msg)
+void cost_request(struct core *core, struct rewind *rewind, const struct chan_msg *msg)
 {
     struct msg_cost req = *(const struct msg_cost *)msg->body;
     struct msg_cost_result result;
     req.member[sizeof req.member - 1] = '\0';
-    cost_find(n, &req, &result);
-    channels_send_rpcd(n->channels, MSG_COST_RESULT, msg->request_id, &result, -1);
+    cost_find(core, rewind, &req, &result);
+    core_send_rpcd(core, MSG_COST_RESULT, msg->request_id, &result, -1);
 }

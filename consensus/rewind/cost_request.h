@@ -5,10 +5,12 @@
 #include "consensus/recovery/discard_cost.h"
 #include "shared/ipc/chan.h"
 
-struct node;
+struct core;
+struct rewind;
 
-void cost_find(const struct node *n, const struct msg_cost *req, struct msg_cost_result *ret_result);
+void cost_find(const struct core *core, const struct rewind *rewind, const struct msg_cost *req,
+               struct msg_cost_result *ret_result);
 /* Handles COST from rpcd. */
-void cost_request(struct node *n, const struct chan_msg *msg);
+void cost_request(struct core *core, struct rewind *rewind, const struct chan_msg *msg);
 
 #endif

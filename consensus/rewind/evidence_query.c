@@ -1,8 +1,8 @@
 #include "consensus/rewind/evidence_query.h"
 
+#include "consensus/core/core.h"
 #include "consensus/core/leader_view.h"
-#include "consensus/dispatch_messages.h"
-#include "consensus/node.h"
+#include "consensus/rewind/rewind.h"
 #include "shared/base/crc32c.h"
 #include "shared/base/min_max.h"
 
@@ -82,25 +82,31 @@ static bool suspects_reorg(const struct leader_view *v, bool is_stalled)
     return is_stalled && !v->is_halted && live != on_head && !member_reports_have_quorum(&v->members, on_head);
 }
 
-void evidence_query_send(struct node *n, const struct leader_view *v, uint64_t now_ms)
+void evidence_query_send(struct core *core, struct rewind *rewind, const struct leader_view *v, uint64_t now_ms)
 {
     const struct block_id *head = block_index_head(v->chain.block_index);
     const struct member_report *self = member_reports_self(&v->members);
     const uint64_t confirmed = self != NULL ? self->facts.endpoint.confirmed.number : 0;
     struct msg_question q = {.l1_id = v->members.chain.l1_id,
                              .l1_number = v->members.l1_number,
-                             .suspects_reorg = suspects_reorg(v, now_ms >= n->head_changed_ms + LIMIT_QUIET_MS)};
+                             .suspects_reorg = suspects_reorg(v, now_ms >= core->head_changed_ms + LIMIT_QUIET_MS)};
     /* Gossip is often faster than the news of a commit. So only a head that stays ahead is worth a question. */
-    if (head != NULL && n->op_node_head.number > head->number && now_ms >= n->head_changed_ms + LIMIT_RESPONSE_MS)
+    if (head != NULL && rewind->op_node_head.number > head->number &&
+        now_ms >= core->head_changed_ms + LIMIT_RESPONSE_MS)
         q.ancestor_number = head->number;
-    const struct block_range *adopted = block_index_adopted_range_of(v->chain.block_index, n->op_node_head.number);
-    if (adopted != NULL && n->op_node_head.number < adopted->last)
+    const struct block_range *adopted = block_index_adopted_range_of(v->chain.block_index, rewind->op_node_head.number);
+    if (adopted != NULL && rewind->op_node_head.number < adopted->last)
         q.ancestor_number = adopted->first - 1;
     list_origins(v->chain.block_index, &q);
     list_older_origins(v->chain.block_index, confirmed, &q);
     q.reorg_fingerprint = sum_up_news(&v->members, confirmed < q.first_origin ? confirmed / ORIGINS_STRIDE : 0);
-    if (memcmp(&q, &n->rewind.query, sizeof q) == 0)
+    if (memcmp(&q, &rewind->query, sizeof q) == 0)
         return;
-    n->rewind.query = q;
-    channels_send_supervisor(n->channels, MSG_QUESTION, 0, &q, -1);
+    rewind->query = q;
+    core_send_supervisor(core, MSG_QUESTION, 0, &q, -1);
+}
+
+void evidence_query_forget(struct rewind *rewind)
+{
+    rewind->query = (struct msg_question){0};
 }

@@ -5,9 +5,12 @@
 #include <stdint.h>
 
 struct leader_view;
-struct node;
+struct core;
+struct rewind;
 
 /* Sends the question if it has changed. */
-void evidence_query_send(struct node *n, const struct leader_view *v, uint64_t now_ms);
+void evidence_query_send(struct core *core, struct rewind *rewind, const struct leader_view *v, uint64_t now_ms);
+/* Forgets the last query sent, so that the next one is sent even if it is the same. */
+void evidence_query_forget(struct rewind *rewind);
 
 #endif

@@ -1,10 +1,12 @@
 #include "consensus/rewind/move_head.h"
 
+#include "consensus/core/core.h"
 #include "consensus/core/leader_view.h"
 #include "consensus/entries/level.h"
-#include "consensus/node.h"
 #include "consensus/rewind/evidence_query.h"
 #include "consensus/rewind/report_move.h"
+#include "consensus/rewind/rewind.h"
+#include "consensus/rewind/update_advice.h"
 #include "consensus/rules/head_position.h"
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
@@ -12,7 +14,7 @@
 
 #include <errno.h>
 
-static int propose(struct node *n, const struct leader_view *v, struct proposal *p, uint64_t *ret_index,
+static int propose(struct core *core, const struct leader_view *v, struct proposal *p, uint64_t *ret_index,
                    uint64_t *ret_term)
 {
     struct entry *e = proposal_entry_new_bare(p->kind);
@@ -20,8 +22,8 @@ static int propose(struct node *n, const struct leader_view *v, struct proposal 
         return -ENOMEM;
     p->expected_valid = v->chain.has_head;
     p->expected = v->chain.head;
-    safe_marks_attach(&v->chain, &v->members, node_level(n), p);
-    int rc = node_propose(n, e, p, ret_index, ret_term);
+    safe_marks_attach(&v->chain, &v->members, core_level(core), p);
+    int rc = core_propose(core, e, p, ret_index, ret_term);
     if (rc != 0)
         entry_unref(e);
     return rc;
@@ -41,88 +43,89 @@ static bool is_head_unpublished(const struct leader_view *v)
 }
 
 /* A commit can time out for op-node and still reach a quorum. op-node has not published such a block. */
-static uint8_t count_unacknowledged(const struct node *n, const struct leader_view *v)
+static uint8_t count_unacknowledged(const struct core *core, const struct rewind *rewind, const struct leader_view *v)
 {
     const struct pending_chain *chain = &v->chain;
     uint8_t count = is_head_unpublished(v);
     for (const uint8_t *hash;
          count < ACKNOWLEDGEMENTS_MAX && (hash = pending_chain_hash(chain, chain->head.number - count)) != NULL;
          count++)
-        if (acknowledgements_get(&n->commits.acknowledgements, node_view(n).term, hash) != ACK_NEVER)
+        if (acknowledgements_get(rewind->acknowledgements, core_view(core).term, hash) != ACK_NEVER)
             break;
     return count;
 }
 
-int move_head_propose(struct node *n, const struct leader_view *v, const struct head_verdict *verdict,
-                      uint64_t *ret_index, uint64_t *ret_term)
+int move_head_propose(struct core *core, struct rewind *rewind, const struct leader_view *v,
+                      const struct head_verdict *verdict, uint64_t *ret_index, uint64_t *ret_term)
 {
     struct proposal p = {.kind = PROPOSAL_MOVE,
                          .block = verdict->head,
                          .reason = verdict->reason,
                          .evidence = verdict->evidence,
                          .keeps_history = verdict->keeps_history,
-                         .unacknowledged = count_unacknowledged(n, v)};
+                         .unacknowledged = count_unacknowledged(core, rewind, v)};
     bool is_back = v->chain.has_head && verdict->head.number <= v->chain.head.number;
-    if (node_level(n) < proposal_kind_level(p.kind))
+    if (core_level(core) < proposal_kind_level(p.kind))
         p.kind = PROPOSAL_REWIND;
-    if (p.kind == PROPOSAL_REWIND && (!is_back || node_level(n) < proposal_kind_level(p.kind)))
+    if (p.kind == PROPOSAL_REWIND && (!is_back || core_level(core) < proposal_kind_level(p.kind)))
         p = (struct proposal){.kind = PROPOSAL_ADOPT, .block = verdict->head};
-    return propose(n, v, &p, ret_index, ret_term);
+    return propose(core, v, &p, ret_index, ret_term);
 }
 
 /* ---- every member ---- */
 
-void move_head_on_status_report(struct node *n, const struct msg_status_report *record, uint64_t now_ms)
+void move_head_on_status_report(struct rewind *rewind, const struct msg_status_report *record, uint64_t now_ms)
 {
     /* op-node has gone on from there. If it comes back, L1 may have changed, and its block must show that anew. */
-    if (block_id_equal(&n->op_node_head, &n->rewind.rebuilt.parent) &&
-        record->unsafe_head.number > n->op_node_head.number)
-        n->rewind.rebuilt = (struct rebuilt_block){0};
-    n->op_node_head = record->unsafe_head;
-    n->rewind.rewound_ns = record->rewound_ns;
-    n->rewind.rebuilt.is_repeated = record->is_rewind_repeated != 0;
+    if (block_id_equal(&rewind->op_node_head, &rewind->rebuilt.parent) &&
+        record->unsafe_head.number > rewind->op_node_head.number)
+        rewind->rebuilt = (struct rebuilt_block){0};
+    rewind->op_node_head = record->unsafe_head;
+    rewind->rewound_ns = record->rewound_ns;
+    rewind->rebuilt.is_repeated = record->is_rewind_repeated != 0;
     /* Blocks that op-node derives from L1 are no sign of a sequencer. */
     bool is_derived = record->facts.node_l1.head.number != 0 &&
                       (block_id_equal(&record->unsafe_head, &record->safe_head) ||
                        block_id_equal(&record->unsafe_head, &record->derivation.local_safe));
-    if (record->unsafe_head.number > n->op_node_highest_number)
-        n->op_node_advanced_ms = now_ms;
+    if (record->unsafe_head.number > rewind->op_node_highest_number)
+        rewind->op_node_advanced_ms = now_ms;
     if (is_derived)
-        n->op_node_advanced_ms = 0;
-    n->op_node_highest_number = max_u64(n->op_node_highest_number, record->unsafe_head.number);
+        rewind->op_node_advanced_ms = 0;
+    rewind->op_node_highest_number = max_u64(rewind->op_node_highest_number, record->unsafe_head.number);
 }
 
-void move_head_assess(struct node *n, const struct leader_view *v, uint64_t now_ms)
+void move_head_assess(struct core *core, struct rewind *rewind, const struct leader_view *v, uint64_t now_ms)
 {
-    struct rewind *w = &n->rewind;
     struct head_input c = {.block_index = v->chain.block_index,
                            .members = &v->members,
-                           .is_long_stall = now_ms >= n->head_changed_ms + LIMIT_READOPT_MS};
+                           .is_long_stall = now_ms >= core->head_changed_ms + LIMIT_READOPT_MS};
     const struct member_report *self = member_reports_self(&v->members);
-    if (now_ms >= n->head_changed_ms + LIMIT_EVIDENCE_MS) /* otherwise the watch may be that of an earlier stall */
-        c.stall_l1 = n->recovery.watch.stall_l1;
-    if (w->rewound_ns != 0 && w->rebuilt_ns >= w->rewound_ns)
-        c.rebuilt = w->rebuilt;
-    validate_head_move(&c, &w->verdict);
+    if (now_ms >= core->head_changed_ms + LIMIT_EVIDENCE_MS) /* otherwise the watch may be that of an earlier stall */
+        c.stall_l1 = rewind->recovery.watch.stall_l1;
+    if (rewind->rewound_ns != 0 && rewind->rebuilt_ns >= rewind->rewound_ns)
+        c.rebuilt = rewind->rebuilt;
+    validate_head_move(&c, &rewind->verdict);
     /* A block on the origin in question speaks against a reorg, whenever op-node has built it. */
-    c.rebuilt =
-        self != NULL && block_id_equal(&w->rebuilt.parent, &self->head) ? w->rebuilt : (struct rebuilt_block){0};
-    enum head_position placement = self != NULL ? head_position_find(&c, &w->verdict, self) : POSITION_ON_CHAIN;
-    n->is_dirty |= placement != w->head_position || (self != NULL && hash_is_known(self->rewound_to.hash));
-    w->head_position = placement;
-    w->assessed_head = n->op_node_head;
-    w->chain = v->members.chain;
-    advice_update(n, &c, now_ms);
+    c.rebuilt = self != NULL && block_id_equal(&rewind->rebuilt.parent, &self->head) ? rewind->rebuilt
+                                                                                     : (struct rebuilt_block){0};
+    enum head_position placement = self != NULL ? head_position_find(&c, &rewind->verdict, self) : POSITION_ON_CHAIN;
+    if (placement != rewind->head_position || (self != NULL && hash_is_known(self->rewound_to.hash)))
+        core_mark_dirty(core);
+    rewind->head_position = placement;
+    rewind->assessed_head = rewind->op_node_head;
+    rewind->chain = v->members.chain;
+    advice_update(core, rewind, &c, now_ms);
 }
 
 /* ---- the leader ---- */
 
 /* A sequencer whose commit is refused seals the same block again, and does not look at L1. So blocks that L1 has no
  * place for go only when the leader's op-node has left them. If it never does, another node takes over. */
-static bool is_due(const struct node *n, const struct leader_view *v, bool is_sequencing, uint64_t now_ms)
+static bool is_due(const struct core *core, const struct rewind *rewind, const struct leader_view *v,
+                   bool is_sequencing, uint64_t now_ms)
 {
-    const struct head_verdict *verdict = &n->rewind.verdict;
-    enum head_position placement = n->rewind.head_position;
+    const struct head_verdict *verdict = &rewind->verdict;
+    enum head_position placement = rewind->head_position;
     if (head_verdict_is_by_l1(verdict))
         return (placement == POSITION_BELOW_ORPHANED || placement == POSITION_ON_DISCARDED ||
                 placement == POSITION_DIVERGED) &&
@@ -131,80 +134,83 @@ static bool is_due(const struct node *n, const struct leader_view *v, bool is_se
     case EVIDENCE_BAD_HASH: /* if L1 has the block, the fault lies with the clients or with the retained payload */
         return verdict->head.number >= block_index_marks(v->chain.block_index).safe;
     case EVIDENCE_REFUSED:
-        return n->config.drop_refused != 0 && advice_recommends_head(n, &verdict->head) &&
-               now_ms >= n->recovery.since_ms + LIMIT_EVIDENCE_MS;
+        return core->config.drop_refused != 0 && advice_recommends_head(rewind, &verdict->head) &&
+               now_ms >= rewind->recovery.since_ms + LIMIT_EVIDENCE_MS;
     case EVIDENCE_DESCENDS:
         if (v->is_halted) /* else a halted chain would grow by gossip */
             return false;
         /* This node's own sequencer has built it, and gossiped it without our word. So there is no other to wait for.
          */
-        if (block_id_equal(&verdict->head, &n->rewind.rejected_block) && v->chain.count == 0)
+        if (block_id_equal(&verdict->head, &rewind->rejected_block) && v->chain.count == 0)
             return true;
-        return (is_sequencing || !n->commits.is_paused) && v->chain.count == 0 &&
-               now_ms >= n->op_node_advanced_ms + LIMIT_EVIDENCE_MS && now_ms >= n->head_changed_ms + LIMIT_NO_BLOCK_MS;
+        return (is_sequencing || !core->is_paused) && v->chain.count == 0 &&
+               now_ms >= rewind->op_node_advanced_ms + LIMIT_EVIDENCE_MS &&
+               now_ms >= core->head_changed_ms + LIMIT_NO_BLOCK_MS;
     default:
         return false;
     }
 }
 
 /* This is also the first entry of level 3, so it is written even if no op-node says which chain it follows. */
-static bool must_name_chain(const struct node *n, const struct leader_view *v)
+static bool must_name_chain(const struct core *core, const struct leader_view *v)
 {
     unsigned level = proposal_kind_level(PROPOSAL_SET_CHAIN_ID);
-    return v->chain.has_head && node_level(n) >= level &&
+    return v->chain.has_head && core_level(core) >= level &&
            (block_index_level(v->chain.block_index) < level ||
             memcmp(&v->members.chain, block_index_chain_id(v->chain.block_index), sizeof v->members.chain) != 0);
 }
 
 /* Blocks carry the marks. But batches still reach L1 during a halt or a stall, and then the marks need an entry that
  * leaves the head alone. The same entry opens level 5. */
-static bool must_store_marks(const struct node *n, const struct leader_view *v, uint64_t now_ms)
+static bool must_store_marks(const struct core *core, const struct leader_view *v, uint64_t now_ms)
 {
     const struct safe_marks stored = block_index_marks(v->chain.block_index);
     struct proposal p = {.kind = PROPOSAL_SET_CHAIN_ID, .block = v->chain.head};
-    safe_marks_attach(&v->chain, &v->members, node_level(n), &p);
+    safe_marks_attach(&v->chain, &v->members, core_level(core), &p);
     const bool have_risen = p.marks.safe > stored.safe || p.marks.finalized > stored.finalized;
     return v->chain.has_head && p.has_marks &&
            (block_index_level(v->chain.block_index) < LEVEL_SAFE_MARKS ||
-            (have_risen && now_ms >= n->head_changed_ms + LIMIT_EVIDENCE_MS));
+            (have_risen && now_ms >= core->head_changed_ms + LIMIT_EVIDENCE_MS));
 }
 
-static void lead(struct node *n, const struct leader_view *v, bool is_sequencing, uint64_t now_ms)
+static void lead(struct core *core, struct rewind *rewind, const struct leader_view *v, bool is_sequencing,
+                 uint64_t now_ms)
 {
-    const struct head_verdict *verdict = &n->rewind.verdict;
+    const struct head_verdict *verdict = &rewind->verdict;
     struct proposal name = {.kind = PROPOSAL_SET_CHAIN_ID, .block = v->chain.head, .chain = v->members.chain};
     uint64_t index, term;
-    if (node_check_leader(n) != 0 || !node_view(n).leader_ready || v->chain.has_pending_move)
+    if (core_check_leader(core) != 0 || !core_view(core).leader_ready || v->chain.has_pending_move)
         return;
-    if (is_due(n, v, is_sequencing, now_ms)) {
+    if (is_due(core, rewind, v, is_sequencing, now_ms)) {
         const struct head_verdict copy = *verdict; /* a cluster of one may apply the entry, and judge again, at once */
-        if (move_head_propose(n, v, &copy, &index, &term) == 0 && copy.evidence.kind == EVIDENCE_DESCENDS)
-            report_move_adoption(n, &v->chain.head, &copy);
-    } else if (must_name_chain(n, v) || must_store_marks(n, v, now_ms)) {
-        (void)propose(n, v, &name, &index, &term);
+        if (move_head_propose(core, rewind, v, &copy, &index, &term) == 0 && copy.evidence.kind == EVIDENCE_DESCENDS)
+            report_move_adoption(core, &v->chain.head, &copy);
+    } else if (must_name_chain(core, v) || must_store_marks(core, v, now_ms)) {
+        (void)propose(core, v, &name, &index, &term);
     }
 }
 
-void move_head_review(struct node *n, const struct leader_view *v, uint64_t now_ms)
+void move_head_review(struct core *core, struct rewind *rewind, const struct leader_view *v, uint64_t now_ms)
 {
-    struct block_index *record = state_block_index(n->state);
+    struct block_index *record = state_block_index(core->state);
     if (block_index_level(record) < LEVEL_SAFE_MARKS)
         block_index_raise_marks(record, safe_marks_find(record, &v->members));
-    move_head_assess(n, v, now_ms);
-    prune_mark_update(&n->prune, record, &v->members);
+    move_head_assess(core, rewind, v, now_ms);
+    prune_mark_update(&rewind->prune, record, &v->members);
     block_index_prune_below(record, block_index_marks(record).finalized);
-    evidence_query_send(n, v, now_ms);
-    lead(n, v, false, now_ms);
+    evidence_query_send(core, rewind, v, now_ms);
+    lead(core, rewind, v, false, now_ms);
 }
 
-void move_head_on_rejected_block(struct node *n, const struct leader_view *v, const struct block_id *refused,
-                                 const struct rebuilt_block *block, uint64_t received_ns)
+void move_head_on_rejected_block(struct core *core, struct rewind *rewind, const struct leader_view *v,
+                                 const struct block_id *refused, const struct rebuilt_block *block,
+                                 uint64_t received_ns)
 {
     uint64_t now_ms = clock_mono_ms();
-    n->rewind.rejected_block = *refused;
-    n->rewind.rebuilt.parent = block->parent;
-    n->rewind.rebuilt.origin = block->origin;
-    n->rewind.rebuilt_ns = received_ns;
-    move_head_assess(n, v, now_ms);
-    lead(n, v, true, now_ms);
+    rewind->rejected_block = *refused;
+    rewind->rebuilt.parent = block->parent;
+    rewind->rebuilt.origin = block->origin;
+    rewind->rebuilt_ns = received_ns;
+    move_head_assess(core, rewind, v, now_ms);
+    lead(core, rewind, v, true, now_ms);
 }

@@ -3,43 +3,27 @@
 #ifndef OC_CONSENSUS_REWIND_MOVE_HEAD_H
 #define OC_CONSENSUS_REWIND_MOVE_HEAD_H
 
-#include "consensus/rules/safe_mark.h"
 #include "consensus/rules/validate_head_move.h"
-#include "shared/proto/recovery.h"
 
 #include <stdint.h>
 
 struct leader_view;
-struct node;
-
-struct rewind {
-    /* What this node has seen: */
-    struct rebuilt_block rebuilt;        /* the last refused block … */
-    uint64_t rebuilt_ns;                 /* … and when it arrived */
-    struct block_id rejected_block;      /* its own name */
-    uint64_t rewound_ns;                 /* see msg_status_report */
-    struct msg_adopt_head adopt_request; /* of an operator, while adopt_head.c works on it … */
-    uint64_t adopt_request_ns;           /* … and when it came */
-    /* What follows from it: */
-    struct head_verdict verdict;
-    enum head_position head_position;
-    struct block_id assessed_head;
-    struct chain_id chain;
-    struct msg_question query; /* the last one that was sent */
-};
+struct rewind;
+struct core;
 
 /* What this node's supervisor says of op-node. */
-void move_head_on_status_report(struct node *n, const struct msg_status_report *record, uint64_t now_ms);
+void move_head_on_status_report(struct rewind *rewind, const struct msg_status_report *record, uint64_t now_ms);
 /* Judges, and does what follows. Call it several times a second. */
-void move_head_review(struct node *n, const struct leader_view *v, uint64_t now_ms);
+void move_head_review(struct core *core, struct rewind *rewind, const struct leader_view *v, uint64_t now_ms);
 /* Only judges. Call it when the head has moved without a commit. */
-void move_head_assess(struct node *n, const struct leader_view *v, uint64_t now_ms);
+void move_head_assess(struct core *core, struct rewind *rewind, const struct leader_view *v, uint64_t now_ms);
 /* A block was refused, because it does not fit the head. If the verdict lets the head move, op-node's next try
  * succeeds. */
-void move_head_on_rejected_block(struct node *n, const struct leader_view *v, const struct block_id *refused,
-                                 const struct rebuilt_block *block, uint64_t received_ns);
+void move_head_on_rejected_block(struct core *core, struct rewind *rewind, const struct leader_view *v,
+                                 const struct block_id *refused, const struct rebuilt_block *block,
+                                 uint64_t received_ns);
 /* Proposes the verdict's head, in the entry that the cluster's level allows. Returns 0 or a negative code. */
-int move_head_propose(struct node *n, const struct leader_view *v, const struct head_verdict *verdict,
-                      uint64_t *ret_index, uint64_t *ret_term);
+int move_head_propose(struct core *core, struct rewind *rewind, const struct leader_view *v,
+                      const struct head_verdict *verdict, uint64_t *ret_index, uint64_t *ret_term);
 
 #endif

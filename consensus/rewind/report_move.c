@@ -1,26 +1,26 @@
 #include "consensus/rewind/report_move.h"
 
-#include "consensus/dispatch_messages.h"
-#include "consensus/node.h"
+#include "consensus/core/core.h"
+#include "consensus/rewind/rewind.h"
 #include "shared/base/log.h"
 #include "shared/base/min_max.h"
 
 #include <stdio.h>
 
-static void name_witnesses(const struct node *n, struct msg_head_event *event)
+static void name_witnesses(const struct core *core, struct msg_head_event *event)
 {
     char name[SERVER_ID_SIZE];
     size_t len = 0;
     for (unsigned i = 0; i < CLUSTER_SERVERS_MAX && event->evidence.attesting_voters[i] != 0 && len < TEXT_SIZE; i++) {
-        node_server_name(n, event->evidence.attesting_voters[i], name);
+        core_server_name(core, event->evidence.attesting_voters[i], name);
         len += (size_t)snprintf(event->attesting_voters + len, TEXT_SIZE - len, "%s%s", i > 0 ? ", " : "",
                                 name[0] != '\0' ? name : "a former member");
     }
 }
 
-bool report_move_prepare(const struct node *n, struct entry *e, struct msg_head_event *ret)
+bool report_move_prepare(const struct core *core, struct entry *e, struct msg_head_event *ret)
 {
-    const struct block_index *record = state_block_index(n->state);
+    const struct block_index *record = state_block_index(core->state);
     const struct block_id *head = block_index_head(record);
     struct proposal p;
     if (head == NULL || proposal_accept(e, head, &p) != PROPOSAL_ACCEPTED || p.kind < PROPOSAL_ADOPT ||
@@ -30,7 +30,7 @@ bool report_move_prepare(const struct node *n, struct entry *e, struct msg_head_
     bool is_other = block_index_history_contradicts(record, &p.block);
     *ret = (struct msg_head_event){.kind = HEAD_REWOUND,
                                    .reason = p.reason,
-                                   .term = node_view(n).term,
+                                   .term = core_view(core).term,
                                    .from_number =
                                        p.block.number > head->number ? head->number : p.block.number + !is_other,
                                    .head = *head,
@@ -38,7 +38,7 @@ bool report_move_prepare(const struct node *n, struct entry *e, struct msg_head_
                                    .evidence = p.evidence};
     const uint64_t count = head->number + 1 - ret->from_number;
     ret->acknowledged_count = count - min_u64(p.unacknowledged, count);
-    name_witnesses(n, ret);
+    name_witnesses(core, ret);
     const struct epoch *epoch = block_index_epoch_of(record, ret->from_number);
     if (epoch == NULL)
         return true;
@@ -61,7 +61,7 @@ static const char *reason_text(uint32_t reason)
     return texts[reason < REWIND_REASON_COUNT ? reason : REWIND_NONE];
 }
 
-void report_move_rewind(struct node *n, const struct msg_head_event *event)
+void report_move_rewind(struct core *core, struct rewind *rewind, const struct msg_head_event *event)
 {
     uint64_t blocks = event->head.number + 1 - event->from_number;
     LOG_WARN(event->acknowledged_count > 0
@@ -72,23 +72,23 @@ void report_move_rewind(struct node *n, const struct msg_head_event *event)
              LOG_U("old_head", event->head.number), LOG_HASH("old_hash", event->head.hash),
              LOG_U("l1_block", event->lost_l1.number), LOG_HASH("l1_hash", event->lost_l1.hash),
              LOG_S("witnesses", event->attesting_voters));
-    n->rewinds_total += event->acknowledged_count > 0;
-    n->rewound_blocks_total += event->acknowledged_count;
-    publish_page(n); /* the supervisor reads it when it gets the message */
-    channels_send_supervisor(n->channels, MSG_HEAD_EVENT, 0, event, -1);
+    rewind->rewinds_total += event->acknowledged_count > 0;
+    rewind->rewound_blocks_total += event->acknowledged_count;
+    core_publish_page(core); /* the supervisor reads it when it gets the message */
+    core_send_supervisor(core, MSG_HEAD_EVENT, 0, event, -1);
 }
 
-void report_move_adoption(struct node *n, const struct block_id *before, const struct head_verdict *verdict)
+void report_move_adoption(struct core *core, const struct block_id *before, const struct head_verdict *verdict)
 {
     struct msg_head_event event = {.kind = HEAD_ADOPTED,
-                                   .term = node_view(n).term,
+                                   .term = core_view(core).term,
                                    .from_number = before->number,
                                    .head = *before,
                                    .block = verdict->head,
                                    .evidence = verdict->evidence};
-    name_witnesses(n, &event);
+    name_witnesses(core, &event);
     LOG_WARN("The chain advanced outside consensus: adopting the head that a quorum reports",
              LOG_U("number", event.block.number), LOG_HASH("hash", event.block.hash),
              LOG_S("witnesses", event.attesting_voters));
-    channels_send_supervisor(n->channels, MSG_HEAD_EVENT, 0, &event, -1);
+    core_send_supervisor(core, MSG_HEAD_EVENT, 0, &event, -1);
 }

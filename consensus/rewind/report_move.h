@@ -4,13 +4,14 @@
 
 #include "consensus/rules/validate_head_move.h"
 
-struct node;
+struct core;
+struct rewind;
 
 /* Call it before an entry is applied. Returns false unless the entry gives up blocks of the present chain. */
-bool report_move_prepare(const struct node *n, struct entry *e, struct msg_head_event *ret_event);
+bool report_move_prepare(const struct core *core, struct entry *e, struct msg_head_event *ret_event);
 /* That entry was applied. Every member reports it. */
-void report_move_rewind(struct node *n, const struct msg_head_event *event);
+void report_move_rewind(struct core *core, struct rewind *rewind, const struct msg_head_event *event);
 /* This leader has proposed a higher head. */
-void report_move_adoption(struct node *n, const struct block_id *before, const struct head_verdict *verdict);
+void report_move_adoption(struct core *core, const struct block_id *before, const struct head_verdict *verdict);
 
 #endif

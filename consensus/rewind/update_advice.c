@@ -1,22 +1,23 @@
 #include "consensus/rewind/update_advice.h"
 
+#include "consensus/core/core.h"
 #include "consensus/entries/level.h"
-#include "consensus/node.h"
+#include "consensus/rewind/rewind.h"
 #include "shared/base/log.h"
 #include "shared/base/log_repeat.h"
 
 #include <stdio.h>
 
-static void log_refused(const struct node *n, const struct head_input *c)
+static void log_refused(const struct core *core, const struct rewind *rewind, const struct head_input *c)
 {
-    const struct recovery_advice *a = &n->recovery.advice;
-    const struct block_id *refused = &n->rewind.verdict.evidence.lost;
+    const struct recovery_advice *a = &rewind->recovery.advice;
+    const struct block_id *refused = &rewind->verdict.evidence.lost;
     char names[TEXT_SIZE] = "", name[SERVER_ID_SIZE];
     size_t len = 0;
     for (const struct member_report *m = c->members->of; m < c->members->of + c->members->count; m++) {
         if (!m->rejects_next_block || len >= sizeof names)
             continue;
-        node_server_name(n, m->id, name);
+        core_server_name(core, m->id, name);
         len += (size_t)snprintf(names + len, sizeof names - len, "%s%s", len > 0 ? ", " : "", name);
     }
     LOG_ERROR(a->is_advised ? "Most op-nodes reject a committed block, so failover is not possible. If their logs "
@@ -27,13 +28,13 @@ static void log_refused(const struct node *n, const struct head_input *c)
               LOG_U("head", block_index_head(c->block_index)->number), LOG_S("cost", a->cost.text));
 }
 
-static void log_advice(const struct node *n, const struct head_input *c)
+static void log_advice(const struct core *core, const struct rewind *rewind, const struct head_input *c)
 {
-    const struct recovery_advice *a = &n->recovery.advice;
+    const struct recovery_advice *a = &rewind->recovery.advice;
     const struct log_attr head = LOG_U("head", block_index_head(c->block_index)->number),
                           cost = LOG_S("cost", a->cost.text);
     if (a->state == RECOVERY_REFUSED)
-        log_refused(n, c);
+        log_refused(core, rewind, c);
     else if (a->state == RECOVERY_CATCHING_UP)
         LOG_WARN("The chain is stalled while the op-nodes catch up: wait", LOG_U("highest", a->head.number), head,
                  LOG_U("current_l1", a->current_l1), LOG_U("target_l1", a->target_l1), LOG_U("eta_s", a->eta_s));
@@ -49,17 +50,17 @@ static void log_advice(const struct node *n, const struct head_input *c)
                   LOG_U("highest", a->head.number), LOG_HASH("hash", a->head.hash), head, cost);
 }
 
-void advice_update(struct node *n, const struct head_input *heads, uint64_t now_ms)
+void advice_update(struct core *core, struct rewind *rewind, const struct head_input *heads, uint64_t now_ms)
 {
-    struct advice_state *r = &n->recovery;
+    struct advice_state *r = &rewind->recovery;
     const uint64_t state = r->advice.state;
     const bool was_advised = r->advice.is_advised;
     const struct block_id head = r->advice.head;
     const struct recovery_input c = {.head_input = heads,
-                                     .verdict = &n->rewind.verdict,
+                                     .verdict = &rewind->verdict,
                                      .now_ms = now_ms,
-                                     .head_changed_ms = n->head_changed_ms,
-                                     .applied_index = node_view(n).applied_index,
+                                     .head_changed_ms = core->head_changed_ms,
+                                     .applied_index = core_view(core).applied_index,
                                      .are_marks_known = r->has_seen_commit_in_sync ||
                                                         block_index_level(heads->block_index) >= LEVEL_SAFE_MARKS};
     recovery_advise(&c, &r->watch, &r->advice);
@@ -67,14 +68,20 @@ void advice_update(struct node *n, const struct head_input *heads, uint64_t now_
         r->since_ms = now_ms;
     if (r->advice.state != state || (bool)r->advice.is_advised != was_advised)
         r->logged_ms = 0;
-    if (r->advice.state == RECOVERY_NONE || !node_view(n).leader_ready ||
+    if (r->advice.state == RECOVERY_NONE || !core_view(core).leader_ready ||
         (r->logged_ms != 0 && now_ms < r->logged_ms + LOG_REPEAT_REMINDER_MS))
         return;
     r->logged_ms = now_ms;
-    log_advice(n, heads);
+    log_advice(core, rewind, heads);
 }
 
-bool advice_recommends_head(const struct node *n, const struct block_id *head)
+bool advice_recommends_head(const struct rewind *rewind, const struct block_id *head)
 {
-    return n->recovery.advice.is_advised && block_id_equal(&n->recovery.advice.head, head);
+    return rewind->recovery.advice.is_advised && block_id_equal(&rewind->recovery.advice.head, head);
+}
+
+void advice_note_new_head(struct rewind *rewind, uint64_t previous_head_number)
+{
+    if (rewind->op_node_head.number + 1 >= previous_head_number)
+        rewind->recovery.has_seen_commit_in_sync = true;
 }

@@ -4,7 +4,8 @@
 
 #include "consensus/recovery/recovery_advice.h"
 
-struct node;
+struct core;
+struct rewind;
 
 struct advice_state {
     struct stall_watch watch;
@@ -15,8 +16,10 @@ struct advice_state {
 };
 
 /* Call it after each verdict. */
-void advice_update(struct node *n, const struct head_input *heads, uint64_t now_ms);
+void advice_update(struct core *core, struct rewind *rewind, const struct head_input *heads, uint64_t now_ms);
 /* Whether the advice is to rewind to this block. */
-bool advice_recommends_head(const struct node *n, const struct block_id *head);
+bool advice_recommends_head(const struct rewind *rewind, const struct block_id *head);
+/* Call it when an entry that was appended after startup has changed the consensus head. */
+void advice_note_new_head(struct rewind *rewind, uint64_t previous_head_number);
 
 #endif

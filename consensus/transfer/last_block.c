@@ -1,31 +1,42 @@
 #include "consensus/transfer/last_block.h"
 
-#include "consensus/dispatch_messages.h"
-#include "consensus/node.h"
+#include "consensus/core/core.h"
 #include "shared/base/clock.h"
 #include "shared/base/time_limits.h"
 
-void last_block_request(struct node *n, const struct msg_last_block *request)
+void last_block_request(struct core *core, struct last_blocks *last_blocks, const struct msg_last_block *request)
 {
-    n->last_block = (struct last_block){.term = request->is_wanted != 0 ? request->term : 0};
-    n->is_dirty = true;
+    last_blocks->for_transfer = (struct last_block){.term = request->is_wanted != 0 ? request->term : 0};
+    core_mark_dirty(core);
 }
 
-static bool close_relay(struct node *n, struct last_block *b, uint64_t term)
+void last_block_request_for_membership(struct last_blocks *last_blocks, uint64_t term)
+{
+    last_blocks->for_membership.term = term;
+}
+
+void last_block_cancel_for_membership(struct core *core, struct last_blocks *last_blocks)
+{
+    if (last_blocks->for_membership.committed_ms != 0) /* The status page must reopen the relay. */
+        core_mark_dirty(core);
+    last_blocks->for_membership = (struct last_block){0};
+}
+
+static bool close_relay(struct core *core, struct last_block *b, uint64_t term)
 {
     if (b->term != term || b->committed_ms != 0)
         return false;
     b->committed_ms = clock_mono_ms();
-    publish_page(n);
+    core_publish_page(core);
     return true;
 }
 
-void last_block_on_commit(struct node *n, uint64_t term)
+void last_block_on_commit(struct core *core, struct last_blocks *last_blocks, uint64_t term)
 {
     const struct msg_last_block done = {.term = term};
-    (void)close_relay(n, &n->members.last_block, term);
-    if (close_relay(n, &n->last_block, term))
-        channels_send_supervisor(n->channels, MSG_LAST_BLOCK_DONE, 0, &done, -1);
+    (void)close_relay(core, &last_blocks->for_membership, term);
+    if (close_relay(core, &last_blocks->for_transfer, term))
+        core_send_supervisor(core, MSG_LAST_BLOCK_DONE, 0, &done, -1);
 }
 
 uint64_t last_block_relay_opens_ms(const struct last_block *b, uint64_t term)

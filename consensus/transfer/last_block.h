@@ -6,17 +6,25 @@
 
 #include "shared/proto/message_bodies.h"
 
-struct node;
+struct core;
 
 struct last_block {
     uint64_t term;         /* in which it is wanted; 0: it is not */
     uint64_t committed_ms; /* 0: not yet */
 };
 
+/* The supervisor and membership/ make and withdraw their requests independently. */
+struct last_blocks {
+    struct last_block for_transfer, for_membership;
+};
+
 /* Handles LAST_BLOCK. */
-void last_block_request(struct node *n, const struct msg_last_block *request);
+void last_block_request(struct core *core, struct last_blocks *last_blocks, const struct msg_last_block *request);
+/* Make and withdraw the request of a membership change. */
+void last_block_request_for_membership(struct last_blocks *last_blocks, uint64_t term);
+void last_block_cancel_for_membership(struct core *core, struct last_blocks *last_blocks);
 /* Call it before a commit of that term is answered with success. */
-void last_block_on_commit(struct node *n, uint64_t term);
+void last_block_on_commit(struct core *core, struct last_blocks *last_blocks, uint64_t term);
 /* See page_consensus. The relay opens again by itself, in case the supervisor hangs. */
 uint64_t last_block_relay_opens_ms(const struct last_block *b, uint64_t term);
 

@@ -6,7 +6,7 @@
 #include "consensus/raft/driver.h"
 #include "shared/ipc/chan.h"
 
-struct node;
+struct core;
 
 struct transfer {
     bool is_active, has_started; /* begun: driver_transfer has succeeded */
@@ -19,9 +19,9 @@ struct transfer {
 };
 
 /* Handles TRANSFER from the supervisor; answers now or later. */
-void transfer_request(struct node *n, const struct chan_msg *msg);
-void transfer_on_view(struct node *n, const struct driver_view *view);
-void transfer_tick(struct node *n, uint64_t now_ns);
+void transfer_request(struct core *core, struct transfer *transfer, const struct chan_msg *msg);
+void transfer_on_view(struct core *core, struct transfer *transfer, const struct driver_view *view);
+void transfer_tick(struct core *core, struct transfer *transfer, uint64_t now_ns);
 uint64_t transfer_deadline_ns(const struct transfer *t); /* UINT64_MAX: none */
 
 #endif

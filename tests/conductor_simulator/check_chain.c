@@ -76,7 +76,7 @@ static void check_one_cluster(struct host *h)
 void check_head_moved(struct host *h, uint64_t index, struct entry *e)
 {
     struct world *w = h->world;
-    const struct block_id *id = state_head(h->node->state);
+    const struct block_id *id = state_head(h->node->core.state);
     struct proposal p;
     if (id == NULL || proposal_decode(entry_payload(e), entry_len(e), &p) != 0)
         return;
@@ -195,8 +195,8 @@ static bool is_deposed(const struct host *h)
 {
     const struct world *w = h->world;
     for (const struct host *other = w->hosts; other < w->hosts + w->host_count; other++)
-        if (other != h && other->node != NULL && node_view(other->node).leader_ready &&
-            node_view(other->node).term > node_view(h->node).term)
+        if (other != h && other->node != NULL && core_view(&other->node->core).leader_ready &&
+            core_view(&other->node->core).term > core_view(&h->node->core).term)
             return true;
     return false;
 }
@@ -235,17 +235,17 @@ void check_started(struct opnode *o, struct host *caller)
         check_one_cluster(caller);
     if (!h->cons.up) /* only a client that asks nobody starts then */
         return;
-    const struct block_id *head = state_head(h->node->state);
-    if (is_deposed(h) || !node_view(h->node).leader_ready || head == NULL ||
+    const struct block_id *head = state_head(h->node->core.state);
+    if (is_deposed(h) || !core_view(&h->node->core).leader_ready || head == NULL ||
         block_id_equal(head, &w->blocks[o->head].id))
         return;
     /* A late duplicate of a commit may be accepted while the start is under way; what it adds is posted then. */
     uint32_t ours = block_find(w, head->hash);
     bool is_moved = block_is_ancestor(w, o->head, ours) && w->blocks[ours].acked_ms + DUPLICATE_MS > w->now_ms;
     /* Consensus may give the newest blocks up at that moment, too. Then the sequencer's next block is refused. */
-    bool is_rewound = block_is_ancestor(w, ours, o->head) && h->node->head_changed_ms + START_MS > w->now_ms;
+    bool is_rewound = block_is_ancestor(w, ours, o->head) && h->node->core.head_changed_ms + START_MS > w->now_ms;
     /* Or it takes back the blocks that this start was meant to leave. */
-    bool is_taken_back = w->blocks[o->head].was_discarded && h->node->head_changed_ms + START_MS > w->now_ms;
+    bool is_taken_back = w->blocks[o->head].was_discarded && h->node->core.head_changed_ms + START_MS > w->now_ms;
     if ((w->late_duplicates && is_moved) || is_rewound || is_taken_back)
         return;
     if (!may_start_off_head(w, o->head, ours) && !is_overtaken(o))

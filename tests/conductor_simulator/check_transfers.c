@@ -149,10 +149,10 @@ void check_transfer(struct host *from, const struct host *to)
     struct world *w = from->world;
     const struct truth *t = &w->truth;
     if (!from->cons.up || from->leaving || is_recent(w, from->truth.asked_ms, ORDER_MS) ||
-        node_view(from->node).state != RAFT_ROLE_LEADER)
+        core_view(&from->node->core).state != RAFT_ROLE_LEADER)
         return;
     truth_look(w);
-    uint64_t term = node_view(from->node).term;
+    uint64_t term = core_view(&from->node->core).term;
     bool has_committed = t->sequencer == from && t->sequencer_term == term;
     /* A late block may still come while op-node is being stopped. */
     uint64_t late_ms = is_overdue(w) ? w->now_ms : later(t->late_ms, t->overdue_ms);

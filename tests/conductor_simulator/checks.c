@@ -12,7 +12,7 @@
 static void check_majority(struct host *h, uint64_t index, uint64_t term)
 {
     struct world *w = h->world;
-    struct driver_view v = node_view(h->node);
+    struct driver_view v = core_view(&h->node->core);
     unsigned voters = 0, have = 0;
     for (unsigned i = 0; i < v.membership->count; i++) {
         const struct member *m = &v.membership->members[i];
@@ -34,13 +34,13 @@ static void check_majority(struct host *h, uint64_t index, uint64_t term)
 void check_applied(struct host *h, uint64_t index, uint64_t term, struct entry *e)
 {
     struct world *w = h->world;
-    struct driver_view v = node_view(h->node);
+    struct driver_view v = core_view(&h->node->core);
     if (index != h->last_applied + 1)
         world_fail(w, "%s applied %" PRIu64 " after %" PRIu64, h->options.server_id, index, h->last_applied);
     h->last_applied = index;
     struct cluster *c = world_cluster_of(h);
     bool is_first = index > c->agreement.max_applied;
-    const char *wrong = agreement_note_applied(&c->agreement, index, term, e, h->node->state);
+    const char *wrong = agreement_note_applied(&c->agreement, index, term, e, h->node->core.state);
     if (wrong != NULL)
         world_fail(w, "%s, entry %" PRIu64 ": %s", h->options.server_id, index, wrong);
     if (is_first && entry_type(e) == ENTRY_COMMAND) {
@@ -55,7 +55,7 @@ void check_applied(struct host *h, uint64_t index, uint64_t term, struct entry *
     if (v.state == RAFT_ROLE_LEADER && term == v.term) {
         check_majority(h, index, term);
         /* It may step down with the next of those that it found committed together. */
-        const struct entry *newest = driver_entry_at(h->node->driver, v.commit_index);
+        const struct entry *newest = driver_entry_at(h->node->core.driver, v.commit_index);
         if (newest != NULL && v.commit_index > index)
             check_majority(h, v.commit_index, entry_term(newest));
     }
@@ -67,14 +67,14 @@ void check_restored(struct host *h, const struct snapshot *s)
     if (s->index < h->last_applied)
         world_fail(w, "%s goes back to %" PRIu64 " from %" PRIu64, h->options.server_id, s->index, h->last_applied);
     h->last_applied = s->index;
-    const char *wrong = agreement_check_restored(&world_cluster_of(h)->agreement, s, h->node->state);
+    const char *wrong = agreement_check_restored(&world_cluster_of(h)->agreement, s, h->node->core.state);
     if (wrong != NULL)
         world_fail(w, "%s, entry %" PRIu64 ": %s", h->options.server_id, s->index, wrong);
 }
 
 void check_view(struct host *h)
 {
-    struct driver_view v = node_view(h->node);
+    struct driver_view v = core_view(&h->node->core);
     struct world *w = h->world;
     if (v.term > h->storage.disk.term)
         world_fail(w, "%s is in term %" PRIu64 " and its disk in %" PRIu64, h->options.server_id, v.term,
@@ -96,7 +96,8 @@ void check_view(struct host *h)
 
 void check_members(struct host *h)
 {
-    const char *wrong = h->node->driver != NULL ? sim_disk_check_members(&h->storage.disk, h->node->driver) : NULL;
+    const char *wrong =
+        h->node->core.driver != NULL ? sim_disk_check_members(&h->storage.disk, h->node->core.driver) : NULL;
     if (wrong != NULL)
         world_fail(h->world, "%s: %s", h->options.server_id, wrong);
 }
@@ -106,10 +107,10 @@ void check_acknowledged(struct host *h, uint32_t block, uint64_t index)
     struct world *w = h->world;
     struct sim_block *b = &w->blocks[block];
     uint32_t *at = &w->acked_at[b->id.number];
-    struct driver_view v = node_view(h->node);
+    struct driver_view v = core_view(&h->node->core);
     if (v.applied_index < index)
         world_fail(w, "%s acknowledges what it has not applied", h->options.server_id);
-    const struct entry *e = driver_entry_at(h->node->driver, index);
+    const struct entry *e = driver_entry_at(h->node->core.driver, index);
     if (e == NULL)
         world_fail(w, "%s acknowledges entry %" PRIu64 ", which it does not have", h->options.server_id, index);
     /* One that was deposed meanwhile may hear of its success from the next leader, who counted by the voters of its own
@@ -119,7 +120,7 @@ void check_acknowledged(struct host *h, uint32_t block, uint64_t index)
     else if (index > world_cluster_of(h)->committed_index)
         world_fail(w, "%s acknowledges entry %" PRIu64 ", which no leader found on a majority", h->options.server_id,
                    index);
-    if (!block_index_has(state_block_index(h->node->state), &b->id))
+    if (!block_index_has(state_block_index(h->node->core.state), &b->id))
         world_fail(w, "%s acknowledges block %" PRIu64 ", which its record does not have", h->options.server_id,
                    b->id.number);
     /* It was committed, and the next leader gave it up before this one answered. That needs the same proof.
@@ -174,13 +175,13 @@ const char *check_settled(struct world *w)
         struct host *h = &w->hosts[i];
         if (world_member(h) == NULL)
             continue;
-        if (h->lost && h->cons.up && node_view(h->node).leader_ready)
+        if (h->lost && h->cons.up && core_view(&h->node->core).leader_ready)
             return "a node leads that nobody hears";
         if (h->lost)
             continue;
-        if (!h->cons.up || h->node->driver == NULL || (!h->witness && !h->opnode.up))
+        if (!h->cons.up || h->node->core.driver == NULL || (!h->witness && !h->opnode.up))
             return "not everything is up";
-        struct driver_view v = node_view(h->node);
+        struct driver_view v = core_view(&h->node->core);
         leaders += v.leader_ready;
         if (h->witness || h->opnode.hang_until_ms == NEVER)
             continue;

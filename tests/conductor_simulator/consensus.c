@@ -1,6 +1,7 @@
 /* The consensus worker of one host: the real one, with a simulated loop and channels. */
 #include "consensus/dispatch_messages.h"
 #include "consensus/entries/level.h"
+#include "consensus/manual_bootstrap.h"
 #include "consensus/rewind/adopt_head.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
@@ -52,7 +53,7 @@ void node_exit(struct node *n, int code)
     n->is_exiting = true;
 }
 
-void node_discard_cluster(struct node *n)
+void manual_bootstrap_discard_cluster(struct node *n)
 {
     world_fail(host_of(n->channels)->world, "a cluster makes way for another one");
 }
@@ -83,7 +84,7 @@ static void on_changed(void *ctx)
     struct node *n = ctx;
     const struct driver_io io = node_driver_io(n);
     io.changed(ctx);
-    if (n->driver != NULL)
+    if (n->core.driver != NULL)
         check_view(host_of(n->channels));
 }
 
@@ -94,7 +95,7 @@ static void start_driver(struct host *h)
     struct driver_recovered recovered;
     struct entry **entries;
     struct driver_io io = node_driver_io(n);
-    struct driver_options options = {.self_id = n->raft_id,
+    struct driver_options options = {.self_id = n->core.raft_id,
                                      .election_timeout_ms = NODE_ET_MS,
                                      .snapshot_threshold = 10 + dice_below(&w->dice, 100),
                                      .snapshot_threshold_bytes = 1 << 20,
@@ -106,15 +107,15 @@ static void start_driver(struct host *h)
     io.apply = on_apply;
     io.restore = on_restore;
     io.changed = on_changed;
-    snprintf(options.self_address, sizeof options.self_address, "%s@%s", h->options.server_id, n->advertised);
+    snprintf(options.self_address, sizeof options.self_address, "%s@%s", h->options.server_id, n->core.advertised);
     sim_disk_recover(&h->storage.disk, &recovered, &entries);
     if (recovered.snapshot == NULL && recovered.entry_count == 0) /* as storage_recover does */
         memset(h->storage.identity.cluster_id, 0, CLUSTER_ID_BYTES);
     for (unsigned i = 0; i < recovered.entry_count; i++)
-        n->has_logged_block |= entry_type(recovered.entries[i]) == ENTRY_COMMAND;
-    int rc = driver_open(&options, &io, &n->driver);
+        n->core.has_logged_block |= entry_type(recovered.entries[i]) == ENTRY_COMMAND;
+    int rc = driver_open(&options, &io, &n->core.driver);
     if (rc == 0)
-        rc = driver_start(n->driver, w->now_ms, &recovered);
+        rc = driver_start(n->core.driver, w->now_ms, &recovered);
     free(entries);
     if (rc != 0)
         world_fail(w, "%s does not start: %d", h->options.server_id, rc);
@@ -139,13 +140,13 @@ void node_form_cluster(struct node *n, const struct membership *m)
     if (h->storage.disk.log.last > 0)
         world_fail(h->world, "%s forms a cluster, and has a log", h->options.server_id);
     world_log(h->world, h, "forms a cluster");
-    driver_close(n->driver);
-    n->driver = NULL;
+    driver_close(n->core.driver);
+    n->core.driver = NULL;
     storage_begin_log(h, m, h->world->cluster_count);
     world_cluster_of(h)->committed = *m;
     world_cluster_of(h)->committed.index = 1;
     start_driver(h);
-    n->is_dirty = true;
+    core_mark_dirty(&n->core);
     connect_all(h);
 }
 
@@ -155,33 +156,35 @@ void consensus_start(struct host *h)
     struct node *n = calloc(1, sizeof *n);
     if (n == NULL)
         abort();
+    node_wire(n);
     h->node = n;
     h->cons = (struct process){.up = true, .up_at_ms = NEVER};
     h->last_applied = 0;
     h->cons_page = (struct page_writer){0};
     peers_start(h);
     wake(h);
-    memcpy(n->config.common.server_id, h->options.server_id, sizeof n->config.common.server_id);
-    n->config.election_timeout_ms = NODE_ET_MS;
-    n->config.listed = h->options.listed;
-    n->config.auto_rejoin = h->options.auto_rejoin;
-    n->config.replace_voter_after_ms = h->options.replace_voter_after_ms;
-    snprintf(n->config.storage_dir, sizeof n->config.storage_dir, "%u", h->index + 1);
-    n->raft_id = h->raft_id;
-    n->storage = &h->storage;
-    n->peers = &h->peers;
+    memcpy(n->core.config.common.server_id, h->options.server_id, sizeof n->core.config.common.server_id);
+    n->core.config.election_timeout_ms = NODE_ET_MS;
+    n->core.config.listed = h->options.listed;
+    n->core.config.auto_rejoin = h->options.auto_rejoin;
+    n->core.config.replace_voter_after_ms = h->options.replace_voter_after_ms;
+    snprintf(n->core.config.storage_dir, sizeof n->core.config.storage_dir, "%u", h->index + 1);
+    n->core.raft_id = h->raft_id;
+    n->core.storage = &h->storage;
+    n->core.peers = &h->peers;
     n->channels = (struct channels *)(void *)h;
     n->worker.page = &h->cons_page;
-    n->head_changed_ms = w->now_ms;
-    snprintf(n->advertised, sizeof n->advertised, "host:%u", h->index + 1);
-    n->state = state_new((unsigned)h->options.window_payloads, h->options.window_bytes);
+    core_reset_head_time(&n->core, w->now_ms);
+    snprintf(n->core.advertised, sizeof n->core.advertised, "host:%u", h->index + 1);
+    n->core.state = state_new((unsigned)h->options.window_payloads, h->options.window_bytes);
     start_driver(h);
-    n->is_started = n->is_dirty = true;
-    formation_start(n, w->now_ms);
+    n->is_started = true;
+    core_mark_dirty(&n->core);
+    formation_start(&n->core, &n->formation, w->now_ms);
     node_publish_changes(n);
     h->truth.consensus_start_ms = w->now_ms;
     world_log(w, h, "consensus starts");
-    if (chain_id_is_known(block_index_chain_id(state_block_index(n->state))) &&
+    if (chain_id_is_known(block_index_chain_id(state_block_index(n->core.state))) &&
         !chain_id_is_known(&h->cons_page.body.chain))
         world_fail(w, "%s shows the head of its snapshot, but not which chain it is", h->options.server_id);
     connect_all(h);
@@ -190,12 +193,12 @@ void consensus_start(struct host *h)
 
 void consensus_reconnect(struct host *a, struct host *b)
 {
-    if (a->node->driver == NULL || b->node->driver == NULL || !peers_may_talk(a, b))
+    if (a->node->core.driver == NULL || b->node->core.driver == NULL || !peers_may_talk(a, b))
         return;
     wake(a);
     wake(b);
-    driver_peer_connected(a->node->driver, a->world->now_ms, b->node->raft_id);
-    driver_peer_connected(b->node->driver, a->world->now_ms, a->node->raft_id);
+    driver_peer_connected(a->node->core.driver, a->world->now_ms, b->node->core.raft_id);
+    driver_peer_connected(b->node->core.driver, a->world->now_ms, a->node->core.raft_id);
 }
 
 void consensus_kill(struct host *h, bool peers_see_it)
@@ -207,11 +210,11 @@ void consensus_kill(struct host *h, bool peers_see_it)
     world_log(w, h, "consensus ends");
     truth_note_flaw(h, FLAW_CONSENSUS);
     h->storage.hangs_until_ms = h->storage.vote_done_ms = h->storage.flush_ms = 0;
-    peer_probe_cancel(n->members.probe);
-    export_close(n);
+    peer_probe_cancel(n->member_changes.probe);
+    export_close(&n->exports);
     prober_close(&n->formation.prober);
-    driver_close(n->driver);
-    state_free(n->state);
+    driver_close(n->core.driver);
+    state_free(n->core.state);
     free(n);
     h->node = NULL;
     h->cons = (struct process){.up_at_ms = w->now_ms + RESTART_MS + dice_below(&w->dice, 60)};
@@ -221,9 +224,9 @@ void consensus_kill(struct host *h, bool peers_see_it)
     channel_clear(&h->channels[CONS_TO_RPC]);
     rpc_consensus_down(h);
     for (unsigned i = 0; peers_see_it && i < w->host_count; i++)
-        if (i != h->index && w->hosts[i].cons.up && w->hosts[i].node->driver != NULL &&
+        if (i != h->index && w->hosts[i].cons.up && w->hosts[i].node->core.driver != NULL &&
             world_is_connected(w, i, h->index) && dice_chance(&w->dice, 70)) {
-            driver_peer_gone(w->hosts[i].node->driver, w->now_ms, h->raft_id);
+            driver_peer_gone(w->hosts[i].node->core.driver, w->now_ms, h->raft_id);
             wake(&w->hosts[i]);
         }
     supervisor_tell_worker(h, ROLE_CONSENSUS, false);
@@ -231,11 +234,11 @@ void consensus_kill(struct host *h, bool peers_see_it)
 
 void consensus_rpc_gone(struct host *h)
 {
-    commit_drop_callers(h->node);
-    log_wait_cancel(&h->node->waits, &h->node->adoption);
-    member_changes_drop_callers(h->node);
-    orders_drop_callers(h->node);
-    export_drop_callers(h->node);
+    commit_drop_callers(&h->node->core, &h->node->commits);
+    adopt_head_drop_caller(&h->node->core, &h->node->rewind);
+    member_changes_drop_callers(&h->node->member_changes);
+    orders_drop_callers(&h->node->core, &h->node->halts);
+    export_drop_callers(&h->node->exports);
     wake(h);
 }
 
@@ -244,15 +247,15 @@ void consensus_rpc_gone(struct host *h)
 void consensus_deliver(struct host *h, struct packet *p)
 {
     struct world *w = h->world;
-    if (h->node->driver == NULL || !peers_may_talk(h, &w->hosts[p->from])) {
+    if (h->node->core.driver == NULL || !peers_may_talk(h, &w->hosts[p->from])) {
         packet_free(p);
         return;
     }
     wake(h);
     h->peers.contact_ms[p->from] = w->now_ms;
     h->peers.contact_id[p->from] = w->hosts[p->from].raft_id;
-    h->node->peers->sender = &w->hosts[p->from];
-    int rc = driver_receive(h->node->driver, w->now_ms, w->hosts[p->from].raft_id, &p->msg);
+    h->node->core.peers->sender = &w->hosts[p->from];
+    int rc = driver_receive(h->node->core.driver, w->now_ms, w->hosts[p->from].raft_id, &p->msg);
     if (rc != 0 && rc != OC_EUNKNOWN) /* removed, or not known there yet */
         world_fail(w, "%s refused an honest message of kind %d: %d", h->options.server_id, (int)p->msg.kind, rc);
     free(p);
@@ -262,7 +265,7 @@ void consensus_deliver(struct host *h, struct packet *p)
 static void run_disk(struct host *h)
 {
     struct disk_job done;
-    while (h->node->driver != NULL && sim_disk_next_done(&h->storage.disk, h->world->now_ms, &done)) {
+    while (h->node->core.driver != NULL && sim_disk_next_done(&h->storage.disk, h->world->now_ms, &done)) {
         const struct storage_event event = {.kind = done.kind == DISK_APPEND            ? STORAGE_ENTRIES_DURABLE
                                                     : done.kind == DISK_SNAPSHOT_FAILED ? STORAGE_SNAPSHOT_FAILED
                                                                                         : STORAGE_SNAPSHOT_DURABLE,
@@ -276,23 +279,23 @@ static void take_supervisor_letter(struct node *n, const struct chan_msg *msg)
 {
     switch (msg->type) {
     case MSG_TRANSFER:
-        transfer_request(n, msg);
+        transfer_request(&n->core, &n->transfer, msg);
         break;
     case MSG_LAST_BLOCK:
-        last_block_request(n, msg->body);
+        last_block_request(&n->core, &n->last_blocks, msg->body);
         break;
     case MSG_EXPORT:
-        export_request(n, msg);
+        export_request(&n->core, &n->exports, msg);
         break;
     case MSG_PERMIT:
-        commit_set_permit(n, msg->body);
+        commit_set_permit(&n->commits, msg->body);
         break;
     case MSG_SELF_RECORD:
         node_on_status_report(n, msg->body);
         break;
     case MSG_RELEASE_HOLD:
-        n->storage->identity.fresh_bootstrap = false;
-        n->is_dirty = true;
+        n->core.storage->identity.fresh_bootstrap = false;
+        core_mark_dirty(&n->core);
         break;
     default:
         break;
@@ -313,13 +316,13 @@ static void take_letters(struct host *h)
         struct chan_msg msg = {
             .type = l->type, .request_id = l->request_id, .body = l->body, .body_len = l->len, .fd = -1};
         if (l->type == MSG_MEMBER_OP)
-            member_changes_request(h->node, &msg);
+            member_changes_request(&h->node->core, &h->node->member_changes, &msg);
         else if (l->type == MSG_ORDER)
-            orders_request(h->node, &msg);
+            orders_request(&h->node->core, &h->node->halts, &msg);
         else if (l->type == MSG_ADOPT_HEAD)
-            adopt_head_request(h->node, &msg);
+            adopt_head_request(&h->node->core, &h->node->rewind, &msg);
         else
-            commit_request(h->node, &msg, &ring);
+            commit_request(&h->node->core, &h->node->commits, &msg, &ring);
         letter_free(l);
     }
 }
@@ -340,14 +343,14 @@ void consensus_step(struct host *h)
     take_letters(h);
     if (node_deadline_ms(n) <= now_ms)
         node_tick(n);
-    formation_tick(n, now_ms);
+    formation_tick(&n->core, &n->formation, now_ms);
     if (n->is_exiting) {
         consensus_kill(h, true);
         world_empty_disk(h);
         return;
     }
     node_publish_changes(n);
-    h->storage.has_mark = h->storage.has_mark || state_head(n->state) != NULL;
+    h->storage.has_mark = h->storage.has_mark || state_head(n->core.state) != NULL;
     check_members(h);
     const struct disk_job *job = h->storage.disk.jobs;
     h->cons_wake_ms = earlier(node_deadline_ms(n), earlier(peer_probe_due_ms(h), job != NULL ? job->done_ms : NEVER));

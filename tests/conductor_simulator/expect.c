@@ -73,9 +73,9 @@ static uint64_t find_end_of_faults(struct world *w, uint64_t begin)
         uint32_t safe = h->opnode.safe;
         if (!h->cons.up || !block_is_good(w, h->opnode.head))
             continue;
-        const bool may_be_old =
-            w->blocks[safe].was_discarded || w->blocks[safe].id.number <= w->unseen_number ||
-            block_index_discard_reason_by_height(state_block_index(h->node->state), &w->blocks[safe].id) != REWIND_NONE;
+        const bool may_be_old = w->blocks[safe].was_discarded || w->blocks[safe].id.number <= w->unseen_number ||
+                                block_index_discard_reason_by_height(state_block_index(h->node->core.state),
+                                                                     &w->blocks[safe].id) != REWIND_NONE;
         if (h->cons_page.body.head_position == POSITION_ON_DISCARDED ||
             (may_be_old && !block_is_ancestor(w, safe, w->chain_head)))
             w->l1.believed_ms = later(later(begin, w->operator.chose_ms), w->last_acked_ms) + LATE_MS;

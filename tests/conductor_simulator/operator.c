@@ -41,7 +41,7 @@ static bool knows_of_a_change(const struct host *h)
 {
     uint64_t committed = h->world->cluster->committed.index;
     const struct logcache *log = &h->storage.disk.log;
-    if (h->node != NULL && node_membership(h->node)->index > committed)
+    if (h->node != NULL && core_membership(&h->node->core)->index > committed)
         return true;
     for (uint64_t i = committed + 1; i <= log->last; i++) {
         const struct entry *e = logcache_get(log, i);
@@ -274,12 +274,12 @@ static bool is_gone(struct world *w, uint64_t raft_id)
 /* The lost entries were never committed, and are left only on members from which they take the vote. */
 static bool is_end_stranded(const struct world *w, const struct host *h)
 {
-    uint64_t last = node_view(h->node).last_index;
+    uint64_t last = core_view(&h->node->core).last_index;
     bool is_left = false;
     for (const struct host *other = w->hosts; other < w->hosts + w->host_count; other++) {
         if (other->lost || other->storage.disk.log.last <= last)
             continue;
-        if (!other->cons.up || configuration_has_voter(node_membership(other->node), other->raft_id))
+        if (!other->cons.up || configuration_has_voter(core_membership(&other->node->core), other->raft_id))
             return false;
         is_left = true;
     }
@@ -290,13 +290,13 @@ static bool is_end_stranded(const struct world *w, const struct host *h)
  * accepts the loss. */
 static void accept_loss(struct world *w, struct host *h)
 {
-    if (!h->cons.up || h->lost || h->node->driver == NULL || node_view(h->node).lost_index == 0)
+    if (!h->cons.up || h->lost || h->node->core.driver == NULL || core_view(&h->node->core).lost_index == 0)
         return;
-    const struct membership *m = node_view(h->node).membership;
+    const struct membership *m = core_view(&h->node->core).membership;
     const bool is_stranded = is_end_stranded(w, h);
     bool waits = is_stranded;
     for (unsigned i = 0; i < m->count && !is_stranded; i++) {
-        if (!driver_awaits_log_end_of(h->node->driver, m->members[i].id))
+        if (!driver_awaits_log_end_of(h->node->core.driver, m->members[i].id))
             continue;
         if (!is_gone(w, m->members[i].id))
             return;
@@ -306,7 +306,7 @@ static void accept_loss(struct world *w, struct host *h)
         return;
     world_log(w, h, "operator accepts the loss");
     h->storage.disk.lost_term = h->storage.disk.lost_index = 0;
-    (void)driver_accept_lost_tail(h->node->driver);
+    (void)driver_accept_lost_tail(h->node->core.driver);
     h->cons_wake_ms = h->due_ms = 0;
 }
 

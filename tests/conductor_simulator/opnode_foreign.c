@@ -20,7 +20,8 @@ static bool must_be_known(const struct opnode *o)
 {
     const struct host *h = o->host;
     const struct world *w = h->world;
-    bool has_just_started = h->last_applied < w->named_index && (!h->cons.up || node_view(h->node).leader_id == 0);
+    bool has_just_started =
+        h->last_applied < w->named_index && (!h->cons.up || core_view(&h->node->core).leader_id == 0);
     return w->named_ms != 0 && later(o->foreign.known_ms, w->named_ms + UNDER_WAY_MS) <= w->now_ms && !has_just_started;
 }
 

@@ -54,7 +54,7 @@ static bool step(struct peers *p)
     struct world *w = p->host->world;
     for (struct peer_probe *probe = p->probes; probe != NULL; probe = probe->next) {
         const struct host *to = &w->hosts[probe->index];
-        bool answers = to->cons.up && to->cons.frozen_until_ms <= w->now_ms && to->node->driver != NULL &&
+        bool answers = to->cons.up && to->cons.frozen_until_ms <= w->now_ms && to->node->core.driver != NULL &&
                        world_is_connected(w, p->host->index, to->index) && probe->answer_ms <= w->now_ms;
         if (!answers && probe->deadline_ms > w->now_ms) {
             if (probe->answer_ms <= w->now_ms)
@@ -64,7 +64,7 @@ static bool step(struct peers *p)
         struct frame_hello hello;
         if (answers) {
             peers_make_hello(p->host, &hello);
-            formation_on_probed(to->node, &hello);
+            formation_on_probed(&to->node->core, &to->node->formation, &hello);
         }
         peers_make_hello(to, &hello);
         peer_probe_fn done = probe->done;

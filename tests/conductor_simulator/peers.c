@@ -136,7 +136,7 @@ const char *peers_refusal(const struct peers *p, uint64_t id)
 {
     if (reached_as(p, id) != NULL)
         return "";
-    const struct member *m = identity_find_id(node_membership(p->host->node), id);
+    const struct member *m = identity_find_id(core_membership(&p->host->node->core), id);
     return m != NULL && dial(p, m) != NULL ? "another storage or cluster" : "";
 }
 
@@ -209,9 +209,9 @@ void peers_make_hello(const struct host *h, struct frame_hello *ret)
     memcpy(ret->name, h->options.server_id, sizeof ret->name);
     if (h->node == NULL)
         return;
-    memcpy(ret->address, h->node->advertised, sizeof ret->address);
-    ret->membership_index = node_membership(h->node)->index;
-    if (node_cluster_is_established(h->node))
+    memcpy(ret->address, h->node->core.advertised, sizeof ret->address);
+    ret->membership_index = core_membership(&h->node->core)->index;
+    if (core_cluster_is_established(&h->node->core))
         memcpy(ret->cluster_id, h->storage.identity.cluster_id, sizeof ret->cluster_id);
 }
 
@@ -228,7 +228,7 @@ static void say_hello(struct host *h, const struct member *m)
     to->peers.is_dialed_by[h->index] = is_accepted;
     if (peers_may_talk(h, to))
         return;
-    uint64_t our_index = node_membership(h->node)->index, their_index = node_membership(to->node)->index;
+    uint64_t our_index = core_membership(&h->node->core)->index, their_index = core_membership(&to->node->core)->index;
     h->peers.other_cluster_ms = h->world->now_ms;
     h->peers.is_other_cluster_newer = their_index != our_index ? their_index > our_index : theirs[0] > ours[0];
 }
@@ -249,7 +249,7 @@ void peers_step(struct host *h)
         take_records(h);
     if (h->peers.dial_ms > h->world->now_ms)
         return;
-    const struct membership *members = node_membership(h->node);
+    const struct membership *members = core_membership(&h->node->core);
     h->peers.dial_ms = h->world->now_ms + DIAL_MS;
     for (unsigned i = 0; i < members->count; i++)
         say_hello(h, &members->members[i]);

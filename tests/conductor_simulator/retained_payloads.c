@@ -181,7 +181,7 @@ static void deliver_letters(struct shelf *s, struct host *h)
 bool retention_poll_read(struct storage *storage, struct retention_read *ret_block)
 {
     struct shelf *s = shelf_of(storage->host);
-    storage->host->node->config.retention_cap_bytes = KEEP_BYTES;
+    storage->host->node->core.config.retention_cap_bytes = KEEP_BYTES;
     if (s->is_on)
         follow_log(s, &storage->disk.log);
     if (s->letter_count > 0)

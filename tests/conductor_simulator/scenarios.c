@@ -87,7 +87,7 @@ static void scenario_gentle_faults(struct world *w, bool freezes)
 static struct host *find_leader(struct world *w)
 {
     for (unsigned i = 0; i < w->host_count; i++)
-        if (w->hosts[i].cons.up && node_view(w->hosts[i].node).leader_ready)
+        if (w->hosts[i].cons.up && core_view(&w->hosts[i].node->core).leader_ready)
             return &w->hosts[i];
     return NULL;
 }
@@ -103,7 +103,7 @@ static bool is_level(const struct world *w)
         const struct host *h = &w->hosts[i];
         if (!world_is_voter(h))
             continue;
-        struct driver_view v = node_view(h->node);
+        struct driver_view v = core_view(&h->node->core);
         if (last == 0)
             last = v.last_index;
         if (v.last_index != last || v.durable_index != last)
@@ -166,7 +166,7 @@ static void scenario_succession(struct world *w)
         if (next == leader && leader->cons.frozen_until_ms <= w->now_ms)
             break;
         for (unsigned i = 0; next == leader && i < w->host_count; i++)
-            if (&w->hosts[i] != leader && w->hosts[i].cons.up && node_view(w->hosts[i].node).leader_ready)
+            if (&w->hosts[i] != leader && w->hosts[i].cons.up && core_view(&w->hosts[i].node->core).leader_ready)
                 next = &w->hosts[i];
         if (w->now_ms > end)
             world_fail(w, "nobody leads %d ms after the leader went", ELECTION_MS);
@@ -289,7 +289,7 @@ static void scenario_lost_answers(struct world *w)
     w->gossip_loss_percent = 100;
     for (uint64_t end = w->now_ms + 15000; w->now_ms < end; world_step(w)) {
         struct host *h = find_leader(w);
-        if (h == NULL || h->opnode.state != OPNODE_COMMIT || h->node->waits == NULL || !dice_chance(&w->dice, 10))
+        if (h == NULL || h->opnode.state != OPNODE_COMMIT || h->node->core.waits == NULL || !dice_chance(&w->dice, 10))
             continue;
         rpc_kill(h);
         h->opnode.commit_deadline_ms = w->now_ms;

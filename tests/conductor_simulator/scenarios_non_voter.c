@@ -121,7 +121,7 @@ static struct host *await_demotion(struct world *w)
 {
     for (const uint64_t end_ms = w->now_ms + delay_ms(w) + SLACK_MS; w->now_ms < end_ms; world_step(w)) {
         const struct host *leader = world_find_leader(w);
-        const struct membership *m = leader != NULL ? node_membership(leader->node) : NULL;
+        const struct membership *m = leader != NULL ? core_membership(&leader->node->core) : NULL;
         for (unsigned i = 0; m != NULL && i < m->count; i++)
             if (m->members[i].role == MEMBER_SPARE)
                 return world_find_id(w, m->members[i].id);

@@ -103,7 +103,7 @@ static bool has_blocks(const struct storage *s)
             p.record_len > 0)
             return true;
     }
-    return state_head(s->host->node->state) != NULL;
+    return state_head(s->host->node->core.state) != NULL;
 }
 
 /* A majority keeps its disks here once there are blocks. So no other cluster can have replaced such a log. */

@@ -53,8 +53,8 @@ static bool consensus_works(const struct host *h)
 {
     uint64_t now = h->world->now_ms;
     bool is_frozen = h->cons.frozen_until_ms > later(now, h->storage.vote_done_ms);
-    return h->cons.up && !is_frozen && h->storage.hangs_until_ms <= now && h->node->driver != NULL &&
-           node_view(h->node).lost_index == 0;
+    return h->cons.up && !is_frozen && h->storage.hangs_until_ms <= now && h->node->core.driver != NULL &&
+           core_view(&h->node->core).lost_index == 0;
 }
 
 static unsigned find_conductor_flaws(const struct host *h)
@@ -191,7 +191,7 @@ void truth_note_block(struct host *h)
 {
     struct world *w = h->world;
     struct truth *t = &w->truth;
-    uint64_t term = node_view(h->node).term;
+    uint64_t term = core_view(&h->node->core).term;
     check_progress(w);
     if (w->now_ms > w->last_acked_ms + deadline_normal_ms(w))
         t->late_ms = w->now_ms;
@@ -280,7 +280,8 @@ static bool can_be_chosen(const struct reach *r, unsigned index)
 static bool can_chain_grow(const struct world *w)
 {
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
-        if (h->opnode.overridden || (h->cons.up && node_membership(h->node)->index > w->cluster->committed.index))
+        if (h->opnode.overridden ||
+            (h->cons.up && core_membership(&h->node->core)->index > w->cluster->committed.index))
             return false;
     return w->acked_count > 0 && w->orders.halt < HALT_PAUSED && block_is_good(w, w->chain_head) &&
            block_is_ancestor(w, w->l1.blocks[w->l1.head].batched, w->chain_head);
@@ -296,7 +297,7 @@ static void look_at_host(struct host *h, struct reach *r)
     h->truth.flaws = flaws;
     check_orders_look(h, !r->is_cut);
     r->working |= (unsigned)((flaws & (FLAW(CONSENSUS) | FLAW(LINK))) == 0) << h->index;
-    if (h->cons.up && node_view(h->node).state == RAFT_ROLE_LEADER)
+    if (h->cons.up && core_view(&h->node->core).state == RAFT_ROLE_LEADER)
         h->truth.led_ms = h->world->now_ms;
     if (h->opnode.active)
         h->truth.active_ms = h->world->now_ms;

@@ -99,10 +99,10 @@ struct host *world_find_leader(struct world *w)
     struct host *leader = NULL;
     uint64_t term = 0;
     for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
-        if (!h->cons.up || !node_view(h->node).leader_ready || node_view(h->node).term < term)
+        if (!h->cons.up || !core_view(&h->node->core).leader_ready || core_view(&h->node->core).term < term)
             continue;
         leader = h;
-        term = node_view(h->node).term;
+        term = core_view(&h->node->core).term;
     }
     return leader;
 }

@@ -8,7 +8,7 @@
  *
  * At link time the simulator replaces these parts of the product:
  *   shared/base/clock.h, shared/shm/page.h                        stubs.c
- *   consensus/node.c, consensus/dispatch_messages.h               consensus.c
+ *   consensus/node{,_start}.c, consensus/dispatch_messages.h      consensus.c
  *   consensus/disk/storage.h, consensus/disk/was_member_file.h    storage.c
  *   consensus/disk/retention/retention.h                                       kept_blocks.c
  *   consensus/peers/peers.h                                       peers.c, peer_probe.c

@@ -1,5 +1,5 @@
 /* What consensus does while its supervisor hangs: only the driver and the peers are made up. */
-#include "consensus/node.h"
+#include "consensus/core/core.h"
 #include "consensus/silent_supervisor.h"
 #include "shared/base/log.h"
 
@@ -21,7 +21,7 @@ struct voice {
 };
 
 static struct {
-    struct node node;
+    struct core core;
     struct membership members;
     struct voice voices[3]; /* by id, from SELF on */
     struct driver_view view;
@@ -31,15 +31,15 @@ static struct {
 
 /* ---- in place of what silent_supervisor.c stands on ---- */
 
-struct driver_view node_view(const struct node *n)
+struct driver_view core_view(const struct core *core)
 {
-    (void)n;
+    (void)core;
     return f.view;
 }
 
-const struct membership *node_membership(const struct node *n)
+const struct membership *core_membership(const struct core *core)
 {
-    (void)n;
+    (void)core;
     return &f.members;
 }
 
@@ -81,8 +81,8 @@ static int setup(void **state)
     (void)state;
     memset(&f, 0, sizeof f);
     log_set_level(LOG_LEVEL_COUNT);
-    f.node.raft_id = SELF;
-    f.node.head_changed_ms = NOW - 500;
+    f.core.raft_id = SELF;
+    f.core.head_changed_ms = NOW - 500;
     f.view = (struct driver_view){.state = RAFT_ROLE_LEADER, .leader_ready = true};
     f.members.count = 3;
     for (unsigned i = 0; i < 3; i++)
@@ -96,7 +96,7 @@ static int setup(void **state)
 static uint64_t find_heir(uint64_t now_ms)
 {
     f.heir_id = 0;
-    silent_supervisor_tick(&f.node, now_ms);
+    silent_supervisor_tick(&f.core, now_ms);
     return f.heir_id;
 }
 

@@ -1,6 +1,8 @@
 /* What a member keeps, asks for, takes and gives, with a made-up disk and made-up peers. The chain has the blocks 1 to
  * 30, and the window four of them. */
-#include "consensus/node.h"
+#include "consensus/backfill/backfill.h"
+#include "consensus/core/core.h"
+#include "consensus/rewind/rewind.h"
 #include "consensus/state/state_snapshot.h"
 #include "shared/base/err.h"
 #include "tests/unit/consensus/state/make_record.h"
@@ -13,7 +15,11 @@
 enum { SELF = 1, LEADER, FOLLOWER };
 enum { HEAD = 30, NUMBERS = 64, LIMIT = 1000, STEP = 100 };
 
-static struct node node;
+static struct {
+    struct core core;
+    struct backfill backfill;
+    struct rewind rewind;
+} node;
 static uint64_t now_ms, next_index;
 static struct {
     bool has[NUMBERS];
@@ -28,10 +34,10 @@ static struct {
 
 /* ---- in place of the rest of the worker ---- */
 
-struct driver_view node_view(const struct node *n)
+struct driver_view core_view(const struct core *core)
 {
     static const struct membership members = {.count = 3, .members = {{.id = SELF}, {.id = LEADER}, {.id = FOLLOWER}}};
-    (void)n;
+    (void)core;
     return (struct driver_view){
         .membership = &members, .leader_id = LEADER, .applied_index = next_index, .durable_index = next_index};
 }
@@ -118,15 +124,15 @@ static struct entry *make_entry(uint64_t number, uint64_t fork, uint64_t parent_
 
 static void apply(struct entry *e)
 {
-    assert_int_equal(state_apply(node.state, ++next_index, e), PROPOSAL_ACCEPTED);
+    assert_int_equal(state_apply(node.core.state, ++next_index, e), PROPOSAL_ACCEPTED);
     entry_unref(e);
 }
 
 static void tick(uint64_t later_ms)
 {
     now_ms += later_ms;
-    retained_tick(&node, now_ms);
-    fetch_tick(&node, now_ms);
+    retained_tick(&node.core, &node.backfill, now_ms);
+    fetch_tick(&node.core, &node.backfill, now_ms);
 }
 
 static void lose(uint64_t from, uint64_t to)
@@ -140,7 +146,7 @@ static void lose(uint64_t from, uint64_t to)
 
 static int answer(uint64_t from_id, uint64_t number, struct entry *e)
 {
-    int rc = fetch_on_payload(&node, from_id, number, e);
+    int rc = fetch_on_payload(&node.core, &node.backfill, from_id, number, e);
     entry_unref(e);
     tick(0);
     return rc;
@@ -159,7 +165,9 @@ static void enter_level_3(void)
 static int setup(void **state)
 {
     (void)state;
-    node = (struct node){.raft_id = SELF, .state = state_new(4, 1 << 20), .config.retention_cap_bytes = LIMIT};
+    memset(&node, 0, sizeof node);
+    node.backfill.rewind = &node.rewind;
+    node.core = (struct core){.raft_id = SELF, .state = state_new(4, 1 << 20), .config.retention_cap_bytes = LIMIT};
     memset(&disk, 0, sizeof disk);
     memset(&sent, 0, sizeof sent);
     disk.state = (struct retention_status){.cap_bytes = LIMIT, .step_bytes = STEP};
@@ -173,7 +181,7 @@ static int setup(void **state)
 static int teardown(void **state)
 {
     (void)state;
-    state_free(node.state);
+    state_free(node.core.state);
     return 0;
 }
 
@@ -181,30 +189,30 @@ static void below_level_3_there_is_only_the_window(void **state)
 {
     (void)state;
     lose(1, 20);
-    assert_int_equal(retained_count(&node), 4);
+    assert_int_equal(retained_count(&node.core, &node.backfill), 4);
     assert_int_equal(sent.wanted + disk.rule.head, 0);
-    assert_non_null(window_at(&node.state->window, 0)->record);
+    assert_non_null(window_at(&node.core.state->window, 0)->record);
 }
 
 static void the_rule_follows_the_safe_block_and_the_window(void **state)
 {
     (void)state;
-    node.prune.number = 10;
+    node.rewind.prune.number = 10;
     enter_level_3();
-    assert_int_equal(retained_count(&node), HEAD);
+    assert_int_equal(retained_count(&node.core, &node.backfill), HEAD);
     assert_memory_equal(&disk.rule,
                         (&(struct retention_policy){.from = 11, .head = HEAD, .window_from = 27, .max_bytes = LIMIT}),
                         sizeof disk.rule);
     lose(1, 10);
-    assert_int_equal(retained_count(&node), 20);
+    assert_int_equal(retained_count(&node.core, &node.backfill), 20);
     assert_int_equal(sent.wanted, 0);
-    node.prune.number = HEAD;
+    node.rewind.prune.number = HEAD;
     tick(1);
     assert_int_equal(disk.rule.from, 27);
-    node.prune.number = node.config.retention_cap_bytes = 0;
+    node.rewind.prune.number = node.core.config.retention_cap_bytes = 0;
     tick(1);
     assert_int_equal(disk.rule.from, 27);
-    assert_false(retained_is_capped(&node));
+    assert_false(retained_is_capped(&node.core, &node.backfill));
 }
 
 static void the_window_holds_what_the_disk_lacks_until_it_is_stored(void **state)
@@ -212,11 +220,11 @@ static void the_window_holds_what_the_disk_lacks_until_it_is_stored(void **state
     (void)state;
     disk.has[28] = false;
     enter_level_3();
-    assert_int_equal(window_oldest_held(&node.state->window)->block.number, 28);
+    assert_int_equal(window_oldest_held(&node.core.state->window)->block.number, 28);
     assert_int_equal(disk.stored, 1);
     tick(1);
-    assert_int_equal(window_oldest_held(&node.state->window)->block.number, HEAD);
-    assert_int_equal(retained_count(&node), HEAD);
+    assert_int_equal(window_oldest_held(&node.core.state->window)->block.number, HEAD);
+    assert_int_equal(retained_count(&node.core, &node.backfill), HEAD);
 }
 
 static void the_count_follows_the_head(void **state)
@@ -225,13 +233,13 @@ static void the_count_follows_the_head(void **state)
     enter_level_3();
     apply(make_entry(HEAD + 1, 1, 1));
     tick(1);
-    assert_int_equal(retained_count(&node), HEAD + 1);
-    apply(make_rewind(state_head(node.state), make_block(12, 1), REWIND_L1_REORG));
+    assert_int_equal(retained_count(&node.core, &node.backfill), HEAD + 1);
+    apply(make_rewind(state_head(node.core.state), make_block(12, 1), REWIND_L1_REORG));
     tick(1);
-    assert_int_equal(retained_count(&node), 12);
-    apply(make_adopt(state_head(node.state), make_block(20, 2)));
+    assert_int_equal(retained_count(&node.core, &node.backfill), 12);
+    apply(make_adopt(state_head(node.core.state), make_block(20, 2)));
     tick(1);
-    assert_int_equal(retained_count(&node), 0);
+    assert_int_equal(retained_count(&node.core, &node.backfill), 0);
     assert_int_equal(sent.wanted, 0);
 }
 
@@ -242,11 +250,11 @@ static void a_reached_cap_is_an_alert_and_fetches_nothing(void **state)
     disk.state.evicted_number = 9;
     disk.state.file_bytes = LIMIT - STEP / 2;
     lose(1, 9);
-    assert_true(retained_is_capped(&node));
+    assert_true(retained_is_capped(&node.core, &node.backfill));
     assert_int_equal(sent.wanted, 0);
-    node.prune.number = 9;
+    node.rewind.prune.number = 9;
     tick(1);
-    assert_false(retained_is_capped(&node));
+    assert_false(retained_is_capped(&node.core, &node.backfill));
     disk.state.file_bytes = LIMIT;
     lose(27, 27); /* the floor has no cap */
     assert_int_equal(sent.wanted, 1);
@@ -257,16 +265,16 @@ static void it_asks_the_leader_last_and_then_ever_more_rarely(void **state)
     (void)state;
     enter_level_3();
     lose(1, 20);
-    assert_true(sent.id == FOLLOWER && sent.number == 20 && fetch_is_expected(&node, 5));
+    assert_true(sent.id == FOLLOWER && sent.number == 20 && fetch_is_expected(&node.core, &node.backfill, 5));
     assert_int_equal(answer(LEADER, 20, NULL), 0); /* it was not asked */
     tick(1);
     assert_int_equal(sent.wanted, 1);
     assert_int_equal(answer(FOLLOWER, 20, NULL), 0);
     tick(1);
     assert_true(sent.id == LEADER && sent.wanted == 2);
-    tick(fetch_deadline_ms(&node) - now_ms); /* no answer */
+    tick(fetch_deadline_ms(&node.core, &node.backfill) - now_ms); /* no answer */
     tick(1);
-    assert_false(fetch_is_expected(&node, 5));
+    assert_false(fetch_is_expected(&node.core, &node.backfill, 5));
     for (unsigned ms = 0; ms < 60000; ms++) {
         tick(1);
         assert_int_equal(answer(sent.id, 20, NULL), 0);
@@ -277,15 +285,16 @@ static void it_asks_the_leader_last_and_then_ever_more_rarely(void **state)
 static void it_fetches_down_to_the_safe_block(void **state)
 {
     (void)state;
-    node.prune.number = 3;
+    node.rewind.prune.number = 3;
     enter_level_3();
     lose(1, 20);
     for (unsigned round = 0; round < 3; round++, tick(10))
-        for (uint64_t number = retained_first(&node) - 1, last = sent.number; number >= last; number--)
+        for (uint64_t number = retained_first(&node.core, &node.backfill) - 1, last = sent.number; number >= last;
+             number--)
             assert_int_equal(answer(FOLLOWER, number, make_entry(number, 1, 1)), 0);
-    assert_int_equal(retained_first(&node), 4);
+    assert_int_equal(retained_first(&node.core, &node.backfill), 4);
     assert_int_equal(sent.wanted, 17);
-    assert_int_equal(fetch_deadline_ms(&node), UINT64_MAX);
+    assert_int_equal(fetch_deadline_ms(&node.core, &node.backfill), UINT64_MAX);
 }
 
 static void only_the_block_of_the_record_is_stored(void **state)
@@ -305,7 +314,7 @@ static void only_the_block_of_the_record_is_stored(void **state)
     enter_level_3();
     lose(1, 20);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        while (node.fetch.state != FETCH_REQUESTING)
+        while (node.backfill.fetch.state != FETCH_REQUESTING)
             tick(100);
         assert_int_equal(answer(sent.id, rows[i].number, rows[i].entry), rows[i].rc);
         assert_int_equal(disk.stored, 0);
@@ -318,16 +327,16 @@ static void it_gives_only_blocks_of_the_chain_and_few_at_a_time(void **state)
     struct retention_read read = {.block = old, .entry = make_entry(15, 1, 1)};
     (void)state;
     enter_level_3();
-    serve_on_request(&node, FOLLOWER, &head);
+    serve_on_request(&node.core, &node.backfill, FOLLOWER, &head);
     assert_int_equal(sent.given, 1);
     for (unsigned i = 0; i < 100; i++)
-        serve_on_request(&node, FOLLOWER, &old);
+        serve_on_request(&node.core, &node.backfill, FOLLOWER, &old);
     assert_int_equal(disk.reads, FETCH_BLOCKS_MAX);
-    serve_on_disk_read(&node, &read);
+    serve_on_disk_read(&node.core, &node.backfill, &read);
     assert_int_equal(sent.given, 2);
     apply(make_rewind(&head, make_block(12, 1), REWIND_L1_REORG));
-    serve_on_disk_read(&node, &read);
-    serve_on_request(&node, LEADER, &old);
+    serve_on_disk_read(&node.core, &node.backfill, &read);
+    serve_on_request(&node.core, &node.backfill, LEADER, &old);
     assert_int_equal(sent.given, 2);
     assert_int_equal(sent.denied, 100 - FETCH_BLOCKS_MAX + 2);
     entry_unref(read.entry);
@@ -338,7 +347,7 @@ static void it_gives_only_blocks_of_the_chain_and_few_at_a_time(void **state)
 static struct snapshot *save(void)
 {
     struct snapshot *s = snapshot_new();
-    assert_int_equal(state_snapshot_save(node.state, s), 0);
+    assert_int_equal(state_snapshot_save(node.core.state, s), 0);
     s->index = next_index;
     return s;
 }
@@ -359,7 +368,7 @@ static void from_level_3_on_a_snapshot_has_the_record_and_the_head(void **state)
     assert_true(block_index_has(state_block_index(other), &(struct block_id[]){make_block(1, 1)}[0]));
     assert_int_equal(block_index_level(state_block_index(other)), 3);
     assert_int_equal(window_count(&other->window), 4);
-    assert_int_equal(window_bytes(&other->window), window_bytes(&node.state->window));
+    assert_int_equal(window_bytes(&other->window), window_bytes(&node.core.state->window));
     assert_int_equal(window_oldest_held(&other->window)->block.number, HEAD);
     snapshot_unref(s);
     state_free(other);
@@ -377,11 +386,11 @@ static void its_parts_must_fit_each_other(void **state)
     for (unsigned i = 0; i < 3; i++) {
         struct entry *own = s->parts[i];
         s->parts[i] = later->parts[i];
-        assert_int_equal(state_snapshot_check(node.state, s), OC_ECORRUPT);
+        assert_int_equal(state_snapshot_check(node.core.state, s), OC_ECORRUPT);
         s->parts[i] = own;
     }
     s->part_count = 1;
-    assert_int_equal(state_snapshot_check(node.state, s), OC_ECORRUPT);
+    assert_int_equal(state_snapshot_check(node.core.state, s), OC_ECORRUPT);
     s->part_count = 3;
     snapshot_unref(s);
     snapshot_unref(later);
@@ -395,7 +404,7 @@ static void an_adoption_leaves_the_payloads_below_it(void **state)
     struct entry *e = proposal_entry_new_bare(PROPOSAL_MOVE);
     (void)state;
     enter_level_3();
-    block_index_apply(state_block_index(node.state), 1, &(struct proposal){.kind = PROPOSAL_ORDERS});
+    block_index_apply(state_block_index(node.core.state), 1, &(struct proposal){.kind = PROPOSAL_ORDERS});
     proposal_entry_seal(e, &(struct proposal){.kind = PROPOSAL_MOVE,
                                               .expected_valid = true,
                                               .expected = make_block(HEAD, 1),
@@ -406,21 +415,21 @@ static void an_adoption_leaves_the_payloads_below_it(void **state)
     apply(e);
     apply(make_entry(36, 1, 1));
     tick(1);
-    assert_int_equal(retained_count(&node), HEAD + 1);
+    assert_int_equal(retained_count(&node.core, &node.backfill), HEAD + 1);
     assert_int_equal(disk.rule.from, 1);
     assert_int_equal(sent.wanted, 0);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        node.op_node_head = make_block(rows[i].op_node, 1);
-        assert_int_equal(retained_replay_depth(&node), rows[i].depth);
+        node.rewind.op_node_head = make_block(rows[i].op_node, 1);
+        assert_int_equal(retained_replay_depth(&node.core, &node.backfill), rows[i].depth);
     }
     lose(20, 20);
     assert_int_equal(sent.wanted, 1);
-    node.op_node_head = make_block(5, 1); /* it can still get the blocks up to the damaged one */
-    assert_int_equal(retained_replay_depth(&node), 31);
-    node.recovery.watch.highest = make_block(19, 1); /* the report is about the cluster's highest op-node */
-    assert_int_equal(retained_first_to_report(&node), 21);
-    node.recovery.watch.highest = node.op_node_head;
-    assert_int_equal(retained_first_to_report(&node), 6);
+    node.rewind.op_node_head = make_block(5, 1); /* it can still get the blocks up to the damaged one */
+    assert_int_equal(retained_replay_depth(&node.core, &node.backfill), 31);
+    node.rewind.recovery.watch.highest = make_block(19, 1); /* the report is about the cluster's highest op-node */
+    assert_int_equal(retained_first_to_report(&node.core, &node.backfill), 21);
+    node.rewind.recovery.watch.highest = node.rewind.op_node_head;
+    assert_int_equal(retained_first_to_report(&node.core, &node.backfill), 6);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)

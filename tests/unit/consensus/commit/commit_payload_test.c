@@ -1,9 +1,10 @@
 /* What a commit is answered, and when. Log, judgement's surroundings and channels are played here. */
 #include "consensus/commit/commit_payload.h"
+#include "consensus/core/core.h"
 #include "consensus/core/leader_view.h"
 #include "consensus/core/log_wait.h"
-#include "consensus/dispatch_messages.h"
-#include "consensus/node.h"
+#include "consensus/rewind/move_head.h"
+#include "consensus/transfer/last_block.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "tests/unit/consensus/state/make_history.h"
@@ -24,13 +25,18 @@ static struct {
     struct msg_commit_result answer;
     uint64_t peer_wall_ms, round_trip_age_ms; /* of both followers */
 } played;
+static struct {
+    struct core core;
+    struct commits commits;
+    struct last_blocks last_blocks;
+} node;
 static struct block_index *history;
 
 /* ---- in place of the rest of the worker ---- */
 
-struct driver_view node_view(const struct node *n)
+struct driver_view core_view(const struct core *core)
 {
-    (void)n;
+    (void)core;
     return played.view;
 }
 
@@ -41,21 +47,21 @@ const struct storage_identity *storage_identity(const struct storage *s)
     return &RESUMED;
 }
 
-unsigned node_level(const struct node *n)
+unsigned core_level(const struct core *core)
 {
-    (void)n;
+    (void)core;
     return 5;
 }
 
-int node_check_leader(const struct node *n)
+int core_check_leader(const struct core *core)
 {
-    (void)n;
+    (void)core;
     return played.view.state == RAFT_ROLE_LEADER ? 0 : OC_ENOTLEADER;
 }
 
-int node_propose(struct node *n, struct entry *e, struct proposal *p, uint64_t *ret_index, uint64_t *ret_term)
+int core_propose(struct core *core, struct entry *e, struct proposal *p, uint64_t *ret_index, uint64_t *ret_term)
 {
-    (void)n;
+    (void)core;
     (void)p;
     entry_unref(e);
     played.proposals++;
@@ -64,9 +70,9 @@ int node_propose(struct node *n, struct entry *e, struct proposal *p, uint64_t *
     return 0;
 }
 
-void leader_view_build(const struct node *n, struct leader_view *ret)
+void leader_view_build(const struct core *core, struct leader_view *ret)
 {
-    (void)n;
+    (void)core;
     pending_chain_init(&ret->chain, history);
     ret->members = (struct member_reports){.count = 3, .voters = 3};
     for (unsigned i = 0; i < 3; i++)
@@ -97,26 +103,29 @@ int driver_barrier(struct driver *d, uint64_t now_ms, uint64_t *ret_index, uint6
     return 0;
 }
 
-void move_head_on_rejected_block(struct node *n, const struct leader_view *v, const struct block_id *refused,
-                                 const struct rebuilt_block *block, uint64_t received_ns)
+void move_head_on_rejected_block(struct core *core, struct rewind *rewind, const struct leader_view *v,
+                                 const struct block_id *refused, const struct rebuilt_block *block,
+                                 uint64_t received_ns)
 {
-    (void)n, (void)v, (void)refused, (void)block, (void)received_ns;
+    (void)core, (void)rewind, (void)v, (void)refused, (void)block, (void)received_ns;
 }
 
-void channels_send_supervisor(struct channels *l, enum msg_type type, uint64_t request_id, const void *body, int fd)
+static void send_supervisor(void *ctx, enum msg_type type, uint64_t request_id, const void *body, int fd)
 {
-    (void)l, (void)request_id, (void)body, (void)fd;
+    (void)ctx, (void)request_id, (void)body, (void)fd;
     played.last_blocks += type == MSG_LAST_BLOCK_DONE;
 }
 
-void publish_page(struct node *n)
+static void publish_page(void *ctx)
 {
-    played.is_relay_closed = played.answers == 0 && last_block_relay_opens_ms(&n->last_block, TERM) > clock_mono_ms();
+    (void)ctx;
+    played.is_relay_closed =
+        played.answers == 0 && last_block_relay_opens_ms(&node.last_blocks.for_transfer, TERM) > clock_mono_ms();
 }
 
-void channels_send_rpcd(struct channels *l, enum msg_type type, uint64_t request_id, const void *body, int fd)
+static void send_rpcd(void *ctx, enum msg_type type, uint64_t request_id, const void *body, int fd)
 {
-    (void)l;
+    (void)ctx;
     (void)fd;
     assert_int_equal(type, MSG_COMMIT_RESULT);
     assert_int_equal(request_id, REQUEST);
@@ -126,14 +135,17 @@ void channels_send_rpcd(struct channels *l, enum msg_type type, uint64_t request
 
 /* ---- the tests ---- */
 
-static struct node node;
 static struct state_machine *the_window;
 static uint64_t deadline_ns;
 
 static int setup(void **state)
 {
     memset(&played, 0, sizeof played);
-    node = (struct node){.state = the_window};
+    memset(&node, 0, sizeof node);
+    node.core.state = the_window;
+    node.core.io =
+        (struct core_io){.send_supervisor = send_supervisor, .send_rpcd = send_rpcd, .publish_page = publish_page};
+    node.commits.last_blocks = &node.last_blocks;
     played.view = (struct driver_view){.state = RAFT_ROLE_LEADER, .term = TERM, .leader_ready = true};
     deadline_ns = clock_mono_ns() + MINUTE_NS;
     (void)state;
@@ -148,7 +160,7 @@ static void request_number(uint64_t number)
     const struct msg_commit body = {.len = make_record_len(10), .deadline_mono_ns = deadline_ns, .block = block};
     struct chan_msg msg = {.type = MSG_COMMIT, .request_id = REQUEST, .body = &body, .body_len = sizeof body, .fd = -1};
     make_record(record, block.number, block.hash, make_block(number - 1, 1).hash, 10);
-    commit_request(&node, &msg, &ring);
+    commit_request(&node.core, &node.commits, &msg, &ring);
 }
 
 static void request(void)
@@ -167,10 +179,10 @@ static void success_is_told_when_it_is_applied(void **state)
     (void)state;
     request();
     assert_int_equal(played.proposals, 1);
-    commit_on_durable(&node, INDEX); /* here, not on the others' disks */
-    log_wait_on_applied(&node.waits, INDEX - 1, TERM, PROPOSAL_ACCEPTED, 0);
+    commit_on_durable(&node.commits, INDEX); /* here, not on the others' disks */
+    log_wait_on_applied(&node.core, INDEX - 1, TERM, PROPOSAL_ACCEPTED, 0);
     assert_int_equal(played.answers, 0);
-    log_wait_on_applied(&node.waits, INDEX, TERM, PROPOSAL_ACCEPTED, 0);
+    log_wait_on_applied(&node.core, INDEX, TERM, PROPOSAL_ACCEPTED, 0);
     assert_answer(0);
 }
 
@@ -178,7 +190,7 @@ static void another_leaders_entry_is_no_success(void **state)
 {
     (void)state;
     request();
-    log_wait_on_applied(&node.waits, INDEX, TERM + 1, PROPOSAL_ACCEPTED, 0);
+    log_wait_on_applied(&node.core, INDEX, TERM + 1, PROPOSAL_ACCEPTED, 0);
     assert_answer(OC_ELOST);
 }
 
@@ -186,7 +198,7 @@ static void a_head_that_moved_is_no_success(void **state)
 {
     (void)state;
     request();
-    log_wait_on_applied(&node.waits, INDEX, TERM, PROPOSAL_REFUSED, 0);
+    log_wait_on_applied(&node.core, INDEX, TERM, PROPOSAL_REFUSED, 0);
     assert_answer(OC_ECONFLICT);
 }
 
@@ -194,10 +206,10 @@ static void a_lost_term_is_told_at_once(void **state)
 {
     (void)state;
     request();
-    log_wait_on_view(&node.waits, &played.view);
+    log_wait_on_view(&node.core, &played.view);
     assert_int_equal(played.answers, 0);
     played.view.term++; /* leads again, and its log may have lost the entry meanwhile */
-    log_wait_on_view(&node.waits, &played.view);
+    log_wait_on_view(&node.core, &played.view);
     assert_answer(OC_ELOST);
 }
 
@@ -205,12 +217,12 @@ static void every_commit_is_answered_by_its_deadline(void **state)
 {
     (void)state;
     request();
-    assert_int_equal(log_wait_deadline_ns(node.waits), deadline_ns);
-    log_wait_tick(&node.waits, deadline_ns - 1);
+    assert_int_equal(log_wait_deadline_ns(&node.core), deadline_ns);
+    log_wait_tick(&node.core, deadline_ns - 1);
     assert_int_equal(played.answers, 0);
-    log_wait_tick(&node.waits, deadline_ns);
+    log_wait_tick(&node.core, deadline_ns);
     assert_answer(OC_EDEADLINE);
-    log_wait_on_applied(&node.waits, INDEX, TERM, PROPOSAL_ACCEPTED, 0); /* nobody waits any more */
+    log_wait_on_applied(&node.core, INDEX, TERM, PROPOSAL_ACCEPTED, 0); /* nobody waits any more */
     assert_int_equal(played.answers, 1);
 }
 
@@ -236,24 +248,24 @@ static void only_a_leader_takes_any(void **state)
 static void the_relay_closes_before_the_last_block_is_answered(void **state)
 {
     (void)state;
-    last_block_request(&node, &(struct msg_last_block){.term = TERM, .is_wanted = 1});
+    last_block_request(&node.core, &node.last_blocks, &(struct msg_last_block){.term = TERM, .is_wanted = 1});
     request();
-    assert_int_equal(last_block_relay_opens_ms(&node.last_block, TERM), 0);
-    log_wait_on_applied(&node.waits, INDEX, TERM, PROPOSAL_ACCEPTED, 0);
+    assert_int_equal(last_block_relay_opens_ms(&node.last_blocks.for_transfer, TERM), 0);
+    log_wait_on_applied(&node.core, INDEX, TERM, PROPOSAL_ACCEPTED, 0);
     assert_answer(0);
     assert_true(played.is_relay_closed);
     assert_int_equal(played.last_blocks, 1);
-    assert_int_equal(last_block_relay_opens_ms(&node.last_block, TERM + 1), 0);
-    last_block_request(&node, &(struct msg_last_block){.term = TERM});
-    assert_int_equal(last_block_relay_opens_ms(&node.last_block, TERM), 0);
+    assert_int_equal(last_block_relay_opens_ms(&node.last_blocks.for_transfer, TERM + 1), 0);
+    last_block_request(&node.core, &node.last_blocks, &(struct msg_last_block){.term = TERM});
+    assert_int_equal(last_block_relay_opens_ms(&node.last_blocks.for_transfer, TERM), 0);
 }
 
 static void a_refused_block_is_not_the_last(void **state)
 {
     (void)state;
-    last_block_request(&node, &(struct msg_last_block){.term = TERM, .is_wanted = 1});
+    last_block_request(&node.core, &node.last_blocks, &(struct msg_last_block){.term = TERM, .is_wanted = 1});
     request();
-    log_wait_on_applied(&node.waits, INDEX, TERM, PROPOSAL_REFUSED, 0);
+    log_wait_on_applied(&node.core, INDEX, TERM, PROPOSAL_REFUSED, 0);
     assert_false(played.is_relay_closed);
     assert_int_equal(played.last_blocks, 0);
 }

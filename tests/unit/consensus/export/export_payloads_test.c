@@ -1,6 +1,7 @@
 /* Exports that take several turns of the loop. The window has the blocks 1 to 4. */
-#include "consensus/dispatch_messages.h"
-#include "consensus/node.h"
+#include "consensus/backfill/backfill.h"
+#include "consensus/core/core.h"
+#include "consensus/export/export_payloads.h"
 #include "shared/base/err.h"
 #include "tests/unit/consensus/state/make_record.h"
 
@@ -13,32 +14,36 @@
 
 #define TX_BYTES 3000000
 
-static struct node node;
+static struct {
+    struct core core;
+    struct backfill backfill;
+    struct exports exports;
+} node;
 static struct msg_export_result result;
 static int result_fd;
 
 /* ---- in place of the rest of the worker ---- */
 
-struct driver_view node_view(const struct node *n)
+struct driver_view core_view(const struct core *core)
 {
-    (void)n;
+    (void)core;
     return (struct driver_view){0};
 }
 
-int node_check_leader(const struct node *n)
+int core_check_leader(const struct core *core)
 {
-    (void)n;
+    (void)core;
     return OC_ENOTLEADER;
 }
 
-void channels_send_rpcd(struct channels *l, enum msg_type type, uint64_t request_id, const void *body, int fd)
+static void send_rpcd(void *ctx, enum msg_type type, uint64_t request_id, const void *body, int fd)
 {
-    (void)l, (void)type, (void)request_id, (void)body, (void)fd;
+    (void)ctx, (void)type, (void)request_id, (void)body, (void)fd;
 }
 
-void channels_send_supervisor(struct channels *l, enum msg_type type, uint64_t request_id, const void *body, int fd)
+static void send_supervisor(void *ctx, enum msg_type type, uint64_t request_id, const void *body, int fd)
 {
-    (void)l, (void)type, (void)request_id;
+    (void)ctx, (void)type, (void)request_id;
     result = *(const struct msg_export_result *)body;
     result_fd = fd >= 0 ? dup(fd) : -1;
 }
@@ -48,8 +53,8 @@ void channels_send_supervisor(struct channels *l, enum msg_type type, uint64_t r
 static void apply(enum proposal_kind kind, uint64_t number, uint64_t fork)
 {
     const struct block_id parent = make_block(number - 1, 1);
-    struct entry *e = make_proposal(kind, state_head(node.state), make_block(number, fork), parent.hash, TX_BYTES);
-    assert_int_equal(state_apply(node.state, number + fork, e), PROPOSAL_ACCEPTED);
+    struct entry *e = make_proposal(kind, state_head(node.core.state), make_block(number, fork), parent.hash, TX_BYTES);
+    assert_int_equal(state_apply(node.core.state, number + fork, e), PROPOSAL_ACCEPTED);
     entry_unref(e);
 }
 
@@ -58,13 +63,15 @@ static void request(uint64_t above, uint64_t up_to)
     const struct msg_export body = {
         .above_number = above, .up_to = make_block(up_to, 1), .deadline_mono_ns = UINT64_MAX, .is_local = 1};
     result = (struct msg_export_result){0};
-    export_request(&node, &(struct chan_msg){.body = &body});
+    export_request(&node.core, &node.exports, &(struct chan_msg){.body = &body});
 }
 
 static int setup(void **state)
 {
     (void)state;
-    node.state = state_new(4, WINDOW_BYTES_DEFAULT);
+    node.core.io = (struct core_io){.send_supervisor = send_supervisor, .send_rpcd = send_rpcd};
+    node.exports.backfill = &node.backfill;
+    node.core.state = state_new(4, WINDOW_BYTES_DEFAULT);
     for (uint64_t number = 1; number <= 4; number++)
         apply(PROPOSAL_EXTEND, number, 1);
     return 0;
@@ -73,7 +80,7 @@ static int setup(void **state)
 static int teardown(void **state)
 {
     (void)state;
-    state_free(node.state);
+    state_free(node.core.state);
     return 0;
 }
 
@@ -81,8 +88,8 @@ static int teardown(void **state)
 static unsigned finish(void)
 {
     unsigned turns = 1;
-    for (; export_deadline_ns(&node) != UINT64_MAX; turns++)
-        export_tick(&node, 0);
+    for (; export_deadline_ns(&node.exports) != UINT64_MAX; turns++)
+        export_tick(&node.core, &node.exports, 0);
     return turns;
 }
 
@@ -95,7 +102,7 @@ static void assert_exported(uint64_t first, uint64_t last, bool is_partial)
     assert_int_equal(result.record_count, last - first + 1);
     for (size_t i = 0; i < result.record_count; i++) {
         assert_int_equal(pread(result_fd, record, len, (off_t)(8 + i * (8 + len))), len);
-        const struct payload_window *w = &node.state->window;
+        const struct payload_window *w = &node.core.state->window;
         assert_memory_equal(record, window_at(w, (unsigned)(first + i - window_at(w, 0)->block.number))->record, len);
     }
     free(record);
@@ -136,7 +143,7 @@ static void a_replaced_block_is_not_exported(void **state)
     (void)state;
     request(2, 4);
     apply(PROPOSAL_REPLACE, 4, 2);
-    export_tick(&node, 0);
+    export_tick(&node.core, &node.exports, 0);
     assert_int_equal(result.rc, OC_ESTALE);
     request(2, 4);
     assert_int_equal(result.rc, OC_EUNKNOWN);

@@ -1,8 +1,7 @@
 /* What an operator is told of a change of members: only the driver, the peers and the clock are made up. */
-#include "consensus/dispatch_messages.h"
+#include "consensus/core/core.h"
 #include "consensus/entries/identity.h"
 #include "consensus/membership/member_changes.h"
-#include "consensus/node.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 
@@ -20,7 +19,11 @@
 #define SECOND_NS UINT64_C(1000000000)
 
 static struct {
-    struct node node;
+    struct {
+        struct core core;
+        struct member_changes member_changes;
+        struct last_blocks last_blocks;
+    } node;
     struct membership latest, committed; /* committed.index 0: the latest one is committed */
     peer_probe_fn on_probe;
     uint64_t term, late_ms;
@@ -32,23 +35,23 @@ static struct {
 
 /* ---- in place of what members.c stands on ---- */
 
-struct driver_view node_view(const struct node *n)
+struct driver_view core_view(const struct core *core)
 {
-    (void)n;
+    (void)core;
     return (struct driver_view){.state = f.leads ? RAFT_ROLE_LEADER : RAFT_ROLE_FOLLOWER,
                                 .term = f.term,
                                 .membership = &f.latest,
                                 .committed_membership = f.committed.index != 0 ? &f.committed : &f.latest};
 }
 
-const struct membership *node_membership(const struct node *n)
+const struct membership *core_membership(const struct core *core)
 {
-    return node_view(n).membership;
+    return core_view(core).membership;
 }
 
-int node_check_leader(const struct node *n)
+int core_check_leader(const struct core *core)
 {
-    (void)n;
+    (void)core;
     return f.leads ? 0 : OC_ENOTLEADER;
 }
 
@@ -142,9 +145,9 @@ void peer_probe_cancel(struct peer_probe *probe)
     (void)probe;
 }
 
-void channels_send_rpcd(struct channels *l, enum msg_type type, uint64_t request_id, const void *body, int fd)
+static void send_rpcd(void *ctx, enum msg_type type, uint64_t request_id, const void *body, int fd)
 {
-    (void)l, (void)request_id, (void)fd;
+    (void)ctx, (void)request_id, (void)fd;
     assert_int_equal(type, MSG_MEMBER_RESULT);
     f.answers++;
     memcpy(&f.answer, body, sizeof f.answer);
@@ -156,8 +159,9 @@ static int setup(void **state)
 {
     (void)state;
     memset(&f, 0, sizeof f);
-    f.node.raft_id = SELF;
-    f.node.is_started = true;
+    f.node.core.raft_id = SELF;
+    f.node.core.io.send_rpcd = send_rpcd;
+    f.node.member_changes.last_blocks = &f.node.last_blocks;
     f.term = 7;
     f.late_ms = 10000;
     f.leads = true;
@@ -176,16 +180,17 @@ static void ask(enum member_verb verb, const char *id, bool is_forced)
     struct chan_msg msg = {.type = MSG_MEMBER_OP, .request_id = 1, .body = &op, .body_len = sizeof op, .fd = -1};
     snprintf(op.id, sizeof op.id, "%s", id);
     snprintf(op.addr, sizeof op.addr, "host:%d", id[0] - 'a' + 1);
-    member_changes_request(&f.node, &msg);
+    member_changes_request(&f.node.core, &f.node.member_changes, &msg);
     for (uint64_t end = clock_mono_ns() + HEARTBEAT_NS; clock_mono_ns() < end;) /* the others must be heard once more */
-        member_changes_tick(&f.node, clock_mono_ns());
-    member_changes_tick(&f.node, clock_mono_ns()); /* the loop may have stood still until then */
+        member_changes_tick(&f.node.core, &f.node.member_changes, clock_mono_ns());
+    member_changes_tick(&f.node.core, &f.node.member_changes,
+                        clock_mono_ns()); /* the loop may have stood still until then */
 }
 
 static void run_s(unsigned seconds)
 {
     for (uint64_t end = clock_mono_ns() + seconds * SECOND_NS; clock_mono_ns() < end && f.answers == 0;)
-        member_changes_tick(&f.node, clock_mono_ns());
+        member_changes_tick(&f.node.core, &f.node.member_changes, clock_mono_ns());
 }
 
 static void a_committed_change_is_told(void **state)
@@ -193,11 +198,11 @@ static void a_committed_change_is_told(void **state)
     (void)state;
     ask(MEMBER_REMOVE, "b", false);
     assert_int_equal(f.submitted, 1);
-    log_wait_on_applied(&f.node.waits, 19, 7, PROPOSAL_ACCEPTED, 0);
-    member_changes_on_view(&f.node);
+    log_wait_on_applied(&f.node.core, 19, 7, PROPOSAL_ACCEPTED, 0);
+    member_changes_on_view(&f.node.core, &f.node.member_changes);
     assert_int_equal(f.answers, 0);
-    log_wait_on_applied(&f.node.waits, 20, 7, PROPOSAL_ACCEPTED, 0);
-    member_changes_on_view(&f.node);
+    log_wait_on_applied(&f.node.core, 20, 7, PROPOSAL_ACCEPTED, 0);
+    member_changes_on_view(&f.node.core, &f.node.member_changes);
     assert_int_equal(f.answers, 1);
     assert_int_equal(f.answer.rc, 0);
 }
@@ -209,9 +214,9 @@ static void a_lost_change_is_no_success(void **state)
     ask(MEMBER_REMOVE, "b", false);
     f.term = 9;
     f.latest.index = 21;
-    log_wait_on_applied(&f.node.waits, 20, 8, PROPOSAL_ACCEPTED, 0);
-    log_wait_on_applied(&f.node.waits, 21, 8, PROPOSAL_ACCEPTED, 0);
-    member_changes_on_view(&f.node);
+    log_wait_on_applied(&f.node.core, 20, 8, PROPOSAL_ACCEPTED, 0);
+    log_wait_on_applied(&f.node.core, 21, 8, PROPOSAL_ACCEPTED, 0);
+    member_changes_on_view(&f.node.core, &f.node.member_changes);
     assert_int_equal(f.answers, 1);
     assert_int_equal(f.answer.rc, OC_ELOST);
 }
@@ -230,7 +235,7 @@ static void a_majority_stays_alive(void **state)
     ask(MEMBER_DEMOTE, "b", false);
     f.silent = 0; /* it is back */
     for (uint64_t end = clock_mono_ns() + HEARTBEAT_NS; clock_mono_ns() < end;)
-        member_changes_tick(&f.node, clock_mono_ns());
+        member_changes_tick(&f.node.core, &f.node.member_changes, clock_mono_ns());
     assert_int_equal(f.submitted, 1);
 }
 
@@ -241,11 +246,11 @@ static void a_replacement_needs_a_quorum_without_the_replaced_voter(void **state
     (void)state;
     f.latest.members[f.latest.count++] = (struct member){.id = 4, .role = MEMBER_NON_VOTER, .address = "d@host:4"};
     f.silent = 1 << 1;
-    member_changes_start_repair(&f.node, &op, 4, 3);
+    member_changes_start_repair(&f.node.member_changes, &op, 4, 3);
     run_s(1);
     assert_int_equal(f.submitted, 0);
     f.silent = 1 << 2;
-    member_changes_tick(&f.node, clock_mono_ns());
+    member_changes_tick(&f.node.core, &f.node.member_changes, clock_mono_ns());
     assert_int_equal(f.submitted, 1);
 }
 
@@ -265,8 +270,8 @@ static void add_a_voter_again(void)
     f.latest.index = 15;
     ask(MEMBER_ADD_VOTER, "c", false);
     assert_non_null(f.on_probe);
-    f.on_probe(&f.node, 0, &(struct frame_hello){.raft_id = 3, .name = "c"}, NULL);
-    member_changes_tick(&f.node, clock_mono_ns());
+    f.on_probe(&f.node.member_changes, 0, &(struct frame_hello){.raft_id = 3, .name = "c"}, NULL);
+    member_changes_tick(&f.node.core, &f.node.member_changes, clock_mono_ns());
     assert_int_equal(f.answers, 0);
 }
 
@@ -275,7 +280,7 @@ static void a_job_waits_for_the_change_before_it(void **state)
     (void)state;
     add_a_voter_again();
     f.committed = f.latest;
-    member_changes_on_view(&f.node);
+    member_changes_on_view(&f.node.core, &f.node.member_changes);
     assert_int_equal(f.answers, 1);
     assert_int_equal(f.answer.rc, 0);
     assert_int_equal(f.submitted, 0);
@@ -285,7 +290,7 @@ static void it_fails_if_that_change_is_not_committed_in_time(void **state)
 {
     (void)state;
     add_a_voter_again();
-    member_changes_tick(&f.node, clock_mono_ns() + 60 * SECOND_NS);
+    member_changes_tick(&f.node.core, &f.node.member_changes, clock_mono_ns() + 60 * SECOND_NS);
     assert_int_equal(f.answers, 1);
     assert_int_equal(f.answer.rc, OC_EDEADLINE);
     assert_string_equal(f.answer.text, "timed out enqueuing operation");
@@ -294,7 +299,7 @@ static void it_fails_if_that_change_is_not_committed_in_time(void **state)
 static void run_until_submitted(void)
 {
     for (uint64_t end = clock_mono_ns() + 5 * SECOND_NS; clock_mono_ns() < end && f.submitted == 0;)
-        member_changes_tick(&f.node, clock_mono_ns());
+        member_changes_tick(&f.node.core, &f.node.member_changes, clock_mono_ns());
     assert_int_equal(f.submitted, 1);
 }
 
@@ -303,8 +308,8 @@ static void the_leader_leaves_after_its_block(void **state)
     (void)state;
     ask(MEMBER_DEMOTE, "a", true);
     assert_int_equal(f.submitted, 0);
-    assert_int_equal(f.node.members.last_block.term, f.term);
-    f.node.members.last_block.committed_ms = clock_mono_ms();
+    assert_int_equal(f.node.last_blocks.for_membership.term, f.term);
+    f.node.last_blocks.for_membership.committed_ms = clock_mono_ms();
     run_until_submitted();
 }
 
@@ -321,7 +326,7 @@ static void the_relay_stays_open_without_a_quorum_for_the_change(void **state)
     (void)state;
     f.silent = 1 << 2;
     ask(MEMBER_REMOVE, "a", false);
-    assert_int_equal(f.node.members.last_block.term, 0);
+    assert_int_equal(f.node.last_blocks.for_membership.term, 0);
 }
 
 static void the_leader_stays_if_a_voter_fails_during_its_block(void **state)
@@ -329,11 +334,11 @@ static void the_leader_stays_if_a_voter_fails_during_its_block(void **state)
     (void)state;
     ask(MEMBER_REMOVE, "a", false);
     f.silent = 1 << 2;
-    f.node.members.last_block.committed_ms = clock_mono_ms();
+    f.node.last_blocks.for_membership.committed_ms = clock_mono_ms();
     run_s(5);
     assert_int_equal(f.answer.rc, OC_ERANGE);
     assert_int_equal(f.submitted, 0);
-    assert_int_equal(f.node.members.last_block.committed_ms, 0);
+    assert_int_equal(f.node.last_blocks.for_membership.committed_ms, 0);
 }
 
 #define T(name) cmocka_unit_test_setup(name, setup)

@@ -1,7 +1,8 @@
 /* When a verdict is carried out, and with which entry. The rest of the worker is played here. */
+#include "consensus/core/core.h"
 #include "consensus/core/leader_view.h"
-#include "consensus/dispatch_messages.h"
-#include "consensus/node.h"
+#include "consensus/rewind/move_head.h"
+#include "consensus/rewind/rewind.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/log.h"
@@ -11,7 +12,11 @@
 
 #define SELF (&members.of[0])
 
-static struct node node;
+static struct {
+    struct core core;
+    struct rewind rewind;
+    struct acknowledgements acknowledgements;
+} node;
 static struct leader_view view;
 static struct {
     struct driver_view raft;
@@ -24,27 +29,27 @@ static struct {
 
 /* ---- in place of the rest of the worker ---- */
 
-struct driver_view node_view(const struct node *n)
+struct driver_view core_view(const struct core *core)
 {
-    (void)n;
+    (void)core;
     return played.raft;
 }
 
-int node_check_leader(const struct node *n)
+int core_check_leader(const struct core *core)
 {
-    (void)n;
+    (void)core;
     return played.raft.transferring ? OC_ETRANSFER : played.raft.state == RAFT_ROLE_LEADER ? 0 : OC_ENOTLEADER;
 }
 
-unsigned node_level(const struct node *n)
+unsigned core_level(const struct core *core)
 {
-    (void)n;
+    (void)core;
     return played.level;
 }
 
-int node_propose(struct node *n, struct entry *e, struct proposal *p, uint64_t *ret_index, uint64_t *ret_term)
+int core_propose(struct core *core, struct entry *e, struct proposal *p, uint64_t *ret_index, uint64_t *ret_term)
 {
-    (void)n;
+    (void)core;
     assert_true(proposal_kind_level(p->kind) <= played.level);
     proposal_entry_seal(e, p);
     assert_int_equal(proposal_accept(e, pending_chain_head(&view.chain), &played.proposal), PROPOSAL_ACCEPTED);
@@ -55,20 +60,20 @@ int node_propose(struct node *n, struct entry *e, struct proposal *p, uint64_t *
     return 0;
 }
 
-void node_server_name(const struct node *n, uint64_t id, char ret_name[SERVER_ID_SIZE])
+void core_server_name(const struct core *core, uint64_t id, char ret_name[SERVER_ID_SIZE])
 {
-    (void)n;
+    (void)core;
     snprintf(ret_name, SERVER_ID_SIZE, "%u", (unsigned)id);
 }
 
-void publish_page(struct node *n)
+static void publish_page(void *ctx)
 {
-    (void)n;
+    (void)ctx;
 }
 
-void channels_send_supervisor(struct channels *l, enum msg_type type, uint64_t request_id, const void *body, int fd)
+static void send_supervisor(void *ctx, enum msg_type type, uint64_t request_id, const void *body, int fd)
 {
-    (void)l, (void)request_id, (void)fd;
+    (void)ctx, (void)request_id, (void)fd;
     if (type == MSG_QUESTION)
         played.question = *(const struct msg_question *)body;
     played.questions += type == MSG_QUESTION;
@@ -80,7 +85,7 @@ void channels_send_supervisor(struct channels *l, enum msg_type type, uint64_t r
 static int teardown(void **state)
 {
     entry_unref(played.pending);
-    state_free(node.state);
+    state_free(node.core.state);
     memset(&played, 0, sizeof played);
     memset(&node, 0, sizeof node);
     return members_teardown(state);
@@ -92,8 +97,10 @@ static int setup(void **state)
     log_set_level(LOG_LEVEL_COUNT);
     played.raft = (struct driver_view){.state = RAFT_ROLE_LEADER, .leader_ready = true};
     played.level = 3;
-    played.start_ms = node.head_changed_ms = node.op_node_advanced_ms = clock_mono_ms();
-    node.state = state_new(1, 1);
+    played.start_ms = node.core.head_changed_ms = node.rewind.op_node_advanced_ms = clock_mono_ms();
+    node.core.io = (struct core_io){.send_supervisor = send_supervisor, .publish_page = publish_page};
+    node.rewind.acknowledgements = &node.acknowledgements;
+    node.core.state = state_new(1, 1);
     return members_setup(state);
 }
 
@@ -104,21 +111,21 @@ static void take_view(void)
         (void)pending_chain_apply(&view.chain, played.pending);
     view.members = members;
     member_reports_evaluate(&view.members, block_index);
-    node.op_node_head = SELF->head;
+    node.rewind.op_node_head = SELF->head;
 }
 
 /* Returns how many entries were proposed so far. */
 static unsigned look(uint64_t passed_ms)
 {
     take_view();
-    move_head_review(&node, &view, played.start_ms + passed_ms);
+    move_head_review(&node.core, &node.rewind, &view, played.start_ms + passed_ms);
     return played.proposals;
 }
 
 static void refuse_child(const struct rebuilt_block *block, uint64_t received_ns)
 {
     const struct block_id refused = make_block(block->parent.number + 1, 2);
-    move_head_on_rejected_block(&node, &view, &refused, block, received_ns);
+    move_head_on_rejected_block(&node.core, &node.rewind, &view, &refused, block, received_ns);
 }
 
 static void apply_pending(void)
@@ -200,10 +207,10 @@ static void time_proves_nothing_and_an_operator_is_told(void **state)
     member_asks_l1(SELF, make_view(L1_HEAD, 28, 2));
     member_rewinds(SELF, 111);
     assert_int_equal(look(1000), 0);
-    assert_int_equal(node.recovery.advice.state, RECOVERY_NONE);
+    assert_int_equal(node.rewind.recovery.advice.state, RECOVERY_NONE);
     assert_int_equal(look(86400000), 0);
-    assert_int_equal(node.recovery.advice.state, RECOVERY_UNPROVEN);
-    assert_block(node.recovery.advice.head, make_block(111, 1));
+    assert_int_equal(node.rewind.recovery.advice.state, RECOVERY_UNPROVEN);
+    assert_block(node.rewind.recovery.advice.head, make_block(111, 1));
 }
 
 static void a_block_from_before_op_node_went_back_is_no_evidence(void **state)
@@ -278,11 +285,11 @@ static void a_higher_head_is_adopted_when_nobody_else_sequences(void **state)
     (void)state;
     go_on_without_consensus();
     assert_int_equal(look(9999), 0);
-    node.op_node_advanced_ms += 9000;
+    node.rewind.op_node_advanced_ms += 9000;
     assert_int_equal(look(13999), 0);
-    node.commits.is_paused = true;
+    node.core.is_paused = true;
     assert_int_equal(look(14000), 0);
-    node.commits.is_paused = false;
+    node.core.is_paused = false;
     assert_int_equal(look(14000), 1);
     assert_int_equal(played.proposal.evidence.kind, EVIDENCE_DESCENDS);
     assert_int_equal(played.adoptions, 1);
@@ -299,8 +306,8 @@ static void the_block_that_was_refused_for_a_gap_is_adopted_at_once(void **state
         const struct block_id refused = make_block(125, (uint8_t)rows[i].refused_branch);
         (void)setup(state);
         take_view();
-        move_head_on_rejected_block(&node, &view, &refused, &(struct rebuilt_block){.parent = make_block(124, 1)},
-                                    1000);
+        move_head_on_rejected_block(&node.core, &node.rewind, &view, &refused,
+                                    &(struct rebuilt_block){.parent = make_block(124, 1)}, 1000);
         go_on_without_consensus();
         for (unsigned m = 0; m < 3; m++)
             members.of[m].facts.ancestor = make_block(HEAD_BLOCK, (uint8_t)rows[i].ancestor_branch);
@@ -337,13 +344,13 @@ static void refused_blocks_go_only_with_the_flag(void **state)
 {
     for (unsigned flag = 0; flag < 2; flag++) {
         (void)setup(state);
-        node.config.drop_refused = flag;
+        node.core.config.drop_refused = flag;
         for (unsigned i = 1; i < 3; i++) {
             members.of[i].head = make_block(114, 1);
             members.of[i].rejects_next_block = true;
         }
         assert_int_equal(look(0), 0);
-        assert_block(node.recovery.advice.head, make_block(114, 1));
+        assert_block(node.rewind.recovery.advice.head, make_block(114, 1));
         assert_int_equal(look(4999), 0);
         assert_int_equal(look(5000), flag);
         assert_int_equal(look(900000), flag);
@@ -484,7 +491,8 @@ static void a_block_from_an_earlier_reorg_does_not_speak_against_the_next(void *
     take_view();
     refuse_child(&block, 1000);
     assert_int_equal(node.rewind.head_position, POSITION_ON_CHAIN);
-    move_head_on_status_report(&node, &(struct msg_status_report){.unsafe_head = make_block(112, 1)}, played.start_ms);
+    move_head_on_status_report(&node.rewind, &(struct msg_status_report){.unsafe_head = make_block(112, 1)},
+                               played.start_ms);
     assert_int_equal(look(0), 0); /* it has gone back again */
     assert_int_equal(node.rewind.head_position, POSITION_REWOUND);
 }
@@ -494,10 +502,10 @@ static void a_derived_head_need_not_stand_still(void **state)
     struct msg_status_report own = {.unsafe_head = make_block(125, 1), .facts.node_l1.head.number = L1_HEAD};
     (void)state;
     go_on_without_consensus();
-    move_head_on_status_report(&node, &own, played.start_ms + 20000);
+    move_head_on_status_report(&node.rewind, &own, played.start_ms + 20000);
     assert_int_equal(look(20000), 0);
     own.safe_head = own.unsafe_head;
-    move_head_on_status_report(&node, &own, played.start_ms + 20000);
+    move_head_on_status_report(&node.rewind, &own, played.start_ms + 20000);
     assert_int_equal(look(20000), 1);
 }
 
@@ -505,7 +513,7 @@ static void no_safe_block_is_dropped_for_a_fault_of_the_clients(void **state)
 {
     for (unsigned is_bad_hash = 0; is_bad_hash < 2; is_bad_hash++) {
         (void)setup(state);
-        node.config.drop_refused = 1;
+        node.core.config.drop_refused = 1;
         block_index_raise_marks(block_index, (struct safe_marks){.safe = 115});
         for (unsigned i = 1; i < 3; i++) {
             members.of[i].head = make_block(114, 1);
@@ -548,8 +556,8 @@ static void a_rewind_says_which_blocks_were_never_acknowledged(void **state)
         (void)setup(state);
         played.level = 5;
         history_enter_level_5(block_index);
-        acknowledgements_add(&node.commits.acknowledgements, 0, head.hash);
-        acknowledgements_answer(&node.commits.acknowledgements, 0, head.hash, was_acknowledged);
+        acknowledgements_add(&node.acknowledgements, 0, head.hash);
+        acknowledgements_answer(&node.acknowledgements, 0, head.hash, was_acknowledged);
         members.of[1].facts.invalid = members.of[2].facts.invalid = head;
         assert_int_equal(look(0), 1);
         assert_int_equal(played.proposal.unacknowledged, !was_acknowledged);

@@ -1,0 +1,74 @@
+#include "consensus/core/core.h"
+
+#include "consensus/entries/identity.h"
+#include "shared/base/time_limits.h"
+
+bool core_has_blocks(const struct core *core)
+{
+    return core->has_logged_block || state_head(core->state) != NULL;
+}
+
+void core_send_supervisor(struct core *core, enum msg_type type, uint64_t request_id, const void *body, int fd)
+{
+    core->io.send_supervisor(core->io.ctx, type, request_id, body, fd);
+}
+
+void core_send_rpcd(struct core *core, enum msg_type type, uint64_t request_id, const void *body, int fd)
+{
+    core->io.send_rpcd(core->io.ctx, type, request_id, body, fd);
+}
+
+void core_publish_page(struct core *core)
+{
+    core->io.publish_page(core->io.ctx);
+}
+
+void core_exit(struct core *core, int code)
+{
+    core->io.exit(core->io.ctx, code);
+}
+
+void core_mark_dirty(struct core *core)
+{
+    core->is_dirty = true;
+}
+
+void core_clear_dirty(struct core *core)
+{
+    core->is_dirty = false;
+}
+
+void core_apply_settings(struct core *core, const struct config_consensus *config)
+{
+    core->config.replace_voter_after_ms = config->replace_voter_after_ms;
+}
+
+void core_note_head_changed(struct core *core, uint64_t now_ms)
+{
+    if (now_ms > core->head_changed_ms + 2 * LIMIT_REPORT_INTERVAL_MS)
+        core->burst_began_ms = now_ms;
+    core->head_changed_ms = now_ms;
+}
+
+void core_reset_head_time(struct core *core, uint64_t now_ms)
+{
+    core->head_changed_ms = now_ms;
+}
+
+void core_note_logged_entry(struct core *core, struct entry *e)
+{
+    if (proposal_entry_may_change_head(e))
+        core->has_logged_block = true;
+}
+
+void core_note_membership(struct core *core, const struct membership *m)
+{
+    if (!core_has_blocks(core) && identity_find_id(m, core->raft_id) != NULL)
+        core->is_initial_member = true;
+}
+
+void core_note_status_report(struct core *core, const struct msg_status_report *report)
+{
+    core->is_paused = report->paused != 0;
+    core->is_stopped = report->reason == READY_STOPPED;
+}

@@ -1,0 +1,55 @@
+/* The queries of core.h that depend on the Raft driver's view. */
+#include "consensus/core/core.h"
+#include "consensus/entries/identity.h"
+#include "consensus/entries/level.h"
+#include "shared/base/err.h"
+
+struct driver_view core_view(const struct core *core)
+{
+    return driver_view(core->driver);
+}
+
+const struct membership *core_membership(const struct core *core)
+{
+    return core_view(core).membership;
+}
+
+bool core_cluster_is_established(const struct core *core)
+{
+    return core_membership(core)->count > 1 || state_head(core->state) != NULL;
+}
+
+/* A listed member that has never started announces no level. In an upgraded cluster it may still come with the old
+ * release. A new cluster has no old release to stay compatible with, and needs retention and halts from the start. */
+static unsigned find_announced_level(const struct core *core)
+{
+    const struct membership *all = core_membership(core);
+    unsigned level = peers_announced_level(core->peers, core->raft_id);
+    for (const struct member *m = all->members; m < all->members + all->count; m++) {
+        const unsigned announced = peers_announced_level(core->peers, m->id);
+        if (announced != 0 || !core->is_initial_member || !identity_is_placeholder(m))
+            level = level_with_member(level, announced);
+    }
+    return level;
+}
+
+unsigned core_level(const struct core *core)
+{
+    unsigned announced = find_announced_level(core), used = block_index_level(state_block_index(core->state));
+    return used > LEVEL_COMMON && used > announced ? used : announced;
+}
+
+void core_server_name(const struct core *core, uint64_t id, char ret_name[SERVER_ID_SIZE])
+{
+    const struct member *m = identity_find_id(core_membership(core), id);
+    if (m == NULL || identity_parse_address(m->address, ret_name, NULL))
+        ret_name[0] = '\0';
+}
+
+int core_check_leader(const struct core *core)
+{
+    struct driver_view view = core_view(core);
+    if (view.state != RAFT_ROLE_LEADER)
+        return OC_ENOTLEADER;
+    return view.transferring ? OC_ETRANSFER : 0;
+}

@@ -1,0 +1,12 @@
+/* The generic reply to an operator's request. */
+#include "consensus/core/core.h"
+#include "shared/base/err.h"
+
+#include <stdio.h>
+
+void core_reply(struct core *core, uint64_t request_id, int rc, const char *text)
+{
+    struct msg_member_result result = {.rc = rc, .version = core_membership(core)->index};
+    snprintf(result.text, sizeof result.text, "%s", rc == 0 ? "" : text != NULL && *text ? text : err_text(rc));
+    core_send_rpcd(core, MSG_MEMBER_RESULT, request_id, &result, -1);
+}

@@ -1,0 +1,13 @@
+/* Biases Raft elections towards a node that can sequence: a node that cannot campaigns later, and every node lets a
+ * voter with a higher --raft.priority campaign first. This changes only timeouts, so it does not affect safety. */
+#ifndef OC_CONSENSUS_ELECTION_PREFERENCE_H
+#define OC_CONSENSUS_ELECTION_PREFERENCE_H
+
+#include "shared/proto/message_bodies.h"
+
+struct core;
+
+/* Passes the preferences that follow from this node's own status report to the Raft driver. */
+void election_preference_update(struct core *core, const struct msg_status_report *report);
+
+#endif

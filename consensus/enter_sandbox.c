@@ -1,0 +1,18 @@
+#include "consensus/enter_sandbox.h"
+
+#include "consensus/disk/storage.h"
+#include "shared/sandbox/sandbox.h"
+
+#include <libgen.h>
+#include <string.h>
+
+/* Consensus keeps its storage, and a few files beside it. */
+void consensus_enter_sandbox(const struct config_consensus *config)
+{
+    char copy[CONFIG_PATH_SIZE];
+    memcpy(copy, config->storage_dir, sizeof copy);
+    const struct sandbox_needs needs = {.serves = true, .connects_anywhere = true, .directory = dirname(copy)};
+    /* If the directory cannot be created, storage_open says why, and this process ends. */
+    if (storage_make_directory(config->storage_dir) == 0)
+        sandbox_enter(&needs);
+}

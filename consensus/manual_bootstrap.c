@@ -1,0 +1,78 @@
+#include "consensus/manual_bootstrap.h"
+
+#include "consensus/disk/was_member_file.h"
+#include "consensus/node.h"
+#include "consensus/storage_errors.h"
+#include "shared/base/clock.h"
+#include "shared/base/log.h"
+
+/* How long a server that gave up its cluster waits for the other one, whose leader dials within a second or two. */
+#define OTHER_CLUSTER_WAIT_MS 15000
+
+int manual_bootstrap_start(struct node *n, const char *address)
+{
+    if (!n->core.config.bootstrap)
+        return 0;
+    if (!storage_is_pristine(n->core.storage)) {
+        LOG_WARN("Raft cluster already exists, skipping bootstrap");
+        return 0;
+    }
+    if (member_mark_exists(n->core.config.storage_dir)) {
+        char path[MEMBER_MARK_PATH_SIZE];
+        member_mark_path(n->core.config.storage_dir, path);
+        LOG_WARN("Skipping bootstrap: this server was a member of a cluster, and its storage is empty. The leader will "
+                 "add it again. If that cluster is permanently lost, delete the file and restart",
+                 LOG_S("file", path));
+        return 0;
+    }
+    if (storage_identity(n->core.storage)->discarded_cluster) {
+        LOG_INFO("Delaying bootstrap, because an existing cluster may add this server",
+                 LOG_U("seconds", OTHER_CLUSTER_WAIT_MS / 1000));
+        n->bootstrap_again_ms = clock_mono_ms() + OTHER_CLUSTER_WAIT_MS;
+        return 0;
+    }
+    int rc = storage_bootstrap(n->core.storage, n->core.raft_id, address);
+    if (rc != 0)
+        return storage_error_report(n->core.config.storage_dir, "Cannot bootstrap the raft cluster", rc, "");
+    LOG_INFO("Raft cluster bootstrapped, pausing conductor.");
+    return 0;
+}
+
+/* Once this cluster has a block, this server must not form a second cluster for the same chain. */
+void manual_bootstrap_mark_member(struct node *n)
+{
+    if (n->has_member_mark || state_head(n->core.state) == NULL)
+        return;
+    n->has_member_mark = true;
+    int rc = member_mark_create(n->core.config.storage_dir);
+    if (rc != 0)
+        LOG_WARN("Cannot write the file that marks this server as a member of a cluster",
+                 LOG_S("dir", n->core.config.storage_dir), LOG_E(rc));
+}
+
+void manual_bootstrap_discard_cluster(struct node *n)
+{
+    if (n->is_exiting)
+        return;
+    LOG_WARN("Another cluster is adding this server: discarding the empty cluster that --raft.bootstrap formed");
+    int rc = storage_discard_cluster(n->core.storage);
+    if (rc != 0)
+        LOG_ERROR("Cannot discard the newly bootstrapped cluster", LOG_S("dir", n->core.config.storage_dir), LOG_E(rc));
+    node_exit(n, WORKER_EXIT_TRY_LATER);
+}
+
+/* Another cluster only claimed to add this server. If it does not, this server forms its own cluster again. */
+void manual_bootstrap_tick(struct node *n)
+{
+    uint64_t now = clock_mono_ms();
+    if (n->bootstrap_again_ms == 0 || now < n->bootstrap_again_ms || n->is_exiting)
+        return;
+    n->bootstrap_again_ms = core_membership(&n->core)->count > 0 ? 0 : now + OTHER_CLUSTER_WAIT_MS;
+    if (n->bootstrap_again_ms == 0 || peers_is_dialed(n->core.peers))
+        return;
+    LOG_WARN("No other cluster has added this server: forming its own again, because --raft.bootstrap is set");
+    int rc = storage_allow_bootstrap(n->core.storage);
+    if (rc != 0)
+        LOG_ERROR("Cannot form a cluster again", LOG_S("dir", n->core.config.storage_dir), LOG_E(rc));
+    node_exit(n, WORKER_EXIT_TRY_LATER);
+}

@@ -1,0 +1,53 @@
+/* Ends the jobs of membership changes, and replies to their callers. */
+#include "consensus/membership/change_job.h"
+#include "consensus/core/core.h"
+#include "shared/base/err.h"
+#include "shared/base/log.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+static const char *verb_text(uint32_t verb)
+{
+    static const char *const texts[] = {[MEMBER_ADD_VOTER] = "voter added",
+                                        [MEMBER_ADD_NONVOTER] = "standby added",
+                                        [MEMBER_REMOVE] = "removed",
+                                        [MEMBER_DEMOTE] = "demoted to standby"};
+    return texts[verb];
+}
+
+int change_job_fail(struct member_changes *changes, int rc, const char *fmt, ...)
+{
+    va_list args;
+    va_start(args, fmt);
+    vsnprintf(changes->text, sizeof changes->text, fmt, args);
+    va_end(args);
+    return rc;
+}
+
+void change_job_drop(struct member_changes *changes, unsigned i)
+{
+    memmove(&changes->jobs[i], &changes->jobs[i + 1], (--changes->count - i) * sizeof changes->jobs[0]);
+}
+
+void change_job_finish(struct core *core, struct member_changes *changes, int rc)
+{
+    const struct member_job *job = changes->jobs;
+    if (rc < 0)
+        LOG_WARN("Membership change failed", LOG_S("server", job->op.id),
+                 LOG_S("reason", changes->text[0] ? changes->text : err_text(rc)));
+    else
+        LOG_INFO("Membership change done", LOG_S("server", job->op.id), LOG_S("change", verb_text(job->op.verb)),
+                 LOG_U("version", core_membership(core)->index));
+    if (job->request_id)
+        core_reply(core, job->request_id, rc < 0 ? rc : 0, changes->text);
+    peer_probe_cancel(changes->probe);
+    driver_catch_up_cancel(core->driver);
+    log_wait_cancel(core, &changes->change);
+    last_block_cancel_for_membership(core, changes->last_blocks);
+    changes->probe = NULL;
+    changes->is_committed = false;
+    changes->text[0] = '\0';
+    change_job_drop(changes, 0);
+}

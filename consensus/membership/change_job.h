@@ -1,0 +1,21 @@
+/* Private to membership/: the operations on the running job, which is changes->jobs[0]. */
+#ifndef OC_CONSENSUS_MEMBERSHIP_CHANGE_JOB_H
+#define OC_CONSENSUS_MEMBERSHIP_CHANGE_JOB_H
+
+#include "consensus/membership/member_changes.h"
+
+/* A step returns 0 if the job continues, JOB_DONE if it has succeeded, or a negative code if it has failed. */
+#define JOB_DONE 1
+
+/* Stores the reason for the running job's failure, and returns `rc`. The job is not ended. */
+__attribute__((format(printf, 3, 4))) int change_job_fail(struct member_changes *changes, int rc, const char *fmt, ...);
+/* Ends the running job with the result of its last step: logs it, replies, and releases what the job holds. */
+void change_job_finish(struct core *core, struct member_changes *changes, int rc);
+/* Removes jobs[i] from the queue without a reply. */
+void change_job_drop(struct member_changes *changes, unsigned i);
+/* Executes STEP_DECIDE (plan_change.c). */
+int change_job_plan(struct core *core, struct member_changes *changes);
+/* Executes steps until the running job has to wait or the queue is empty (change_steps.c). */
+void change_jobs_run(struct core *core, struct member_changes *changes);
+
+#endif

@@ -1,0 +1,242 @@
+/* Executes the steps of the running membership change. member_changes.h lists their order. */
+#include "consensus/core/core.h"
+#include "consensus/entries/identity.h"
+#include "consensus/membership/change_job.h"
+#include "consensus/membership/quorum_check.h"
+#include "shared/base/clock.h"
+#include "shared/base/err.h"
+#include "shared/base/min_max.h"
+
+#include <errno.h>
+#include <string.h>
+
+#define DIAL_TIMEOUT_MS 5000 /* as in the Go op-conductor */
+/* How long to wait for silent voters before a change is refused: they may just have been restarted. */
+#define QUORUM_WAIT_MS 2000
+#define REPAIR_REACH_MS 3000 /* other repairs wait meanwhile */
+
+/* ---- probing the new server ---- */
+
+static int take_hello(struct core *core, struct member_changes *changes, const struct frame_hello *hello)
+{
+    struct member_job *job = changes->jobs;
+    if (strcmp(hello->name, job->op.id) != 0)
+        return change_job_fail(changes, OC_ERANGE, "the server at %.100s is %.60s, not %.60s", job->op.addr,
+                               hello->name, job->op.id);
+    if (hello->lacks_proof)
+        return change_job_fail(changes, OC_EVERSION, "server %.100s " FRAME_LACKS_PROOF_TEXT, hello->name);
+    if (identity_has_cluster(hello->cluster_id) &&
+        !identity_is_same_cluster(hello->cluster_id, storage_identity(core->storage)->cluster_id))
+        return change_job_fail(
+            changes, OC_ECONFLICT,
+            "server %.100s belongs to another cluster: if that one sequences, add this server there. Only if "
+            "not, stop that server and empty its storage directory",
+            hello->name);
+    job->target_id = hello->raft_id;
+    job->step = STEP_DECIDE;
+    changes->next_poll_ns = 0; /* member_changes_tick goes on */
+    return 0;
+}
+
+static void on_probe(void *ctx, int rc, const struct frame_hello *hello, const char *text)
+{
+    struct member_changes *changes = ctx;
+    struct core *core = changes->probe_core;
+    changes->probe = NULL;
+    rc = rc ? change_job_fail(changes, rc, "%s", text != NULL ? text : "") : take_hello(core, changes, hello);
+    if (rc != 0)
+        change_job_finish(core, changes, rc);
+}
+
+static int probe(struct core *core, struct member_changes *changes)
+{
+    struct member_job *job = changes->jobs;
+    uint64_t now = clock_mono_ns();
+    uint64_t left_ms = job->op.deadline_mono_ns > now ? (job->op.deadline_mono_ns - now) / 1000000 : 0;
+    if (changes->probe != NULL)
+        return 0;
+    changes->probe_core = core;
+    changes->probe = peer_probe_start(core->peers, job->op.addr, left_ms < DIAL_TIMEOUT_MS ? left_ms : DIAL_TIMEOUT_MS,
+                                      on_probe, changes);
+    return changes->probe != NULL ? 0 : core->is_stopped ? OC_ESHUTDOWN : -ENOMEM;
+}
+
+/* ---- changing the configuration ---- */
+
+/* The members that were heard from since then: one bit for each, by its position. */
+static uint32_t find_alive(const struct core *core, const struct membership *conf, uint64_t since_ms)
+{
+    uint32_t alive = 0;
+    for (unsigned i = 0; i < conf->count; i++) {
+        uint64_t id = conf->members[i].id;
+        bool is_heard = peers_is_connected(core->peers, id) && peers_contact_ms(core->peers, id) >= since_ms;
+        alive |= (uint32_t)(is_heard || id == core->raft_id) << i;
+    }
+    return alive;
+}
+
+/* Refuses a change after which the voters that are alive would not be a majority. A voter counts as alive only when it
+ * is heard from again, which takes a heartbeat. Returns OC_ENOTYET while it waits for that. */
+static int check_quorum(struct core *core, struct member_changes *changes)
+{
+    struct member_job *job = changes->jobs;
+    const struct membership *conf = core_membership(core);
+    const uint64_t id = job->step == STEP_ADD    ? job->old_id
+                        : job->step == STEP_SWAP ? job->replaced_id
+                                                 : job->target_id;
+    const uint64_t now = clock_mono_ms();
+    bool votes_after = job->step == STEP_PROMOTE && job->op.verb == MEMBER_ADD_VOTER;
+    char text[TEXT_SIZE];
+    if (job->op.is_forced)
+        return 0;
+    if (!job->quorum_check_ms)
+        job->quorum_check_ms = now;
+    int rc = quorum_check_change(conf, find_alive(core, conf, job->quorum_check_ms + 1), id, votes_after, text);
+    if (rc != 0 && now - job->quorum_check_ms < QUORUM_WAIT_MS)
+        return OC_ENOTYET;
+    job->quorum_check_ms = 0;
+    return rc ? change_job_fail(changes, rc, "%s", text) : 0;
+}
+
+/* How long the block that this change would interrupt may take; 0: there is none. With fewer than three voters, the
+ * driver rejects the change. */
+static uint64_t find_block_wait_ms(const struct core *core, const struct member_changes *changes, uint64_t now_ms)
+{
+    struct msg_status_report self;
+    uint64_t age_ms;
+    if (changes->jobs[0].target_id != core->raft_id || configuration_count_voters(core_membership(core)) < 3 ||
+        !peers_get_status_report(core->peers, core->raft_id, now_ms, &self, &age_ms) || !self.sequencing)
+        return 0;
+    return min_u64(self.late_ms, LIMIT_RECOVERY_MS);
+}
+
+/* The quorum is checked before the wait, so that a rejected request does not close the relay. submit_change checks it
+ * again, because a voter may fail during the wait. */
+static int await_last_block(struct core *core, struct member_changes *changes)
+{
+    struct member_job *job = changes->jobs;
+    const uint64_t now_ms = clock_mono_ms(), wait_ms = find_block_wait_ms(core, changes, now_ms);
+    if (wait_ms != 0 && job->block_due_ms == 0) {
+        const int quorum_rc = check_quorum(core, changes);
+        if (quorum_rc != 0)
+            return quorum_rc == OC_ENOTYET ? 0 : quorum_rc;
+        last_block_request_for_membership(changes->last_blocks, job->term);
+        job->block_due_ms = now_ms + wait_ms;
+    }
+    if (wait_ms == 0 || changes->last_blocks->for_membership.committed_ms != 0 || now_ms >= job->block_due_ms)
+        job->step = job->op.verb == MEMBER_REMOVE ? STEP_REMOVE : STEP_DEMOTE;
+    return 0;
+}
+
+static int submit(struct core *core, struct member_changes *changes)
+{
+    const struct member_job *job = changes->jobs;
+    uint64_t now = clock_mono_ms();
+    switch (job->step) {
+    case STEP_ADD:
+        return driver_member_add(core->driver, now, &job->added, job->old_id);
+    case STEP_SWAP:
+        return driver_member_swap(core->driver, now, job->replaced_id, job->target_id);
+    case STEP_PROMOTE:
+    case STEP_DEMOTE:
+        return driver_member_set_role(core->driver, now, job->target_id,
+                                      job->op.verb == MEMBER_ADD_VOTER ? MEMBER_VOTER : MEMBER_NON_VOTER);
+    default:
+        return driver_member_remove(core->driver, now, job->target_id);
+    }
+}
+
+static void on_change(struct core *core, struct log_wait *w, int rc)
+{
+    struct member_changes *changes = w->ctx;
+    changes->is_committed = rc == 0;
+    if (rc != 0)
+        change_job_finish(core, changes, rc);
+}
+
+static int submit_change(struct core *core, struct member_changes *changes)
+{
+    const struct member_job *job = changes->jobs;
+    int rc = check_quorum(core, changes);
+    if (rc != 0)
+        return rc == OC_ENOTYET ? 0 : rc;
+    rc = submit(core, changes);
+    if (rc == OC_ECHANGING)
+        return 0; /* another change is not committed yet: try again, until the deadline */
+    if (rc == -EEXIST && job->step == STEP_PROMOTE)
+        return JOB_DONE; /* a standby has its role from the start */
+    if (rc == OC_ERANGE && job->target_id == core->raft_id && configuration_count_voters(core_membership(core)) > 1)
+        return change_job_fail(changes, rc,
+                               "a leader can leave only if two other voters stay: transfer leadership first");
+    if (rc == OC_ERANGE)
+        return change_job_fail(changes, rc, "need at least one voter in configuration: %.100s is the last one",
+                               job->op.id);
+    if (rc != 0)
+        return rc;
+    changes->change = (struct log_wait){.index = core_membership(core)->index,
+                                        .term = job->term,
+                                        .deadline_ns = UINT64_MAX,
+                                        .done = on_change,
+                                        .ctx = changes};
+    log_wait_start(core, &changes->change);
+    return 0;
+}
+
+static int catch_up(struct core *core, struct member_changes *changes)
+{
+    struct member_job *job = changes->jobs;
+    enum catch_up_state state = driver_catch_up_state(core->driver, job->target_id);
+    if (state == CATCH_UP_FINISHED)
+        job->step = STEP_PROMOTE;
+    if (state == CATCH_UP_FINISHED || state == CATCH_UP_RUNNING)
+        return 0;
+    /* Not started yet, or the server was too slow: try again, until the deadline. */
+    int rc = driver_catch_up_start(core->driver, clock_mono_ms(), job->target_id);
+    return rc == OC_ECHANGING ? 0 : rc;
+}
+
+/* ---- advancing the job ---- */
+
+static int take_step(struct core *core, struct member_changes *changes)
+{
+    struct member_job *job = changes->jobs;
+    struct driver_view view = core_view(core);
+    if (job->step == STEP_PROBE)
+        return probe(core, changes);
+    if (job->step == STEP_DECIDE)
+        return change_job_plan(core, changes);
+    if (changes->is_committed) {
+        changes->is_committed = false;
+        if (job->step != STEP_ADD && job->step != STEP_SWAP)
+            return JOB_DONE;
+        job->step = STEP_CONNECT;
+        return 0;
+    }
+    if (view.state != RAFT_ROLE_LEADER || view.term != job->term)
+        return view.state == RAFT_ROLE_STOPPED ? OC_ESHUTDOWN : OC_ELOST;
+    if (job->step < STEP_CONNECT || job->step > STEP_CATCH_UP || peers_is_connected(core->peers, job->target_id))
+        job->connected_ms = clock_mono_ms();
+    if (job->is_repair && clock_mono_ms() > job->connected_ms + REPAIR_REACH_MS)
+        return change_job_fail(changes, OC_EDEADLINE, "the server is gone again");
+    if (job->step == STEP_CATCH_UP)
+        return catch_up(core, changes);
+    if (job->step == STEP_LAST_BLOCK)
+        return await_last_block(core, changes);
+    if (job->step != STEP_CONNECT)
+        return changes->change.is_waiting ? 0 : submit_change(core, changes);
+    if (peers_is_connected(core->peers, job->target_id))
+        job->step = STEP_CATCH_UP;
+    return 0;
+}
+
+void change_jobs_run(struct core *core, struct member_changes *changes)
+{
+    while (changes->count > 0) {
+        enum member_step before = changes->jobs[0].step;
+        int rc = take_step(core, changes);
+        if (rc != 0)
+            change_job_finish(core, changes, rc);
+        else if (changes->jobs[0].step == before)
+            return;
+    }
+}

@@ -1,0 +1,99 @@
+/* STEP_DECIDE: compares a requested membership change with the configuration, and rejects it or chooses its steps. */
+#include "consensus/core/core.h"
+#include "consensus/entries/identity.h"
+#include "consensus/membership/change_job.h"
+#include "shared/base/clock.h"
+#include "shared/base/err.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+static bool is_alive(const struct core *core, uint64_t id)
+{
+    uint64_t heard = peers_contact_ms(core->peers, id);
+    return peers_is_connected(core->peers, id) || (heard && clock_mono_ms() - heard < LIMIT_EVIDENCE_MS);
+}
+
+/* The server is in the configuration already, with the same identity. */
+static int decide_known(struct core *core, struct member_changes *changes, const struct member *known)
+{
+    struct member_job *job = changes->jobs;
+    bool has_new_address = strcmp(known->address, job->added.address) != 0;
+    if (has_new_address && job->target_id == core->raft_id)
+        return change_job_fail(changes, OC_ECONFLICT,
+                               "the leader's own address cannot be changed: transfer leadership first. (The only voter "
+                               "takes its address from --consensus.advertised when it starts)");
+    if (!has_new_address &&
+        (known->role == MEMBER_VOTER || (known->role == MEMBER_NON_VOTER && job->op.verb == MEMBER_ADD_NONVOTER)))
+        return JOB_DONE;
+    job->old_id = job->target_id;
+    job->step = has_new_address ? STEP_ADD : job->replaced_id != 0 ? STEP_SWAP : STEP_CONNECT;
+    return 0;
+}
+
+static int decide_add(struct core *core, struct member_changes *changes, const struct membership *conf)
+{
+    struct member_job *job = changes->jobs;
+    const struct member *named = identity_find_name(conf, job->op.id);
+    const struct member *same = identity_find_id(conf, job->target_id);
+    const struct member *there = identity_find_host_port(conf, job->op.addr);
+    job->added.id = job->target_id;
+    job->added.role = job->op.verb == MEMBER_ADD_VOTER ? MEMBER_SPARE : MEMBER_NON_VOTER;
+    if (identity_format_address(job->op.id, job->op.addr, job->added.address, sizeof job->added.address))
+        return OC_ERANGE;
+    if (same != NULL && same != named)
+        return change_job_fail(changes, OC_ECONFLICT, "found duplicate ID in configuration: %.100s", job->op.id);
+    if (named == NULL && there != NULL && identity_is_placeholder(there))
+        named = there; /* the list had a wrong name */
+    if (there != NULL && there != named)
+        return change_job_fail(changes, OC_ECONFLICT, "found duplicate address in configuration: %.200s", job->op.addr);
+    if (same != NULL)
+        return decide_known(core, changes, same);
+    if (named != NULL && named->id == core->raft_id)
+        return change_job_fail(changes, OC_ECONFLICT, "the leader has the same name, %.100s: rename the new server",
+                               job->op.id);
+    if (named != NULL && is_alive(core, named->id))
+        return 0; /* the server with the old storage was heard from a moment ago: wait until it is silent */
+    if (named != NULL) {
+        job->old_id = named->id; /* its disk was emptied, or the machine was replaced */
+        job->step = STEP_ADD;
+        return 0;
+    }
+    if (conf->count >= CLUSTER_SERVERS_MAX)
+        return change_job_fail(changes, OC_ERANGE, "the cluster already has %u servers, which is the maximum",
+                               conf->count);
+    job->step = STEP_ADD;
+    return 0;
+}
+
+/* Compares the running job with the configuration, and chooses its next step. */
+int change_job_plan(struct core *core, struct member_changes *changes)
+{
+    struct member_job *job = changes->jobs;
+    struct driver_view view = core_view(core);
+    const struct member *known = identity_find_name(view.membership, job->op.id);
+    int rc = core_check_leader(core);
+    if (rc != 0)
+        return rc;
+    if (view.membership->index != view.committed_membership->index)
+        return 0; /* that change may still be lost, so it must not make this job look done */
+    if (job->op.version && job->op.version != view.membership->index)
+        return change_job_fail(changes, OC_ECONFVERSION,
+                               "configuration changed since %" PRIu64 " (latest is %" PRIu64 ")", job->op.version,
+                               view.membership->index);
+    job->term = view.term;
+    if (job->op.verb == MEMBER_ADD_VOTER || job->op.verb == MEMBER_ADD_NONVOTER)
+        return decide_add(core, changes, view.membership);
+    if (known == NULL && job->op.verb == MEMBER_DEMOTE)
+        return change_job_fail(changes, OC_EUNKNOWN, "no server %.100s in the configuration", job->op.id);
+    if (known == NULL || (job->op.verb == MEMBER_DEMOTE && known->role == MEMBER_NON_VOTER))
+        return JOB_DONE;
+    if (job->op.verb == MEMBER_REMOVE && member_list_is_optional(&core->config.listed, job->op.id) &&
+        (known->id == core->raft_id || peers_is_connected(core->peers, known->id)))
+        return change_job_fail(changes, OC_ECONFLICT,
+                               "%.100s is in --raft.optional-members, and would join again: stop it instead",
+                               job->op.id);
+    job->target_id = known->id;
+    job->step = STEP_LAST_BLOCK;
+    return 0;
+}

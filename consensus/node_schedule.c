@@ -1,0 +1,120 @@
+/* The work of one loop iteration: disk events, timers and publishing. It is separate from the event loop in node.c, so
+ * that the conductor simulator can run it in virtual time. */
+#include "consensus/node.h"
+
+#include "consensus/silent_supervisor.h"
+#include "shared/base/clock.h"
+#include "shared/base/log.h"
+#include "shared/base/time_limits.h"
+#include "shared/shm/page_contents.h"
+
+/* The loop writes the status page again when it is this old and the loop is awake anyway. */
+#define PAGE_OLD_MS 50
+#define FOLLOWER_PAGE_OLD_MS LIMIT_REPORT_INTERVAL_MS /* in between, only its heartbeat */
+
+void node_on_disk_event(struct node *n, const struct storage_event *event)
+{
+    uint64_t now = clock_mono_ms();
+    switch (event->kind) {
+    case STORAGE_ENTRIES_DURABLE:
+        commit_on_durable(&n->commits, event->index);
+        driver_entries_durable(n->core.driver, now, event->index);
+        break;
+    case STORAGE_SNAPSHOT_DURABLE:
+        driver_snapshot_durable(n->core.driver, now, event->snapshot);
+        core_mark_dirty(&n->core); /* the status page shows where the log begins */
+        break;
+    case STORAGE_SNAPSHOT_FAILED:
+        LOG_WARN("Cannot write a snapshot now. Consensus continues until the log fills the disk: check the disk",
+                 LOG_S("dir", n->core.config.storage_dir), LOG_E(event->rc));
+        driver_snapshot_failed(n->core.driver, now, event->snapshot);
+        break;
+    case STORAGE_DISK_FAILED:
+        driver_fail(n->core.driver, event->rc, event->text);
+        break;
+    }
+}
+
+void node_tick(struct node *n)
+{
+    uint64_t now = clock_mono_ns();
+    driver_tick(n->core.driver, now / 1000000);
+    log_wait_tick(&n->core, now);
+    member_changes_tick(&n->core, &n->member_changes, now);
+    transfer_tick(&n->core, &n->transfer, now);
+    export_tick(&n->core, &n->exports, now);
+}
+
+static uint64_t earliest(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+uint64_t node_deadline_ms(const struct node *n)
+{
+    uint64_t ns = earliest(log_wait_deadline_ns(&n->core), member_changes_deadline_ns(&n->member_changes));
+    ns = earliest(ns, transfer_deadline_ns(&n->transfer));
+    ns = earliest(ns, export_deadline_ns(&n->exports));
+    ns = earliest(ns, n->publisher.beat_ns + PAGE_BEAT_MS * UINT64_C(1000000));
+    uint64_t kept_ms = n->backfill.retained.is_scanning && retained_is_on_disk(&n->core)
+                           ? clock_mono_ms()
+                           : fetch_deadline_ms(&n->core, &n->backfill);
+    return earliest(earliest(driver_deadline_ms(n->core.driver), kept_ms), (ns + 999999) / 1000000);
+}
+
+static void publish_changes(struct node *n)
+{
+    struct driver_view view = core_view(&n->core);
+    core_clear_dirty(&n->core);
+    core_note_membership(&n->core, view.membership);
+    peers_set_cluster_id(n->core.peers, storage_identity(n->core.storage)->cluster_id,
+                         core_cluster_is_established(&n->core));
+    peers_sync(n->core.peers, view.membership, view.committed_membership->index != view.membership->index);
+    publish_page(n);
+    publish_leadership(n);
+    log_wait_on_view(&n->core, &view);
+    member_changes_on_view(&n->core, &n->member_changes);
+    transfer_on_view(&n->core, &n->transfer, &view);
+}
+
+/* One block in each turn, because a commit may be waiting. The storage wakes the loop for each. */
+static void look_after_blocks(struct node *n, uint64_t now_ms)
+{
+    struct retention_read read;
+    if (retention_poll_read(n->core.storage, &read)) {
+        serve_on_disk_read(&n->core, &n->backfill, &read);
+        export_on_disk_read(&n->core, &n->exports, &read.block, read.entry);
+        entry_unref(read.entry);
+    }
+    retained_tick(&n->core, &n->backfill, now_ms);
+    fetch_tick(&n->core, &n->backfill, now_ms);
+}
+
+static void keep_page_fresh(struct node *n, uint64_t now_ns)
+{
+    /* A leader's lease on the page must not run out. In an election, the others' records decide who goes first. */
+    const bool follows = core_view(&n->core).state == RAFT_ROLE_FOLLOWER && core_view(&n->core).leader_id != 0;
+    const uint64_t old_ms =
+        follows ? FOLLOWER_PAGE_OLD_MS : earliest(PAGE_OLD_MS, n->core.config.election_timeout_ms / 6);
+    if (now_ns >= n->publisher.page_ns + old_ms * MS_NS ||
+        driver_lease_end_ms(n->core.driver) != n->publisher.lease_end_ms)
+        publish_page(n);
+    else if (follows)
+        publish_beat(n, now_ns);
+}
+
+void node_publish_changes(struct node *n)
+{
+    uint64_t now_ms = clock_mono_ms();
+    look_after_blocks(n, now_ms);
+    silent_supervisor_tick(&n->core, now_ms); /* here, because the next timer may be far away */
+    if (n->core.is_paused) /* the last member may have been paused, and a restart may follow at once */
+        orders_review_reports(&n->core, &n->halts);
+    enum other_cluster other_cluster = peers_other_cluster(n->core.peers, now_ms);
+    if (other_cluster != n->other_cluster)
+        core_mark_dirty(&n->core);
+    n->other_cluster = other_cluster;
+    if (n->core.is_dirty)
+        publish_changes(n);
+    keep_page_fresh(n, clock_mono_ns());
+}

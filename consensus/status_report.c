@@ -1,0 +1,51 @@
+/* Completes the supervisor's status report with what only consensus knows, sends it to the peers, and passes it to the
+ * features. The supervisor reports several times a second, which also paces the features' periodic checks. */
+#include "consensus/core/leader_view.h"
+#include "consensus/election_preference.h"
+#include "consensus/node.h"
+#include "consensus/rewind/move_head.h"
+#include "shared/base/clock.h"
+#include "shared/base/time_limits.h"
+
+static void note_peer_disks(struct node *n, uint64_t now_ms)
+{
+    const struct membership *m = core_membership(&n->core);
+    for (unsigned i = 0; i < m->count; i++) {
+        const uint64_t id = m->members[i].id;
+        struct msg_status_report report;
+        uint64_t age_ms;
+        if (id == n->core.raft_id)
+            continue;
+        /* A member reports nothing while it writes its vote. */
+        bool is_known = peers_get_status_report(n->core.peers, id, now_ms, &report, &age_ms) &&
+                        age_ms < LIMIT_REPORT_AGE_MS + limit_write_ms(report.disk_ms);
+        driver_set_peer_disk(n->core.driver, id, is_known ? report.disk_ms : 0);
+    }
+}
+
+static struct block_id find_unacknowledged(const struct node *n)
+{
+    const struct acknowledgements *a = &n->commits.acknowledgements;
+    const struct block_id *head = state_head(n->core.state);
+    return head != NULL && acknowledgements_get(a, a->term, head->hash) == ACK_NEVER ? *head : (struct block_id){0};
+}
+
+void node_on_status_report(struct node *n, const struct msg_status_report *report)
+{
+    struct leader_view view;
+    struct msg_status_report completed = *report;
+    completed.acknowledged = leader_view_find_acknowledged(&n->core, &n->commits.acknowledgements);
+    completed.disk_ms = driver_disk_ms(n->core.driver, clock_mono_ms());
+    completed.unacknowledged = find_unacknowledged(n);
+    completed.retained_from = retained_first_to_report(&n->core, &n->backfill);
+    completed.applied_index = core_view(&n->core).applied_index;
+    peers_set_status_report(n->core.peers, &completed);
+    note_peer_disks(n, clock_mono_ms());
+    commit_on_status_report(&n->commits, report);
+    core_note_status_report(&n->core, report);
+    move_head_on_status_report(&n->rewind, report, clock_mono_ms());
+    election_preference_update(&n->core, report);
+    leader_view_build(&n->core, &view);
+    move_head_review(&n->core, &n->rewind, &view, clock_mono_ms());
+    orders_review_reports(&n->core, &n->halts);
+}

@@ -1,0 +1,45 @@
+#include "consensus/storage_errors.h"
+
+#include "consensus/disk/storage.h"
+#include "shared/base/err.h"
+#include "shared/base/log.h"
+#include "shared/worker/worker.h"
+
+#include <errno.h>
+#include <stdio.h>
+
+static int exit_code_of_storage(int rc)
+{
+    switch (rc) {
+    case -EACCES:
+    case -EPERM:
+    case -EROFS:
+        return WORKER_EXIT_PERMISSION;
+    case OC_ECORRUPT:
+    case OC_EVERSION:
+    case OC_ECONFLICT:
+        return WORKER_EXIT_CONFIG;
+    default:
+        return WORKER_EXIT_TRY_LATER;
+    }
+}
+
+int storage_error_report(const char *dir, const char *what, int rc, const char *text)
+{
+    char reason[STORAGE_TEXT_SIZE + 256];
+    bool is_damaged = rc == OC_ECORRUPT;
+    const char *fix =
+        is_damaged ? ". Without its old data this server must not vote: empty the directory and start it. The leader "
+                     "then adds it again"
+        : rc == -EACCES || rc == -EPERM
+            ? ". All of it must belong to the user of this process. For the package's service, that is op-conductor. "
+              "In a container, set fsGroup, or run it as the owner of the volume"
+        : rc == -EROFS ? ". If a service runs this, add the directory to its ReadWritePaths="
+                       : "";
+    snprintf(reason, sizeof reason, "%s%s", *text ? text : err_text(rc), fix);
+    LOG_CRIT(is_damaged          ? "The raft storage is damaged"
+             : rc == OC_EVERSION ? "The raft storage is too new"
+                                 : what,
+             LOG_S("dir", dir), LOG_S("reason", reason));
+    return exit_code_of_storage(rc);
+}
