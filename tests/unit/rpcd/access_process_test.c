@@ -89,7 +89,7 @@ static void expect_nothing_changed(void)
     assert_int_equal(f.last_member.verb, 0);
 }
 
-static void strangers_may_do_nothing(void **state)
+static void unauthenticated_callers_may_do_nothing(void **state)
 {
     static const uint8_t wrong[JWT_SECRET_BYTES] = "another secret";
     char credentials[5][512] = {"", "Authorization: Bearer 0123456789\r\n", "Authorization: Basic YTpi\r\n"}, body[512];
@@ -278,7 +278,7 @@ static void foreign_names_do_not_show_the_page(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(strangers_may_do_nothing, setup, teardown),
+        cmocka_unit_test_setup_teardown(unauthenticated_callers_may_do_nothing, setup, teardown),
         cmocka_unit_test_setup_teardown(each_token_allows_its_methods, setup, teardown),
         cmocka_unit_test_setup_teardown(a_jwt_allows_everything, setup, teardown),
         cmocka_unit_test_setup_teardown(only_op_node_commits, setup, teardown),

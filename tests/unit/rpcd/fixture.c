@@ -1,4 +1,4 @@
-/* Playing the processes around rpcd (see fixture.h). */
+/* Simulates the processes around rpcd (see fixture.h). */
 #include "fixture.h"
 #include "http_helper.h"
 
@@ -197,7 +197,7 @@ static int on_sup(void *ctx, struct chan_msg *msg)
     }
 }
 
-static void *play(void *ctx)
+static void *simulate_workers(void *ctx)
 {
     struct fixture *f = ctx;
     for (;;) {
@@ -291,7 +291,7 @@ static void serve_upstream(struct fixture *f, int fd)
     close(fd);
 }
 
-static void *play_upstream(void *ctx)
+static void *simulate_upstream(void *ctx)
 {
     struct fixture *f = ctx;
     for (;;) {
@@ -384,8 +384,8 @@ void fixture_start_with_secret(struct fixture *f, const uint8_t jwt_secret[JWT_S
     page_publish(f->page_sup, &f->body_sup, clock_mono_ns());
     page_publish(f->page_health, &f->body_health, clock_mono_ns());
     spawn(f);
-    pthread_create(&f->thread, NULL, play, f);
-    pthread_create(&f->upstream, NULL, play_upstream, f);
+    pthread_create(&f->thread, NULL, simulate_workers, f);
+    pthread_create(&f->upstream, NULL, simulate_upstream, f);
     uint64_t deadline_ms = clock_mono_ms() + 20000;
     for (bool is_running = false; !is_running;) {
         CHECK(clock_mono_ms() < deadline_ms);
@@ -463,7 +463,7 @@ void fixture_publish_supervisor(struct fixture *f)
     pthread_mutex_unlock(&f->lock);
 }
 
-void fixture_send_spoiled_page(struct fixture *f)
+void fixture_send_corrupt_page(struct fixture *f)
 {
     pthread_mutex_lock(&f->lock);
     send_page(f, ROLE_RELAY, 1, f->page_health);

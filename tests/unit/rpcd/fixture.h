@@ -1,4 +1,4 @@
-/* A real op-conductor-rpcd whose supervisor, consensus and upstreams are played by a thread. */
+/* Runs a real op-conductor-rpcd whose supervisor, consensus and upstreams are simulated by threads. */
 #ifndef OC_TESTS_UNIT_RPCD_FIXTURE_H
 #define OC_TESTS_UNIT_RPCD_FIXTURE_H
 
@@ -28,7 +28,7 @@ struct fixture {
     struct page_health body_health;
     bool beat_cons;
     uint32_t cons_incarnation;
-    /* What the played processes do and have seen. */
+    /* The behaviour of the simulated processes, and what they have received. */
     int commit_rc;    /* rc of COMMIT_RESULT */
     bool commit_mute; /* no answer at all */
     unsigned commits_seen, commits_by_fd, commits_bad;
@@ -56,7 +56,7 @@ int fixture_stop(struct fixture *f);
 void fixture_set_raft(struct fixture *f, uint32_t state, bool ready, const char *leader);
 void fixture_publish_supervisor(struct fixture *f);
 /* Sends rpcd a page of the relay that it cannot map. */
-void fixture_send_spoiled_page(struct fixture *f);
+void fixture_send_corrupt_page(struct fixture *f);
 void fixture_consensus_down(struct fixture *f, bool tell_rpcd);
 void fixture_consensus_up(struct fixture *f);
 

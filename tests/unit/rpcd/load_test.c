@@ -146,7 +146,7 @@ static void test_pipelined(void **state)
 }
 
 /* Those who leave before their turn cost nothing more. */
-static void test_gone_before_their_turn(void **state)
+static void test_callers_that_disconnect_while_queued(void **state)
 {
     const struct linger hard = {.l_onoff = 1};
     (void)state;
@@ -164,7 +164,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_batches, setup, teardown),
         cmocka_unit_test_setup_teardown(test_pipelined, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_gone_before_their_turn, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_callers_that_disconnect_while_queued, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -520,7 +520,7 @@ static void test_status_and_metrics(void **state)
 }
 
 /* Who is not known is refused on the admin socket, before the body is read. */
-static void test_strangers_at_the_admin_socket(void **state)
+static void test_other_users_at_the_admin_socket(void **state)
 {
     (void)state;
     int fd = helper_connect(f.admin_port);
@@ -532,8 +532,8 @@ static void test_strangers_at_the_admin_socket(void **state)
     helper_free(&a);
 }
 
-/* It reads what strangers send, so it has given up all that it does not need for that. */
-static void test_it_is_confined(void **state)
+/* rpcd parses untrusted input, so it must have dropped every privilege that it does not need. */
+static void test_rpcd_is_sandboxed(void **state)
 {
     char path[64], text[4096];
     (void)state;
@@ -545,10 +545,10 @@ static void test_it_is_confined(void **state)
     assert_non_null(strstr(text, "\nNoNewPrivs:\t1\n"));
 }
 
-static void test_it_survives_a_spoiled_page(void **state)
+static void test_rpcd_survives_a_corrupt_page(void **state)
 {
     (void)state;
-    fixture_send_spoiled_page(&f);
+    fixture_send_corrupt_page(&f);
     /* This answer comes through the same channel, after the page. */
     char *answer = fixture_call(&f, "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"conductor_pause\"}");
     assert_non_null(strstr(answer, "\"result\""));
@@ -577,9 +577,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_drain_answers_first, setup, teardown),
         cmocka_unit_test_setup_teardown(test_binary_and_latest, setup, teardown),
         cmocka_unit_test_setup_teardown(test_status_and_metrics, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_strangers_at_the_admin_socket, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_it_is_confined, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_it_survives_a_spoiled_page, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_other_users_at_the_admin_socket, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_rpcd_is_sandboxed, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_rpcd_survives_a_corrupt_page, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -37,16 +37,16 @@ static int teardown(void **state)
     return fixture_stop(&f);
 }
 
-static void play(int commit_rc, bool ends_refused)
+static void simulate_commit_result(int commit_rc, bool kills_node_on_refusal)
 {
     pthread_mutex_lock(&f.lock);
     f.commit_rc = commit_rc;
-    f.body_sup.kills_node_on_refusal = ends_refused;
+    f.body_sup.kills_node_on_refusal = kills_node_on_refusal;
     pthread_mutex_unlock(&f.lock);
     fixture_publish_supervisor(&f);
 }
 
-static void play_client(bool hangs, bool fails)
+static void simulate_client(bool hangs, bool fails)
 {
     pthread_mutex_lock(&f.lock);
     f.upstream_hangs = hangs;
@@ -108,36 +108,36 @@ static void report_the_exit(void)
 static void test_the_refusal_waits_for_the_supervisor(void **state)
 {
     (void)state;
-    play(OC_ECONFLICT, true);
-    play_client(true, false);
+    simulate_commit_result(OC_ECONFLICT, true);
+    simulate_client(true, false);
     int fd = send_until_held(send_commit, 7);
     report_the_exit();
     expect_answer(fd, "the block conflicts");
     close(fd);
     /* Usually the caller is gone by then. */
     fixture_set_raft(&f, RAFT_ROLE_FOLLOWER, false, "seq-1");
-    play_client(false, true); /* an error does not show that the client is outside a commit */
+    simulate_client(false, true); /* an error does not show that the client is outside a commit */
     close(send_until_held(send_commit, 8));
     report_the_exit();
-    play(0, false);
+    simulate_commit_result(0, false);
     fd = helper_connect(f.rpc_port);
     send_commit(fd, 9);
     expect_answer(fd, "not the leader");
     close(fd);
 }
 
-static void test_what_ends_no_client(void **state)
+static void test_refusals_that_kill_no_client(void **state)
 {
     static const struct {
         int commit_rc;
-        bool ends_refused;
+        bool kills_node_on_refusal;
         const char *answer;
     } rows[] = {{0, true, "\"result\":null"}, {OC_EGAP, true, "failed to apply"}, {OC_ECONFLICT, false, "conflicts"}};
     int fd = helper_connect(f.rpc_port);
     (void)state;
-    play_client(true, false);
+    simulate_client(true, false);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        play(rows[i].commit_rc, rows[i].ends_refused);
+        simulate_commit_result(rows[i].commit_rc, rows[i].kills_node_on_refusal);
         send_commit(fd, 7 + i);
         expect_answer(fd, rows[i].answer);
     }
@@ -149,7 +149,7 @@ static void test_a_client_that_answers_is_not_the_caller(void **state)
 {
     int fd = helper_connect(f.rpc_port);
     (void)state;
-    play(OC_ECONFLICT, true);
+    simulate_commit_result(OC_ECONFLICT, true);
     send_commit(fd, 7);
     expect_answer(fd, "conflicts");
     assert_int_equal(end_request(), 0);
@@ -170,22 +170,22 @@ static void send_unreadable(int fd, uint64_t id)
     helper_send_text(fd, request);
 }
 
-static void test_a_client_is_ended_for_its_own_unreadable_commit(void **state)
+static void test_a_client_is_killed_for_its_own_unreadable_commit(void **state)
 {
     (void)state;
-    play(0, true);
+    simulate_commit_result(0, true);
     int fd = send_until_held(send_unreadable, 1);
     report_the_exit();
     expect_answer(fd, "-32602");
     close(fd);
 }
 
-static void test_an_unreadable_commit_of_an_unknown_caller_ends_no_client(void **state)
+static void test_an_unreadable_commit_of_an_unknown_caller_kills_no_client(void **state)
 {
     int fd = helper_connect(f.rpc_port);
     (void)state;
-    play(0, true);
-    play_client(true, false);
+    simulate_commit_result(0, true);
+    simulate_client(true, false);
     send_unreadable(fd, 1);
     expect_answer(fd, "-32602");
     assert_int_equal(end_request(), 0);
@@ -206,7 +206,7 @@ static void test_only_a_commit_that_comes_back_at_once_is_slowed_down(void **sta
     int fd = helper_connect(f.rpc_port);
     unsigned slow = 0;
     (void)state;
-    play(OC_ECONFLICT, false);
+    simulate_commit_result(OC_ECONFLICT, false);
     for (unsigned i = 0; i < 500 && slow < 3; i++)
         slow = refuse_ms(fd, 7) >= PAUSE_MS ? slow + 1 : 0;
     assert_int_equal(slow, 3);
@@ -229,11 +229,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         T(test_the_refusal_waits_for_the_supervisor),
-        T(test_what_ends_no_client),
+        T(test_refusals_that_kill_no_client),
         T(test_a_client_that_answers_is_not_the_caller),
-        cmocka_unit_test_setup_teardown(test_a_client_is_ended_for_its_own_unreadable_commit, setup_with_tokens,
+        cmocka_unit_test_setup_teardown(test_a_client_is_killed_for_its_own_unreadable_commit, setup_with_tokens,
                                         teardown),
-        T(test_an_unreadable_commit_of_an_unknown_caller_ends_no_client),
+        T(test_an_unreadable_commit_of_an_unknown_caller_kills_no_client),
         T(test_only_a_commit_that_comes_back_at_once_is_slowed_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -144,7 +144,7 @@ static void base64_of_all_lengths(void **state)
     assert_int_equal(base64_decode("YWJjZGVmZ2hpamtsbW5v", 20, text, sizeof text), OC_ESYNTAX);
 }
 
-static void only_names_that_nobody_can_take_are_ours(void **state)
+static void only_hosts_safe_from_dns_rebinding_are_trusted(void **state)
 {
     static const struct {
         const char *host;
@@ -184,7 +184,7 @@ int main(void)
         cmocka_unit_test(bad_headers_say_what_to_do),
         cmocka_unit_test(without_a_secret_all_may_do_all),
         cmocka_unit_test(base64_of_all_lengths),
-        cmocka_unit_test(only_names_that_nobody_can_take_are_ours),
+        cmocka_unit_test(only_hosts_safe_from_dns_rebinding_are_trusted),
     };
     return cmocka_run_group_tests(tests, make_keys, NULL);
 }

@@ -1,4 +1,4 @@
-/* The rights of a call that is passed on, two secrets at once, and who has asked. */
+/* Tests the permissions of a forwarded call, the rotation of JWT secrets, and the description of the caller. */
 #include "rpcd/access/credentials.h"
 #include "rpcd/access/forwarded_call.h"
 #include "shared/base/err.h"
@@ -50,7 +50,7 @@ static struct caller show(const struct credentials *c, char letter, bool is_jwt,
     return credentials_check(c, header, NOW_MS / 1000, ret_problem);
 }
 
-static void a_member_with_secrets_wants_one_of_them(void **state)
+static void a_member_with_secrets_requires_a_matching_signature(void **state)
 {
     static const struct {
         const char *from, *to, *problem;
@@ -119,10 +119,10 @@ static void a_call_that_does_not_fit_is_not_cut(void **state)
     static char text[CALL_REQUEST_MAX_BYTES];
     const struct call_keys keys = keys_of("x");
     struct forwarded_call p = PAUSE;
-    const size_t room = CALL_REQUEST_MAX_BYTES - 1 - (write_pause(&keys) - PAUSE.call.len);
+    const size_t capacity = CALL_REQUEST_MAX_BYTES - 1 - (write_pause(&keys) - PAUSE.call.len);
     (void)state;
     memset(text, ' ', sizeof text);
-    p.call = (struct json_span){text, room};
+    p.call = (struct json_span){text, capacity};
     assert_int_equal(forwarded_call_encode(&p, &keys, data), CALL_REQUEST_MAX_BYTES - 1);
     p.call.len++;
     assert_int_equal(forwarded_call_encode(&p, &keys, data), OC_ERANGE);
@@ -165,7 +165,7 @@ static void new_secrets_replace_the_old_but_never_open_the_port(void **state)
     }
 }
 
-static void a_claim_cannot_pass_for_a_fact(void **state)
+static void a_claimed_name_cannot_imitate_a_verified_one(void **state)
 {
     static const struct {
         const char *claim, *want;
@@ -190,13 +190,13 @@ static void a_claim_cannot_pass_for_a_fact(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_member_with_secrets_wants_one_of_them),
+        cmocka_unit_test(a_member_with_secrets_requires_a_matching_signature),
         cmocka_unit_test(a_call_is_for_one_member_one_minute_and_one_time),
         cmocka_unit_test(every_byte_is_signed),
         cmocka_unit_test(a_call_that_does_not_fit_is_not_cut),
         cmocka_unit_test(a_token_signs_with_its_own_secret_only),
         cmocka_unit_test(new_secrets_replace_the_old_but_never_open_the_port),
-        cmocka_unit_test(a_claim_cannot_pass_for_a_fact),
+        cmocka_unit_test(a_claimed_name_cannot_imitate_a_verified_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

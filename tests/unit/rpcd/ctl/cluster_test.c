@@ -261,7 +261,7 @@ static void other_changes_of_members_are_seen(void **state)
 #define MEMBERS(head) CLUSTER(head, READY("a"), READY("b"), SERVER("c", "'suffrage':1,", "10", "'paused':false"))
     static const struct {
         const char *status, *name;
-        bool is_voter, is_standby;
+        bool is_voter, is_non_voter;
     } rows[] = {
         {MEMBERS(LED_BY("a") ",'leader_ready':true"), "b", true, false},
         {MEMBERS(LED_BY("a") ",'leader_ready':true"), "c", false, true},
@@ -274,7 +274,7 @@ static void other_changes_of_members_are_seen(void **state)
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct conductor_status *status = ctl_status_from_json(parse(rows[i].status));
         assert_int_equal(confirmed_voter(status, rows[i].name), rows[i].is_voter);
-        assert_int_equal(confirmed_nonvoter(status, rows[i].name), rows[i].is_standby);
+        assert_int_equal(confirmed_nonvoter(status, rows[i].name), rows[i].is_non_voter);
         ctl_status_free(status);
     }
 }
@@ -343,7 +343,7 @@ static void a_report_has_no_output_of_a_process(void **state)
 
 /* ---- a rolling restart ---- */
 
-static void members_are_sorted_before_the_start(void **state)
+static void members_are_classified_before_the_start(void **state)
 {
     static const struct {
         const char *own;
@@ -373,7 +373,7 @@ static void members_are_sorted_before_the_start(void **state)
     }
 }
 
-static void an_op_node_is_back(void **state)
+static void a_restarted_op_node_is_ready_again(void **state)
 {
     static const struct {
         const char *own;
@@ -461,7 +461,7 @@ static void the_next_step(void **state)
 }
 
 #define AT(head, more) OWN(more LED_BY("b") ",'term':4,'unsafe_head':{'number':" head "},", "ready")
-#define UNTOUCHED(reason, head)                                                                                        \
+#define NOT_RESTARTED(reason, head)                                                                                    \
     "'servers':[" SERVER("a", "", "10", "'ready_reason':'" reason "','unsafe_head':{'number':" head "}") "],"
 
 static void the_grace_period(void **state)
@@ -482,22 +482,23 @@ static void the_grace_period(void **state)
         {AT("71", LED_BY("c") ","), 10, ROLLING_BAD, "lost leadership to c"},
         {AT("71", "'term':6,"), 10, ROLLING_BAD, "lost leadership"},
         {AT("71", OP_NODE("running", "3") ","), 10, ROLLING_BAD, "has exited"},
-        {AT("71", UNTOUCHED("ready", "71")), 5000, ROLLING_GOOD, NULL},
-        {AT("71", UNTOUCHED("ready", "70")), 12999, ROLLING_NOT_YET, NULL},
-        {AT("71", UNTOUCHED("ready", "70")), 13000, ROLLING_BAD, "a, whose op-node was not restarted, does not follow"},
-        {AT("71", UNTOUCHED("refuses_block", "70")), 10, ROLLING_BAD, "refuses a block"},
-        {AT("70", UNTOUCHED("ready", "60") "'halt':{},"), 5000, ROLLING_GOOD, NULL},
+        {AT("71", NOT_RESTARTED("ready", "71")), 5000, ROLLING_GOOD, NULL},
+        {AT("71", NOT_RESTARTED("ready", "70")), 12999, ROLLING_NOT_YET, NULL},
+        {AT("71", NOT_RESTARTED("ready", "70")), 13000, ROLLING_BAD,
+         "a, whose op-node was not restarted, does not follow"},
+        {AT("71", NOT_RESTARTED("refuses_block", "70")), 10, ROLLING_BAD, "refuses a block"},
+        {AT("70", NOT_RESTARTED("ready", "60") "'halt':{},"), 5000, ROLLING_GOOD, NULL},
         {NULL, 5000, ROLLING_NOT_YET, NULL},
         {NULL, 8000, ROLLING_BAD, "no block"},
     };
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
-        struct rolling_grace proof = {.leader = "b", .not_restarted = "a", .grace_ms = 5000, .stall_ms = 8000};
+        struct rolling_grace grace = {.leader = "b", .not_restarted = "a", .grace_ms = 5000, .stall_ms = 8000};
         char why[PREFLIGHT_WHY_SIZE] = "";
         struct conductor_status *first = ctl_status_from_json(parse(AT("70", ""))),
                                 *status = ctl_status_from_json(parse(rows[i].status));
-        assert_int_equal(rolling_check_grace(&proof, first, 0, why), ROLLING_NOT_YET);
-        if (rolling_check_grace(&proof, status, rows[i].now_ms, why) != rows[i].verdict)
+        assert_int_equal(rolling_check_grace(&grace, first, 0, why), ROLLING_NOT_YET);
+        if (rolling_check_grace(&grace, status, rows[i].now_ms, why) != rows[i].verdict)
             fail_msg("row %zu: %s", i, why);
         assert_has(i, why, rows[i].why);
         ctl_status_free(first);
@@ -520,8 +521,8 @@ int main(void)
         cmocka_unit_test(status_shows_orders),
         cmocka_unit_test(events_are_merged_by_time),
         cmocka_unit_test(a_report_has_no_output_of_a_process),
-        cmocka_unit_test(members_are_sorted_before_the_start),
-        cmocka_unit_test(an_op_node_is_back),
+        cmocka_unit_test(members_are_classified_before_the_start),
+        cmocka_unit_test(a_restarted_op_node_is_ready_again),
         cmocka_unit_test(the_next_step),
         cmocka_unit_test(the_grace_period),
     };

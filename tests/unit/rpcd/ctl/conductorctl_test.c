@@ -121,7 +121,7 @@ static void a_higher_head_of_a_fork(void **state)
         {leads, "75", "0x1", "0x1", "0xb", "does not build"},
         {leads, "75", "0x1", "0x2", "0xa", "cannot confirm"},
         {leads, "75", "0x1", "", "", "cannot confirm"},
-        {leads, "70", "0x1", "", "", NULL}, /* consensus judges these by itself */
+        {leads, "70", "0x1", "", "", NULL}, /* Consensus validates these itself. */
         {leads, "75", "0x2", "", "", NULL},
         {follows, "75", "0x1", "", "", NULL},
         {"{" WELL THREE "}", "75", "0x1", "", "", NULL},
@@ -301,7 +301,7 @@ static void assert_harmless(const char *text)
             fail_msg("a control character, 0x%02x, goes to the terminal: %s", *c, text);
 }
 
-static void a_terminal_is_not_commanded(void **state)
+static void control_characters_do_not_reach_the_terminal(void **state)
 {
     static const char status[] =
         "{\"node\":\"" HOSTILE "\",\"version\":\"" HOSTILE "\",\"role\":\"" HOSTILE "\",\"health_text\":\"" HOSTILE
@@ -398,7 +398,7 @@ int main(void)
         cmocka_unit_test(before_something_dangerous),
         cmocka_unit_test(a_higher_head_of_a_fork),
         cmocka_unit_test(doctor_finds),
-        cmocka_unit_test(a_terminal_is_not_commanded),
+        cmocka_unit_test(control_characters_do_not_reach_the_terminal),
         cmocka_unit_test(events_tell_how_long),
         cmocka_unit_test(lines_tell_time_what_and_how_long),
     };

@@ -110,7 +110,7 @@ static void dense_json_is_read_anew(void **state)
     ring_free(ring);
 }
 
-static void test_commit_verdict(void **state)
+static void test_commit_action(void **state)
 {
     static const struct {
         bool is_fresh, ready, transferring, has_channel;
@@ -144,7 +144,7 @@ static void test_commit_verdict(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_commit_verdict),
+        cmocka_unit_test(test_commit_action),
         cmocka_unit_test(a_large_payload_uses_the_ring),
         cmocka_unit_test(dense_json_is_read_anew),
     };

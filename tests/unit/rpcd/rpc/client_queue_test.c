@@ -101,7 +101,7 @@ static void take_next(void *ctx)
     depth--;
 }
 
-static void test_never_one_within_another(void **state)
+static void test_work_is_never_nested(void **state)
 {
     unsigned left = 100000;
     (void)state;
@@ -116,7 +116,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_a_line, setup, teardown),
         cmocka_unit_test_setup_teardown(test_commits_go_first, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_never_one_within_another, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_work_is_never_nested, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

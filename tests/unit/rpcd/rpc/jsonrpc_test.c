@@ -13,8 +13,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* What is told of a name goes no further than the name. */
-static void test_method_is_told_within_its_bounds(void **state)
+/* The error message quotes the method's name without reading past its end. */
+static void test_an_unknown_method_is_quoted_within_its_bounds(void **state)
 {
     static const struct {
         const char *text, *message;
@@ -101,7 +101,7 @@ static void test_answers_of_upstreams(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_method_is_told_within_its_bounds),
+        cmocka_unit_test(test_an_unknown_method_is_quoted_within_its_bounds),
         cmocka_unit_test(test_peek_commit),
         cmocka_unit_test(test_answers_of_upstreams),
     };

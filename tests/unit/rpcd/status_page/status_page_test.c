@@ -113,7 +113,7 @@ static void test_verdict(void **state)
         enum verdict_level level;
         struct {
             const char *leader; /* NULL: "a" */
-            bool no_consensus, no_cluster, transferring, idle_leader, witness_c, standby_b;
+            bool no_consensus, no_cluster, transferring, idle_leader, witness_c, non_voter_b;
             uint32_t reason_a, reason_b, reason_c;
             uint64_t contact_b, contact_c;
             uint32_t stopped, overridden;
@@ -132,7 +132,7 @@ static void test_verdict(void **state)
         {"No quorum: this node reaches 1 of 3 voters", VERDICT_BAD, {.contact_b = LOST, .contact_c = 2001}},
         {"2 others could take over.", VERDICT_GOOD, {.contact_c = 2000}},
         {"1 other could take over.", VERDICT_GOOD, {.reason_c = READY_WITNESS}},
-        {"1 other could take over.", VERDICT_WARN, {.standby_b = true, .contact_b = LOST}},
+        {"1 other could take over.", VERDICT_WARN, {.non_voter_b = true, .contact_b = LOST}},
         {"it is the only voter", VERDICT_WARN, {.servers = 1}},
         {"its sequencer is not running (ready)", VERDICT_WARN, {.idle_leader = true}},
         {"d leads, but its sequencer is not running (not a member)", VERDICT_WARN, {.leader = "d"}},
@@ -172,7 +172,7 @@ static void test_verdict(void **state)
         c.servers[2].report.reason = rows[i].in.reason_c;
         c.servers[1].contact_age_ms = rows[i].in.contact_b;
         c.servers[2].contact_age_ms = rows[i].in.contact_c;
-        c.servers[1].suffrage = rows[i].in.standby_b ? SUFFRAGE_NONVOTER : SUFFRAGE_VOTER;
+        c.servers[1].suffrage = rows[i].in.non_voter_b ? SUFFRAGE_NONVOTER : SUFFRAGE_VOTER;
         if (rows[i].in.servers != 0 || rows[i].in.no_cluster)
             c.server_count = rows[i].in.servers;
         summarize(rows[i].in.no_consensus ? NULL : &c, &s, &v);
