@@ -30,51 +30,51 @@ struct channels {
     struct ring_view ring;
     struct event_file *events_file; /* NULL: EVENT_RING has not arrived yet */
     bool ring_open;
-    bool supervisor_missed_news; /* its queue was full */
+    bool has_dropped_update; /* its queue was full */
 };
 
 /* ---- rpcd ---- */
 
-static void close_rpcd(struct channels *l)
+static void close_rpcd(struct channels *channels)
 {
-    struct chan *chan = l->rpcd.chan;
+    struct chan *chan = channels->rpcd.chan;
     if (chan == NULL)
         return;
-    chan_poll_close(&l->rpcd);
+    chan_poll_close(&channels->rpcd);
     chan_close(chan);
-    if (l->ring_open)
-        ring_view_close(&l->ring);
-    l->ring_open = false;
-    commit_drop_callers(&l->node->core, &l->node->commits);
-    adopt_head_drop_caller(&l->node->core, &l->node->rewind);
-    orders_drop_callers(&l->node->core, &l->node->halts);
-    member_changes_drop_callers(&l->node->member_changes);
-    export_drop_callers(&l->node->exports);
-    calls_drop_all(&l->node->calls);
+    if (channels->ring_open)
+        ring_view_close(&channels->ring);
+    channels->ring_open = false;
+    commit_drop_callers(&channels->node->core, &channels->node->commits);
+    adopt_head_drop_caller(&channels->node->core, &channels->node->rewind);
+    orders_drop_callers(&channels->node->core, &channels->node->halts);
+    member_changes_drop_callers(&channels->node->member_changes);
+    export_drop_callers(&channels->node->exports);
+    calls_drop_all(&channels->node->calls);
 }
 
-static int open_ring(struct channels *l, struct chan_msg *msg)
+static int open_ring(struct channels *channels, struct chan_msg *msg)
 {
-    if (l->ring_open)
+    if (channels->ring_open)
         return OC_EPROTO;
-    int rc = ring_view_open(&l->ring, msg->fd, RING_MAX_BYTES);
-    l->ring_open = rc == 0;
-    return rc == 0 ? chan_poll_send(&l->rpcd, MSG_RING_OPEN, 0, &(struct msg_empty){0}, -1) : rc;
+    int rc = ring_view_open(&channels->ring, msg->fd, RING_MAX_BYTES);
+    channels->ring_open = rc == 0;
+    return rc == 0 ? chan_poll_send(&channels->rpcd, MSG_RING_OPEN, 0, &(struct msg_empty){0}, -1) : rc;
 }
 
-static void accept_loss(struct node *n, const struct chan_msg *msg)
+static void accept_lost_tail(struct node *n, const struct chan_msg *msg)
 {
     const struct driver_view view = core_view(&n->core);
-    struct msg_cost_result priced;
-    cost_find(&n->core, &n->rewind, &(struct msg_cost){.operation = DISCARD_LOG_TAIL}, &priced);
-    if (priced.rc != 0) {
-        core_reply(&n->core, msg->request_id, priced.rc, priced.cost.text);
+    struct msg_cost_result estimate;
+    cost_find(&n->core, &n->rewind, &(struct msg_cost){.operation = DISCARD_LOG_TAIL}, &estimate);
+    if (estimate.rc != 0) {
+        core_reply(&n->core, msg->request_id, estimate.rc, estimate.cost.text);
         return;
     }
     int rc = storage_accept_lost_tail(n->core.storage); /* before the driver, or the next start would wait again */
     if (rc == 0) {
         LOG_WARN("An operator accepted the loss of the Raft log tail", LOG_U("last_index", view.last_index),
-                 LOG_U("lost_index", view.lost_index), LOG_S("cost", priced.cost.text));
+                 LOG_U("lost_index", view.lost_index), LOG_S("cost", estimate.cost.text));
         rc = driver_accept_lost_tail(n->core.driver);
         core_mark_dirty(&n->core);
     }
@@ -84,25 +84,25 @@ static void accept_loss(struct node *n, const struct chan_msg *msg)
 static void log_member_cost(const struct node *n, const struct msg_member_op *op)
 {
     struct msg_cost req = {.operation = DISCARD_MEMBER};
-    struct msg_cost_result priced;
+    struct msg_cost_result estimate;
     if ((op->verb != MEMBER_REMOVE && op->verb != MEMBER_DEMOTE) || core_check_leader(&n->core) != 0)
         return;
     memcpy(req.member, op->id, sizeof req.member - 1);
-    cost_find(&n->core, &n->rewind, &req, &priced);
-    if (priced.rc == 0)
+    cost_find(&n->core, &n->rewind, &req, &estimate);
+    if (estimate.rc == 0)
         LOG_INFO("An operator asks to remove or demote a member", LOG_S("server", req.member),
-                 LOG_S("cost", priced.cost.text));
+                 LOG_S("cost", estimate.cost.text));
 }
 
 static int on_rpcd_message(void *ctx, struct chan_msg *msg)
 {
-    struct channels *l = ctx;
-    struct node *n = l->node;
+    struct channels *channels = ctx;
+    struct node *n = channels->node;
     switch (msg->type) {
     case MSG_RING:
-        return open_ring(l, msg);
+        return open_ring(channels, msg);
     case MSG_COMMIT:
-        commit_request(&n->core, &n->commits, msg, l->ring_open ? &l->ring : NULL);
+        commit_request(&n->core, &n->commits, msg, channels->ring_open ? &channels->ring : NULL);
         return 0;
     case MSG_MEMBER_OP:
         log_member_cost(n, msg->body);
@@ -115,7 +115,7 @@ static int on_rpcd_message(void *ctx, struct chan_msg *msg)
         orders_request(&n->core, &n->halts, msg);
         return 0;
     case MSG_ACCEPT_LOSS:
-        accept_loss(n, msg);
+        accept_lost_tail(n, msg);
         return 0;
     case MSG_COST:
         cost_request(&n->core, &n->rewind, msg);
@@ -140,16 +140,17 @@ static void on_rpcd_end(void *ctx, int rc)
     close_rpcd(ctx);
 }
 
-static int open_rpcd(struct channels *l, struct chan_msg *msg)
+static int open_rpcd(struct channels *channels, struct chan_msg *msg)
 {
     struct msg_peer peer;
     memcpy(&peer, msg->body, sizeof peer);
     if (peer.role != ROLE_RPCD)
         return OC_EPROTO;
-    close_rpcd(l);
-    struct chan *chan = chan_open(msg->fd, ROLE_CONSENSUS, l->node->worker.incarnation, ROLE_RPCD, RPCD_QUEUE_BYTES);
+    close_rpcd(channels);
+    struct chan *chan =
+        chan_open(msg->fd, ROLE_CONSENSUS, channels->node->worker.incarnation, ROLE_RPCD, RPCD_QUEUE_BYTES);
     msg->fd = -1;
-    if (chan == NULL || chan_poll_open(&l->rpcd, &l->node->loop, chan) < 0) {
+    if (chan == NULL || chan_poll_open(&channels->rpcd, &channels->node->loop, chan) < 0) {
         chan_close(chan);
         return OC_EFULL;
     }
@@ -158,7 +159,7 @@ static int open_rpcd(struct channels *l, struct chan_msg *msg)
 
 /* ---- supervisor ---- */
 
-static int release_hold(struct node *n)
+static int store_resumed(struct node *n)
 {
     int rc = storage_identity(n->core.storage)->fresh_bootstrap ? storage_note_resumed(n->core.storage) : 0;
     if (rc != 0)
@@ -168,23 +169,23 @@ static int release_hold(struct node *n)
 }
 
 /* The event file lies beside the storage directory. That directory's lock keeps other processes away from it. */
-static void take_event_ring(struct channels *l, int fd)
+static void start_event_file(struct channels *channels, int fd)
 {
-    struct node *n = l->node;
+    struct node *n = channels->node;
     char path[sizeof n->core.config.storage_dir + sizeof EVENT_FILE_SUFFIX];
-    if (!n->is_started || n->is_exiting || l->events_file != NULL)
+    if (!n->is_started || n->is_exiting || channels->events_file != NULL)
         return;
     snprintf(path, sizeof path, "%s%s", n->core.config.storage_dir, EVENT_FILE_SUFFIX);
-    l->events_file = event_file_start(fd, path);
-    if (l->events_file == NULL)
+    channels->events_file = event_file_start(fd, path);
+    if (channels->events_file == NULL)
         LOG_WARN("Events are kept in memory only", LOG_S("file", path), LOG_E(-errno));
 }
 
 /* Leadership and the question for healthd are sent only when they change, so a dropped message would stay missing. */
-static void repeat_news(struct channels *l)
+static void resend_updates(struct channels *channels)
 {
-    struct node *n = l->node;
-    l->supervisor_missed_news = false;
+    struct node *n = channels->node;
+    channels->has_dropped_update = false;
     publish_forget_leadership(n);
     evidence_query_forget(&n->rewind);
     core_mark_dirty(&n->core);
@@ -192,10 +193,10 @@ static void repeat_news(struct channels *l)
 
 static int on_supervisor_message(void *ctx, struct chan_msg *msg)
 {
-    struct channels *l = ctx;
-    struct node *n = l->node;
-    if (l->supervisor_missed_news)
-        repeat_news(l);
+    struct channels *channels = ctx;
+    struct node *n = channels->node;
+    if (channels->has_dropped_update)
+        resend_updates(channels);
     int rc = worker_handle(&n->worker, msg);
     if (rc != 0) {
         if (n->worker.draining)
@@ -207,12 +208,12 @@ static int on_supervisor_message(void *ctx, struct chan_msg *msg)
         node_start(n);
         return 0;
     case MSG_PEER_UP:
-        return open_rpcd(l, msg);
+        return open_rpcd(channels, msg);
     case MSG_PEER_DOWN:
-        close_rpcd(l);
+        close_rpcd(channels);
         return 0;
     case MSG_EVENT_RING:
-        take_event_ring(l, msg->fd);
+        start_event_file(channels, msg->fd);
         return 0;
     case MSG_PAGE: /* consensus reads no pages */
         return 0;
@@ -232,7 +233,7 @@ static int on_supervisor_message(void *ctx, struct chan_msg *msg)
         node_on_status_report(n, msg->body);
         return 0;
     case MSG_RELEASE_HOLD:
-        return release_hold(n);
+        return store_resumed(n);
     case MSG_CERTIFICATES:
         return certificates_load_new(n, msg);
     default:
@@ -241,7 +242,7 @@ static int on_supervisor_message(void *ctx, struct chan_msg *msg)
 }
 
 /* The other settings of this worker need a restart. */
-static int take_settings(void *ctx, const void *config, char *ret_error)
+static int apply_settings(void *ctx, const void *config, char *ret_error)
 {
     struct node *n = ctx;
     *ret_error = '\0';
@@ -252,52 +253,54 @@ static int take_settings(void *ctx, const void *config, char *ret_error)
 /* If the supervisor has ended, this worker ends too. It still writes the log to disk. */
 static void on_supervisor_end(void *ctx, int rc)
 {
-    struct channels *l = ctx;
-    node_exit(l->node, rc == OC_ECLOSED ? WORKER_EXIT_OK : WORKER_EXIT_INTERNAL);
+    struct channels *channels = ctx;
+    node_exit(channels->node, rc == OC_ECLOSED ? WORKER_EXIT_OK : WORKER_EXIT_INTERNAL);
 }
 
 /* ---- both ---- */
 
 struct channels *channels_new(struct node *n)
 {
-    struct channels *l = calloc(1, sizeof *l);
-    if (l == NULL)
+    struct channels *channels = calloc(1, sizeof *channels);
+    if (channels == NULL)
         return NULL;
-    l->node = n;
-    l->supervisor = (struct chan_poll){
-        .peer = "supervisor", .on_message = on_supervisor_message, .on_end = on_supervisor_end, .ctx = l};
-    l->rpcd = (struct chan_poll){.peer = "rpcd", .on_message = on_rpcd_message, .on_end = on_rpcd_end, .ctx = l};
-    n->worker.apply_settings = take_settings;
+    channels->node = n;
+    channels->supervisor = (struct chan_poll){
+        .peer = "supervisor", .on_message = on_supervisor_message, .on_end = on_supervisor_end, .ctx = channels};
+    channels->rpcd =
+        (struct chan_poll){.peer = "rpcd", .on_message = on_rpcd_message, .on_end = on_rpcd_end, .ctx = channels};
+    n->worker.apply_settings = apply_settings;
     n->worker.ctx = n;
-    if (chan_poll_open(&l->supervisor, &n->loop, n->worker.sup) < 0) {
-        free(l);
+    if (chan_poll_open(&channels->supervisor, &n->loop, n->worker.sup) < 0) {
+        free(channels);
         return NULL;
     }
-    return l;
+    return channels;
 }
 
-void channels_free(struct channels *l)
+void channels_free(struct channels *channels)
 {
-    if (l == NULL)
+    if (channels == NULL)
         return;
-    close_rpcd(l);
-    chan_poll_close(&l->supervisor);
-    event_file_stop(l->events_file);
-    free(l);
+    close_rpcd(channels);
+    chan_poll_close(&channels->supervisor);
+    event_file_stop(channels->events_file);
+    free(channels);
 }
 
-void channels_send_supervisor(struct channels *l, enum msg_type type, uint64_t request_id, const void *body, int fd)
+void channels_send_supervisor(struct channels *channels, enum msg_type type, uint64_t request_id, const void *body,
+                              int fd)
 {
-    if (chan_poll_send(&l->supervisor, type, request_id, body, fd) == OC_EFULL)
-        l->supervisor_missed_news = true;
+    if (chan_poll_send(&channels->supervisor, type, request_id, body, fd) == OC_EFULL)
+        channels->has_dropped_update = true;
 }
 
-bool channels_have_rpcd(const struct channels *l)
+bool channels_have_rpcd(const struct channels *channels)
 {
-    return l->rpcd.chan != NULL;
+    return channels->rpcd.chan != NULL;
 }
 
-void channels_send_rpcd(struct channels *l, enum msg_type type, uint64_t request_id, const void *body, int fd)
+void channels_send_rpcd(struct channels *channels, enum msg_type type, uint64_t request_id, const void *body, int fd)
 {
-    (void)chan_poll_send(&l->rpcd, type, request_id, body, fd);
+    (void)chan_poll_send(&channels->rpcd, type, request_id, body, fd);
 }

@@ -73,7 +73,7 @@ static void load_parse(struct load *l)
 }
 
 /* A check of the settings has no peers. */
-static bool is_only_ours(struct load *l)
+static bool identifies_only_self(struct load *l)
 {
     const struct node *n = l->node;
     struct member_names names = {.count = 0};
@@ -89,11 +89,11 @@ static bool is_only_ours(struct load *l)
 }
 
 /* Returns false with the reason in l->error. */
-static bool load_use(struct load *l)
+static bool load_install(struct load *l)
 {
     struct node *n = l->node;
     const int64_t now_s = (int64_t)(clock_wall_ns() / 1000000000);
-    if (l->certificates == NULL || !is_only_ours(l))
+    if (l->certificates == NULL || !identifies_only_self(l))
         return false;
     if (n->core.peers != NULL && !peers_check_renewal(n->core.peers, l->certificates, l->error, sizeof l->error))
         return false;
@@ -129,7 +129,7 @@ int certificates_load_first(struct node *n)
         return -1;
     }
     load_parse(l);
-    const bool is_used = load_use(l);
+    const bool is_used = load_install(l);
     if (!is_used)
         LOG_CRIT("Cannot use TLS between conductors", LOG_S("reason", l->error));
     load_free(l);
@@ -147,7 +147,7 @@ static void on_parsed(uv_work_t *work, int status)
 {
     struct load *l = work->data;
     if (status == 0 && !l->node->is_exiting) {
-        const struct msg_certificates_result result = {.is_used = load_use(l)};
+        const struct msg_certificates_result result = {.is_used = load_install(l)};
         if (result.is_used != 0)
             LOG_INFO("Using the new certificates for TLS between conductors");
         else

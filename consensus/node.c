@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define SPARE_DELAY_MS 1 /* the answer to the commit goes first */
+#define PREALLOCATE_DELAY_MS 1 /* the answer to the commit goes first */
 
 void node_exit(struct node *n, int code)
 {
@@ -33,7 +33,7 @@ static void on_timer(uv_timer_t *timer)
 }
 
 /* Gets the memory for the next large block when this one is done. */
-static void prepare_next_entry(struct node *n, uint64_t now_ms)
+static void preallocate_next_entry(struct node *n, uint64_t now_ms)
 {
     const struct driver_view view = core_view(&n->core);
     bool is_busy = view.durable_index < view.last_index ||
@@ -41,7 +41,7 @@ static void prepare_next_entry(struct node *n, uint64_t now_ms)
     if (is_busy || entry_missing_spare_bytes() == 0) {
         n->preallocate_at_ms = 0;
     } else if (n->preallocate_at_ms == 0) {
-        n->preallocate_at_ms = now_ms + SPARE_DELAY_MS;
+        n->preallocate_at_ms = now_ms + PREALLOCATE_DELAY_MS;
     } else if (now_ms >= n->preallocate_at_ms) {
         n->preallocate_at_ms = 0;
         entry_make_spare();
@@ -61,7 +61,7 @@ static void on_prepare(uv_prepare_t *prepare)
     peers_tick(n->core.peers, now);
     node_publish_changes(n);
     manual_bootstrap_mark_member(n);
-    prepare_next_entry(n, now);
+    preallocate_next_entry(n, now);
     uint64_t deadline = node_deadline_ms(n), peers_deadline = peers_deadline_ms(n->core.peers);
     if (peers_deadline < deadline)
         deadline = peers_deadline;

@@ -14,12 +14,12 @@
 #include <errno.h>
 #include <string.h>
 
-#define REFUSAL_LOG_PERIOD_MS 10000
+#define REJECTION_LOG_PERIOD_MS 10000
 /* From level 3 on, a snapshot is small, and a follower that gets one fetches the blocks. So less of the log stays in
  * memory. */
-#define KEPT_SNAPSHOT_THRESHOLD_BYTES ((uint64_t)16 << 20)
-#define KEPT_TRAILING_BYTES ((uint64_t)16 << 20)
-#define KEPT_SPARE_BYTES ((size_t)22 << 20) /* what a snapshot frees, with the padding of its buffers */
+#define RETENTION_SNAPSHOT_THRESHOLD_BYTES ((uint64_t)16 << 20)
+#define RETENTION_TRAILING_BYTES ((uint64_t)16 << 20)
+#define RETENTION_SPARE_BYTES ((size_t)22 << 20) /* what a snapshot frees, with the padding of its buffers */
 
 static int io_save_term_vote(void *ctx, uint64_t term, uint64_t voted_for)
 {
@@ -32,7 +32,7 @@ static int io_save_term_vote(void *ctx, uint64_t term, uint64_t voted_for)
 
 /* A new server belongs to the first cluster that gives it something to store. Two clusters may want it, and Raft could
  * not tell their entries apart. Returns false if nothing may be stored. */
-static bool join_sender(struct node *n)
+static bool join_sender_cluster(struct node *n)
 {
     uint8_t id[CLUSTER_ID_BYTES];
     if (identity_has_cluster(storage_identity(n->core.storage)->cluster_id) ||
@@ -65,7 +65,7 @@ static void io_append(void *ctx, uint64_t index, struct entry *e)
 {
     struct node *n = ctx;
     core_note_logged_entry(&n->core, e);
-    if (join_sender(n) && enter_level(n, proposal_entry_level(e)))
+    if (join_sender_cluster(n) && enter_level(n, proposal_entry_level(e)))
         storage_append(n->core.storage, index, e);
 }
 
@@ -78,7 +78,7 @@ static void io_truncate(void *ctx, uint64_t from_index)
 static void io_save_snapshot(void *ctx, struct snapshot *s, uint64_t keep_from, bool install)
 {
     struct node *n = ctx;
-    if (join_sender(n) && enter_level(n, state_snapshot_level(s)))
+    if (join_sender_cluster(n) && enter_level(n, state_snapshot_level(s)))
         storage_save_snapshot(n->core.storage, s, keep_from, install);
 }
 
@@ -89,7 +89,7 @@ static void io_send(void *ctx, uint64_t peer_id, const struct wire_msg *msg)
 }
 
 /* What happened before this server's start, or before it was added, is no news. */
-static bool is_news(const struct node *n, uint64_t index)
+static bool is_live_entry(const struct node *n, uint64_t index)
 {
     return index > n->core.startup_last_index &&
            identity_find_id(core_view(&n->core).committed_membership, n->core.raft_id) != NULL;
@@ -104,17 +104,17 @@ static enum proposal_result apply_proposal(struct node *n, uint64_t index, struc
     struct leader_view view;
     bool is_rewind = report_move_prepare(&n->core, e, &rewind);
     enum proposal_result result = state_apply(n->core.state, index, e);
-    if (result == PROPOSAL_ORDERS_ONLY && is_news(n, index))
+    if (result == PROPOSAL_ORDERS_ONLY && is_live_entry(n, index))
         orders_report_applied(&n->core, halt);
     if (result != PROPOSAL_ACCEPTED || block_id_equal(&before, state_head(n->core.state)))
         return result;
     const uint64_t now_ms = clock_mono_ms();
     core_note_head_changed(&n->core, now_ms);
-    if (is_news(n, index))
+    if (is_live_entry(n, index))
         advice_note_new_head(&n->rewind, before.number);
     /* The page must not show the old verdict with the new head. For example, gossip brings a replacement block before
      * the log does, and op-node would still count as diverged when this node is elected. */
-    if ((is_rewind || n->rewind.head_position == POSITION_DIVERGED) && is_news(n, index)) {
+    if ((is_rewind || n->rewind.head_position == POSITION_DIVERGED) && is_live_entry(n, index)) {
         leader_view_build(&n->core, &view);
         move_head_assess(&n->core, &n->rewind, &view, now_ms);
         if (is_rewind)
@@ -142,8 +142,8 @@ static int io_apply(void *ctx, uint64_t index, uint64_t term, struct entry *e)
         return OC_EVERSION;
     }
     if (retained_is_on_disk(&n->core)) {
-        driver_limit_log(n->core.driver, KEPT_SNAPSHOT_THRESHOLD_BYTES, KEPT_TRAILING_BYTES);
-        entry_limit_spare_bytes(KEPT_SPARE_BYTES);
+        driver_limit_log(n->core.driver, RETENTION_SNAPSHOT_THRESHOLD_BYTES, RETENTION_TRAILING_BYTES);
+        entry_limit_spare_bytes(RETENTION_SPARE_BYTES);
     }
     core_mark_dirty(&n->core);
     log_wait_on_applied(&n->core, index, term, result, quorum_ns);
@@ -160,10 +160,10 @@ static int io_restore(void *ctx, const struct snapshot *s)
 }
 
 /* Limits the log lines, because the sender tries again and again. */
-static void warn_refused(struct node *n, const char *what, int rc)
+static void warn_rejected(struct node *n, const char *what, int rc)
 {
     uint64_t now = clock_mono_ms();
-    if (n->rejection_logged_ms && now - n->rejection_logged_ms < REFUSAL_LOG_PERIOD_MS)
+    if (n->rejection_logged_ms && now - n->rejection_logged_ms < REJECTION_LOG_PERIOD_MS)
         return;
     n->rejection_logged_ms = now;
     if (rc == OC_EVERSION)
@@ -174,11 +174,11 @@ static void warn_refused(struct node *n, const char *what, int rc)
         LOG_WARN("Refused invalid data from another conductor", LOG_S("what", what), LOG_E(rc));
 }
 
-static int io_check(void *ctx, struct entry *command)
+static int io_check_command(void *ctx, struct entry *command)
 {
     int rc = proposal_check(entry_payload(command), entry_len(command));
     if (rc != 0)
-        warn_refused(ctx, "an entry", rc);
+        warn_rejected(ctx, "an entry", rc);
     return rc;
 }
 
@@ -187,11 +187,11 @@ static int io_check_snapshot(void *ctx, const struct snapshot *s)
     struct node *n = ctx;
     int rc = state_snapshot_check(n->core.state, s);
     if (rc != 0)
-        warn_refused(n, "a snapshot", rc);
+        warn_rejected(n, "a snapshot", rc);
     return rc;
 }
 
-static int io_take(void *ctx, struct snapshot *s)
+static int io_take_snapshot(void *ctx, struct snapshot *s)
 {
     struct node *n = ctx;
     return state_snapshot_save(n->core.state, s);
@@ -228,10 +228,10 @@ struct driver_io node_driver_io(struct node *n)
         .send = io_send,
         .apply = io_apply,
         .restore = io_restore,
-        .take_snapshot = io_take,
+        .take_snapshot = io_take_snapshot,
         .changed = io_changed,
         .failed = io_failed,
-        .check_command = io_check,
+        .check_command = io_check_command,
         .check_snapshot = io_check_snapshot,
     };
 }
@@ -266,18 +266,18 @@ static void peers_progress(void *ctx, uint64_t id)
     driver_peer_progress(n->core.driver, clock_mono_ms(), id);
 }
 
-static void peers_wanted(void *ctx, uint64_t from_id, const struct block_id *block)
+static void peers_block_requested(void *ctx, uint64_t from_id, const struct block_id *block)
 {
     struct node *n = ctx;
     serve_on_request(&n->core, &n->backfill, from_id, block);
 }
 
-static int peers_block(void *ctx, uint64_t from_id, uint64_t number, struct entry *e)
+static int peers_block_received(void *ctx, uint64_t from_id, uint64_t number, struct entry *e)
 {
     struct node *n = ctx;
     int rc = fetch_on_payload(&n->core, &n->backfill, from_id, number, e);
     if (rc != 0)
-        warn_refused(ctx, "a retained payload", rc);
+        warn_rejected(ctx, "a retained payload", rc);
     return rc;
 }
 
@@ -290,7 +290,7 @@ struct peers_events node_peers_events(struct node *n)
         .gone = peers_gone,
         .added_elsewhere = peers_added_elsewhere,
         .progress = peers_progress,
-        .block_requested = peers_wanted,
-        .block_received = peers_block,
+        .block_requested = peers_block_requested,
+        .block_received = peers_block_received,
     };
 }

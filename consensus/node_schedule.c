@@ -78,7 +78,7 @@ static void publish_changes(struct node *n)
 }
 
 /* One block in each turn, because a commit may be waiting. The storage wakes the loop for each. */
-static void look_after_blocks(struct node *n, uint64_t now_ms)
+static void run_backfill(struct node *n, uint64_t now_ms)
 {
     struct retention_read read;
     if (retention_poll_read(n->core.storage, &read)) {
@@ -106,7 +106,7 @@ static void keep_page_fresh(struct node *n, uint64_t now_ns)
 void node_publish_changes(struct node *n)
 {
     uint64_t now_ms = clock_mono_ms();
-    look_after_blocks(n, now_ms);
+    run_backfill(n, now_ms);
     silent_supervisor_tick(&n->core, now_ms); /* here, because the next timer may be far away */
     if (n->core.is_paused) /* the last member may have been paused, and a restart may follow at once */
         orders_review_reports(&n->core, &n->halts);

@@ -71,8 +71,8 @@ void publish_page(struct node *n)
 {
     const struct driver_view view = core_view(&n->core);
     const struct block_id *head = state_head(n->core.state);
-    const struct rewind *watch = &n->rewind;
-    const struct chain_id *named =
+    const struct rewind *rewind = &n->rewind;
+    const struct chain_id *stored_chain =
         block_index_chain_id(state_block_index(n->core.state)); /* known before the first verdict */
     const size_t used_bytes = page_consensus_bytes(view.membership->count);
     struct page_consensus page; /* an initializer would clear the room for all servers */
@@ -97,16 +97,16 @@ void publish_page(struct node *n)
     page.elections_total = view.elections;
     page.rewinds_total = n->rewind.rewinds_total;
     page.rewound_blocks_total = n->rewind.rewound_blocks_total;
-    if (watch->verdict.evidence.kind == EVIDENCE_REFUSED)
-        page.refused = watch->verdict.evidence.lost;
+    if (rewind->verdict.evidence.kind == EVIDENCE_REFUSED)
+        page.refused = rewind->verdict.evidence.lost;
     page.recovery = n->rewind.recovery.advice;
     page.marks = block_index_marks(state_block_index(n->core.state));
     page.mismatches_total = n->mismatches_total;
-    page.chain = *(chain_id_is_known(named) ? named : &watch->chain);
-    page.head_position = watch->head_position;
-    page.assessed_head = watch->assessed_head;
-    if (watch->head_position == POSITION_ON_ORPHANED && watch->verdict.reason == REWIND_L1_REORG)
-        page.last_good = watch->verdict.head;
+    page.chain = *(chain_id_is_known(stored_chain) ? stored_chain : &rewind->chain);
+    page.head_position = rewind->head_position;
+    page.assessed_head = rewind->assessed_head;
+    if (rewind->head_position == POSITION_ON_ORPHANED && rewind->verdict.reason == REWIND_L1_REORG)
+        page.last_good = rewind->verdict.head;
     fill_retention(n, &page);
     page.commits_total = n->commits.ok_total;
     page.commits_failed_total = n->commits.failed_total;
@@ -149,15 +149,15 @@ void publish_leadership(struct node *n)
     const struct storage_identity *identity = storage_identity(n->core.storage);
     const struct block_id *head = state_head(n->core.state);
     /* A node that is alone dials nobody, so it would learn too late that the others are back. */
-    bool is_lonely = identity->is_forced && view.membership->count == 1;
+    bool is_forced_and_alone = identity->is_forced && view.membership->count == 1;
     struct msg_leadership now = {
         .state = view.state,
         .leader_ready = view.leader_ready,
         .term = view.term,
         .is_operator_choice = view.by_operator,
         .fresh_bootstrap = identity->fresh_bootstrap,
-        .other_cluster =
-            n->other_cluster == OTHER_CLUSTER_NONE && is_lonely ? OTHER_CLUSTER_UNREACHABLE : n->other_cluster,
+        .other_cluster = n->other_cluster == OTHER_CLUSTER_NONE && is_forced_and_alone ? OTHER_CLUSTER_UNREACHABLE
+                                                                                       : n->other_cluster,
         .is_unstarted = n->core.config.listed.count > 0 && !core_has_blocks(&n->core),
         .halt_drain = orders_for_member(state_orders(n->core.state), n->core.raft_id, n->core.config.common.server_id),
         .head_valid = head != NULL};

@@ -5,14 +5,14 @@
 
 static bool is_ready(const struct core *core, uint64_t id, uint64_t now_ms)
 {
-    struct msg_status_report record;
+    struct msg_status_report report;
     uint64_t age_ms;
-    return peers_get_status_report(core->peers, id, now_ms, &record, &age_ms) && age_ms < LIMIT_REPORT_AGE_MS &&
-           !record.paused && record.reason == READY_OK;
+    return peers_get_status_report(core->peers, id, now_ms, &report, &age_ms) && age_ms < LIMIT_REPORT_AGE_MS &&
+           !report.paused && report.reason == READY_OK;
 }
 
 /* Returns 0 if no voter can take over. The search starts at another member every second, in case one fails to. */
-static uint64_t find_successor(const struct core *core, uint64_t now_ms)
+static uint64_t find_transfer_target(const struct core *core, uint64_t now_ms)
 {
     const struct membership *m = core_membership(core);
     for (unsigned i = 0; i < m->count; i++) {
@@ -35,8 +35,8 @@ void silent_supervisor_tick(struct core *core, uint64_t now_ms)
     /* While blocks arrive, the sequencer needs no supervisor. */
     if (!view.leader_ready || view.transferring || (own.sequencing && now_ms < core->head_changed_ms + own.late_ms))
         return;
-    uint64_t successor = find_successor(core, now_ms);
-    if (successor != 0 && driver_transfer(core->driver, now_ms, successor, false) == 0)
+    uint64_t target_id = find_transfer_target(core, now_ms);
+    if (target_id != 0 && driver_transfer(core->driver, now_ms, target_id, false) == 0)
         LOG_WARN("The supervisor does not respond and nothing is sequenced: transferring leadership to a ready voter",
                  LOG_U("silent_ms", age_ms));
 }

@@ -12,7 +12,7 @@
 #define BACKOFF_MIN_MS 250
 #define BACKOFF_MAX_MS 30000
 
-static bool is_worth_asking(const struct core *core, const struct backfill *backfill, uint64_t number)
+static bool should_fetch(const struct core *core, const struct backfill *backfill, uint64_t number)
 {
     return retained_should_have(core, backfill, number) && retained_has_room(backfill, number);
 }
@@ -26,14 +26,14 @@ static uint64_t find_missing(const struct core *core, const struct backfill *bac
     const bool is_stuck = backfill->rewind->recovery.watch.is_l1_exhausted;
     for (uint64_t number = next; is_stuck && number < newest && number - next < LOOK_AHEAD_BLOCKS; number++)
         if (!retained_has_number(core, number))
-            return is_worth_asking(core, backfill, number) ? number : newest;
+            return should_fetch(core, backfill, number) ? number : newest;
     return newest;
 }
 
 static bool is_due(const struct core *core, const struct backfill *backfill)
 {
     return !backfill->retained.is_scanning && !backfill->retained.disk.is_loading &&
-           is_worth_asking(core, backfill, find_missing(core, backfill));
+           should_fetch(core, backfill, find_missing(core, backfill));
 }
 
 static bool can_answer(const struct core *core, uint64_t id)
@@ -43,15 +43,15 @@ static bool can_answer(const struct core *core, uint64_t id)
 }
 
 /* The leader comes last, because its connections carry the commits. 0: there are not so many. */
-static uint64_t choose_member(const struct core *core, unsigned turn)
+static uint64_t choose_member(const struct core *core, unsigned skip)
 {
     const struct driver_view view = core_view(core);
     for (unsigned i = 0; i < view.membership->count; i++) {
         uint64_t id = view.membership->members[i].id;
-        if (id != view.leader_id && can_answer(core, id) && turn-- == 0)
+        if (id != view.leader_id && can_answer(core, id) && skip-- == 0)
             return id;
     }
-    return turn == 0 && can_answer(core, view.leader_id) ? view.leader_id : 0;
+    return skip == 0 && can_answer(core, view.leader_id) ? view.leader_id : 0;
 }
 
 static void back_off(struct payload_fetch *f, uint64_t now_ms)
@@ -67,7 +67,7 @@ static void back_off(struct payload_fetch *f, uint64_t now_ms)
 static void begin_round(struct core *core, struct backfill *backfill, uint64_t now_ms)
 {
     struct payload_fetch *f = &backfill->fetch;
-    size_t most = f->block_bytes > 0 ? ROUND_BYTES / f->block_bytes : 0;
+    size_t max_count = f->block_bytes > 0 ? ROUND_BYTES / f->block_bytes : 0;
     f->number = find_missing(core, backfill);
     f->member_id = choose_member(core, f->failed_members);
     if (f->member_id == 0) {
@@ -78,7 +78,7 @@ static void begin_round(struct core *core, struct backfill *backfill, uint64_t n
     f->began_ms = now_ms;
     f->until_ms = now_ms + ROUND_MAX_MS;
     f->pending_count = 0;
-    for (size_t i = 0; i < FETCH_BLOCKS_MAX && (i == 0 || i < most) && is_worth_asking(core, backfill, f->number - i);
+    for (size_t i = 0; i < FETCH_BLOCKS_MAX && (i == 0 || i < max_count) && should_fetch(core, backfill, f->number - i);
          i++) {
         struct block_id *block = &f->pending[f->pending_count];
         if (retained_find_block_id(core, f->number - i, block) && !retained_has(core, block)) {
@@ -91,10 +91,10 @@ static void begin_round(struct core *core, struct backfill *backfill, uint64_t n
 static void end_round(struct core *core, struct backfill *backfill, uint64_t now_ms)
 {
     struct payload_fetch *f = &backfill->fetch;
-    bool has_come = retained_first(core, backfill) <= f->number || retained_has_number(core, f->number);
+    bool has_arrived = retained_first(core, backfill) <= f->number || retained_has_number(core, f->number);
     f->state = FETCH_IDLE;
-    f->until_ms = now_ms + 1 + (has_come ? now_ms - f->began_ms : 0);
-    if (has_come)
+    f->until_ms = now_ms + 1 + (has_arrived ? now_ms - f->began_ms : 0);
+    if (has_arrived)
         f->backoff_ms = 0;
     else
         f->failed_members++;
@@ -125,10 +125,10 @@ uint64_t fetch_deadline_ms(const struct core *core, const struct backfill *backf
                                                                                               : UINT64_MAX;
 }
 
-static bool is_in_chain(const struct block_index *record, const struct proposal *p)
+static bool is_in_chain(const struct block_index *index, const struct proposal *p)
 {
-    const uint8_t *parent_hash = block_index_history_hash(record, p->block.number - 1);
-    return p->record != NULL && block_index_history_has(record, &p->block) && parent_hash != NULL &&
+    const uint8_t *parent_hash = block_index_history_hash(index, p->block.number - 1);
+    return p->record != NULL && block_index_history_has(index, &p->block) && parent_hash != NULL &&
            memcmp(parent_hash, p->parent_hash, HASH_SIZE) == 0;
 }
 
@@ -160,5 +160,5 @@ bool fetch_is_expected(const struct core *core, const struct backfill *backfill,
         return false;
     bool is_stuck = backfill->fetch.backoff_ms != 0 && backfill->fetch.number == find_missing(core, backfill);
     return backfill->retained.is_scanning || backfill->retained.disk.is_loading ||
-           (is_worth_asking(core, backfill, number) && !is_stuck);
+           (should_fetch(core, backfill, number) && !is_stuck);
 }

@@ -8,7 +8,7 @@
 #include "shared/base/log.h"
 #include "shared/base/min_max.h"
 
-#define WALK_STEPS_MAX 4096 /* in one turn of the loop */
+#define SCAN_STEPS_MAX 4096 /* in one turn of the loop */
 #define STORE_AGAIN_MS 1000
 #define DAMAGE_LOG_PERIOD_MS 10000
 
@@ -90,8 +90,8 @@ uint64_t retained_first(const struct core *core, const struct backfill *backfill
         return UINT64_MAX;
     if (!retained_is_on_disk(core))
         return oldest->block.number + (oldest->record == NULL);
-    uint64_t recorded = block_index_history_first(state_block_index(core->state));
-    return backfill->retained.first > recorded ? backfill->retained.first : recorded;
+    uint64_t indexed_first = block_index_history_first(state_block_index(core->state));
+    return backfill->retained.first > indexed_first ? backfill->retained.first : indexed_first;
 }
 
 static uint64_t count_from(const struct core *core, uint64_t first)
@@ -144,7 +144,7 @@ uint64_t retained_first_to_report(const struct core *core, const struct backfill
 /* Of the record's first block, mostly only the hash was ever known. */
 bool retained_should_have(const struct core *core, const struct backfill *backfill, uint64_t number)
 {
-    return retained_is_on_disk(core) && number >= backfill->retained.rule.from &&
+    return retained_is_on_disk(core) && number >= backfill->retained.policy.from &&
            number <= backfill->retained.top.number &&
            number > block_index_history_first(state_block_index(core->state));
 }
@@ -154,7 +154,7 @@ bool retained_has_room(const struct backfill *backfill, uint64_t number)
     const struct retention_status *disk = &backfill->retained.disk;
     /* What the limit has cost comes back only when a whole file fits. Else it would come and go for ever. */
     uint64_t needed = number <= disk->evicted_number ? disk->step_bytes : 0;
-    return number >= backfill->retained.rule.window_from ||
+    return number >= backfill->retained.policy.window_from ||
            disk->file_bytes - disk->quarantine_bytes + needed < disk->cap_bytes;
 }
 
@@ -166,100 +166,101 @@ bool retained_is_capped(const struct core *core, const struct backfill *backfill
            !retained_has_room(backfill, missing);
 }
 
-void retained_reset(struct retained_range *k)
+void retained_reset(struct retained_range *range)
 {
-    k->top = (struct block_id){0};
-    k->first = UINT64_MAX;
-    k->known_end = 0;
+    range->top = (struct block_id){0};
+    range->first = UINT64_MAX;
+    range->known_end = 0;
 }
 
-void retained_note_missing(struct retained_range *k, uint64_t number)
+void retained_note_missing(struct retained_range *range, uint64_t number)
 {
-    uint64_t above = (number < k->top.number ? number : k->top.number) + 1;
-    if (above > k->first)
-        k->first = above;
-    if (above > k->known_first)
-        k->known_first = above;
-    k->is_scanning = true;
+    uint64_t above = (number < range->top.number ? number : range->top.number) + 1;
+    if (above > range->first)
+        range->first = above;
+    if (above > range->known_first)
+        range->known_first = above;
+    range->is_scanning = true;
 }
 
-static void follow_head(struct retained_range *k, const struct block_index *record)
+static void follow_head(struct retained_range *range, const struct block_index *index)
 {
-    const struct block_id *head = block_index_head(record);
-    if (block_id_equal(head, &k->top))
+    const struct block_id *head = block_index_head(index);
+    if (block_id_equal(head, &range->top))
         return;
-    bool is_extended = k->first <= k->top.number && block_index_history_has(record, &k->top);
-    k->known_first = k->first;
-    k->known_end = is_extended ? k->top.number + 1 : 0;
-    k->top = *head;
-    k->first = head->number < UINT64_MAX ? head->number + 1 : UINT64_MAX;
-    k->is_scanning = true;
+    bool is_extended = range->first <= range->top.number && block_index_history_has(index, &range->top);
+    range->known_first = range->first;
+    range->known_end = is_extended ? range->top.number + 1 : 0;
+    range->top = *head;
+    range->first = head->number < UINT64_MAX ? head->number + 1 : UINT64_MAX;
+    range->is_scanning = true;
 }
 
-static void walk_down(struct core *core, struct backfill *backfill)
+static void scan_down(struct core *core, struct backfill *backfill)
 {
-    struct retained_range *k = &backfill->retained;
-    for (unsigned step = 0; k->is_scanning && step < WALK_STEPS_MAX; step++) {
-        const struct block_range *adopted = block_index_adopted_range_of(state_block_index(core->state), k->first - 1);
-        k->is_scanning = k->first > 0 && (adopted != NULL || retained_has_number(core, k->first - 1));
-        if (!k->is_scanning)
+    struct retained_range *range = &backfill->retained;
+    for (unsigned step = 0; range->is_scanning && step < SCAN_STEPS_MAX; step++) {
+        const struct block_range *adopted =
+            block_index_adopted_range_of(state_block_index(core->state), range->first - 1);
+        range->is_scanning = range->first > 0 && (adopted != NULL || retained_has_number(core, range->first - 1));
+        if (!range->is_scanning)
             return;
-        k->first = adopted != NULL ? adopted->first : k->first - 1;
-        if (k->first == k->known_end && k->known_first < k->known_end)
-            k->first = k->known_first;
+        range->first = adopted != NULL ? adopted->first : range->first - 1;
+        if (range->first == range->known_end && range->known_first < range->known_end)
+            range->first = range->known_first;
     }
 }
 
 /* ---- the disk ---- */
 
-static void set_rule(struct core *core, struct backfill *backfill)
+static void update_policy(struct core *core, struct backfill *backfill)
 {
-    uint64_t recorded = block_index_history_first(state_block_index(core->state));
-    struct retention_policy rule = {.head = backfill->retained.top.number,
-                                    .window_from = window_at(&core->state->window, 0)->block.number,
-                                    .max_bytes = core->config.retention_cap_bytes};
-    rule.from = rule.max_bytes > 0 && backfill->rewind->prune.number < rule.window_from
-                    ? backfill->rewind->prune.number + 1
-                    : rule.window_from;
-    if (rule.from < recorded)
-        rule.from = recorded;
-    memcpy(rule.quarantines, block_index_quarantines(state_block_index(core->state)), sizeof rule.quarantines);
-    if (memcmp(&rule, &backfill->retained.rule, sizeof rule) != 0)
-        retention_set_policy(core->storage, &rule);
-    backfill->retained.rule = rule;
+    uint64_t indexed_first = block_index_history_first(state_block_index(core->state));
+    struct retention_policy policy = {.head = backfill->retained.top.number,
+                                      .window_from = window_at(&core->state->window, 0)->block.number,
+                                      .max_bytes = core->config.retention_cap_bytes};
+    policy.from = policy.max_bytes > 0 && backfill->rewind->prune.number < policy.window_from
+                      ? backfill->rewind->prune.number + 1
+                      : policy.window_from;
+    if (policy.from < indexed_first)
+        policy.from = indexed_first;
+    memcpy(policy.quarantines, block_index_quarantines(state_block_index(core->state)), sizeof policy.quarantines);
+    if (memcmp(&policy, &backfill->retained.policy, sizeof policy) != 0)
+        retention_set_policy(core->storage, &policy);
+    backfill->retained.policy = policy;
 }
 
-static void take_disk_state(struct core *core, struct backfill *backfill, uint64_t now_ms)
+static void poll_disk_status(struct core *core, struct backfill *backfill, uint64_t now_ms)
 {
-    struct retained_range *k = &backfill->retained;
-    const struct retention_status state = retention_poll_status(core->storage);
-    if (state.lost_number != 0)
-        retained_note_missing(k, state.lost_number);
-    k->is_scanning |= state.changes != k->disk.changes;
-    if (state.damaged_total > k->disk.damaged_total &&
-        (k->damage_logged_ms == 0 || now_ms - k->damage_logged_ms >= DAMAGE_LOG_PERIOD_MS)) {
-        k->damage_logged_ms = now_ms;
+    struct retained_range *range = &backfill->retained;
+    const struct retention_status status = retention_poll_status(core->storage);
+    if (status.lost_number != 0)
+        retained_note_missing(range, status.lost_number);
+    range->is_scanning |= status.changes != range->disk.changes;
+    if (status.damaged_total > range->disk.damaged_total &&
+        (range->damage_logged_ms == 0 || now_ms - range->damage_logged_ms >= DAMAGE_LOG_PERIOD_MS)) {
+        range->damage_logged_ms = now_ms;
         LOG_WARN("Cannot read a retained payload; fetching it from the other members. Check the disk",
-                 LOG_S("dir", core->config.storage_dir), LOG_U("number", state.lost_number));
+                 LOG_S("dir", core->config.storage_dir), LOG_U("number", status.lost_number));
     }
-    k->disk = state;
+    range->disk = status;
 }
 
 /* A block that came in a snapshot is not in the log. The window holds it until it is stored. */
 static void release_window(struct core *core, struct backfill *backfill, uint64_t now_ms)
 {
-    struct retained_range *k = &backfill->retained;
+    struct retained_range *range = &backfill->retained;
     const struct window_item *item;
     while ((item = window_oldest_held(&core->state->window)) != NULL &&
            (item->record == NULL || retention_has_block(core->storage, &item->block)))
         if (!state_release_oldest(core->state))
             return;
-    if (item == NULL || item->index > core_view(core).durable_index || k->disk.is_loading || k->disk.is_writing ||
-        (item->index == k->stored_index && now_ms - k->stored_ms < STORE_AGAIN_MS))
+    if (item == NULL || item->index > core_view(core).durable_index || range->disk.is_loading ||
+        range->disk.is_writing || (item->index == range->stored_index && now_ms - range->stored_ms < STORE_AGAIN_MS))
         return;
-    k->stored_index = item->index;
-    k->stored_ms = now_ms;
-    k->disk.is_writing = retention_store_block(core->storage, item->entry) == 0;
+    range->stored_index = item->index;
+    range->stored_ms = now_ms;
+    range->disk.is_writing = retention_store_block(core->storage, item->entry) == 0;
 }
 
 void retained_tick(struct core *core, struct backfill *backfill, uint64_t now_ms)
@@ -267,8 +268,8 @@ void retained_tick(struct core *core, struct backfill *backfill, uint64_t now_ms
     if (!retained_is_on_disk(core))
         return;
     follow_head(&backfill->retained, state_block_index(core->state));
-    set_rule(core, backfill);
-    take_disk_state(core, backfill, now_ms);
+    update_policy(core, backfill);
+    poll_disk_status(core, backfill, now_ms);
     release_window(core, backfill, now_ms);
-    walk_down(core, backfill);
+    scan_down(core, backfill);
 }

@@ -17,7 +17,7 @@ struct retained_range {
     uint64_t known_first, known_end;
     bool is_scanning; /* it may have the block below `first`, too */
     struct retention_status disk;
-    struct retention_policy rule;
+    struct retention_policy policy;
     uint64_t stored_index, stored_ms; /* the last entry of the window that was given to the storage, and when */
     uint64_t damage_logged_ms;
 };
@@ -25,9 +25,9 @@ struct retained_range {
 /* Follows the head and the disk. Call it in every turn of the loop. */
 void retained_tick(struct core *core, struct backfill *backfill, uint64_t now_ms);
 /* A snapshot has replaced the state. */
-void retained_reset(struct retained_range *k);
+void retained_reset(struct retained_range *range);
 /* The storage could not read this block. */
-void retained_note_missing(struct retained_range *k, uint64_t number);
+void retained_note_missing(struct retained_range *range, uint64_t number);
 
 bool retained_is_on_disk(const struct core *core); /* the cluster has reached level 3 */
 /* The oldest block that this member can give. Above the head: none. */

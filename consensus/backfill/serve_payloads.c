@@ -3,22 +3,22 @@
 #include "consensus/backfill/backfill.h"
 #include "consensus/core/core.h"
 
-static bool has_room_for(const struct payload_requests *w, uint64_t member_id)
+static bool has_room_for(const struct payload_requests *requests, uint64_t member_id)
 {
     unsigned own = 0;
-    for (unsigned i = 0; i < w->count; i++)
-        own += w->list[i].member_id == member_id;
-    return w->count < PAYLOAD_REQUESTS_MAX && own < FETCH_BLOCKS_MAX;
+    for (unsigned i = 0; i < requests->count; i++)
+        own += requests->list[i].member_id == member_id;
+    return requests->count < PAYLOAD_REQUESTS_MAX && own < FETCH_BLOCKS_MAX;
 }
 
 void serve_on_request(struct core *core, struct backfill *backfill, uint64_t from_id, const struct block_id *block)
 {
-    struct payload_requests *w = &backfill->requests;
+    struct payload_requests *requests = &backfill->requests;
     struct entry *e = NULL;
-    if (block_index_history_has(state_block_index(core->state), block) && has_room_for(w, from_id) &&
+    if (block_index_history_has(state_block_index(core->state), block) && has_room_for(requests, from_id) &&
         retained_read(core, block, &e) == 0) {
-        w->list[w->count].member_id = from_id;
-        w->list[w->count++].block = *block;
+        requests->list[requests->count].member_id = from_id;
+        requests->list[requests->count++].block = *block;
         return;
     }
     peers_send_block(core->peers, from_id, block->number, e);
@@ -27,12 +27,12 @@ void serve_on_request(struct core *core, struct backfill *backfill, uint64_t fro
 
 void serve_on_disk_read(struct core *core, struct backfill *backfill, const struct retention_read *read)
 {
-    struct payload_requests *w = &backfill->requests;
+    struct payload_requests *requests = &backfill->requests;
     struct entry *e = block_index_history_has(state_block_index(core->state), &read->block) ? read->entry : NULL;
-    for (unsigned i = 0; i < w->count; i++)
-        if (block_id_equal(&w->list[i].block, &read->block)) {
-            peers_send_block(core->peers, w->list[i].member_id, read->block.number, e);
-            memmove(&w->list[i], &w->list[i + 1], (--w->count - i) * sizeof w->list[0]);
+    for (unsigned i = 0; i < requests->count; i++)
+        if (block_id_equal(&requests->list[i].block, &read->block)) {
+            peers_send_block(core->peers, requests->list[i].member_id, read->block.number, e);
+            memmove(&requests->list[i], &requests->list[i + 1], (--requests->count - i) * sizeof requests->list[0]);
             return;
         }
 }

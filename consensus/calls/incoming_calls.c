@@ -7,18 +7,18 @@
 #include <fcntl.h>
 #include <stdlib.h>
 
-enum served_state {
-    SERVED_OPEN,
-    SERVED_WORKING,
-    SERVED_ABANDONED, /* rpcd still works on it, so it keeps its place: callers cannot pile up work there */
-    SERVED_ANSWERED,
+enum incoming_state {
+    INCOMING_OPEN,
+    INCOMING_WORKING,
+    INCOMING_ABANDONED, /* rpcd still works on it, so it keeps its place: callers cannot pile up work there */
+    INCOMING_ANSWERED,
 };
 
 struct incoming_call {
     struct incoming_call *next;
     uint64_t id, member, ticket;
-    enum served_state state;
-    uint64_t heard_ms, deadline_ms;
+    enum incoming_state state;
+    uint64_t contact_ms, deadline_ms;
     int fd; /* with the answer */
     uint64_t total;
 };
@@ -28,7 +28,7 @@ static void send_failure(struct calls *c, uint64_t member, uint64_t id, enum cal
     c->io.send(c->io.ctx, member, &(struct frame_call){.step = CALL_STEP_FAILED, .id = id, .failure = failure});
 }
 
-static void forget(struct calls *c, struct incoming_call *s)
+static void free_call(struct calls *c, struct incoming_call *s)
 {
     struct incoming_call **link = &c->incoming;
     while (*link != s)
@@ -41,12 +41,12 @@ static void forget(struct calls *c, struct incoming_call *s)
 static void fail(struct calls *c, struct incoming_call *s, enum call_failure failure)
 {
     send_failure(c, s->member, s->id, failure);
-    forget(c, s);
+    free_call(c, s);
 }
 
 static void send_state(struct calls *c, const struct incoming_call *s)
 {
-    const enum call_step step = s->state == SERVED_OPEN ? CALL_STEP_READY : CALL_STEP_WORKING;
+    const enum call_step step = s->state == INCOMING_OPEN ? CALL_STEP_READY : CALL_STEP_WORKING;
     c->io.send(c->io.ctx, s->member, &(struct frame_call){.step = step, .id = s->id, .total = s->total});
 }
 
@@ -80,7 +80,7 @@ static void open_call(struct calls *c, uint64_t member, uint64_t id, uint64_t no
                                 .id = id,
                                 .member = member,
                                 .ticket = ++c->last_id,
-                                .heard_ms = now_ms,
+                                .contact_ms = now_ms,
                                 .deadline_ms = now_ms + CALL_LONGEST_MS,
                                 .fd = -1};
     c->incoming = s;
@@ -89,24 +89,24 @@ static void open_call(struct calls *c, uint64_t member, uint64_t id, uint64_t no
 
 static void begin(struct calls *c, struct incoming_call *s, const struct frame_call *f)
 {
-    s->state = SERVED_WORKING;
+    s->state = INCOMING_WORKING;
     if (!c->io.serve(c->io.ctx, s->ticket, s->member, f->bytes, f->len))
         fail(c, s, CALL_FAILURE_NO_RPCD);
 }
 
 static void close_call(struct calls *c, struct incoming_call *s)
 {
-    if (s->state == SERVED_WORKING)
-        s->state = SERVED_ABANDONED;
-    else if (s->state != SERVED_ABANDONED)
-        forget(c, s);
+    if (s->state == INCOMING_WORKING)
+        s->state = INCOMING_ABANDONED;
+    else if (s->state != INCOMING_ABANDONED)
+        free_call(c, s);
 }
 
 int incoming_calls_on_frame(struct calls *c, uint64_t member, const struct frame_call *f, uint64_t now_ms)
 {
     (void)incoming_calls_tick(c, now_ms); /* if this process has hung, the frame may be old */
     struct incoming_call *s = c->incoming;
-    while (s != NULL && (s->id != f->id || s->member != member || s->state == SERVED_ABANDONED))
+    while (s != NULL && (s->id != f->id || s->member != member || s->state == INCOMING_ABANDONED))
         s = s->next;
     if (s == NULL) {
         if (f->step == CALL_STEP_OPEN)
@@ -115,10 +115,10 @@ int incoming_calls_on_frame(struct calls *c, uint64_t member, const struct frame
             send_failure(c, member, f->id, CALL_FAILURE_LOST);
         return 0;
     }
-    s->heard_ms = now_ms;
+    s->contact_ms = now_ms;
     switch (f->step) {
     case CALL_STEP_ASK:
-        if (s->state != SERVED_OPEN)
+        if (s->state != INCOMING_OPEN)
             return OC_EPROTO;
         begin(c, s, f);
         return 0;
@@ -141,17 +141,17 @@ void calls_answer(struct calls *c, uint64_t ticket, int fd)
     struct incoming_call *s = c->incoming;
     while (s != NULL && s->ticket != ticket)
         s = s->next;
-    if (s == NULL || s->state == SERVED_OPEN || s->state == SERVED_ANSWERED) {
+    if (s == NULL || s->state == INCOMING_OPEN || s->state == INCOMING_ANSWERED) {
         fd_close(&fd);
         return;
     }
     s->fd = fd;
-    if (s->state == SERVED_ABANDONED || fd < 0 || fd_check_sealed(fd, F_SEAL_SHRINK | F_SEAL_WRITE, &s->total) != 0 ||
+    if (s->state == INCOMING_ABANDONED || fd < 0 || fd_check_sealed(fd, F_SEAL_SHRINK | F_SEAL_WRITE, &s->total) != 0 ||
         s->total == 0 || s->total > CALL_ANSWER_MAX_BYTES) {
         fail(c, s, CALL_FAILURE_LOST);
         return;
     }
-    s->state = SERVED_ANSWERED;
+    s->state = INCOMING_ANSWERED;
     send_pieces(c, s, 0, 1);
 }
 
@@ -163,7 +163,7 @@ uint64_t incoming_calls_tick(struct calls *c, uint64_t now_ms)
         next = s->next;
         if (now_ms >= s->deadline_ms)
             fail(c, s, CALL_FAILURE_LOST);
-        else if (now_ms >= s->heard_ms + CALLS_FORGET_MS)
+        else if (now_ms >= s->contact_ms + CALLS_FORGET_MS)
             close_call(c, s);
     }
     return due_ms;
@@ -172,5 +172,5 @@ uint64_t incoming_calls_tick(struct calls *c, uint64_t now_ms)
 void incoming_calls_drop_all(struct calls *c)
 {
     while (c->incoming != NULL)
-        fail(c, c->incoming, c->incoming->state == SERVED_OPEN ? CALL_FAILURE_NO_RPCD : CALL_FAILURE_LOST);
+        fail(c, c->incoming, c->incoming->state == INCOMING_OPEN ? CALL_FAILURE_NO_RPCD : CALL_FAILURE_LOST);
 }

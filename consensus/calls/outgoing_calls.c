@@ -15,17 +15,17 @@
 struct outgoing_call {
     struct outgoing_call *next;
     uint64_t id, request_id, member;
-    uint64_t heard_ms, poll_ms, fetch_ms, deadline_ms;
-    bool is_sent;                 /* the request has gone out */
-    uint64_t total, have, wanted; /* bytes of the answer. total 0: there is none yet */
-    int fd;                       /* with what has arrived */
+    uint64_t contact_ms, poll_ms, fetch_ms, deadline_ms;
+    bool is_sent;                        /* the request has gone out */
+    uint64_t total, received, requested; /* bytes of the answer. total 0: there is none yet */
+    int fd;                              /* with what has arrived */
     size_t len;
     uint8_t request[];
 };
 
 static void send_step(struct calls *c, const struct outgoing_call *a, enum call_step step)
 {
-    struct frame_call f = {.step = step, .id = a->id, .offset = step == CALL_STEP_MORE ? a->have : 0};
+    struct frame_call f = {.step = step, .id = a->id, .offset = step == CALL_STEP_MORE ? a->received : 0};
     if (step == CALL_STEP_ASK) {
         f.bytes = a->request;
         f.len = a->len;
@@ -33,7 +33,7 @@ static void send_step(struct calls *c, const struct outgoing_call *a, enum call_
     c->io.send(c->io.ctx, a->member, &f);
 }
 
-static void forget(struct calls *c, struct outgoing_call *a)
+static void free_call(struct calls *c, struct outgoing_call *a)
 {
     struct outgoing_call **link = &c->outgoing;
     while (*link != a)
@@ -47,10 +47,10 @@ static void forget(struct calls *c, struct outgoing_call *a)
 static void finish(struct calls *c, struct outgoing_call *a, enum call_outcome outcome)
 {
     c->io.finish(c->io.ctx, a->request_id, outcome, outcome == CALL_ANSWERED ? a->fd : -1);
-    forget(c, a);
+    free_call(c, a);
 }
 
-static void give_up(struct calls *c, struct outgoing_call *a)
+static void fail_call(struct calls *c, struct outgoing_call *a)
 {
     finish(c, a, a->is_sent ? CALL_LOST : CALL_UNREACHABLE);
 }
@@ -70,7 +70,7 @@ void calls_start(struct calls *c, uint64_t request_id, uint64_t member, const ui
     *a = (struct outgoing_call){.id = ++c->last_id,
                                 .request_id = request_id,
                                 .member = member,
-                                .heard_ms = now_ms,
+                                .contact_ms = now_ms,
                                 .poll_ms = now_ms + CALLS_POLL_MS,
                                 .deadline_ms = now_ms + CALL_LONGEST_MS,
                                 .fd = -1,
@@ -80,19 +80,19 @@ void calls_start(struct calls *c, uint64_t request_id, uint64_t member, const ui
     send_step(c, a, CALL_STEP_OPEN);
 }
 
-static void take_piece(struct calls *c, struct outgoing_call *a, const struct frame_call *f, uint64_t now_ms)
+static void store_piece(struct calls *c, struct outgoing_call *a, const struct frame_call *f, uint64_t now_ms)
 {
-    if (f->offset != a->have)
+    if (f->offset != a->received)
         return;
     if (a->fd < 0)
         a->fd = fd_make_memfd("answer", 0);
     if (a->fd < 0 || fd_write_all(a->fd, f->bytes, f->len) != 0) {
-        give_up(c, a);
+        fail_call(c, a);
         return;
     }
-    a->have += f->len;
+    a->received += f->len;
     a->fetch_ms = now_ms;
-    if (a->have == a->total)
+    if (a->received == a->total)
         finish(c, a, fd_seal(a->fd, FD_SEALS_FINAL) == 0 ? CALL_ANSWERED : CALL_LOST);
 }
 
@@ -119,31 +119,31 @@ int outgoing_calls_on_frame(struct calls *c, uint64_t member, const struct frame
     if (f->step == CALL_STEP_READY) {
         if (a->is_sent)
             return 0;
-        if (now_ms >= a->heard_ms + CALLS_SILENCE_MS) { /* this process has hung, and the command is old now */
-            give_up(c, a);
+        if (now_ms >= a->contact_ms + CALLS_SILENCE_MS) { /* this process has hung, and the command is old now */
+            fail_call(c, a);
             return 0;
         }
         a->is_sent = true;
-        a->heard_ms = now_ms;
+        a->contact_ms = now_ms;
         send_step(c, a, CALL_STEP_ASK);
         return 0;
     }
     if (!a->is_sent || (a->total != 0 && f->total != 0 && f->total != a->total)) {
-        give_up(c, a);
+        fail_call(c, a);
         return OC_EPROTO;
     }
-    a->heard_ms = now_ms;
+    a->contact_ms = now_ms;
     if (f->total != 0)
         a->total = f->total;
     if (f->step == CALL_STEP_PIECE)
-        take_piece(c, a, f, now_ms);
+        store_piece(c, a, f, now_ms);
     return 0;
 }
 
 static bool is_fetching_from(const struct calls *c, uint64_t member, uint64_t now_ms)
 {
     for (const struct outgoing_call *a = c->outgoing; a != NULL; a = a->next)
-        if (a->member == member && a->have < a->wanted && now_ms < a->fetch_ms + FETCH_AGAIN_MS)
+        if (a->member == member && a->received < a->requested && now_ms < a->fetch_ms + FETCH_AGAIN_MS)
             return true;
     return false;
 }
@@ -154,12 +154,12 @@ uint64_t outgoing_calls_tick(struct calls *c, uint64_t now_ms)
     struct outgoing_call *next;
     for (struct outgoing_call *a = c->outgoing; a != NULL; a = next) {
         next = a->next;
-        if (now_ms >= a->heard_ms + CALLS_SILENCE_MS || now_ms >= a->deadline_ms) {
-            give_up(c, a);
+        if (now_ms >= a->contact_ms + CALLS_SILENCE_MS || now_ms >= a->deadline_ms) {
+            fail_call(c, a);
             continue;
         }
-        if (a->have < a->total && !is_fetching_from(c, a->member, now_ms)) {
-            a->wanted = a->have + CALLS_WINDOW_BYTES;
+        if (a->received < a->total && !is_fetching_from(c, a->member, now_ms)) {
+            a->requested = a->received + CALLS_WINDOW_BYTES;
             a->fetch_ms = now_ms;
             send_step(c, a, CALL_STEP_MORE);
         }
@@ -175,5 +175,5 @@ uint64_t outgoing_calls_tick(struct calls *c, uint64_t now_ms)
 void outgoing_calls_drop_all(struct calls *c)
 {
     while (c->outgoing != NULL)
-        forget(c, c->outgoing);
+        free_call(c, c->outgoing);
 }

@@ -86,7 +86,7 @@ void commit_set_permit(struct commits *commits, const struct msg_permit *permit)
 }
 
 /* Copies the record into an entry. Check only the copy: rpcd can still write to the shared memory. */
-static int take_record(struct chan_msg *msg, const struct msg_commit *req, const struct ring_view *ring,
+static int copy_record(struct chan_msg *msg, const struct msg_commit *req, const struct ring_view *ring,
                        struct entry **ret_entry)
 {
     uint64_t bytes;
@@ -137,8 +137,8 @@ static int fit_record_to_level(struct core *core, struct commits *commits, struc
 
 /* Tells the supervisor what is wrong with op-node's head, so that it can correct that. The block may also be evidence.
  */
-static void note_misfit(struct core *core, struct commits *commits, const struct payload_input *in,
-                        const struct leader_view *leader, bool is_gap, const struct payload_view *payload)
+static void report_conflict_or_gap(struct core *core, struct commits *commits, const struct payload_input *in,
+                                   const struct leader_view *leader, bool is_gap, const struct payload_view *payload)
 {
     const struct block_id *head = pending_chain_head(in->chain);
     const struct l1_origin origin = l1_origin_read(payload);
@@ -157,20 +157,20 @@ static void note_misfit(struct core *core, struct commits *commits, const struct
 }
 
 /* A new cluster may also be led by a member that was paused before it joined. */
-static bool is_held(const struct core *core)
+static bool is_new_cluster(const struct core *core)
 {
     return storage_identity(core->storage)->fresh_bootstrap || (core->is_paused && state_head(core->state) == NULL);
 }
 
 static struct voter_clock read_clock(const struct core *core, uint64_t id, uint64_t now_ms)
 {
-    struct msg_status_report record;
+    struct msg_status_report report;
     uint64_t age_ms;
     if (id == core->raft_id)
         return (struct voter_clock){.wall_ms = clock_wall_ms()};
-    if (!peers_get_status_report(core->peers, id, now_ms, &record, &age_ms))
+    if (!peers_get_status_report(core->peers, id, now_ms, &report, &age_ms))
         return (struct voter_clock){0};
-    return (struct voter_clock){record.wall_ms, age_ms, driver_round_trip_age_ms(core->driver, now_ms, id)};
+    return (struct voter_clock){report.wall_ms, age_ms, driver_round_trip_age_ms(core->driver, now_ms, id)};
 }
 
 /* This check comes last, because a rejection causes a failover. A block that does not fit the chain must cause none. */
@@ -200,8 +200,8 @@ static void check_timestamp(struct core *core, struct commits *commits, const st
     core_mark_dirty(core);
 }
 
-static void judge(struct core *core, struct commits *commits, const struct block_id *block,
-                  const struct payload_view *payload, uint64_t received_ns, struct payload_verdict *verdict)
+static void validate(struct core *core, struct commits *commits, const struct block_id *block,
+                     const struct payload_view *payload, uint64_t received_ns, struct payload_verdict *verdict)
 {
     struct driver_view view = core_view(core);
     struct leader_view leader;
@@ -209,7 +209,7 @@ static void judge(struct core *core, struct commits *commits, const struct block
         .term = view.term,
         .leader_ready = view.leader_ready,
         .transferring = view.transferring,
-        .is_new_cluster = is_held(core),
+        .is_new_cluster = is_new_cluster(core),
         .chain = &leader.chain,
         .acknowledgements = &commits->acknowledgements,
         .members = &leader.members,
@@ -226,7 +226,7 @@ static void judge(struct core *core, struct commits *commits, const struct block
         check_timestamp(core, commits, &leader.members, payload, verdict);
     safe_marks_attach(&leader.chain, &leader.members, core_level(core), &verdict->proposal);
     if (verdict->action == PAYLOAD_CONFLICT || verdict->action == PAYLOAD_GAP)
-        note_misfit(core, commits, &in, &leader, verdict->action == PAYLOAD_GAP, payload);
+        report_conflict_or_gap(core, commits, &in, &leader, verdict->action == PAYLOAD_GAP, payload);
 }
 
 /* Proposes the entry, or a barrier if the chain has the block already. Notes that a caller now waits for the block. */
@@ -250,7 +250,7 @@ static int propose(struct core *core, struct commits *commits, struct commit *p,
     return rc;
 }
 
-static struct commit *find_free(struct commits *commits)
+static struct commit *find_free_slot(struct commits *commits)
 {
     for (struct commit *p = commits->in_flight; p < commits->in_flight + COMMITS_IN_FLIGHT_MAX; p++)
         if (!p->wait.is_waiting)
@@ -264,7 +264,7 @@ void commit_request(struct core *core, struct commits *commits, struct chan_msg 
     struct commit p = {
         .wait = {.request_id = msg->request_id, .deadline_ns = req->deadline_mono_ns, .done = finish, .ctx = commits},
         .stamps = req->stamps};
-    struct commit *place = find_free(commits);
+    struct commit *slot = find_free_slot(commits);
     struct entry *e = NULL;
     struct payload_view view;
     struct payload_verdict verdict = {.rc = 0};
@@ -272,12 +272,12 @@ void commit_request(struct core *core, struct commits *commits, struct chan_msg 
     int rc = core_check_leader(core);
     if (rc == 0 && !core_view(core).leader_ready)
         rc = OC_ETRANSFER; /* a leader that is not ready yet soon will be: let rpcd wait */
-    if (rc == 0 && place == NULL)
+    if (rc == 0 && slot == NULL)
         rc = OC_EFULL;
     if (rc == 0 && now >= req->deadline_mono_ns)
         rc = OC_EDEADLINE;
     if (rc == 0)
-        rc = take_record(msg, req, ring, &e);
+        rc = copy_record(msg, req, ring, &e);
     if (rc == 0)
         rc = payload_view_parse(proposal_entry_record(e), proposal_entry_record_len(e), &view);
     if (rc == 0)
@@ -287,15 +287,15 @@ void commit_request(struct core *core, struct commits *commits, struct chan_msg 
     p.stamps.copied = now;
     p.block.number = view.header.block_number;
     memcpy(p.block.hash, view.header.block_hash, HASH_SIZE);
-    judge(core, commits, &p.block, &view, first_byte && first_byte < now ? first_byte : now, &verdict);
+    validate(core, commits, &p.block, &view, first_byte && first_byte < now ? first_byte : now, &verdict);
     rc = verdict.rc;
     if (rc == 0)
         rc = propose(core, commits, &p, &verdict, &e);
     if (rc != 0)
         goto out;
     p.stamps.proposed = clock_mono_ns();
-    *place = p;
-    log_wait_start(core, &place->wait);
+    *slot = p;
+    log_wait_start(core, &slot->wait);
 out:
     entry_unref(e);
     fd_close(&msg->fd);

@@ -3,25 +3,25 @@
 #include "consensus/core/core.h"
 #include "shared/base/clock.h"
 
-static void take_report(struct member_report *head, const struct msg_status_report *record, uint64_t age_ms)
+static void copy_report(struct member_report *member, const struct msg_status_report *report, uint64_t age_ms)
 {
-    head->is_recent = age_ms <= LIMIT_EVIDENCE_MS;
-    head->is_head_known = hash_is_known(record->unsafe_head.hash) || record->reason == READY_WITNESS;
-    head->is_node_up = record->health_unknown == 0 && record->reason != READY_NODE_DOWN;
-    head->is_witness = record->reason == READY_WITNESS;
-    head->rejects_next_block = record->reason == READY_REJECTS_BLOCK;
-    head->head = record->unsafe_head;
-    head->origin = record->unsafe_origin;
-    head->safe_head = record->safe_head;
-    head->rewound_to = record->rewound_to;
-    head->rewound_from = record->rewound_from;
-    head->facts = record->facts;
-    head->l1_timestamp = record->rank_inputs.l1_timestamp;
-    head->endpoint_timestamp = record->endpoint.head_timestamp;
-    head->derivation = record->derivation;
-    head->retained_from = record->retained_from;
-    head->applied_index = record->applied_index;
-    head->unacknowledged = record->unacknowledged;
+    member->is_recent = age_ms <= LIMIT_EVIDENCE_MS;
+    member->is_head_known = hash_is_known(report->unsafe_head.hash) || report->reason == READY_WITNESS;
+    member->is_node_up = report->health_unknown == 0 && report->reason != READY_NODE_DOWN;
+    member->is_witness = report->reason == READY_WITNESS;
+    member->rejects_next_block = report->reason == READY_REJECTS_BLOCK;
+    member->head = report->unsafe_head;
+    member->origin = report->unsafe_origin;
+    member->safe_head = report->safe_head;
+    member->rewound_to = report->rewound_to;
+    member->rewound_from = report->rewound_from;
+    member->facts = report->facts;
+    member->l1_timestamp = report->rank_inputs.l1_timestamp;
+    member->endpoint_timestamp = report->endpoint.head_timestamp;
+    member->derivation = report->derivation;
+    member->retained_from = report->retained_from;
+    member->applied_index = report->applied_index;
+    member->unacknowledged = report->unacknowledged;
 }
 
 void leader_view_build(const struct core *core, struct leader_view *ret)
@@ -40,16 +40,16 @@ void leader_view_build(const struct core *core, struct leader_view *ret)
     ret->members.count = view.membership->count;
     for (unsigned i = 0; i < ret->members.count; i++) {
         const struct member *m = &view.membership->members[i];
-        struct member_report *head = &ret->members.of[i];
-        struct msg_status_report record;
+        struct member_report *member = &ret->members.of[i];
+        struct msg_status_report report;
         uint64_t age_ms;
-        *head = (struct member_report){.id = m->id,
-                                       .address = m->address,
-                                       .is_self = m->id == core->raft_id,
-                                       .is_voter = m->role == MEMBER_VOTER,
-                                       .is_placeholder = identity_is_placeholder(m)};
-        if (peers_get_status_report(core->peers, m->id, now, &record, &age_ms))
-            take_report(head, &record, age_ms);
+        *member = (struct member_report){.id = m->id,
+                                         .address = m->address,
+                                         .is_self = m->id == core->raft_id,
+                                         .is_voter = m->role == MEMBER_VOTER,
+                                         .is_placeholder = identity_is_placeholder(m)};
+        if (peers_get_status_report(core->peers, m->id, now, &report, &age_ms))
+            copy_report(member, &report, age_ms);
     }
     member_reports_evaluate(&ret->members, ret->chain.block_index);
 }

@@ -7,10 +7,10 @@
 #include "shared/base/fd.h"
 
 /* The loop copies this much in one turn, because a commit may be waiting. */
-#define TURN_BYTES ((size_t)512 << 10)
+#define STEP_BYTES ((size_t)512 << 10)
 /* A longer wait would delay the handover to a member that has the blocks. */
-#define PATIENCE_NS UINT64_C(500000000)
-#define LOOK_AGAIN_NS UINT64_C(5000000)
+#define SOFT_DEADLINE_MAX_NS UINT64_C(500000000)
+#define RETRY_NS UINT64_C(5000000)
 
 static void send_error(struct core *core, uint64_t request_id, int rc)
 {
@@ -26,7 +26,7 @@ static void free_job(struct payload_export *job)
     job->state = EXPORT_FREE;
 }
 
-static void answer(struct core *core, struct payload_export *job, int rc)
+static void reply(struct core *core, struct payload_export *job, int rc)
 {
     if (job->result.record_count == 0) {
         fd_close(&job->fd);
@@ -47,7 +47,7 @@ static void answer(struct core *core, struct payload_export *job, int rc)
 
 /* Finds the first block. If op-node is further behind than the kept blocks reach, it gets the window at once: its
  * execution client may find the rest by itself. */
-static int choose(struct core *core, struct exports *exports, struct payload_export *job, uint64_t now_ns)
+static int choose_first_block(struct core *core, struct exports *exports, struct payload_export *job, uint64_t now_ns)
 {
     const struct block_id *head = &job->result.head;
     uint64_t number = job->request.above_number + 1;
@@ -57,7 +57,7 @@ static int choose(struct core *core, struct exports *exports, struct payload_exp
     job->has_gap = !retained_has_number(core, number);
     if (job->has_gap && number < retained_first(core, exports->backfill) && now_ns < job->soft_deadline_ns &&
         fetch_is_expected(core, exports->backfill, number)) {
-        job->next_step_ns = now_ns + LOOK_AGAIN_NS;
+        job->next_step_ns = now_ns + RETRY_NS;
         return 0;
     }
     if (job->has_gap) {
@@ -77,11 +77,11 @@ static int choose(struct core *core, struct exports *exports, struct payload_exp
 }
 
 /* Sends what there is, or begins again. */
-static int miss_block(struct exports *exports, struct payload_export *job, uint64_t now_ns)
+static int on_missing_payload(struct exports *exports, struct payload_export *job, uint64_t now_ns)
 {
     retained_note_missing(&exports->backfill->retained, job->block.number);
     job->state = EXPORT_CHOOSING;
-    job->next_step_ns = now_ns + LOOK_AGAIN_NS;
+    job->next_step_ns = now_ns + RETRY_NS;
     return job->result.record_count > 0;
 }
 
@@ -109,10 +109,10 @@ static int copy_part(struct payload_export *job, size_t *left, uint64_t now_ns)
     return job->last.number == job->result.head.number || (is_full && !job->has_gap);
 }
 
-static int copy(struct core *core, struct exports *exports, struct payload_export *job, uint64_t now_ns)
+static int copy_payloads(struct core *core, struct exports *exports, struct payload_export *job, uint64_t now_ns)
 {
     int rc = 0;
-    for (size_t left = TURN_BYTES; rc == 0 && left > 0;) {
+    for (size_t left = STEP_BYTES; rc == 0 && left > 0;) {
         if (job->entry == NULL) {
             rc = retained_find_block_id(core, job->block.number, &job->block)
                      ? retained_read(core, &job->block, &job->entry)
@@ -120,24 +120,24 @@ static int copy(struct core *core, struct exports *exports, struct payload_expor
             if (rc == 0)
                 job->state = EXPORT_READING;
             if (rc <= 0)
-                return rc == OC_EUNKNOWN ? miss_block(exports, job, now_ns) : rc;
+                return rc == OC_EUNKNOWN ? on_missing_payload(exports, job, now_ns) : rc;
         }
         rc = copy_part(job, &left, now_ns);
     }
     return rc;
 }
 
-static void take_turn(struct core *core, struct exports *exports, struct payload_export *job, uint64_t now_ns)
+static void run_step(struct core *core, struct exports *exports, struct payload_export *job, uint64_t now_ns)
 {
     /* The chain may change between two turns. While it has the last block, those below are the same ones. */
     int rc = block_index_has(state_block_index(core->state), &job->result.head) ? 0 : OC_ESTALE;
     job->next_step_ns = now_ns;
     if (rc == 0 && job->state == EXPORT_CHOOSING)
-        rc = choose(core, exports, job, now_ns);
+        rc = choose_first_block(core, exports, job, now_ns);
     if (rc == 0 && job->state == EXPORT_COPYING)
-        rc = copy(core, exports, job, now_ns);
+        rc = copy_payloads(core, exports, job, now_ns);
     if (rc != 0)
-        answer(core, job, rc < 0 ? rc : 0);
+        reply(core, job, rc < 0 ? rc : 0);
     else if (job->state == EXPORT_READING)
         job->next_step_ns = job->wait.deadline_ns;
 }
@@ -152,25 +152,25 @@ static void on_barrier(struct core *core, struct log_wait *w, int rc)
     if (rc == 0 && up_to->number != 0 && !block_index_has(state_block_index(core->state), up_to))
         rc = OC_EUNKNOWN;
     if (rc != 0 || head == NULL) {
-        answer(core, job, rc);
+        reply(core, job, rc);
         return;
     }
     job->result.head_valid = 1;
     job->result.head = *head;
     job->state = EXPORT_CHOOSING;
     job->soft_deadline_ns = w->deadline_ns > now_ns ? now_ns + (w->deadline_ns - now_ns) / 2 : 0;
-    if (job->soft_deadline_ns > now_ns + PATIENCE_NS)
-        job->soft_deadline_ns = now_ns + PATIENCE_NS;
-    take_turn(core, exports, job, now_ns);
+    if (job->soft_deadline_ns > now_ns + SOFT_DEADLINE_MAX_NS)
+        job->soft_deadline_ns = now_ns + SOFT_DEADLINE_MAX_NS;
+    run_step(core, exports, job, now_ns);
 }
 
 void export_tick(struct core *core, struct exports *exports, uint64_t now_ns)
 {
     for (struct payload_export *job = exports->jobs; job < exports->jobs + EXPORTS_IN_FLIGHT_MAX; job++) {
         if (job->state != EXPORT_FREE && now_ns >= job->wait.deadline_ns)
-            answer(core, job, OC_EDEADLINE);
+            reply(core, job, OC_EDEADLINE);
         else if (job->state == EXPORT_COPYING || (job->state == EXPORT_CHOOSING && now_ns >= job->next_step_ns))
-            take_turn(core, exports, job, now_ns);
+            run_step(core, exports, job, now_ns);
     }
 }
 
@@ -230,19 +230,19 @@ static void send_payload(struct core *core, const struct payload_read *read, str
     fd_close(&fd);
 }
 
-static bool name_block(const struct core *core, const struct msg_payload_get *req, struct block_id *ret_block)
+static bool find_requested_block(const struct core *core, const struct msg_payload_get *req, struct block_id *ret_block)
 {
-    const struct block_index *record = state_block_index(core->state);
+    const struct block_index *index = state_block_index(core->state);
     const struct block_id *head = state_head(core->state);
     const uint64_t number = req->block.number;
     if (req->is_discarded == 0)
         return head != NULL && retained_find_block_id(core, number != 0 ? number : head->number, ret_block);
-    const uint8_t *hash = hash_is_known(req->block.hash) ? req->block.hash : block_index_discarded_hash(record, number);
+    const uint8_t *hash = hash_is_known(req->block.hash) ? req->block.hash : block_index_discarded_hash(index, number);
     if (hash == NULL)
         return false;
     ret_block->number = number;
     memcpy(ret_block->hash, hash, HASH_SIZE);
-    return !block_index_history_has(record, ret_block);
+    return !block_index_history_has(index, ret_block);
 }
 
 void export_get_payload(struct core *core, struct exports *exports, const struct chan_msg *msg)
@@ -251,14 +251,14 @@ void export_get_payload(struct core *core, struct exports *exports, const struct
     struct payload_read read = {
         .is_waiting = true, .is_discarded = req->is_discarded != 0, .request_id = msg->request_id};
     struct entry *e = NULL;
-    const bool is_named = name_block(core, req, &read.block);
-    if (is_named && block_id_equal(&read.block, &req->known.block) &&
+    const bool is_found = find_requested_block(core, req, &read.block);
+    if (is_found && block_id_equal(&read.block, &req->known.block) &&
         req->known.head_changed_ms == core->head_changed_ms) {
         const struct msg_payload_result unchanged = {.is_unchanged = 1, .version = req->known};
         core_send_rpcd(core, MSG_PAYLOAD_RESULT, msg->request_id, &unchanged, -1);
         return;
     }
-    int rc = is_named ? retained_read(core, &read.block, &e) : OC_EUNKNOWN;
+    int rc = is_found ? retained_read(core, &read.block, &e) : OC_EUNKNOWN;
     for (unsigned i = 0; rc == 0 && i < EXPORTS_IN_FLIGHT_MAX; i++)
         if (!exports->reads[i].is_waiting) {
             exports->reads[i] = read;
@@ -290,9 +290,9 @@ void export_on_disk_read(struct core *core, struct exports *exports, const struc
         if (e != NULL) {
             job->state = EXPORT_COPYING;
             job->entry = entry_ref(e);
-            take_turn(core, exports, job, now_ns);
-        } else if (miss_block(exports, job, now_ns) != 0) {
-            answer(core, job, block_index_has(state_block_index(core->state), &job->result.head) ? 0 : OC_ESTALE);
+            run_step(core, exports, job, now_ns);
+        } else if (on_missing_payload(exports, job, now_ns) != 0) {
+            reply(core, job, block_index_has(state_block_index(core->state), &job->result.head) ? 0 : OC_ESTALE);
         }
     }
 }

@@ -6,7 +6,7 @@
 
 /* How long a majority waits for the other initial members. They may be about to start, and know of a cluster.
  * A server that lists only itself waits as long for a cluster that wants it. */
-#define LATECOMERS_MS 3000
+#define MISSING_MEMBERS_WAIT_MS 3000
 
 uint64_t bootstrap_list_id(const struct member_list *list)
 {
@@ -24,7 +24,7 @@ static bool is_majority(const struct bootstrap_view *v, unsigned count)
 }
 
 /* The majorities of different lists need not share a server. */
-static bool is_willing(const struct bootstrap_view *v, const struct probe_result *s)
+static bool can_take_part(const struct bootstrap_view *v, const struct probe_result *s)
 {
     return s->kind == PROBED_EMPTY && s->announced.list_id == v->self->announced.list_id;
 }
@@ -32,10 +32,10 @@ static bool is_willing(const struct bootstrap_view *v, const struct probe_result
 /* Whether a cluster exists, or may exist. One that was seen with blocks still exists when it falls silent. */
 static bool may_have_cluster(const struct bootstrap_view *v, struct reason *ret_why)
 {
-    bool is_open = false;
+    bool has_unprobed = false;
     for (unsigned i = 0; i < v->list->count; i++) {
         const struct probe_result *s = v->probed[i];
-        is_open |= s->kind == PROBED_UNKNOWN;
+        has_unprobed |= s->kind == PROBED_UNKNOWN;
         if (s->kind == PROBED_MEMBER || s->kind == PROBED_ALONE || s->announced.height > 0) {
             reason_set(ret_why, REASON_AWAITING_JOIN, OUTSIDE_NOT_ADDED " %s's cluster adds it",
                        v->list->members[i].name);
@@ -43,39 +43,39 @@ static bool may_have_cluster(const struct bootstrap_view *v, struct reason *ret_
         }
     }
     reason_set(ret_why, REASON_DISCOVERING, OUTSIDE_LOOKS);
-    return is_open;
+    return has_unprobed;
 }
 
 /* The founder is the first server of the list that sees an empty majority itself. */
 uint64_t bootstrap_choose_node(const struct bootstrap_view *v, struct reason *ret_why)
 {
-    unsigned willing = 0;
-    uint64_t founder_id = 0;
+    unsigned participants = 0;
+    uint64_t node_id = 0;
     if (may_have_cluster(v, ret_why))
         return 0;
     for (unsigned i = v->list->initial_count; i-- > 0;) {
         const struct probe_result *s = v->probed[i];
-        if (!is_willing(v, s))
+        if (!can_take_part(v, s))
             reason_set(ret_why, REASON_TOO_FEW_MEMBERS, OUTSIDE_TOO_FEW ". %.60s: %.150s", v->list->members[i].name,
                        s->kind == PROBED_ABSENT ? s->problem : "its --raft.initial-members differs");
         else if (s == v->self || s->announced.founder_id != 0)
-            founder_id = s->raft_id;
-        willing += is_willing(v, s);
+            node_id = s->raft_id;
+        participants += can_take_part(v, s);
     }
-    if (!is_majority(v, willing))
+    if (!is_majority(v, participants))
         return 0;
     reason_set(ret_why, REASON_AWAITING_BOOTSTRAP, OUTSIDE_NO_AGREEMENT " to form a cluster");
-    return founder_id;
+    return node_id;
 }
 
 bool bootstrap_is_due(const struct bootstrap_view *v, uint64_t chosen_ms, uint64_t now_ms)
 {
     unsigned supporters = 0;
     for (unsigned i = 0; i < v->list->initial_count; i++)
-        supporters += is_willing(v, v->probed[i]) && v->probed[i]->announced.founder_id == v->self->raft_id;
+        supporters += can_take_part(v, v->probed[i]) && v->probed[i]->announced.founder_id == v->self->raft_id;
     return v->self->announced.founder_id == v->self->raft_id &&
            ((supporters == v->list->initial_count && supporters > 1) ||
-            (is_majority(v, supporters) && now_ms >= chosen_ms + LATECOMERS_MS));
+            (is_majority(v, supporters) && now_ms >= chosen_ms + MISSING_MEMBERS_WAIT_MS));
 }
 
 void bootstrap_make_membership(const struct bootstrap_view *v, struct membership *ret)
@@ -85,7 +85,7 @@ void bootstrap_make_membership(const struct bootstrap_view *v, struct membership
         const struct listed_member *listed = &v->list->members[i];
         struct member *m = &ret->members[i];
         m->role = MEMBER_VOTER;
-        m->id = is_willing(v, v->probed[i]) ? v->probed[i]->raft_id : identity_placeholder_id(listed->name);
+        m->id = can_take_part(v, v->probed[i]) ? v->probed[i]->raft_id : identity_placeholder_id(listed->name);
         (void)identity_format_address(listed->name, listed->address, m->address, sizeof m->address);
     }
 }
@@ -110,24 +110,24 @@ bool bootstrap_has_lost_quorum(const struct bootstrap_view *v, const struct memb
 
 /* A log with blocks may hold the only copy of an acknowledged one. Another cluster tells only its height, which does
  * not show that it continues this chain. So such a log stays for an operator. */
-static bool may_leave_log(const struct bootstrap_view *v)
+static bool may_discard_log(const struct bootstrap_view *v)
 {
     return v->self->announced.height == 0;
 }
 
 bool bootstrap_was_redundant(const struct bootstrap_view *v)
 {
-    bool has_elder = false;
+    bool has_cluster_with_blocks = false;
     for (unsigned i = 0; i < v->list->count; i++) {
         const struct probe_result *s = v->probed[i];
         if (s->kind == PROBED_UNKNOWN || (s->announced.height > 0 && is_in_cluster_of(s, v->self)))
             return false;
-        has_elder |= s->kind == PROBED_MEMBER && s->announced.height > 0;
+        has_cluster_with_blocks |= s->kind == PROBED_MEMBER && s->announced.height > 0;
     }
-    return may_leave_log(v) && has_elder;
+    return may_discard_log(v) && has_cluster_with_blocks;
 }
 
 bool bootstrap_must_discard_cluster(const struct bootstrap_view *v, const struct membership *m)
 {
-    return may_leave_log(v) && bootstrap_has_lost_quorum(v, m);
+    return may_discard_log(v) && bootstrap_has_lost_quorum(v, m);
 }

@@ -11,11 +11,11 @@
 
 #define PERIOD_MS 100
 /* After this time without a leader, a member looks for the listed servers. An election takes less. */
-#define SEEK_AFTER_MS 2000
-#define GIVE_WAY_AFTER_MS 5000
+#define PROBE_AFTER_MS 2000
+#define LEADERLESS_AFTER_MS 5000
 #define PATH_SHOWN_BYTES 150
-#define WANTED_TEXT OUTSIDE_WANTED ", but the leader has not added its new storage yet"
-#define LEFT_ALONE_TEXT                                                                                                \
+#define AWAITING_REJOIN_TEXT OUTSIDE_WANTED ", but the leader has not added its new storage yet"
+#define CLUSTER_LOST_TEXT                                                                                              \
     "most voters of its cluster have lost their storage, or belong to different clusters now. " OUTSIDE_KEEPS_LOG      \
     ", which has blocks"
 
@@ -46,7 +46,7 @@ static void forget_probes_of_members(struct core *core, struct formation *format
     }
 }
 
-static void give_way(struct core *core)
+static void restart_with_empty_storage(struct core *core)
 {
     int rc = storage_set_aside(core->storage);
     if (rc != 0)
@@ -61,7 +61,7 @@ static void give_way(struct core *core)
 }
 
 /* Of a path that is too long, the end says more than the beginning. */
-static void name_mark(const struct core *core, struct reason *ret_why)
+static void explain_member_mark(const struct core *core, struct reason *ret_why)
 {
     const char *dir = core->config.storage_dir;
     const size_t len = strlen(dir), skipped = len > PATH_SHOWN_BYTES ? len - PATH_SHOWN_BYTES : 0;
@@ -71,20 +71,20 @@ static void name_mark(const struct core *core, struct reason *ret_why)
 }
 
 /* Returns the founder that this empty server supports, as bootstrap_choose_node does. */
-static uint64_t choose_founder(const struct core *core, const struct formation *formation,
-                               const struct bootstrap_view *v, uint64_t now_ms, struct reason *ret_why)
+static uint64_t choose_bootstrap_node(const struct core *core, const struct formation *formation,
+                                      const struct bootstrap_view *v, uint64_t now_ms, struct reason *ret_why)
 {
     const struct listed_member *own = member_list_find(v->list, core->config.common.server_id);
-    uint64_t founder_id = bootstrap_choose_node(v, ret_why);
+    uint64_t node_id = bootstrap_choose_node(v, ret_why);
     if (own == NULL || strcmp(own->address, core->advertised) != 0)
         reason_set(ret_why, REASON_NOT_LISTED, OUTSIDE_NOT_LISTED " %.60s=%.120s", core->config.common.server_id,
                    core->advertised);
-    else if (formation->was_member && founder_id != 0)
-        name_mark(core, ret_why);
-    else if (founder_id != 0 && peers_is_dialed_by_other_cluster(core->peers, now_ms))
-        reason_set(ret_why, REASON_AWAITING_REJOIN, WANTED_TEXT);
+    else if (formation->was_member && node_id != 0)
+        explain_member_mark(core, ret_why);
+    else if (node_id != 0 && peers_is_dialed_by_other_cluster(core->peers, now_ms))
+        reason_set(ret_why, REASON_AWAITING_REJOIN, AWAITING_REJOIN_TEXT);
     else
-        return founder_id;
+        return node_id;
     return 0;
 }
 
@@ -97,20 +97,20 @@ static void seek_cluster(struct core *core, struct formation *formation, uint64_
     struct bootstrap_view v = {.list = &core->config.listed, .self = &self};
     memcpy(self.cluster_id, storage_identity(core->storage)->cluster_id, sizeof self.cluster_id);
     for (unsigned i = 0; i < v.list->count; i++) {
-        const struct listed_member *who = &v.list->members[i];
-        bool is_self = strcmp(who->name, core->config.common.server_id) == 0;
-        v.probed[i] = is_self ? &self : prober_poll(&formation->prober, core->peers, who, now_ms);
+        const struct listed_member *server = &v.list->members[i];
+        bool is_self = strcmp(server->name, core->config.common.server_id) == 0;
+        v.probed[i] = is_self ? &self : prober_poll(&formation->prober, core->peers, server, now_ms);
     }
     if (!is_empty) {
-        const bool is_leaderless = now_ms >= formation->leader_seen_ms + GIVE_WAY_AFTER_MS;
+        const bool is_leaderless = now_ms >= formation->leader_seen_ms + LEADERLESS_AFTER_MS;
         self.announced.height = core_has_blocks(core); /* formation->told is a tick old */
         if ((is_leaderless && bootstrap_must_discard_cluster(&v, core_membership(core))) || bootstrap_was_redundant(&v))
-            give_way(core);
+            restart_with_empty_storage(core);
         else if (is_leaderless && bootstrap_has_lost_quorum(&v, core_membership(core)))
-            reason_set(ret_why, REASON_CLUSTER_LOST, LEFT_ALONE_TEXT);
+            reason_set(ret_why, REASON_CLUSTER_LOST, CLUSTER_LOST_TEXT);
         return;
     }
-    self.announced.founder_id = choose_founder(core, formation, &v, now_ms, ret_why);
+    self.announced.founder_id = choose_bootstrap_node(core, formation, &v, now_ms, ret_why);
     if (self.announced.founder_id != formation->announced.founder_id)
         formation->chosen_ms = now_ms;
     formation->announced = self.announced;
@@ -124,14 +124,14 @@ static void seek_cluster(struct core *core, struct formation *formation, uint64_
 }
 
 /* Sets ret_why if this server is not a member although it should be one. */
-static void find_why_outside(const struct core *core, uint64_t now_ms, struct reason *ret_why)
+static void find_non_member_reason(const struct core *core, uint64_t now_ms, struct reason *ret_why)
 {
     const struct driver_view view = core_view(core);
     const struct member *self = identity_find_id(view.membership, core->raft_id);
     const bool lacks_role = view.membership->count > 0 && (self == NULL || self->role == MEMBER_SPARE);
     const char *refusal = view.leader_id == 0 ? peers_exclusion_reason(core->peers) : NULL;
     if (!core_cluster_is_established(core) && peers_is_dialed_by_other_cluster(core->peers, now_ms))
-        reason_set(ret_why, REASON_AWAITING_REJOIN, WANTED_TEXT);
+        reason_set(ret_why, REASON_AWAITING_REJOIN, AWAITING_REJOIN_TEXT);
     else if (lacks_role && (self != NULL || view.leader_id != 0))
         reason_set(ret_why, REASON_CATCHING_UP, OUTSIDE_CATCHES_UP);
     else if (lacks_role)
@@ -141,13 +141,13 @@ static void find_why_outside(const struct core *core, uint64_t now_ms, struct re
 }
 
 /* While a cluster wants this server, nobody must be led to delete the mark. */
-static bool is_kept_from_bootstrap(const struct core *core, const struct formation *formation, uint64_t now_ms)
+static bool does_mark_prevent_bootstrap(const struct core *core, const struct formation *formation, uint64_t now_ms)
 {
     return core->config.bootstrap && formation->was_member && core_membership(core)->count == 0 &&
            !peers_is_dialed_by_other_cluster(core->peers, now_ms);
 }
 
-static void tell_peers(struct core *core, struct formation *formation)
+static void update_hello(struct core *core, struct formation *formation)
 {
     const struct block_id *head = state_head(core->state);
     formation->announced.height = head != NULL ? head->number + 1 : core_has_blocks(core);
@@ -159,7 +159,7 @@ void formation_start(struct core *core, struct formation *formation, uint64_t no
     formation->announced.list_id = bootstrap_list_id(&core->config.listed);
     formation->was_member = core->config.had_blocks || member_mark_exists(core->config.storage_dir);
     formation->leader_seen_ms = formation->last_not_leader_ms = now_ms;
-    tell_peers(core, formation);
+    update_hello(core, formation);
 }
 
 void formation_tick(struct core *core, struct formation *formation, uint64_t now_ms)
@@ -188,13 +188,13 @@ void formation_tick(struct core *core, struct formation *formation, uint64_t now
         formation->announced.founder_id = 0;
     }
     if (core->config.listed.count > 0 &&
-        (!core_has_blocks(core) || now_ms >= formation->leader_seen_ms + SEEK_AFTER_MS))
+        (!core_has_blocks(core) || now_ms >= formation->leader_seen_ms + PROBE_AFTER_MS))
         seek_cluster(core, formation, now_ms, &why);
-    else if (view.leader_id == 0 && is_kept_from_bootstrap(core, formation, now_ms))
-        name_mark(core, &why);
-    tell_peers(core, formation);
+    else if (view.leader_id == 0 && does_mark_prevent_bootstrap(core, formation, now_ms))
+        explain_member_mark(core, &why);
+    update_hello(core, formation);
     if (why.code == REASON_NONE)
-        find_why_outside(core, now_ms, &why);
+        find_non_member_reason(core, now_ms, &why);
     if (why.code != REASON_NONE && strcmp(why.text, formation->non_member_reason.text) != 0)
         LOG_INFO("This server is not a member", LOG_S("reason", why.text));
     formation->non_member_reason = why;

@@ -5,18 +5,19 @@
 #include <stdio.h>
 
 #define PROBE_TIMEOUT_MS 2000
-#define ASK_EMPTY_MS 200 /* its choice of a founder may change at any moment */
-#define ASK_OTHERS_MS 1000
-#define SIGHTING_LIVES_MS (ASK_OTHERS_MS + PROBE_TIMEOUT_MS + 1000)
+#define PROBE_EMPTY_PERIOD_MS 200 /* its choice of a founder may change at any moment */
+#define PROBE_PERIOD_MS 1000
+#define RESULT_MAX_AGE_MS (PROBE_PERIOD_MS + PROBE_TIMEOUT_MS + 1000)
 
 /* An old address may lead to a server of the same name in another installation. A server with a list is advertised at
  * its entry, which tells them apart. */
-static bool is_meant(const struct listed_member *who, const struct frame_hello *h)
+static bool is_expected_server(const struct listed_member *server, const struct frame_hello *h)
 {
-    return strcmp(h->name, who->name) == 0 && (h->formation.list_id == 0 || strcmp(h->address, who->address) == 0);
+    return strcmp(h->name, server->name) == 0 &&
+           (h->formation.list_id == 0 || strcmp(h->address, server->address) == 0);
 }
 
-static void take_hello(struct probe_result *s, const struct frame_hello *h)
+static void store_hello(struct probe_result *s, const struct frame_hello *h)
 {
     s->kind = identity_has_cluster(h->cluster_id) ? PROBED_MEMBER
               : h->membership_index > 0           ? PROBED_ALONE
@@ -35,38 +36,38 @@ static void on_probe(void *ctx, int rc, const struct frame_hello *hello, const c
     s->kind = PROBED_ABSENT;
     if (rc != 0)
         snprintf(s->problem, sizeof s->problem, "%s", text);
-    else if (!is_meant(&slot->server, hello))
+    else if (!is_expected_server(&slot->server, hello))
         snprintf(s->problem, sizeof s->problem, "the server at its address calls itself %.60s=%.120s", hello->name,
                  hello->address);
     else
-        take_hello(s, hello);
+        store_hello(s, hello);
 }
 
-static struct prober_slot *find_slot(struct prober *s, const struct listed_member *who)
+static struct prober_slot *find_slot(struct prober *s, const struct listed_member *server)
 {
     struct prober_slot *oldest = s->slots;
     for (size_t i = 0; i < sizeof s->slots / sizeof *s->slots; i++) {
         struct prober_slot *slot = &s->slots[i];
-        if (strcmp(slot->server.name, who->name) == 0 && strcmp(slot->server.address, who->address) == 0)
+        if (strcmp(slot->server.name, server->name) == 0 && strcmp(slot->server.address, server->address) == 0)
             return slot;
         if (slot->used_ms < oldest->used_ms)
             oldest = slot;
     }
     peer_probe_cancel(oldest->probe);
-    *oldest = (struct prober_slot){.server = *who};
+    *oldest = (struct prober_slot){.server = *server};
     return oldest;
 }
 
-const struct probe_result *prober_poll(struct prober *s, struct peers *p, const struct listed_member *who,
+const struct probe_result *prober_poll(struct prober *s, struct peers *p, const struct listed_member *server,
                                        uint64_t now_ms)
 {
-    struct prober_slot *slot = find_slot(s, who);
+    struct prober_slot *slot = find_slot(s, server);
     slot->used_ms = now_ms;
-    if (now_ms > slot->answered_ms + SIGHTING_LIVES_MS)
+    if (now_ms > slot->answered_ms + RESULT_MAX_AGE_MS)
         slot->result.kind = PROBED_UNKNOWN;
-    const uint64_t pause_ms = slot->result.kind == PROBED_EMPTY ? ASK_EMPTY_MS : ASK_OTHERS_MS;
+    const uint64_t pause_ms = slot->result.kind == PROBED_EMPTY ? PROBE_EMPTY_PERIOD_MS : PROBE_PERIOD_MS;
     if (slot->probe == NULL && now_ms >= slot->answered_ms + pause_ms)
-        slot->probe = peer_probe_start(p, who->address, PROBE_TIMEOUT_MS, on_probe, slot);
+        slot->probe = peer_probe_start(p, server->address, PROBE_TIMEOUT_MS, on_probe, slot);
     return &slot->result;
 }
 

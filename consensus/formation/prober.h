@@ -19,7 +19,7 @@ struct prober {
 };
 
 /* Returns what is known of that server, and asks again when that is due. Borrowed. */
-const struct probe_result *prober_poll(struct prober *s, struct peers *p, const struct listed_member *who,
+const struct probe_result *prober_poll(struct prober *s, struct peers *p, const struct listed_member *server,
                                        uint64_t now_ms);
 void prober_close(struct prober *s);
 

@@ -4,11 +4,11 @@
  * initial member may be back as a standby. */
 bool repair_may_remove(const struct repair_input *in)
 {
-    unsigned standbys = 0;
+    unsigned non_voters = 0;
     for (unsigned i = 0; i < in->membership->count; i++)
-        standbys += in->membership->members[i].role == MEMBER_NON_VOTER;
-    const bool is_needed = in->membership->count - standbys <= in->list->initial_count;
-    return member_list_is_optional(in->list, in->name) && !(in->replaces_voters && standbys > 0 && is_needed);
+        non_voters += in->membership->members[i].role == MEMBER_NON_VOTER;
+    const bool is_needed = in->membership->count - non_voters <= in->list->initial_count;
+    return member_list_is_optional(in->list, in->name) && !(in->replaces_voters && non_voters > 0 && is_needed);
 }
 
 enum repair repair_choose(const struct repair_input *in, uint64_t now_ms)
@@ -17,16 +17,16 @@ enum repair repair_choose(const struct repair_input *in, uint64_t now_ms)
     const struct probe_result *s = in->probed;
     const bool is_optional = member_list_is_optional(in->list, in->name);
     const bool is_new = s != NULL && (s->kind == PROBED_EMPTY || s->kind == PROBED_ALONE);
-    const bool was_ours =
+    const bool is_of_this_cluster =
         s != NULL && s->kind == PROBED_MEMBER && identity_is_same_cluster(s->cluster_id, in->cluster_id);
     /* An initial member that still has its log was removed by an operator. A server without a list has not asked. */
     if (m == NULL)
-        return (is_new || (was_ours && is_optional)) && s->announced.list_id != 0 ? REPAIR_JOIN : REPAIR_NONE;
+        return (is_new || (is_of_this_cluster && is_optional)) && s->announced.list_id != 0 ? REPAIR_JOIN : REPAIR_NONE;
     if (in->is_connected && m->role == MEMBER_SPARE)
         return REPAIR_PROMOTE;
     if (is_new && identity_is_placeholder(m))
         return REPAIR_JOIN;
-    if ((is_new || was_ours) && s->raft_id != m->id && !in->is_connected)
+    if ((is_new || is_of_this_cluster) && s->raft_id != m->id && !in->is_connected)
         return in->auto_rejoin ? REPAIR_REJOIN : REPAIR_NONE;
     const bool is_gone = !in->is_connected && (in->has_stopped || now_ms >= in->contact_ms + REPAIR_LEAVE_MS);
     /* A standby costs no majority, and would return as a voter. */

@@ -8,11 +8,11 @@ static bool can_sequence(const struct msg_status_report *r)
             !r->rank_inputs.is_behind && (r->rank_inputs.failing & ~HEALTH_BITS_OF_PROGRESS) == 0);
 }
 
-static bool is_eligible(const struct replacement_input *in, const struct member_condition *failed,
-                        const struct member_condition *standby)
+static bool can_replace(const struct replacement_input *in, const struct member_condition *failed,
+                        const struct member_condition *candidate)
 {
-    unsigned voters = 1, optional = standby->is_optional, sequencers = 0;
-    if (standby->role != MEMBER_NON_VOTER || standby->out_of_sync_ms != 0 || standby->is_drained)
+    unsigned voters = 1, optional = candidate->is_optional, sequencers = 0;
+    if (candidate->role != MEMBER_NON_VOTER || candidate->out_of_sync_ms != 0 || candidate->is_drained)
         return false;
     for (const struct member_condition *m = in->members; m < in->members + in->count; m++) {
         if (m == failed || m->role == MEMBER_NON_VOTER)
@@ -22,10 +22,10 @@ static bool is_eligible(const struct replacement_input *in, const struct member_
         sequencers += can_sequence(&m->report);
     }
     /* Optional members may all be stopped at once, as when a StatefulSet is scaled down. */
-    if (standby->is_optional && 2 * optional >= voters)
+    if (candidate->is_optional && 2 * optional >= voters)
         return false;
     /* The failed voter returns as a standby, so a witness must not take the place of the only failover target. */
-    return can_sequence(&standby->report) || (standby->report.reason == READY_WITNESS && sequencers >= 2);
+    return can_sequence(&candidate->report) || (candidate->report.reason == READY_WITNESS && sequencers >= 2);
 }
 
 static bool is_better(const struct msg_status_report *a, const struct msg_status_report *b)
@@ -41,7 +41,7 @@ int replacement_choose(const struct replacement_input *in, unsigned position)
     if (in->after_ms == 0 || failed->role == MEMBER_NON_VOTER || failed->out_of_sync_ms < in->after_ms)
         return -1;
     for (unsigned i = 0; i < in->count; i++)
-        if (is_eligible(in, failed, &in->members[i]) &&
+        if (can_replace(in, failed, &in->members[i]) &&
             (best < 0 || is_better(&in->members[i].report, &in->members[best].report)))
             best = (int)i;
     return best;

@@ -4,29 +4,29 @@
 #include "consensus/formation/repair.h"
 #include "consensus/membership/member_changes.h"
 
-#define PROBED_LIVES_MS 5000 /* a server that wants in probes more often */
+#define JOIN_REQUEST_MAX_AGE_MS 5000 /* a server that wants in probes more often */
 #define RETRY_MS 5000
 
 /* Positions count the members first, then the listed servers. Returns false if there is nothing to look at.
  * ret_may_answer: there is a sign of a server at that address, so it is worth asking. */
 static bool find_server(const struct core *core, const struct formation *formation, unsigned position, uint64_t now_ms,
-                        struct listed_member *ret_who, bool *ret_may_answer)
+                        struct listed_member *ret_server, bool *ret_may_answer)
 {
     const struct membership *members = core_membership(core);
     if (position < members->count) {
         const struct member *m = &members->members[position];
         *ret_may_answer = peers_refusal(core->peers, m->id)[0] != '\0';
-        return identity_parse_address(m->address, ret_who->name, ret_who->address) == 0;
+        return identity_parse_address(m->address, ret_server->name, ret_server->address) == 0;
     }
     const uint64_t probed_ms = formation->probed_ms[position - members->count];
-    *ret_who = core->config.listed.members[position - members->count];
-    *ret_may_answer = probed_ms != 0 && now_ms < probed_ms + PROBED_LIVES_MS;
+    *ret_server = core->config.listed.members[position - members->count];
+    *ret_may_answer = probed_ms != 0 && now_ms < probed_ms + JOIN_REQUEST_MAX_AGE_MS;
     return *ret_may_answer;
 }
 
 /* Returns whether a repair has begun. Servers are probed during another repair, too. Otherwise one that can never
  * catch up would be retried at once, every time before the others have answered. */
-static bool repair_server(struct core *core, struct formation *formation, const struct listed_member *who,
+static bool repair_server(struct core *core, struct formation *formation, const struct listed_member *server,
                           bool may_answer, uint64_t now_ms)
 {
     static const char *const texts[] = {
@@ -35,23 +35,23 @@ static bool repair_server(struct core *core, struct formation *formation, const 
         [REPAIR_PROMOTE] = "is not a voter yet: replicating the log before promoting it",
         [REPAIR_LEAVE] = "is an optional member and is unreachable: removing it",
     };
-    const struct member *m = identity_find_name(core_membership(core), who->name);
-    const uint64_t known_id = m != NULL ? m->id : 0, heard_ms = peers_contact_ms(core->peers, known_id);
+    const struct member *m = identity_find_name(core_membership(core), server->name);
+    const uint64_t known_id = m != NULL ? m->id : 0, contact_ms = peers_contact_ms(core->peers, known_id);
     struct repair_input in = {.list = &core->config.listed,
                               .membership = core_membership(core),
                               .cluster_id = storage_identity(core->storage)->cluster_id,
                               .auto_rejoin = core->config.auto_rejoin != 0,
                               .replaces_voters = core->config.replace_voter_after_ms != 0,
-                              .name = who->name,
+                              .name = server->name,
                               .is_connected = peers_is_connected(core->peers, known_id),
-                              .contact_ms =
-                                  heard_ms > formation->last_not_leader_ms ? heard_ms : formation->last_not_leader_ms};
-    struct msg_status_report record;
+                              .contact_ms = contact_ms > formation->last_not_leader_ms ? contact_ms
+                                                                                       : formation->last_not_leader_ms};
+    struct msg_status_report report;
     uint64_t age_ms;
     in.has_stopped =
-        peers_get_status_report(core->peers, known_id, now_ms, &record, &age_ms) && record.reason == READY_STOPPED;
+        peers_get_status_report(core->peers, known_id, now_ms, &report, &age_ms) && report.reason == READY_STOPPED;
     if (may_answer && !in.is_connected)
-        in.probed = prober_poll(&formation->prober, core->peers, who, now_ms);
+        in.probed = prober_poll(&formation->prober, core->peers, server, now_ms);
     if (formation->changes->count > 0)
         return false;
     if (m != NULL && !repair_may_remove(&in) && formation_start_replacement(core, formation, m, now_ms))
@@ -63,14 +63,14 @@ static bool repair_server(struct core *core, struct formation *formation, const 
                                        : m != NULL && m->role == MEMBER_NON_VOTER ? MEMBER_ADD_NONVOTER
                                                                                   : MEMBER_ADD_VOTER,
                                .deadline_mono_ns = (now_ms + REPAIR_TIMEOUT_MS) * 1000000};
-    memcpy(op.id, who->name, sizeof op.id);
-    memcpy(op.addr, who->address, sizeof op.addr);
+    memcpy(op.id, server->name, sizeof op.id);
+    memcpy(op.addr, server->address, sizeof op.addr);
     if (m != NULL && in.is_connected) /* then its address is right, whatever the list says */
         (void)identity_parse_address(m->address, NULL, op.addr);
-    const struct listed_member *listed = member_list_find(in.list, who->name);
+    const struct listed_member *listed = member_list_find(in.list, server->name);
     if (listed != NULL) /* it has to ask again, or a server that has just stopped would be added */
         formation->probed_ms[listed - in.list->members] = 0;
-    formation_report(core, who->name, texts[repair]);
+    formation_report(core, server->name, texts[repair]);
     member_changes_start_repair(formation->changes, &op, in.probed != NULL ? in.probed->raft_id : known_id, 0);
     return true;
 }
@@ -81,16 +81,17 @@ void formation_start_repair(struct core *core, struct formation *formation, uint
     const unsigned count = core_membership(core)->count + core->config.listed.count;
     const bool has_just_failed = version == formation->repaired_version && now_ms < formation->repaired_ms + RETRY_MS;
     /* A forced cluster, or one beside another sequencer, is paused. It must not take the servers of the real one. */
-    const bool is_held = storage_identity(core->storage)->fresh_bootstrap || (core->is_paused && core_has_blocks(core));
-    if (core->is_stopped || is_held || core_check_leader(core) != 0 || has_just_failed)
+    const bool is_paused_cluster =
+        storage_identity(core->storage)->fresh_bootstrap || (core->is_paused && core_has_blocks(core));
+    if (core->is_stopped || is_paused_cluster || core_check_leader(core) != 0 || has_just_failed)
         return;
     for (unsigned i = 0; i < count; i++) {
-        struct listed_member who = {"", ""};
+        struct listed_member server = {"", ""};
         bool may_answer;
         formation->next_repair = (formation->next_repair + 1) % count;
-        if (find_server(core, formation, formation->next_repair, now_ms, &who, &may_answer) &&
-            strcmp(who.name, core->config.common.server_id) != 0 &&
-            repair_server(core, formation, &who, may_answer, now_ms)) {
+        if (find_server(core, formation, formation->next_repair, now_ms, &server, &may_answer) &&
+            strcmp(server.name, core->config.common.server_id) != 0 &&
+            repair_server(core, formation, &server, may_answer, now_ms)) {
             formation->repaired_ms = now_ms;
             formation->repaired_version = version;
             return;

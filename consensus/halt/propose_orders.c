@@ -34,13 +34,13 @@ static int propose(struct core *core, const struct orders *orders, uint64_t *ret
     return rc;
 }
 
-static int check_leader(const struct core *core)
+static int check_ready_leader(const struct core *core)
 {
     int rc = core_check_leader(core);
     return rc == 0 && !core_view(core).leader_ready ? OC_ETRANSFER : rc;
 }
 
-static bool get_record(const struct core *core, const struct member *m, struct msg_status_report *ret)
+static bool get_recent_report(const struct core *core, const struct member *m, struct msg_status_report *ret)
 {
     uint64_t age_ms;
     return peers_get_status_report(core->peers, m->id, clock_mono_ms(), ret, &age_ms) && age_ms <= LIMIT_REPORT_AGE_MS;
@@ -63,22 +63,22 @@ static void explain_level(const struct core *core, char ret_text[TEXT_SIZE])
 }
 
 /* A voter that is down now may come back, so it counts. */
-static bool leaves_a_sequencer(const struct core *core, const struct orders *orders)
+static bool has_voter_that_may_sequence(const struct core *core, const struct orders *orders)
 {
     const struct membership *all = core_membership(core);
     for (const struct member *m = all->members; m < all->members + all->count; m++) {
-        struct msg_status_report record;
+        struct msg_status_report report;
         char name[SERVER_ID_SIZE];
         core_server_name(core, m->id, name);
         if (m->role == MEMBER_VOTER && !orders_is_drained(orders, name) &&
-            !(get_record(core, m, &record) && record.reason == READY_WITNESS))
+            !(get_recent_report(core, m, &report) && report.reason == READY_WITNESS))
             return true;
     }
     return false;
 }
 
 /* A member that was removed stays drained, until its place is needed. */
-static void make_room(const struct core *core, struct orders *orders)
+static void free_drain_slot(const struct core *core, struct orders *orders)
 {
     char *former = NULL;
     for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++) {
@@ -93,23 +93,23 @@ static void make_room(const struct core *core, struct orders *orders)
 
 /* Changes `orders`, and proposes them. If they say so already, the caller still waits for a majority: the entry may
  * not be committed, and this node may no longer lead. */
-static int carry_out(struct core *core, const struct msg_order *m, struct orders *orders, struct log_wait *w,
-                     char ret_text[TEXT_SIZE])
+static int apply_command(struct core *core, const struct msg_order *m, struct orders *orders, struct log_wait *w,
+                         char ret_text[TEXT_SIZE])
 {
-    const struct order_command *order = &m->order;
-    const bool is_drain = order->verb == ORDER_VERB_DRAIN;
-    if ((is_drain || (order->verb == ORDER_VERB_UNDRAIN && !orders_is_drained(orders, order->text))) &&
-        identity_find_name(core_membership(core), order->text) == NULL) {
-        snprintf(ret_text, TEXT_SIZE, "no member is called %.128s", order->text);
+    const struct order_command *command = &m->order;
+    const bool is_drain = command->verb == ORDER_VERB_DRAIN;
+    if ((is_drain || (command->verb == ORDER_VERB_UNDRAIN && !orders_is_drained(orders, command->text))) &&
+        identity_find_name(core_membership(core), command->text) == NULL) {
+        snprintf(ret_text, TEXT_SIZE, "no member is called %.128s", command->text);
         return OC_EUNKNOWN;
     }
     if (is_drain)
-        make_room(core, orders);
-    const enum order_effect effect = orders_apply(orders, order, clock_wall_ms());
+        free_drain_slot(core, orders);
+    const enum order_effect effect = orders_apply(orders, command, clock_wall_ms());
     if (effect != ORDER_APPLIED)
         return effect == ORDER_REDUNDANT ? driver_barrier(core->driver, clock_mono_ms(), &w->index, &w->term)
                                          : OC_ERANGE;
-    if (is_drain && m->is_forced == 0 && !leaves_a_sequencer(core, orders)) {
+    if (is_drain && m->is_forced == 0 && !has_voter_that_may_sequence(core, orders)) {
         snprintf(ret_text, TEXT_SIZE,
                  "no voter would be left that may sequence: undrain another one first, or force it");
         return OC_ECONFLICT;
@@ -137,10 +137,10 @@ void orders_request(struct core *core, struct halt_state *halts, const struct ch
     m.order.by[sizeof m.order.by - 1] = m.order.text[sizeof m.order.text - 1] = '\0';
     while (w < halts->waits + ORDERS_IN_FLIGHT_MAX && w->is_waiting)
         w++;
-    int rc = w < halts->waits + ORDERS_IN_FLIGHT_MAX ? check_leader(core) : OC_EFULL;
+    int rc = w < halts->waits + ORDERS_IN_FLIGHT_MAX ? check_ready_leader(core) : OC_EFULL;
     if (rc == 0) {
         *w = (struct log_wait){.request_id = msg->request_id, .deadline_ns = m.deadline_mono_ns, .done = finish};
-        rc = carry_out(core, &m, &orders, w, text);
+        rc = apply_command(core, &m, &orders, w, text);
     }
     if (rc == 0)
         log_wait_start(core, w);
@@ -156,7 +156,7 @@ void orders_drop_callers(struct core *core, struct halt_state *halts)
 
 /* ---- what the members report ---- */
 
-static void take_reports(const struct core *core, struct pause_input *ret)
+static void collect_reports(const struct core *core, struct pause_input *ret)
 {
     const struct membership *all = core_membership(core);
     const struct block_id *head = state_head(core->state);
@@ -169,39 +169,40 @@ static void take_reports(const struct core *core, struct pause_input *ret)
                                 .head_number = head != NULL ? head->number : 0};
     for (unsigned i = 0; i < all->count; i++) {
         struct pause_report *m = &ret->members[i];
-        struct msg_status_report record;
+        struct msg_status_report report;
         uint64_t age_ms;
         m->id = all->members[i].id;
         m->is_voter = all->members[i].role == MEMBER_VOTER;
-        if (!peers_get_status_report(core->peers, m->id, ret->now_ms, &record, &age_ms))
+        if (!peers_get_status_report(core->peers, m->id, ret->now_ms, &report, &age_ms))
             continue;
         m->is_recent = age_ms <= LIMIT_REPORT_AGE_MS;
         m->received_ms = ret->now_ms - age_ms;
-        m->pause_state = status_report_pause_state(&record);
-        m->resumed_halt_serial = record.resumed_halt_serial;
+        m->pause_state = status_report_pause_state(&report);
+        m->resumed_halt_serial = report.resumed_halt_serial;
         if (m->id != view.leader_id)
             continue;
         ret->is_paused = m->pause_state == PAUSE_STATE_PAUSED;
-        ret->is_sequencing = record.sequencing != 0;
-        ret->saw_both_steps = record.saw_halt_by_pausing != 0;
+        ret->is_sequencing = report.sequencing != 0;
+        ret->saw_both_steps = report.saw_halt_by_pausing != 0;
     }
 }
 
 /* Returns whether `orders` have changed. */
-static bool follow_verdict(const struct core *core, const struct pause_input *c, const struct halt_decision *v,
-                           struct orders *orders)
+static bool apply_halt_decision(const struct core *core, const struct pause_input *c, const struct halt_decision *v,
+                                struct orders *orders)
 {
     const struct member *members = core_membership(core)->members;
     const bool is_new = orders->halt.kind == HALT_NONE;
-    struct order_command order = {.verb = v->verb};
+    struct order_command command = {.verb = v->verb};
     char name[SERVER_ID_SIZE];
     if (v->verb == ORDER_VERB_END_HALT) {
         core_server_name(core, members[v->member].id, name);
-        snprintf(order.by, sizeof order.by, "%s %.100s", v->was_resumed ? "a resume on" : "the unpaused voter", name);
+        snprintf(command.by, sizeof command.by, "%s %.100s", v->was_resumed ? "a resume on" : "the unpaused voter",
+                 name);
     } else {
-        snprintf(order.text, sizeof order.text, "the members were paused, and then the sequencer stopped");
+        snprintf(command.text, sizeof command.text, "the members were paused, and then the sequencer stopped");
     }
-    if (orders_apply(orders, &order, clock_wall_ms()) != ORDER_APPLIED)
+    if (orders_apply(orders, &command, clock_wall_ms()) != ORDER_APPLIED)
         return false;
     /* A member may be resumed while the entry is on its way. It then finds itself in the entry, and lifts the halt. */
     for (unsigned i = 0; i < c->count && is_new; i++)
@@ -211,7 +212,7 @@ static bool follow_verdict(const struct core *core, const struct pause_input *c,
 }
 
 /* A member that is down counts with a low level. So the cluster is raised now, not when an operator needs it. */
-static bool open_level(const struct core *core, struct orders *orders)
+static bool prepare_first_orders(const struct core *core, struct orders *orders)
 {
     return block_index_level(state_block_index(core->state)) >= LEVEL_RETAINED_PAYLOADS &&
            orders_apply(orders, &(struct order_command){.verb = ORDER_VERB_NOOP}, 0) == ORDER_APPLIED;
@@ -222,15 +223,16 @@ void orders_review_reports(struct core *core, struct halt_state *halts)
     struct orders scratch;
     struct pause_input c;
     uint64_t index, term;
-    take_reports(core, &c);
-    if (check_leader(core) != 0) {
+    collect_reports(core, &c);
+    if (check_ready_leader(core) != 0) {
         halt_by_pausing_observe(&c, &halts->pauses);
         return;
     }
     struct orders orders = *find_newest(core, &scratch);
-    const struct halt_decision verdict = halt_by_pausing_decide(&c, &orders.halt, &halts->pauses);
+    const struct halt_decision decision = halt_by_pausing_decide(&c, &orders.halt, &halts->pauses);
     if (core_level(core) >= LEVEL_ORDERS &&
-        (verdict.verb != ORDER_VERB_NOOP ? follow_verdict(core, &c, &verdict, &orders) : open_level(core, &orders)))
+        (decision.verb != ORDER_VERB_NOOP ? apply_halt_decision(core, &c, &decision, &orders)
+                                          : prepare_first_orders(core, &orders)))
         (void)propose(core, &orders, &index, &term);
 }
 
@@ -254,10 +256,10 @@ void orders_report_applied(struct core *core, enum halt_kind before)
         [ORDER_VERB_DRAIN] = "A member is drained",
         [ORDER_VERB_UNDRAIN] = "A member is no longer drained",
     };
-    const struct order_command *order = &state_orders(core->state)->last;
-    if (texts[order->verb] == NULL || (order->verb == ORDER_VERB_END_HALT && before == HALT_PREPARED))
+    const struct order_command *command = &state_orders(core->state)->last;
+    if (texts[command->verb] == NULL || (command->verb == ORDER_VERB_END_HALT && before == HALT_PREPARED))
         return;
-    LOG_WARN(texts[order->verb], LOG_S(order->verb >= ORDER_VERB_DRAIN ? "member" : "reason", order->text),
-             LOG_S("by", order->by));
-    core_send_supervisor(core, MSG_ORDER_NEWS, 0, order, -1);
+    LOG_WARN(texts[command->verb], LOG_S(command->verb >= ORDER_VERB_DRAIN ? "member" : "reason", command->text),
+             LOG_S("by", command->by));
+    core_send_supervisor(core, MSG_ORDER_NEWS, 0, command, -1);
 }

@@ -13,11 +13,11 @@
 #define DIAL_TIMEOUT_MS 5000 /* as in the Go op-conductor */
 /* How long to wait for silent voters before a change is refused: they may just have been restarted. */
 #define QUORUM_WAIT_MS 2000
-#define REPAIR_REACH_MS 3000 /* other repairs wait meanwhile */
+#define REPAIR_CONNECT_MS 3000 /* other repairs wait meanwhile */
 
 /* ---- probing the new server ---- */
 
-static int take_hello(struct core *core, struct member_changes *changes, const struct frame_hello *hello)
+static int check_hello(struct core *core, struct member_changes *changes, const struct frame_hello *hello)
 {
     struct member_job *job = changes->jobs;
     if (strcmp(hello->name, job->op.id) != 0)
@@ -43,7 +43,7 @@ static void on_probe(void *ctx, int rc, const struct frame_hello *hello, const c
     struct member_changes *changes = ctx;
     struct core *core = changes->probe_core;
     changes->probe = NULL;
-    rc = rc ? change_job_fail(changes, rc, "%s", text != NULL ? text : "") : take_hello(core, changes, hello);
+    rc = rc ? change_job_fail(changes, rc, "%s", text != NULL ? text : "") : check_hello(core, changes, hello);
     if (rc != 0)
         change_job_finish(core, changes, rc);
 }
@@ -69,8 +69,8 @@ static uint32_t find_alive(const struct core *core, const struct membership *con
     uint32_t alive = 0;
     for (unsigned i = 0; i < conf->count; i++) {
         uint64_t id = conf->members[i].id;
-        bool is_heard = peers_is_connected(core->peers, id) && peers_contact_ms(core->peers, id) >= since_ms;
-        alive |= (uint32_t)(is_heard || id == core->raft_id) << i;
+        bool is_in_contact = peers_is_connected(core->peers, id) && peers_contact_ms(core->peers, id) >= since_ms;
+        alive |= (uint32_t)(is_in_contact || id == core->raft_id) << i;
     }
     return alive;
 }
@@ -197,7 +197,7 @@ static int catch_up(struct core *core, struct member_changes *changes)
 
 /* ---- advancing the job ---- */
 
-static int take_step(struct core *core, struct member_changes *changes)
+static int run_step(struct core *core, struct member_changes *changes)
 {
     struct member_job *job = changes->jobs;
     struct driver_view view = core_view(core);
@@ -216,7 +216,7 @@ static int take_step(struct core *core, struct member_changes *changes)
         return view.state == RAFT_ROLE_STOPPED ? OC_ESHUTDOWN : OC_ELOST;
     if (job->step < STEP_CONNECT || job->step > STEP_CATCH_UP || peers_is_connected(core->peers, job->target_id))
         job->connected_ms = clock_mono_ms();
-    if (job->is_repair && clock_mono_ms() > job->connected_ms + REPAIR_REACH_MS)
+    if (job->is_repair && clock_mono_ms() > job->connected_ms + REPAIR_CONNECT_MS)
         return change_job_fail(changes, OC_EDEADLINE, "the server is gone again");
     if (job->step == STEP_CATCH_UP)
         return catch_up(core, changes);
@@ -233,7 +233,7 @@ void change_jobs_run(struct core *core, struct member_changes *changes)
 {
     while (changes->count > 0) {
         enum member_step before = changes->jobs[0].step;
-        int rc = take_step(core, changes);
+        int rc = run_step(core, changes);
         if (rc != 0)
             change_job_finish(core, changes, rc);
         else if (changes->jobs[0].step == before)

@@ -57,8 +57,8 @@ uint64_t member_changes_deadline_ns(const struct member_changes *changes)
     return changes->count > 0 ? changes->next_poll_ns : UINT64_MAX;
 }
 
-static int check(const struct core *core, const struct member_changes *changes, const struct msg_member_op *op,
-                 const char **ret_text)
+static int check_request(const struct core *core, const struct member_changes *changes, const struct msg_member_op *op,
+                         const char **ret_text)
 {
     bool is_add = op->verb == MEMBER_ADD_VOTER || op->verb == MEMBER_ADD_NONVOTER;
     if (core->is_stopped)
@@ -78,7 +78,7 @@ void member_changes_request(struct core *core, struct member_changes *changes, c
     const char *text = NULL;
     memcpy(&op, msg->body, sizeof op);
     op.id[SERVER_ID_SIZE - 1] = op.addr[SERVER_ADDR_SIZE - 1] = '\0';
-    int rc = check(core, changes, &op, &text);
+    int rc = check_request(core, changes, &op, &text);
     if (rc != 0) {
         core_reply(core, msg->request_id, rc, text);
         return;

@@ -10,12 +10,12 @@
 
 static bool is_alive(const struct core *core, uint64_t id)
 {
-    uint64_t heard = peers_contact_ms(core->peers, id);
-    return peers_is_connected(core->peers, id) || (heard && clock_mono_ms() - heard < LIMIT_EVIDENCE_MS);
+    uint64_t contact_ms = peers_contact_ms(core->peers, id);
+    return peers_is_connected(core->peers, id) || (contact_ms && clock_mono_ms() - contact_ms < LIMIT_EVIDENCE_MS);
 }
 
 /* The server is in the configuration already, with the same identity. */
-static int decide_known(struct core *core, struct member_changes *changes, const struct member *known)
+static int plan_known(struct core *core, struct member_changes *changes, const struct member *known)
 {
     struct member_job *job = changes->jobs;
     bool has_new_address = strcmp(known->address, job->added.address) != 0;
@@ -31,31 +31,31 @@ static int decide_known(struct core *core, struct member_changes *changes, const
     return 0;
 }
 
-static int decide_add(struct core *core, struct member_changes *changes, const struct membership *conf)
+static int plan_add(struct core *core, struct member_changes *changes, const struct membership *conf)
 {
     struct member_job *job = changes->jobs;
-    const struct member *named = identity_find_name(conf, job->op.id);
-    const struct member *same = identity_find_id(conf, job->target_id);
-    const struct member *there = identity_find_host_port(conf, job->op.addr);
+    const struct member *same_name = identity_find_name(conf, job->op.id);
+    const struct member *same_id = identity_find_id(conf, job->target_id);
+    const struct member *same_address = identity_find_host_port(conf, job->op.addr);
     job->added.id = job->target_id;
     job->added.role = job->op.verb == MEMBER_ADD_VOTER ? MEMBER_SPARE : MEMBER_NON_VOTER;
     if (identity_format_address(job->op.id, job->op.addr, job->added.address, sizeof job->added.address))
         return OC_ERANGE;
-    if (same != NULL && same != named)
+    if (same_id != NULL && same_id != same_name)
         return change_job_fail(changes, OC_ECONFLICT, "found duplicate ID in configuration: %.100s", job->op.id);
-    if (named == NULL && there != NULL && identity_is_placeholder(there))
-        named = there; /* the list had a wrong name */
-    if (there != NULL && there != named)
+    if (same_name == NULL && same_address != NULL && identity_is_placeholder(same_address))
+        same_name = same_address; /* the list had a wrong name */
+    if (same_address != NULL && same_address != same_name)
         return change_job_fail(changes, OC_ECONFLICT, "found duplicate address in configuration: %.200s", job->op.addr);
-    if (same != NULL)
-        return decide_known(core, changes, same);
-    if (named != NULL && named->id == core->raft_id)
+    if (same_id != NULL)
+        return plan_known(core, changes, same_id);
+    if (same_name != NULL && same_name->id == core->raft_id)
         return change_job_fail(changes, OC_ECONFLICT, "the leader has the same name, %.100s: rename the new server",
                                job->op.id);
-    if (named != NULL && is_alive(core, named->id))
+    if (same_name != NULL && is_alive(core, same_name->id))
         return 0; /* the server with the old storage was heard from a moment ago: wait until it is silent */
-    if (named != NULL) {
-        job->old_id = named->id; /* its disk was emptied, or the machine was replaced */
+    if (same_name != NULL) {
+        job->old_id = same_name->id; /* its disk was emptied, or the machine was replaced */
         job->step = STEP_ADD;
         return 0;
     }
@@ -83,7 +83,7 @@ int change_job_plan(struct core *core, struct member_changes *changes)
                                view.membership->index);
     job->term = view.term;
     if (job->op.verb == MEMBER_ADD_VOTER || job->op.verb == MEMBER_ADD_NONVOTER)
-        return decide_add(core, changes, view.membership);
+        return plan_add(core, changes, view.membership);
     if (known == NULL && job->op.verb == MEMBER_DEMOTE)
         return change_job_fail(changes, OC_EUNKNOWN, "no server %.100s in the configuration", job->op.id);
     if (known == NULL || (job->op.verb == MEMBER_DEMOTE && known->role == MEMBER_NON_VOTER))

@@ -14,8 +14,8 @@
 #include <stdio.h>
 
 /* Just after a start, no member has asked its execution client yet what a higher block builds on. */
-#define ANCESTRY_NS UINT64_C(4000000000)
-#define ANCESTRY_LOOK_NS UINT64_C(100000000)
+#define ANCESTRY_WAIT_NS UINT64_C(4000000000)
+#define ANCESTRY_RETRY_NS UINT64_C(100000000)
 
 static void finish(struct core *core, struct log_wait *w, int rc)
 {
@@ -27,13 +27,13 @@ static void finish(struct core *core, struct log_wait *w, int rc)
         core_reply(core, w->request_id, rc, NULL);
 }
 
-static void try_order(struct core *core, struct rewind *rewind, uint64_t request_id);
+static void try_adopt(struct core *core, struct rewind *rewind, uint64_t request_id);
 
 static void try_again(struct core *core, struct log_wait *w, int rc)
 {
     struct rewind *rewind = w->ctx;
     if (rc == OC_EDEADLINE)
-        try_order(core, rewind, w->request_id);
+        try_adopt(core, rewind, w->request_id);
     else
         core_reply(core, w->request_id, rc, NULL);
 }
@@ -41,8 +41,8 @@ static void try_again(struct core *core, struct log_wait *w, int rc)
 /* Returns false if the order has waited long enough. */
 static bool wait_for_ancestry(struct core *core, struct rewind *rewind, uint64_t request_id)
 {
-    uint64_t again_ns = clock_mono_ns() + ANCESTRY_LOOK_NS;
-    if (again_ns >= rewind->adopt_request_ns + ANCESTRY_NS || again_ns >= rewind->adopt_request.deadline_mono_ns)
+    uint64_t again_ns = clock_mono_ns() + ANCESTRY_RETRY_NS;
+    if (again_ns >= rewind->adopt_request_ns + ANCESTRY_WAIT_NS || again_ns >= rewind->adopt_request.deadline_mono_ns)
         return false;
     rewind->adoption = (struct log_wait){.request_id = request_id,
                                          .term = core_view(core).term,
@@ -53,15 +53,15 @@ static bool wait_for_ancestry(struct core *core, struct rewind *rewind, uint64_t
     return true;
 }
 
-static void judge(struct core *core, struct rewind *rewind, const struct leader_view *leader,
-                  struct msg_cost_result *priced, struct head_verdict *verdict)
+static void validate_request(struct core *core, struct rewind *rewind, const struct leader_view *leader,
+                             struct msg_cost_result *estimate, struct head_verdict *verdict)
 {
     const struct msg_adopt_head *req = &rewind->adopt_request;
     const struct recovery_advice *advice = &rewind->recovery.advice;
-    const struct discard_cost *cost = &priced->cost;
+    const struct discard_cost *cost = &estimate->cost;
     move_head_assess(core, rewind, leader,
                      clock_mono_ms()); /* a report may have withdrawn the advice since the last look */
-    cost_find(core, rewind, &(struct msg_cost){.operation = DISCARD_ADOPT_HEAD, .head = req->head}, priced);
+    cost_find(core, rewind, &(struct msg_cost){.operation = DISCARD_ADOPT_HEAD, .head = req->head}, estimate);
     validate_head_move(
         &(struct head_input){.block_index = leader->chain.block_index,
                              .members = &leader->members,
@@ -83,13 +83,13 @@ static void judge(struct core *core, struct rewind *rewind, const struct leader_
                  state == RECOVERY_CATCHING_UP || state == RECOVERY_STUCK ? "Waiting may recover them. " : "");
 }
 
-static void try_order(struct core *core, struct rewind *rewind, uint64_t request_id)
+static void try_adopt(struct core *core, struct rewind *rewind, uint64_t request_id)
 {
     const struct msg_adopt_head *req = &rewind->adopt_request;
     struct log_wait *w = &rewind->adoption;
     struct leader_view leader;
     struct head_verdict verdict = {0};
-    struct msg_cost_result priced;
+    struct msg_cost_result estimate;
     int rc = core_check_leader(core);
     if (rc == 0 && !core_view(core).leader_ready)
         rc = OC_ETRANSFER;
@@ -100,7 +100,7 @@ static void try_order(struct core *core, struct rewind *rewind, uint64_t request
         pending_chain_head(&leader.chain) != NULL ? *pending_chain_head(&leader.chain) : (struct block_id){0};
     if (block_id_equal(&before, &req->head))
         goto out; /* it is the head already */
-    judge(core, rewind, &leader, &priced, &verdict);
+    validate_request(core, rewind, &leader, &estimate, &verdict);
     rc = verdict.rc;
     if (verdict.must_wait && wait_for_ancestry(core, rewind, request_id))
         return;
@@ -113,7 +113,7 @@ static void try_order(struct core *core, struct rewind *rewind, uint64_t request
         goto out;
     LOG_WARN("Adopting the unsafe head that an operator has chosen", LOG_U("number", req->head.number),
              LOG_HASH("hash", req->head.hash), LOG_U("instead_of", before.number), LOG_HASH("its_hash", before.hash),
-             LOG_S("cost", priced.cost.text));
+             LOG_S("cost", estimate.cost.text));
     w->request_id = request_id;
     w->deadline_ns = req->deadline_mono_ns;
     w->done = finish;
@@ -132,7 +132,7 @@ void adopt_head_request(struct core *core, struct rewind *rewind, const struct c
     }
     rewind->adopt_request = *(const struct msg_adopt_head *)msg->body;
     rewind->adopt_request_ns = clock_mono_ns();
-    try_order(core, rewind, msg->request_id);
+    try_adopt(core, rewind, msg->request_id);
 }
 
 void adopt_head_drop_caller(struct core *core, struct rewind *rewind)

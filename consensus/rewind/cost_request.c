@@ -16,9 +16,9 @@ static void fail(struct msg_cost_result *result, int rc, const char *text)
 
 static void check_head(const struct rewind *rewind, const struct discard_input *c, struct msg_cost_result *result)
 {
-    const struct block_id *present = block_index_head(c->block_index);
+    const struct block_id *current = block_index_head(c->block_index);
     struct head_verdict verdict;
-    if (present != NULL && block_id_equal(present, &c->head))
+    if (current != NULL && block_id_equal(current, &c->head))
         return;
     validate_head_move(
         &(struct head_input){.block_index = c->block_index, .members = c->members, .requested_head = &c->head},

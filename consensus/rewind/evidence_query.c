@@ -6,27 +6,27 @@
 #include "shared/base/crc32c.h"
 #include "shared/base/min_max.h"
 
-static void list_origins(const struct block_index *record, struct msg_question *q)
+static void list_origins(const struct block_index *index, struct msg_question *q)
 {
-    const struct epoch *newest = block_index_recent_epoch(record, 0), *e;
-    while (q->origin_count < ORIGINS_NEWEST_MAX && (e = block_index_recent_epoch(record, q->origin_count)) != NULL &&
+    const struct epoch *newest = block_index_recent_epoch(index, 0), *e;
+    while (q->origin_count < ORIGINS_NEWEST_MAX && (e = block_index_recent_epoch(index, q->origin_count)) != NULL &&
            hash_is_known(e->origin.hash) && e->origin.number + q->origin_count == newest->origin.number) {
         q->first_origin = e->origin.number;
         q->origin_count++;
     }
-    for (size_t i = 0; i < q->origin_count && (e = block_index_recent_epoch(record, i)) != NULL; i++)
+    for (size_t i = 0; i < q->origin_count && (e = block_index_recent_epoch(index, i)) != NULL; i++)
         memcpy(q->origins[q->origin_count - 1 - i], e->origin.hash, HASH_SIZE);
 }
 
-static void list_older_origins(const struct block_index *record, uint64_t confirmed, struct msg_question *q)
+static void list_older_origins(const struct block_index *index, uint64_t confirmed, struct msg_question *q)
 {
     const uint64_t newest = q->first_origin + q->origin_count - 1;
-    const struct epoch *oldest = block_index_epoch_of(record, block_index_first(record));
+    const struct epoch *oldest = block_index_epoch_of(index, block_index_first(index));
     if (q->origin_count < ORIGINS_NEWEST_MAX || oldest == NULL)
         return;
     uint64_t number = max_u64(oldest->origin.number, newest - min_u64(newest, ORIGINS_DEPTH_MAX - 1));
     while (number < q->first_origin && q->older_count < ORIGINS_OLDER_MAX) {
-        const struct epoch *e = block_index_recent_epoch(record, newest - number);
+        const struct epoch *e = block_index_recent_epoch(index, newest - number);
         const bool is_known = e != NULL && e->origin.number == number && hash_is_known(e->origin.hash);
         if (is_known)
             q->older[q->older_count++] = e->origin;
@@ -36,7 +36,7 @@ static void list_older_origins(const struct block_index *record, uint64_t confir
 }
 
 /* Any sign of a reorg, and a stride of older origins that healthd has not searched yet. */
-static uint64_t sum_up_news(const struct member_reports *members, uint64_t stride)
+static uint64_t compute_reorg_fingerprint(const struct member_reports *members, uint64_t stride)
 {
     uint32_t sum = crc32c(0, &stride, sizeof stride);
     for (const struct member_report *m = members->of; m < members->of + members->count; m++) {
@@ -55,9 +55,9 @@ static bool shows_reorg(const struct leader_view *v, const struct l1_view *view)
 }
 
 /* Once the chain has moved on by many origins, an op-node that went back is merely behind, perhaps for days. */
-static bool has_just_gone_back(const struct block_index *record, const struct member_report *m)
+static bool has_just_rewound(const struct block_index *index, const struct member_report *m)
 {
-    const struct epoch *old = block_index_recent_epoch(record, L1_FINALITY_BLOCKS);
+    const struct epoch *old = block_index_recent_epoch(index, L1_FINALITY_BLOCKS);
     return member_has_live_node(m) && block_id_equal(&m->head, &m->rewound_to) &&
            (old == NULL || m->rewound_from.number >= old->first);
 }
@@ -73,8 +73,8 @@ static bool suspects_reorg(const struct leader_view *v, bool is_stalled)
         const struct member_report *m = &v->members.of[i];
         if (!m->counts_for_quorum && !m->is_self)
             continue;
-        const bool went_back = !v->is_halted && has_just_gone_back(v->chain.block_index, m);
-        if (went_back || shows_reorg(v, &m->facts.endpoint) || shows_reorg(v, &m->facts.node_l1))
+        const bool has_rewound = !v->is_halted && has_just_rewound(v->chain.block_index, m);
+        if (has_rewound || shows_reorg(v, &m->facts.endpoint) || shows_reorg(v, &m->facts.node_l1))
             return true;
         live |= (member_set)member_has_live_node(m) << i;
         on_head |= (member_set)(member_has_live_node(m) && block_id_equal(&m->head, head)) << i;
@@ -99,7 +99,8 @@ void evidence_query_send(struct core *core, struct rewind *rewind, const struct 
         q.ancestor_number = adopted->first - 1;
     list_origins(v->chain.block_index, &q);
     list_older_origins(v->chain.block_index, confirmed, &q);
-    q.reorg_fingerprint = sum_up_news(&v->members, confirmed < q.first_origin ? confirmed / ORIGINS_STRIDE : 0);
+    q.reorg_fingerprint =
+        compute_reorg_fingerprint(&v->members, confirmed < q.first_origin ? confirmed / ORIGINS_STRIDE : 0);
     if (memcmp(&q, &rewind->query, sizeof q) == 0)
         return;
     rewind->query = q;

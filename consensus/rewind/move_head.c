@@ -64,34 +64,34 @@ int move_head_propose(struct core *core, struct rewind *rewind, const struct lea
                          .evidence = verdict->evidence,
                          .keeps_history = verdict->keeps_history,
                          .unacknowledged = count_unacknowledged(core, rewind, v)};
-    bool is_back = v->chain.has_head && verdict->head.number <= v->chain.head.number;
+    bool is_rewind = v->chain.has_head && verdict->head.number <= v->chain.head.number;
     if (core_level(core) < proposal_kind_level(p.kind))
         p.kind = PROPOSAL_REWIND;
-    if (p.kind == PROPOSAL_REWIND && (!is_back || core_level(core) < proposal_kind_level(p.kind)))
+    if (p.kind == PROPOSAL_REWIND && (!is_rewind || core_level(core) < proposal_kind_level(p.kind)))
         p = (struct proposal){.kind = PROPOSAL_ADOPT, .block = verdict->head};
     return propose(core, v, &p, ret_index, ret_term);
 }
 
 /* ---- every member ---- */
 
-void move_head_on_status_report(struct rewind *rewind, const struct msg_status_report *record, uint64_t now_ms)
+void move_head_on_status_report(struct rewind *rewind, const struct msg_status_report *report, uint64_t now_ms)
 {
     /* op-node has gone on from there. If it comes back, L1 may have changed, and its block must show that anew. */
     if (block_id_equal(&rewind->op_node_head, &rewind->rebuilt.parent) &&
-        record->unsafe_head.number > rewind->op_node_head.number)
+        report->unsafe_head.number > rewind->op_node_head.number)
         rewind->rebuilt = (struct rebuilt_block){0};
-    rewind->op_node_head = record->unsafe_head;
-    rewind->rewound_ns = record->rewound_ns;
-    rewind->rebuilt.is_repeated = record->is_rewind_repeated != 0;
+    rewind->op_node_head = report->unsafe_head;
+    rewind->rewound_ns = report->rewound_ns;
+    rewind->rebuilt.is_repeated = report->is_rewind_repeated != 0;
     /* Blocks that op-node derives from L1 are no sign of a sequencer. */
-    bool is_derived = record->facts.node_l1.head.number != 0 &&
-                      (block_id_equal(&record->unsafe_head, &record->safe_head) ||
-                       block_id_equal(&record->unsafe_head, &record->derivation.local_safe));
-    if (record->unsafe_head.number > rewind->op_node_highest_number)
+    bool is_derived = report->facts.node_l1.head.number != 0 &&
+                      (block_id_equal(&report->unsafe_head, &report->safe_head) ||
+                       block_id_equal(&report->unsafe_head, &report->derivation.local_safe));
+    if (report->unsafe_head.number > rewind->op_node_highest_number)
         rewind->op_node_advanced_ms = now_ms;
     if (is_derived)
         rewind->op_node_advanced_ms = 0;
-    rewind->op_node_highest_number = max_u64(rewind->op_node_highest_number, record->unsafe_head.number);
+    rewind->op_node_highest_number = max_u64(rewind->op_node_highest_number, report->unsafe_head.number);
 }
 
 void move_head_assess(struct core *core, struct rewind *rewind, const struct leader_view *v, uint64_t now_ms)
@@ -108,10 +108,10 @@ void move_head_assess(struct core *core, struct rewind *rewind, const struct lea
     /* A block on the origin in question speaks against a reorg, whenever op-node has built it. */
     c.rebuilt = self != NULL && block_id_equal(&rewind->rebuilt.parent, &self->head) ? rewind->rebuilt
                                                                                      : (struct rebuilt_block){0};
-    enum head_position placement = self != NULL ? head_position_find(&c, &rewind->verdict, self) : POSITION_ON_CHAIN;
-    if (placement != rewind->head_position || (self != NULL && hash_is_known(self->rewound_to.hash)))
+    enum head_position position = self != NULL ? head_position_find(&c, &rewind->verdict, self) : POSITION_ON_CHAIN;
+    if (position != rewind->head_position || (self != NULL && hash_is_known(self->rewound_to.hash)))
         core_mark_dirty(core);
-    rewind->head_position = placement;
+    rewind->head_position = position;
     rewind->assessed_head = rewind->op_node_head;
     rewind->chain = v->members.chain;
     advice_update(core, rewind, &c, now_ms);
@@ -125,10 +125,10 @@ static bool is_due(const struct core *core, const struct rewind *rewind, const s
                    bool is_sequencing, uint64_t now_ms)
 {
     const struct head_verdict *verdict = &rewind->verdict;
-    enum head_position placement = rewind->head_position;
+    enum head_position position = rewind->head_position;
     if (head_verdict_is_by_l1(verdict))
-        return (placement == POSITION_BELOW_ORPHANED || placement == POSITION_ON_DISCARDED ||
-                placement == POSITION_DIVERGED) &&
+        return (position == POSITION_BELOW_ORPHANED || position == POSITION_ON_DISCARDED ||
+                position == POSITION_DIVERGED) &&
                !verdict->must_wait;
     switch (verdict->evidence.kind) {
     case EVIDENCE_BAD_HASH: /* if L1 has the block, the fault lies with the clients or with the retained payload */
@@ -152,7 +152,7 @@ static bool is_due(const struct core *core, const struct rewind *rewind, const s
 }
 
 /* This is also the first entry of level 3, so it is written even if no op-node says which chain it follows. */
-static bool must_name_chain(const struct core *core, const struct leader_view *v)
+static bool must_store_chain_id(const struct core *core, const struct leader_view *v)
 {
     unsigned level = proposal_kind_level(PROPOSAL_SET_CHAIN_ID);
     return v->chain.has_head && core_level(core) >= level &&
@@ -173,11 +173,11 @@ static bool must_store_marks(const struct core *core, const struct leader_view *
             (have_risen && now_ms >= core->head_changed_ms + LIMIT_EVIDENCE_MS));
 }
 
-static void lead(struct core *core, struct rewind *rewind, const struct leader_view *v, bool is_sequencing,
-                 uint64_t now_ms)
+static void propose_if_due(struct core *core, struct rewind *rewind, const struct leader_view *v, bool is_sequencing,
+                           uint64_t now_ms)
 {
     const struct head_verdict *verdict = &rewind->verdict;
-    struct proposal name = {.kind = PROPOSAL_SET_CHAIN_ID, .block = v->chain.head, .chain = v->members.chain};
+    struct proposal metadata = {.kind = PROPOSAL_SET_CHAIN_ID, .block = v->chain.head, .chain = v->members.chain};
     uint64_t index, term;
     if (core_check_leader(core) != 0 || !core_view(core).leader_ready || v->chain.has_pending_move)
         return;
@@ -185,32 +185,32 @@ static void lead(struct core *core, struct rewind *rewind, const struct leader_v
         const struct head_verdict copy = *verdict; /* a cluster of one may apply the entry, and judge again, at once */
         if (move_head_propose(core, rewind, v, &copy, &index, &term) == 0 && copy.evidence.kind == EVIDENCE_DESCENDS)
             report_move_adoption(core, &v->chain.head, &copy);
-    } else if (must_name_chain(core, v) || must_store_marks(core, v, now_ms)) {
-        (void)propose(core, v, &name, &index, &term);
+    } else if (must_store_chain_id(core, v) || must_store_marks(core, v, now_ms)) {
+        (void)propose(core, v, &metadata, &index, &term);
     }
 }
 
 void move_head_review(struct core *core, struct rewind *rewind, const struct leader_view *v, uint64_t now_ms)
 {
-    struct block_index *record = state_block_index(core->state);
-    if (block_index_level(record) < LEVEL_SAFE_MARKS)
-        block_index_raise_marks(record, safe_marks_find(record, &v->members));
+    struct block_index *index = state_block_index(core->state);
+    if (block_index_level(index) < LEVEL_SAFE_MARKS)
+        block_index_raise_marks(index, safe_marks_find(index, &v->members));
     move_head_assess(core, rewind, v, now_ms);
-    prune_mark_update(&rewind->prune, record, &v->members);
-    block_index_prune_below(record, block_index_marks(record).finalized);
+    prune_mark_update(&rewind->prune, index, &v->members);
+    block_index_prune_below(index, block_index_marks(index).finalized);
     evidence_query_send(core, rewind, v, now_ms);
-    lead(core, rewind, v, false, now_ms);
+    propose_if_due(core, rewind, v, false, now_ms);
 }
 
 void move_head_on_rejected_block(struct core *core, struct rewind *rewind, const struct leader_view *v,
-                                 const struct block_id *refused, const struct rebuilt_block *block,
+                                 const struct block_id *rejected, const struct rebuilt_block *block,
                                  uint64_t received_ns)
 {
     uint64_t now_ms = clock_mono_ms();
-    rewind->rejected_block = *refused;
+    rewind->rejected_block = *rejected;
     rewind->rebuilt.parent = block->parent;
     rewind->rebuilt.origin = block->origin;
     rewind->rebuilt_ns = received_ns;
     move_head_assess(core, rewind, v, now_ms);
-    lead(core, rewind, v, true, now_ms);
+    propose_if_due(core, rewind, v, true, now_ms);
 }

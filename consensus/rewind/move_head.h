@@ -12,7 +12,7 @@ struct rewind;
 struct core;
 
 /* What this node's supervisor says of op-node. */
-void move_head_on_status_report(struct rewind *rewind, const struct msg_status_report *record, uint64_t now_ms);
+void move_head_on_status_report(struct rewind *rewind, const struct msg_status_report *report, uint64_t now_ms);
 /* Judges, and does what follows. Call it several times a second. */
 void move_head_review(struct core *core, struct rewind *rewind, const struct leader_view *v, uint64_t now_ms);
 /* Only judges. Call it when the head has moved without a commit. */
@@ -20,7 +20,7 @@ void move_head_assess(struct core *core, struct rewind *rewind, const struct lea
 /* A block was refused, because it does not fit the head. If the verdict lets the head move, op-node's next try
  * succeeds. */
 void move_head_on_rejected_block(struct core *core, struct rewind *rewind, const struct leader_view *v,
-                                 const struct block_id *refused, const struct rebuilt_block *block,
+                                 const struct block_id *rejected, const struct rebuilt_block *block,
                                  uint64_t received_ns);
 /* Proposes the verdict's head, in the entry that the cluster's level allows. Returns 0 or a negative code. */
 int move_head_propose(struct core *core, struct rewind *rewind, const struct leader_view *v,

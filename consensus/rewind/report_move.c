@@ -7,7 +7,7 @@
 
 #include <stdio.h>
 
-static void name_witnesses(const struct core *core, struct msg_head_event *event)
+static void name_attesting_voters(const struct core *core, struct msg_head_event *event)
 {
     char name[SERVER_ID_SIZE];
     size_t len = 0;
@@ -20,14 +20,14 @@ static void name_witnesses(const struct core *core, struct msg_head_event *event
 
 bool report_move_prepare(const struct core *core, struct entry *e, struct msg_head_event *ret)
 {
-    const struct block_index *record = state_block_index(core->state);
-    const struct block_id *head = block_index_head(record);
+    const struct block_index *index = state_block_index(core->state);
+    const struct block_id *head = block_index_head(index);
     struct proposal p;
     if (head == NULL || proposal_accept(e, head, &p) != PROPOSAL_ACCEPTED || p.kind < PROPOSAL_ADOPT ||
         p.kind == PROPOSAL_SET_CHAIN_ID || (p.block.number > head->number && !hash_is_known(p.evidence.lost.hash)))
         return false;
     /* Below another block than the chain has, more blocks may differ. */
-    bool is_other = block_index_history_contradicts(record, &p.block);
+    bool is_other = block_index_history_contradicts(index, &p.block);
     *ret = (struct msg_head_event){.kind = HEAD_REWOUND,
                                    .reason = p.reason,
                                    .term = core_view(core).term,
@@ -38,12 +38,12 @@ bool report_move_prepare(const struct core *core, struct entry *e, struct msg_he
                                    .evidence = p.evidence};
     const uint64_t count = head->number + 1 - ret->from_number;
     ret->acknowledged_count = count - min_u64(p.unacknowledged, count);
-    name_witnesses(core, ret);
-    const struct epoch *epoch = block_index_epoch_of(record, ret->from_number);
+    name_attesting_voters(core, ret);
+    const struct epoch *epoch = block_index_epoch_of(index, ret->from_number);
     if (epoch == NULL)
         return true;
     ret->first.number = ret->from_number;
-    memcpy(ret->first.hash, block_index_hash(record, ret->from_number), HASH_SIZE);
+    memcpy(ret->first.hash, block_index_hash(index, ret->from_number), HASH_SIZE);
     ret->lost_l1 = epoch->origin;
     return true;
 }
@@ -86,7 +86,7 @@ void report_move_adoption(struct core *core, const struct block_id *before, cons
                                    .head = *before,
                                    .block = verdict->head,
                                    .evidence = verdict->evidence};
-    name_witnesses(core, &event);
+    name_attesting_voters(core, &event);
     LOG_WARN("The chain advanced outside consensus: adopting the head that a quorum reports",
              LOG_U("number", event.block.number), LOG_HASH("hash", event.block.hash),
              LOG_S("witnesses", event.attesting_voters));

@@ -8,10 +8,10 @@
 
 #include <stdio.h>
 
-static void log_refused(const struct core *core, const struct rewind *rewind, const struct head_input *c)
+static void log_rejected_block(const struct core *core, const struct rewind *rewind, const struct head_input *c)
 {
     const struct recovery_advice *a = &rewind->recovery.advice;
-    const struct block_id *refused = &rewind->verdict.evidence.lost;
+    const struct block_id *rejected = &rewind->verdict.evidence.lost;
     char names[TEXT_SIZE] = "", name[SERVER_ID_SIZE];
     size_t len = 0;
     for (const struct member_report *m = c->members->of; m < c->members->of + c->members->count; m++) {
@@ -24,7 +24,7 @@ static void log_refused(const struct core *core, const struct rewind *rewind, co
                               "report it as invalid, see conductorctl adopt-head majority --dry-run"
                             : "Most op-nodes reject a block that is already on L1: wait until they derive it, or "
                               "repair their execution clients",
-              LOG_U("number", refused->number), LOG_HASH("hash", refused->hash), LOG_S("refused_by", names),
+              LOG_U("number", rejected->number), LOG_HASH("hash", rejected->hash), LOG_S("refused_by", names),
               LOG_U("head", block_index_head(c->block_index)->number), LOG_S("cost", a->cost.text));
 }
 
@@ -34,7 +34,7 @@ static void log_advice(const struct core *core, const struct rewind *rewind, con
     const struct log_attr head = LOG_U("head", block_index_head(c->block_index)->number),
                           cost = LOG_S("cost", a->cost.text);
     if (a->state == RECOVERY_REFUSED)
-        log_refused(core, rewind, c);
+        log_rejected_block(core, rewind, c);
     else if (a->state == RECOVERY_CATCHING_UP)
         LOG_WARN("The chain is stalled while the op-nodes catch up: wait", LOG_U("highest", a->head.number), head,
                  LOG_U("current_l1", a->current_l1), LOG_U("target_l1", a->target_l1), LOG_U("eta_s", a->eta_s));

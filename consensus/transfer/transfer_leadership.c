@@ -13,8 +13,8 @@
 #define TIMEOUT_TEXT "leadership transfer timeout"
 
 /* text: empty for the error code's own text. */
-static void answer(struct core *core, struct transfer *transfer, uint64_t request_id, int rc, const char *text,
-                   uint64_t leader_id)
+static void reply(struct core *core, struct transfer *transfer, uint64_t request_id, int rc, const char *text,
+                  uint64_t leader_id)
 {
     struct msg_transfer_result result = {.rc = rc, .stepped_down = rc == 0 && transfer->has_stepped_down};
     if (rc != 0)
@@ -27,7 +27,7 @@ static void answer(struct core *core, struct transfer *transfer, uint64_t reques
 static void finish(struct core *core, struct transfer *transfer, int rc, const char *text, uint64_t leader_id)
 {
     transfer->is_active = false;
-    answer(core, transfer, transfer->request_id, rc, text, leader_id);
+    reply(core, transfer, transfer->request_id, rc, text, leader_id);
 }
 
 /* ret_id: 0 for the most up-to-date voter. The texts are those of the Go op-conductor. */
@@ -54,7 +54,7 @@ static int find_target(const struct core *core, const char *name, uint64_t *ret_
 }
 
 /* The target did not take over in time, or will not. */
-static void give_up(struct core *core, struct transfer *transfer, uint64_t now_ns)
+static void fail_or_step_down(struct core *core, struct transfer *transfer, uint64_t now_ns)
 {
     const int rc =
         transfer->steps_down ? driver_step_down(core->driver, now_ns / 1000000, transfer->target_id) : OC_EDEADLINE;
@@ -72,14 +72,14 @@ static void give_up(struct core *core, struct transfer *transfer, uint64_t now_n
     core_mark_dirty(core);
 }
 
-static bool is_hopeless(const struct core *core, const struct transfer *transfer, uint64_t now_ns)
+static bool must_step_down_early(const struct core *core, const struct transfer *transfer, uint64_t now_ns)
 {
     return transfer->steps_down && driver_is_replication_overdue(core->driver, now_ns / 1000000, transfer->target_id);
 }
 
 /* The driver tells the target only once, and gives up after a while. A target that has just been restarted
  * ignores the message until it has heard from the leader. So wait for that first. */
-static void try_begin(struct core *core, struct transfer *transfer, uint64_t now_ns)
+static void try_start(struct core *core, struct transfer *transfer, uint64_t now_ns)
 {
     if (transfer->target_id && core_check_leader(core) == 0 &&
         !driver_is_followed_by(core->driver, transfer->target_id))
@@ -102,7 +102,7 @@ void transfer_request(struct core *core, struct transfer *transfer, const struct
     if (rc == 0 && transfer->is_active)
         rc = OC_ETRANSFER;
     if (rc != 0) {
-        answer(core, transfer, msg->request_id, rc, text, 0);
+        reply(core, transfer, msg->request_id, rc, text, 0);
         return;
     }
     LOG_INFO("Transferring leadership", LOG_S("to", req.target_id[0] ? req.target_id : "the most up-to-date voter"));
@@ -148,18 +148,20 @@ void transfer_tick(struct core *core, struct transfer *transfer, uint64_t now_ns
     if (!transfer->is_active)
         return;
     if (now_ns >= transfer->deadline_ns || (!transfer->has_started && now_ns >= transfer->start_deadline_ns) ||
-        is_hopeless(core, transfer, now_ns)) {
-        give_up(core, transfer, now_ns);
+        must_step_down_early(core, transfer, now_ns)) {
+        fail_or_step_down(core, transfer, now_ns);
     } else if (now_ns >= transfer->next_check_ns) {
         transfer->next_check_ns = now_ns + TRY_AGAIN_MS * UINT64_C(1000000);
         if (!transfer->has_started)
-            try_begin(core, transfer, now_ns);
+            try_start(core, transfer, now_ns);
     }
 }
 
-uint64_t transfer_deadline_ns(const struct transfer *t)
+uint64_t transfer_deadline_ns(const struct transfer *transfer)
 {
-    if (!t->is_active)
+    if (!transfer->is_active)
         return UINT64_MAX;
-    return (!t->has_started || t->steps_down) && t->next_check_ns < t->deadline_ns ? t->next_check_ns : t->deadline_ns;
+    return (!transfer->has_started || transfer->steps_down) && transfer->next_check_ns < transfer->deadline_ns
+               ? transfer->next_check_ns
+               : transfer->deadline_ns;
 }

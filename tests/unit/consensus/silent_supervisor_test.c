@@ -13,7 +13,7 @@
 #define SELF 1
 #define NOW 100000
 
-struct voice {
+struct member_status {
     struct msg_status_report record;
     uint64_t age_ms;
     bool is_unknown, is_away;
@@ -23,10 +23,10 @@ struct voice {
 static struct {
     struct core core;
     struct membership members;
-    struct voice voices[3]; /* by id, from SELF on */
+    struct member_status statuses[3]; /* by id, from SELF on */
     struct driver_view view;
     enum campaign_delay turn;
-    uint64_t heir_id;
+    uint64_t target_id;
 } f;
 
 /* ---- in place of what silent_supervisor.c stands on ---- */
@@ -46,7 +46,7 @@ const struct membership *core_membership(const struct core *core)
 bool peers_get_status_report(const struct peers *p, uint64_t id, uint64_t now_ms, struct msg_status_report *ret_record,
                              uint64_t *ret_age_ms)
 {
-    const struct voice *v = &f.voices[id - SELF];
+    const struct member_status *v = &f.statuses[id - SELF];
     (void)p, (void)now_ms;
     *ret_record = v->record;
     *ret_age_ms = v->age_ms;
@@ -56,7 +56,7 @@ bool peers_get_status_report(const struct peers *p, uint64_t id, uint64_t now_ms
 bool driver_is_followed_by(const struct driver *d, uint64_t peer_id)
 {
     (void)d;
-    return !f.voices[peer_id - SELF].is_away;
+    return !f.statuses[peer_id - SELF].is_away;
 }
 
 void driver_set_campaign_delay(struct driver *d, uint64_t now_ms, enum campaign_delay turn)
@@ -69,7 +69,7 @@ int driver_transfer(struct driver *d, uint64_t now_ms, uint64_t id, bool asked)
 {
     (void)d, (void)now_ms;
     assert_false(asked);
-    f.heir_id = id;
+    f.target_id = id;
     return 0;
 }
 
@@ -87,39 +87,39 @@ static int setup(void **state)
     f.members.count = 3;
     for (unsigned i = 0; i < 3; i++)
         f.members.members[i] = (struct member){.id = SELF + i, .role = MEMBER_VOTER};
-    f.voices[0].age_ms = 2000;
-    f.voices[0].record.late_ms = 10000;
-    f.voices[1].record.reason = READY_UNHEALTHY;
+    f.statuses[0].age_ms = 2000;
+    f.statuses[0].record.late_ms = 10000;
+    f.statuses[1].record.reason = READY_UNHEALTHY;
     return 0;
 }
 
-static uint64_t find_heir(uint64_t now_ms)
+static uint64_t find_target(uint64_t now_ms)
 {
-    f.heir_id = 0;
+    f.target_id = 0;
     silent_supervisor_tick(&f.core, now_ms);
-    return f.heir_id;
+    return f.target_id;
 }
 
 static void test_a_leader_that_nobody_starts(void **state)
 {
     (void)state;
-    assert_int_equal(find_heir(NOW), 3);
+    assert_int_equal(find_target(NOW), 3);
     assert_int_equal(f.turn, CAMPAIGN_DELAY_LONG);
     f.view.transferring = true;
-    assert_int_equal(find_heir(NOW), 0);
+    assert_int_equal(find_target(NOW), 0);
     f.view = (struct driver_view){.state = RAFT_ROLE_FOLLOWER};
-    assert_int_equal(find_heir(NOW), 0);
+    assert_int_equal(find_target(NOW), 0);
 }
 
-static void test_a_supervisor_that_speaks(void **state)
+static void test_a_supervisor_that_reports(void **state)
 {
     (void)state;
-    f.voices[0].age_ms = 1000;
-    assert_int_equal(find_heir(NOW), 0);
+    f.statuses[0].age_ms = 1000;
+    assert_int_equal(find_target(NOW), 0);
     assert_int_equal(f.turn, CAMPAIGN_DELAY_NONE);
-    f.voices[0].age_ms = UINT64_MAX;
-    f.voices[0].is_unknown = true; /* it has only just started this worker */
-    assert_int_equal(find_heir(NOW), 0);
+    f.statuses[0].age_ms = UINT64_MAX;
+    f.statuses[0].is_unknown = true; /* it has only just started this worker */
+    assert_int_equal(find_target(NOW), 0);
     assert_int_equal(f.turn, CAMPAIGN_DELAY_NONE);
 }
 
@@ -127,38 +127,38 @@ static void test_a_supervisor_that_speaks(void **state)
 static void test_a_sequencer_that_goes_on(void **state)
 {
     (void)state;
-    f.voices[0].record.sequencing = 1;
-    assert_int_equal(find_heir(NOW), 0);
+    f.statuses[0].record.sequencing = 1;
+    assert_int_equal(find_target(NOW), 0);
     assert_int_equal(f.turn, CAMPAIGN_DELAY_LONG);
-    assert_int_equal(find_heir(NOW + 10000), 3);
+    assert_int_equal(find_target(NOW + 10000), 3);
 }
 
-static void test_only_who_is_ready(void **state)
+static void test_only_a_ready_voter_is_a_target(void **state)
 {
-    struct voice *heir = &f.voices[2];
-    const struct voice ready = *heir;
+    struct member_status *target = &f.statuses[2];
+    const struct member_status ready = *target;
     (void)state;
-    heir->age_ms = 2000; /* the supervisor there hangs as well */
-    assert_int_equal(find_heir(NOW), 0);
-    *heir = ready;
-    heir->record.paused = 1;
-    assert_int_equal(find_heir(NOW), 0);
-    *heir = ready;
-    heir->is_away = true;
-    assert_int_equal(find_heir(NOW), 0);
-    *heir = ready;
+    target->age_ms = 2000; /* the supervisor there hangs as well */
+    assert_int_equal(find_target(NOW), 0);
+    *target = ready;
+    target->record.paused = 1;
+    assert_int_equal(find_target(NOW), 0);
+    *target = ready;
+    target->is_away = true;
+    assert_int_equal(find_target(NOW), 0);
+    *target = ready;
     f.members.members[2].role = MEMBER_NON_VOTER;
-    assert_int_equal(find_heir(NOW), 0);
+    assert_int_equal(find_target(NOW), 0);
 }
 
 /* One that does not take over does not keep the other from being asked. */
-static void test_all_are_asked(void **state)
+static void test_the_target_rotates(void **state)
 {
     bool asked[4] = {false};
     (void)state;
-    f.voices[1].record.reason = READY_OK;
+    f.statuses[1].record.reason = READY_OK;
     for (uint64_t now = NOW; now < NOW + 3000; now += 100)
-        asked[find_heir(now)] = true;
+        asked[find_target(now)] = true;
     assert_true(asked[2] && asked[3] && !asked[0]);
 }
 
@@ -167,11 +167,8 @@ static void test_all_are_asked(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        T(test_a_leader_that_nobody_starts),
-        T(test_a_supervisor_that_speaks),
-        T(test_a_sequencer_that_goes_on),
-        T(test_only_who_is_ready),
-        T(test_all_are_asked),
+        T(test_a_leader_that_nobody_starts),    T(test_a_supervisor_that_reports), T(test_a_sequencer_that_goes_on),
+        T(test_only_a_ready_voter_is_a_target), T(test_the_target_rotates),
     };
     return cmocka_run_group_tests_name("silent_supervisor", tests, NULL, NULL);
 }

@@ -194,7 +194,7 @@ static void below_level_3_there_is_only_the_window(void **state)
     assert_non_null(window_at(&node.core.state->window, 0)->record);
 }
 
-static void the_rule_follows_the_safe_block_and_the_window(void **state)
+static void the_policy_follows_the_safe_block_and_the_window(void **state)
 {
     (void)state;
     node.rewind.prune.number = 10;
@@ -260,7 +260,7 @@ static void a_reached_cap_is_an_alert_and_fetches_nothing(void **state)
     assert_int_equal(sent.wanted, 1);
 }
 
-static void it_asks_the_leader_last_and_then_ever_more_rarely(void **state)
+static void the_leader_is_asked_last_and_retries_back_off(void **state)
 {
     (void)state;
     enter_level_3();
@@ -282,7 +282,7 @@ static void it_asks_the_leader_last_and_then_ever_more_rarely(void **state)
     assert_in_range(sent.wanted, 10, 20);
 }
 
-static void it_fetches_down_to_the_safe_block(void **state)
+static void backfill_stops_at_the_safe_block(void **state)
 {
     (void)state;
     node.rewind.prune.number = 3;
@@ -297,7 +297,7 @@ static void it_fetches_down_to_the_safe_block(void **state)
     assert_int_equal(fetch_deadline_ms(&node.core, &node.backfill), UINT64_MAX);
 }
 
-static void only_the_block_of_the_record_is_stored(void **state)
+static void only_a_block_of_the_block_index_is_stored(void **state)
 {
     const struct block_id parent = make_block(19, 1);
     struct entry *broken = make_entry(20, 1, 1);
@@ -321,7 +321,7 @@ static void only_the_block_of_the_record_is_stored(void **state)
     }
 }
 
-static void it_gives_only_blocks_of_the_chain_and_few_at_a_time(void **state)
+static void only_blocks_of_the_chain_are_served_and_few_at_a_time(void **state)
 {
     const struct block_id head = make_block(HEAD, 1), old = make_block(15, 1);
     struct retention_read read = {.block = old, .entry = make_entry(15, 1, 1)};
@@ -352,7 +352,7 @@ static struct snapshot *save(void)
     return s;
 }
 
-static void from_level_3_on_a_snapshot_has_the_record_and_the_head(void **state)
+static void from_level_3_on_a_snapshot_has_the_block_index_and_the_head(void **state)
 {
     struct state_machine *other = state_new(4, 1 << 20);
     struct snapshot *s = save();
@@ -374,7 +374,7 @@ static void from_level_3_on_a_snapshot_has_the_record_and_the_head(void **state)
     state_free(other);
 }
 
-static void its_parts_must_fit_each_other(void **state)
+static void the_parts_of_a_snapshot_must_match(void **state)
 {
     (void)state;
     enter_level_3();
@@ -438,16 +438,16 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(below_level_3_there_is_only_the_window),
-        TEST(the_rule_follows_the_safe_block_and_the_window),
+        TEST(the_policy_follows_the_safe_block_and_the_window),
         TEST(the_window_holds_what_the_disk_lacks_until_it_is_stored),
         TEST(the_count_follows_the_head),
         TEST(a_reached_cap_is_an_alert_and_fetches_nothing),
-        TEST(it_asks_the_leader_last_and_then_ever_more_rarely),
-        TEST(it_fetches_down_to_the_safe_block),
-        TEST(only_the_block_of_the_record_is_stored),
-        TEST(it_gives_only_blocks_of_the_chain_and_few_at_a_time),
-        TEST(from_level_3_on_a_snapshot_has_the_record_and_the_head),
-        TEST(its_parts_must_fit_each_other),
+        TEST(the_leader_is_asked_last_and_retries_back_off),
+        TEST(backfill_stops_at_the_safe_block),
+        TEST(only_a_block_of_the_block_index_is_stored),
+        TEST(only_blocks_of_the_chain_are_served_and_few_at_a_time),
+        TEST(from_level_3_on_a_snapshot_has_the_block_index_and_the_head),
+        TEST(the_parts_of_a_snapshot_must_match),
         TEST(an_adoption_leaves_the_payloads_below_it),
     };
     return cmocka_run_group_tests_name("kept_blocks", tests, NULL, NULL);

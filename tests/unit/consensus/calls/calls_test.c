@@ -192,7 +192,7 @@ static void a_slow_method_is_waited_for_but_not_for_ever(void **state)
     answer(t.tickets[1], 10);
 }
 
-static void a_member_that_has_hung_carries_out_nothing_old(void **state)
+static void a_suspended_member_executes_no_stale_call(void **state)
 {
     (void)state;
     for (unsigned rounds = 0; rounds < 2; rounds++) { /* it hangs before OPEN, and between READY and ASK */
@@ -208,7 +208,7 @@ static void a_member_that_has_hung_carries_out_nothing_old(void **state)
     }
 }
 
-static void a_caller_that_has_hung_sends_nothing_old(void **state)
+static void a_suspended_caller_sends_no_stale_request(void **state)
 {
     (void)state;
     ask();
@@ -327,8 +327,8 @@ int main(void)
         TEST(answers_of_all_sizes_arrive),
         TEST(large_answers_take_turns),
         TEST(a_slow_method_is_waited_for_but_not_for_ever),
-        TEST(a_member_that_has_hung_carries_out_nothing_old),
-        TEST(a_caller_that_has_hung_sends_nothing_old),
+        TEST(a_suspended_member_executes_no_stale_call),
+        TEST(a_suspended_caller_sends_no_stale_request),
         TEST(a_restart_is_noticed_at_the_next_poll),
         TEST(a_member_without_rpcd_says_so),
         TEST(unusable_answers_of_rpcd_end_the_call),

@@ -24,7 +24,7 @@ static struct {
     bool is_relay_closed; /* by the page, before any answer */
     struct msg_commit_result answer;
     uint64_t peer_wall_ms, round_trip_age_ms; /* of both followers */
-} played;
+} stub;
 static struct {
     struct core core;
     struct commits commits;
@@ -37,7 +37,7 @@ static struct block_index *history;
 struct driver_view core_view(const struct core *core)
 {
     (void)core;
-    return played.view;
+    return stub.view;
 }
 
 const struct storage_identity *storage_identity(const struct storage *s)
@@ -56,7 +56,7 @@ unsigned core_level(const struct core *core)
 int core_check_leader(const struct core *core)
 {
     (void)core;
-    return played.view.state == RAFT_ROLE_LEADER ? 0 : OC_ENOTLEADER;
+    return stub.view.state == RAFT_ROLE_LEADER ? 0 : OC_ENOTLEADER;
 }
 
 int core_propose(struct core *core, struct entry *e, struct proposal *p, uint64_t *ret_index, uint64_t *ret_term)
@@ -64,7 +64,7 @@ int core_propose(struct core *core, struct entry *e, struct proposal *p, uint64_
     (void)core;
     (void)p;
     entry_unref(e);
-    played.proposals++;
+    stub.proposals++;
     *ret_index = INDEX;
     *ret_term = TERM;
     return 0;
@@ -84,7 +84,7 @@ bool peers_get_status_report(const struct peers *p, uint64_t id, uint64_t now_ms
                              uint64_t *ret_age_ms)
 {
     (void)p, (void)id, (void)now_ms;
-    *ret_record = (struct msg_status_report){.wall_ms = played.peer_wall_ms};
+    *ret_record = (struct msg_status_report){.wall_ms = stub.peer_wall_ms};
     *ret_age_ms = 0;
     return true;
 }
@@ -92,7 +92,7 @@ bool peers_get_status_report(const struct peers *p, uint64_t id, uint64_t now_ms
 uint64_t driver_round_trip_age_ms(const struct driver *d, uint64_t now_ms, uint64_t id)
 {
     (void)d, (void)now_ms, (void)id;
-    return played.round_trip_age_ms;
+    return stub.round_trip_age_ms;
 }
 
 int driver_barrier(struct driver *d, uint64_t now_ms, uint64_t *ret_index, uint64_t *ret_term)
@@ -113,14 +113,14 @@ void move_head_on_rejected_block(struct core *core, struct rewind *rewind, const
 static void send_supervisor(void *ctx, enum msg_type type, uint64_t request_id, const void *body, int fd)
 {
     (void)ctx, (void)request_id, (void)body, (void)fd;
-    played.last_blocks += type == MSG_LAST_BLOCK_DONE;
+    stub.last_blocks += type == MSG_LAST_BLOCK_DONE;
 }
 
 static void publish_page(void *ctx)
 {
     (void)ctx;
-    played.is_relay_closed =
-        played.answers == 0 && last_block_relay_opens_ms(&node.last_blocks.for_transfer, TERM) > clock_mono_ms();
+    stub.is_relay_closed =
+        stub.answers == 0 && last_block_relay_opens_ms(&node.last_blocks.for_transfer, TERM) > clock_mono_ms();
 }
 
 static void send_rpcd(void *ctx, enum msg_type type, uint64_t request_id, const void *body, int fd)
@@ -129,8 +129,8 @@ static void send_rpcd(void *ctx, enum msg_type type, uint64_t request_id, const 
     (void)fd;
     assert_int_equal(type, MSG_COMMIT_RESULT);
     assert_int_equal(request_id, REQUEST);
-    memcpy(&played.answer, body, sizeof played.answer);
-    played.answers++;
+    memcpy(&stub.answer, body, sizeof stub.answer);
+    stub.answers++;
 }
 
 /* ---- the tests ---- */
@@ -140,13 +140,13 @@ static uint64_t deadline_ns;
 
 static int setup(void **state)
 {
-    memset(&played, 0, sizeof played);
+    memset(&stub, 0, sizeof stub);
     memset(&node, 0, sizeof node);
     node.core.state = the_window;
     node.core.io =
         (struct core_io){.send_supervisor = send_supervisor, .send_rpcd = send_rpcd, .publish_page = publish_page};
     node.commits.last_blocks = &node.last_blocks;
-    played.view = (struct driver_view){.state = RAFT_ROLE_LEADER, .term = TERM, .leader_ready = true};
+    stub.view = (struct driver_view){.state = RAFT_ROLE_LEADER, .term = TERM, .leader_ready = true};
     deadline_ns = clock_mono_ns() + MINUTE_NS;
     (void)state;
     return 0;
@@ -170,18 +170,18 @@ static void request(void)
 
 static void assert_answer(int rc)
 {
-    assert_int_equal(played.answers, 1);
-    assert_int_equal(played.answer.rc, rc);
+    assert_int_equal(stub.answers, 1);
+    assert_int_equal(stub.answer.rc, rc);
 }
 
-static void success_is_told_when_it_is_applied(void **state)
+static void a_commit_succeeds_when_its_entry_is_applied(void **state)
 {
     (void)state;
     request();
-    assert_int_equal(played.proposals, 1);
+    assert_int_equal(stub.proposals, 1);
     commit_on_durable(&node.commits, INDEX); /* here, not on the others' disks */
     log_wait_on_applied(&node.core, INDEX - 1, TERM, PROPOSAL_ACCEPTED, 0);
-    assert_int_equal(played.answers, 0);
+    assert_int_equal(stub.answers, 0);
     log_wait_on_applied(&node.core, INDEX, TERM, PROPOSAL_ACCEPTED, 0);
     assert_answer(0);
 }
@@ -202,14 +202,14 @@ static void a_head_that_moved_is_no_success(void **state)
     assert_answer(OC_ECONFLICT);
 }
 
-static void a_lost_term_is_told_at_once(void **state)
+static void a_change_of_term_fails_the_commit_at_once(void **state)
 {
     (void)state;
     request();
-    log_wait_on_view(&node.core, &played.view);
-    assert_int_equal(played.answers, 0);
-    played.view.term++; /* leads again, and its log may have lost the entry meanwhile */
-    log_wait_on_view(&node.core, &played.view);
+    log_wait_on_view(&node.core, &stub.view);
+    assert_int_equal(stub.answers, 0);
+    stub.view.term++; /* leads again, and its log may have lost the entry meanwhile */
+    log_wait_on_view(&node.core, &stub.view);
     assert_answer(OC_ELOST);
 }
 
@@ -219,30 +219,30 @@ static void every_commit_is_answered_by_its_deadline(void **state)
     request();
     assert_int_equal(log_wait_deadline_ns(&node.core), deadline_ns);
     log_wait_tick(&node.core, deadline_ns - 1);
-    assert_int_equal(played.answers, 0);
+    assert_int_equal(stub.answers, 0);
     log_wait_tick(&node.core, deadline_ns);
     assert_answer(OC_EDEADLINE);
     log_wait_on_applied(&node.core, INDEX, TERM, PROPOSAL_ACCEPTED, 0); /* nobody waits any more */
-    assert_int_equal(played.answers, 1);
+    assert_int_equal(stub.answers, 1);
 }
 
-static void what_comes_too_late_is_not_proposed(void **state)
+static void an_expired_commit_is_not_proposed(void **state)
 {
     (void)state;
     deadline_ns = clock_mono_ns() - 1;
     request();
     assert_answer(OC_EDEADLINE);
-    assert_int_equal(played.proposals, 0);
+    assert_int_equal(stub.proposals, 0);
 }
 
-static void only_a_leader_takes_any(void **state)
+static void only_a_leader_accepts_commits(void **state)
 {
     (void)state;
-    played.view.state = RAFT_ROLE_FOLLOWER;
-    played.view.leader_ready = false;
+    stub.view.state = RAFT_ROLE_FOLLOWER;
+    stub.view.leader_ready = false;
     request();
     assert_answer(OC_ENOTLEADER);
-    assert_int_equal(played.proposals, 0);
+    assert_int_equal(stub.proposals, 0);
 }
 
 static void the_relay_closes_before_the_last_block_is_answered(void **state)
@@ -253,8 +253,8 @@ static void the_relay_closes_before_the_last_block_is_answered(void **state)
     assert_int_equal(last_block_relay_opens_ms(&node.last_blocks.for_transfer, TERM), 0);
     log_wait_on_applied(&node.core, INDEX, TERM, PROPOSAL_ACCEPTED, 0);
     assert_answer(0);
-    assert_true(played.is_relay_closed);
-    assert_int_equal(played.last_blocks, 1);
+    assert_true(stub.is_relay_closed);
+    assert_int_equal(stub.last_blocks, 1);
     assert_int_equal(last_block_relay_opens_ms(&node.last_blocks.for_transfer, TERM + 1), 0);
     last_block_request(&node.core, &node.last_blocks, &(struct msg_last_block){.term = TERM});
     assert_int_equal(last_block_relay_opens_ms(&node.last_blocks.for_transfer, TERM), 0);
@@ -266,8 +266,8 @@ static void a_refused_block_is_not_the_last(void **state)
     last_block_request(&node.core, &node.last_blocks, &(struct msg_last_block){.term = TERM, .is_wanted = 1});
     request();
     log_wait_on_applied(&node.core, INDEX, TERM, PROPOSAL_REFUSED, 0);
-    assert_false(played.is_relay_closed);
-    assert_int_equal(played.last_blocks, 0);
+    assert_false(stub.is_relay_closed);
+    assert_int_equal(stub.last_blocks, 0);
 }
 
 #define EARLY_WALL_MS 1000000 /* 202 s before the timestamp of the block after the head */
@@ -275,20 +275,20 @@ static void a_refused_block_is_not_the_last(void **state)
 static void a_future_block_is_rejected_and_counted(void **state)
 {
     (void)state;
-    played.peer_wall_ms = EARLY_WALL_MS;
+    stub.peer_wall_ms = EARLY_WALL_MS;
     request();
     assert_answer(OC_ERANGE);
-    assert_non_null(strstr(played.answer.text, "payload 101 is 202 s ahead"));
-    assert_int_equal(played.proposals, 0);
+    assert_non_null(strstr(stub.answer.text, "payload 101 is 202 s ahead"));
+    assert_int_equal(stub.proposals, 0);
     assert_int_equal(node.commits.future_total, 1);
 }
 
 static void only_a_new_block_that_fits_counts_as_future(void **state)
 {
     (void)state;
-    played.peer_wall_ms = EARLY_WALL_MS;
+    stub.peer_wall_ms = EARLY_WALL_MS;
     request_number(HEAD);
-    assert_int_equal(played.answers, 0); /* the retry waits for its barrier */
+    assert_int_equal(stub.answers, 0); /* the retry waits for its barrier */
     request_number(HEAD + 2);
     assert_answer(OC_EGAP);
     assert_int_equal(node.commits.future_total, 0);
@@ -297,10 +297,10 @@ static void only_a_new_block_that_fits_counts_as_future(void **state)
 static void delayed_reports_reject_no_block(void **state)
 {
     (void)state;
-    played.peer_wall_ms = EARLY_WALL_MS;
-    played.round_trip_age_ms = 202000;
+    stub.peer_wall_ms = EARLY_WALL_MS;
+    stub.round_trip_age_ms = 202000;
     request();
-    assert_int_equal(played.proposals, 1);
+    assert_int_equal(stub.proposals, 1);
     assert_true(node.commits.next_clock_warning_ms > clock_mono_ms());
 }
 
@@ -309,13 +309,13 @@ static void delayed_reports_reject_no_block(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        T(success_is_told_when_it_is_applied),
+        T(a_commit_succeeds_when_its_entry_is_applied),
         T(another_leaders_entry_is_no_success),
         T(a_head_that_moved_is_no_success),
-        T(a_lost_term_is_told_at_once),
+        T(a_change_of_term_fails_the_commit_at_once),
         T(every_commit_is_answered_by_its_deadline),
-        T(what_comes_too_late_is_not_proposed),
-        T(only_a_leader_takes_any),
+        T(an_expired_commit_is_not_proposed),
+        T(only_a_leader_accepts_commits),
         T(the_relay_closes_before_the_last_block_is_answered),
         T(a_refused_block_is_not_the_last),
         T(a_future_block_is_rejected_and_counted),

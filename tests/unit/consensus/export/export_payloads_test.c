@@ -109,7 +109,7 @@ static void assert_exported(uint64_t first, uint64_t last, bool is_partial)
     close(result_fd);
 }
 
-static void it_copies_in_parts(void **state)
+static void an_export_is_copied_in_parts(void **state)
 {
     (void)state;
     request(1, 3);
@@ -152,7 +152,7 @@ static void a_replaced_block_is_not_exported(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(it_copies_in_parts, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_export_is_copied_in_parts, setup, teardown),
         cmocka_unit_test_setup_teardown(a_batch_ends_at_its_limit, setup, teardown),
         cmocka_unit_test_setup_teardown(behind_a_gap_the_whole_window_comes_at_once, setup, teardown),
         cmocka_unit_test_setup_teardown(a_replaced_block_is_not_exported, setup, teardown),

@@ -20,7 +20,7 @@ static const struct membership FIVE = {.count = 5,
                                                    {D, MEMBER_VOTER, "d@h:4"},
                                                    {E, MEMBER_VOTER, "e@h:5"}}};
 
-static struct probe_result sighting_of(char letter, uint64_t id)
+static struct probe_result probe_result_of(char letter, uint64_t id)
 {
     static const struct probe_result table[] = {
         ['?'] = {.kind = PROBED_UNKNOWN},
@@ -49,13 +49,13 @@ static const struct bootstrap_view *view_of_b(const char *letters)
     static struct probe_result seen[5];
     static struct bootstrap_view v = {.list = &LIST, .self = &seen[1]};
     for (unsigned i = 0; i < COUNT(seen); i++) {
-        seen[i] = sighting_of(letters[i], A + i);
+        seen[i] = probe_result_of(letters[i], A + i);
         v.probed[i] = &seen[i];
     }
     return &v;
 }
 
-static void a_founder_needs_an_empty_majority_and_no_cluster(void **state)
+static void a_bootstrap_needs_an_empty_majority_and_no_cluster(void **state)
 {
     static const struct {
         const char *seen;
@@ -86,7 +86,7 @@ static void a_majority_waits_a_moment_for_the_rest(void **state)
     assert_int_equal(m.members[2].id, C);
 }
 
-static void a_log_is_left_only_when_its_cluster_is_dead(void **state)
+static void a_log_is_discarded_only_when_its_cluster_has_lost_its_quorum(void **state)
 {
     static const struct {
         const char *seen;
@@ -112,7 +112,7 @@ static void a_log_is_left_only_when_its_cluster_is_dead(void **state)
 
 static void a_server_that_is_not_listed_keeps_its_blocks(void **state)
 {
-    const struct probe_result with_blocks = sighting_of('O', NEW_ID), without = sighting_of('o', NEW_ID);
+    const struct probe_result with_blocks = probe_result_of('O', NEW_ID), without = probe_result_of('o', NEW_ID);
     struct bootstrap_view v = *view_of_b("TTT--");
     (void)state;
     v.self = &with_blocks;
@@ -122,7 +122,7 @@ static void a_server_that_is_not_listed_keeps_its_blocks(void **state)
     assert_true(bootstrap_was_redundant(&v));
 }
 
-static void a_leader_takes_in_only_who_belongs(void **state)
+static void a_leader_adds_only_listed_servers_and_former_members(void **state)
 {
     static const uint8_t cluster_id[CLUSTER_ID_BYTES] = {OURS};
     static const struct {
@@ -141,7 +141,7 @@ static void a_leader_takes_in_only_who_belongs(void **state)
     (void)state;
     for (size_t i = 0; i < COUNT(cases); i++) {
         m.count = cases[i].members;
-        seen = sighting_of(cases[i].seen, cases[i].id);
+        seen = probe_result_of(cases[i].seen, cases[i].id);
         in.name = LIST.members[cases[i].id - A].name;
         in.auto_rejoin = true;
         if (repair_choose(&in, REPAIR_LEAVE_MS) != cases[i].repair)
@@ -162,11 +162,11 @@ static void a_leader_takes_in_only_who_belongs(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_founder_needs_an_empty_majority_and_no_cluster),
+        cmocka_unit_test(a_bootstrap_needs_an_empty_majority_and_no_cluster),
         cmocka_unit_test(a_majority_waits_a_moment_for_the_rest),
-        cmocka_unit_test(a_log_is_left_only_when_its_cluster_is_dead),
+        cmocka_unit_test(a_log_is_discarded_only_when_its_cluster_has_lost_its_quorum),
         cmocka_unit_test(a_server_that_is_not_listed_keeps_its_blocks),
-        cmocka_unit_test(a_leader_takes_in_only_who_belongs),
+        cmocka_unit_test(a_leader_adds_only_listed_servers_and_former_members),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

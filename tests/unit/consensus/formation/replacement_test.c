@@ -32,7 +32,7 @@ static struct member_condition parse_member(char role, char condition)
     return m;
 }
 
-static void the_best_eligible_standby_replaces_the_first_member(void **state)
+static void the_best_eligible_non_voter_replaces_the_first_member(void **state)
 {
     static const struct {
         const char *members;
@@ -66,6 +66,6 @@ static void the_best_eligible_standby_replaces_the_first_member(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(the_best_eligible_standby_replaces_the_first_member)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(the_best_eligible_non_voter_replaces_the_first_member)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

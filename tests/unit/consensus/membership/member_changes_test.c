@@ -82,9 +82,9 @@ int driver_member_add(struct driver *d, uint64_t now_ms, const struct member *ad
     return driver_member_remove(d, now_ms, old_id);
 }
 
-int driver_member_swap(struct driver *d, uint64_t now_ms, uint64_t demoted_id, uint64_t standby_id)
+int driver_member_swap(struct driver *d, uint64_t now_ms, uint64_t demoted_id, uint64_t non_voter_id)
 {
-    (void)standby_id;
+    (void)non_voter_id;
     return driver_member_remove(d, now_ms, demoted_id);
 }
 
@@ -193,7 +193,7 @@ static void run_s(unsigned seconds)
         member_changes_tick(&f.node.core, &f.node.member_changes, clock_mono_ns());
 }
 
-static void a_committed_change_is_told(void **state)
+static void a_change_succeeds_when_it_is_committed(void **state)
 {
     (void)state;
     ask(MEMBER_REMOVE, "b", false);
@@ -254,7 +254,7 @@ static void a_replacement_needs_a_quorum_without_the_replaced_voter(void **state
     assert_int_equal(f.submitted, 1);
 }
 
-static void unless_it_is_forced(void **state)
+static void a_forced_change_skips_the_quorum_check(void **state)
 {
     (void)state;
     f.silent = 1 << 2;
@@ -286,7 +286,7 @@ static void a_job_waits_for_the_change_before_it(void **state)
     assert_int_equal(f.submitted, 0);
 }
 
-static void it_fails_if_that_change_is_not_committed_in_time(void **state)
+static void a_job_fails_if_the_previous_change_is_not_committed_in_time(void **state)
 {
     (void)state;
     add_a_voter_again();
@@ -346,17 +346,17 @@ static void the_leader_stays_if_a_voter_fails_during_its_block(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        T(a_committed_change_is_told),
+        T(a_change_succeeds_when_it_is_committed),
         T(a_lost_change_is_no_success),
         T(a_majority_stays_alive),
-        T(unless_it_is_forced),
+        T(a_forced_change_skips_the_quorum_check),
         T(a_replacement_needs_a_quorum_without_the_replaced_voter),
         T(the_leader_leaves_after_its_block),
         T(the_leader_leaves_if_its_block_is_late),
         T(the_relay_stays_open_without_a_quorum_for_the_change),
         T(the_leader_stays_if_a_voter_fails_during_its_block),
         T(a_job_waits_for_the_change_before_it),
-        T(it_fails_if_that_change_is_not_committed_in_time),
+        T(a_job_fails_if_the_previous_change_is_not_committed_in_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

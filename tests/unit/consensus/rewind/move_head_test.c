@@ -25,37 +25,37 @@ static struct {
     struct proposal proposal;
     struct entry *pending;
     struct msg_question question;
-} played;
+} stub;
 
 /* ---- in place of the rest of the worker ---- */
 
 struct driver_view core_view(const struct core *core)
 {
     (void)core;
-    return played.raft;
+    return stub.raft;
 }
 
 int core_check_leader(const struct core *core)
 {
     (void)core;
-    return played.raft.transferring ? OC_ETRANSFER : played.raft.state == RAFT_ROLE_LEADER ? 0 : OC_ENOTLEADER;
+    return stub.raft.transferring ? OC_ETRANSFER : stub.raft.state == RAFT_ROLE_LEADER ? 0 : OC_ENOTLEADER;
 }
 
 unsigned core_level(const struct core *core)
 {
     (void)core;
-    return played.level;
+    return stub.level;
 }
 
 int core_propose(struct core *core, struct entry *e, struct proposal *p, uint64_t *ret_index, uint64_t *ret_term)
 {
     (void)core;
-    assert_true(proposal_kind_level(p->kind) <= played.level);
+    assert_true(proposal_kind_level(p->kind) <= stub.level);
     proposal_entry_seal(e, p);
-    assert_int_equal(proposal_accept(e, pending_chain_head(&view.chain), &played.proposal), PROPOSAL_ACCEPTED);
-    entry_unref(played.pending);
-    played.pending = e;
-    played.proposals++;
+    assert_int_equal(proposal_accept(e, pending_chain_head(&view.chain), &stub.proposal), PROPOSAL_ACCEPTED);
+    entry_unref(stub.pending);
+    stub.pending = e;
+    stub.proposals++;
     *ret_index = *ret_term = 1;
     return 0;
 }
@@ -75,18 +75,18 @@ static void send_supervisor(void *ctx, enum msg_type type, uint64_t request_id, 
 {
     (void)ctx, (void)request_id, (void)fd;
     if (type == MSG_QUESTION)
-        played.question = *(const struct msg_question *)body;
-    played.questions += type == MSG_QUESTION;
-    played.adoptions += type == MSG_HEAD_EVENT && ((const struct msg_head_event *)body)->kind == HEAD_ADOPTED;
+        stub.question = *(const struct msg_question *)body;
+    stub.questions += type == MSG_QUESTION;
+    stub.adoptions += type == MSG_HEAD_EVENT && ((const struct msg_head_event *)body)->kind == HEAD_ADOPTED;
 }
 
 /* ---- the tests ---- */
 
 static int teardown(void **state)
 {
-    entry_unref(played.pending);
+    entry_unref(stub.pending);
     state_free(node.core.state);
-    memset(&played, 0, sizeof played);
+    memset(&stub, 0, sizeof stub);
     memset(&node, 0, sizeof node);
     return members_teardown(state);
 }
@@ -95,34 +95,34 @@ static int setup(void **state)
 {
     (void)teardown(state);
     log_set_level(LOG_LEVEL_COUNT);
-    played.raft = (struct driver_view){.state = RAFT_ROLE_LEADER, .leader_ready = true};
-    played.level = 3;
-    played.start_ms = node.core.head_changed_ms = node.rewind.op_node_advanced_ms = clock_mono_ms();
+    stub.raft = (struct driver_view){.state = RAFT_ROLE_LEADER, .leader_ready = true};
+    stub.level = 3;
+    stub.start_ms = node.core.head_changed_ms = node.rewind.op_node_advanced_ms = clock_mono_ms();
     node.core.io = (struct core_io){.send_supervisor = send_supervisor, .publish_page = publish_page};
     node.rewind.acknowledgements = &node.acknowledgements;
     node.core.state = state_new(1, 1);
     return members_setup(state);
 }
 
-static void take_view(void)
+static void build_view(void)
 {
     pending_chain_init(&view.chain, block_index);
-    if (played.pending != NULL)
-        (void)pending_chain_apply(&view.chain, played.pending);
+    if (stub.pending != NULL)
+        (void)pending_chain_apply(&view.chain, stub.pending);
     view.members = members;
     member_reports_evaluate(&view.members, block_index);
     node.rewind.op_node_head = SELF->head;
 }
 
 /* Returns how many entries were proposed so far. */
-static unsigned look(uint64_t passed_ms)
+static unsigned review(uint64_t passed_ms)
 {
-    take_view();
-    move_head_review(&node.core, &node.rewind, &view, played.start_ms + passed_ms);
-    return played.proposals;
+    build_view();
+    move_head_review(&node.core, &node.rewind, &view, stub.start_ms + passed_ms);
+    return stub.proposals;
 }
 
-static void refuse_child(const struct rebuilt_block *block, uint64_t received_ns)
+static void reject_child(const struct rebuilt_block *block, uint64_t received_ns)
 {
     const struct block_id refused = make_block(block->parent.number + 1, 2);
     move_head_on_rejected_block(&node.core, &node.rewind, &view, &refused, block, received_ns);
@@ -130,9 +130,9 @@ static void refuse_child(const struct rebuilt_block *block, uint64_t received_ns
 
 static void apply_pending(void)
 {
-    block_index_apply(block_index, 1, &played.proposal);
-    entry_unref(played.pending);
-    played.pending = NULL;
+    block_index_apply(block_index, 1, &stub.proposal);
+    entry_unref(stub.pending);
+    stub.pending = NULL;
 }
 
 static void prove_a_reorg(void)
@@ -155,35 +155,35 @@ static void the_rewind_comes_when_the_leaders_op_node_has_left(void **state)
     prove_a_reorg();
     member_rewinds(&members.of[1], 111);
     member_rewinds(&members.of[2], 111);
-    assert_int_equal(look(900000), 0);
+    assert_int_equal(review(900000), 0);
     assert_int_equal(node.rewind.head_position, POSITION_ON_ORPHANED);
     member_rewinds(SELF, 111);
-    assert_int_equal(look(900000), 1);
-    assert_int_equal(played.proposal.kind, PROPOSAL_MOVE);
-    assert_int_equal(played.proposal.evidence.kind, EVIDENCE_L1_HASH);
-    assert_int_equal(played.proposal.evidence.attesting_voters[1], 3);
-    assert_block(played.proposal.block, make_block(111, 1));
-    assert_int_equal(look(900000), 1); /* not again while it is pending */
+    assert_int_equal(review(900000), 1);
+    assert_int_equal(stub.proposal.kind, PROPOSAL_MOVE);
+    assert_int_equal(stub.proposal.evidence.kind, EVIDENCE_L1_HASH);
+    assert_int_equal(stub.proposal.evidence.attesting_voters[1], 3);
+    assert_block(stub.proposal.block, make_block(111, 1));
+    assert_int_equal(review(900000), 1); /* not again while it is pending */
     apply_pending();
-    assert_int_equal(look(900000), 1);
+    assert_int_equal(review(900000), 1);
     assert_int_equal(node.rewind.head_position, POSITION_ON_CHAIN);
 }
 
 /* The placement must not change with each L1 block: the supervisor counts how long it has lasted. */
-static void it_waits_for_witnesses_that_lack_the_newest_l1_block(void **state)
+static void the_rewind_waits_for_attesting_voters_that_lack_the_newest_l1_block(void **state)
 {
     (void)state;
     prove_a_reorg();
     SELF->facts.node_l1 = make_blind_view(L1_HEAD + 1, 1);
-    assert_int_equal(look(0), 0);
+    assert_int_equal(review(0), 0);
     assert_int_equal(node.rewind.head_position, POSITION_ON_ORPHANED);
     member_rewinds(SELF, 111);
-    assert_int_equal(look(900000), 0);
+    assert_int_equal(review(900000), 0);
     member_asks_l1(&members.of[1], make_view(L1_HEAD + 1, 28, 2));
-    assert_int_equal(look(900000), 1);
+    assert_int_equal(review(900000), 1);
 }
 
-static void every_member_judges_but_only_a_ready_leader_proposes(void **state)
+static void every_member_assesses_but_only_a_ready_leader_proposes(void **state)
 {
     static const struct driver_view OTHERS[] = {
         {.state = RAFT_ROLE_FOLLOWER},
@@ -194,26 +194,26 @@ static void every_member_judges_but_only_a_ready_leader_proposes(void **state)
     prove_a_reorg();
     member_rewinds(SELF, 111);
     for (size_t i = 0; i < sizeof OTHERS / sizeof OTHERS[0]; i++) {
-        played.raft = OTHERS[i];
-        assert_int_equal(look(0), 0);
+        stub.raft = OTHERS[i];
+        assert_int_equal(review(0), 0);
         assert_int_equal(node.rewind.head_position, POSITION_BELOW_ORPHANED);
     }
 }
 
-static void time_proves_nothing_and_an_operator_is_told(void **state)
+static void a_long_stall_gives_advice_but_no_rewind(void **state)
 {
     (void)state;
     members.of[1].is_node_up = members.of[2].is_recent = false;
     member_asks_l1(SELF, make_view(L1_HEAD, 28, 2));
     member_rewinds(SELF, 111);
-    assert_int_equal(look(1000), 0);
+    assert_int_equal(review(1000), 0);
     assert_int_equal(node.rewind.recovery.advice.state, RECOVERY_NONE);
-    assert_int_equal(look(86400000), 0);
+    assert_int_equal(review(86400000), 0);
     assert_int_equal(node.rewind.recovery.advice.state, RECOVERY_UNPROVEN);
     assert_block(node.rewind.recovery.advice.head, make_block(111, 1));
 }
 
-static void a_block_from_before_op_node_went_back_is_no_evidence(void **state)
+static void a_block_from_before_op_node_rewound_is_no_evidence(void **state)
 {
     const struct rebuilt_block block = {.parent = make_block(111, 1), .origin = make_l1_block(28, 2)};
     (void)state;
@@ -221,27 +221,27 @@ static void a_block_from_before_op_node_went_back_is_no_evidence(void **state)
         members.of[i].facts.node_l1 = make_blind_view(L1_HEAD, 2);
     member_rewinds(SELF, 111);
     SELF->facts.l1_reorg_number = L1_HEAD;
-    take_view();
-    refuse_child(&block, 1000); /* nobody knows on which branch of L1 it was built */
+    build_view();
+    reject_child(&block, 1000); /* nobody knows on which branch of L1 it was built */
     node.rewind.rewound_ns = 2000;
-    assert_int_equal(look(0), 0);
-    refuse_child(&block, 3000);
-    assert_int_equal(played.proposals, 1);
-    assert_int_equal(played.proposal.evidence.kind, EVIDENCE_NEW_ORIGIN);
+    assert_int_equal(review(0), 0);
+    reject_child(&block, 3000);
+    assert_int_equal(stub.proposals, 1);
+    assert_int_equal(stub.proposal.evidence.kind, EVIDENCE_NEW_ORIGIN);
 }
 
-static void a_refused_block_keeps_the_supervisors_word_on_a_repeat(void **state)
+static void a_rejected_block_preserves_the_repeated_rewind_flag(void **state)
 {
     const struct rebuilt_block block = {.parent = make_block(111, 1), .origin = make_l1_block(28, 2)};
     for (unsigned is_repeated = 0; is_repeated < 2; is_repeated++) {
         (void)setup(state);
         SELF->facts.node_l1 = members.of[1].facts.node_l1 = make_blind_view(L1_HEAD, 2);
         member_rewinds(SELF, 111);
-        take_view();
+        build_view();
         node.rewind.rewound_ns = 2000;
         node.rewind.rebuilt.is_repeated = is_repeated;
-        refuse_child(&block, 3000);
-        assert_int_equal(played.proposals, is_repeated);
+        reject_child(&block, 3000);
+        assert_int_equal(stub.proposals, is_repeated);
     }
 }
 
@@ -250,10 +250,10 @@ static void the_rewind_does_not_wait_for_a_leader_on_another_branch(void **state
     (void)state;
     prove_a_reorg();
     SELF->head = make_block(115, 1);
-    assert_int_equal(look(0), 0);
+    assert_int_equal(review(0), 0);
     SELF->head = make_block(115, 2);
-    assert_int_equal(look(0), 1);
-    assert_block(played.proposal.block, make_block(111, 1));
+    assert_int_equal(review(0), 1);
+    assert_block(stub.proposal.block, make_block(111, 1));
 }
 
 static void no_member_gets_an_entry_that_it_does_not_know(void **state)
@@ -266,17 +266,17 @@ static void no_member_gets_an_entry_that_it_does_not_know(void **state)
                 {2, false, PROPOSAL_ADOPT}, {1, true, PROPOSAL_ADOPT}, {1, false, PROPOSAL_ADOPT}};
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         (void)setup(state);
-        played.level = rows[i].level;
+        stub.level = rows[i].level;
         if (rows[i].is_back) {
             prove_a_reorg();
             member_rewinds(SELF, 111);
         } else {
             go_on_without_consensus();
         }
-        assert_int_equal(look(10000), 1);
-        assert_int_equal(played.proposal.kind, rows[i].want);
-        assert_block(played.proposal.block, SELF->head);
-        assert_true(rows[i].want != PROPOSAL_REWIND || played.proposal.reason == REWIND_L1_REORG);
+        assert_int_equal(review(10000), 1);
+        assert_int_equal(stub.proposal.kind, rows[i].want);
+        assert_block(stub.proposal.block, SELF->head);
+        assert_true(rows[i].want != PROPOSAL_REWIND || stub.proposal.reason == REWIND_L1_REORG);
     }
 }
 
@@ -284,15 +284,15 @@ static void a_higher_head_is_adopted_when_nobody_else_sequences(void **state)
 {
     (void)state;
     go_on_without_consensus();
-    assert_int_equal(look(9999), 0);
+    assert_int_equal(review(9999), 0);
     node.rewind.op_node_advanced_ms += 9000;
-    assert_int_equal(look(13999), 0);
+    assert_int_equal(review(13999), 0);
     node.core.is_paused = true;
-    assert_int_equal(look(14000), 0);
+    assert_int_equal(review(14000), 0);
     node.core.is_paused = false;
-    assert_int_equal(look(14000), 1);
-    assert_int_equal(played.proposal.evidence.kind, EVIDENCE_DESCENDS);
-    assert_int_equal(played.adoptions, 1);
+    assert_int_equal(review(14000), 1);
+    assert_int_equal(stub.proposal.evidence.kind, EVIDENCE_DESCENDS);
+    assert_int_equal(stub.adoptions, 1);
 }
 
 static void the_block_that_was_refused_for_a_gap_is_adopted_at_once(void **state)
@@ -305,15 +305,15 @@ static void the_block_that_was_refused_for_a_gap_is_adopted_at_once(void **state
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const struct block_id refused = make_block(125, (uint8_t)rows[i].refused_branch);
         (void)setup(state);
-        take_view();
+        build_view();
         move_head_on_rejected_block(&node.core, &node.rewind, &view, &refused,
                                     &(struct rebuilt_block){.parent = make_block(124, 1)}, 1000);
         go_on_without_consensus();
         for (unsigned m = 0; m < 3; m++)
             members.of[m].facts.ancestor = make_block(HEAD_BLOCK, (uint8_t)rows[i].ancestor_branch);
         if (rows[i].is_pending)
-            played.pending = make_proposal(PROPOSAL_EXTEND, &head, make_block(HEAD_BLOCK + 1, 2), head.hash, 1);
-        if (look(0) != rows[i].proposals || played.adoptions != rows[i].proposals)
+            stub.pending = make_proposal(PROPOSAL_EXTEND, &head, make_block(HEAD_BLOCK + 1, 2), head.hash, 1);
+        if (review(0) != rows[i].proposals || stub.adoptions != rows[i].proposals)
             fail_msg("row %zu", i);
     }
 }
@@ -323,12 +323,12 @@ static void no_adoption_replaces_a_pending_block(void **state)
     const struct block_id head = make_block(HEAD_BLOCK, 1);
     (void)state;
     go_on_without_consensus();
-    played.pending = make_proposal(PROPOSAL_EXTEND, &head, make_block(HEAD_BLOCK + 1, 2), head.hash, 1);
-    assert_int_equal(look(900000), 0);
+    stub.pending = make_proposal(PROPOSAL_EXTEND, &head, make_block(HEAD_BLOCK + 1, 2), head.hash, 1);
+    assert_int_equal(review(900000), 0);
 }
 
 /* Until op-nodes have had the time to notice the reorg, their safe heads are old news. */
-static void blocks_that_l1_lost_come_back_only_after_a_minute(void **state)
+static void orphaned_blocks_are_readopted_only_after_a_minute(void **state)
 {
     (void)state;
     history_move(block_index, make_block(111, 1), REWIND_L1_REORG);
@@ -336,11 +336,11 @@ static void blocks_that_l1_lost_come_back_only_after_a_minute(void **state)
         members.of[i].safe_head = make_block(115, 1);
         members.of[i].facts.ancestor = make_block(111, 1);
     }
-    assert_int_equal(look(59999), 0);
-    assert_int_equal(look(60000), 1);
+    assert_int_equal(review(59999), 0);
+    assert_int_equal(review(60000), 1);
 }
 
-static void refused_blocks_go_only_with_the_flag(void **state)
+static void rejected_blocks_are_discarded_only_with_the_flag(void **state)
 {
     for (unsigned flag = 0; flag < 2; flag++) {
         (void)setup(state);
@@ -349,79 +349,79 @@ static void refused_blocks_go_only_with_the_flag(void **state)
             members.of[i].head = make_block(114, 1);
             members.of[i].rejects_next_block = true;
         }
-        assert_int_equal(look(0), 0);
+        assert_int_equal(review(0), 0);
         assert_block(node.rewind.recovery.advice.head, make_block(114, 1));
-        assert_int_equal(look(4999), 0);
-        assert_int_equal(look(5000), flag);
-        assert_int_equal(look(900000), flag);
+        assert_int_equal(review(4999), 0);
+        assert_int_equal(review(5000), flag);
+        assert_int_equal(review(900000), flag);
     }
-    assert_int_equal(played.proposal.reason, REWIND_INVALID);
+    assert_int_equal(stub.proposal.reason, REWIND_INVALID);
 }
 
-static void a_block_with_a_bad_hash_goes_at_once(void **state)
+static void a_block_with_a_bad_hash_is_discarded_at_once(void **state)
 {
     (void)state;
     members.of[1].facts.invalid = members.of[2].facts.invalid = make_block(HEAD_BLOCK, 1);
-    assert_int_equal(look(0), 1);
-    assert_int_equal(played.proposal.reason, REWIND_BAD_HASH);
+    assert_int_equal(review(0), 1);
+    assert_int_equal(stub.proposal.reason, REWIND_BAD_HASH);
 }
 
-static void the_chain_is_named_when_all_members_can_read_that(void **state)
+static void the_chain_id_is_stored_when_all_members_can_read_it(void **state)
 {
     (void)state;
     block_index_free(block_index);
     block_index = make_history(FIRST_BLOCK, HEAD_BLOCK - FIRST_BLOCK + 1);
     for (unsigned i = 0; i < 3; i++)
         members.of[i].facts.chain = (struct chain_id){0};
-    played.level = 2;
-    assert_int_equal(look(0), 0);
-    played.level = 3;
-    assert_int_equal(look(0), 1); /* without a name, it still marks the level */
-    assert_int_equal(look(0), 1);
+    stub.level = 2;
+    assert_int_equal(review(0), 0);
+    stub.level = 3;
+    assert_int_equal(review(0), 1); /* without a name, it still marks the level */
+    assert_int_equal(review(0), 1);
     apply_pending();
-    assert_int_equal(look(0), 1);
+    assert_int_equal(review(0), 1);
     SELF->facts.chain = OUR_CHAIN;
-    assert_int_equal(look(0), 2);
+    assert_int_equal(review(0), 2);
     apply_pending();
     for (unsigned i = 0; i < 3; i++)
         members.of[i].facts.chain = OTHER_CHAIN;
-    assert_int_equal(look(0), 2);
+    assert_int_equal(review(0), 2);
     assert_memory_equal(block_index_chain_id(block_index), &OUR_CHAIN, sizeof OUR_CHAIN);
     assert_block(*block_index_head(block_index), make_block(HEAD_BLOCK, 1));
 }
 
-static void healthd_is_asked_when_there_is_news(void **state)
+static void the_query_is_sent_when_it_changes(void **state)
 {
     (void)state;
-    (void)look(0);
-    (void)look(5000);
-    assert_int_equal(played.questions, 1);
-    assert_int_equal(played.question.l1_id, OUR_CHAIN.l1_id);
-    assert_int_equal(played.question.first_origin, 25);
-    assert_int_equal(played.question.origin_count, 5);
-    assert_memory_equal(played.question.origins[4], make_l1_block(29, 1).hash, HASH_SIZE);
-    uint64_t news = played.question.reorg_fingerprint;
+    (void)review(0);
+    (void)review(5000);
+    assert_int_equal(stub.questions, 1);
+    assert_int_equal(stub.question.l1_id, OUR_CHAIN.l1_id);
+    assert_int_equal(stub.question.first_origin, 25);
+    assert_int_equal(stub.question.origin_count, 5);
+    assert_memory_equal(stub.question.origins[4], make_l1_block(29, 1).hash, HASH_SIZE);
+    uint64_t fingerprint = stub.question.reorg_fingerprint;
     members.of[2].facts.node_l1 = make_blind_view(L1_HEAD, 1);
     SELF->head = make_block(HEAD_BLOCK + 1, 1);
-    (void)look(0);
-    assert_int_equal(played.question.l1_number, L1_HEAD);
-    assert_int_equal(played.question.reorg_fingerprint, news); /* a new block is no sign of a reorg */
+    (void)review(0);
+    assert_int_equal(stub.question.l1_number, L1_HEAD);
+    assert_int_equal(stub.question.reorg_fingerprint, fingerprint); /* a new block is no sign of a reorg */
     members.of[2].facts.l1_reorg_number = L1_HEAD;
-    (void)look(0);
-    assert_true(played.question.reorg_fingerprint != news);
-    assert_int_equal(played.question.ancestor_number, 0); /* gossip is often faster */
-    (void)look(1000);
-    assert_int_equal(played.question.ancestor_number, HEAD_BLOCK);
+    (void)review(0);
+    assert_true(stub.question.reorg_fingerprint != fingerprint);
+    assert_int_equal(stub.question.ancestor_number, 0); /* gossip is often faster */
+    (void)review(1000);
+    assert_int_equal(stub.question.ancestor_number, HEAD_BLOCK);
     history_extend(block_index, HEAD_BLOCK + 1, 4000, 1);
-    (void)look(1000);
-    assert_int_equal(played.question.origin_count, ORIGINS_NEWEST_MAX);
-    assert_int_equal(played.question.first_origin, 1001 - ORIGINS_NEWEST_MAX);
+    (void)review(1000);
+    assert_int_equal(stub.question.origin_count, ORIGINS_NEWEST_MAX);
+    assert_int_equal(stub.question.first_origin, 1001 - ORIGINS_NEWEST_MAX);
 }
 
 static bool suspects_reorg(uint64_t stalled_ms)
 {
-    (void)look(stalled_ms);
-    return played.question.suspects_reorg != 0;
+    (void)review(stalled_ms);
+    return stub.question.suspects_reorg != 0;
 }
 
 static void only_a_possible_reorg_suspends_the_l1_budget(void **state)
@@ -439,7 +439,7 @@ static void only_a_possible_reorg_suspends_the_l1_budget(void **state)
     assert_false(suspects_reorg(0)); /* that endpoint is stuck on a fork */
 }
 
-static void an_op_node_that_went_back_suspends_the_l1_budget_only_briefly(void **state)
+static void a_rewound_op_node_suspends_the_l1_budget_only_briefly(void **state)
 {
     (void)state;
     member_rewinds(&members.of[2], 111);
@@ -462,16 +462,16 @@ static void an_op_node_that_went_back_suspends_the_l1_budget_only_briefly(void *
 static void a_deep_reorg_is_narrowed_down_and_proven(void **state)
 {
     enum { NEWEST = 7000, LOST = 1000, STRIDE_START = LOST - LOST % ORIGINS_STRIDE };
-    const struct msg_question *q = &played.question;
+    const struct msg_question *q = &stub.question;
     (void)state;
     history_extend(block_index, HEAD_BLOCK + 1, (uint64_t)NEWEST * EPOCH_BLOCKS, 1);
-    (void)look(0);
-    const uint64_t news = q->reorg_fingerprint;
+    (void)review(0);
+    const uint64_t fingerprint = q->reorg_fingerprint;
     assert_block(q->older[0], make_l1_block(NEWEST + 1 - ORIGINS_DEPTH_MAX, 1));
     assert_block(q->older[2], make_l1_block(STRIDE_START, 1));
     member_asks_l1(SELF, (struct l1_view){.head = make_l1_block(NEWEST, 2), .confirmed = q->older[2]});
-    (void)look(0);
-    assert_true(q->reorg_fingerprint != news);
+    (void)review(0);
+    assert_true(q->reorg_fingerprint != fingerprint);
     for (unsigned i = 0; i <= ORIGINS_STRIDE; i++)
         assert_block(q->older[2 + i], make_l1_block(STRIDE_START + i, 1));
     assert_in_range(q->first_origin - q->older[q->older_count - 1].number, 1, ORIGINS_STRIDE);
@@ -488,25 +488,25 @@ static void a_block_from_an_earlier_reorg_does_not_speak_against_the_next(void *
     (void)state;
     SELF->facts.node_l1 = make_blind_view(L1_HEAD, 2);
     member_rewinds(SELF, 111);
-    take_view();
-    refuse_child(&block, 1000);
+    build_view();
+    reject_child(&block, 1000);
     assert_int_equal(node.rewind.head_position, POSITION_ON_CHAIN);
     move_head_on_status_report(&node.rewind, &(struct msg_status_report){.unsafe_head = make_block(112, 1)},
-                               played.start_ms);
-    assert_int_equal(look(0), 0); /* it has gone back again */
+                               stub.start_ms);
+    assert_int_equal(review(0), 0); /* it has gone back again */
     assert_int_equal(node.rewind.head_position, POSITION_REWOUND);
 }
 
-static void a_derived_head_need_not_stand_still(void **state)
+static void a_derived_head_is_adopted_while_it_advances(void **state)
 {
     struct msg_status_report own = {.unsafe_head = make_block(125, 1), .facts.node_l1.head.number = L1_HEAD};
     (void)state;
     go_on_without_consensus();
-    move_head_on_status_report(&node.rewind, &own, played.start_ms + 20000);
-    assert_int_equal(look(20000), 0);
+    move_head_on_status_report(&node.rewind, &own, stub.start_ms + 20000);
+    assert_int_equal(review(20000), 0);
     own.safe_head = own.unsafe_head;
-    move_head_on_status_report(&node.rewind, &own, played.start_ms + 20000);
-    assert_int_equal(look(20000), 1);
+    move_head_on_status_report(&node.rewind, &own, stub.start_ms + 20000);
+    assert_int_equal(review(20000), 1);
 }
 
 static void no_safe_block_is_dropped_for_a_fault_of_the_clients(void **state)
@@ -520,18 +520,18 @@ static void no_safe_block_is_dropped_for_a_fault_of_the_clients(void **state)
             members.of[i].rejects_next_block = true;
             members.of[i].facts.invalid = is_bad_hash ? make_block(115, 1) : (struct block_id){0};
         }
-        assert_int_equal(look(0), 0);
-        assert_int_equal(look(900000), 0);
+        assert_int_equal(review(0), 0);
+        assert_int_equal(review(900000), 0);
     }
 }
 
-static void the_floor_does_not_restrict_evidence_from_l1(void **state)
+static void the_safe_mark_does_not_restrict_evidence_from_l1(void **state)
 {
     (void)state;
     block_index_raise_marks(block_index, (struct safe_marks){.safe = 118, .finalized = 115});
     prove_a_reorg();
     member_rewinds(SELF, 111);
-    assert_int_equal(look(0), 1);
+    assert_int_equal(review(0), 1);
     apply_pending();
     assert_int_equal(block_index_marks(block_index).safe, 111);
 }
@@ -539,14 +539,14 @@ static void the_floor_does_not_restrict_evidence_from_l1(void **state)
 static void marks_get_an_entry_of_their_own_only_while_no_block_comes(void **state)
 {
     (void)state;
-    played.level = 5;
+    stub.level = 5;
     history_enter_level_5(block_index);
     SELF->safe_head = members.of[1].safe_head = make_block(110, 1);
-    assert_int_equal(look(4999), 0);
-    assert_int_equal(look(5000), 1);
+    assert_int_equal(review(4999), 0);
+    assert_int_equal(review(5000), 1);
     apply_pending();
     assert_int_equal(block_index_marks(block_index).safe, 110);
-    assert_int_equal(look(900000), 1);
+    assert_int_equal(review(900000), 1);
 }
 
 static void a_rewind_says_which_blocks_were_never_acknowledged(void **state)
@@ -554,13 +554,13 @@ static void a_rewind_says_which_blocks_were_never_acknowledged(void **state)
     const struct block_id head = make_block(HEAD_BLOCK, 1);
     for (unsigned was_acknowledged = 0; was_acknowledged < 2; was_acknowledged++) {
         (void)setup(state);
-        played.level = 5;
+        stub.level = 5;
         history_enter_level_5(block_index);
         acknowledgements_add(&node.acknowledgements, 0, head.hash);
         acknowledgements_answer(&node.acknowledgements, 0, head.hash, was_acknowledged);
         members.of[1].facts.invalid = members.of[2].facts.invalid = head;
-        assert_int_equal(look(0), 1);
-        assert_int_equal(played.proposal.unacknowledged, !was_acknowledged);
+        assert_int_equal(review(0), 1);
+        assert_int_equal(stub.proposal.unacknowledged, !was_acknowledged);
     }
 }
 
@@ -570,28 +570,28 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         T(the_rewind_comes_when_the_leaders_op_node_has_left),
-        T(it_waits_for_witnesses_that_lack_the_newest_l1_block),
-        T(every_member_judges_but_only_a_ready_leader_proposes),
-        T(time_proves_nothing_and_an_operator_is_told),
-        T(a_block_from_before_op_node_went_back_is_no_evidence),
+        T(the_rewind_waits_for_attesting_voters_that_lack_the_newest_l1_block),
+        T(every_member_assesses_but_only_a_ready_leader_proposes),
+        T(a_long_stall_gives_advice_but_no_rewind),
+        T(a_block_from_before_op_node_rewound_is_no_evidence),
         T(no_member_gets_an_entry_that_it_does_not_know),
         T(a_higher_head_is_adopted_when_nobody_else_sequences),
         T(the_block_that_was_refused_for_a_gap_is_adopted_at_once),
         T(no_adoption_replaces_a_pending_block),
-        T(blocks_that_l1_lost_come_back_only_after_a_minute),
-        T(refused_blocks_go_only_with_the_flag),
-        T(a_block_with_a_bad_hash_goes_at_once),
-        T(the_chain_is_named_when_all_members_can_read_that),
-        T(healthd_is_asked_when_there_is_news),
+        T(orphaned_blocks_are_readopted_only_after_a_minute),
+        T(rejected_blocks_are_discarded_only_with_the_flag),
+        T(a_block_with_a_bad_hash_is_discarded_at_once),
+        T(the_chain_id_is_stored_when_all_members_can_read_it),
+        T(the_query_is_sent_when_it_changes),
         T(only_a_possible_reorg_suspends_the_l1_budget),
-        T(an_op_node_that_went_back_suspends_the_l1_budget_only_briefly),
+        T(a_rewound_op_node_suspends_the_l1_budget_only_briefly),
         T(a_deep_reorg_is_narrowed_down_and_proven),
-        T(a_refused_block_keeps_the_supervisors_word_on_a_repeat),
+        T(a_rejected_block_preserves_the_repeated_rewind_flag),
         T(the_rewind_does_not_wait_for_a_leader_on_another_branch),
         T(a_block_from_an_earlier_reorg_does_not_speak_against_the_next),
-        T(a_derived_head_need_not_stand_still),
+        T(a_derived_head_is_adopted_while_it_advances),
         T(no_safe_block_is_dropped_for_a_fault_of_the_clients),
-        T(the_floor_does_not_restrict_evidence_from_l1),
+        T(the_safe_mark_does_not_restrict_evidence_from_l1),
         T(marks_get_an_entry_of_their_own_only_while_no_block_comes),
         T(a_rewind_says_which_blocks_were_never_acknowledged),
     };

@@ -81,7 +81,7 @@ static void set_paused(bool is_paused)
 }
 
 /* Neither a restart nor a block ends the hold, but an operator. */
-static void test_a_new_cluster_is_held(void **state)
+static void test_a_new_cluster_is_paused(void **state)
 {
     struct block first = block_make(NULL, 1000, 0);
     (void)state;
@@ -459,7 +459,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_bootstrap),
-        cmocka_unit_test(test_a_new_cluster_is_held),
+        cmocka_unit_test(test_a_new_cluster_is_paused),
         cmocka_unit_test(test_add_voters),
         cmocka_unit_test(test_member_errors),
         cmocka_unit_test(test_commits_of_all_sizes),

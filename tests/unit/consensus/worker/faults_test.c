@@ -211,7 +211,7 @@ static bool sees_records(struct cluster *c, void *ctx)
     return true;
 }
 
-static void test_records_everywhere(void **state)
+static void test_status_reports_reach_every_member(void **state)
 {
     (void)state;
     for (unsigned i = 0; i < 3; i++)
@@ -282,10 +282,10 @@ static void test_a_leader_steps_down_if_the_transfer_fails(void **state)
             extend(old, 1000);
         assert_int_equal(node_step_down(&cluster, old, cluster.nodes[hung].name), 0);
         assert_int_not_equal(cluster.nodes[old].leadership.state, RAFT_ROLE_LEADER);
-        const unsigned heir = cluster_wait_leader(&cluster, LEADER_MS, (int)old);
-        assert_int_equal(heir, (old + 2) % 3);
+        const unsigned target = cluster_wait_leader(&cluster, LEADER_MS, (int)old);
+        assert_int_equal(target, (old + 2) % 3);
         assert_int_equal(kill(cluster.nodes[hung].pid, SIGCONT), 0);
-        extend(heir, 1000);
+        extend(target, 1000);
     }
 }
 
@@ -299,7 +299,7 @@ int main(void)
         cmocka_unit_test(test_hung_leader),
         cmocka_unit_test(test_hung_follower),
         cmocka_unit_test(test_a_leader_steps_down_if_the_transfer_fails),
-        cmocka_unit_test(test_records_everywhere),
+        cmocka_unit_test(test_status_reports_reach_every_member),
         cmocka_unit_test(test_head_of_the_majority_is_adopted),
         cmocka_unit_test(test_a_hanging_name_server_holds_up_no_exit),
     };

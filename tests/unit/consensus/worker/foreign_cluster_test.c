@@ -185,7 +185,7 @@ static void send_junk_snapshot(void)
     snapshot_unref(s);
 }
 
-static void nonsense_of_a_leader_is_left_out(void **state)
+static void invalid_entries_of_a_leader_are_rejected(void **state)
 {
     const struct block_id head = {.number = 5, .hash = {1}};
     (void)state;
@@ -231,7 +231,7 @@ static void restart(void)
 }
 
 /* Anybody can say that he leads another cluster. A new one makes way for that, and comes back if it was not true. */
-static void a_new_cluster_survives_a_stranger(void **state)
+static void a_new_cluster_survives_a_non_member(void **state)
 {
     (void)state;
     node_start(&cluster, 0, true);
@@ -253,7 +253,7 @@ static void a_new_cluster_survives_a_stranger(void **state)
 int main(void)
 {
     (void)signal(SIGPIPE, SIG_IGN);
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_new_cluster_survives_a_stranger),
-                                       cmocka_unit_test(nonsense_of_a_leader_is_left_out)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(a_new_cluster_survives_a_non_member),
+                                       cmocka_unit_test(invalid_entries_of_a_leader_are_rejected)};
     return cmocka_run_group_tests(tests, open_cluster, close_cluster);
 }

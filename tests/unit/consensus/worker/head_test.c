@@ -178,7 +178,7 @@ static struct block lose_an_epoch(unsigned leader, uint64_t l1_number)
     return first;
 }
 
-static void test_l1_takes_blocks_away(void **state)
+static void test_an_l1_reorg_discards_blocks(void **state)
 {
     (void)state;
     struct block lost = lose_an_epoch(0, 60);
@@ -242,7 +242,7 @@ static void test_adopt_head(void **state)
 }
 
 /* An adopted head survives a restart of everybody. */
-static void test_adopted_head_is_kept(void **state)
+static void test_adopted_head_persists(void **state)
 {
     struct block ahead = block_make(&tip, 100, 9);
     (void)state;
@@ -262,7 +262,7 @@ static void test_adopted_head_is_kept(void **state)
 }
 
 /* Nor does a restart bring them back, or tell of them a second time. */
-static void test_lost_blocks_stay_away(void **state)
+static void test_discarded_blocks_stay_discarded(void **state)
 {
     unsigned before[3], leader = cluster_wait_leader(&cluster, LEADER_MS, -1);
     (void)state;
@@ -289,9 +289,12 @@ static void test_lost_blocks_stay_away(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_the_first_head),       cmocka_unit_test(test_acknowledged_blocks_stay),
-        cmocka_unit_test(test_l1_takes_blocks_away), cmocka_unit_test(test_adopt_head),
-        cmocka_unit_test(test_adopted_head_is_kept), cmocka_unit_test(test_lost_blocks_stay_away),
+        cmocka_unit_test(test_the_first_head),
+        cmocka_unit_test(test_acknowledged_blocks_stay),
+        cmocka_unit_test(test_an_l1_reorg_discards_blocks),
+        cmocka_unit_test(test_adopt_head),
+        cmocka_unit_test(test_adopted_head_persists),
+        cmocka_unit_test(test_discarded_blocks_stay_discarded),
     };
     return cmocka_run_group_tests(tests, open_three_voters, close_cluster);
 }

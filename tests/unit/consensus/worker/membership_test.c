@@ -178,58 +178,59 @@ static void test_an_emptied_disk_has_no_vote(void **state)
 
 static void test_force_new_cluster(void **state)
 {
-    unsigned kept = cluster_wait_leader(&cluster, LEADER_MS, -1), lost = (kept + 1) % 3, other = (kept + 2) % 3;
-    struct page_consensus before = node_page(&cluster, kept), now;
+    unsigned survivor = cluster_wait_leader(&cluster, LEADER_MS, -1), lost = (survivor + 1) % 3,
+             other = (survivor + 2) % 3;
+    struct page_consensus before = node_page(&cluster, survivor), now;
     char events[sizeof cluster.nodes[0].dir + 8];
     (void)state;
-    snprintf(events, sizeof events, "%s.events", cluster.nodes[kept].dir);
-    assert_int_equal(node_force(&cluster, kept, true), 1); /* in use */
+    snprintf(events, sizeof events, "%s.events", cluster.nodes[survivor].dir);
+    assert_int_equal(node_force(&cluster, survivor, true), 1); /* in use */
     for (unsigned i = 0; i < 3; i++)
         node_kill(&cluster, i);
-    assert_int_equal(node_force(&cluster, 4, true), 2);     /* no such directory */
-    assert_int_equal(node_force(&cluster, kept, false), 2); /* nobody to ask */
-    node_start(&cluster, kept, false);
+    assert_int_equal(node_force(&cluster, 4, true), 2);         /* no such directory */
+    assert_int_equal(node_force(&cluster, survivor, false), 2); /* nobody to ask */
+    node_start(&cluster, survivor, false);
     assert_false(cluster_run(&cluster, 1000, has_leader, NULL)); /* nothing was done */
-    node_kill(&cluster, kept);
+    node_kill(&cluster, survivor);
     assert_int_equal(access(events, F_OK), -1);
-    assert_int_equal(node_force(&cluster, kept, true), 0);
-    assert_int_equal(access(events, F_OK), 0);             /* what was done can be read later */
-    assert_int_equal(node_force(&cluster, kept, true), 0); /* again: nothing to do */
-    node_start(&cluster, kept, false);
-    assert_int_equal(cluster_wait_leader(&cluster, LEADER_MS, -1), kept);
-    cluster_wait_head(&cluster, kept, &tip.id, LEADER_MS);
-    now = node_page(&cluster, kept);
+    assert_int_equal(node_force(&cluster, survivor, true), 0);
+    assert_int_equal(access(events, F_OK), 0);                 /* what was done can be read later */
+    assert_int_equal(node_force(&cluster, survivor, true), 0); /* again: nothing to do */
+    node_start(&cluster, survivor, false);
+    assert_int_equal(cluster_wait_leader(&cluster, LEADER_MS, -1), survivor);
+    cluster_wait_head(&cluster, survivor, &tip.id, LEADER_MS);
+    now = node_page(&cluster, survivor);
     assert_int_equal(now.server_count, 1);
     assert_true(now.membership_version > before.membership_version);
     assert_memory_not_equal(now.cluster_id, before.cluster_id, sizeof now.cluster_id);
-    assert_int_equal(cluster.nodes[kept].leadership.fresh_bootstrap, 1); /* paused until an operator resumes it */
-    resume(kept);
-    extend(kept, 1000);
+    assert_int_equal(cluster.nodes[survivor].leadership.fresh_bootstrap, 1); /* paused until an operator resumes it */
+    resume(survivor);
+    extend(survivor, 1000);
     /* An old member comes back with its old disk: it changes nothing, and cannot be added like that. */
     node_start(&cluster, lost, false);
     cluster_run(&cluster, 1500, NULL, NULL);
-    extend(kept, 1000);
-    assert_int_equal(node_page(&cluster, kept).server_count, 1);
-    change(kept, MEMBER_ADD_VOTER, lost, OC_ECONFLICT);
-    printf("an old member: %s\n", cluster.nodes[kept].member.text);
+    extend(survivor, 1000);
+    assert_int_equal(node_page(&cluster, survivor).server_count, 1);
+    change(survivor, MEMBER_ADD_VOTER, lost, OC_ECONFLICT);
+    printf("an old member: %s\n", cluster.nodes[survivor].member.text);
     /* Emptied, both join; and they find the one that is left, although its machine has another address now. */
-    node_kill(&cluster, kept);
-    node_renumber(&cluster, kept);
-    node_start(&cluster, kept, false);
-    assert_int_equal(cluster_wait_leader(&cluster, LEADER_MS, -1), kept);
+    node_kill(&cluster, survivor);
+    node_renumber(&cluster, survivor);
+    node_start(&cluster, survivor, false);
+    assert_int_equal(cluster_wait_leader(&cluster, LEADER_MS, -1), survivor);
     node_kill(&cluster, lost);
     node_wipe(&cluster, lost);
     node_wipe(&cluster, other);
     for (unsigned i = 0; i < 3; i++) {
-        if (i == kept)
+        if (i == survivor)
             continue;
         node_start(&cluster, i, false);
-        change(kept, MEMBER_ADD_VOTER, i, 0);
+        change(survivor, MEMBER_ADD_VOTER, i, 0);
         cluster_wait_head(&cluster, i, &tip.id, LEADER_MS);
     }
     /* And the new cluster lives on without the one it came from. */
-    node_kill(&cluster, kept);
-    extend(cluster_wait_leader(&cluster, LEADER_MS, (int)kept), 1000);
+    node_kill(&cluster, survivor);
+    extend(cluster_wait_leader(&cluster, LEADER_MS, (int)survivor), 1000);
 }
 
 int main(void)

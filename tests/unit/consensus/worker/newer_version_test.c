@@ -136,7 +136,7 @@ static void an_entry_of_this_version_is_applied(void **state)
 }
 
 /* It is in the logs of all members, from a version that took it: to stop for it would end the cluster for good. */
-static void nonsense_is_left_out(void **state)
+static void an_invalid_entry_is_ignored(void **state)
 {
     struct block first = block_make(NULL, 100, 0);
     (void)state;
@@ -153,7 +153,7 @@ static void nonsense_is_left_out(void **state)
     block_free(&first);
 }
 
-static void a_later_entry_stops_it(void **state)
+static void a_newer_entry_stops_the_worker(void **state)
 {
     static const struct {
         size_t at;
@@ -250,8 +250,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(frames_may_grow),
         cmocka_unit_test_setup_teardown(an_entry_of_this_version_is_applied, open_cluster, close_cluster),
-        cmocka_unit_test_setup_teardown(nonsense_is_left_out, open_cluster, close_cluster),
-        cmocka_unit_test_setup_teardown(a_later_entry_stops_it, open_cluster, close_cluster),
+        cmocka_unit_test_setup_teardown(an_invalid_entry_is_ignored, open_cluster, close_cluster),
+        cmocka_unit_test_setup_teardown(a_newer_entry_stops_the_worker, open_cluster, close_cluster),
         cmocka_unit_test_setup_teardown(no_state_goes_past_a_later_entry, open_cluster, close_cluster),
         cmocka_unit_test_setup_teardown(a_later_entry_leaves_the_storage_untouched, open_cluster, close_cluster),
         cmocka_unit_test_setup_teardown(a_later_snapshot_leaves_the_storage_untouched, open_cluster, close_cluster),

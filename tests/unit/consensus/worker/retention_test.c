@@ -89,7 +89,7 @@ static bool has_level_3(struct cluster *c, void *ctx)
     return true;
 }
 
-static void every_member_gives_all_blocks_in_batches(void **state)
+static void every_member_exports_all_blocks_in_batches(void **state)
 {
     (void)state;
     assert_true(cluster_run(&cluster, LEADER_MS, have_all_reported, NULL));
@@ -154,7 +154,7 @@ static void a_damaged_block_is_fetched_again(void **state)
     assert_int_equal(node_page(&cluster, i).retained_damaged_total, 1);
 }
 
-static void an_emptied_member_fetches_all_and_keeps_them(void **state)
+static void an_emptied_member_fetches_and_retains_all_payloads(void **state)
 {
     unsigned i = find_follower(), leader = cluster_wait_leader(&cluster, LEADER_MS, -1);
     (void)state;
@@ -177,7 +177,7 @@ static bool has_reported(struct cluster *c, void *ctx)
     return node_page(c, i).servers[0].report.unsafe_head.number == c->nodes[i].record.unsafe_head.number;
 }
 
-static void given_up_blocks_are_not_given(void **state)
+static void discarded_blocks_are_not_exported(void **state)
 {
     unsigned i = cluster_wait_leader(&cluster, LEADER_MS, -1);
     (void)state;
@@ -204,11 +204,11 @@ static void given_up_blocks_are_not_given(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_member_gives_all_blocks_in_batches),
+        cmocka_unit_test(every_member_exports_all_blocks_in_batches),
         cmocka_unit_test(a_member_that_got_a_snapshot_fetches_what_it_missed),
         cmocka_unit_test(a_damaged_block_is_fetched_again),
-        cmocka_unit_test(an_emptied_member_fetches_all_and_keeps_them),
-        cmocka_unit_test(given_up_blocks_are_not_given),
+        cmocka_unit_test(an_emptied_member_fetches_and_retains_all_payloads),
+        cmocka_unit_test(discarded_blocks_are_not_exported),
     };
     int failed = cmocka_run_group_tests_name("kept", tests, open_three_voters, close_cluster);
     while (count > 0)
