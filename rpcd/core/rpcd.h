@@ -11,7 +11,7 @@
 #include "shared/outbound/outbound.h"
 #include "shared/worker/worker.h"
 
-/* The state behind these handles is private to the modules that own it. */
+/* These three structs are opaque here. Only the modules that create them access their fields. */
 struct channels;
 struct commits;
 struct payload_readers;

@@ -1,5 +1,4 @@
-/* The parsed request, the exit codes and the functions that the files of conductorctl share. The "connected node" is
- * the conductor at the request's `rpc` address. */
+/* The parsed request, the exit codes and the functions that the files of conductorctl share. */
 #ifndef OC_RPCD_CTL_CONDUCTORCTL_H
 #define OC_RPCD_CTL_CONDUCTORCTL_H
 
@@ -33,14 +32,14 @@ typedef int (*ctl_run_fn)(const struct ctl_request *req);
 /* The parsed command line. */
 struct ctl_request {
     bool is_help, is_version, is_json, is_follow, is_watch, is_ready, is_leading, is_all, is_rolling;
-    bool is_yes;                         /* Set by --yes. */
-    bool is_forced;                      /* Set by --force. */
-    bool is_dry_run;                     /* Set by --dry-run. */
-    const char *rpc;                     /* The URL or Unix socket path of the connected node. */
+    bool is_yes;                         /* --yes skips the confirmation prompts. */
+    bool is_forced;                      /* --force skips the command's safety checks. */
+    bool is_dry_run;                     /* --dry-run only shows what the command would discard. */
+    const char *rpc;                     /* The URL or Unix socket of the conductor to call: --rpc or its default. */
     bool is_rpc_given;                   /* Whether `rpc` comes from --rpc instead of a default. */
-    bool is_reached;                     /* Whether the connected node has answered. */
+    bool is_reached;                     /* Whether the conductor at `rpc` has answered. */
     const char *ca;                      /* The file of --ca, or NULL. */
-    const char *node;                    /* The member to forward calls to, or NULL for the connected node. */
+    const char *node;                    /* The member to forward calls to, or NULL for the conductor at `rpc`. */
     bool is_for_leader;                  /* Whether ctl_resolve_target must set `node` to the leader. */
     char leader[CTL_NAME_SIZE];          /* Storage for `node` when it names the leader. */
     char head_number[24], head_hash[72]; /* Storage for the block that adopt-head majority resolves to. */
@@ -54,15 +53,15 @@ struct ctl_request {
     const char *limit;                   /* This and the next six options are digit strings, or NULL. */
     const char *since;
     const char *lines;
-    const char *timeout;           /* In seconds. */
-    const char *grace;             /* In seconds. */
-    const char *block_time;        /* In milliseconds. */
-    const char *heartbeat_timeout; /* In milliseconds. */
+    const char *timeout;           /* --timeout, in seconds. */
+    const char *grace;             /* --grace, in seconds. */
+    const char *block_time;        /* --block-time, in milliseconds. */
+    const char *heartbeat_timeout; /* --heartbeat-timeout, in milliseconds. */
     char *words[CTL_WORDS_MAX];    /* The arguments after the command's name. */
     unsigned word_count;
     char error[512];         /* The message of a usage error. */
     bool is_dangerous;       /* The command may interrupt sequencing, so it needs confirmation. */
-    bool must_confirm_twice; /* The command may also discard acknowledged blocks. */
+    bool must_confirm_twice; /* The command may discard acknowledged blocks, so it is confirmed twice. */
 };
 
 /* Parses the command line. `rpc_default` applies if there is no --rpc. Returns 0, or CTL_USAGE with ret->error set. The

@@ -1,5 +1,5 @@
-/* Determines from a status whether a command can be forwarded to the leader, and what the operator should do if not.
- * The "connected node" is the conductor that conductorctl calls directly. */
+/* Determines from a status whether the node at --rpc can forward a command to the leader, and what the operator should
+ * do if not. */
 #ifndef OC_RPCD_CTL_LEADER_ROUTE_H
 #define OC_RPCD_CTL_LEADER_ROUTE_H
 
@@ -10,13 +10,13 @@
 
 enum route {
     ROUTE_OPEN,        /* The leader is reachable, and the status is its own. */
-    ROUTE_NOT_MEMBER,  /* The connected node is not a member. */
-    ROUTE_NO_LEADER,   /* The connected node knows no leader or cannot reach it. This may be transient. */
+    ROUTE_NOT_MEMBER,  /* The node at --rpc is not a member. */
+    ROUTE_NO_LEADER,   /* The node at --rpc knows no leader or cannot reach it. This may be transient. */
     ROUTE_REJECTED,    /* The leader rejects forwarded calls, usually because the JWT secrets differ. */
-    ROUTE_UNSUPPORTED, /* The leader or the connected node runs a release without forwarding. */
+    ROUTE_UNSUPPORTED, /* The leader or the node at --rpc runs a release without forwarding. */
 };
 
-/* Records in `own`, the connected node's status, why a call that it forwarded to the leader has failed. */
+/* Records in `own`, the status of the node at --rpc, why a call that this node forwarded to the leader has failed. */
 void route_note_failure(struct conductor_status *own, const struct call *call);
 /* Classifies a status from cluster_fetch_status. Unless the result is ROUTE_OPEN, `ret_why` receives the cause.
  * `ret_why` may be NULL. */

@@ -6,19 +6,20 @@
  * rpcd decodes the payload once, into memory that it shares with consensus (decode_payload.h). The commit is then in
  * one of two states:
  *
- *   held  rpcd polls the shared page of consensus (commit_choose_action). It sends the commit if this node is a ready
- *         leader, and refuses it at once if another node leads. During an election, a leadership transfer or a restart
- *         of consensus it keeps waiting, for up to commit_hold_ms after the request's first byte.
+ *   held  rpcd polls the shared page of consensus (commit_choose_action). It sends the commit if this node leads and
+ *         has committed an entry of its term, and refuses it at once if another node leads. During an election, a
+ *         leadership transfer or a restart of consensus, it waits for up to commit_hold_ms after the first byte.
  *   sent  rpcd waits for consensus. A transient error, such as a lost leadership or a closed channel, puts the commit
  *         back on hold. Sending it again is safe, because committing an already committed block succeeds.
  *
  * Holding hides short interruptions from op-node: if this node wins the election, the commit still succeeds.
  *
- * The caller is answered within commit_timeout_ms of the first byte. A commit that times out while sent may still take
- * effect, and consensus may still be reading its payload. The commit and its memory therefore outlive the answer, until
- * consensus replies, its channel closes, or another 60 s have passed.
+ * A commit fails if it has not succeeded within commit_timeout_ms of the request's first byte. If it was already sent,
+ * it may still take effect, and consensus may still be reading its payload. The commit and its memory therefore outlive
+ * the answer, until consensus replies, its channel closes, or another 60 s have passed.
  *
- * Errors of JSON commits go through refuse_commit.h, because some clients gossip a block even if its commit fails. */
+ * The error of a JSON commit may be delayed, because some clients gossip a block even if its commit fails
+ * (refuse_commit.h). */
 #ifndef OC_RPCD_METHODS_COMMIT_CALLS_H
 #define OC_RPCD_METHODS_COMMIT_CALLS_H
 

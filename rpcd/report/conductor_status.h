@@ -108,7 +108,7 @@ struct conductor_status {
     const struct status_process *op_node; /* The managed op-node's entry in `processes`, or NULL. */
     struct status_flashblocks flashblocks;
 
-    /* The state of that conductor's op-node. */
+    /* The state of the op-node of the conductor that sent the status. */
     bool is_healthy;
     enum health_reason health; /* HEALTH_REASON_COUNT if this release does not know the failing check. */
     enum node_tristate sequencer_active, conductor_enabled, el_syncing;
@@ -137,7 +137,8 @@ struct conductor_status {
     uint64_t term, lost_index, membership_version, level, highest_level, election_timeout_ms, disk_ms;
     unsigned member_count, voters, reachable_voters, quorum;
     struct member_status members[CLUSTER_SERVERS_MAX], no_member;
-    const struct member_status *self, *leader; /* Never NULL. They point to `no_member` if there is no such member. */
+    /* The answering node and the leader among `members`. Each points to `no_member` if absent, never to NULL. */
+    const struct member_status *self, *leader;
 
     /* The replicated state, and the statistics of commits and retained payloads. */
     struct status_halt halt;

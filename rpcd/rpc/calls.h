@@ -1,5 +1,6 @@
 /* Serves JSON-RPC over HTTP. An exchange is one request, with a single call or a batch, whose calls are executed in
- * order. A handler must answer its call with exactly one of the rpc_reply functions, either at once or later. */
+ * order. A handler must answer its call with exactly one of the functions named rpc_reply_…, either at once or
+ * later. */
 #ifndef OC_RPCD_RPC_CALLS_H
 #define OC_RPCD_RPC_CALLS_H
 
@@ -44,6 +45,7 @@ struct rpc_service {
 
 /* Serves a JSON-RPC request from an authenticated caller. This must be called from the client queue. */
 void rpc_serve(const struct rpc_service *service, struct http_request *req, const struct caller *caller);
+/* Parses the whole request that `call` belongs to, and serves it without the fast path for commits. */
 void rpc_serve_with_full_parse(struct rpc_call *call);
 /* Receives the JSON-RPC response to a forwarded call, and must free it. `answer` is NULL if memory ran out or the call
  * had no id. */

@@ -15,7 +15,7 @@ struct failed_commits {
         unsigned left;
     } block_lines, unreadable_lines;
     /* The following fields describe the last unreadable commit. */
-    uint64_t unreadable_ms; /* Its monotonic time, or 0 if no commit has been unreadable. */
+    uint64_t unreadable_ms; /* When that commit arrived on the monotonic clock, or 0 if there was none. */
     char from[64], reason[TEXT_SIZE];
 };
 

@@ -77,10 +77,10 @@ bool status_read_leadership(const struct status *s, struct page_consensus *ret)
     return is_there;
 }
 
-/* Returns whether this node is a ready leader whose followers' grants are still valid. The lease is checked against the
- * clock here, because a consensus process that was suspended takes a moment to notice that it no longer leads. The
- * published lease ends half an election timeout before the grants do. That margin is added back, so that a leader on a
- * busy machine does not deny that it leads. */
+/* Returns whether this node leads, has committed an entry of its term, and still has valid grants from a quorum. The
+ * lease is checked against the clock here, because a consensus process that was suspended takes a moment to notice that
+ * it no longer leads. The published lease ends half an election timeout before the grants do. That margin is added
+ * back, so that a leader on a busy machine does not deny that it leads. */
 static bool is_only_leader(const struct page_consensus *p)
 {
     const uint64_t now_ms = clock_mono_ms();

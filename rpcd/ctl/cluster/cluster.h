@@ -1,5 +1,5 @@
-/* Helpers for the commands that concern the whole cluster. They reach every member through the "connected node", which
- * is the conductor at the request's `rpc` address. */
+/* Helpers for the commands that concern the whole cluster. conductorctl connects only to the node at --rpc (or its
+ * default), which forwards calls to the other members. */
 #ifndef OC_RPCD_CTL_CLUSTER_CLUSTER_H
 #define OC_RPCD_CTL_CLUSTER_CLUSTER_H
 
@@ -10,13 +10,13 @@
 #include "rpcd/fields/json_field.h"
 #include "shared/proto/chain_facts.h"
 
-/* A survey covers all members plus the connected node, which need not be a member. */
+/* A survey covers all members plus the node at --rpc, which need not be a member. */
 #define CLUSTER_NODES_MAX (CLUSTER_SERVERS_MAX + 1)
 #define CLUSTER_POLL_MS 100
 /* How long a command waits for a leader, or for a change to become visible on another member. */
 #define CLUSTER_SETTLE_MS 2000
 
-/* Returns the leader's status if it can be fetched, and otherwise that of the connected node, which may lack
+/* Returns the leader's status if it can be fetched, and otherwise that of the node at --rpc, which may lack
  * has_answered. route_check tells the cases apart. The caller frees the status. */
 struct conductor_status *cluster_fetch_status(const struct ctl_request *req);
 /* cluster_wait polls cluster_fetch_status until the goal `is_reached` holds or the timeout expires, and returns the
@@ -39,15 +39,15 @@ __attribute__((format(printf, 2, 3))) void cluster_print_line(const struct ctl_r
 /* Prints "done", or "null" with --json. */
 void cluster_print_done(const struct ctl_request *req);
 
-/* A survey calls all members and the connected node concurrently. It holds the latest call to each of them. */
+/* A survey calls all members and the node at --rpc concurrently. It holds the latest call to each of them. */
 struct survey {
-    struct conductor_status *status; /* The status of the connected node. */
+    struct conductor_status *status; /* The status of the node at --rpc. */
     unsigned count, self;
     const char *names[CLUSTER_NODES_MAX];
     struct call calls[CLUSTER_NODES_MAX];
 };
 
-/* Lists the nodes from the connected node's status, and marks the unreachable ones as failed. Returns an exit code.
+/* Lists the nodes from the status of the node at --rpc, and marks the unreachable ones as failed. Returns an exit code.
  * After CTL_OK, the caller must call survey_end. */
 int survey_begin(FILE *err, const struct ctl_request *req, struct survey *ret);
 /* Prepares a call to one node for survey_send, unless an earlier call to that node has failed. */

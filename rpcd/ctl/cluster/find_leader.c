@@ -1,11 +1,11 @@
-/* Resolves which member a command is sent to, and fetches and polls the leader's status through the connected node. */
+/* Resolves which member a command is sent to, and fetches and polls the leader's status through the node at --rpc. */
 #include "rpcd/ctl/cluster/cluster.h"
 #include "shared/base/clock.h"
 
 #include <string.h>
 
-/* Fetches the leader's status through the connected node, whose status is `own`. Returns NULL if that node is the
- * leader itself, or cannot reach a leader. */
+/* Fetches the leader's status through the node at --rpc, whose status is `own`. Returns NULL if that node is the leader
+ * itself, or cannot reach a leader. */
 static struct conductor_status *ask_leader(const struct ctl_request *req, struct conductor_status *own)
 {
     struct call call = {.rpc = req->rpc,

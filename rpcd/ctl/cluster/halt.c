@@ -98,7 +98,7 @@ static void explain_failure(const struct conductor_status *status, const struct 
 }
 
 /* Asks the leader to record the halt, with retries, and returns whether the halt is recorded. `self` is the name of the
- * connected node. `ret_leader` receives the leader's name. */
+ * node at --rpc. `ret_leader` receives the leader's name. */
 static bool record_halt(const struct ctl_request *req, const char *self, const char *params,
                         char ret_leader[CTL_NAME_SIZE])
 {

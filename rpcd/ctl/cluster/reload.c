@@ -45,7 +45,7 @@ static int reload_all(const struct ctl_request *req)
         return code;
     /* This short call marks hung nodes as failed, so that the long calls below skip them. */
     survey_ask_all(&s, "conductor_paused", "[]", CALL_TIMEOUT_SHORT_MS);
-    /* The connected node reloads last, because afterwards it may require another JWT secret or present another
+    /* The node at --rpc reloads last, because afterwards it may require another JWT secret or present another
      * certificate. */
     for (unsigned i = 0; i < s.count; i++)
         if (i != s.self)

@@ -29,7 +29,7 @@
 
 enum rolling_state {
     ROLLING_PENDING,
-    ROLLING_BEGUN, /* Its op-node was restarted, but has not yet been seen ready. */
+    ROLLING_BEGUN, /* The member's op-node was restarted, but has not yet been seen ready. */
     ROLLING_DONE,
     ROLLING_SKIPPED,   /* The member is down or not ready, so it is not restarted. */
     ROLLING_UNMANAGED, /* The member is a witness, or its op-node is unmanaged. */
@@ -72,7 +72,8 @@ void rolling_classify(struct rolling_member *m, const struct conductor_status *o
  * operator's next step. */
 bool rolling_can_finish(const struct rolling_plan *plan, const struct conductor_status *status,
                         char ret_why[PREFLIGHT_WHY_SIZE]);
-/* Chooses the next step. `status` is the leader's, or the connected node's if no leader is reachable. */
+/* Chooses the next step of the rolling restart. `status` is the leader's, or that of the node at --rpc if no leader is
+ * reachable. */
 struct rolling_step rolling_choose(const struct rolling_plan *plan, const struct conductor_status *status);
 
 /* Returns the incarnation of the member's managed op-node, which increases with each start, or 0 if op-node is

@@ -122,7 +122,7 @@ int ctl_timeline(const struct ctl_request *req)
 {
     struct timeline t = {.req = req, .limit = req->limit != NULL ? req->limit : LIMIT_DEFAULT};
     struct survey s;
-    /* Sequence numbers are local to a node, so --since shows only the connected node's events. */
+    /* Sequence numbers are local to a node, so --since shows only the events of the node at --rpc. */
     if (req->since != NULL)
         return ctl_events(req);
     int code = survey_begin(stderr, req, &s);

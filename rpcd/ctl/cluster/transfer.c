@@ -39,7 +39,7 @@ static int check_state(const struct ctl_request *req)
     return is_suitable ? CTL_OK : CTL_REFUSED;
 }
 
-/* After a forwarded transfer, waits until the connected node knows the new leader, so that the operator's next command
+/* After a forwarded transfer, waits until the node at --rpc knows the new leader, so that the operator's next command
  * reaches that leader. */
 static void wait_for_new_leader(const struct ctl_request *req)
 {
