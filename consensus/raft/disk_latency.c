@@ -24,7 +24,14 @@ static void add_write(struct driver *d, uint64_t took_ms)
 void driver_note_vote_written(struct driver *d, uint64_t took_ms)
 {
     add_write(d, took_ms);
-    d->vote.took_ms = took_ms;
+    d->disk.vote_write_ms = took_ms;
+}
+
+/* A write starts now unless an earlier entry is still being written, or the same step has first written a vote. */
+void driver_note_entries_queued(struct driver *d, uint64_t first_index)
+{
+    if (d->raft.last_stored + 1 >= first_index)
+        d->disk.began_ms = max_u64(d->now_ms, d->vote.end_ms);
 }
 
 /* Entries that become durable together were written as one batch. The batch counts as one write, because the leader
@@ -42,7 +49,8 @@ uint64_t driver_disk_ms(const struct driver *d, uint64_t now_ms)
     qsort(sorted_ms, DISK_WRITE_SAMPLES, sizeof *sorted_ms, compare_shortest_first);
     const uint64_t usual_ms =
         now_ms <= d->disk.measured_ms + LIMIT_DISK_SAMPLE_AGE_MS ? sorted_ms[DISK_WRITE_SAMPLES / 2] : 0;
-    const bool is_writing = d->installing == NULL && d->raft.last_stored < d->log.last && now_ms > d->disk.began_ms;
+    const bool is_writing =
+        d->snapshot.installing == NULL && d->raft.last_stored < d->log.last && now_ms > d->disk.began_ms;
     return max_u64(usual_ms, is_writing ? now_ms - d->disk.began_ms : 0);
 }
 
@@ -66,7 +74,7 @@ uint64_t driver_voters_disk_ms(const struct driver *d)
      * latency of the next slower voter counts. A voter reports no latency if it has not written recently or runs an
      * earlier release, so the duration of this server's own last vote write serves as a lower bound. */
     const size_t needed = others > 0 ? min_u64((others + 1) / 2, others - 1) : 0;
-    return max_u64(disks_ms[needed], d->vote.took_ms);
+    return max_u64(disks_ms[needed], d->disk.vote_write_ms);
 }
 
 uint64_t driver_election_ms(const struct driver *d)

@@ -42,8 +42,7 @@ void driver_close(struct driver *d)
         return;
     raft_close(&d->raft, NULL);
     logcache_close(&d->log);
-    snapshot_unref(d->taking);
-    snapshot_unref(d->installing);
+    driver_close_snapshots(d);
     free(d);
 }
 
@@ -69,8 +68,7 @@ void driver_leave(struct driver *d)
     driver_maybe_snapshot(d);
     if (driver_is_leader(d))
         driver_note_backlogs(d);
-    if (d->lease.term > d->lease.exclusive_term && driver_has_exclusive_quorum(d))
-        d->lease.exclusive_term = d->lease.term;
+    driver_check_earlier_leases(d);
     struct driver_view v = driver_view(d);
     const uint64_t now[DRIVER_NOTIFIED_COUNT] = {v.state,
                                                  v.term,
@@ -110,9 +108,7 @@ static int start_libraft(struct driver *d, const struct driver_recovered *r, str
         }
         event.start.metadata = &metadata;
     }
-    d->saved.term = r->term;
-    d->saved.voted_for = r->voted_for;
-    d->last_state = RAFT_FOLLOWER;
+    driver_start_votes(d, r->term, r->voted_for);
     int rv = driver_step(d, &event);
     if (rv != 0)
         return r->entry_count > 0 ? OC_ECORRUPT : -ENOMEM; /* libraft has already freed `batch`. */
@@ -165,12 +161,9 @@ static int start(struct driver *d, struct driver_recovered *r)
     if (!starts_well || (r->term == 0 && (r->entry_count > 0 || r->snapshot != NULL || r->voted_for != 0)))
         return OC_ECORRUPT;
     if (r->snapshot != NULL) {
-        rc = d->io.restore(d->io.ctx, r->snapshot);
+        rc = driver_restore_recovered_snapshot(d, r->snapshot);
         if (rc != 0)
             return rc;
-        d->applied = d->snapshot_index = snapshot_index;
-        d->snapshot_term = r->snapshot->term;
-        d->committed = r->snapshot->membership;
     }
     rc = begin_term_of_sole_voter(d, r, &newest);
     if (rc != 0)
@@ -196,7 +189,9 @@ static int start(struct driver *d, struct driver_recovered *r)
 int driver_start(struct driver *d, uint64_t now_ms, const struct driver_recovered *recovered)
 {
     struct driver_recovered r = *recovered;
-    d->now_ms = d->leaderless_ms = d->snapshot_ms = now_ms;
+    d->now_ms = now_ms;
+    driver_start_elections(d);
+    driver_start_snapshots(d);
     driver_start_lease(d, r.term);
     int rc = start(d, &r);
     snapshot_unref(r.snapshot);
@@ -224,7 +219,7 @@ bool driver_is_ready(const struct driver *d)
 static bool leader_is_forgotten(const struct driver *d)
 {
     return !driver_is_voter(d, d->options.self_id) &&
-           d->now_ms - d->leader_contact_ms > UINT64_C(2) * d->options.election_timeout_ms;
+           d->now_ms - d->election.leader_contact_ms > UINT64_C(2) * d->options.election_timeout_ms;
 }
 
 uint64_t driver_leader_id(const struct driver *d)
@@ -246,7 +241,7 @@ uint64_t driver_term_of(const struct driver *d, uint64_t index)
     const struct entry *e = logcache_get(&d->log, index);
     if (e != NULL)
         return entry_term(e);
-    return index == d->snapshot_index ? d->snapshot_term : 0;
+    return index == d->snapshot.index ? d->snapshot.term : 0;
 }
 
 struct driver_view driver_view(const struct driver *d)
@@ -261,18 +256,18 @@ struct driver_view driver_view(const struct driver *d)
     v.last_index = d->log.last;
     v.durable_index = d->raft.last_stored;
     v.first_index = d->log.first;
-    v.snapshot_index = d->snapshot_index;
+    v.snapshot_index = d->snapshot.index;
     if (driver_lacks_log_tail(d))
         v.lost_index = d->lost_tail_index != LOG_END_UNKNOWN ? d->lost_tail_index : d->log.last + 1;
-    v.elections = d->elections;
+    v.elections = d->election.count;
     if (d->failed || !d->started)
         return v;
     v.state = roles[d->raft.state];
     v.leader_ready = driver_is_ready(d);
     v.transferring = driver_is_leader(d) && raft_transferee(&d->raft) != 0;
-    v.by_operator = driver_is_leader(d) && d->by_operator_term == v.term;
+    v.by_operator = driver_is_leader(d) && d->transfer.by_operator_term == v.term;
     /* After a follower has voted in a new term, libraft still reports the leader of the old term. */
-    if (driver_is_leader(d) || d->leader_contact_term == v.term)
+    if (driver_is_leader(d) || d->election.leader_contact_term == v.term)
         v.leader_id = driver_leader_id(d);
     return v;
 }

@@ -1,4 +1,4 @@
-/* What the files of the driver share. Only they include the Raft library. */
+/* The state and functions that the files of the Raft driver share. Only these files include libraft. */
 #ifndef OC_CONSENSUS_RAFT_DRIVER_INTERNAL_H
 #define OC_CONSENSUS_RAFT_DRIVER_INTERNAL_H
 
@@ -11,45 +11,57 @@
 
 _Static_assert(RAFT_VERSION_MAJOR == 0 && RAFT_VERSION_MINOR == 22, "the driver is written for libraft 0.22");
 
-/* More peers than members: some may have left, some may be about to join. */
+/* The peer table is larger than any configuration, because it also holds removed servers and those about to join. */
 #define DRIVER_PEERS_MAX (2 * CLUSTER_SERVERS_MAX)
-/* An entry is sent again after this time without a sign that it is still arriving. */
+
+/* An entry is resent after this long without a sign that it is still being transmitted. */
 #define ENTRY_RESEND_MS 1000
+
+/* The payload size of a barrier, which is libraft's name for a no-op entry. */
 #define BARRIER_BYTES 8
+
 #define DRIVER_NOTIFIED_COUNT 7
 #define DISK_WRITE_SAMPLES 5
 
 struct driver_peer {
     uint64_t id;
-    uint64_t contact_ms, progress_ms; /* 0: never */
-    uint64_t answered_ms;             /* its newest append result */
-    uint64_t follows_term;            /* of its newest append result on this connection; 0: none yet */
-    /* The highest entry sent in sent_term, and when. */
+    uint64_t contact_ms;   /* When the last accepted message from the peer arrived, or 0 if none has. */
+    uint64_t progress_ms;  /* When a large message to or from the peer last made progress, or 0 if none has. */
+    uint64_t answered_ms;  /* When the peer's last AppendEntries result arrived. */
+    uint64_t follows_term; /* The term of the peer's last AppendEntries result on this connection, or 0 for none. */
+    uint64_t disk_ms;      /* The write latency that the peer has reported, or 0 if it is unknown. */
+
+    /* The highest entry that was sent to the peer in sent_term, and when it was sent. */
     uint64_t sent_term, sent_index, sent_ms;
-    /* Where its log ended when it last rejected an append that made us send entries again, and when. */
+    /* The peer's last log index in the last rejection that caused a resend, and when that rejection arrived. */
     uint64_t rejected_last, rejected_ms;
+    /* The leader's term and snapshot index when it last sent the peer a snapshot, and the time of sending. */
     uint64_t snapshot_term, snapshot_index, snapshot_ms;
-    /* The highest entry sent again because the peer had acknowledged it and then lost it, and when; 0: none. */
+    /* The highest entry that was resent because the peer lost it after acknowledging it (0 for none), and when. */
     uint64_t resent_index, resent_ms;
-    /* Where its log ended when it last asked for votes. */
+
+    /* The end of the peer's log, according to its last vote request. Only lost_log_tail.c writes these fields. */
     bool is_end_known;
     uint64_t end_term, end_index;
-    uint64_t end_sent_ms; /* when it was told where our own log ends; 0: never */
-    uint64_t disk_ms;     /* see driver_set_peer_disk */
-    /* What it has stored of this leader's log, and since when it lacks the next entry. */
+    uint64_t end_sent_ms; /* When this non-voter last reported its own log end to the peer, or 0 if it never has. */
+
+    /* The peer's match index in `term`, and since when it has lacked the next entry. Only step_down.c writes this. */
     struct {
         uint64_t term, match, since_ms;
         bool is_behind;
     } backlog;
-    struct {            /* the lease grant that this leader holds from the peer */
-        uint64_t round; /* next_tick_ms at the last request; 0: none was sent */
+
+    /* The lease grant that this leader holds from the peer. Only lease.c writes this. */
+    struct {
+        uint64_t round; /* The heartbeat round (next_tick_ms) of the last request, or 0 if none was sent. */
         uint64_t end_ms;
-        uint64_t requested_ms; /* when the newest request that it has answered was sent */
+        uint64_t requested_ms; /* When the newest request that the peer has answered was sent. */
         uint64_t round_trips_ms[2];
-        bool is_exclusive; /* the peer has no grant to an earlier leader */
+        bool is_exclusive; /* The peer has confirmed that it has no unexpired grant to another server. */
     } grant_from;
-    struct {                  /* the lease grant that this server gave to the peer */
-        uint64_t term, index; /* of the newest request */
+    /* The lease grant that this server has given to the peer. Only lease.c writes this. */
+    struct {
+        uint64_t term, index; /* The term and the encoded timestamp of the newest granted request. */
         uint64_t end_ms;
     } grant_to;
 };
@@ -60,217 +72,304 @@ struct driver {
     struct driver_io io;
     bool started, failed;
     uint64_t now_ms;
-
-    struct logcache log;
-    uint64_t snapshot_index, snapshot_term; /* of the newest durable snapshot; 0: none */
-    struct snapshot *taking;                /* of our own state, being written */
-    struct snapshot *installing;            /* from the leader, being written */
-    unsigned taking_trailing;
-    uint64_t snapshot_ms;          /* when the last snapshot began */
-    uint64_t bytes_since_snapshot; /* applied */
-    uint64_t snapshot_backoff_ms;  /* how long the next one waits because the last one failed; 0: it did not fail */
-
-    uint64_t commit_index; /* after the previous step; only for the invariants */
-    uint64_t applied;
-    bool applying;
-    uint64_t ready_term;          /* the last term in which this server led and applied an entry of its own */
-    bool is_transfer_by_operator; /* an operator chose the target of the transfer under way */
-    uint64_t transfer_end_ms;     /* when that transfer has failed */
-    uint64_t by_operator_term;    /* the term of the election that such a transfer to this server begins */
-    struct membership latest, committed;
-    uint64_t latest_committed_index, latest_uncommitted_index; /* what `latest` was made from */
-    uint64_t membership_revision;                              /* counts the changes of `latest` */
-
-    /* What the present step of the core is about. */
-    struct entry *step_entry;
-    struct snapshot *step_snapshot;
-    void *step_batch;       /* given to the core in place of the payload's memory, because it frees that */
-    uint64_t covered_index; /* if not 0: answer this append, which is below our log, with success up to here */
-
-    struct { /* the highest entry that this follower has acknowledged, and to the leader of which term */
-        uint64_t term, index;
-    } acknowledged;
-
-    /* A vote that the core does not know of, because it would not have given it (votes.c). */
-    struct {
-        uint64_t term, candidate;
-        bool granting, unsaved; /* in this step */
-    } relaxed_vote;
-
-    struct { /* what the disk holds; only for the invariants */
-        uint64_t term, voted_for;
-    } saved;
-
-    struct {
-        uint64_t term;             /* in which this server requests grants; 0: it does not */
-        uint64_t exclusive_term;   /* the last term in which it learned that all earlier leases have ended */
-        uint64_t released_ms;      /* grants for requests up to this time are void */
-        uint64_t forgotten_end_ms; /* a grant from before the restart may be in use until then */
-    } lease;
-
-    uint64_t elections;
-    int last_state;
-    uint64_t next_tick_ms;      /* as leader */
-    uint64_t leader_contact_ms; /* last append or snapshot from the leader */
-    uint64_t leader_contact_term;
-    uint64_t leaderless_ms;        /* since when no leader is known; 0: one is known */
-    bool has_suppressed_pre_votes; /* has held back vote requests since then, so that others go first */
-    uint64_t preferred_id;         /* see driver_set_preferred */
-    uint64_t lost_tail_term, lost_tail_index;
-    struct {                /* an election that does not wait for the core's timer */
-        uint64_t leader_id; /* the lost leader; 0: no early election */
-        uint64_t next_ms;
-        uint64_t yields_until_ms; /* to the preferred voter */
-        unsigned tries;
-        bool is_silence; /* the leader only fell silent and may come back */
-    } fast_election;
-    struct {           /* the last write of term and vote */
-        uint64_t term; /* 0: none since the start */
-        uint64_t voted_for, took_ms, end_ms;
-        unsigned terms_in_a_row; /* begun since a leader last committed an entry */
-    } vote;
-    struct { /* to a better candidate that asked at the same time; once in each election */
-        uint64_t term, until_ms;
-    } yield;
-    struct {           /* the last term that this server ended by stepping down */
-        uint64_t term; /* 0: none */
-        uint64_t target_id, target_index;
-        bool campaigns_last; /* no leader was known since */
-    } step_down;
-    struct {
-        uint64_t took_ms[DISK_WRITE_SAMPLES], count; /* the last writes */
-        uint64_t measured_ms;                        /* when the last one ended */
-        uint64_t began_ms;                           /* of the entry that is being written */
-    } disk;
+    uint64_t notified[DRIVER_NOTIFIED_COUNT]; /* The state that driver_leave last reported to driver_io.changed. */
 
     struct driver_peer peers[DRIVER_PEERS_MAX];
     unsigned peer_count;
 
-    uint64_t notified[DRIVER_NOTIFIED_COUNT]; /* the state at the last call of `changed` */
+    /* ---- log and configuration ---- */
+
+    struct logcache log;
+    uint64_t commit_index; /* The commit index after the previous step, which only an invariant reads. */
+    uint64_t applied;
+    bool applying;
+    uint64_t ready_term; /* The last term in which this server led and applied an entry of that term. */
+    /* Where the log ended before it lost its tail. The index is 0 if no tail is missing (see lost_log_tail.c). */
+    uint64_t lost_tail_term, lost_tail_index;
+    /* The highest entry that this follower has acknowledged to the leader of `term`. */
+    struct {
+        uint64_t term, index;
+    } acknowledged;
+
+    struct membership latest, committed;
+    /* libraft's two configuration indexes at the time when `latest` was copied from it. */
+    uint64_t latest_committed_index, latest_uncommitted_index;
+    uint64_t membership_revision; /* A counter that increases whenever `latest` is updated. */
+
+    /* ---- data of the libraft step in progress ---- */
+
+    struct entry *step_entry;
+    struct snapshot *step_snapshot;
+    void *step_batch; /* A dummy allocation that libraft owns and frees in place of step_entry's memory. */
+    /* If the AppendEntries being handled precedes this server's log, the index to acknowledge instead. Otherwise 0. */
+    uint64_t covered_index;
+
+    /* ---- written only by snapshots.c ---- */
+
+    struct {
+        uint64_t index, term;        /* The last entry of the newest durable snapshot, or 0 if there is none. */
+        struct snapshot *taking;     /* The snapshot of this server's own state that is being written, or NULL. */
+        struct snapshot *installing; /* The leader's snapshot that is being written, or NULL. */
+        unsigned taking_trailing;    /* The number of entries covered by `taking` that will stay in the log. */
+        uint64_t began_ms;           /* The start of the snapshot interval, or of the backoff after a failure. */
+        uint64_t applied_bytes;      /* The size of the entries that were applied since the last snapshot. */
+        uint64_t backoff_ms;         /* The wait before a failed snapshot is retried, or 0 if none has failed. */
+    } snapshot;
+
+    /* ---- written only by lease.c ---- */
+
+    struct {
+        uint64_t term;             /* The term in which this leader requests grants, or 0 while it requests none. */
+        uint64_t exclusive_term;   /* The last term in which a quorum confirmed that all earlier leases had ended. */
+        uint64_t released_ms;      /* Grants for requests that were sent up to this time are void. */
+        uint64_t forgotten_end_ms; /* A grant that this server gave before its restart may be in use until this time. */
+    } lease;
+
+    /* ---- written only by elections.c ---- */
+
+    struct {
+        uint64_t count;                /* How often this server has turned from follower to candidate. */
+        int last_state;                /* libraft's role after the previous step. */
+        uint64_t leader_contact_ms;    /* When the last AppendEntries or snapshot from the leader arrived. */
+        uint64_t leader_contact_term;  /* The last term in which a message from that term's leader arrived. */
+        uint64_t leaderless_ms;        /* Since when no leader has been known, or 0 while one is known. */
+        bool has_suppressed_pre_votes; /* A pre-vote request was suppressed since a leader was last known. */
+        bool campaigns_last;           /* This server stepped down, and no leader has been known since. */
+        uint64_t preferred_id;         /* The voter that gets a head start when the leader is lost, or 0 for none. */
+    } election;
+    /* An election that does not wait for libraft's random timeout. */
+    struct {
+        uint64_t leader_id; /* The lost leader, or 0 if no fast election is running. */
+        uint64_t next_ms;
+        uint64_t yields_until_ms; /* The end of the preferred voter's head start, or 0 if there is none. */
+        unsigned tries;
+        bool is_silence; /* The leader has only fallen silent, and may come back. */
+    } fast_election;
+    /* The term in which this server last yielded to a better candidate, and until when it yields. */
+    struct {
+        uint64_t term, until_ms;
+    } yield;
+    struct {
+        bool is_by_operator;       /* An operator chose the target of this leader's transfer. */
+        uint64_t end_ms;           /* The time at which this leader aborts its transfer. */
+        uint64_t by_operator_term; /* The term that this server starts as the target of an operator's transfer. */
+    } transfer;
+    uint64_t next_tick_ms; /* The time of this leader's next round of heartbeats. */
+
+    /* ---- written only by votes.c ---- */
+
+    /* The last write of the term and vote. */
+    struct {
+        uint64_t term; /* The written term, or 0 if nothing was written since startup. */
+        uint64_t voted_for;
+        uint64_t end_ms;         /* The time at which the write completed. */
+        unsigned terms_in_a_row; /* The number of terms written since an entry of the current term was last applied. */
+    } vote;
+    /* The term and vote on disk, including those found at startup. Only the invariants read them. */
+    struct {
+        uint64_t term, voted_for;
+    } saved;
+    /* The last relaxed vote. libraft has no record of it, because libraft would have rejected the request. */
+    struct {
+        uint64_t term, candidate;
+        bool granting; /* The step in progress must answer with a granted vote or pre-vote. */
+        bool unsaved;  /* The step in progress must write the vote to disk. */
+    } relaxed_vote;
+
+    /* ---- written only by step_down.c ---- */
+
+    struct {
+        uint64_t term;         /* The last term that this server ended by stepping down, or 0 if there is none. */
+        uint64_t target_id;    /* The voter that was asked to campaign, or 0 if none was responding. */
+        uint64_t target_index; /* The log index in the last TimeoutNow that was sent to the target. */
+    } step_down;
+
+    /* ---- written only by disk_latency.c ---- */
+
+    struct {
+        uint64_t took_ms[DISK_WRITE_SAMPLES]; /* A ring buffer with the durations of the latest writes. */
+        uint64_t count;                       /* The total number of measured writes. */
+        uint64_t measured_ms;                 /* When the last write completed. */
+        uint64_t began_ms;                    /* When the write of the oldest pending entry began. */
+        uint64_t vote_write_ms;               /* The duration of the last write of the term and vote. */
+    } disk;
 };
 
 /* ---- driver.c ---- */
-/* Call at the start of each input and request. Returns false if the driver does not run. */
+
+/* Advances the driver's time. Call it at the start of each input and request. Returns false if the driver has not
+ * started or has stopped. */
 bool driver_enter(struct driver *d, uint64_t now_ms);
-/* Call at their end: takes a snapshot if one is due, and reports changes. */
+/* Takes a snapshot if one is due, and reports state changes. Call it at the end of each input and request. */
 void driver_leave(struct driver *d);
 uint64_t driver_leader_id(const struct driver *d);
 bool driver_is_leader(const struct driver *d);
-bool driver_is_ready(const struct driver *d); /* see leader_ready in struct driver_view */
+/* Returns whether this server leads, has applied an entry of its own term, and all earlier leases have ended. */
+bool driver_is_ready(const struct driver *d);
 bool driver_is_member(const struct driver *d, uint64_t id);
 bool driver_is_voter(const struct driver *d, uint64_t id);
-/* The term of a log entry; 0: unknown. */
+/* Returns the term of the log entry at `index`, or 0 if that entry is compacted or does not exist. */
 uint64_t driver_term_of(const struct driver *d, uint64_t index);
 
 /* ---- peer_state.c ---- */
-struct driver_peer *driver_peer(struct driver *d, uint64_t id);                  /* adds the peer if it is new */
-const struct driver_peer *driver_find_peer(const struct driver *d, uint64_t id); /* NULL: not there */
-/* A connection began or ended: what was sent on the old one may be lost. */
+
+/* Returns the peer's record, and creates it if there is none. */
+struct driver_peer *driver_peer(struct driver *d, uint64_t id);
+/* Returns the peer's record, or NULL if there is none. */
+const struct driver_peer *driver_find_peer(const struct driver *d, uint64_t id);
+/* Forgets what was in flight to the peer, and returns its record. Call it when a connection starts or ends, because
+ * messages on the old connection may have been lost. */
 struct driver_peer *driver_forget_connection(struct driver *d, uint64_t peer_id);
 
 /* ---- lease.c ---- */
-void driver_start_lease(struct driver *d, uint64_t term);
-/* Call after each step, before its messages are sent. Releases the lease if this server may no longer hold it. */
-void driver_update_lease(struct driver *d);
-/* Sends a request, at most once in each round of heartbeats. */
-void driver_request_lease(struct driver *d, struct driver_peer *p);
-/* Answers a request, after the core has taken it as a heartbeat. */
-void driver_grant_lease(struct driver *d, struct driver_peer *p, const struct wire_msg *request);
-/* Takes a grant or a release. */
-void driver_receive_lease(struct driver *d, uint64_t from, const struct wire_msg *m);
-/* Whether a quorum has confirmed to this leader that it has no grant to another server. */
-bool driver_has_exclusive_quorum(const struct driver *d);
 
-/* ---- step.c ----
- * Steps the core and carries out its update. If the core returns an error, driver_step returns that code and has
- * changed nothing; driver_step_or_fail stops the driver. */
+void driver_start_lease(struct driver *d, uint64_t term);
+/* Releases the lease if this server may no longer hold it. Call it after each step, before sending any message. */
+void driver_update_lease(struct driver *d);
+/* Sends the peer a lease request, at most once per round of heartbeats. */
+void driver_request_lease(struct driver *d, struct driver_peer *p);
+/* Answers a lease request. Call it after libraft has processed the request as a heartbeat. */
+void driver_grant_lease(struct driver *d, struct driver_peer *p, const struct wire_msg *request);
+/* Handles a received lease grant or lease release. */
+void driver_receive_lease(struct driver *d, uint64_t from, const struct wire_msg *m);
+/* Sets lease.exclusive_term once a quorum has confirmed that all earlier leaders' leases have ended. */
+void driver_check_earlier_leases(struct driver *d);
+/* Ends the grants to and from a peer whose process has exited, since that process can neither use nor honour them. */
+void driver_end_grants(struct driver_peer *p);
+
+/* ---- step.c ---- */
+
+/* Feeds an event to libraft and executes the resulting update. If libraft fails, driver_step returns libraft's error
+ * code and has changed nothing, while driver_step_or_fail stops the driver. */
 int driver_step(struct driver *d, struct raft_event *event);
 void driver_step_or_fail(struct driver *d, struct raft_event *event, const char *what);
 
 /* ---- proposals.c ---- */
-/* Like driver_enter, for requests to a leader. Returns 0, OC_ESHUTDOWN, OC_ENOTLEADER or OC_ETRANSFER. */
+
+/* Calls driver_enter for a request that needs a leader. Returns 0, OC_ESHUTDOWN, OC_ENOTLEADER or OC_ETRANSFER. */
 int driver_enter_as_leader(struct driver *d, uint64_t now_ms);
-/* Appends an entry to the log as leader. Takes over the caller's reference if it returns 0. */
+/* Appends an entry to the log as leader. Takes ownership of the caller's reference if it returns 0. */
 int driver_submit(struct driver *d, struct entry *e, uint64_t *ret_index, uint64_t *ret_term);
-/* The same, but always takes over the reference. e may be NULL: -ENOMEM. */
+/* Appends an entry to the log as leader, and takes ownership of the reference even on failure. Returns -ENOMEM if `e`
+ * is NULL. */
 int driver_submit_own(struct driver *d, struct entry *e);
 int driver_submit_barrier(struct driver *d);
 
 /* ---- membership_changes.c ---- */
+
 int driver_configuration_from(const struct membership *m, struct raft_configuration *ret_configuration);
-/* Updates d->latest from the core. */
+/* Copies libraft's configuration to d->latest if it has changed. */
 void driver_refresh_membership(struct driver *d, bool has_new_change);
-/* Tells the core that this configuration is committed. */
+/* Tells libraft that the configuration `m` is committed. */
 void driver_confirm_membership(struct driver *d, const struct membership *m);
 
 /* ---- message_check.c ---- */
-/* Returns 0, or OC_EPROTO or OC_ETERM if no correct member sends such a message. */
+
+/* Returns 0 for a valid message, or OC_EPROTO or OC_ETERM for one that no correct member would send. */
 int driver_check_message(const struct driver *d, uint64_t from, const struct wire_msg *m);
-/* Whether the state machine cannot use the message. The sender may be a correct member of a later version. */
+/* Returns whether the state machine cannot decode the message's command or snapshot. That is not a protocol error,
+ * because the sender may be a correct member that runs a later release. */
 bool driver_is_unreadable(const struct driver *d, const struct wire_msg *m);
 
 /* ---- send.c ---- */
+
 void driver_send_messages(struct driver *d, const struct raft_message *messages, unsigned n);
-/* The log of this member ends at last_index, although it acknowledged entries up to `match` in this term. Sends it some
- * of the missing ones, unless they are already on their way. */
+/* Resends a batch of entries to a member whose log ends at last_index, although it acknowledged entries up to `match`
+ * in this term. Does nothing while such a batch is still in flight. */
 void driver_resend_lost(struct driver *d, struct driver_peer *p, uint64_t last_index, uint64_t match);
 
 /* ---- snapshots.c ---- */
+
+void driver_start_snapshots(struct driver *d);
+/* Restores the state machine from the snapshot that was found at startup. Returns the code of driver_io.restore. */
+int driver_restore_recovered_snapshot(struct driver *d, const struct snapshot *s);
+void driver_close_snapshots(struct driver *d);
+/* Counts an applied entry's size towards snapshot_threshold_bytes. */
+void driver_count_applied_bytes(struct driver *d, size_t bytes);
 void driver_maybe_snapshot(struct driver *d);
-/* A snapshot of the present state, with one reference. NULL: out of memory. */
+/* Returns a new reference to a snapshot of the current state, or NULL if the snapshot could not be created. */
 struct snapshot *driver_snapshot_now(struct driver *d);
-/* Fills in the metadata for the core. False: out of memory, and the driver has stopped. */
+/* Drops the log, and starts writing a snapshot from the leader. Takes ownership of the caller's reference. */
+void driver_install_snapshot(struct driver *d, struct snapshot *s);
+/* Fills in libraft's metadata for a snapshot. If memory runs out, it stops the driver and returns false. */
 bool driver_describe_snapshot(struct driver *d, const struct snapshot *s, struct raft_snapshot_metadata *ret_metadata);
 
 /* ---- votes.c ---- */
-/* Whether this server accepts this kind of message from that sender. */
+
+/* Returns whether this server accepts this kind of message from the sender `from`. */
 bool driver_accepts_sender(const struct driver *d, uint64_t from, const struct wire_msg *m);
-/* Whether this candidate may ask for votes although a leader is known. */
+/* Returns whether this candidate's vote request may be granted although a leader is known. */
 bool driver_may_disrupt(const struct driver *d, uint64_t candidate);
-/* Whether to vote although the core would not: this server is not a voter in its configuration, or stepped down. */
-bool driver_grants_relaxed_vote(const struct driver *d, const struct wire_msg *m);
+/* Returns whether a vote request gets a relaxed vote. If it does, the next step saves and grants the vote, whatever
+ * libraft decides. Call driver_end_relaxed_vote after that step. */
+bool driver_begin_relaxed_vote(struct driver *d, const struct wire_msg *request);
+void driver_end_relaxed_vote(struct driver *d);
+/* Records the term and vote that are on disk at startup. */
+void driver_start_votes(struct driver *d, uint64_t term, uint64_t voted_for);
+/* Writes the current term and vote, which may be a relaxed vote. Returns 0 or the code of driver_io.save_term_vote. */
+int driver_save_term_vote(struct driver *d);
+/* Resets the count of failed elections. Call it when an entry of the current term has been applied. */
+void driver_note_term_committed(struct driver *d);
 
 /* ---- lost_log_tail.c ---- */
-/* The log on disk now ends here. It may be as long again as before it lost its end. */
+
+/* Reports the new end of the durable log, and lifts the restrictions of a lost tail if that end has caught up. */
 void driver_note_durable(struct driver *d, uint64_t term, uint64_t index);
-/* Remembers where a peer's log ends, from its vote request. */
+/* Records where a peer's log ends, from its vote request. A non-voter also replies with its own log end. */
 void driver_note_log_end(struct driver *d, struct driver_peer *p, const struct wire_msg *m);
-/* Whether a log with this end has everything that this server acknowledged, as far as it can tell. If not, the server
- * must not vote for its owner. */
+/* Returns whether a log that ends at this term and index can be assumed to contain every committed entry that this
+ * server has lost. If not, this server must not vote for a candidate with that log. */
 bool driver_trusts_log(const struct driver *d, uint64_t term, uint64_t index);
-/* Whether this server must not lead because its own log has lost its end. It still asks for votes, but only so that the
- * others learn where its log ends. */
+/* Returns whether this server must not lead, because its own log has lost its tail. */
 bool driver_lacks_log_tail(const struct driver *d);
 
 /* ---- elections.c ---- */
-bool driver_suppresses_pre_votes(const struct driver *d);
+
+void driver_start_elections(struct driver *d);
+/* Updates the election state from libraft's role and leader. Call it after each step. */
 void driver_note_state(struct driver *d, bool became_leader);
-/* That server does not lead any more. If this one follows it, the election begins now. */
+/* Records that an AppendEntries or snapshot with this term has arrived from the current leader. */
+void driver_note_leader_contact(struct driver *d, uint64_t term);
+/* Reports that the server `id` has exited or stepped down. If this voter follows it, a fast election starts. */
 void driver_note_leader_lost(struct driver *d, uint64_t id);
-/* This server has granted the pre-vote of that peer. */
+/* Stops a fast election that was started for the loss of this leader, because the leader is reachable again. */
+void driver_cancel_fast_election(struct driver *d, uint64_t leader_id);
+/* Gives this server the longest campaign delay until a leader is known again. */
+void driver_campaign_last(struct driver *d);
+/* Returns whether an outgoing pre-vote request must be dropped because this server's campaign is delayed, and records
+ * that it was. */
+bool driver_suppress_pre_vote(struct driver *d);
+/* Reports that this server has granted a pre-vote. If that candidate is the better one, this server yields to it. */
 void driver_note_pre_vote(struct driver *d, uint64_t candidate_id);
-/* A peer that asks for a pre-vote in this candidate's term has not voted: it still had a leader when it was asked. */
+/* Repeats this candidate's vote request to a peer that asks for a pre-vote for the same term. Such a peer has not voted
+ * in that term, probably because it still followed the old leader when the first request arrived. */
 void driver_repeat_vote_request(struct driver *d, uint64_t peer_id, const struct wire_msg *request);
-/* Whether this pre-vote, or answer to one, would disturb an election that is under way. */
+/* Returns whether a pre-vote request or result must be dropped, because it would disturb an election in progress. */
 bool driver_disturbs_election(const struct driver *d, const struct wire_msg *m);
+/* Records whether a received TimeoutNow belongs to a transfer whose target an operator chose. */
+void driver_note_timeout_now(struct driver *d, const struct wire_msg *m);
 
 /* ---- step_down.c ---- */
-/* Call on a leader after each input. */
+
+/* Updates each voter's replication backlog. Call it on a leader after each input. */
 void driver_note_backlogs(struct driver *d);
-/* Steps down if this leader's first entry gets nowhere. Returns whether it did. */
+/* Steps down if this new leader's first entry makes no replication progress. Returns whether it stepped down. */
 bool driver_step_down_if_uncommitted(struct driver *d);
-/* Tells the other voters that the core has stepped down. */
+/* Tells the other voters that this server no longer leads, so that they start an election immediately. */
 void driver_announce_step_down(struct driver *d);
-/* The heir may store another entry after it was asked to stand. It is then asked again. */
+/* Resends TimeoutNow if the target of a step-down acknowledges another entry, which has changed its log end. */
 void driver_repeat_timeout_now(struct driver *d, uint64_t from, const struct wire_msg *result);
-/* The end of the log without the entries of that term that are not committed. */
+/* Returns the index at which the log would end without the uncommitted entries of `term`. */
 uint64_t driver_last_needed_index(const struct driver *d, uint64_t term);
 
 /* ---- disk_latency.c ---- */
+
+/* Reports that the entries from first_index on are about to be queued for the disk. */
+void driver_note_entries_queued(struct driver *d, uint64_t first_index);
 void driver_note_entries_written(struct driver *d);
-/* How long the voters that an election needs take for a write. */
+/* Returns the write latency of the slowest voter whose vote an election is likely to need. */
 uint64_t driver_voters_disk_ms(const struct driver *d);
-/* The least time that the present election gets. */
+/* Returns the minimum time that the current election is given before this server starts another. */
 uint64_t driver_election_ms(const struct driver *d);
 
 #endif

@@ -31,8 +31,9 @@
 
 #include <errno.h>
 
-#define FAST_STAGGER_MS 6 /* The interval between two voters' campaigns after the leader has exited or stepped down.   \
-                           */
+#define FAST_STAGGER_MS                                                                                                \
+    6 /* The interval between two voters' campaigns after the leader has exited or stepped down.                       \
+       */
 #define FAST_RETRY_MS 18
 #define FAST_TRIES_MAX 8
 
@@ -49,43 +50,75 @@ static uint64_t tick_interval_ms(const struct driver *d)
     return at_least_1(d->options.election_timeout_ms / 4);
 }
 
+/* ---- campaign delay ---- */
+
 /* Returns how long this server suppresses its pre-vote requests after it has lost the leader. The other voters may
  * notice the loss up to one election timeout later, and their random timeouts last up to two election timeouts. */
 static uint64_t campaign_delay_ms(const struct driver *d)
 {
     static const unsigned TIMEOUTS[] = {
         [CAMPAIGN_DELAY_NONE] = 0, [CAMPAIGN_DELAY_SHORT] = 2, [CAMPAIGN_DELAY_LONG] = 6};
-    if (d->step_down.campaigns_last)
+    if (d->election.campaigns_last)
         return limit_campaign_last_ms(d->options.election_timeout_ms, driver_voters_disk_ms(d));
     return (uint64_t)TIMEOUTS[d->options.campaign_delay] * d->options.election_timeout_ms;
 }
 
-bool driver_suppresses_pre_votes(const struct driver *d)
+static bool is_campaign_delayed(const struct driver *d)
 {
     if (d->fast_election.leader_id != 0 && d->now_ms < d->fast_election.yields_until_ms)
         return true;
-    return d->leaderless_ms > 0 && d->now_ms - d->leaderless_ms < campaign_delay_ms(d);
+    return d->election.leaderless_ms > 0 && d->now_ms - d->election.leaderless_ms < campaign_delay_ms(d);
+}
+
+bool driver_suppress_pre_vote(struct driver *d)
+{
+    if (!is_campaign_delayed(d))
+        return false;
+    d->election.has_suppressed_pre_votes = true;
+    return true;
+}
+
+void driver_campaign_last(struct driver *d)
+{
+    d->election.campaigns_last = true;
+}
+
+/* ---- tracking the leader ---- */
+
+void driver_start_elections(struct driver *d)
+{
+    d->election.leaderless_ms = d->now_ms;
+    d->election.last_state = RAFT_FOLLOWER;
+}
+
+void driver_note_leader_contact(struct driver *d, uint64_t term)
+{
+    d->election.leader_contact_ms = d->now_ms;
+    if (term == raft_current_term(&d->raft))
+        d->election.leader_contact_term = term;
 }
 
 void driver_note_state(struct driver *d, bool became_leader)
 {
-    if (d->raft.state != RAFT_FOLLOWER && d->last_state == RAFT_FOLLOWER)
-        d->elections++;
-    d->last_state = d->raft.state;
+    if (d->raft.state != RAFT_FOLLOWER && d->election.last_state == RAFT_FOLLOWER)
+        d->election.count++;
+    d->election.last_state = d->raft.state;
     if (became_leader)
         d->next_tick_ms = d->now_ms + tick_interval_ms(d);
     if (driver_leader_id(d) != 0) {
-        d->leaderless_ms = 0;
-        d->has_suppressed_pre_votes = false;
-        d->step_down.campaigns_last = false;
+        d->election.leaderless_ms = 0;
+        d->election.has_suppressed_pre_votes = false;
+        d->election.campaigns_last = false;
         d->yield.term = 0;
-    } else if (d->leaderless_ms == 0) {
-        d->leaderless_ms = d->now_ms;
+    } else if (d->election.leaderless_ms == 0) {
+        d->election.leaderless_ms = d->now_ms;
     }
     if (d->fast_election.leader_id != 0 && driver_leader_id(d) != 0 &&
         driver_leader_id(d) != d->fast_election.leader_id)
         d->fast_election.leader_id = 0;
 }
+
+/* ---- elections in progress ---- */
 
 /* Returns whether this server is waiting for the result of an election: it is a candidate past the pre-vote, or a
  * follower that has written the current term and has no message from that term's leader. */
@@ -94,7 +127,7 @@ static bool awaits_result(const struct driver *d)
     const uint64_t term = raft_current_term(&d->raft);
     if (d->raft.state == RAFT_CANDIDATE)
         return !d->raft.candidate_state.in_pre_vote;
-    return d->raft.state == RAFT_FOLLOWER && d->vote.term == term && d->leader_contact_term != term;
+    return d->raft.state == RAFT_FOLLOWER && d->vote.term == term && d->election.leader_contact_term != term;
 }
 
 /* Returns when this server stops waiting for the result of the current election. libraft's random timeout of one to two
@@ -151,6 +184,8 @@ bool driver_disturbs_election(const struct driver *d, const struct wire_msg *m)
            d->now_ms < d->vote.end_ms + limit_write_ms(driver_voters_disk_ms(d));
 }
 
+/* ---- election timeout ---- */
+
 /* Returns whether this server is a voter that follows a known leader. Such a voter does not use libraft's random
  * timeout, with which two followers sometimes campaign together and split the vote. It waits for the mean of that
  * timeout, and then starts a fast election. */
@@ -170,7 +205,7 @@ static uint64_t timeout_end_ms(const struct driver *d)
     uint64_t progress = leader != NULL ? leader->progress_ms : 0;
     /* The server receives nothing while it writes a term, so the timeout starts after that write. */
     if (is_voter_with_leader(d)) {
-        const uint64_t contact_ms = max_u64(max_u64(progress, d->leader_contact_ms), d->vote.end_ms);
+        const uint64_t contact_ms = max_u64(max_u64(progress, d->election.leader_contact_ms), d->vote.end_ms);
         return max_u64(contact_ms + limit_leader_silence_ms(et), leader != NULL ? leader->grant_to.end_ms : 0);
     }
     uint64_t end = max_u64(raft_timeout(&d->raft), awaits_result(d) ? election_end_ms(d) : 0);
@@ -204,6 +239,8 @@ static void step_timeout(struct driver *d)
     if (!d->failed)
         driver_step_or_fail(d, &event, "timeout");
 }
+
+/* ---- fast elections ---- */
 
 /* Returns whether the fast election should continue. It ends when a leader is known again, or when this server is
  * waiting for the result of a vote. Otherwise, the candidates would keep cancelling each other's elections with new
@@ -275,7 +312,7 @@ static void begin_fast_election(struct driver *d, uint64_t leader_id, uint64_t s
     /* To give the preferred voter a head start, time out immediately, which lets this server grant that voter's
      * pre-vote. Suppress this server's own requests for only two of that voter's tries, because its log may be too
      * short to win. */
-    if (d->preferred_id != 0 && d->preferred_id != leader_id && driver_leader_id(d) != 0) {
+    if (d->election.preferred_id != 0 && d->election.preferred_id != leader_id && driver_leader_id(d) != 0) {
         d->fast_election.yields_until_ms =
             d->fast_election.next_ms + d->options.election_timeout_ms / (is_silence ? 2 : 4);
         d->fast_election.next_ms = d->now_ms + 1;
@@ -284,14 +321,14 @@ static void begin_fast_election(struct driver *d, uint64_t leader_id, uint64_t s
 
 void driver_set_preferred(struct driver *d, uint64_t id)
 {
-    d->preferred_id = id;
+    d->election.preferred_id = id;
 }
 
 void driver_set_campaign_delay(struct driver *d, uint64_t now_ms, enum campaign_delay campaign_delay)
 {
     bool is_earlier = campaign_delay < d->options.campaign_delay;
     d->options.campaign_delay = campaign_delay;
-    if (!driver_enter(d, now_ms) || !is_earlier || !d->has_suppressed_pre_votes || driver_suppresses_pre_votes(d) ||
+    if (!driver_enter(d, now_ms) || !is_earlier || !d->election.has_suppressed_pre_votes || is_campaign_delayed(d) ||
         d->fast_election.leader_id != 0)
         return;
     /* This server's own ID stands in for the lost leader, so the fast election ends as soon as any other leader is
@@ -307,17 +344,25 @@ void driver_note_leader_lost(struct driver *d, uint64_t id)
         begin_fast_election(d, id, FAST_STAGGER_MS, false);
 }
 
+void driver_cancel_fast_election(struct driver *d, uint64_t leader_id)
+{
+    if (d->fast_election.leader_id == leader_id)
+        d->fast_election.leader_id = 0;
+}
+
 void driver_peer_gone(struct driver *d, uint64_t now_ms, uint64_t peer_id)
 {
     if (!driver_enter(d, now_ms))
         return;
     struct driver_peer *p = driver_forget_connection(d, peer_id);
     p->progress_ms = p->answered_ms = 0;
-    p->grant_from.end_ms = p->grant_to.end_ms = 0; /* A process that has exited neither honours a grant nor uses one. */
+    driver_end_grants(p);
     if (driver_is_leader(d) && raft_transferee(&d->raft) == peer_id)
-        d->transfer_end_ms = d->now_ms;
+        d->transfer.end_ms = d->now_ms;
     driver_note_leader_lost(d, peer_id);
 }
+
+/* ---- timers ---- */
 
 uint64_t driver_deadline_ms(const struct driver *d)
 {
@@ -338,7 +383,7 @@ static void tick_as_leader(struct driver *d)
     d->next_tick_ms = d->now_ms + tick_interval_ms(d);
     if (driver_step_down_if_uncommitted(d))
         return;
-    libraft_apply_transfer_deadline(&d->raft, d->now_ms, d->transfer_end_ms);
+    libraft_apply_transfer_deadline(&d->raft, d->now_ms, d->transfer.end_ms);
     /* Shortly after the election, a voter may still be writing its vote and be unable to answer. The leader must not
      * step down for lack of that answer, so the quorum check gets a longer timeout. */
     if (d->ready_term != raft_current_term(&d->raft) ||
@@ -366,6 +411,14 @@ void driver_tick(struct driver *d, uint64_t now_ms)
     driver_leave(d);
 }
 
+/* ---- leadership transfer ---- */
+
+void driver_note_timeout_now(struct driver *d, const struct wire_msg *m)
+{
+    if (m->timeout_now.by_operator && m->term == raft_current_term(&d->raft))
+        d->transfer.by_operator_term = m->term + 1;
+}
+
 int driver_transfer(struct driver *d, uint64_t now_ms, uint64_t id, bool by_operator)
 {
     struct raft_event event = {.type = RAFT_TRANSFER, .transfer.server_id = id};
@@ -373,13 +426,13 @@ int driver_transfer(struct driver *d, uint64_t now_ms, uint64_t id, bool by_oper
     if (rc != 0)
         return rc;
     /* The flag is set first, because the step may already send TimeoutNow. */
-    d->is_transfer_by_operator = by_operator && id != 0;
+    d->transfer.is_by_operator = by_operator && id != 0;
     int rv = driver_step(d, &event);
     const struct driver_peer *target = driver_find_peer(d, raft_transferee(&d->raft));
     /* No entries are accepted during a transfer, so the target's latency is capped. Otherwise, a disk that has just
      * hung for seconds would stall the chain for a multiple of that time. */
     const uint64_t disk_ms = target != NULL ? min_u64(target->disk_ms, LIMIT_TRANSFER_MS) : 0;
-    d->transfer_end_ms = d->now_ms + limit_campaign_ms(d->options.election_timeout_ms, disk_ms);
+    d->transfer.end_ms = d->now_ms + limit_campaign_ms(d->options.election_timeout_ms, disk_ms);
     driver_leave(d);
     if (rv == 0)
         return 0;

@@ -50,6 +50,12 @@ static uint64_t grant_duration_ms(uint64_t election_ms, uint64_t round_trip_ms)
     return limit_leader_silence_ms(election_ms) + (is_extended ? round_trip_ms - included_ms : 0);
 }
 
+void driver_end_grants(struct driver_peer *p)
+{
+    p->grant_from.end_ms = 0;
+    p->grant_to.end_ms = 0;
+}
+
 /* ---- follower ---- */
 
 void driver_start_lease(struct driver *d, uint64_t term)
@@ -166,13 +172,20 @@ void driver_update_lease(struct driver *d)
     }
 }
 
-bool driver_has_exclusive_quorum(const struct driver *d)
+/* Returns whether a quorum has confirmed to this leader that it has no unexpired grant to another server. */
+static bool has_exclusive_quorum(const struct driver *d)
 {
     const uint64_t self_id = d->options.self_id;
     unsigned count = driver_is_voter(d, self_id) && !has_other_grant(d, self_id);
     for (unsigned i = 0; i < d->peer_count; i++)
         count += d->peers[i].grant_from.is_exclusive && driver_is_voter(d, d->peers[i].id);
     return count > configuration_count_voters(&d->latest) / 2 || configuration_has_sole_voter(&d->latest, self_id);
+}
+
+void driver_check_earlier_leases(struct driver *d)
+{
+    if (d->lease.term > d->lease.exclusive_term && has_exclusive_quorum(d))
+        d->lease.exclusive_term = d->lease.term;
 }
 
 static int compare_latest_first(const void *a, const void *b)

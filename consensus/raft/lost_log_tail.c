@@ -27,7 +27,7 @@
 static void send_log_end(struct driver *d, struct driver_peer *p)
 {
     struct wire_msg m = {.kind = WIRE_REQUEST_VOTE, .term = raft_current_term(&d->raft) + 1, .version = 2};
-    if (driver_is_voter(d, d->options.self_id) || driver_leader_id(d) != 0 || d->installing != NULL ||
+    if (driver_is_voter(d, d->options.self_id) || driver_leader_id(d) != 0 || d->snapshot.installing != NULL ||
         (p->end_sent_ms != 0 && d->now_ms - p->end_sent_ms < d->options.election_timeout_ms))
         return;
     p->end_sent_ms = d->now_ms;

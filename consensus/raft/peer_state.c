@@ -55,8 +55,7 @@ void driver_peer_connected(struct driver *d, uint64_t now_ms, uint64_t peer_id)
     if (!driver_enter(d, now_ms))
         return;
     (void)driver_forget_connection(d, peer_id);
-    if (d->fast_election.leader_id == peer_id)
-        d->fast_election.leader_id = 0;
+    driver_cancel_fast_election(d, peer_id);
 }
 
 uint64_t driver_last_contact_ms(const struct driver *d, uint64_t peer_id)

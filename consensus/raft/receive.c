@@ -38,7 +38,7 @@ static bool is_ignored(const struct driver *d, uint64_t from, const struct wire_
     case WIRE_INSTALL_SNAPSHOT:
         /* libraft answers a snapshot from an old term with success and uninitialized values, which the old leader would
          * trust if it were re-elected. libraft also leaks a snapshot that arrives while another is being installed. */
-        return d->installing != NULL || m->term < raft_current_term(&d->raft) || driver_is_unreadable(d, m);
+        return d->snapshot.installing != NULL || m->term < raft_current_term(&d->raft) || driver_is_unreadable(d, m);
     case WIRE_TIMEOUT_NOW:
         return driver_lacks_log_tail(d) || is_step_down_notice(m);
     case WIRE_APPEND_RESULT:
@@ -150,9 +150,10 @@ static void receive_append(struct driver *d, struct wire_msg *m, struct raft_mes
     /* An entry that precedes this server's log is part of its snapshot. The snapshot is committed, so the current
      * leader has all of it, and the answer can acknowledge the whole snapshot. libraft would instead append the entry
      * at the wrong index, or make the leader go back one entry at a time. */
-    if (m->term >= raft_current_term(&d->raft) && d->installing == NULL && (e != NULL || a->prev_log_index > 0) &&
-        index <= d->raft.trail.offset + 1 && driver_term_of(d, a->prev_log_index) == 0 && index <= d->snapshot_index) {
-        d->covered_index = d->snapshot_index;
+    if (m->term >= raft_current_term(&d->raft) && d->snapshot.installing == NULL &&
+        (e != NULL || a->prev_log_index > 0) && index <= d->raft.trail.offset + 1 &&
+        driver_term_of(d, a->prev_log_index) == 0 && index <= d->snapshot.index) {
+        d->covered_index = d->snapshot.index;
         a->prev_log_index = 0;
         a->prev_log_term = 0;
         entry_unref(e);
@@ -216,20 +217,13 @@ static void receive_small(struct driver *d, struct wire_msg *m, struct raft_mess
     if (m->kind == WIRE_REQUEST_VOTE && !driver_may_disrupt(d, rm->server_id))
         m->request_vote.disrupt_leader = 0;
     convert_small(m, rm);
-    if (m->kind == WIRE_TIMEOUT_NOW && m->timeout_now.by_operator && m->term == raft_current_term(&d->raft))
-        d->by_operator_term = m->term + 1;
-    if (m->kind == WIRE_REQUEST_VOTE && driver_grants_relaxed_vote(d, m)) {
-        d->relaxed_vote.granting = true;
-        /* Without this flag, libraft rejects the request if it still remembers a leader. */
+    if (m->kind == WIRE_TIMEOUT_NOW)
+        driver_note_timeout_now(d, m);
+    /* Without disrupt_leader, libraft would not even adopt the request's term while it remembers a leader. */
+    if (m->kind == WIRE_REQUEST_VOTE && driver_begin_relaxed_vote(d, m))
         rm->request_vote.disrupt_leader = true;
-        if (!m->request_vote.pre_vote) {
-            d->relaxed_vote.unsaved = true;
-            d->relaxed_vote.term = m->term;
-            d->relaxed_vote.candidate = rm->server_id;
-        }
-    }
     driver_step_or_fail(d, event, "message");
-    d->relaxed_vote.granting = false;
+    driver_end_relaxed_vote(d);
 }
 
 int driver_receive(struct driver *d, uint64_t now_ms, uint64_t from_id, struct wire_msg *m)
@@ -289,9 +283,7 @@ int driver_receive(struct driver *d, uint64_t now_ms, uint64_t from_id, struct w
     }
     if ((m->kind == WIRE_APPEND || m->kind == WIRE_INSTALL_SNAPSHOT) && d->raft.state == RAFT_FOLLOWER &&
         d->raft.follower_state.current_leader.id == from_id) {
-        d->leader_contact_ms = d->now_ms;
-        if (m->term == raft_current_term(&d->raft))
-            d->leader_contact_term = m->term;
+        driver_note_leader_contact(d, m->term);
         if (is_lease)
             driver_grant_lease(d, p, m);
     }

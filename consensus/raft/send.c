@@ -27,7 +27,7 @@ static bool is_entry_in_flight(const struct driver *d, const struct driver_peer 
 
 static bool is_snapshot_in_flight(const struct driver *d, const struct driver_peer *p, uint64_t term)
 {
-    return p->snapshot_term == term && p->snapshot_index == d->snapshot_index &&
+    return p->snapshot_term == term && p->snapshot_index == d->snapshot.index &&
            is_recent(d, p->snapshot_ms, p->progress_ms, SNAPSHOT_RESEND_MS);
 }
 
@@ -83,7 +83,7 @@ static void send_snapshot(struct driver *d, uint64_t to, const struct raft_insta
 {
     struct driver_peer *p = driver_peer(d, to);
     struct wire_msg m = {.kind = WIRE_INSTALL_SNAPSHOT, .term = a->term, .version = a->version};
-    if (d->snapshot_index == 0 || d->snapshot_index < a->last_index)
+    if (d->snapshot.index == 0 || d->snapshot.index < a->last_index)
         return;
     if (is_snapshot_in_flight(d, p, a->term)) {
         struct wire_msg heartbeat = {.kind = WIRE_APPEND, .term = a->term};
@@ -96,7 +96,7 @@ static void send_snapshot(struct driver *d, uint64_t to, const struct raft_insta
     if (now == NULL)
         return;
     p->snapshot_term = a->term;
-    p->snapshot_index = d->snapshot_index;
+    p->snapshot_index = d->snapshot.index;
     p->snapshot_ms = d->now_ms;
     m.install.snapshot = now;
     m.install.conf_index = now->membership.index;
@@ -137,10 +137,8 @@ void driver_resend_lost(struct driver *d, struct driver_peer *p, uint64_t last_i
 static void send_vote_request(struct driver *d, uint64_t to, const struct raft_request_vote *v)
 {
     struct wire_msg m = {.kind = WIRE_REQUEST_VOTE, .term = v->term, .version = v->version};
-    if (v->pre_vote && driver_suppresses_pre_votes(d)) {
-        d->has_suppressed_pre_votes = true;
+    if (v->pre_vote && driver_suppress_pre_vote(d))
         return;
-    }
     m.request_vote.candidate_id = v->candidate_id;
     m.request_vote.last_log_index = v->last_log_index;
     m.request_vote.last_log_term = v->last_log_term;
@@ -201,7 +199,7 @@ static void send_vote_result(struct driver *d, uint64_t to, const struct raft_re
 static void send_timeout_now(struct driver *d, uint64_t to, const struct raft_timeout_now *t)
 {
     struct wire_msg m = {.kind = WIRE_TIMEOUT_NOW, .term = t->term, .version = t->version};
-    m.timeout_now.by_operator = d->is_transfer_by_operator;
+    m.timeout_now.by_operator = d->transfer.is_by_operator;
     m.timeout_now.last_log_index = t->last_log_index;
     m.timeout_now.last_log_term = t->last_log_term;
     send(d, to, &m);

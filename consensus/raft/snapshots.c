@@ -20,6 +20,38 @@
 #define BACKOFF_MIN_MS 1000
 #define BACKOFF_MAX_MS 60000
 
+/* ---- startup and shutdown ---- */
+
+void driver_start_snapshots(struct driver *d)
+{
+    d->snapshot.began_ms = d->now_ms;
+}
+
+int driver_restore_recovered_snapshot(struct driver *d, const struct snapshot *s)
+{
+    int rc = d->io.restore(d->io.ctx, s);
+    if (rc != 0)
+        return rc;
+    d->snapshot.index = s->index;
+    d->snapshot.term = s->term;
+    d->applied = s->index;
+    d->committed = s->membership;
+    return 0;
+}
+
+void driver_close_snapshots(struct driver *d)
+{
+    snapshot_unref(d->snapshot.taking);
+    snapshot_unref(d->snapshot.installing);
+}
+
+/* ---- starting a write ---- */
+
+void driver_count_applied_bytes(struct driver *d, size_t bytes)
+{
+    d->snapshot.applied_bytes += bytes;
+}
+
 /* Returns how many entries up to and including `index` stay in the log for slow followers after a snapshot. */
 static unsigned count_trailing(const struct driver *d, uint64_t index)
 {
@@ -43,24 +75,24 @@ void driver_limit_log(struct driver *d, uint64_t threshold_bytes, uint64_t trail
 
 static bool is_due(const struct driver *d)
 {
-    uint64_t since = d->snapshot_index;
-    if (d->failed || !d->started || d->taking != NULL || d->installing != NULL || d->applied <= since)
+    uint64_t since = d->snapshot.index;
+    if (d->failed || !d->started || d->snapshot.taking != NULL || d->snapshot.installing != NULL || d->applied <= since)
         return false;
     if (d->applied == 1) /* libraft would not send a snapshot of only the first entry to a server with an empty log. */
         return false;
-    if (d->snapshot_backoff_ms > 0)
-        return d->now_ms - d->snapshot_ms >= d->snapshot_backoff_ms;
+    if (d->snapshot.backoff_ms > 0)
+        return d->now_ms - d->snapshot.began_ms >= d->snapshot.backoff_ms;
     return d->applied - since >= d->options.snapshot_threshold ||
-           d->bytes_since_snapshot >= d->options.snapshot_threshold_bytes ||
-           (d->options.snapshot_interval_ms > 0 && d->now_ms - d->snapshot_ms >= d->options.snapshot_interval_ms);
+           d->snapshot.applied_bytes >= d->options.snapshot_threshold_bytes ||
+           (d->options.snapshot_interval_ms > 0 && d->now_ms - d->snapshot.began_ms >= d->options.snapshot_interval_ms);
 }
 
 /* Postpones the next snapshot after a failure. Waiting is safe, because the log is not compacted in the meantime. */
 static void back_off(struct driver *d)
 {
-    uint64_t ms = d->snapshot_backoff_ms > 0 ? 2 * d->snapshot_backoff_ms : BACKOFF_MIN_MS;
-    d->snapshot_backoff_ms = ms < BACKOFF_MAX_MS ? ms : BACKOFF_MAX_MS;
-    d->snapshot_ms = d->now_ms;
+    uint64_t ms = d->snapshot.backoff_ms > 0 ? 2 * d->snapshot.backoff_ms : BACKOFF_MIN_MS;
+    d->snapshot.backoff_ms = ms < BACKOFF_MAX_MS ? ms : BACKOFF_MAX_MS;
+    d->snapshot.began_ms = d->now_ms;
 }
 
 struct snapshot *driver_snapshot_now(struct driver *d)
@@ -85,12 +117,24 @@ void driver_maybe_snapshot(struct driver *d)
         back_off(d);
         return;
     }
-    d->taking = s;
-    d->taking_trailing = count_trailing(d, s->index);
-    d->snapshot_ms = d->now_ms;
-    d->bytes_since_snapshot = 0;
-    d->io.save_snapshot(d->io.ctx, s, s->index - d->taking_trailing + 1, false);
+    d->snapshot.taking = s;
+    d->snapshot.taking_trailing = count_trailing(d, s->index);
+    d->snapshot.began_ms = d->now_ms;
+    d->snapshot.applied_bytes = 0;
+    d->io.save_snapshot(d->io.ctx, s, s->index - d->snapshot.taking_trailing + 1, false);
 }
+
+void driver_install_snapshot(struct driver *d, struct snapshot *s)
+{
+    /* The leader's snapshot supersedes a snapshot of this server's own state that is still being written. */
+    snapshot_unref(d->snapshot.taking);
+    d->snapshot.taking = NULL;
+    d->snapshot.installing = s;
+    logcache_reset(&d->log, s->index + 1);
+    d->io.save_snapshot(d->io.ctx, s, s->index + 1, true);
+}
+
+/* ---- completing a write ---- */
 
 bool driver_describe_snapshot(struct driver *d, const struct snapshot *s, struct raft_snapshot_metadata *ret_metadata)
 {
@@ -105,9 +149,9 @@ bool driver_describe_snapshot(struct driver *d, const struct snapshot *s, struct
 
 static void note_snapshot(struct driver *d, const struct snapshot *s)
 {
-    d->snapshot_index = s->index;
-    d->snapshot_term = s->term;
-    d->snapshot_backoff_ms = 0;
+    d->snapshot.index = s->index;
+    d->snapshot.term = s->term;
+    d->snapshot.backoff_ms = 0;
 }
 
 static void finish_taking(struct driver *d, const struct snapshot *s)
@@ -115,7 +159,7 @@ static void finish_taking(struct driver *d, const struct snapshot *s)
     struct raft_event event = {.type = RAFT_SNAPSHOT};
     if (!driver_describe_snapshot(d, s, &event.snapshot.metadata))
         return;
-    event.snapshot.trailing = d->taking_trailing;
+    event.snapshot.trailing = d->snapshot.taking_trailing;
     note_snapshot(d, s);
     driver_step_or_fail(d, &event, "snapshot taken");
     logcache_drop_below(&d->log, d->raft.trail.offset + 1);
@@ -134,8 +178,8 @@ static void finish_installing(struct driver *d, const struct snapshot *s)
     event.persisted_snapshot.last = true;
     d->applied = s->index;
     d->committed = s->membership;
-    d->bytes_since_snapshot = 0;
-    d->snapshot_ms = d->now_ms;
+    d->snapshot.applied_bytes = 0;
+    d->snapshot.began_ms = d->now_ms;
     note_snapshot(d, s);
     driver_step_or_fail(d, &event, "snapshot installed");
     driver_note_durable(d, s->term, s->index);
@@ -143,14 +187,14 @@ static void finish_installing(struct driver *d, const struct snapshot *s)
 
 void driver_snapshot_durable(struct driver *d, uint64_t now_ms, struct snapshot *s)
 {
-    if (driver_enter(d, now_ms) && s == d->installing) {
+    if (driver_enter(d, now_ms) && s == d->snapshot.installing) {
         finish_installing(d, s);
-        snapshot_unref(d->installing);
-        d->installing = NULL;
-    } else if (!d->failed && s == d->taking) {
+        snapshot_unref(d->snapshot.installing);
+        d->snapshot.installing = NULL;
+    } else if (!d->failed && s == d->snapshot.taking) {
         finish_taking(d, s);
-        snapshot_unref(d->taking);
-        d->taking = NULL;
+        snapshot_unref(d->snapshot.taking);
+        d->snapshot.taking = NULL;
     } /* A snapshot that matches neither case was superseded by a snapshot from the leader, and is ignored. */
     driver_leave(d);
     snapshot_unref(s);
@@ -158,9 +202,9 @@ void driver_snapshot_durable(struct driver *d, uint64_t now_ms, struct snapshot 
 
 void driver_snapshot_failed(struct driver *d, uint64_t now_ms, struct snapshot *s)
 {
-    if (driver_enter(d, now_ms) && s == d->taking) {
-        snapshot_unref(d->taking);
-        d->taking = NULL;
+    if (driver_enter(d, now_ms) && s == d->snapshot.taking) {
+        snapshot_unref(d->snapshot.taking);
+        d->snapshot.taking = NULL;
         back_off(d);
     }
     snapshot_unref(s);

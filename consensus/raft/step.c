@@ -27,8 +27,7 @@ static struct entry *take_entry(struct driver *d, const struct raft_entry *re)
 static void handle_entries(struct driver *d, const struct raft_update *u)
 {
     uint64_t index = u->entries.index;
-    if (d->raft.last_stored + 1 >= index) /* The write starts now only if no earlier entry is still being written. */
-        d->disk.began_ms = d->now_ms > d->vote.end_ms ? d->now_ms : d->vote.end_ms;
+    driver_note_entries_queued(d, index);
     if (index <= d->log.last) {
         logcache_truncate(&d->log, index);
         d->io.truncate(d->io.ctx, index);
@@ -52,12 +51,7 @@ static void handle_install(struct driver *d, struct raft_update *u)
     d->step_snapshot = NULL;
     raft_free(u->snapshot.chunk.base);
     raft_configuration_close(&u->snapshot.metadata.configuration);
-    /* The leader's snapshot supersedes a snapshot of this server's own state that is still being written. */
-    snapshot_unref(d->taking);
-    d->taking = NULL;
-    d->installing = s;
-    logcache_reset(&d->log, s->index + 1);
-    d->io.save_snapshot(d->io.ctx, s, s->index + 1, true);
+    driver_install_snapshot(d, s);
 }
 
 static void note_applied(struct driver *d, struct entry *e)
@@ -66,7 +60,7 @@ static void note_applied(struct driver *d, struct entry *e)
     if (driver_is_leader(d) && entry_term(e) == raft_current_term(&d->raft))
         d->ready_term = entry_term(e);
     if (entry_term(e) == raft_current_term(&d->raft))
-        d->vote.terms_in_a_row = 0;
+        driver_note_term_committed(d);
     if (entry_type(e) != ENTRY_CHANGE)
         return;
     if (configuration_from_entry(e, &m) != 0) {
@@ -89,7 +83,7 @@ static void apply_committed(struct driver *d)
             break;
         entry_ref(e);
         d->applied++;
-        d->bytes_since_snapshot += entry_len(e);
+        driver_count_applied_bytes(d, entry_len(e));
         int rc = d->io.apply(d->io.ctx, d->applied, entry_term(e), e);
         if (rc != 0)
             driver_fail(d, rc, "an entry of the log cannot be applied");
@@ -100,35 +94,12 @@ static void apply_committed(struct driver *d)
     d->applying = false;
 }
 
-static int save_term_vote(struct driver *d)
-{
-    uint64_t term = raft_current_term(&d->raft), voted_for = raft_voted_for(&d->raft);
-    if (voted_for == 0 && d->relaxed_vote.term == term)
-        voted_for = d->relaxed_vote.candidate;
-    d->relaxed_vote.unsaved = false;
-    /* A candidate has repeated its request, and the vote is already on disk. */
-    if (term == d->vote.term && voted_for == d->vote.voted_for)
-        return 0;
-    INVARIANT(term >= d->saved.term, "the term never falls", LOG_U("before", d->saved.term), LOG_U("term", term));
-    INVARIANT(term > d->saved.term || d->saved.voted_for == 0 || voted_for == d->saved.voted_for,
-              "a server casts one vote per term", LOG_U("term", term), LOG_U("first", d->saved.voted_for),
-              LOG_U("second", voted_for));
-    d->saved.term = term;
-    d->saved.voted_for = voted_for;
-    d->vote.voted_for = voted_for;
-    d->vote.terms_in_a_row += term != d->vote.term;
-    d->vote.term = term;
-    int rc = d->io.save_term_vote(d->io.ctx, term, voted_for);
-    d->vote.end_ms = d->now_ms + d->vote.took_ms;
-    return rc;
-}
-
 static void handle_update(struct driver *d, struct raft_update *u)
 {
     unsigned flags = u->flags;
     bool saved = true;
     if ((flags & ((RAFT_UPDATE_CURRENT_TERM) | (RAFT_UPDATE_VOTED_FOR))) != 0 || d->relaxed_vote.unsaved) {
-        int rc = save_term_vote(d);
+        int rc = driver_save_term_vote(d);
         if (rc != 0) {
             driver_fail(d, rc, "term and vote could not be saved");
             saved = false;
@@ -188,7 +159,7 @@ void driver_step_or_fail(struct driver *d, struct raft_event *event, const char 
 void driver_entries_durable(struct driver *d, uint64_t now_ms, uint64_t index)
 {
     struct raft_event event = {.type = RAFT_PERSISTED_ENTRIES};
-    if (!driver_enter(d, now_ms) || d->installing != NULL)
+    if (!driver_enter(d, now_ms) || d->snapshot.installing != NULL)
         return;
     if (index > d->log.last)
         index = d->log.last;

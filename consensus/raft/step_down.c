@@ -114,7 +114,7 @@ static void end_term(struct driver *d, uint64_t wanted_id)
     /* A transfer target that has already been sent TimeoutNow may be writing its vote. Keep that target, because a
      * second candidate would split the vote. */
     d->step_down.target_id = d->raft.leader_state.transferring ? raft_transferee(&d->raft) : find_target(d, wanted_id);
-    d->step_down.campaigns_last = true;
+    driver_campaign_last(d);
     /* Before its first commit, a leader may not have the target's match index yet. The best guess is that the target's
      * log ends where the leader's did before this term. */
     const uint64_t index =
@@ -157,6 +157,6 @@ bool driver_step_down_if_uncommitted(struct driver *d)
     if (d->ready_term == raft_current_term(&d->raft) || configuration_count_voters(&d->latest) < 2 ||
         progress_ms == 0 || d->now_ms < progress_ms + limit_first_entry_ms(driver_election_ms(d)))
         return false;
-    end_term(d, d->preferred_id);
+    end_term(d, d->election.preferred_id);
     return true;
 }

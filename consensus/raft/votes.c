@@ -25,6 +25,9 @@
  * configuration.
  */
 #include "consensus/raft/driver_internal.h"
+#include "shared/base/invariant.h"
+
+/* ---- disruptive servers ---- */
 
 /* Removed servers, non-voters and non-members may request votes or claim to lead, and are ignored while another leader
  * is known. If such a sender is really a new voter that has been elected, the old leader falls silent, and this server
@@ -52,6 +55,8 @@ bool driver_may_disrupt(const struct driver *d, uint64_t candidate)
 {
     return driver_is_leader(d) ? raft_transferee(&d->raft) == candidate : driver_is_voter(d, candidate);
 }
+
+/* ---- relaxed votes ---- */
 
 /* If this server is a voter in the committed configuration and a newer one is uncommitted, returns the number of voters
  * in the committed configuration. Returns 0 otherwise. */
@@ -118,13 +123,67 @@ static uint64_t needed_index(const struct driver *d)
 
 /* A relaxed vote overrides libraft's rejection, so this function repeats libraft's other conditions: a current term, no
  * known leader unless the request is part of a transfer, and no vote for another candidate in the same term. */
-bool driver_grants_relaxed_vote(const struct driver *d, const struct wire_msg *m)
+static bool grants_relaxed_vote(const struct driver *d, const struct wire_msg *m)
 {
     uint64_t term = raft_current_term(&d->raft), candidate = m->request_vote.candidate_id, needed = needed_index(d);
     if ((driver_is_voter(d, d->options.self_id) && !may_ignore_own_tail(d)) || m->term < term ||
-        d->installing != NULL || (driver_leader_id(d) != 0 && !m->request_vote.disrupt_leader) ||
+        d->snapshot.installing != NULL || (driver_leader_id(d) != 0 && !m->request_vote.disrupt_leader) ||
         log_is_behind(m->request_vote.last_log_term, m->request_vote.last_log_index, driver_term_of(d, needed), needed))
         return false;
     return m->request_vote.pre_vote || m->term > term || raft_voted_for(&d->raft) == 0 ||
            raft_voted_for(&d->raft) == candidate;
+}
+
+bool driver_begin_relaxed_vote(struct driver *d, const struct wire_msg *request)
+{
+    if (!grants_relaxed_vote(d, request))
+        return false;
+    d->relaxed_vote.granting = true;
+    if (!request->request_vote.pre_vote) {
+        d->relaxed_vote.unsaved = true;
+        d->relaxed_vote.term = request->term;
+        d->relaxed_vote.candidate = request->request_vote.candidate_id;
+    }
+    return true;
+}
+
+void driver_end_relaxed_vote(struct driver *d)
+{
+    d->relaxed_vote.granting = false;
+}
+
+/* ---- persisting the term and vote ---- */
+
+void driver_start_votes(struct driver *d, uint64_t term, uint64_t voted_for)
+{
+    d->saved.term = term;
+    d->saved.voted_for = voted_for;
+}
+
+int driver_save_term_vote(struct driver *d)
+{
+    uint64_t term = raft_current_term(&d->raft), voted_for = raft_voted_for(&d->raft);
+    if (voted_for == 0 && d->relaxed_vote.term == term)
+        voted_for = d->relaxed_vote.candidate;
+    d->relaxed_vote.unsaved = false;
+    /* A candidate has repeated its request, and the vote is already on disk. */
+    if (term == d->vote.term && voted_for == d->vote.voted_for)
+        return 0;
+    INVARIANT(term >= d->saved.term, "the term never falls", LOG_U("before", d->saved.term), LOG_U("term", term));
+    INVARIANT(term > d->saved.term || d->saved.voted_for == 0 || voted_for == d->saved.voted_for,
+              "a server casts one vote per term", LOG_U("term", term), LOG_U("first", d->saved.voted_for),
+              LOG_U("second", voted_for));
+    d->saved.term = term;
+    d->saved.voted_for = voted_for;
+    d->vote.voted_for = voted_for;
+    d->vote.terms_in_a_row += term != d->vote.term;
+    d->vote.term = term;
+    int rc = d->io.save_term_vote(d->io.ctx, term, voted_for);
+    d->vote.end_ms = d->now_ms + d->disk.vote_write_ms;
+    return rc;
+}
+
+void driver_note_term_committed(struct driver *d)
+{
+    d->vote.terms_in_a_row = 0;
 }
