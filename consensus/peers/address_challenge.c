@@ -101,9 +101,11 @@ void peers_close_unproven(struct peers *p)
 bool conn_is_non_member(const struct conn *c)
 {
     const struct peers *p = c->peers;
-    return !c->dialed && identity_has_cluster(p->cluster_id) &&
-           !(c->is_proven && identity_find_id(&p->membership, c->hello.raft_id) != NULL) &&
-           memcmp(p->cluster_id, c->hello.cluster_id, CLUSTER_ID_BYTES) != 0;
+    if (c->dialed || !identity_has_cluster(p->cluster_id))
+        return false;
+    const bool is_proven_member = c->is_proven && identity_find_id(&p->membership, c->hello.raft_id) != NULL;
+    const bool knows_key = memcmp(p->cluster_id, c->hello.cluster_id, CLUSTER_ID_BYTES) == 0;
+    return !is_proven_member && !knows_key;
 }
 
 void conn_check_added_elsewhere(const struct conn *c, unsigned kind)

@@ -32,9 +32,10 @@ static void note_cluster(const struct conn *c)
         identity_is_same_cluster(p->cluster_id, h->cluster_id) || (!c->dialed && p->membership.count != 1))
         return;
     p->other_cluster_ms = c->received_ms;
-    p->is_other_cluster_newer = h->membership_index != p->membership.index
-                                    ? h->membership_index > p->membership.index
-                                    : memcmp(h->cluster_id, p->self.cluster_id, CLUSTER_NAME_BYTES) > 0;
+    if (h->membership_index != p->membership.index)
+        p->is_other_cluster_newer = h->membership_index > p->membership.index;
+    else
+        p->is_other_cluster_newer = memcmp(h->cluster_id, p->self.cluster_id, CLUSTER_NAME_BYTES) > 0;
 }
 
 /* Returns whether the sender of the hello was removed: it has an older configuration of this cluster, and is missing
@@ -66,8 +67,8 @@ bool conn_check_hello(const struct peers *p, const struct frame_hello *h, char *
     /* A member's name with a different storage ID means that the member has lost its storage. But if the sender's
      * configuration is newer than this server's, the sender may have been added again. It must then be accepted,
      * because it may be the leader, and the only source of that configuration. */
-    bool is_other = m != NULL && m->id != h->raft_id && h->membership_index <= p->membership.index;
-    if (is_other || (m == NULL && strcmp(p->self.name, h->name) == 0)) {
+    bool has_other_storage = m != NULL && m->id != h->raft_id && h->membership_index <= p->membership.index;
+    if (has_other_storage || (m == NULL && strcmp(p->self.name, h->name) == 0)) {
         snprintf(text, text_size, "server %s is known with another storage, so the leader has to add it again",
                  h->name);
         return false;
@@ -177,7 +178,7 @@ static void refuse(struct conn *c, const char *text)
     conn_close(c);
 }
 
-static void begin(struct conn *c)
+static void establish(struct conn *c)
 {
     c->is_up = true;
     /* Entries and snapshots are allowed only on an accepted log connection, because only the dialing side sends
@@ -214,7 +215,7 @@ static int on_hello(struct conn *c, const struct frame_hello *h)
     if (!c->dialed && c->purpose == PURPOSE_PROBE && p->events.probed != NULL)
         p->events.probed(p->events.ctx, h);
     if (c->dialed || c->purpose == PURPOSE_PROBE) {
-        begin(c);
+        establish(c);
         return 0;
     }
     if (!conn_check_hello(p, h, text, sizeof text)) {
@@ -223,13 +224,14 @@ static int on_hello(struct conn *c, const struct frame_hello *h)
     }
     c->is_proven = c->tls != NULL && peer != NULL; /* With TLS, the certificate proves the member's identity. */
     if (peer != NULL) {
-        peer->is_plain &= c->tls == NULL;
+        if (c->tls != NULL)
+            peer->is_plain = false;
         /* The member is reachable again, so dial it without waiting for the backoff. */
         dialer_retry_now(&peer->control, false);
         dialer_retry_now(&peer->log, false);
     }
     if (!conn_must_prove(c)) {
-        begin(c);
+        establish(c);
         return 0;
     }
     conn_enforce_limit(c);
@@ -300,7 +302,7 @@ static int on_frame(struct conn *c, struct frame *f)
             return on_hello(c, &f->hello);
         if (f->kind == FRAME_PROOF && c->hello.raft_id != 0) {
             if (conn_check_proof(c, &f->challenge))
-                begin(c);
+                establish(c);
             return 0;
         }
         if (f->kind == FRAME_REFUSE && c->dialed) {

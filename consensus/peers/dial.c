@@ -13,7 +13,7 @@
 #define RETRY_MAX_MS 500
 #define RETRY_REFUSED_MS 1000
 
-static void hang_up(struct dialer *d)
+static void close_conn(struct dialer *d)
 {
     if (d->conn != NULL)
         conn_close(d->conn);
@@ -24,7 +24,7 @@ void dialer_close(struct dialer *d)
 {
     name_lookup_cancel(d->lookup);
     d->lookup = NULL;
-    hang_up(d);
+    close_conn(d);
     d->state = DIAL_WAIT;
     d->deadline_ms = UINT64_MAX;
     d->is_suspect = false;
@@ -58,7 +58,7 @@ static bool find_hint(const struct dialer *d, struct sockaddr_storage *ret_addr)
 
 /* Schedules the next dial after a failure: immediately if there is an address hint, and otherwise after delay_ms, with
  * a new DNS lookup. */
-static void try_elsewhere(struct dialer *d, uint64_t delay_ms)
+static void schedule_redial(struct dialer *d, uint64_t delay_ms)
 {
     bool has_hint = find_hint(d, &d->hint);
     if (!has_hint) {
@@ -81,7 +81,7 @@ static void dial_failed(struct dialer *d, int rc)
     d->backoff_ms = d->backoff_ms ? d->backoff_ms * 2 : RETRY_MIN_MS;
     if (d->backoff_ms > RETRY_MAX_MS)
         d->backoff_ms = RETRY_MAX_MS;
-    try_elsewhere(d, d->backoff_ms);
+    schedule_redial(d, d->backoff_ms);
     report_gone(d);
 }
 
@@ -97,7 +97,7 @@ static void refused(struct dialer *d, const char *text)
 {
     note_refusal(d->peer, "Another conductor refuses this one, or its address belongs to another server", text);
     /* The member may have moved, and another server may now have its old address. */
-    try_elsewhere(d, RETRY_REFUSED_MS);
+    schedule_redial(d, RETRY_REFUSED_MS);
     report_gone(d); /* A refusal after a broken connection also means that the previous process has exited. */
 }
 
@@ -143,7 +143,7 @@ static void on_up(struct conn *c)
         if (is_known)
             snprintf(text, sizeof text, "server %s %s", c->hello.name,
                      strcmp(c->hello.name, d->peer->name) == 0 ? "has another storage" : "uses this address");
-        hang_up(d);
+        close_conn(d);
         refused(d, text);
         return;
     }
@@ -230,12 +230,13 @@ void dialer_retry_now(struct dialer *d, bool is_suspect)
     /* TCP retransmits a lost SYN only after a second. If a connection attempt has been pending for a while, starting a
      * new one is faster. */
     if (d->state == DIAL_HELLO && !d->conn->is_connected && now_ms - d->conn->opened_ms > RETRY_MAX_MS) {
-        hang_up(d);
-        try_elsewhere(d, 0);
+        close_conn(d);
+        schedule_redial(d, 0);
     }
     if (d->state != DIAL_WAIT)
         return;
-    d->is_suspect |= is_suspect;
+    if (is_suspect)
+        d->is_suspect = true;
     d->deadline_ms = now_ms; /* The next peers_tick dials, because the caller may be inside a connection callback. */
 }
 
@@ -243,7 +244,7 @@ void dialer_renew(struct dialer *d)
 {
     if (d->state != DIAL_HELLO && d->state != DIAL_UP)
         return;
-    hang_up(d);
+    close_conn(d);
     wait_and_retry(d, 0);
 }
 
@@ -252,8 +253,11 @@ void dialer_renew(struct dialer *d)
 static bool is_overdue(const struct dialer *d, uint64_t now_ms)
 {
     struct sockaddr_storage unused;
-    return now_ms >= d->deadline_ms || (!d->conn->has_tcp && now_ms >= d->conn->opened_ms + HINT_CONNECT_TIMEOUT_MS &&
-                                        (d->hint.ss_family != AF_UNSPEC || find_hint(d, &unused)));
+    if (now_ms >= d->deadline_ms)
+        return true;
+    if (d->conn->has_tcp || now_ms < d->conn->opened_ms + HINT_CONNECT_TIMEOUT_MS)
+        return false;
+    return d->hint.ss_family != AF_UNSPEC || find_hint(d, &unused);
 }
 
 void dialer_tick(struct dialer *d, uint64_t now_ms)
@@ -263,7 +267,7 @@ void dialer_tick(struct dialer *d, uint64_t now_ms)
         return;
     }
     if (d->state == DIAL_HELLO && is_overdue(d, now_ms)) {
-        hang_up(d);
+        close_conn(d);
         dial_failed(d, UV_ETIMEDOUT);
     }
 }

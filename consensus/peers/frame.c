@@ -120,6 +120,12 @@ static void reached_fields(struct layout *l, struct frame_report *r)
     }
 }
 
+static void block_fields(struct layout *l, struct block_id *b)
+{
+    u64(l, &b->number);
+    bytes(l, b->hash, HASH_SIZE);
+}
+
 static void report_fields(struct layout *l, uint32_t *valid, struct frame_report *r)
 {
     u32(l, valid);
@@ -128,28 +134,17 @@ static void report_fields(struct layout *l, uint32_t *valid, struct frame_report
     u32(l, &r->report.paused);
     u32(l, &r->report.sequencing);
     u32(l, &r->report.health_unknown);
-    u64(l, &r->report.unsafe_head.number);
-    bytes(l, r->report.unsafe_head.hash, HASH_SIZE);
+    block_fields(l, &r->report.unsafe_head);
     u64(l, &r->report.wall_ms);
 }
 
 /* Older releases end their status report before these fields. */
 static void report_origin_fields(struct layout *l, struct msg_status_report *r)
 {
-    u64(l, &r->unsafe_origin.number);
-    bytes(l, r->unsafe_origin.hash, HASH_SIZE);
-    u64(l, &r->safe_head.number);
-    bytes(l, r->safe_head.hash, HASH_SIZE);
-    u64(l, &r->rewound_to.number);
-    bytes(l, r->rewound_to.hash, HASH_SIZE);
-    u64(l, &r->rewound_from.number);
-    bytes(l, r->rewound_from.hash, HASH_SIZE);
-}
-
-static void block_fields(struct layout *l, struct block_id *b)
-{
-    u64(l, &b->number);
-    bytes(l, b->hash, HASH_SIZE);
+    block_fields(l, &r->unsafe_origin);
+    block_fields(l, &r->safe_head);
+    block_fields(l, &r->rewound_to);
+    block_fields(l, &r->rewound_from);
 }
 
 static void l1_view_fields(struct layout *l, struct l1_view *v)
@@ -475,6 +470,21 @@ int frame_get_hello(const uint8_t *data, size_t len, struct frame_hello *ret)
     return 0;
 }
 
+/* A later release may send enum values that this one lacks. Each is replaced with the value for "no information". */
+static void replace_unknown_values(struct msg_status_report *r)
+{
+    if (r->failover.gossip > GOSSIP_MISSING)
+        r->failover.gossip = GOSSIP_UNKNOWN;
+    if (r->pause_state >= PAUSE_STATE_COUNT)
+        r->pause_state = PAUSE_STATE_UNREPORTED;
+    if (r->rank_inputs.eligibility >= ELIGIBILITY_COUNT)
+        r->rank_inputs.eligibility = ELIGIBILITY_UNREPORTED;
+    if (r->facts.endpoint_state >= L1_ENDPOINT_COUNT)
+        r->facts.endpoint_state = L1_ENDPOINT_UNREACHABLE;
+    if (r->reason >= READY_REASON_COUNT)
+        r->reason = READY_UNKNOWN;
+}
+
 int frame_get_report(const uint8_t *data, size_t len, struct frame_report *ret)
 {
     struct layout l = reader(data);
@@ -510,21 +520,11 @@ int frame_get_report(const uint8_t *data, size_t len, struct frame_report *ret)
     end += sizeof ret->report.endpoint;
     if (len >= end)
         endpoint_fields(&l, &ret->report.endpoint);
-    if (ret->report.failover.gossip > GOSSIP_MISSING)
-        ret->report.failover.gossip = GOSSIP_UNKNOWN;
-    if (ret->report.pause_state >= PAUSE_STATE_COUNT)
-        ret->report.pause_state = PAUSE_STATE_UNREPORTED;
-    if (ret->report.rank_inputs.eligibility >= ELIGIBILITY_COUNT)
-        ret->report.rank_inputs.eligibility = ELIGIBILITY_UNREPORTED;
-    if (ret->report.facts.endpoint_state >= L1_ENDPOINT_COUNT)
-        ret->report.facts.endpoint_state = L1_ENDPOINT_UNREACHABLE;
+    replace_unknown_values(&ret->report);
     ret->valid = valid == 1;
-    if (ret->report.reason >= READY_REASON_COUNT)
-        /* A readiness reason from a later release still means that the member is not ready. */
-        ret->report.reason = READY_UNKNOWN;
-    return valid > 1 || ret->report.paused > 1 || ret->report.sequencing > 1 || ret->report.health_unknown > 1
-               ? OC_EPROTO
-               : 0;
+    if (valid > 1 || ret->report.paused > 1 || ret->report.sequencing > 1 || ret->report.health_unknown > 1)
+        return OC_EPROTO;
+    return 0;
 }
 
 int frame_get_membership(const uint8_t *data, size_t len, struct membership *ret)

@@ -65,8 +65,8 @@ uint8_t *frame_receiver_buffer(struct frame_receiver *r, size_t *ret_capacity)
     }
     size_t capacity = r->fields.payload_len - r->payload_have;
     if (r->target != NULL) {
-        size_t there = entry_writable_bytes(r->target, r->target_at + r->payload_have);
-        capacity = there < capacity ? there : capacity;
+        size_t available = entry_writable_bytes(r->target, r->target_at + r->payload_have);
+        capacity = available < capacity ? available : capacity;
     }
     *ret_capacity = capacity;
     return payload_end(r);
@@ -228,7 +228,11 @@ static int end_chunk(struct frame_receiver *r, struct frame *ret)
     int rc = snapshot_add_part(r->snapshot, r->part);
     entry_unref(r->part);
     r->part = NULL;
-    return rc == OC_ERANGE ? OC_EPROTO : rc ? rc : end_snapshot(r, ret);
+    if (rc == OC_ERANGE)
+        return OC_EPROTO;
+    if (rc != 0)
+        return rc;
+    return end_snapshot(r, ret);
 }
 
 static struct entry *take_entry(struct frame_receiver *r)

@@ -40,7 +40,10 @@ static void on_resolved(uv_getaddrinfo_t *req, int status, struct addrinfo *list
             count++;
         for (unsigned i = 0; count && i < l->attempt % count; i++)
             ai = ai->ai_next;
-        l->done(l->ctx, count ? 0 : (status ? status : UV_EAI_NONAME), count ? ai->ai_addr : NULL, count);
+        if (count > 0)
+            l->done(l->ctx, 0, ai->ai_addr, count);
+        else
+            l->done(l->ctx, status != 0 ? status : UV_EAI_NONAME, NULL, 0);
     }
     uv_freeaddrinfo(list);
     free(l);

@@ -119,10 +119,12 @@ static void add_new(struct peers *p)
 
 static bool has_other_members(const struct membership *a, const struct membership *b)
 {
-    bool is_other = a->count != b->count;
-    for (unsigned i = 0; !is_other && i < a->count; i++)
-        is_other = strcmp(a->members[i].address, b->members[i].address) != 0;
-    return is_other;
+    if (a->count != b->count)
+        return true;
+    for (unsigned i = 0; i < a->count; i++)
+        if (strcmp(a->members[i].address, b->members[i].address) != 0)
+            return true;
+    return false;
 }
 
 void peers_sync(struct peers *p, const struct membership *m, bool is_uncommitted)
@@ -131,7 +133,8 @@ void peers_sync(struct peers *p, const struct membership *m, bool is_uncommitted
     p->membership = *m;
     p->is_uncommitted = is_uncommitted;
     p->self.membership_index = m->index;
-    p->has_joined |= identity_find_id(m, p->self.raft_id) != NULL;
+    if (identity_find_id(m, p->self.raft_id) != NULL)
+        p->has_joined = true;
     remove_absent(p);
     add_new(p);
     peers_close_unproven(p);
@@ -200,7 +203,9 @@ void peers_send(struct peers *p, uint64_t id, const struct wire_msg *msg)
 {
     struct peer *peer = peers_find(p, id);
     bool is_log = conn_is_log_msg(msg);
-    struct dialer *d = peer != NULL ? (is_log ? &peer->log : &peer->control) : NULL;
+    struct dialer *d = NULL;
+    if (peer != NULL)
+        d = is_log ? &peer->log : &peer->control;
     /* A heartbeat keeps the member from electing another leader, so it is sent only while entries can be sent too. */
     if (peer != NULL && msg->kind == WIRE_APPEND && peer->log.state != DIAL_UP)
         return;
@@ -274,9 +279,12 @@ bool peers_get_status_report(const struct peers *p, uint64_t id, uint64_t now_ms
                              uint64_t *ret_age_ms)
 {
     const struct peer *peer = peers_find(p, id);
-    const struct frame_report *r = id == p->self.raft_id ? &p->report : peer != NULL ? &peer->report : NULL;
-    uint64_t at_ms = id == p->self.raft_id ? p->report_ms : peer != NULL ? peer->report_ms : 0;
-    if (r == NULL || !r->valid)
+    const bool is_self = id == p->self.raft_id;
+    if (!is_self && peer == NULL)
+        return false;
+    const struct frame_report *r = is_self ? &p->report : &peer->report;
+    const uint64_t at_ms = is_self ? p->report_ms : peer->report_ms;
+    if (!r->valid)
         return false;
     *ret_report = r->report;
     *ret_age_ms = (now_ms > at_ms ? now_ms - at_ms : 0) + r->age_ms;
@@ -286,7 +294,9 @@ bool peers_get_status_report(const struct peers *p, uint64_t id, uint64_t now_ms
 const char *peers_version(const struct peers *p, uint64_t id)
 {
     const struct peer *peer = peers_find(p, id);
-    return id == p->self.raft_id ? p->self.version : peer != NULL ? peer->version : "";
+    if (id == p->self.raft_id)
+        return p->self.version;
+    return peer != NULL ? peer->version : "";
 }
 
 const char *peers_refusal(const struct peers *p, uint64_t id)
@@ -298,7 +308,9 @@ const char *peers_refusal(const struct peers *p, uint64_t id)
 unsigned peers_announced_level(const struct peers *p, uint64_t id)
 {
     const struct peer *peer = peers_find(p, id);
-    return id == p->self.raft_id ? p->self.proposal_level : peer != NULL ? peer->proposal_level : 0;
+    if (id == p->self.raft_id)
+        return p->self.proposal_level;
+    return peer != NULL ? peer->proposal_level : 0;
 }
 
 uint64_t peers_contact_ms(const struct peers *p, uint64_t id)
@@ -342,13 +354,15 @@ bool peers_get_sender_cluster(const struct peers *p, uint8_t ret_cluster_id[CLUS
 const char *peers_exclusion_reason(const struct peers *p)
 {
     const char *reason = NULL;
-    int balance = 0;
+    unsigned members = 0, refusing = 0;
     for (const struct peer *peer = p->list; peer != NULL; peer = peer->next) {
-        balance += peer->refuses_us ? 1 : -1;
-        if (peer->refuses_us)
+        members++;
+        if (peer->refuses_us) {
+            refusing++;
             reason = peer->refusal;
+        }
     }
-    return balance >= 0 ? reason : NULL;
+    return 2 * refusing >= members ? reason : NULL;
 }
 
 bool peers_is_dialed_by_other_cluster(const struct peers *p, uint64_t now_ms)

@@ -83,7 +83,7 @@ static void on_start(uv_timer_t *timer);
 
 /* Moves on to the host name's next address, or else to an address hint. Returns false if there is nothing left to
  * try. */
-static bool try_elsewhere(struct peer_probe *b)
+static bool try_next_address(struct peer_probe *b)
 {
     if (b->attempt + 1 < b->address_count)
         b->attempt++;
@@ -103,7 +103,7 @@ static void on_up(struct conn *c)
     struct peer_probe *b = c->owner;
     struct frame_hello hello = c->hello;
     bool is_other_server = hello.formation.list_id != 0 && strcmp(hello.address, b->host_port) != 0;
-    if (!is_other_server || !try_elsewhere(b))
+    if (!is_other_server || !try_next_address(b))
         answer(b, 0, &hello, "");
 }
 
@@ -114,7 +114,7 @@ static void on_down(struct conn *c, int rc, const char *refusal)
     struct peer_probe *b = c->owner;
     b->conn = NULL;
     b->is_plain = conn_lacks_tls(c);
-    if (!c->has_tcp && try_elsewhere(b))
+    if (!c->has_tcp && try_next_address(b))
         return;
     if ((rc == UV_ECONNREFUSED || b->is_plain) && age_ms(b) < REFUSED_TIMEOUT_MS &&
         age_ms(b) + REFUSED_RETRY_MS < b->timeout_ms) {
@@ -147,7 +147,7 @@ static uint64_t left_ms(const struct peer_probe *b)
 static void on_slow(uv_timer_t *timer)
 {
     struct peer_probe *b = timer->data;
-    if (b->conn->has_tcp || !try_elsewhere(b))
+    if (b->conn->has_tcp || !try_next_address(b))
         uv_timer_start(&b->timer, on_deadline, left_ms(b), 0);
 }
 
@@ -167,7 +167,7 @@ static void on_lookup(void *ctx, int rc, const struct sockaddr *addr, unsigned c
     b->address_count = count;
     b->lookup = NULL;
     if (rc != 0) {
-        if (!try_elsewhere(b))
+        if (!try_next_address(b))
             refuse(b, rc, "dial tcp: lookup %.128s: no such host", b->host);
         return;
     }

@@ -45,7 +45,8 @@ static void on_sent(void *arg)
     free(arg);
     entry_unref(w.entry);
     snapshot_unref(w.snapshot);
-    w.conn->chunks_in_flight -= w.snapshot != NULL;
+    if (w.snapshot != NULL)
+        w.conn->chunks_in_flight--;
     if (!w.conn->is_closed && !w.conn->is_pumping)
         pump(w.conn);
 }
@@ -60,7 +61,8 @@ static void send_payload(struct conn *c, const struct frame_out *out, struct ent
         return;
     }
     *w = (struct in_flight){c, e, s};
-    c->chunks_in_flight += s != NULL;
+    if (s != NULL)
+        c->chunks_in_flight++;
     conn_write(c, out->header, FRAME_HEADER_BYTES, out->payload, out->payload_len, on_sent, w);
 }
 

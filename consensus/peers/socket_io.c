@@ -60,7 +60,11 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
     if (n == 0 || c->is_closed)
         return;
     bool is_in_handshake = c->tls != NULL && !c->is_connected && c->dialed;
-    int rc = n > 0 ? process_input(c, buf, (size_t)n) : is_in_handshake ? OC_ENOTLS : (int)n;
+    int rc = (int)n;
+    if (n > 0)
+        rc = process_input(c, buf, (size_t)n);
+    else if (is_in_handshake)
+        rc = OC_ENOTLS;
     if (rc < 0)
         conn_end(c, rc);
 }

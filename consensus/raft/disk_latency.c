@@ -47,11 +47,12 @@ uint64_t driver_disk_ms(const struct driver *d, uint64_t now_ms)
     uint64_t sorted_ms[DISK_WRITE_SAMPLES];
     memcpy(sorted_ms, d->disk.took_ms, sizeof sorted_ms);
     qsort(sorted_ms, DISK_WRITE_SAMPLES, sizeof *sorted_ms, compare_shortest_first);
-    const uint64_t usual_ms =
-        now_ms <= d->disk.measured_ms + LIMIT_DISK_SAMPLE_AGE_MS ? sorted_ms[DISK_WRITE_SAMPLES / 2] : 0;
-    const bool is_writing =
-        d->snapshot.installing == NULL && d->raft.last_stored < d->log.last && now_ms > d->disk.began_ms;
-    return max_u64(usual_ms, is_writing ? now_ms - d->disk.began_ms : 0);
+    const bool has_recent_write = now_ms <= d->disk.measured_ms + LIMIT_DISK_SAMPLE_AGE_MS;
+    const uint64_t median_ms = has_recent_write ? sorted_ms[DISK_WRITE_SAMPLES / 2] : 0;
+    const bool is_writing = d->snapshot.installing == NULL && d->raft.last_stored < d->log.last;
+    if (is_writing && now_ms > d->disk.began_ms)
+        return max_u64(median_ms, now_ms - d->disk.began_ms);
+    return median_ms;
 }
 
 void driver_set_peer_disk(struct driver *d, uint64_t peer_id, uint64_t disk_ms)

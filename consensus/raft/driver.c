@@ -148,17 +148,25 @@ static int begin_term_of_sole_voter(struct driver *d, struct driver_recovered *r
     return d->io.save_term_vote(d->io.ctx, r->term, r->voted_for);
 }
 
+/* Returns whether the recovered term, snapshot and log fit together. Call it after load_log. */
+static bool is_consistent(const struct driver *d, const struct driver_recovered *r)
+{
+    const bool is_empty = r->entry_count == 0 && r->snapshot == NULL && r->voted_for == 0;
+    const uint64_t snapshot_index = r->snapshot != NULL ? r->snapshot->index : 0;
+    if (r->term == 0 && !is_empty)
+        return false;
+    if (snapshot_index > 0)
+        return r->first_index <= snapshot_index + 1 && d->log.last >= snapshot_index;
+    return r->first_index == 1 && (r->entry_count == 0 || entry_type(r->entries[0]) == ENTRY_CHANGE);
+}
+
 static int start(struct driver *d, struct driver_recovered *r)
 {
     struct membership newest;
     int rc = load_log(d, r, &newest);
     if (rc != 0)
         return rc;
-    uint64_t snapshot_index = r->snapshot != NULL ? r->snapshot->index : 0;
-    bool starts_well = snapshot_index > 0
-                           ? r->first_index <= snapshot_index + 1 && d->log.last >= snapshot_index
-                           : r->first_index == 1 && (r->entry_count == 0 || entry_type(r->entries[0]) == ENTRY_CHANGE);
-    if (!starts_well || (r->term == 0 && (r->entry_count > 0 || r->snapshot != NULL || r->voted_for != 0)))
+    if (!is_consistent(d, r))
         return OC_ECORRUPT;
     if (r->snapshot != NULL) {
         rc = driver_restore_recovered_snapshot(d, r->snapshot);

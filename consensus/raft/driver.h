@@ -214,7 +214,7 @@ int driver_member_remove(struct driver *d, uint64_t now_ms, uint64_t id);
 /* In one entry, demotes a voter or spare to MEMBER_NON_VOTER, and turns another MEMBER_NON_VOTER into a MEMBER_SPARE.
  * Only the demotion can change the set of voters, so this is still a single-server change. It requires
  * LEVEL_VOTER_SWAP. */
-int driver_member_swap(struct driver *d, uint64_t now_ms, uint64_t demoted_id, uint64_t standby_id);
+int driver_member_swap(struct driver *d, uint64_t now_ms, uint64_t demoted_id, uint64_t non_voter_id);
 /* If this server is the only voter, updates its address in the configuration to options.self_address. Returns -EEXIST
  * if there are other voters or the address is up to date. */
 int driver_renew_address(struct driver *d, uint64_t now_ms);

@@ -141,7 +141,7 @@ struct driver {
     struct {
         uint64_t leader_id; /* The lost leader, or 0 if no fast election is running. */
         uint64_t next_ms;
-        uint64_t yields_until_ms; /* The end of the preferred voter's head start, or 0 if there is none. */
+        uint64_t head_start_end_ms; /* The end of the preferred voter's head start, or 0 if there is none. */
         unsigned tries;
         bool is_silence; /* The leader has only fallen silent, and may come back. */
     } fast_election;

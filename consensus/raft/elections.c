@@ -36,6 +36,8 @@
        */
 #define FAST_RETRY_MS 18
 #define FAST_TRIES_MAX 8
+/* With an election timeout of 1 ms, libraft's random timer expires within this time. */
+#define TIMER_EXPIRY_MS 2
 
 static uint64_t at_least_1(uint64_t ms)
 {
@@ -65,7 +67,7 @@ static uint64_t campaign_delay_ms(const struct driver *d)
 
 static bool is_campaign_delayed(const struct driver *d)
 {
-    if (d->fast_election.leader_id != 0 && d->now_ms < d->fast_election.yields_until_ms)
+    if (d->fast_election.leader_id != 0 && d->now_ms < d->fast_election.head_start_end_ms)
         return true;
     return d->election.leaderless_ms > 0 && d->now_ms - d->election.leaderless_ms < campaign_delay_ms(d);
 }
@@ -113,8 +115,7 @@ void driver_note_state(struct driver *d, bool became_leader)
     } else if (d->election.leaderless_ms == 0) {
         d->election.leaderless_ms = d->now_ms;
     }
-    if (d->fast_election.leader_id != 0 && driver_leader_id(d) != 0 &&
-        driver_leader_id(d) != d->fast_election.leader_id)
+    if (driver_leader_id(d) != 0 && driver_leader_id(d) != d->fast_election.leader_id)
         d->fast_election.leader_id = 0;
 }
 
@@ -138,14 +139,19 @@ static uint64_t election_end_ms(const struct driver *d)
     return d->vote.end_ms + drawn_ms * driver_election_ms(d) / d->options.election_timeout_ms;
 }
 
+/* Returns whether the peer should win instead of this server. A more up-to-date log decides first, then a disk that is
+ * not slow, and then the lower ID. */
 static bool is_better_candidate(const struct driver *d, const struct driver_peer *p)
 {
     const uint64_t slow_ms =
         limit_slow_disk_ms(&(struct base_intervals){.election_ms = d->options.election_timeout_ms});
-    const bool is_slow = p->disk_ms > slow_ms;
     if (log_is_behind(driver_term_of(d, d->log.last), d->log.last, p->end_term, p->end_index))
         return true;
-    return is_slow != (driver_disk_ms(d, d->now_ms) > slow_ms) ? !is_slow : p->id < d->options.self_id;
+    const bool is_peer_slow = p->disk_ms > slow_ms;
+    const bool is_self_slow = driver_disk_ms(d, d->now_ms) > slow_ms;
+    if (is_peer_slow != is_self_slow)
+        return is_self_slow;
+    return p->id < d->options.self_id;
 }
 
 /* If a round trip or a write takes longer than the stagger between campaigns, two candidates grant each other's
@@ -199,17 +205,26 @@ static bool is_voter_with_leader(const struct driver *d)
 static uint64_t timeout_end_ms(const struct driver *d)
 {
     const struct driver_peer *leader = driver_find_peer(d, driver_leader_id(d));
-    uint64_t et = d->options.election_timeout_ms;
+    const uint64_t timeout_ms = d->options.election_timeout_ms;
     /* A large entry or snapshot may take longer to arrive than any timeout, so its progress counts as contact with the
      * leader. */
-    uint64_t progress = leader != NULL ? leader->progress_ms : 0;
-    /* The server receives nothing while it writes a term, so the timeout starts after that write. */
+    const uint64_t progress_ms = leader != NULL ? leader->progress_ms : 0;
+
     if (is_voter_with_leader(d)) {
-        const uint64_t contact_ms = max_u64(max_u64(progress, d->election.leader_contact_ms), d->vote.end_ms);
-        return max_u64(contact_ms + limit_leader_silence_ms(et), leader != NULL ? leader->grant_to.end_ms : 0);
+        const uint64_t contact_ms = max_u64(progress_ms, d->election.leader_contact_ms);
+        /* This server receives nothing while it writes a term, so the timeout starts no earlier than that write's end.
+         */
+        const uint64_t silent_since_ms = max_u64(contact_ms, d->vote.end_ms);
+        const uint64_t grant_end_ms = leader != NULL ? leader->grant_to.end_ms : 0;
+        return max_u64(silent_since_ms + limit_leader_silence_ms(timeout_ms), grant_end_ms);
     }
-    uint64_t end = max_u64(raft_timeout(&d->raft), awaits_result(d) ? election_end_ms(d) : 0);
-    return progress > 0 && progress + et > end ? progress + et : end;
+
+    uint64_t end_ms = raft_timeout(&d->raft);
+    if (awaits_result(d))
+        end_ms = max_u64(end_ms, election_end_ms(d));
+    if (progress_ms > 0)
+        end_ms = max_u64(end_ms, progress_ms + timeout_ms);
+    return end_ms;
 }
 
 /* Makes this server vote for itself in the next term. It is needed when a follower has become the sole voter: libraft
@@ -232,8 +247,9 @@ static void vote_for_self(struct driver *d)
 static void step_timeout(struct driver *d)
 {
     struct raft_event event = {.type = RAFT_TIMEOUT};
-    if (d->raft.state == RAFT_FOLLOWER && d->now_ms >= raft_timeout(&d->raft) &&
-        configuration_has_sole_voter(&d->latest, d->options.self_id) && raft_voted_for(&d->raft) != d->options.self_id)
+    const bool is_follower_timeout = d->raft.state == RAFT_FOLLOWER && d->now_ms >= raft_timeout(&d->raft);
+    const bool is_sole_voter = configuration_has_sole_voter(&d->latest, d->options.self_id);
+    if (is_follower_timeout && is_sole_voter && raft_voted_for(&d->raft) != d->options.self_id)
         vote_for_self(d);
     libraft_retry_with_pre_vote(&d->raft, d->now_ms);
     if (!d->failed)
@@ -257,6 +273,15 @@ static bool may_campaign_fast(const struct driver *d)
            (driver_leader_id(d) == 0 || driver_leader_id(d) == d->fast_election.leader_id);
 }
 
+static uint64_t fast_retry_ms(const struct driver *d)
+{
+    if (d->now_ms < d->fast_election.head_start_end_ms)
+        return d->fast_election.head_start_end_ms - d->now_ms;
+    if (d->fast_election.is_silence)
+        return at_least_1(d->options.election_timeout_ms / 4);
+    return FAST_RETRY_MS;
+}
+
 static void step_fast_election(struct driver *d)
 {
     /* If all quick tries have failed, probably only this voter saw the leader's connection close. The other voters
@@ -278,11 +303,8 @@ static void step_fast_election(struct driver *d)
         step_timeout(d);
         d->fast_election.tries++;
     }
-    uint64_t retry_ms = d->fast_election.is_silence ? at_least_1(d->options.election_timeout_ms / 4) : FAST_RETRY_MS;
-    if (d->now_ms < d->fast_election.yields_until_ms)
-        retry_ms = d->fast_election.yields_until_ms - d->now_ms;
     if (d->raft.state != RAFT_LEADER)
-        d->fast_election.next_ms = d->now_ms + (expired ? retry_ms : 2);
+        d->fast_election.next_ms = d->now_ms + (expired ? fast_retry_ms(d) : TIMER_EXPIRY_MS);
     else
         d->fast_election.leader_id = 0;
     raft_set_election_timeout(&d->raft, d->options.election_timeout_ms);
@@ -308,12 +330,12 @@ static void begin_fast_election(struct driver *d, uint64_t leader_id, uint64_t s
     d->fast_election.tries = 0;
     d->fast_election.is_silence = is_silence;
     d->fast_election.next_ms = d->now_ms + 1 + step_ms * rank;
-    d->fast_election.yields_until_ms = 0;
+    d->fast_election.head_start_end_ms = 0;
     /* To give the preferred voter a head start, time out immediately, which lets this server grant that voter's
      * pre-vote. Suppress this server's own requests for only two of that voter's tries, because its log may be too
      * short to win. */
     if (d->election.preferred_id != 0 && d->election.preferred_id != leader_id && driver_leader_id(d) != 0) {
-        d->fast_election.yields_until_ms =
+        d->fast_election.head_start_end_ms =
             d->fast_election.next_ms + d->options.election_timeout_ms / (is_silence ? 2 : 4);
         d->fast_election.next_ms = d->now_ms + 1;
     }
@@ -326,10 +348,12 @@ void driver_set_preferred(struct driver *d, uint64_t id)
 
 void driver_set_campaign_delay(struct driver *d, uint64_t now_ms, enum campaign_delay campaign_delay)
 {
-    bool is_earlier = campaign_delay < d->options.campaign_delay;
+    const bool is_shorter = campaign_delay < d->options.campaign_delay;
     d->options.campaign_delay = campaign_delay;
-    if (!driver_enter(d, now_ms) || !is_earlier || !d->election.has_suppressed_pre_votes || is_campaign_delayed(d) ||
-        d->fast_election.leader_id != 0)
+    if (!driver_enter(d, now_ms))
+        return;
+    const bool is_campaign_due = is_shorter && d->election.has_suppressed_pre_votes && !is_campaign_delayed(d);
+    if (!is_campaign_due || d->fast_election.leader_id != 0)
         return;
     /* This server's own ID stands in for the lost leader, so the fast election ends as soon as any other leader is
      * known. */
@@ -370,10 +394,12 @@ uint64_t driver_deadline_ms(const struct driver *d)
         return UINT64_MAX;
     if (driver_is_leader(d))
         return d->next_tick_ms;
-    uint64_t end = timeout_end_ms(d);
-    return d->fast_election.leader_id != 0 && (d->fast_election.is_silence || d->fast_election.next_ms < end)
-               ? d->fast_election.next_ms
-               : end;
+    if (d->fast_election.leader_id == 0)
+        return timeout_end_ms(d);
+    /* After a silent leader, the timeout has already expired, and only the stagger of the fast election counts. */
+    if (d->fast_election.is_silence)
+        return d->fast_election.next_ms;
+    return min_u64(d->fast_election.next_ms, timeout_end_ms(d));
 }
 
 /* Sends heartbeats and checks the leader's deadlines. libraft allows one election timeout both for a transfer and for a
@@ -434,7 +460,14 @@ int driver_transfer(struct driver *d, uint64_t now_ms, uint64_t id, bool by_oper
     const uint64_t disk_ms = target != NULL ? min_u64(target->disk_ms, LIMIT_TRANSFER_MS) : 0;
     d->transfer.end_ms = d->now_ms + limit_campaign_ms(d->options.election_timeout_ms, disk_ms);
     driver_leave(d);
-    if (rv == 0)
+    switch (rv) {
+    case 0:
         return 0;
-    return rv == RAFT_NOTLEADER ? OC_ENOTLEADER : rv == RAFT_NOMEM ? -ENOMEM : OC_EUNKNOWN;
+    case RAFT_NOTLEADER:
+        return OC_ENOTLEADER;
+    case RAFT_NOMEM:
+        return -ENOMEM;
+    default:
+        return OC_EUNKNOWN;
+    }
 }

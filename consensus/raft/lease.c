@@ -80,8 +80,8 @@ void driver_grant_lease(struct driver *d, struct driver_peer *p, const struct wi
     const uint64_t duration_ms = grant_duration_ms(d->options.election_timeout_ms, request->append.round_trip_ms);
     /* A buffered request can be read after its sender has exited or stepped down. Granting it would only make the next
      * leader wait. */
-    if (d->failed || m.term != raft_current_term(&d->raft) ||
-        (d->fast_election.leader_id == p->id && !d->fast_election.is_silence))
+    const bool is_sender_gone = d->fast_election.leader_id == p->id && !d->fast_election.is_silence;
+    if (d->failed || m.term != raft_current_term(&d->raft) || is_sender_gone)
         return;
     p->grant_to.index = p->grant_to.term == m.term ? max_u64(p->grant_to.index, index) : index;
     p->grant_to.term = m.term;
@@ -133,7 +133,8 @@ static void receive_grant(const struct driver *d, struct driver_peer *p, const s
     const uint64_t end_ms = sent_ms + duration_ms * (100 - CLOCK_DRIFT_PERCENT) / 100;
     p->grant_from.end_ms = max_u64(p->grant_from.end_ms, end_ms);
     p->grant_from.requested_ms = max_u64(p->grant_from.requested_ms, sent_ms);
-    p->grant_from.is_exclusive |= m->append_result.has_other_grant == 0;
+    if (m->append_result.has_other_grant == 0)
+        p->grant_from.is_exclusive = true;
     p->grant_from.round_trips_ms[1] = p->grant_from.round_trips_ms[0];
     p->grant_from.round_trips_ms[0] = d->now_ms - sent_ms;
 }
@@ -176,9 +177,12 @@ void driver_update_lease(struct driver *d)
 static bool has_exclusive_quorum(const struct driver *d)
 {
     const uint64_t self_id = d->options.self_id;
-    unsigned count = driver_is_voter(d, self_id) && !has_other_grant(d, self_id);
+    unsigned count = 0;
+    if (driver_is_voter(d, self_id) && !has_other_grant(d, self_id))
+        count++;
     for (unsigned i = 0; i < d->peer_count; i++)
-        count += d->peers[i].grant_from.is_exclusive && driver_is_voter(d, d->peers[i].id);
+        if (d->peers[i].grant_from.is_exclusive && driver_is_voter(d, d->peers[i].id))
+            count++;
     return count > configuration_count_voters(&d->latest) / 2 || configuration_has_sole_voter(&d->latest, self_id);
 }
 

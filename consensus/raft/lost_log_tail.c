@@ -27,8 +27,9 @@
 static void send_log_end(struct driver *d, struct driver_peer *p)
 {
     struct wire_msg m = {.kind = WIRE_REQUEST_VOTE, .term = raft_current_term(&d->raft) + 1, .version = 2};
+    const bool was_sent_recently = p->end_sent_ms != 0 && d->now_ms - p->end_sent_ms < d->options.election_timeout_ms;
     if (driver_is_voter(d, d->options.self_id) || driver_leader_id(d) != 0 || d->snapshot.installing != NULL ||
-        (p->end_sent_ms != 0 && d->now_ms - p->end_sent_ms < d->options.election_timeout_ms))
+        was_sent_recently)
         return;
     p->end_sent_ms = d->now_ms;
     m.request_vote.candidate_id = d->options.self_id;
@@ -79,8 +80,11 @@ static bool is_behind_any(const struct driver *d, uint64_t term, uint64_t index)
 
 bool driver_trusts_log(const struct driver *d, uint64_t term, uint64_t index)
 {
-    return d->lost_tail_index == 0 || !log_is_behind(term, index, d->lost_tail_term, d->lost_tail_index) ||
-           (are_all_ends_known(d) && !is_behind_any(d, term, index));
+    if (d->lost_tail_index == 0)
+        return true;
+    if (!log_is_behind(term, index, d->lost_tail_term, d->lost_tail_index))
+        return true;
+    return are_all_ends_known(d) && !is_behind_any(d, term, index);
 }
 
 bool driver_lacks_log_tail(const struct driver *d)

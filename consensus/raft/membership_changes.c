@@ -90,7 +90,8 @@ static int begin(struct driver *d, uint64_t now_ms, uint64_t id, struct membersh
     *ret_member = ret_next->members;
     while (*ret_member < ret_next->members + ret_next->count && (*ret_member)->id != id)
         ++*ret_member;
-    return id == 0 || *ret_member < ret_next->members + ret_next->count ? 0 : OC_EUNKNOWN;
+    const bool is_found = *ret_member < ret_next->members + ret_next->count;
+    return id == 0 || is_found ? 0 : OC_EUNKNOWN;
 }
 
 /* Appends the new configuration to the log. Unchanged members must keep their order, because libraft relies on it. */
@@ -115,18 +116,19 @@ static int submit(struct driver *d, const struct membership *m)
 int driver_member_add(struct driver *d, uint64_t now_ms, const struct member *added, uint64_t old_id)
 {
     struct membership m;
-    struct member *place;
-    int rc = begin(d, now_ms, old_id, &m, &place);
+    struct member *slot;
+    int rc = begin(d, now_ms, old_id, &m, &slot);
     if (rc != 0)
         return rc;
-    if (place == m.members + CLUSTER_SERVERS_MAX || old_id == d->options.self_id || added->id == 0 ||
+    if (slot == m.members + CLUSTER_SERVERS_MAX || old_id == d->options.self_id || added->id == 0 ||
         added->address[0] == 0 || added->role == MEMBER_VOTER)
         return OC_ERANGE;
     for (const struct member *other = m.members; other < m.members + m.count; other++)
-        if (other != place && (other->id == added->id || strcmp(other->address, added->address) == 0))
+        if (other != slot && (other->id == added->id || strcmp(other->address, added->address) == 0))
             return -EEXIST;
-    m.count += old_id == 0;
-    *place = *added;
+    if (old_id == 0)
+        m.count++;
+    *slot = *added;
     return submit(d, &m);
 }
 
@@ -143,18 +145,18 @@ int driver_member_set_role(struct driver *d, uint64_t now_ms, uint64_t id, enum 
     return submit(d, &m);
 }
 
-int driver_member_swap(struct driver *d, uint64_t now_ms, uint64_t demoted_id, uint64_t standby_id)
+int driver_member_swap(struct driver *d, uint64_t now_ms, uint64_t demoted_id, uint64_t non_voter_id)
 {
     struct membership m;
     struct member *demoted;
     int rc = begin(d, now_ms, demoted_id, &m, &demoted);
     if (rc != 0)
         return rc;
-    const struct member *standby = identity_find_id(&m, standby_id);
-    if (standby == NULL || standby->role != MEMBER_NON_VOTER || demoted->role == MEMBER_NON_VOTER)
+    const struct member *non_voter = identity_find_id(&m, non_voter_id);
+    if (non_voter == NULL || non_voter->role != MEMBER_NON_VOTER || demoted->role == MEMBER_NON_VOTER)
         return OC_EUNKNOWN;
     demoted->role = MEMBER_NON_VOTER;
-    m.members[standby - m.members].role = MEMBER_SPARE;
+    m.members[non_voter - m.members].role = MEMBER_SPARE;
     return submit(d, &m);
 }
 

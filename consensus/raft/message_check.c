@@ -39,7 +39,8 @@ static unsigned count_missing(const struct membership *a, const struct membershi
     unsigned n = 0;
     for (unsigned i = 0; i < a->count; i++) {
         const struct member *other = identity_find_id(b, a->members[i].id);
-        n += other == NULL || other->role != a->members[i].role || strcmp(other->address, a->members[i].address) != 0;
+        if (other == NULL || other->role != a->members[i].role || strcmp(other->address, a->members[i].address) != 0)
+            n++;
     }
     return n;
 }
@@ -52,8 +53,10 @@ static bool is_swap(const struct membership *next, const struct membership *last
         const struct member *is = &next->members[i], *was = &last->members[i];
         if (is->id != was->id || strcmp(is->address, was->address) != 0)
             return false;
-        demoted += was->role != MEMBER_NON_VOTER && is->role == MEMBER_NON_VOTER;
-        chosen += was->role == MEMBER_NON_VOTER && is->role == MEMBER_SPARE;
+        if (was->role != MEMBER_NON_VOTER && is->role == MEMBER_NON_VOTER)
+            demoted++;
+        if (was->role == MEMBER_NON_VOTER && is->role == MEMBER_SPARE)
+            chosen++;
     }
     return demoted == 1 && chosen == 1 && count_missing(next, last) == 2;
 }
@@ -98,48 +101,69 @@ static bool check_snapshot(const struct driver *d, const struct snapshot *s)
     return configuration_decode(bytes, configuration_len(m), &same) == 0 && is_usable(&same);
 }
 
-static bool check_append(const struct driver *d, const struct wire_msg *m)
+/* Returns whether the message claims to come from a second leader of the term that this server leads. */
+static bool is_second_leader(const struct driver *d, const struct wire_msg *m)
 {
-    uint64_t prev = m->append.prev_log_index, prev_term = m->append.prev_log_term;
-    struct entry *e = m->append.entry;
-    uint64_t commit = raft_commit_index(&d->raft);
-    if (prev >= NUMBER_MAX || m->append.leader_commit >= NUMBER_MAX || (prev == 0) != (prev_term == 0) ||
-        prev_term > m->term)
+    return driver_is_leader(d) && m->term == raft_current_term(&d->raft);
+}
+
+/* Returns whether the message gives a committed entry a different term than this server's log does. The current leader
+ * has every committed entry (section 3.6), so only a leader of an old term may disagree. */
+static bool contradicts_commit(const struct driver *d, const struct wire_msg *m, uint64_t index, uint64_t term)
+{
+    if (m->term < raft_current_term(&d->raft) || index > raft_commit_index(&d->raft))
         return false;
-    /* A term has only one leader, so no other server may send AppendEntries in this leader's term. */
-    if (driver_is_leader(d) && m->term == raft_current_term(&d->raft))
+    const uint64_t own_term = driver_term_of(d, index);
+    return own_term != 0 && own_term != term;
+}
+
+static bool check_entry(const struct driver *d, const struct wire_msg *m)
+{
+    const uint64_t prev = m->append.prev_log_index;
+    const struct entry *e = m->append.entry;
+    if (entry_term(e) == 0 || entry_term(e) > m->term || entry_term(e) < m->append.prev_log_term)
         return false;
-    bool is_current = m->term >= raft_current_term(&d->raft);
-    uint64_t own_prev_term = prev > 0 ? driver_term_of(d, prev) : 0;
-    if (is_current && prev > 0 && prev <= commit && own_prev_term != 0 && own_prev_term != prev_term)
+    if (entry_type(e) < ENTRY_COMMAND || entry_type(e) > ENTRY_CHANGE)
         return false;
-    if (e == NULL)
-        return true;
-    if (entry_term(e) == 0 || entry_term(e) > m->term || entry_term(e) < prev_term || entry_type(e) < ENTRY_COMMAND ||
-        entry_type(e) > ENTRY_CHANGE)
-        return false;
-    uint64_t own_term = driver_term_of(d, prev + 1);
-    if (is_current && prev + 1 <= commit && own_term != 0 && own_term != entry_term(e))
+    if (contradicts_commit(d, m, prev + 1, entry_term(e)))
         return false;
     if (prev == 0 && entry_type(e) != ENTRY_CHANGE)
         return false; /* The first entry of a log must be a configuration. */
     if (entry_type(e) == ENTRY_CHANGE)
         return check_change(d, m);
-    /* driver_is_unreadable checks the contents of commands. */
-    return entry_type(e) != ENTRY_BARRIER || entry_len(e) == BARRIER_BYTES;
+    if (entry_type(e) == ENTRY_BARRIER)
+        return entry_len(e) == BARRIER_BYTES;
+    return true; /* driver_is_unreadable checks the contents of commands. */
+}
+
+static bool check_append(const struct driver *d, const struct wire_msg *m)
+{
+    const uint64_t prev = m->append.prev_log_index, prev_term = m->append.prev_log_term;
+    if (prev >= NUMBER_MAX || m->append.leader_commit >= NUMBER_MAX)
+        return false;
+    if ((prev == 0) != (prev_term == 0) || prev_term > m->term)
+        return false;
+    if (is_second_leader(d, m) || (prev > 0 && contradicts_commit(d, m, prev, prev_term)))
+        return false;
+    return m->append.entry == NULL || check_entry(d, m);
 }
 
 static bool check_install(const struct driver *d, const struct wire_msg *m)
 {
     const struct snapshot *s = m->install.snapshot;
-    if (s == NULL || s->index == 0 || s->index >= NUMBER_MAX || s->term == 0 || s->term > m->term ||
-        s->membership.index != m->install.conf_index || !check_snapshot(d, s))
+    if (s == NULL || s->index == 0 || s->index >= NUMBER_MAX || s->term == 0 || s->term > m->term)
         return false;
-    if (driver_is_leader(d) && m->term == raft_current_term(&d->raft))
+    if (s->membership.index != m->install.conf_index || !check_snapshot(d, s))
         return false;
-    uint64_t own_term = driver_term_of(d, s->index);
-    return m->term < raft_current_term(&d->raft) || s->index > raft_commit_index(&d->raft) || own_term == 0 ||
-           own_term == s->term;
+    return !is_second_leader(d, m) && !contradicts_commit(d, m, s->index, s->term);
+}
+
+static bool check_vote_request(uint64_t from, const struct wire_msg *m)
+{
+    const uint64_t last_index = m->request_vote.last_log_index, last_term = m->request_vote.last_log_term;
+    if (m->request_vote.candidate_id != from || m->request_vote.disrupt_leader > 1 || m->request_vote.pre_vote > 1)
+        return false;
+    return last_index < NUMBER_MAX && last_term <= m->term && (last_index == 0) == (last_term == 0);
 }
 
 static bool check_kind(const struct driver *d, uint64_t from, const struct wire_msg *m)
@@ -148,10 +172,7 @@ static bool check_kind(const struct driver *d, uint64_t from, const struct wire_
         return false;
     switch (m->kind) {
     case WIRE_REQUEST_VOTE:
-        return m->request_vote.candidate_id == from && m->request_vote.last_log_index < NUMBER_MAX &&
-               m->request_vote.last_log_term <= m->term && m->request_vote.disrupt_leader <= 1 &&
-               m->request_vote.pre_vote <= 1 &&
-               (m->request_vote.last_log_index == 0) == (m->request_vote.last_log_term == 0);
+        return check_vote_request(from, m);
     case WIRE_VOTE_RESULT:
         return m->vote_result.granted <= 1 && m->vote_result.pre_vote <= 1;
     case WIRE_APPEND:

@@ -74,6 +74,20 @@ int driver_submit_barrier(struct driver *d)
     return driver_submit_own(d, barrier_new());
 }
 
+static int submit_error(int raft_code)
+{
+    switch (raft_code) {
+    case RAFT_NOTLEADER:
+        return OC_ENOTLEADER;
+    case RAFT_CANTCHANGE:
+        return OC_ECHANGING;
+    case RAFT_NOMEM:
+        return -ENOMEM;
+    default:
+        return OC_ERANGE;
+    }
+}
+
 int driver_submit(struct driver *d, struct entry *e, uint64_t *ret_index, uint64_t *ret_term)
 {
     struct raft_event event = {.type = RAFT_SUBMIT};
@@ -97,10 +111,7 @@ int driver_submit(struct driver *d, struct entry *e, uint64_t *ret_index, uint64
     d->step_batch = NULL;
     if (rv != 0) {
         raft_free(batch);
-        return rv == RAFT_NOTLEADER    ? OC_ENOTLEADER
-               : rv == RAFT_CANTCHANGE ? OC_ECHANGING
-               : rv == RAFT_NOMEM      ? -ENOMEM
-                                       : OC_ERANGE;
+        return submit_error(rv);
     }
     entry_unref(e); /* Release the caller's reference. The log holds its own. */
     *ret_index = index;

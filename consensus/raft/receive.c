@@ -62,8 +62,9 @@ static bool is_ignored(const struct driver *d, uint64_t from, const struct wire_
 static void resend_if_lost(struct driver *d, struct driver_peer *p, const struct wire_msg *m)
 {
     uint64_t last = m->append_result.last_log_index, match = driver_match_index(d, p->id);
-    if (m->term == raft_current_term(&d->raft) && last < match &&
-        (m->append_result.rejected > 0 || (p->resent_index > 0 && p->resent_index == last)))
+    const bool is_rejection = m->append_result.rejected > 0;
+    const bool is_batch_stored = p->resent_index > 0 && p->resent_index == last;
+    if (m->term == raft_current_term(&d->raft) && last < match && (is_rejection || is_batch_stored))
         driver_resend_lost(d, p, last, match);
 }
 
@@ -79,7 +80,8 @@ static void note_rejection(const struct driver *d, struct driver_peer *p, uint64
     p->sent_index = 0;
 }
 
-static void convert_small(const struct wire_msg *m, struct raft_message *rm)
+/* Converts a control message, which is any message other than an AppendEntries or a snapshot, to libraft's struct. */
+static void convert_control(const struct wire_msg *m, struct raft_message *rm)
 {
     switch (m->kind) {
     case WIRE_REQUEST_VOTE:
@@ -126,11 +128,25 @@ static void convert_small(const struct wire_msg *m, struct raft_message *rm)
  * configuration before both changes. */
 static void confirm_change_before(struct driver *d, const struct wire_msg *m)
 {
-    uint64_t open = d->raft.configuration_uncommitted_index, prev = m->append.prev_log_index;
-    if (m->append.entry == NULL || entry_type(m->append.entry) != ENTRY_CHANGE || open == 0 || open > prev ||
-        m->term < raft_current_term(&d->raft) || driver_term_of(d, prev) != m->append.prev_log_term)
+    const uint64_t uncommitted = d->raft.configuration_uncommitted_index, prev = m->append.prev_log_index;
+    if (m->append.entry == NULL || entry_type(m->append.entry) != ENTRY_CHANGE)
+        return;
+    if (uncommitted == 0 || uncommitted > prev)
+        return;
+    if (m->term < raft_current_term(&d->raft) || driver_term_of(d, prev) != m->append.prev_log_term)
         return;
     driver_confirm_membership(d, &d->latest);
+}
+
+/* Returns whether an AppendEntries from the current leader continues from an entry that this server has compacted. */
+static bool is_covered_by_snapshot(const struct driver *d, const struct wire_msg *m)
+{
+    const uint64_t prev = m->append.prev_log_index;
+    if (m->term < raft_current_term(&d->raft) || d->snapshot.installing != NULL)
+        return false;
+    if (m->append.entry == NULL && prev == 0)
+        return false;
+    return prev <= d->raft.trail.offset && driver_term_of(d, prev) == 0 && prev < d->snapshot.index;
 }
 
 /* Passes an AppendEntries message to libraft. If libraft does not append the entry, it frees the dummy `batch`
@@ -140,7 +156,6 @@ static void receive_append(struct driver *d, struct wire_msg *m, struct raft_mes
     struct raft_append_entries *a = &rm->append_entries;
     struct entry *e = m->append.entry;
     struct raft_entry re;
-    uint64_t index = m->append.prev_log_index + 1;
     rm->type = RAFT_APPEND_ENTRIES;
     *a = (struct raft_append_entries){.version = m->version,
                                       .term = m->term,
@@ -150,9 +165,7 @@ static void receive_append(struct driver *d, struct wire_msg *m, struct raft_mes
     /* An entry that precedes this server's log is part of its snapshot. The snapshot is committed, so the current
      * leader has all of it, and the answer can acknowledge the whole snapshot. libraft would instead append the entry
      * at the wrong index, or make the leader go back one entry at a time. */
-    if (m->term >= raft_current_term(&d->raft) && d->snapshot.installing == NULL &&
-        (e != NULL || a->prev_log_index > 0) && index <= d->raft.trail.offset + 1 &&
-        driver_term_of(d, a->prev_log_index) == 0 && index <= d->snapshot.index) {
+    if (is_covered_by_snapshot(d, m)) {
         d->covered_index = d->snapshot.index;
         a->prev_log_index = 0;
         a->prev_log_term = 0;
@@ -160,7 +173,8 @@ static void receive_append(struct driver *d, struct wire_msg *m, struct raft_mes
         e = NULL;
     }
     /* If the message ends below this server's commit index, libraft would lower the commit index to that end. */
-    if (a->prev_log_index + (e != NULL) < raft_commit_index(&d->raft))
+    const uint64_t end_index = e != NULL ? a->prev_log_index + 1 : a->prev_log_index;
+    if (end_index < raft_commit_index(&d->raft))
         a->leader_commit = 0;
     /* libraft rejects a message from an old term by echoing its prev_log_index. An echo of 0 would mean success, which
      * the old leader would trust if it were re-elected in the current term. */
@@ -212,11 +226,11 @@ static void receive_install(struct driver *d, struct wire_msg *m, struct raft_me
     d->step_snapshot = NULL;
 }
 
-static void receive_small(struct driver *d, struct wire_msg *m, struct raft_message *rm, struct raft_event *event)
+static void receive_control(struct driver *d, struct wire_msg *m, struct raft_message *rm, struct raft_event *event)
 {
     if (m->kind == WIRE_REQUEST_VOTE && !driver_may_disrupt(d, rm->server_id))
         m->request_vote.disrupt_leader = 0;
-    convert_small(m, rm);
+    convert_control(m, rm);
     if (m->kind == WIRE_TIMEOUT_NOW)
         driver_note_timeout_now(d, m);
     /* Without disrupt_leader, libraft would not even adopt the request's term while it remembers a leader. */
@@ -279,7 +293,7 @@ int driver_receive(struct driver *d, uint64_t now_ms, uint64_t from_id, struct w
     } else if (m->kind == WIRE_INSTALL_SNAPSHOT) {
         receive_install(d, m, &rm, &event);
     } else {
-        receive_small(d, m, &rm, &event);
+        receive_control(d, m, &rm, &event);
     }
     if ((m->kind == WIRE_APPEND || m->kind == WIRE_INSTALL_SNAPSHOT) && d->raft.state == RAFT_FOLLOWER &&
         d->raft.follower_state.current_leader.id == from_id) {

@@ -69,7 +69,8 @@ static unsigned count_voters_before(const struct driver *d)
         if (before->servers[i].role != RAFT_VOTER)
             continue;
         voters++;
-        was_voter = was_voter || before->servers[i].id == d->options.self_id;
+        if (before->servers[i].id == d->options.self_id)
+            was_voter = true;
     }
     return was_voter && d->raft.configuration_uncommitted_index > 0 ? voters : 0;
 }
@@ -125,13 +126,18 @@ static uint64_t needed_index(const struct driver *d)
  * known leader unless the request is part of a transfer, and no vote for another candidate in the same term. */
 static bool grants_relaxed_vote(const struct driver *d, const struct wire_msg *m)
 {
-    uint64_t term = raft_current_term(&d->raft), candidate = m->request_vote.candidate_id, needed = needed_index(d);
-    if ((driver_is_voter(d, d->options.self_id) && !may_ignore_own_tail(d)) || m->term < term ||
-        d->snapshot.installing != NULL || (driver_leader_id(d) != 0 && !m->request_vote.disrupt_leader) ||
-        log_is_behind(m->request_vote.last_log_term, m->request_vote.last_log_index, driver_term_of(d, needed), needed))
+    const uint64_t term = raft_current_term(&d->raft), needed = needed_index(d);
+    if (driver_is_voter(d, d->options.self_id) && !may_ignore_own_tail(d))
         return false;
-    return m->request_vote.pre_vote || m->term > term || raft_voted_for(&d->raft) == 0 ||
-           raft_voted_for(&d->raft) == candidate;
+    if (m->term < term || d->snapshot.installing != NULL)
+        return false;
+    if (driver_leader_id(d) != 0 && !m->request_vote.disrupt_leader)
+        return false;
+    if (log_is_behind(m->request_vote.last_log_term, m->request_vote.last_log_index, driver_term_of(d, needed), needed))
+        return false;
+    if (m->request_vote.pre_vote || m->term > term)
+        return true;
+    return raft_voted_for(&d->raft) == 0 || raft_voted_for(&d->raft) == m->request_vote.candidate_id;
 }
 
 bool driver_begin_relaxed_vote(struct driver *d, const struct wire_msg *request)
@@ -176,7 +182,8 @@ int driver_save_term_vote(struct driver *d)
     d->saved.term = term;
     d->saved.voted_for = voted_for;
     d->vote.voted_for = voted_for;
-    d->vote.terms_in_a_row += term != d->vote.term;
+    if (term != d->vote.term)
+        d->vote.terms_in_a_row++;
     d->vote.term = term;
     int rc = d->io.save_term_vote(d->io.ctx, term, voted_for);
     d->vote.end_ms = d->now_ms + d->disk.vote_write_ms;

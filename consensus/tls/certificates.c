@@ -103,7 +103,8 @@ static int read_authorities(const struct certificates *c, const struct pem_text 
     unsigned count = 0;
     bool is_damaged;
     while ((ca = tls_read_certificate(in, &is_damaged)) != NULL) {
-        count += X509_STORE_add_cert(SSL_CTX_get_cert_store(c->context), ca) == 1;
+        if (X509_STORE_add_cert(SSL_CTX_get_cert_store(c->context), ca) == 1)
+            count++;
         X509_free(ca);
     }
     BIO_free(in);
@@ -122,7 +123,7 @@ static int explain_invalid(int code, const X509 *own, char error[CERTIFICATES_ER
         snprintf(
             advice, sizeof advice,
             ". It was issued by %s. Trust that authority, or put the chain to a trusted one behind the certificate",
-            issuer + (issuer[0] == '/'));
+            issuer[0] == '/' ? issuer + 1 : issuer);
     }
     return tls_fail(error, "the certificate of --consensus.tls.cert is not valid with --consensus.tls.ca: %s%s",
                     X509_verify_cert_error_string(code), advice);

@@ -171,7 +171,9 @@ static bool check(const struct names_verifier *verifier, struct name_cursor l, c
     }
     if (match == MATCH_NONE)
         explain_no_match(l, name, reason);
-    return match == MATCH_WITH_DOMAIN ? check_domain(verifier, l, name, &members, reason) : match != MATCH_NONE;
+    if (match == MATCH_WITH_DOMAIN)
+        return check_domain(verifier, l, name, &members, reason);
+    return match != MATCH_NONE;
 }
 
 bool names_check(const struct names_verifier *verifier, const X509 *certificate, const char *name,
