@@ -253,8 +253,8 @@ static void on_status_report(struct conn *c, const struct frame_report *report)
     }
 }
 
-/* Reports to the owner that a peer is alive, and returns whether it did. Nothing is reported unless the dialed control
- * connection is up, because buffered bytes can still arrive from a process that has exited. */
+/* Calls events.progress to report that a peer is alive, and returns whether it did. Nothing is reported unless the
+ * dialed control connection is up, because buffered bytes can still arrive from a process that has exited. */
 static bool report_progress(const struct peer *peer)
 {
     if (peer == NULL || peer->control.state != DIAL_UP)
@@ -343,7 +343,7 @@ static int on_frame(struct conn *c, struct frame *f)
 }
 
 /* Handles the arrival of part of a large payload. The rest may take longer than a Raft timeout, so the progress is
- * reported both to the owner and to the sender. */
+ * reported both to the local Raft driver and to the sender. */
 static void note_progress(struct conn *c)
 {
     struct frame_out out = {.payload_len = 0};

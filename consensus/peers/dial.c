@@ -187,6 +187,7 @@ static void dial_addr(struct dialer *d)
     d->deadline_ms = clock_mono_ms() + HELLO_TIMEOUT_MS;
 }
 
+/* If the DNS lookup has failed, the last known address is dialed, so that the quorum does not depend on DNS. */
 static void on_lookup(void *ctx, int rc, const struct sockaddr *addr, unsigned count)
 {
     struct dialer *d = ctx;
@@ -199,7 +200,7 @@ static void on_lookup(void *ctx, int rc, const struct sockaddr *addr, unsigned c
     if (rc == 0) {
         memset(&d->addr, 0, sizeof d->addr);
         memcpy(&d->addr, addr, addr->sa_family == AF_INET6 ? sizeof(struct sockaddr_in6) : sizeof(struct sockaddr_in));
-    } /* If the lookup failed, the last known address is dialed, so that the quorum does not depend on a DNS server. */
+    }
     d->addr_known = rc == 0;
     dial_addr(d);
 }

@@ -53,8 +53,8 @@ int conn_choose_tls(struct conn *c, const uint8_t *at, size_t n)
     return conn_process_bytes(c, n);
 }
 
-/* Handles a TLS error. If it occurred while dialing, closes the connection, reports the reason to its owner and returns
- * 0. Otherwise, returns a negative code, and the caller closes the connection. */
+/* Handles a TLS error. If it occurred while dialing, closes the connection, passes the reason to the `down` callback
+ * and returns 0. Otherwise, returns a negative code, and the caller closes the connection. */
 static int fail(struct conn *c)
 {
     conn_flush_encrypted(c); /* Send the TLS alert to the peer. */

@@ -134,10 +134,10 @@ struct frame_report {
     bool valid; /* False if the sender's supervisor has not produced a report yet. */
     uint32_t age_ms;
     struct msg_status_report report;
+    /* The addresses at which the sender reaches the other members (see address_hints.c). */
     struct {
         uint64_t id; /* The member's Raft ID, or 0 in an unused slot. */
         struct frame_ip ip;
-        /* The addresses at which the sender reaches the other members (see address_hints.c). */
     } reached[CLUSTER_SERVERS_MAX];
 };
 
@@ -169,7 +169,7 @@ void frame_put_report(struct frame_out *out, const struct frame_report *report);
 void frame_put_progress(struct frame_out *out);
 void frame_put_proof(struct frame_out *out, const struct frame_challenge *challenge);
 void frame_put_block_request(struct frame_out *out, const struct block_id *block);
-/* `e` is NULL if this server lacks the block. */
+/* Encodes the answer to a block request. `e` is the block's log entry, or NULL if this server lacks the block. */
 void frame_put_block(struct frame_out *out, uint64_t number, struct entry *e);
 void frame_put_call(struct frame_out *out, const struct frame_call *call);
 
@@ -193,8 +193,9 @@ struct frame {
 struct frame_receiver;
 struct frame_receiver *frame_receiver_new(void); /* Returns NULL if out of memory. */
 void frame_receiver_free(struct frame_receiver *r);
-/* Restricts the kinds of frame that may arrive next. Other kinds are rejected on their header, before memory is
- * allocated for their payload. */
+/* frame_receiver_limit restricts the kinds of frame that may arrive next: all kinds, only those of the hello exchange,
+ * or all but entries, snapshots and blocks. Other frames are rejected on their header, before memory is allocated for
+ * their payload. */
 enum frame_scope { FRAMES_ALL, FRAMES_HELLO, FRAMES_SMALL };
 void frame_receiver_limit(struct frame_receiver *r, enum frame_scope scope);
 /* Returns the buffer for the next received bytes. *ret_capacity is its size, which is never 0. */

@@ -23,7 +23,7 @@ struct conn {
     uv_connect_t connect;
     struct frame_ip ip;                                 /* The peer's IP address. */
     char address[64];                                   /* The peer's address as text, for log messages. */
-    struct tls_stream *tls;                             /* NULL on a plaintext connection, and before TLS starts. */
+    struct tls_stream *tls;                             /* The TLS state, or NULL if TLS is unused or not started. */
     struct unencrypted *unencrypted, *last_unencrypted; /* The queue of messages that are waiting for encryption. */
     size_t unencrypted_bytes;
     bool is_encrypting; /* Encryption is in progress, or is waiting for the socket to drain. */
@@ -34,7 +34,7 @@ struct conn {
     bool dialed, is_closed;
     bool uses_tls;     /* The connection was dialed with TLS. */
     bool has_tcp;      /* The TCP connect has succeeded. */
-    bool is_connected; /* A dialed connection can send frames, because TCP and any TLS handshake are complete. */
+    bool is_connected; /* On a dialed connection, the TCP connect and any TLS handshake are complete. */
     bool has_begun;    /* The first bytes have arrived on an accepted connection. */
     bool is_proven;    /* The peer of an accepted connection has proven to be the member that its hello names. */
     bool is_up;        /* The hellos have been exchanged. */
@@ -109,8 +109,8 @@ struct peers {
      * accepted. */
     bool has_unaccepted;
     struct peers_events events;
-    struct certificates *certificates; /* NULL if TLS is off. */
-    const struct member_list *listed;  /* The list borrowed from peers_set_listed, or NULL. */
+    struct certificates *certificates; /* This server's certificates, or NULL if TLS is off. */
+    const struct member_list *listed;  /* The initial and optional members (borrowed), or NULL. */
     bool allows_plain;                 /* Plaintext connections are allowed although TLS is on. */
     uint64_t tls_refused_total;
     struct handshake_budget handshakes; /* The handshakes from all hosts that run no member. */
@@ -130,9 +130,8 @@ struct peers {
     uint64_t report_ms, next_report_ms, last_report_due_ms;
     uint64_t other_cluster_ms; /* When a peer's hello last showed another cluster, or 0 if none has. */
     bool is_other_cluster_newer;
-    uint64_t
-        /* When a server of another cluster last opened a log connection to this one, or 0 if none has. */
-        dialed_by_other_cluster_ms;
+    /* When a server of another cluster last opened a log connection to this one, or 0 if none has. */
+    uint64_t dialed_by_other_cluster_ms;
     const struct conn *sender; /* The connection whose message events.receive is handling, or NULL. */
     struct address_hint hints[2 * CLUSTER_SERVERS_MAX];
 };
@@ -186,13 +185,15 @@ int conn_start_tls(struct conn *c);
 int conn_choose_tls(struct conn *c, const uint8_t *at, size_t n);
 /* Decrypts and processes n new bytes in peers.tls_bytes. Returns the same codes as conn_process_bytes. */
 int conn_process_encrypted(struct conn *c, size_t n);
+/* Returns whether a dialed connection failed during the TLS handshake, and may be retried in plaintext. */
+bool conn_lacks_tls(const struct conn *c);
+
+/* ---- certificate_checks.c ---- */
 /* Checks that the peer's certificate is for the server that its hello names. If not, returns false with the reason in
  * `text`. */
 bool conn_check_certificate(const struct conn *c, char *text, size_t text_size);
 /* Ends each connection whose certificate is no longer valid for the server that its hello names. */
 void peers_close_misnamed(struct peers *p);
-/* Returns whether a dialed connection failed during the TLS handshake, and may be retried in plaintext. */
-bool conn_lacks_tls(const struct conn *c);
 
 /* ---- encrypted_writes.c ---- */
 /* The implementation of conn_write for a TLS connection. */
@@ -207,8 +208,8 @@ void conn_drop_unencrypted(struct conn *c);
 /* Returns whether the host at this address may start a TLS handshake now, and counts the attempt. A handshake costs far
  * more CPU time than refusing the connection, so all hosts without a member share one small budget. */
 bool peers_allow_handshake(struct peers *p, const struct sockaddr *from, uint64_t now_ms);
-/* If the class of `c` has too many connections, closes the one that has been idle longest. Call it whenever the class
- * may have changed: after the accept, the hello and the proof. */
+/* Closes the longest idle connection of the same class as `c` (such as non-member or member) if that class is over its
+ * limit. Call it whenever the class of `c` may have changed: after the accept, the hello and the proof. */
 void conn_enforce_limit(struct conn *c);
 /* Enforces the memory limit for partially received payloads. Returns 0, or OC_EFULL if the caller must close this
  * connection. */

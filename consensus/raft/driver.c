@@ -111,7 +111,7 @@ static int start_libraft(struct driver *d, const struct driver_recovered *r, str
     driver_start_votes(d, r->term, r->voted_for);
     int rv = driver_step(d, &event);
     if (rv != 0)
-        return r->entry_count > 0 ? OC_ECORRUPT : -ENOMEM; /* libraft has already freed `batch`. */
+        return r->entry_count > 0 ? OC_ECORRUPT : -ENOMEM; /* A failed start has already freed `batch`. */
     raft_free(batch);
     return 0;
 }
@@ -138,7 +138,8 @@ static int load_log(struct driver *d, const struct driver_recovered *r, struct m
 
 /* Makes a sole voter start in a new term. libraft would make it leader immediately, in its old term. But in that term
  * the server may have sent entries to non-voters, and crashed before its own disk had them. It would then create
- * different entries with the same term and index, which violates Log Matching (section 3.5). */
+ * different entries with the same term and index, which violates Log Matching (section 3.5 of the Raft
+ * dissertation). */
 static int begin_term_of_sole_voter(struct driver *d, struct driver_recovered *r, const struct membership *m)
 {
     if (r->term == 0 || !configuration_has_sole_voter(m, d->options.self_id))

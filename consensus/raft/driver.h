@@ -20,11 +20,13 @@
 enum wire_kind {
     WIRE_REQUEST_VOTE = 1,
     WIRE_VOTE_RESULT,
-    /* Carries at most one entry, because libraft mishandles a configuration that is not first in a batch. */
+    /* An AppendEntries message. It carries at most one entry, because libraft mishandles a configuration entry that is
+     * not the first of its message. */
     WIRE_APPEND,
     WIRE_APPEND_RESULT,
     WIRE_INSTALL_SNAPSHOT,
-    /* With last_log_index 0, which matches no voter's log, this is a step-down notice: the sender no longer leads. */
+    /* Asks the receiver to campaign now. With last_log_index 0, which matches no voter's log, it is instead a step-down
+     * notice, which says that the sender no longer leads. */
     WIRE_TIMEOUT_NOW,
 };
 
@@ -81,19 +83,18 @@ bool wire_msg_is_lease(const struct wire_msg *m);
 
 /* The driver's callbacks. A callback must not call into the driver, except for driver_limit_log,
  * driver_note_vote_written and the queries at the end of this header. */
-
 struct driver_io {
     void *ctx;
     /* Writes the term and the vote, which must be durable on return. A negative code stops the driver permanently. */
     int (*save_term_vote)(void *ctx, uint64_t term, uint64_t voted_for);
-    /* Queues an entry for writing, and takes its own reference to the entry. The owner calls driver_entries_durable
-     * once the entry is on disk. */
+    /* Queues an entry for writing, and takes its own reference to the entry. Once the entry is on disk, the I/O layer
+     * must call driver_entries_durable. */
     void (*append)(void *ctx, uint64_t index, struct entry *e);
     /* Queues the removal of the entry at from_index and all later entries. Pending appends of those entries must no
      * longer be reported as durable. */
     void (*truncate)(void *ctx, uint64_t from_index);
     /* Queues the write of a snapshot, followed by the removal of the log entries below keep_from, or of the whole log
-     * if `install` is set. The callback takes its own reference to the snapshot. The owner reports success with
+     * if `install` is set. The callback takes its own reference to the snapshot. The I/O layer reports success with
      * driver_snapshot_durable. It may report failure with driver_snapshot_failed only if `install` is not set. */
     void (*save_snapshot)(void *ctx, struct snapshot *s, uint64_t keep_from, bool install);
     /* Sends the message, or drops it if the peer is not connected or its queue is full. */
@@ -135,7 +136,7 @@ struct driver_options {
     uint64_t trailing_entries; /* The number of snapshotted entries that stay in the log for slow followers. */
     uint64_t trailing_bytes;   /* The maximum total size of the trailing entries. */
     uint64_t random_seed;
-    enum campaign_delay campaign_delay; /* The initial value, which driver_set_campaign_delay changes. */
+    enum campaign_delay campaign_delay; /* The initial campaign delay, which driver_set_campaign_delay can change. */
 };
 
 /* The Raft state that was read from disk at startup. */
@@ -155,7 +156,8 @@ struct driver;
 
 int driver_open(const struct driver_options *options, const struct driver_io *io, struct driver **ret_driver);
 void driver_close(struct driver *d);
-/* Takes ownership of the references to the recovered snapshot and entries, but not of the array of entries. */
+/* Starts the driver from the state that was read from disk. It takes ownership of the references to the snapshot and
+ * the entries, but not of the array of entries. */
 int driver_start(struct driver *d, uint64_t now_ms, const struct driver_recovered *recovered);
 
 /* ---- inputs (now_ms is always monotonic time) ---- */
@@ -218,7 +220,8 @@ int driver_member_swap(struct driver *d, uint64_t now_ms, uint64_t demoted_id, u
 /* If this server is the only voter, updates its address in the configuration to options.self_address. Returns -EEXIST
  * if there are other voters or the address is up to date. */
 int driver_renew_address(struct driver *d, uint64_t now_ms);
-/* Starts replicating the log to a non-voter, so that it is up to date before its promotion (section 4.2.1). */
+/* Starts replicating the log to a non-voter, so that it is up to date before its promotion (section 4.2.1 of the Raft
+ * dissertation). */
 int driver_catch_up_start(struct driver *d, uint64_t now_ms, uint64_t id);
 void driver_catch_up_cancel(struct driver *d);
 /* A catch-up that was aborted for being too slow is also reported as CATCH_UP_NONE. */
@@ -248,7 +251,7 @@ struct driver_view {
     uint64_t term;
     uint64_t leader_id; /* The leader of the current term, or 0 if none is known. */
     uint64_t commit_index, applied_index, last_index, durable_index, first_index, snapshot_index;
-    /* The last index of a lost log tail that keeps this server from leading, or 0 if there is none. */
+    /* While a lost log tail keeps this server from leading, the index at which the log used to end. Otherwise 0. */
     uint64_t lost_index;
     uint64_t elections; /* How often this server has turned from follower to candidate since it started. */
     const struct membership *membership; /* The latest configuration, which may be uncommitted. */
@@ -269,9 +272,9 @@ bool driver_is_replication_overdue(const struct driver *d, uint64_t now_ms, uint
 /* Returns this server's write latency: the median of the last few durable writes, or the age of the write in progress
  * if that is longer. Returns 0 if there was no recent write. */
 uint64_t driver_disk_ms(const struct driver *d, uint64_t now_ms);
-/* Returns when the lease ends for the relay and /leader, or 0 if there is no lease. That time is half an election
- * timeout before a quorum's grants expire, and only conductor_leader uses the remainder. The lease is valid only while
- * driver_view.leader_ready is true. */
+/* Returns the time at which the lease ends for the flashblocks relay and the /leader endpoint, or 0 if there is no
+ * lease. That time is half an election timeout before a quorum's grants expire. The RPC method conductor_leader also
+ * uses that last half timeout. The lease is valid only while driver_view.leader_ready is true. */
 uint64_t driver_lease_end_ms(const struct driver *d);
 /* Returns the time since this server sent the newest lease request that the peer has answered, or UINT64_MAX if the
  * peer has answered none. */

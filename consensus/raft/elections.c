@@ -1,7 +1,8 @@
 /* Decides when this server campaigns. It also runs the leader's heartbeat timer and leadership transfers.
  *
- * libraft campaigns after a random timeout (section 3.4), with Pre-Vote (section 9.6). That is slow, sometimes splits
- * the vote, and may elect a node that cannot sequence. The rules below therefore deviate from section 3.4:
+ * libraft campaigns after a random timeout (section 3.4 of the Raft dissertation), with Pre-Vote (section 9.6). That is
+ * slow, sometimes splits the vote, and may elect a node that cannot sequence. The rules below therefore deviate from
+ * section 3.4:
  *
  * 1. Fast election. A voter starts one as soon as the leader's process exits or the leader announces its step-down. If
  *    the leader only falls silent, the voter first waits a fixed 1.5 election timeouts, and until its lease grant
@@ -31,9 +32,8 @@
 
 #include <errno.h>
 
-#define FAST_STAGGER_MS                                                                                                \
-    6 /* The interval between two voters' campaigns after the leader has exited or stepped down.                       \
-       */
+/* The interval between two voters' campaigns after the leader has exited or stepped down. */
+#define FAST_STAGGER_MS 6
 #define FAST_RETRY_MS 18
 #define FAST_TRIES_MAX 8
 /* With an election timeout of 1 ms, libraft's random timer expires within this time. */
@@ -44,9 +44,9 @@ static uint64_t at_least_1(uint64_t ms)
     return ms > 0 ? ms : 1;
 }
 
-/* Returns the interval between heartbeats. It is long because each heartbeat wakes an idle follower. The driver does
- * not use libraft's heartbeat timer, with which one silent follower desynchronizes the others, and new entries wait for
- * the next heartbeat. */
+/* Returns the interval between heartbeats, which is kept long because each heartbeat wakes an idle follower. The driver
+ * does not use libraft's heartbeat timer. With that timer, one unresponsive follower puts the other followers'
+ * heartbeats out of step, and new entries then wait for the next heartbeat. */
 static uint64_t tick_interval_ms(const struct driver *d)
 {
     return at_least_1(d->options.election_timeout_ms / 4);
@@ -193,8 +193,8 @@ bool driver_disturbs_election(const struct driver *d, const struct wire_msg *m)
 /* ---- election timeout ---- */
 
 /* Returns whether this server is a voter that follows a known leader. Such a voter does not use libraft's random
- * timeout, with which two followers sometimes campaign together and split the vote. It waits for the mean of that
- * timeout, and then starts a fast election. */
+ * timeout, with which two followers sometimes campaign together and split the vote. Instead, the voter waits for a
+ * fixed 1.5 election timeouts, and then starts a fast election. */
 static bool is_voter_with_leader(const struct driver *d)
 {
     return d->raft.state == RAFT_FOLLOWER && driver_leader_id(d) != 0 && driver_is_voter(d, d->options.self_id) &&
@@ -212,8 +212,7 @@ static uint64_t timeout_end_ms(const struct driver *d)
 
     if (is_voter_with_leader(d)) {
         const uint64_t contact_ms = max_u64(progress_ms, d->election.leader_contact_ms);
-        /* This server receives nothing while it writes a term, so the timeout starts no earlier than that write's end.
-         */
+        /* The write of a term blocks this process, so that time does not count as silence of the leader. */
         const uint64_t silent_since_ms = max_u64(contact_ms, d->vote.end_ms);
         const uint64_t grant_end_ms = leader != NULL ? leader->grant_to.end_ms : 0;
         return max_u64(silent_since_ms + limit_leader_silence_ms(timeout_ms), grant_end_ms);
@@ -258,9 +257,9 @@ static void step_timeout(struct driver *d)
 
 /* ---- fast elections ---- */
 
-/* Returns whether the fast election should continue. It ends when a leader is known again, or when this server is
- * waiting for the result of a vote. Otherwise, the candidates would keep cancelling each other's elections with new
- * terms. */
+/* Returns whether the fast election should continue. It ends when a leader is known again. It also ends when this
+ * server has voted and is waiting for the result, because more tries would make the candidates cancel each other's
+ * elections with new terms. */
 static bool may_campaign_fast(const struct driver *d)
 {
     if (d->fast_election.is_silence && is_voter_with_leader(d) && d->now_ms < timeout_end_ms(d))
@@ -311,8 +310,8 @@ static void step_fast_election(struct driver *d)
 }
 
 /* Schedules a fast election, in which the remaining voters campaign step_ms apart, in the order of their IDs. The first
- * voter's pre-vote is usually rejected, because the others still follow the old leader (section 4.2.3). The first voter
- * has then forgotten that leader, so it grants the second voter's request. */
+ * voter's pre-vote is usually rejected, because the others still follow the old leader (section 4.2.3 of the Raft
+ * dissertation). The first voter has then forgotten that leader, so it grants the second voter's request. */
 static void begin_fast_election(struct driver *d, uint64_t leader_id, uint64_t step_ms, bool is_silence)
 {
     unsigned rank = 0;
@@ -321,9 +320,9 @@ static void begin_fast_election(struct driver *d, uint64_t leader_id, uint64_t s
         if (m->role == MEMBER_VOTER && m->id != leader_id && m->id < d->options.self_id)
             rank++;
     }
-    /* A server with a campaign delay goes after all other voters. That does not apply after a silent leader: the server
-     * grants pre-votes only once its own timeout has fired, so a later timeout would delay the others. Its own requests
-     * are suppressed anyway. */
+    /* A server with a campaign delay times out after all other voters. If the leader only fell silent, the server keeps
+     * its normal position, because it grants no pre-vote before its own timeout and would hold up the other voters. Its
+     * own pre-vote requests are suppressed in either case. */
     if (d->options.campaign_delay != CAMPAIGN_DELAY_NONE && !is_silence)
         rank += d->latest.count;
     d->fast_election.leader_id = leader_id;
@@ -331,9 +330,9 @@ static void begin_fast_election(struct driver *d, uint64_t leader_id, uint64_t s
     d->fast_election.is_silence = is_silence;
     d->fast_election.next_ms = d->now_ms + 1 + step_ms * rank;
     d->fast_election.head_start_end_ms = 0;
-    /* To give the preferred voter a head start, time out immediately, which lets this server grant that voter's
-     * pre-vote. Suppress this server's own requests for only two of that voter's tries, because its log may be too
-     * short to win. */
+    /* Give the preferred voter a head start. This server times out immediately, so that it can grant that voter's
+     * pre-vote, but suppresses its own requests. The head start lasts only about two tries, because the preferred
+     * voter's log may be too short to win. */
     if (d->election.preferred_id != 0 && d->election.preferred_id != leader_id && driver_leader_id(d) != 0) {
         d->fast_election.head_start_end_ms =
             d->fast_election.next_ms + d->options.election_timeout_ms / (is_silence ? 2 : 4);
@@ -355,8 +354,8 @@ void driver_set_campaign_delay(struct driver *d, uint64_t now_ms, enum campaign_
     const bool is_campaign_due = is_shorter && d->election.has_suppressed_pre_votes && !is_campaign_delayed(d);
     if (!is_campaign_due || d->fast_election.leader_id != 0)
         return;
-    /* This server's own ID stands in for the lost leader, so the fast election ends as soon as any other leader is
-     * known. */
+    /* Start the delayed campaign, with two tries. This server's own ID is passed in place of a lost leader, so the fast
+     * election ends as soon as another server is known to lead. */
     begin_fast_election(d, d->options.self_id, FAST_STAGGER_MS, false);
     d->fast_election.tries = FAST_TRIES_MAX - 2;
 }
@@ -396,7 +395,7 @@ uint64_t driver_deadline_ms(const struct driver *d)
         return d->next_tick_ms;
     if (d->fast_election.leader_id == 0)
         return timeout_end_ms(d);
-    /* After a silent leader, the timeout has already expired, and only the stagger of the fast election counts. */
+    /* If the leader fell silent, the election timeout has already expired, so only the fast election's timer counts. */
     if (d->fast_election.is_silence)
         return d->fast_election.next_ms;
     return min_u64(d->fast_election.next_ms, timeout_end_ms(d));

@@ -7,8 +7,9 @@
  *    quorum intersects every earlier leader's, so all earlier leases have ended.
  * 3. A leader releases its grants when it steps down or sends TimeoutNow, so that its successor need not wait.
  *
- * Rule 1 is the lease of section 6.4.1, with explicit grants. Like that lease, it assumes a bound on clock drift
- * (CLOCK_DRIFT_PERCENT). Rule 3 is what that section demands before a leadership transfer. Rule 2 is our addition.
+ * Rule 1 is the lease of section 6.4.1 of the Raft dissertation, with explicit grants. Like that lease, it assumes a
+ * bound on clock drift (CLOCK_DRIFT_PERCENT). Rule 3 is what that section demands before a leadership transfer. Rule 2
+ * is our addition.
  *
  * A follower does not time out while its grant lasts, so rule 2 normally costs nothing. It covers the elections that
  * bypass that timeout. For example, a transfer is aborted, the leader renews its lease, and then the delayed TimeoutNow
@@ -97,7 +98,8 @@ void driver_grant_lease(struct driver *d, struct driver_peer *p, const struct wi
     d->io.send(d->io.ctx, p->id, &m);
 }
 
-/* After an aborted transfer, the release may arrive behind a newer request, whose grant must stay. */
+/* Ends this server's grant when the leader releases its lease. A release that is older than the newest request is
+ * ignored, because it may arrive late, after the leader has aborted its transfer and renewed the lease. */
 static void receive_release(struct driver_peer *p, const struct wire_msg *m)
 {
     if (m->term == p->grant_to.term && m->timeout_now.last_log_index >= p->grant_to.index)

@@ -35,9 +35,10 @@ void libraft_apply_transfer_deadline(struct raft *r, raft_time now, raft_time de
         r->leader_state.transfer_start = now < deadline ? now : 0;
 }
 
-/* A leader whose heartbeats arrive but whose entries do not can neither commit nor transfer leadership, and the library
- * keeps it in office. It steps down only if no quorum has responded since election_timer_start, and an election timeout
- * has passed since then. A time in the future satisfies both conditions, the second one by unsigned wraparound. */
+/* A leader whose heartbeats arrive but whose entries do not can neither commit nor transfer leadership, yet libraft has
+ * no call to make it step down. libraft steps down only if no quorum has responded since election_timer_start, and an
+ * election timeout has passed since that time. A time in the future satisfies both conditions, the second one by
+ * unsigned wraparound. */
 void libraft_force_step_down(struct raft *r, raft_time now)
 {
     r->election_timer_start = now + 1;

@@ -1,6 +1,6 @@
-/* Restricts a server whose log has lost its tail. Raft assumes that persisted entries survive a crash (section 3.8),
- * but a disk can lose its newest writes despite fsync. Storage recovery detects that, and reports where the log used to
- * end.
+/* Restricts a server whose log has lost its tail. Raft assumes that persisted entries survive a crash (section 3.8 of
+ * the Raft dissertation), but a disk can lose its newest writes despite fsync. Storage recovery detects that, and
+ * reports where the log used to end.
  *
  * The server may have acknowledged the lost entries. Suppose that A and B store an entry, so that it is committed, and
  * C does not. A goes down and B loses the entry. B and C could now elect a leader that overwrites the committed entry.

@@ -1,14 +1,15 @@
 /* Changes the Raft configuration, and converts it to and from libraft's representation.
  *
- * Changes follow section 4.1. Each entry adds or removes at most one voter, so any old quorum overlaps any new one, and
- * a server uses a configuration as soon as it is in its log. A leader starts a change only if both of these hold:
+ * Changes follow section 4.1 of the Raft dissertation. Each entry adds or removes at most one voter, so any old quorum
+ * overlaps any new one, and a server uses a configuration as soon as it is in its log. A leader starts a change only if
+ * both of these hold:
  *
  * 1. The previous change is committed. Two changes together could produce quorums that do not overlap.
  * 2. The leader has committed an entry of its own term. An earlier leader's uncommitted change could otherwise return
  *    and compete with the new one. The dissertation omits this condition, which its author added later.
  *
- * A new server is added without a vote, catches up, and is then promoted (section 4.2.1). Of the two roles
- * without a vote, MEMBER_NON_VOTER always receives the log, and MEMBER_SPARE receives it only during a catch-up.
+ * A new server is added without a vote, catches up, and is then promoted (section 4.2.1). Of the two roles without a
+ * vote, MEMBER_NON_VOTER always receives the log, and MEMBER_SPARE receives it only during a catch-up.
  *
  * A leader may demote or remove itself, and steps down once that change is committed (section 4.2.2). That section
  * expects the server to keep campaigning until then, but libraft never lets a non-voter campaign. Instead, the server

@@ -108,7 +108,7 @@ static bool is_second_leader(const struct driver *d, const struct wire_msg *m)
 }
 
 /* Returns whether the message gives a committed entry a different term than this server's log does. The current leader
- * has every committed entry (section 3.6), so only a leader of an old term may disagree. */
+ * has every committed entry (section 3.6 of the Raft dissertation), so only a leader of an old term may disagree. */
 static bool contradicts_commit(const struct driver *d, const struct wire_msg *m, uint64_t index, uint64_t term)
 {
     if (m->term < raft_current_term(&d->raft) || index > raft_commit_index(&d->raft))

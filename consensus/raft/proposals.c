@@ -1,4 +1,4 @@
-/* Appends entries to the log as the leader. */
+/* Appends new entries to the log while this server is the leader. */
 #include "consensus/raft/driver_internal.h"
 #include "shared/base/err.h"
 
@@ -19,7 +19,7 @@ int driver_enter_as_leader(struct driver *d, uint64_t now_ms)
 }
 
 /* Returns OC_EFULL if too much is waiting for the leader's own disk. The followers can commit without the leader
- * (section 10.2.1), so the queue of a hung disk would otherwise grow without limit. */
+ * (section 10.2.1 of the Raft dissertation), so the queue of a hung disk would otherwise grow without limit. */
 static int check_backlog(const struct driver *d, const struct entry *e)
 {
     size_t bytes = entry_len(e);

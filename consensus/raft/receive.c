@@ -44,7 +44,7 @@ static bool is_ignored(const struct driver *d, uint64_t from, const struct wire_
     case WIRE_APPEND_RESULT:
         if (m->term != raft_current_term(&d->raft))
             return false;
-        if (m->append_result.rejected == 0) /* A peer cannot have stored entries beyond the end of this leader's log. */
+        if (m->append_result.rejected == 0) /* Drop an acknowledgement of entries that this leader never had. */
             return m->append_result.last_log_index > d->log.last;
         /* A rejection below the match index is either delayed or comes from a member that has lost entries. libraft
          * would move its next index below the match index, and then either stop sending or repeat entries that the

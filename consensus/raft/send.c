@@ -1,6 +1,6 @@
 /* Sends the messages that libraft produces. libraft supplies only log indexes, so this file attaches the snapshots and
- * the entries, one entry per message. Entries are pipelined (section 10.2.2), and no entry or snapshot is resent while
- * its first copy may still be in flight. */
+ * the entries, one entry per message. Entries are pipelined (section 10.2.2 of the Raft dissertation), and no entry or
+ * snapshot is resent while its first copy may still be in flight. */
 #include "consensus/raft/driver_internal.h"
 #include "shared/base/invariant.h"
 
@@ -163,7 +163,8 @@ static void send_append_result(struct driver *d, uint64_t to, const struct raft_
 {
     struct wire_msg m = {.kind = WIRE_APPEND_RESULT, .term = r->term, .version = r->version};
     m.append_result.rejected = r->rejected;
-    if (wire_msg_is_lease(&m)) /* driver_grant_lease answers lease requests instead. */
+    /* This is libraft's rejection of a lease request. driver_grant_lease sends the real answer. */
+    if (wire_msg_is_lease(&m))
         return;
     /* libraft leaves last_log_index unset when it rejects a message from an old term. */
     m.append_result.last_log_index = r->rejected > 0 ? raft_last_index(&d->raft) : r->last_log_index;
@@ -209,7 +210,8 @@ void driver_send_messages(struct driver *d, const struct raft_message *messages,
 {
     for (unsigned i = 0; i < n; i++) {
         const struct raft_message *m = &messages[i];
-        if (m->server_id == d->options.self_id) /* Skip the answer to the request that vote_for_self made. */
+        /* libraft also answers the vote request with which a sole voter votes for itself. That answer is not sent. */
+        if (m->server_id == d->options.self_id)
             continue;
         switch (m->type) {
         case RAFT_APPEND_ENTRIES:

@@ -1,4 +1,5 @@
-/* Takes snapshots of the state machine, and installs the snapshots that a leader sends (sections 5.1 and 5.1.2).
+/* Takes snapshots of the state machine, and installs the snapshots that a leader sends (section 5.1 of the Raft
+ * dissertation).
  *
  * A snapshot is due after a number of applied entries or bytes, or after an interval. It contains the applied state,
  * the index and term of the last applied entry, and the configuration that was committed at that index. It is written
@@ -185,6 +186,7 @@ static void finish_installing(struct driver *d, const struct snapshot *s)
     driver_note_durable(d, s->term, s->index);
 }
 
+/* A snapshot that is neither `installing` nor `taking` was superseded by one from the leader, and is ignored. */
 void driver_snapshot_durable(struct driver *d, uint64_t now_ms, struct snapshot *s)
 {
     if (driver_enter(d, now_ms) && s == d->snapshot.installing) {
@@ -195,7 +197,7 @@ void driver_snapshot_durable(struct driver *d, uint64_t now_ms, struct snapshot 
         finish_taking(d, s);
         snapshot_unref(d->snapshot.taking);
         d->snapshot.taking = NULL;
-    } /* A snapshot that matches neither case was superseded by a snapshot from the leader, and is ignored. */
+    }
     driver_leave(d);
     snapshot_unref(s);
 }

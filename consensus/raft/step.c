@@ -1,7 +1,7 @@
 /* Feeds an event to libraft (a "step"), and executes the update that libraft returns. The order matters. The term and
- * vote become durable first (section 3.8). Entries and snapshots are then queued for the disk while the messages are
- * sent, so that a leader writes in parallel with its followers (section 10.2.1). Committed entries are applied last,
- * because applying a configuration steps libraft again. */
+ * vote become durable first (section 3.8 of the Raft dissertation). Entries and snapshots are then queued for the disk
+ * while the messages are sent, so that a leader writes in parallel with its followers (section 10.2.1). Committed
+ * entries are applied last, because applying a configuration steps libraft again. */
 #include "consensus/raft/driver_internal.h"
 #include "shared/base/err.h"
 #include "shared/base/invariant.h"
@@ -124,8 +124,8 @@ static void handle_update(struct driver *d, struct raft_update *u)
         driver_send_messages(d, u->messages.batch, u->messages.n);
     if ((flags & (RAFT_UPDATE_COMMIT_INDEX)) != 0)
         apply_committed(d);
-    /* A new leader needs an entry of its own term to commit earlier entries and become ready (sections 3.6.2 and 6.4).
-     * libraft adds that entry only if the log has uncommitted entries. */
+    /* A new leader needs an entry of its own term to commit earlier entries and become ready (sections 3.6.2 and 6.4 of
+     * the Raft dissertation). libraft adds that entry only if the log has uncommitted entries. */
     if (became_leader && !has_entries && driver_is_leader(d) && !d->failed && driver_submit_barrier(d) == -ENOMEM)
         driver_fail(d, -ENOMEM, "out of memory for a barrier");
 }

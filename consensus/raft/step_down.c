@@ -1,8 +1,9 @@
 /* Makes a leader step down when its entries do not reach the followers.
  *
  * A link can pass small heartbeats and still lose large entries. The leader then commits nothing, but no follower times
- * out. The quorum check of section 6.2 passes, because the heartbeats are answered. A leadership transfer (section
- * 3.10) fails, because the target must first receive the leader's whole log. So the leader ends its term as follows:
+ * out. The quorum check of section 6.2 of the Raft dissertation passes, because the heartbeats are answered. A
+ * leadership transfer (section 3.10) fails, because the target must first receive the leader's whole log. So the leader
+ * ends its term as follows:
  *
  * 1. It becomes a follower in the same term, which releases its lease (lease.c).
  * 2. It picks a responding voter, preferably one that has all committed entries, and sends it TimeoutNow. Unlike in
@@ -14,9 +15,9 @@
  * Steps 1 to 3 are safe because they only start an ordinary election. votes.c has the argument for step 4. The entries
  * that may be lost were never committed, so op-node never got an acknowledgement for their blocks.
  *
- * There are two triggers: a call of driver_step_down, which the owner makes when a transfer is overdue, and a new
- * leader whose first entry makes no replication progress. A leader that loses its quorum or its vote is made a follower
- * by libraft instead, and only announces that to the voters (driver_announce_step_down).
+ * There are two triggers: a call of driver_step_down, which the consensus worker makes when a transfer is overdue, and
+ * a new leader whose first entry makes no replication progress. A leader that loses its quorum or its vote is made a
+ * follower by libraft instead, and only announces that to the voters (driver_announce_step_down).
  */
 #include "consensus/raft/driver_internal.h"
 #include "shared/base/err.h"

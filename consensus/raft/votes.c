@@ -1,4 +1,5 @@
-/* The voting rules that this driver adds to libraft's RequestVote (section 3.4) and Pre-Vote (section 9.6).
+/* The voting rules that this driver adds to libraft's RequestVote (section 3.4 of the Raft dissertation) and Pre-Vote
+ * (section 9.6).
  *
  * Disruptive servers (section 4.2.3). While a leader is known, requests from any other server that is not a voter are
  * ignored, so that a removed server cannot depose the leader. This deviates from section 4.1, in which a server accepts
@@ -17,8 +18,9 @@
  *    reach B. B needs A's vote but has a shorter log.
  *
  * Cases 2 and 3 deviate from section 3.6.1, because the candidate may lack the end of this server's log. They are safe
- * because the candidate can lack only entries that no commit relies on this server for, so every election quorum still
- * contains a server that insists on each committed entry. needed_index and may_ignore_own_tail give the arguments.
+ * because each entry that the candidate may lack is either uncommitted, or stored by enough other voters that every
+ * election quorum includes one of them, which rejects the candidate. The comments on needed_index and
+ * may_ignore_own_tail give the details.
  *
  * A relaxed vote is written to disk before it is sent, like any other (section 3.8), and a server casts only one vote
  * of either kind per term. The candidate counts the vote only if this server is a voter in the candidate's
@@ -86,11 +88,11 @@ static uint64_t index_before_change(const struct driver *d)
     return first > d->raft.configuration_committed_index ? first : d->raft.configuration_committed_index;
 }
 
-/* Returns whether this server may vote as if it lacked the uncommitted entries of the term in which it stepped down.
- * Only this server could commit those entries in that term, so it has exact knowledge that they are uncommitted. A
- * later leader commits them only together with an entry of its own term (section 3.6.2). This server counts towards
- * that commit only after storing that entry, which ends the exception. An uncommitted configuration is never ignored,
- * because it takes effect as soon as it is in the log. */
+/* Returns whether this server may vote as if it lacked the uncommitted entries of the term in which it stepped down. As
+ * that term's leader, it was the only server that could commit those entries, and it did not. A later leader commits
+ * them only together with an entry of its own term (section 3.6.2 of the Raft dissertation). This server counts towards
+ * such a commit only after storing that entry, and this function then returns false. An uncommitted configuration is
+ * never ignored, because it takes effect as soon as it is in the log. */
 static bool may_ignore_own_tail(const struct driver *d)
 {
     return d->step_down.term != 0 && driver_term_of(d, d->log.last) == d->step_down.term &&
@@ -122,8 +124,10 @@ static uint64_t needed_index(const struct driver *d)
     return before > committed ? before : committed;
 }
 
-/* A relaxed vote overrides libraft's rejection, so this function repeats libraft's other conditions: a current term, no
- * known leader unless the request is part of a transfer, and no vote for another candidate in the same term. */
+/* Returns whether a vote request gets a relaxed vote. Such a vote overrides libraft's rejection, so this function
+ * repeats libraft's other conditions: a current term, no known leader unless the request is part of a transfer, and no
+ * vote for another candidate in the same term. While a snapshot is being installed, the log is empty and cannot be
+ * compared. */
 static bool grants_relaxed_vote(const struct driver *d, const struct wire_msg *m)
 {
     const uint64_t term = raft_current_term(&d->raft), needed = needed_index(d);

@@ -28,7 +28,7 @@ static bool are_tails_uncompacted(const struct sim *s)
     return true;
 }
 
-/* Commits some entries on all; then all stand still, and only the third knows the last ones. */
+/* Commits some entries on all nodes, and crashes them all. Only the third node keeps the last entries. */
 static void lose_tails(struct sim *s)
 {
     if (!has_leader_within(s, SOON_MS))

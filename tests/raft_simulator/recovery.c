@@ -69,9 +69,9 @@ static bool was_voter(const struct sim_node *n)
     return is_voter(&before, n->id);
 }
 
-/* Of the voters of its newest configuration a majority is up and has no more than it has. It need not be one itself: if
- * that configuration took its vote away and they do not know yet, it has to stand all the same (Raft's dissertation,
- * 4.2.2), or to vote for one of them. */
+/* Returns whether the node could win an election: a majority of the voters in its newest configuration is up, and their
+ * logs are not ahead of its log. The node need not be a voter itself. If that configuration demotes it and the others
+ * lack the entry, it must still campaign (section 4.2.2 of the Raft dissertation) or vote for one of them. */
 static bool could_win(struct sim *s, const struct sim_node *n)
 {
     if (n->driver == NULL)
@@ -114,7 +114,8 @@ static bool progresses(struct sim *s)
     return false;
 }
 
-/* A node that lost the end of its log may wait for one that does not stand, being demoted: a person decides. */
+/* A node with a lost log tail may wait for a demoted node that never campaigns. An operator must then accept the
+ * loss. */
 static bool accept_losses(struct sim *s)
 {
     bool was_any = false;

@@ -27,7 +27,7 @@ struct network {
     unsigned loss_percent, slow_percent, duplicate_percent;
     unsigned late_permille; /* arrives seconds later */
     bool reorders;
-    uint64_t frozen_until_ms[NETWORK_NODES_MAX];                 /* its process stands still and reads nothing */
+    uint64_t frozen_until_ms[NETWORK_NODES_MAX];                 /* A frozen node reads nothing. */
     struct packet *packets;                                      /* in the order in which they were sent */
     uint64_t newest_ms[NETWORK_NODES_MAX][NETWORK_NODES_MAX][2]; /* of each connection: when the last one arrives */
     uint64_t second;

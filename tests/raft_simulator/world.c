@@ -231,7 +231,7 @@ static void run_disk(struct sim *s, struct sim_node *n)
     }
 }
 
-/* As the members' records do. */
+/* Tells the other nodes this node's write latency, as its status reports would. */
 static void report_disk(struct sim *s, const struct sim_node *n)
 {
     for (unsigned i = 0; i < s->node_count; i++)

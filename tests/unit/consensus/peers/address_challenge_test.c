@@ -1,6 +1,5 @@
-/* A member is heard only where it has proven that it lives at its address; that costs it no time worth mentioning, and
- * nobody can keep it from doing so by telling wrong tokens.
- */
+/* A member's frames are accepted only after it has echoed the challenge sent to its address. That adds no noticeable
+ * delay, and false challenges cannot prevent it. */
 #include "caller.h"
 #include "frame_seal.h"
 
@@ -211,7 +210,7 @@ static void a_stranger_that_becomes_a_member_has_to_prove_it(void **state)
     close(callers[0]);
 }
 
-/* What is sent before the connections stand is lost, so it is sent again and again. */
+/* Messages are dropped until the connections are up, so they are sent repeatedly. */
 static uint64_t time_until_heard(const struct side *from, const struct side *to)
 {
     struct wire_msg vote = {.kind = WIRE_REQUEST_VOTE, .term = 3};
@@ -272,7 +271,7 @@ static void a_member_is_asked_at_once_when_it_comes(void **state)
     close_listener();
 }
 
-/* A stranger tells each of them wrong tokens under the other's name, all the time. */
+/* A non-member keeps sending each member false challenges under the other member's name. */
 static void wrong_tokens_do_no_harm(void **state)
 {
     (void)state;

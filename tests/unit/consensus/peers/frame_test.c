@@ -193,7 +193,7 @@ static void test_strings_without_an_end_are_refused(void **state)
     }
 }
 
-/* As a version greets that knows no tokens. */
+/* This is the hello of a release that has no address challenge. */
 static void test_a_hello_may_end_before_its_token(void **state)
 {
     struct frame f;

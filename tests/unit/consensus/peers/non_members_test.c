@@ -1,6 +1,5 @@
-/* What the port between conductors, and whoever lives at an address that we dial, can take from a conductor: places,
- * memory, its members' connections. A stranger may well know the name and id of a member.
- */
+/* Neither a non-member that connects nor a server at a dialed address can exhaust a conductor's connection slots or
+ * memory, or displace its members' connections, even with a member's name and ID. */
 #include "caller.h"
 #include "frame_seal.h"
 

@@ -112,7 +112,7 @@ static void test_snapshot_travels_in_pieces(void **state)
     snapshot_unref(s);
 }
 
-/* How many records go out in ten seconds. One goes out with a heartbeat that comes shortly before it is due. */
+/* Counts the status reports sent in ten seconds. A report that is almost due is sent together with a heartbeat. */
 static unsigned count_records(bool changes)
 {
     const uint64_t start_ms = clock_mono_ms() + 1000;

@@ -258,7 +258,7 @@ static void test_authority_that_is_not_trusted_any_more(void **state)
     assert_false(peers_is_dialed(a.peers));
 }
 
-/* ---- strangers ---- */
+/* ---- non-members ---- */
 
 static int call(const struct side *s)
 {

@@ -1,4 +1,4 @@
-/* The frames that ask for a kept block and bring it. A side's storage number is also its level. */
+/* The frames that request and deliver a retained payload. A side's storage number is also its feature level. */
 #include "frame_examples.h"
 #include "frame_seal.h"
 #include "peer_rig.h"

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-/* The chosen turn is the grace that the others have; then the node asks like anybody else. */
+/* After its campaign delay, a node requests votes like any other. */
 static void others_are_let_ask_first(void **state)
 {
     static const struct {

@@ -1,4 +1,5 @@
-/* What the driver measures of its disk. tests/raft_simulator/lasting_faults.c plays elections on slow disks. */
+/* How the driver measures its write latency. tests/raft_simulator/lasting_faults.c simulates elections on slow
+ * disks. */
 #include "shared/base/time_limits.h"
 #include "tests/unit/consensus/raft/driver_rig.h"
 #include "tests/unit/testing.h"

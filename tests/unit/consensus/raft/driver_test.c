@@ -443,7 +443,7 @@ static void hostile_messages_are_refused(void **state)
     end(w);
 }
 
-/* Random messages of every kind, from members and strangers, to a follower, a candidate, a leader:
+/* Random messages of every kind, from members and non-members, to a follower, a candidate, a leader:
  * whatever they do to it, it stops neither itself nor the sanitizers. */
 static void random_messages_do_no_harm(void **state)
 {

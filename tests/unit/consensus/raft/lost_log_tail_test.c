@@ -1,4 +1,4 @@
-/* A node whose log has lost its end: whom it votes for, and when it may lead. */
+/* A node with a lost log tail: which candidates get its vote, and when it may lead. */
 #include "consensus/entries/configuration.h"
 #include "driver_rig.h"
 #include "shared/base/err.h"
@@ -33,7 +33,7 @@ static bool is_elected(struct world *w, uint64_t within_ms)
     return false;
 }
 
-/* Its log has lost its end: no votes for shorter logs, and it is not elected, until it is caught up. */
+/* Until it has caught up, a node with a lost log tail neither votes for a shorter log nor gets elected. */
 static void a_lost_end_makes_it_careful(void **state)
 {
     (void)state;
@@ -100,7 +100,7 @@ static void a_voter_that_stays_away_is_waited_for(void **state)
     end(w);
 }
 
-/* A standby, as far as it knows, may be a voter already. */
+/* A node that considers itself a non-voter may already be a voter in a newer configuration. */
 static void who_does_not_ask_tells_who_does(void **state)
 {
     (void)state;

@@ -1,4 +1,4 @@
-/* What other members send and what makes no sense: nothing of it is stored, and nothing stops. */
+/* Invalid messages from other members are not stored, and do not stop the driver. */
 #include "consensus/entries/configuration.h"
 #include "consensus/raft/driver.h"
 #include "shared/base/err.h"
@@ -127,7 +127,7 @@ static void servers_come_and_go_one_at_a_time(void **state)
     m.members[3].id = 9;
     snprintf(m.members[3].address, MEMBER_ADDRESS_SIZE, "n9@host:9");
     assert_int_equal(receive_entry(w, change_to(&m)), OC_EPROTO);
-    m.members[0] = m.members[3]; /* a stranger alone */
+    m.members[0] = m.members[3]; /* A non-member becomes the only member. */
     m.count = 1;
     assert_int_equal(receive_entry(w, change_to(&m)), OC_EPROTO);
     assert_int_equal(driver_view(w->driver).last_index, 1);

@@ -1,6 +1,5 @@
-/* Whom a driver believes: implausible terms, strangers and removed servers beside a leader, elections that a transfer
- * allows, and configurations that are lost again.
- */
+/* Which messages the driver trusts: implausible terms, non-members and removed servers while a leader is known,
+ * elections during a transfer, and configurations that are truncated again. */
 #include "consensus/entries/configuration.h"
 #include "consensus/raft/driver.h"
 #include "shared/base/err.h"
@@ -72,7 +71,7 @@ static void a_cluster_with_a_huge_term_goes_on(void **state)
     end(w);
 }
 
-/* ---- strangers and removed servers ---- */
+/* ---- non-members and removed servers ---- */
 
 static void nobody_unknown_is_heard_beside_a_leader(void **state)
 {
@@ -270,7 +269,7 @@ static void nobody_has_more_than_the_leader(void **state)
     end(w);
 }
 
-/* To a snapshot of an old term the core would say that it has everything. */
+/* libraft would answer a snapshot from an old term with success. */
 static void a_snapshot_of_an_old_term_is_not_answered(void **state)
 {
     (void)state;
