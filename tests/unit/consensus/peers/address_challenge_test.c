@@ -20,10 +20,10 @@
 
 static int callers[CALLERS];
 
-static void prove(int fd, struct frame_challenge token)
+static void prove(int fd, struct frame_challenge challenge)
 {
     static struct frame_out out;
-    frame_put_proof(&out, &token);
+    frame_put_proof(&out, &challenge);
     send_frame(fd, &out);
 }
 
@@ -37,7 +37,7 @@ static unsigned count_heard(const struct side *s)
 
 /* Says on two connections to b what only a member may say, each word on one of its own, for the first may end it.
  * is_heard: b must hear all of them. */
-static void say_all_as(const struct frame_hello *who, const struct frame_challenge *token, bool is_heard)
+static void send_all_as(const struct frame_hello *who, const struct frame_challenge *challenge, bool is_heard)
 {
     struct snapshot *s = snapshot_new();
     struct wire_msg words[] = {
@@ -56,8 +56,8 @@ static void say_all_as(const struct frame_hello *who, const struct frame_challen
     for (unsigned i = 0; i < COUNT; i++) {
         int fd = call(&b);
         send_hello(fd, who, i < FIRST_LOG ? PURPOSE_CONTROL : PURPOSE_LOG);
-        if (token)
-            prove(fd, *token);
+        if (challenge)
+            prove(fd, *challenge);
         send_raft_msg(fd, &words[i]);
         run_for(10);
         for (unsigned ms = 0; is_heard && count_heard(&b) <= i && ms < WAIT_MS; ms++)
@@ -68,7 +68,7 @@ static void say_all_as(const struct frame_hello *who, const struct frame_challen
     snapshot_unref(s);
 }
 
-static void nobody_is_heard_under_a_members_name(void **state)
+static void a_members_name_alone_is_not_accepted(void **state)
 {
     const struct frame_challenge none = {.half = {0}}, wrong = {.half = {1, 2}};
     struct frame_report record = {.valid = true};
@@ -78,9 +78,9 @@ static void nobody_is_heard_under_a_members_name(void **state)
     (void)state;
     connect_both();
     run_for(50);
-    say_all_as(&a.self, NULL, false);
-    say_all_as(&a.self, &none, false);
-    say_all_as(&a.self, &wrong, false);
+    send_all_as(&a.self, NULL, false);
+    send_all_as(&a.self, &none, false);
+    send_all_as(&a.self, &wrong, false);
     assert_int_equal(count_heard(&b), 0);
     callers[0] = call(&b);
     send_hello(callers[0], &a.self, PURPOSE_CONTROL);
@@ -110,17 +110,17 @@ static struct frame_hello be_dialed_by_b(void)
     return hello;
 }
 
-static void only_the_whole_token_counts(void **state)
+static void only_the_whole_challenge_counts(void **state)
 {
     (void)state;
     struct frame_challenge right = be_dialed_by_b().challenge;
     for (unsigned half = 0; half < 2; half++) {
         struct frame_challenge wrong = right;
         wrong.half[half] ^= UINT64_C(1) << 63;
-        say_all_as(&a.self, &wrong, false);
+        send_all_as(&a.self, &wrong, false);
     }
     assert_int_equal(count_heard(&b), 0);
-    say_all_as(&a.self, &right, true);
+    send_all_as(&a.self, &right, true);
     assert_int_equal(count_heard(&b), 7);
     close(callers[0]);
     close_listener();
@@ -132,10 +132,10 @@ static void bytes_of_a_member_that_does_not_answer_are_no_sign_of_life(void **st
     static struct frame_out out;
     struct wire_msg m = {.kind = WIRE_APPEND, .term = 9, .append = {.entry = entry_new(ENTRY_COMMAND, 9, 100000)}};
     (void)state;
-    struct frame_challenge token = be_dialed_by_b().challenge;
+    struct frame_challenge challenge = be_dialed_by_b().challenge;
     int fd = call(&b);
     send_hello(fd, &a.self, PURPOSE_LOG);
-    prove(fd, token);
+    prove(fd, challenge);
     assert_int_equal(frame_put_msg(&out, &m), 0);
     out.payload_len /= 2;
     send_frame(fd, &out);
@@ -149,18 +149,18 @@ static void bytes_of_a_member_that_does_not_answer_are_no_sign_of_life(void **st
 }
 
 /* Whoever connects or asks learns nothing that he could say elsewhere. */
-static void a_token_is_told_at_the_members_address_only(void **state)
+static void a_challenge_is_sent_only_to_the_members_address(void **state)
 {
     static const enum frame_purpose purposes[] = {PURPOSE_PROBE, PURPOSE_CONTROL, PURPOSE_LOG};
     (void)state;
     struct frame_hello told = be_dialed_by_b();
     assert_true(told.challenge.half[0] && told.challenge.half[1]);
-    struct frame_hello stranger = {.proposal_level = 1, .name = "stranger"};
-    stranger.raft_id = identity_raft_id(stranger.name, stranger.storage_uuid);
+    struct frame_hello non_member = {.proposal_level = 1, .name = "stranger"};
+    non_member.raft_id = identity_raft_id(non_member.name, non_member.storage_uuid);
     for (unsigned i = 0; i < 3; i++) {
         struct frame_hello hello;
         int fd = call(&b);
-        send_hello(fd, i == 0 ? &a.self : &stranger, purposes[i]);
+        send_hello(fd, i == 0 ? &a.self : &non_member, purposes[i]);
         run_for(20);
         read_hello(fd, &hello);
         assert_int_equal(hello.raft_id, b.self.raft_id);
@@ -174,24 +174,24 @@ static void a_token_is_told_at_the_members_address_only(void **state)
 }
 
 /* A newer configuration than the one known here may have him. */
-static void who_is_no_member_must_know_the_clusters_key(void **state)
+static void a_non_member_needs_the_cluster_key(void **state)
 {
     (void)state;
     connect_both();
     struct frame_hello h = {.proposal_level = 1, .name = "seq-9"};
     h.raft_id = identity_raft_id(h.name, h.storage_uuid);
-    say_all_as(&h, NULL, false);
+    send_all_as(&h, NULL, false);
     h.cluster_id[0] = b.self.cluster_id[0];
-    say_all_as(&h, NULL, false);
+    send_all_as(&h, NULL, false);
     assert_int_equal(count_heard(&b), 0);
     assert_int_equal(b.added_elsewhere, 0);
     memcpy(h.cluster_id, b.self.cluster_id, sizeof h.cluster_id);
-    say_all_as(&h, NULL, true);
+    send_all_as(&h, NULL, true);
     assert_int_equal(count_heard(&b), 7);
 }
 
 /* Before it had any configuration it heard everybody. */
-static void a_stranger_that_becomes_a_member_has_to_prove_it(void **state)
+static void a_non_member_that_becomes_a_member_has_to_prove_it(void **state)
 {
     struct wire_msg vote = {.kind = WIRE_REQUEST_VOTE, .term = 3};
     (void)state;
@@ -223,18 +223,18 @@ static uint64_t time_until_heard(const struct side *from, const struct side *to)
     return clock_mono_ms() - start;
 }
 
-static void check_heard_soon(void)
+static void check_accepted_soon(void)
 {
     uint64_t there_ms = time_until_heard(&a, &b), back_ms = time_until_heard(&b, &a);
     if (there_ms + back_ms > SOON_MS)
         fail_msg("heard after %u and %u ms", (unsigned)there_ms, (unsigned)back_ms);
 }
 
-static void a_member_is_heard_soon_after_a_start(void **state)
+static void a_member_is_accepted_soon_after_a_start(void **state)
 {
     (void)state;
     connect_both();
-    check_heard_soon();
+    check_accepted_soon();
     for (unsigned i = 0; i < 10; i++) {
         struct side *again = i % 2 ? &a : &b;
         uint16_t port = port_of(again);
@@ -243,7 +243,7 @@ static void a_member_is_heard_soon_after_a_start(void **state)
         side_open(again, again == &a ? "seq-0" : "seq-1", again == &a ? 1 : 2, 7, port);
         struct membership m = both();
         peers_sync(again->peers, &m, false);
-        check_heard_soon();
+        check_accepted_soon();
     }
 }
 
@@ -272,7 +272,7 @@ static void a_member_is_asked_at_once_when_it_comes(void **state)
 }
 
 /* A non-member keeps sending each member false challenges under the other member's name. */
-static void wrong_tokens_do_no_harm(void **state)
+static void wrong_challenges_do_no_harm(void **state)
 {
     (void)state;
     connect_both();
@@ -284,13 +284,13 @@ static void wrong_tokens_do_no_harm(void **state)
             send_hello(callers[i], &h, PURPOSE_CONTROL + i / 2 % 2);
             run_for(1);
         }
-        check_heard_soon();
+        check_accepted_soon();
         uint16_t port = port_of(&b);
         side_close(&b);
         side_open(&b, "seq-1", 2, 7, port);
         struct membership m = both();
         peers_sync(b.peers, &m, false);
-        check_heard_soon();
+        check_accepted_soon();
         for (unsigned i = 0; i < CALLERS; i++)
             close(callers[i]);
     }
@@ -354,18 +354,18 @@ int main(void)
 {
     (void)signal(SIGPIPE, SIG_IGN);
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(nobody_is_heard_under_a_members_name, rig_setup, rig_teardown),
-        cmocka_unit_test_setup_teardown(only_the_whole_token_counts, rig_setup, rig_teardown),
+        cmocka_unit_test_setup_teardown(a_members_name_alone_is_not_accepted, rig_setup, rig_teardown),
+        cmocka_unit_test_setup_teardown(only_the_whole_challenge_counts, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(bytes_of_a_member_that_does_not_answer_are_no_sign_of_life, rig_setup,
                                         rig_teardown),
-        cmocka_unit_test_setup_teardown(a_token_is_told_at_the_members_address_only, rig_setup, rig_teardown),
-        cmocka_unit_test_setup_teardown(who_is_no_member_must_know_the_clusters_key, rig_setup, rig_teardown),
-        cmocka_unit_test_setup_teardown(a_stranger_that_becomes_a_member_has_to_prove_it, rig_setup, rig_teardown),
-        cmocka_unit_test_setup_teardown(a_member_is_heard_soon_after_a_start, rig_setup, rig_teardown),
+        cmocka_unit_test_setup_teardown(a_challenge_is_sent_only_to_the_members_address, rig_setup, rig_teardown),
+        cmocka_unit_test_setup_teardown(a_non_member_needs_the_cluster_key, rig_setup, rig_teardown),
+        cmocka_unit_test_setup_teardown(a_non_member_that_becomes_a_member_has_to_prove_it, rig_setup, rig_teardown),
+        cmocka_unit_test_setup_teardown(a_member_is_accepted_soon_after_a_start, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(a_member_is_asked_at_once_when_it_comes, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(only_the_key_moves_a_member_and_only_one_with_a_name, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(a_release_without_the_proof_is_refused_by_name, rig_setup, rig_teardown),
-        cmocka_unit_test_setup_teardown(wrong_tokens_do_no_harm, rig_setup, rig_teardown),
+        cmocka_unit_test_setup_teardown(wrong_challenges_do_no_harm, rig_setup, rig_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -194,7 +194,7 @@ static void test_strings_without_an_end_are_refused(void **state)
 }
 
 /* This is the hello of a release that has no address challenge. */
-static void test_a_hello_may_end_before_its_token(void **state)
+static void test_a_hello_may_end_before_its_challenge(void **state)
 {
     struct frame f;
     (void)state;
@@ -294,7 +294,7 @@ static void test_random_damage(void **state)
     assert_true(errors > 5000 && frames > 0);
 }
 
-static void a_record_of_the_previous_version_has_no_priority(void **state)
+static void a_report_of_the_previous_version_has_no_priority(void **state)
 {
     (void)state;
     struct frame_out out;
@@ -308,7 +308,7 @@ static void a_record_of_the_previous_version_has_no_priority(void **state)
 }
 
 /* Fails if struct chain_facts gets a field that frame.c does not know. */
-static void a_record_carries_every_fact(void **state)
+static void a_status_report_carries_every_fact(void **state)
 {
     struct frame_out out = {.payload_len = 0};
     struct frame_report sent = {.valid = true}, got;
@@ -322,7 +322,7 @@ static void a_record_carries_every_fact(void **state)
 }
 
 /* Fails if struct failover_report gets a field that frame.c does not know. */
-static void a_record_carries_the_failover_report(void **state)
+static void a_status_report_carries_the_failover_report(void **state)
 {
     static const struct failover_report none;
     struct frame_out out = {.payload_len = 0};
@@ -342,7 +342,7 @@ static void a_record_carries_the_failover_report(void **state)
     assert_int_equal(got.report.unacknowledged.number, 9);
 }
 
-static void a_record_carries_the_endpoint_report(void **state)
+static void a_status_report_carries_the_endpoint_report(void **state)
 {
     struct frame_out out = {.payload_len = 0};
     struct frame_report sent = {.valid = true, .report.endpoint = {1700000000, -32005}}, got;
@@ -364,13 +364,13 @@ int main(void)
         cmocka_unit_test(test_hostile_headers_are_refused),
         cmocka_unit_test(test_hostile_payloads_are_refused),
         cmocka_unit_test(test_strings_without_an_end_are_refused),
-        cmocka_unit_test(test_a_hello_may_end_before_its_token),
+        cmocka_unit_test(test_a_hello_may_end_before_its_challenge),
         cmocka_unit_test(test_chunks_must_fit_their_snapshot),
         cmocka_unit_test(test_random_damage),
-        cmocka_unit_test(a_record_carries_every_fact),
-        cmocka_unit_test(a_record_carries_the_failover_report),
-        cmocka_unit_test(a_record_carries_the_endpoint_report),
-        cmocka_unit_test(a_record_of_the_previous_version_has_no_priority),
+        cmocka_unit_test(a_status_report_carries_every_fact),
+        cmocka_unit_test(a_status_report_carries_the_failover_report),
+        cmocka_unit_test(a_status_report_carries_the_endpoint_report),
+        cmocka_unit_test(a_report_of_the_previous_version_has_no_priority),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -57,7 +57,7 @@ static int on_receive(void *ctx, uint64_t from, struct wire_msg *msg)
     return 0;
 }
 
-static void on_news(void *ctx, uint64_t id)
+static void on_peer_event(void *ctx, uint64_t id)
 {
     (void)ctx;
     (void)id;
@@ -66,7 +66,7 @@ static void on_news(void *ctx, uint64_t id)
 static void side_open(struct side *s, const char *name, const char *host, uint16_t port)
 {
     const struct peers_events events = {
-        .receive = on_receive, .connected = on_news, .gone = on_news, .progress = on_news};
+        .receive = on_receive, .connected = on_peer_event, .gone = on_peer_event, .progress = on_peer_event};
     char text[64];
     memset(s, 0, sizeof *s);
     snprintf(s->self.name, sizeof s->self.name, "%s", name);

@@ -27,7 +27,7 @@
 static struct frame_out out;
 static int callers[CALLERS];
 
-static struct frame_hello make_stranger(unsigned number)
+static struct frame_hello make_non_member(unsigned number)
 {
     struct frame_hello h = {.election_timeout_ms = 300, .proposal_level = 1};
     snprintf(h.name, sizeof h.name, "stranger-%u", number);
@@ -72,7 +72,7 @@ static size_t resident_bytes(void)
 
 /* ---- places ---- */
 
-static void strangers_take_no_members_place(void **state)
+static void non_members_evict_no_member_connection(void **state)
 {
     (void)state;
     side_open(&a, "seq-0", 1, 7, 0);
@@ -80,7 +80,7 @@ static void strangers_take_no_members_place(void **state)
     struct membership m = both();
     peers_sync(b.peers, &m, false);
     for (unsigned i = 0; i < CALLERS; i++) {
-        struct frame_hello h = make_stranger(i);
+        struct frame_hello h = make_non_member(i);
         callers[i] = call(&b);
         if (i % 3)
             send_hello(callers[i], &h, PURPOSE_CONTROL + i % 2);
@@ -191,7 +191,7 @@ static void an_announcement_takes_no_memory(void **state)
     connect_both();
     size_t before = resident_bytes();
     for (unsigned i = 0; i < COUNT; i++) {
-        struct frame_hello h = make_stranger(i);
+        struct frame_hello h = make_non_member(i);
         callers[i] = call(&b);
         if (i % 4) /* the others say nothing of themselves */
             send_hello(callers[i], i % 4 == 1 ? &a.self : &h, PURPOSE_LOG);
@@ -210,7 +210,7 @@ static void an_announcement_takes_no_memory(void **state)
 }
 
 /* They send what they announce, and stop before its end. */
-static void strangers_together_have_a_limit(void **state)
+static void non_members_share_a_memory_limit(void **state)
 {
     enum { COUNT = 12 };
     static const uint8_t zeros[1 << 16];
@@ -218,7 +218,7 @@ static void strangers_together_have_a_limit(void **state)
     (void)state;
     connect_both();
     for (unsigned i = 0; i < COUNT; i++) {
-        struct frame_hello h = make_stranger(i);
+        struct frame_hello h = make_non_member(i);
         size_t sent = 0;
         callers[i] = call(&b);
         send_hello(callers[i], &h, PURPOSE_LOG);
@@ -243,7 +243,7 @@ static void strangers_together_have_a_limit(void **state)
 /* ---- who is dialed ---- */
 
 /* What a member's address says is no better than what dials us. */
-static void a_dialed_address_is_a_stranger(void **state)
+static void a_dialed_address_is_untrusted(void **state)
 {
     enum { COUNT = 12 };
     char host_port[SERVER_ADDR_SIZE];
@@ -296,7 +296,7 @@ static void on_probe(void *ctx, int rc, const struct frame_hello *hello, const c
     probe_rc = rc;
 }
 
-static void a_probed_address_is_a_stranger(void **state)
+static void a_probed_address_is_untrusted(void **state)
 {
     char host_port[SERVER_ADDR_SIZE];
     struct frame_hello hello;
@@ -320,14 +320,14 @@ int main(void)
 {
     (void)signal(SIGPIPE, SIG_IGN);
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(strangers_take_no_members_place, rig_setup, rig_teardown),
+        cmocka_unit_test_setup_teardown(non_members_evict_no_member_connection, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(a_members_name_ends_no_connection_of_it, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(a_members_name_does_not_keep_it_out, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(a_members_name_does_not_keep_it_alive, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(an_announcement_takes_no_memory, rig_setup, rig_teardown),
-        cmocka_unit_test_setup_teardown(strangers_together_have_a_limit, rig_setup, rig_teardown),
-        cmocka_unit_test_setup_teardown(a_dialed_address_is_a_stranger, rig_setup, rig_teardown),
-        cmocka_unit_test_setup_teardown(a_probed_address_is_a_stranger, rig_setup, rig_teardown),
+        cmocka_unit_test_setup_teardown(non_members_share_a_memory_limit, rig_setup, rig_teardown),
+        cmocka_unit_test_setup_teardown(a_dialed_address_is_untrusted, rig_setup, rig_teardown),
+        cmocka_unit_test_setup_teardown(a_probed_address_is_untrusted, rig_setup, rig_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

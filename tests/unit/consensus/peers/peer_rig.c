@@ -43,7 +43,7 @@ static void on_gone(void *ctx, uint64_t id)
     ((struct side *)ctx)->gone++;
 }
 
-static void on_taken_in(void *ctx)
+static void on_added_elsewhere(void *ctx)
 {
     ((struct side *)ctx)->added_elsewhere++;
 }
@@ -54,7 +54,7 @@ static void on_progress(void *ctx, uint64_t id)
     ((struct side *)ctx)->progress++;
 }
 
-static void on_wanted(void *ctx, uint64_t from, const struct block_id *block)
+static void on_block_requested(void *ctx, uint64_t from, const struct block_id *block)
 {
     struct side *s = ctx;
     s->block_requests++;
@@ -86,10 +86,10 @@ void side_open(struct side *s, const char *name, uint8_t storage, uint8_t cluste
     const struct peers_events events = {.ctx = s,
                                         .receive = on_receive,
                                         .connected = on_connected,
-                                        .added_elsewhere = on_taken_in,
+                                        .added_elsewhere = on_added_elsewhere,
                                         .gone = on_gone,
                                         .progress = on_progress,
-                                        .block_requested = on_wanted,
+                                        .block_requested = on_block_requested,
                                         .block_received = on_block,
                                         .call = on_call};
     char text[64];
@@ -139,7 +139,7 @@ struct membership both(void)
     return m;
 }
 
-static void take_turn(void)
+static void run_loop_once(void)
 {
     if (a.peers != NULL)
         peers_tick(a.peers, clock_mono_ms());
@@ -153,7 +153,7 @@ bool run_until(const unsigned *counter, unsigned wanted, unsigned timeout_ms)
 {
     uint64_t end = clock_mono_ms() + timeout_ms;
     while (*counter < wanted && clock_mono_ms() < end)
-        take_turn();
+        run_loop_once();
     return *counter >= wanted;
 }
 
@@ -162,7 +162,7 @@ void run_for(unsigned ms)
     enum { TURNS_MIN = 20 }; /* enough to connect, shake hands and greet */
     const uint64_t end = clock_mono_ms() + ms;
     for (unsigned turns = 0; clock_mono_ms() < end || (turns < TURNS_MIN && turns < ms); turns++)
-        take_turn();
+        run_loop_once();
 }
 
 int rig_setup(void **state)

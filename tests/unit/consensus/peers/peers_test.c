@@ -128,19 +128,19 @@ static unsigned count_records(bool changes)
     return sent;
 }
 
-static void test_early_records_keep_the_pace(void **state)
+static void test_early_reports_keep_the_rate(void **state)
 {
     (void)state;
     assert_int_equal(count_records(true), 10000 / LIMIT_REPORT_INTERVAL_MS);
 }
 
-static void test_a_record_without_news_goes_out_less_often(void **state)
+static void test_an_unchanged_report_is_sent_less_often(void **state)
 {
     (void)state;
     assert_int_equal(count_records(false), 10000 / LIMIT_REPORT_REPEAT_MS);
 }
 
-static void test_records_are_exchanged(void **state)
+static void test_status_reports_are_exchanged(void **state)
 {
     struct msg_status_report record = {.reason = READY_PAUSED, .paused = 1, .unsafe_head = {.number = 77}}, got;
     uint64_t age = 0;
@@ -193,7 +193,7 @@ static void test_a_removal_counts_when_it_is_committed(void **state)
     assert_true(run_until(&a.connected, 1, WAIT_MS));
 }
 
-static void test_strangers_are_refused(void **state)
+static void test_non_members_are_refused(void **state)
 {
     (void)state;
     /* another cluster */
@@ -244,7 +244,7 @@ static void test_a_member_that_was_added_again_is_let_in(void **state)
     assert_true(run_until(&a.received[WIRE_APPEND_RESULT], 1, WAIT_MS));
 }
 
-static void test_versions_are_told(void **state)
+static void test_versions_are_exchanged(void **state)
 {
     (void)state;
     side_open(&a, "seq-0", 3, 7, 0);
@@ -425,14 +425,14 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_grant_without_duration_follows_from_the_hello, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_heartbeats_overtake_payloads, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_snapshot_travels_in_pieces, rig_setup, rig_teardown),
-        cmocka_unit_test_setup_teardown(test_early_records_keep_the_pace, rig_setup, rig_teardown),
-        cmocka_unit_test_setup_teardown(test_a_record_without_news_goes_out_less_often, rig_setup, rig_teardown),
-        cmocka_unit_test_setup_teardown(test_records_are_exchanged, rig_setup, rig_teardown),
+        cmocka_unit_test_setup_teardown(test_early_reports_keep_the_rate, rig_setup, rig_teardown),
+        cmocka_unit_test_setup_teardown(test_an_unchanged_report_is_sent_less_often, rig_setup, rig_teardown),
+        cmocka_unit_test_setup_teardown(test_status_reports_are_exchanged, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_a_member_that_was_added_again_is_let_in, rig_setup, rig_teardown),
-        cmocka_unit_test_setup_teardown(test_versions_are_told, rig_setup, rig_teardown),
+        cmocka_unit_test_setup_teardown(test_versions_are_exchanged, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_answers_reach_a_server_that_is_not_configured, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_a_removal_counts_when_it_is_committed, rig_setup, rig_teardown),
-        cmocka_unit_test_setup_teardown(test_strangers_are_refused, rig_setup, rig_teardown),
+        cmocka_unit_test_setup_teardown(test_non_members_are_refused, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_gone_and_back, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_cut_off_and_back, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_probe, rig_setup, rig_teardown),

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 /* After its campaign delay, a node requests votes like any other. */
-static void others_are_let_ask_first(void **state)
+static void a_delayed_node_campaigns_after_the_others(void **state)
 {
     static const struct {
         enum campaign_delay turn;
@@ -29,7 +29,7 @@ static void others_are_let_ask_first(void **state)
 }
 
 /* A node that becomes ready while it holds back does not wait for its next timer. */
-static void an_earlier_turn_is_taken_at_once(void **state)
+static void a_shorter_delay_takes_effect_at_once(void **state)
 {
     (void)state;
     struct world *w = start(3, 0);
@@ -44,7 +44,7 @@ static void an_earlier_turn_is_taken_at_once(void **state)
 }
 
 /* Also when the leader's process is known to be gone: it forgets the leader, so that others get its vote. */
-static void a_paused_node_does_not_ask_early(void **state)
+static void a_paused_node_does_not_campaign_early(void **state)
 {
     (void)state;
     struct world *w = start(3, 0);
@@ -61,7 +61,7 @@ static void a_paused_node_does_not_ask_early(void **state)
 }
 
 /* An operator's transfer to a paused node is not delayed. */
-static void a_transfer_waits_for_no_turn(void **state)
+static void a_transfer_ignores_the_campaign_delay(void **state)
 {
     (void)state;
     struct world *w = start(3, 0);
@@ -97,10 +97,10 @@ static void the_preferred_voter_gets_a_short_head_start(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(others_are_let_ask_first),
-        cmocka_unit_test(an_earlier_turn_is_taken_at_once),
-        cmocka_unit_test(a_paused_node_does_not_ask_early),
-        cmocka_unit_test(a_transfer_waits_for_no_turn),
+        cmocka_unit_test(a_delayed_node_campaigns_after_the_others),
+        cmocka_unit_test(a_shorter_delay_takes_effect_at_once),
+        cmocka_unit_test(a_paused_node_does_not_campaign_early),
+        cmocka_unit_test(a_transfer_ignores_the_campaign_delay),
         cmocka_unit_test(the_preferred_voter_gets_a_short_head_start),
     };
     return cmocka_run_group_tests_name("turn", tests, NULL, NULL);

@@ -87,7 +87,7 @@ static int on_check_snapshot(void *ctx, const struct snapshot *s)
     (void)s;
     return ((struct world *)ctx)->refusal;
 }
-static int on_take(void *ctx, struct snapshot *s)
+static int on_take_snapshot(void *ctx, struct snapshot *s)
 {
     (void)ctx;
     (void)s;
@@ -134,8 +134,9 @@ struct world *start(unsigned count, uint64_t lost_tail_index)
                                      .trailing_entries = 4,
                                      .trailing_bytes = 1 << 20,
                                      .random_seed = 3};
-    struct driver_io io = {w,          on_save, on_append,  on_truncate, on_snapshot, on_send,          on_apply,
-                           on_restore, on_take, on_changed, on_failed,   on_check,    on_check_snapshot};
+    struct driver_io io = {w,         on_save,  on_append,        on_truncate,      on_snapshot,
+                           on_send,   on_apply, on_restore,       on_take_snapshot, on_changed,
+                           on_failed, on_check, on_check_snapshot};
     struct entry *first = count > 0 ? change_entry(1, count) : NULL;
     struct driver_recovered r = {.term = count > 0 ? 1 : 0,
                                  .first_index = 1,

@@ -133,7 +133,7 @@ static void reject(struct world *w, uint64_t from, uint64_t rejected, uint64_t l
 
 /* A member whose damaged end was dropped gets it again, once, from the leader to which it had
  * acknowledged it. */
-static void a_member_that_lost_its_end_gets_it_again(void **state)
+static void a_lost_log_tail_is_resent(void **state)
 {
     (void)state;
     struct world *w = start_leader();
@@ -188,7 +188,7 @@ static struct entry *command(uint64_t term)
 }
 
 /* Two leaders of one term are nowhere to be read. */
-static void a_leader_is_told_for_its_own_term_only(void **state)
+static void an_acknowledgement_covers_only_the_leaders_own_term(void **state)
 {
     (void)state;
     struct world *w = start(3, 0);
@@ -272,7 +272,7 @@ static void an_append_of_an_old_term_gets_a_whole_answer(void **state)
     end(w);
 }
 
-static void a_higher_term_is_told_to_who_asks_before_the_vote(void **state)
+static void a_pre_vote_rejection_carries_the_higher_term(void **state)
 {
     (void)state;
     struct world *w = start(3, 0);
@@ -287,7 +287,7 @@ static void a_higher_term_is_told_to_who_asks_before_the_vote(void **state)
 }
 
 /* A member that does not know yet that it votes must vote, once a term, but in no term that nobody can have reached. */
-static void a_guest_votes_once(void **state)
+static void a_non_voter_votes_once_per_term(void **state)
 {
     (void)state;
     struct world *w = start(3, 0);
@@ -361,7 +361,7 @@ static void a_snapshot_is_installed(void **state)
 }
 
 /* What a node had lost may come back in a snapshot, and nothing behind it: then it may lead again as well. */
-static void a_snapshot_makes_up_for_a_lost_end(void **state)
+static void a_snapshot_replaces_a_lost_log_tail(void **state)
 {
     (void)state;
     struct world *w = start(3, 3);
@@ -521,16 +521,16 @@ int main(void)
         cmocka_unit_test(a_sole_voter_leads_in_a_new_term),
         cmocka_unit_test(leads_commits_and_keeps_its_cadence),
         cmocka_unit_test(nothing_large_is_sent_twice),
-        cmocka_unit_test(a_member_that_lost_its_end_gets_it_again),
+        cmocka_unit_test(a_lost_log_tail_is_resent),
         cmocka_unit_test(its_own_disk_may_not_fall_behind_for_ever),
-        cmocka_unit_test(a_leader_is_told_for_its_own_term_only),
+        cmocka_unit_test(an_acknowledgement_covers_only_the_leaders_own_term),
         cmocka_unit_test(follows_and_waits_while_bytes_arrive),
         cmocka_unit_test(a_lost_answer_is_repeated_with_the_next_heartbeat),
         cmocka_unit_test(an_append_of_an_old_term_gets_a_whole_answer),
-        cmocka_unit_test(a_higher_term_is_told_to_who_asks_before_the_vote),
-        cmocka_unit_test(a_guest_votes_once),
+        cmocka_unit_test(a_pre_vote_rejection_carries_the_higher_term),
+        cmocka_unit_test(a_non_voter_votes_once_per_term),
         cmocka_unit_test(a_snapshot_is_installed),
-        cmocka_unit_test(a_snapshot_makes_up_for_a_lost_end),
+        cmocka_unit_test(a_snapshot_replaces_a_lost_log_tail),
         cmocka_unit_test(hostile_messages_are_refused),
         cmocka_unit_test(random_messages_do_no_harm),
         cmocka_unit_test(a_disk_failure_stops_it),

@@ -34,7 +34,7 @@ static bool is_elected(struct world *w, uint64_t within_ms)
 }
 
 /* Until it has caught up, a node with a lost log tail neither votes for a shorter log nor gets elected. */
-static void a_lost_end_makes_it_careful(void **state)
+static void a_lost_log_tail_restricts_votes_and_leadership(void **state)
 {
     (void)state;
     struct world *w = start(3, 3);
@@ -52,7 +52,7 @@ static void a_lost_end_makes_it_careful(void **state)
 }
 
 /* It had come to entry 5 and has 1; server 2 tells of 3. */
-static struct world *start_with_lost_end(void)
+static struct world *start_with_lost_tail(void)
 {
     struct world *w = start(3, 5);
     assert_int_equal(receive(w, 2, vote(2, 2, 3, 1, true)), 0);
@@ -62,7 +62,7 @@ static struct world *start_with_lost_end(void)
 static void nobody_has_what_it_lost(void **state)
 {
     (void)state;
-    struct world *w = start_with_lost_end();
+    struct world *w = start_with_lost_tail();
     assert_int_equal(count_sent(w, WIRE_VOTE_RESULT, 2), 0);
     assert_true(!driver_awaits_log_end_of(w->driver, 2) && driver_awaits_log_end_of(w->driver, 3) &&
                 !driver_awaits_log_end_of(w->driver, SELF));
@@ -86,7 +86,7 @@ static void nobody_has_what_it_lost(void **state)
 static void a_voter_that_stays_away_is_waited_for(void **state)
 {
     (void)state;
-    struct world *w = start_with_lost_end();
+    struct world *w = start_with_lost_tail();
     assert_false(is_elected(w, 1000 * ET));
     w->sent_count = 0;
     assert_int_equal(receive(w, 2, vote(2, 2, 3, 1, false)), 0);
@@ -101,7 +101,7 @@ static void a_voter_that_stays_away_is_waited_for(void **state)
 }
 
 /* A node that considers itself a non-voter may already be a voter in a newer configuration. */
-static void who_does_not_ask_tells_who_does(void **state)
+static void a_non_voter_reports_its_log_end_to_candidates(void **state)
 {
     (void)state;
     struct world *w = start(0, 0);
@@ -137,10 +137,10 @@ static void who_does_not_ask_tells_who_does(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_lost_end_makes_it_careful),
+        cmocka_unit_test(a_lost_log_tail_restricts_votes_and_leadership),
         cmocka_unit_test(nobody_has_what_it_lost),
         cmocka_unit_test(a_voter_that_stays_away_is_waited_for),
-        cmocka_unit_test(who_does_not_ask_tells_who_does),
+        cmocka_unit_test(a_non_voter_reports_its_log_end_to_candidates),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-static void a_gone_leader_is_replaced_early(void **state)
+static void an_exited_leader_triggers_a_fast_election(void **state)
 {
     (void)state;
     struct world *w = start(3, 0);
@@ -67,7 +67,7 @@ static void a_silent_leader_is_replaced_at_a_fixed_time(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_gone_leader_is_replaced_early),
+        cmocka_unit_test(an_exited_leader_triggers_a_fast_election),
         cmocka_unit_test(it_keeps_asking_until_the_others_time_out),
         cmocka_unit_test(a_transfer_ends_when_its_target_is_gone),
         cmocka_unit_test(a_silent_leader_is_replaced_at_a_fixed_time),

@@ -158,7 +158,7 @@ static void the_log_goes_on_without_it(void **state)
 }
 
 /* When there is no room for the log's next file, what is not needed any more makes some. */
-static void an_old_log_file_makes_room_for_the_next(void **state)
+static void an_old_log_file_frees_space_for_the_next(void **state)
 {
     struct fixture *f = *state;
     fixture_run(f);
@@ -194,7 +194,7 @@ static void fill_disk(const struct fixture *f, off_t leave)
 }
 
 /* Little room is better used for a snapshot than for the log's next file, but only if it is enough. */
-static void the_next_log_file_makes_room_for_a_snapshot(void **state)
+static void the_next_log_file_frees_space_for_a_snapshot(void **state)
 {
     struct fixture *f = *state;
     if (unshare(CLONE_NEWNS) != 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0 ||
@@ -222,7 +222,7 @@ int main(void)
 #define T(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
         cmocka_unit_test(it_is_tried_again_later),         cmocka_unit_test(a_quiet_log_gets_its_snapshot),
         cmocka_unit_test(the_first_entry_alone_gets_none), T(the_log_goes_on_without_it),
-        T(an_old_log_file_makes_room_for_the_next),        T(the_next_log_file_makes_room_for_a_snapshot),
+        T(an_old_log_file_frees_space_for_the_next),       T(the_next_log_file_frees_space_for_a_snapshot),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -31,7 +31,7 @@ static struct world *start_stuck_leader(void)
     return w;
 }
 
-static void assert_asked_to_stand(const struct world *w, uint64_t id, uint64_t index, uint64_t index_term)
+static void assert_timeout_now_sent(const struct world *w, uint64_t id, uint64_t index, uint64_t index_term)
 {
     const struct wire_msg *m = &w->sent[w->sent_count - 1].msg;
     assert_int_equal(w->sent[w->sent_count - 1].to, id);
@@ -48,15 +48,15 @@ static bool is_granted(struct world *w, struct wire_msg request)
     return w->sent_count == 1 && w->sent[0].msg.vote_result.granted;
 }
 
-static void the_heir_is_asked_to_stand_with_the_log_that_it_has(void **state)
+static void the_target_is_asked_to_campaign_with_its_own_log(void **state)
 {
     struct world *w = start_stuck_leader();
     (void)state;
     assert_int_equal(driver_step_down(w->driver, w->now, 3), 0);
     assert_int_equal(driver_view(w->driver).state, RAFT_ROLE_FOLLOWER);
-    assert_asked_to_stand(w, 3, COMMITTED, TERM);
+    assert_timeout_now_sent(w, 3, COMMITTED, TERM);
     acknowledge(w, 3, COMMITTED + 1);
-    assert_asked_to_stand(w, 3, COMMITTED + 1, TERM);
+    assert_timeout_now_sent(w, 3, COMMITTED + 1, TERM);
     assert_int_equal(driver_view(w->driver).commit_index, COMMITTED);
     assert_int_equal(driver_step_down(w->driver, w->now, 3), OC_ENOTLEADER);
     end(w);
@@ -68,11 +68,11 @@ static void a_voter_that_lacks_a_committed_entry_is_passed_over(void **state)
     (void)state;
     acknowledge(w, 2, COMMITTED + 1);
     assert_int_equal(driver_step_down(w->driver, w->now, 3), 0);
-    assert_asked_to_stand(w, 2, COMMITTED + 1, TERM);
+    assert_timeout_now_sent(w, 2, COMMITTED + 1, TERM);
     end(w);
 }
 
-static void a_slow_target_that_was_told_to_stand_gets_no_rival(void **state)
+static void a_slow_transfer_target_gets_no_competing_candidate(void **state)
 {
     struct world *w = start_leader();
     (void)state;
@@ -112,7 +112,7 @@ static void an_entry_of_the_next_leader_makes_its_whole_log_count_again(void **s
     end(w);
 }
 
-static void it_does_not_disown_a_change_of_the_members(void **state)
+static void an_uncommitted_configuration_is_never_ignored(void **state)
 {
     struct world *w = start_stuck_leader();
     const struct member added = {.id = 4, .role = MEMBER_SPARE, .address = "n4@host:4"};
@@ -123,7 +123,7 @@ static void it_does_not_disown_a_change_of_the_members(void **state)
     end(w);
 }
 
-static void it_stands_again_only_if_nobody_else_wins(void **state)
+static void it_campaigns_again_only_if_nobody_else_wins(void **state)
 {
     struct world *w = start_stuck_leader();
     (void)state;
@@ -145,7 +145,7 @@ static void a_sole_voter_stays(void **state)
     end(w);
 }
 
-static void a_leader_whose_first_entry_gets_nowhere_steps_down_by_itself(void **state)
+static void a_leader_whose_first_entry_is_not_replicated_steps_down(void **state)
 {
     struct world *w = start_leader();
     (void)state;
@@ -153,7 +153,7 @@ static void a_leader_whose_first_entry_gets_nowhere_steps_down_by_itself(void **
     assert_int_equal(driver_view(w->driver).state, RAFT_ROLE_LEADER);
     run_with_answers(w, ET / 3, 0);
     assert_int_equal(driver_view(w->driver).state, RAFT_ROLE_FOLLOWER);
-    assert_asked_to_stand(w, 2, 1, 1);
+    assert_timeout_now_sent(w, 2, 1, 1);
     end(w);
 }
 
@@ -171,7 +171,7 @@ static void it_waits_for_slow_disks_and_for_an_entry_that_is_arriving(void **sta
     end(w);
 }
 
-static void a_leader_that_nobody_answers_resigns(void **state)
+static void a_leader_without_a_quorum_announces_its_step_down(void **state)
 {
     struct world *w = start_leader();
     (void)state;
@@ -180,11 +180,11 @@ static void a_leader_that_nobody_answers_resigns(void **state)
     while (driver_view(w->driver).state == RAFT_ROLE_LEADER)
         advance(w, 10);
     assert_int_equal(count_sent(w, WIRE_TIMEOUT_NOW, 2), 1);
-    assert_asked_to_stand(w, 3, 0, 0);
+    assert_timeout_now_sent(w, 3, 0, 0);
     end(w);
 }
 
-static void only_the_resignation_of_the_leader_begins_an_election(void **state)
+static void only_the_leaders_step_down_notice_starts_an_election(void **state)
 {
     static const struct {
         uint64_t from, term;
@@ -206,17 +206,17 @@ static void only_the_resignation_of_the_leader_begins_an_election(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_heir_is_asked_to_stand_with_the_log_that_it_has),
+        cmocka_unit_test(the_target_is_asked_to_campaign_with_its_own_log),
         cmocka_unit_test(a_voter_that_lacks_a_committed_entry_is_passed_over),
-        cmocka_unit_test(a_slow_target_that_was_told_to_stand_gets_no_rival),
+        cmocka_unit_test(a_slow_transfer_target_gets_no_competing_candidate),
         cmocka_unit_test(it_votes_once_and_only_for_a_log_with_all_that_is_committed),
         cmocka_unit_test(an_entry_of_the_next_leader_makes_its_whole_log_count_again),
-        cmocka_unit_test(it_does_not_disown_a_change_of_the_members),
-        cmocka_unit_test(it_stands_again_only_if_nobody_else_wins),
+        cmocka_unit_test(an_uncommitted_configuration_is_never_ignored),
+        cmocka_unit_test(it_campaigns_again_only_if_nobody_else_wins),
         cmocka_unit_test(a_sole_voter_stays),
-        cmocka_unit_test(a_leader_that_nobody_answers_resigns),
-        cmocka_unit_test(only_the_resignation_of_the_leader_begins_an_election),
-        cmocka_unit_test(a_leader_whose_first_entry_gets_nowhere_steps_down_by_itself),
+        cmocka_unit_test(a_leader_without_a_quorum_announces_its_step_down),
+        cmocka_unit_test(only_the_leaders_step_down_notice_starts_an_election),
+        cmocka_unit_test(a_leader_whose_first_entry_is_not_replicated_steps_down),
         cmocka_unit_test(it_waits_for_slow_disks_and_for_an_entry_that_is_arriving),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

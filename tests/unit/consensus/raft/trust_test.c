@@ -12,7 +12,7 @@
 
 #include <cmocka.h>
 
-enum { STRANGER = 9 };
+enum { NON_MEMBER = 9 };
 
 static struct entry *change_to(uint64_t term, const struct membership *m)
 {
@@ -73,41 +73,41 @@ static void a_cluster_with_a_huge_term_goes_on(void **state)
 
 /* ---- non-members and removed servers ---- */
 
-static void nobody_unknown_is_heard_beside_a_leader(void **state)
+static void non_members_are_ignored_while_a_leader_is_known(void **state)
 {
     (void)state;
     struct world *w = start(3, 0);
     assert_int_equal(receive(w, 2, append(2, 1, 1, NULL)), 0);
     w->sent_count = 0;
-    assert_int_equal(receive(w, STRANGER, disrupting(vote(3, STRANGER, 9, 2, false))), OC_EUNKNOWN);
-    assert_int_equal(receive(w, STRANGER, append(3, 1, 1, NULL)), OC_EUNKNOWN);
+    assert_int_equal(receive(w, NON_MEMBER, disrupting(vote(3, NON_MEMBER, 9, 2, false))), OC_EUNKNOWN);
+    assert_int_equal(receive(w, NON_MEMBER, append(3, 1, 1, NULL)), OC_EUNKNOWN);
     assert_int_equal(w->sent_count, 0);
     assert_int_equal(driver_view(w->driver).term, 2);
     assert_int_equal(driver_view(w->driver).leader_id, 2);
     /* Once that leader is silent it may be a member of whom this one has not heard. */
     advance(w, 2 * ET);
-    assert_int_equal(receive(w, STRANGER, append(3, 1, 1, NULL)), 0);
-    assert_int_equal(driver_view(w->driver).leader_id, STRANGER);
+    assert_int_equal(receive(w, NON_MEMBER, append(3, 1, 1, NULL)), 0);
+    assert_int_equal(driver_view(w->driver).leader_id, NON_MEMBER);
     end(w);
 }
 
-static void a_leader_hears_of_no_higher_term_from_strangers(void **state)
+static void a_leader_ignores_higher_terms_from_non_members(void **state)
 {
     (void)state;
     struct world *w = start_leader();
     uint64_t term = driver_view(w->driver).term;
     struct wire_msg result = {.kind = WIRE_APPEND_RESULT, .term = term + 5, .version = 2};
     struct wire_msg voted = {.kind = WIRE_VOTE_RESULT, .term = term + 5, .version = 2};
-    assert_int_equal(receive(w, STRANGER, result), OC_EUNKNOWN);
-    assert_int_equal(receive(w, STRANGER, voted), OC_EUNKNOWN);
-    assert_int_equal(receive(w, STRANGER, append(term + 5, 1, 1, NULL)), OC_EUNKNOWN);
+    assert_int_equal(receive(w, NON_MEMBER, result), OC_EUNKNOWN);
+    assert_int_equal(receive(w, NON_MEMBER, voted), OC_EUNKNOWN);
+    assert_int_equal(receive(w, NON_MEMBER, append(term + 5, 1, 1, NULL)), OC_EUNKNOWN);
     assert_int_equal(driver_view(w->driver).term, term);
     assert_int_equal(driver_view(w->driver).state, RAFT_ROLE_LEADER);
     end(w);
 }
 
 /* There is a place for each member, however many others speak up while no leader is known. */
-static void strangers_push_no_member_out(void **state)
+static void non_members_evict_no_member(void **state)
 {
     (void)state;
     struct world *w = start(3, 0);
@@ -320,9 +320,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_term_that_is_far_ahead_is_refused_in_every_message),
         cmocka_unit_test(a_cluster_with_a_huge_term_goes_on),
-        cmocka_unit_test(nobody_unknown_is_heard_beside_a_leader),
-        cmocka_unit_test(a_leader_hears_of_no_higher_term_from_strangers),
-        cmocka_unit_test(strangers_push_no_member_out),
+        cmocka_unit_test(non_members_are_ignored_while_a_leader_is_known),
+        cmocka_unit_test(a_leader_ignores_higher_terms_from_non_members),
+        cmocka_unit_test(non_members_evict_no_member),
         cmocka_unit_test(a_leader_is_deposed_by_its_transferee_only),
         cmocka_unit_test(a_transfer_allows_one_election),
         cmocka_unit_test(a_lost_change_leaves_the_one_before),

@@ -28,7 +28,7 @@ static void a_vote_is_saved_and_given_once(void **state)
 }
 
 /* The request of who lost that election comes late, when its winner is not heard any more. */
-static void a_guest_votes_in_a_term_that_it_knows(void **state)
+static void a_non_voter_saves_its_vote_in_a_known_term(void **state)
 {
     (void)state;
     struct world *w = start(0, 0);
@@ -50,7 +50,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_vote_is_saved_and_given_once),
-        cmocka_unit_test(a_guest_votes_in_a_term_that_it_knows),
+        cmocka_unit_test(a_non_voter_saves_its_vote_in_a_known_term),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
