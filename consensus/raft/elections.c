@@ -226,8 +226,9 @@ static uint64_t timeout_end_ms(const struct driver *d)
     return end_ms;
 }
 
-/* Makes this server vote for itself in the next term. It is needed when a follower has become the sole voter: libraft
- * would make it leader in the current term, which may already have had another leader. */
+/* Makes this server vote for itself in the next term, so that its next timeout makes it leader of that term. This is
+ * needed when a follower has become the sole voter: libraft would make it leader in the current term, which may already
+ * have had another leader. */
 static void vote_for_self(struct driver *d)
 {
     struct raft_message m = {

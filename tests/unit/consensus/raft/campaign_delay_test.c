@@ -94,6 +94,44 @@ static void the_preferred_voter_gets_a_short_head_start(void **state)
     }
 }
 
+/* A leader that an operator chose gets time to start even if another voter ranks higher. No other target may get that
+ * time. */
+static void only_a_named_target_is_told_that_an_operator_chose_it(void **state)
+{
+    static const struct {
+        uint64_t target_id;
+        bool by_operator, is_told;
+    } rows[] = {{2, true, true}, {2, false, false}, {0, true, false}};
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct world *w = start_leader();
+        acknowledge(w, 2, driver_view(w->driver).last_index);
+        assert_int_equal(driver_transfer(w->driver, w->now, rows[i].target_id, rows[i].by_operator), 0);
+        const struct wire_msg *m = &w->sent[w->sent_count - 1].msg;
+        assert_int_equal(m->kind, WIRE_TIMEOUT_NOW);
+        assert_int_equal(m->timeout_now.by_operator, rows[i].is_told);
+        end(w);
+    }
+}
+
+/* A delayed TimeoutNow from an earlier term must not mark a later election as an operator's choice. */
+static void the_operators_choice_counts_only_in_the_term_of_the_transfer(void **state)
+{
+    (void)state;
+    for (uint64_t chosen_in = 2; chosen_in <= 3; chosen_in++) {
+        struct world *w = start(3, 0);
+        const struct wire_msg chosen = {WIRE_TIMEOUT_NOW, chosen_in, .timeout_now = {1, 1, .by_operator = 1}};
+        assert_int_equal(receive(w, 2, append(3, 1, 1, NULL)), 0);
+        assert_int_equal(receive(w, 2, chosen), 0);
+        if (chosen_in == 2)
+            advance(w, UINT64_C(2) * ET);
+        answer_votes(w, 3);
+        assert_int_equal(driver_view(w->driver).state, RAFT_ROLE_LEADER);
+        assert_int_equal(driver_view(w->driver).by_operator, chosen_in == 3);
+        end(w);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -102,6 +140,8 @@ int main(void)
         cmocka_unit_test(a_paused_node_does_not_campaign_early),
         cmocka_unit_test(a_transfer_ignores_the_campaign_delay),
         cmocka_unit_test(the_preferred_voter_gets_a_short_head_start),
+        cmocka_unit_test(only_a_named_target_is_told_that_an_operator_chose_it),
+        cmocka_unit_test(the_operators_choice_counts_only_in_the_term_of_the_transfer),
     };
     return cmocka_run_group_tests_name("turn", tests, NULL, NULL);
 }

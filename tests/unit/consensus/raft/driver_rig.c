@@ -15,6 +15,8 @@
 static int on_save(void *ctx, uint64_t term, uint64_t voted_for)
 {
     struct world *w = ctx;
+    if (w->save_error != 0)
+        return w->save_error;
     w->saves++;
     w->saved_term = term;
     w->saved_vote = voted_for;

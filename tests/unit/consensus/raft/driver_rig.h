@@ -18,7 +18,8 @@ struct world {
     uint64_t applied;
     uint64_t published_lease_ms; /* at the last `changed`; on_send requires 0 for a release */
     unsigned failures, saves;
-    int refusal; /* what its state machine says of what others send */
+    int save_error; /* The result of the next writes of the term and vote. */
+    int refusal;    /* what its state machine says of what others send */
     /* the latest messages sent, newest last */
     struct {
         uint64_t to;

@@ -1,4 +1,5 @@
 /* The leader lease, as the leader and as a follower see it. */
+#include "shared/base/err.h"
 #include "tests/unit/consensus/raft/driver_rig.h"
 #include "tests/unit/testing.h"
 
@@ -212,6 +213,25 @@ static void a_dead_leader_holds_no_grant(void **state)
     end(w);
 }
 
+/* After a restart in its old term, the follower would not report the grant to the next leader. */
+static void a_follower_that_cannot_save_the_term_grants_nothing(void **state)
+{
+    struct world *w = start(3, 0);
+    (void)state;
+    w->save_error = OC_EDISK;
+    assert_int_equal(request(w, 2, 7, 0).kind, 0);
+    assert_int_equal(w->failures, 1);
+    end(w);
+}
+
+static void a_server_that_was_never_contacted_has_no_round_trip(void **state)
+{
+    struct world *w = start_leader();
+    (void)state;
+    assert_int_equal(driver_round_trip_age_ms(w->driver, w->now, 9), UINT64_MAX);
+    end(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -226,6 +246,8 @@ int main(void)
         cmocka_unit_test(a_follower_keeps_its_grant_for_the_stated_time),
         cmocka_unit_test(a_release_ends_only_the_grants_before_it),
         cmocka_unit_test(a_dead_leader_holds_no_grant),
+        cmocka_unit_test(a_follower_that_cannot_save_the_term_grants_nothing),
+        cmocka_unit_test(a_server_that_was_never_contacted_has_no_round_trip),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

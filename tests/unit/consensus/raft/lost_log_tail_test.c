@@ -134,6 +134,19 @@ static void a_non_voter_reports_its_log_end_to_candidates(void **state)
     end(w);
 }
 
+/* A server outside the configuration can never be elected, so waiting for its log would stall the cluster for good. */
+static void the_longer_log_of_a_non_member_does_not_block_the_election(void **state)
+{
+    (void)state;
+    struct world *w = start(3, 5);
+    assert_int_equal(receive(w, 9, vote(2, 9, 4, 1, true)), 0);
+    for (uint64_t id = 2; id <= 3; id++)
+        assert_int_equal(receive(w, id, vote(2, id, 1, 1, true)), 0);
+    assert_false(driver_awaits_log_end_of(w->driver, 2));
+    assert_true(is_elected(w, UINT64_C(3) * ET));
+    end(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -141,6 +154,7 @@ int main(void)
         cmocka_unit_test(nobody_has_what_it_lost),
         cmocka_unit_test(a_voter_that_stays_away_is_waited_for),
         cmocka_unit_test(a_non_voter_reports_its_log_end_to_candidates),
+        cmocka_unit_test(the_longer_log_of_a_non_member_does_not_block_the_election),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

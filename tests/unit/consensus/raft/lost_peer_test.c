@@ -1,4 +1,5 @@
 /* How soon the driver reacts when the leader or a transfer target disappears. */
+#include "shared/base/err.h"
 #include "tests/unit/consensus/raft/driver_rig.h"
 
 #include <setjmp.h>
@@ -64,6 +65,43 @@ static void a_silent_leader_is_replaced_at_a_fixed_time(void **state)
     end(w);
 }
 
+/* This server votes for server 3 and is then suspended, while server 3 fails without winning. */
+static void a_voter_campaigns_once_the_election_that_it_awaited_is_over(void **state)
+{
+    (void)state;
+    struct world *w = start(3, 0);
+    struct wire_msg request = vote(3, 3, 1, 1, false);
+    request.request_vote.disrupt_leader = 1;
+    assert_int_equal(receive(w, 2, append(2, 1, 1, NULL)), 0);
+    driver_peer_gone(w->driver, w->now, 2);
+    assert_int_equal(receive(w, 3, request), 0);
+    assert_int_equal(w->saved_vote, 3);
+
+    w->now += UINT64_C(3) * ET;
+    advance(w, 5);
+    assert_true(count_sent(w, WIRE_REQUEST_VOTE, 2) > 0);
+    end(w);
+}
+
+/* A server whose disk has failed could not remember a vote or store an entry. */
+static void a_stopped_driver_takes_no_part_in_elections(void **state)
+{
+    (void)state;
+    struct world *w = start(3, 0);
+    assert_int_equal(receive(w, 2, append(2, 1, 1, NULL)), 0);
+    driver_fail(w->driver, OC_EDISK, "the disk has failed");
+    w->sent_count = 0;
+
+    driver_peer_gone(w->driver, w->now, 2);
+    driver_set_campaign_delay(w->driver, w->now, CAMPAIGN_DELAY_NONE);
+    assert_int_equal(driver_step_down(w->driver, w->now, 0), OC_ESHUTDOWN);
+    advance(w, UINT64_C(3) * ET);
+    assert_int_equal(receive(w, 3, vote(3, 3, 1, 1, false)), 0);
+    assert_int_equal(driver_deadline_ms(w->driver), UINT64_MAX);
+    assert_int_equal(w->sent_count, 0);
+    end(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -71,6 +109,8 @@ int main(void)
         cmocka_unit_test(it_keeps_asking_until_the_others_time_out),
         cmocka_unit_test(a_transfer_ends_when_its_target_is_gone),
         cmocka_unit_test(a_silent_leader_is_replaced_at_a_fixed_time),
+        cmocka_unit_test(a_voter_campaigns_once_the_election_that_it_awaited_is_over),
+        cmocka_unit_test(a_stopped_driver_takes_no_part_in_elections),
     };
     return cmocka_run_group_tests_name("lost peer", tests, NULL, NULL);
 }

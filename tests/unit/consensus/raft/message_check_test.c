@@ -181,12 +181,107 @@ static void an_unreadable_snapshot_replaces_nothing(void **state)
     end(w);
 }
 
+/* The message must be rejected before its term, or anything else in it, is stored. */
+static void expect_rejected(struct world *w, struct wire_msg m)
+{
+    assert_int_equal(receive(w, LEADER, m), OC_EPROTO);
+    assert_int_equal(w->saves, 0);
+    assert_int_equal(w->durable, 0);
+    assert_null(w->written);
+    assert_int_equal(w->sent_count, 0);
+    assert_int_equal(w->failures, 0);
+}
+
+static void a_field_out_of_range_changes_nothing(void **state)
+{
+    const uint64_t huge = UINT64_C(1) << 62;
+    const struct wire_msg rows[] = {
+        {WIRE_REQUEST_VOTE, TERM, .request_vote = {LEADER, 1, 1, .disrupt_leader = 2}},
+        {WIRE_REQUEST_VOTE, TERM, .request_vote = {LEADER, 1, 1, .pre_vote = 2}},
+        {WIRE_REQUEST_VOTE, TERM, .request_vote = {LEADER, .last_log_index = 0, .last_log_term = 1}},
+        {WIRE_VOTE_RESULT, TERM, .vote_result.granted = 2},
+        {WIRE_VOTE_RESULT, TERM, .vote_result.pre_vote = 2},
+        {WIRE_APPEND, TERM, .append = {.prev_log_index = 1, .prev_log_term = 1, .leader_commit = huge}},
+        {WIRE_APPEND_RESULT, TERM, .append_result.rejected = huge},
+        {WIRE_APPEND_RESULT, TERM, .append_result.last_log_index = huge},
+        {WIRE_TIMEOUT_NOW, TERM, .timeout_now = {.last_log_index = huge, .last_log_term = 1}},
+        {WIRE_TIMEOUT_NOW, TERM, .timeout_now = {.last_log_index = 1, .last_log_term = TERM + 1}},
+        {WIRE_INSTALL_SNAPSHOT, TERM, .install.snapshot = NULL},
+    };
+    (void)state;
+    struct world *w = start(3, 0);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
+        expect_rejected(w, rows[i]);
+    expect_rejected(w, append(TERM, 1, 1, entry_of((enum entry_type)0, 8)));
+    end(w);
+}
+
+/* A joining server accepts any jump of the term, but must leave terms for later elections. */
+static void a_joining_server_rejects_the_largest_terms(void **state)
+{
+    (void)state;
+    struct world *w = start(0, 0);
+    expect_rejected(w, append(UINT64_C(1) << 63, 0, 0, NULL));
+    end(w);
+}
+
+/* Installing a snapshot drops the whole log. */
+static void an_inconsistent_snapshot_replaces_nothing(void **state)
+{
+    static const struct {
+        uint64_t index, term, membership_index, conf_index;
+        unsigned count;
+    } rows[] = {
+        {UINT64_C(1) << 62, TERM, 1, 1, 3},
+        {50, 0, 1, 1, 3},
+        {50, TERM, 1, 2, 3},
+        {50, TERM, 0, 0, 3},
+        {50, TERM, 1, 1, 0},
+        {50, TERM, 1, 1, CLUSTER_SERVERS_MAX + 1},
+    };
+    (void)state;
+    struct world *w = start(3, 0);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct snapshot *s = snapshot_new();
+        assert_non_null(s);
+        s->index = rows[i].index;
+        s->term = rows[i].term;
+        s->membership = members(3);
+        s->membership.index = rows[i].membership_index;
+        s->membership.count = rows[i].count;
+        expect_rejected(w, (struct wire_msg){WIRE_INSTALL_SNAPSHOT, TERM, .install = {s, rows[i].conf_index}});
+    }
+    end(w);
+}
+
+/* A new ID or address may be a different machine, so two such changes at once could create a disjoint quorum. */
+static void two_voters_cannot_be_replaced_at_once(void **state)
+{
+    (void)state;
+    struct world *w = start(3, 0);
+    struct membership moved = members(3), replaced = members(3);
+    for (unsigned i = 1; i <= 2; i++) {
+        snprintf(moved.members[i].address, MEMBER_ADDRESS_SIZE, "n%u@elsewhere:%u", i + 1, i + 1);
+        replaced.members[i].id += 10;
+    }
+    expect_rejected(w, append(TERM, 1, 1, change_to(&moved)));
+    expect_rejected(w, append(TERM, 1, 1, change_to(&replaced)));
+    end(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_unreadable_command_is_left_out),  cmocka_unit_test(a_strange_barrier_is_refused),
-        cmocka_unit_test(a_useless_configuration_is_refused), cmocka_unit_test(a_swap_changes_only_one_vote),
-        cmocka_unit_test(servers_come_and_go_one_at_a_time),  cmocka_unit_test(an_unreadable_snapshot_replaces_nothing),
+        cmocka_unit_test(an_unreadable_command_is_left_out),
+        cmocka_unit_test(a_strange_barrier_is_refused),
+        cmocka_unit_test(a_useless_configuration_is_refused),
+        cmocka_unit_test(a_swap_changes_only_one_vote),
+        cmocka_unit_test(servers_come_and_go_one_at_a_time),
+        cmocka_unit_test(an_unreadable_snapshot_replaces_nothing),
+        cmocka_unit_test(a_field_out_of_range_changes_nothing),
+        cmocka_unit_test(a_joining_server_rejects_the_largest_terms),
+        cmocka_unit_test(an_inconsistent_snapshot_replaces_nothing),
+        cmocka_unit_test(two_voters_cannot_be_replaced_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -203,6 +203,37 @@ static void only_the_leaders_step_down_notice_starts_an_election(void **state)
     }
 }
 
+/* An overdue voter makes the leader abandon its uncommitted entries, so an idle cluster must never look overdue. */
+static void replication_is_overdue_only_while_a_leader_waits_for_an_entry(void **state)
+{
+    struct world *w = start_stuck_leader();
+    (void)state;
+    assert_true(driver_is_replication_overdue(w->driver, w->now, 0));
+    assert_false(driver_is_replication_overdue(w->driver, w->now, 9));
+
+    run_with_answers(w, UINT64_C(3) * ET, COMMITTED + 2);
+    assert_false(driver_is_replication_overdue(w->driver, w->now + UINT64_C(3) * ET, 0));
+    end(w);
+
+    w = start_stuck_leader();
+    assert_int_equal(driver_step_down(w->driver, w->now, 3), 0);
+    assert_false(driver_is_replication_overdue(w->driver, w->now, 3));
+    end(w);
+}
+
+static void an_acknowledgement_beyond_the_log_triggers_no_timeout_now(void **state)
+{
+    struct world *w = start_stuck_leader();
+    (void)state;
+    assert_int_equal(driver_step_down(w->driver, w->now, 3), 0);
+    acknowledge(w, 3, COMMITTED + 100);
+    assert_int_equal(count_sent(w, WIRE_TIMEOUT_NOW, 3), 1);
+
+    acknowledge(w, 3, COMMITTED + 1);
+    assert_int_equal(count_sent(w, WIRE_TIMEOUT_NOW, 3), 2);
+    end(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -218,6 +249,8 @@ int main(void)
         cmocka_unit_test(only_the_leaders_step_down_notice_starts_an_election),
         cmocka_unit_test(a_leader_whose_first_entry_is_not_replicated_steps_down),
         cmocka_unit_test(it_waits_for_slow_disks_and_for_an_entry_that_is_arriving),
+        cmocka_unit_test(replication_is_overdue_only_while_a_leader_waits_for_an_entry),
+        cmocka_unit_test(an_acknowledgement_beyond_the_log_triggers_no_timeout_now),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
