@@ -1,94 +1,252 @@
+/* The choice between replaying blocks to op-node, resetting op-node, and waiting.
+ *
+ * If op-node lacks committed blocks, replay is normally the cure. After an L1 reorg, however, op-node rewinds on
+ * purpose, and a replay would put it back on orphaned blocks. A reset makes op-node rewind from orphaned blocks, but it
+ * restarts derivation, so it is used only once consensus has evidence of the reorg, and never to find out. The timeouts
+ * below decide only which node tries next. Only evidence from a quorum makes consensus discard a block.
+ *
+ * Consensus reports the position of op-node's unsafe head (enum head_position). These are the cases:
+ *
+ * 1. On the chain. op-node is on the consensus head, below it, or on a block that is not committed yet. Any missing
+ *    blocks are replayed.
+ *
+ * 2. Rewound without evidence. op-node has rewound as it would for an L1 reorg, but no quorum confirms one yet. Either
+ *    this op-node noticed first, or its L1 endpoint is wrong. Replay is suspended, because it might restore orphaned
+ *    blocks.
+ *    - A follower waits.
+ *    - A leader starts its sequencer on op-node's own head. Consensus rejects the resulting block, but the block's L1
+ *      origin can be evidence. Below the block index, there is no origin to compare it with, so the leader only waits.
+ *    - After LIMIT_AWAIT_REORG_MS, the leader reports that it has diverged, so that a ready voter takes over. If none
+ *      does and op-node's view of L1 has changed, the leader replays the committed blocks as a test. If they are
+ *      orphaned, op-node rewinds again, which is evidence.
+ *    - After LIMIT_L1_NOTICE_MS, every other op-node would have noticed a real reorg, so case 1 applies.
+ *
+ * 3. Below orphaned blocks. The reorg is confirmed, and op-node has already rewound. The node waits for consensus to
+ *    commit the rewind, because the only blocks that it could replay are orphaned.
+ *
+ * 4. On orphaned blocks. The reorg is confirmed, but op-node has not noticed it, so op-node is reset. A follower
+ *    replays nothing meanwhile. A leader keeps sequencing, because its sequencer notices the reorg when it begins a
+ *    block. A leader that is still on these blocks after LIMIT_L1_NOTICE_MS reports that it has diverged.
+ *
+ * 5. On discarded blocks. Consensus has rewound, but op-node has not, so op-node is reset and the node is not ready. A
+ *    leader also starts its sequencer on op-node's own head, which makes op-node check L1 even in follow mode, where a
+ *    reset has no effect. After a rejected commit, a sequencer does not check L1 again until it is restarted, so the
+ *    start is repeated for each new L1 head.
+ *
+ * 6. Diverged. op-node is on another branch for a reason other than L1, so there is no reset. The node is not ready. A
+ *    follower waits, and a leader tries a normal start, which replays the committed blocks.
+ *
+ * A client with QUIRK_ACCEPTS_ANY_BLOCK makes any posted block its head, even an old one. It never rewinds from
+ * orphaned blocks by itself, so its rewinds are no evidence, and the conductor must rewind it by replay:
+ *
+ *   cases 1, 2  Missing blocks are replayed. A leader is also rewound from an uncommitted block that only it has. A
+ *               client above the consensus head on another branch is treated as in case 6.
+ *   case 3      The node waits, as above.
+ *   case 4      A leader stops its sequencer, and is rewound to the last valid block. A follower waits for case 5.
+ *   cases 5, 6  The sequencer is stopped, and the committed blocks are replayed.
+ *
+ * Finally, remove_harmful_steps() drops any step that would harm this particular client.
+ */
 #include "supervisor/conductor/decide/recovery_action.h"
 
 #include "shared/base/min_max.h"
 
-static struct recovery_action choose_by_place(const struct recovery_action_input *in)
+static bool has_elapsed(const struct recovery_action_input *in, uint64_t since_ns, uint64_t duration_ms)
 {
-    enum recovery_method astray = in->leads && !in->sequences ? RECOVER_BY_OWN_HEAD_START : RECOVER_BY_WAITING;
-    enum recovery_method join = in->is_at_rewind_target ? RECOVER_BY_STOP_AND_REPLAY : RECOVER_BY_REPLAY;
-    bool holds = !in->leads || in->now_ns < in->rewound_ns + LIMIT_AWAIT_REORG_MS * MS_NS;
-    switch (in->position) {
-    case POSITION_REWOUND_BELOW_INDEX:
-        astray = RECOVER_BY_WAITING;
-        /* fall through */
-    case POSITION_REWOUND:
-        if (in->now_ns >= in->rewound_ns + LIMIT_L1_NOTICE_MS * MS_NS)
-            break;
-        /* If the blocks are dead, the sequencer leaves them again, and then its block is news. That takes time, so a
-         * voter that is ready goes first. */
-        if (!holds && in->is_rewind_outdated)
-            astray = RECOVER_BY_STOP_AND_REPLAY;
-        return (struct recovery_action){.method = astray, .reason = holds ? READY_AWAITS_EVIDENCE : READY_OTHER_BRANCH};
-    case POSITION_BELOW_ORPHANED:
-        return (struct recovery_action){.method = RECOVER_BY_WAITING};
-    case POSITION_ON_ORPHANED: /* a leader goes on, because its sequencer notices the reorg when it begins a block */
-        return (struct recovery_action){
-            .method = in->leads ? join : RECOVER_BY_WAITING,
-            .reason = in->leads && in->now_ns >= in->position_since_ns + LIMIT_L1_NOTICE_MS * MS_NS ? READY_OTHER_BRANCH
-                                                                                                    : READY_OK,
-            .must_reset = true};
-    case POSITION_ON_DISCARDED: /* after a refused commit, a sequencer does not look at L1 again until it is started
-                                   anew */
-        return (struct recovery_action){.method = in->leads && in->has_new_l1_head ? RECOVER_BY_OWN_HEAD_START : astray,
-                                        .reason = READY_OTHER_BRANCH,
-                                        .must_reset = true};
-    case POSITION_DIVERGED:
-        return (struct recovery_action){.method = in->leads ? join : RECOVER_BY_WAITING, .reason = READY_OTHER_BRANCH};
-    case POSITION_ON_CHAIN:
-        break;
-    }
-    return (struct recovery_action){.method = join};
+    return in->now_ns >= since_ns + duration_ms * MS_NS;
 }
 
-/* Such a client leaves no block by itself, and its going back proves nothing. But it can be led anywhere. */
-static struct recovery_action lead_by_posts(const struct recovery_action_input *in)
+/* ---- clients that rewind by themselves ---- */
+
+/* Returns how to replay. If op-node has itself abandoned the blocks, it may do so again. The sequencer is stopped
+ * first, because a running one would rewind from each replayed block before any health check showed that block. */
+static enum recovery_method replay_method(const struct recovery_action_input *in)
 {
-    switch (in->position == POSITION_ON_CHAIN && in->is_ahead_on_other_branch ? POSITION_DIVERGED : in->position) {
+    return in->is_at_rewind_target ? RECOVER_BY_STOP_AND_REPLAY : RECOVER_BY_REPLAY;
+}
+
+static struct recovery_action when_on_chain(const struct recovery_action_input *in)
+{
+    return (struct recovery_action){.method = replay_method(in), .reason = READY_OK};
+}
+
+static struct recovery_action when_rewound(const struct recovery_action_input *in)
+{
+    if (has_elapsed(in, in->rewound_ns, LIMIT_L1_NOTICE_MS))
+        return when_on_chain(in);
+    if (!in->leads)
+        return (struct recovery_action){.method = RECOVER_BY_WAITING, .reason = READY_AWAITS_EVIDENCE};
+
+    struct recovery_action action = {.method = RECOVER_BY_WAITING, .reason = READY_AWAITS_EVIDENCE};
+    if (in->position != POSITION_REWOUND_BELOW_INDEX && !in->sequences)
+        action.method = RECOVER_BY_OWN_HEAD_START;
+    if (has_elapsed(in, in->rewound_ns, LIMIT_AWAIT_REORG_MS)) {
+        action.reason = READY_OTHER_BRANCH;
+        if (in->is_rewind_outdated)
+            action.method = RECOVER_BY_STOP_AND_REPLAY;
+    }
+    return action;
+}
+
+static struct recovery_action when_below_orphaned(void)
+{
+    return (struct recovery_action){.method = RECOVER_BY_WAITING, .reason = READY_OK};
+}
+
+/* Returns the readiness reason of a node on orphaned blocks. A leader that has not left them in time counts as
+ * diverged, so that another voter takes over. */
+static enum ready_reason reason_on_orphaned(const struct recovery_action_input *in)
+{
+    if (in->leads && has_elapsed(in, in->position_since_ns, LIMIT_L1_NOTICE_MS))
+        return READY_OTHER_BRANCH;
+    return READY_OK;
+}
+
+static struct recovery_action when_on_orphaned(const struct recovery_action_input *in)
+{
+    struct recovery_action action = {
+        .method = RECOVER_BY_WAITING, .reason = reason_on_orphaned(in), .must_reset = true};
+    if (in->leads)
+        action.method = replay_method(in);
+    return action;
+}
+
+static struct recovery_action when_on_discarded(const struct recovery_action_input *in)
+{
+    struct recovery_action action = {.method = RECOVER_BY_WAITING, .reason = READY_OTHER_BRANCH, .must_reset = true};
+    if (in->leads && (!in->sequences || in->has_new_l1_head))
+        action.method = RECOVER_BY_OWN_HEAD_START;
+    return action;
+}
+
+static struct recovery_action when_diverged(const struct recovery_action_input *in)
+{
+    struct recovery_action action = {.method = RECOVER_BY_WAITING, .reason = READY_OTHER_BRANCH};
+    if (in->leads)
+        action.method = replay_method(in);
+    return action;
+}
+
+static struct recovery_action choose_for_self_rewinding_client(const struct recovery_action_input *in)
+{
+    switch (in->position) {
+    case POSITION_ON_CHAIN:
+        break;
+    case POSITION_REWOUND:
+    case POSITION_REWOUND_BELOW_INDEX:
+        return when_rewound(in);
     case POSITION_BELOW_ORPHANED:
-        return (struct recovery_action){.method = RECOVER_BY_WAITING};
+        return when_below_orphaned();
     case POSITION_ON_ORPHANED:
-        return (struct recovery_action){.method = RECOVER_BY_WAITING,
-                                        .reason = choose_by_place(in).reason,
-                                        .may_rewind = in->leads,
-                                        .must_stop = true};
+        return when_on_orphaned(in);
+    case POSITION_ON_DISCARDED:
+        return when_on_discarded(in);
+    case POSITION_DIVERGED:
+        return when_diverged(in);
+    }
+    return when_on_chain(in);
+}
+
+/* ---- clients that must be rewound by replay (QUIRK_ACCEPTS_ANY_BLOCK) ---- */
+
+static struct recovery_action choose_for_client_rewound_by_replay(const struct recovery_action_input *in)
+{
+    static const struct recovery_action replace_branch = {
+        .method = RECOVER_BY_STOP_AND_REPLAY, .reason = READY_OTHER_BRANCH, .may_rewind = true, .must_stop = true};
+
+    switch (in->position) {
+    case POSITION_ON_CHAIN:
+        if (in->is_ahead_on_other_branch)
+            return replace_branch;
+        break;
+    case POSITION_REWOUND:
+    case POSITION_REWOUND_BELOW_INDEX:
+        break;
+    case POSITION_BELOW_ORPHANED:
+        return when_below_orphaned();
+    case POSITION_ON_ORPHANED:
+        return (struct recovery_action){
+            .method = RECOVER_BY_WAITING, .reason = reason_on_orphaned(in), .may_rewind = in->leads, .must_stop = true};
     case POSITION_ON_DISCARDED:
     case POSITION_DIVERGED:
-        return (struct recovery_action){
-            .method = RECOVER_BY_STOP_AND_REPLAY, .reason = READY_OTHER_BRANCH, .may_rewind = true, .must_stop = true};
-    default:
-        return (struct recovery_action){.method = RECOVER_BY_REPLAY, .may_rewind = in->leads && in->is_alone_ahead};
+        return replace_branch;
     }
+    return (struct recovery_action){
+        .method = RECOVER_BY_REPLAY, .reason = READY_OK, .may_rewind = in->leads && in->is_alone_ahead};
+}
+
+/* ---- all clients ---- */
+
+static void remove_harmful_steps(const struct recovery_action_input *in, struct recovery_action *action)
+{
+    if (client_has(in->client_kind, QUIRK_RESET_HARMS))
+        action->must_reset = false;
+    /* The execution client would never accept a rewind below its safe head. */
+    if (in->would_rewind_safe_head)
+        action->may_rewind = false;
+    /* A start on op-node's own head ends in a rejected commit. These clients would gossip the rejected block, or retry
+     * its commit forever. */
+    if (action->method == RECOVER_BY_OWN_HEAD_START &&
+        client_has(in->client_kind, QUIRK_GOSSIPS_REFUSED | QUIRK_REPEATS_REFUSED))
+        action->method = RECOVER_BY_WAITING;
 }
 
 struct recovery_action recovery_action_choose(const struct recovery_action_input *in)
 {
-    struct recovery_action course =
-        client_has(in->client_kind, QUIRK_ACCEPTS_ANY_BLOCK) ? lead_by_posts(in) : choose_by_place(in);
-    course.must_reset &= !client_has(in->client_kind, QUIRK_RESET_HARMS);
-    course.may_rewind &= !in->would_rewind_safe_head; /* its execution client would refuse that for ever */
-    /* On its own head, its commit is refused. */
-    if (course.method == RECOVER_BY_OWN_HEAD_START &&
-        client_has(in->client_kind, QUIRK_GOSSIPS_REFUSED | QUIRK_REPEATS_REFUSED))
-        course.method = RECOVER_BY_WAITING;
-    return course;
+    struct recovery_action action;
+    if (client_has(in->client_kind, QUIRK_ACCEPTS_ANY_BLOCK))
+        action = choose_for_client_rewound_by_replay(in);
+    else
+        action = choose_for_self_rewinding_client(in);
+    remove_harmful_steps(in, &action);
+    return action;
 }
 
-/* Only of a managed client is it known that it has not gossiped such a block. */
+/* ---- the input, from the facts ---- */
+
+static bool is_at_rewind_target(const struct facts *f)
+{
+    const struct block_id *head = &f->node.health.unsafe_head;
+    return hash_is_known(head->hash) && block_id_equal(head, &f->position.rewound_to) &&
+           head->number < f->cluster.last.head.number;
+}
+
+/* Returns whether op-node is one uncommitted block ahead, and nobody else has seen that block. This is certain only for
+ * a managed client, because the conductor kills that client before it can gossip a block whose commit failed. */
 static bool is_alone_ahead(const struct facts *f)
 {
     const struct op_node *n = &f->node;
-    bool is_alone = facts_consensus_head(f) != NULL &&
-                    n->health.unsafe_head.number == facts_consensus_head(f)->number + 1 && n->is_managed &&
-                    n->sequencer == SEQUENCER_IDLE && f->now_ns >= n->moved_ns + LIMIT_LAST_GOSSIP_MS * MS_NS;
-    for (const struct page_server *s = NULL; is_alone && (s = cluster_next_other(&f->cluster, s)) != NULL;)
-        is_alone = !block_id_equal(&s->report.unsafe_head, &n->health.unsafe_head);
-    return is_alone;
+    const struct block_id *consensus_head = facts_consensus_head(f);
+
+    if (consensus_head == NULL || n->health.unsafe_head.number != consensus_head->number + 1)
+        return false;
+    if (!n->is_managed || n->sequencer != SEQUENCER_IDLE)
+        return false;
+    if (f->now_ns < n->moved_ns + LIMIT_LAST_GOSSIP_MS * MS_NS) /* Gossip could still be delivering the block. */
+        return false;
+    for (const struct page_server *s = NULL; (s = cluster_next_other(&f->cluster, s)) != NULL;)
+        if (block_id_equal(&s->report.unsafe_head, &n->health.unsafe_head))
+            return false;
+    return true;
+}
+
+static bool is_ahead_on_other_branch(const struct facts *f)
+{
+    const struct block_id *ancestor = &f->node.health.facts.ancestor, *consensus_head = &f->cluster.view.head;
+    const bool has_ancestor_at_head = hash_is_known(ancestor->hash) && ancestor->number == consensus_head->number;
+    return facts_is_ahead(f) && has_ancestor_at_head && !block_id_equal(ancestor, consensus_head);
+}
+
+static bool would_rewind_safe_head(const struct facts *f)
+{
+    const struct page_consensus *view = &f->cluster.view;
+    const struct block_id *target = hash_is_known(view->last_good.hash) ? &view->last_good : &view->head;
+    return f->node.health.safe_head.number > target->number;
 }
 
 struct recovery_action recovery_action_of(const struct facts *f)
 {
     const struct msg_health *h = &f->node.health;
-    const struct block_id *head = &f->cluster.view.head, *last_good = &f->cluster.view.last_good;
     const struct recovery_action_input in = {
         .now_ns = f->now_ns,
         .position = f->position.kind,
@@ -96,16 +254,12 @@ struct recovery_action recovery_action_of(const struct facts *f)
         .rewound_ns = f->position.rewound_ns,
         .leads = cluster_is_led_here(&f->cluster),
         .sequences = f->node.sequencer == SEQUENCER_RUNS,
-        .is_at_rewind_target = hash_is_known(h->unsafe_head.hash) &&
-                               block_id_equal(&h->unsafe_head, &f->position.rewound_to) &&
-                               h->unsafe_head.number < f->cluster.last.head.number,
+        .is_at_rewind_target = is_at_rewind_target(f),
         .is_rewind_outdated = position_is_rewind_outdated(&f->position, h),
         .has_new_l1_head = !block_id_equal(&f->position.own_head_start_l1, &h->facts.node_l1.head),
         .is_alone_ahead = is_alone_ahead(f),
-        .is_ahead_on_other_branch = facts_is_ahead(f) && hash_is_known(h->facts.ancestor.hash) &&
-                                    h->facts.ancestor.number == head->number &&
-                                    !block_id_equal(&h->facts.ancestor, head),
-        .would_rewind_safe_head = h->safe_head.number > (hash_is_known(last_good->hash) ? last_good : head)->number,
+        .is_ahead_on_other_branch = is_ahead_on_other_branch(f),
+        .would_rewind_safe_head = would_rewind_safe_head(f),
         .client_kind = h->client.kind,
     };
     return recovery_action_choose(&in);
