@@ -115,7 +115,8 @@ struct healthd *healthd_new(struct outbound *outbound, const struct config_healt
         healthd_free(d);
         return NULL;
     }
-    /* A lost connection hints that op-node has exited. The supervisor reports a managed op-node's exit. */
+    /* Watch for lost connections, which hint that an unmanaged op-node has exited. The supervisor reports the exit of a
+     * managed one. */
     if (!config->node_managed)
         outbound_watch(outbound, on_connection_lost, d);
     output->publish(output->ctx, monitor_page(d->monitor));
@@ -139,8 +140,8 @@ static void handle_command(struct healthd *d, uint64_t request_id, const struct 
     if (cmd->verb == NODE_CMD_CHECK) {
         monitor_request_check(d->monitor);
     } else if (cmd->verb == NODE_CMD_CANCEL) {
-        /* Consensus has discarded blocks. Forget the invalid one, because a valid block may be committed with the same
-         * hash. */
+        /* Consensus has discarded blocks. Stop reporting a block with an invalid hash, because a valid block may now be
+         * committed under the same hash. */
         monitor_note_invalid(d->monitor, &(struct block_id){0});
         commands_cancel_posts(d->commands, now_ns);
     } else {

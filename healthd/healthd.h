@@ -21,7 +21,7 @@ struct healthd_output {
     void (*publish)(void *ctx, const struct page_health *page); /* Updates healthd's shared memory page. */
 };
 
-/* `outbound` and `config` must outlive the result. Returns NULL if out of memory. */
+/* `outbound` and `config` must outlive the returned object. Returns NULL if out of memory. */
 struct healthd *healthd_new(struct outbound *outbound, const struct config_healthd *config,
                             const struct healthd_output *output);
 void healthd_free(struct healthd *d); /* Accepts NULL. */
@@ -32,7 +32,8 @@ void healthd_handle_message(struct healthd *d, enum msg_type type, uint64_t requ
 /* Call this after the health thresholds in the configuration have been reloaded. */
 void healthd_note_settings(struct healthd *d);
 
-/* Starts the commands and checks that are due. Returns the monotonic time at which the next call is due. */
+/* Starts the commands and checks that are due. Returns the monotonic time by which healthd_tick must be called
+ * again. */
 uint64_t healthd_tick(struct healthd *d, uint64_t now_ns);
 
 /* Returns true if no command is running or queued. */

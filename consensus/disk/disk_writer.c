@@ -33,8 +33,9 @@
 #define PIECE_PAUSE_MAX_NS UINT64_C(20000000)
 /* An upper bound for the size of a snapshot file's header, membership and table of parts. */
 #define SNAPSHOT_EXTRA_BYTES ((uint64_t)40 << 10)
-#define IDLE_NS UINT64_C(10000000)         /* After this long without a job, the disk counts as idle. */
-#define PREPARE_NS UINT64_C(20000000)      /* Further idle time before files are prepared for later writes. */
+#define IDLE_NS UINT64_C(10000000) /* After this long without a job, the disk counts as idle. */
+/* After saving the `end` file, the disk must stay idle this long before segments_prepare runs. */
+#define PREPARE_NS UINT64_C(20000000)
 #define IDLE_STEP_NS UINT64_C(1000000)     /* The pause between two steps of idle work. */
 #define END_PERIOD_NS UINT64_C(1000000000) /* How often the `end` file is saved while the disk is busy. */
 /* The disk counts as slow if saving the `end` file takes SLOW_NS or longer. Idle work is then suspended for
@@ -62,7 +63,7 @@ struct disk {
     pthread_t thread;
     pthread_mutex_t mutex;
     pthread_cond_t wake;
-    /* The mutex guards these fields. */
+    /* The mutex guards the fields below. */
     struct queue waiting; /* Queued jobs. A job stays in this queue while it runs. */
     struct queue done;
     bool stopping;
@@ -71,7 +72,7 @@ struct disk {
     char text[STORAGE_TEXT_SIZE];
     uint64_t bytes;
     const char *dir;
-    /* Only the disk thread uses these fields. */
+    /* Only the disk thread uses the fields below. */
     struct segments *segments;
     struct meta *end;
     uint64_t end_ns;         /* When the `end` file was last saved. */
@@ -93,7 +94,7 @@ static void signal_loop(struct disk *d)
 {
     uint64_t one = 1;
     ssize_t n = write(d->event_fd, &one, sizeof one);
-    (void)n; /* The write fails only if the eventfd is readable already. */
+    (void)n; /* The write can fail only if the eventfd's counter is full, which wakes the event loop anyway. */
 }
 
 static void fail(struct disk *d, int rc, const char *what, uint64_t index)
@@ -119,7 +120,8 @@ static int save_end(struct disk *d, uint64_t term, uint64_t index, bool is_in_lo
     d->end->end_index = index;
     int rc = meta_save(d->end);
     if (rc != 0)
-        d->end->end_index = UINT64_MAX; /* The file's contents are now unknown, so force the next save. */
+        /* After a failed write the file's contents are unknown, so make the next call write it again. */
+        d->end->end_index = UINT64_MAX;
     return rc;
 }
 
@@ -131,8 +133,8 @@ static int save_log_end(struct disk *d)
     return term != 0 ? save_end(d, term, index, true) : 0;
 }
 
-/* Saves the `end` file, and suspends idle work if that write was slow. On a slow disk, an entry that waits behind idle
- * work would make its block late. */
+/* Saves the `end` file, and suspends idle work if that write was slow. On a slow disk, a new entry that had to wait
+ * behind idle work could make its block miss the progress deadline. */
 static int save_end_and_back_off(struct disk *d)
 {
     const uint64_t began_ns = clock_mono_ns();
@@ -168,7 +170,8 @@ static unsigned write_log(struct disk *d, const struct job *j, struct entry *con
         rc = lower_end(d, j->index);
         if (rc == 0)
             rc = segments_truncate(d->segments, j->index);
-    } else if (!j->is_cancelled) { /* A cancelled entry is skipped, because a later job would remove it. */
+        /* A cancelled append is skipped, because a later job would remove the entry again. */
+    } else if (!j->is_cancelled) {
         rc = segments_append_batch(d->segments, j->index, entries, count);
         for (int i = 0; i < rc; i++)
             if (entry_type(entries[i]) == ENTRY_CHANGE)
@@ -276,14 +279,14 @@ static void run_snapshot(struct disk *d, struct job *j)
     int rc = snapshot_file_write(d->dir_fd, j->snapshot, install ? NULL : pause_snapshot, d);
     while (hooks_free_space(&d->segments->retention, rc))
         rc = snapshot_file_write(d->dir_fd, j->snapshot, install ? NULL : pause_snapshot, d);
-    /* On a full disk, sacrifice the preallocated spare segment, because the snapshot allows old segments to be
-     * removed. */
+    /* On a full disk, delete the preallocated spare segment and retry. The snapshot is worth more, because it allows
+     * old segments to be removed. */
     if (rc == -ENOSPC && segments_release_spare(d->segments, j->snapshot->data_len + SNAPSHOT_EXTRA_BYTES))
         rc = snapshot_file_write(d->dir_fd, j->snapshot, install ? NULL : pause_snapshot, d);
     if (rc == -ECANCELED)
         return; /* A snapshot from the leader has superseded this snapshot, or the disk has failed. */
     if (rc != 0 && !install) {
-        j->rc = rc; /* This is not fatal: the log still has the entries that the snapshot would replace. */
+        j->rc = rc; /* A failed local snapshot is not fatal, because the log still has all entries. */
         (void)snapshot_file_newest(d->dir_fd, &newest, &d->snapshot_bytes);
         return;
     }
@@ -524,7 +527,7 @@ int storage_poll(struct storage *s, struct storage_event *ret)
     bool is_found = pop_done(d, ret) || pop_failure(d, ret);
     if (!is_found) {
         ssize_t n = read(d->event_fd, &count, sizeof count);
-        (void)n; /* The read fails only if the eventfd is clear already. */
+        (void)n; /* The read only resets the eventfd, and fails harmlessly if the counter is already zero. */
     }
     pthread_mutex_unlock(&d->mutex);
     int rc = is_found && ret->kind != STORAGE_DISK_FAILED ? storage_note_log(s) : 0;

@@ -20,7 +20,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* The longest sleep of the thread. A new record wakes the thread earlier. */
+/* The longest time that the writer thread sleeps. A new event wakes it earlier. */
 #define WAIT_MS 1000
 #define SYNC_AFTER_MS 1000
 #define RETRY_MS 10000
@@ -31,7 +31,7 @@ struct event_file {
     struct event_reader *ring;
     char path[PATH_MAX];
     _Atomic bool stopping;
-    /* Only the thread uses these fields. */
+    /* Only the event file's thread uses the fields below. */
     int fd; /* The event file, or -1 if it is not open. */
     uint64_t copied;
     uint64_t dirty_ms; /* When the first unsynced record was written, or 0 if all are synced. */

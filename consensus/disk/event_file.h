@@ -9,8 +9,8 @@
 
 struct event_file;
 
-/* Starts the thread. ring_fd refers to the event ring, and stays the caller's. Returns NULL on failure, with errno
- * set. */
+/* Starts the thread that writes the events to `path`. ring_fd is the shared memory of the event ring, and the caller
+ * still owns it. Returns NULL on failure, with errno set. */
 struct event_file *event_file_start(int ring_fd, const char *path);
 /* Copies the remaining records and ends the thread. Waits for a slow disk for one second at most. Accepts NULL. */
 void event_file_stop(struct event_file *f);

@@ -12,8 +12,8 @@
 /* The highest storage format that this release reads. Raise it before storing anything that an earlier release would
  * misread, because releases refuse a directory with a higher version. */
 #define IDENTITY_VERSION 5
-/* The version that both format 1 and format 2 store. A new directory starts with it, so that a downgrade stays
- * possible. */
+/* The version number in the identity file of both storage format 1 and format 2. A new directory starts with this
+ * version, so that a downgrade stays possible. */
 #define IDENTITY_VERSION_FIRST 1
 /* The first format with retained payloads. From this format on, the version equals the highest feature level of any
  * stored entry or snapshot. */
@@ -23,7 +23,7 @@
 
 struct identity_file {
     struct storage_identity id;
-    uint64_t salt;      /* A random number that every log record header repeats. */
+    uint64_t salt;      /* A random number in every log record header, which payloads cannot imitate. */
     bool bootstrapping; /* If this is set on disk, the next start discards the log and the snapshots. */
     bool has_log;       /* The log has had entries, so an empty log means data loss. */
     bool has_end;       /* The directory has an `end` file, which distinguishes format 2 from format 1. */

@@ -170,7 +170,8 @@ bool segments_prepare(struct segments *s)
         return true;
     if (s->spare_fd >= 0 && ahead + s->spare_zeroed_end < ZERO_AHEAD_BYTES && s->spare_zeroed_end < s->segment_bytes)
         return write_zeros(s->spare_fd, s->segment_bytes, &s->spare_zeroed_end);
-    return s->old_fd >= 0 && free_old_piece(s); /* This also frees space for a spare segment that did not fit. */
+    /* Last, free a removed segment. That also helps if the disk had no room for the spare. */
+    return s->old_fd >= 0 && free_old_piece(s);
 }
 
 bool segments_release_spare(struct segments *s, uint64_t bytes)
@@ -178,7 +179,7 @@ bool segments_release_spare(struct segments *s, uint64_t bytes)
     const struct segment *g = s->count > 0 ? &s->list[s->count - 1] : NULL;
     if (s->spare_fd < 0 || g == NULL || g->size - g->end < g->size / 4)
         return false;
-    /* The terms are halved so that the sum cannot overflow if the free space is unknown (UINT64_MAX). */
+    /* Both sides are halved, so that the sum cannot overflow if the free space is unknown (UINT64_MAX). */
     if (disk_file_free_bytes(s->dir_fd) / 2 + s->segment_bytes / 2 < bytes / 2)
         return false;
     fd_close(&s->spare_fd);
@@ -238,7 +239,8 @@ static int rotate(struct segments *s, uint64_t index, uint64_t need)
     if (need > size)
         fd_close(&s->spare_fd);
     if (s->spare_fd < 0 && disk_file_free_bytes(s->dir_fd) < 4 * size)
-        /* Space is short. Leave room for a snapshot, without which no old segment can be removed. */
+        /* The disk is nearly full, so create a smaller segment. That leaves room for a snapshot, without which no old
+         * segment can be removed. */
         size = size / 8 & ~(uint64_t)(DISK_BLOCK - 1);
     if (need > size)
         size = need;
@@ -276,7 +278,8 @@ static unsigned fit_batch(const struct segment *g, struct entry *const *entries,
     return n;
 }
 
-/* Returns the number of entries written, with their header checksums in ret_crcs, or -errno. */
+/* Appends as many entries to segment `g` as fit into one write. Returns their number, with their header checksums in
+ * ret_crcs, or -errno. */
 static int write_batch(struct segments *s, const struct segment *g, struct entry *const *entries, unsigned count,
                        uint32_t *ret_crcs)
 {

@@ -70,7 +70,7 @@ struct segments {
     uint64_t old_size;
     uint64_t next;                    /* The log index of the next append. */
     uint32_t chain;                   /* The header checksum of the last record, or 0 if there is no record. */
-    struct retention_hooks retention; /* Notified of log changes; takes over compacted segments. */
+    struct retention_hooks retention; /* Retention is notified of log changes, and takes over compacted segments. */
     uint64_t skip_below;              /* segments_load may skip entries below this index. With 0, it reads all. */
     uint8_t *batch;                   /* The buffer in which a batch is assembled, or NULL before the first write. */
 };
@@ -83,7 +83,7 @@ struct segments_loaded {
     uint64_t first, last;     /* The indexes of the loaded entries. first > last if there are none. */
     uint64_t lost_tail_index; /* The highest known index among the dropped records, or 0 if none was dropped. */
     uint64_t lost_tail_term;  /* The term of the record at lost_tail_index, or 0 if unknown. */
-    bool is_cut_short;        /* The file is shorter than it was created, which no torn write explains. */
+    bool is_cut_short;        /* The last segment is shorter than expected, which no torn write explains. */
     char torn_file[NUMBERED_NAME_SIZE];
 };
 
@@ -100,9 +100,9 @@ int segments_append(struct segments *s, uint64_t index, struct entry *e);
 /* Appends as many of the entries as fit into one batch, and at least one. Returns their number or -errno. */
 int segments_append_batch(struct segments *s, uint64_t index, struct entry *const *entries, unsigned count);
 int segments_truncate(struct segments *s, uint64_t from_index);
-/* segments_purge removes the segments whose entries are all below keep_from, but never the last segment.
- * segments_drop_all removes the whole log. */
+/* Removes the segments whose entries are all below keep_from, but never the last segment. */
 int segments_purge(struct segments *s, uint64_t keep_from);
+/* Removes the whole log, because a snapshot from the leader replaces it. */
 int segments_drop_all(struct segments *s);
 /* Runs one small step of background work while the disk is idle, and returns true if more remains. The steps create the
  * spare segment, write zeros ahead of the log (the first write to preallocated space costs twice as much), and free a

@@ -4,9 +4,10 @@
  * Reading a segment stops at the first record that is not good. The rest of the file then decides what happened:
  *
  *   - Only zeros follow. This is the normal end of the records.
- *   - A header from a later batch follows, or a segment other than the last has nonzero data there. Writes never
- *     overlap, so the bad record had been written completely, and may have been acknowledged. This is damage, and the
- *     server refuses to start: dropping the record would also drop the later entries, which a quorum may count on.
+ *   - A header from a later batch follows, or a segment other than the last has nonzero data there. A write starts
+ *     only after the previous one is durable, so the bad record was once complete and may have been acknowledged.
+ *     This is damage, and the server refuses to start: dropping the record would also drop the later entries, which
+ *     a quorum may count on.
  *   - Anything else follows in the last segment. The machine may have stopped during the last write, of which any part
  *     can be missing, even one before intact records. The batch is dropped from its first bad record on.
  *   - The last segment ends right after a good record. Writes always leave room for an end mark, so the file was cut
@@ -39,7 +40,7 @@ struct loader {
     struct segments_loaded *loaded;
     char *text;
     size_t text_size;
-    bool has_chain;    /* The previous record was read, so the next one's chain can be checked. */
+    bool has_chain;    /* The previous record was read, so the next header's checksum of it can be verified. */
     bool is_end_clear; /* The last segment read is fully allocated, with only zeros after its records. */
 };
 
@@ -123,7 +124,7 @@ static int check_record(const struct loader *l, const struct segment *g, struct 
 struct tail {
     bool is_blank;        /* The rest of the file is all zeros. */
     bool has_later_batch; /* A later batch exists, which proves that the bad record was once complete. */
-    uint64_t index, term; /* The last known record of the bad record's batch. The term is 0 if unknown. */
+    uint64_t index, term; /* The index and term (0 if unknown) of the last known record in the bad record's batch. */
 };
 
 static int check_tail(const struct loader *l, const struct segment *g, struct segment_reader *r, struct tail *tail)
@@ -147,7 +148,8 @@ static int check_tail(const struct loader *l, const struct segment *g, struct se
         const bool is_relevant = at == g->end ? index == bad_index : index > bad_index;
         if (!is_relevant)
             continue;
-        /* This record's batch began at index - batch_position, which may be after the bad record. */
+        /* The header's batch began at index - batch_position. If that is after the bad record, the batch is a later
+         * one. */
         tail->has_later_batch = index - bad_index > h.batch_position;
         if (tail->has_later_batch)
             return 0;
@@ -182,7 +184,7 @@ static int handle_tail(struct loader *l, struct segment *g, struct segment_reade
         l->is_end_clear = r->allocated >= r->size;
         return 0;
     }
-    /* A torn write does not shorten a file, so a short file was cut. */
+    /* A torn write never shortens a file, so a segment below the usual size counts as cut short. */
     l->loaded->is_cut_short = g->size < l->s->segment_bytes;
     set_lost_tail(l, tail.index, tail.term, name);
     return 0;

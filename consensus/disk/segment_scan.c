@@ -19,7 +19,8 @@ uint64_t segment_scan(int fd, uint64_t salt, uint64_t from, uint64_t to, segment
             piece_from = at;
             piece_to = to - at < bytes ? to : at + bytes;
             if (fd_pread_all(fd, piece, piece_to - at, at) != 0)
-                memset(piece, 0, piece_to - at); /* After a read error, skip only this piece. */
+                /* Treat an unreadable piece as empty, so that the scan continues after it. */
+                memset(piece, 0, piece_to - at);
         }
         const uint8_t *start = piece + (at - piece_from);
         bool is_record = segment_read_header(salt, start, &h) && le32toh(h.len) <= ENTRY_PAYLOAD_MAX_BYTES;

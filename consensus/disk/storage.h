@@ -72,9 +72,10 @@ int storage_set_aside(const struct storage *s);
 
 /* Returns a pointer into `s`, which reflects later changes to the identity. */
 const struct storage_identity *storage_identity(const struct storage *s);
-/* The next two functions block until the change is durable. They return 0 or a negative code. */
+/* Stores the cluster ID, and blocks until the change is durable. Returns 0 or a negative code. */
 int storage_set_cluster_id(struct storage *s, const uint8_t cluster_id[CLUSTER_ID_BYTES]);
-int storage_note_resumed(struct storage *s); /* Clears storage_identity.fresh_bootstrap. */
+/* Durably clears storage_identity.fresh_bootstrap. Returns 0 or a negative code. */
+int storage_note_resumed(struct storage *s);
 
 /* Returns true if this server has never taken part in a cluster, and so has no term, log or snapshot. */
 bool storage_is_pristine(const struct storage *s);

@@ -23,7 +23,7 @@ struct storage {
     char *text;     /* The caller's buffer into which storage_report writes. */
     storage_retention_fn start_retention;
     storage_peek_fn peek;
-    /* Only storage_recover uses these fields. */
+    /* Only storage_recover uses the fields below. */
     storage_too_new_fn is_too_new;
     struct entry **entries;
     size_t entry_count;

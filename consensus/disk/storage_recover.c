@@ -7,12 +7,12 @@
  *
  * 1. The disk thread saves the position of the last entry in the `end` file, soon after each write.
  * 2. segment_recovery.c drops bad records at the end of the log. If they lie beyond `end` and the file has its full
- * size, they are a torn write. Such a write was never reported, so nothing is lost.
+ *    size, they are a torn write. Such a write was never acknowledged, so nothing is lost.
  * 3. If the log ends before `end`, or a segment was cut short, the log has lost its tail. The former last term and
- * index are saved in the `meta` file, because `end` will follow the shortened log. They survive restarts until the log
- * has reached that position again, or until storage_accept_lost_tail.
+ *    index are saved in the `meta` file, because `end` will follow the shortened log. They survive restarts until
+ *    the log has reached that position again, or until storage_accept_lost_tail.
  * 4. The Raft driver gets that position. The server then does not lead, and votes only for candidates that have the
- *    lost entries. Normally the leader simply sends them again.
+ *    lost entries (raft/lost_log_tail.c). Normally the leader simply sends the entries again.
  *
  * Any other loss is an error, and the server does not start:
  *   - The newest snapshot is damaged, or a record that Raft needs is damaged before the last batch.
@@ -34,8 +34,8 @@
 
 /* How many entries before the snapshot are loaded into memory at startup, for followers that lag slightly. */
 enum { RECOVER_TRAILING = 64 };
-/* How many entries before the snapshot are loaded from format 3 on. Such a snapshot holds few blocks, so the entries
- * would take extra memory, and sending the snapshot instead is cheap. */
+/* Replaces RECOVER_TRAILING from storage format 3 on. Snapshots then no longer contain the window's blocks, so these
+ * entries cannot share memory with the snapshot, and sending the small snapshot instead is cheap. */
 enum { RECOVER_TRAILING_WITH_RETENTION = 8 };
 
 static bool has_same_data(struct entry *a, struct entry *b)
@@ -153,7 +153,7 @@ static int record_lost_tail(struct storage *s, const struct segments_loaded *loa
     if (!is_unfinished && loaded->lost_tail_term > 0)
         raise_end(m, loaded->lost_tail_term, loaded->lost_tail_index);
     else if (!is_unfinished && loaded->lost_tail_index > s->end.end_index)
-        /* The record's term is unknown, but cannot exceed the current term. */
+        /* The lost record's term is unknown, so assume the highest possible one: the current term. */
         raise_end(m, m->term, loaded->lost_tail_index);
     if (!log_is_behind(last_term, last_index, m->end_term, m->end_index))
         m->end_term = m->end_index = 0;
@@ -161,7 +161,8 @@ static int record_lost_tail(struct storage *s, const struct segments_loaded *loa
     int rc = m->end_term != term || m->end_index != index ? meta_save(m) : 0;
     if (rc != 0 || s->segments.count > 0 || s->end.file_term == 0)
         return rc;
-    s->end.file_term = 0; /* All segments are gone and any loss is recorded, so the next start must not expect one. */
+    /* All segments are gone and any loss is recorded, so the next start must not expect a segment. */
+    s->end.file_term = 0;
     s->end.end_term = last_term;
     s->end.end_index = last_index;
     return meta_save(&s->end);

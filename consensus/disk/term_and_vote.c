@@ -115,7 +115,8 @@ int meta_open(struct meta *m, int dir_fd, const char *name)
     m->buffer = buffer;
     m->fd = disk_file_open_direct(dir_fd, name, O_RDWR);
     rc = m->fd < 0 ? m->fd : 0;
-    if (rc == 0 && !is_whole) /* Restore the missing copies. */
+    /* A torn write or damage has left fewer than three current copies, so write them again. */
+    if (rc == 0 && !is_whole)
         rc = meta_save(m);
     if (rc != 0)
         meta_close(m);

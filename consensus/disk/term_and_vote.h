@@ -2,8 +2,8 @@
  * and the log's former end after a lost log tail. END_FILE holds the position of the last log entry.
  *
  * A file has four disk blocks, each with a checksummed copy of the numbers. Writes alternate between blocks 1 to 3 and
- * blocks 2 to 4. Each half of the file therefore has the newest numbers. The fourth block keeps the previous numbers,
- * in case a power failure destroys all three blocks that were being written. */
+ * blocks 2 to 4, so the newest numbers survive the loss of either half of the file. The block that a write leaves out
+ * keeps the previous numbers, in case a power failure destroys all three blocks that were being written. */
 #ifndef OC_CONSENSUS_DISK_TERM_AND_VOTE_H
 #define OC_CONSENSUS_DISK_TERM_AND_VOTE_H
 

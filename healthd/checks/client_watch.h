@@ -7,7 +7,7 @@
 
 /* After its start, op-node reports a head within this time, unless it is waiting to receive a block. */
 #define CLIENT_BLANK_MS 1000
-/* If op-node still has no head after this time, no usable block has reached it, which is reported as a fault. */
+/* If op-node has responded for this long without ever reporting a head, that is the fault CLIENT_FAULT_NO_HEAD. */
 #define CLIENT_NO_HEAD_MS 5000
 /* If optimism_syncStatus takes longer than this, the client is assumed to query L1 for each call. */
 #define CLIENT_SLOW_STATUS_MS 100
@@ -30,15 +30,16 @@ struct unanswered_check {
 /* Call this when op-node may have restarted, so that a status without a head is not mistaken for a reset. */
 void client_watch_note_possible_restart(struct client_watch *w);
 
-/* Completes a status that has no head with the execution client's head, if that must be op-node's head too. This holds
- * for a client with QUIRK_OMITS_HEAD, and for any client that waits for a block at genesis. */
+/* If op-node's status has no head, fills in the execution client's head where that must be op-node's head too. This
+ * holds for a client with QUIRK_OMITS_HEAD, and for any client that waits for a block at genesis. */
 void client_watch_fill_status(const struct client_report *r, const struct block_id *el_head, uint64_t el_timestamp,
                               struct node_status *status);
 /* Clears the faults that this status disproves. Pass the original status, before client_watch_fill_status. */
 void client_watch_note_status(struct client_watch *w, const struct node_status *status, uint64_t now_ns,
                               struct client_report *r);
-/* Call this after each full check. el_number is the execution client's head, or UINT64_MAX if unknown. el_lacks is the
- * result of check_lost_blocks. */
+/* Updates which blocks op-node needs (needs_from), and the faults that follow from missing blocks. Call this after each
+ * full check. el_number is the execution client's head, or UINT64_MAX if unknown. el_lacks is true if check_lost_blocks
+ * has confirmed a loss. */
 void client_watch_note_el(struct client_watch *w, uint64_t el_number, bool el_lacks, uint64_t now_ns,
                           struct client_report *r);
 void client_watch_note_result(const struct msg_node_result *result, struct client_report *r);

@@ -11,13 +11,13 @@
  * call. */
 #define EMPTY_BLOCKS_POLL_MS 10000
 #define EMPTY_BLOCKS_RETRY_MS 300000
-/* A warning requires the pool to reach a new maximum in this many polls. An idle chain with one underpriced transaction
- * therefore causes none. */
+/* A warning requires the transaction pool to reach a new maximum size in this many polls. An idle chain with one
+ * underpriced transaction therefore causes no warning. */
 #define EMPTY_BLOCKS_RISES 3
 
 struct block_sample {
     uint64_t number;
-    uint64_t transactions; /* The count including the L1 attributes deposit, or 0 if unknown. */
+    uint64_t transactions; /* The number of transactions, including the L1 attributes deposit, or 0 if unknown. */
     bool starts_epoch;     /* The block is known to be the first of its epoch. */
 };
 

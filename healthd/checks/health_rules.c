@@ -105,8 +105,8 @@ static void check_peers(const struct config_healthd *config, const struct check_
 static void check_builder(const struct config_healthd *config, const struct check_facts *f,
                           struct boost_tolerance *tolerance, struct check_result *v)
 {
-    /* While the unsafe head is stale, the builder's head looks stale too. Count on a copy in that case, so that the
-     * stall does not use up rollup-boost's tolerance. */
+    /* While the unsafe head is stale, rollup-boost reports its builder as only partly healthy too. Those responses are
+     * counted in a throwaway copy, so that the stall does not use up the configured tolerance. */
     struct boost_tolerance copy = *tolerance;
     enum health_reason reason =
         check_boost(config, f, (v->failing & HEALTH_BIT(HEALTH_UNSAFE_LAG)) != 0 ? &copy : tolerance);

@@ -21,7 +21,7 @@ struct check_facts {
     bool wall_distrusted;      /* This machine's clock is wrong, so the age of blocks cannot be computed. */
     uint64_t head_unchanged_s; /* Seconds since op-node's unsafe head last changed. */
     struct check_call sync;
-    uint64_t hang_ms; /* How long op-node has answered no call, or 0 unless all calls of this round timed out. */
+    uint64_t hang_ms; /* How long op-node has been unresponsive. It is 0 unless all calls of this round timed out. */
     bool el_gone;     /* The execution client has stopped responding. el_text has the error. */
     char el_text[128];
     bool el_lost;
@@ -54,7 +54,7 @@ struct check_el_head {
     bool is_exact;        /* Set by the caller if op-node never reports a block before its execution client has it. */
     uint64_t node_number; /* op-node's unsafe head in the last sample. */
     uint64_t last_number; /* The execution client's head in the last sample. */
-    /* In the last sample, the execution client was further behind op-node than an insertion explains. */
+    /* In the last sample, the execution client lagged op-node by more than one block import explains. */
     bool is_behind;
     /* 0 if the heads agree, 1 if a loss is suspected, and 2 if a second sample has confirmed it. */
     unsigned lost_count;

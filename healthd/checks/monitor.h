@@ -31,7 +31,7 @@
 #define MONITOR_PROBE_FAST_MS 50
 #define MONITOR_PROBE_SLOW_MS 250
 #define MONITOR_PROBE_FAST_FOR_MS 15000
-/* Lost connections trigger at most one full check in this time. */
+/* The minimum time between two full checks that lost connections trigger. */
 #define MONITOR_LOSS_EVERY_MS 2000
 /* The time between light rounds, which read op-node's heads and whether it sequences. */
 #define MONITOR_LIGHT_MS 1000
@@ -50,7 +50,7 @@ struct monitor *monitor_new(struct outbound *h, const struct config_healthd *con
                             monitor_health_fn health, void *ctx);
 void monitor_free(struct monitor *m); /* Accepts NULL. */
 
-/* Starts the rounds that are due. Returns the monotonic time at which the next call is due. */
+/* Starts the rounds that are due. Returns the monotonic time by which monitor_tick must be called again. */
 uint64_t monitor_tick(struct monitor *m, uint64_t now_ns);
 
 /* Call this when the managed op-node has started or exited. */
@@ -78,12 +78,14 @@ void monitor_set_wedged(struct monitor *m, bool is_wedged);
 /* Stores a status that a command has read from op-node. The next health report includes it. */
 void monitor_note_status(struct monitor *m, const struct node_status *status, uint64_t now_ns);
 
-/* The next two functions publish new views of L1 for consensus (chain_facts.h): op-node's view of the L1 origins in the
- * query, if that view has changed, and the view of --l1.rpc. */
-void monitor_set_query(struct monitor *m, const struct msg_question *question);
+/* Stores consensus's query about L1 origins and an ancestor block. Publishes a report if op-node's view of those
+ * origins has changed. */
+void monitor_set_query(struct monitor *m, const struct msg_question *query);
+/* Publishes the state of --l1.rpc and its view of L1. */
 void monitor_note_endpoint(struct monitor *m, enum l1_endpoint state, uint64_t chain_id, const struct l1_view *view,
                            const struct endpoint_report *report);
-/* Records a replayed block that op-node rewound before any status showed it. See node_facts_note_posted. */
+/* Records that op-node received this block in a replay, but reset before any status showed the block. See
+ * node_facts_note_posted. */
 void monitor_note_posted(struct monitor *m, const struct block_id *block);
 /* Records a block whose hash op-node has rejected, for the next health report. An all-zero block clears the record. */
 void monitor_note_invalid(struct monitor *m, const struct block_id *block);

@@ -78,7 +78,7 @@ static bool el_has_lost_blocks(struct monitor *m, const struct round_facts *f, u
 {
     m->el_head.is_exact = client_has(m->page.last.client.kind, QUIRK_ACCEPTS_ANY_BLOCK);
     if (f->check.sync.ok) {
-        /* A status without a head is skipped: op-node is resetting, perhaps because of the lost blocks. */
+        /* Skip a status without a head, which means that op-node is resetting, perhaps because of the lost blocks. */
         if (!node_status_is_blank(&f->status))
             (void)check_lost_blocks(&m->el_head, f->status.unsafe_head.number, f->el_number, now_ns);
     } else if (f->node_answered) {
@@ -96,7 +96,7 @@ static void apply_identity(struct monitor *m, const struct round_facts *f, uint6
 {
     if (f->identity_answers < ROUND_IDENTITY_CALLS || !f->check.sync.ok)
         return;
-    /* An uncertain detection must not replace an earlier one. */
+    /* A client kind that was detected from incomplete responses must not replace a known kind. */
     const bool may_replace_kind = !f->is_kind_uncertain || m->page.last.client.kind == CLIENT_AUTO;
     if (m->config->node_kind == CLIENT_AUTO && may_replace_kind)
         m->page.last.client.kind = client_kind_detect(f->user_agent, f->version);
@@ -124,12 +124,14 @@ static void apply_full_round(struct monitor *m, const struct round_facts *f, uin
     facts.el_lost = f->el_syncing != NODE_YES && el_lacks;
     facts.hang_ms = f->node_timeouts == ROUND_NODE_CALLS ? h->client.silent_ms : 0;
     facts.is_wedged = h->client.fault == CLIENT_FAULT_WEDGED;
-    /* client_watch_fill_status may have supplied the missing heads. */
+    /* op-node's status had no head, so use the health report's timestamps, which client_watch_fill_status may have
+     * taken from the execution client. */
     if (f->check.sync.ok && node_status_is_blank(&f->status)) {
         facts.unsafe_timestamp = h->unsafe_timestamp;
         facts.safe_timestamp = h->safe_timestamp;
     }
-    /* A second sample confirms or refutes a newly suspected loss of blocks. */
+    /* If the execution client is newly suspected of having lost blocks, check again at once to confirm or refute
+     * that. */
     if (m->el_head.lost_count == 1 && !was_suspect)
         m->full_wanted = true;
     facts.head_unchanged_s = (now_ns - m->head_moved_ns) / (1000 * MS_NS);
@@ -186,8 +188,8 @@ static void track_responsiveness(struct monitor *m, enum round_kind kind, const 
         client_watch_note_answer(&m->client, now_ns, &m->page.last.client);
     else if (kind == ROUND_FULL)
         client_watch_note_silence(&m->client, &check, now_ns, &m->page.last.client);
-    /* An overloaded op-node may answer every call, but only after the round has timed out. One call with a long timeout
-     * shows that it does not hang. */
+    /* An overloaded op-node may answer every call, but only after the round has timed out. One extra call with a long
+     * timeout distinguishes such overload from a hang. */
     if (!f->node_answered && f->node_timeouts > 0 && m->long_call == NULL)
         m->long_call = rpc_start(m->outbound, m->config->node_rpc, "optimism_version", "[]", LONG_CALL_TIMEOUT_MS,
                                  on_long_call_answer, m);

@@ -9,8 +9,8 @@
 #include <string.h>
 
 #define EL_TIMEOUT_MS 1000
-/* An execution client that is at most this far behind op-node is not syncing. The two heads are read at different
- * moments, and blocks may arrive in between. */
+/* If eth_syncing names no target block, an execution client at most this far behind op-node does not count as syncing.
+ * The margin is needed because the two heads are read at different moments. */
 #define EL_NEAR_BLOCKS 8
 
 struct round_slot {

@@ -17,10 +17,10 @@ enum round_kind {
     ROUND_FULL      /* Reads everything that the health rules need. */
 };
 
-/* The number of calls that every full round makes to op-node and to the execution client, and the number that
- * round_ask_identity adds. */
+/* The number of calls that every full round makes to op-node, and to the execution client. */
 #define ROUND_NODE_CALLS 4
 #define ROUND_EL_CALLS 2
+/* The number of calls that round_ask_identity adds. */
 #define ROUND_IDENTITY_CALLS 3
 
 enum round_call {
@@ -56,7 +56,7 @@ struct round_facts {
     struct block_id el_head;
     uint64_t el_timestamp, gas_limit; /* The timestamp and gas limit of el_head. */
     uint64_t el_transactions;         /* The number of transactions in el_head, or 0 if unknown. */
-    uint64_t el_number; /* The execution client's block number, or UINT64_MAX if unknown. Liveness rounds set it too. */
+    uint64_t el_number;               /* The execution client's newest block number, or UINT64_MAX if unknown. */
     /* The following fields are set only after round_ask_identity or round_ask_ancestor. */
     unsigned identity_answers; /* How many identity calls got a result or a JSON-RPC error. */
     bool is_kind_uncertain; /* An identity call failed with a generic error, so a retry may reveal the client's kind. */
@@ -77,10 +77,11 @@ typedef void (*round_done_fn)(void *ctx, enum round_kind kind, const struct roun
 struct round *round_start(struct outbound *h, const struct config_healthd *config, enum round_kind kind,
                           uint64_t timeout_ms, round_done_fn done, void *ctx);
 
-/* These functions add calls to a round that has just been started. They read the execution client's head, op-node's
- * identity (chain, peer ID and version), and the execution client's block at `number`, respectively. */
+/* Adds a call for the execution client's head to a round that has just been started. */
 void round_ask_el_head(struct round *r);
+/* Adds calls for op-node's chain, peer ID and version to a round that has just been started. */
 void round_ask_identity(struct round *r, uint64_t timeout_ms);
+/* Adds a call for the execution client's block at height `number` to a round that has just been started. */
 void round_ask_ancestor(struct round *r, uint64_t number);
 
 /* Ends a round without calling its callback. Accepts NULL. */

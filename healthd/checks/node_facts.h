@@ -10,8 +10,8 @@ struct node_facts {
     struct msg_question query;
     struct l1_heads l1_heads;
     struct block_id head; /* The unsafe head in the last status that had one. */
-    /* Since `head` last advanced, the execution client has lost blocks, or it or op-node has failed to respond. A lower
-     * head may then result from a crash, and is not counted as a rewind. */
+    /* True if, since `head` last advanced, the execution client has lost blocks or either client has failed to respond.
+     * A lower head may then result from a crash, and is not counted as a rewind. */
     bool may_have_lost_blocks;
 };
 

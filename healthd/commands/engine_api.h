@@ -7,10 +7,12 @@
 #include "shared/config/worker_config.h"
 #include "shared/payload/record.h"
 
-/* These functions start a call as rpc_start does. engine_new_payload makes the execution client execute the block, and
- * engine_update_forkchoice makes the block its head. */
+/* Starts an engine_newPayload call, which makes the execution client execute the block. Returns NULL if out of
+ * memory. */
 struct rpc_call *engine_new_payload(struct outbound *h, const struct config_healthd *config,
                                     const struct payload_view *block, uint64_t timeout_ms, rpc_done_fn done, void *ctx);
+/* Starts an engine_forkchoiceUpdated call, which makes the block the execution client's head. Returns NULL if out of
+ * memory. */
 struct rpc_call *engine_update_forkchoice(struct outbound *h, const struct config_healthd *config,
                                           const struct payload_view *block, uint64_t timeout_ms, rpc_done_fn done,
                                           void *ctx);

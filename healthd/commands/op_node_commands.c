@@ -199,7 +199,8 @@ void commands_cancel_posts(struct commands *c, uint64_t now_ns)
         else
             refuse_job(c, &waiting[i], NODE_REFUSED, WHY, now_ns);
     }
-    /* A command that has reached the start posts no more blocks. The supervisor ends it with a STOP. */
+    /* Cancel the running command only while it is still replaying. If it is already starting the sequencer, the
+     * supervisor sends a STOP. */
     if (c->busy && c->job.records != NULL && c->stage < STAGE_START)
         command_finish(c, NODE_REFUSED, NODE_DONT_KNOW, WHY, now_ns);
 }

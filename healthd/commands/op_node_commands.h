@@ -19,7 +19,7 @@
  * The supervisor's view can be out of date when a command runs. If op-node has rewound since the supervisor chose a
  * replay, L1 may have reorged, and posting would put op-node back on orphaned blocks. The replay then ends with
  * NODE_REWOUND. Likewise, RESET proceeds only if op-node's L1 origin is still the one in the command, and RESTART
- * starts the sequencer only if op-node's head is. */
+ * starts the sequencer only if op-node's head is unchanged. */
 #ifndef OC_HEALTHD_COMMANDS_OP_NODE_COMMANDS_H
 #define OC_HEALTHD_COMMANDS_OP_NODE_COMMANDS_H
 
@@ -44,7 +44,7 @@ struct commands_events {
     void (*status)(void *ctx, const struct node_status *status);
 };
 
-/* `h` and `config` must outlive the result. Returns NULL if out of memory. */
+/* `h` and `config` must outlive the returned object. Returns NULL if out of memory. */
 struct commands *commands_new(struct outbound *h, const struct config_healthd *config,
                               const struct commands_events *events);
 void commands_free(struct commands *c); /* Drops the pending commands without reporting results. Accepts NULL. */
@@ -60,7 +60,8 @@ void commands_note_rewinds(struct commands *c, uint64_t rewind_count);
 /* Cancels the commands that still have payloads to post. Call this when consensus has discarded blocks. */
 void commands_cancel_posts(struct commands *c, uint64_t now_ns);
 
-/* Enforces deadlines and starts the calls that are due. Returns the monotonic time at which the next call is due. */
+/* Enforces deadlines and starts the calls that are due. Returns the monotonic time by which commands_tick must be
+ * called again. */
 uint64_t commands_tick(struct commands *c, uint64_t now_ns);
 
 /* Call this when the managed op-node has exited. All commands fail. */

@@ -20,7 +20,7 @@ enum stage {
     STAGE_COUNT
 };
 
-/* Some clients retry a block whose commit was rejected forever, and meanwhile do not answer admin_stopSequencer. After
+/* After a rejected commit, some clients retry the block forever, and meanwhile do not answer admin_stopSequencer. After
  * two unanswered stops, the client counts as wedged. */
 enum stop_state { STOP_ANSWERED, STOP_UNANSWERED, STOP_WEDGED };
 
@@ -60,8 +60,8 @@ struct commands {
     enum stage refused_stage;        /* In STAGE_ASK_ACTIVE, the stage that failed: STAGE_START or STAGE_STOP. */
     enum client_error refused_error; /* In STAGE_ASK_ACTIVE, the error of the failed start or stop. */
     size_t next_post, post_end;      /* The range of payloads that remain to be sent. */
-    bool has_read;                   /* `head` was read during this job, so a lower head means a rewind. */
-    bool skips_status;               /* The job has read no status, and uses reported_head as op-node's head. */
+    bool has_read;     /* `head` was read from op-node during this job, so a lower head now means a rewind. */
+    bool skips_status; /* The job has read no status, and uses reported_head as op-node's head. */
     bool lacks_safe_head;
     bool has_moved;     /* op-node's head has changed since the first post. */
     bool is_head_stuck; /* op-node's head was still unchanged STUCK_NS after the first post. */

@@ -64,7 +64,7 @@ void command_on_start(struct commands *c, const struct rpc_answer *a, uint64_t n
         command_finish(c, NODE_ALREADY, NODE_YES, a->text, now_ns);
     } else if (error == CLIENT_ERROR_OTHER_HEAD && c->lacks_safe_head && !command_can_start_directly(c)) {
         command_finish(c, NODE_NO_HEAD, NODE_NO, "op-node needs a newer block to finish execution-layer sync", now_ns);
-        /* op-node's sequencer learns of a new head late, so retry until the deadline. */
+        /* The sequencer's view of the head can lag behind op-node's status, so retry until the deadline. */
     } else if (error == CLIENT_ERROR_OTHER_HEAD) {
         snprintf(c->text, sizeof c->text, "%s", a->text);
         command_call_later(c, command_can_start_directly(c) ? STAGE_START : STAGE_READ_STATUS, now_ns + START_AGAIN_NS);
@@ -75,8 +75,9 @@ void command_on_start(struct commands *c, const struct rpc_answer *a, uint64_t n
     }
 }
 
-/* Continues a RESTART after a stop. Starting on op-node's own head is safe only if the client drops rejected blocks.
- * Only such clients reject a stop while they are stopped (was_idle), so a second stop tests an unknown client. */
+/* Continues a RESTART after admin_stopSequencer. Starting on op-node's own head is safe only if the client drops a
+ * block whose commit was rejected. Only such clients answer "not running" (was_idle) when they are stopped twice, so a
+ * client that is not known to be safe gets a second stop as a test. */
 static void continue_restart(struct commands *c, bool was_idle, uint64_t now_ns)
 {
     const bool is_first_stop = !c->has_stopped;

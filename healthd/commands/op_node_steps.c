@@ -97,7 +97,9 @@ static void post_next(struct commands *c, uint64_t now_ns)
     const struct block_id next = c->next_post < c->post_end ? next_block(c) : (struct block_id){0};
     bool is_too_large =
         hash_is_known(next.hash) && block_id_equal(&next, &c->large) && now_ns < c->large_ns + LARGE_AGAIN_NS;
-    if (is_too_large) /* replay_decide switches to the Engine API once op-node has the preceding blocks. */
+    /* Stop posting here. Once op-node has the preceding blocks, replay_decide imports this one through the Engine
+     * API. */
+    if (is_too_large)
         c->replay.too_large = next.number;
     if (c->next_post < c->post_end && !is_too_large)
         command_call_now(c, STAGE_POST, now_ns);
@@ -132,9 +134,9 @@ static void act_if_head_unchanged(struct commands *c, const struct node_status *
         command_call_now(c, is_reset ? STAGE_RESET : STAGE_START, now_ns);
 }
 
-/* The execution client has imported a block that op-node has not seen. op-node reads the execution client's head only
- * at startup and in a reset, so this resets it. If op-node is managed or a reset would harm it, the command ends
- * instead, and op-node needs a restart. */
+/* Makes op-node notice a block that was imported through the Engine API. op-node reads the execution client's head only
+ * at startup and in a reset, so this function resets op-node. If op-node is managed or a reset would harm it, the
+ * command ends with NODE_BLOCK_UNSEEN instead, so that op-node gets a restart. */
 static void announce_imported_block(struct commands *c, const char *text, uint64_t now_ns)
 {
     snprintf(c->text, sizeof c->text, "%s", text);
@@ -191,7 +193,7 @@ static void track_progress(struct commands *c, const struct block_id *unsafe_hea
         c->has_moved = true;
     c->shown_head = *unsafe_head;
     c->is_head_stuck = has_posted && !c->has_moved && c->asked_ns >= c->first_post_ns + STUCK_NS;
-    /* If the command allowed a rewind, op-node has now performed it. Allow no second one. */
+    /* The posts have moved op-node's head, so any rewind that the command allowed is done. Allow no second one. */
     if (c->has_moved)
         c->job.cmd.may_rewind = 0;
 }
@@ -223,7 +225,7 @@ static void on_status(struct commands *c, const struct rpc_answer *a, uint64_t n
     if (c->job.cmd.verb == NODE_CMD_RESET || c->job.cmd.verb == NODE_CMD_RESTART)
         act_if_head_unchanged(c, &status, now_ns);
     else if (has_rewound || is_replay_outdated)
-        /* The rewind may follow an L1 reorg that orphaned these blocks, so do not post them again. */
+        /* op-node may have rewound because an L1 reorg orphaned the command's blocks, so do not post them. */
         command_finish(c, NODE_REWOUND, NODE_DONT_KNOW, "op-node rewound its unsafe head", now_ns);
     else
         decide(c, now_ns);

@@ -101,7 +101,7 @@ static bool el_lacks_blocks(const struct replay_input *c)
     return latest->number + 1 < c->own.number;
 }
 
-/* Any head qualifies while the cluster has no consensus head. */
+/* Returns true if `own` is the consensus head, or if the cluster has no consensus head yet. */
 static bool is_at_consensus_head(const struct replay_input *c, const struct block_id *own)
 {
     return !c->cmd->head_valid || block_id_equal(own, &c->cmd->head);
@@ -154,8 +154,8 @@ static void plan_for_any_block_client(const struct replay_input *c, const struct
     const struct block_id *head = &c->cmd->head;
     const struct block_id *at = ancestor_candidate(c, own);
     bool has_gap = el_lacks_blocks(c) || (c->cmd->needs_blocks != 0 && own->number < head->number);
-    /* Gossip has carried the client past this command's consensus head. That is no reason to rewind, because the next
-     * command will have a newer head. */
+    /* If gossip has carried the client past this command's consensus head, that is no reason to rewind the client. The
+     * next command will have a newer head. */
     bool is_gossip_ahead = own->number > head->number && (at->number > head->number || block_id_equal(at, head));
     const bool must_keep_blocks = c->cmd->may_rewind == 0 && (!has_gap || is_gossip_ahead);
     if (c->cmd->verb == NODE_CMD_ADOPT && own->number <= head->number)

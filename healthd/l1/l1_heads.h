@@ -6,7 +6,8 @@
 
 #include "shared/proto/chain_facts.h"
 
-/* This covers half an hour of 2 s L1 blocks. On a faster L1, polling skips heads anyway. */
+/* The number of L1 heads remembered, which covers half an hour of 2 s blocks. On a faster L1, polling skips heads
+ * anyway. */
 #define L1_HEADS_MAX 1024
 
 struct l1_heads {
@@ -24,9 +25,9 @@ struct l1_view l1_heads_view(const struct l1_heads *h, const struct msg_question
 
 /* Returns the hash of the L1 origin at height `number`, or NULL if the query does not include that origin. */
 const uint8_t *query_origin_hash(const struct msg_question *q, uint64_t number);
-/* These functions treat the query's older and newest L1 origins as one ascending list. They count the origins up to
- * height `number`, and return the origin at a position in that list. */
+/* Returns how many of the query's L1 origins are at or below height `number`. */
 size_t query_count_up_to(const struct msg_question *q, uint64_t number);
+/* Returns the L1 origin at `position` in the ascending list of the query's older and newest origins. */
 struct block_id query_origin_at(const struct msg_question *q, size_t position);
 
 #endif

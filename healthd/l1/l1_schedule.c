@@ -22,7 +22,8 @@ void l1_schedule_note_request(struct l1_schedule *s, uint64_t now_ms)
     if (s->is_urgent)
         return;
     const uint64_t cost_ms = clamp(s->block_ms / 4 * 3, COST_MIN_MS, COST_MAX_MS);
-    /* Unused budget does not accumulate, and the overdraft is limited. */
+    /* Each request moves refilled_ms forward by its cost. The lower bound keeps unused budget from accumulating, and
+     * the upper bound limits the overdraft. */
     const uint64_t before_ms = clamp(s->refilled_ms, now_ms, now_ms + BURST_MS + L1_PERIOD_MAX_MS);
     s->refilled_ms = before_ms + cost_ms;
 }

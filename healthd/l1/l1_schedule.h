@@ -7,10 +7,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* The minimum time from the start of one check to the next: after a new block or a sign of a reorg, for
- * L1_TRIGGER_EVIDENCE, and for a routine check. */
+/* The minimum time between the starts of two checks, after a new L1 block or a sign of a reorg. */
 #define L1_PAUSE_MS 200
+/* The minimum time between checks while the endpoint shows a reorg but lacks the newest L1 block. */
 #define L1_AGAIN_MS 500
+/* The time between routine checks, if the request budget allows. */
 #define L1_PERIOD_MS 6000
 /* The longest time between checks, even if the request budget is exhausted. It exceeds an Ethereum slot, so that the
  * next L1 block normally triggers the check first. */

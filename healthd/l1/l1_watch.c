@@ -12,8 +12,9 @@
 #include <stdlib.h>
 
 #define CALL_TIMEOUT_MS 4000
-/* How long a requested origin stays confirmed for the descendants of the head in the same check. The time is limited,
- * because a load balancer may have served that head and that origin from different branches. */
+/* Once a request has confirmed an origin, later L1 heads that descend from that check's head need no new request for
+ * this long. The time is limited, because a load balancer may have served the head and the origin from different
+ * branches. */
 #define RECONFIRM_MS 60000
 #define SERVICE_UNAVAILABLE 503
 
@@ -31,12 +32,12 @@ struct l1_watch {
     uint64_t reconfirm_ms;
     int64_t quota_code;
     long failed_status; /* The HTTP status of the last failure. */
-    /* These fields hold the last reported result. */
+    /* The fields below hold the last reported result. */
     enum l1_endpoint state;
     struct l1_view view;
     struct endpoint_report report;
     uint64_t answered_id, expires_ms;
-    /* These fields describe the check in progress. */
+    /* The fields below describe the check in progress. */
     struct rpc_call *call;
     struct msg_question asked;
     struct l1_view found;

@@ -7,7 +7,7 @@
  * 2. It reads the newest L1 block. Usually this is the only request, because the parent hashes of the heads seen so far
  *    lead to the newest origin (l1_heads.h). Origins above the endpoint's head are not checked.
  * 3. Otherwise it reads the block at the height of the newest origin. If that block differs, a bisection finds the
- * first origin that was reorged out. The next check starts at that origin.
+ *    first origin that was reorged out. The next check starts at that origin.
  *
  * A load balancer may answer each request from a different branch of L1. An origin is therefore reported as reorged out
  * only if a single header both replaces that origin and names the preceding origin as its parent.
@@ -35,7 +35,8 @@ struct l1_watch *l1_watch_new(struct outbound *h, const char *url, l1_watch_fn c
 void l1_watch_free(struct l1_watch *w); /* Accepts NULL. */
 
 void l1_watch_set_query(struct l1_watch *w, const struct msg_question *query);
-/* Expires an old view, and starts a check if one is due. Returns the monotonic time at which the next call is due. */
+/* Expires an old view of L1, and starts a check if one is due. Returns the monotonic time by which l1_watch_tick must
+ * be called again. */
 uint64_t l1_watch_tick(struct l1_watch *w, uint64_t now_ns);
 
 #endif

@@ -17,10 +17,10 @@ struct rpc_answer {
     int code;                /* The JSON-RPC error code, even from the body of an HTTP error, or 0. */
     long http_status;        /* The HTTP status, or 0 if no response arrived. */
     uint64_t retry_after_ms; /* The delay in the Retry-After header, or 0. */
-    bool is_silent;          /* With NODE_UNREACHABLE, no HTTP response arrived. */
-    bool is_gone;            /* With NODE_UNREACHABLE, the connection was refused or broke. */
+    bool is_silent;          /* True if rc is NODE_UNREACHABLE because no HTTP response arrived. */
+    bool is_gone;            /* True if rc is NODE_UNREACHABLE because the connection was refused or broke. */
     const char *text;        /* The error message with secrets redacted, or "" for NODE_OK. */
-    const cJSON *result;     /* The result for NODE_OK. It is never NULL then, but may be a JSON null. */
+    const cJSON *result;     /* The JSON-RPC result if rc is NODE_OK. It may be a JSON null, but is never NULL. */
 };
 
 /* Called once per call, from the event loop. `answer` is valid only until the callback returns. */

@@ -30,6 +30,7 @@ int node_status_parse(const cJSON *result, struct node_status *ret);
 struct chain_id node_status_read_chain(const cJSON *rollup_config);
 /* Returns the block time from optimism_rollupConfig, or 0 if it is missing or implausible. */
 uint64_t node_status_read_block_time_ms(const cJSON *config);
+/* Returns a checksum of the peer ID in the result of opp2p_self, or 0 if there is none. */
 uint64_t node_status_read_id(const cJSON *self);
 
 /* Returns true if the status has no unsafe head. op-node reports zeros until its engine is initialized, and during a

@@ -23,10 +23,11 @@ enum client_quirk {
     QUIRK_ACCEPTS_ANY_BLOCK = 1 << 5, /* Any block that the client receives becomes its head, even an old block. */
     /* After its start, the client reports no head, although it is on its execution client's head. */
     QUIRK_OMITS_HEAD = 1 << 6,
+    /* A reset of the derivation pipeline can break the client. */
     QUIRK_RESET_HARMS = 1 << 7,
     QUIRK_SLOW_STATUS = 1 << 8, /* Each optimism_syncStatus call makes requests to L1. */
-    QUIRK_RETRIES_FOREVER =
-        1 << 9, /* The client retries a failing block, and accepts no other, until it is restarted. */
+    /* The client retries a failing block, and accepts no other, until it is restarted. */
+    QUIRK_RETRIES_FOREVER = 1 << 9,
     /* While the client has an unsafe head but no safe head, it is syncing and cannot sequence. */
     QUIRK_SYNCS_FIRST = 1 << 10,
     QUIRK_QUICK_STATUS = 1 << 11, /* optimism_syncStatus is served from memory, so a late response means a hang. */

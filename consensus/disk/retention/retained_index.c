@@ -168,8 +168,9 @@ static bool is_quarantined(const struct retained_file *f, const struct retention
     return false;
 }
 
-/* After a rewind, new blocks reuse the discarded heights. A file that was complete before the rewind's log entry has
- * only discarded blocks at those heights, so they do not make the file needed. */
+/* Blocks above the consensus head are not needed, and neither are blocks that an operator has discarded. After such a
+ * rewind, new blocks reuse the discarded heights, so only the log index tells them apart: a file whose entries all
+ * precede the rewind's entry (q->index) has only discarded blocks at those heights. */
 uint64_t retained_file_highest_needed(const struct retained_file *f, const struct retention_policy *policy)
 {
     uint64_t high = f->is_policy_current ? min_u64(f->high, policy->head) : f->high;

@@ -14,18 +14,18 @@ struct retained_item {
 };
 
 struct retained_file {
-    uint64_t serial;    /* The number in the file's name once it is retained. Newer files have higher ones. */
-    uint64_t log_first; /* The segment's first log index, or 0 if the file is not part of the log. */
-    uint64_t bytes;     /* The file's size, or 0 while the file is part of the log. */
-    uint64_t unscanned; /* The offset up to which the file must still be scanned, or 0 after the scan. */
-    uint64_t low, high; /* The lowest and highest block number in the file. */
+    uint64_t serial;                  /* The number in the name <serial>.kept. Newer files have higher numbers. */
+    uint64_t log_first;               /* The segment's first log index, or 0 if the file is not part of the log. */
+    uint64_t bytes;                   /* The file's size, or 0 while the file is part of the log. */
+    uint64_t unscanned;               /* The offset up to which the file must still be scanned, or 0 after the scan. */
+    uint64_t low, high;               /* The lowest and highest block number in the file. */
     uint64_t first_index, last_index; /* The lowest and highest log index of the blocks, or 0 for fetched blocks. */
     uint64_t changed_ns;              /* The file's ctime at the last check, or 0 if unchecked since the start. */
     size_t unverified;                /* How many items remain to be verified in the current pass. */
     bool is_suspect;                  /* Another program may have changed the file, so it is verified first. */
     bool is_fetched;                  /* The file's blocks did not come through the log. */
-    /* The policy was set after the file got its last block and after the file left the log. Otherwise the policy's head
-     * may predate the file's newest blocks. */
+    /* True if the retention policy was set after this file got its last block and left the log. If false, the policy's
+     * head may be older than the file's newest blocks, so blocks above that head must not be deleted yet. */
     bool is_policy_current;
     struct retained_item *items;
     size_t count;
@@ -35,8 +35,9 @@ struct retained_index {
     struct retained_file *files; /* Sorted by ascending serial number. */
     size_t count;
     uint64_t last_serial;
-    uint64_t block_bytes;        /* The total size of all items. */
-    size_t hint_file, hint_item; /* The last match. The next lookup is usually for a neighbouring block. */
+    uint64_t block_bytes; /* The total size of all items. */
+    /* The position of the last block found, whose neighbours are usually looked up next. */
+    size_t hint_file, hint_item;
 };
 
 void retained_index_close(struct retained_index *x);
@@ -58,8 +59,9 @@ void retained_index_add(struct retained_index *x, struct retained_file *f, const
 void retained_index_forget(struct retained_index *x, struct retained_file *f, uint64_t from_offset, uint64_t to_offset);
 
 bool retained_index_has(struct retained_index *x, const struct block_id *block);
-/* Finds a block, and prefers the copy that the log wrote last. A block whose contents did not match its hash may have
- * been discarded, and the real block committed later under the same hash. Returns NULL if there is no copy. */
+/* Finds a block by number and hash, or returns NULL. Of several copies, the one that the log wrote last wins: an
+ * invalid block whose contents did not match its hash may have been discarded, and the real block committed later under
+ * the same hash. */
 const struct retained_item *retained_index_find(const struct retained_index *x, const struct block_id *block,
                                                 const struct retained_file **ret_file);
 

@@ -12,7 +12,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Files with a higher serial number are ignored, so that new serial numbers cannot overflow. */
+/* Retained files with a serial number of at least this are ignored at startup, so that the numbers of new files cannot
+ * overflow. */
 #define SERIAL_MAX (UINT64_MAX / 2)
 
 /* ---- setup and shutdown ---- */
@@ -105,7 +106,9 @@ void retention_note_loss(struct retention *r, uint64_t number)
 void retention_forget_file(struct retention *r, struct retained_file *f, char ret_name[NUMBERED_NAME_SIZE])
 {
     disk_file_name(f->serial, RETAINED_SUFFIX, ret_name);
-    if (r->policy.head != 0) /* Without a policy, it is unknown which blocks were still needed. */
+    /* Before the first policy arrives, it is unknown whether the file's blocks were still needed, so no eviction is
+     * reported. */
+    if (r->policy.head != 0)
         r->evicted_number = max_u64(r->evicted_number, retained_file_highest_needed(f, &r->policy));
     if (r->free_bytes < UINT64_MAX - f->bytes)
         r->free_bytes += f->bytes;

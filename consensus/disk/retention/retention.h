@@ -1,6 +1,6 @@
 /* Retention stores committed blocks after the Raft log has been compacted, so that they can be replayed to an op-node
- * whose execution client has lost them. Raft itself never needs these files. This goes beyond dissertation section 5,
- * which discards the entries that a snapshot covers.
+ * whose execution client has lost them. Raft itself never needs these files. In dissertation chapter 5, compaction
+ * simply discards the entries that a snapshot covers.
  *
  * What is retained. From storage format 3 on, a segment that leaves the log is renamed to <serial>.kept, so no block is
  * written twice. Blocks that did not come through this member's log (fetched from a peer, or received in a snapshot)

@@ -17,24 +17,25 @@ struct retention {
     pthread_t thread;
     pthread_cond_t wake;
     pthread_mutex_t mutex; /* The event loop locks this mutex, so no thread may hold it during disk I/O. */
-    /* The mutex guards these fields. */
+    /* The mutex guards the fields below. */
     struct retained_index index;
     struct retention_policy policy;
     bool has_policy, is_stopping;
     uint64_t free_bytes;
-    uint64_t lost_number, evicted_number, changes, damaged_total; /* See struct retention_status. */
+    /* The counters that retention_poll_status reports. See struct retention_status. */
+    uint64_t lost_number, evicted_number, changes, damaged_total;
     struct retention_read reads[RETENTION_READS_MAX]; /* Queued reads. The first reads_done of them are complete. */
     unsigned read_count, reads_done;
     struct entry *writes[RETENTION_WRITES_MAX];
     unsigned write_count;
-    /* Only the retention thread uses these fields. */
+    /* Only the retention thread uses the fields below. */
     uint64_t scan_serial, scan_at; /* The file that is being scanned, and the offset reached. */
     uint64_t write_serial;         /* The file that receives fetched blocks, or 0 if there is none. */
     int old_fd;                    /* An unlinked file whose space is being freed in pieces, or -1. */
     uint64_t old_bytes;
     uint64_t measured_ms;       /* When free_bytes was last measured. */
     uint64_t scrubbed_ms;       /* When the last round of verification began. */
-    uint64_t scrub_spent_bytes; /* The budget spent on verification. An excess carries over to later rounds. */
+    uint64_t scrub_spent_bytes; /* Bytes verified in this round. Any excess over the budget carries over. */
 };
 
 void *retention_run(void *retention);

@@ -20,14 +20,17 @@
 #define FREE_STEP_BYTES ((uint64_t)2 << 20)
 #define FREE_PAUSE_MS 1
 #define MEASURE_PERIOD_MS 1000 /* How often free space is measured, because other programs may fill the disk. */
-#define READS_AHEAD 2 /* The most completed reads that may wait for the event loop. Each holds a block in memory. */
+/* Reading pauses while this many completed reads wait for the event loop, because each holds a block in memory. */
+#define READS_AHEAD 2
 
 static void wake_loop(const struct retention *r)
 {
-    (void)eventfd_write(r->wake_fd, 1); /* The write fails only if the eventfd is readable already. */
+    /* The write can fail only if the eventfd's counter is full, which wakes the event loop anyway. */
+    (void)eventfd_write(r->wake_fd, 1);
 }
 
-/* The disk thread may rename a segment to a retained file at any time, so both names are tried in that order. */
+/* The disk thread may rename a log segment to a retained file at any time, so try the segment's name first and the
+ * retained name second. */
 int retention_open_file(const struct retention *r, const struct retained_file *f)
 {
     char name[NUMBERED_NAME_SIZE];

@@ -13,8 +13,8 @@
 #include <unistd.h>
 
 #define ROUND_MS 1000
-/* A round reads 512 KiB or eight records, which leaves the disk free for commits. A pass over 8 GiB takes about five
- * hours. */
+/* The budget of one round is 512 KiB or eight records, whichever is reached first, so that verification does not slow
+ * down commits. A pass over 8 GiB takes about five hours. */
 #define ROUND_BYTES ((uint64_t)512 << 10)
 #define REPORT_MIN_BYTES ((uint64_t)64 << 10)
 #define SUSPECT_SPEEDUP 16
