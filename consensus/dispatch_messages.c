@@ -20,7 +20,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Holds the answers to all requests that rpcd may have under way (rpcd/core/pending_requests.h). */
+/* The queue to rpcd must hold the replies to all requests that rpcd may have in flight (rpcd/pending_requests.h). */
 #define RPCD_QUEUE_BYTES ((size_t)1 << 20)
 #define RING_MAX_BYTES ((size_t)256 << 20)
 
@@ -28,9 +28,9 @@ struct channels {
     struct node *node;
     struct chan_poll supervisor, rpcd;
     struct ring_view ring;
-    struct event_file *events_file; /* NULL: EVENT_RING has not arrived yet */
+    struct event_file *events_file; /* NULL until MSG_EVENT_RING has arrived. */
     bool ring_open;
-    bool has_dropped_update; /* its queue was full */
+    bool has_dropped_update; /* A message to the supervisor was dropped because the queue was full. */
 };
 
 /* ---- rpcd ---- */
@@ -71,7 +71,8 @@ static void accept_lost_tail(struct node *n, const struct chan_msg *msg)
         core_reply(&n->core, msg->request_id, estimate.rc, estimate.cost.text);
         return;
     }
-    int rc = storage_accept_lost_tail(n->core.storage); /* before the driver, or the next start would wait again */
+    /* The acceptance is stored before Raft acts on it. Otherwise a restart would wait for the lost entries again. */
+    int rc = storage_accept_lost_tail(n->core.storage);
     if (rc == 0) {
         LOG_WARN("An operator accepted the loss of the Raft log tail", LOG_U("last_index", view.last_index),
                  LOG_U("lost_index", view.lost_index), LOG_S("cost", estimate.cost.text));
@@ -168,7 +169,8 @@ static int store_resumed(struct node *n)
     return 0;
 }
 
-/* The event file lies beside the storage directory. That directory's lock keeps other processes away from it. */
+/* Starts saving the supervisor's events. The event file lies beside the storage directory, whose lock also keeps other
+ * conductors from writing that file. */
 static void start_event_file(struct channels *channels, int fd)
 {
     struct node *n = channels->node;
@@ -181,7 +183,8 @@ static void start_event_file(struct channels *channels, int fd)
         LOG_WARN("Events are kept in memory only", LOG_S("file", path), LOG_E(-errno));
 }
 
-/* Leadership and the question for healthd are sent only when they change, so a dropped message would stay missing. */
+/* The leadership state and the evidence query for healthd are sent only when they change. If a full queue has dropped
+ * one of them, the supervisor would never get it, so both are sent again. */
 static void resend_updates(struct channels *channels)
 {
     struct node *n = channels->node;
@@ -215,7 +218,7 @@ static int on_supervisor_message(void *ctx, struct chan_msg *msg)
     case MSG_EVENT_RING:
         start_event_file(channels, msg->fd);
         return 0;
-    case MSG_PAGE: /* consensus reads no pages */
+    case MSG_PAGE: /* Consensus reads no status page of another process. */
         return 0;
     case MSG_TRANSFER:
         transfer_request(&n->core, &n->transfer, msg);
@@ -241,7 +244,7 @@ static int on_supervisor_message(void *ctx, struct chan_msg *msg)
     }
 }
 
-/* The other settings of this worker need a restart. */
+/* Applies a reloaded configuration. Only --raft.replace-voter-after can change without a restart of this worker. */
 static int apply_settings(void *ctx, const void *config, char *ret_error)
 {
     struct node *n = ctx;
@@ -250,14 +253,14 @@ static int apply_settings(void *ctx, const void *config, char *ret_error)
     return 0;
 }
 
-/* If the supervisor has ended, this worker ends too. It still writes the log to disk. */
+/* The worker exits when its channel to the supervisor closes. Queued log writes still reach the disk first. */
 static void on_supervisor_end(void *ctx, int rc)
 {
     struct channels *channels = ctx;
     node_exit(channels->node, rc == OC_ECLOSED ? WORKER_EXIT_OK : WORKER_EXIT_INTERNAL);
 }
 
-/* ---- both ---- */
+/* ---- opening, closing and sending ---- */
 
 struct channels *channels_new(struct node *n)
 {

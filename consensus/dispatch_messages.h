@@ -1,4 +1,5 @@
-/* The channels of this worker, to the supervisor and to the present rpcd. Passes each message to its handler. */
+/* The worker's two channels, to the supervisor and to the current rpcd. Each incoming message is passed to its
+ * handler. */
 #ifndef OC_CONSENSUS_DISPATCH_MESSAGES_H
 #define OC_CONSENSUS_DISPATCH_MESSAGES_H
 
@@ -7,14 +8,14 @@
 struct node;
 struct channels;
 
-/* Opens the supervisor's channel. NULL: out of memory. */
+/* Opens the channel to the supervisor. Returns NULL if out of memory. */
 struct channels *channels_new(struct node *n);
-void channels_free(struct channels *l); /* accepts NULL; worker_close closes the supervisor's channel */
-/* These send or queue a message. If the queue is full, the message is dropped. Its request then ends at
- * its deadline, and news for the supervisor is repeated when the supervisor runs again. */
+void channels_free(struct channels *l); /* Accepts NULL. The socket to the supervisor stays open until worker_close. */
+/* Sends or queues a message, or drops it if the queue is full. The request behind a dropped reply times out. Dropped
+ * state updates are sent again when the supervisor's next message arrives. */
 void channels_send_supervisor(struct channels *l, enum msg_type type, uint64_t request_id, const void *body, int fd);
 bool channels_have_rpcd(const struct channels *l);
-/* Without an rpcd the message is dropped. */
+/* Like channels_send_supervisor, but for rpcd. The message is also dropped if no rpcd is connected. */
 void channels_send_rpcd(struct channels *l, enum msg_type type, uint64_t request_id, const void *body, int fd);
 
 #endif

@@ -11,7 +11,8 @@ static enum campaign_delay choose_campaign_delay(const struct msg_status_report 
     return report->campaigns_later != 0 ? CAMPAIGN_DELAY_SHORT : CAMPAIGN_DELAY_NONE;
 }
 
-/* The voter that should follow the present leader, if its priority is above `priority`. Else 0. */
+/* Returns the voter with the highest priority above `priority`, apart from the current leader, or 0 if there is
+ * none. */
 static uint64_t find_preferred(const struct core *core, uint64_t priority, uint64_t now_ms)
 {
     struct driver_view view = core_view(core);

@@ -6,13 +6,15 @@
 #include <libgen.h>
 #include <string.h>
 
-/* Consensus keeps its storage, and a few files beside it. */
+/* File access is limited to the parent of the storage directory, because the event file and the member mark lie beside
+ * that directory. */
 void consensus_enter_sandbox(const struct config_consensus *config)
 {
     char copy[CONFIG_PATH_SIZE];
     memcpy(copy, config->storage_dir, sizeof copy);
     const struct sandbox_needs needs = {.serves = true, .connects_anywhere = true, .directory = dirname(copy)};
-    /* If the directory cannot be created, storage_open says why, and this process ends. */
+    /* If the directory cannot be created, the sandbox is skipped: storage_open then logs the same error, and the worker
+     * exits. */
     if (storage_make_directory(config->storage_dir) == 0)
         sandbox_enter(&needs);
 }

@@ -15,14 +15,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* One set of files on its way into use. */
+/* A certificate, its key and the CA bundle, while they are being parsed and checked. */
 struct load {
     uv_work_t work;
     struct node *node;
     uint64_t request_id;
     char own_name[SERVER_ID_SIZE];
-    struct config_tls *tls;            /* the authorities follow it */
-    struct certificates *certificates; /* NULL: see `error` */
+    struct config_tls *tls;            /* The CA bundle follows this struct in the same allocation. */
+    struct certificates *certificates; /* NULL if parsing failed, with the reason in `error`. */
     uint8_t digest[SHA256_DIGEST_LENGTH];
     char error[CERTIFICATES_ERROR_SIZE];
 };
@@ -36,7 +36,7 @@ static void load_free(struct load *l)
     free(l);
 }
 
-/* Returns NULL if out of memory, or if the file is not as the supervisor makes it. */
+/* Reads the sealed memfd that the supervisor sent. Returns NULL if the file is malformed or memory runs out. */
 static struct load *load_read(struct node *n, int fd)
 {
     uint64_t bytes;
@@ -72,7 +72,8 @@ static void load_parse(struct load *l)
     snprintf(l->error, sizeof l->error, TLS_UNUSABLE);
 }
 
-/* A check of the settings has no peers. */
+/* Whether the certificate identifies this member and no other. During op-conductor --check there are no peers, so only
+ * the names in the settings are compared. */
 static bool identifies_only_self(struct load *l)
 {
     const struct node *n = l->node;
@@ -88,7 +89,8 @@ static bool identifies_only_self(struct load *l)
     return false;
 }
 
-/* Returns false with the reason in l->error. */
+/* Checks the parsed certificates and puts them into use. Returns false, with the reason in l->error, if they are
+ * rejected. */
 static bool load_install(struct load *l)
 {
     struct node *n = l->node;
@@ -103,12 +105,14 @@ static bool load_install(struct load *l)
         return false;
     }
     int64_t days = (certificates_expire_s(l->certificates) - now_s) / TLS_DAY_S;
-    if (problem != NULL) /* there is nothing better: run, and wait for a new one */
+    /* No valid certificate is in use either, so the worker runs with this one until it is renewed. */
+    if (problem != NULL)
         LOG_ERROR("Other conductors will reject this node's mTLS certificate", LOG_S("reason", problem));
     else if (tls_needs_renewal(certificates_expire_s(l->certificates), now_s))
         LOG_WARN("The certificate expires soon: renew it", LOG_I("days", days));
     n->certificate_expires_s = certificates_expire_s(l->certificates);
-    /* Every reload reads the files again. New certificates close all connections, which fails the calls on them. */
+    /* Every reload sends the files again, even if they are unchanged. The digest avoids reinstalling them, because
+     * installing certificates closes all peer connections and fails the forwarded calls on them. */
     if (n->core.peers != NULL && memcmp(n->certificates_digest, l->digest, sizeof l->digest) != 0) {
         memcpy(n->certificates_digest, l->digest, sizeof l->digest);
         peers_set_certificates(n->core.peers, l->certificates, l->tls->allow_plain != 0);
@@ -136,7 +140,7 @@ int certificates_load_first(struct node *n)
     return is_used ? 0 : -1;
 }
 
-/* In a thread, because a large bundle takes longer than the followers wait for a heartbeat. */
+/* Parsing runs in a thread, because a large CA bundle could block the loop for longer than the election timeout. */
 static void on_work(uv_work_t *work)
 {
     load_parse(work->data);
@@ -163,6 +167,7 @@ int certificates_load_new(struct node *n, const struct chan_msg *msg)
     if (l == NULL)
         return OC_EPROTO;
     l->request_id = msg->request_id;
-    (void)uv_queue_work(&n->loop, &l->work, on_work, on_parsed); /* fails only without a callback */
+    /* uv_queue_work fails only if the work callback is NULL. */
+    (void)uv_queue_work(&n->loop, &l->work, on_work, on_parsed);
     return 0;
 }

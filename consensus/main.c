@@ -1,4 +1,5 @@
-/* op-conductor-consensus: Raft membership, log and the window of unsafe payloads. */
+/* The entry point of op-conductor-consensus, which runs Raft and stores blocks, or edits a stopped conductor's
+ * storage. */
 #include "consensus/check_settings.h"
 #include "consensus/node.h"
 #include "consensus/offline/backup.h"
@@ -9,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* conductorctl starts this program with arguments, op-conductor without. */
+/* Runs a command on a stopped conductor's storage. Only conductorctl, or an operator, passes these arguments. */
 static int run_offline(int argc, char **argv)
 {
     const char *last = argc > 3 ? argv[argc - 1] : "";
@@ -32,7 +33,7 @@ static int run_offline(int argc, char **argv)
 
 int main(int argc, char **argv)
 {
-    /* Give large payloads their own mappings: on the heap they would leave holes, and memory would grow. */
+    /* Large payloads get their own mappings. On the heap they would cause fragmentation, and memory use would grow. */
     (void)mallopt(M_MMAP_THRESHOLD, 64 << 10);
     if (argc == 2 && strcmp(argv[1], WORKER_CHECK_ARGUMENT) == 0)
         return check_settings_run();

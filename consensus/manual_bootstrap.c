@@ -6,7 +6,8 @@
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
 
-/* How long a server that gave up its cluster waits for the other one, whose leader dials within a second or two. */
+/* After discarding its own cluster, a server waits this long to be added to the other cluster. That cluster's leader
+ * normally connects within two seconds. */
 #define OTHER_CLUSTER_WAIT_MS 15000
 
 int manual_bootstrap_start(struct node *n, const char *address)
@@ -38,7 +39,8 @@ int manual_bootstrap_start(struct node *n, const char *address)
     return 0;
 }
 
-/* Once this cluster has a block, this server must not form a second cluster for the same chain. */
+/* Writes the member mark, a file beside the storage directory, as soon as the cluster has a block. If the storage is
+ * lost later, the mark keeps --raft.bootstrap from forming a second cluster for the same chain. */
 void manual_bootstrap_mark_member(struct node *n)
 {
     if (n->has_member_mark || state_head(n->core.state) == NULL)
@@ -61,7 +63,8 @@ void manual_bootstrap_discard_cluster(struct node *n)
     node_exit(n, WORKER_EXIT_TRY_LATER);
 }
 
-/* Another cluster only claimed to add this server. If it does not, this server forms its own cluster again. */
+/* This server discarded its cluster because a peer claimed to be adding it to another one. If the wait ends and no
+ * cluster has added it, the worker restarts and bootstraps again. */
 void manual_bootstrap_tick(struct node *n)
 {
     uint64_t now = clock_mono_ms();

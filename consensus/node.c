@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define PREALLOCATE_DELAY_MS 1 /* the answer to the commit goes first */
+#define PREALLOCATE_DELAY_MS 1 /* The delay lets the reply to the commit go out first. */
 
 void node_exit(struct node *n, int code)
 {
@@ -32,7 +32,7 @@ static void on_timer(uv_timer_t *timer)
     manual_bootstrap_tick(timer->data);
 }
 
-/* Gets the memory for the next large block when this one is done. */
+/* Allocates the buffer for the next large block while no commit is in progress, so that the next commit need not. */
 static void preallocate_next_entry(struct node *n, uint64_t now_ms)
 {
     const struct driver_view view = core_view(&n->core);
@@ -48,7 +48,7 @@ static void preallocate_next_entry(struct node *n, uint64_t now_ms)
     }
 }
 
-/* Runs before the loop sleeps. */
+/* Runs before the loop sleeps: publishes what has changed, and sets the timer to the earliest deadline. */
 static void on_prepare(uv_prepare_t *prepare)
 {
     struct node *n = prepare->data;
@@ -76,10 +76,11 @@ static void on_prepare(uv_prepare_t *prepare)
 
 /* ---- startup and shutdown ---- */
 
-/* How long to wait for handles to close: a refusal may still be on its way out, or a name look-up be running. */
+/* How long shutdown waits for libuv handles to close. A refusal may still be being sent, or a DNS lookup be running. */
 #define CLOSE_MS 1500
 
-/* Returns false if something that cannot be cancelled still uses the loop. */
+/* Frees everything. Returns false if the loop is still in use by work that cannot be cancelled, such as a DNS
+ * lookup. */
 static bool close_all(struct node *n)
 {
     channels_free(n->channels);
@@ -105,7 +106,8 @@ int node_run(void)
         worker_open(&n->worker, ROLE_CONSENSUS, &n->core.config, sizeof n->core.config, sizeof(struct page_consensus));
     if (code)
         return code;
-    /* Half of these threads look up names. Names that get no answer must not hold up the others. */
+    /* libuv uses at most half of its pool for DNS lookups. A large pool keeps lookups that hang from delaying the
+     * others. */
     (void)setenv("UV_THREADPOOL_SIZE", "16", 1);
     int reserve_fd = loop_open_reserve();
     consensus_enter_sandbox(&n->core.config);
@@ -124,7 +126,7 @@ int node_run(void)
         uv_run(&n->loop, UV_RUN_DEFAULT);
     else
         n->exit_code = WORKER_EXIT_INTERNAL;
-    if (!close_all(n)) /* exit() would wait for the thread of a name look-up */
+    if (!close_all(n)) /* _exit is needed because exit would wait for the thread of a DNS lookup. */
         _exit(n->exit_code);
     return n->exit_code;
 }

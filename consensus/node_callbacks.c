@@ -1,4 +1,5 @@
-/* The callbacks of Raft and of the peers. */
+/* The callbacks through which the Raft driver and the peer layer reach the storage, the state machine and the
+ * features. */
 #include "consensus/node.h"
 
 #include "consensus/core/leader_view.h"
@@ -15,11 +16,12 @@
 #include <string.h>
 
 #define REJECTION_LOG_PERIOD_MS 10000
-/* From level 3 on, a snapshot is small, and a follower that gets one fetches the blocks. So less of the log stays in
- * memory. */
+/* From feature level 3 on, snapshots omit most payloads, and a follower that installs one backfills them. Snapshots are
+ * therefore cheap, and less of the log is held in memory. */
 #define RETENTION_SNAPSHOT_THRESHOLD_BYTES ((uint64_t)16 << 20)
 #define RETENTION_TRAILING_BYTES ((uint64_t)16 << 20)
-#define RETENTION_SPARE_BYTES ((size_t)22 << 20) /* what a snapshot frees, with the padding of its buffers */
+/* The entry memory that one snapshot frees, including buffer padding. */
+#define RETENTION_SPARE_BYTES ((size_t)22 << 20)
 
 static int io_save_term_vote(void *ctx, uint64_t term, uint64_t voted_for)
 {
@@ -30,8 +32,9 @@ static int io_save_term_vote(void *ctx, uint64_t term, uint64_t voted_for)
     return rc;
 }
 
-/* A new server belongs to the first cluster that gives it something to store. Two clusters may want it, and Raft could
- * not tell their entries apart. Returns false if nothing may be stored. */
+/* A server without a cluster ID joins the first cluster that sends it an entry or a snapshot. The ID is stored first,
+ * because two clusters may be adding the server, and Raft could not tell their entries apart. Returns false if storing
+ * the ID failed, in which case the data must not be stored either. */
 static bool join_sender_cluster(struct node *n)
 {
     uint8_t id[CLUSTER_ID_BYTES];
@@ -49,7 +52,8 @@ static bool join_sender_cluster(struct node *n)
     return true;
 }
 
-/* Call it before something of this level is stored. Returns false if that must not be. */
+/* Migrates the storage to the format that data of this feature level needs. Returns false if the migration failed, in
+ * which case the data must not be stored. */
 static bool enter_level(struct node *n, unsigned level)
 {
     int rc = storage_enter_level(n->core.storage, level);
@@ -88,7 +92,8 @@ static void io_send(void *ctx, uint64_t peer_id, const struct wire_msg *msg)
     peers_send(n->core.peers, peer_id, msg);
 }
 
-/* What happened before this server's start, or before it was added, is no news. */
+/* Whether the entry should be logged and reported as an event. Entries that are replayed after a restart, or that
+ * precede this server's membership, are history and are applied silently. */
 static bool is_live_entry(const struct node *n, uint64_t index)
 {
     return index > n->core.startup_last_index &&
@@ -112,8 +117,9 @@ static enum proposal_result apply_proposal(struct node *n, uint64_t index, struc
     core_note_head_changed(&n->core, now_ms);
     if (is_live_entry(n, index))
         advice_note_new_head(&n->rewind, before.number);
-    /* The page must not show the old verdict with the new head. For example, gossip brings a replacement block before
-     * the log does, and op-node would still count as diverged when this node is elected. */
+    /* op-node's head position is assessed again at once, so that the status page never pairs the new head with an old
+     * assessment. For example, gossip can deliver a replacement block before the log does. op-node would then still
+     * count as diverged if this node were elected next. */
     if ((is_rewind || n->rewind.head_position == POSITION_DIVERGED) && is_live_entry(n, index)) {
         leader_view_build(&n->core, &view);
         move_head_assess(&n->core, &n->rewind, &view, now_ms);
@@ -128,7 +134,8 @@ static int io_apply(void *ctx, uint64_t index, uint64_t term, struct entry *e)
     struct node *n = ctx;
     uint64_t quorum_ns = clock_mono_ns();
     enum proposal_result result = entry_type(e) == ENTRY_COMMAND ? apply_proposal(n, index, e) : PROPOSAL_ACCEPTED;
-    /* Every member applies the same entry, so an abort here would crash all of them. */
+    /* An inconsistency is only logged. Every member applies the same entry, so an abort here would crash the whole
+     * cluster. */
     if (result == PROPOSAL_INVALID || !state_is_consistent(n->core.state)) {
         n->mismatches_total++;
         LOG_ERROR(result == PROPOSAL_INVALID ? "A log entry is invalid: this node and every other member ignore it"
@@ -136,7 +143,8 @@ static int io_apply(void *ctx, uint64_t index, uint64_t term, struct entry *e)
                   LOG_U("index", index), LOG_U("term", term));
     }
     if (result == PROPOSAL_TOO_NEW) {
-        /* If this node ignored the entry, it would disagree with the members that understand it. */
+        /* The entry comes from a newer release. Skipping it would make this node's state differ from that of the
+         * members that apply it. */
         LOG_CRIT("This version does not understand a log entry: install the version that the other members run",
                  LOG_U("index", index));
         return OC_EVERSION;
@@ -159,7 +167,7 @@ static int io_restore(void *ctx, const struct snapshot *s)
     return state_snapshot_restore(n->core.state, s);
 }
 
-/* Limits the log lines, because the sender tries again and again. */
+/* Logs that data from a peer was rejected. The log is rate-limited, because the sender keeps retrying. */
 static void warn_rejected(struct node *n, const char *what, int rc)
 {
     uint64_t now = clock_mono_ms();
@@ -201,14 +209,15 @@ static void io_changed(void *ctx)
 {
     struct node *n = ctx;
     core_mark_dirty(&n->core);
-    if (driver_lease_end_ms(n->core.driver) < n->publisher.lease_end_ms) /* before the peers learn of the release */
+    /* A shortened lease must be on the status page before the peers are told that it is released. */
+    if (driver_lease_end_ms(n->core.driver) < n->publisher.lease_end_ms)
         publish_page(n);
 }
 
 static void io_failed(void *ctx, int rc, const char *why)
 {
     struct node *n = ctx;
-    if (rc == OC_EVERSION) { /* a restart of this version would not help */
+    if (rc == OC_EVERSION) { /* Restarting the same release would fail on the same entry. */
         LOG_CRIT("Consensus stops", LOG_S("reason", why), LOG_E(rc));
         node_exit(n, WORKER_EXIT_CONFIG);
         return;
@@ -245,7 +254,7 @@ static int peers_receive(void *ctx, uint64_t from_id, struct wire_msg *msg)
 static void peers_connected(void *ctx, uint64_t id)
 {
     struct node *n = ctx;
-    core_mark_dirty(&n->core); /* the peer may have sent the cluster's id */
+    core_mark_dirty(&n->core); /* The peer's hello may have supplied the cluster ID. */
     driver_peer_connected(n->core.driver, clock_mono_ms(), id);
 }
 

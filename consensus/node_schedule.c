@@ -8,9 +8,9 @@
 #include "shared/base/time_limits.h"
 #include "shared/shm/page_contents.h"
 
-/* The loop writes the status page again when it is this old and the loop is awake anyway. */
+/* While the loop is awake anyway, it rewrites a status page of this age. */
 #define PAGE_OLD_MS 50
-#define FOLLOWER_PAGE_OLD_MS LIMIT_REPORT_INTERVAL_MS /* in between, only its heartbeat */
+#define FOLLOWER_PAGE_OLD_MS LIMIT_REPORT_INTERVAL_MS /* In between, a follower updates only the page's heartbeat. */
 
 void node_on_disk_event(struct node *n, const struct storage_event *event)
 {
@@ -22,7 +22,7 @@ void node_on_disk_event(struct node *n, const struct storage_event *event)
         break;
     case STORAGE_SNAPSHOT_DURABLE:
         driver_snapshot_durable(n->core.driver, now, event->snapshot);
-        core_mark_dirty(&n->core); /* the status page shows where the log begins */
+        core_mark_dirty(&n->core); /* The status page shows the first log index, which has just changed. */
         break;
     case STORAGE_SNAPSHOT_FAILED:
         LOG_WARN("Cannot write a snapshot now. Consensus continues until the log fills the disk: check the disk",
@@ -77,7 +77,8 @@ static void publish_changes(struct node *n)
     transfer_on_view(&n->core, &n->transfer, &view);
 }
 
-/* One block in each turn, because a commit may be waiting. The storage wakes the loop for each. */
+/* Handles at most one payload read from disk in each loop iteration, because a commit may be waiting. The storage wakes
+ * the loop again for each further one. */
 static void run_backfill(struct node *n, uint64_t now_ms)
 {
     struct retention_read read;
@@ -92,7 +93,9 @@ static void run_backfill(struct node *n, uint64_t now_ms)
 
 static void keep_page_fresh(struct node *n, uint64_t now_ns)
 {
-    /* A leader's lease on the page must not run out. In an election, the others' records decide who goes first. */
+    /* A follower of a known leader rewrites its page rarely. A leader must renew the lease on the page before it
+     * expires, and during an election the supervisor needs the other members' current status reports to rank this
+     * node. */
     const bool follows = core_view(&n->core).state == RAFT_ROLE_FOLLOWER && core_view(&n->core).leader_id != 0;
     const uint64_t old_ms =
         follows ? FOLLOWER_PAGE_OLD_MS : earliest(PAGE_OLD_MS, n->core.config.election_timeout_ms / 6);
@@ -107,8 +110,8 @@ void node_publish_changes(struct node *n)
 {
     uint64_t now_ms = clock_mono_ms();
     run_backfill(n, now_ms);
-    silent_supervisor_tick(&n->core, now_ms); /* here, because the next timer may be far away */
-    if (n->core.is_paused) /* the last member may have been paused, and a restart may follow at once */
+    silent_supervisor_tick(&n->core, now_ms); /* Not in node_tick, because the next timer may be far away. */
+    if (n->core.is_paused) /* The pause of the last member must reach the log at once, because a restart may follow. */
         orders_review_reports(&n->core, &n->halts);
     enum other_cluster other_cluster = peers_other_cluster(n->core.peers, now_ms);
     if (other_cluster != n->other_cluster)

@@ -18,8 +18,8 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-/* Limits for the log on disk and in memory, in addition to the configured numbers of entries. Level 3 has lower ones.
- */
+/* Byte limits for the log on disk and in memory, in addition to the configured entry counts. From feature level 3 on,
+ * node_callbacks.c lowers them. */
 #define SNAPSHOT_THRESHOLD_BYTES ((uint64_t)64 << 20)
 #define TRAILING_BYTES ((uint64_t)32 << 20)
 
@@ -43,7 +43,7 @@ static uint64_t make_random(void)
     uint64_t value;
     if (getrandom(&value, sizeof value, 0) != sizeof value)
         value = clock_mono_ns();
-    return value | 1; /* 0 means "unknown" */
+    return value | 1; /* Never 0, which stands for an unknown process nonce. */
 }
 
 static void on_probed(void *ctx, const struct frame_hello *hello)
@@ -116,7 +116,8 @@ static int start_driver(struct node *n, const char *address)
         .snapshot_interval_ms = n->core.config.snapshot_interval_ms,
         .trailing_entries = n->core.config.trailing_logs,
         .trailing_bytes = TRAILING_BYTES,
-        .campaign_delay = CAMPAIGN_DELAY_LONG, /* the supervisor may be about to report that it is paused */
+        /* Campaign last until the first status report shows whether this node is paused. */
+        .campaign_delay = CAMPAIGN_DELAY_LONG,
     };
     const struct driver_io io = node_driver_io(n);
     snprintf(options.self_address, sizeof options.self_address, "%s", address);
@@ -210,20 +211,22 @@ void node_start(struct node *n)
         return;
     }
     if (n->is_exiting)
-        return; /* the log could not be applied */
+        return; /* Applying the recovered log has failed. */
     n->is_started = true;
     core_mark_dirty(&n->core);
     formation_start(&n->core, &n->formation, clock_mono_ms());
-    node_publish_changes(n); /* before anybody connects: `peers` has to know the members */
+    node_publish_changes(n); /* Gives the membership to the peer layer before any peer connects. */
     if (worker_ready(&n->worker) < 0)
         node_exit(n, WORKER_EXIT_INTERNAL);
 }
 
-/* Raft takes a first configuration only at its start. */
+/* Reopens the storage with `m` as the first configuration, because libraft accepts one only at startup. Returns 0 or an
+ * exit code. */
 static int restart_raft_with(struct node *n, const struct membership *m)
 {
     const char *address = identity_find_id(m, n->core.raft_id)->address;
-    /* This server may have voted for a founder that was never heard of again. */
+    /* A term above 0 means that this server took part in an election of an earlier bootstrap attempt, whose log never
+     * arrived. That term and vote must not carry over to the new cluster. */
     int rc = core_view(&n->core).term > 0 ? storage_discard_cluster(n->core.storage) : 0;
     node_close_log(n);
     int code = open_storage(n);
@@ -241,6 +244,7 @@ void node_form_cluster(struct node *n, const struct membership *m)
 {
     int code = restart_raft_with(n, m);
     if (code != 0)
-        _exit(code); /* the rest of this turn of the loop needs a log */
+        /* The rest of this loop iteration would use the closed log, so the process cannot exit normally. */
+        _exit(code);
     core_mark_dirty(&n->core);
 }

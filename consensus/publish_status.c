@@ -73,9 +73,10 @@ void publish_page(struct node *n)
     const struct block_id *head = state_head(n->core.state);
     const struct rewind *rewind = &n->rewind;
     const struct chain_id *stored_chain =
-        block_index_chain_id(state_block_index(n->core.state)); /* known before the first verdict */
+        /* The block index has the chain ID even before the first status report. */
+        block_index_chain_id(state_block_index(n->core.state));
     const size_t used_bytes = page_consensus_bytes(view.membership->count);
-    struct page_consensus page; /* an initializer would clear the room for all servers */
+    struct page_consensus page; /* No initializer, which would also clear the unused server slots. */
     memset(&page, 0, used_bytes);
     page.state = view.state;
     page.leader_ready = view.leader_ready;
@@ -148,7 +149,8 @@ void publish_leadership(struct node *n)
     struct driver_view view = core_view(&n->core);
     const struct storage_identity *identity = storage_identity(n->core.storage);
     const struct block_id *head = state_head(n->core.state);
-    /* A node that is alone dials nobody, so it would learn too late that the others are back. */
+    /* After force-new-cluster, the only member dials no peers, so it would notice too late that the former members are
+     * back. Until a member is added, their cluster is reported as possibly existing. */
     bool is_forced_and_alone = identity->is_forced && view.membership->count == 1;
     struct msg_leadership now = {
         .state = view.state,

@@ -11,7 +11,8 @@ static bool is_ready(const struct core *core, uint64_t id, uint64_t now_ms)
            !report.paused && report.reason == READY_OK;
 }
 
-/* Returns 0 if no voter can take over. The search starts at another member every second, in case one fails to. */
+/* Returns a ready voter to transfer leadership to, or 0 if there is none. The search starts at a different member every
+ * second, so that a target whose transfers fail is not chosen forever. */
 static uint64_t find_transfer_target(const struct core *core, uint64_t now_ms)
 {
     const struct membership *m = core_membership(core);
@@ -32,7 +33,7 @@ void silent_supervisor_tick(struct core *core, uint64_t now_ms)
     if (!peers_get_status_report(core->peers, core->raft_id, now_ms, &own, &age_ms) || age_ms < LIMIT_REPORT_AGE_MS)
         return;
     driver_set_campaign_delay(core->driver, now_ms, CAMPAIGN_DELAY_LONG);
-    /* While blocks arrive, the sequencer needs no supervisor. */
+    /* A leader whose sequencer still commits blocks on time keeps its leadership, even without a supervisor. */
     if (!view.leader_ready || view.transferring || (own.sequencing && now_ms < core->head_changed_ms + own.late_ms))
         return;
     uint64_t target_id = find_transfer_target(core, now_ms);

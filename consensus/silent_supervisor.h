@@ -1,4 +1,4 @@
-/* What consensus does when the supervisor hangs and cannot start the sequencer. */
+/* Keeps a node whose supervisor hangs from leading, because only the supervisor can start the sequencer. */
 #ifndef OC_CONSENSUS_SILENT_SUPERVISOR_H
 #define OC_CONSENSUS_SILENT_SUPERVISOR_H
 
@@ -6,8 +6,8 @@
 
 struct core;
 
-/* When the supervisor has been silent for a while, this node asks for votes last. If it leads and nothing is sequenced,
- * it transfers leadership to a voter that is ready. This ends when the supervisor reports again. */
+/* While the supervisor's last status report is older than LIMIT_REPORT_AGE_MS, this node campaigns last. If it leads
+ * and no blocks are being committed, it also transfers leadership to a ready voter. */
 void silent_supervisor_tick(struct core *core, uint64_t now_ms);
 
 #endif

@@ -16,7 +16,8 @@ static void note_peer_disks(struct node *n, uint64_t now_ms)
         uint64_t age_ms;
         if (id == n->core.raft_id)
             continue;
-        /* A member reports nothing while it writes its vote. */
+        /* A member sends no status report while it writes its vote, so a report may be older by the duration of one
+         * write. */
         bool is_known = peers_get_status_report(n->core.peers, id, now_ms, &report, &age_ms) &&
                         age_ms < LIMIT_REPORT_AGE_MS + limit_write_ms(report.disk_ms);
         driver_set_peer_disk(n->core.driver, id, is_known ? report.disk_ms : 0);

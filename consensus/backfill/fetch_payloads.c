@@ -8,7 +8,8 @@
 #define ROUND_BYTES ((size_t)1 << 20)
 #define ROUND_MAX_MS 5000
 #define LOOK_AHEAD_BLOCKS 256
-/* When no member has the block. One may be starting, or may get it from another. */
+/* The delay before all members are asked again. One of them may have been starting, or may have fetched the payload
+ * meanwhile. */
 #define BACKOFF_MIN_MS 250
 #define BACKOFF_MAX_MS 30000
 
@@ -17,8 +18,9 @@ static bool should_fetch(const struct core *core, const struct backfill *backfil
     return retained_should_have(core, backfill, number) && retained_has_room(backfill, number);
 }
 
-/* Fetching newest first stops at a payload that every member has lost. If the op-nodes are stuck below that one, the
- * payloads just above their head can still reduce the loss. */
+/* Returns the number of the next payload to fetch, normally the one just below the retained range. That order stops at
+ * a payload that every member has lost. If the op-nodes are stuck below such a payload, the ones just above the highest
+ * op-node head come first, because they reduce the loss. */
 static uint64_t find_missing(const struct core *core, const struct backfill *backfill)
 {
     const uint64_t newest = retained_first(core, backfill) - 1,
@@ -42,7 +44,8 @@ static bool can_answer(const struct core *core, uint64_t id)
            peers_announced_level(core->peers, id) >= LEVEL_RETAINED_PAYLOADS;
 }
 
-/* The leader comes last, because its connections carry the commits. 0: there are not so many. */
+/* Returns the member to ask after skipping the given number of candidates, or 0 if none is left. The leader comes last,
+ * because its connections carry the commits. */
 static uint64_t choose_member(const struct core *core, unsigned skip)
 {
     const struct driver_view view = core_view(core);
@@ -56,7 +59,7 @@ static uint64_t choose_member(const struct core *core, unsigned skip)
 
 static void back_off(struct payload_fetch *f, uint64_t now_ms)
 {
-    /* With nobody connected, nobody was asked. */
+    /* The delay grows only if some member was actually asked. */
     f->backoff_ms = f->backoff_ms == 0 || f->failed_members == 0 ? BACKOFF_MIN_MS : 2 * f->backoff_ms;
     if (f->backoff_ms > BACKOFF_MAX_MS)
         f->backoff_ms = BACKOFF_MAX_MS;
@@ -112,7 +115,7 @@ void fetch_tick(struct core *core, struct backfill *backfill, uint64_t now_ms)
         end_round(core, backfill, now_ms);
     if (f->state != FETCH_IDLE || !is_due(core, backfill))
         return;
-    if (f->backoff_ms != 0 && f->number != find_missing(core, backfill)) /* another block is missing now */
+    if (f->backoff_ms != 0 && f->number != find_missing(core, backfill)) /* The backoff applied to a different block. */
         f->backoff_ms = f->until_ms = f->failed_members = 0;
     if (now_ms >= f->until_ms)
         begin_round(core, backfill, now_ms);
@@ -139,7 +142,8 @@ int fetch_on_payload(struct core *core, struct backfill *backfill, uint64_t from
     unsigned i = 0;
     while (i < f->pending_count && f->pending[i].number != number)
         i++;
-    /* The block itself is welcome from a member that was asked earlier: a large one may take longer than a round. */
+    /* A payload is also accepted from a member that was asked in an earlier round, because a large one may take longer
+     * than a round. A denial counts only from the current member. */
     if (i == f->pending_count || (e == NULL && from_id != f->member_id))
         return 0;
     f->pending[i] = f->pending[--f->pending_count];

@@ -8,7 +8,7 @@
 #include "shared/base/log.h"
 #include "shared/base/min_max.h"
 
-#define SCAN_STEPS_MAX 4096 /* in one turn of the loop */
+#define SCAN_STEPS_MAX 4096 /* The most blocks that the scan checks in one loop iteration. */
 #define STORE_AGAIN_MS 1000
 #define DAMAGE_LOG_PERIOD_MS 10000
 
@@ -18,7 +18,7 @@ bool retained_is_on_disk(const struct core *core)
            state_head(core->state) != NULL;
 }
 
-/* ---- single blocks ---- */
+/* ---- single payloads ---- */
 
 bool retained_find_block_id(const struct core *core, uint64_t number, struct block_id *ret_block)
 {
@@ -36,7 +36,7 @@ static bool is_entry_of(struct entry *e, const struct block_id *block)
            block_id_equal(&found, block);
 }
 
-/* Borrowed; NULL: not in memory. */
+/* Returns the block's entry from the window or the log cache as a borrowed reference, or NULL if it is in neither. */
 static struct entry *find_in_memory(const struct core *core, const struct block_id *block)
 {
     const struct window_item *oldest = window_at(&core->state->window, 0), *item = NULL;
@@ -49,7 +49,8 @@ static struct entry *find_in_memory(const struct core *core, const struct block_
     struct entry *e = item != NULL ? driver_entry_at(core->driver, item->index) : NULL;
     if (is_entry_of(e, block))
         return e;
-    /* The others may have committed a block that is still on its way to this disk. */
+    /* The other members can commit a block before this member's own write has finished. Such an entry is only in the
+     * log cache. */
     const struct driver_view view = core_view(core);
     for (uint64_t index = view.applied_index; index > view.durable_index; index--)
         if (is_entry_of(driver_entry_at(core->driver, index), block))
@@ -81,7 +82,7 @@ int retained_read(struct core *core, const struct block_id *block, struct entry 
     return OC_EUNKNOWN;
 }
 
-/* ---- how far back they reach ---- */
+/* ---- the retained range ---- */
 
 uint64_t retained_first(const struct core *core, const struct backfill *backfill)
 {
@@ -111,8 +112,9 @@ uint64_t retained_count(const struct core *core, const struct backfill *backfill
     return count;
 }
 
-/* An op-node below a gap gets the blocks up to the gap. One above it must not get those, because kona-node would
- * rewind to them and could not cross the gap again. */
+/* Returns the first block that may be replayed to this node's op-node. An op-node below an adopted range can get the
+ * payloads up to that range. One inside or above the range must not get them, because kona-node would rewind to them
+ * and could not cross the range again. */
 static uint64_t find_replay_first(const struct core *core, const struct backfill *backfill)
 {
     const uint64_t first = retained_first(core, backfill), next = backfill->rewind->op_node_head.number + 1;
@@ -134,14 +136,15 @@ uint64_t retained_first_to_report(const struct core *core, const struct backfill
 {
     if (retained_is_on_disk(core) && (backfill->retained.is_scanning || backfill->retained.disk.is_loading))
         return block_index_history_first(state_block_index(core->state)) + 1;
-    const uint64_t needed = backfill->rewind->recovery.watch.highest.number + 1; /* it may lie below a damaged file */
+    /* The block that the op-nodes need next may be retained below a damaged file. */
+    const uint64_t needed = backfill->rewind->recovery.watch.highest.number + 1;
     if (hash_is_known(backfill->rewind->recovery.watch.highest.hash) && needed < retained_first(core, backfill) &&
         retained_has_number(core, needed))
         return needed;
     return max_u64(retained_first(core, backfill), 1);
 }
 
-/* Of the record's first block, mostly only the hash was ever known. */
+/* The first block of the block index is excluded, because usually no member ever had its payload. */
 bool retained_should_have(const struct core *core, const struct backfill *backfill, uint64_t number)
 {
     return retained_is_on_disk(core) && number >= backfill->retained.policy.from &&
@@ -152,7 +155,8 @@ bool retained_should_have(const struct core *core, const struct backfill *backfi
 bool retained_has_room(const struct backfill *backfill, uint64_t number)
 {
     const struct retention_status *disk = &backfill->retained.disk;
-    /* What the limit has cost comes back only when a whole file fits. Else it would come and go for ever. */
+    /* A payload that the cap has evicted is fetched again only when a whole file fits. Otherwise it would be fetched
+     * and evicted forever. */
     uint64_t needed = number <= disk->evicted_number ? disk->step_bytes : 0;
     return number >= backfill->retained.policy.window_from ||
            disk->file_bytes - disk->quarantine_bytes + needed < disk->cap_bytes;
@@ -211,7 +215,7 @@ static void scan_down(struct core *core, struct backfill *backfill)
     }
 }
 
-/* ---- the disk ---- */
+/* ---- synchronizing with the storage ---- */
 
 static void update_policy(struct core *core, struct backfill *backfill)
 {
@@ -246,7 +250,8 @@ static void poll_disk_status(struct core *core, struct backfill *backfill, uint6
     range->disk = status;
 }
 
-/* A block that came in a snapshot is not in the log. The window holds it until it is stored. */
+/* Frees the window's in-memory payloads once the storage has them. A payload that arrived in a snapshot is not in the
+ * log, so it is first passed to the storage. */
 static void release_window(struct core *core, struct backfill *backfill, uint64_t now_ms)
 {
     struct retained_range *range = &backfill->retained;

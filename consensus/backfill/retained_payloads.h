@@ -1,6 +1,9 @@
-/* The blocks that this member can give: the newest ones of the chain, with gaps only where blocks were adopted instead
- * of committed. Below level 3 those are the window. From then on the storage keeps every block until it is safe on L1.
- * The storage does not know the chain, so a block is always asked for by the hash that the record has for it. */
+/* Tracks which payloads this member can supply, and tells the storage which ones to retain.
+ *
+ * The retained range is the unbroken run of payloads that ends at the consensus head. Adopted ranges, which never had
+ * payloads, do not break it. Below feature level 3, the range is the window. From that level on, the storage retains
+ * every payload until its block is safe on L1. The storage may also hold discarded blocks, so a payload is always
+ * looked up by the hash that the block index has for its number. */
 #ifndef OC_CONSENSUS_BACKFILL_RETAINED_PAYLOADS_H
 #define OC_CONSENSUS_BACKFILL_RETAINED_PAYLOADS_H
 
@@ -10,45 +13,50 @@ struct core;
 struct backfill;
 
 struct retained_range {
-    /* This member has the blocks from `first` to `top`. top is the head, as of the last tick. */
+    /* The range runs from block `first` to `top`, which is the consensus head as of the last tick. */
     struct block_id top;
     uint64_t first;
-    /* While `first` walks down: it had the blocks from known_first up to below known_end before. 0: none. */
+    /* After a head change, a scan moves `first` down from the new head. It skips the blocks from known_first up to, but
+     * not including, known_end, which were in the previous range. known_end is 0 if there are none. */
     uint64_t known_first, known_end;
-    bool is_scanning; /* it may have the block below `first`, too */
+    bool is_scanning; /* The scan is unfinished, so the payload below `first` may be retained too. */
     struct retention_status disk;
     struct retention_policy policy;
-    uint64_t stored_index, stored_ms; /* the last entry of the window that was given to the storage, and when */
+    uint64_t stored_index, stored_ms; /* The log index of the last window entry passed to the storage, and when. */
     uint64_t damage_logged_ms;
 };
 
-/* Follows the head and the disk. Call it in every turn of the loop. */
+/* Updates the range and the retention rule after changes of the head or the disk. Call it in every loop iteration. */
 void retained_tick(struct core *core, struct backfill *backfill, uint64_t now_ms);
-/* A snapshot has replaced the state. */
+/* Forgets the range. Call it when a snapshot replaces the state machine. */
 void retained_reset(struct retained_range *range);
-/* The storage could not read this block. */
+/* Shrinks the range to the blocks above `number`, whose payload the storage could not read. */
 void retained_note_missing(struct retained_range *range, uint64_t number);
 
-bool retained_is_on_disk(const struct core *core); /* the cluster has reached level 3 */
-/* The oldest block that this member can give. Above the head: none. */
+/* Whether the cluster has a head and uses feature level 3 or higher, so that payloads are retained on disk. */
+bool retained_is_on_disk(const struct core *core);
+/* Returns the first block of the retained range. A result above the head means that the range is empty. */
 uint64_t retained_first(const struct core *core, const struct backfill *backfill);
 uint64_t retained_count(const struct core *core, const struct backfill *backfill);
-/* How far behind the head this member's op-node may be for a replay to help it. */
+/* Returns how many blocks this member's op-node may be behind the consensus head and still be helped by a replay. */
 uint64_t retained_replay_depth(const struct core *core, const struct backfill *backfill);
-/* What the other members are told: the oldest payload that this one has, or may find once it has read its files. */
+/* Returns the oldest payload to announce in the status report. While the files are still being loaded or scanned, this
+ * is the oldest payload that they might contain. */
 uint64_t retained_first_to_report(const struct core *core, const struct backfill *backfill);
-/* Whether a block below retained_first should be kept, and whether the limit leaves room for it. */
+/* For a block below retained_first: whether its payload should be retained, and whether the retention cap leaves room
+ * for it. */
 bool retained_should_have(const struct core *core, const struct backfill *backfill, uint64_t number);
 bool retained_has_room(const struct backfill *backfill, uint64_t number);
-/* Whether the limit has cost blocks that are not safe yet. */
+/* Whether the retention cap has evicted payloads that no op-node has reported as safe. */
 bool retained_is_capped(const struct core *core, const struct backfill *backfill);
 
-/* Gets the chain's block of this number. False: the record does not have it. */
+/* Looks up the chain's block with this number. Returns false if the block index lacks it. */
 bool retained_find_block_id(const struct core *core, uint64_t number, struct block_id *ret_block);
 bool retained_has(const struct core *core, const struct block_id *block);
 bool retained_has_number(const struct core *core, uint64_t number);
-/* Returns 1 with a new reference to the block's entry, 0 if retention_poll_read will bring the answer, OC_EUNKNOWN if
- * this member lacks the block, or OC_EFULL. */
+/* Returns 1 with a new reference to the payload's entry if that is in memory, or 0 if a disk read has started, whose
+ * result retention_poll_read delivers. Fails with OC_EUNKNOWN if this member lacks the payload, or with OC_EFULL if too
+ * many reads are queued. */
 int retained_read(struct core *core, const struct block_id *block, struct entry **ret_entry);
 
 #endif

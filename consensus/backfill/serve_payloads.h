@@ -1,4 +1,4 @@
-/* Answers the members that ask for kept blocks (fetch_payloads.h). */
+/* Answers other members' requests for retained payloads (fetch_payloads.h). */
 #ifndef OC_CONSENSUS_BACKFILL_SERVE_PAYLOADS_H
 #define OC_CONSENSUS_BACKFILL_SERVE_PAYLOADS_H
 
@@ -9,7 +9,7 @@
 struct core;
 struct backfill;
 
-/* The questions that wait for the disk, oldest first. */
+/* The requests whose payload is being read from disk, oldest first. */
 struct payload_requests {
     unsigned count;
     struct {

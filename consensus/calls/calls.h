@@ -1,73 +1,77 @@
-/* Carries an operator's call to another member, and its answer back. Both are only bytes here: the two rpcds write and
- * check them. Uses no clock and no socket.
+/* Transports a forwarded call to another member, and its response back. Both are opaque bytes here, which the rpcd on
+ * each side produces and checks. This module uses no clock and no socket.
  *
- *   caller                       member
- *   OPEN                    ->           has it room, and is it awake?
+ *   caller                       called member
+ *   OPEN                    ->           reserves a slot
  *                           <-   READY
- *   ASK with the request    ->           sent only once; its rpcd begins
+ *   ASK with the request    ->           sent only once; rpcd starts to execute the request
  *   POLL                    ->           repeated until the call ends
- *                           <-   WORKING, with the size of the answer once there is one
- *                           <-   PIECE   the first one, unasked
+ *                           <-   WORKING with the size of the response, once there is one
+ *                           <-   PIECE   the first piece of the response, sent without a request
  *   MORE from an offset     ->
- *                           <-   PIECE   up to CALLS_WINDOW_PIECES
+ *                           <-   PIECE   up to CALLS_WINDOW_PIECES further pieces
  *   CLOSE                   ->
  *
- * The member may say FAILED at any time. OPEN comes first so that a member that hangs finds no old commands when it
- * wakes up. The frames share a connection with votes and heartbeats. So a caller fetches one answer at a time from each
- * member, and little of it at once. */
+ * The called member may send FAILED at any time. The request is sent only after READY, so that a member that was
+ * suspended does not execute stale commands when it resumes. These frames share a connection with votes and heartbeats,
+ * so a caller fetches only one response at a time from each member, in small windows.
+ */
 #ifndef OC_CONSENSUS_CALLS_CALLS_H
 #define OC_CONSENSUS_CALLS_CALLS_H
 
 #include "consensus/peers/frame.h"
 
 #define CALLS_POLL_MS 250
-#define CALLS_SILENCE_MS 2000 /* a caller gives up after this long without a word */
-#define CALLS_FORGET_MS 3000  /* a member forgets a call after this long without a word */
+#define CALLS_SILENCE_MS 2000 /* The caller fails a call after this long without a frame for it. */
+#define CALLS_FORGET_MS 3000  /* The called member drops a call after this long without a frame for it. */
 #define CALLS_WINDOW_PIECES 4
 #define CALLS_WINDOW_BYTES (CALLS_WINDOW_PIECES * FRAME_SMALL_MAX_BYTES)
-#define CALLS_INCOMING_MAX (2 * CALLS_IN_FLIGHT_MAX) /* of all callers together */
+#define CALLS_INCOMING_MAX (2 * CALLS_IN_FLIGHT_MAX) /* The limit for all callers together. */
 
-/* None of these may call back into this folder. */
+/* These callbacks must not call any function of this header. */
 struct calls_io {
     void *ctx;
-    void (*send)(void *ctx, uint64_t member, const struct frame_call *frame); /* may drop the frame */
-    /* One of this node's calls has ended. With CALL_ANSWERED, fd is a sealed memfd with the answer. Borrowed. */
+    void (*send)(void *ctx, uint64_t member, const struct frame_call *frame); /* May drop the frame. */
+    /* Reports the end of an outgoing call. With CALL_ANSWERED, `fd` is a borrowed, sealed memfd with the response. */
     void (*finish)(void *ctx, uint64_t request_id, enum call_outcome outcome, int fd);
-    /* Gives a member's request to rpcd, whose answer goes to calls_answer. Returns false if there is no rpcd. */
+    /* Passes an incoming request to rpcd, whose response must go to calls_answer. Returns false if no rpcd is
+     * connected. */
     bool (*serve)(void *ctx, uint64_t ticket, uint64_t member, const uint8_t *request, size_t len);
 };
 
 struct calls {
     struct calls_io io;
-    uint64_t last_id; /* of calls and tickets. It must start above all that an earlier process has used */
+    uint64_t last_id; /* The last call ID or ticket issued. It must start above those of any earlier process. */
     struct outgoing_call *outgoing;
     struct incoming_call *incoming;
 };
 
-/* ---- this node calls (outgoing_calls.c) ---- */
+/* ---- outgoing calls (outgoing_calls.c) ---- */
 
-/* Ends with exactly one io.finish, unless outgoing_calls_drop_all comes first. len: 1 to CALL_REQUEST_MAX_BYTES. */
+/* Starts a call, which ends with exactly one io.finish unless outgoing_calls_drop_all comes first. `len` is between 1
+ * and CALL_REQUEST_MAX_BYTES. */
 void calls_start(struct calls *c, uint64_t request_id, uint64_t member, const uint8_t *request, size_t len,
                  uint64_t now_ms);
 int outgoing_calls_on_frame(struct calls *c, uint64_t member, const struct frame_call *f, uint64_t now_ms);
 uint64_t outgoing_calls_tick(struct calls *c, uint64_t now_ms);
 void outgoing_calls_drop_all(struct calls *c);
 
-/* ---- this node is called (serve_member.c) ---- */
+/* ---- incoming calls (incoming_calls.c) ---- */
 
-/* Takes over fd, a sealed memfd with the answer. -1: rpcd could not make one. */
+/* Delivers rpcd's response. Takes ownership of `fd`, which is a sealed memfd, or -1 if rpcd could not create one. */
 void calls_answer(struct calls *c, uint64_t ticket, int fd);
 int incoming_calls_on_frame(struct calls *c, uint64_t member, const struct frame_call *f, uint64_t now_ms);
 uint64_t incoming_calls_tick(struct calls *c, uint64_t now_ms);
 void incoming_calls_drop_all(struct calls *c);
 
-/* ---- both (calls.c) ---- */
+/* ---- both directions (calls.c) ---- */
 
-/* Takes a frame that frame_receiver has checked. Returns 0, or OC_EPROTO if it contradicts an earlier one. */
+/* Handles a frame that the peer layer has validated. Returns 0, or OC_EPROTO if it contradicts an earlier frame of the
+ * call. */
 int calls_on_frame(struct calls *c, uint64_t member, const struct frame_call *f, uint64_t now_ms);
-/* Does what is due. Returns when to call it again; UINT64_MAX: there is no call. */
+/* Sends polls and expires calls. Returns the time at which to call it again, or UINT64_MAX if there are no calls. */
 uint64_t calls_tick(struct calls *c, uint64_t now_ms);
-/* rpcd has ended, or this process ends: tells the other members, and frees everything. */
+/* Ends and frees all calls, and notifies the other members. Call it when rpcd disconnects or this process exits. */
 void calls_drop_all(struct calls *c);
 
 #endif

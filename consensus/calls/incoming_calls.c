@@ -1,4 +1,4 @@
-/* The called member's side of a call (see calls.h). */
+/* The called side of a forwarded call. calls.h describes the protocol. */
 #include "consensus/calls/calls.h"
 
 #include "shared/base/err.h"
@@ -10,7 +10,9 @@
 enum incoming_state {
     INCOMING_OPEN,
     INCOMING_WORKING,
-    INCOMING_ABANDONED, /* rpcd still works on it, so it keeps its place: callers cannot pile up work there */
+    /* The caller has left, but rpcd is still executing the request. The call keeps its slot, so that callers cannot
+     * pile up work in rpcd. */
+    INCOMING_ABANDONED,
     INCOMING_ANSWERED,
 };
 
@@ -19,7 +21,7 @@ struct incoming_call {
     uint64_t id, member, ticket;
     enum incoming_state state;
     uint64_t contact_ms, deadline_ms;
-    int fd; /* with the answer */
+    int fd; /* The memfd with rpcd's response, or -1. */
     uint64_t total;
 };
 
@@ -104,7 +106,7 @@ static void close_call(struct calls *c, struct incoming_call *s)
 
 int incoming_calls_on_frame(struct calls *c, uint64_t member, const struct frame_call *f, uint64_t now_ms)
 {
-    (void)incoming_calls_tick(c, now_ms); /* if this process has hung, the frame may be old */
+    (void)incoming_calls_tick(c, now_ms); /* Expire calls first: after a suspension, this frame may be stale. */
     struct incoming_call *s = c->incoming;
     while (s != NULL && (s->id != f->id || s->member != member || s->state == INCOMING_ABANDONED))
         s = s->next;

@@ -1,4 +1,4 @@
-/* The caller's side of a call (see calls.h). */
+/* The calling side of a forwarded call. calls.h describes the protocol. */
 #include "consensus/calls/calls.h"
 
 #include "shared/base/err.h"
@@ -9,16 +9,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Pieces get lost when a connection is replaced. */
+/* Pieces of a response are requested again after this time, because frames are lost when a connection is replaced. */
 #define FETCH_AGAIN_MS 1000
 
 struct outgoing_call {
     struct outgoing_call *next;
     uint64_t id, request_id, member;
     uint64_t contact_ms, poll_ms, fetch_ms, deadline_ms;
-    bool is_sent;                        /* the request has gone out */
-    uint64_t total, received, requested; /* bytes of the answer. total 0: there is none yet */
-    int fd;                              /* with what has arrived */
+    bool is_sent;                        /* The request has been sent, so the member may have executed it. */
+    uint64_t total, received, requested; /* Response bytes: in all (0 until known), received, and requested so far. */
+    int fd;                              /* A memfd with the part of the response received so far, or -1. */
     size_t len;
     uint8_t request[];
 };
@@ -111,7 +111,7 @@ int outgoing_calls_on_frame(struct calls *c, uint64_t member, const struct frame
     while (a != NULL && (a->id != f->id || a->member != member))
         a = a->next;
     if (a == NULL)
-        return 0; /* it has ended */
+        return 0; /* The frame belongs to a call that has already ended. */
     if (f->step == CALL_STEP_FAILED) {
         finish(c, a, outcome_of_failure(a, f->failure));
         return 0;
@@ -119,7 +119,8 @@ int outgoing_calls_on_frame(struct calls *c, uint64_t member, const struct frame
     if (f->step == CALL_STEP_READY) {
         if (a->is_sent)
             return 0;
-        if (now_ms >= a->contact_ms + CALLS_SILENCE_MS) { /* this process has hung, and the command is old now */
+        /* This process was suspended, and the request is too old to send now. */
+        if (now_ms >= a->contact_ms + CALLS_SILENCE_MS) {
             fail_call(c, a);
             return 0;
         }

@@ -85,7 +85,8 @@ void commit_set_permit(struct commits *commits, const struct msg_permit *permit)
         .granted = permit->is_granted != 0, .term = permit->term, .granted_ns = clock_mono_ns()};
 }
 
-/* Copies the record into an entry. Check only the copy: rpcd can still write to the shared memory. */
+/* Copies the payload record into a new entry. Only the copy may be validated, because rpcd can still write to the
+ * shared memory. */
 static int copy_record(struct chan_msg *msg, const struct msg_commit *req, const struct ring_view *ring,
                        struct entry **ret_entry)
 {
@@ -96,15 +97,16 @@ static int copy_record(struct chan_msg *msg, const struct msg_commit *req, const
     if (e == NULL)
         return -ENOMEM;
     if (msg->fd < 0 && req->offset == COMMIT_IN_FD)
-        return OC_EFULL; /* no descriptor was left for the payload, so rpcd must send it again */
+        return OC_EFULL; /* This process had no free descriptor to receive the memfd, so rpcd must resend. */
     if (msg->fd < 0)
         return ring != NULL ? ring_view_copy(ring, req->offset, req->len, proposal_entry_record(e)) : OC_EPROTO;
     int rc = fd_check_sealed(msg->fd, F_SEAL_SHRINK, &bytes);
     return rc ? rc : fd_pread_all(msg->fd, proposal_entry_record(e), req->len, 0);
 }
 
-/* While a member may be unable to read a record of version 2, this does what that member's release would do as the
- * leader: it drops the envelope's unknown fields, and refuses a payload whose own are too large. May replace *e. */
+/* Below LEVEL_RECORD_V2, some member may be unable to read a payload record of version 2. The record is then converted
+ * as an older leader would have stored it: the envelope's unknown fields are dropped, and a payload whose own unknown
+ * fields are too large is rejected. May replace *e and reopen *view. */
 static int fit_record_to_level(struct core *core, struct commits *commits, struct entry **e, struct payload_view *view,
                                struct payload_verdict *verdict)
 {
@@ -135,8 +137,8 @@ static int fit_record_to_level(struct core *core, struct commits *commits, struc
     return payload_view_open(proposal_entry_record(shorter), proposal_entry_record_len(shorter), view);
 }
 
-/* Tells the supervisor what is wrong with op-node's head, so that it can correct that. The block may also be evidence.
- */
+/* Handles a block that conflicts with the chain or leaves a gap. The supervisor is told, so that it can correct
+ * op-node's head, and rewind/ gets the block as possible evidence for moving the consensus head. */
 static void report_conflict_or_gap(struct core *core, struct commits *commits, const struct payload_input *in,
                                    const struct leader_view *leader, bool is_gap, const struct payload_view *payload)
 {
@@ -156,7 +158,8 @@ static void report_conflict_or_gap(struct core *core, struct commits *commits, c
     move_head_on_rejected_block(core, commits->rewind, leader, &in->block, &rebuilt, in->received_ns);
 }
 
-/* A new cluster may also be led by a member that was paused before it joined. */
+/* Whether this is a new cluster that no operator has resumed yet. Only the member that formed the cluster has
+ * fresh_bootstrap set, so any other leader infers it from being paused while there is no head. */
 static bool is_new_cluster(const struct core *core)
 {
     return storage_identity(core->storage)->fresh_bootstrap || (core->is_paused && state_head(core->state) == NULL);
@@ -173,7 +176,8 @@ static struct voter_clock read_clock(const struct core *core, uint64_t id, uint6
     return (struct voter_clock){report.wall_ms, age_ms, driver_round_trip_age_ms(core->driver, now_ms, id)};
 }
 
-/* This check comes last, because a rejection causes a failover. A block that does not fit the chain must cause none. */
+/* Rejects a block whose timestamp is ahead of the clocks of a quorum. This is the last check, because this rejection
+ * causes a failover, which a block that merely conflicts with the chain must not. */
 static void check_timestamp(struct core *core, struct commits *commits, const struct member_reports *members,
                             const struct payload_view *payload, struct payload_verdict *verdict)
 {
@@ -229,7 +233,8 @@ static void validate(struct core *core, struct commits *commits, const struct bl
         report_conflict_or_gap(core, commits, &in, &leader, verdict->action == PAYLOAD_GAP, payload);
 }
 
-/* Proposes the entry, or a barrier if the chain has the block already. Notes that a caller now waits for the block. */
+/* Proposes the entry, or a barrier if the chain already has the block, and records that a caller awaits the
+ * acknowledgement. */
 static int propose(struct core *core, struct commits *commits, struct commit *p, struct payload_verdict *verdict,
                    struct entry **e)
 {
@@ -244,7 +249,7 @@ static int propose(struct core *core, struct commits *commits, struct commit *p,
     }
     rc = core_propose(core, *e, &verdict->proposal, &w->index, &w->term);
     if (rc == 0) {
-        *e = NULL; /* the log has it */
+        *e = NULL; /* The log now owns the entry. */
         acknowledgements_add(&commits->acknowledgements, w->term, p->block.hash);
     }
     return rc;
@@ -271,7 +276,7 @@ void commit_request(struct core *core, struct commits *commits, struct chan_msg 
     uint64_t now = clock_mono_ns(), first_byte = req->stamps.first_byte;
     int rc = core_check_leader(core);
     if (rc == 0 && !core_view(core).leader_ready)
-        rc = OC_ETRANSFER; /* a leader that is not ready yet soon will be: let rpcd wait */
+        rc = OC_ETRANSFER; /* A new leader is ready within moments, and this code makes rpcd wait and retry. */
     if (rc == 0 && slot == NULL)
         rc = OC_EFULL;
     if (rc == 0 && now >= req->deadline_mono_ns)

@@ -1,5 +1,22 @@
-/* Commits payloads: copies them from the ring into an entry, checks, judges and proposes them. A commit succeeds when a
- * majority has the entry on disk, and this node has applied it in the term in which it was proposed.
+/* Commits the blocks that the leader's op-node submits. op-node gossips a block only after its commit has succeeded, so
+ * every published block is on the disks of a quorum.
+ *
+ * 1. The payload is copied from rpcd's shared memory into a log entry. Only that copy is parsed.
+ * 2. The block is validated against the chain as it will be once the whole log is applied, so a commit need
+ *    not wait for the previous one. A block that conflicts with the chain or leaves a gap is rejected, and is passed
+ *    to rewind/ as possible evidence.
+ * 3. The entry is proposed. It names the head that it was validated against, and every member ignores it if the head
+ *    differs when the entry is applied.
+ * 4. The commit succeeds when this node has applied the entry in the term in which it was proposed, and the state
+ *    machine has accepted it. A change of term or the deadline fails the commit, although the entry may still be
+ *    committed later.
+ *
+ * op-node retries a failed commit. If the chain already has the block, a barrier entry is proposed instead of a second
+ * copy. The barrier proves that this node still leads and that the earlier entry is committed. The block hash thus
+ * does the job of the client sessions in section 6.3 of the Raft dissertation.
+ *
+ * The leader records which blocks of its term were never acknowledged. op-node has not published those, so they may be
+ * replaced without an unsafe reorg.
  */
 #ifndef OC_CONSENSUS_COMMIT_COMMIT_PAYLOAD_H
 #define OC_CONSENSUS_COMMIT_COMMIT_PAYLOAD_H
@@ -9,7 +26,7 @@
 #include "shared/ipc/chan.h"
 #include "shared/ipc/ring.h"
 
-/* Commits that wait for their answer. More are refused. */
+/* The most commits that may await their reply. Further ones fail with OC_EFULL. */
 #define COMMITS_IN_FLIGHT_MAX 16
 
 struct core;
@@ -17,8 +34,8 @@ struct last_blocks;
 struct rewind;
 
 struct commit {
-    struct log_wait wait; /* must be first: `done` gets only this */
-    bool is_duplicate;    /* the chain has the block already: this waits for a barrier */
+    struct log_wait wait; /* Must be the first field, because the callback casts it to the commit. */
+    bool is_duplicate;    /* The chain already has the block, so the commit waits for a barrier entry. */
     struct block_id block;
     struct commit_stamps stamps;
 };
@@ -29,16 +46,16 @@ struct commits {
     struct commit in_flight[COMMITS_IN_FLIGHT_MAX];
     struct acknowledgements acknowledgements;
     struct replace_permit permit;
-    bool is_idle; /* this node's op-node is not known to sequence, and the node is not paused */
+    bool is_idle; /* The last status report shows this node as neither paused nor sequencing. */
     uint64_t ok_total, failed_total;
-    uint64_t future_total; /* blocks that were rejected only because of their timestamp */
+    uint64_t future_total; /* Blocks that were rejected only because their timestamp is in the future. */
     uint64_t next_clock_warning_ms, next_level_warning_ms;
-    uint64_t last_us; /* how long the last successful commit took, from `taken` to `applied` */
+    uint64_t last_us; /* The duration of the last successful commit, from stamps.taken to stamps.applied. */
 };
 
-/* Handles COMMIT; answers now or later. ring: NULL before the RING message. Closes msg->fd. */
+/* Handles MSG_COMMIT, replies now or later, and closes msg->fd. `ring` is NULL until rpcd has sent MSG_RING. */
 void commit_request(struct core *core, struct commits *commits, struct chan_msg *msg, const struct ring_view *ring);
-/* rpcd is gone, and nobody waits for the answers any more. */
+/* Cancels the replies to all commits in flight, because rpcd has disconnected. Their entries stay in the log. */
 void commit_drop_callers(struct core *core, struct commits *commits);
 void commit_on_status_report(struct commits *commits, const struct msg_status_report *report);
 void commit_set_permit(struct commits *commits, const struct msg_permit *permit);

@@ -1,5 +1,5 @@
-/* What a leader bases its decisions on: the chain as it will be when the whole log is applied, and what the members
- * report. */
+/* The input for decisions about the consensus head: the chain as it will be once the whole log is applied, and the
+ * members' status reports. Followers build it too, to assess their own op-node. */
 #ifndef OC_CONSENSUS_CORE_LEADER_VIEW_H
 #define OC_CONSENSUS_CORE_LEADER_VIEW_H
 
@@ -12,13 +12,13 @@ struct core;
 struct leader_view {
     struct pending_chain chain;
     struct member_reports members;
-    bool is_halted; /* the log has a HALT_ORDERED. It need not be committed yet */
+    bool is_halted; /* An operator's halt is in effect at the end of the log, even if it is uncommitted. */
 };
 
 void leader_view_build(const struct core *core, struct leader_view *ret);
 
-/* The newest committed block that the sequencer can no longer replace. All zero: there is none, or this node does not
- * lead, and so cannot know. */
+/* Returns the newest committed block that counts as acknowledged, which the sequencer can no longer replace. Returns
+ * all zeros if there is none, or if this node is not a ready leader. */
 struct block_id leader_view_find_acknowledged(const struct core *core, const struct acknowledgements *acknowledgements);
 
 #endif

@@ -1,4 +1,4 @@
-/* Requests that are answered when their log entry is applied. */
+/* The list of requests that wait until their log entry is applied. */
 #ifndef OC_CONSENSUS_CORE_LOG_WAIT_H
 #define OC_CONSENSUS_CORE_LOG_WAIT_H
 
@@ -11,24 +11,24 @@ struct log_wait {
     struct log_wait *next;
     bool is_waiting;
     uint64_t request_id, index, term, deadline_ns;
-    /* Called once, at the end of the wait. rc: 0 if the entry was applied in its term, else OC_ELOST, OC_ESHUTDOWN or
-     * OC_EDEADLINE. */
+    /* Called once, when the wait ends. `rc` is 0 if the entry was applied in the term in which it was proposed.
+     * Otherwise it is OC_ELOST (the term has ended), OC_ESHUTDOWN or OC_EDEADLINE. */
     void (*done)(struct core *core, struct log_wait *w, int rc);
     void *ctx; /* The state of the feature that waits, for `done`. */
-    /* Set if the entry was applied: */
+    /* The following fields are set when an entry is applied at `index`. */
     enum proposal_result result;
-    uint64_t quorum_ns; /* when it was known to be on the disks of a majority */
+    uint64_t quorum_ns; /* When this node learned that a quorum has stored the entry. */
 };
 
 void log_wait_start(struct core *core, struct log_wait *w);
-/* Ends the wait without calling `done`. */
+/* Removes the wait from the list, if it is there, without calling its `done` callback. */
 void log_wait_cancel(struct core *core, struct log_wait *w);
 
 void log_wait_on_applied(struct core *core, uint64_t index, uint64_t term, enum proposal_result result,
                          uint64_t quorum_ns);
-/* Ends all waits whose term is over. */
+/* Fails every wait that was started in a term in which this node no longer leads. */
 void log_wait_on_view(struct core *core, const struct driver_view *view);
 void log_wait_tick(struct core *core, uint64_t now_ns);
-uint64_t log_wait_deadline_ns(const struct core *core); /* UINT64_MAX: none */
+uint64_t log_wait_deadline_ns(const struct core *core); /* UINT64_MAX if no wait has a deadline. */
 
 #endif

@@ -19,8 +19,10 @@ bool core_cluster_is_established(const struct core *core)
     return core_membership(core)->count > 1 || state_head(core->state) != NULL;
 }
 
-/* A listed member that has never started announces no level. In an upgraded cluster it may still come with the old
- * release. A new cluster has no old release to stay compatible with, and needs retention and halts from the start. */
+/* Returns the lowest feature level that any member has announced. An initial member that has never started has
+ * announced none. It normally counts with the lowest level, because it might start with an old release. A server that
+ * saw the cluster before its first block ignores such members: a new cluster has no old release to stay compatible
+ * with, and needs retention and halts from the start. */
 static unsigned find_announced_level(const struct core *core)
 {
     const struct membership *all = core_membership(core);

@@ -6,9 +6,9 @@
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
 
-/* The loop copies this much in one turn, because a commit may be waiting. */
+/* At most this much is copied in one loop iteration, because a commit may be waiting. */
 #define STEP_BYTES ((size_t)512 << 10)
-/* A longer wait would delay the handover to a member that has the blocks. */
+/* The longest wait for missing payloads. A longer one would delay the leadership transfer to a member that has them. */
 #define SOFT_DEADLINE_MAX_NS UINT64_C(500000000)
 #define RETRY_NS UINT64_C(5000000)
 
@@ -43,10 +43,10 @@ static void reply(struct core *core, struct payload_export *job, int rc)
     free_job(job);
 }
 
-/* The steps below return 1 when the answer is complete, 0 if there is more to do, or a negative code. */
+/* choose, miss_block, copy_part and copy return 1 when the reply is complete, 0 if work remains, or a negative code. */
 
-/* Finds the first block. If op-node is further behind than the kept blocks reach, it gets the window at once: its
- * execution client may find the rest by itself. */
+/* Chooses the first block to export. If op-node's next block is not retained and backfill will not deliver it in time,
+ * the export starts at the window instead. op-node's execution client may be able to sync the blocks in between. */
 static int choose_first_block(struct core *core, struct exports *exports, struct payload_export *job, uint64_t now_ns)
 {
     const struct block_id *head = &job->result.head;
@@ -76,7 +76,7 @@ static int choose_first_block(struct core *core, struct exports *exports, struct
     return job->fd < 0 ? job->fd : 0;
 }
 
-/* Sends what there is, or begins again. */
+/* Handles a payload that cannot be read. A batch that already has payloads is complete. An empty one starts over. */
 static int on_missing_payload(struct exports *exports, struct payload_export *job, uint64_t now_ns)
 {
     retained_note_missing(&exports->backfill->retained, job->block.number);
@@ -85,7 +85,7 @@ static int on_missing_payload(struct exports *exports, struct payload_export *jo
     return job->result.record_count > 0;
 }
 
-/* Writes the next part of the block's record, after its length. */
+/* Appends up to *left bytes of the current payload record to the memfd. Each record is preceded by its length. */
 static int copy_part(struct payload_export *job, size_t *left, uint64_t now_ns)
 {
     uint64_t len = proposal_entry_record_len(job->entry);
@@ -129,7 +129,8 @@ static int copy_payloads(struct core *core, struct exports *exports, struct payl
 
 static void run_step(struct core *core, struct exports *exports, struct payload_export *job, uint64_t now_ns)
 {
-    /* The chain may change between two turns. While it has the last block, those below are the same ones. */
+    /* The chain may change between loop iterations. As long as it contains the export's head, the blocks below that
+     * head are unchanged. */
     int rc = block_index_has(state_block_index(core->state), &job->result.head) ? 0 : OC_ESTALE;
     job->next_step_ns = now_ns;
     if (rc == 0 && job->state == EXPORT_CHOOSING)
@@ -213,7 +214,7 @@ void export_request(struct core *core, struct exports *exports, const struct cha
 
 /* ---- single payloads ---- */
 
-/* Without an entry, rc is the answer. */
+/* Replies with the payload in `e`, or with the error `rc` if `e` is NULL. */
 static void send_payload(struct core *core, const struct payload_read *read, struct entry *e, int rc)
 {
     struct msg_payload_result result = {.rc = rc};
@@ -273,7 +274,7 @@ void export_drop_callers(struct exports *exports)
     memset(exports->reads, 0, sizeof exports->reads);
 }
 
-/* ---- both ---- */
+/* ---- disk reads and shutdown ---- */
 
 void export_on_disk_read(struct core *core, struct exports *exports, const struct block_id *block, struct entry *e)
 {

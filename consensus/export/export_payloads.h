@@ -1,6 +1,5 @@
-/* Hands out payloads in sealed memfds: for op-node the head and the next batch of payloads above a height (EXPORT),
- * and single payloads for readers (PAYLOAD_GET).
- */
+/* Copies retained payloads into sealed memfds for other processes. MSG_EXPORT asks for the consensus head and the next
+ * batch of payloads to replay to op-node. MSG_PAYLOAD_GET asks for one payload for an RPC client. */
 #ifndef OC_CONSENSUS_EXPORT_EXPORT_PAYLOADS_H
 #define OC_CONSENSUS_EXPORT_EXPORT_PAYLOADS_H
 
@@ -9,28 +8,28 @@
 #include "shared/ipc/chan.h"
 
 #define EXPORTS_IN_FLIGHT_MAX 4
-/* A batch ends when it has reached this, or EXPORT_BLOCKS_MAX. */
+/* A batch ends once it has this many bytes, or EXPORT_BLOCKS_MAX blocks. */
 #define EXPORT_BYTES_MAX ((uint64_t)8 << 20)
 
 struct backfill;
 struct core;
 
 struct payload_export {
-    struct log_wait wait; /* for a barrier. Must be first: `done` gets only this. */
-    /* After the barrier. The copy may take many turns of the loop. */
+    struct log_wait wait; /* Waits for the barrier. Must be the first field, because the callback casts it. */
+    /* The progress after the barrier. Copying may take many loop iterations. */
     enum { EXPORT_FREE, EXPORT_CHOOSING, EXPORT_COPYING, EXPORT_READING } state;
     struct msg_export request;
     struct msg_export_result result;
     uint64_t next_step_ns;
-    uint64_t soft_deadline_ns; /* until then it waits for blocks that this member is about to get, or reads slowly */
-    bool has_gap;              /* this member lacks the next block that op-node needs */
+    uint64_t soft_deadline_ns; /* After this time, the export no longer waits for backfill, and ends its batch early. */
+    bool has_gap;              /* This member lacks the next payload that op-node needs. */
     int fd;
-    struct block_id block, last; /* the one that is being copied, and the one before */
-    struct entry *entry;         /* of `block`; NULL: not read yet */
+    struct block_id block, last; /* The block being copied, and the last block that was copied completely. */
+    struct entry *entry;         /* The entry of `block`, or NULL until it has been read. */
     size_t copied_bytes;
 };
 
-/* A PAYLOAD_GET that waits for the disk. */
+/* A MSG_PAYLOAD_GET request whose payload is being read from disk. */
 struct payload_read {
     bool is_waiting, is_discarded;
     uint64_t request_id;
@@ -43,16 +42,17 @@ struct exports {
     struct payload_read reads[EXPORTS_IN_FLIGHT_MAX];
 };
 
-/* Handles EXPORT from the supervisor; answers after a barrier in this term. */
+/* Handles MSG_EXPORT from the supervisor. Unless the request is local, the reply waits for a barrier entry, which
+ * proves that the exported head is current. */
 void export_request(struct core *core, struct exports *exports, const struct chan_msg *msg);
-/* Goes on with large exports. */
+/* Continues the exports in progress, and fails those whose deadline has passed. */
 void export_tick(struct core *core, struct exports *exports, uint64_t now_ns);
-uint64_t export_deadline_ns(const struct exports *exports); /* UINT64_MAX: none */
-/* Handles PAYLOAD_GET from rpcd. */
+uint64_t export_deadline_ns(const struct exports *exports); /* UINT64_MAX if no export is in progress. */
+/* Handles MSG_PAYLOAD_GET from rpcd, and replies now or after a disk read. */
 void export_get_payload(struct core *core, struct exports *exports, const struct chan_msg *msg);
-/* Takes what the disk has read. e is borrowed; NULL: the block cannot be read. */
+/* Continues the requests that wait for this block. `e` is borrowed, and NULL if the read failed. */
 void export_on_disk_read(struct core *core, struct exports *exports, const struct block_id *block, struct entry *e);
-void export_drop_callers(struct exports *exports); /* rpcd is gone */
+void export_drop_callers(struct exports *exports); /* Forgets rpcd's requests when it disconnects. */
 void export_close(struct exports *exports);
 
 #endif

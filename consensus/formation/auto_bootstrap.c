@@ -4,8 +4,8 @@
 
 #include <stdio.h>
 
-/* How long a majority waits for the other initial members. They may be about to start, and know of a cluster.
- * A server that lists only itself waits as long for a cluster that wants it. */
+/* How long a majority waits for the remaining initial members, which may be about to start and may belong to an
+ * existing cluster. A sole initial member waits equally long, in case an existing cluster is trying to reach it. */
 #define MISSING_MEMBERS_WAIT_MS 3000
 
 uint64_t bootstrap_list_id(const struct member_list *list)
@@ -23,13 +23,15 @@ static bool is_majority(const struct bootstrap_view *v, unsigned count)
     return count > v->list->initial_count / 2;
 }
 
-/* The majorities of different lists need not share a server. */
+/* Whether the probed server can take part in this bootstrap. It must have the same initial members, because majorities
+ * of different lists need not overlap. */
 static bool can_take_part(const struct bootstrap_view *v, const struct probe_result *s)
 {
     return s->kind == PROBED_EMPTY && s->announced.list_id == v->self->announced.list_id;
 }
 
-/* Whether a cluster exists, or may exist. One that was seen with blocks still exists when it falls silent. */
+/* Whether a listed server has a cluster, or has not been probed yet. A server that was once seen with blocks still
+ * counts after it becomes unreachable. */
 static bool may_have_cluster(const struct bootstrap_view *v, struct reason *ret_why)
 {
     bool has_unprobed = false;
@@ -46,7 +48,8 @@ static bool may_have_cluster(const struct bootstrap_view *v, struct reason *ret_
     return has_unprobed;
 }
 
-/* The founder is the first server of the list that sees an empty majority itself. */
+/* The loop runs backwards, so that it ends on the first listed candidate. Another server is a candidate if it supports
+ * anyone, which shows that it also sees an empty majority. */
 uint64_t bootstrap_choose_node(const struct bootstrap_view *v, struct reason *ret_why)
 {
     unsigned participants = 0;
@@ -108,8 +111,8 @@ bool bootstrap_has_lost_quorum(const struct bootstrap_view *v, const struct memb
     return left <= voters / 2;
 }
 
-/* A log with blocks may hold the only copy of an acknowledged one. Another cluster tells only its height, which does
- * not show that it continues this chain. So such a log stays for an operator. */
+/* Only a log without blocks may be discarded automatically. Any other may hold the only copy of an acknowledged block,
+ * and the other cluster's height does not prove that it continues the same chain. */
 static bool may_discard_log(const struct bootstrap_view *v)
 {
     return v->self->announced.height == 0;

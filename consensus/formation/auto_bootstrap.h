@@ -1,7 +1,20 @@
-/* When the listed servers form a cluster, and when one of them leaves a cluster that is dead. Pure.
+/* Decides when the initial members form a cluster, and when a server discards a cluster that has no blocks. The
+ * functions are pure.
  *
- * The first configuration has every initial member as a voter, and a server belongs to only one cluster. So Raft's own
- * majority lets only one cluster work, even if two are formed. The choice of a founder only makes that rare. */
+ * Section 4.4 of the Raft dissertation bootstraps one server by hand and adds the others. Here all servers start with
+ * the same --raft.initial-members, and agree on a bootstrap node through their hellos:
+ *
+ * 1. An empty server supports nobody while a listed server has a cluster, or has not been probed yet.
+ * 2. If it sees that a majority of the initial members are empty and have the same list, it supports the first of them
+ *    that also sees such a majority.
+ * 3. A server that all initial members support forms the cluster at once. With only a majority, it first waits a few
+ *    seconds, because a missing server may be about to start and may belong to an existing cluster.
+ *
+ * The agreement is not needed for safety. The first configuration has every initial member as a voter, with a
+ * placeholder ID for those that were not seen, and a server joins only one cluster. If two clusters form, at most one
+ * can therefore have a quorum. The servers of the other one find that their quorum is lost, restart with empty storage,
+ * and are added by the repairs (repair.h). A log with blocks is never discarded in this way.
+ */
 #ifndef OC_CONSENSUS_FORMATION_AUTO_BOOTSTRAP_H
 #define OC_CONSENSUS_FORMATION_AUTO_BOOTSTRAP_H
 
@@ -9,31 +22,34 @@
 #include "shared/config/member_list.h"
 #include "shared/proto/reason_codes.h"
 
-/* The listed servers as a server sees them. It need not be listed itself. */
+/* One server's probe results for all listed servers. That server need not be listed itself. */
 struct bootstrap_view {
     const struct member_list *list;
-    const struct probe_result *probed[CLUSTER_SERVERS_MAX]; /* in the order of the list */
+    /* In the order of `list`. This server's own slot points to `self`. */
+    const struct probe_result *probed[CLUSTER_SERVERS_MAX];
     const struct probe_result *self;
 };
 
-/* Equal on servers with the same initial members. 0 only for an empty list. */
+/* Returns a checksum that is equal on servers with the same initial members, and 0 only for an empty list. */
 uint64_t bootstrap_list_id(const struct member_list *list);
 
-/* For an empty server: returns the raft id of the founder that it supports, or 0 if no cluster may be formed. ret_why
- * says what it waits for. */
+/* For an empty server, returns the Raft ID of the bootstrap node that it supports, or 0 if no cluster may be formed
+ * yet. ret_why receives what the server is waiting for. */
 uint64_t bootstrap_choose_node(const struct bootstrap_view *v, struct reason *ret_why);
-/* Whether this server forms the cluster now. chosen_ms: since when it has supported itself. */
+/* Whether this server should form the cluster now. `chosen_ms` is the time since which it has supported itself. */
 bool bootstrap_is_due(const struct bootstrap_view *v, uint64_t chosen_ms, uint64_t now_ms);
 void bootstrap_make_membership(const struct bootstrap_view *v, struct membership *ret);
 
-/* Whether so many voters have shown up with another storage or cluster that the rest can never elect a leader. */
+/* Whether so many voters of `m` have answered with new storage or from another cluster that the rest can never be a
+ * quorum. */
 bool bootstrap_has_lost_quorum(const struct bootstrap_view *v, const struct membership *m);
 
-/* The two reasons to start again without the log. Neither holds for a log with blocks. */
+/* The next two functions give the reasons to restart with empty storage. Both return false if this server has
+ * blocks. */
 
-/* Whether this server's cluster has no block yet, and a listed server has turned up with a cluster that has. */
+/* Whether this server's cluster has no block yet, while a listed server belongs to another cluster that has blocks. */
 bool bootstrap_was_redundant(const struct bootstrap_view *v);
-/* For a server whose cluster has these members and no leader: whether that cluster is dead. */
+/* For a server without a leader: whether its cluster, with the members `m`, has lost its quorum for good. */
 bool bootstrap_must_discard_cluster(const struct bootstrap_view *v, const struct membership *m);
 
 #endif

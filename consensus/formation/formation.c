@@ -10,7 +10,7 @@
 #include <stdio.h>
 
 #define PERIOD_MS 100
-/* After this time without a leader, a member looks for the listed servers. An election takes less. */
+/* A member without a leader for this long starts to probe the listed servers. A normal election is shorter. */
 #define PROBE_AFTER_MS 2000
 #define LEADERLESS_AFTER_MS 5000
 #define PATH_SHOWN_BYTES 150
@@ -35,8 +35,8 @@ void formation_on_probed(struct core *core, struct formation *formation, const s
         formation->probed_ms[listed - core->config.listed.members] = clock_mono_ms();
 }
 
-/* A server that has become a member no longer asks to be one. Otherwise it would return if it were removed at once,
- * because what was seen of it before lives for some seconds. */
+/* Forgets the probes of servers that are now connected members. A probe counts as a request to join for several
+ * seconds, so a member that an operator removed right after it joined would otherwise be added again. */
 static void forget_probes_of_members(struct core *core, struct formation *formation)
 {
     for (unsigned i = 0; i < core->config.listed.count; i++) {
@@ -60,7 +60,8 @@ static void restart_with_empty_storage(struct core *core)
     core_exit(core, rc != 0 ? WORKER_EXIT_CONFIG : WORKER_EXIT_TRY_LATER);
 }
 
-/* Of a path that is too long, the end says more than the beginning. */
+/* Explains that the member mark (was_member_file.h) prevents a bootstrap, and names that file. A long path is shortened
+ * at its beginning. */
 static void explain_member_mark(const struct core *core, struct reason *ret_why)
 {
     const char *dir = core->config.storage_dir;
@@ -70,7 +71,8 @@ static void explain_member_mark(const struct core *core, struct reason *ret_why)
                PATH_SHOWN_BYTES, dir + skipped, MEMBER_MARK_SUFFIX);
 }
 
-/* Returns the founder that this empty server supports, as bootstrap_choose_node does. */
+/* Returns the result of bootstrap_choose_node, or 0 if this server must not take part in a bootstrap: it is not listed
+ * with its advertised address, it was in a cluster with blocks, or an existing cluster is trying to reach it. */
 static uint64_t choose_bootstrap_node(const struct core *core, const struct formation *formation,
                                       const struct bootstrap_view *v, uint64_t now_ms, struct reason *ret_why)
 {
@@ -88,7 +90,9 @@ static uint64_t choose_bootstrap_node(const struct core *core, const struct form
     return 0;
 }
 
-/* The probes also tell a leader that this server wants in. ret_why: why it is not a member. */
+/* Probes the listed servers, and forms a cluster or discards this server's cluster if the results call for it. The
+ * probes also tell an existing leader that this server wants to join. ret_why receives the reason why it is not a
+ * member. */
 static void seek_cluster(struct core *core, struct formation *formation, uint64_t now_ms, struct reason *ret_why)
 {
     const bool is_empty = core_membership(core)->count == 0;
@@ -103,7 +107,8 @@ static void seek_cluster(struct core *core, struct formation *formation, uint64_
     }
     if (!is_empty) {
         const bool is_leaderless = now_ms >= formation->leader_seen_ms + LEADERLESS_AFTER_MS;
-        self.announced.height = core_has_blocks(core); /* formation->told is a tick old */
+        /* formation->announced dates from the previous tick, and may miss a new block. */
+        self.announced.height = core_has_blocks(core);
         if ((is_leaderless && bootstrap_must_discard_cluster(&v, core_membership(core))) || bootstrap_was_redundant(&v))
             restart_with_empty_storage(core);
         else if (is_leaderless && bootstrap_has_lost_quorum(&v, core_membership(core)))
@@ -114,7 +119,7 @@ static void seek_cluster(struct core *core, struct formation *formation, uint64_
     if (self.announced.founder_id != formation->announced.founder_id)
         formation->chosen_ms = now_ms;
     formation->announced = self.announced;
-    formation->leader_seen_ms = now_ms; /* a new cluster gets the full time for its first election */
+    formation->leader_seen_ms = now_ms; /* A new cluster gets the full time for its first election. */
     if (bootstrap_is_due(&v, formation->chosen_ms, now_ms)) {
         struct membership m;
         bootstrap_make_membership(&v, &m);
@@ -123,7 +128,7 @@ static void seek_cluster(struct core *core, struct formation *formation, uint64_
     }
 }
 
-/* Sets ret_why if this server is not a member although it should be one. */
+/* Sets ret_why if this server should be a member but is not a full one. */
 static void find_non_member_reason(const struct core *core, uint64_t now_ms, struct reason *ret_why)
 {
     const struct driver_view view = core_view(core);
@@ -140,7 +145,9 @@ static void find_non_member_reason(const struct core *core, uint64_t now_ms, str
         reason_set(ret_why, reason_from_text(REASON_OF_MEMBERSHIP, refusal), "%s", refusal);
 }
 
-/* While a cluster wants this server, nobody must be led to delete the mark. */
+/* Whether only the member mark (was_member_file.h) keeps --raft.bootstrap from forming a cluster. This is false while
+ * an existing cluster is trying to reach this server, because the operator must not be advised to delete the mark
+ * then. */
 static bool does_mark_prevent_bootstrap(const struct core *core, const struct formation *formation, uint64_t now_ms)
 {
     return core->config.bootstrap && formation->was_member && core_membership(core)->count == 0 &&
@@ -166,7 +173,8 @@ void formation_tick(struct core *core, struct formation *formation, uint64_t now
 {
     if (now_ms < formation->next_ms &&
         !(core->is_dirty &&
-          formation->non_member_reason.code != REASON_NONE)) /* a server that was added says so at once */
+          /* A non-member skips the period after a change, so that its status shows at once when it has been added. */
+          formation->non_member_reason.code != REASON_NONE))
         return;
     formation->next_ms = now_ms + PERIOD_MS;
     if (storage_is_deleted(core->storage)) {

@@ -1,6 +1,16 @@
-/* Forms a cluster and keeps it whole, without an operator. A server without a leader or a block looks for the listed
- * ones (auto_bootstrap.h). A leader takes in the servers that belong to its cluster (repair.h). Both believe only what
- * they hear at an address from their own list or configuration (prober.h). */
+/* Forms a cluster and repairs its membership without an operator. formation_tick does three jobs:
+ *
+ * - Bootstrap (auto_bootstrap.h). A server that has no blocks, or has had no leader for a while, probes the servers in
+ *   --raft.initial-members and --raft.optional-members. If a majority of the initial members is empty and none of the
+ *   probed servers has a cluster, one of them forms it.
+ * - Repair (repair.h). The leader adds listed servers, readmits members that have lost their storage, finishes
+ *   interrupted promotions, and removes optional members that are gone.
+ * - Replacement (replacement.h). The leader replaces a voter that stays unreachable or lagging with a non-voter.
+ *
+ * Decisions rest only on the answers to this server's own probes of addresses from its settings or from the Raft
+ * configuration (prober.h). An incoming probe merely prompts the leader to probe back. Repairs and replacements are
+ * ordinary membership changes (membership/), and yield to an operator's request.
+ */
 #ifndef OC_CONSENSUS_FORMATION_FORMATION_H
 #define OC_CONSENSUS_FORMATION_FORMATION_H
 
@@ -14,7 +24,7 @@ struct membership;
 
 struct member_sync {
     uint64_t id;
-    uint64_t in_sync_ms; /* when it was last reachable and caught up, or joined */
+    uint64_t in_sync_ms; /* When the member was last reachable and caught up, or first appeared in the configuration. */
 };
 
 struct formation {
@@ -24,31 +34,34 @@ struct formation {
     struct member_changes *changes; /* Executes the repairs. */
 
     struct prober prober;
-    struct frame_formation announced; /* in this server's hello */
-    bool was_member;                  /* of a cluster with blocks: this server never helps to form another one */
+    struct frame_formation announced; /* What this server's hello announces about formation. */
+    bool was_member; /* This server was once in a cluster with blocks, so it never helps to form another one. */
     uint64_t next_ms;
-    uint64_t leader_seen_ms;                 /* when a leader was last known, or the start */
-    uint64_t last_not_leader_ms;             /* when this server last did not lead */
-    uint64_t chosen_ms;                      /* when told.founder_id last changed */
-    uint64_t probed_ms[CLUSTER_SERVERS_MAX]; /* when each listed server last probed this one; 0: never */
-    uint64_t repaired_ms, repaired_version;  /* when the last repair began, and in which configuration */
-    unsigned next_repair;                    /* one repair that keeps failing must not hold up the others */
+    uint64_t leader_seen_ms;                 /* When a leader was last known, or the time of startup. */
+    uint64_t last_not_leader_ms;             /* The last time at which this server was not a ready leader. */
+    uint64_t chosen_ms;                      /* When this server last changed its choice of bootstrap node. */
+    uint64_t probed_ms[CLUSTER_SERVERS_MAX]; /* When each listed server last probed this one, or 0. */
+    uint64_t repaired_ms, repaired_version;  /* When the last repair began, and the configuration index at that time. */
+    unsigned next_repair; /* The last position examined. It rotates, so a failing repair cannot starve the others. */
     struct member_sync sync[CLUSTER_SERVERS_MAX];
-    struct reason non_member_reason; /* see page_consensus */
+    struct reason non_member_reason; /* Why this server is not a member, for the status page. */
 };
 
 void formation_start(struct core *core, struct formation *formation, uint64_t now_ms);
-/* Call it before node_publish_changes. The loop wakes up often enough for the status page. */
+/* Call it in every loop iteration, before changes are published. It needs no timer of its own, because the status
+ * page's heartbeat wakes the loop often enough. */
 void formation_tick(struct core *core, struct formation *formation, uint64_t now_ms);
-/* For peers_events. */
+/* Records that a listed server has probed this one, which is how a server asks to be added. */
 void formation_on_probed(struct core *core, struct formation *formation, const struct frame_hello *hello);
-/* Tells the log and the event record what happens to a server. The text continues a sentence after its name. */
+/* Logs an automatic membership change and reports it as an event. `text` continues a sentence that begins with
+ * `name`. */
 void formation_report(struct core *core, const char *name, const char *text);
-/* On a leader: begins the next repair, if one is needed (start_repairs.c). */
+/* On the leader, starts the next repair or replacement, if one is needed (start_repairs.c). */
 void formation_start_repair(struct core *core, struct formation *formation, uint64_t now_ms);
-/* Updates `sync` (start_replacement.c). */
+/* Records in formation->sync which members are reachable and caught up (start_replacement.c). */
 void formation_track_members(struct core *core, struct formation *formation, uint64_t now_ms);
-/* On a leader, after formation_track_members: replaces this member with a standby if that is due, and returns true. */
+/* On the leader, starts replacing `failed` with a non-voter if that is due, and returns whether it did.
+ * formation_track_members must have run with the same `now_ms`. */
 bool formation_start_replacement(struct core *core, struct formation *formation, const struct member *failed,
                                  uint64_t now_ms);
 

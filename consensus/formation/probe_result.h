@@ -1,24 +1,24 @@
-/* What a server has found at the address of another one. */
+/* The result of probing another server's consensus address. */
 #ifndef OC_CONSENSUS_FORMATION_PROBE_RESULT_H
 #define OC_CONSENSUS_FORMATION_PROBE_RESULT_H
 
 #include "consensus/peers/frame.h"
 
 enum probe_result_kind {
-    PROBED_UNKNOWN, /* no answer or failure yet, or only an old one */
-    PROBED_ABSENT,  /* nobody answers, or another server */
-    PROBED_EMPTY,   /* it has no log */
-    PROBED_ALONE,   /* in a cluster without blocks or other members, which it gives up when it is added */
-    PROBED_MEMBER,  /* of a cluster */
+    PROBED_UNKNOWN, /* No probe has finished yet, or the last result has expired. */
+    PROBED_ABSENT,  /* The probe failed, or a different server answered. */
+    PROBED_EMPTY,   /* The server has no Raft log. */
+    PROBED_ALONE,   /* The server is alone in a cluster without blocks, which it discards when added. */
+    PROBED_MEMBER,  /* The server belongs to a cluster that has blocks or several members. */
 };
 
 struct probe_result {
     enum probe_result_kind kind;
-    /* From its last answer, also when it is absent now: */
+    /* The next three fields come from the server's last answer, and stay set when it becomes absent. */
     uint64_t raft_id;
     uint8_t cluster_id[CLUSTER_ID_BYTES];
     struct frame_formation announced;
-    char problem[TEXT_SIZE]; /* why it is absent */
+    char problem[TEXT_SIZE]; /* The reason for PROBED_ABSENT. */
 };
 
 #endif

@@ -5,12 +5,13 @@
 #include <stdio.h>
 
 #define PROBE_TIMEOUT_MS 2000
-#define PROBE_EMPTY_PERIOD_MS 200 /* its choice of a founder may change at any moment */
+/* An empty server is probed often, because its choice of bootstrap node may change. */
+#define PROBE_EMPTY_PERIOD_MS 200
 #define PROBE_PERIOD_MS 1000
 #define RESULT_MAX_AGE_MS (PROBE_PERIOD_MS + PROBE_TIMEOUT_MS + 1000)
 
-/* An old address may lead to a server of the same name in another installation. A server with a list is advertised at
- * its entry, which tells them apart. */
+/* Whether the hello comes from the expected server. A stale address may lead to a server of the same name in another
+ * installation. A server with --raft.initial-members advertises its listed address, which tells the two apart. */
 static bool is_expected_server(const struct listed_member *server, const struct frame_hello *h)
 {
     return strcmp(h->name, server->name) == 0 &&

@@ -1,4 +1,5 @@
-/* Asks addresses again and again which server is there, for as long as somebody looks at the answers. */
+/* Probes consensus addresses periodically to find out which server answers there. An address is probed only as long as
+ * prober_poll is called for it. */
 #ifndef OC_CONSENSUS_FORMATION_PROBER_H
 #define OC_CONSENSUS_FORMATION_PROBER_H
 
@@ -13,12 +14,13 @@ struct prober_slot {
     uint64_t used_ms, answered_ms;
 };
 
-/* Starts as all zero. Has room for the listed servers and the members. */
+/* Initialize it with zeros. There are enough slots for all listed servers and all members. */
 struct prober {
     struct prober_slot slots[2 * CLUSTER_SERVERS_MAX];
 };
 
-/* Returns what is known of that server, and asks again when that is due. Borrowed. */
+/* Returns the latest result for this server, and starts another probe if one is due. The result points into the
+ * prober. */
 const struct probe_result *prober_poll(struct prober *s, struct peers *p, const struct listed_member *server,
                                        uint64_t now_ms);
 void prober_close(struct prober *s);

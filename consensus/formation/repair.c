@@ -1,7 +1,7 @@
 #include "consensus/formation/repair.h"
 
-/* If an optional member has replaced an initial one, removing it would leave the cluster one voter short, although the
- * initial member may be back as a standby. */
+/* Only optional members are removed, and not one that may have replaced an initial member. Removing that one would
+ * leave the cluster a voter short, although the initial member may be back as a non-voter. */
 bool repair_may_remove(const struct repair_input *in)
 {
     unsigned non_voters = 0;
@@ -19,7 +19,9 @@ enum repair repair_choose(const struct repair_input *in, uint64_t now_ms)
     const bool is_new = s != NULL && (s->kind == PROBED_EMPTY || s->kind == PROBED_ALONE);
     const bool is_of_this_cluster =
         s != NULL && s->kind == PROBED_MEMBER && identity_is_same_cluster(s->cluster_id, in->cluster_id);
-    /* An initial member that still has its log was removed by an operator. A server without a list has not asked. */
+    /* A non-member is added if it is new, or if it is an optional member that was in this cluster before. An initial
+     * member that still has its log was removed by an operator, and stays out. A server without --raft.initial-members
+     * has not asked to join. */
     if (m == NULL)
         return (is_new || (is_of_this_cluster && is_optional)) && s->announced.list_id != 0 ? REPAIR_JOIN : REPAIR_NONE;
     if (in->is_connected && m->role == MEMBER_SPARE)
@@ -29,6 +31,6 @@ enum repair repair_choose(const struct repair_input *in, uint64_t now_ms)
     if ((is_new || is_of_this_cluster) && s->raft_id != m->id && !in->is_connected)
         return in->auto_rejoin ? REPAIR_REJOIN : REPAIR_NONE;
     const bool is_gone = !in->is_connected && (in->has_stopped || now_ms >= in->contact_ms + REPAIR_LEAVE_MS);
-    /* A standby costs no majority, and would return as a voter. */
+    /* A non-voter is never removed: it does not count towards the quorum, and it would rejoin as a voter. */
     return is_gone && m->role != MEMBER_NON_VOTER && repair_may_remove(in) ? REPAIR_LEAVE : REPAIR_NONE;
 }

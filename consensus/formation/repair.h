@@ -1,21 +1,29 @@
-/* What a leader does about one server, without being asked. Pure. */
+/* Decides which membership change the leader makes on its own for one server. The functions are pure.
+ *
+ * A server that has lost its storage has forgotten its votes and its log (section 3.8 of the Raft dissertation). It is
+ * therefore never taken back under its old Raft ID. It replaces that member under a new ID, and votes only after it has
+ * caught up. An initial member that an operator removed is not added again while it still has its log, but an optional
+ * member is.
+ */
 #ifndef OC_CONSENSUS_FORMATION_REPAIR_H
 #define OC_CONSENSUS_FORMATION_REPAIR_H
 
 #include "consensus/formation/probe_result.h"
 #include "shared/config/member_list.h"
 
-/* An optional member leaves after this silence. To leave too early costs little, because it returns by itself. */
+/* An optional member is removed after this long without contact. Removing it too early is cheap, because it rejoins
+ * automatically. */
 #define REPAIR_LEAVE_MS 30000
-/* A server that needs longer to catch up keeps what it has got, and the next repair goes on from there. */
+/* The deadline of one repair. A server that needs longer to catch up keeps the entries that it has received, and the
+ * next repair continues from there. */
 #define REPAIR_TIMEOUT_MS 15000
 
 enum repair {
     REPAIR_NONE,
-    REPAIR_JOIN,    /* a listed server becomes a voter */
-    REPAIR_REJOIN,  /* a member's new storage takes the place of the lost one */
-    REPAIR_PROMOTE, /* the adding of a voter was interrupted */
-    REPAIR_LEAVE,   /* an optional member is gone */
+    REPAIR_JOIN,    /* Add a listed server that is not a member, or only a placeholder. */
+    REPAIR_REJOIN,  /* Replace a member's old Raft ID with that of its new storage. */
+    REPAIR_PROMOTE, /* Promote a MEMBER_SPARE, whose addition as a voter was interrupted. */
+    REPAIR_LEAVE,   /* Remove an optional member that has stopped or is unreachable. */
 };
 
 struct repair_input {
@@ -23,15 +31,15 @@ struct repair_input {
     const struct membership *membership;
     const uint8_t *cluster_id;
     bool auto_rejoin;
-    bool replaces_voters;              /* --raft.replace-voter-after is set */
-    const char *name;                  /* of a member, or a listed server */
-    bool is_connected;                 /* as a member */
-    bool has_stopped;                  /* that is the last thing it reported */
-    uint64_t contact_ms;               /* when the member was last heard, or this leader began */
-    const struct probe_result *probed; /* at its address; NULL: there was no reason to ask */
+    bool replaces_voters;              /* Whether --raft.replace-voter-after is set. */
+    const char *name;                  /* The name of the member or listed server to examine. */
+    bool is_connected;                 /* The server is connected under the Raft ID that the configuration has. */
+    bool has_stopped;                  /* The server's last status report said that it was stopped. */
+    uint64_t contact_ms;               /* The later of the last contact and the start of this node's leadership. */
+    const struct probe_result *probed; /* The result of probing the server's address, or NULL if it was not probed. */
 };
 
-/* Whether this member is removed when it is gone. Otherwise a standby may replace it. */
+/* Whether this member should be removed when it is unreachable. If not, a non-voter may replace it instead. */
 bool repair_may_remove(const struct repair_input *in);
 enum repair repair_choose(const struct repair_input *in, uint64_t now_ms);
 

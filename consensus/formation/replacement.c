@@ -1,6 +1,7 @@
 #include "consensus/formation/replacement.h"
 
-/* While the chain is stalled or halted, the checks of the head's age fail on every node. */
+/* Whether the member is ready, or unhealthy only because its heads are stale. During a stall or a halt, the heads are
+ * stale on every node. */
 static bool can_sequence(const struct msg_status_report *r)
 {
     return r->reason == READY_OK ||
@@ -21,10 +22,12 @@ static bool can_replace(const struct replacement_input *in, const struct member_
         optional += m->is_optional;
         sequencers += can_sequence(&m->report);
     }
-    /* Optional members may all be stopped at once, as when a StatefulSet is scaled down. */
+    /* Optional members must stay a minority of the voters, because they may all be stopped at once, as when a
+     * StatefulSet is scaled down. */
     if (candidate->is_optional && 2 * optional >= voters)
         return false;
-    /* The failed voter returns as a standby, so a witness must not take the place of the only failover target. */
+    /* A witness is promoted only if two other voters can sequence. The failed voter returns as a non-voter, so the
+     * cluster would otherwise be left without a failover target for good. */
     return can_sequence(&candidate->report) || (candidate->report.reason == READY_WITNESS && sequencers >= 2);
 }
 
@@ -37,7 +40,8 @@ int replacement_choose(const struct replacement_input *in, unsigned position)
 {
     const struct member_condition *failed = &in->members[position];
     int best = -1;
-    /* A spare is replaced like a voter: it may have failed between the two steps of an earlier replacement. */
+    /* A member that awaits promotion (MEMBER_SPARE) is replaced like a voter, because it may have failed between the
+     * two steps of an earlier replacement. */
     if (in->after_ms == 0 || failed->role == MEMBER_NON_VOTER || failed->out_of_sync_ms < in->after_ms)
         return -1;
     for (unsigned i = 0; i < in->count; i++)

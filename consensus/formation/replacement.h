@@ -1,28 +1,30 @@
-/* Chooses the standby that replaces a failed voter (--raft.replace-voter-after). Pure.
+/* Chooses the non-voter that replaces a failed voter (--raft.replace-voter-after). The function is pure.
  *
- * The failed voter is demoted first, and the standby is promoted second. The other order raises the quorum in between:
- * with voters A, B and the dead C, promoting D needs three of four, so the chain would stall if D failed just then.
- * The demotion also marks the standby as a spare, so that any later leader completes the promotion (repair.h). */
+ * The failed voter is demoted first, and the non-voter is promoted second. Section 4.4 of the Raft dissertation
+ * recommends adding first, but that raises the quorum in between: with voters A, B and the failed C, promoting D makes
+ * it three of four, so the chain would stall if D failed just then. The entry that demotes C also makes D a spare, so
+ * that any later leader completes the promotion (repair.h). If C returns, it is a non-voter.
+ */
 #ifndef OC_CONSENSUS_FORMATION_REPLACEMENT_H
 #define OC_CONSENSUS_FORMATION_REPLACEMENT_H
 
 #include "consensus/entries/configuration.h"
 
-/* What the leader knows about a member. */
+/* The state of one member, as the leader sees it. */
 struct member_condition {
     enum member_role role;
     bool is_optional, is_drained;
-    uint64_t out_of_sync_ms;         /* how long it has been unreachable or behind the Raft log; 0: it is in sync */
-    struct msg_status_report report; /* its reason is READY_UNKNOWN unless it is recent */
+    uint64_t out_of_sync_ms;         /* How long the member has been unreachable or lagging, or 0 if it is in sync. */
+    struct msg_status_report report; /* The member's status report. Its reason is READY_UNKNOWN if it is stale. */
 };
 
 struct replacement_input {
-    uint64_t after_ms; /* 0: replacement is off */
+    uint64_t after_ms; /* The value of --raft.replace-voter-after. 0 disables replacement. */
     unsigned count;
     struct member_condition members[CLUSTER_SERVERS_MAX];
 };
 
-/* Returns the position of the standby that should replace the member at `position` now, or -1. */
+/* Returns the index in in->members of the non-voter that should now replace in->members[position], or -1. */
 int replacement_choose(const struct replacement_input *in, unsigned position);
 
 #endif

@@ -1,14 +1,16 @@
-/* Looks at each member and each listed server, and hands one repair at a time to requests/members.c. */
+/* Examines each member and each listed server in turn, and starts one repair at a time as a membership change. */
 #include "consensus/core/core.h"
 #include "consensus/formation/formation.h"
 #include "consensus/formation/repair.h"
 #include "consensus/membership/member_changes.h"
 
-#define JOIN_REQUEST_MAX_AGE_MS 5000 /* a server that wants in probes more often */
+/* How long a probe counts as a request to join. A server that wants to join probes more often than this. */
+#define JOIN_REQUEST_MAX_AGE_MS 5000
 #define RETRY_MS 5000
 
-/* Positions count the members first, then the listed servers. Returns false if there is nothing to look at.
- * ret_may_answer: there is a sign of a server at that address, so it is worth asking. */
+/* Finds the server at `position`, which counts the members first and then the listed servers. Returns false if that
+ * server needs no examination. *ret_may_answer is set if the server is worth probing: its last connection was refused,
+ * or it has recently probed this node. */
 static bool find_server(const struct core *core, const struct formation *formation, unsigned position, uint64_t now_ms,
                         struct listed_member *ret_server, bool *ret_may_answer)
 {
@@ -24,8 +26,9 @@ static bool find_server(const struct core *core, const struct formation *formati
     return *ret_may_answer;
 }
 
-/* Returns whether a repair has begun. Servers are probed during another repair, too. Otherwise one that can never
- * catch up would be retried at once, every time before the others have answered. */
+/* Starts the repair that this server needs, and returns whether it started one. The server is probed even while another
+ * change is running. Otherwise a server that never catches up would always be retried before the probes of the others
+ * had finished. */
 static bool repair_server(struct core *core, struct formation *formation, const struct listed_member *server,
                           bool may_answer, uint64_t now_ms)
 {
@@ -65,10 +68,11 @@ static bool repair_server(struct core *core, struct formation *formation, const 
                                .deadline_mono_ns = (now_ms + REPAIR_TIMEOUT_MS) * 1000000};
     memcpy(op.id, server->name, sizeof op.id);
     memcpy(op.addr, server->address, sizeof op.addr);
-    if (m != NULL && in.is_connected) /* then its address is right, whatever the list says */
+    /* A connected member's configured address works, so it overrides the listed one. */
+    if (m != NULL && in.is_connected)
         (void)identity_parse_address(m->address, NULL, op.addr);
     const struct listed_member *listed = member_list_find(in.list, server->name);
-    if (listed != NULL) /* it has to ask again, or a server that has just stopped would be added */
+    if (listed != NULL) /* The server must probe again to be added again, since it may have stopped meanwhile. */
         formation->probed_ms[listed - in.list->members] = 0;
     formation_report(core, server->name, texts[repair]);
     member_changes_start_repair(formation->changes, &op, in.probed != NULL ? in.probed->raft_id : known_id, 0);
@@ -80,7 +84,8 @@ void formation_start_repair(struct core *core, struct formation *formation, uint
     const uint64_t version = core_membership(core)->index;
     const unsigned count = core_membership(core)->count + core->config.listed.count;
     const bool has_just_failed = version == formation->repaired_version && now_ms < formation->repaired_ms + RETRY_MS;
-    /* A forced cluster, or one beside another sequencer, is paused. It must not take the servers of the real one. */
+    /* A paused cluster makes no repairs. It may stem from force-new-cluster or have been paused by the split-brain
+     * protection, and must not take servers away from the live cluster. */
     const bool is_paused_cluster =
         storage_identity(core->storage)->fresh_bootstrap || (core->is_paused && core_has_blocks(core));
     if (core->is_stopped || is_paused_cluster || core_check_leader(core) != 0 || has_just_failed)

@@ -1,4 +1,4 @@
-/* Tracks which members are in sync, and starts the replacement that replacement.h chooses. */
+/* Tracks which members are in sync, and starts the replacement of a failed voter that replacement.h chooses. */
 #include "consensus/core/core.h"
 #include "consensus/entries/level.h"
 #include "consensus/formation/formation.h"
@@ -9,11 +9,12 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* A member that is not needed for the quorum may store an entry some time after it is committed. */
+/* How far a member may trail the commit index and still be in sync. A member outside the fastest quorum stores entries
+ * after they are committed. */
 #define LAG_MAX_ENTRIES 16
 
-/* Only the leader knows how much of the log a member has stored. Followers track reachability, so that a leadership
- * transfer does not restart the wait for a dead voter. */
+/* Whether the member is reachable and, as far as this node can tell, caught up. Only the leader has the match indexes.
+ * Followers still track reachability, so that a change of leader does not restart the wait for a failed voter. */
 static bool is_in_sync(const struct core *core, uint64_t id, uint64_t now_ms)
 {
     const struct driver_view view = core_view(core);
@@ -32,7 +33,7 @@ void formation_track_members(struct core *core, struct formation *formation, uin
         next[i] = (struct member_sync){all->members[i].id, now_ms};
         if (is_in_sync(core, next[i].id, now_ms))
             continue;
-        for (unsigned k = 0; k < CLUSTER_SERVERS_MAX; k++) /* a removal shifts the positions */
+        for (unsigned k = 0; k < CLUSTER_SERVERS_MAX; k++) /* Search by ID, because a removal shifts the positions. */
             if (formation->sync[k].id == next[i].id)
                 next[i] = formation->sync[k];
     }
@@ -59,7 +60,8 @@ bool formation_start_replacement(struct core *core, struct formation *formation,
 {
     const struct membership *all = core_membership(core);
     const unsigned position = (unsigned)(failed - all->members);
-    /* After a long partition of the whole network, a leader can be elected before every voter has reconnected. */
+    /* A new leader waits before it replaces anyone, because after a network-wide outage it can be elected before every
+     * voter has reconnected. */
     if (formation->sync[position].in_sync_ms == now_ms || now_ms < formation->last_not_leader_ms + LIMIT_EVIDENCE_MS)
         return false;
     struct replacement_input in = {.after_ms = core->config.replace_voter_after_ms, .count = all->count};

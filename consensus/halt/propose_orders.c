@@ -12,7 +12,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The orders at the end of the log. ret_scratch holds them if they are not applied yet. */
+/* Returns the newest orders in the log, committed or not. If they are not applied yet, the result points to
+ * ret_scratch. */
 static const struct orders *find_newest(const struct core *core, struct orders *ret_scratch)
 {
     const struct driver_view view = core_view(core);
@@ -46,7 +47,7 @@ static bool get_recent_report(const struct core *core, const struct member *m, s
     return peers_get_status_report(core->peers, m->id, clock_mono_ms(), ret, &age_ms) && age_ms <= LIMIT_REPORT_AGE_MS;
 }
 
-/* ---- operators ---- */
+/* ---- operator commands ---- */
 
 static void explain_level(const struct core *core, char ret_text[TEXT_SIZE])
 {
@@ -62,7 +63,7 @@ static void explain_level(const struct core *core, char ret_text[TEXT_SIZE])
                  : "has a lower one: upgrade it, or remove its --raft.max-level");
 }
 
-/* A voter that is down now may come back, so it counts. */
+/* Whether some voter is neither drained nor a witness. An unreachable voter counts, because it may come back. */
 static bool has_voter_that_may_sequence(const struct core *core, const struct orders *orders)
 {
     const struct membership *all = core_membership(core);
@@ -77,7 +78,7 @@ static bool has_voter_that_may_sequence(const struct core *core, const struct or
     return false;
 }
 
-/* A member that was removed stays drained, until its place is needed. */
+/* A removed member stays in the list of drained names. If the list is full, this frees the slot of one such member. */
 static void free_drain_slot(const struct core *core, struct orders *orders)
 {
     char *former = NULL;
@@ -91,8 +92,8 @@ static void free_drain_slot(const struct core *core, struct orders *orders)
         memset(former, 0, SERVER_ID_SIZE);
 }
 
-/* Changes `orders`, and proposes them. If they say so already, the caller still waits for a majority: the entry may
- * not be committed, and this node may no longer lead. */
+/* Applies the command to `orders` and proposes the result. If the command changes nothing, a barrier is proposed
+ * instead: the earlier entry may be uncommitted, and this node may no longer be the leader. */
 static int apply_command(struct core *core, const struct msg_order *m, struct orders *orders, struct log_wait *w,
                          char ret_text[TEXT_SIZE])
 {
@@ -123,7 +124,7 @@ static int apply_command(struct core *core, const struct msg_order *m, struct or
 static void finish(struct core *core, struct log_wait *w, int rc)
 {
     if (rc == 0)
-        core_publish_page(core); /* the caller may ask for the status next */
+        core_publish_page(core); /* The caller may request the status next, and must see the change. */
     core_reply(core, w->request_id, rc == 0 ? 0 : OC_EUNCONFIRMED,
                rc == 0 ? NULL : "no quorum has confirmed the request. " UNCONFIRMED_TEXT);
 }
@@ -154,7 +155,7 @@ void orders_drop_callers(struct core *core, struct halt_state *halts)
         log_wait_cancel(core, &halts->waits[i]);
 }
 
-/* ---- what the members report ---- */
+/* ---- halt by pausing ---- */
 
 static void collect_reports(const struct core *core, struct pause_input *ret)
 {
@@ -187,7 +188,7 @@ static void collect_reports(const struct core *core, struct pause_input *ret)
     }
 }
 
-/* Returns whether `orders` have changed. */
+/* Applies the start or end of a halt by pausing to `orders`. Returns whether they changed. */
 static bool apply_halt_decision(const struct core *core, const struct pause_input *c, const struct halt_decision *v,
                                 struct orders *orders)
 {
@@ -204,14 +205,17 @@ static bool apply_halt_decision(const struct core *core, const struct pause_inpu
     }
     if (orders_apply(orders, &command, clock_wall_ms()) != ORDER_APPLIED)
         return false;
-    /* A member may be resumed while the entry is on its way. It then finds itself in the entry, and lifts the halt. */
+    /* A new halt lists the members that it assumes to be paused. A member that is resumed while the entry is being
+     * replicated finds its ID in this list, and ends the halt. */
     for (unsigned i = 0; i < c->count && is_new; i++)
         if (c->members[i].pause_state == PAUSE_STATE_PAUSED || c->members[i].pause_state == PAUSE_STATE_INITIAL)
             orders->unresumed_ids[i] = members[i].id;
     return true;
 }
 
-/* A member that is down counts with a low level. So the cluster is raised now, not when an operator needs it. */
+/* Prepares a first, empty orders entry, which commits the cluster to LEVEL_ORDERS. Returns whether one is needed. This
+ * is done early because an unreachable member may count with a low feature level, which would block a halt just when an
+ * operator needs one. */
 static bool prepare_first_orders(const struct core *core, struct orders *orders)
 {
     return block_index_level(state_block_index(core->state)) >= LEVEL_RETAINED_PAYLOADS &&
@@ -236,12 +240,13 @@ void orders_review_reports(struct core *core, struct halt_state *halts)
         (void)propose(core, &orders, &index, &term);
 }
 
-/* ---- every member ---- */
+/* ---- publishing ---- */
 
 struct halt orders_find_published_halt(const struct core *core)
 {
     struct orders scratch;
-    /* After a restart, nothing is applied until a leader says how much is committed. */
+    /* After a restart, no entry is applied until a leader announces the commit index. Until then, the log is searched
+     * for the halt. */
     const bool is_behind = core_view(core).applied_index < core->startup_last_index;
     const struct orders *known = is_behind ? find_newest(core, &scratch) : state_orders(core->state);
     return known->halt.kind != HALT_PREPARED ? known->halt : (struct halt){0};

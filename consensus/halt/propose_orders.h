@@ -1,5 +1,14 @@
-/* The leader writes orders into the log (head/orders.h): those of operators, and those that follow from what the
- * members report. */
+/* Halts and drains. The leader writes them into the log as orders, so that they survive restarts and bind every later
+ * leader. Each entry holds the complete orders, so a change is a modified copy of the newest entry in the log, even if
+ * that entry is not committed yet. Changes have two sources:
+ *
+ * - An operator's halt, resume, drain or undrain command. The reply waits until the entry is committed and applied.
+ *   Commits are rejected as soon as a halt is in the leader's log, so no block can follow the halt entry.
+ * - The members' status reports, which show a halt by pausing and its end. Those rules are in rules/. The leader
+ *   applies them after each status report of its own supervisor, and in every loop iteration while it is paused.
+ *
+ * Orders need LEVEL_ORDERS. Below that feature level commands fail, and a halt by pausing is not replicated.
+ */
 #ifndef OC_CONSENSUS_HALT_PROPOSE_ORDERS_H
 #define OC_CONSENSUS_HALT_PROPOSE_ORDERS_H
 
@@ -17,15 +26,17 @@ struct halt_state {
     struct pause_history pauses;
 };
 
-/* Handles ORDER from rpcd. It is answered when the order is on the disks of a majority. */
+/* Handles MSG_ORDER from rpcd. A successful reply means that a quorum has stored the resulting orders. */
 void orders_request(struct core *core, struct halt_state *halts, const struct chan_msg *msg);
-/* rpcd is gone. */
+/* Cancels the replies to all commands in flight, because rpcd has disconnected. */
 void orders_drop_callers(struct core *core, struct halt_state *halts);
-/* Call it when the members may have reported something new. */
+/* Tracks the members' pauses. The leader also proposes the start or end of a halt by pausing, if the status reports
+ * call for it. */
 void orders_review_reports(struct core *core, struct halt_state *halts);
-/* Tells the log and the supervisor of the order that was just applied. before: the halt until then. */
+/* Logs the command whose entry was just applied, and reports it to the supervisor. `before` is the kind of halt that
+ * was in effect before that entry. */
 void orders_report_applied(struct core *core, enum halt_kind before);
-/* The halt that people are told of. */
+/* Returns the halt for the status page. HALT_PREPARED is internal, and is shown as no halt. */
 struct halt orders_find_published_halt(const struct core *core);
 
 #endif

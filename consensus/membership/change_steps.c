@@ -10,10 +10,11 @@
 #include <errno.h>
 #include <string.h>
 
-#define DIAL_TIMEOUT_MS 5000 /* as in the Go op-conductor */
-/* How long to wait for silent voters before a change is refused: they may just have been restarted. */
+#define DIAL_TIMEOUT_MS 5000 /* The same timeout as in the Go op-conductor. */
+/* How long to wait for silent voters before a change is refused. They may just have been restarted. */
 #define QUORUM_WAIT_MS 2000
-#define REPAIR_CONNECT_MS 3000 /* other repairs wait meanwhile */
+/* A repair fails if its target is disconnected for this long, because it blocks all other repairs. */
+#define REPAIR_CONNECT_MS 3000
 
 /* ---- probing the new server ---- */
 
@@ -34,7 +35,7 @@ static int check_hello(struct core *core, struct member_changes *changes, const 
             hello->name);
     job->target_id = hello->raft_id;
     job->step = STEP_DECIDE;
-    changes->next_poll_ns = 0; /* member_changes_tick goes on */
+    changes->next_poll_ns = 0; /* Continue the job in the next loop iteration. */
     return 0;
 }
 
@@ -63,7 +64,8 @@ static int probe(struct core *core, struct member_changes *changes)
 
 /* ---- changing the configuration ---- */
 
-/* The members that were heard from since then: one bit for each, by its position. */
+/* Returns this server and the connected members that have been in contact since `since_ms`. Bit i stands for
+ * conf->members[i]. */
 static uint32_t find_alive(const struct core *core, const struct membership *conf, uint64_t since_ms)
 {
     uint32_t alive = 0;
@@ -75,8 +77,8 @@ static uint32_t find_alive(const struct core *core, const struct membership *con
     return alive;
 }
 
-/* Refuses a change after which the voters that are alive would not be a majority. A voter counts as alive only when it
- * is heard from again, which takes a heartbeat. Returns OC_ENOTYET while it waits for that. */
+/* Refuses a change after which the live voters would not be a quorum. A voter counts as alive only if a message from it
+ * arrives after the check has begun, which takes up to one heartbeat. Returns OC_ENOTYET during that wait. */
 static int check_quorum(struct core *core, struct member_changes *changes)
 {
     struct member_job *job = changes->jobs;
@@ -98,8 +100,8 @@ static int check_quorum(struct core *core, struct member_changes *changes)
     return rc ? change_job_fail(changes, rc, "%s", text) : 0;
 }
 
-/* How long the block that this change would interrupt may take; 0: there is none. With fewer than three voters, the
- * driver rejects the change. */
+/* Returns how long to wait for the block that this change would interrupt, or 0 if the target is not the sequencing
+ * leader. With fewer than three voters there is no wait either, because the driver will not let the leader leave. */
 static uint64_t find_block_wait_ms(const struct core *core, const struct member_changes *changes, uint64_t now_ms)
 {
     struct msg_status_report self;
@@ -110,8 +112,8 @@ static uint64_t find_block_wait_ms(const struct core *core, const struct member_
     return min_u64(self.late_ms, LIMIT_RECOVERY_MS);
 }
 
-/* The quorum is checked before the wait, so that a rejected request does not close the relay. submit_change checks it
- * again, because a voter may fail during the wait. */
+/* Lets the leader finish its block before it loses its vote. The quorum is checked before the wait, so that a rejected
+ * request does not close the relay. submit_change checks the quorum again, because a voter may fail during the wait. */
 static int await_last_block(struct core *core, struct member_changes *changes)
 {
     struct member_job *job = changes->jobs;
@@ -162,9 +164,9 @@ static int submit_change(struct core *core, struct member_changes *changes)
         return rc == OC_ENOTYET ? 0 : rc;
     rc = submit(core, changes);
     if (rc == OC_ECHANGING)
-        return 0; /* another change is not committed yet: try again, until the deadline */
+        return 0; /* Another change is still uncommitted. Retry until the deadline. */
     if (rc == -EEXIST && job->step == STEP_PROMOTE)
-        return JOB_DONE; /* a standby has its role from the start */
+        return JOB_DONE; /* A non-voter was added with its final role, so there is nothing to promote. */
     if (rc == OC_ERANGE && job->target_id == core->raft_id && configuration_count_voters(core_membership(core)) > 1)
         return change_job_fail(changes, rc,
                                "a leader can leave only if two other voters stay: transfer leadership first");
@@ -190,7 +192,7 @@ static int catch_up(struct core *core, struct member_changes *changes)
         job->step = STEP_PROMOTE;
     if (state == CATCH_UP_FINISHED || state == CATCH_UP_RUNNING)
         return 0;
-    /* Not started yet, or the server was too slow: try again, until the deadline. */
+    /* The catch-up has not started, or the server was too slow. Start it again, until the job's deadline. */
     int rc = driver_catch_up_start(core->driver, clock_mono_ms(), job->target_id);
     return rc == OC_ECHANGING ? 0 : rc;
 }

@@ -9,8 +9,8 @@
 
 #include <string.h>
 
-#define QUEUED_TOO_LONG "timed out enqueuing operation" /* likewise */
-#define POLL_NS UINT64_C(5000000)                       /* how often a job that waits is checked */
+#define QUEUED_TOO_LONG "timed out enqueuing operation" /* The same text as in the Go op-conductor. */
+#define POLL_NS UINT64_C(5000000)                       /* How often a waiting job is checked. */
 
 static const char *deadline_text(const struct core *core, const struct member_changes *changes)
 {
@@ -43,8 +43,8 @@ void member_changes_tick(struct core *core, struct member_changes *changes, uint
     changes->next_poll_ns = now_ns + POLL_NS;
 }
 
-/* If the only voter has moved to another machine, new members must be able to find it. (With other voters, it could not
- * become leader before they know its new address.) */
+/* A sole voter that has moved to another address updates the configuration itself, so that new members can reach it.
+ * With other voters this is not needed: it could not have been elected unless they had its new address. */
 void member_changes_on_view(struct core *core, struct member_changes *changes)
 {
     if (driver_renew_address(core->driver, clock_mono_ms()) == 0)
@@ -83,7 +83,7 @@ void member_changes_request(struct core *core, struct member_changes *changes, c
         core_reply(core, msg->request_id, rc, text);
         return;
     }
-    if (changes->count > 0 && changes->jobs[0].is_repair) /* it begins again later, if it is still needed */
+    if (changes->count > 0 && changes->jobs[0].is_repair) /* The repair restarts later if it is still needed. */
         change_job_finish(core, changes, change_job_fail(changes, OC_ECHANGING, "an operator's request goes first"));
     struct member_job *job = &changes->jobs[changes->count];
     *job = (struct member_job){.request_id = msg->request_id, .op = op};

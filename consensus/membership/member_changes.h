@@ -1,6 +1,20 @@
-/* Adds, demotes and removes members. To add a voter, the leader asks it for its identity, adds it as a spare, lets it
- * catch up with the log, and then gives it its vote. So a spare is always meant to vote, and the next leader can finish
- * the job. Requests run one at a time, and each has a deadline. Repeating a request that took effect succeeds.
+/* Adds, demotes and removes members, for an operator or for formation/. Each configuration entry changes at most one
+ * vote, as in section 4.1 of the Raft dissertation. Changes run as jobs, one at a time, and each has a deadline.
+ * Repeating a request that has taken effect succeeds. The steps of a job (change_steps.c) are:
+ *
+ *   add               PROBE, DECIDE, ADD, CONNECT, CATCH_UP, PROMOTE
+ *   replace a voter   DECIDE, SWAP, CONNECT, CATCH_UP, PROMOTE
+ *   demote or remove  DECIDE, LAST_BLOCK, DEMOTE or REMOVE
+ *
+ * The probe is needed because a Raft ID depends on the server's storage ID, which the operator does not know. A server
+ * that has lost its storage therefore has a new ID, and ADD replaces the member that has its name.
+ *
+ * A future voter first joins as a spare, which has no vote, and is promoted when it has caught up (section 4.2.1).
+ * Unlike in the dissertation, the spare role is in the log and always means "promote this member". If the leader fails
+ * in between, the next leader finishes the job (formation/repair.h).
+ *
+ * Unless it is forced, a change is refused if the reachable voters would not be a quorum afterwards (quorum_check.h).
+ * A leader that removes or demotes itself (section 4.2.2) first finishes its current block (transfer/last_block.h).
  */
 #ifndef OC_CONSENSUS_MEMBERSHIP_MEMBER_CHANGES_H
 #define OC_CONSENSUS_MEMBERSHIP_MEMBER_CHANGES_H
@@ -9,62 +23,62 @@
 #include "consensus/transfer/last_block.h"
 #include "shared/ipc/chan.h"
 
-#define MEMBER_OPS_MAX 8 /* waiting or running; more are refused */
+#define MEMBER_OPS_MAX 8 /* The most jobs, queued or running. Further requests fail with OC_EFULL. */
 
 struct core;
 struct peer_probe;
 
 enum member_step {
-    STEP_PROBE,   /* ask the server at this address for its identity */
-    STEP_DECIDE,  /* compare with the configuration */
-    STEP_ADD,     /* in place of old_id, if there is one */
-    STEP_SWAP,    /* demote replaced_id, and make the standby a spare */
-    STEP_CONNECT, /* wait until it is connected */
+    STEP_PROBE,   /* Ask the server at the given address for its name and Raft ID. */
+    STEP_DECIDE,  /* Compare the request with the configuration, and choose the next step. */
+    STEP_ADD,     /* Add the server without a vote, replacing old_id if that is set. */
+    STEP_SWAP,    /* In one entry, demote replaced_id and make the target, a non-voter, a spare. */
+    STEP_CONNECT, /* Wait until the target is connected. */
     STEP_CATCH_UP,
     STEP_PROMOTE,
-    STEP_LAST_BLOCK, /* a leader that gives up its vote finishes its block first */
+    STEP_LAST_BLOCK, /* If the target is the sequencing leader, wait for its current block. */
     STEP_DEMOTE,
     STEP_REMOVE,
 };
 
 struct member_job {
     enum member_step step;
-    bool is_repair;      /* no operator asked for it */
-    uint64_t request_id; /* 0: nobody waits for the answer */
+    bool is_repair;      /* formation/ started the job, not an operator. */
+    uint64_t request_id; /* rpcd's request, or 0 if no reply is expected. */
     struct msg_member_op op;
-    uint64_t term;      /* in which this server leads; 0 before STEP_DECIDE */
-    uint64_t target_id; /* raft ids */
+    uint64_t term;      /* The term in which the job runs, or 0 before STEP_DECIDE. */
+    uint64_t target_id; /* The Raft ID of the server to add, promote, demote or remove. */
     uint64_t old_id;
     uint64_t replaced_id;
     struct member added;
-    uint64_t connected_ms;    /* when the job last did not wait for a connection to the server */
-    uint64_t quorum_check_ms; /* when check_quorum began to wait; 0: it does not */
-    uint64_t block_due_ms;    /* when STEP_LAST_BLOCK stops waiting; 0: it has not begun */
+    uint64_t connected_ms;    /* The last time at which the job was not waiting for the target to connect. */
+    uint64_t quorum_check_ms; /* When check_quorum began to wait for silent voters, or 0 if it is not waiting. */
+    uint64_t block_due_ms;    /* When STEP_LAST_BLOCK stops waiting, or 0 if its wait has not begun. */
 };
 
 struct member_changes {
     struct last_blocks *last_blocks;
-    struct member_job jobs[MEMBER_OPS_MAX]; /* the first one runs */
+    struct member_job jobs[MEMBER_OPS_MAX]; /* jobs[0] is running, and the others are queued. */
     unsigned count;
     uint64_t next_poll_ns;
-    /* Of the first job: */
+    /* The following fields belong to the running job. */
     struct peer_probe *probe;
     struct core *probe_core; /* For the callback of the probe, which has only one context pointer. */
-    struct log_wait change;  /* submitted, but not committed yet */
-    bool is_committed;       /* the change was committed */
-    char text[TEXT_SIZE];    /* why it failed */
+    struct log_wait change;  /* Waits for the submitted configuration entry to commit. */
+    bool is_committed;       /* That configuration entry has been committed. */
+    char text[TEXT_SIZE];    /* The reason for the job's failure, or empty. */
 };
 
-/* Handles MEMBER_OP from rpcd; answers later, or at once if it refuses the request. */
+/* Handles MSG_MEMBER_OP from rpcd. An invalid request gets its reply at once, and any other when its job ends. */
 void member_changes_request(struct core *core, struct member_changes *changes, const struct chan_msg *msg);
-/* Begins a change that the leader has decided on itself. No other job may run. raft_id: of the server to add.
- * replaced_id: the member whose vote that server, a standby, takes; 0: none. */
+/* Starts a change that the leader has chosen itself. No other job may be queued or running. `raft_id` is the ID of the
+ * server to add. `replaced_id` is the voter that this server replaces, or 0. */
 void member_changes_start_repair(struct member_changes *changes, const struct msg_member_op *op, uint64_t raft_id,
                                  uint64_t replaced_id);
-/* rpcd is gone: the running job goes on without an answer, and the waiting ones are dropped. */
+/* Call it when rpcd disconnects. The running job continues without a reply, and the queued jobs are dropped. */
 void member_changes_drop_callers(struct member_changes *changes);
 void member_changes_on_view(struct core *core, struct member_changes *changes);
 void member_changes_tick(struct core *core, struct member_changes *changes, uint64_t now_ns);
-uint64_t member_changes_deadline_ns(const struct member_changes *changes); /* UINT64_MAX: none */
+uint64_t member_changes_deadline_ns(const struct member_changes *changes); /* UINT64_MAX if there is no job. */
 
 #endif

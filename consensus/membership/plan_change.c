@@ -14,7 +14,7 @@ static bool is_alive(const struct core *core, uint64_t id)
     return peers_is_connected(core->peers, id) || (contact_ms && clock_mono_ms() - contact_ms < LIMIT_EVIDENCE_MS);
 }
 
-/* The server is in the configuration already, with the same identity. */
+/* Plans an addition of a server that the configuration already has with the same Raft ID. */
 static int plan_known(struct core *core, struct member_changes *changes, const struct member *known)
 {
     struct member_job *job = changes->jobs;
@@ -44,7 +44,8 @@ static int plan_add(struct core *core, struct member_changes *changes, const str
     if (same_id != NULL && same_id != same_name)
         return change_job_fail(changes, OC_ECONFLICT, "found duplicate ID in configuration: %.100s", job->op.id);
     if (same_name == NULL && same_address != NULL && identity_is_placeholder(same_address))
-        same_name = same_address; /* the list had a wrong name */
+        /* --raft.initial-members had a wrong name for this address, so that placeholder is replaced. */
+        same_name = same_address;
     if (same_address != NULL && same_address != same_name)
         return change_job_fail(changes, OC_ECONFLICT, "found duplicate address in configuration: %.200s", job->op.addr);
     if (same_id != NULL)
@@ -53,9 +54,9 @@ static int plan_add(struct core *core, struct member_changes *changes, const str
         return change_job_fail(changes, OC_ECONFLICT, "the leader has the same name, %.100s: rename the new server",
                                job->op.id);
     if (same_name != NULL && is_alive(core, same_name->id))
-        return 0; /* the server with the old storage was heard from a moment ago: wait until it is silent */
+        return 0; /* A member with this name but another storage ID was in contact recently. Wait until it is silent. */
     if (same_name != NULL) {
-        job->old_id = same_name->id; /* its disk was emptied, or the machine was replaced */
+        job->old_id = same_name->id; /* The member has lost its storage, or its machine was replaced. */
         job->step = STEP_ADD;
         return 0;
     }
@@ -66,7 +67,6 @@ static int plan_add(struct core *core, struct member_changes *changes, const str
     return 0;
 }
 
-/* Compares the running job with the configuration, and chooses its next step. */
 int change_job_plan(struct core *core, struct member_changes *changes)
 {
     struct member_job *job = changes->jobs;
@@ -76,7 +76,7 @@ int change_job_plan(struct core *core, struct member_changes *changes)
     if (rc != 0)
         return rc;
     if (view.membership->index != view.committed_membership->index)
-        return 0; /* that change may still be lost, so it must not make this job look done */
+        return 0; /* Wait: the uncommitted configuration may be lost, so it must not make this job look done. */
     if (job->op.version && job->op.version != view.membership->index)
         return change_job_fail(changes, OC_ECONFVERSION,
                                "configuration changed since %" PRIu64 " (latest is %" PRIu64 ")", job->op.version,

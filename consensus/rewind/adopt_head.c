@@ -13,7 +13,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* Just after a start, no member has asked its execution client yet what a higher block builds on. */
+/* How long a request waits for a member to report whether the requested block descends from the consensus head. Just
+ * after startup, no member has asked its execution client yet. */
 #define ANCESTRY_WAIT_NS UINT64_C(4000000000)
 #define ANCESTRY_RETRY_NS UINT64_C(100000000)
 
@@ -38,7 +39,7 @@ static void try_again(struct core *core, struct log_wait *w, int rc)
         core_reply(core, w->request_id, rc, NULL);
 }
 
-/* Returns false if the order has waited long enough. */
+/* Schedules another attempt, by a log wait that only times out. Returns false if the request has waited long enough. */
 static bool wait_for_ancestry(struct core *core, struct rewind *rewind, uint64_t request_id)
 {
     uint64_t again_ns = clock_mono_ns() + ANCESTRY_RETRY_NS;
@@ -60,7 +61,8 @@ static void validate_request(struct core *core, struct rewind *rewind, const str
     const struct recovery_advice *advice = &rewind->recovery.advice;
     const struct discard_cost *cost = &estimate->cost;
     move_head_assess(core, rewind, leader,
-                     clock_mono_ms()); /* a report may have withdrawn the advice since the last look */
+                     /* Refreshes the recovery advice, which a newer status report may have changed. */
+                     clock_mono_ms());
     cost_find(core, rewind, &(struct msg_cost){.operation = DISCARD_ADOPT_HEAD, .head = req->head}, estimate);
     validate_head_move(
         &(struct head_input){.block_index = leader->chain.block_index,
@@ -71,7 +73,8 @@ static void validate_request(struct core *core, struct rewind *rewind, const str
     const uint64_t state = block_id_equal(&advice->head, &req->head) ? advice->state : RECOVERY_NONE;
     if (state == RECOVERY_REFUSED)
         verdict->reason = REWIND_INVALID;
-    if (state == RECOVERY_UNPROVEN) /* then the other op-nodes must leave the blocks, too */
+    /* With this reason, the other op-nodes are also made to abandon the discarded blocks. */
+    if (state == RECOVERY_UNPROVEN)
         verdict->reason = REWIND_L1_REORG;
     const size_t len = strlen(verdict->text);
     if (verdict->rc == OC_ECONFLICT && req->head.number <= block_index_head(leader->chain.block_index)->number)
@@ -99,12 +102,13 @@ static void try_adopt(struct core *core, struct rewind *rewind, uint64_t request
     const struct block_id before =
         pending_chain_head(&leader.chain) != NULL ? *pending_chain_head(&leader.chain) : (struct block_id){0};
     if (block_id_equal(&before, &req->head))
-        goto out; /* it is the head already */
+        goto out; /* The requested block is already the consensus head. */
     validate_request(core, rewind, &leader, &estimate, &verdict);
     rc = verdict.rc;
     if (verdict.must_wait && wait_for_ancestry(core, rewind, request_id))
         return;
-    /* The judge has not seen pending entries. They may put blocks in the way. */
+    /* The verdict considers only applied entries. A pending entry may add a block that the requested head does not
+     * descend from, so the caller must retry. */
     if (rc == 0 && verdict.evidence.kind == EVIDENCE_DESCENDS && leader.chain.count > 0)
         rc = OC_ETRANSFER;
     if (rc == 0)

@@ -35,7 +35,8 @@ static void list_older_origins(const struct block_index *index, uint64_t confirm
     }
 }
 
-/* Any sign of a reorg, and a stride of older origins that healthd has not searched yet. */
+/* Returns a checksum that changes whenever healthd should query its L1 endpoint again: when a member reports a new sign
+ * of a reorg, or when the search moves to another stride of older origins. */
 static uint64_t compute_reorg_fingerprint(const struct member_reports *members, uint64_t stride)
 {
     uint32_t sum = crc32c(0, &stride, sizeof stride);
@@ -47,14 +48,16 @@ static uint64_t compute_reorg_fingerprint(const struct member_reports *members, 
     return sum;
 }
 
-/* A source that is stuck on an abandoned fork must not suspend every member's request budget for ever. */
+/* Whether this view of L1 lacks an origin of the chain. A view far behind the highest L1 head is ignored: an endpoint
+ * stuck on an abandoned fork would otherwise suspend every member's L1 request budget forever. */
 static bool shows_reorg(const struct leader_view *v, const struct l1_view *view)
 {
     return view->head.number + L1_FINALITY_BLOCKS >= v->members.l1_number &&
            block_index_epoch_by_origin(v->chain.block_index, &view->replaced) != NULL;
 }
 
-/* Once the chain has moved on by many origins, an op-node that went back is merely behind, perhaps for days. */
+/* Whether the member's op-node rewound recently and has not advanced since. If the chain has grown by many L1 origins
+ * since the rewind, the op-node is merely behind, possibly for days. */
 static bool has_just_rewound(const struct block_index *index, const struct member_report *m)
 {
     const struct epoch *old = block_index_recent_epoch(index, L1_FINALITY_BLOCKS);
@@ -62,9 +65,10 @@ static bool has_just_rewound(const struct block_index *index, const struct membe
            (old == NULL || m->rewound_from.number >= old->first);
 }
 
-/* The evidence rules and the recovery advice ignore an endpoint that is two blocks behind, which on a fast L1 is
- * normal within the budget. These are the situations in which they need it. No block waits for them during a halt, so
- * only L1 itself can raise a suspicion then. */
+/* Whether healthd should poll its L1 endpoint regardless of the request budget. The evidence rules and the recovery
+ * advice ignore an endpoint that is two blocks behind, which the budget can cause on a fast L1. A reorg is suspected if
+ * a view of L1 lacks an origin, if an op-node has just rewound, or if the chain has stalled and no quorum of op-nodes
+ * is on the head. During a halt, no block waits for a decision, so only the first case counts. */
 static bool suspects_reorg(const struct leader_view *v, bool is_stalled)
 {
     const struct block_id *head = block_index_head(v->chain.block_index);
@@ -90,7 +94,8 @@ void evidence_query_send(struct core *core, struct rewind *rewind, const struct 
     struct msg_question q = {.l1_id = v->members.chain.l1_id,
                              .l1_number = v->members.l1_number,
                              .suspects_reorg = suspects_reorg(v, now_ms >= core->head_changed_ms + LIMIT_QUIET_MS)};
-    /* Gossip is often faster than the news of a commit. So only a head that stays ahead is worth a question. */
+    /* Gossip often delivers a block before its commit is applied here. The ancestor of op-node's head is therefore
+     * requested only if that head stays ahead of the consensus head. */
     if (head != NULL && rewind->op_node_head.number > head->number &&
         now_ms >= core->head_changed_ms + LIMIT_RESPONSE_MS)
         q.ancestor_number = head->number;

@@ -1,4 +1,5 @@
-/* Tells healthd, through the supervisor, which facts the judge needs (struct msg_question). */
+/* Tells healthd, through the supervisor, which L1 origins and which ancestor to look up. The answers return in this
+ * node's status report, and are the evidence for moving the consensus head. */
 #ifndef OC_CONSENSUS_REWIND_EVIDENCE_QUERY_H
 #define OC_CONSENSUS_REWIND_EVIDENCE_QUERY_H
 
@@ -8,7 +9,7 @@ struct leader_view;
 struct core;
 struct rewind;
 
-/* Sends the question if it has changed. */
+/* Builds the query, and sends it if it differs from the last one sent. */
 void evidence_query_send(struct core *core, struct rewind *rewind, const struct leader_view *v, uint64_t now_ms);
 /* Forgets the last query sent, so that the next one is sent even if it is the same. */
 void evidence_query_forget(struct rewind *rewind);

@@ -29,8 +29,9 @@ static int propose(struct core *core, const struct leader_view *v, struct propos
     return rc;
 }
 
-/* Only the member that proposed the head knows that its commit failed. A later leader may have posted the block to an
- * op-node, so it counts as published if any op-node reports it. */
+/* Whether the consensus head was never published. Only the member that proposed a block can report that its commit
+ * failed. A later leader may still have replayed the block, so it counts as published if any op-node has it as its
+ * head. */
 static bool is_head_unpublished(const struct leader_view *v)
 {
     bool is_reported = false;
@@ -42,7 +43,7 @@ static bool is_head_unpublished(const struct leader_view *v)
     return is_reported && v->chain.has_head;
 }
 
-/* A commit can time out for op-node and still reach a quorum. op-node has not published such a block. */
+/* Counts the newest blocks that op-node never published. A commit can time out for op-node and still reach a quorum. */
 static uint8_t count_unacknowledged(const struct core *core, const struct rewind *rewind, const struct leader_view *v)
 {
     const struct pending_chain *chain = &v->chain;
@@ -72,18 +73,19 @@ int move_head_propose(struct core *core, struct rewind *rewind, const struct lea
     return propose(core, v, &p, ret_index, ret_term);
 }
 
-/* ---- every member ---- */
+/* ---- assessment, on every member ---- */
 
 void move_head_on_status_report(struct rewind *rewind, const struct msg_status_report *report, uint64_t now_ms)
 {
-    /* op-node has gone on from there. If it comes back, L1 may have changed, and its block must show that anew. */
+    /* op-node has advanced past the parent of the rejected block, so that block is forgotten. If op-node rewinds to the
+     * same parent later, L1 may have changed again, and only a newly built block is evidence. */
     if (block_id_equal(&rewind->op_node_head, &rewind->rebuilt.parent) &&
         report->unsafe_head.number > rewind->op_node_head.number)
         rewind->rebuilt = (struct rebuilt_block){0};
     rewind->op_node_head = report->unsafe_head;
     rewind->rewound_ns = report->rewound_ns;
     rewind->rebuilt.is_repeated = report->is_rewind_repeated != 0;
-    /* Blocks that op-node derives from L1 are no sign of a sequencer. */
+    /* A head that op-node derived from L1 is no sign of another sequencer, so it does not delay an adoption. */
     bool is_derived = report->facts.node_l1.head.number != 0 &&
                       (block_id_equal(&report->unsafe_head, &report->safe_head) ||
                        block_id_equal(&report->unsafe_head, &report->derivation.local_safe));
@@ -100,12 +102,14 @@ void move_head_assess(struct core *core, struct rewind *rewind, const struct lea
                            .members = &v->members,
                            .is_long_stall = now_ms >= core->head_changed_ms + LIMIT_READOPT_MS};
     const struct member_report *self = member_reports_self(&v->members);
-    if (now_ms >= core->head_changed_ms + LIMIT_EVIDENCE_MS) /* otherwise the watch may be that of an earlier stall */
+    /* stall_l1 is used only once the head is old. Before that, it may describe an earlier stall. */
+    if (now_ms >= core->head_changed_ms + LIMIT_EVIDENCE_MS)
         c.stall_l1 = rewind->recovery.watch.stall_l1;
     if (rewind->rewound_ns != 0 && rewind->rebuilt_ns >= rewind->rewound_ns)
         c.rebuilt = rewind->rebuilt;
     validate_head_move(&c, &rewind->verdict);
-    /* A block on the origin in question speaks against a reorg, whenever op-node has built it. */
+    /* For op-node's head position, the rejected block counts whenever it was built, provided that its parent is
+     * op-node's head. If it uses the committed L1 origin, it shows that L1 did not reorg. */
     c.rebuilt = self != NULL && block_id_equal(&rewind->rebuilt.parent, &self->head) ? rewind->rebuilt
                                                                                      : (struct rebuilt_block){0};
     enum head_position position = self != NULL ? head_position_find(&c, &rewind->verdict, self) : POSITION_ON_CHAIN;
@@ -117,10 +121,11 @@ void move_head_assess(struct core *core, struct rewind *rewind, const struct lea
     advice_update(core, rewind, &c, now_ms);
 }
 
-/* ---- the leader ---- */
+/* ---- proposals, on the leader ---- */
 
-/* A sequencer whose commit is refused seals the same block again, and does not look at L1. So blocks that L1 has no
- * place for go only when the leader's op-node has left them. If it never does, another node takes over. */
+/* Whether the leader should propose the verdict's head now. Orphaned blocks are discarded only after the leader's own
+ * op-node has left them. Otherwise its next commit would be rejected, and it would retry that commit forever without
+ * noticing the L1 reorg. If it never leaves them, the supervisor transfers leadership. */
 static bool is_due(const struct core *core, const struct rewind *rewind, const struct leader_view *v,
                    bool is_sequencing, uint64_t now_ms)
 {
@@ -131,16 +136,17 @@ static bool is_due(const struct core *core, const struct rewind *rewind, const s
                 position == POSITION_DIVERGED) &&
                !verdict->must_wait;
     switch (verdict->evidence.kind) {
-    case EVIDENCE_BAD_HASH: /* if L1 has the block, the fault lies with the clients or with the retained payload */
+    /* A safe block is not discarded: L1 has it, so the fault lies in the clients or the retained payload. */
+    case EVIDENCE_BAD_HASH:
         return verdict->head.number >= block_index_marks(v->chain.block_index).safe;
     case EVIDENCE_REFUSED:
         return core->config.drop_refused != 0 && advice_recommends_head(rewind, &verdict->head) &&
                now_ms >= rewind->recovery.since_ms + LIMIT_EVIDENCE_MS;
     case EVIDENCE_DESCENDS:
-        if (v->is_halted) /* else a halted chain would grow by gossip */
+        if (v->is_halted) /* A halted chain must not grow through gossip. */
             return false;
-        /* This node's own sequencer has built it, and gossiped it without our word. So there is no other to wait for.
-         */
+        /* This node's own sequencer built the block and gossiped it although its commit was rejected. There is no other
+         * sequencer to wait for. */
         if (block_id_equal(&verdict->head, &rewind->rejected_block) && v->chain.count == 0)
             return true;
         return (is_sequencing || !core->is_paused) && v->chain.count == 0 &&
@@ -151,7 +157,8 @@ static bool is_due(const struct core *core, const struct rewind *rewind, const s
     }
 }
 
-/* This is also the first entry of level 3, so it is written even if no op-node says which chain it follows. */
+/* Whether the chain ID must be written to the log. That entry also starts feature level 3, so it is written once even
+ * if no op-node has reported a chain ID. */
 static bool must_store_chain_id(const struct core *core, const struct leader_view *v)
 {
     unsigned level = proposal_kind_level(PROPOSAL_SET_CHAIN_ID);
@@ -160,8 +167,8 @@ static bool must_store_chain_id(const struct core *core, const struct leader_vie
             memcmp(&v->members.chain, block_index_chain_id(v->chain.block_index), sizeof v->members.chain) != 0);
 }
 
-/* Blocks carry the marks. But batches still reach L1 during a halt or a stall, and then the marks need an entry that
- * leaves the head alone. The same entry opens level 5. */
+/* Whether the safe and finalized marks need an entry of their own. Block entries normally carry them, but batches still
+ * reach L1 during a halt or a stall. The first such entry also starts feature level 5. */
 static bool must_store_marks(const struct core *core, const struct leader_view *v, uint64_t now_ms)
 {
     const struct safe_marks stored = block_index_marks(v->chain.block_index);
@@ -182,7 +189,8 @@ static void propose_if_due(struct core *core, struct rewind *rewind, const struc
     if (core_check_leader(core) != 0 || !core_view(core).leader_ready || v->chain.has_pending_move)
         return;
     if (is_due(core, rewind, v, is_sequencing, now_ms)) {
-        const struct head_verdict copy = *verdict; /* a cluster of one may apply the entry, and judge again, at once */
+        /* A sole voter may apply the entry during the proposal, which overwrites the verdict. */
+        const struct head_verdict copy = *verdict;
         if (move_head_propose(core, rewind, v, &copy, &index, &term) == 0 && copy.evidence.kind == EVIDENCE_DESCENDS)
             report_move_adoption(core, &v->chain.head, &copy);
     } else if (must_store_chain_id(core, v) || must_store_marks(core, v, now_ms)) {

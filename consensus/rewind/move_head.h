@@ -1,5 +1,5 @@
-/* Puts the members' reports before the judge (validate_head_move.h), and carries out its verdict at a moment that
- * strands no op-node. Every member judges, so that it knows where its own op-node stands. Only the leader proposes. */
+/* Assesses the members' status reports, and proposes the resulting move of the consensus head at the right moment.
+ * rewind.h describes the whole flow. */
 #ifndef OC_CONSENSUS_REWIND_MOVE_HEAD_H
 #define OC_CONSENSUS_REWIND_MOVE_HEAD_H
 
@@ -11,18 +11,20 @@ struct leader_view;
 struct rewind;
 struct core;
 
-/* What this node's supervisor says of op-node. */
+/* Records op-node's head and rewinds from this node's own status report. */
 void move_head_on_status_report(struct rewind *rewind, const struct msg_status_report *report, uint64_t now_ms);
-/* Judges, and does what follows. Call it several times a second. */
+/* Assesses the status reports, updates the prune mark and the evidence query, and on the leader proposes a move that is
+ * due. Call it after each status report of this node. */
 void move_head_review(struct core *core, struct rewind *rewind, const struct leader_view *v, uint64_t now_ms);
-/* Only judges. Call it when the head has moved without a commit. */
+/* Recomputes the verdict, op-node's head position and the recovery advice. Proposes nothing. */
 void move_head_assess(struct core *core, struct rewind *rewind, const struct leader_view *v, uint64_t now_ms);
-/* A block was refused, because it does not fit the head. If the verdict lets the head move, op-node's next try
- * succeeds. */
+/* Call it when a commit is rejected because its block conflicts with the chain or leaves a gap. The block may complete
+ * the evidence for a move, which is then proposed at once, so that op-node's retry succeeds. */
 void move_head_on_rejected_block(struct core *core, struct rewind *rewind, const struct leader_view *v,
                                  const struct block_id *rejected, const struct rebuilt_block *block,
                                  uint64_t received_ns);
-/* Proposes the verdict's head, in the entry that the cluster's level allows. Returns 0 or a negative code. */
+/* Proposes the verdict's head, in the newest kind of entry that the feature level allows. Returns 0 or a negative
+ * code. */
 int move_head_propose(struct core *core, struct rewind *rewind, const struct leader_view *v,
                       const struct head_verdict *verdict, uint64_t *ret_index, uint64_t *ret_term);
 

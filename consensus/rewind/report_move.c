@@ -26,7 +26,8 @@ bool report_move_prepare(const struct core *core, struct entry *e, struct msg_he
     if (head == NULL || proposal_accept(e, head, &p) != PROPOSAL_ACCEPTED || p.kind < PROPOSAL_ADOPT ||
         p.kind == PROPOSAL_SET_CHAIN_ID || (p.block.number > head->number && !hash_is_known(p.evidence.lost.hash)))
         return false;
-    /* Below another block than the chain has, more blocks may differ. */
+    /* If the new head differs from the chain's block at that height, that block is discarded too, and so may be others
+     * below it. */
     bool is_other = block_index_history_contradicts(index, &p.block);
     *ret = (struct msg_head_event){.kind = HEAD_REWOUND,
                                    .reason = p.reason,
@@ -74,7 +75,7 @@ void report_move_rewind(struct core *core, struct rewind *rewind, const struct m
              LOG_S("witnesses", event->attesting_voters));
     rewind->rewinds_total += event->acknowledged_count > 0;
     rewind->rewound_blocks_total += event->acknowledged_count;
-    core_publish_page(core); /* the supervisor reads it when it gets the message */
+    core_publish_page(core); /* The supervisor reads the status page when it receives the message. */
     core_send_supervisor(core, MSG_HEAD_EVENT, 0, event, -1);
 }
 

@@ -1,4 +1,4 @@
-/* Tells the log and the supervisor that the head has moved without a commit, and on what evidence. */
+/* Logs rewinds and adoptions of the consensus head with their evidence, and reports them to the supervisor. */
 #ifndef OC_CONSENSUS_REWIND_REPORT_MOVE_H
 #define OC_CONSENSUS_REWIND_REPORT_MOVE_H
 
@@ -7,11 +7,12 @@
 struct core;
 struct rewind;
 
-/* Call it before an entry is applied. Returns false unless the entry gives up blocks of the present chain. */
+/* Returns true and fills ret_event if applying this entry will discard blocks. Call it before the entry is applied,
+ * while the block index still has those blocks. */
 bool report_move_prepare(const struct core *core, struct entry *e, struct msg_head_event *ret_event);
-/* That entry was applied. Every member reports it. */
+/* Reports the event from report_move_prepare after its entry was applied. Every member does this. */
 void report_move_rewind(struct core *core, struct rewind *rewind, const struct msg_head_event *event);
-/* This leader has proposed a higher head. */
+/* Reports that this leader has proposed to adopt a higher head. */
 void report_move_adoption(struct core *core, const struct block_id *before, const struct head_verdict *verdict);
 
 #endif

@@ -9,7 +9,7 @@
  * 3. The leader proposes the move when it is due. After an L1 reorg, that is only when its own op-node has left the
  *    orphaned blocks. An earlier rewind would get op-node's next commit rejected, and op-node would retry that commit
  *    forever without noticing the reorg. A rejected commit also triggers steps 2 and 3, since its block is evidence.
- * 4. The entry names the head that it replaces, so it has no effect if a commit comes first. Every member that applies
+ * 4. The entry names the head that it replaces, so it has no effect on any other head. Every member that applies
  *    it logs the discarded blocks and tells its supervisor (report_move.c).
  *
  * An operator's adopt-head (adopt_head.c) goes through the same rules and the same entry, and cost_request.c computes

@@ -1,4 +1,4 @@
-/* Keeps the recovery advice (recovery_advice.h) up to date. The leader logs it. */
+/* Keeps the recovery advice (recovery_advice.h) up to date, and logs it on the leader. */
 #ifndef OC_CONSENSUS_REWIND_UPDATE_ADVICE_H
 #define OC_CONSENSUS_REWIND_UPDATE_ADVICE_H
 
@@ -10,14 +10,14 @@ struct rewind;
 struct advice_state {
     struct stall_watch watch;
     struct recovery_advice advice;
-    uint64_t since_ms; /* when the advice got its state and head */
+    uint64_t since_ms; /* When the advice's state or head last changed. */
     uint64_t logged_ms;
-    bool has_seen_commit_in_sync; /* since this node started, and with its op-node in sync */
+    bool has_seen_commit_in_sync; /* Since startup, a new head was applied while this node's op-node was in sync. */
 };
 
-/* Call it after each verdict. */
+/* Recomputes the advice from rewind->verdict. Call it whenever that verdict has been recomputed. */
 void advice_update(struct core *core, struct rewind *rewind, const struct head_input *heads, uint64_t now_ms);
-/* Whether the advice is to rewind to this block. */
+/* Whether the current advice tells the operator to adopt this block. */
 bool advice_recommends_head(const struct rewind *rewind, const struct block_id *head);
 /* Call it when an entry that was appended after startup has changed the consensus head. */
 void advice_note_new_head(struct rewind *rewind, uint64_t previous_head_number);

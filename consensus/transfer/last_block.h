@@ -1,6 +1,10 @@
-/* The last block before a planned handover. op-node begins the next block as soon as it has the answer to its commit,
- * and the builder's first flashblock follows within milliseconds. No stop is that fast. So the relay closes before the
- * answer. The supervisor asks for this before a transfer, and members.c before the leader is removed or demoted. */
+/* Closes the flashblocks relay at the last block before a planned change of leader.
+ *
+ * op-node begins the next block as soon as its commit is acknowledged, and the builder's first flashblock follows
+ * within milliseconds. The sequencer cannot be stopped that fast, and clients must not receive flashblocks of a block
+ * that will never be committed. The relay is therefore closed, through the status page, before the last commit is
+ * acknowledged. The supervisor requests this before a leadership transfer, and membership/ before the leader is removed
+ * or demoted. */
 #ifndef OC_CONSENSUS_TRANSFER_LAST_BLOCK_H
 #define OC_CONSENSUS_TRANSFER_LAST_BLOCK_H
 
@@ -9,8 +13,8 @@
 struct core;
 
 struct last_block {
-    uint64_t term;         /* in which it is wanted; 0: it is not */
-    uint64_t committed_ms; /* 0: not yet */
+    uint64_t term;         /* The term whose next commit is the last block, or 0 if nothing is requested. */
+    uint64_t committed_ms; /* When the last block was committed, or 0 if that has not happened yet. */
 };
 
 /* The supervisor and membership/ make and withdraw their requests independently. */
@@ -18,14 +22,15 @@ struct last_blocks {
     struct last_block for_transfer, for_membership;
 };
 
-/* Handles LAST_BLOCK. */
+/* Handles MSG_LAST_BLOCK, with which the supervisor makes or withdraws its request. */
 void last_block_request(struct core *core, struct last_blocks *last_blocks, const struct msg_last_block *request);
 /* Make and withdraw the request of a membership change. */
 void last_block_request_for_membership(struct last_blocks *last_blocks, uint64_t term);
 void last_block_cancel_for_membership(struct core *core, struct last_blocks *last_blocks);
-/* Call it before a commit of that term is answered with success. */
+/* Closes the relay if a last block is requested for `term`. Call it before a commit of that term is acknowledged. */
 void last_block_on_commit(struct core *core, struct last_blocks *last_blocks, uint64_t term);
-/* See page_consensus. The relay opens again by itself, in case the supervisor hangs. */
+/* Returns when the relay may forward again, or 0 if it is not closed in `term`. The closure expires so that a
+ * supervisor that hangs cannot keep the relay closed. */
 uint64_t last_block_relay_opens_ms(const struct last_block *b, uint64_t term);
 
 #endif

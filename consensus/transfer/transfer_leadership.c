@@ -12,7 +12,7 @@
 #define TRY_AGAIN_MS 10
 #define TIMEOUT_TEXT "leadership transfer timeout"
 
-/* text: empty for the error code's own text. */
+/* Replies to the supervisor. If `text` is empty, a failure gets the error code's standard text. */
 static void reply(struct core *core, struct transfer *transfer, uint64_t request_id, int rc, const char *text,
                   uint64_t leader_id)
 {
@@ -30,7 +30,8 @@ static void finish(struct core *core, struct transfer *transfer, int rc, const c
     reply(core, transfer, transfer->request_id, rc, text, leader_id);
 }
 
-/* ret_id: 0 for the most up-to-date voter. The texts are those of the Go op-conductor. */
+/* Resolves the target's name. An empty name sets *ret_id to 0, for the most up-to-date voter. The error texts match
+ * those of the Go op-conductor. */
 static int find_target(const struct core *core, const char *name, uint64_t *ret_id, char text[TEXT_SIZE])
 {
     const struct membership *m = core_membership(core);
@@ -53,7 +54,8 @@ static int find_target(const struct core *core, const char *name, uint64_t *ret_
     return *text ? OC_EUNKNOWN : 0;
 }
 
-/* The target did not take over in time, or will not. */
+/* Ends a transfer that has timed out or cannot succeed: steps down if the request allows that, and otherwise fails the
+ * request. */
 static void fail_or_step_down(struct core *core, struct transfer *transfer, uint64_t now_ns)
 {
     const int rc =
@@ -67,7 +69,7 @@ static void fail_or_step_down(struct core *core, struct transfer *transfer, uint
     }
     transfer->has_stepped_down = true;
     transfer->has_started =
-        true; /* transfer_on_view answers, after the supervisor has heard that this node does not lead */
+        true; /* transfer_on_view replies, after the supervisor has been told of the lost leadership. */
     transfer->deadline_ns = transfer->next_check_ns = UINT64_MAX;
     core_mark_dirty(core);
 }
@@ -77,8 +79,8 @@ static bool must_step_down_early(const struct core *core, const struct transfer 
     return transfer->steps_down && driver_is_replication_overdue(core->driver, now_ns / 1000000, transfer->target_id);
 }
 
-/* The driver tells the target only once, and gives up after a while. A target that has just been restarted
- * ignores the message until it has heard from the leader. So wait for that first. */
+/* Starts the transfer once the target follows this leader. A target that has just restarted ignores TimeoutNow until a
+ * heartbeat has reached it, so an earlier transfer would only time out. */
 static void try_start(struct core *core, struct transfer *transfer, uint64_t now_ns)
 {
     if (transfer->target_id && core_check_leader(core) == 0 &&
@@ -112,7 +114,8 @@ void transfer_request(struct core *core, struct transfer *transfer, const struct
                                   .steps_down = req.steps_down != 0,
                                   .request_id = msg->request_id,
                                   .deadline_ns = now_ns + req.timeout_ms * UINT64_C(1000000)};
-    /* If the supervisor chose the target, do not wait long for it: the supervisor can choose another one. */
+    /* A target that the supervisor chose gets only one election timeout to become reachable, because the supervisor can
+     * choose another. */
     transfer->start_deadline_ns = transfer->is_operator_target
                                       ? transfer->deadline_ns
                                       : now_ns + core->config.election_timeout_ms * UINT64_C(1000000);
@@ -129,9 +132,10 @@ void transfer_on_view(struct core *core, struct transfer *transfer, const struct
                (transfer->steps_down || (view->leader_id && view->leader_id != core->raft_id))) {
         finish(core, transfer, 0, "", view->leader_id);
     } else if (view->state == RAFT_ROLE_LEADER && transfer->has_started && !view->transferring) {
-        /* The target did not take over in time, and this server still leads. */
+        /* The driver has aborted the transfer, and this server still leads. */
         if (transfer->steps_down) {
-            transfer->deadline_ns = clock_mono_ns(); /* not here: this view is being published */
+            /* The next tick steps down. Doing it here would change the view that is being published. */
+            transfer->deadline_ns = clock_mono_ns();
             return;
         }
         if (!transfer->is_operator_target) {

@@ -261,7 +261,7 @@ static void calls_under_way_are_limited(void **state)
         ask();
     assert_int_equal(t.outcomes[CALL_BUSY], 1);
     run_for(2);
-    /* To give up does not make room while rpcd works. */
+    /* An abandoned call keeps its slot while rpcd is executing it. */
     calls_drop_all(&caller.calls);
     ask();
     run_for(2);

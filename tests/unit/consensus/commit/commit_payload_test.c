@@ -1,4 +1,4 @@
-/* What a commit is answered, and when. Log, judgement's surroundings and channels are played here. */
+/* Tests which reply a commit gets, and when. The log, the leader's view and the channels are stubs. */
 #include "consensus/commit/commit_payload.h"
 #include "consensus/core/core.h"
 #include "consensus/core/leader_view.h"

@@ -1,4 +1,4 @@
-/* Which standby replaces a failed voter. */
+/* Tests which non-voter replaces a failed voter. */
 #include "consensus/formation/replacement.h"
 
 #include <setjmp.h>
@@ -10,7 +10,7 @@
 
 #define AFTER_MS 60000
 
-/* A member is a role (Voter, Standby, sPare) and a condition. */
+/* A member is a role (V: voter, S: non-voter, P: spare) followed by a condition. */
 static struct member_condition parse_member(char role, char condition)
 {
     struct member_condition m = {.role = role == 'V'   ? MEMBER_VOTER

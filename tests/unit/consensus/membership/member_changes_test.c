@@ -184,7 +184,7 @@ static void ask(enum member_verb verb, const char *id, bool is_forced)
     for (uint64_t end = clock_mono_ns() + HEARTBEAT_NS; clock_mono_ns() < end;) /* the others must be heard once more */
         member_changes_tick(&f.node.core, &f.node.member_changes, clock_mono_ns());
     member_changes_tick(&f.node.core, &f.node.member_changes,
-                        clock_mono_ns()); /* the loop may have stood still until then */
+                        clock_mono_ns()); /* The process may have been suspended during the loop. */
 }
 
 static void run_s(unsigned seconds)

@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-/* One letter per member, a, b, c …: V a voter, S a standby; small: it is not heard. */
+/* Each letter is one member, named a, b, c and so on. V is a voter and S a non-voter. Lower case means unreachable. */
 static struct membership make_members(const char *letters, uint32_t *ret_alive)
 {
     struct membership m = {.count = (unsigned)strlen(letters)};

@@ -1,4 +1,4 @@
-/* When a verdict is carried out, and with which entry. The rest of the worker is played here. */
+/* Tests when the leader proposes a verdict's head, and in which kind of entry. The rest of the worker is stubbed. */
 #include "consensus/core/core.h"
 #include "consensus/core/leader_view.h"
 #include "consensus/rewind/move_head.h"
@@ -169,7 +169,7 @@ static void the_rewind_comes_when_the_leaders_op_node_has_left(void **state)
     assert_int_equal(node.rewind.head_position, POSITION_ON_CHAIN);
 }
 
-/* The placement must not change with each L1 block: the supervisor counts how long it has lasted. */
+/* The head position must not change with each L1 block, because the supervisor measures how long it has lasted. */
 static void the_rewind_waits_for_attesting_voters_that_lack_the_newest_l1_block(void **state)
 {
     (void)state;
@@ -327,7 +327,7 @@ static void no_adoption_replaces_a_pending_block(void **state)
     assert_int_equal(review(900000), 0);
 }
 
-/* Until op-nodes have had the time to notice the reorg, their safe heads are old news. */
+/* Until the op-nodes have had time to notice the reorg, their safe heads are out of date. */
 static void orphaned_blocks_are_readopted_only_after_a_minute(void **state)
 {
     (void)state;

@@ -58,7 +58,7 @@ static bool has_answers(struct cluster *c, void *ctx)
     return a->node->commit_answers >= a->wanted;
 }
 
-/* A block may be on its way while the next one comes: it is judged against the end of the log. */
+/* A commit may arrive while the previous one is in flight. It is validated against the end of the log. */
 static void test_commits_overlap(void **state)
 {
     enum { COUNT = 8 };

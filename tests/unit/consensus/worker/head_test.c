@@ -227,7 +227,7 @@ static void test_adopt_head(void **state)
     assert_int_equal(node_adopt_head(&cluster, 0, &tip.id, true), 0);
     for (unsigned i = 0; i < 3; i++)
         cluster_wait_head(&cluster, i, &tip.id, LEADER_MS);
-    /* A majority has what was given up, and it stays given up. */
+    /* A quorum of op-nodes has the discarded blocks, which must stay discarded. */
     cluster.nodes[1].record.facts.ancestor = tip.id;
     expect_commit(0, &next, OC_EGAP);
     cluster_run(&cluster, 10500, NULL, NULL);

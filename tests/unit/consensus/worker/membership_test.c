@@ -28,7 +28,7 @@ static uint64_t suffrage_of(unsigned at, const char *name)
 
 /* ---- in this order, on one cluster ---- */
 
-/* It goes on as a standby under another leader, and gets its vote back. */
+/* The demoted leader continues as a non-voter under another leader, and is promoted again. */
 static void test_demote_the_leader(void **state)
 {
     unsigned old = cluster_wait_leader(&cluster, LEADER_MS, -1);
