@@ -1,5 +1,5 @@
 /* A power failure of all nodes, after which two of three disks lack the acknowledged end of their logs:
- * `lost_log_end [SEEDS]`. Nothing may be lost, however long the third node stays away, unless an operator accepts it.
+ * `lost_log_tail [SEEDS]`. Nothing may be lost, however long the third node is down, unless an operator accepts it.
  */
 #include "raft_sim.h"
 
