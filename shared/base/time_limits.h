@@ -17,8 +17,8 @@
 
 struct base_intervals {
     uint64_t block_ms;    /* The block time, as measured from op-node's heads. */
-    uint64_t election_ms; /* --raft.heartbeat-timeout */
-    uint64_t check_ms;    /* --healthcheck.interval */
+    uint64_t election_ms; /* The election timeout (--raft.heartbeat-timeout). */
+    uint64_t check_ms;    /* The time between health checks (--healthcheck.interval). */
 };
 
 /* op-node's timeout for a commit, which is also its pause after a failed commit. The conductor expects op-node to
@@ -104,8 +104,8 @@ static inline uint64_t limit_health_age_ms(const struct base_intervals *p)
 /* Discarded blocks can be adopted again only after a stall of this length. During a shorter stall, an op-node on those
  * blocks may simply not have noticed the L1 reorg yet. */
 #define LIMIT_READOPT_MS (2 * LIMIT_L1_NOTICE_MS)
-/* After a stall of this length, consensus looks for the cause among the op-nodes' heads. Several penalties and waits
- * have the same length. */
+/* After a stall of this length, consensus looks for the cause among the op-nodes' heads. A leader then also accepts a
+ * transfer target whose op-node has diverged. */
 #define LIMIT_NO_BLOCK_MS UINT64_C(10000)
 /* These two are measured in L1 timestamps, because a number of blocks means little on a fast L1. A block's payload is
  * retained for LIMIT_SAFE_MARGIN_S (one Ethereum epoch) after the block has become safe. LIMIT_RESET_AGAIN_S is the
@@ -141,6 +141,10 @@ static inline uint64_t limit_slow_disk_ms(const struct base_intervals *p)
     return p->election_ms / 2;
 }
 
+/* A fault that builds up slowly, such as a lagging L1 head, must last this long to cause a transfer. A leader must also
+ * run this long without a fault before that fault counts as cured. */
+#define LIMIT_LASTING_FAULT_MS LIMIT_L1_NOTICE_MS
+
 /* ---- starting and stopping the sequencer ---- */
 
 /* The first backoff after a failed start, stop, replay or transfer. It doubles up to a limit that depends on the
@@ -165,16 +169,27 @@ static inline uint64_t limit_status_calls_ms(uint64_t status_ms)
 #define LIMIT_WORKER_MARGIN_MS UINT64_C(500)
 /* After transferring leadership, a stopping conductor checks at this interval whether another node is sequencing. */
 #define LIMIT_SUCCESSOR_POLL_MS UINT64_C(5)
+/* After transferring leadership, a stopping conductor waits at most this long for another node to sequence. */
+#define LIMIT_SUCCESSOR_WAIT_MS LIMIT_REPORT_AGE_MS
+/* After its execution client has rewound, a running sequencer gets no commit permit for at most this long. */
+#define LIMIT_EL_REWIND_MS LIMIT_NO_BLOCK_MS
 /* After the last block before a planned transfer, the leader's relay forwards no flashblocks for at most this long. */
 #define LIMIT_RELAY_CLOSED_MS UINT64_C(5000)
-/* rpcd counts as unstable for LIMIT_NO_BLOCK_MS after it has exited twice within this time. */
+/* rpcd counts as unstable for LIMIT_RPCD_PENALTY_MS after it has exited twice within LIMIT_CRASH_LOOP_MS. */
+#define LIMIT_RPCD_PENALTY_MS LIMIT_NO_BLOCK_MS
 #define LIMIT_CRASH_LOOP_MS UINT64_C(3000)
 
-/* ---- followers ---- */
+/* ---- gossip and replay ---- */
 
 /* The time allowed for gossip to deliver a block and for op-node to execute it. Afterwards, the conductor replays the
  * block. */
 #define LIMIT_GOSSIP_MS UINT64_C(700)
+/* A block received by gossip shows for this long that gossip works. */
+#define LIMIT_GOSSIP_WORKS_MS LIMIT_NO_BLOCK_MS
+/* A follower replays blocks without waiting for gossip for the first of these times after it found gossip missing, and
+ * for the second while it catches up. Afterwards it tests gossip again. */
+#define LIMIT_GOSSIP_RETEST_MS LIMIT_L1_NOTICE_MS
+#define LIMIT_GOSSIP_CATCH_UP_MS LIMIT_NO_BLOCK_MS
 /* op-node's gossip validation drops blocks that are over 60 s old, or over 5 s ahead of its clock. A block counts as
  * fresh enough for gossip up to the age of LIMIT_FRESH_MS, and as from the future beyond LIMIT_FUTURE_MS. */
 #define LIMIT_FRESH_MS UINT64_C(50000)

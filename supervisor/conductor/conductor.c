@@ -110,7 +110,7 @@ static void on_leadership(struct conductor *c, const struct msg_leadership *m)
 static void on_head_event(struct conductor *c, const struct msg_head_event *m)
 {
     events_note_head(c, m);
-    if (m->kind >= HEAD_ADOPTED) {
+    if (m->kind >= HEAD_ADOPTED) { /* Consensus has adopted a head or has rewound. */
         tenure_note(&c->tenure, TENURE_HEAD_REPLACED, c->facts.now_ns);
         /* The block on which op-node was stuck may be gone now, so another restart of op-node may help. */
         c->last_restart.fault = CLIENT_FAULT_NONE;

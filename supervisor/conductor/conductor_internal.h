@@ -83,6 +83,9 @@ void conductor_apply_leadership(struct conductor *c, struct leadership_change ne
 void conductor_on_health(struct conductor *c, const struct msg_health *h);
 void conductor_on_node_result(struct conductor *c, const struct chan_msg *msg);
 void conductor_observe_sequencer(struct conductor *c, enum sequencer_observation news);
+
+/* ---- sequencer_outcomes.c ---- */
+
 /* The `report` callback of struct sequencer_io. It records events and metrics, and answers operators' requests. */
 void conductor_on_outcome(void *ctx, const struct outcome *o);
 
@@ -117,7 +120,7 @@ void operator_on_message(struct conductor *c, const struct chan_msg *msg);
 /* Pauses or resumes this node as the split-brain fence requires, and answers pending resume requests when possible. */
 void operator_on_time(struct conductor *c);
 /* Stores the halt and drain state that the orders in the Raft log give this node. */
-void operator_on_orders(struct conductor *c, const struct halt_drain_state *logged);
+void operator_on_orders(struct conductor *c, const struct halt_drain_state *orders);
 /* Completes an operator's request after the leadership transfer that preceded it, and answers the request. With `verb`
  * 0, this only sends the answer. */
 void operator_finish(struct conductor *c, uint32_t verb, uint64_t request_id, int rc, const char *text);

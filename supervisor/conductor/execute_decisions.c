@@ -117,8 +117,10 @@ void conductor_execute_decisions(struct conductor *c)
         const struct decide_input in = decide_gather_input(&s, &c->assessment);
         tenure_update(&c->tenure, &c->facts, &c->assessment, in.failover.outranked);
         events_record_changes(c);
-        if (sequencer_follow_plan(&c->sequencer) ||
-            (s.sequencer.step == WAIT_BLOCK_END && !review_transfer(c, &s, &in.failover)))
+        /* If either call changes the sequencer's step, `in` is outdated and must be gathered again. */
+        if (sequencer_follow_plan(&c->sequencer))
+            continue;
+        if (s.sequencer.step == WAIT_BLOCK_END && !review_transfer(c, &s, &in.failover))
             continue;
         const struct decide_output out = decide_next(&in);
         c->wait = out.wait;

@@ -11,9 +11,11 @@
  * before the last committed blocks have reached every op-node. */
 #define HALT_LAG_MAX_BLOCKS 2
 
+/* Returns how a halt affects the age of op-node's head now. After a halt, the effect lasts while that age keeps
+ * falling. */
 static enum halt_effect track_halt(struct health_log *state, const struct facts *f)
 {
-    const uint64_t now_s = f->wall_ms / 1000, age_s = now_s - min_u64(now_s, f->node.health.unsafe_timestamp);
+    const uint64_t now_s = f->wall_ms / 1000, age_s = saturating_sub(now_s, f->node.health.unsafe_timestamp);
     const bool is_halted = facts_is_halted(f);
     if (!is_halted && (op_node_is_healthy(&f->node) || f->now_ns >= state->catch_up_until_ns)) {
         state->catch_up_until_ns = 0;

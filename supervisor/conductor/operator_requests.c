@@ -10,6 +10,8 @@
 #include <stdio.h>
 #include <string.h>
 
+/* A request handler returns 0, a negative error code, or this value if the request is answered elsewhere. With an
+ * error, the handler may also write a message to `ret_text`. */
 #define ANSWER_LATER 1
 
 /* Answers a request. The supervisor's page is published first, so that an operator who has the answer sees the new
@@ -48,8 +50,9 @@ void operator_finish(struct conductor *c, uint32_t verb, uint64_t request_id, in
     }
 }
 
-/* ---- pauses ---- */
+/* ---- pause and resume ---- */
 
+/* Answers all pending resume requests: with the error `refusal`, or with success if `refusal` is NULL. */
 static void end_resumes(struct conductor *c, const char *refusal)
 {
     for (unsigned i = 0; i < c->pending_resumes.count; i++)
@@ -65,7 +68,7 @@ static int pause_conductor(struct conductor *c)
         LOG_INFO("OpConductor has been paused", LOG_S("server", f->opts->server_id));
     f->controls.pause = PAUSE_BY_OPERATOR;
     f->controls.pause_state = PAUSE_STATE_PAUSED;
-    f->controls.lifts_halt = 0; /* This cancels an earlier resume that no leader has acted on yet. */
+    f->controls.resumed_halt_serial = 0; /* This cancels an earlier resume that no leader has acted on yet. */
     sequencer_on_event(&c->sequencer, EVENT_FORBIDDEN);
     return 0;
 }
@@ -116,7 +119,7 @@ static void answer_resumes(struct conductor *c)
         resume_conductor(c);
         o->pause_state = PAUSE_STATE_RESUMED;
         if (halt_is_by_pausing(o->orders.halt))
-            o->lifts_halt = o->orders.halt_serial;
+            o->resumed_halt_serial = o->orders.halt_serial;
     }
     end_resumes(c, answer.refusal);
 }
@@ -126,16 +129,16 @@ static bool is_barred_from_starting(const struct facts *f)
     return facts_is_paused(f) || facts_is_halted_by_order(f) || facts_is_drained(f);
 }
 
-void operator_on_orders(struct conductor *c, const struct halt_drain_state *logged)
+void operator_on_orders(struct conductor *c, const struct halt_drain_state *orders)
 {
     struct facts *f = &c->facts;
     const bool was_barred = is_barred_from_starting(f);
-    f->controls.orders = *logged;
+    f->controls.orders = *orders;
     /* An operator resumed this node before the halt by pausing reached this node's log. That resume must still end the
      * halt. */
-    if (halt_is_by_pausing(logged->halt) && logged->was_unresumed != 0 &&
+    if (halt_is_by_pausing(orders->halt) && orders->was_unresumed != 0 &&
         f->controls.pause_state == PAUSE_STATE_RESUMED)
-        f->controls.lifts_halt = logged->halt_serial;
+        f->controls.resumed_halt_serial = orders->halt_serial;
     if (!was_barred || is_barred_from_starting(f))
         return;
     f->controls.unbarred_ns = f->now_ns;
@@ -189,7 +192,7 @@ static int request_transfer(struct conductor *c, const struct msg_admin *a, uint
 {
     const struct facts *f = &c->facts;
     const struct situation s = conductor_reassess(c);
-    struct leadership_transfer h = {.has_target = true, .admin_verb = a->verb, .admin_request_id = request_id};
+    struct leadership_transfer transfer = {.has_target = true, .admin_verb = a->verb, .admin_request_id = request_id};
     bool to_server = a->verb == ADMIN_TRANSFER_TO;
     if (to_server && strcmp(a->id, f->opts->server_id) == 0) {
         snprintf(ret_text, TEXT_SIZE, "cannot transfer leadership to itself");
@@ -206,19 +209,19 @@ static int request_transfer(struct conductor *c, const struct msg_admin *a, uint
         const int rc = check_target(&f->cluster, a->id, ret_text);
         if (rc != 0)
             return rc;
-        snprintf(h.target.target_id, sizeof h.target.target_id, "%s", a->id);
-        snprintf(h.target.target_addr, sizeof h.target.target_addr, "%s", a->addr);
-        h.target.is_operator_choice = 1;
+        snprintf(transfer.target.target_id, sizeof transfer.target.target_id, "%s", a->id);
+        snprintf(transfer.target.target_addr, sizeof transfer.target.target_addr, "%s", a->addr);
+        transfer.target.is_operator_choice = 1;
     } else if (f->cluster.view_valid && f->cluster.view.server_count < 2) {
         snprintf(ret_text, TEXT_SIZE, "cannot find peer");
         return OC_EUNKNOWN;
     } else {
         /* If no voter qualifies as the target, consensus picks the most up-to-date one, as the Go op-conductor does. */
-        h.target = conductor_make_transfer(failover_find_any_target(&s, &c->assessment));
+        transfer.target = conductor_make_transfer(failover_find_any_target(&s, &c->assessment));
     }
     if (replaces)
-        sequencer_set_target(&c->sequencer, &h.target);
-    sequencer_transfer(&c->sequencer, &h);
+        sequencer_set_target(&c->sequencer, &transfer.target);
+    sequencer_transfer(&c->sequencer, &transfer);
     return ANSWER_LATER;
 }
 

@@ -12,11 +12,12 @@
  * state_changes_total. Writes the Go op-conductor's log text for that state to `ret_text`. */
 static unsigned find_state(const struct page_supervisor *s, char *ret_text, size_t size)
 {
-    const char *const word[] = {"false", "true"};
+    const char *const names[] = {"false", "true"};
     bool is_active = s->active == NODE_YES;
 
-    snprintf(ret_text, size, "leader: %s, healthy: %s, active: %s", word[s->leader], word[s->healthy], word[is_active]);
-    return (unsigned)(s->leader * 4 + s->healthy * 2 + is_active);
+    snprintf(ret_text, size, "leader: %s, healthy: %s, active: %s", names[s->leader], names[s->healthy],
+             names[is_active]);
+    return (s->leader ? 4U : 0U) + (s->healthy ? 2U : 0U) + (is_active ? 1U : 0U);
 }
 
 static void note_state(struct conductor *c)
@@ -44,11 +45,13 @@ void conductor_publish_page(struct conductor *c)
     s->kills_node_on_refusal = restart_policy_kills_on_failed_commit(f);
     s->leader = cluster_is_led_here(&f->cluster);
     /* As in the Go op-conductor, op-node counts as healthy before its first check, but not after it has exited. */
-    s->healthy = f->node.is_checked ? op_node_is_healthy(&f->node)
-                                    : f->node.incarnation == 0 || f->node.sequencer != SEQUENCER_DOWN;
+    if (f->node.is_checked)
+        s->healthy = op_node_is_healthy(&f->node);
+    else
+        s->healthy = f->node.incarnation == 0 || f->node.sequencer != SEQUENCER_DOWN;
     s->active = sequencer_state_as_tristate(f->node.sequencer);
     s->ready_reason = c->assessment.readiness;
-    s->progress_deadline_ms = facts_first_deadline_ns(f) / MS_NS << f->deadline.timeouts;
+    s->progress_deadline_ms = (facts_first_deadline_ns(f) / MS_NS) << f->deadline.timeouts;
     s->replayed_blocks_total = c->sequencer.replayed_total;
     s->wait_reason = c->wait.reason;
     if (memcmp(s, &c->published.page, sizeof *s) == 0)
@@ -66,12 +69,13 @@ void conductor_send_status_report(struct conductor *c)
     struct msg_status_report r = {
         .paused = facts_is_paused(f),
         .pause_state = facts_pause_state(f),
-        .resumed_halt_serial = f->controls.lifts_halt,
+        .resumed_halt_serial = f->controls.resumed_halt_serial,
         .saw_halt_by_pausing = pause_watch_sees_halt(&f->pause_watch),
         /* Recent commits show that the sequencer runs even while healthd is down. */
         .sequencing = f->node.sequencer == SEQUENCER_RUNS || facts_is_building(f),
         .health_unknown = f->now_ns >= facts_health_expires_ns(f),
         .unsafe_head = f->node.health.unsafe_head,
+        /* The time is updated only when the report is sent, so that the time alone does not count as a change. */
         .wall_ms = c->published.status_report.wall_ms,
         .unsafe_origin = f->node.health.unsafe_origin,
         .derivation = {.local_safe = f->node.health.local_safe_head,

@@ -30,18 +30,25 @@ static bool has_changed(struct conductor *c, enum event_kind kind, uint64_t stat
 static void record_leadership(struct conductor *c)
 {
     const struct facts *f = &c->facts;
-    bool is_ours = cluster_is_led_here(&f->cluster);
+    const bool is_ours = cluster_is_led_here(&f->cluster);
     const char *id = is_ours ? f->opts->server_id : f->cluster.last.leader_id;
-    bool elected = !is_ours && strcmp(id, f->opts->server_id) == 0;
-    bool is_other = strcmp(c->events.leader_id, id) != 0;
-    /* While no leader is known, the state stays 0, so that a series of failed elections causes only one event. */
-    if (!has_changed(c, RECORDED_LEADERSHIP, *id != '\0' ? f->cluster.last.term * 2 + is_ours : 0) && !is_other)
+    const bool is_other_leader = strcmp(c->events.leader_id, id) != 0;
+
+    /* The state is a number that changes with the term and with this node's leadership. It stays 0 while no leader is
+     * known, so that a series of failed elections causes only one event. */
+    uint64_t state = 0;
+    if (*id != '\0')
+        state = f->cluster.last.term * 2 + (is_ours ? 1 : 0);
+    if (!has_changed(c, RECORDED_LEADERSHIP, state) && !is_other_leader)
         return;
     event_copy_text(c->events.leader_id, sizeof c->events.leader_id, id);
-    struct event_record r = event_record_make(RECORDED_LEADERSHIP, id,
-                                              !f->cluster.is_up ? "consensus is down"
-                                              : elected         ? "elected, not ready yet"
-                                                                : "");
+
+    const char *text = "";
+    if (!f->cluster.is_up)
+        text = "consensus is down";
+    else if (!is_ours && strcmp(id, f->opts->server_id) == 0)
+        text = "elected, not ready yet";
+    struct event_record r = event_record_make(RECORDED_LEADERSHIP, id, text);
     r.code = is_ours;
     r.head = f->cluster.last.head;
     events_put(c, &r);
@@ -156,7 +163,7 @@ static void log_turn(struct conductor *c)
     if (waits && !c->events.waits_for_turn)
         LOG_INFO(
             "Delaying the sequencer start to avoid split brain, in case other servers have also formed a new cluster",
-            LOG_U("seconds", (c->wait.until_ns - min_u64(c->facts.now_ns, c->wait.until_ns)) / (1000 * MS_NS) + 1));
+            LOG_U("seconds", saturating_sub(c->wait.until_ns, c->facts.now_ns) / (1000 * MS_NS) + 1));
     c->events.waits_for_turn = waits;
 }
 
@@ -198,6 +205,8 @@ void events_record_changes(struct conductor *c)
 
 /* ---- decisions ---- */
 
+/* Writes the inputs of a decision to `buf`. The text is stored in events, so its keys and values keep the wording of
+ * earlier releases: for example, `order` is the mode, and `work` is the sequencer's step. */
 static void describe_inputs(const struct conductor *c, const struct decide_input *in, char *buf, size_t size)
 {
     static const char *const leaderships[LEADERSHIP_COUNT] = {"outsider", "follower", "deposed", "cut-off", "leader"};
@@ -267,11 +276,22 @@ static struct event_record make_outcome(const struct conductor *c, enum event_ki
     return r;
 }
 
+/* Returns the event's code for a start or stop: 0 for success, op-node's enum node_rc if that explains the failure, or
+ * else -1. */
+static int32_t find_sequencer_code(const struct outcome *o)
+{
+    if (!o->has_failed)
+        return 0;
+    if (o->node != NULL && o->node->rc != NODE_OK)
+        return (int32_t)o->node->rc;
+    return -1;
+}
+
 void events_note_sequencer(struct conductor *c, enum event_kind kind, const struct outcome *o)
 {
     const struct msg_node_result *res = o->node;
     struct event_record r = make_outcome(c, kind, "", o);
-    r.code = o->has_failed ? (res != NULL && res->rc != NODE_OK ? (int32_t)res->rc : -1) : 0;
+    r.code = find_sequencer_code(o);
     if (res != NULL) {
         r.head = res->head;
         r.count = res->posted_count;
@@ -357,7 +377,9 @@ void events_note_request(struct conductor *c, const struct msg_admin *a)
         [ADMIN_RESTART_WORKER] = "restart worker",
     };
     bool known = a->verb < sizeof names / sizeof names[0] && names[a->verb] != NULL;
-    const char *params = a->verb != ADMIN_OVERRIDE ? a->id : a->flag != 0 ? "on" : "off";
+    const char *params = a->id;
+    if (a->verb == ADMIN_OVERRIDE)
+        params = a->flag != 0 ? "on" : "off";
     struct event_record r = event_record_make(RECORDED_OPERATOR, known ? names[a->verb] : "unknown request", params);
 
     note_operator(c, &r, params, a->who);

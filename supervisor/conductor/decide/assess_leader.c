@@ -46,10 +46,19 @@ static bool is_any_voter_within_safe_lag(const struct known_cluster *k, const st
 static bool is_stuck_on_own_block(const struct facts *f)
 {
     const struct progress *p = &f->progress;
+    const struct msg_health *h = &f->node.health;
     const uint64_t committed_ms = facts_cluster_wall_ms(f) - (f->now_ns - p->block_ns) / MS_NS;
-    return committed_ms < f->node.health.unsafe_timestamp * 1000 + deadline_base_ms(&f->timing) + 1000 &&
-           p->block_ns > f->cluster.since_ns && f->node.health.unsafe_head.number < p->head.number &&
-           f->node.health.status_ns > max_u64(p->importing_ns, p->block_ns) + LIMIT_RESPONSE_MS * MS_NS;
+    const bool was_on_time = committed_ms < h->unsafe_timestamp * 1000 + deadline_base_ms(&f->timing) + 1000;
+    const bool is_own_block = p->block_ns > f->cluster.since_ns;
+    const uint64_t followers_imported_ns = max_u64(p->importing_ns, p->block_ns);
+    const bool still_lacks_block =
+        h->unsafe_head.number < p->head.number && h->status_ns > followers_imported_ns + LIMIT_RESPONSE_MS * MS_NS;
+    return was_on_time && is_own_block && still_lacks_block;
+}
+
+static bool waits_for_fence(const struct situation *s, const struct assessment *a)
+{
+    return !assessment_has(a, COND(MANUAL)) && !s->sequencer.has_permit && s->facts->now_ns < a->fence_wait.until_ns;
 }
 
 static enum activity find_activity(const struct situation *s, const struct assessment *a)
@@ -62,8 +71,7 @@ static enum activity find_activity(const struct situation *s, const struct asses
         if (f->now_ns < s->tenure->term.grace_ns)
             return ACTIVITY_EXEMPT;
     }
-    if (assessment_has(a, COND(COMMITS_HALTED)) ||
-        (!assessment_has(a, COND(MANUAL)) && !s->sequencer.has_permit && f->now_ns < a->fence_wait.until_ns))
+    if (assessment_has(a, COND(COMMITS_HALTED)) || waits_for_fence(s, a))
         return ACTIVITY_EXEMPT;
     if (assessment_has(a, COND(NODE_UNRESPONSIVE) | COND(EL_UNRESPONSIVE)))
         return ACTIVITY_UNRESPONSIVE;
@@ -80,6 +88,7 @@ static uint64_t find_head_time_ns(const struct facts *f)
 {
     const uint64_t now_ms = max_u64(f->wall_ms, facts_cluster_wall_ms(f));
     const uint64_t head_ms = f->node.health.unsafe_timestamp * 1000;
+    /* With blocks below one second, several blocks share a timestamp, so the head may belong late in its second. */
     const uint64_t same_second_ms = 1000 - min_u64(f->timing.intervals.block_ms, 1000);
     if (head_ms <= now_ms + LIMIT_WORKER_MARGIN_MS || f->node.health.unsafe_head.number > f->progress.head.number)
         return 0;
@@ -89,9 +98,10 @@ static uint64_t find_head_time_ns(const struct facts *f)
 static uint64_t find_from_ns(const struct situation *s, const struct assessment *a)
 {
     const struct facts *f = s->facts;
-    const struct term *t = &s->tenure->term;
-    const uint64_t from_ns = max_u64(max_u64(t->from_ns, f->progress.block_ns), find_head_time_ns(f));
-    if (a->activity >= ACTIVITY_EXEMPT)
+    const uint64_t last_progress_ns = max_u64(s->tenure->term.from_ns, f->progress.block_ns);
+    const uint64_t from_ns = max_u64(last_progress_ns, find_head_time_ns(f));
+
+    if (assessment_is_exempt(a))
         return max_u64(from_ns, f->now_ns);
     /* The cluster is being formed beside a running sequencer that does not commit to it yet, so op-node's own head
      * shows the progress. */
@@ -108,27 +118,36 @@ static void set_deadlines(const struct situation *s, struct assessment *a)
     const uint64_t first_ns = a->activity == ACTIVITY_UNRESPONSIVE ? base_ns : facts_first_deadline_ns(f);
     const uint64_t start_ns = t->has_started ? 0 : f->timing.start_ms * MS_NS;
     const uint64_t from_ns = a->deadline_from_ns + start_ns;
-    uint64_t recovered_ns = t->recovering_ns + first_ns;
-    a->soft_deadline_ns = a->hard_deadline_ns = from_ns + (first_ns << f->deadline.timeouts);
+    const uint64_t doubled_deadline_ns = from_ns + (first_ns << f->deadline.timeouts);
+    const uint64_t recovery_end_ns = max_u64(from_ns + LIMIT_RECOVERY_MS * MS_NS, t->grace_ns);
+
+    if (a->activity == ACTIVITY_RECOVERING) {
+        a->soft_deadline_ns = from_ns + base_ns;
+        a->hard_deadline_ns = max_u64(doubled_deadline_ns, recovery_end_ns);
+        return;
+    }
+
+    a->soft_deadline_ns = doubled_deadline_ns;
     /* After a long stall, the doubled deadline is minutes long. A leader that has already failed in this stall yields
      * after the undoubled deadline, so that a voter which was repaired meanwhile need not wait. */
     if (assessment_has(a, COND(HELD_DOWN)))
         a->soft_deadline_ns = from_ns + first_ns;
-    if (a->activity == ACTIVITY_RECOVERING) {
-        a->soft_deadline_ns = from_ns + base_ns;
-        recovered_ns = UINT64_MAX;
-    }
-    const uint64_t grace_ns = max_u64(from_ns + LIMIT_RECOVERY_MS * MS_NS, t->grace_ns);
-    a->hard_deadline_ns = max_u64(a->hard_deadline_ns, min_u64(recovered_ns, grace_ns));
+
+    /* A leader that has just finished a recovery still gets the time for one block, within the limit for recoveries. */
+    const uint64_t after_recovery_ns = min_u64(t->recovering_ns + first_ns, recovery_end_ns);
+    a->hard_deadline_ns = max_u64(doubled_deadline_ns, after_recovery_ns);
 }
 
 static bool is_rejected(const struct situation *s, const struct assessment *a)
 {
     const struct facts *f = s->facts;
     const uint64_t future_ns = f->progress.future_ns;
+
     /* op-node also rejects starts while it resets, which is not a failure. */
-    return (s->sequencer.rejected_starts >= LIMIT_REJECTED_STARTS && !assessment_has(a, COND(RESETTING))) ||
-           (future_ns > f->cluster.since_ns && f->now_ns < future_ns + deadline_base_ms(&f->timing) * MS_NS);
+    if (s->sequencer.rejected_starts >= LIMIT_REJECTED_STARTS && !assessment_has(a, COND(RESETTING)))
+        return true;
+    /* Consensus has recently rejected a block of this term because its timestamp was in the future. */
+    return future_ns > f->cluster.since_ns && f->now_ns < future_ns + deadline_base_ms(&f->timing) * MS_NS;
 }
 
 void assess_leader(const struct situation *s, struct assessment *a)
@@ -143,9 +162,12 @@ void assess_leader(const struct situation *s, struct assessment *a)
         a->block_due_ns = a->soft_deadline_ns;
     /* An elected node gets a new attempt, so its backoff ends. Its hold-down lasts until its sequencer has started, so
      * that a voter which has not failed can still take over first. */
-    a->conditions &= ~(COND(BACKOFF) | COND_IF(HELD_DOWN, has_started));
-    a->conditions |=
-        COND_IF(LATE, f->now_ns >= a->soft_deadline_ns) | COND_IF(TIMED_OUT, f->now_ns >= a->hard_deadline_ns);
+    a->conditions &= ~COND(BACKOFF);
+    if (has_started)
+        a->conditions &= ~COND(HELD_DOWN);
+
+    a->conditions |= COND_IF(LATE, f->now_ns >= a->soft_deadline_ns);
+    a->conditions |= COND_IF(TIMED_OUT, f->now_ns >= a->hard_deadline_ns);
     if (assessment_has(a, COND(DRAINED)))
         a->conditions |= facts_is_building(f) ? COND(WITHDRAWING) : COND(WITHDRAWN);
     else if (assessment_has(a, COND(MANUAL)))

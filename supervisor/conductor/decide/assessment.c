@@ -24,8 +24,10 @@ static uint64_t check_clients(const struct facts *f)
     const struct op_node *n = &f->node;
     const struct msg_health *h = &n->health;
     const enum ready_reason owner = facts_ownership(f).reason;
-    uint64_t found =
-        COND_IF(OTHER_CHAIN, owner == READY_OTHER_CHAIN) | COND_IF(SHARED_NODE, owner == READY_SHARED_NODE);
+    uint64_t found = 0;
+
+    found |= COND_IF(OTHER_CHAIN, owner == READY_OTHER_CHAIN);
+    found |= COND_IF(SHARED_NODE, owner == READY_SHARED_NODE);
     found |= COND_IF(CONDUCTOR_DISABLED, h->conductor_enabled == NODE_NO);
     found |= COND_IF(NODE_UNRESPONSIVE, !op_node_answers(n));
     found |= COND_IF(EL_LOST_BLOCKS, op_node_fails(n, HEALTH_EL_LOST));
@@ -41,34 +43,48 @@ static uint64_t check_clients(const struct facts *f)
 static uint64_t check_head(const struct facts *f, const struct recovery_action *recovery)
 {
     const struct op_node *n = &f->node;
-    uint64_t found = COND_IF(REWOUND, recovery->reason == READY_AWAITS_EVIDENCE);
+    uint64_t found = 0;
+
+    found |= COND_IF(REWOUND, recovery->reason == READY_AWAITS_EVIDENCE);
     found |= COND_IF(DIVERGED, recovery->reason == READY_OTHER_BRANCH);
-    if (facts_consensus_head(f) != NULL)
-        found |=
-            COND_IF(RESETTING, !hash_is_known(n->health.unsafe_head.hash)) | COND_IF(NO_HEAD, op_node_needs_blocks(n));
-    found |= COND_IF(AHEAD, facts_is_ahead(f)) | COND_IF(OFF_CHAIN, f->position.kind != POSITION_ON_CHAIN);
-    /* op-node is not lagging, because the blocks above its head are orphaned. */
-    if (f->position.kind == POSITION_BELOW_ORPHANED)
-        return found;
-    return found | COND_IF(STALE_HEAD, n->failing != 0 && !is_as_old_as_the_chain(f)) |
-           COND_IF(LAGGING, !facts_is_within_window(f));
+    found |= COND_IF(AHEAD, facts_is_ahead(f));
+    found |= COND_IF(OFF_CHAIN, f->position.kind != POSITION_ON_CHAIN);
+    if (facts_consensus_head(f) != NULL) {
+        found |= COND_IF(RESETTING, !hash_is_known(n->health.unsafe_head.hash));
+        found |= COND_IF(NO_HEAD, op_node_needs_blocks(n));
+    }
+    /* An op-node that lacks only orphaned blocks is neither stale nor lagging. */
+    if (f->position.kind != POSITION_BELOW_ORPHANED) {
+        found |= COND_IF(STALE_HEAD, n->failing != 0 && !is_as_old_as_the_chain(f));
+        found |= COND_IF(LAGGING, !facts_is_within_window(f));
+    }
+    return found;
 }
 
 static uint64_t check_health(const struct situation *s, const struct recovery_action *recovery)
 {
     const struct facts *f = s->facts;
-    uint64_t found =
-        COND_IF(WITNESS, f->opts->raft_witness) | COND_IF(NODE_EXITED, f->node.sequencer == SEQUENCER_DOWN);
+    uint64_t found = 0;
+
+    found |= COND_IF(WITNESS, f->opts->raft_witness);
+    found |= COND_IF(NODE_EXITED, f->node.sequencer == SEQUENCER_DOWN);
     if (!rpcd_health_is_stable(&f->rpcd, f->now_ns))
         found |= f->rpcd.is_up ? COND(RPCD_UNSTABLE) : COND(RPCD_DOWN);
     found |= COND_IF(RPCD_DOWN, f->rpcd.is_cut_off);
-    /* These two apply only to followers. A leader's sequencer rewinds from orphaned blocks by itself, and a leader with
-     * a hung disk misses its progress deadline. */
-    if (!cluster_is_led_here(&f->cluster))
-        found |= COND_IF(ORPHANED, f->position.kind == POSITION_ON_ORPHANED) |
-                 COND_IF(DISK_HANGS, f->cluster.view.disk_ms > LIMIT_TRANSFER_MS);
-    found |= check_head(f, recovery) | (f->now_ns < facts_health_expires_ns(f) ? check_clients(f) : COND(UNCHECKED));
-    return found | COND_IF(REJECTS_BLOCK, s->sequencer.rejects_replay && (found & CONDS_PREVENT_IMPORT) == 0);
+    /* COND_ORPHANED and COND_DISK_HANGS apply only to followers. A leader's sequencer rewinds from orphaned blocks by
+     * itself, and a leader with a hung disk misses its progress deadline. */
+    if (!cluster_is_led_here(&f->cluster)) {
+        found |= COND_IF(ORPHANED, f->position.kind == POSITION_ON_ORPHANED);
+        found |= COND_IF(DISK_HANGS, f->cluster.view.disk_ms > LIMIT_TRANSFER_MS);
+    }
+    found |= check_head(f, recovery);
+    if (f->now_ns < facts_health_expires_ns(f))
+        found |= check_clients(f);
+    else
+        found |= COND(UNCHECKED);
+    if ((found & CONDS_PREVENT_IMPORT) == 0)
+        found |= COND_IF(REJECTS_BLOCK, s->sequencer.rejects_replay);
+    return found;
 }
 
 static uint64_t check_controls(const struct situation *s)
@@ -79,25 +95,32 @@ static uint64_t check_controls(const struct situation *s)
     const bool is_new_witness = f->opts->raft_witness && f->controls.pause == PAUSE_UNTIL_CLUSTER_STARTS;
     uint64_t found = COND_IF(STOPPED, f->controls.stopped || f->controls.is_shutting_down);
     found |= COND_IF(PAUSED, facts_is_paused(f) && !is_new_witness);
-    found |= COND_IF(DRAINED, facts_is_drained(f)) | COND_IF(MANUAL, facts_is_manual(f));
-    found |= COND_IF(HALTED, facts_is_halted(f)) | COND_IF(COMMITS_HALTED, facts_is_halted_by_order(f));
-    return found | COND_IF(SPLIT_BRAIN, fence_sees_split_brain(s->fence, f));
+    found |= COND_IF(DRAINED, facts_is_drained(f));
+    found |= COND_IF(MANUAL, facts_is_manual(f));
+    found |= COND_IF(HALTED, facts_is_halted(f));
+    found |= COND_IF(COMMITS_HALTED, facts_is_halted_by_order(f));
+    found |= COND_IF(SPLIT_BRAIN, fence_sees_split_brain(s->fence, f));
+    return found;
 }
 
 static uint64_t check_cluster(const struct situation *s)
 {
     const struct facts *f = s->facts;
     const struct known_cluster *k = &f->cluster;
-    uint64_t found = COND_IF(REMOVED, k->view.non_member_text[0] != '\0') | COND_IF(NO_CONSENSUS, !k->is_up);
+    const uint64_t without_leader_ns = saturating_sub(f->now_ns, k->leaderless_ns);
+    uint64_t found = 0;
+
+    found |= COND_IF(REMOVED, k->view.non_member_text[0] != '\0');
+    found |= COND_IF(NO_CONSENSUS, !k->is_up);
     found |= COND_IF(NOT_MEMBER, k->view_valid && cluster_find_member(k, k->self_id) == NULL);
-    found |= COND_IF(NO_LEADER,
-                     saturating_sub(f->now_ns, k->leaderless_ns) > limit_no_leader_ms(&f->timing.intervals) * MS_NS);
+    found |= COND_IF(NO_LEADER, without_leader_ns > limit_no_leader_ms(&f->timing.intervals) * MS_NS);
     /* A transfer without criteria was requested by an operator or a shutdown, so op-node may be about to stop. */
     if (s->sequencer.step == WAIT_TRANSFER)
         found |= s->tenure->term.transfer_criteria != 0 ? COND(FAILING_OVER) : COND(LEAVING);
     /* After an indirect transfer, the intermediate voter may receive this node's status report before that of the
      * intended sequencer, and must not transfer leadership back. */
-    return found | COND_IF(LEAVING, f->now_ns < s->tenure->leaving_until_ns);
+    found |= COND_IF(LEAVING, f->now_ns < s->tenure->leaving_until_ns);
+    return found;
 }
 
 struct assessment assess(const struct situation *s)

@@ -44,7 +44,13 @@ static inline bool assessment_has(const struct assessment *a, uint64_t any_of)
 /* Returns whether op-node is ahead of the consensus head in such a way that consensus could adopt op-node's head. */
 static inline bool assessment_may_be_adopted(const struct assessment *a)
 {
-    return (a->conditions & (COND(AHEAD) | COND(OFF_CHAIN) | COND(NODE_UNRESPONSIVE))) == COND(AHEAD);
+    return assessment_has(a, COND(AHEAD)) && !assessment_has(a, COND(OFF_CHAIN) | COND(NODE_UNRESPONSIVE));
+}
+
+/* Returns whether the leader's deadlines are suspended, because any other leader would have to wait as well. */
+static inline bool assessment_is_exempt(const struct assessment *a)
+{
+    return a->activity == ACTIVITY_EXEMPT || a->activity == ACTIVITY_AT_SAFE_LAG;
 }
 
 /* Sets the leader's fields of `a`, and adds the conditions that follow from them. assess() calls this on a leader. */

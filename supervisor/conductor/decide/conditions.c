@@ -1,9 +1,10 @@
 #include "supervisor/conductor/decide/conditions.h"
 
-#include "shared/base/min_max.h"
-
+/* The consequences of each condition. The readiness OK and the eligibility FULL mean that the condition has no effect
+ * on that column. */
 /* clang-format off */
-#define ROW(name, scope, readiness, cap, urgent) [COND_##name] = {SCOPE_##scope, {READY_##readiness, ELIGIBILITY_##cap, urgent}}
+#define ROW(name, scope, readiness, cap, urgent) \
+    [COND_##name] = {SCOPE_##scope, {READY_##readiness, ELIGIBILITY_##cap, urgent}}
 
 static const struct {
     enum condition_scope scope;
@@ -66,15 +67,22 @@ _Static_assert(COND_COUNT <= 64, "a set of conditions is one word");
 struct consequences conditions_evaluate(uint64_t conditions, enum condition_scope scope, enum eligibility health_floor)
 {
     struct consequences all = {READY_OK, ELIGIBILITY_FULL, false};
-    for (; conditions != 0; conditions &= conditions - 1) {
+
+    for (; conditions != 0; conditions &= conditions - 1) { /* Each iteration removes the lowest set bit. */
         const int i = __builtin_ctzll(conditions);
+        const struct consequences *row = &table[i].consequences;
         if (table[i].scope > scope)
             continue;
+
+        enum eligibility cap = row->eligibility;
+        if (table[i].scope == SCOPE_HEALTH && cap < health_floor)
+            cap = health_floor;
+        if (cap < all.eligibility)
+            all.eligibility = cap;
         if (all.readiness == READY_OK)
-            all.readiness = table[i].consequences.readiness;
-        const enum eligibility floor = table[i].scope == SCOPE_HEALTH ? health_floor : ELIGIBILITY_NONE;
-        all.eligibility = (enum eligibility)min_u64(all.eligibility, max_u64(table[i].consequences.eligibility, floor));
-        all.is_urgent |= table[i].consequences.is_urgent;
+            all.readiness = row->readiness;
+        if (row->is_urgent)
+            all.is_urgent = true;
     }
     return all;
 }

@@ -62,7 +62,7 @@ enum condition {
 #define COND(name) (UINT64_C(1) << COND_##name)
 /* A set of conditions is a bit mask. This is the set with only the named condition if `holds`, or else the empty
  * set. */
-#define COND_IF(name, holds) ((uint64_t)(bool)(holds) << COND_##name)
+#define COND_IF(name, holds) ((holds) ? COND(name) : UINT64_C(0))
 
 /* The purposes for which conditions are evaluated. Each scope includes the conditions of the scopes before it. */
 enum condition_scope {

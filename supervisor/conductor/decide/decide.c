@@ -18,26 +18,39 @@ static struct decide_output act_after(const struct decide_input *in, const struc
     return in->now_ns >= wait->until_ns ? act(action, why) : wait_for(wait->reason, wait->until_ns);
 }
 
+/* Returns until when a node that does not lead lets its sequencer run, or 0 if the sequencer must be stopped at
+ * once. */
+static uint64_t sequencer_tolerated_until_ns(const struct decide_input *in)
+{
+    /* The conductor may have just been started beside a live sequencer, and may be about to win the election. */
+    if (in->leadership == LEADERSHIP_UNKNOWN)
+        return DECIDE_NEVER;
+    /* The restarted consensus worker may win the election again, in which case the sequencer can continue. */
+    if (in->leadership == LEADERSHIP_ENDED_WITH_WORKER)
+        return in->leadership_since_ns + LIMIT_UNREACHABLE_MS * MS_NS;
+    return 0;
+}
+
 /* Decides for a node that must not sequence: stops a sequencer that may be running, and cancels a start. `idle` is the
  * wait reason once the sequencer is stopped. */
 static struct decide_output keep_stopped(const struct decide_input *in, enum wait_reason idle, const char *why)
 {
-    /* A conductor that has just started and finds a running sequencer leaves it alone until a leader is known. */
-    const uint64_t patience_ns[LEADERSHIP_COUNT] = {[LEADERSHIP_UNKNOWN] = DECIDE_NEVER,
-                                                    [LEADERSHIP_ENDED_WITH_WORKER] =
-                                                        in->leadership_since_ns + LIMIT_UNREACHABLE_MS * MS_NS};
+    const uint64_t tolerated_until_ns = sequencer_tolerated_until_ns(in);
+
     if (in->step != WAIT_START) {
         if (in->step != WAIT_NONE)
             return wait_for(in->step, DECIDE_NEVER);
         if (in->sequencer < SEQUENCER_MAY_RUN)
             return wait_for(idle, DECIDE_NEVER);
-        if (in->now_ns < patience_ns[in->leadership])
-            return wait_for(WAIT_LEADER, patience_ns[in->leadership]);
+        if (in->now_ns < tolerated_until_ns)
+            return wait_for(WAIT_LEADER, tolerated_until_ns);
     }
-    return in->may_command ? act_after(in, &in->stop, DECIDE_STOP, why) : wait_for(WAIT_OP_NODE, DECIDE_NEVER);
+    if (!in->may_command)
+        return wait_for(WAIT_OP_NODE, DECIDE_NEVER);
+    return act_after(in, &in->stop, DECIDE_STOP, why);
 }
 
-/* ---- the leader ---- */
+/* ---- decisions of a leader ---- */
 
 /* Decides on a start or an adoption of the sequencer. Both replay committed blocks, which an L1 reorg may have
  * orphaned, so the recovery method can delay or replace `action`. */
@@ -70,10 +83,12 @@ static struct decide_output decide_without_transfer(const struct decide_input *i
         return wait_for(in->block.reason, DECIDE_NEVER);
     if (in->mode == MODE_MANUAL || (in->mode == MODE_DRAIN && !runs))
         return wait_for(WAIT_OPERATOR, DECIDE_NEVER);
-    return runs ? start_or_adopt(in, DECIDE_ADOPT, "the sequencer is already running")
-                : start_or_adopt(in, DECIDE_START, "leading");
+    if (runs)
+        return start_or_adopt(in, DECIDE_ADOPT, "the sequencer is already running");
+    return start_or_adopt(in, DECIDE_START, "leading");
 }
 
+/* Shortens `wait` so that the next decision is made no later than the end of `other`. */
 static void wake_for(struct wait *wait, const struct wait *other, uint64_t now_ns)
 {
     if (other->until_ns > now_ns)
@@ -99,5 +114,7 @@ struct decide_output decide_next(const struct decide_input *in)
         return wait_for(in->step, DECIDE_NEVER);
     if (in->leadership == LEADERSHIP_HERE)
         return decide_leader(in);
-    return in->mode == MODE_MANUAL ? wait_for(in->step, DECIDE_NEVER) : keep_stopped(in, WAIT_NONE, "not the leader");
+    if (in->mode == MODE_MANUAL)
+        return wait_for(in->step, DECIDE_NEVER);
+    return keep_stopped(in, WAIT_NONE, "not the leader");
 }

@@ -10,8 +10,11 @@
 static bool is_superseded(const struct facts *f)
 {
     const struct page_server *leader = cluster_member_or_blank(&f->cluster, f->cluster.last.leader_id);
-    return f->cluster.leadership == LEADERSHIP_ELSEWHERE && leader->report.sequencing && !leader->report.paused &&
-           !f->controls.overridden && f->node.health.unsafe_head.number <= f->cluster.last.head.number;
+    const bool other_leader_sequences =
+        f->cluster.leadership == LEADERSHIP_ELSEWHERE && leader->report.sequencing && !leader->report.paused;
+    const bool bypasses_consensus =
+        f->controls.overridden || f->node.health.unsafe_head.number > f->cluster.last.head.number;
+    return other_leader_sequences && !bypasses_consensus;
 }
 
 static enum decide_mode find_mode(const struct facts *f, const struct assessment *a)
@@ -25,29 +28,37 @@ static enum decide_mode find_mode(const struct facts *f, const struct assessment
     return assessment_has(a, COND(DRAINED)) ? MODE_DRAIN : MODE_SEQUENCE;
 }
 
+/* Returns the leadership that the decision assumes. It differs from the observed one where a running sequencer must be
+ * stopped sooner than usual. */
 static enum leadership find_leadership(const struct facts *f)
 {
-    /* A client that gossips rejected blocks must not keep sequencing until a leader is known, whoever started it. It
-     * gets only the short grace period of LEADERSHIP_ENDED_WITH_WORKER. */
-    bool is_harmful =
-        op_node_has_quirk(&f->node, QUIRK_GOSSIPS_REFUSED) && f->cluster.has_had_head && !f->controls.overridden;
+    /* This node's old cluster has the real leader. */
     if (fence_is_stray_bootstrap(f))
         return LEADERSHIP_ELSEWHERE;
-    return f->cluster.leadership == LEADERSHIP_UNKNOWN && is_harmful ? LEADERSHIP_ENDED_WITH_WORKER
-                                                                     : f->cluster.leadership;
+
+    /* A client that gossips rejected blocks must not keep sequencing until a leader is known, whoever started it. It
+     * gets only the short grace period of LEADERSHIP_ENDED_WITH_WORKER. */
+    const bool is_harmful =
+        op_node_has_quirk(&f->node, QUIRK_GOSSIPS_REFUSED) && f->cluster.has_had_head && !f->controls.overridden;
+    if (f->cluster.leadership == LEADERSHIP_UNKNOWN && is_harmful)
+        return LEADERSHIP_ENDED_WITH_WORKER;
+    return f->cluster.leadership;
 }
 
 static enum recovery_method find_recovery_method(const struct situation *s, enum recovery_method method)
 {
     const struct facts *f = s->facts;
     const struct msg_health *h = &f->node.health;
+
+    /* Consensus has rejected a conflicting block, and op-node's last status is too old to show whether an L1 reorg
+     * caused that. */
     if (h->status_ns < s->sequencer.first_rejection_ns)
         return RECOVER_BY_WAITING;
     /* The sequencer is started on op-node's own head only after consensus has reported the position of that very
      * head. */
-    return method == RECOVER_BY_OWN_HEAD_START && !block_id_equal(&f->cluster.view.assessed_head, &h->unsafe_head)
-               ? RECOVER_BY_WAITING
-               : method;
+    if (method == RECOVER_BY_OWN_HEAD_START && !block_id_equal(&f->cluster.view.assessed_head, &h->unsafe_head))
+        return RECOVER_BY_WAITING;
+    return method;
 }
 
 /* Returns whether the sequencer must be stopped because of a client quirk. A client that does not drop a rejected block
@@ -55,9 +66,13 @@ static enum recovery_method find_recovery_method(const struct situation *s, enum
 static bool must_stop(const struct situation *s, const struct assessment *a)
 {
     const struct op_node *n = &s->facts->node;
-    if (s->sequencer.is_restoring_blocks)
-        return op_node_has_quirk(n, QUIRK_GOSSIPS_REFUSED | QUIRK_REPEATS_REFUSED) ||
-               (!op_node_has_quirk(n, QUIRK_COMMITS_FIRST) && assessment_may_be_adopted(a));
+    if (s->sequencer.is_restoring_blocks) {
+        if (op_node_has_quirk(n, QUIRK_GOSSIPS_REFUSED | QUIRK_REPEATS_REFUSED))
+            return true;
+        /* A client that is not known to commit before it publishes may be publishing its blocks above the consensus
+         * head. */
+        return !op_node_has_quirk(n, QUIRK_COMMITS_FIRST) && assessment_may_be_adopted(a);
+    }
     /* A single failed commit gets the next one rejected, which is handled above. The client gets further ahead of the
      * consensus head only if its commits keep failing without a rejection. */
     return op_node_has_quirk(n, QUIRK_GOSSIPS_REFUSED) && assessment_has(a, COND(AHEAD)) &&
@@ -68,16 +83,24 @@ static enum permit_status find_permit(const struct situation *s, const struct as
 {
     const struct facts *f = s->facts;
     const struct msg_health *h = &f->node.health;
+    const struct block_id *consensus_head = facts_consensus_head(f);
+
     if (s->sequencer.has_permit)
         return PERMIT_STATUS_HELD;
-    if (fence_sequencer_may_be_foreign(f) || s->sequencer.is_restoring_blocks ||
-        f->now_ns < f->node.el_rewound_until_ns || h->sequencer_active != NODE_YES ||
-        h->checked_mono_ns < f->cluster.since_ns || assessment_has(a, COND(UNCHECKED) | COND(OTHER_CHAIN)) ||
-        (a->conditions & (COND(CONDUCTOR_DISABLED) | COND(MANUAL))) == COND(CONDUCTOR_DISABLED))
+
+    const bool is_seen_sequencing_in_term = h->sequencer_active == NODE_YES &&
+                                            h->checked_mono_ns >= f->cluster.since_ns &&
+                                            !assessment_has(a, COND(UNCHECKED));
+    const bool may_be_foreign = fence_sequencer_may_be_foreign(f) || assessment_has(a, COND(OTHER_CHAIN));
+    const bool may_lack_blocks = s->sequencer.is_restoring_blocks || f->now_ns < f->node.el_rewound_until_ns;
+    if (!is_seen_sequencing_in_term || may_be_foreign || may_lack_blocks)
         return PERMIT_STATUS_NONE;
-    return facts_consensus_head(f) == NULL || block_id_equal(&h->unsafe_head, facts_consensus_head(f))
-               ? PERMIT_STATUS_GRANTABLE
-               : PERMIT_STATUS_NONE;
+    /* An op-node that bypasses its conductor gets the permit only while an operator controls the sequencer. */
+    if (assessment_has(a, COND(CONDUCTOR_DISABLED)) && !assessment_has(a, COND(MANUAL)))
+        return PERMIT_STATUS_NONE;
+    if (consensus_head != NULL && !block_id_equal(&h->unsafe_head, consensus_head))
+        return PERMIT_STATUS_NONE;
+    return PERMIT_STATUS_GRANTABLE;
 }
 
 static struct wait find_start_wait(const struct situation *s, const struct assessment *a)
@@ -85,12 +108,12 @@ static struct wait find_start_wait(const struct situation *s, const struct asses
     const struct facts *f = s->facts;
     /* A running sequencer is adopted only once its execution client has its head again. A start, or an adoption after a
      * rejected commit, need not wait, because it replays the lost blocks. */
-    bool lacks_head = f->node.sequencer == SEQUENCER_RUNS && !s->sequencer.is_restoring_blocks;
+    const bool needs_el_head = f->node.sequencer == SEQUENCER_RUNS && !s->sequencer.is_restoring_blocks;
     const struct wait waits[] = {
         {WAIT_OP_NODE, assessment_has(a, COND(NODE_EXITED) | COND(CONDUCTOR_DISABLED)) ? DECIDE_NEVER : 0},
         {WAIT_HEALTH_CHECK, facts_first_check_due_ns(f)},
         a->fence_wait,
-        {WAIT_CLIENT_HEAD, lacks_head ? f->node.el_rewound_until_ns : 0},
+        {WAIT_CLIENT_HEAD, needs_el_head ? f->node.el_rewound_until_ns : 0},
         {assessment_may_be_adopted(a) ? WAIT_ADOPTION : WAIT_RETRY, s->sequencer.start_retry_ns},
     };
     return wait_find_first(waits, sizeof waits / sizeof waits[0], f->now_ns);

@@ -5,6 +5,7 @@
 #include "supervisor/conductor/decide/tenure.h"
 #include "supervisor/conductor/decide/wait.h"
 
+/* The failover delay of each criterion, and the reason that is logged for a transfer. */
 /* clang-format off */
 static const struct {
     unsigned checks;    /* The failover delay is at least this many times limit_failover_delay_ms(). */
@@ -12,14 +13,30 @@ static const struct {
     uint64_t repeat_ms; /* The minimum delay, doubling, after a transfer for this criterion did not help. */
     const char *why;
 } criteria[CRITERION_COUNT] = {
-    [CRITERION_ELIGIBILITY]    = {1, 0,               LIMIT_L1_NOTICE_MS, NULL},
-    [CRITERION_PUBLISHING] = {0, 0,        LIMIT_BACKOFF_FIRST_MS, "no follower receives this node's blocks over P2P"},
-    [CRITERION_CHECKS]     = {1, 0,               LIMIT_L1_NOTICE_MS, "this node fails more health checks than another voter"},
-    [CRITERION_HEAD]       = {0, 0,           4 * LIMIT_L1_NOTICE_MS, "this node's unsafe head is stale and is not catching up"},
-    [CRITERION_L1]         = {1, LIMIT_L1_NOTICE_MS, LIMIT_L1_NOTICE_MS, "this node's L1 head is behind that of another voter"},
-    [CRITERION_SAFE]       = {1, LIMIT_L1_NOTICE_MS, LIMIT_L1_NOTICE_MS, "this node's safe head is stale, and another voter's is not"},
-    [CRITERION_BUILDER]    = {1, 0,               LIMIT_L1_NOTICE_MS, "the builder of another voter is healthier"},
-    [CRITERION_DISK]       = {1, LIMIT_L1_NOTICE_MS, LIMIT_L1_NOTICE_MS, "this node's disk is slow, and another voter's is not"},
+    [CRITERION_ELIGIBILITY] = {
+        .checks = 1, .delay_ms = 0, .repeat_ms = LIMIT_LASTING_FAULT_MS,
+        .why = NULL},
+    [CRITERION_PUBLISHING] = {
+        .checks = 0, .delay_ms = 0, .repeat_ms = LIMIT_BACKOFF_FIRST_MS,
+        .why = "no follower receives this node's blocks over P2P"},
+    [CRITERION_CHECKS] = {
+        .checks = 1, .delay_ms = 0, .repeat_ms = LIMIT_LASTING_FAULT_MS,
+        .why = "this node fails more health checks than another voter"},
+    [CRITERION_HEAD] = {
+        .checks = 0, .delay_ms = 0, .repeat_ms = 4 * LIMIT_LASTING_FAULT_MS,
+        .why = "this node's unsafe head is stale and is not catching up"},
+    [CRITERION_L1] = {
+        .checks = 1, .delay_ms = LIMIT_LASTING_FAULT_MS, .repeat_ms = LIMIT_LASTING_FAULT_MS,
+        .why = "this node's L1 head is behind that of another voter"},
+    [CRITERION_SAFE] = {
+        .checks = 1, .delay_ms = LIMIT_LASTING_FAULT_MS, .repeat_ms = LIMIT_LASTING_FAULT_MS,
+        .why = "this node's safe head is stale, and another voter's is not"},
+    [CRITERION_BUILDER] = {
+        .checks = 1, .delay_ms = 0, .repeat_ms = LIMIT_LASTING_FAULT_MS,
+        .why = "the builder of another voter is healthier"},
+    [CRITERION_DISK] = {
+        .checks = 1, .delay_ms = LIMIT_LASTING_FAULT_MS, .repeat_ms = LIMIT_LASTING_FAULT_MS,
+        .why = "this node's disk is slow, and another voter's is not"},
 };
 /* clang-format on */
 
@@ -72,7 +89,8 @@ static const struct page_server *find_intermediary(const struct known_cluster *k
 {
     uint64_t unreachable = 0;
     for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;)
-        unreachable |= (uint64_t)!rank_is_reachable(s) << (s - k->view.servers);
+        if (!rank_is_reachable(s))
+            unreachable |= UINT64_C(1) << (s - k->view.servers);
     for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;)
         if (rank_is_reachable(s) && (s->report.failover.sequencers & unreachable) != 0)
             return s;
@@ -86,69 +104,117 @@ static const struct page_server *find_intermediary(const struct known_cluster *k
  * being set up until another node has led it. */
 static bool is_under_operator_control(const struct facts *f, const struct assessment *a)
 {
+    if (assessment_has(a, COND(HALTED)) && !assessment_has(a, COND(DRAINED)))
+        return true;
+    if (!assessment_has(a, COND(MANUAL)))
+        return false;
+    if (f->cluster.last.fresh_bootstrap != 0 && !f->cluster.others_led)
+        return true;
+
     const bool may_run = f->node.sequencer > SEQUENCER_IDLE && a->health.readiness != READY_NODE_DOWN;
-    const bool is_new = f->cluster.last.fresh_bootstrap != 0 && !f->cluster.others_led;
-    return (a->conditions & (COND(HALTED) | COND(DRAINED))) == COND(HALTED) ||
-           (assessment_has(a, COND(MANUAL)) && (is_new || (may_run && f->now_ns < a->hard_deadline_ns)));
+    return may_run && f->now_ns < a->hard_deadline_ns;
+}
+
+/* Returns until when a leader that an operator chose may try to build its first block, or 0 for any other leader. */
+static uint64_t operator_choice_end_ns(const struct situation *s, const struct assessment *a)
+{
+    const struct facts *f = s->facts;
+    const uint64_t start_end_ns = f->cluster.since_ns + LIMIT_START_MS * MS_NS;
+
+    if (f->cluster.last.is_operator_choice == 0 || assessment_has(a, COND(EL_LOST_BLOCKS)))
+        return 0;
+    if (s->tenure->term.has_started)
+        return min_u64(start_end_ns, a->soft_deadline_ns);
+    return start_end_ns;
+}
+
+/* Returns whether this leader certainly cannot sequence. A syncing execution client does not count, because it may have
+ * finished since the last health check. */
+static bool certainly_cannot_sequence(const struct assessment *a)
+{
+    const struct consequences health =
+        conditions_evaluate(a->conditions & ~COND(EL_SYNCING), SCOPE_HEALTH, ELIGIBILITY_NONE);
+    return health.eligibility == ELIGIBILITY_NONE || assessment_has(a, COND(DRAINED) | COND(REJECTED));
 }
 
 /* Returns a short wait during which the leader stays although another voter outranks it, or an all-zero wait. */
 static struct wait find_grace_period(const struct situation *s, const struct assessment *a)
 {
     const struct facts *f = s->facts;
-    const bool is_chosen = f->cluster.last.is_operator_choice != 0 && !assessment_has(a, COND(EL_LOST_BLOCKS));
-    const uint64_t start_ns = f->cluster.since_ns + LIMIT_START_MS * MS_NS;
+    const struct wait operator_choice = {WAIT_BLOCK, operator_choice_end_ns(s, a)};
+
+    if (certainly_cannot_sequence(a))
+        return (struct wait){0};
+    /* A paused leader starts nothing itself, but the operator who chose this leader may be about to start its
+     * sequencer. */
+    if (assessment_has(a, COND(MANUAL)))
+        return wait_find_first(&operator_choice, 1, f->now_ns);
+
     const struct wait waits[] = {
-        {WAIT_BLOCK, is_chosen ? (s->tenure->term.has_started ? min_u64(start_ns, a->soft_deadline_ns) : start_ns) : 0},
+        operator_choice,
         {WAIT_HEALTH_CHECK, facts_first_check_due_ns(f)},
         {WAIT_EVIDENCE, assessment_has(a, COND(REWOUND)) ? a->soft_deadline_ns : 0},
-        /* Each start of a sequencer builds one more block beyond the maximum safe lag, so no transfer happens there. */
+        /* No transfer happens while all voters are at the maximum safe lag, because each start of a sequencer builds
+         * one more block beyond that limit. */
         {WAIT_SAFE_HEAD, a->activity == ACTIVITY_AT_SAFE_LAG ? UINT64_MAX : 0},
-        /* Another leader would build on the old consensus head, and so fork off blocks that a quorum's op-nodes may
-         * have. */
+        /* While consensus may adopt op-node's higher head, another leader would build on the old consensus head, and so
+         * fork off blocks that a quorum's op-nodes may have. */
         {WAIT_ADOPTION, assessment_may_be_adopted(a) ? a->hard_deadline_ns : 0},
     };
-    /* A leader that certainly cannot sequence gets no grace period. A syncing execution client is not certain, because
-     * it may have finished since the last health check. */
-    if (conditions_evaluate(a->conditions & ~COND(EL_SYNCING), SCOPE_HEALTH, ELIGIBILITY_NONE).eligibility ==
-            ELIGIBILITY_NONE ||
-        assessment_has(a, COND(DRAINED) | COND(REJECTED)))
-        return (struct wait){0};
-    /* A paused leader starts nothing itself, so only the first wait applies: the operator who chose this leader may be
-     * about to start its sequencer. */
-    return wait_find_first(waits, assessment_has(a, COND(MANUAL)) ? 1 : sizeof waits / sizeof waits[0], f->now_ns);
+    return wait_find_first(waits, sizeof waits / sizeof waits[0], f->now_ns);
+}
+
+/* Returns when `target` will have been better on criterion `c` for that criterion's failover delay. */
+static uint64_t criterion_delay_end_ns(const struct situation *s, const struct page_server *target, enum criterion c)
+{
+    const struct facts *f = s->facts;
+    const struct tenure *t = s->tenure;
+    const bool was_outranked = (t->term.outranked & CRITERION_BIT(c)) != 0;
+    const uint64_t since_ns = was_outranked ? t->term.outranked_ns[c] : f->now_ns;
+    const unsigned futile_transfers = t->criteria[c].transfers;
+
+    uint64_t delay_ms =
+        max_u64(criteria[c].checks * limit_failover_delay_ms(&f->timing.intervals), criteria[c].delay_ms);
+    if (futile_transfers > 0 && target->report.rank_inputs.failures > 0)
+        delay_ms = max_u64(delay_ms, limit_backoff_ms(futile_transfers, criteria[c].repeat_ms, LIMIT_HISTORY_MS));
+
+    const uint64_t end_ns = since_ns + delay_ms * MS_NS;
+    /* If the previous leader was slow too, a stale head is probably not this node's fault. */
+    if (c == CRITERION_HEAD)
+        return max_u64(end_ns, f->progress.shared_until_ns);
+    return end_ns;
 }
 
 /* Returns the earliest time at which any criterion in out->outranked has held for its failover delay. */
 static uint64_t find_delay_end_ns(const struct situation *s, const struct failover *out)
 {
-    const struct tenure *t = s->tenure;
     uint64_t end_ns = UINT64_MAX;
-    for (unsigned outranked = out->outranked; outranked != 0; outranked &= outranked - 1) {
-        const int c = __builtin_ctz(outranked);
-        const uint64_t since_ns =
-            (t->term.outranked & CRITERION_BIT(c)) != 0 ? t->term.outranked_ns[c] : s->facts->now_ns;
-        uint64_t ms =
-            max_u64(criteria[c].checks * limit_failover_delay_ms(&s->facts->timing.intervals), criteria[c].delay_ms);
-        if (t->criteria[c].transfers > 0 && out->target->report.rank_inputs.failures > 0)
-            ms = max_u64(ms, limit_backoff_ms(t->criteria[c].transfers, criteria[c].repeat_ms, LIMIT_HISTORY_MS));
-        const uint64_t shared_ns = c == CRITERION_HEAD ? s->facts->progress.shared_until_ns : 0;
-        end_ns = min_u64(end_ns, max_u64(since_ns + ms * MS_NS, shared_ns));
-    }
+
+    for (enum criterion c = CRITERION_ELIGIBILITY; c < CRITERION_COUNT; c++)
+        if ((out->outranked & CRITERION_BIT(c)) != 0)
+            end_ns = min_u64(end_ns, criterion_delay_end_ns(s, out->target, c));
     return end_ns;
+}
+
+static bool needs_failover_delay(const struct situation *s, const struct assessment *a, const struct failover *out)
+{
+    if (out->kind != TRANSFER_PLANNED || a->rank.eligibility <= ELIGIBILITY_MAYBE)
+        return false;
+    if (s->tenure->term.has_started || assessment_is_exempt(a))
+        return true;
+    /* Before the sequencer has started, a transfer interrupts nothing. It is delayed only if all its criteria are
+     * noisy. */
+    return (out->outranked & ~CRITERIA_NOISY) == 0;
 }
 
 static struct wait find_wait(const struct situation *s, const struct assessment *a, const struct failover *out)
 {
     const struct term *t = &s->tenure->term;
-    struct wait waits[] = {find_grace_period(s, a), {WAIT_RETRY, t->urgent_retry_ns}, {WAIT_FAILOVER_DELAY, 0}};
-    if (out->kind == TRANSFER_PLANNED) {
-        /* Before the sequencer has started, a transfer interrupts nothing, so it needs no failover delay. */
-        const bool is_free =
-            !t->has_started && a->activity < ACTIVITY_EXEMPT && (out->outranked & ~CRITERIA_NOISY) != 0;
-        waits[1].until_ns = t->planned_retry_ns;
-        waits[2].until_ns = !is_free && a->rank.eligibility > ELIGIBILITY_MAYBE ? find_delay_end_ns(s, out) : 0;
-    }
+    const struct wait waits[] = {
+        find_grace_period(s, a),
+        {WAIT_RETRY, out->kind == TRANSFER_PLANNED ? t->planned_retry_ns : t->urgent_retry_ns},
+        {WAIT_FAILOVER_DELAY, needs_failover_delay(s, a, out) ? find_delay_end_ns(s, out) : 0},
+    };
     return wait_find_first(waits, sizeof waits / sizeof waits[0], s->facts->now_ns);
 }
 
@@ -183,7 +249,8 @@ struct failover failover_decide(const struct situation *s, const struct assessme
     if (out.outranked == 0)
         return decide_indirect(s, a);
     out.why = explain(a, out.outranked);
-    if (a->rank.is_urgent || (own.eligibility <= ELIGIBILITY_MAYBE && f->now_ns >= a->block_due_ns))
+    const bool expects_no_block = own.eligibility <= ELIGIBILITY_MAYBE && f->now_ns >= a->block_due_ns;
+    if (a->rank.is_urgent || expects_no_block)
         out.kind = f->now_ns < s->tenure->step_down_ns ? TRANSFER_URGENT : TRANSFER_OR_STEP_DOWN;
     out.wait = find_wait(s, a, &out);
     return out;

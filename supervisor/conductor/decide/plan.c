@@ -1,8 +1,19 @@
 #include "supervisor/conductor/decide/plan.h"
 
+/* Under any of these conditions, op-node is sent neither a replay nor a reset. */
 #define CONDS_NO_COMMANDS                                                                                              \
     (COND(STOPPED) | COND(NODE_EXITED) | COND(UNCHECKED) | COND(NODE_UNRESPONSIVE) | COND(OTHER_CHAIN) |               \
      COND(SHARED_NODE))
+
+static bool may_replay(const struct facts *f, const struct assessment *a)
+{
+    const bool is_resetting =
+        block_id_equal(&f->node.health.unsafe_head, &(struct block_id){0}) && !op_node_needs_blocks(&f->node);
+
+    if (assessment_has(a, COND(PAUSED) | COND(EL_SYNCING)))
+        return false;
+    return f->node.sequencer == SEQUENCER_IDLE && !is_resetting && facts_can_catch_up(f);
+}
 
 /* Returns the newest block to replay outside of a start, or all zero. A follower gets only blocks that the leader has
  * acknowledged, as it would by gossip. A block that is merely committed may still be replaced, and op-node would not
@@ -10,20 +21,23 @@
 static struct block_id find_replay_target(const struct facts *f, const struct assessment *a)
 {
     const struct page_server *leader = cluster_member_or_blank(&f->cluster, f->cluster.last.leader_id);
-    const bool is_resetting =
-        block_id_equal(&f->node.health.unsafe_head, &(struct block_id){0}) && !op_node_needs_blocks(&f->node);
-    if (assessment_has(a, COND(PAUSED) | COND(EL_SYNCING)) || f->node.sequencer != SEQUENCER_IDLE || is_resetting ||
-        !facts_can_catch_up(f))
+
+    if (!may_replay(f, a))
         return (struct block_id){0};
-    /* This client does not rewind from orphaned blocks by itself, so replaying the last valid block rewinds it. */
+    /* A leader's client that does not rewind from orphaned blocks by itself is rewound by replaying the last valid
+     * block. */
     if (cluster_is_led_here(&f->cluster) && a->recovery.may_rewind)
         return f->cluster.view.last_good;
-    if (f->cluster.leadership != LEADERSHIP_ELSEWHERE || leader->report_age_ms > LIMIT_REPORT_AGE_MS ||
-        !recovery_method_replays(a->recovery.method) || leader->report.reason == READY_AWAITS_EVIDENCE)
+    if (f->cluster.leadership != LEADERSHIP_ELSEWHERE || leader->report_age_ms > LIMIT_REPORT_AGE_MS)
+        return (struct block_id){0};
+    /* If this op-node or the leader's has rewound, an L1 reorg may have orphaned the committed blocks. */
+    if (!recovery_method_replays(a->recovery.method) || leader->report.reason == READY_AWAITS_EVIDENCE)
         return (struct block_id){0};
     /* The acknowledged block in the leader's status report lags behind gossip. A client that makes any posted block its
      * head would rewind to that block and miss the next one again, so such a client gets the consensus head. */
-    return op_node_has_quirk(&f->node, QUIRK_ACCEPTS_ANY_BLOCK) ? f->cluster.view.head : leader->report.acknowledged;
+    if (op_node_has_quirk(&f->node, QUIRK_ACCEPTS_ANY_BLOCK))
+        return f->cluster.view.head;
+    return leader->report.acknowledged;
 }
 
 /* Returns whether a transfer should wait for the current block. A block that will not be gossiped only prolongs the
@@ -38,7 +52,7 @@ struct plan plan_make(const struct situation *s, const struct assessment *a)
     const struct facts *f = s->facts;
     const struct msg_health *h = &f->node.health;
     struct plan plan = {.recovery = a->recovery};
-    if (a->activity < ACTIVITY_EXEMPT && facts_consensus_head(f) != NULL && !a->rank.is_urgent &&
+    if (!assessment_is_exempt(a) && facts_consensus_head(f) != NULL && !a->rank.is_urgent &&
         is_block_worth_finishing(f->opts, a))
         plan.block_due_ns = a->block_due_ns;
     if (s->sequencer.step != WAIT_NONE || !f->healthd_up || assessment_has(a, CONDS_NO_COMMANDS))

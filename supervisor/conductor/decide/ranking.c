@@ -28,8 +28,8 @@ static struct rank_inputs infer_rank_inputs(const struct msg_status_report *r)
     }
 }
 
-/* The age of the status report is not a sufficient test, because the report of a leader that has just crashed is still
- * fresh. is_absent excludes that node. */
+/* A fresh status report is not enough, because the report of a leader that has just crashed is still fresh. The new
+ * leader therefore also excludes voters that have not followed it in this term (is_absent). */
 bool rank_is_reachable(const struct page_server *s)
 {
     return s->suffrage == SUFFRAGE_VOTER && !s->is_absent &&
@@ -64,52 +64,88 @@ struct rank_baseline rank_baseline_of(const struct page_consensus *page, bool le
     return baseline;
 }
 
+static uint64_t abs_difference(uint64_t a, uint64_t b)
+{
+    return a > b ? a - b : b - a;
+}
+
 static uint64_t head_distance(const struct page_consensus *page, uint64_t number)
 {
     if (!page->head_valid) /* Without a consensus head, the highest unsafe head counts as the nearest. */
         return UINT64_MAX - number;
-    return number > page->head.number ? number - page->head.number : page->head.number - number;
+    return abs_difference(number, page->head.number);
+}
+
+static enum divergence find_divergence(const struct msg_status_report *report, const struct rank_baseline *baseline)
+{
+    if (report->unsafe_head.number > baseline->ahead_of)
+        return DIVERGENCE_AHEAD;
+    if (report->reason == READY_OTHER_BRANCH)
+        return DIVERGENCE_BRANCH;
+    return DIVERGENCE_NONE;
+}
+
+/* With only two sequencers, the one that was suspected first ranks higher. Suppose that B has lost its P2P network: A
+ * is suspected and transfers to B, whose blocks then reach nobody, so leadership must return to A. With more
+ * sequencers, several followers confirm each suspicion, and all suspects rank equally. */
+static uint64_t publishing_fault(const struct msg_status_report *report, const struct rank_baseline *baseline)
+{
+    if (report->failover.suspected_term == 0)
+        return 0;
+    return baseline->sequencers > 2 ? 1 : report->failover.suspected_term;
+}
+
+static uint64_t head_fault(enum divergence divergence, const struct rank_inputs *inputs)
+{
+    if (divergence != DIVERGENCE_NONE)
+        return 2;
+    return inputs->is_behind != 0 ? 1 : 0;
+}
+
+static uint64_t builder_fault(const struct rank_inputs *inputs)
+{
+    if ((inputs->failing & BUILDER_DOWN) != 0)
+        return 2;
+    return (inputs->failing & HEALTH_BITS_BUILDER) != 0 ? 1 : 0;
 }
 
 struct rank rank_of(const struct msg_status_report *report, const struct rank_baseline *baseline)
 {
-    bool has_rank_inputs = report->rank_inputs.eligibility != ELIGIBILITY_UNREPORTED &&
-                           report->rank_inputs.eligibility < ELIGIBILITY_COUNT;
-    const struct rank_inputs f = has_rank_inputs ? report->rank_inputs : infer_rank_inputs(report);
-    struct rank r = {.eligibility = (enum eligibility)f.eligibility,
-                     .is_deriving = report->safe_head.number < baseline->safe_number &&
-                                    report->derivation.current_l1 + DERIVATION_SPREAD < baseline->current_l1,
-                     .failures = f.failures,
-                     .priority = report->priority,
-                     .distance = head_distance(baseline->page, report->unsafe_head.number)};
-    r.clock_error =
-        (max_u64(report->wall_ms, baseline->wall_ms) - min_u64(report->wall_ms, baseline->wall_ms)) / LIMIT_FUTURE_MS;
-    bool lacks_l1 = has_rank_inputs && baseline->l1_timestamp > f.l1_timestamp + LIMIT_L1_NOTICE_MS / 1000;
-    /* A stale safe head counts only if another voter's is higher. Clocks and settings may differ, so the same safe head
-     * can look stale on one node only. */
-    bool lacks_batches =
-        (f.failing & HEALTH_BIT(HEALTH_SAFE_LAG)) != 0 && report->safe_head.number < baseline->fresh_safe_number;
-    if (report->reason == READY_OTHER_BRANCH)
-        r.divergence = DIVERGENCE_BRANCH;
-    if (report->unsafe_head.number > baseline->ahead_of)
-        r.divergence = DIVERGENCE_AHEAD;
-    /* The ranking node applies these two limits itself (the maximum safe lag, and divergence). The member may not have
-     * the leader's consensus head yet, so it cannot account for them in its report. */
-    bool is_held_back =
-        report->safe_head.number < baseline->min_safe_head && baseline->safe_number >= baseline->min_safe_head;
+    const bool has_rank_inputs = report->rank_inputs.eligibility != ELIGIBILITY_UNREPORTED &&
+                                 report->rank_inputs.eligibility < ELIGIBILITY_COUNT;
+    const struct rank_inputs inputs = has_rank_inputs ? report->rank_inputs : infer_rank_inputs(report);
+    const uint64_t safe_number = report->safe_head.number;
+    struct rank r = {
+        .eligibility = (enum eligibility)inputs.eligibility,
+        .divergence = find_divergence(report, baseline),
+        .is_deriving = safe_number < baseline->safe_number &&
+                       report->derivation.current_l1 + DERIVATION_SPREAD < baseline->current_l1,
+        .clock_error = abs_difference(report->wall_ms, baseline->wall_ms) / LIMIT_FUTURE_MS,
+        .failures = inputs.failures,
+        .priority = report->priority,
+        .distance = head_distance(baseline->page, report->unsafe_head.number),
+    };
+
+    /* A member cannot build at once if it has diverged, or if it is at the maximum safe lag while another voter is not.
+     * Both depend on the leader's consensus head, which the member may not have yet, so its own report cannot account
+     * for them. */
+    const bool is_held_back = safe_number < baseline->min_safe_head && baseline->safe_number >= baseline->min_safe_head;
     if (is_held_back || r.divergence != DIVERGENCE_NONE)
         r.eligibility = (enum eligibility)min_u64(r.eligibility, ELIGIBILITY_MAYBE);
-    /* With only two sequencers, the one that was suspected first ranks higher. Suppose that B has lost its P2P network:
-     * A is suspected and transfers to B, whose blocks then reach nobody, so leadership must return to A. With more
-     * sequencers, several followers confirm each suspicion, and all suspects rank equally. */
-    r.faults[CRITERION_PUBLISHING] =
-        min_u64(report->failover.suspected_term, baseline->sequencers > 2 ? 1 : UINT64_MAX);
+
+    const bool lacks_l1 = has_rank_inputs && baseline->l1_timestamp > inputs.l1_timestamp + LIMIT_L1_NOTICE_MS / 1000;
+    /* A stale safe head counts only if another voter's is higher. Clocks and settings may differ, so the same safe head
+     * can look stale on one node only. */
+    const bool lacks_batches =
+        (inputs.failing & HEALTH_BIT(HEALTH_SAFE_LAG)) != 0 && safe_number < baseline->fresh_safe_number;
+
     r.faults[CRITERION_ELIGIBILITY] = ELIGIBILITY_FULL - r.eligibility;
-    r.faults[CRITERION_CHECKS] = (unsigned)__builtin_popcount(f.failing & ~HEALTH_BITS_OF_PROGRESS);
-    r.faults[CRITERION_HEAD] = r.divergence != DIVERGENCE_NONE ? 2 : f.is_behind != 0;
+    r.faults[CRITERION_PUBLISHING] = publishing_fault(report, baseline);
+    r.faults[CRITERION_CHECKS] = (unsigned)__builtin_popcount(inputs.failing & ~HEALTH_BITS_OF_PROGRESS);
+    r.faults[CRITERION_HEAD] = head_fault(r.divergence, &inputs);
     r.faults[CRITERION_L1] = lacks_l1;
     r.faults[CRITERION_SAFE] = lacks_batches;
-    r.faults[CRITERION_BUILDER] = (f.failing & BUILDER_DOWN) != 0 ? 2 : (f.failing & HEALTH_BITS_BUILDER) != 0;
+    r.faults[CRITERION_BUILDER] = builder_fault(&inputs);
     r.faults[CRITERION_DISK] = report->disk_ms > baseline->disk_max_ms;
     return r;
 }
@@ -117,7 +153,9 @@ struct rank rank_of(const struct msg_status_report *report, const struct rank_ba
 /* Returns -1, 0 or 1 if `a` is less than, equal to or greater than `b`. */
 static int compare(uint64_t a, uint64_t b)
 {
-    return (a > b) - (a < b);
+    if (a == b)
+        return 0;
+    return a < b ? -1 : 1;
 }
 
 static int compare_faults(const struct rank *a, const struct rank *b)
@@ -136,7 +174,8 @@ unsigned rank_outranks(const struct rank *a, const struct rank *b)
     if (a->eligibility != ELIGIBILITY_FULL || compare_faults(a, b) >= 0)
         return 0;
     for (unsigned g = 0; g < CRITERION_COUNT; g++)
-        criteria |= a->faults[g] < b->faults[g] ? CRITERION_BIT(g) : 0;
+        if (a->faults[g] < b->faults[g])
+            criteria |= CRITERION_BIT(g);
     return criteria;
 }
 
@@ -146,6 +185,8 @@ struct candidate {
     bool has_failed;
 };
 
+/* Returns whether `a` is a better transfer target than `b`. The first comparison that is not a tie decides, and a
+ * negative result favours `a`. */
 static bool goes_first(const struct page_consensus *page, const struct candidate *a, const struct candidate *b)
 {
     const struct rank *x = &a->rank, *y = &b->rank;
@@ -178,8 +219,9 @@ const struct page_server *rank_find_best(const struct rank_baseline *baseline, c
     for (const struct page_server *s = page->servers; s < end_of_servers(page); s++) {
         if (!rank_is_candidate(s) || strcmp(s->id, filter->self_id) == 0 || strcmp(s->id, filter->other_id) == 0)
             continue;
-        const struct candidate c = {s, rank_of(&s->report, baseline),
-                                    (filter->failed_targets >> (s - page->servers)) & 1};
+        const uint32_t bit = UINT32_C(1) << (s - page->servers);
+        const struct candidate c = {
+            .server = s, .rank = rank_of(&s->report, baseline), .has_failed = (filter->failed_targets & bit) != 0};
         if (c.rank.eligibility == ELIGIBILITY_NONE || c.rank.divergence > filter->tolerated)
             continue;
         if (best.server == NULL || goes_first(page, &c, &best))

@@ -5,15 +5,20 @@
  * purpose. */
 static bool is_head_awaited(const struct facts *f)
 {
-    return cluster_is_led_here(&f->cluster) || (cluster_is_led_elsewhere(&f->cluster) &&
-                                                facts_consensus_head(f) == NULL && op_node_usable_head(&f->node) > 0);
+    if (cluster_is_led_here(&f->cluster))
+        return true;
+    return cluster_is_led_elsewhere(&f->cluster) && facts_consensus_head(f) == NULL &&
+           op_node_usable_head(&f->node) > 0;
 }
 
 static bool may_act(const struct facts *f)
 {
     const struct op_node *n = &f->node;
-    return n->sequencer != SEQUENCER_DOWN && (!n->is_managed || n->health.node_incarnation == n->incarnation) &&
-           !facts_is_manual(f) && !f->controls.is_shutting_down;
+    const bool is_report_of_old_process = n->is_managed && n->health.node_incarnation != n->incarnation;
+
+    if (n->sequencer == SEQUENCER_DOWN || is_report_of_old_process)
+        return false;
+    return !facts_is_manual(f) && !f->controls.is_shutting_down;
 }
 
 /* Handles an execution client that crashed and lost its last block. op-node keeps sending the following block, and
@@ -68,12 +73,16 @@ struct restart_decision restart_policy_for_hang(const struct facts *f, const str
     const struct op_node *n = &f->node;
     const uint64_t timeout_ms = f->opts->node_hang_timeout_ms;
     const uint64_t backoff_ms = limit_backoff_ms(restarts->count + 1, timeout_ms, LIMIT_HANG_BACKOFF_MAX_MS);
-    if (timeout_ms == 0 || !n->is_managed || !n->has_answered || !may_act(f) || n->health.client.silent_ms < timeout_ms)
+    if (timeout_ms == 0 || !n->is_managed || !may_act(f))
+        return (struct restart_decision){0};
+    /* An op-node that has never answered is still starting, which can take any amount of time. */
+    if (!n->has_answered || n->health.client.silent_ms < timeout_ms)
         return (struct restart_decision){0};
     /* An op-node whose RPC server is dead may still be building blocks, and is then not killed. Recent commits show
      * this, except under an override, where op-node builds without committing. */
-    if (f->controls.overridden ||
-        (f->progress.own_commit_ns != 0 && (f->now_ns - f->progress.own_commit_ns) / MS_NS < timeout_ms))
+    const bool has_recent_commit =
+        f->progress.own_commit_ns != 0 && (f->now_ns - f->progress.own_commit_ns) / MS_NS < timeout_ms;
+    if (f->controls.overridden || has_recent_commit)
         return (struct restart_decision){0};
     if (restarts->count > 0 && f->now_ns < restarts->last_ns + backoff_ms * MS_NS)
         return (struct restart_decision){0};

@@ -113,7 +113,7 @@ static void update_term(struct tenure *all, const struct facts *f, const struct 
 }
 
 /* Resets the transfer count of each criterion on which the current leader, whichever node that is, has had no fault for
- * LIMIT_L1_NOTICE_MS. The suspicion of unpublished blocks ends in the same way. */
+ * LIMIT_LASTING_FAULT_MS. The suspicion of unpublished blocks ends in the same way. */
 static void watch_leader(struct tenure *t, const struct facts *f, const struct rank_baseline *baseline)
 {
     const struct page_server *leader = cluster_find_member(&f->cluster, f->cluster.last.leader_id);
@@ -123,11 +123,11 @@ static void watch_leader(struct tenure *t, const struct facts *f, const struct r
     for (unsigned c = 0; c < CRITERION_COUNT; c++) {
         if (rank.faults[c] != 0 || t->leader_term != f->cluster.last.term)
             t->criteria[c].faulty_ns = f->now_ns;
-        if (f->now_ns >= t->criteria[c].faulty_ns + LIMIT_L1_NOTICE_MS * MS_NS)
+        if (f->now_ns >= t->criteria[c].faulty_ns + LIMIT_LASTING_FAULT_MS * MS_NS)
             t->criteria[c].transfers = 0;
     }
     t->leader_term = f->cluster.last.term;
-    if (f->now_ns >= t->criteria[CRITERION_PUBLISHING].faulty_ns + LIMIT_L1_NOTICE_MS * MS_NS)
+    if (f->now_ns >= t->criteria[CRITERION_PUBLISHING].faulty_ns + LIMIT_LASTING_FAULT_MS * MS_NS)
         t->suspected_term = 0;
 }
 

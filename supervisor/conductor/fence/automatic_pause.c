@@ -19,6 +19,11 @@ static bool old_cluster_runs(const struct facts *f)
     return f->cluster.last.fresh_bootstrap != 0 && f->cluster.last.other_cluster >= OTHER_CLUSTER_OLDER;
 }
 
+static bool has_ever_reported(const struct page_server *s)
+{
+    return s->report_age_ms != UINT64_MAX;
+}
+
 static bool is_all_safe(const struct block_id *unsafe_head, const struct block_id *safe_head)
 {
     /* A starting op-node reports an all-zero head. */
@@ -26,25 +31,49 @@ static bool is_all_safe(const struct block_id *unsafe_head, const struct block_i
     return is_known && unsafe_head->number <= safe_head->number;
 }
 
+/* Returns whether no op-node has an unsafe block, which only a sequencer could have built. An initial member that has
+ * never started is assumed to have none, unless it could be running an older cluster together with optional members. */
+static bool is_new_chain(const struct facts *f)
+{
+    const struct known_cluster *k = &f->cluster;
+    const struct msg_health *h = &f->node.health;
+    const bool has_optional_members = f->opts->listed.count > f->opts->listed.initial_count;
+
+    if (k->view.server_count == 0 || !op_node_is_reached(&f->node) || !is_all_safe(&h->unsafe_head, &h->safe_head))
+        return false;
+    for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;) {
+        if (s->report.reason == READY_WITNESS)
+            continue;
+        if (has_ever_reported(s)) {
+            if (!is_all_safe(&s->report.unsafe_head, &s->report.safe_head))
+                return false;
+        } else if (!s->is_placeholder || has_optional_members) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool is_any_listed_member_unpaused(const struct facts *f)
+{
+    for (const struct page_server *s = NULL; (s = cluster_next_other(&f->cluster, s)) != NULL;)
+        if (has_ever_reported(s) && !s->report.paused && member_list_find(&f->opts->listed, s->id) != NULL)
+            return true;
+    return false;
+}
+
 /* Returns whether an initial member may end its initial pause. The initial members start together once they have a
  * leader, if the cluster has blocks, an operator has resumed one of them, or --raft.start-active is set. That flag
  * tends to stay in a configuration, so it counts only on a new chain (see is_new_chain()). */
 static bool may_start_with_cluster(const struct facts *f)
 {
-    const struct known_cluster *k = &f->cluster;
-    const struct msg_health *h = &f->node.health;
-    bool is_new_chain =
-        k->view.server_count > 0 && op_node_is_reached(&f->node) && is_all_safe(&h->unsafe_head, &h->safe_head);
-    bool needs_all = f->opts->listed.count > f->opts->listed.initial_count;
-    bool is_resumed = k->last.is_unstarted == 0;
-    for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;) {
-        bool is_heard = s->report_age_ms != UINT64_MAX;
-        is_resumed |= is_heard && !s->report.paused && member_list_find(&f->opts->listed, s->id) != NULL;
-        if (s->report.reason != READY_WITNESS)
-            is_new_chain &=
-                is_heard ? is_all_safe(&s->report.unsafe_head, &s->report.safe_head) : s->is_placeholder && !needs_all;
-    }
-    return k->last.leader_id[0] != '\0' && (is_resumed || (f->opts->start_active && is_new_chain));
+    const struct msg_leadership *leadership = &f->cluster.last;
+
+    if (leadership->leader_id[0] == '\0')
+        return false;
+    if (leadership->is_unstarted == 0 || is_any_listed_member_unpaused(f))
+        return true;
+    return f->opts->start_active && is_new_chain(f);
 }
 
 struct required_pause fence_required_pause(const struct fence *fence, const struct facts *f)
@@ -82,12 +111,13 @@ struct resume_answer fence_answer_resume(const struct fence *fence, const struct
      * after this time, when the last gossip has been delivered, refuses the request at once. Otherwise the request
      * stays pending until the split brain expires or this cluster commits a block, and is refused if neither happens in
      * time. */
-    const uint64_t news_ns = asked_ns + LIMIT_LAST_GOSSIP_MS * MS_NS;
+    const uint64_t gossip_end_ns = asked_ns + LIMIT_LAST_GOSSIP_MS * MS_NS;
     if (f->controls.pause == PAUSE_NONE)
         return (struct resume_answer){0};
     if (fence_any_member_sees_split_brain(fence, f))
         return (struct resume_answer){
-            .is_pending = fence->foreign.last_ns < news_ns && f->now_ns < news_ns + LIMIT_SPLIT_BRAIN_MS * MS_NS,
+            .is_pending =
+                fence->foreign.last_ns < gossip_end_ns && f->now_ns < gossip_end_ns + LIMIT_SPLIT_BRAIN_MS * MS_NS,
             .refusal = "op-node receives blocks that no member of this cluster builds: another sequencer is running. "
                        "Add this server to that sequencer's cluster (run conductorctl add-voter there), or stop that "
                        "sequencer"};

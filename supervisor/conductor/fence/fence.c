@@ -3,6 +3,7 @@
 
 #include "shared/base/min_max.h"
 
+/* Single-node clusters start in one of this many turns, which repeat in a cycle. */
 #define TURN_COUNT UINT64_C(5)
 
 /* Returns whether this node must check for a second cluster. That is so if its cluster has no blocks yet, is new, or
@@ -11,8 +12,10 @@
 static bool may_have_split_brain(const struct facts *f)
 {
     const struct msg_leadership *l = &f->cluster.last;
-    return (f->node.sequencer != SEQUENCER_RUNS || fence_sequencer_may_be_foreign(f)) &&
-           (!l->head_valid || l->fresh_bootstrap != 0 || l->other_cluster != OTHER_CLUSTER_NONE);
+
+    if (f->node.sequencer == SEQUENCER_RUNS && !fence_sequencer_may_be_foreign(f))
+        return false;
+    return !l->head_valid || l->fresh_bootstrap != 0 || l->other_cluster != OTHER_CLUSTER_NONE;
 }
 
 static bool has_recent_report(const struct page_server *s)
@@ -30,34 +33,59 @@ static bool have_all_members_reported(const struct facts *f, uint64_t within_ms)
 
 /* ---- detection of foreign blocks ---- */
 
-/* Whether a member may have built op-node's new blocks. A silent member may still be sequencing, unless servers of this
- * cluster live in another one. But while no other member leads, no member can commit blocks above the consensus head,
- * and op-node does not publish blocks before they are committed. */
-static bool may_be_ours(const struct facts *f)
+/* Returns whether this node's own sequencer may have built op-node's new blocks. While consensus rejects that
+ * sequencer's commits, only foreign blocks can raise op-node's head. */
+static bool may_be_own_blocks(const struct facts *f)
+{
+    const bool has_recent_failed_commit =
+        f->progress.failed_ns != 0 && f->now_ns < f->progress.failed_ns + LIMIT_QUIET_MS * MS_NS;
+
+    if (fence_sequencer_may_be_foreign(f) && has_recent_failed_commit)
+        return false;
+    return f->node.sequencer > SEQUENCER_IDLE;
+}
+
+/* Returns whether the other member `s` may have built op-node's new blocks on behalf of this cluster. */
+static bool may_be_blocks_of(const struct facts *f, const struct page_server *s)
 {
     const struct known_cluster *k = &f->cluster;
-    /* While consensus refuses op-node's blocks, only foreign blocks can raise op-node's head. */
-    bool is_refused = fence_sequencer_may_be_foreign(f) && f->progress.failed_ns != 0 &&
-                      f->now_ns < f->progress.failed_ns + LIMIT_QUIET_MS * MS_NS;
-    bool ours = f->node.sequencer > SEQUENCER_IDLE && !is_refused;
-    bool is_beyond = facts_is_ahead(f) && !cluster_is_led_elsewhere(k);
-    for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;)
-        ours |= has_recent_report(s) ? s->report.sequencing != 0
-                                     : k->last.other_cluster == OTHER_CLUSTER_NONE && !is_beyond;
-    return ours;
+
+    if (has_recent_report(s))
+        return s->report.sequencing != 0;
+    /* A silent member may still be sequencing. But if a second cluster exists, the member may be doing so for that
+     * cluster. */
+    if (k->last.other_cluster != OTHER_CLUSTER_NONE)
+        return false;
+    /* op-node publishes only committed blocks. So a block above the consensus head can be a member's only if another
+     * member leads. */
+    return !facts_is_ahead(f) || cluster_is_led_elsewhere(k);
+}
+
+/* Returns whether any member of this cluster may have built op-node's new blocks. */
+static bool may_be_ours(const struct facts *f)
+{
+    for (const struct page_server *s = NULL; (s = cluster_next_other(&f->cluster, s)) != NULL;)
+        if (may_be_blocks_of(f, s))
+            return true;
+    return may_be_own_blocks(f);
 }
 
 void fence_observe_node(struct fence *fence, const struct facts *f, bool is_replaying)
 {
     const struct page_consensus *view = &f->cluster.view;
     const struct msg_health *h = &f->node.health;
+
     /* Without the membership, no block can be identified as foreign, so the observation starts over. */
-    if (view->server_count == 0)
+    if (view->server_count == 0) {
         fence->foreign = (struct foreign_blocks){0};
-    else if (h->node_reachable)
-        foreign_blocks_observe(&fence->foreign, f->now_ns, h->unsafe_head.number,
-                               h->derived_l1 != 0 ? max_u64(h->safe_head.number, h->local_safe_head.number) : 0,
-                               (is_replaying && h->unsafe_head.number < view->head.number) || may_be_ours(f));
+        return;
+    }
+    if (!h->node_reachable)
+        return;
+
+    const uint64_t derived = h->derived_l1 != 0 ? max_u64(h->safe_head.number, h->local_safe_head.number) : 0;
+    const bool is_replayed = is_replaying && h->unsafe_head.number < view->head.number;
+    foreign_blocks_observe(&fence->foreign, f->now_ns, h->unsafe_head.number, derived, is_replayed || may_be_ours(f));
 }
 
 /* A paused member sequences above the consensus head only if an operator has started it by hand, because the quorum was
@@ -85,10 +113,12 @@ bool fence_sees_split_brain(const struct fence *fence, const struct facts *f)
 
 bool fence_any_member_sees_split_brain(const struct fence *fence, const struct facts *f)
 {
-    bool is_told = false;
+    if (!may_have_split_brain(f))
+        return false;
     for (const struct page_server *s = NULL; (s = cluster_next_other(&f->cluster, s)) != NULL;)
-        is_told |= has_recent_report(s) && s->report.reason == READY_SPLIT_BRAIN;
-    return fence_sees_split_brain(fence, f) || (is_told && may_have_split_brain(f));
+        if (has_recent_report(s) && s->report.reason == READY_SPLIT_BRAIN)
+            return true;
+    return fence_sees_split_brain(fence, f);
 }
 
 /* ---- waits before a start ---- */
@@ -101,13 +131,17 @@ uint64_t fence_quiet_period_end_ns(const struct fence *fence, const struct facts
         return 0;
     /* Of two clusters in contact, the newer one starts first. The older one waits twice as long, and so sees the newer
      * one's blocks. */
+    if (k->last.other_cluster == OTHER_CLUSTER_NEWER)
+        return max_u64(last_ns, k->since_ns) + 2 * quiet_ns;
     if (k->last.other_cluster != OTHER_CLUSTER_NONE)
-        return max_u64(last_ns, k->since_ns) + quiet_ns * (k->last.other_cluster == OTHER_CLUSTER_NEWER ? 2 : 1);
+        return max_u64(last_ns, k->since_ns) + quiet_ns;
     /* A single-node cluster waits longer if its op-node may be sequencing, because the first blocks observed may be
      * op-node's own. */
-    if (k->view.server_count <= 1)
-        return foreign_blocks_quiet_ns(&fence->foreign, from_ns) +
-               (f->node.sequencer > SEQUENCER_IDLE ? LIMIT_LAST_GOSSIP_MS * MS_NS : 0);
+    if (k->view.server_count <= 1) {
+        const uint64_t extra_ns = f->node.sequencer > SEQUENCER_IDLE ? LIMIT_LAST_GOSSIP_MS * MS_NS : 0;
+        return foreign_blocks_quiet_ns(&fence->foreign, from_ns) + extra_ns;
+    }
+    /* A member that has never sent a status report may be sequencing elsewhere. */
     if (!have_all_members_reported(f, UINT64_MAX))
         return k->since_ns + quiet_ns;
     return last_ns != 0 ? last_ns + quiet_ns : 0;
@@ -118,19 +152,24 @@ uint64_t fence_quiet_period_end_ns(const struct fence *fence, const struct facts
  * every block, foreign or not. */
 static uint64_t first_quiet_period_end_ns(const struct fence *fence, const struct facts *f)
 {
-    uint64_t ends_ns = foreign_blocks_quiet_ns(&fence->foreign, f->now_ns);
-    bool is_quiet = have_all_members_reported(f, LIMIT_LAST_GOSSIP_MS);
-    return is_quiet ? ends_ns : max_u64(ends_ns, fence->foreign.moved_ns + LIMIT_QUIET_MS * MS_NS);
+    const uint64_t ends_ns = foreign_blocks_quiet_ns(&fence->foreign, f->now_ns);
+
+    if (have_all_members_reported(f, LIMIT_LAST_GOSSIP_MS))
+        return ends_ns;
+    return max_u64(ends_ns, fence->foreign.moved_ns + LIMIT_QUIET_MS * MS_NS);
 }
 
 uint64_t fence_turn_wait_ms(const char *server_id, uint64_t wall_ms)
 {
-    uint64_t round_ms = TURN_COUNT * LIMIT_QUIET_MS;
+    const uint64_t cycle_ms = TURN_COUNT * LIMIT_QUIET_MS;
     uint64_t sum = 0;
+
     for (const char *p = server_id; *p != '\0'; p++)
         sum += (unsigned char)*p;
-    uint64_t since_ms = (wall_ms % round_ms + round_ms - sum % TURN_COUNT * LIMIT_QUIET_MS) % round_ms;
-    return since_ms < LIMIT_TURN_OPEN_MS ? 0 : round_ms - since_ms;
+
+    const uint64_t turn_offset_ms = sum % TURN_COUNT * LIMIT_QUIET_MS;
+    const uint64_t since_turn_ms = (wall_ms % cycle_ms + cycle_ms - turn_offset_ms) % cycle_ms;
+    return since_turn_ms < LIMIT_TURN_OPEN_MS ? 0 : cycle_ms - since_turn_ms;
 }
 
 struct wait fence_start_wait(const struct fence *fence, const struct facts *f, bool needs_turn)
@@ -142,10 +181,11 @@ struct wait fence_start_wait(const struct fence *fence, const struct facts *f, b
     /* An established cluster needs no quiet period, and waits only while foreign blocks keep raising op-node's head
      * above the consensus head. Such blocks come from an operator who sequences by hand, or from a new cluster that was
      * resumed while this one had no quorum. */
-    if (!may_have_split_brain(f))
-        return facts_is_ahead(f) && !runs && foreign_blocks_show_split_brain(&fence->foreign, f->now_ns)
-                   ? (struct wait){WAIT_OTHER_SEQUENCER, fence->foreign.last_ns + split_brain_ns}
-                   : (struct wait){0};
+    if (!may_have_split_brain(f)) {
+        if (facts_is_ahead(f) && !runs && foreign_blocks_show_split_brain(&fence->foreign, f->now_ns))
+            return (struct wait){WAIT_OTHER_SEQUENCER, fence->foreign.last_ns + split_brain_ns};
+        return (struct wait){0};
+    }
     uint64_t ends_ns = fence_quiet_period_end_ns(fence, f, f->now_ns);
     if (facts_consensus_head(f) == NULL)
         ends_ns = max_u64(ends_ns, first_quiet_period_end_ns(fence, f));

@@ -11,8 +11,8 @@ void foreign_blocks_observe(struct foreign_blocks *b, uint64_t now_ns, uint64_t 
     }
     if (is_ours)
         b->ours_until_ns = now_ns + LIMIT_LAST_GOSSIP_MS * MS_NS;
-    /* The blocks that looked foreign were derived from L1: op-node raises its safe head a moment after its unsafe
-     * head. */
+    /* Blocks that looked foreign are forgotten once they turn out to be derived from L1. op-node raises its safe head
+     * only a moment after its unsafe head, so a derived block can look foreign at first. */
     if (derived >= b->last_number)
         b->first_ns = b->last_ns = 0;
     if (number <= b->number)
@@ -37,5 +37,6 @@ bool foreign_blocks_show_split_brain(const struct foreign_blocks *b, uint64_t no
 
 uint64_t foreign_blocks_quiet_ns(const struct foreign_blocks *b, uint64_t from_ns)
 {
-    return max_u64(b->last_ns, b->since_ns != 0 ? b->since_ns : from_ns) + LIMIT_QUIET_MS * MS_NS;
+    const uint64_t observed_since_ns = b->since_ns != 0 ? b->since_ns : from_ns;
+    return max_u64(b->last_ns, observed_since_ns) + LIMIT_QUIET_MS * MS_NS;
 }

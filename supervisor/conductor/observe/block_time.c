@@ -7,21 +7,33 @@
 /* A measurement covers about this many blocks. Timestamps are whole seconds, so more blocks give a better mean, but a
  * chain may change its block time. */
 #define MEAN_OF_BLOCKS 64
+/* A measurement starts over if it spans this many seconds. */
 #define SECONDS_MAX 3600
+
+static uint64_t mean_block_time_ms(uint64_t blocks, uint64_t seconds)
+{
+    if (seconds >= blocks)
+        return (seconds * 1000 + blocks - 1) / blocks;
+
+    /* A chain with blocks below one second has a whole number of them per second. Rounding to that number keeps the
+     * result above half of the true block time, even for a short measurement. */
+    const uint64_t blocks_per_second = (blocks + seconds / 2) / seconds;
+    return 1000 / min_u64(blocks_per_second, 1000);
+}
 
 void block_time_on_head(struct block_time *t, uint64_t number, uint64_t timestamp)
 {
-    uint64_t blocks = number - t->from_number, seconds = timestamp - t->from_timestamp;
     if (number == 0 || timestamp == 0) /* op-node has no head, or is on the genesis block, which may be of any age. */
         return;
-    bool goes_on = t->from_number != 0 && number >= t->from_number && seconds < SECONDS_MAX;
-    if (goes_on && blocks > 0 && seconds > 0 && blocks >= min_u64(t->blocks, MEAN_OF_BLOCKS)) {
-        /* Several blocks share a second. Then it is a whole number of them, and the result is above half the truth. */
-        t->ms = seconds < blocks ? 1000 / min_u64((blocks + seconds / 2) / seconds, 1000)
-                                 : (seconds * 1000 + blocks - 1) / blocks;
+
+    const uint64_t blocks = number - t->from_number, seconds = timestamp - t->from_timestamp;
+    const bool is_measuring = t->from_number != 0 && number >= t->from_number && seconds < SECONDS_MAX;
+    const bool is_as_precise_as_before = blocks >= min_u64(t->blocks, MEAN_OF_BLOCKS);
+    if (is_measuring && blocks > 0 && seconds > 0 && is_as_precise_as_before) {
+        t->ms = mean_block_time_ms(blocks, seconds);
         t->blocks = blocks;
     }
-    if (!goes_on || blocks >= MEAN_OF_BLOCKS) {
+    if (!is_measuring || blocks >= MEAN_OF_BLOCKS) {
         t->from_number = number;
         t->from_timestamp = timestamp;
     }

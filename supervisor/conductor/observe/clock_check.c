@@ -38,11 +38,15 @@ void clock_check_on_page(struct clock_check *clock, const struct known_cluster *
 {
     if (!k->view_valid)
         return;
-    if (!clock_compare(&k->view, k->self_id, wall_ms, &clock->offset_ms)) {
-        clock->changed_ns = now_ns; /* Without another clock to compare with, this time does not confirm is_wrong. */
-    } else if (clock_is_trusted(clock->offset_ms, !clock->is_wrong) == clock->is_wrong) {
-        clock->is_wrong = !clock->is_wrong;
-        clock->healthd_is_informed = false;
+    if (clock_compare(&k->view, k->self_id, wall_ms, &clock->offset_ms)) {
+        const bool is_wrong = !clock_is_trusted(clock->offset_ms, !clock->is_wrong);
+        if (is_wrong != clock->is_wrong) {
+            clock->is_wrong = is_wrong;
+            clock->healthd_is_informed = false;
+            clock->changed_ns = now_ns;
+        }
+    } else {
+        /* Time without another clock to compare with does not count towards stays_wrong. */
         clock->changed_ns = now_ns;
     }
     if (now_ns >= clock->changed_ns + LIMIT_UNREACHABLE_MS * MS_NS)

@@ -92,7 +92,8 @@ struct leadership_change cluster_on_worker(struct known_cluster *k, bool is_up, 
     if (is_up)
         return change;
     change.is_lost = end_leadership(k, now_ns);
-    k->leadership = k->leadership > LEADERSHIP_ELSEWHERE ? LEADERSHIP_ENDED_WITH_WORKER : LEADERSHIP_UNKNOWN;
+    const bool led_last = k->leadership != LEADERSHIP_UNKNOWN && k->leadership != LEADERSHIP_ELSEWHERE;
+    k->leadership = led_last ? LEADERSHIP_ENDED_WITH_WORKER : LEADERSHIP_UNKNOWN;
     memset(&k->last, 0, sizeof k->last);
     return change;
 }

@@ -2,15 +2,30 @@
 
 #include "shared/base/min_max.h"
 
+/* Returns the write time of the fastest other voter, at most LIMIT_RECOVERY_MS, or 0 if no other voter is reporting. */
+static uint64_t fastest_voter_disk_ms(const struct known_cluster *k)
+{
+    uint64_t disk_ms = LIMIT_RECOVERY_MS;
+    bool has_voter = false;
+
+    for (const struct page_server *s = NULL; (s = cluster_next_reporting(k, s)) != NULL;) {
+        if (s->suffrage != SUFFRAGE_VOTER)
+            continue;
+        has_voter = true;
+        disk_ms = min_u64(disk_ms, s->report.disk_ms);
+    }
+    return has_voter ? disk_ms : 0;
+}
+
 static void update_timing(struct facts *f)
 {
-    uint64_t disk_ms = UINT64_MAX;
-    for (const struct page_server *s = NULL; (s = cluster_next_reporting(&f->cluster, s)) != NULL;)
-        if (s->suffrage == SUFFRAGE_VOTER)
-            disk_ms = min_u64(disk_ms, min_u64(s->report.disk_ms, LIMIT_RECOVERY_MS));
-    f->timing = (struct deadline_settings){facts_intervals(f), disk_ms != UINT64_MAX ? disk_ms : 0,
-                                           limit_status_calls_ms(f->node.health.client.status_ms),
-                                           f->opts->min_deadline_ms, f->opts->max_deadline_ms};
+    f->timing = (struct deadline_settings){
+        .intervals = facts_intervals(f),
+        .disk_ms = fastest_voter_disk_ms(&f->cluster),
+        .start_ms = limit_status_calls_ms(f->node.health.client.status_ms),
+        .min_ms = f->opts->min_deadline_ms,
+        .max_ms = f->opts->max_deadline_ms,
+    };
 }
 
 void facts_init(struct facts *f, const struct options *opts, uint64_t now_ns)
@@ -42,6 +57,8 @@ uint64_t facts_advance_time(struct facts *f, uint64_t now_ns, uint64_t wall_ms)
 static void update_deadline(struct facts *f, uint64_t building_ns)
 {
     const struct progress *p = &f->progress;
+    /* A slow block is often followed by a burst of quick ones. Only the time up to the first block of the burst
+     * counts. */
     const uint64_t built_ns = saturating_sub(p->block_ns, f->cluster.view.burst_ms * MS_NS);
     const uint64_t build_ns = cluster_is_led_here(&f->cluster) ? saturating_sub(built_ns, building_ns) : 0;
     if (!block_id_equal(&f->deadline.head, &p->head))
@@ -116,9 +133,15 @@ uint64_t facts_cluster_wall_ms(const struct facts *f)
 
 struct base_intervals facts_intervals(const struct facts *f)
 {
-    uint64_t block_ms = f->node.block_time.ms != 0 ? f->node.block_time.ms : f->node.health.block_time_ms;
-    return (struct base_intervals){block_ms != 0 ? block_ms : DEFAULT_BLOCK_TIME_MS, f->opts->election_timeout_ms,
-                                   f->opts->health_interval_ms};
+    struct base_intervals intervals = {.block_ms = DEFAULT_BLOCK_TIME_MS,
+                                       .election_ms = f->opts->election_timeout_ms,
+                                       .check_ms = f->opts->health_interval_ms};
+
+    if (f->node.block_time.ms != 0)
+        intervals.block_ms = f->node.block_time.ms;
+    else if (f->node.health.block_time_ms != 0)
+        intervals.block_ms = f->node.health.block_time_ms;
+    return intervals;
 }
 
 uint64_t facts_first_deadline_ns(const struct facts *f)
@@ -199,7 +222,7 @@ bool facts_may_command(const struct facts *f)
 
 static bool is_cluster_paused(const struct controls *o)
 {
-    return halt_is_by_pausing(o->orders.halt) && o->orders.halt_serial != o->lifts_halt;
+    return halt_is_by_pausing(o->orders.halt) && o->orders.halt_serial != o->resumed_halt_serial;
 }
 
 bool facts_is_paused(const struct facts *f)
@@ -224,9 +247,11 @@ bool facts_is_drained(const struct facts *f)
 
 enum pause_state facts_pause_state(const struct facts *f)
 {
-    const bool is_aside =
-        f->controls.pause != PAUSE_NONE || f->controls.stopped || f->opts->raft_witness || facts_is_drained(f);
-    return is_aside && f->controls.pause_state != PAUSE_STATE_PAUSED ? PAUSE_STATE_INACTIVE : f->controls.pause_state;
+    if (f->controls.pause_state == PAUSE_STATE_PAUSED)
+        return PAUSE_STATE_PAUSED;
+    if (f->controls.pause != PAUSE_NONE || f->controls.stopped || f->opts->raft_witness || facts_is_drained(f))
+        return PAUSE_STATE_INACTIVE;
+    return f->controls.pause_state;
 }
 
 bool facts_is_manual(const struct facts *f)

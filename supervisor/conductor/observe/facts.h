@@ -31,8 +31,8 @@ struct controls {
     enum pause_state pause_state;
     /* The halt and drain state from the Raft log. It is preserved while consensus is down. */
     struct halt_drain_state orders;
-    uint64_t lifts_halt;  /* The serial of the halt by pausing that a resume of this node has ended, or 0. */
-    uint64_t unbarred_ns; /* When a halt or drain last stopped barring this node from sequencing. */
+    uint64_t resumed_halt_serial; /* The serial of the halt by pausing that a resume of this node has ended, or 0. */
+    uint64_t unbarred_ns;         /* When a halt or drain last stopped barring this node from sequencing. */
 };
 
 struct facts {

@@ -22,7 +22,7 @@ void gossip_on_head(struct gossip *g, uint64_t number, uint64_t now_ns)
 {
     if (number > g->accounted_number)
         *g = (struct gossip){
-            .term = g->term, .accounted_number = number, .works_until_ns = now_ns + LIMIT_NO_BLOCK_MS * MS_NS};
+            .term = g->term, .accounted_number = number, .works_until_ns = now_ns + LIMIT_GOSSIP_WORKS_MS * MS_NS};
 }
 
 void gossip_on_replay(struct gossip *g, const struct msg_node_result *result, uint64_t target, bool is_current,
@@ -47,11 +47,11 @@ void gossip_on_replay(struct gossip *g, const struct msg_node_result *result, ui
     if (!is_current) {
         g->missed_blocks = 0;
         g->misses = 1;
-        g->probe_ns = now_ns + LIMIT_NO_BLOCK_MS * MS_NS;
+        g->probe_ns = now_ns + LIMIT_GOSSIP_CATCH_UP_MS * MS_NS;
     } else if (is_missing(g)) {
         /* Blocks are now replayed at once, but only for a limited time. Otherwise replay would always beat gossip, and
          * a repair of gossip would go unnoticed. */
-        g->probe_ns = now_ns + LIMIT_L1_NOTICE_MS * MS_NS;
+        g->probe_ns = now_ns + LIMIT_GOSSIP_RETEST_MS * MS_NS;
     }
 }
 
@@ -78,8 +78,10 @@ enum gossip_state gossip_of_leader(const struct known_cluster *k)
         const uint64_t state = r->failover.gossip_term == k->last.term ? r->failover.gossip : GOSSIP_UNKNOWN;
         if (state == GOSSIP_RECEIVED)
             return GOSSIP_RECEIVED;
-        missing += state == GOSSIP_MISSING && (r->rank_inputs.failing & HEALTH_BIT(HEALTH_PEERS)) == 0;
-        undecided += state == GOSSIP_UNKNOWN && r->reason == READY_OK;
+        if (state == GOSSIP_MISSING && (r->rank_inputs.failing & HEALTH_BIT(HEALTH_PEERS)) == 0)
+            missing++;
+        if (state == GOSSIP_UNKNOWN && r->reason == READY_OK)
+            undecided++;
     }
     return missing > 0 && undecided == 0 ? GOSSIP_MISSING : GOSSIP_UNKNOWN;
 }

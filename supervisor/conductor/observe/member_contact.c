@@ -22,7 +22,8 @@ static bool check_member(struct member_contact *m, const struct page_server *s, 
     *ret = (struct contact_change){s, age_ns > LIMIT_UNREACHABLE_MS * MS_NS, now_ns - m->last_contact_ns};
     const bool was_unreachable = m->is_unreachable;
     if (ret->is_unreachable) {
-        m->is_unreachable |= ret->silence_ns > LIMIT_UNREACHABLE_MS * MS_NS;
+        if (ret->silence_ns > LIMIT_UNREACHABLE_MS * MS_NS)
+            m->is_unreachable = true;
     } else {
         m->is_unreachable = false;
         m->last_contact_ns = now_ns - age_ns;
@@ -44,6 +45,7 @@ unsigned contacts_check(struct contacts *contacts, const struct known_cluster *k
         return 0;
     }
     for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;)
-        count += check_member(&contacts->of[s - k->view.servers], s, now_ns, &ret[count]);
+        if (check_member(&contacts->of[s - k->view.servers], s, now_ns, &ret[count]))
+            count++;
     return count;
 }

@@ -4,41 +4,50 @@
 
 /* ---- sequencer state ---- */
 
+/* The next state of the sequencer, by its current state (row) and the observation (column). */
 /* clang-format off */
-#define ROW(state, down, up, idle, runs, silence, unclear)                          \
-    [SEQUENCER_##state] = {SEQUENCER_##down, SEQUENCER_##up,      SEQUENCER_##idle, \
-                           SEQUENCER_##runs, SEQUENCER_##silence, SEQUENCER_##unclear}
-
+#define ROW(state, down, up, idle, running, no_answer, unknown_result)                   \
+    [SEQUENCER_##state] = {SEQUENCER_##down,    SEQUENCER_##up,        SEQUENCER_##idle, \
+                           SEQUENCER_##running, SEQUENCER_##no_answer, SEQUENCER_##unknown_result}
 static const enum sequencer_state states[SEQUENCER_STATE_COUNT][OBSERVED_COUNT] = {
-    /*  state  | NODE_DOWN NODE_UP  IDLE  RUNS  SILENCE  UNCLEAR */
-    ROW(DOWN,    DOWN,     UNKNOWN, DOWN, DOWN, DOWN,    DOWN),
-    ROW(IDLE,    DOWN,     UNKNOWN, IDLE, RUNS, UNKNOWN, MAY_RUN),
-    ROW(UNKNOWN, DOWN,     UNKNOWN, IDLE, RUNS, UNKNOWN, MAY_RUN),
-    ROW(MAY_RUN, DOWN,     UNKNOWN, IDLE, RUNS, MAY_RUN, MAY_RUN),
-    ROW(RUNS,    DOWN,     UNKNOWN, IDLE, RUNS, MAY_RUN, MAY_RUN),
+    /*  state  | NODE_DOWN NODE_UP  IDLE  RUNNING NO_ANSWER UNKNOWN_RESULT */
+    ROW(DOWN,    DOWN,     UNKNOWN, DOWN, DOWN,   DOWN,     DOWN),
+    ROW(IDLE,    DOWN,     UNKNOWN, IDLE, RUNS,   UNKNOWN,  MAY_RUN),
+    ROW(UNKNOWN, DOWN,     UNKNOWN, IDLE, RUNS,   UNKNOWN,  MAY_RUN),
+    ROW(MAY_RUN, DOWN,     UNKNOWN, IDLE, RUNS,   MAY_RUN,  MAY_RUN),
+    ROW(RUNS,    DOWN,     UNKNOWN, IDLE, RUNS,   MAY_RUN,  MAY_RUN),
 };
 #undef ROW
 /* clang-format on */
 
-enum sequencer_state sequencer_state_next(enum sequencer_state state, enum sequencer_observation news)
+enum sequencer_state sequencer_state_next(enum sequencer_state state, enum sequencer_observation observation)
 {
-    return states[state][news];
+    return states[state][observation];
 }
 
 enum sequencer_observation sequencer_observation_of(uint32_t active)
 {
-    return active == NODE_YES ? OBSERVED_RUNNING : active == NODE_NO ? OBSERVED_IDLE : OBSERVED_NO_ANSWER;
+    if (active == NODE_YES)
+        return OBSERVED_RUNNING;
+    if (active == NODE_NO)
+        return OBSERVED_IDLE;
+    return OBSERVED_NO_ANSWER;
 }
 
 enum node_tristate sequencer_state_as_tristate(enum sequencer_state state)
 {
-    return state == SEQUENCER_RUNS ? NODE_YES : state <= SEQUENCER_IDLE ? NODE_NO : NODE_DONT_KNOW;
+    if (state == SEQUENCER_RUNS)
+        return NODE_YES;
+    if (state == SEQUENCER_DOWN || state == SEQUENCER_IDLE)
+        return NODE_NO;
+    return NODE_DONT_KNOW;
 }
 
-void op_node_observe_sequencer(struct op_node *n, enum sequencer_observation news)
+void op_node_observe_sequencer(struct op_node *n, enum sequencer_observation observation)
 {
-    n->sequencer = sequencer_state_next(n->sequencer, news);
-    n->was_idle |= n->sequencer <= SEQUENCER_IDLE;
+    n->sequencer = sequencer_state_next(n->sequencer, observation);
+    if (n->sequencer <= SEQUENCER_IDLE)
+        n->was_idle = true;
 }
 
 /* ---- health reports ---- */
@@ -51,58 +60,61 @@ static void store_full_check(struct op_node *n, uint64_t now_ns)
     n->checked_ns = now_ns;
 }
 
-/* Returns whether the head `now` is lower than the previous head `previous`, or is another block at the same height,
- * and stores the new head. An unknown head, which has number 0, is ignored. */
-static bool detect_rewind(struct block_id *high, const struct block_id *now)
+/* Returns whether the head `current` is lower than `previous`, or is another block at the same height, and stores
+ * `current` in `previous`. An unknown head, which has number 0, is ignored. */
+static bool detect_rewind(struct block_id *previous, const struct block_id *current)
 {
-    bool back = now->number <= high->number && !block_id_equal(now, high);
-    if (now->number == 0)
+    if (current->number == 0)
         return false;
-    *high = *now;
-    return back;
+
+    const bool has_rewound = current->number <= previous->number && !block_id_equal(current, previous);
+    *previous = *current;
+    return has_rewound;
 }
 
-static void compare_heads(struct op_node *n, const struct block_id *head, uint64_t now_ns, struct op_node_changes *news)
+static void compare_heads(struct op_node *n, const struct block_id *head, uint64_t now_ns,
+                          struct op_node_changes *changes)
 {
     const struct msg_health *h = &n->health;
-    bool node_back = detect_rewind(&n->last_head, &h->unsafe_head);
-    bool client_back = h->is_full_check && detect_rewind(&n->last_el_head, &h->el_head);
+    bool node_rewound = detect_rewind(&n->last_head, &h->unsafe_head);
+    bool el_rewound = h->is_full_check && detect_rewind(&n->last_el_head, &h->el_head);
     bool was_unreachable = n->was_unreachable;
     n->was_unreachable = !h->node_reachable;
     if (!h->node_reachable)
         return;
-    news->may_be_new = was_unreachable && !n->is_managed;
-    news->has_rewound = node_back;
-    news->el_has_rewound = client_back;
-    if (client_back)
-        n->el_rewound_until_ns = now_ns + LIMIT_NO_BLOCK_MS * MS_NS;
+    changes->may_be_new = was_unreachable && !n->is_managed;
+    changes->has_rewound = node_rewound;
+    changes->el_has_rewound = el_rewound;
+    if (el_rewound)
+        n->el_rewound_until_ns = now_ns + LIMIT_EL_REWIND_MS * MS_NS;
     else if (h->is_full_check && head != NULL && h->el_head.number >= head->number)
         n->el_rewound_until_ns = 0;
 }
 
 /* Copies the facts about --l1.rpc. They do not depend on op-node, so they are valid even in a report that is otherwise
  * ignored. */
-static void copy_l1_endpoint(struct chain_facts *known, const struct chain_facts *news)
+static void copy_l1_endpoint(struct chain_facts *known, const struct chain_facts *reported)
 {
-    known->endpoint_state = news->endpoint_state;
-    known->endpoint_id = news->endpoint_id;
-    known->endpoint = news->endpoint;
+    known->endpoint_state = reported->endpoint_state;
+    known->endpoint_id = reported->endpoint_id;
+    known->endpoint = reported->endpoint;
 }
 
 struct op_node_changes op_node_on_health(struct op_node *n, const struct msg_health *h, const struct block_id *head,
                                          bool is_clock_suspect, uint64_t now_ns)
 {
-    struct op_node_changes news = {0};
+    struct op_node_changes changes = {0};
     copy_l1_endpoint(&n->health.facts, &h->facts);
     n->health.endpoint = h->endpoint;
     /* The report is ignored if healthd has not checked op-node yet, if it describes a managed process that has exited
      * since, or if this node has no op-node. */
     if (h->checked_mono_ns == 0 || n->sequencer == SEQUENCER_DOWN ||
         (n->is_managed && h->node_incarnation != n->incarnation))
-        return news;
-    news.is_accepted = true;
-    n->has_answered |= h->node_reachable != 0;
-    news.has_abandoned_blocks = h->rewind_count > n->health.rewind_count;
+        return changes;
+    changes.is_accepted = true;
+    if (h->node_reachable != 0)
+        n->has_answered = true;
+    changes.has_abandoned_blocks = h->rewind_count > n->health.rewind_count;
     if (h->is_identified != 0 && chain_id_differs(&h->facts.chain, &n->health.facts.chain))
         n->block_time = (struct block_time){0};
     block_time_on_head(&n->block_time, h->unsafe_head.number, h->unsafe_timestamp);
@@ -122,13 +134,13 @@ struct op_node_changes op_node_on_health(struct op_node *n, const struct msg_hea
     n->health.text[TEXT_SIZE - 1] = '\0';
     if (h->reason >= HEALTH_REASON_COUNT)
         n->health.reason = HEALTH_UNKNOWN;
-    news.has_full_check = h->is_full_check && !(is_clock_suspect && h->reason == HEALTH_UNSAFE_LAG);
+    changes.has_full_check = h->is_full_check && !(is_clock_suspect && h->reason == HEALTH_UNSAFE_LAG);
     uint32_t failed = n->failing & ~HEALTH_BITS_OF_PROGRESS;
-    if (news.has_full_check)
+    if (changes.has_full_check)
         store_full_check(n, now_ns);
-    news.has_recovered = (failed & ~n->failing) != 0 || has_l1_again;
-    compare_heads(n, head, now_ns, &news);
-    return news;
+    changes.has_recovered = (failed & ~n->failing) != 0 || has_l1_again;
+    compare_heads(n, head, now_ns, &changes);
+    return changes;
 }
 
 void op_node_on_process(struct op_node *n, bool is_up, uint32_t incarnation)

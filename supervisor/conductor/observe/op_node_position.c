@@ -2,14 +2,17 @@
 
 void position_note_rewind(struct op_node_position *p, const struct msg_health *h, uint64_t now_ns)
 {
-    p->is_repeated = block_id_equal(&p->rewound_to, &h->rewound_to) && p->l1_breaks == h->l1_reorg_count &&
-                     (p->is_repeated || !block_id_equal(&p->l1_head, &h->facts.node_l1.head));
+    const bool is_same_rewind =
+        block_id_equal(&p->rewound_to, &h->rewound_to) && p->l1_reorg_count == h->l1_reorg_count;
+    const bool has_new_l1_head = !block_id_equal(&p->l1_head, &h->facts.node_l1.head);
+
+    p->is_repeated = is_same_rewind && (p->is_repeated || has_new_l1_head);
     p->l1_head = h->facts.node_l1.head;
     p->rewound_to = h->rewound_to;
     p->rewound_from = h->rewound_from;
     p->rewound_ns = now_ns;
-    p->l1_jumps = h->l1_discontinuity_count;
-    p->l1_breaks = h->l1_reorg_count;
+    p->l1_discontinuity_count = h->l1_discontinuity_count;
+    p->l1_reorg_count = h->l1_reorg_count;
 }
 
 void position_forget_rewind(struct op_node_position *p)
@@ -29,9 +32,9 @@ void position_update(struct op_node_position *p, const struct msg_health *h, con
         page->head_position <= POSITION_DIVERGED ? (enum head_position)page->head_position : POSITION_ON_CHAIN;
     /* A rewind stops being evidence when it is too old or when L1 reorgs again, which may make the abandoned blocks
      * valid again. If those blocks are still orphaned, op-node will rewind again. */
-    if (now_ns >= p->rewound_ns + LIMIT_REWIND_EVIDENCE_MS * MS_NS || h->l1_reorg_count != p->l1_breaks)
+    if (now_ns >= p->rewound_ns + LIMIT_REWIND_EVIDENCE_MS * MS_NS || h->l1_reorg_count != p->l1_reorg_count)
         position_forget_rewind(p);
-    /* The page still describes an earlier head of op-node. If op-node has just rewound, that must show at once, or the
+    /* The page may still describe an earlier head of op-node. A new rewind must show in the position at once, or the
      * abandoned blocks would be replayed before consensus has assessed the rewind. */
     if (hash_is_known(h->unsafe_head.hash) && !block_id_equal(&page->assessed_head, &h->unsafe_head)) {
         if (block_id_equal(&h->unsafe_head, &p->rewound_to))
@@ -46,9 +49,11 @@ void position_update(struct op_node_position *p, const struct msg_health *h, con
 
 bool position_is_rewind_outdated(const struct op_node_position *p, const struct msg_health *h)
 {
-    bool is_weak = !p->is_repeated && h->facts.l1_reorg_number <= h->unsafe_origin.number;
-    return h->l1_discontinuity_count != p->l1_jumps ||
-           (is_weak && !block_id_equal(&p->l1_head, &h->facts.node_l1.head));
+    if (h->l1_discontinuity_count != p->l1_discontinuity_count)
+        return true;
+
+    const bool is_conclusive = p->is_repeated || h->facts.l1_reorg_number > h->unsafe_origin.number;
+    return !is_conclusive && !block_id_equal(&p->l1_head, &h->facts.node_l1.head);
 }
 
 void position_fill_report(const struct op_node_position *p, const struct msg_health *h, struct msg_status_report *r)
@@ -66,7 +71,7 @@ void position_fill_report(const struct op_node_position *p, const struct msg_hea
         r->facts.chain = (struct chain_id){0};
     r->rewound_to = p->rewound_to;
     r->rewound_from = p->rewound_from;
-    if (hash_is_known(p->rewound_to.hash) && h->l1_discontinuity_count == p->l1_jumps) {
+    if (hash_is_known(p->rewound_to.hash) && h->l1_discontinuity_count == p->l1_discontinuity_count) {
         r->rewound_ns = p->rewound_ns;
         r->is_rewind_repeated = p->is_repeated;
     }

@@ -13,7 +13,7 @@ struct op_node_position {
     struct block_id rewound_to, rewound_from;
     uint64_t rewound_ns;
     /* healthd's counts of op-node's L1 reorgs and L1 discontinuities at the last rewind. */
-    uint64_t l1_breaks, l1_jumps;
+    uint64_t l1_reorg_count, l1_discontinuity_count;
     struct block_id l1_head; /* op-node's L1 head at the last rewind. */
     bool is_repeated;        /* op-node had already rewound to the same block under an earlier L1 head. */
     /* op-node's L1 head when the sequencer was last started on op-node's own head. */

@@ -1,5 +1,6 @@
 #include "supervisor/conductor/observe/pause_watch.h"
 
+/* The next value of pause_watch.sequencer, by its current value (row) and the sequencer's state (column). */
 /* clang-format off */
 static const enum watched_sequencer next[][SEQUENCER_STATE_COUNT] = {
     /*                   DOWN             IDLE             UNKNOWN          MAY_RUN          RUNS */
@@ -27,8 +28,11 @@ static uint32_t find_voters(const struct known_cluster *k, enum pause_state paus
  * halt. */
 static bool is_cancelled(const struct pause_watch *w, const struct known_cluster *k)
 {
-    return find_voters(k, PAUSE_STATE_RESUMED) != 0 ||
-           (!pause_watch_sees_halt(w) && (find_voters(k, PAUSE_STATE_INITIAL) & ~w->seen_paused) != 0);
+    if (find_voters(k, PAUSE_STATE_RESUMED) != 0)
+        return true;
+
+    const uint32_t never_paused = find_voters(k, PAUSE_STATE_INITIAL) & ~w->seen_paused;
+    return never_paused != 0 && !pause_watch_sees_halt(w);
 }
 
 void pause_watch_update(struct pause_watch *w, const struct known_cluster *k, enum pause_state pause_state,
@@ -41,11 +45,14 @@ void pause_watch_update(struct pause_watch *w, const struct known_cluster *k, en
     /* An unmanaged op-node that crashes never becomes SEQUENCER_DOWN. It returns idle, which would look like an
      * operator's stop, so refused connections count as down here. */
     w->sequencer = next[w->sequencer][node->health.node_gone != 0 ? SEQUENCER_DOWN : node->sequencer];
-    /* The members' positions may have changed. */
+    /* A membership change can move the members' positions, which invalidates the bits of seen_paused. */
     if (k->view_valid && k->view.membership_version != w->membership_version) {
         w->membership_version = k->view.membership_version;
         w->seen_paused = 0;
     }
     w->all_were_paused = (w->all_were_paused || k->view.are_all_paused != 0) && !is_cancelled(w, k);
-    w->seen_paused = w->all_were_paused ? w->seen_paused | find_voters(k, PAUSE_STATE_PAUSED) : 0;
+    if (w->all_were_paused)
+        w->seen_paused |= find_voters(k, PAUSE_STATE_PAUSED);
+    else
+        w->seen_paused = 0;
 }

@@ -16,8 +16,8 @@ void progress_on_page(struct progress *p, const struct page_consensus *page, uin
     if (!page->head_valid || block_id_equal(&p->head, &page->head))
         return;
     /* The page is read only a few times a second, so its own timestamp of the change is more precise than `now_ns`. */
-    bool says_when = page->head_changed_ms != 0 && page->head_changed_ms <= now_ns / MS_NS;
-    p->moved_ns = says_when ? page->head_changed_ms * MS_NS : now_ns;
+    const bool has_change_time = page->head_changed_ms != 0 && page->head_changed_ms <= now_ns / MS_NS;
+    p->moved_ns = has_change_time ? page->head_changed_ms * MS_NS : now_ns;
     /* A successful commit that replaces an unacknowledged block at the same height also counts as a block. That can
      * happen only once for each height. */
     bool is_block =
@@ -25,11 +25,13 @@ void progress_on_page(struct progress *p, const struct page_consensus *page, uin
     if (!is_block || p->moved_ns > p->block_ns + late_ns)
         p->on_time_blocks = 0;
     if (is_block) {
+        /* A series of slow blocks ends with a block that was not counted as slow, or with several blocks at once. */
         if (p->slow_after_ns != p->block_ns || page->head.number > p->head.number + 1)
             p->slow_blocks = 0;
         p->interval_ns = min_u64(p->moved_ns - p->block_ns, late_ns);
         p->block_ns = p->moved_ns;
-        p->on_time_blocks += p->on_time_blocks < LIMIT_BLOCKS_IN_A_ROW;
+        if (p->on_time_blocks < LIMIT_BLOCKS_IN_A_ROW)
+            p->on_time_blocks++;
     }
     if (p->on_time_blocks == LIMIT_BLOCKS_IN_A_ROW)
         p->steady_ns = p->block_ns;
@@ -54,7 +56,8 @@ void progress_on_time(struct progress *p, uint64_t block_time_ns, uint64_t now_n
 {
     if (now_ns <= p->block_ns + 2 * block_time_ns)
         return;
-    p->slow_blocks += p->slow_after_ns != p->block_ns;
+    if (p->slow_after_ns != p->block_ns)
+        p->slow_blocks++;
     p->slow_after_ns = p->block_ns;
 }
 

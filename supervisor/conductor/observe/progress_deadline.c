@@ -17,7 +17,7 @@ static uint64_t allow_for(const struct deadline_settings *s, uint64_t block_ms)
 static uint64_t decayed_ms(const struct deadline_state *d, const struct deadline_settings *s, uint64_t height)
 {
     const uint64_t lifetime = max_u64(LIMIT_HISTORY_MS / s->intervals.block_ms, 1);
-    const uint64_t age = max_u64(height, d->slow_number) - min_u64(height, d->slow_number);
+    const uint64_t age = height > d->slow_number ? height - d->slow_number : d->slow_number - height;
     const uint64_t excess_ms = saturating_sub(min_u64(d->slow_ms, s->max_ms), s->intervals.block_ms);
     return s->intervals.block_ms + excess_ms * saturating_sub(lifetime, age) / lifetime;
 }
@@ -29,13 +29,19 @@ uint64_t deadline_base_ms(const struct deadline_settings *s)
 
 uint64_t deadline_first_ms(const struct deadline_state *d, const struct deadline_settings *s)
 {
-    return max_u64(deadline_base_ms(s), min_u64(allow_for(s, decayed_ms(d, s, d->head.number)), s->max_ms));
+    const uint64_t for_slowest_block_ms = allow_for(s, decayed_ms(d, s, d->head.number));
+    const uint64_t capped_ms = min_u64(for_slowest_block_ms, s->max_ms);
+
+    /* --failover.max-deadline caps only the allowance for slow blocks, and never shortens the base deadline. */
+    return max_u64(deadline_base_ms(s), capped_ms);
 }
 
 void deadline_merge(struct deadline_state *d, const struct deadline_settings *s, const struct deadline_state *other)
 {
-    if (block_id_equal(&d->head, &other->head))
-        d->timeouts = min_u64(max_u64(d->timeouts, other->timeouts), TIMEOUTS_MAX);
+    if (block_id_equal(&d->head, &other->head)) {
+        const uint64_t timeouts = max_u64(d->timeouts, other->timeouts);
+        d->timeouts = min_u64(timeouts, TIMEOUTS_MAX);
+    }
     if (decayed_ms(other, s, d->head.number) > decayed_ms(d, s, d->head.number)) {
         d->slow_ms = other->slow_ms;
         d->slow_number = other->slow_number;
@@ -51,8 +57,8 @@ static uint64_t duration_after_timeout_ms(const struct deadline_state *d, const 
                                           uint64_t build_ms)
 {
     const uint64_t first_ms = deadline_first_ms(d, s);
-    /* The previous leader had enough time for a build this short, so its timeout was caused by an outage. The sample is
-     * capped instead of dropped, in case the outage keeps recurring. */
+    /* If the build would have fitted into the previous leader's deadline, that leader timed out because of an outage,
+     * not a slow block. The sample is capped instead of dropped, in case the outage keeps recurring. */
     if (build_ms < first_ms << (d->timeouts - 1))
         build_ms = min_u64(build_ms, first_ms);
     if (build_ms > s->start_ms + s->intervals.election_ms)

@@ -9,7 +9,7 @@ void rpcd_health_note(struct rpcd_health *rpcd, bool is_up, uint64_t now_ns)
     if (is_up)
         return;
     if (now_ns < rpcd->crash_loop_until_ns)
-        rpcd->unstable_until_ns = now_ns + LIMIT_NO_BLOCK_MS * MS_NS;
+        rpcd->unstable_until_ns = now_ns + LIMIT_RPCD_PENALTY_MS * MS_NS;
     rpcd->crash_loop_until_ns = max_u64(rpcd->unstable_until_ns, now_ns + LIMIT_CRASH_LOOP_MS * MS_NS);
     rpcd->down_ns = now_ns;
 }
@@ -19,11 +19,14 @@ void rpcd_health_note(struct rpcd_health *rpcd, bool is_up, uint64_t now_ns)
 void rpcd_health_note_hang(struct rpcd_health *rpcd, uint64_t now_ns)
 {
     if (rpcd->hung_ns != 0 && now_ns < rpcd->hung_ns + LIMIT_HISTORY_MS * MS_NS)
-        rpcd->unstable_until_ns = now_ns + LIMIT_NO_BLOCK_MS * MS_NS;
+        rpcd->unstable_until_ns = now_ns + LIMIT_RPCD_PENALTY_MS * MS_NS;
     rpcd->hung_ns = now_ns;
 }
 
 bool rpcd_health_is_stable(const struct rpcd_health *rpcd, uint64_t now_ns)
 {
-    return (rpcd->is_up || now_ns < rpcd->down_ns + LIMIT_RESPONSE_MS * MS_NS) && now_ns >= rpcd->unstable_until_ns;
+    if (now_ns < rpcd->unstable_until_ns)
+        return false;
+    /* rpcd is restarted at once, so it may be down for as long as op-node waits for a commit. */
+    return rpcd->is_up || now_ns < rpcd->down_ns + LIMIT_RESPONSE_MS * MS_NS;
 }

@@ -17,8 +17,8 @@ void safe_lag_on_health(struct safe_lag *l, uint64_t limit, const struct msg_hea
     l->number = h->unsafe_head.number;
     if (limit == 0 || h->sequencer_active != NODE_YES || count_lag(l->number, &h->safe_head) <= limit)
         l->beyond = 0;
-    else
-        l->beyond += has_risen;
+    else if (has_risen)
+        l->beyond++;
     if (l->beyond > BEYOND_MAX)
         l->is_disproved = true;
     else if (h->node_reachable == 0) /* An unreachable op-node may be restarting with the limit configured. */

@@ -4,14 +4,19 @@
 #include "shared/base/min_max.h"
 #include "supervisor/conductor/sequencer/sequencer_internal.h"
 
+/* The next state of the permit, by its current state (row) and the event (column). */
 /* clang-format off */
+#define ROW(state, on_head, node_rewound, rejected, head_rewound, ended, new_term)       \
+    [PERMIT_##state] = {PERMIT_##on_head,      PERMIT_##node_rewound, PERMIT_##rejected, \
+                        PERMIT_##head_rewound, PERMIT_##ended,        PERMIT_##new_term}
 static const enum permit_state table[PERMIT_STATE_COUNT][PERMIT_EVENT_COUNT] = {
-    /*                      ON_HEAD      WENT_BACK           REFUSED             REWOUND          ENDED        NEW_TERM */
-    [PERMIT_NONE]        = {PERMIT_HELD, PERMIT_NONE,        PERMIT_RESTORING, PERMIT_NONE,     PERMIT_NONE, PERMIT_NONE},
-    [PERMIT_HELD]        = {PERMIT_HELD, PERMIT_SUSPENDED,    PERMIT_RESTORING, PERMIT_SUSPENDED, PERMIT_NONE, PERMIT_NONE},
-    [PERMIT_SUSPENDED]    = {PERMIT_HELD, PERMIT_SUSPENDED,    PERMIT_RESTORING, PERMIT_SUSPENDED, PERMIT_NONE, PERMIT_NONE},
-    [PERMIT_RESTORING] = {PERMIT_HELD, PERMIT_RESTORING, PERMIT_RESTORING, PERMIT_SUSPENDED, PERMIT_NONE, PERMIT_NONE},
+    /*  state    | ON_HEAD NODE_REWOUND COMMIT_REJECTED HEAD_REWOUND ENDED NEW_TERM */
+    ROW(NONE,      HELD,   NONE,        RESTORING,      NONE,        NONE, NONE),
+    ROW(HELD,      HELD,   SUSPENDED,   RESTORING,      SUSPENDED,   NONE, NONE),
+    ROW(SUSPENDED, HELD,   SUSPENDED,   RESTORING,      SUSPENDED,   NONE, NONE),
+    ROW(RESTORING, HELD,   RESTORING,   RESTORING,      SUSPENDED,   NONE, NONE),
 };
+#undef ROW
 /* clang-format on */
 
 enum permit_state permit_next(enum permit_state state, enum permit_event event)

@@ -15,14 +15,20 @@ bool missing_blocks_head_is_unusable(const struct sequencer *q)
 uint64_t missing_blocks_above(const struct sequencer *q, uint64_t target, unsigned failures)
 {
     const struct facts *f = q->facts;
-    const uint64_t reach = op_node_usable_head(&f->node), head = f->cluster.view.head.number;
+    const uint64_t usable_head = op_node_usable_head(&f->node);
+
     if (!missing_blocks_head_is_unusable(q) || target == 0)
-        return reach;
-    uint64_t above = min_u64(reach, target - 1);
-    const uint64_t older = saturating_sub(above, saturating_sub(head, f->cluster.view.replay_depth));
-    if (op_node_has_quirk(&f->node, QUIRK_ACCEPTS_ANY_BLOCK))
-        above -= min_u64(UINT64_C(1) << min_u64(failures, OLDER_DOUBLINGS_MAX), older);
-    return above;
+        return usable_head;
+
+    /* op-node's head is unusable, so the export must at least contain block `target`. */
+    const uint64_t above = min_u64(usable_head, target - 1);
+    if (!op_node_has_quirk(&f->node, QUIRK_ACCEPTS_ANY_BLOCK))
+        return above;
+
+    const uint64_t lowest_above = saturating_sub(f->cluster.view.head.number, f->cluster.view.replay_depth);
+    const uint64_t older_retained = saturating_sub(above, lowest_above);
+    const uint64_t older_wanted = UINT64_C(1) << min_u64(failures, OLDER_DOUBLINGS_MAX);
+    return above - min_u64(older_wanted, older_retained);
 }
 
 struct msg_node_cmd sequencer_make_command(const struct sequencer *q, enum node_verb verb, uint64_t timeout_ms)

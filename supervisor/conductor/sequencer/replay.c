@@ -26,27 +26,40 @@ static bool is_overdue(const struct sequencer *q)
            seen_ns >= q->replay.awaited_ns + gossip_wait_ns(&q->gossip, f->progress.interval_ns, f->now_ns);
 }
 
-void replay_on_time(struct sequencer *q)
+/* Updates the blocks that q->replay tracks from the plan, and returns the newest block that a replay should deliver. */
+static const struct block_id *update_replay_target(struct sequencer *q)
 {
     const struct facts *f = q->facts;
     struct replay *replay = &q->replay;
-    const struct block_id *has = &f->node.health.unsafe_head, *newest = &q->plan.replay_to;
-    /* op-node's head has changed, so op-node is not rejecting the posted block. */
-    if (!block_id_equal(&replay->posted_above, has))
+    const struct block_id *node_head = &f->node.health.unsafe_head, *planned = &q->plan.replay_to;
+
+    /* An op-node whose head has changed since the last replay is not rejecting the posted block. */
+    if (!block_id_equal(&replay->posted_above, node_head))
         replay->posted_above = (struct block_id){0};
-    if (has->number >= replay->awaited.number || missing_blocks_head_is_unusable(q) ||
-        newest->number < replay->awaited.number) {
-        replay->awaited = *newest;
+
+    const bool has_awaited_block = node_head->number >= replay->awaited.number;
+    if (has_awaited_block || missing_blocks_head_is_unusable(q) || planned->number < replay->awaited.number) {
+        replay->awaited = *planned;
         replay->awaited_ns = f->now_ns;
     }
     /* Only a block that this node has applied can be exported. The leader's status report can name a block before that,
      * and always does so if this node's disk is slow. */
-    if (f->cluster.view.head.number >= newest->number)
-        replay->applied = *newest;
-    newest = replay->applied.number > replay->awaited.number ? &replay->applied : &replay->awaited;
-    if (newest->number == 0 || f->cluster.view.head.number < newest->number || f->now_ns < replay->not_before_ns ||
-        !(missing_blocks_head_is_unusable(q) || is_overdue(q)))
+    if (f->cluster.view.head.number >= planned->number)
+        replay->applied = *planned;
+    return replay->applied.number > replay->awaited.number ? &replay->applied : &replay->awaited;
+}
+
+void replay_on_time(struct sequencer *q)
+{
+    const struct facts *f = q->facts;
+    struct replay *replay = &q->replay;
+    const struct block_id *newest = update_replay_target(q);
+
+    if (newest->number == 0 || f->cluster.view.head.number < newest->number || f->now_ns < replay->not_before_ns)
         return;
+    if (!missing_blocks_head_is_unusable(q) && !is_overdue(q))
+        return;
+
     const struct msg_export body = {.above_number = missing_blocks_above(q, newest->number, replay->failures),
                                     .up_to = *newest,
                                     .deadline_mono_ns = sequencer_after(q, LIMIT_RESPONSE_MS),
@@ -99,7 +112,7 @@ static void note_gossip(struct sequencer *q, const struct msg_node_result *res)
 void replay_on_result(struct sequencer *q, const struct msg_node_result *res)
 {
     struct replay *replay = &q->replay;
-    /* A replay of many blocks may time out although op-node is making progress. */
+    /* Any progress resets the backoff, because a replay of many blocks may time out although op-node imports them. */
     bool has_moved = res->head.number > replay->posted_from;
     note_gossip(q, res);
     if (has_moved && res->rc != NODE_BAD_HASH && !missing_blocks_head_is_unusable(q))
@@ -129,7 +142,8 @@ bool replay_is_rejected(const struct sequencer *q)
 {
     const struct facts *f = q->facts;
     const struct msg_health *h = &f->node.health;
-    return h->unsafe_head.number != 0 && block_id_equal(&h->unsafe_head, &q->replay.posted_above) &&
-           h->checked_mono_ns >= q->replay.posted_ns + LIMIT_IMPORT_MS * MS_NS && h->derived_l1 > q->replay.posted_l1 &&
-           f->cluster.last.head.number > h->unsafe_head.number;
+    const bool has_not_moved = h->unsafe_head.number != 0 && block_id_equal(&h->unsafe_head, &q->replay.posted_above);
+    const bool has_had_time = h->checked_mono_ns >= q->replay.posted_ns + LIMIT_IMPORT_MS * MS_NS;
+    const bool is_deriving = h->derived_l1 > q->replay.posted_l1;
+    return has_not_moved && has_had_time && is_deriving && f->cluster.last.head.number > h->unsafe_head.number;
 }

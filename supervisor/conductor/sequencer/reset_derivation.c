@@ -30,22 +30,9 @@ void reset_derivation_on_time(struct sequencer *q)
         return;
     q->reset_from_l1 = h->l1_head.number + min_u64(RESET_AGAIN_L1_BLOCKS << q->resets, L1_FINALITY_BLOCKS);
     q->reset_from_l1_s = h->l1_timestamp + (LIMIT_RESET_AGAIN_S << q->resets);
-    q->resets += q->resets < RESET_DOUBLINGS_MAX;
+    if (q->resets < RESET_DOUBLINGS_MAX)
+        q->resets++;
     LOG_INFO("Unsafe head conflicts with canonical L1; resetting op-node's derivation pipeline",
              LOG_U("number", h->unsafe_head.number), LOG_U("origin", h->unsafe_origin.number));
     sequencer_reset_node(q);
-}
-
-void sequencer_on_rewind(struct sequencer *q)
-{
-    (void)sequencer_send(q, ROLE_HEALTHD, MSG_NODE_CMD, 0, &(struct msg_node_cmd){.verb = NODE_CMD_CANCEL}, -1);
-    replay_cancel(q);
-    permit_on_event(q, PERMIT_HEAD_REWOUND, "consensus discarded blocks");
-    q->start = (struct retry){0};
-    if (!sequencer_is_starting(q->step) || q->operation.verb == NODE_CMD_RESTART)
-        return;
-    if (q->operation.verb == NODE_CMD_ADOPT)
-        sequencer_on_event(q, EVENT_CANCEL);
-    else /* it would start on the old head */
-        sequencer_stop(q);
 }

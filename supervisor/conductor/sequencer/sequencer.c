@@ -94,12 +94,28 @@ void sequencer_on_process(struct sequencer *q, bool is_up)
         sequencer_on_event(q, EVENT_NODE_DOWN);
 }
 
+/* Consensus has discarded blocks, so this ends every replay and start that could still put op-node on them. */
+static void on_rewind(struct sequencer *q)
+{
+    (void)sequencer_send(q, ROLE_HEALTHD, MSG_NODE_CMD, 0, &(struct msg_node_cmd){.verb = NODE_CMD_CANCEL}, -1);
+    replay_cancel(q);
+    permit_on_event(q, PERMIT_HEAD_REWOUND, "consensus discarded blocks");
+    q->start = (struct retry){0};
+    if (!sequencer_is_starting(q->step) || q->operation.verb == NODE_CMD_RESTART)
+        return;
+    if (q->operation.verb == NODE_CMD_ADOPT)
+        sequencer_on_event(q, EVENT_CANCEL);
+    else /* The start in progress could still take effect on the discarded head, so a stop must follow it. */
+        sequencer_stop(q);
+}
+
 void sequencer_on_head_event(struct sequencer *q, const struct msg_head_event *m)
 {
+    const bool is_rejected_commit = m->kind == HEAD_CONFLICT || m->kind == HEAD_AHEAD;
+
     if (m->kind == HEAD_REWOUND)
-        sequencer_on_rewind(q);
-    else if ((m->kind == HEAD_CONFLICT || m->kind == HEAD_AHEAD) && sequencer_leads(q) &&
-             m->term == q->facts->cluster.last.term)
+        on_rewind(q);
+    else if (is_rejected_commit && sequencer_leads(q) && m->term == q->facts->cluster.last.term)
         permit_on_rejection(q, m);
 }
 

@@ -92,8 +92,8 @@ void permit_on_rejection(struct sequencer *q, const struct msg_head_event *m);
 void permit_grant(struct sequencer *q, uint64_t checked_ns);
 
 /* ---- reset_derivation.c ---- */
+/* Resets op-node if q->plan requires a reset and the pause since the last one has passed. */
 void reset_derivation_on_time(struct sequencer *q);
-void sequencer_on_rewind(struct sequencer *q);
 
 /* ---- replay.c ---- */
 void replay_watch_gossip(struct sequencer *q);

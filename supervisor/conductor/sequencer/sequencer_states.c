@@ -1,5 +1,6 @@
 #include "supervisor/conductor/sequencer/sequencer_states.h"
 
+/* The action for each event (row) in each step (column). */
 /* clang-format off */
 #define ROW(event, none, export, start, stop, last_block, stop_first, transfer, successor)                          \
     [EVENT_##event] = {DO_##none, DO_##export, DO_##start, DO_##stop, DO_##last_block, DO_##stop_first, DO_##transfer, \
@@ -30,14 +31,21 @@ static const enum sequencer_action actions[EVENT_COUNT][STEP_COUNT] = {
 #undef ROW
 /* clang-format on */
 
+static enum sequencer_step step_after(enum sequencer_step step, enum sequencer_action action)
+{
+    if (action >= DO_FINISH)
+        return STEP_NONE;
+    if (action >= DO_EXPORT)
+        return (enum sequencer_step)(STEP_EXPORT + (action - DO_EXPORT));
+    return step;
+}
+
 struct sequencer_transition sequencer_find_transition(enum sequencer_step step, enum sequencer_event event)
 {
-    struct sequencer_transition transition = {.action = actions[event][step], .next = step};
-    if (transition.action >= DO_EXPORT)
-        transition.next = transition.action < DO_FINISH
-                              ? (enum sequencer_step)(STEP_EXPORT + (transition.action - DO_EXPORT))
-                              : STEP_NONE;
-    transition.is_result_unknown =
-        step == STEP_START && transition.next != STEP_START && event != EVENT_DONE && event != EVENT_FAILED;
-    return transition;
+    const enum sequencer_action action = actions[event][step];
+    const enum sequencer_step next = step_after(step, action);
+    const bool ends_start = step == STEP_START && next != STEP_START;
+    const bool is_answer = event == EVENT_DONE || event == EVENT_FAILED;
+
+    return (struct sequencer_transition){.action = action, .next = next, .is_result_unknown = ends_start && !is_answer};
 }

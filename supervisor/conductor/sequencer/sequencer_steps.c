@@ -107,7 +107,7 @@ void operation_handle(struct sequencer *q, enum sequencer_event event, const str
         transfer_step_request(q);
         return;
     case DO_SUCCESSOR:
-        q->operation.deadline_ns = sequencer_after(q, LIMIT_REPORT_AGE_MS);
+        q->operation.deadline_ns = sequencer_after(q, LIMIT_SUCCESSOR_WAIT_MS);
         return;
     case DO_FINISH:
         reopen_relay(q);
@@ -153,6 +153,7 @@ void sequencer_on_time(struct sequencer *q)
         [STEP_STOP_FIRST] = "healthd did not answer in time",
         [STEP_TRANSFER] = "leadership transfer timeout",
     };
+    /* A transfer does not wait for the stop of an op-node that has meanwhile failed to answer a health check. */
     const bool is_futile = q->step == STEP_STOP_FIRST && !op_node_answers(&q->facts->node);
     if (q->step == STEP_SUCCESSOR)
         successor_step_poll(q);

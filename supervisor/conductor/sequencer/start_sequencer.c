@@ -19,7 +19,7 @@ void start_request_export(struct sequencer *q)
     if (missing_blocks_head_is_unusable(q))
         body.above_number = missing_blocks_above(q, head->number, q->start.failures);
     else if (op_node_is_reached(&f->node))
-        body.above_number = saturating_sub(node->number, is_forked);
+        body.above_number = is_forked ? saturating_sub(node->number, 1) : node->number;
     /* After a rejected commit, the export includes the blocks that op-node abandoned, even if op-node's last known head
      * is above them. */
     if (q->permit.state == PERMIT_RESTORING)
@@ -45,8 +45,12 @@ void start_request_own_head(struct sequencer *q)
 void start_fail(struct sequencer *q, const struct step_result *r)
 {
     operation_report_failure(q, OUTCOME_START, r);
-    q->start.failures += !r->keeps_backoff;
-    q->start.rejections = r->node != NULL && r->node->rc == NODE_REFUSED ? q->start.rejections + 1 : 0;
+    if (!r->keeps_backoff)
+        q->start.failures++;
+    if (r->node != NULL && r->node->rc == NODE_REFUSED)
+        q->start.rejections++;
+    else
+        q->start.rejections = 0;
     q->start.not_before_ns = sequencer_after(q, limit_backoff_ms(q->start.failures, LIMIT_RETRY_MS, LIMIT_RESPONSE_MS));
     operation_log_failure(q, q->operation.verb == NODE_CMD_ADOPT ? "adopt sequencer" : "start sequencer", r->text);
 }
@@ -56,6 +60,7 @@ void start_on_export_result(struct sequencer *q, const struct chan_msg *msg)
     const struct facts *f = q->facts;
     const struct msg_export_result *res = msg->body;
     uint64_t payloads = min_u64(res->record_count, WINDOW_PAYLOADS_MAX);
+    /* An export from another term may have an outdated head. */
     int rc = res->rc == 0 && res->term != f->cluster.last.term ? OC_ESTALE : res->rc;
     struct step_result r = {
         .rc = rc,
@@ -91,6 +96,13 @@ static void note_ahead(struct sequencer *q, const struct msg_node_result *res)
     q->is_ahead = true;
 }
 
+static const char *describe_start(const struct sequencer *q, const struct msg_node_result *res)
+{
+    if (q->operation.verb == NODE_CMD_ADOPT)
+        return "sequencer is already running on the consensus head";
+    return res->rc == NODE_OK ? "started sequencer" : "sequencer was already running";
+}
+
 static void note_start(struct sequencer *q, const struct msg_node_result *res)
 {
     operation_reset_logs(q);
@@ -99,10 +111,7 @@ static void note_start(struct sequencer *q, const struct msg_node_result *res)
     q->is_ahead = false;
     q->has_ever_started = true;
     permit_grant(q, q->operation.begun_ns);
-    LOG_INFO(q->operation.verb == NODE_CMD_ADOPT ? "sequencer is already running on the consensus head"
-             : res->rc == NODE_OK                ? "started sequencer"
-                                                 : "sequencer was already running",
-             LOG_S("server", q->facts->opts->server_id), LOG_U("number", res->head.number),
+    LOG_INFO(describe_start(q, res), LOG_S("server", q->facts->opts->server_id), LOG_U("number", res->head.number),
              LOG_HASH("hash", res->head.hash), LOG_U("posted", res->posted_count), LOG_U("took_us", res->duration_us));
 }
 

@@ -26,9 +26,9 @@ void sequencer_transfer(struct sequencer *q, const struct leadership_transfer *t
 
 void sequencer_set_target(struct sequencer *q, const struct msg_transfer *target)
 {
-    struct leadership_transfer *h = &q->operation.transfer;
-    if (h->target.is_operator_choice == 0)
-        h->target = *target;
+    struct leadership_transfer *transfer = &q->operation.transfer;
+    if (transfer->target.is_operator_choice == 0)
+        transfer->target = *target;
 }
 
 void last_block_step_request(struct sequencer *q)
@@ -54,7 +54,7 @@ void sequencer_open_relay(struct sequencer *q)
     q->is_closing_relay = false;
 }
 
-/* ---- stop ---- */
+/* ---- stopping the sequencer ---- */
 
 /* Returns the timeout for stopping the sequencer. op-node answers a stop only when its current commit has ended. A
  * planned transfer waits about one block time for that, and an urgent one hardly at all. */
@@ -109,25 +109,27 @@ void stop_step_fail(struct sequencer *q, const struct step_result *r)
     operation_log_failure(q, "stop sequencer", r->text);
 }
 
-/* ---- transfer ---- */
+/* ---- transferring leadership ---- */
 
 void transfer_step_request(struct sequencer *q)
 {
-    struct leadership_transfer *h = &q->operation.transfer;
-    if (!h->has_target || !sequencer_leads(q)) {
+    struct leadership_transfer *transfer = &q->operation.transfer;
+    if (!transfer->has_target || !sequencer_leads(q)) {
         sequencer_on_event(q, EVENT_NOT_NEEDED);
         return;
     }
     uint64_t disk_ms = 0;
     /* An operator wants this particular target and an accurate answer, so the timeout allows for the target's disk. Any
      * other transfer does not wait for a slow disk. */
-    if (h->admin_verb != 0)
-        disk_ms = cluster_member_or_blank(&q->facts->cluster, h->target.target_id)->report.disk_ms;
+    if (transfer->admin_verb != 0)
+        disk_ms = cluster_member_or_blank(&q->facts->cluster, transfer->target.target_id)->report.disk_ms;
     else
-        h->target.steps_down = h->kind == TRANSFER_OR_STEP_DOWN;
-    h->target.timeout_ms = (uint32_t)limit_transfer_ms(disk_ms);
-    LOG_INFO("transferring leadership", LOG_S("server", q->facts->opts->server_id), LOG_S("to", h->target.target_id));
-    operation_request(q, ROLE_CONSENSUS, MSG_TRANSFER, &h->target, -1, sequencer_after(q, h->target.timeout_ms));
+        transfer->target.steps_down = transfer->kind == TRANSFER_OR_STEP_DOWN;
+    transfer->target.timeout_ms = (uint32_t)limit_transfer_ms(disk_ms);
+    LOG_INFO("transferring leadership", LOG_S("server", q->facts->opts->server_id),
+             LOG_S("to", transfer->target.target_id));
+    operation_request(q, ROLE_CONSENSUS, MSG_TRANSFER, &transfer->target, -1,
+                      sequencer_after(q, transfer->target.timeout_ms));
 }
 
 void transfer_step_fail(struct sequencer *q, const struct step_result *r)
@@ -154,8 +156,9 @@ void sequencer_on_transfer_result(struct sequencer *q, const struct chan_msg *ms
         LOG_INFO("transferred leadership", LOG_S("server", f->opts->server_id),
                  LOG_S("to", q->operation.transfer.target.target_id),
                  LOG_U("took_us", (f->now_ns - q->operation.begun_ns) / 1000));
-    bool ends = f->controls.is_shutting_down || q->operation.transfer.admin_verb == ADMIN_STOP;
-    operation_handle(q, ends && !facts_is_halted(f) ? EVENT_DONE : EVENT_NOT_NEEDED, &r);
+    const bool is_stopping = f->controls.is_shutting_down || q->operation.transfer.admin_verb == ADMIN_STOP;
+    const bool awaits_successor = is_stopping && !facts_is_halted(f);
+    operation_handle(q, awaits_successor ? EVENT_DONE : EVENT_NOT_NEEDED, &r);
 }
 
 /* ---- deadlines of the last block and the successor ---- */
@@ -174,9 +177,10 @@ bool last_block_step_check_deadline(struct sequencer *q)
         return false;
     /* An automatic transfer lets a slow block finish. An operator or a service manager waits at most
      * LIMIT_RECOVERY_MS. */
-    const uint64_t patience_ns = sequencer_transfer_is_requested(q) ? LIMIT_RECOVERY_MS * MS_NS : UINT64_MAX;
-    q->operation.deadline_ns =
-        q->operation.begun_ns + min_u64(facts_first_deadline_ns(q->facts) << q->facts->deadline.timeouts, patience_ns);
+    uint64_t wait_ns = facts_first_deadline_ns(q->facts) << q->facts->deadline.timeouts;
+    if (sequencer_transfer_is_requested(q))
+        wait_ns = min_u64(wait_ns, LIMIT_RECOVERY_MS * MS_NS);
+    q->operation.deadline_ns = q->operation.begun_ns + wait_ns;
     if (q->facts->now_ns < min_u64(q->plan.block_due_ns, q->operation.deadline_ns))
         return false;
     q->operation.transfer.kind = TRANSFER_OR_STEP_DOWN;

@@ -122,7 +122,7 @@ static void test_a_skip_ends_the_word_of_its_block_and_a_break_ends_all(void **s
 static void test_a_repeat_is_the_same_block_on_a_later_head_of_one_branch(void **state)
 {
     static const struct {
-        uint64_t left_for, l1_head, l1_breaks, passed_s;
+        uint64_t left_for, l1_head, l1_reorg_count, passed_s;
         bool want;
     } rows[] = {
         {7, 51, 0, 12, true},  {7, 50, 0, 12, false},  {6, 51, 0, 12, false},
@@ -134,7 +134,7 @@ static void test_a_repeat_is_the_same_block_on_a_later_head_of_one_branch(void *
         position_update(&place, &health, &page, THEN + rows[i].passed_s * S);
         health.rewound_to = block(rows[i].left_for);
         health.facts.node_l1.head = block(rows[i].l1_head);
-        health.l1_discontinuity_count = health.l1_reorg_count = rows[i].l1_breaks;
+        health.l1_discontinuity_count = health.l1_reorg_count = rows[i].l1_reorg_count;
         for (unsigned k = 0; k < 2; k++) { /* once more on that L1 head changes nothing */
             position_note_rewind(&place, &health, THEN + rows[i].passed_s * S);
             if ((report().is_rewind_repeated != 0) != rows[i].want)
@@ -148,7 +148,7 @@ static void test_a_repeat_is_the_same_block_on_a_later_head_of_one_branch(void *
 static void test_when_going_back_once_more_would_prove_more(void **state)
 {
     static const struct {
-        uint64_t l1_head, l1_jumps, broke_at;
+        uint64_t l1_head, l1_discontinuity_count, broke_at;
         bool is_repeated, want;
     } rows[] = {
         {50, 0, 0, false, false},  {51, 0, 0, false, true}, {51, 0, 45, false, true}, /* an earlier reorg */
@@ -158,7 +158,7 @@ static void test_when_going_back_once_more_would_prove_more(void **state)
     health.unsafe_origin = block(45);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         health.facts.node_l1.head = block(rows[i].l1_head);
-        health.l1_discontinuity_count = rows[i].l1_jumps;
+        health.l1_discontinuity_count = rows[i].l1_discontinuity_count;
         health.facts.l1_reorg_number = rows[i].broke_at;
         place.is_repeated = rows[i].is_repeated;
         if (position_is_rewind_outdated(&place, &health) != rows[i].want)
