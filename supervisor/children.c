@@ -150,7 +150,8 @@ static void node_changed(struct runtime *rt, struct child *c, enum lifecycle_sta
     }
     if (c->state == LIFE_REAPED) {
         add_marker_to_node_log(c, NODE_LOG_ENDED);
-        rt->must_kill_orphans |= c->has_lost_guardian;
+        if (c->has_lost_guardian)
+            rt->must_kill_orphans = true;
         if (rt->node_is_announced)
             conductor_on_node(rt->conductor, now_ns, false, c->incarnation);
         rt->node_is_announced = false;

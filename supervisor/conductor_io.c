@@ -53,8 +53,12 @@ static int io_node_restart(void *ctx)
 static void io_node_kill(void *ctx, const char *why, bool disables_el_sync, bool wants_dump)
 {
     struct runtime *rt = ctx;
-    rt->op_node.disables_el_sync |= disables_el_sync;
-    (wants_dump ? child_request_dump : child_request_kill)(&rt->children[CHILD_NODE], why);
+    if (disables_el_sync)
+        rt->op_node.disables_el_sync = true;
+    if (wants_dump)
+        child_request_dump(&rt->children[CHILD_NODE], why);
+    else
+        child_request_kill(&rt->children[CHILD_NODE], why);
 }
 
 static int io_worker_restart(void *ctx, enum proc_role role)

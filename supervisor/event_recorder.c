@@ -144,8 +144,8 @@ static bool count_repeat(struct recorder *rec, uint64_t now_ns, struct event_rec
         s->count = 0;
     s->last_ns = now_ns;
     r->repeats = ++s->count;
-    /* The second test is true for a power of two. */
-    return s->count <= RECORDER_REPEATS_MAX || (s->count & (s->count - 1)) == 0;
+    const bool is_power_of_two = (s->count & (s->count - 1)) == 0;
+    return s->count <= RECORDER_REPEATS_MAX || is_power_of_two;
 }
 
 void recorder_put(struct recorder *rec, uint64_t now_ns, struct event_record *r)

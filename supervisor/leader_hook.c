@@ -144,12 +144,20 @@ static void reap_or_kill(struct leader_hook *h, bool has_timed_out)
 
 /* ---- detecting leader changes ---- */
 
+/* This node counts as the leader only once it is ready to lead. Any other leader counts as soon as it is known. */
+static bool names_leader(const struct leader_hook *h, const struct msg_leadership *m)
+{
+    if (m->leader_id[0] == '\0')
+        return false;
+    return m->leader_ready != 0 || !is_self(h, m->leader_id);
+}
+
 static void update_leadership(struct leader_hook *h, const struct msg_leadership *m, bool is_stopping, uint64_t now_ns)
 {
     if (is_stopping) { /* A stopping node reports only the end of its own leadership. */
         if (is_self(h, h->newest.leader))
             h->newest.leader[0] = '\0';
-    } else if (m->leader_id[0] != '\0' && (m->leader_ready != 0 || !is_self(h, m->leader_id))) {
+    } else if (names_leader(h, m)) {
         memcpy(h->newest.leader, m->leader_id, sizeof h->newest.leader);
         h->newest.term = m->term;
         h->leader_seen_ns = now_ns;

@@ -30,8 +30,11 @@ static void answer(struct runtime *rt, uint64_t request_id, int rc, const char *
     int fd = -1;
     if (rc == 0) {
         fd = text != NULL ? sealed_file_make("op-conductor-settings", text, strlen(text)) : -ENOMEM;
-        result.rc = fd < 0 ? fd : 0;
-        text = fd < 0 ? "cannot write the result: out of memory or file descriptors" : "";
+        text = "";
+        if (fd < 0) {
+            result.rc = fd;
+            text = "cannot write the result: out of memory or file descriptors";
+        }
     }
     event_copy_text(result.text, sizeof result.text, text);
     (void)worker_channel_send(&rt->channels[CHILD_RPCD], MSG_ASK_SETTINGS_RESULT, request_id, &result,

@@ -4,6 +4,7 @@
 #include "shared/base/clock.h"
 #include "shared/base/fd.h"
 #include "shared/base/log.h"
+#include "shared/base/min_max.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -20,11 +21,6 @@
 #define FULL_RETRY_NS (100 * MS_NS)
 /* How often the shared page's counters and memory usage are refreshed. State changes are published immediately. */
 #define PUBLISH_EVERY_NS (1000 * MS_NS)
-
-static uint64_t earliest(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
 
 /* ---- signals ---- */
 
@@ -171,7 +167,7 @@ static uint64_t turn(struct runtime *rt, uint64_t now_ns, uint64_t overslept_ns)
         broker_replace_admin_socket(&rt->broker, rt->admin.fd);
     uint64_t deadline_ns = broker_tick(&rt->broker, now_ns);
     conductor_set_rpcd_cut_off(rt->conductor, now_ns, broker_is_rpcd_cut_off(&rt->broker, now_ns));
-    deadline_ns = earliest(deadline_ns, conductor_tick(rt->conductor, now_ns));
+    deadline_ns = min_u64(deadline_ns, conductor_tick(rt->conductor, now_ns));
     /* Ping right after conductor_tick has sent the status report, so that consensus wakes only once for both
      * messages. */
     for (unsigned i = 0; i < CHILD_NODE; i++)
@@ -184,17 +180,17 @@ static uint64_t turn(struct runtime *rt, uint64_t now_ns, uint64_t overslept_ns)
      * this turn. */
     for (unsigned i = 0; i < CHILD_NODE; i++) {
         worker_channel_tick(&rt->channels[i], now_ns, 0);
-        deadline_ns = earliest(deadline_ns, worker_channel_next_deadline(&rt->channels[i]));
+        deadline_ns = min_u64(deadline_ns, worker_channel_next_deadline(&rt->channels[i]));
     }
     for (unsigned i = 0; i < CHILD_COUNT; i++)
-        deadline_ns = earliest(deadline_ns, child_next_deadline(&rt->children[i]));
-    deadline_ns = earliest(deadline_ns, stop_processes_deadline(rt));
+        deadline_ns = min_u64(deadline_ns, child_next_deadline(&rt->children[i]));
+    deadline_ns = min_u64(deadline_ns, stop_processes_deadline(rt));
     /* Changes to the page of consensus are not announced by a message, so the supervisor polls the page. A leader polls
      * more often than it pings. */
-    deadline_ns =
-        earliest(deadline_ns, now_ns + (rt->status.leader ? PAGE_BEAT_MS : WORKER_CHANNEL_PING_EVERY_MS) * MS_NS);
-    deadline_ns = earliest(deadline_ns, service_manager_tick(&rt->service_manager, now_ns));
-    return earliest(deadline_ns, flush_log(rt, now_ns));
+    const uint64_t page_poll_ms = rt->status.leader ? PAGE_BEAT_MS : WORKER_CHANNEL_PING_EVERY_MS;
+    deadline_ns = min_u64(deadline_ns, now_ns + page_poll_ms * MS_NS);
+    deadline_ns = min_u64(deadline_ns, service_manager_tick(&rt->service_manager, now_ns));
+    return min_u64(deadline_ns, flush_log(rt, now_ns));
 }
 
 /* Runs the event loop until the shutdown is complete. Returns the supervisor's exit code. */
@@ -213,7 +209,7 @@ static int run_loop(struct runtime *rt)
             LOG_CRIT("The supervisor's event loop failed", LOG_E(rc));
             return 1;
         }
-        uint64_t planned_ns = deadline_ns > now_ns ? deadline_ns : now_ns;
+        uint64_t planned_ns = max_u64(deadline_ns, now_ns);
         now_ns = clock_mono_ns();
         page_histogram_add(&rt->loop_times, (now_ns - begun_ns) / 1000);
         overslept_ns = now_ns > planned_ns + LATE_NS ? now_ns - planned_ns : 0;

@@ -39,7 +39,8 @@ static bool is_line_over(const struct reader *r)
 
 static char next_char(struct reader *r)
 {
-    r->line += *r->at == '\n';
+    if (*r->at == '\n')
+        r->line++;
     return *r->at++;
 }
 
@@ -77,7 +78,10 @@ static void skip_comment(struct reader *r)
 {
     while (!is_line_over(r)) {
         const unsigned line = r->line;
-        if (next_char(r) == '\\' && r->at < r->end && strchr(LINE_ENDS, next_char(r)) != NULL && sets_a_variable(*r))
+        if (next_char(r) != '\\' || r->at == r->end)
+            continue;
+        const bool is_continued = strchr(LINE_ENDS, next_char(r)) != NULL;
+        if (is_continued && sets_a_variable(*r))
             report_problem(
                 r->file, line,
                 "the comment ends with a backslash, so systemd before 254 ignores the next line: remove the backslash");
@@ -103,7 +107,9 @@ static bool copy_quoted(struct reader *r)
         const char c = next_char(r);
         if (c == quote)
             return true;
-        if (c != '\\' || quote == '\'' || (r->at < r->end && !is_at(r, "\"\\`$\n")))
+        const bool may_escape = c == '\\' && quote != '\'';
+        const bool is_escape = may_escape && (r->at == r->end || is_at(r, "\"\\`$\n"));
+        if (!is_escape)
             *r->out++ = c;
         else if (is_at(r, "\n"))
             next_char(r);

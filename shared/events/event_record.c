@@ -24,7 +24,12 @@ static void copy_who(char dst[WHO_SIZE], const char *who)
 
 void event_get_by(const struct event_record *r, char ret[WHO_SIZE])
 {
-    copy_who(ret, r->kind == RECORDED_OPERATOR ? r->request.by : r->kind == RECORDED_ORDER ? r->detail : "");
+    if (r->kind == RECORDED_OPERATOR)
+        copy_who(ret, r->request.by);
+    else if (r->kind == RECORDED_ORDER)
+        copy_who(ret, r->detail);
+    else
+        copy_who(ret, "");
 }
 
 void event_set_by(struct event_record *r, const char who[WHO_SIZE])

@@ -140,7 +140,9 @@ static const struct event_record *record_at(const void *file, size_t slot, struc
 {
     memcpy(buf, (const unsigned char *)file + (slot + 1) * EVENT_RECORD_BYTES, sizeof *buf);
     bool is_ours = event_record_is_valid(buf) && event_slot_of(buf->sequence) == slot;
-    return is_ours && buf->sequence <= OLD_SEQUENCE_MAX && buf->run <= OLD_RUN_MAX ? buf : NULL;
+    if (!is_ours || buf->sequence > OLD_SEQUENCE_MAX || buf->run > OLD_RUN_MAX)
+        return NULL;
+    return buf;
 }
 
 int event_ring_load(struct event_ring *g, const void *file, size_t len)

@@ -37,7 +37,8 @@ static struct sandbox_limits find_limits(const struct sandbox_needs *needs)
             continue;
         }
         limits.connects = true;
-        limits.reads_system |= sandbox_url_needs_files(url, &limits.ports[limits.port_count++]);
+        if (sandbox_url_needs_files(url, &limits.ports[limits.port_count++]))
+            limits.reads_system = true;
     }
     /* DNS falls back to TCP for answers that do not fit into a datagram. */
     if (limits.reads_system && limits.port_count > 0)

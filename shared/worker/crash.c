@@ -66,7 +66,8 @@ static void add_frames(struct line *l, void *const *frames, int count)
         } else if (was_ours) {
             add(l, " ?");
         }
-        shown += ours || was_ours;
+        if (ours || was_ours)
+            shown++;
         was_ours = ours;
     }
 }

@@ -15,8 +15,9 @@
 static bool is_same_server(const char *a_url, const char *b_url)
 {
     const struct url_server a = url_find_server(a_url), b = url_find_server(b_url);
-    return a.host[0] != '\0' && a.port == b.port &&
-           (strcmp(a.host, b.host) == 0 || (url_host_is_loopback(a.host) && url_host_is_loopback(b.host)));
+    if (a.host[0] == '\0' || a.port != b.port)
+        return false;
+    return strcmp(a.host, b.host) == 0 || (url_host_is_loopback(a.host) && url_host_is_loopback(b.host));
 }
 
 static void warn_about_membership(const struct options *o)

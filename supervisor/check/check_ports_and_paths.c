@@ -25,7 +25,18 @@ struct listener {
 
 static const char *numeric(const char *host)
 {
-    return strcmp(host, "localhost") == 0 ? "127.0.0.1" : *host == '\0' ? "0.0.0.0" : host;
+    if (strcmp(host, "localhost") == 0)
+        return "127.0.0.1";
+    return *host == '\0' ? "0.0.0.0" : host;
+}
+
+static const char *describe_host_error(int rc)
+{
+    if (rc == OC_ESYNTAX)
+        return "give a numeric address or \"localhost\"";
+    if (rc == -EADDRNOTAVAIL)
+        return "this machine does not have that address";
+    return err_text(rc);
 }
 
 static int check_host(const struct listener *l, char *error, size_t error_size)
@@ -38,10 +49,7 @@ static int check_host(const struct listener *l, char *error, size_t error_size)
     else if (inet_pton(AF_INET6, l->host, &v6.sin6_addr) == 1)
         rc = own_address_check((const struct sockaddr *)&v6, sizeof v6);
     if (rc < 0)
-        snprintf(error, error_size, "cannot listen on %s of --%s: %s", l->host, l->host_flag,
-                 rc == OC_ESYNTAX       ? "give a numeric address or \"localhost\""
-                 : rc == -EADDRNOTAVAIL ? "this machine does not have that address"
-                                        : err_text(rc));
+        snprintf(error, error_size, "cannot listen on %s of --%s: %s", l->host, l->host_flag, describe_host_error(rc));
     return rc;
 }
 
@@ -52,8 +60,9 @@ static bool is_wildcard(const char *host)
 
 static bool collide(const struct listener *a, const struct listener *b)
 {
-    return a->is_used && b->is_used && a->port != 0 && a->port == b->port &&
-           (is_wildcard(a->host) || is_wildcard(b->host) || strcmp(numeric(a->host), numeric(b->host)) == 0);
+    if (!a->is_used || !b->is_used || a->port == 0 || a->port != b->port)
+        return false;
+    return is_wildcard(a->host) || is_wildcard(b->host) || strcmp(numeric(a->host), numeric(b->host)) == 0;
 }
 
 /* Fails if the URL of op-node or the execution client points at the conductor's own listener `l`. That mistake is easy
@@ -62,8 +71,9 @@ static int check_endpoints(const struct options *o, const struct listener *l, ch
 {
     const char *const endpoints[][2] = {
         {"node.rpc", o->node_rpc}, {"execution.rpc", o->execution_rpc}, {"engine.rpc", o->engine_rpc}};
-    for (size_t i = 0; l->is_used && l->port != 0 && !o->raft_witness && i < sizeof endpoints / sizeof *endpoints;
-         i++) {
+    if (!l->is_used || l->port == 0 || o->raft_witness)
+        return 0;
+    for (size_t i = 0; i < sizeof endpoints / sizeof *endpoints; i++) {
         const struct url_server server = url_find_server(endpoints[i][1]);
         const bool is_here = is_wildcard(l->host) ? url_host_is_loopback(server.host)
                                                   : strcmp(numeric(l->host), numeric(server.host)) == 0;
@@ -109,7 +119,10 @@ static int check_listeners(const struct options *o, char *error, size_t error_si
 static int check_type(const char *flag, const char *path, mode_t type, char *error, size_t error_size)
 {
     struct stat st;
-    if (stat(path, &st) == 0 ? (st.st_mode & S_IFMT) == type : errno != ENOTDIR)
+    const bool exists = stat(path, &st) == 0;
+    if (exists && (st.st_mode & S_IFMT) == type)
+        return 0;
+    if (!exists && errno != ENOTDIR)
         return 0;
     snprintf(error, error_size, "%.900s of --%s is not a %s: remove what is there, or choose another path", path, flag,
              type == S_IFDIR ? "directory" : "socket");

@@ -33,6 +33,13 @@ struct check {
 #define FAIL(c, ...) (snprintf((c)->err, (c)->err_size, __VA_ARGS__), OC_ESYNTAX)
 #define FAIL_CONFIG(c, ...) FAIL(c, "invalid config: " __VA_ARGS__)
 
+static bool is_required(const struct flag *flag, const struct options *opts)
+{
+    if (flag->need == NEED_UNLESS_WITNESS)
+        return !opts->raft_witness;
+    return flag->need != NEED_NO;
+}
+
 static int check_required(const struct check *c)
 {
     const char *first = NULL;
@@ -40,8 +47,7 @@ static int check_required(const struct check *c)
     size_t len = 0;
     for (unsigned i = 0; i < flag_count; i++) {
         const struct flag *flag = &flag_table[i];
-        if (flag->need == NEED_NO || (flag->need == NEED_UNLESS_WITNESS && c->opts->raft_witness) ||
-            c->given->by[i] != GIVEN_NO)
+        if (!is_required(flag, c->opts) || c->given->by[i] != GIVEN_NO)
             continue;
         if (first == NULL)
             first = flag->name;
@@ -101,11 +107,22 @@ static int check_host(const struct check *c, const char *flag, const char *what,
     return 0;
 }
 
+/* Returns whether `addr` has the form host:port, with brackets around an IPv6 host. */
+static bool is_host_and_port(const char *addr)
+{
+    const char *colon = strrchr(addr, ':');
+    uint64_t port = 0;
+    if (colon == NULL || colon == addr)
+        return false;
+    if (go_parse_u64(colon + 1, &port) != 0 || port == 0 || port > 65535)
+        return false;
+    const bool is_ipv6 = memchr(addr, ':', (size_t)(colon - addr)) != NULL;
+    return !is_ipv6 || (*addr == '[' && colon[-1] == ']');
+}
+
 static int check_advertised(const struct check *c)
 {
     const char *addr = c->opts->consensus_advertised;
-    const char *colon = strrchr(addr, ':');
-    uint64_t port = 0;
     const bool is_wildcard =
         strcmp(c->opts->consensus_host, "0.0.0.0") == 0 || strcmp(c->opts->consensus_host, "::") == 0;
     /* A node in the member list would have taken its advertised address from its entry, so this node is missing from
@@ -124,9 +141,7 @@ static int check_advertised(const struct check *c)
     if (*addr == '\0')
         return 0;
     const char *shown = FLAG_SHOWN("consensus.advertised", addr);
-    if (is_secret_in_place_of_host("consensus.advertised", addr) || colon == NULL || colon == addr ||
-        go_parse_u64(colon + 1, &port) != 0 || port == 0 || port > 65535 ||
-        (memchr(addr, ':', (size_t)(colon - addr)) != NULL && (*addr != '[' || colon[-1] != ']')))
+    if (is_secret_in_place_of_host("consensus.advertised", addr) || !is_host_and_port(addr))
         return FAIL_CONFIG(c,
                            "failed to resolve advertised TCP address \"%s\": --consensus.advertised must be host:port, "
                            "for example 10.0.0.1:50050 or [fd00::1]:50050",
@@ -137,20 +152,21 @@ static int check_advertised(const struct check *c)
 static int check_tls(const struct check *c)
 {
     struct options *o = c->opts;
-    const int count = (*o->tls_cert != '\0') + (*o->tls_key != '\0') + (*o->tls_ca != '\0');
-    if (count == 0 && o->tls_allow_plain)
+    const bool has_any_file = *o->tls_cert != '\0' || *o->tls_key != '\0' || *o->tls_ca != '\0';
+    const bool has_all_files = *o->tls_cert != '\0' && *o->tls_key != '\0' && *o->tls_ca != '\0';
+    if (!has_any_file && o->tls_allow_plain)
         return FAIL_CONFIG(c, "--consensus.tls.allow-plain needs --consensus.tls.cert, --consensus.tls.key and "
                               "--consensus.tls.ca");
-    if (count == 0 && !url_host_is_loopback(o->consensus_host))
+    if (!has_any_file && !url_host_is_loopback(o->consensus_host))
         options_warn(
             o, "",
             "Connections between conductors are not protected. Use mTLS (--consensus.tls.cert), or keep port %u "
             "on a private network",
             o->consensus_port);
-    return count == 0 || count == 3
-               ? 0
-               : FAIL_CONFIG(c, "mTLS between conductors needs --consensus.tls.cert, --consensus.tls.key and "
-                                "--consensus.tls.ca: set all three, or none");
+    if (has_any_file && !has_all_files)
+        return FAIL_CONFIG(c, "mTLS between conductors needs --consensus.tls.cert, --consensus.tls.key and "
+                              "--consensus.tls.ca: set all three, or none");
+    return 0;
 }
 
 static int check_url(const struct check *c, const char *flag, const char *what, const char *url, bool required)

@@ -54,6 +54,11 @@ struct line {
     char err[512];
 };
 
+static bool name_equals(const char *name, size_t len, const char *expected)
+{
+    return len == strlen(expected) && memcmp(name, expected, len) == 0;
+}
+
 /* Reads the flag at argv[0], where `rest` arguments remain. Returns the number of arguments consumed, or 0 with a
  * message in line->err. */
 static int line_read_flag(struct line *line, int rest, char *const argv[])
@@ -66,11 +71,11 @@ static int line_read_flag(struct line *line, int rest, char *const argv[])
         snprintf(line->err, sizeof line->err, "bad flag syntax: %s", REDACTED(SECRET_BY_MISTAKE, argv[0]));
         return 0;
     }
-    if ((len == 4 && memcmp(name, "help", 4) == 0) || (len == 1 && *name == 'h')) {
+    if (name_equals(name, len, "help") || name_equals(name, len, "h")) {
         line->help = true;
         return 1;
     }
-    if ((len == 7 && memcmp(name, "version", 7) == 0) || (len == 1 && *name == 'v')) {
+    if (name_equals(name, len, "version") || name_equals(name, len, "v")) {
         line->version = true;
         return 1;
     }

@@ -285,10 +285,13 @@ int flag_find(const char *name, size_t len)
 
 enum secrecy flag_secrecy(const struct flag *flag)
 {
-    return (flag->traits & FLAG_SECRET_ALWAYS) != 0    ? SECRET_ALWAYS
-           : (flag->traits & FLAG_SECRET_OR_PATH) != 0 ? SECRET_OR_PATH
-           : (flag->traits & FLAG_SECRET_IN_URL) != 0  ? SECRET_IN_URL
-                                                       : SECRET_BY_MISTAKE;
+    if ((flag->traits & FLAG_SECRET_ALWAYS) != 0)
+        return SECRET_ALWAYS;
+    if ((flag->traits & FLAG_SECRET_OR_PATH) != 0)
+        return SECRET_OR_PATH;
+    if ((flag->traits & FLAG_SECRET_IN_URL) != 0)
+        return SECRET_IN_URL;
+    return SECRET_BY_MISTAKE;
 }
 
 enum secrecy flag_secrecy_by_name(const char *name)
@@ -339,18 +342,25 @@ static int store_duration_ms(const char *text, uint64_t *ret_ms)
 {
     uint64_t ns;
     int rc = go_parse_duration(text, &ns);
-    if (rc == 0)
-        *ret_ms = ns / 1000000 + (ns % 1000000 != 0);
-    return rc;
+    if (rc != 0)
+        return rc;
+    *ret_ms = ns / 1000000;
+    if (ns % 1000000 != 0)
+        (*ret_ms)++;
+    return 0;
 }
 
 static int store_seconds_ms(const char *text, uint64_t *ret_ms)
 {
     uint64_t seconds;
     int rc = go_parse_u64(text, &seconds);
-    if (rc == 0)
-        return __builtin_mul_overflow(seconds, 1000, ret_ms) || *ret_ms > (uint64_t)INT64_MAX / 1000000 ? OC_ERANGE : 0;
-    return rc == OC_ERANGE ? rc : store_duration_ms(text, ret_ms);
+    if (rc == OC_ERANGE)
+        return rc;
+    if (rc != 0)
+        return store_duration_ms(text, ret_ms);
+    if (__builtin_mul_overflow(seconds, 1000, ret_ms) || *ret_ms > (uint64_t)INT64_MAX / 1000000)
+        return OC_ERANGE;
+    return 0;
 }
 
 static int store_enum(const char *text, const char *const *names, unsigned count, unsigned *ret_index)

@@ -16,6 +16,17 @@ const char *options_version(void)
     return OC_VERSION;
 }
 
+/* Returns the help text's markers for a flag's traits, or NULL if the flag has none. */
+static const char *describe_traits(const struct flag *flag)
+{
+    const bool reloads = (flag->traits & FLAG_RELOADS) != 0, should_match = (flag->traits & FLAG_MATCHES) != 0;
+    if (reloads && should_match)
+        return "Reloads. Should match.";
+    if (reloads)
+        return "Reloads.";
+    return should_match ? "Should match." : NULL;
+}
+
 static void print_flag(FILE *out, const struct flag *flag)
 {
     bool has_default = *flag->default_text != '\0' && flag->group != GROUP_INERT;
@@ -26,11 +37,9 @@ static void print_flag(FILE *out, const struct flag *flag)
             flag->value_name != NULL ? flag->value_name : "");
     wrap_print(out, flag->help, 6, HELP_COLUMNS);
     fprintf(out, "      ");
-    if ((flag->traits & (FLAG_RELOADS | FLAG_MATCHES)) != 0)
-        fprintf(out, "%s\n      ",
-                (flag->traits & FLAG_MATCHES) == 0   ? "Reloads."
-                : (flag->traits & FLAG_RELOADS) == 0 ? "Should match."
-                                                     : "Reloads. Should match.");
+    const char *traits = describe_traits(flag);
+    if (traits != NULL)
+        fprintf(out, "%s\n      ", traits);
     if (flag->need != NEED_NO)
         used = fprintf(out, "(required) ");
     else if (has_default)

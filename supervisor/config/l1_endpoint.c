@@ -80,8 +80,10 @@ int options_read_l1(struct options *opts, const struct given *given, char *err, 
 static const char *find_domain(const char *host)
 {
     const char *last = strrchr(host, '.');
-    const char *before = last != NULL ? memrchr(host, '.', (size_t)(last - host)) : NULL;
-    return before != NULL ? before : last != NULL ? last : host;
+    if (last == NULL)
+        return host;
+    const char *before = memrchr(host, '.', (size_t)(last - host));
+    return before != NULL ? before : last;
 }
 
 void options_log_l1(const struct options *opts)
@@ -96,7 +98,9 @@ void options_log_l1(const struct options *opts)
     /* If a password contains an unescaped slash, the credentials are parsed as the host and port, which must then not
      * be logged. */
     const bool is_ambiguous = strchr(authority + strcspn(authority, "/?#"), '@') != NULL;
-    const char *shown = is_ambiguous ? "" : url_server_is_address(&server) ? server.host : find_domain(server.host);
+    const char *shown = "";
+    if (!is_ambiguous)
+        shown = url_server_is_address(&server) ? server.host : find_domain(server.host);
     char scheme[sizeof "https"], host[sizeof REDACTION_MARK + sizeof server.host];
     snprintf(scheme, sizeof scheme, "%.*s", (int)strcspn(url, ":"), url);
     snprintf(host, sizeof host, "%s%s", shown != server.host ? REDACTION_MARK : "", shown);

@@ -101,16 +101,32 @@ static int digit_value(char c)
     return 99;
 }
 
+/* Returns the base that the letter after a leading 0 selects, or 0 if the character is not such a letter. */
+static int base_of_prefix(char letter)
+{
+    switch (letter) {
+    case 'x':
+    case 'X':
+        return 16;
+    case 'o':
+    case 'O':
+        return 8;
+    case 'b':
+    case 'B':
+        return 2;
+    default:
+        return 0;
+    }
+}
+
 int go_parse_u64(const char *text, uint64_t *ret_value)
 {
     uint64_t value = 0;
     int base = 10;
     bool digits = false, after_underscore = false, prefixed = false;
     if (text[0] == '0' && text[1] != '\0') {
-        char kind = (char)(text[1] | 0x20);
-
-        if (kind == 'x' || kind == 'b' || kind == 'o') {
-            base = kind == 'x' ? 16 : kind == 'b' ? 2 : 8;
+        base = base_of_prefix(text[1]);
+        if (base != 0) {
             text += 2;
         } else {
             base = 8;

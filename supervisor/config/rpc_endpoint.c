@@ -17,7 +17,10 @@ static bool is_path(const char *text)
     const size_t len = strlen(text);
     if (url_is_ipc(text))
         return text[1] != '/'; /* "//host" is a URL without its scheme. */
-    return strchr(text, ':') == NULL && (text[0] == '.' || (len > 4 && strcmp(text + len - 4, ".ipc") == 0));
+    if (strchr(text, ':') != NULL)
+        return false;
+    const bool has_ipc_suffix = len > 4 && strcmp(text + len - 4, ".ipc") == 0;
+    return text[0] == '.' || has_ipc_suffix;
 }
 
 /* Makes a socket path absolute, because the workers have another working directory. Returns NULL, or a description of

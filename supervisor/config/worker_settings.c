@@ -1,6 +1,7 @@
 /* Converts the options into the config struct of each worker. */
 #include "supervisor/config/worker_settings.h"
 
+#include "shared/base/min_max.h"
 #include "shared/payload/size_limits.h"
 #include "shared/proto/proto.h"
 #include "shared/worker/worker.h"
@@ -104,8 +105,7 @@ void worker_settings_for_rpcd(const struct options *opts, uint32_t incarnation, 
     pack_string(ret->execution_rpc, sizeof ret->execution_rpc, opts->execution_rpc);
     ret->max_body_bytes = opts->rpc_max_body_bytes;
     ret->commit_timeout_ms = opts->commit_timeout_ms;
-    ret->commit_hold_ms =
-        opts->commit_timeout_ms * 4 / 5 < COMMIT_HOLD_MAX_MS ? opts->commit_timeout_ms * 4 / 5 : COMMIT_HOLD_MAX_MS;
+    ret->commit_hold_ms = min_u64(opts->commit_timeout_ms * 4 / 5, COMMIT_HOLD_MAX_MS);
     ret->enable_proxy = opts->rpc_enable_proxy;
     ret->status_page = opts->rpc_status_page;
     ret->allowed_origins = opts->allowed_origins;

@@ -54,7 +54,9 @@ void last_lines_copy(const struct last_lines *w, char *ret, size_t size)
     bool is_in_tail = crash_line_len == 0 || memmem(w->tail, w->tail_len, w->crash_line, crash_line_len) != NULL;
     int n = snprintf(ret, size, "%s%s%.*s", is_in_tail ? "" : w->crash_line, is_in_tail ? "" : "\n", (int)w->tail_len,
                      w->tail);
-    size_t len = n < 0 ? 0 : (size_t)n < size ? (size_t)n : size - 1;
+    size_t len = 0;
+    if (n >= 0)
+        len = (size_t)n < size ? (size_t)n : size - 1;
     while (len > 0 && ret[len - 1] == '\n')
         len--;
     ret[len] = '\0';
@@ -132,7 +134,8 @@ static void copy_plain(const char *line, char *ret, size_t size)
     while (*line != '\0') {
         if (line[0] == '\033' && line[1] == '[') {
             line += 2 + strcspn(line + 2, "m");
-            line += *line == 'm';
+            if (*line == 'm')
+                line++;
             continue;
         }
         put(ret, size, &len, *line == '\n' || *line == '\r' ? ' ' : *line);

@@ -157,7 +157,8 @@ void certificate_files_on_result(struct certificate_files *f, const void *result
 
 void certificate_files_on_restart(struct certificate_files *f)
 {
-    f->is_read_requested |= f->is_awaiting_result;
+    if (f->is_awaiting_result)
+        f->is_read_requested = true;
     fd_close(&f->pending.fd);
     f->is_awaiting_result = false;
 }

@@ -81,6 +81,16 @@ void broker_on_peer_state(struct broker *b, const struct msg_peer_state *state, 
     p->missing_since_ns = 0;
 }
 
+static uint64_t next_attempt_ns(const struct peer_channel *p)
+{
+    if (p->state == PEER_CHANNEL_NONE)
+        return p->attempt_ns + REOPEN_PAUSE_NS;
+    /* The channel may have been sent while consensus was still starting and could not answer. The time for the
+     * confirmation therefore counts only from when both workers were running. */
+    const uint64_t waiting_since_ns = max_u64(p->attempt_ns, p->missing_since_ns);
+    return waiting_since_ns + CONFIRM_LIMIT_NS;
+}
+
 uint64_t broker_tick(struct broker *b, uint64_t now_ns)
 {
     struct peer_channel *p = &b->peers;
@@ -93,10 +103,7 @@ uint64_t broker_tick(struct broker *b, uint64_t now_ns)
     }
     if (p->missing_since_ns == 0)
         p->missing_since_ns = now_ns;
-    const uint64_t due_ns = p->state == PEER_CHANNEL_NONE
-                                ? p->attempt_ns + REOPEN_PAUSE_NS
-                                : max_u64(p->attempt_ns, p->missing_since_ns) + CONFIRM_LIMIT_NS;
-    if (now_ns >= due_ns)
+    if (now_ns >= next_attempt_ns(p))
         connect_peers(b, now_ns);
     return now_ns + REOPEN_PAUSE_NS;
 }

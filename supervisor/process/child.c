@@ -106,7 +106,9 @@ static bool read_guardian(struct child *c)
 
 static void read_status(struct child *c)
 {
-    if (c->status_fd < 0 || (c->kind == LIFE_KIND_NODE && read_guardian(c)))
+    if (c->status_fd < 0)
+        return;
+    if (c->kind == LIFE_KIND_NODE && read_guardian(c))
         return;
     /* A worker's status pipe yields either a complete struct spawn_failure, or end of file if exec succeeded. */
     if (c->kind == LIFE_KIND_WORKER && read(c->status_fd, &c->failure, sizeof c->failure) != (ssize_t)sizeof c->failure)
@@ -120,7 +122,8 @@ static void on_status_ready(void *ctx, uint32_t events)
     struct child *c = ctx;
     (void)events;
     read_status(c);
-    if (c->kind == LIFE_KIND_NODE ? c->report.has_started : c->failure.err == 0)
+    const bool has_started = c->kind == LIFE_KIND_NODE ? c->report.has_started : c->failure.err == 0;
+    if (has_started)
         child_event(c, clock_mono_ns(), LIFE_EV_EXEC_OK);
 }
 
@@ -209,6 +212,13 @@ static void spawn(struct child *c, uint64_t now_ns)
 
 /* ---- actions of the state table ---- */
 
+static const char *describe_kill(const struct child *c, enum life_event event)
+{
+    if (c->kill_reason != NULL)
+        return c->kill_reason;
+    return event == LIFE_EV_TIMEOUT ? "it took too long" : "it must stop at once";
+}
+
 static void act(struct child *c, uint64_t now_ns, enum life_event event, enum life_action action)
 {
     switch (action) {
@@ -232,9 +242,7 @@ static void act(struct child *c, uint64_t now_ns, enum life_event event, enum li
         break;
     case LIFE_ACT_KILL:
         LOG_WARN("Killing process", LOG_S("process", c->name), LOG_I("process_id", c->last_pid),
-                 LOG_S("reason", c->kill_reason != NULL     ? c->kill_reason
-                                 : event == LIFE_EV_TIMEOUT ? "it took too long"
-                                                            : "it must stop at once"));
+                 LOG_S("reason", describe_kill(c, event)));
         advance_stop(c, GUARDIAN_KILL);
         break;
     case LIFE_ACT_DELAY:
@@ -319,7 +327,8 @@ static void decide_after_exit(struct child *c, uint64_t now_ns)
     int code = c->final_code != 0 ? c->final_code : c->exit_code;
     int sig = c->final_code != 0 ? 0 : c->exit_signal;
     if (was_requested) {
-        c->backoff.was_ever_ready |= was_ready;
+        if (was_ready)
+            c->backoff.was_ever_ready = true;
         c->delay_ms = 0;
     } else {
         c->failures++;
@@ -399,15 +408,27 @@ void child_request_kill(struct child *c, const char *why)
 
 void child_request_dump(struct child *c, const char *why)
 {
-    c->wants_dump |= c->kill_reason == NULL;
+    if (c->kill_reason == NULL)
+        c->wants_dump = true;
     child_request_kill(c, why);
+}
+
+static bool is_kill_due(const struct child *c)
+{
+    return c->kill_reason != NULL && c->state != LIFE_KILLING && lifecycle_is_alive(c->state);
+}
+
+/* The start that belongs to a restart waits until the old process has exited. */
+static bool is_start_due(const struct child *c)
+{
+    return c->start_requested && !c->restart_requested;
 }
 
 void child_tick(struct child *c, uint64_t now_ns)
 {
     if (c->kill_reason != NULL && c->wants_dump)
         child_event(c, now_ns, LIFE_EV_HUNG);
-    if (c->kill_reason != NULL && c->state != LIFE_KILLING && lifecycle_is_alive(c->state))
+    if (is_kill_due(c))
         child_event(c, now_ns, LIFE_EV_FAULT);
     if (c->stop_requested) {
         bool alive = lifecycle_is_alive(c->state);
@@ -419,7 +440,7 @@ void child_tick(struct child *c, uint64_t now_ns)
         if (!alive)
             c->restart_requested = false;
     }
-    if (c->start_requested && !c->restart_requested) {
+    if (is_start_due(c)) {
         c->start_requested = false;
         child_event(c, now_ns, LIFE_EV_START);
     }
@@ -429,9 +450,9 @@ void child_tick(struct child *c, uint64_t now_ns)
 
 uint64_t child_next_deadline(const struct child *c)
 {
-    bool due = (c->start_requested && !c->restart_requested) || c->stop_requested ||
-               (c->kill_reason != NULL && c->state != LIFE_KILLING && lifecycle_is_alive(c->state));
-    return due ? 0 : c->deadline_ns;
+    if (is_start_due(c) || c->stop_requested || is_kill_due(c))
+        return 0;
+    return c->deadline_ns;
 }
 
 bool child_is_down_for_good(const struct child *c)

@@ -167,8 +167,10 @@ static void handle_root_exit(struct guardian *g, const siginfo_t *end)
     /* The command has exited without a stop request, and may have left descendants. If a start script was ended by a
      * stop signal, op-node is stopped gracefully too. After a crash, the descendants are killed, so that the restart is
      * not delayed. */
-    if (g->requested_stage == GUARDIAN_RUN)
-        request_stage(g, sig == SIGTERM || sig == SIGINT || sig == SIGHUP ? GUARDIAN_TERM : GUARDIAN_KILL);
+    if (g->requested_stage == GUARDIAN_RUN) {
+        const bool is_stop_signal = sig == SIGTERM || sig == SIGINT || sig == SIGHUP;
+        request_stage(g, is_stop_signal ? GUARDIAN_TERM : GUARDIAN_KILL);
+    }
 }
 
 /* Reaps all children that have exited. Returns whether the guardian still has a child. */
@@ -274,7 +276,9 @@ bool guardian_read(int fd, struct guardian_report *report)
         const ssize_t n = read(fd, report, sizeof *report);
         /* If the guardian exited with a request unread, one read fails with ECONNRESET. The guardian's last reports can
          * still be read afterwards. */
-        if (n == 0 || (n < 0 && errno != ECONNRESET))
-            return n < 0 && errno == EAGAIN;
+        if (n < 0 && errno != ECONNRESET)
+            return errno == EAGAIN;
+        if (n == 0)
+            return false;
     }
 }

@@ -176,7 +176,8 @@ void process_tree_begin_stop(struct process_tree *t, int signal, uint64_t now_ns
         signal_process(t, root, now_ns);
     /* A bash start script ignores SIGQUIT. If /proc also hides the script's children, only a signal to the whole
      * process group can reach op-node. */
-    t->group_signal_ns = signal == SIGQUIT && root != NULL && !may_inspect(t->root) ? now_ns + FORWARD_NS : 0;
+    const bool needs_group_signal = signal == SIGQUIT && root != NULL && !may_inspect(t->root);
+    t->group_signal_ns = needs_group_signal ? now_ns + FORWARD_NS : 0;
 }
 
 /* Signals or resumes one descendant if its turn has come, by rules 2 to 4 of process_tree.h. `now` is the process's
@@ -186,8 +187,10 @@ static void advance(struct process_tree *t, const struct tree_process *now, cons
 {
     const bool is_adopted = now->parent == getpid();
     struct tree_process *p = find(&t->known, now->pid);
-    if (p == NULL && is_adopted && t->known.count < PROCESS_LIST_MAX)
-        *(p = &t->known.processes[t->known.count++]) = *now;
+    if (p == NULL && is_adopted && t->known.count < PROCESS_LIST_MAX) {
+        p = &t->known.processes[t->known.count++];
+        *p = *now;
+    }
     if (p == NULL || p->state == PROCESS_SIGNALLED)
         return;
     if (is_adopted) {

@@ -37,6 +37,12 @@ static bool find(const char *name, struct role_user *ret)
     return ret->is_dedicated;
 }
 
+static void find_or_note_missing(const char *name, struct role_user *ret, bool *has_all)
+{
+    if (!find(name, ret))
+        *has_all = false;
+}
+
 static bool may_write(const char *dir)
 {
     return faccessat(AT_FDCWD, dir, W_OK | X_OK, AT_EACCESS) == 0;
@@ -75,15 +81,16 @@ void role_users_find(const struct options *opts, struct role_users *ret)
         LOG_INFO("All processes run as one user: only root or the package's service can give each its own");
         return;
     }
-    bool has_all = find(CONSENSUS_USER, &ret->consensus);
-    has_all &= find(HEALTHD_USER, &ret->healthd);
-    has_all &= find(RPCD_USER, &ret->rpcd);
+    bool has_all = true;
+    find_or_note_missing(CONSENSUS_USER, &ret->consensus, &has_all);
+    find_or_note_missing(HEALTHD_USER, &ret->healthd, &has_all);
+    find_or_note_missing(RPCD_USER, &ret->rpcd, &has_all);
     if (opts->relay_source[0] != '\0')
-        has_all &= find(RELAY_USER, &ret->relay);
+        find_or_note_missing(RELAY_USER, &ret->relay, &has_all);
     /* If op-conductor runs as root, op-node does too by default, because op-node's existing files may belong to
      * root. */
     if (geteuid() != 0)
-        has_all &= find(OP_NODE_USER, &ret->op_node);
+        find_or_note_missing(OP_NODE_USER, &ret->op_node, &has_all);
     else if (opts->node_argv != NULL && opts->node_user[0] == '\0')
         LOG_WARN("op-node runs as root. Choose another user with --node.user");
     if (opts->node_argv != NULL && strcmp(opts->node_user, CONSENSUS_USER) == 0)
@@ -123,9 +130,12 @@ bool role_users_is_for_op_node(const char *name)
 
 const struct user *role_users_of_worker(const struct role_users *users, enum proc_role role)
 {
-    const struct role_user *u = role == ROLE_CONSENSUS ? &users->consensus
-                                : role == ROLE_HEALTHD ? &users->healthd
-                                : role == ROLE_RELAY   ? &users->relay
-                                                       : &users->rpcd;
+    const struct role_user *u = &users->rpcd;
+    if (role == ROLE_CONSENSUS)
+        u = &users->consensus;
+    else if (role == ROLE_HEALTHD)
+        u = &users->healthd;
+    else if (role == ROLE_RELAY)
+        u = &users->relay;
     return u->is_dedicated ? &u->user : NULL;
 }
