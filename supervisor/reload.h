@@ -22,7 +22,7 @@ struct reload_request {
 };
 
 struct reload {
-    const struct config_file *config; /* Borrowed. */
+    const struct config_file *config; /* The --config file and command line to read again; borrowed. */
     struct reload_request waiting[RELOAD_WAITING_MAX];
     unsigned waiting_count;
     bool is_signalled;

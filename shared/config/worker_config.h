@@ -91,7 +91,7 @@ struct config_healthd {
     uint64_t boost_timeout_ms;
     uint32_t safe_enabled;
     uint32_t el_p2p_enabled;
-    uint32_t el_p2p_api; /* An enum el_p2p_api. */
+    uint32_t el_p2p_api; /* The enum el_p2p_api with which the execution client's peers are counted. */
     uint32_t boost_enabled;
     uint32_t boost_next_enabled;
     uint32_t node_managed;

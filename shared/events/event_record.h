@@ -93,7 +93,7 @@ struct event_record {
     uint64_t mono_ns;  /* The monotonic time, which is comparable only within one run. */
     uint64_t wall_ms;
     uint32_t run;  /* The number of the run, which increases with each start of op-conductor. */
-    uint32_t kind; /* An enum event_kind. */
+    uint32_t kind; /* The event's enum event_kind. */
     uint64_t term;
     struct block_id head; /* The block that the event concerns, or all zero if there is none. */
     uint64_t duration_us; /* How long the event took, or 0 if it has no duration. */

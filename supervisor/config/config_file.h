@@ -19,7 +19,7 @@ struct config_snapshot {
 
 struct config_file {
     int argc;
-    char *const *argv; /* Borrowed. */
+    char *const *argv; /* The command line, which each reload parses again; borrowed. */
     bool stdout_is_tty;
     const char *path; /* The value of --config, or NULL if there is no file. */
     int start_rc;     /* The result of reading the file at startup: 0 or a negative code. */

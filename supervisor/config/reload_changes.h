@@ -7,7 +7,7 @@
 enum change { CHANGE_NONE, CHANGE_NOW, CHANGE_AT_RESTART };
 
 struct changes {
-    enum change of_flag[FLAG_COUNT_MAX]; /* Indexed like flag_table. */
+    enum change of_flag[FLAG_COUNT_MAX]; /* The change of each flag, in the order of flag_table. */
 };
 
 /* Sets *ret_next to a copy of `in_effect` with those values of `wanted` that can change without a restart, and

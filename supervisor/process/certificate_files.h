@@ -17,7 +17,7 @@
 #include <stdint.h>
 
 struct certificate_files {
-    const struct options *opts;         /* Borrowed. */
+    const struct options *opts;         /* The options that name the files; borrowed. */
     bool is_tls_enabled;                /* Whether --consensus.tls.cert is set. */
     struct worker_certificates in_use;  /* The certificates that the next consensus process starts with. */
     struct worker_certificates pending; /* The changed certificates that consensus is validating. */

@@ -40,8 +40,8 @@ enum life_event {
     LIFE_EV_EXEC_OK,      /* The child's exec succeeded. */
     LIFE_EV_HELLO,        /* A worker sent a valid HELLO. */
     LIFE_EV_READY,        /* A worker sent READY, or op-node's RPC answered. */
-    LIFE_EV_FAULT,        /* child_request_kill was called. */
-    LIFE_EV_HUNG,         /* child_request_dump was called. */
+    LIFE_EV_FAULT,        /* The process misbehaves and must be killed (child_request_kill). */
+    LIFE_EV_HUNG,         /* op-node hangs, and must dump its goroutines and die (child_request_dump). */
     LIFE_EV_CHAN_END,     /* A worker closed its channel, which means that it is exiting. */
     LIFE_EV_STOP,         /* A graceful stop was requested. */
     LIFE_EV_SKIP_WAIT,    /* The operator repeated the stop signal, which skips the current wait. */

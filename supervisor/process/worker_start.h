@@ -17,9 +17,9 @@ struct worker_certificates {
 };
 
 struct workers {
-    const struct options *opts;            /* Borrowed. */
+    const struct options *opts;            /* The settings in effect; borrowed. */
     const struct worker_certificates *tls; /* The certificates that consensus starts with; borrowed. */
-    const struct role_users *users;        /* Borrowed. */
+    const struct role_users *users;        /* The users that the workers run as; borrowed. */
     struct config_tls rpc_tls;             /* The certificate and key of the RPC port. */
     char **envp;
     char dir[PATH_MAX]; /* The directory of the workers' executables. */
