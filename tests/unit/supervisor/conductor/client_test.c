@@ -57,7 +57,7 @@ static struct msg_node_cmd answer_export(uint64_t above, uint64_t up_to)
 
 /* ---- a refused commit ---- */
 
-static void ask_to_end(uint64_t request_id)
+static void request_kill(uint64_t request_id)
 {
     struct chan_msg msg = {.type = MSG_END_NODE,
                            .request_id = request_id,
@@ -67,20 +67,20 @@ static void ask_to_end(uint64_t request_id)
     assert_int_equal(conductor_on_message(f->c, f->now_ns, &msg), 0);
 }
 
-static void test_a_refusal_waits_until_the_client_has_exited(void **state)
+static void test_a_commit_error_waits_until_the_client_has_exited(void **state)
 {
     (void)state;
     lead_with(CLIENT_KONA);
     assert_true(f->page.kills_node_on_refusal);
-    ask_to_end(7);
-    ask_to_end(8);
+    request_kill(7);
+    request_kill(8);
     fake_run_ms(f, 5000);
     assert_int_equal(f->node_kills, 1);
     fake_expect_none(f, MSG_ADMIN_RESULT);
     conductor_on_node(f->c, f->now_ns, false, 1);
     assert_int_equal(fake_take(f, MSG_ADMIN_RESULT).request_id, 8);
     assert_int_equal(fake_take(f, MSG_ADMIN_RESULT).request_id, 7);
-    ask_to_end(9); /* nothing runs that could gossip */
+    request_kill(9); /* nothing runs that could gossip */
     assert_int_equal(fake_take(f, MSG_ADMIN_RESULT).request_id, 9);
     assert_int_equal(f->node_kills, 1);
 }
@@ -89,24 +89,24 @@ static void test_a_new_rpcd_gets_no_answer_of_the_old_one(void **state)
 {
     (void)state;
     lead_with(CLIENT_KONA);
-    ask_to_end(7);
+    request_kill(7);
     fake_worker(f, ROLE_RPCD, false);
     fake_worker(f, ROLE_RPCD, true);
     conductor_on_node(f->c, f->now_ns, false, 1);
     fake_expect_none(f, MSG_ADMIN_RESULT);
 }
 
-static void test_other_clients_may_hear_a_refusal(void **state)
+static void test_other_clients_get_a_commit_error_at_once(void **state)
 {
     (void)state;
     lead_with(CLIENT_OP_NODE);
     assert_false(f->page.kills_node_on_refusal);
-    ask_to_end(7);
+    request_kill(7);
     assert_int_equal(fake_take(f, MSG_ADMIN_RESULT).request_id, 7);
     assert_int_equal(f->node_kills, 0);
 }
 
-static void test_who_is_ended_before_a_refusal(void **state)
+static void test_which_client_is_killed_before_a_commit_error(void **state)
 {
     static struct facts facts;
     (void)state;
@@ -120,13 +120,13 @@ static void test_who_is_ended_before_a_refusal(void **state)
         }
 }
 
-/* ---- troubles that a restart ends ---- */
+/* ---- client faults that a restart cures ---- */
 
-static void test_which_trouble_gets_a_restart(void **state)
+static void test_which_fault_gets_a_restart(void **state)
 {
     enum twist { PLAIN, FOREIGN, OLD_NEWS, PAUSED, STOPPED, FOLLOWS, OWN_MODE };
     static const struct {
-        enum client_fault trouble;
+        enum client_fault fault;
         enum twist twist;
         bool is_killed, finds_own_head;
     } rows[] = {
@@ -153,7 +153,7 @@ static void test_which_trouble_gets_a_restart(void **state)
             fake_admin(f, 1, twist == PAUSED ? ADMIN_PAUSE : ADMIN_STOP, "");
         f->consensus.replay_depth = 10;
         fake_publish(f);
-        f->more.client.fault = rows[i].trouble;
+        f->more.client.fault = rows[i].fault;
         fake_heads(f, 10, 10, NODE_NO);
         fake_run_ms(f, 1000);
         if (f->node_kills != rows[i].is_killed || f->finds_own_head != rows[i].finds_own_head)
@@ -298,7 +298,7 @@ static void test_who_is_stopped_at_a_gap(void **state)
     }
 }
 
-static void test_a_leader_on_doomed_blocks_is_stopped_and_led_back(void **state)
+static void test_a_leader_on_orphaned_blocks_is_stopped_and_rewound(void **state)
 {
     (void)state;
     lead_with(CLIENT_KONA);
@@ -316,7 +316,7 @@ static void test_a_leader_on_doomed_blocks_is_stopped_and_led_back(void **state)
 }
 
 /* It was killed after it had inserted block 11, and before it could gossip that. */
-static void test_a_leader_leaves_a_block_only_if_nobody_else_can_have_it(void **state)
+static void test_a_leader_is_rewound_from_a_block_only_if_nobody_else_can_have_it(void **state)
 {
     static const struct {
         uint64_t own, other;
@@ -349,7 +349,7 @@ static void test_a_pause_leaves_it_running(void **state)
 
 /* ---- blocks that gossip cannot bring ---- */
 
-static void test_a_follower_on_dead_blocks_gets_posts_and_no_reset(void **state)
+static void test_a_follower_on_discarded_blocks_gets_a_replay_and_no_reset(void **state)
 {
     (void)state;
     follow_with(CLIENT_KONA);
@@ -371,13 +371,13 @@ static void test_a_follower_whose_execution_client_lacks_blocks_gets_them(void *
     assert_true(cmd.needs_blocks && !cmd.may_rewind);
 }
 
-static void test_which_blocks_are_brought(void **state)
+static void test_which_blocks_are_replayed(void **state)
 {
     static const struct {
         const char *what;
         uint64_t own, needs_from, kept, failures, above;
         enum client_kind kind;
-        enum head_position placement;
+        enum head_position position;
     } rows[] = {
         {"those above its head", 97, 0, 64, 3, 97, CLIENT_OP_NODE, POSITION_ON_CHAIN},
         {"no old one without a need", 97, 0, 64, 3, 97, CLIENT_KONA, POSITION_ON_CHAIN},
@@ -400,7 +400,7 @@ static void test_which_blocks_are_brought(void **state)
         facts.node.health.unsafe_head = fake_block(rows[i].own);
         facts.node.health.client = (struct client_report){.kind = rows[i].kind, .needs_from = rows[i].needs_from};
         facts.cluster.view.replay_depth = rows[i].kept;
-        facts.position.kind = rows[i].placement;
+        facts.position.kind = rows[i].position;
         q.plan.recovery = recovery_action_of(&facts);
         if (missing_blocks_above(&q, 100, (unsigned)rows[i].failures) != rows[i].above)
             fail_msg("%s", rows[i].what);
@@ -410,23 +410,23 @@ static void test_which_blocks_are_brought(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TM(test_a_refusal_waits_until_the_client_has_exited),
+        TM(test_a_commit_error_waits_until_the_client_has_exited),
         TM(test_a_new_rpcd_gets_no_answer_of_the_old_one),
-        TM(test_other_clients_may_hear_a_refusal),
-        T(test_who_is_ended_before_a_refusal),
-        T(test_which_trouble_gets_a_restart),
+        TM(test_other_clients_get_a_commit_error_at_once),
+        T(test_which_client_is_killed_before_a_commit_error),
+        T(test_which_fault_gets_a_restart),
         T(test_a_restart_that_has_not_helped_is_not_repeated_soon),
         T(test_which_unmanaged_client_is_reset_for_a_gap),
         T(test_which_hang_gets_a_restart),
         T(test_restarts_for_hangs_back_off),
         T(test_a_wedged_client_cannot_lead),
         T(test_who_is_stopped_at_a_gap),
-        T(test_a_leader_on_doomed_blocks_is_stopped_and_led_back),
-        T(test_a_leader_leaves_a_block_only_if_nobody_else_can_have_it),
+        T(test_a_leader_on_orphaned_blocks_is_stopped_and_rewound),
+        T(test_a_leader_is_rewound_from_a_block_only_if_nobody_else_can_have_it),
         T(test_a_pause_leaves_it_running),
-        T(test_a_follower_on_dead_blocks_gets_posts_and_no_reset),
+        T(test_a_follower_on_discarded_blocks_gets_a_replay_and_no_reset),
         T(test_a_follower_whose_execution_client_lacks_blocks_gets_them),
-        T(test_which_blocks_are_brought),
+        T(test_which_blocks_are_replayed),
     };
     return cmocka_run_group_tests_name("client", tests, NULL, NULL);
 }

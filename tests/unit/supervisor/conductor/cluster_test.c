@@ -22,8 +22,8 @@ struct sim_node {
     struct fake_node f;
     bool can_start; /* admin_startSequencer works */
     bool healthy;
-    bool hangs; /* op-node answers no command */
-    bool tires; /* after each start, op-node builds one block and then no more */
+    bool hangs;                  /* op-node answers no command */
+    bool stalls_after_one_block; /* after each start, op-node builds one block and then no more */
     bool active;
     bool wants_last_block;
     uint64_t starts, started_head;
@@ -38,7 +38,7 @@ struct sim {
 
 static struct sim *sim;
 
-static void tell_leadership(int leader)
+static void send_leadership(int leader)
 {
     sim->leader = leader;
     sim->term++;
@@ -132,8 +132,8 @@ static int serve(int index, struct fake_sent *ret_transfer)
     return transferring;
 }
 
-/* Gives the newest records and the head to all nodes. */
-static void tell_records(void)
+/* Gives the newest status reports and the head to all nodes. */
+static void exchange_status_reports(void)
 {
     for (int i = 0; i < NODES; i++) {
         for (int k = 0; k < NODES; k++)
@@ -151,20 +151,20 @@ static void transfer(int from, const struct fake_sent *s)
     }
     assert_int_not_equal(target, from);
     sim->transfers++;
-    tell_records();
+    exchange_status_reports();
     fake_transfer_result(&sim->nodes[from].f, s->request_id, 0);
-    tell_leadership(target);
+    send_leadership(target);
 }
 
-static bool is_tired(const struct sim_node *n)
+static bool has_stalled(const struct sim_node *n)
 {
-    return n->tires && n->active && sim->head > n->started_head;
+    return n->stalls_after_one_block && n->active && sim->head > n->started_head;
 }
 
-/* Exchanges records like consensus, and checks the health of each node once a second. */
+/* Exchanges status reports like consensus, and checks the health of each node once a second. */
 static void gossip(void)
 {
-    tell_records();
+    exchange_status_reports();
     for (int i = 0; i < NODES; i++) {
         struct sim_node *n = &sim->nodes[i];
 
@@ -198,7 +198,7 @@ static void run_ms(uint64_t ms)
         }
         /* Only the leader can commit blocks. */
         if (sim->now_ms % BLOCK_MS == 0 && sim->leader != NOBODY && sim->nodes[sim->leader].active &&
-            !is_tired(&sim->nodes[sim->leader]))
+            !has_stalled(&sim->nodes[sim->leader]))
             commit(&sim->nodes[sim->leader]);
     }
 }
@@ -228,7 +228,7 @@ static void break_node(int node)
 static void start_at(int node)
 {
     run_ms(1500);
-    tell_leadership(node);
+    send_leadership(node);
 }
 
 static void test_two_cannot_and_one_can(void **state)
@@ -246,20 +246,20 @@ static void test_two_cannot_and_one_can(void **state)
 }
 
 /* Nodes that tire are ready while they do not lead. */
-static void test_two_that_tire_and_one_that_does_not(void **state)
+static void test_two_that_stall_after_one_block_and_one_that_does_not(void **state)
 {
     (void)state;
-    sim->nodes[0].tires = sim->nodes[1].tires = true;
+    sim->nodes[0].stalls_after_one_block = sim->nodes[1].stalls_after_one_block = true;
     start_at(0);
     run_ms(20000);
     assert_int_equal(sim->transfers, 2);
 }
 
-static void test_all_tire(void **state)
+static void test_all_stall_after_one_block(void **state)
 {
     (void)state;
     for (int i = 0; i < NODES; i++)
-        sim->nodes[i].tires = true;
+        sim->nodes[i].stalls_after_one_block = true;
     start_at(0);
     run_ms(120000);
     /* Each has its turn in each round, and the rounds get longer: 5, 10, 20, 40 and 60 s. */
@@ -279,7 +279,7 @@ static void test_two_cannot_and_an_unhealthy_one_can(void **state)
     expect_sequencing(2);
 }
 
-static void test_all_unhealthy_but_able(void **state)
+static void test_all_unhealthy_but_eligible(void **state)
 {
     (void)state;
     for (int i = 0; i < NODES; i++)
@@ -294,7 +294,7 @@ static void test_all_unhealthy_but_able(void **state)
     assert_true(sim->head >= head + 60000 / BLOCK_MS - 1);
 }
 
-/* After the chain stood still, all nodes are unhealthy. When one starts, the others may become healthy before it. */
+/* After a stall, all nodes are unhealthy. When one starts, the others may become healthy before it. */
 static void test_recovery_stays_where_it_began(void **state)
 {
     (void)state;
@@ -385,7 +385,7 @@ static void test_old_leader_that_hangs(void **state)
     run_ms(1000);
     expect_sequencing(0);
     sim->nodes[0].hangs = true;
-    tell_leadership(1);
+    send_leadership(1);
     run_ms(2000);
     assert_true(sim->nodes[1].active);
     assert_int_equal(sim->leader, 1);
@@ -402,9 +402,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(test_two_cannot_and_an_unhealthy_one_can),
         T(test_two_cannot_and_one_can),
-        T(test_two_that_tire_and_one_that_does_not),
-        T(test_all_tire),
-        T(test_all_unhealthy_but_able),
+        T(test_two_that_stall_after_one_block_and_one_that_does_not),
+        T(test_all_stall_after_one_block),
+        T(test_all_unhealthy_but_eligible),
         T(test_none_can_until_one_can),
         T(test_alone_and_unhealthy),
         T(test_health_that_flaps_everywhere),

@@ -20,7 +20,7 @@ static void test_every_state(void **state)
             assert_int_equal(now == PERMIT_RESTORING, event == PERMIT_COMMIT_REJECTED ||
                                                           (before == PERMIT_RESTORING && event == PERMIT_NODE_REWOUND));
             assert_true((event != PERMIT_ENDED && event != PERMIT_NEW_TERM) || now == PERMIT_NONE);
-            /* A permit that was not granted cannot be in doubt. */
+            /* A permit that was not granted cannot be suspended. */
             assert_int_equal(now == PERMIT_SUSPENDED,
                              (event == PERMIT_NODE_REWOUND && (before == PERMIT_HELD || before == PERMIT_SUSPENDED)) ||
                                  (event == PERMIT_HEAD_REWOUND && before != PERMIT_NONE));

@@ -23,7 +23,7 @@ static void test_a_healthy_leader_starts(void **state)
     assert_int_equal(f->record.reason, READY_OK);
 }
 
-static void test_records_five_times_a_second(void **state)
+static void test_status_reports_five_times_a_second(void **state)
 {
     (void)state;
     fake_workers_up(f);
@@ -73,8 +73,9 @@ static void test_a_wrong_clock(void **state)
     fake_expect_none(f, MSG_CLOCK);
 }
 
-/* Records are sent at multiples of 200 ms, like the pings to consensus, and not more often while nothing changes. */
-static void test_records_go_with_the_pings(void **state)
+/* Status reports are sent at multiples of 200 ms, like the pings to consensus, and not more often while nothing
+ * changes. */
+static void test_status_reports_go_with_the_pings(void **state)
 {
     uint64_t interval_ns = UINT64_C(200000000);
     (void)state;
@@ -92,8 +93,8 @@ static void test_records_go_with_the_pings(void **state)
     }
 }
 
-/* After the supervisor stood still, it reads the messages of its workers before it treats anything as late. */
-static void test_a_stand_still_makes_nothing_late(void **state)
+/* After the supervisor was suspended, it reads the messages of its workers before it treats anything as late. */
+static void test_a_suspension_makes_nothing_late(void **state)
 {
     (void)state;
     lead_beside(READY_OK);
@@ -120,7 +121,7 @@ static void test_a_stand_still_makes_nothing_late(void **state)
 }
 
 /* If healthd stays silent while the supervisor runs, op-node's health is unknown. */
-static void test_a_silent_healthd_is_found_out(void **state)
+static void test_a_silent_healthd_is_detected(void **state)
 {
     (void)state;
     lead_beside(READY_OK);
@@ -255,7 +256,7 @@ static void test_only_a_lost_leader_counts_as_a_failover(void **state)
     }
 }
 
-static void test_unhealthy_leader_hands_over(void **state)
+static void test_unhealthy_leader_transfers_leadership(void **state)
 {
     (void)state;
     fake_workers_up(f);
@@ -435,7 +436,7 @@ static void restart_op_node(void)
     fake_node_result(f, &s, NODE_OK, NODE_YES);
 }
 
-static void test_only_the_first_start_is_a_handover(void **state)
+static void test_only_the_first_start_is_a_takeover(void **state)
 {
     (void)state;
     fake_workers_up(f);
@@ -446,7 +447,7 @@ static void test_only_the_first_start_is_a_handover(void **state)
     assert_int_equal(f->page.starts_ok_total, 2);
     assert_int_equal(f->page.last_takeover_us, first_us);
 
-    /* A resume that finds the sequencer running begins no handover. */
+    /* A resume that finds the sequencer running does not count as a takeover. */
     fake_admin(f, 1, ADMIN_PAUSE, "");
     fake_admin(f, 2, ADMIN_RESUME, "");
     fake_run_ms(f, 5000);
@@ -463,7 +464,7 @@ static void test_only_the_first_start_is_a_handover(void **state)
     assert_int_equal(f->page.takeovers.sum_us, first_us + 50000);
 }
 
-static void test_a_start_that_fails_is_given_away(void **state)
+static void test_a_start_that_fails_causes_a_transfer(void **state)
 {
     struct fake_sent s;
     unsigned tries = 0;
@@ -513,25 +514,25 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         T(test_a_healthy_leader_starts),
-        T(test_records_five_times_a_second),
+        T(test_status_reports_five_times_a_second),
         T(test_a_wrong_clock),
         T(test_lost_leadership_stops_until_stopped),
-        T(test_a_stand_still_makes_nothing_late),
-        T(test_a_silent_healthd_is_found_out),
+        T(test_a_suspension_makes_nothing_late),
+        T(test_a_silent_healthd_is_detected),
         T(test_a_head_of_another_term_is_not_started_on),
         T(test_lost_during_a_start),
         T(test_beside_a_live_sequencer),
         T(test_only_a_lost_leader_counts_as_a_failover),
-        T(test_unhealthy_leader_hands_over),
+        T(test_unhealthy_leader_transfers_leadership),
         T(test_a_hanging_op_node_is_not_waited_for),
-        T(test_records_go_with_the_pings),
+        T(test_status_reports_go_with_the_pings),
         T(test_healthd_restarts_during_a_takeover),
         T(test_healthd_restarts_under_a_sequencing_leader),
         T(test_consensus_restarts_under_a_sequencing_leader),
         TM(test_op_node_exits),
         TM(test_op_node_exits_alone),
-        TM(test_only_the_first_start_is_a_handover),
-        T(test_a_start_that_fails_is_given_away),
+        TM(test_only_the_first_start_is_a_takeover),
+        T(test_a_start_that_fails_causes_a_transfer),
         T(test_nothing_answers),
     };
     return cmocka_run_group_tests_name("conductor", tests, NULL, NULL);

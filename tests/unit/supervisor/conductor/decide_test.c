@@ -21,7 +21,7 @@ static unsigned take(unsigned *code, unsigned count)
 static bool make_input(unsigned code, struct decide_input *in)
 {
     static const enum wait_reason steps[] = {WAIT_NONE, WAIT_START, WAIT_STOP, WAIT_BLOCK_END, WAIT_TRANSFER};
-    static const struct failover verdicts[] = {
+    static const struct failover failovers[] = {
         {.why = ""},
         {.outranked = 1, .why = "outranked", .wait = {WAIT_FAILOVER_DELAY, LATER}},
         {.outranked = 1, .why = "outranked"}};
@@ -38,7 +38,7 @@ static bool make_input(unsigned code, struct decide_input *in)
     in->start = take(&code, 2) != 0 ? (struct wait){WAIT_QUIET, LATER} : (struct wait){0};
     in->stop = (struct wait){WAIT_RETRY, take(&code, 2) != 0 ? LATER : NOW};
     in->block = take(&code, 2) != 0 ? (struct wait){WAIT_BLOCK, LATER} : (struct wait){WAIT_NONE, NOW};
-    in->failover = verdicts[take(&code, 3)];
+    in->failover = failovers[take(&code, 3)];
     return code == 0;
 }
 

@@ -16,9 +16,9 @@ static struct msg_status_report *report_of(unsigned position)
     return &f->consensus.servers[position].report;
 }
 
-static void add_voter(enum ready_reason reason, enum eligibility ability)
+static void add_voter(enum ready_reason reason, enum eligibility eligibility)
 {
-    fake_add_server(f, "c", reason)->report.rank_inputs.eligibility = ability;
+    fake_add_server(f, "c", reason)->report.rank_inputs.eligibility = eligibility;
 }
 
 static void report_gossip(unsigned position, enum gossip_state gossip)
@@ -149,7 +149,7 @@ static void the_last_suspected_sequencer_stays(void **state)
     assert_int_equal(f->record.failover.gossip, GOSSIP_MISSING);
 }
 
-static void a_broken_leader_transfers_to_the_witness_that_hears_a_sequencer(void **state)
+static void a_broken_leader_transfers_to_the_witness_that_reaches_a_sequencer(void **state)
 {
     (void)state;
     add_voter(READY_WITNESS, ELIGIBILITY_NONE);
@@ -251,7 +251,7 @@ int main(void)
         TB(a_leader_is_suspected_only_if_every_follower_misses_its_blocks),
         TB(a_suspected_leader_finishes_a_block_that_has_flashblocks),
         TB(the_last_suspected_sequencer_stays),
-        TB(a_broken_leader_transfers_to_the_witness_that_hears_a_sequencer),
+        TB(a_broken_leader_transfers_to_the_witness_that_reaches_a_sequencer),
         TB(three_slow_blocks_in_a_row_move_a_stale_leader),
         TB(an_operator_replaces_a_transfer_that_waits_for_a_block),
         TB(a_successor_that_is_slow_too_stays_for_five_minutes),

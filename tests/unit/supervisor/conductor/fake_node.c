@@ -262,9 +262,9 @@ struct block_id fake_block(uint64_t number)
     return block;
 }
 
-void fake_set_position(struct fake_node *f, enum head_position placement, uint64_t number)
+void fake_set_position(struct fake_node *f, enum head_position position, uint64_t number)
 {
-    f->consensus.head_position = placement;
+    f->consensus.head_position = position;
     f->consensus.assessed_head = fake_block(number);
     fake_publish(f);
 }

@@ -38,9 +38,9 @@ struct fake_node {
     bool down[16]; /* by role: sends fail */
     struct fake_sent sent[FAKE_SENT_MAX];
     size_t sent_count;
-    struct event_record events[FAKE_EVENTS_MAX]; /* the event record, as a ring buffer */
+    struct event_record events[FAKE_EVENTS_MAX]; /* the recorded events, as a ring buffer */
     size_t event_count;
-    struct msg_status_report record; /* the newest record for the peers */
+    struct msg_status_report record; /* the newest status report for the peers */
     uint64_t derived_l1;             /* how far op-node has read L1 */
     struct msg_health more;          /* what fake_heads reports besides the heads */
     unsigned records, publishes, stop_finished, node_starts, node_stops, node_restarts, node_kills, node_dumps,
@@ -66,7 +66,7 @@ void fake_worker(struct fake_node *f, enum proc_role role, bool up);
 /* Lets `ms` pass, and calls conductor_tick() whenever it is due. */
 void fake_run_ms(struct fake_node *f, uint64_t ms);
 
-/* Removes and returns the newest recorded message of that type. Fails the test if there is none. SELF_RECORD messages
+/* Removes and returns the newest recorded message of that type. Fails the test if there is none. Status reports
  * are not recorded here. */
 struct fake_sent fake_take(struct fake_node *f, enum msg_type type);
 /* Fails the test if such a message was recorded. */
@@ -87,14 +87,14 @@ void fake_health(struct fake_node *f, bool healthy, enum node_tristate active);
 void fake_lag(struct fake_node *f);
 /* Sets the head on consensus's page. */
 void fake_set_head(struct fake_node *f, uint64_t number);
-/* Its record has no fitness, like that of an earlier release. So the reason alone says how able it is. */
+/* The server's status report has no rank inputs, as in an earlier release, so `reason` sets its eligibility. */
 struct page_server *fake_add_server(struct fake_node *f, const char *id, enum ready_reason reason);
 void fake_publish(struct fake_node *f);
 /* An op-node whose heads differ from the consensus head. It is healthy, unless more.failing says otherwise. */
 void fake_heads(struct fake_node *f, uint64_t unsafe_number, uint64_t el_number, enum node_tristate active);
 /* The block of that number, as fake_set_head and fake_heads make it. */
 struct block_id fake_block(uint64_t number);
-/* Consensus says on its page where op-node's head of that number stands. */
+/* Publishes on the consensus page the position of op-node's head with that number. */
 void fake_set_position(struct fake_node *f, enum head_position position, uint64_t number);
 /* Consensus refused a payload. */
 void fake_conflict(struct fake_node *f, uint64_t from_number, bool is_ahead);
@@ -106,7 +106,7 @@ void fake_admin(struct fake_node *f, uint64_t request_id, enum admin_verb verb, 
 
 /* Makes the node leader in term 1, with a running sequencer that has its permit. Checks every step. */
 void fake_become_sequencing_leader(struct fake_node *f);
-/* Expects a planned handover to ask for the last block, and commits that. */
+/* Expects a planned transfer to ask for the last block, and commits that. */
 void fake_end_block(struct fake_node *f);
 
 #endif

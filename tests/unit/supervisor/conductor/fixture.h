@@ -8,7 +8,7 @@ extern struct fake_node *f;
 
 int setup(void **state);
 int setup_managed(void **state);
-/* "a" has committed the blocks 11 to 13, and knows their pace. "b" is a fully able voter. */
+/* "a" has committed the blocks 11 to 13, and has measured the block time. "b" is a fully eligible voter. */
 int setup_building(void **state);
 int teardown(void **state);
 
@@ -19,7 +19,7 @@ void build_blocks(unsigned count, uint64_t every_ms);
 /* op-node stays at that head, and is checked all the time. */
 void stay(uint64_t ms, uint64_t head, enum node_tristate active);
 struct fake_sent expect_command(enum node_verb verb);
-/* Expects that a planned handover has begun, and commits its last block. */
+/* Expects that a planned transfer has begun, and commits its last block. */
 void end_block(void);
 /* Expects that the sequencer is stopped, and confirms it. Returns the transfer that follows. */
 struct fake_sent stop_for_transfer(void);

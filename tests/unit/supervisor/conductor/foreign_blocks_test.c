@@ -11,7 +11,7 @@
 
 static void looks(void **state)
 {
-    /* Each letter is a check of op-node, half a second after the one before. s: the head stands still; f: it is one
+    /* Each letter is a check of op-node, half a second after the one before. s: the head is unchanged; f: it is one
      * block higher; d: it is one derived block higher; c: the safe head catches up. Capital letters: a member may be
      * sequencing. */
     static const struct {
@@ -31,7 +31,7 @@ static void looks(void **state)
         {"SFFFssssfsf", true},
         {"FFFFssssssss", false},
         {"sfffssssssss", true},
-        {"sfffssssssssssssssssssss", false}, /* the rival has been gone for ten seconds */
+        {"sfffssssssssssssssssssss", false}, /* the other sequencer has been gone for ten seconds */
         {"sdddddd", false},
         {"sfffc", false}, /* they were derived, too */
         {"sdddfff", true},
@@ -50,8 +50,8 @@ static void looks(void **state)
     }
 }
 
-/* A restarted op-node returns to its old head. That does not prove a rival. */
-static void a_restart_is_no_stranger(void **state)
+/* A restarted op-node returns to its old head. That does not prove a split brain. */
+static void a_restart_is_no_split_brain(void **state)
 {
     struct foreign_blocks r = {0};
     (void)state;
@@ -100,7 +100,7 @@ static void turns(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(looks), cmocka_unit_test(a_restart_is_no_stranger),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(looks), cmocka_unit_test(a_restart_is_no_split_brain),
                                        cmocka_unit_test(watching), cmocka_unit_test(turns)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -35,14 +35,14 @@ static void answer_adopt(uint64_t above, enum node_rc rc)
     fake_node_result(f, &s, rc, NODE_YES);
 }
 
-static void test_inactive_ends_it(void **state)
+static void test_an_idle_sequencer_ends_the_permit(void **state)
 {
     (void)state;
     fake_heads(f, 10, 10, NODE_NO);
     expect_permit(false);
 }
 
-static void test_growing_heads_keep_it(void **state)
+static void test_rising_heads_keep_the_permit(void **state)
 {
     (void)state;
     for (uint64_t n = 10; n < 14; n++) {
@@ -53,7 +53,7 @@ static void test_growing_heads_keep_it(void **state)
     fake_expect_none(f, MSG_PERMIT);
 }
 
-static void test_a_head_that_goes_back_suspends_it(void **state)
+static void test_a_rewind_suspends_the_permit(void **state)
 {
     (void)state;
     fake_heads(f, 10, 10, NODE_YES);
@@ -106,7 +106,7 @@ static void test_a_lost_head_is_not_waited_for_ever(void **state)
 }
 
 /* An unmanaged op-node that did not answer for a while may have been restarted. */
-static void test_unreachable_ends_it(void **state)
+static void test_an_unreachable_op_node_ends_the_permit(void **state)
 {
     struct msg_health m = {.node_reachable = 0,
                            .sequencer_active = NODE_DONT_KNOW,
@@ -121,14 +121,14 @@ static void test_unreachable_ends_it(void **state)
     expect_permit(false);
 }
 
-static void test_what_was_left_is_given_back(void **state)
+static void test_abandoned_blocks_are_restored(void **state)
 {
     (void)state;
     fake_heads(f, 10, 10, NODE_YES);
     fake_run_ms(f, 10);
     fake_conflict(f, 8, false);
     expect_permit(false);
-    /* op-node may have left them on purpose. Only a new status shows that. */
+    /* op-node may have rewound on purpose. Only a new status shows that. */
     assert_int_equal(fake_take(f, MSG_NODE_CMD).body.node_cmd.verb, NODE_CMD_CHECK);
     fake_expect_none(f, MSG_EXPORT);
     /* A health check that finds op-node on the head is not enough: it may be older than the refusal. */
@@ -144,9 +144,9 @@ static void test_what_was_left_is_given_back(void **state)
     expect_permit(true);
 }
 
-/* Both heads went back, and op-node builds on another branch. Giving the blocks back restores the head of the execution
+/* Both heads rewound, and op-node builds on another branch. Replaying the blocks restores the head of the execution
  * client, so it does not wait for that head. */
-static void test_giving_back_does_not_wait_for_the_execution_client(void **state)
+static void test_restoring_does_not_wait_for_the_execution_client(void **state)
 {
     (void)state;
     fake_heads(f, 10, 10, NODE_YES);
@@ -162,7 +162,7 @@ static void test_giving_back_does_not_wait_for_the_execution_client(void **state
 }
 
 /* An adoption that began before the payload was refused does not restore the permit. */
-static void test_an_earlier_look_does_not_count(void **state)
+static void test_an_earlier_check_does_not_count(void **state)
 {
     (void)state;
     fake_heads(f, 10, 10, NODE_YES);
@@ -181,7 +181,7 @@ static void test_an_earlier_look_does_not_count(void **state)
     expect_permit(true);
 }
 
-static void test_old_news_of_a_conflict(void **state)
+static void test_an_outdated_report_of_a_conflict(void **state)
 {
     (void)state;
     f->consensus.term = 9; /* not the term it leads in */
@@ -236,17 +236,17 @@ static void test_ahead_beside_a_ready_voter(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TL(test_inactive_ends_it),
-        TL(test_growing_heads_keep_it),
-        TL(test_a_head_that_goes_back_suspends_it),
+        TL(test_an_idle_sequencer_ends_the_permit),
+        TL(test_rising_heads_keep_the_permit),
+        TL(test_a_rewind_suspends_the_permit),
         TL(test_the_same_height_is_not_the_same_block),
         TL(test_a_lost_head_of_the_execution_client),
         TL(test_a_lost_head_is_not_waited_for_ever),
-        TL(test_unreachable_ends_it),
-        TL(test_what_was_left_is_given_back),
-        TL(test_giving_back_does_not_wait_for_the_execution_client),
-        TL(test_an_earlier_look_does_not_count),
-        TL(test_old_news_of_a_conflict),
+        TL(test_an_unreachable_op_node_ends_the_permit),
+        TL(test_abandoned_blocks_are_restored),
+        TL(test_restoring_does_not_wait_for_the_execution_client),
+        TL(test_an_earlier_check_does_not_count),
+        TL(test_an_outdated_report_of_a_conflict),
         TL(test_ahead_without_another_voter),
         TL(test_ahead_beside_a_ready_voter),
     };

@@ -1,4 +1,4 @@
-/* Leadership follows progress. "a" has committed three blocks of one second, and "b" is a fully able voter. */
+/* Leadership follows progress. "a" has committed three blocks of one second, and "b" is a fully eligible voter. */
 #include "fixture.h"
 
 #include "shared/base/err.h"
@@ -33,7 +33,7 @@ static void expect_staying(enum wait_reason reason)
 
 /* ---- no blocks ---- */
 
-static void test_a_late_leader_gives_way_although_all_looks_well(void **state)
+static void test_a_late_leader_yields_although_all_checks_pass(void **state)
 {
     (void)state;
     stay(LATE_MS - 50, 13, NODE_YES);
@@ -100,7 +100,7 @@ static void test_a_voter_on_another_branch_gets_its_turn_in_the_end(void **state
     expect_stepping_down();
 }
 
-static void test_a_witness_hands_over_at_once(void **state)
+static void test_a_witness_transfers_leadership_at_once(void **state)
 {
     (void)state;
     fake_leadership(f, 2, false, "b");
@@ -169,7 +169,7 @@ static uint64_t lead_without_start(enum node_rc rc, bool is_asked)
     return ms;
 }
 
-static void test_a_leader_that_is_on_its_way_gets_time(void **state)
+static void test_a_recovering_leader_gets_time(void **state)
 {
     (void)state;
     assert_int_equal(lead_without_start(NODE_TIMEOUT, false), 12000);
@@ -187,7 +187,7 @@ static void test_nor_does_it_if_an_operator_has_chosen_it(void **state)
     assert_int_equal(lead_without_start(NODE_REFUSED, true), 1250);
 }
 
-static void test_a_voter_whose_disk_hangs_is_not_fully_able(void **state)
+static void test_a_voter_whose_disk_hangs_is_not_fully_eligible(void **state)
 {
     (void)state;
     fake_leadership(f, 2, false, "b");
@@ -206,7 +206,7 @@ static void reach_the_limit(void)
     other()->failing = FAILS(SAFE_LAG);
 }
 
-static void test_a_leader_that_is_alone_at_the_limit_gives_way(void **state)
+static void test_a_leader_that_is_alone_at_the_limit_yields(void **state)
 {
     (void)state;
     reach_the_limit();
@@ -216,7 +216,7 @@ static void test_a_leader_that_is_alone_at_the_limit_gives_way(void **state)
     expect_stepping_down();
 }
 
-static void test_at_the_limit_neither_a_flaw_nor_an_earlier_batch_moves_leadership(void **state)
+static void test_at_the_limit_neither_a_fault_nor_an_earlier_batch_moves_leadership(void **state)
 {
     (void)state;
     reach_the_limit();
@@ -266,7 +266,7 @@ static void test_the_limit_on_the_safe_lag_holds(void **state)
     expect_stepping_down();
 }
 
-/* ---- blocks, but flaws ---- */
+/* ---- a leader that builds blocks but has faults ---- */
 
 static void test_a_leader_that_catches_up_stays_and_one_that_falls_behind_goes(void **state)
 {
@@ -285,7 +285,7 @@ static void test_a_leader_that_catches_up_stays_and_one_that_falls_behind_goes(v
     end_block();
 }
 
-static void test_a_flaw_that_flickers_hides_none_that_lasts(void **state)
+static void test_a_flapping_fault_hides_no_lasting_one(void **state)
 {
     (void)state;
     for (unsigned i = 0; i < 3; i++) {
@@ -295,7 +295,7 @@ static void test_a_flaw_that_flickers_hides_none_that_lasts(void **state)
     end_block();
 }
 
-static void test_a_blind_leader_goes(void **state)
+static void test_a_leader_without_l1_is_replaced(void **state)
 {
     (void)state;
     other()->l1_timestamp = 31;
@@ -305,7 +305,7 @@ static void test_a_blind_leader_goes(void **state)
     end_block();
 }
 
-static void test_a_blind_heir_comes_last(void **state)
+static void test_a_transfer_target_without_l1_comes_last(void **state)
 {
     (void)state;
     fake_add_server(f, "c", READY_OK)->report.rank_inputs =
@@ -315,7 +315,7 @@ static void test_a_blind_heir_comes_last(void **state)
     assert_string_equal(stop_for_transfer().body.transfer.target_id, "c");
 }
 
-/* After a standstill, rollup-boost says 503 on a node that is current. */
+/* After a stall, rollup-boost says 503 on a node that is current. */
 static void test_a_stale_503_does_not_slow_a_failover(void **state)
 {
     (void)state;
@@ -328,7 +328,7 @@ static void test_a_stale_503_does_not_slow_a_failover(void **state)
 
 /* ---- elections ---- */
 
-static void test_who_goes_later_in_an_election(void **state)
+static void test_who_campaigns_later(void **state)
 {
     static const struct {
         uint32_t own, others; /* the checks that fail here, and on "c". The leader "b" fails none */
@@ -356,30 +356,30 @@ static void test_who_goes_later_in_an_election(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TL(test_a_late_leader_gives_way_although_all_looks_well),
+        TL(test_a_late_leader_yields_although_all_checks_pass),
         TL(test_an_adoption_is_no_progress),
         TL(test_a_fault_that_all_share_moves_nothing_and_slows_nothing),
         TL(test_slow_disks_of_the_others_earn_time),
         TL(test_a_late_leader_stays_until_somebody_is_better),
         TL(test_a_voter_on_another_branch_gets_its_turn_in_the_end),
-        TL(test_a_witness_hands_over_at_once),
+        TL(test_a_witness_transfers_leadership_at_once),
         TL(test_after_a_failed_transfer_the_next_voter_is_asked),
         TL(test_a_leader_that_comes_back_does_not_step_down_again_at_once),
-        TL(test_a_leader_that_is_on_its_way_gets_time),
+        TL(test_a_recovering_leader_gets_time),
         TL(test_a_leader_whose_start_is_refused_gets_none),
         TL(test_nor_does_it_if_an_operator_has_chosen_it),
-        TL(test_a_voter_whose_disk_hangs_is_not_fully_able),
+        TL(test_a_voter_whose_disk_hangs_is_not_fully_eligible),
         TL(test_the_limit_on_the_safe_lag_holds),
-        TL(test_a_leader_that_is_alone_at_the_limit_gives_way),
-        TL(test_at_the_limit_neither_a_flaw_nor_an_earlier_batch_moves_leadership),
+        TL(test_a_leader_that_is_alone_at_the_limit_yields),
+        TL(test_at_the_limit_neither_a_fault_nor_an_earlier_batch_moves_leadership),
         TL(test_a_voter_at_the_limit_is_no_better_than_a_leader_that_builds),
         TL(test_a_limit_that_op_node_does_not_keep_excuses_nothing),
         TL(test_a_leader_that_catches_up_stays_and_one_that_falls_behind_goes),
-        TL(test_a_flaw_that_flickers_hides_none_that_lasts),
-        TL(test_a_blind_leader_goes),
-        TL(test_a_blind_heir_comes_last),
+        TL(test_a_flapping_fault_hides_no_lasting_one),
+        TL(test_a_leader_without_l1_is_replaced),
+        TL(test_a_transfer_target_without_l1_comes_last),
         TL(test_a_stale_503_does_not_slow_a_failover),
-        TL(test_who_goes_later_in_an_election),
+        TL(test_who_campaigns_later),
     };
     return cmocka_run_group_tests_name("lateness", tests, NULL, NULL);
 }

@@ -285,7 +285,7 @@ static void test_conductor_stop(void **state)
     assert_int_equal(f->sent_count, 0);
 }
 
-static void test_stopping_op_node_hands_over_first(void **state)
+static void test_stopping_op_node_transfers_leadership_first(void **state)
 {
     struct fake_sent s;
     (void)state;
@@ -314,8 +314,8 @@ static void test_other_requests(void **state)
     assert_true(fake_take(f, MSG_ADMIN_RESULT).body.admin_result.rc != 0);
 }
 
-/* Hands over because it is unhealthy, and recovers. */
-static void hand_over_and_recover(void)
+/* The node transfers leadership because it is unhealthy, and recovers. */
+static void transfer_and_recover(void)
 {
     lead_beside(READY_OK);
     f->more.failing = HEALTH_BIT(HEALTH_PEERS);
@@ -347,7 +347,7 @@ static void get_leadership(uint32_t asked)
 static void test_held_down_it_starts_when_it_is_elected(void **state)
 {
     (void)state;
-    hand_over_and_recover();
+    transfer_and_recover();
     get_leadership(0);
     (void)fake_take(f, MSG_EXPORT);
     fake_expect_none(f, MSG_TRANSFER);
@@ -356,7 +356,7 @@ static void test_held_down_it_starts_when_it_is_elected(void **state)
 static void test_held_down_it_keeps_what_an_operator_gave(void **state)
 {
     (void)state;
-    hand_over_and_recover();
+    transfer_and_recover();
     get_leadership(1);
     (void)fake_take(f, MSG_EXPORT);
     fake_expect_none(f, MSG_TRANSFER);
@@ -529,7 +529,7 @@ static void test_resume_after_the_page_was_stale(void **state)
 }
 
 /* The server left its own new cluster and joined another one, so the pause for the new cluster ends. */
-static void test_the_hold_ends_with_its_cluster(void **state)
+static void test_the_automatic_pause_ends_with_its_cluster(void **state)
 {
     (void)state;
     lead_a_new_cluster(NODE_NO);
@@ -584,7 +584,7 @@ int main(void)
         T(test_shutdown_cut_short),
         T(test_shutdown_of_a_follower),
         T(test_conductor_stop),
-        TM(test_stopping_op_node_hands_over_first),
+        TM(test_stopping_op_node_transfers_leadership_first),
         T(test_other_requests),
         T(test_held_down_it_starts_when_it_is_elected),
         T(test_held_down_it_keeps_what_an_operator_gave),
@@ -594,7 +594,7 @@ int main(void)
         T(test_no_resume_beside_the_old_cluster),
         T(test_resume_of_a_sequencer_without_consensus),
         T(test_resume_after_the_page_was_stale),
-        T(test_the_hold_ends_with_its_cluster),
+        T(test_the_automatic_pause_ends_with_its_cluster),
     };
     return cmocka_run_group_tests_name("operators", tests, NULL, NULL);
 }

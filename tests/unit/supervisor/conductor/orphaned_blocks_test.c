@@ -1,4 +1,4 @@
-/* What op-node is told when it is not simply on the chain: resets, restarts and handovers, and blocks in parts. The
+/* What op-node is told when it is not simply on the chain: resets, restarts and transfers, and blocks in parts. The
  * consensus head is 10. */
 #include "fixture.h"
 #include "shared/base/min_max.h"
@@ -48,7 +48,7 @@ static unsigned count_commands(enum node_verb verb)
     return count;
 }
 
-static void go_back_to_7(enum node_tristate active)
+static void rewind_op_node_to_7(enum node_tristate active)
 {
     f->more.rewind_count++;
     f->more.rewound_from = fake_block(10);
@@ -56,7 +56,7 @@ static void go_back_to_7(enum node_tristate active)
     fake_heads(f, 7, 7, active);
 }
 
-static void rewind_to_7(void)
+static void rewind_consensus_to_7(void)
 {
     fake_set_head(f, 7);
     fake_deliver(f, MSG_HEAD_EVENT, &(struct msg_head_event){.kind = HEAD_REWOUND, .term = 1, .block = fake_block(7)});
@@ -64,13 +64,13 @@ static void rewind_to_7(void)
 
 /* ---- resets ---- */
 
-static void test_no_reset_serves_to_find_out(void **state)
+static void test_no_reset_without_evidence(void **state)
 {
     (void)state;
     f->more.facts.l1_reorg_number = 50;
     f->consensus.servers[1].report.reason = READY_AWAITS_EVIDENCE;
     stay(5000, 10, NODE_NO);
-    go_back_to_7(NODE_NO);
+    rewind_op_node_to_7(NODE_NO);
     fake_set_position(f, POSITION_REWOUND, 7);
     for (uint64_t l1 = 51; l1 < 55; l1++) {
         set_l1_head(l1);
@@ -79,7 +79,7 @@ static void test_no_reset_serves_to_find_out(void **state)
     fake_expect_none(f, MSG_NODE_CMD);
 }
 
-static void test_dead_blocks_get_a_reset_until_they_are_left(void **state)
+static void test_discarded_blocks_cause_resets_until_op_node_rewinds(void **state)
 {
     (void)state;
     fake_set_position(f, POSITION_ON_DISCARDED, 10);
@@ -91,7 +91,7 @@ static void test_dead_blocks_get_a_reset_until_they_are_left(void **state)
     stay(5000, 10, NODE_NO);
     (void)expect_command(NODE_CMD_RESET);
     set_l1_head(54);
-    go_back_to_7(NODE_NO); /* consensus has not heard of that yet */
+    rewind_op_node_to_7(NODE_NO); /* consensus has not heard of that yet */
     stay(5000, 7, NODE_NO);
     assert_int_equal(f->sent_count, 0);
 }
@@ -154,7 +154,7 @@ static void test_a_stopped_conductor_resets_nothing(void **state)
 
 /* ---- a leader on blocks that must go ---- */
 
-static void test_a_leader_has_30_s_to_leave_them(void **state)
+static void test_a_leader_has_30_s_to_rewind_from_orphaned_blocks(void **state)
 {
     (void)state;
     fake_add_server(f, "b", READY_OK);
@@ -171,11 +171,11 @@ static void test_a_leader_has_30_s_to_leave_them(void **state)
     assert_int_equal(count_commands(NODE_CMD_STOP), 1);
 }
 
-static void test_a_leader_on_dead_blocks_is_restarted_once_for_each_l1_head(void **state)
+static void test_a_leader_on_discarded_blocks_is_restarted_once_for_each_l1_head(void **state)
 {
     (void)state;
     fake_set_position(f, POSITION_ON_DISCARDED, 10);
-    rewind_to_7();
+    rewind_consensus_to_7();
     for (uint64_t l1 = 51; l1 < 53; l1++) {
         struct fake_sent s = expect_command(NODE_CMD_STOP);
         assert_true(f->page.denies_leadership); /* or op-node would seal the refused block for ever, and not stop */
@@ -194,13 +194,13 @@ static void test_a_leader_on_dead_blocks_is_restarted_once_for_each_l1_head(void
     fake_expect_none(f, MSG_PERMIT);
 }
 
-/* ---- a leader that went back ---- */
+/* ---- a leader that rewound ---- */
 
-static void test_doubt_holds_up_a_handover_for_3_s(void **state)
+static void test_an_unconfirmed_rewind_delays_a_transfer_for_3_s(void **state)
 {
     (void)state;
     fake_add_server(f, "b", READY_OK);
-    go_back_to_7(NODE_YES);
+    rewind_op_node_to_7(NODE_YES);
     fake_set_position(f, POSITION_REWOUND, 7);
     stay(2750, 7, NODE_YES);
     assert_int_equal(f->record.reason, READY_AWAITS_EVIDENCE);
@@ -211,11 +211,11 @@ static void test_doubt_holds_up_a_handover_for_3_s(void **state)
     fake_expect_none(f, MSG_EXPORT);
 }
 
-static void test_doubt_does_not_delay_a_failover(void **state)
+static void test_an_unconfirmed_rewind_does_not_delay_a_failover(void **state)
 {
     (void)state;
     fake_add_server(f, "b", READY_OK);
-    go_back_to_7(NODE_YES);
+    rewind_op_node_to_7(NODE_YES);
     fake_set_position(f, POSITION_REWOUND, 7);
     fake_deliver(f, MSG_HEALTH,
                  &(struct msg_health){.reason = HEALTH_NODE_UNREACHABLE,
@@ -226,10 +226,10 @@ static void test_doubt_does_not_delay_a_failover(void **state)
     assert_string_equal(fake_take(f, MSG_TRANSFER).body.transfer.target_id, "b");
 }
 
-static void test_without_proof_it_gets_the_blocks_back_in_the_end(void **state)
+static void test_without_evidence_the_blocks_are_replayed_in_the_end(void **state)
 {
     (void)state;
-    go_back_to_7(NODE_YES);
+    rewind_op_node_to_7(NODE_YES);
     fake_set_position(f, POSITION_REWOUND, 7);
     stay(29750, 7, NODE_YES);
     fake_expect_none(f, MSG_EXPORT);
@@ -239,10 +239,10 @@ static void test_without_proof_it_gets_the_blocks_back_in_the_end(void **state)
     assert_int_equal(fake_take(f, MSG_EXPORT).body.export.above_number, 7);
 }
 
-static void test_a_skip_of_l1_brings_the_blocks_back_early(void **state)
+static void test_an_l1_skip_causes_an_early_replay(void **state)
 {
     (void)state;
-    go_back_to_7(NODE_YES);
+    rewind_op_node_to_7(NODE_YES);
     fake_set_position(f, POSITION_REWOUND, 7);
     stay(12000, 7, NODE_YES);
     fake_expect_none(f, MSG_EXPORT);
@@ -255,17 +255,17 @@ static void test_a_skip_of_l1_brings_the_blocks_back_early(void **state)
     assert_int_equal(fake_take(f, MSG_EXPORT).body.export.above_number, 7);
 }
 
-static void test_with_proof_it_goes_on_from_there(void **state)
+static void test_with_evidence_the_leader_continues_from_the_rewound_head(void **state)
 {
     (void)state;
     fake_add_server(f, "b", READY_OK)->report.rank_inputs.eligibility =
         ELIGIBILITY_MAYBE; /* on the blocks that must go */
-    go_back_to_7(NODE_YES);
+    rewind_op_node_to_7(NODE_YES);
     fake_set_position(f, POSITION_BELOW_ORPHANED, 7);
     stay(5000, 7, NODE_YES);
     fake_expect_none(f, MSG_EXPORT);
     fake_set_position(f, POSITION_ON_CHAIN, 7);
-    rewind_to_7();
+    rewind_consensus_to_7();
     (void)expect_command(NODE_CMD_CANCEL);
     stay(250, 7, NODE_YES);
     assert_int_equal(fake_take(f, MSG_PERMIT).body.permit.is_granted, 1);
@@ -311,7 +311,7 @@ static void test_many_blocks_come_in_parts_and_the_start_comes_last(void **state
         answer_export(has, has + 200);
         s = expect_command(NODE_CMD_FOLLOW);
         assert_int_equal(s.fd_given, STDIN_FILENO);
-        stay(5000, has + 100, NODE_NO); /* all together take longer than any patience */
+        stay(5000, has + 100, NODE_NO); /* all together take longer than any deadline */
         fake_node_result(f, &s, NODE_OK, NODE_DONT_KNOW);
     }
     fake_expect_none(f, MSG_PERMIT);
@@ -328,26 +328,26 @@ static void test_a_rewind_ends_a_start_on_the_old_head(void **state)
     win(8);
     answer_export(8, 10);
     struct fake_sent start = expect_command(NODE_CMD_TAKEOVER);
-    rewind_to_7();
+    rewind_consensus_to_7();
     (void)expect_command(NODE_CMD_STOP);
     (void)expect_command(NODE_CMD_CANCEL);
     fake_node_result(f, &start, NODE_OK, NODE_YES);
     fake_expect_none(f, MSG_PERMIT);
 }
 
-static void test_an_export_is_not_posted_if_op_node_went_back_meanwhile(void **state)
+static void test_an_export_is_not_posted_if_op_node_rewound_meanwhile(void **state)
 {
     (void)state;
     win(10);
-    go_back_to_7(NODE_NO);
+    rewind_op_node_to_7(NODE_NO);
     answer_export(10, 10);
     fake_expect_none(f, MSG_NODE_CMD);
 }
 
-static void test_a_start_says_how_often_op_node_had_gone_back(void **state)
+static void test_a_start_says_how_often_op_node_had_rewound(void **state)
 {
     (void)state;
-    go_back_to_7(NODE_NO);
+    rewind_op_node_to_7(NODE_NO);
     fake_set_position(f, POSITION_ON_CHAIN, 7);
     win(7);
     answer_export(7, 10);
@@ -379,7 +379,7 @@ static void test_the_leaders_op_node_is_not_stopped_by_a_follower(void **state)
     fake_expect_none(f, MSG_NODE_CMD);
 }
 
-static void test_one_that_two_followers_share_is_neither_fed_nor_reset(void **state)
+static void test_an_op_node_that_two_followers_share_gets_no_replay_or_reset(void **state)
 {
     (void)state;
     f->more.facts.node_id = fake_add_server(f, "c", READY_OK)->report.facts.node_id = 5;
@@ -428,27 +428,28 @@ static void test_a_new_healthd_gets_the_last_question(void **state)
     stay(500, 10, NODE_NO);
     assert_int_equal(f->record.facts.endpoint_state, L1_ENDPOINT_OK);
     fake_worker(f, ROLE_HEALTHD, false);
-    assert_int_equal(f->record.facts.endpoint_state, L1_ENDPOINT_UNREACHABLE); /* nobody would let its word expire */
+    assert_int_equal(f->record.facts.endpoint_state,
+                     L1_ENDPOINT_UNREACHABLE); /* otherwise its last answer would never expire */
     fake_worker(f, ROLE_HEALTHD, true);
     assert_int_equal(fake_take(f, MSG_HEALTH_QUESTION).body.question.first_origin, 45);
 }
 
 /* ---- what is forgotten ---- */
 
-static void test_a_failed_try_is_forgotten_when_the_head_goes_back(void **state)
+static void test_a_failure_as_leader_is_forgotten_when_consensus_rewinds(void **state)
 {
     (void)state;
     stay(4500, 10, NODE_YES);
     fake_leadership(f, 2, false, "b");
     assert_int_equal(f->record.rank_inputs.eligibility, ELIGIBILITY_MAYBE);
-    rewind_to_7();
+    rewind_consensus_to_7();
     assert_int_equal(f->record.rank_inputs.eligibility, ELIGIBILITY_FULL);
 }
 
-static void test_that_op_node_went_back_is_forgotten_when_healthd_ends(void **state)
+static void test_a_rewind_is_forgotten_when_healthd_exits(void **state)
 {
     (void)state;
-    go_back_to_7(NODE_NO);
+    rewind_op_node_to_7(NODE_NO);
     fake_set_position(f, POSITION_REWOUND, 7);
     stay(500, 7, NODE_NO);
     assert_int_equal(f->record.rewound_to.number, 7);
@@ -467,30 +468,30 @@ static void test_that_op_node_went_back_is_forgotten_when_healthd_ends(void **st
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TF(test_no_reset_serves_to_find_out),
-        TF(test_dead_blocks_get_a_reset_until_they_are_left),
+        TF(test_no_reset_without_evidence),
+        TF(test_discarded_blocks_cause_resets_until_op_node_rewinds),
         TF(test_the_pause_between_resets_doubles),
         TF(test_a_fast_l1_does_not_shorten_the_longest_pause),
         TF(test_a_stopped_conductor_resets_nothing),
-        TL(test_a_leader_has_30_s_to_leave_them),
-        TL(test_a_leader_on_dead_blocks_is_restarted_once_for_each_l1_head),
-        TL(test_doubt_holds_up_a_handover_for_3_s),
-        TL(test_doubt_does_not_delay_a_failover),
-        TL(test_without_proof_it_gets_the_blocks_back_in_the_end),
-        TL(test_with_proof_it_goes_on_from_there),
+        TL(test_a_leader_has_30_s_to_rewind_from_orphaned_blocks),
+        TL(test_a_leader_on_discarded_blocks_is_restarted_once_for_each_l1_head),
+        TL(test_an_unconfirmed_rewind_delays_a_transfer_for_3_s),
+        TL(test_an_unconfirmed_rewind_does_not_delay_a_failover),
+        TL(test_without_evidence_the_blocks_are_replayed_in_the_end),
+        TL(test_with_evidence_the_leader_continues_from_the_rewound_head),
         TF(test_many_blocks_come_in_parts_and_the_start_comes_last),
         TF(test_a_rewind_ends_a_start_on_the_old_head),
-        TF(test_an_export_is_not_posted_if_op_node_went_back_meanwhile),
+        TF(test_an_export_is_not_posted_if_op_node_rewound_meanwhile),
         TF(test_a_foreign_op_node_gets_no_commands),
         TF(test_the_leaders_op_node_is_not_stopped_by_a_follower),
-        TF(test_one_that_two_followers_share_is_neither_fed_nor_reset),
+        TF(test_an_op_node_that_two_followers_share_gets_no_replay_or_reset),
         TF(test_a_new_healthd_gets_the_last_question),
-        TL(test_a_skip_of_l1_brings_the_blocks_back_early),
-        TF(test_a_start_says_how_often_op_node_had_gone_back),
+        TL(test_an_l1_skip_causes_an_early_replay),
+        TF(test_a_start_says_how_often_op_node_had_rewound),
         TF(test_op_node_stays_foreign_until_healthd_has_asked_again),
         TF(test_op_node_stays_foreign_while_consensus_restarts),
-        TL(test_a_failed_try_is_forgotten_when_the_head_goes_back),
-        TF(test_that_op_node_went_back_is_forgotten_when_healthd_ends),
+        TL(test_a_failure_as_leader_is_forgotten_when_consensus_rewinds),
+        TF(test_a_rewind_is_forgotten_when_healthd_exits),
     };
-    return cmocka_run_group_tests_name("leave blocks", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("orphaned blocks", tests, NULL, NULL);
 }

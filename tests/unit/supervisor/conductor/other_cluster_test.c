@@ -46,7 +46,7 @@ static void lead_anew(enum other_cluster other_cluster)
 
 /* The server lost its disk, and its old cluster still runs. With OTHER_CLUSTER_OLDER, this cluster is the one to keep.
  */
-static void a_sequencer_left_over_is_stopped(void **state)
+static void the_sequencer_of_a_stray_bootstrap_is_stopped(void **state)
 {
     (void)state;
     lead_anew(OTHER_CLUSTER_OLDER);
@@ -108,7 +108,7 @@ static void nothing_starts_beside_a_members_sequencer(void **state)
 }
 
 /* b reports that it sequences, but no longer builds blocks. */
-static void a_members_sequencer_that_stands_still_is_not_waited_for(void **state)
+static void a_members_stalled_sequencer_is_not_waited_for(void **state)
 {
     struct page_server *b = &f->consensus.servers[1];
     (void)state;
@@ -124,7 +124,7 @@ static void a_members_sequencer_that_stands_still_is_not_waited_for(void **state
 }
 
 /* No member of this cluster can have committed these blocks. */
-static void blocks_beyond_the_head_are_a_strangers(void **state)
+static void blocks_beyond_the_head_are_foreign(void **state)
 {
     (void)state;
     f->consensus.servers[1].report_age_ms = 60000;
@@ -138,7 +138,7 @@ static void blocks_beyond_the_head_are_a_strangers(void **state)
     (void)fake_take(f, MSG_EXPORT);
 }
 
-static void a_leaders_blocks_may_come_before_its_word(void **state)
+static void a_leaders_blocks_may_come_before_its_status_report(void **state)
 {
     (void)state;
     f->consensus.servers[1].report.sequencing = 1;
@@ -151,7 +151,7 @@ static void a_leaders_blocks_may_come_before_its_word(void **state)
     (void)fake_take(f, MSG_EXPORT);
 }
 
-static void ask_to_resume_beside_a_rival(void)
+static void ask_to_resume_in_a_split_brain(void)
 {
     fake_heads(f, number, number, NODE_NO);
     lead_anew(OTHER_CLUSTER_NONE);
@@ -165,16 +165,16 @@ static void ask_to_resume_beside_a_rival(void)
 static void a_later_block_refuses_a_resume(void **state)
 {
     (void)state;
-    ask_to_resume_beside_a_rival();
+    ask_to_resume_in_a_split_brain();
     watch_ms(500, 1);
     assert_int_equal(fake_take(f, MSG_ADMIN_RESULT).body.admin_result.rc, OC_ECONFLICT);
 }
 
-/* The operator has stopped the rival just before. */
+/* The operator has stopped the other sequencer just before. */
 static void earlier_blocks_only_delay_it(void **state)
 {
     (void)state;
-    ask_to_resume_beside_a_rival();
+    ask_to_resume_in_a_split_brain();
     watch_ms(9500, 0);
     assert_true(f->page.paused);
     watch_ms(500, 0);
@@ -185,7 +185,7 @@ static void earlier_blocks_only_delay_it(void **state)
 static void a_later_pause_outweighs_it(void **state)
 {
     (void)state;
-    ask_to_resume_beside_a_rival();
+    ask_to_resume_in_a_split_brain();
     fake_admin(f, 6, ADMIN_PAUSE, "");
     watch_ms(15000, 0);
     assert_int_equal(fake_take(f, MSG_ADMIN_RESULT).request_id, 6);
@@ -194,7 +194,7 @@ static void a_later_pause_outweighs_it(void **state)
 }
 
 /* After the sequencing window has expired, op-node makes blocks by itself. */
-static void derived_blocks_are_no_rivals(void **state)
+static void derived_blocks_are_not_foreign(void **state)
 {
     (void)state;
     fake_set_head(f, 10);
@@ -212,18 +212,18 @@ static void derived_blocks_are_no_rivals(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TB(a_sequencer_left_over_is_stopped),
+        TB(the_sequencer_of_a_stray_bootstrap_is_stopped),
         TB(a_new_cluster_does_not_know_whose_sequencer_runs),
         TB(a_paused_member_does_not_know_it_either),
         TM(a_managed_sequencer_was_started_here),
         TB(nothing_starts_beside_a_members_sequencer),
-        TB(a_members_sequencer_that_stands_still_is_not_waited_for),
-        TB(blocks_beyond_the_head_are_a_strangers),
-        TB(a_leaders_blocks_may_come_before_its_word),
+        TB(a_members_stalled_sequencer_is_not_waited_for),
+        TB(blocks_beyond_the_head_are_foreign),
+        TB(a_leaders_blocks_may_come_before_its_status_report),
         TB(a_later_block_refuses_a_resume),
         TB(earlier_blocks_only_delay_it),
         TB(a_later_pause_outweighs_it),
-        TB(derived_blocks_are_no_rivals),
+        TB(derived_blocks_are_not_foreign),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

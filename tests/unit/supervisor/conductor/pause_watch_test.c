@@ -11,13 +11,13 @@
 /* p: paused by a call; a: active since its start; r: resumed; -: silent; o, O: an earlier release, active and paused */
 static void describe(struct page_server *s, char state)
 {
-    static const enum pause_state words[] = {['p'] = PAUSE_STATE_PAUSED,
-                                             ['a'] = PAUSE_STATE_INITIAL,
-                                             ['r'] = PAUSE_STATE_RESUMED,
-                                             ['-'] = PAUSE_STATE_RESUMED};
+    static const enum pause_state pause_states[] = {['p'] = PAUSE_STATE_PAUSED,
+                                                    ['a'] = PAUSE_STATE_INITIAL,
+                                                    ['r'] = PAUSE_STATE_RESUMED,
+                                                    ['-'] = PAUSE_STATE_RESUMED};
     s->report_age_ms = state == '-' ? LIMIT_REPORT_AGE_MS + 1 : 0;
     s->report.paused = state == 'p' || state == 'O';
-    s->report.pause_state = words[(unsigned char)state];
+    s->report.pause_state = pause_states[(unsigned char)state];
 }
 
 /* A step is four characters: the leader, its two followers, and its sequencer (Runs, Idle, Down, May run, Gone). */

@@ -55,7 +55,7 @@ static void test_the_page_says_when_unless_that_is_in_the_future(void **state)
     assert_int_equal(p.block_ns, 6 * S);
 }
 
-static void test_an_old_head_must_get_younger(void **state)
+static void test_a_stale_head_must_catch_up(void **state)
 {
     struct progress p = {.on_time_blocks = LIMIT_BLOCKS_IN_A_ROW};
     (void)state;
@@ -64,7 +64,7 @@ static void test_an_old_head_must_get_younger(void **state)
     progress_on_age(&p, 99, 30 * S);
     assert_false(progress_falls_behind(&p, 32 * S - 1));
     assert_true(progress_falls_behind(&p, 32 * S));
-    p.on_time_blocks = 1; /* after a pause, the way back begins anew */
+    p.on_time_blocks = 1; /* after a stall, catching up is measured anew */
     progress_on_age(&p, 200, 33 * S);
     assert_false(progress_falls_behind(&p, 44 * S));
     progress_on_age(&p, 0, 44 * S);
@@ -117,7 +117,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_rows_of_blocks),
         cmocka_unit_test(test_the_page_says_when_unless_that_is_in_the_future),
-        cmocka_unit_test(test_an_old_head_must_get_younger),
+        cmocka_unit_test(test_a_stale_head_must_catch_up),
         cmocka_unit_test(test_the_successor_of_a_slow_leader_stays),
         cmocka_unit_test(test_the_block_time),
         cmocka_unit_test(test_the_block_time_may_change),

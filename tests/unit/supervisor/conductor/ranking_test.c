@@ -10,7 +10,7 @@
 #define L1_NOW 1000
 #define FAILS(check) HEALTH_BIT(HEALTH_##check)
 
-static const struct base_intervals pace = {.block_ms = 1000, .election_ms = 300, .check_ms = 1000};
+static const struct base_intervals intervals = {.block_ms = 1000, .election_ms = 300, .check_ms = 1000};
 static const struct msg_status_report fit = {.rank_inputs = {.eligibility = ELIGIBILITY_FULL, .l1_timestamp = L1_NOW},
                                              .unsafe_head.number = 100};
 static struct page_consensus page;
@@ -26,13 +26,13 @@ static void reset(void)
 
 static unsigned outranks(const struct msg_status_report *a, const struct msg_status_report *b)
 {
-    const struct rank_baseline scale = rank_baseline_of(&page, true, &pace);
-    const struct rank x = rank_of(a, &scale), y = rank_of(b, &scale);
+    const struct rank_baseline baseline = rank_baseline_of(&page, true, &intervals);
+    const struct rank x = rank_of(a, &baseline), y = rank_of(b, &baseline);
     return rank_outranks(&x, &y);
 }
 
-/* A fully able node that has a flaw on each of these grounds. */
-static struct msg_status_report flawed(unsigned grounds)
+/* A fully eligible node that has a fault on each of these criteria. */
+static struct msg_status_report with_faults(unsigned grounds)
 {
     struct msg_status_report r = fit;
     r.rank_inputs.failing |= (grounds & CRITERION_BIT(CRITERION_CHECKS)) != 0 ? FAILS(PEERS) : 0;
@@ -45,27 +45,28 @@ static struct msg_status_report flawed(unsigned grounds)
     return r;
 }
 
-/* The first ground on which two nodes differ decides. So the order has no circle, and a shared flaw changes nothing. */
-static void test_every_pair_of_flaws(void **state)
+/* The first criterion on which two nodes differ decides. So the order has no cycle, and a shared fault changes nothing.
+ */
+static void test_every_pair_of_faults(void **state)
 {
     (void)state;
     reset();
     page.servers[0].report.safe_head.number = fit.safe_head.number + 1;
     for (unsigned a = 0; a < CRITERION_BIT(CRITERION_COUNT); a += 2)
         for (unsigned b = 0; b < CRITERION_BIT(CRITERION_COUNT); b += 2) {
-            const struct msg_status_report x = flawed(a), y = flawed(b);
+            const struct msg_status_report x = with_faults(a), y = with_faults(b);
             bool is_better = a != b && (b & CRITERION_BIT(__builtin_ctz(a ^ b))) != 0;
             assert_int_equal(outranks(&x, &y), is_better ? b & ~a : 0);
         }
 }
 
-static void test_ability_comes_first_and_flaws_count_only_among_the_able(void **state)
+static void test_eligibility_comes_first_and_faults_count_only_among_the_fully_eligible(void **state)
 {
     (void)state;
     reset();
     for (enum eligibility a = ELIGIBILITY_NONE; a < ELIGIBILITY_COUNT; a++)
         for (enum eligibility b = ELIGIBILITY_NONE; b < ELIGIBILITY_COUNT; b++) {
-            struct msg_status_report bad = flawed(~0U), good = fit;
+            struct msg_status_report bad = with_faults(~0U), good = fit;
             bad.rank_inputs.eligibility = a;
             good.rank_inputs.eligibility = b;
             assert_int_equal(outranks(&bad, &good), a > b ? CRITERION_BIT(CRITERION_ELIGIBILITY) : 0);
@@ -111,19 +112,19 @@ static void test_an_old_safe_head_counts_if_it_is_lower(void **state)
 }
 
 /* The last leader may have died a moment ago. */
-static void test_no_heir_that_does_not_follow(void **state)
+static void test_no_transfer_target_that_does_not_follow(void **state)
 {
     struct rank rank;
     (void)state;
     reset();
-    const struct rank_baseline scale = rank_baseline_of(&page, true, &pace);
+    const struct rank_baseline baseline = rank_baseline_of(&page, true, &intervals);
     const struct rank_filter filter = {.self_id = "a", .other_id = "", .tolerated = DIVERGENCE_AHEAD};
-    assert_string_equal(rank_find_best(&scale, &filter, &rank)->id, "b");
+    assert_string_equal(rank_find_best(&baseline, &filter, &rank)->id, "b");
     page.servers[1].is_absent = 1;
-    assert_string_equal(rank_find_best(&scale, &filter, &rank)->id, "c");
+    assert_string_equal(rank_find_best(&baseline, &filter, &rank)->id, "c");
 }
 
-/* It says nothing of L1, which must not count as a flaw. */
+/* It says nothing of L1, which must not count as a fault. */
 static void test_an_earlier_release(void **state)
 {
     static const enum eligibility abilities[READY_REASON_COUNT] = {
@@ -133,9 +134,9 @@ static void test_an_earlier_release(void **state)
         [READY_OTHER_BRANCH] = ELIGIBILITY_MAYBE};
     (void)state;
     reset();
-    const struct rank_baseline scale = rank_baseline_of(&page, true, &pace);
+    const struct rank_baseline baseline = rank_baseline_of(&page, true, &intervals);
     for (uint32_t reason = 0; reason < READY_REASON_COUNT; reason++) {
-        const struct rank r = rank_of(&(struct msg_status_report){.reason = reason}, &scale);
+        const struct rank r = rank_of(&(struct msg_status_report){.reason = reason}, &baseline);
         assert_int_equal(r.eligibility,
                          abilities[reason] != ELIGIBILITY_UNREPORTED ? abilities[reason] : ELIGIBILITY_NONE);
         assert_int_equal(r.faults[CRITERION_L1], 0);
@@ -145,12 +146,12 @@ static void test_an_earlier_release(void **state)
 /* The name of the best voter besides "a"; '-': none. */
 static char find_best(struct rank_filter filter)
 {
-    const struct rank_baseline scale = rank_baseline_of(&page, true, &pace);
+    const struct rank_baseline baseline = rank_baseline_of(&page, true, &intervals);
     struct rank rank;
     filter.self_id = "a";
     if (filter.other_id == NULL)
         filter.other_id = "";
-    const struct page_server *best = rank_find_best(&scale, &filter, &rank);
+    const struct page_server *best = rank_find_best(&baseline, &filter, &rank);
     return best != NULL ? best->id[0] : '-';
 }
 
@@ -194,7 +195,7 @@ static void test_the_choice_among_equals(void **state)
     assert_int_equal(find_best(filter), 'b');
     b->rank_inputs.failures = 1;
     assert_int_equal(find_best(filter), 'c');
-    assert_int_equal(outranks(b, c) | outranks(c, b), 0); /* none of that is a reason to hand over */
+    assert_int_equal(outranks(b, c) | outranks(c, b), 0); /* none of that is a reason for a transfer */
     c->disk_ms = 1000;
     assert_int_equal(find_best(filter), 'b');
     filter.failed_targets = 1U << 1;
@@ -203,7 +204,7 @@ static void test_the_choice_among_equals(void **state)
     assert_int_equal(find_best(filter), 'b');
 }
 
-static void test_voters_that_may_be_able_take_turns(void **state)
+static void test_voters_that_might_build_take_turns(void **state)
 {
     (void)state;
     reset();
@@ -221,7 +222,7 @@ static void test_a_voter_on_other_blocks(void **state)
     reset();
     b->unsafe_head.number = 101;
     assert_int_equal(outranks(&fit, b), CRITERION_BIT(CRITERION_ELIGIBILITY));
-    const struct rank_baseline of_follower = rank_baseline_of(&page, false, &pace);
+    const struct rank_baseline of_follower = rank_baseline_of(&page, false, &intervals);
     assert_int_equal(rank_of(b, &of_follower).eligibility, ELIGIBILITY_FULL); /* gossip may be faster than consensus */
     page.servers[2].report.rank_inputs.eligibility = ELIGIBILITY_HELD_DOWN;
     assert_int_equal(find_best((struct rank_filter){.tolerated = DIVERGENCE_AHEAD}), 'b');
@@ -237,7 +238,7 @@ static void test_without_a_head_the_highest_goes_first(void **state)
     (void)state;
     reset();
     page.head_valid = 0;
-    page.servers[2].report = flawed(~0U);
+    page.servers[2].report = with_faults(~0U);
     page.servers[2].report.unsafe_head.number = 101;
     assert_int_equal(find_best((struct rank_filter){.tolerated = DIVERGENCE_AHEAD}), 'c');
 }
@@ -245,15 +246,15 @@ static void test_without_a_head_the_highest_goes_first(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_every_pair_of_flaws),
-        cmocka_unit_test(test_ability_comes_first_and_flaws_count_only_among_the_able),
+        cmocka_unit_test(test_every_pair_of_faults),
+        cmocka_unit_test(test_eligibility_comes_first_and_faults_count_only_among_the_fully_eligible),
         cmocka_unit_test(test_failed_checks),
         cmocka_unit_test(test_an_old_safe_head_counts_if_it_is_lower),
-        cmocka_unit_test(test_no_heir_that_does_not_follow),
+        cmocka_unit_test(test_no_transfer_target_that_does_not_follow),
         cmocka_unit_test(test_an_earlier_release),
         cmocka_unit_test(test_who_is_never_chosen),
         cmocka_unit_test(test_the_choice_among_equals),
-        cmocka_unit_test(test_voters_that_may_be_able_take_turns),
+        cmocka_unit_test(test_voters_that_might_build_take_turns),
         cmocka_unit_test(test_a_voter_on_other_blocks),
         cmocka_unit_test(test_without_a_head_the_highest_goes_first),
     };

@@ -13,7 +13,7 @@
 
 #define MS UINT64_C(1000000)
 
-/* While blocks come, a slow op-node is tolerated for a while. If op-node is gone, the leader hands over at once. */
+/* While blocks come, a slow op-node is tolerated for a while. If op-node is gone, the leader yields at once. */
 static void test_an_op_node_dies_right_after_its_start(void **state)
 {
     struct msg_health h = {.reason = HEALTH_NODE_UNREACHABLE,
@@ -31,7 +31,7 @@ static void test_an_op_node_dies_right_after_its_start(void **state)
     fake_expect_none(f, MSG_NODE_CMD); /* op-node could not answer a stop */
 }
 
-/* The execution client hangs, so op-node cannot end its block. The handover does not wait for that. */
+/* The execution client hangs, so op-node cannot end its block. The transfer does not wait for that. */
 static void test_the_execution_client_hangs(void **state)
 {
     (void)state;
@@ -78,7 +78,7 @@ static struct assessment assess_now(void)
 }
 
 /* A healthy follower that is ten blocks behind. */
-static int make_fit(void **state)
+static int make_ready(void **state)
 {
     (void)state;
     opts.raft_witness = false;
@@ -127,7 +127,7 @@ static void test_reasons_of_the_node(void **state)
 }
 
 /* A health check counts for three seconds, or for two intervals if that is longer. */
-static void test_a_verdict_runs_out(void **state)
+static void test_a_health_check_expires(void **state)
 {
     (void)state;
     in.now_ns = 3900 * MS - 1;
@@ -139,7 +139,7 @@ static void test_a_verdict_runs_out(void **state)
     opts.health_interval_ms = 1000;
 }
 
-/* When the sequencer stands still, all heads get old. That must not keep other nodes from taking over. */
+/* When the sequencer stalls, all heads get old. That must not keep other nodes from taking over. */
 static void test_an_old_head_of_the_whole_chain(void **state)
 {
     (void)state;
@@ -157,14 +157,14 @@ static void test_an_old_head_of_the_whole_chain(void **state)
     in.node.failing |= HEALTH_BIT(HEALTH_PEERS);
     assert_int_equal(assess_now().rank.readiness, READY_UNHEALTHY);
     in.node.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
-    in.cluster.leadership = LEADERSHIP_HERE; /* it is this node that stands still */
+    in.cluster.leadership = LEADERSHIP_HERE; /* it is this node that has stalled */
     assert_int_equal(assess_now().rank.readiness, READY_UNHEALTHY);
     in.cluster.leadership = LEADERSHIP_UNKNOWN;
     in.cluster.last.head_valid = 0;
     assert_int_equal(assess_now().rank.readiness, READY_UNHEALTHY);
 }
 
-static void test_doubt_explains_an_old_head_but_no_other_fault(void **state)
+static void test_an_unconfirmed_rewind_explains_a_stale_head_but_no_other_fault(void **state)
 {
     (void)state;
     in.position.kind = POSITION_REWOUND;
@@ -225,7 +225,7 @@ static void test_reasons_of_the_cluster(void **state)
 
 /* ---- what is reported ---- */
 
-/* The status page of a node that is cut off does not say "ready". Its record for the peers does not change. */
+/* The status page of a node that is cut off does not say "ready". Its status report does not change. */
 static void test_a_node_that_is_cut_off(void **state)
 {
     (void)state;
@@ -322,7 +322,7 @@ static void test_a_window_of_large_payloads(void **state)
 }
 
 /* `changes`: when rpcd goes down, up, down …, in ms. `serves`: whether it is stable at that time. */
-static void test_the_life_of_rpcd(void **state)
+static void test_the_stability_of_rpcd(void **state)
 {
     static const struct {
         uint64_t changes[8], at;
@@ -353,7 +353,7 @@ static void test_the_life_of_rpcd(void **state)
 }
 
 /* Without rpcd, op-node cannot commit blocks, so another node must sequence. */
-static void test_a_leader_whose_rpcd_keeps_ending(void **state)
+static void test_a_leader_whose_rpcd_keeps_exiting(void **state)
 {
     (void)state;
     lead_beside(READY_OK);
@@ -379,8 +379,8 @@ static void test_a_leader_whose_rpcd_cannot_reach_consensus(void **state)
     assert_int_not_equal(f->record.reason, READY_NO_RPC);
 }
 
-/* A peer's record was delayed, and no other one follows: its clock and ours are still the same. */
-static void test_one_late_record_is_no_wrong_clock(void **state)
+/* A peer's status report was delayed, and no other one follows: its clock and ours are still the same. */
+static void test_one_late_status_report_is_no_wrong_clock(void **state)
 {
     (void)state;
     fake_workers_up(f);
@@ -414,22 +414,22 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(test_an_op_node_dies_right_after_its_start),
         T(test_the_execution_client_hangs),
-        cmocka_unit_test_setup(test_reasons_of_the_node, make_fit),
-        cmocka_unit_test_setup(test_a_verdict_runs_out, make_fit),
-        cmocka_unit_test_setup(test_an_old_head_of_the_whole_chain, make_fit),
-        cmocka_unit_test_setup(test_a_window_without_limit, make_fit),
-        cmocka_unit_test_setup(test_reasons_of_the_cluster, make_fit),
+        cmocka_unit_test_setup(test_reasons_of_the_node, make_ready),
+        cmocka_unit_test_setup(test_a_health_check_expires, make_ready),
+        cmocka_unit_test_setup(test_an_old_head_of_the_whole_chain, make_ready),
+        cmocka_unit_test_setup(test_a_window_without_limit, make_ready),
+        cmocka_unit_test_setup(test_reasons_of_the_cluster, make_ready),
         T(test_a_node_that_is_cut_off),
         T(test_a_node_that_is_no_member),
         T(test_names_without_an_end),
         T(test_a_window_of_large_payloads),
-        cmocka_unit_test(test_the_life_of_rpcd),
-        T(test_a_leader_whose_rpcd_keeps_ending),
+        cmocka_unit_test(test_the_stability_of_rpcd),
+        T(test_a_leader_whose_rpcd_keeps_exiting),
         T(test_a_leader_whose_rpcd_cannot_reach_consensus),
         cmocka_unit_test(test_a_shorter_interval_voids_no_check),
-        T(test_one_late_record_is_no_wrong_clock),
+        T(test_one_late_status_report_is_no_wrong_clock),
         T(test_priority_needs_a_ready_node_at_the_head),
-        cmocka_unit_test_setup(test_doubt_explains_an_old_head_but_no_other_fault, make_fit),
+        cmocka_unit_test_setup(test_an_unconfirmed_rewind_explains_a_stale_head_but_no_other_fault, make_ready),
     };
     return cmocka_run_group_tests_name("readiness", tests, NULL, NULL);
 }

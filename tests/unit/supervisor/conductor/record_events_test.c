@@ -1,4 +1,4 @@
-/* What the conductor writes to the event record, and what it logs about health. */
+/* What the conductor writes as events, and what it logs about health. */
 #include "fake_node.h"
 
 #include "shared/base/err.h"
@@ -30,7 +30,7 @@ static int teardown(void **state)
     return 0;
 }
 
-static const struct event_record *told(enum event_kind kind)
+static const struct event_record *last_event(enum event_kind kind)
 {
     const struct event_record *r = fake_last_event(&f, kind);
     assert_non_null(r);
@@ -42,31 +42,31 @@ static size_t position(const struct event_record *r)
     return (size_t)(r - f.events);
 }
 
-static void taking_over_is_told_in_order(void **state)
+static void a_takeover_is_recorded_in_order(void **state)
 {
     (void)state;
     fake_become_sequencing_leader(&f);
-    const struct event_record *r = told(RECORDED_LEADERSHIP);
+    const struct event_record *r = last_event(RECORDED_LEADERSHIP);
     assert_string_equal(r->subject, "a");
     assert_int_equal(r->code, 1);
     assert_int_equal(r->term, 1);
-    r = told(RECORDED_DECISION);
+    r = last_event(RECORDED_DECISION);
     assert_string_equal(r->subject, "start");
     assert_string_equal(r->text, "leading");
     assert_string_equal(r->detail,
                         "leadership=leader order=sequence sequencer=idle ready=\"ready\" work=none permit=none "
                         "last-block-ms=0 start-failures=0");
-    r = told(RECORDED_SEQ_START);
+    r = last_event(RECORDED_SEQ_START);
     assert_int_equal(r->code, 0);
     assert_int_equal(r->head.number, 10);
-    assert_int_equal(told(RECORDED_PERMIT)->code, 1);
-    assert_int_equal(told(RECORDED_SEQ_SEEN)->code, 1);
-    assert_true(position(told(RECORDED_LEADERSHIP)) < position(told(RECORDED_DECISION)));
-    assert_true(position(told(RECORDED_DECISION)) < position(told(RECORDED_SEQ_START)));
-    assert_true(position(told(RECORDED_SEQ_START)) < position(told(RECORDED_PERMIT)));
+    assert_int_equal(last_event(RECORDED_PERMIT)->code, 1);
+    assert_int_equal(last_event(RECORDED_SEQ_SEEN)->code, 1);
+    assert_true(position(last_event(RECORDED_LEADERSHIP)) < position(last_event(RECORDED_DECISION)));
+    assert_true(position(last_event(RECORDED_DECISION)) < position(last_event(RECORDED_SEQ_START)));
+    assert_true(position(last_event(RECORDED_SEQ_START)) < position(last_event(RECORDED_PERMIT)));
 }
 
-static void nothing_new_is_not_told_again(void **state)
+static void an_unchanged_state_is_not_recorded_again(void **state)
 {
     (void)state;
     fake_become_sequencing_leader(&f);
@@ -80,25 +80,25 @@ static void nothing_new_is_not_told_again(void **state)
     assert_int_equal(f.event_count, before);
 }
 
-static void health_flips_are_told_with_their_reason(void **state)
+static void health_changes_are_recorded_with_their_reason(void **state)
 {
     (void)state;
     fake_health(&f, true, NODE_NO);
-    assert_string_equal(told(RECORDED_HEALTH)->subject, "healthy");
-    assert_int_equal(told(RECORDED_READY)->code, READY_OK);
+    assert_string_equal(last_event(RECORDED_HEALTH)->subject, "healthy");
+    assert_int_equal(last_event(RECORDED_READY)->code, READY_OK);
     fake_health(&f, false, NODE_NO);
-    const struct event_record *r = told(RECORDED_HEALTH);
+    const struct event_record *r = last_event(RECORDED_HEALTH);
     assert_string_equal(r->subject, "unhealthy");
     assert_int_equal(r->code, HEALTH_PEERS);
-    assert_int_equal(told(RECORDED_READY)->code, READY_UNHEALTHY);
-    assert_string_equal(told(RECORDED_READY)->text, "unhealthy");
+    assert_int_equal(last_event(RECORDED_READY)->code, READY_UNHEALTHY);
+    assert_string_equal(last_event(RECORDED_READY)->text, "unhealthy");
     /* Without healthd, the last health check expires. */
     fake_worker(&f, ROLE_HEALTHD, false);
     fake_run_ms(&f, 10000);
-    assert_int_equal(told(RECORDED_READY)->code, READY_UNKNOWN);
+    assert_int_equal(last_event(RECORDED_READY)->code, READY_UNKNOWN);
 }
 
-static void failures_are_told_with_what_op_node_said(void **state)
+static void failures_are_recorded_with_what_op_node_said(void **state)
 {
     (void)state;
     fake_set_head(&f, 10);
@@ -107,7 +107,7 @@ static void failures_are_told_with_what_op_node_said(void **state)
     fake_leadership(&f, 1, true, "a");
     struct fake_sent s = fake_take(&f, MSG_EXPORT);
     fake_export_result(&f, s.request_id, OC_EDEADLINE);
-    const struct event_record *r = told(RECORDED_SEQ_START);
+    const struct event_record *r = last_event(RECORDED_SEQ_START);
     assert_int_equal(r->code, -1); /* op-node was not asked */
     assert_string_equal(r->text, err_text(OC_EDEADLINE));
     assert_string_equal(r->detail, "");
@@ -117,68 +117,68 @@ static void failures_are_told_with_what_op_node_said(void **state)
     s = fake_take(&f, MSG_NODE_CMD);
     f.now_ns += 5000000;
     fake_node_result(&f, &s, NODE_REFUSED, NODE_NO);
-    r = told(RECORDED_SEQ_START);
+    r = last_event(RECORDED_SEQ_START);
     assert_int_equal(r->code, NODE_REFUSED);
     assert_string_equal(r->text, "op-node refused");
     assert_true(r->duration_us >= 5000);
     assert_non_null(strstr(r->detail, "op-node answered after"));
 }
 
-static void an_operators_transfer_is_told_from_request_to_result(void **state)
+static void an_operators_transfer_is_recorded_from_request_to_result(void **state)
 {
     (void)state;
     fake_become_sequencing_leader(&f);
     fake_admin(&f, 7, ADMIN_TRANSFER_TO, "b");
-    const struct event_record *r = told(RECORDED_OPERATOR);
+    const struct event_record *r = last_event(RECORDED_OPERATOR);
     assert_string_equal(r->subject, "transfer leadership");
     assert_string_equal(r->text, "b");
     fake_end_block(&f);
     struct fake_sent s = fake_take(&f, MSG_NODE_CMD);
     fake_node_result(&f, &s, NODE_OK, NODE_NO);
-    assert_int_equal(told(RECORDED_SEQ_STOP)->code, 0);
+    assert_int_equal(last_event(RECORDED_SEQ_STOP)->code, 0);
     s = fake_take(&f, MSG_TRANSFER);
     f.now_ns += 3000000;
     fake_transfer_result(&f, s.request_id, 0);
-    r = told(RECORDED_TRANSFER);
+    r = last_event(RECORDED_TRANSFER);
     assert_string_equal(r->subject, "b");
     assert_string_equal(r->detail, "requested by an operator");
     assert_int_equal(r->code, 0);
     assert_int_equal(r->duration_us, 3000);
-    assert_int_equal(told(RECORDED_PERMIT)->code, 0);
+    assert_int_equal(last_event(RECORDED_PERMIT)->code, 0);
     fake_leadership(&f, 2, false, "b");
-    r = told(RECORDED_LEADERSHIP);
+    r = last_event(RECORDED_LEADERSHIP);
     assert_string_equal(r->subject, "b");
     assert_int_equal(r->code, 0);
     assert_int_equal(r->term, 2);
 }
 
-static void refusals_and_failed_transfers_are_told(void **state)
+static void refusals_and_failed_transfers_are_recorded(void **state)
 {
     (void)state;
     fake_admin(&f, 1, ADMIN_TRANSFER_TO, "a");
-    assert_int_not_equal(told(RECORDED_OPERATOR)->code, 0);
-    assert_string_equal(told(RECORDED_OPERATOR)->text, "cannot transfer leadership to itself");
+    assert_int_not_equal(last_event(RECORDED_OPERATOR)->code, 0);
+    assert_string_equal(last_event(RECORDED_OPERATOR)->text, "cannot transfer leadership to itself");
     fake_become_sequencing_leader(&f);
     fake_admin(&f, 2, ADMIN_TRANSFER, "");
     fake_end_block(&f);
     struct fake_sent s = fake_take(&f, MSG_NODE_CMD);
     fake_node_result(&f, &s, NODE_UNREACHABLE, NODE_DONT_KNOW);
-    assert_int_equal(told(RECORDED_SEQ_STOP)->code, NODE_UNREACHABLE);
+    assert_int_equal(last_event(RECORDED_SEQ_STOP)->code, NODE_UNREACHABLE);
     s = fake_take(&f, MSG_TRANSFER);
     fake_transfer_result(&f, s.request_id, OC_EDEADLINE);
-    assert_int_equal(told(RECORDED_TRANSFER)->code, OC_EDEADLINE);
-    assert_string_equal(told(RECORDED_TRANSFER)->text, err_text(OC_EDEADLINE));
+    assert_int_equal(last_event(RECORDED_TRANSFER)->code, OC_EDEADLINE);
+    assert_string_equal(last_event(RECORDED_TRANSFER)->text, err_text(OC_EDEADLINE));
 }
 
-static void requests_to_consensus_are_told_with_their_result(void **state)
+static void requests_to_consensus_are_recorded_with_their_result(void **state)
 {
     struct msg_note note = {.rc = 0, .request = "conductor_removeServer", .params = "[\"b\",0]"};
     struct chan_msg msg = {.type = MSG_NOTE, .body = &note, .body_len = sizeof note, .fd = -1};
     (void)state;
     assert_int_equal(conductor_on_message(f.c, f.now_ns, &msg), 0);
-    assert_string_equal(told(RECORDED_OPERATOR)->subject, "conductor_removeServer");
-    assert_string_equal(told(RECORDED_OPERATOR)->text, "[\"b\",0]");
-    assert_int_equal(told(RECORDED_OPERATOR)->code, 0);
+    assert_string_equal(last_event(RECORDED_OPERATOR)->subject, "conductor_removeServer");
+    assert_string_equal(last_event(RECORDED_OPERATOR)->text, "[\"b\",0]");
+    assert_int_equal(last_event(RECORDED_OPERATOR)->code, 0);
     /* Strings that are not terminated are cut. */
     note.rc = OC_EUNKNOWN;
     memset(note.request, 'r', sizeof note.request);
@@ -186,24 +186,24 @@ static void requests_to_consensus_are_told_with_their_result(void **state)
     memset(note.text, 't', sizeof note.text);
     memset(note.who, 'w', sizeof note.who);
     assert_int_equal(conductor_on_message(f.c, f.now_ns, &msg), 0);
-    assert_int_equal(strspn(told(RECORDED_OPERATOR)->subject, "r"), SERVER_ID_SIZE - 1);
-    assert_int_equal(strspn(told(RECORDED_OPERATOR)->text, "t"), TEXT_SIZE - 1);
-    assert_int_equal(strspn(told(RECORDED_OPERATOR)->detail, "p"), TEXT_SIZE - 1);
-    assert_int_equal(strspn(told(RECORDED_OPERATOR)->request.by, "w"), WHO_SIZE - 1);
-    assert_int_equal(told(RECORDED_OPERATOR)->code, OC_EUNKNOWN);
+    assert_int_equal(strspn(last_event(RECORDED_OPERATOR)->subject, "r"), SERVER_ID_SIZE - 1);
+    assert_int_equal(strspn(last_event(RECORDED_OPERATOR)->text, "t"), TEXT_SIZE - 1);
+    assert_int_equal(strspn(last_event(RECORDED_OPERATOR)->detail, "p"), TEXT_SIZE - 1);
+    assert_int_equal(strspn(last_event(RECORDED_OPERATOR)->request.by, "w"), WHO_SIZE - 1);
+    assert_int_equal(last_event(RECORDED_OPERATOR)->code, OC_EUNKNOWN);
     /* The conductor refuses messages that it does not handle. */
     msg.type = MSG_PERMIT;
     assert_int_equal(conductor_on_message(f.c, f.now_ns, &msg), OC_EPROTO);
 }
 
-static void membership_changes_are_told_once(void **state)
+static void membership_changes_are_recorded_once(void **state)
 {
     (void)state;
     f.consensus.membership_version = 9;
     f.consensus.servers[1].suffrage = SUFFRAGE_NONVOTER;
     fake_publish(&f);
     fake_run_ms(&f, 300);
-    const struct event_record *r = told(RECORDED_MEMBERSHIP);
+    const struct event_record *r = last_event(RECORDED_MEMBERSHIP);
     assert_int_equal(r->count, 9);
     assert_string_equal(r->detail, "a voter, b standby");
     size_t before = f.event_count;
@@ -218,7 +218,7 @@ static void set_silence_ms(uint64_t ms)
     fake_run_ms(&f, 300);
 }
 
-static void a_silent_member_is_told_once_and_its_return_too(void **state)
+static void an_unreachable_member_is_recorded_once_and_its_return_too(void **state)
 {
     (void)state;
     set_silence_ms(100);
@@ -226,7 +226,7 @@ static void a_silent_member_is_told_once_and_its_return_too(void **state)
     set_silence_ms(1900);
     assert_null(fake_last_event(&f, RECORDED_CONTACT));
     set_silence_ms(2600);
-    const struct event_record *r = told(RECORDED_CONTACT);
+    const struct event_record *r = last_event(RECORDED_CONTACT);
     assert_string_equal(r->subject, "b");
     assert_int_equal(r->code, 0);
     size_t before = f.event_count;
@@ -234,13 +234,13 @@ static void a_silent_member_is_told_once_and_its_return_too(void **state)
     assert_int_equal(f.event_count, before);
     fake_run_ms(&f, 5000);
     set_silence_ms(10);
-    r = told(RECORDED_CONTACT);
+    r = last_event(RECORDED_CONTACT);
     assert_int_equal(r->code, 1);
     assert_in_range(r->duration_us, 7000000, 9000000);
 }
 
-/* A member counts as silent only after the full time. This starts anew after a standstill or a restart of consensus. */
-static void nobody_is_called_silent_by_one_who_did_not_listen(void **state)
+/* A member counts as silent only after the full time. This starts anew after a suspension or a restart of consensus. */
+static void own_outages_make_no_member_unreachable(void **state)
 {
     (void)state;
     set_silence_ms(UINT64_MAX);
@@ -259,7 +259,7 @@ static void nobody_is_called_silent_by_one_who_did_not_listen(void **state)
     assert_null(fake_last_event(&f, RECORDED_CONTACT));
 }
 
-static void a_shutdown_waits_for_the_other_and_tells_so(void **state)
+static void a_shutdown_waits_for_its_successor_and_records_it(void **state)
 {
     (void)state;
     fake_become_sequencing_leader(&f);
@@ -269,34 +269,34 @@ static void a_shutdown_waits_for_the_other_and_tells_so(void **state)
     fake_node_result(&f, &s, NODE_OK, NODE_NO);
     s = fake_take(&f, MSG_TRANSFER);
     fake_transfer_result(&f, s.request_id, 0);
-    assert_string_equal(told(RECORDED_TRANSFER)->detail, "op-conductor is shutting down");
+    assert_string_equal(last_event(RECORDED_TRANSFER)->detail, "op-conductor is shutting down");
     f.consensus.servers[1].report.sequencing = 1;
     fake_publish(&f);
     fake_run_ms(&f, 100);
-    assert_int_equal(told(RECORDED_TAKEN_OVER)->code, 0);
+    assert_int_equal(last_event(RECORDED_TAKEN_OVER)->code, 0);
     assert_int_equal(f.stop_finished, 1);
 }
 
-static void a_left_head_is_told(void **state)
+static void a_conflicting_block_is_recorded(void **state)
 {
     (void)state;
     fake_become_sequencing_leader(&f);
     fake_conflict(&f, 8, false);
-    const struct event_record *r = told(RECORDED_HEAD);
+    const struct event_record *r = last_event(RECORDED_HEAD);
     assert_string_equal(r->subject, "left");
     assert_string_equal(r->text, "consensus head 10, from 8");
-    assert_int_equal(told(RECORDED_PERMIT)->code, 0);
+    assert_int_equal(last_event(RECORDED_PERMIT)->code, 0);
     fake_conflict(&f, 8, true);
-    assert_string_equal(told(RECORDED_HEAD)->subject, "ahead");
+    assert_string_equal(last_event(RECORDED_HEAD)->subject, "ahead");
 }
 
-static void a_rewind_is_told_with_its_evidence(void **state)
+static void a_rewind_is_recorded_with_its_evidence(void **state)
 {
     struct msg_head_event m = {.kind = HEAD_REWOUND, .evidence = {EVIDENCE_L1_HASH, 3, {55, {1}}, {55, {2}}, {11, 12}}};
     (void)state;
     memset(m.attesting_voters, 'w', sizeof m.attesting_voters);
     events_note_head(f.c, &m);
-    const struct event_record *r = told(RECORDED_HEAD);
+    const struct event_record *r = last_event(RECORDED_HEAD);
     assert_string_equal(event_evidence_name(r), "l1_hash");
     assert_true(block_id_equal(&r->evidence.lost, &m.evidence.lost));
     assert_true(block_id_equal(&r->evidence.found, &m.evidence.found));
@@ -305,7 +305,7 @@ static void a_rewind_is_told_with_its_evidence(void **state)
     assert_int_equal(strlen(r->detail), sizeof m.attesting_voters - 1);
     m.evidence.kind = EVIDENCE_NONE;
     events_note_head(f.c, &m);
-    assert_false(event_has_evidence(told(RECORDED_HEAD)));
+    assert_false(event_has_evidence(last_event(RECORDED_HEAD)));
 }
 
 static void every_action_has_a_name(void **state)
@@ -314,7 +314,7 @@ static void every_action_has_a_name(void **state)
     for (unsigned action = 0; action < DECIDE_ACTION_COUNT; action++) {
         const struct decide_output out = {.action = (enum decide_action)action, .why = "why"};
         events_note_decision(f.c, &(struct decide_input){.failover.target = &f.consensus.servers[1]}, &out);
-        assert_string_not_equal(told(RECORDED_DECISION)->subject, "");
+        assert_string_not_equal(last_event(RECORDED_DECISION)->subject, "");
     }
 }
 
@@ -440,20 +440,20 @@ static void a_stall_after_a_halt_is_an_error(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(taking_over_is_told_in_order, setup, teardown),
-        cmocka_unit_test_setup_teardown(nothing_new_is_not_told_again, setup, teardown),
-        cmocka_unit_test_setup_teardown(health_flips_are_told_with_their_reason, setup, teardown),
-        cmocka_unit_test_setup_teardown(failures_are_told_with_what_op_node_said, setup, teardown),
-        cmocka_unit_test_setup_teardown(an_operators_transfer_is_told_from_request_to_result, setup, teardown),
-        cmocka_unit_test_setup_teardown(refusals_and_failed_transfers_are_told, setup, teardown),
-        cmocka_unit_test_setup_teardown(requests_to_consensus_are_told_with_their_result, setup, teardown),
-        cmocka_unit_test_setup_teardown(membership_changes_are_told_once, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_silent_member_is_told_once_and_its_return_too, setup, teardown),
-        cmocka_unit_test_setup_teardown(nobody_is_called_silent_by_one_who_did_not_listen, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_left_head_is_told, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_rewind_is_told_with_its_evidence, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_takeover_is_recorded_in_order, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_unchanged_state_is_not_recorded_again, setup, teardown),
+        cmocka_unit_test_setup_teardown(health_changes_are_recorded_with_their_reason, setup, teardown),
+        cmocka_unit_test_setup_teardown(failures_are_recorded_with_what_op_node_said, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_operators_transfer_is_recorded_from_request_to_result, setup, teardown),
+        cmocka_unit_test_setup_teardown(refusals_and_failed_transfers_are_recorded, setup, teardown),
+        cmocka_unit_test_setup_teardown(requests_to_consensus_are_recorded_with_their_result, setup, teardown),
+        cmocka_unit_test_setup_teardown(membership_changes_are_recorded_once, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_unreachable_member_is_recorded_once_and_its_return_too, setup, teardown),
+        cmocka_unit_test_setup_teardown(own_outages_make_no_member_unreachable, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_conflicting_block_is_recorded, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_rewind_is_recorded_with_its_evidence, setup, teardown),
         cmocka_unit_test_setup_teardown(every_action_has_a_name, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_shutdown_waits_for_the_other_and_tells_so, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_shutdown_waits_for_its_successor_and_records_it, setup, teardown),
         cmocka_unit_test_setup_teardown(a_persistent_fault_is_logged_at_every_check, setup, teardown),
         cmocka_unit_test_setup_teardown(a_halt_logs_no_errors, setup, teardown),
         cmocka_unit_test_setup_teardown(real_faults_are_logged_during_a_halt, setup, teardown),

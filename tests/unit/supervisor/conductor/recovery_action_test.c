@@ -1,4 +1,4 @@
-/* What is done with an op-node, by where it stands. */
+/* What is done with an op-node, by the position of its head. */
 #include "supervisor/conductor/decide/recovery_action.h"
 
 #include <setjmp.h>
@@ -12,10 +12,10 @@
 
 enum who { FOLLOWER, LEADER, REBUILDING_LEADER };
 
-static struct recovery_action choose(enum head_position placement, enum who who, uint64_t passed_ms)
+static struct recovery_action choose(enum head_position position, enum who who, uint64_t passed_ms)
 {
     return recovery_action_choose(&(struct recovery_action_input){.now_ns = THEN + passed_ms * MS,
-                                                                  .position = placement,
+                                                                  .position = position,
                                                                   .position_since_ns = THEN,
                                                                   .rewound_ns = THEN,
                                                                   .leads = who != FOLLOWER,
@@ -25,15 +25,15 @@ static struct recovery_action choose(enum head_position placement, enum who who,
 static void test_the_table(void **state)
 {
     static const struct {
-        enum head_position placement;
+        enum head_position position;
         enum who who;
         uint64_t passed_ms;
-        enum recovery_method way;
+        enum recovery_method method;
         enum ready_reason reason;
     } rows[] = {
         {POSITION_ON_CHAIN, FOLLOWER, 0, RECOVER_BY_REPLAY, READY_OK},
         {POSITION_ON_CHAIN, LEADER, 0, RECOVER_BY_REPLAY, READY_OK},
-        /* Doubt holds up a handover for 3 s, and feeding for 30 s. */
+        /* An unconfirmed rewind delays a transfer for 3 s, and replay for 30 s. */
         {POSITION_REWOUND, LEADER, 2999, RECOVER_BY_OWN_HEAD_START, READY_AWAITS_EVIDENCE},
         {POSITION_REWOUND, REBUILDING_LEADER, 2999, RECOVER_BY_WAITING, READY_AWAITS_EVIDENCE},
         {POSITION_REWOUND, LEADER, 3000, RECOVER_BY_OWN_HEAD_START, READY_OTHER_BRANCH},
@@ -44,7 +44,7 @@ static void test_the_table(void **state)
         {POSITION_REWOUND_BELOW_INDEX, LEADER, 2999, RECOVER_BY_WAITING, READY_AWAITS_EVIDENCE},
         {POSITION_REWOUND_BELOW_INDEX, LEADER, 3000, RECOVER_BY_WAITING, READY_OTHER_BRANCH},
         {POSITION_REWOUND_BELOW_INDEX, FOLLOWER, 30000, RECOVER_BY_REPLAY, READY_OK},
-        /* Blocks that must go are never posted again. */
+        /* Orphaned blocks are never posted again. */
         {POSITION_BELOW_ORPHANED, FOLLOWER, 900000, RECOVER_BY_WAITING, READY_OK},
         {POSITION_BELOW_ORPHANED, LEADER, 900000, RECOVER_BY_WAITING, READY_OK},
         {POSITION_ON_ORPHANED, FOLLOWER, 0, RECOVER_BY_WAITING, READY_OK},
@@ -58,13 +58,13 @@ static void test_the_table(void **state)
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct recovery_action c = choose(rows[i].placement, rows[i].who, rows[i].passed_ms);
-        if (c.method != rows[i].way || c.reason != rows[i].reason)
-            fail_msg("row %zu: way %d, reason %d", i, (int)c.method, (int)c.reason);
+        struct recovery_action c = choose(rows[i].position, rows[i].who, rows[i].passed_ms);
+        if (c.method != rows[i].method || c.reason != rows[i].reason)
+            fail_msg("row %zu: method %d, reason %d", i, (int)c.method, (int)c.reason);
     }
 }
 
-static void test_only_proof_resets_and_only_a_leader_sequences(void **state)
+static void test_only_evidence_causes_a_reset_and_only_a_leader_sequences(void **state)
 {
     (void)state;
     for (enum head_position p = POSITION_ON_CHAIN; p <= POSITION_DIVERGED; p++)
@@ -79,7 +79,7 @@ static void test_only_proof_resets_and_only_a_leader_sequences(void **state)
 static void test_what_a_new_l1_head_changes(void **state)
 {
     static const struct {
-        enum head_position placement;
+        enum head_position position;
         bool leads;
         enum recovery_method if_outdated, if_new_l1_head;
     } rows[] = {
@@ -92,7 +92,7 @@ static void test_what_a_new_l1_head_changes(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct recovery_action_input outdated = {.now_ns = THEN + LIMIT_AWAIT_REORG_MS * MS,
-                                                 .position = rows[i].placement,
+                                                 .position = rows[i].position,
                                                  .position_since_ns = THEN,
                                                  .rewound_ns = THEN,
                                                  .leads = rows[i].leads,
@@ -108,7 +108,7 @@ static void test_what_a_new_l1_head_changes(void **state)
 }
 
 /* Only a reset makes op-node forget its next origin. A running sequencer would reset at each block, unseen. */
-static void test_blocks_that_it_left_come_back_with_a_stop(void **state)
+static void test_abandoned_blocks_are_replayed_after_a_stop(void **state)
 {
     struct recovery_action_input in = {.position = POSITION_ON_CHAIN, .leads = true, .sequences = true};
     (void)state;
@@ -117,10 +117,10 @@ static void test_blocks_that_it_left_come_back_with_a_stop(void **state)
     assert_int_equal(recovery_action_choose(&in).method, RECOVER_BY_STOP_AND_REPLAY);
 }
 
-static void test_a_client_that_takes_any_block_is_led_only_with_proof(void **state)
+static void test_a_client_that_accepts_any_block_is_rewound_only_with_evidence(void **state)
 {
     static const struct {
-        enum head_position placement;
+        enum head_position position;
         bool leads;
         struct recovery_action want;
     } rows[] = {
@@ -141,7 +141,7 @@ static void test_a_client_that_takes_any_block_is_led_only_with_proof(void **sta
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const struct recovery_action *want = &rows[i].want;
         const struct recovery_action c = recovery_action_choose(&(struct recovery_action_input){
-            .position = rows[i].placement, .leads = rows[i].leads, .client_kind = CLIENT_KONA});
+            .position = rows[i].position, .leads = rows[i].leads, .client_kind = CLIENT_KONA});
         if (c.method != want->method || c.reason != want->reason || c.may_rewind != want->may_rewind ||
             c.must_stop != want->must_stop)
             fail_msg("row %zu", i);
@@ -163,7 +163,7 @@ static void test_no_client_gets_what_harms_it(void **state)
             }
 }
 
-static void test_posts_lead_off_a_branch_but_never_below_the_safe_head(void **state)
+static void test_a_replay_rewinds_from_a_branch_but_never_below_the_safe_head(void **state)
 {
     struct recovery_action_input in = {.position = POSITION_ON_CHAIN, .leads = true, .client_kind = CLIENT_KONA};
     (void)state;
@@ -179,13 +179,13 @@ static void test_posts_lead_off_a_branch_but_never_below_the_safe_head(void **st
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_posts_lead_off_a_branch_but_never_below_the_safe_head),
+        cmocka_unit_test(test_a_replay_rewinds_from_a_branch_but_never_below_the_safe_head),
         cmocka_unit_test(test_the_table),
-        cmocka_unit_test(test_only_proof_resets_and_only_a_leader_sequences),
+        cmocka_unit_test(test_only_evidence_causes_a_reset_and_only_a_leader_sequences),
         cmocka_unit_test(test_what_a_new_l1_head_changes),
-        cmocka_unit_test(test_blocks_that_it_left_come_back_with_a_stop),
-        cmocka_unit_test(test_a_client_that_takes_any_block_is_led_only_with_proof),
+        cmocka_unit_test(test_abandoned_blocks_are_replayed_after_a_stop),
+        cmocka_unit_test(test_a_client_that_accepts_any_block_is_rewound_only_with_evidence),
         cmocka_unit_test(test_no_client_gets_what_harms_it),
     };
-    return cmocka_run_group_tests_name("course", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("recovery action", tests, NULL, NULL);
 }

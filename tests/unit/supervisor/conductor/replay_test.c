@@ -56,7 +56,7 @@ static void answer_export(uint64_t above, uint64_t up_to)
     assert_int_equal(conductor_on_message(f->c, f->now_ns, &msg), 0);
 }
 
-static void expect_feeding(uint64_t above, uint64_t up_to, uint32_t posted_count)
+static void expect_replay(uint64_t above, uint64_t up_to, uint32_t posted_count)
 {
     answer_export(above, up_to);
     const struct fake_sent s = fake_take(f, MSG_NODE_CMD);
@@ -77,17 +77,17 @@ static void gossip_goes_first_while_it_works(void **state)
     fake_run_ms(f, 1000);
     fake_expect_none(f, MSG_EXPORT);
     check_after(0, 7);
-    expect_feeding(7, 10, 3);
+    expect_replay(7, 10, 3);
     assert_int_not_equal(f->record.failover.gossip, GOSSIP_MISSING);
     acknowledge(11); /* now gossip gets one block interval more */
     check_after(800, 10);
     acknowledge(14);
     fake_expect_none(f, MSG_EXPORT);
     check_after(800, 10);
-    expect_feeding(10, 14, 4);
+    expect_replay(10, 14, 4);
     assert_int_equal(f->record.failover.gossip, GOSSIP_MISSING);
     acknowledge(15);
-    expect_feeding(14, 15, 1);
+    expect_replay(14, 15, 1);
     assert_int_equal(f->page.replayed_blocks_total, 8);
     check_after(30000, 15);
     acknowledge(16);
@@ -107,10 +107,10 @@ static void every_miss_waits_for_a_slow_import(void **state)
     (void)state;
     f->more.unsafe_timestamp = FAKE_WALL_MS / 1000;
     check_after(1000, 9);
-    expect_feeding(9, 10, 1);
+    expect_replay(9, 10, 1);
     acknowledge(11);
     check_after(1600, 10);
-    expect_feeding(10, 11, 1);
+    expect_replay(10, 11, 1);
     acknowledge(12);
     check_after(1600, 11);
     fake_expect_none(f, MSG_EXPORT);
@@ -125,9 +125,9 @@ static void a_backlog_is_no_evidence_against_gossip(void **state)
     f->consensus.replay_depth = 1000;
     acknowledge(200);
     check_after(1000, 7);
-    expect_feeding(7, 200, 193);
+    expect_replay(7, 200, 193);
     acknowledge(210);
-    expect_feeding(200, 210, 10);
+    expect_replay(200, 210, 10);
     assert_int_not_equal(f->record.failover.gossip, GOSSIP_MISSING);
 }
 
@@ -137,7 +137,7 @@ static void the_report_overtakes_the_commit_index(void **state)
     acknowledge(14);
     leader->report.acknowledged = fake_block(16);
     check_after(1000, 7);
-    expect_feeding(7, 14, 7);
+    expect_replay(7, 14, 7);
 }
 
 static void old_blocks_are_no_evidence_against_gossip(void **state)
@@ -145,10 +145,10 @@ static void old_blocks_are_no_evidence_against_gossip(void **state)
     (void)state;
     f->more.unsafe_timestamp = FAKE_WALL_MS / 1000 - 100;
     check_after(1000, 7);
-    expect_feeding(7, 10, 3);
+    expect_replay(7, 10, 3);
     for (uint64_t head = 10; head < 20; head++) {
         acknowledge(head + 1);
-        expect_feeding(head, head + 1, 1);
+        expect_replay(head, head + 1, 1);
     }
     assert_int_not_equal(f->record.failover.gossip, GOSSIP_MISSING);
 }
@@ -160,7 +160,7 @@ static void from_the_genesis_block_on(void **state)
     fake_run_ms(f, 1000);
     m.checked_mono_ns = f->now_ns;
     fake_deliver(f, MSG_HEALTH, &m);
-    expect_feeding(0, 10, 10);
+    expect_replay(0, 10, 10);
 }
 
 static void not_after_a_pause(void **state)
@@ -184,19 +184,19 @@ static void not_while_the_leader_waits_for_evidence(void **state)
     leader->report.reason = READY_OK;
     check_after(0, 7);
     check_after(1000, 7);
-    expect_feeding(7, 10, 3);
+    expect_replay(7, 10, 3);
 }
 
-static void go_back_from_10(void)
+static void rewind_op_node_from_10(void)
 {
     f->more = (struct msg_health){.rewind_count = 1, .rewound_from = fake_block(10), .rewound_to = fake_block(7)};
     check_after(0, 7);
 }
 
-static void not_what_it_left_itself_for_a_while(void **state)
+static void abandoned_blocks_are_not_replayed_for_a_while(void **state)
 {
     (void)state;
-    go_back_from_10();
+    rewind_op_node_from_10();
     check_after(1000, 7); /* also before consensus has heard of it */
     fake_set_position(f, POSITION_REWOUND, 7);
     for (unsigned i = 0; i < 28; i++)
@@ -204,20 +204,20 @@ static void not_what_it_left_itself_for_a_while(void **state)
     assert_int_equal(f->sent_count, 0);
     check_after(1000, 7);
     check_after(1000, 7);
-    expect_feeding(7, 10, 3);
+    expect_replay(7, 10, 3);
 }
 
-static void at_once_if_l1_still_has_what_it_left(void **state)
+static void abandoned_blocks_are_replayed_at_once_if_l1_confirms_them(void **state)
 {
     (void)state;
-    go_back_from_10();
+    rewind_op_node_from_10();
     fake_set_position(f, POSITION_ON_CHAIN, 7);
     check_after(0, 7);
     check_after(1000, 7);
-    expect_feeding(7, 10, 3);
+    expect_replay(7, 10, 3);
 }
 
-static void never_blocks_that_must_go(void **state)
+static void orphaned_blocks_are_never_replayed(void **state)
 {
     (void)state;
     fake_set_position(f, POSITION_BELOW_ORPHANED, 7);
@@ -236,7 +236,7 @@ static void not_from_an_export_that_a_rewind_has_overtaken(void **state)
     fake_expect_none(f, MSG_NODE_CMD);
 }
 
-static void as_far_back_as_blocks_are_kept(void **state)
+static void as_far_back_as_blocks_are_retained(void **state)
 {
     (void)state;
     f->consensus.replay_depth = 993;
@@ -248,7 +248,7 @@ static void as_far_back_as_blocks_are_kept(void **state)
     check_after(0, 7);
     check_after(1000, 7);
     assert_int_equal(f->record.reason, READY_LAGGING);
-    expect_feeding(7, 1000, 993);
+    expect_replay(7, 1000, 993);
 }
 
 static void not_an_op_node_of_another_chain(void **state)
@@ -262,7 +262,7 @@ static void not_an_op_node_of_another_chain(void **state)
     assert_int_equal(f->sent_count, 0);
 }
 
-static void it_refuses_them(void **state)
+static void op_node_rejects_replayed_blocks(void **state)
 {
     (void)state;
     check_after(1000, 7);
@@ -272,7 +272,7 @@ static void it_refuses_them(void **state)
     assert_int_equal(f->record.reason, READY_OK); /* it may need a moment */
     f->derived_l1--;
     check_after(3000, 7);
-    assert_int_equal(f->record.reason, READY_OK); /* or it stands still */
+    assert_int_equal(f->record.reason, READY_OK); /* or the chain has stalled */
     f->derived_l1++;
     check_after(0, 7);
     assert_int_equal(f->record.reason, READY_REJECTS_BLOCK);
@@ -310,14 +310,14 @@ int main(void)
         TF(from_the_genesis_block_on),
         TF(not_after_a_pause),
         TF(not_while_the_leader_waits_for_evidence),
-        TF(not_what_it_left_itself_for_a_while),
-        TF(at_once_if_l1_still_has_what_it_left),
-        TF(never_blocks_that_must_go),
+        TF(abandoned_blocks_are_not_replayed_for_a_while),
+        TF(abandoned_blocks_are_replayed_at_once_if_l1_confirms_them),
+        TF(orphaned_blocks_are_never_replayed),
         TF(not_from_an_export_that_a_rewind_has_overtaken),
-        TF(as_far_back_as_blocks_are_kept),
+        TF(as_far_back_as_blocks_are_retained),
         TF(not_an_op_node_of_another_chain),
-        TF(it_refuses_them),
+        TF(op_node_rejects_replayed_blocks),
         TF(too_old_but_as_good_as_any),
     };
-    return cmocka_run_group_tests_name("feed follower", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("replay", tests, NULL, NULL);
 }

@@ -34,56 +34,56 @@ static void test_what_is_known(void **state)
 }
 
 /* Whether the work needs the process that ended. */
-static bool waits_for(enum sequencer_step work, enum sequencer_event down)
+static bool waits_for(enum sequencer_step step, enum sequencer_event down)
 {
-    bool is_op_node = work == STEP_START || work == STEP_STOP || work == STEP_STOP_FIRST;
+    bool is_op_node = step == STEP_START || step == STEP_STOP || step == STEP_STOP_FIRST;
     if (down == EVENT_CONSENSUS_DOWN)
-        return work == STEP_EXPORT || work == STEP_LAST_BLOCK || work == STEP_TRANSFER;
+        return step == STEP_EXPORT || step == STEP_LAST_BLOCK || step == STEP_TRANSFER;
     return (down == EVENT_HEALTHD_DOWN || down == EVENT_NODE_DOWN) && is_op_node;
 }
 
-static void check_cell(enum sequencer_step work, enum sequencer_event event)
+static void check_cell(enum sequencer_step step, enum sequencer_event event)
 {
-    const struct sequencer_transition move = sequencer_find_transition(work, event);
-    enum sequencer_action action = move.action;
+    const struct sequencer_transition transition = sequencer_find_transition(step, event);
+    enum sequencer_action action = transition.action;
     bool is_wish = event <= EVENT_WANT_HANDOVER;
     assert_in_range(action, DO_NEVER, DO_COUNT - 1);
     if (action == DO_NEVER || action == DO_STAY)
-        assert_int_equal(move.next, work);
+        assert_int_equal(transition.next, step);
     if (action >= DO_FINISH)
-        assert_int_equal(move.next, STEP_NONE);
+        assert_int_equal(transition.next, STEP_NONE);
     /* Work begins only with a WANT event. It replaces other work only to stop a sequencer that is being started. */
-    if (work == STEP_NONE)
-        assert_int_equal(move.next != STEP_NONE, is_wish);
+    if (step == STEP_NONE)
+        assert_int_equal(transition.next != STEP_NONE, is_wish);
     else if (is_wish && action != DO_NEVER)
-        assert_true(event == EVENT_WANT_STOP && sequencer_is_starting(work));
+        assert_true(event == EVENT_WANT_STOP && sequencer_is_starting(step));
     /* Work ends at its deadline, and when the process that should answer has ended. */
-    if (work != STEP_NONE && (event == EVENT_TIMEOUT || waits_for(work, event)))
-        assert_true(move.next != work);
+    if (step != STEP_NONE && (event == EVENT_TIMEOUT || waits_for(step, event)))
+        assert_true(transition.next != step);
     if (event == EVENT_CANCEL)
-        assert_int_equal(move.next, STEP_NONE);
+        assert_int_equal(transition.next, STEP_NONE);
     /* A sequencer starts only on an exported head or as a restart, and is stopped before a transfer. */
     if (action == DO_START)
-        assert_true((work == STEP_EXPORT && event == EVENT_DONE) || (work == STEP_NONE && event == EVENT_WANT_RESTART));
+        assert_true((step == STEP_EXPORT && event == EVENT_DONE) || (step == STEP_NONE && event == EVENT_WANT_RESTART));
     if (action == DO_TRANSFER)
-        assert_true(work == STEP_STOP_FIRST);
-    /* The wait for the last block never drops a handover, unless it is told to. */
-    if (work == STEP_LAST_BLOCK && event != EVENT_CANCEL && event != EVENT_NOT_NEEDED)
-        assert_true(move.next == STEP_LAST_BLOCK || move.next == STEP_STOP_FIRST);
+        assert_true(step == STEP_STOP_FIRST);
+    /* The wait for the last block never drops a transfer, unless it is told to. */
+    if (step == STEP_LAST_BLOCK && event != EVENT_CANCEL && event != EVENT_NOT_NEEDED)
+        assert_true(transition.next == STEP_LAST_BLOCK || transition.next == STEP_STOP_FIRST);
     /* A start whose result is not known may still succeed. */
-    assert_int_equal(move.is_result_unknown,
-                     work == STEP_START && move.next != STEP_START && event != EVENT_DONE && event != EVENT_FAILED);
+    assert_int_equal(transition.is_result_unknown, step == STEP_START && transition.next != STEP_START &&
+                                                       event != EVENT_DONE && event != EVENT_FAILED);
 }
 
-static void test_what_is_under_way(void **state)
+static void test_every_cell_of_the_step_table(void **state)
 {
     (void)state;
-    for (enum sequencer_step work = 0; work < STEP_COUNT; work++)
+    for (enum sequencer_step step = 0; step < STEP_COUNT; step++)
         for (enum sequencer_event event = 0; event < EVENT_COUNT; event++)
-            check_cell(work, event);
+            check_cell(step, event);
 }
 
-static void test_the_ways_through(void **state)
+static void test_the_paths_through_the_step_table(void **state)
 {
     static const struct {
         enum sequencer_event want;
@@ -98,12 +98,12 @@ static void test_the_ways_through(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct sequencer_transition move = sequencer_find_transition(STEP_NONE, rows[i].want);
+        struct sequencer_transition transition = sequencer_find_transition(STEP_NONE, rows[i].want);
 
-        assert_int_equal(move.action, rows[i].actions[0]);
+        assert_int_equal(transition.action, rows[i].actions[0]);
         for (unsigned k = 1; rows[i].actions[k - 1] != DO_FINISH; k++) {
-            move = sequencer_find_transition(move.next, EVENT_DONE);
-            assert_int_equal(move.action, rows[i].actions[k]);
+            transition = sequencer_find_transition(transition.next, EVENT_DONE);
+            assert_int_equal(transition.action, rows[i].actions[k]);
         }
     }
 }
@@ -112,8 +112,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_what_is_known),
-        cmocka_unit_test(test_what_is_under_way),
-        cmocka_unit_test(test_the_ways_through),
+        cmocka_unit_test(test_every_cell_of_the_step_table),
+        cmocka_unit_test(test_the_paths_through_the_step_table),
     };
     return cmocka_run_group_tests_name("sequencer", tests, NULL, NULL);
 }

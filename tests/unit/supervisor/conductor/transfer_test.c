@@ -1,4 +1,5 @@
-/* A planned handover happens between two blocks. "a" commits blocks of one second, and "b" is a fully able voter. */
+/* A planned transfer happens between two blocks. "a" commits blocks of one second, and "b" is a fully eligible voter.
+ */
 #include "fixture.h"
 
 #include "shared/base/err.h"
@@ -81,7 +82,7 @@ static void test_a_shutdown_waits_for_the_block(void **state)
     assert_int_equal(f->stop_finished, 1);
 }
 
-static void test_a_request_joins_the_handover_that_is_under_way(void **state)
+static void test_a_request_joins_the_transfer_in_progress(void **state)
 {
     (void)state;
     f->more.failing = HEALTH_BIT(HEALTH_PEERS);
@@ -96,7 +97,7 @@ static void test_a_request_joins_the_handover_that_is_under_way(void **state)
     assert_true(f->page.stopped);
 }
 
-static void test_an_heir_that_falls_ill_meanwhile_is_replaced(void **state)
+static void test_a_target_that_becomes_unhealthy_meanwhile_is_replaced(void **state)
 {
     (void)state;
     fake_add_server(f, "c", READY_OK);
@@ -116,7 +117,7 @@ static void test_but_not_one_that_an_operator_has_named(void **state)
     assert_string_equal(stop_for_transfer().body.transfer.target_id, "c");
 }
 
-static void test_it_is_called_off_when_nobody_is_better_any_more(void **state)
+static void test_the_transfer_is_cancelled_when_nobody_is_better_any_more(void **state)
 {
     (void)state;
     f->more.failing = HEALTH_BIT(HEALTH_PEERS);
@@ -141,10 +142,10 @@ int main(void)
         TL(test_the_relay_opens_again_after_a_failed_transfer),
         TL(test_it_opens_too_for_a_sequencer_that_was_never_stopped),
         TL(test_a_shutdown_waits_for_the_block),
-        TL(test_a_request_joins_the_handover_that_is_under_way),
-        TL(test_an_heir_that_falls_ill_meanwhile_is_replaced),
+        TL(test_a_request_joins_the_transfer_in_progress),
+        TL(test_a_target_that_becomes_unhealthy_meanwhile_is_replaced),
         TL(test_but_not_one_that_an_operator_has_named),
-        TL(test_it_is_called_off_when_nobody_is_better_any_more),
+        TL(test_the_transfer_is_cancelled_when_nobody_is_better_any_more),
     };
-    return cmocka_run_group_tests_name("handover", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("transfer", tests, NULL, NULL);
 }
