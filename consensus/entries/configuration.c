@@ -112,7 +112,8 @@ unsigned configuration_count_voters(const struct membership *m)
 {
     unsigned n = 0;
     for (unsigned i = 0; i < m->count; i++)
-        n += m->members[i].role == MEMBER_VOTER;
+        if (m->members[i].role == MEMBER_VOTER)
+            n++;
     return n;
 }
 

@@ -91,7 +91,8 @@ static void add_spare(uint8_t *buffer, size_t capacity)
         spares.list[spares.count].buffer = buffer;
         spares.list[spares.count++].capacity = capacity;
         spares.bytes += capacity;
-        spares.missing_bytes = find_spare(spares.missing_bytes) < 0 ? spares.missing_bytes : 0;
+        if (find_spare(spares.missing_bytes) >= 0)
+            spares.missing_bytes = 0;
         buffer = NULL;
     }
     pthread_mutex_unlock(&spares.mutex);

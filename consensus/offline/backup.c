@@ -61,8 +61,10 @@ static int copy_bytes(int in, int out)
     static uint8_t chunk[CHUNK_BYTES];
     for (off_t offset = 0;;) {
         ssize_t n = read(in, chunk, sizeof chunk);
-        if (n <= 0)
-            return n < 0 || ftruncate(out, offset) != 0 || fsync(out) != 0 ? -errno : 0;
+        if (n < 0)
+            return -errno;
+        if (n == 0)
+            return ftruncate(out, offset) != 0 || fsync(out) != 0 ? -errno : 0;
         int rc = disk_file_is_zero(chunk, (size_t)n) ? 0 : disk_file_write_at(out, chunk, (size_t)n, (uint64_t)offset);
         if (rc != 0)
             return rc;
@@ -89,10 +91,10 @@ static int copy_file(const struct copy *c, const char *name)
 static int set_file_owner(const struct copy *c, const char *name)
 {
     struct stat owner;
-    return fstat(c->parent_fd, &owner) != 0 ||
-                   fchownat(c->partial_fd, name, owner.st_uid, owner.st_gid, AT_SYMLINK_NOFOLLOW) != 0
-               ? -errno
-               : 0;
+    if (fstat(c->parent_fd, &owner) != 0 ||
+        fchownat(c->partial_fd, name, owner.st_uid, owner.st_gid, AT_SYMLINK_NOFOLLOW) != 0)
+        return -errno;
+    return 0;
 }
 
 static int remove_file(const struct copy *c, const char *name)
@@ -113,7 +115,9 @@ static int open_source(struct copy *c)
     /* A missing lock file means that no server uses the directory. The file is not created here, because the server
      * could not open a file that root owns. */
     c->lock_fd = openat(c->from_fd, STORAGE_LOCK_FILE, O_RDONLY | O_CLOEXEC);
-    if (c->lock_fd < 0 ? errno != ENOENT : flock(c->lock_fd, LOCK_EX | LOCK_NB) != 0) {
+    const bool has_no_lock_file = c->lock_fd < 0 && errno == ENOENT;
+    const bool is_locked = c->lock_fd >= 0 && flock(c->lock_fd, LOCK_EX | LOCK_NB) == 0;
+    if (!has_no_lock_file && !is_locked) {
         if (errno != EWOULDBLOCK)
             return offline_fail(c->from, "cannot lock it", -errno);
         fprintf(stderr, "%s is in use by another process: stop its op-conductor first\n", c->from);
@@ -144,20 +148,29 @@ static int check_target(const struct copy *c)
     return EXIT_USAGE;
 }
 
+/* Creates the directory of the copy, or returns false and sets errno. An existing directory is reused only for an
+ * inspection, whose copy lies inside the locked source directory and so can only be left over from an interrupted run.
+ */
+static bool create_partial(const struct copy *c)
+{
+    if (mkdir(c->partial, 0700) == 0)
+        return true;
+    return errno == EEXIST && c->inspect != NULL;
+}
+
 static int begin_copy(struct copy *c)
 {
     char parent[sizeof c->to];
     memcpy(parent, c->to, sizeof parent);
     c->parent_fd = open(dirname(parent), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    /* An existing directory is reused only for an inspection. That copy lies inside the locked source directory, so it
-     * can only be left over from an interrupted run. */
-    if (c->parent_fd < 0 || (mkdir(c->partial, 0700) != 0 && (errno != EEXIST || c->inspect == NULL)))
+    if (c->parent_fd < 0 || !create_partial(c))
         return offline_fail(
             c->partial, errno == EEXIST ? "it is left over from an interrupted copy: remove it" : "cannot create it",
             -errno);
     c->partial_fd = open(c->partial, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
-    return c->partial_fd < 0 ? offline_fail(c->partial, "cannot open it", -errno)
-                             : for_each_file(c, c->partial_fd, remove_file, "cannot remove it");
+    if (c->partial_fd < 0)
+        return offline_fail(c->partial, "cannot open it", -errno);
+    return for_each_file(c, c->partial_fd, remove_file, "cannot remove it");
 }
 
 static int renew_identity(struct copy *c)

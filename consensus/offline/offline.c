@@ -36,13 +36,19 @@ static int replay(const char *dir, struct offline_storage *s)
 {
     const struct driver_recovered *r = &s->found;
     s->state = state_new(WINDOW_PAYLOADS_DEFAULT, WINDOW_BYTES_DEFAULT);
-    int rc = s->state == NULL ? -ENOMEM : r->snapshot != NULL ? state_snapshot_restore(s->state, r->snapshot) : 0;
+    int rc = 0;
+    if (s->state == NULL)
+        rc = -ENOMEM;
+    else if (r->snapshot != NULL)
+        rc = state_snapshot_restore(s->state, r->snapshot);
     if (rc != 0)
         return offline_fail(dir, "cannot load the snapshot", rc);
-    for (unsigned i = 0; i < r->entry_count; i++)
-        if (entry_type(r->entries[i]) == ENTRY_COMMAND &&
-            (r->snapshot == NULL || r->first_index + i > r->snapshot->index))
-            (void)state_apply(s->state, r->first_index + i, r->entries[i]);
+    for (unsigned i = 0; i < r->entry_count; i++) {
+        const uint64_t index = r->first_index + i;
+        const bool is_in_snapshot = r->snapshot != NULL && index <= r->snapshot->index;
+        if (entry_type(r->entries[i]) == ENTRY_COMMAND && !is_in_snapshot)
+            (void)state_apply(s->state, index, r->entries[i]);
+    }
     return EXIT_DONE;
 }
 

@@ -22,15 +22,21 @@ struct sources {
     bool has_sequencer; /* At least one voter is not a witness. */
 };
 
-/* Returns whether the member's report settles which blocks it has. An op-node that is not deriving is resetting or
- * syncing, so its head may still jump. A release that reports no `retained_from` reports no derivation either. */
+/* Returns whether the member's report settles which blocks it has. */
 static bool has_reported(const struct member_report *m)
 {
-    const bool derives = m->derivation.current_l1 != 0 || m->retained_from == 0;
-    return m->is_placeholder || (m->is_recent && (m->is_witness || m->is_on_other_chain)) ||
-           (member_has_live_node(m) && derives);
+    if (m->is_placeholder)
+        return true;
+    if (m->is_recent && (m->is_witness || m->is_on_other_chain))
+        return true;
+    if (!member_has_live_node(m))
+        return false;
+    /* An op-node that is not deriving is resetting or syncing, so its head may still jump. A release that reports no
+     * `retained_from` does not report derivation either, so its head is taken as final. */
+    return m->derivation.current_l1 != 0 || m->retained_from == 0;
 }
 
+/* Collects the block sources of all members except the one with Raft ID `without_id`, which may be 0. */
 static struct sources find_sources(const struct discard_input *in, uint64_t without_id)
 {
     struct sources s = {.marks = block_index_marks(in->block_index), .retained_from = UINT64_MAX};
@@ -40,13 +46,14 @@ static struct sources find_sources(const struct discard_input *in, uint64_t with
     for (const struct member_report *m = in->members->of; m < in->members->of + in->members->count; m++) {
         if (without_id != 0 && m->id == without_id)
             continue;
-        s.has_sequencer |= m->is_voter && !m->is_witness;
-        if (member_is_on_chain(m, in->block_index) &&
-            (s.best_unsafe == NULL || m->head.number > s.best_unsafe->head.number))
-            s.best_unsafe = m;
-        if (member_is_on_chain(m, in->block_index) &&
-            (s.best_safe == NULL || m->derived.number > s.best_safe->derived.number))
-            s.best_safe = m;
+        if (m->is_voter && !m->is_witness)
+            s.has_sequencer = true;
+        if (member_is_on_chain(m, in->block_index)) {
+            if (s.best_unsafe == NULL || m->head.number > s.best_unsafe->head.number)
+                s.best_unsafe = m;
+            if (s.best_safe == NULL || m->derived.number > s.best_safe->derived.number)
+                s.best_safe = m;
+        }
         if (!has_reported(m))
             s.unreported = m;
         if (m->is_recent && m->retained_from != 0)
@@ -88,7 +95,7 @@ static void set_range_above(struct discard_cost *cost, enum cost_bound bound, ui
 {
     cost->bound = bound;
     cost->first = last_remaining + 1;
-    cost->count = last - min_u64(last_remaining, last);
+    cost->count = saturating_sub(last, last_remaining);
 }
 
 static void find_adoption_loss(const struct discard_input *in, struct discard_cost *cost)
@@ -101,7 +108,7 @@ static void find_adoption_loss(const struct discard_input *in, struct discard_co
             shared = &m->facts.ancestor;
     }
     if (block_index_history_contradicts(in->block_index, shared))
-        set_range_above(cost, COST_AT_LEAST, shared->number - (shared->number > 0), head_number(in));
+        set_range_above(cost, COST_AT_LEAST, saturating_sub(shared->number, 1), head_number(in));
     else if (head != NULL && shared->number > head->number)
         cost->bound = COST_UNKNOWN;
     else
@@ -110,7 +117,8 @@ static void find_adoption_loss(const struct discard_input *in, struct discard_co
 
 static uint64_t find_highest_recoverable(const struct discard_input *in, const struct sources *s)
 {
-    return min_u64(replay_from(in, s, max_u64(s->marks.safe, best_unsafe_number(s))), head_number(in));
+    const uint64_t without_replay = max_u64(s->marks.safe, best_unsafe_number(s));
+    return min_u64(replay_from(in, s, without_replay), head_number(in));
 }
 
 /* Finds the blocks that the cluster can recover with the member to be removed, but not without that member. */
@@ -137,9 +145,50 @@ static void find_discarded_range(const struct discard_input *in, const struct so
         set_range_above(cost, COST_UNKNOWN, in->head.number, best_unsafe_number(s));
 }
 
+/* Returns how many of the discarded blocks are at or below block `number`. */
 static uint64_t count_up_to(const struct discard_cost *cost, uint64_t number)
 {
     return number >= cost->first ? min_u64(number - cost->first + 1, cost->count) : 0;
+}
+
+/* ---- Recoverable blocks ---- */
+
+static enum node_tristate check_l1(const struct discard_input *in, const struct sources *s,
+                                   const struct discard_cost *cost)
+{
+    if (cost->safe_count > 0)
+        return NODE_YES;
+    /* The safe mark cannot rise while a quorum is stuck. One op-node's safe head therefore suffices to count L1 as a
+     * source, which prevents the advice to rewind. */
+    if (s->best_safe != NULL && count_up_to(cost, s->best_safe->derived.number) > 0)
+        return NODE_YES;
+    return in->is_l1_exhausted ? NODE_NO : NODE_DONT_KNOW;
+}
+
+/* Fills in how many of the discarded blocks are safe, finalized and recoverable, and which sources have some of them.
+ */
+static void find_recoverable(const struct discard_input *in, const struct sources *s, struct discard_cost *cost)
+{
+    /* A source is ruled out only if every member has reported. */
+    const enum node_tristate not_found = in->members == NULL || s->unreported != NULL ? NODE_DONT_KNOW : NODE_NO;
+    /* A retained payload can be replayed only to an op-node that has its parent, so the replay starts at the highest
+     * block that the other sources provide. */
+    const uint64_t last_remaining = cost->first - 1;
+    const uint64_t from_other_sources = max_u64(s->marks.safe, best_unsafe_number(s));
+    const uint64_t replay_start = max_u64(last_remaining, from_other_sources);
+    const uint64_t replay_end = replay_from(in, s, replay_start);
+    const bool is_retained = replay_end > replay_start || replay_from(in, s, last_remaining) >= cost->first;
+    cost->safe_count = count_up_to(cost, s->marks.safe);
+    cost->finalized_count = count_up_to(cost, s->marks.finalized);
+    cost->recoverable_count = count_up_to(cost, replay_end);
+    cost->from_l1 = check_l1(in, s, cost);
+    cost->from_member = count_up_to(cost, best_unsafe_number(s)) > 0 ? NODE_YES : not_found;
+    if (in->operation == DISCARD_LOG_TAIL)
+        cost->from_retention = NODE_DONT_KNOW;
+    else if (cost->count > 0 && is_retained)
+        cost->from_retention = NODE_YES;
+    else
+        cost->from_retention = not_found;
 }
 
 /* ---- The explanation for operators ---- */
@@ -151,6 +200,15 @@ __attribute__((format(printf, 2, 3))) static void append_text(struct discard_cos
     va_start(args, format);
     vsnprintf(cost->text + len, sizeof cost->text - len, format, args);
     va_end(args);
+}
+
+static const char *bound_prefix(const struct discard_cost *cost)
+{
+    if (cost->bound == COST_AT_LEAST)
+        return "The new head is on another branch, so at least ";
+    if (cost->bound == COST_AT_MOST)
+        return "At most ";
+    return "";
 }
 
 static void describe_blocks(const struct discard_input *in, struct discard_cost *cost)
@@ -170,11 +228,8 @@ static void describe_blocks(const struct discard_input *in, struct discard_cost 
         append_text(cost,
                     "%s%" PRIu64 " block%s (%" PRIu64 " to %" PRIu64 ") would be discarded. Known to be safe: %" PRIu64
                     ", finalized: %" PRIu64 ", recoverable: %" PRIu64 ".",
-                    cost->bound == COST_AT_LEAST  ? "The new head is on another branch, so at least "
-                    : cost->bound == COST_AT_MOST ? "At most "
-                                                  : "",
-                    cost->count, cost->count == 1 ? "" : "s", cost->first, cost->first + cost->count - 1,
-                    cost->safe_count, cost->finalized_count, cost->recoverable_count);
+                    bound_prefix(cost), cost->count, cost->count == 1 ? "" : "s", cost->first,
+                    cost->first + cost->count - 1, cost->safe_count, cost->finalized_count, cost->recoverable_count);
 }
 
 static void describe_sources(const struct discard_input *in, const struct sources *s, struct discard_cost *cost)
@@ -206,24 +261,7 @@ void discard_cost_find(const struct discard_input *in, struct discard_cost *cost
     const struct sources s = find_sources(in, in->operation == DISCARD_MEMBER ? in->member_id : 0);
     memset(cost, 0, sizeof *cost);
     find_discarded_range(in, &s, cost);
-    const enum node_tristate otherwise = in->members == NULL || s.unreported != NULL ? NODE_DONT_KNOW : NODE_NO;
-    /* A retained payload can be replayed only to an op-node that has its parent, so the replay starts at the highest
-     * block that the other sources provide. */
-    const uint64_t reached = max_u64(max_u64(cost->first - 1, s.marks.safe), best_unsafe_number(&s));
-    const uint64_t replayed = replay_from(in, &s, reached);
-    const bool is_retained = replayed > reached || replay_from(in, &s, cost->first - 1) >= cost->first;
-    cost->safe_count = count_up_to(cost, s.marks.safe);
-    cost->finalized_count = count_up_to(cost, s.marks.finalized);
-    cost->recoverable_count = count_up_to(cost, replayed);
-    /* The safe mark cannot rise while a quorum is stuck. One op-node's safe head therefore suffices to count L1 as a
-     * source, which prevents the advice to rewind. */
-    const bool is_on_l1 =
-        cost->safe_count > 0 || (s.best_safe != NULL && count_up_to(cost, s.best_safe->derived.number) > 0);
-    cost->from_l1 = is_on_l1 ? NODE_YES : in->is_l1_exhausted ? NODE_NO : NODE_DONT_KNOW;
-    cost->from_member = count_up_to(cost, best_unsafe_number(&s)) > 0 ? NODE_YES : otherwise;
-    cost->from_retention = in->operation == DISCARD_LOG_TAIL ? NODE_DONT_KNOW
-                           : cost->count > 0 && is_retained  ? NODE_YES
-                                                             : otherwise;
+    find_recoverable(in, &s, cost);
     describe_blocks(in, cost);
     if (cost->count > 0 || in->operation == DISCARD_LOG_TAIL)
         describe_sources(in, &s, cost);

@@ -19,10 +19,11 @@ static struct block_id find_highest(const struct head_input *in)
 static uint64_t find_current_l1(const struct member_reports *members, const struct block_id *head)
 {
     uint64_t current_l1 = 0;
-    for (const struct member_report *m = members->of; m < members->of + members->count; m++)
-        if (member_has_live_node(m) && m->facts.node_l1.head.number != 0 &&
-            (!hash_is_known(head->hash) || block_id_equal(&m->head, head)))
+    for (const struct member_report *m = members->of; m < members->of + members->count; m++) {
+        const bool is_on_head = !hash_is_known(head->hash) || block_id_equal(&m->head, head);
+        if (is_on_head && member_has_live_node(m) && m->facts.node_l1.head.number != 0)
             current_l1 = max_u64(current_l1, m->derivation.current_l1);
+    }
     return current_l1;
 }
 
@@ -48,7 +49,9 @@ static uint64_t find_l1_margin(const struct member_reports *members, const struc
     if (number <= w->stall_l1 || timestamp <= w->stall_l1_s)
         return L1_FINALITY_BLOCKS;
     const uint64_t blocks = (number - w->stall_l1) * L1_FINALITY_BLOCKS * L1_SLOT_S / (timestamp - w->stall_l1_s);
-    return min_u64(max_u64(blocks, L1_FINALITY_BLOCKS), ORIGINS_DEPTH_MAX);
+    if (blocks < L1_FINALITY_BLOCKS)
+        return L1_FINALITY_BLOCKS;
+    return min_u64(blocks, ORIGINS_DEPTH_MAX);
 }
 
 /* Tracks whether derivation has exhausted L1. Comparing it with the current L1 head would not work: op-node may always
@@ -57,26 +60,29 @@ static uint64_t find_l1_margin(const struct member_reports *members, const struc
  * that all recent reports are newer than the target. */
 static void watch_derivation(const struct recovery_input *in, struct stall_watch *w, struct recovery_advice *a)
 {
-    const uint64_t margin = find_l1_margin(in->head_input->members, w);
-    if (max_u64(w->stall_l1, w->target_l1) > in->head_input->members->l1_number + margin)
-        /* A target far above every L1 head came from a member that was connected to another network. */
+    const struct member_reports *members = in->head_input->members;
+    const uint64_t margin = find_l1_margin(members, w);
+    /* A remembered L1 block far above every current L1 head came from a member that was connected to another network.
+     */
+    if (max_u64(w->stall_l1, w->target_l1) > members->l1_number + margin)
         *w = (struct stall_watch){0};
     if (w->stall_l1 == 0)
-        w->stall_l1 = find_l1_head(in->head_input->members, &w->stall_l1_s);
+        w->stall_l1 = find_l1_head(members, &w->stall_l1_s);
     a->head = find_highest(in->head_input);
     if (a->head.number > w->peak.number)
         w->peak = (struct progress_sample){.number = a->head.number, .at_ms = in->now_ms};
-    a->current_l1 = find_current_l1(in->head_input->members, &a->head);
+    a->current_l1 = find_current_l1(members, &a->head);
     if (!block_id_equal(&a->head, &w->highest) || a->current_l1 == 0 || w->target_l1 == 0) {
         w->highest = a->head;
         w->highest_ms = in->now_ms;
-        w->target_l1 = a->current_l1 != 0 ? max_u64(in->head_input->members->l1_number, a->current_l1) : 0;
+        w->target_l1 = a->current_l1 != 0 ? max_u64(members->l1_number, a->current_l1) : 0;
     }
     a->target_l1 = w->target_l1;
+    const bool has_passed_target = a->current_l1 > w->target_l1 && in->now_ms >= w->highest_ms + LIMIT_EVIDENCE_MS;
     /* Derivation must also be near the current L1 head, because an L1 node that restarted may have supplied too low a
      * target. */
-    w->is_l1_exhausted = a->current_l1 > w->target_l1 && in->now_ms >= w->highest_ms + LIMIT_EVIDENCE_MS &&
-                         a->current_l1 + margin >= in->head_input->members->l1_number;
+    const bool is_near_l1_head = a->current_l1 + margin >= members->l1_number;
+    w->is_l1_exhausted = has_passed_target && is_near_l1_head;
 }
 
 /* Returns the seconds until `number` reaches `goal` at its average rate since `first`, or 0 if unknown. Sets `first` on
@@ -97,7 +103,12 @@ static void estimate_eta(const struct recovery_input *in, struct stall_watch *w,
     const uint64_t head_number = block_index_head(in->head_input->block_index)->number;
     const uint64_t by_l1 = estimate_s(&w->first_l1, a->current_l1, a->target_l1, in->now_ms);
     const uint64_t by_blocks = estimate_s(&w->first_block, a->head.number, head_number, in->now_ms);
-    a->eta_s = w->is_l1_exhausted ? 0 : by_l1 != 0 ? by_l1 : by_blocks;
+    if (w->is_l1_exhausted)
+        a->eta_s = 0;
+    else if (by_l1 != 0)
+        a->eta_s = by_l1;
+    else
+        a->eta_s = by_blocks;
 }
 
 static void set_advice(const struct recovery_input *in, const struct stall_watch *w, enum recovery_state state,
@@ -125,7 +136,8 @@ static bool is_up_to_date(const struct recovery_input *in)
     for (const struct member_report *m = members->of; m < members->of + members->count; m++) {
         if (m->applied_index > in->applied_index && m->is_recent)
             return false;
-        recent += m->is_voter && m->is_recent;
+        if (m->is_voter && m->is_recent)
+            recent++;
     }
     return recent > members->voters / 2;
 }
@@ -136,8 +148,9 @@ static void advise_in_stall(const struct recovery_input *in, struct stall_watch 
     if (is_behind && hash_is_known(a->head.hash)) {
         set_advice(in, w, w->is_l1_exhausted ? RECOVERY_STUCK : RECOVERY_CATCHING_UP, a->head, a);
         estimate_eta(in, w, a);
-        a->is_advised = in->are_marks_known && is_up_to_date(in) && a->cost.from_l1 == NODE_NO &&
-                        a->cost.from_member == NODE_NO && a->cost.from_retention == NODE_NO;
+        const bool has_no_source =
+            a->cost.from_l1 == NODE_NO && a->cost.from_member == NODE_NO && a->cost.from_retention == NODE_NO;
+        a->is_advised = has_no_source && in->are_marks_known && is_up_to_date(in);
     }
     if (a->is_advised) {
         a->state = RECOVERY_LOST;

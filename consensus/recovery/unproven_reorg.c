@@ -28,12 +28,15 @@ static struct support find_support(const struct head_input *in)
         const struct chain_facts *f = &m->facts;
         if (!m->counts_for_quorum)
             continue;
-        s.on_head |= (member_set)(m->is_node_up && block_id_equal(&m->head, block_index_head(in->block_index))) << i;
-        s.is_origin_lost |= block_index_epoch_by_origin(in->block_index, &f->node_l1.replaced) != NULL ||
-                            block_index_epoch_by_origin(in->block_index, &f->endpoint.replaced) != NULL;
+        if (m->is_node_up && block_id_equal(&m->head, block_index_head(in->block_index)))
+            member_set_add(&s.on_head, i);
+        if (block_index_epoch_by_origin(in->block_index, &f->node_l1.replaced) != NULL ||
+            block_index_epoch_by_origin(in->block_index, &f->endpoint.replaced) != NULL)
+            s.is_origin_lost = true;
         if ((m->is_node_up || m->is_witness) && l1_evidence_confirms_head(in, m)) {
+            const uint64_t l1_head = max_u64(f->node_l1.head.number, f->endpoint.head.number);
             s.is_confirmed = true;
-            s.confirmed_l1 = max_u64(s.confirmed_l1, max_u64(f->node_l1.head.number, f->endpoint.head.number));
+            s.confirmed_l1 = max_u64(s.confirmed_l1, l1_head);
         }
     }
     return s;
@@ -60,42 +63,60 @@ static bool has_derived_past_stall(const struct support *s, const struct member_
 static bool l1_may_have_returned(const struct head_input *in, const struct support *s, const struct member_report *m,
                                  enum head_position position)
 {
-    const bool is_derived =
+    if (!in->is_long_stall)
+        return false;
+    const bool has_derived_old_branch =
         has_derived_other_branch(in, m) || block_index_discard_reason(in->block_index, &m->derived) == REWIND_L1_REORG;
-    const bool is_current = member_has_derived_past(in->members, m, s->stall_l1);
-    const bool is_new_branch_void =
-        s->is_origin_lost || block_id_equal(&m->facts.ancestor, block_index_head(in->block_index));
-    return in->is_long_stall && ((is_derived && is_current) ||
-                                 (position == POSITION_ON_DISCARDED && !s->is_confirmed && is_new_branch_void));
+    if (has_derived_old_branch && member_has_derived_past(in->members, m, s->stall_l1))
+        return true;
+    if (position != POSITION_ON_DISCARDED || s->is_confirmed)
+        return false;
+    const bool is_new_branch_empty = block_id_equal(&m->facts.ancestor, block_index_head(in->block_index));
+    return s->is_origin_lost || is_new_branch_empty;
 }
 
 /* Returns whether the local sequencer has built the next block on another L1 block at the height of the indexed origin.
  * This counts even just after a restart of op-node, when a lower unsafe head alone could also mean lost data. */
 static bool builds_on_other_fork(const struct head_input *in, const struct member_report *m)
 {
+    if (!m->is_self || !l1_evidence_lacks_next_origin(in, m))
+        return false;
     const struct epoch *e = block_index_epoch_of(in->block_index, m->head.number + 1);
-    return m->is_self && l1_evidence_lacks_next_origin(in, m) && in->rebuilt.origin.number == e->origin.number &&
-           hash_is_known(in->rebuilt.origin.hash);
+    return in->rebuilt.origin.number == e->origin.number && hash_is_known(in->rebuilt.origin.hash);
+}
+
+static bool is_rewound(enum head_position position)
+{
+    return position == POSITION_REWOUND || position == POSITION_REWOUND_BELOW_INDEX;
+}
+
+/* Returns whether the member's op-node has rewound, and there is also a sign of an L1 reorg. */
+static bool has_rewound_with_reorg(const struct head_input *in, const struct support *s, const struct member_report *m,
+                                   enum head_position position)
+{
+    if (!is_rewound(position))
+        return false;
+    const bool chose_other_origin =
+        position == POSITION_REWOUND && m->is_self && hash_is_known(in->rebuilt.origin.hash);
+    return s->is_origin_lost || chose_other_origin || m->facts.l1_reorg_number > m->origin.number;
 }
 
 static enum suspicion assess_member(const struct head_input *in, const struct support *s, const struct member_report *m,
                                     enum head_position position)
 {
-    const bool has_rewound = position == POSITION_REWOUND || position == POSITION_REWOUND_BELOW_INDEX;
-    const bool chose_other_origin =
-        position == POSITION_REWOUND && m->is_self && hash_is_known(in->rebuilt.origin.hash);
-    const bool saw_reorg = s->is_origin_lost || chose_other_origin || m->facts.l1_reorg_number > m->origin.number;
-    /* A confirmation refutes the reorg only if it is current, because a stuck view of L1 may predate the reorg. */
-    const bool is_contradicted = s->is_confirmed && s->confirmed_l1 + 1 >= in->members->l1_number;
     if (member_is_on_discarded(m, in->block_index))
         return l1_may_have_returned(in, s, m, position) ? SUSPICION_STRONG : SUSPICION_NONE;
-    if (has_derived_other_branch(in, m) ||
-        (((has_rewound && saw_reorg) || builds_on_other_fork(in, m)) && !is_contradicted))
+    if (has_derived_other_branch(in, m))
         return SUSPICION_STRONG;
-    const bool may_be_right = has_rewound || position == POSITION_DIVERGED ||
-                              m->head.number < block_index_first(in->block_index) ||
-                              l1_evidence_lacks_next_origin(in, m);
-    return may_be_right && !s->is_confirmed && has_derived_past_stall(s, m) ? SUSPICION_WEAK : SUSPICION_NONE;
+    /* A confirmation refutes the reorg only if it is current, because a stuck view of L1 may predate the reorg. */
+    const bool is_refuted = s->is_confirmed && s->confirmed_l1 + 1 >= in->members->l1_number;
+    if (!is_refuted && (has_rewound_with_reorg(in, s, m, position) || builds_on_other_fork(in, m)))
+        return SUSPICION_STRONG;
+    if (s->is_confirmed || !has_derived_past_stall(s, m))
+        return SUSPICION_NONE;
+    const bool fits_reorg = is_rewound(position) || position == POSITION_DIVERGED ||
+                            m->head.number < block_index_first(in->block_index) || l1_evidence_lacks_next_origin(in, m);
+    return fits_reorg ? SUSPICION_WEAK : SUSPICION_NONE;
 }
 
 struct block_id unproven_reorg_find(const struct head_input *in, const struct head_verdict *verdict, uint64_t stall_l1)
@@ -116,8 +137,8 @@ struct block_id unproven_reorg_find(const struct head_input *in, const struct he
         /* Below the safe mark, lost data is far more likely than a reorg. A weak suspicion counts there only if an
          * origin was replaced, or if some op-node has the consensus head, in which case lost data would not explain the
          * stall. */
-        if (suspicion == SUSPICION_WEAK && m->head.number >= weak.number &&
-            (m->head.number >= marks.safe || s.is_origin_lost || s.on_head != 0))
+        const bool is_plausible = m->head.number >= marks.safe || s.is_origin_lost || s.on_head != 0;
+        if (suspicion == SUSPICION_WEAK && is_plausible && m->head.number >= weak.number)
             weak = m->head;
     }
     return weak;

@@ -4,6 +4,8 @@
  * progress when the sequencer was stopped. */
 #define PROOF_BLOCKS 2
 
+static const struct halt_decision NO_CHANGE = {.verb = ORDER_VERB_NOOP};
+
 static struct seen_sequencer find_last_sequencer(const struct pause_input *in, const struct pause_history *history)
 {
     struct seen_sequencer seen = history->sequencer;
@@ -30,11 +32,14 @@ static unsigned count_paused(const struct pause_input *in, const struct seen_seq
 {
     unsigned voters = 0, paused = 0;
     for (const struct pause_report *m = in->members; m < in->members + in->count; m++) {
-        const bool is_aside = m->pause_state == PAUSE_STATE_PAUSED || m->pause_state == PAUSE_STATE_INACTIVE;
-        if (m->is_voter && !is_aside && (m->is_recent || may_have_sequenced_last(in, seen, m->id)))
+        if (!m->is_voter)
+            continue;
+        voters++;
+        if (m->pause_state == PAUSE_STATE_PAUSED)
+            paused++;
+        const bool cannot_sequence = m->pause_state == PAUSE_STATE_PAUSED || m->pause_state == PAUSE_STATE_INACTIVE;
+        if (!cannot_sequence && (m->is_recent || may_have_sequenced_last(in, seen, m->id)))
             return 0;
-        voters += m->is_voter;
-        paused += m->is_voter && m->pause_state == PAUSE_STATE_PAUSED;
     }
     return in->is_paused && paused > voters / 2 ? paused : 0;
 }
@@ -53,27 +58,47 @@ static unsigned find_unpaused(const struct pause_input *in, const struct pause_h
     return in->count;
 }
 
+static struct halt_decision decide_without_halt(const struct pause_input *in, const struct pause_history *history,
+                                                unsigned paused)
+{
+    if (in->saw_both_steps)
+        return (struct halt_decision){.verb = ORDER_VERB_HALT_BY_PAUSING};
+    if (find_unpaused(in, history) < in->count)
+        return NO_CHANGE;
+    /* At least two voters must be paused, so that a single pause always ends at a restart, even in a cluster of one. */
+    if (paused > 1 && in->has_head)
+        return (struct halt_decision){.verb = ORDER_VERB_PREPARE_HALT};
+    return NO_CHANGE;
+}
+
+/* Completes the halt if the sequencer has stopped. Cancels the halt if PROOF_BLOCKS more blocks are committed while a
+ * voter is not paused. */
 static struct halt_decision decide_while_prepared(const struct pause_input *in, struct pause_history *history)
 {
-    const unsigned unpaused = find_unpaused(in, history);
-    const uint64_t proof_number = in->head_number + PROOF_BLOCKS;
     if (!in->is_sequencing)
         return (struct halt_decision){.verb = ORDER_VERB_HALT_BY_PAUSING};
-    if (unpaused == in->count)
+    const unsigned unpaused = find_unpaused(in, history);
+    if (unpaused == in->count) {
         history->ends_at_number = 0;
-    /* The countdown starts now. It also restarts after a rewind, which would otherwise prolong it. */
-    else if (history->ends_at_number == 0 || history->ends_at_number > proof_number)
+        return NO_CHANGE;
+    }
+    /* The count of blocks starts here, and starts again if a rewind has moved the head away from the target. */
+    const uint64_t proof_number = in->head_number + PROOF_BLOCKS;
+    if (history->ends_at_number == 0 || history->ends_at_number > proof_number) {
         history->ends_at_number = proof_number;
-    else if (in->head_number >= history->ends_at_number)
+        return NO_CHANGE;
+    }
+    if (in->head_number >= history->ends_at_number)
         return (struct halt_decision){.verb = ORDER_VERB_END_HALT, .member = unpaused};
-    return (struct halt_decision){.verb = ORDER_VERB_NOOP};
+    return NO_CHANGE;
 }
 
 static void update_history(const struct pause_input *in, struct pause_history *history)
 {
     unsigned paused = 0;
     for (const struct pause_report *m = in->members; m < in->members + in->count; m++)
-        paused += m->is_voter && m->pause_state == PAUSE_STATE_PAUSED;
+        if (m->is_voter && m->pause_state == PAUSE_STATE_PAUSED)
+            paused++;
     if (paused > history->paused_count)
         history->last_pause_ms = in->now_ms;
     history->paused_count = paused;
@@ -95,16 +120,14 @@ struct halt_decision halt_by_pausing_decide(const struct pause_input *in, const 
     history->are_all_paused = paused > 0;
     if (halt->kind != HALT_PREPARED)
         history->ends_at_number = 0;
-    if (halt->kind == HALT_NONE && in->saw_both_steps)
-        return (struct halt_decision){.verb = ORDER_VERB_HALT_BY_PAUSING};
-    if (halt->kind == HALT_NONE && find_unpaused(in, history) < in->count)
-        return (struct halt_decision){.verb = ORDER_VERB_NOOP};
-    /* At least two voters must be paused, so that a single pause always ends at a restart, even in a cluster of one. */
     if (halt->kind == HALT_NONE)
-        return (struct halt_decision){.verb = paused > 1 && in->has_head ? ORDER_VERB_PREPARE_HALT : ORDER_VERB_NOOP};
-    for (unsigned i = 0; i < in->count && halt->kind != HALT_ORDERED; i++)
+        return decide_without_halt(in, history, paused);
+    if (halt->kind == HALT_ORDERED)
+        return NO_CHANGE;
+    for (unsigned i = 0; i < in->count; i++)
         if (in->members[i].resumed_halt_serial == halt->serial)
             return (struct halt_decision){.verb = ORDER_VERB_END_HALT, .member = i, .was_resumed = true};
-    return halt->kind == HALT_PREPARED ? decide_while_prepared(in, history)
-                                       : (struct halt_decision){.verb = ORDER_VERB_NOOP};
+    if (halt->kind == HALT_PREPARED)
+        return decide_while_prepared(in, history);
+    return NO_CHANGE;
 }

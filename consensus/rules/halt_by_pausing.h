@@ -39,14 +39,14 @@ struct pause_input {
     unsigned count;
     struct pause_report members[CLUSTER_SERVERS_MAX];
     uint64_t now_ms, term, leader_id;
-    bool is_paused, is_sequencing, saw_both_steps; /* These three describe the leader. */
+    bool is_paused, is_sequencing, saw_both_steps; /* The leader's own state, from its status report. */
     bool has_head;
     uint64_t head_number;
 };
 
 struct seen_sequencer {
     uint64_t id;   /* The Raft ID of the last leader that was seen sequencing, or 0. */
-    uint64_t term; /* No other member has sequenced since, up to and including this term. */
+    uint64_t term; /* The last term in which no member other than `id` can have sequenced. */
 };
 
 struct pause_history {
@@ -61,9 +61,10 @@ struct pause_history {
 struct halt_decision {
     enum order_verb verb; /* The command to write, or ORDER_VERB_NOOP. */
     unsigned member;      /* For ORDER_VERB_END_HALT, the position of the member that ends the halt. */
-    bool was_resumed;     /* That member was resumed. If false, it has restarted or was never paused. */
+    bool was_resumed;     /* True if `member` was resumed, false if it has restarted or was never paused. */
 };
 
+/* Updates the history on the leader, and returns the command to write. `halt` is the newest halt state in the log. */
 struct halt_decision halt_by_pausing_decide(const struct pause_input *in, const struct halt *halt,
                                             struct pause_history *history);
 /* Updates the history on a member that does not lead. The leader calls halt_by_pausing_decide() instead. */

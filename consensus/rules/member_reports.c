@@ -1,10 +1,13 @@
 #include "consensus/rules/member_reports.h"
 
+#include "shared/base/min_max.h"
+
 bool member_reports_have_quorum(const struct member_reports *m, member_set set)
 {
     unsigned count = 0;
     for (unsigned i = 0; i < m->count; i++)
-        count += (set >> i & 1) != 0 && m->of[i].counts_for_quorum;
+        if (member_set_has(set, i) && m->of[i].counts_for_quorum)
+            count++;
     return count > m->voters / 2;
 }
 
@@ -23,6 +26,26 @@ const struct l1_view *member_reports_endpoint(const struct member_reports *m, co
     return f->endpoint_state == L1_ENDPOINT_OK && is_right_chain ? &f->endpoint : NULL;
 }
 
+static bool quorum_reports_chain_id(const struct member_reports *m, const struct chain_id *id)
+{
+    unsigned count = 0;
+    for (const struct member_report *a = m->of; a < m->of + m->count; a++)
+        if (a->is_voter && a->is_recent && memcmp(id, &a->facts.chain, sizeof *id) == 0)
+            count++;
+    return count > m->voters / 2;
+}
+
+/* Returns whether the chain ID in this member's report can be taken as the cluster's chain ID. */
+static bool identifies_chain(const struct member_reports *m, const struct block_index *index,
+                             const struct member_report *member)
+{
+    if (!member->is_recent || !chain_id_is_known(&member->facts.chain))
+        return false;
+    if (block_index_head(index) != NULL)
+        return block_index_has(index, &member->head);
+    return quorum_reports_chain_id(m, &member->facts.chain);
+}
+
 /* Returns the cluster's chain ID. Until the block index stores one, it is the ID that the op-nodes on indexed blocks
  * report, or all zeros if they disagree. Before the first block, it is the ID that a quorum reports. */
 static struct chain_id find_chain_id(const struct member_reports *m, const struct block_index *index)
@@ -31,11 +54,7 @@ static struct chain_id find_chain_id(const struct member_reports *m, const struc
     if (chain_id_is_known(block_index_chain_id(index)))
         return *block_index_chain_id(index);
     for (const struct member_report *a = m->of; a < m->of + m->count; a++) {
-        unsigned same = 0;
-        for (const struct member_report *b = m->of; b < m->of + m->count; b++)
-            same += b->is_voter && b->is_recent && memcmp(&a->facts.chain, &b->facts.chain, sizeof found) == 0;
-        bool has_say = block_index_head(index) != NULL ? block_index_has(index, &a->head) : same > m->voters / 2;
-        if (!has_say || !a->is_recent || !chain_id_is_known(&a->facts.chain))
+        if (!identifies_chain(m, index, a))
             continue;
         if (chain_id_differs(&found, &a->facts.chain))
             return (struct chain_id){0};
@@ -48,11 +67,27 @@ static struct chain_id find_chain_id(const struct member_reports *m, const struc
  * node if possible, and otherwise by the first voter that shares it. */
 static bool is_duplicate_node(const struct member_reports *m, const struct member_report *a)
 {
-    for (const struct member_report *b = m->of; b < m->of + m->count; b++)
-        if (a != b && a->facts.node_id != 0 && a->facts.node_id == b->facts.node_id && b->is_voter && b->is_recent &&
-            !a->is_self && (b->is_self || b < a))
+    if (a->is_self || a->facts.node_id == 0)
+        return false;
+    for (const struct member_report *b = m->of; b < m->of + m->count; b++) {
+        const bool shares_node = b != a && b->facts.node_id == a->facts.node_id;
+        const bool has_precedence = b->is_self || b < a;
+        if (shares_node && has_precedence && b->is_voter && b->is_recent)
             return true;
+    }
     return false;
+}
+
+/* Raises the highest known L1 number and timestamp to those in both of the member's views of L1. */
+static void raise_l1_head(struct member_reports *m, const struct member_report *member)
+{
+    const struct l1_view *endpoint = member_reports_endpoint(m, member);
+    m->l1_number = max_u64(m->l1_number, member->facts.node_l1.head.number);
+    m->l1_timestamp = max_u64(m->l1_timestamp, member->l1_timestamp);
+    if (endpoint != NULL) {
+        m->l1_number = max_u64(m->l1_number, endpoint->head.number);
+        m->l1_timestamp = max_u64(m->l1_timestamp, member->endpoint_timestamp);
+    }
 }
 
 void member_reports_evaluate(struct member_reports *m, const struct block_index *index)
@@ -62,21 +97,15 @@ void member_reports_evaluate(struct member_reports *m, const struct block_index 
     m->l1_timestamp = 0;
     m->l1_number = newest != NULL ? newest->origin.number : 0;
     for (unsigned i = 0; i < m->count; i++)
-        m->voters += m->of[i].is_voter;
+        if (m->of[i].is_voter)
+            m->voters++;
     m->chain = find_chain_id(m, index);
     for (struct member_report *a = m->of; a < m->of + m->count; a++) {
-        const struct l1_view *endpoint = member_reports_endpoint(m, a);
         a->derived = a->derivation.local_safe.number > a->safe_head.number ? a->derivation.local_safe : a->safe_head;
         a->is_on_other_chain = chain_id_differs(&m->chain, &a->facts.chain);
         a->counts_for_quorum = a->is_voter && a->is_recent && !a->is_on_other_chain && !is_duplicate_node(m, a);
-        if (a->counts_for_quorum && a->facts.node_l1.head.number > m->l1_number)
-            m->l1_number = a->facts.node_l1.head.number;
-        if (a->counts_for_quorum && a->l1_timestamp > m->l1_timestamp)
-            m->l1_timestamp = a->l1_timestamp;
-        if (a->counts_for_quorum && endpoint != NULL && a->endpoint_timestamp > m->l1_timestamp)
-            m->l1_timestamp = a->endpoint_timestamp;
-        if (a->counts_for_quorum && endpoint != NULL && endpoint->head.number > m->l1_number)
-            m->l1_number = endpoint->head.number;
+        if (a->counts_for_quorum)
+            raise_l1_head(m, a);
     }
 }
 
@@ -92,16 +121,19 @@ bool member_has_derived_past(const struct member_reports *all, const struct memb
 
 bool member_is_on_discarded(const struct member_report *m, const struct block_index *index)
 {
-    return !block_index_history_has(index, &m->head) &&
-           (block_index_discard_reason(index, &m->head) != REWIND_NONE ||
-            block_index_discard_reason_by_height(index, &m->head) != REWIND_NONE ||
-            block_index_discard_reason(index, &m->derived) != REWIND_NONE ||
-            block_index_discard_reason(index, &m->facts.ancestor) != REWIND_NONE);
+    if (block_index_history_has(index, &m->head))
+        return false;
+    return block_index_discard_reason(index, &m->head) != REWIND_NONE ||
+           block_index_discard_reason_by_height(index, &m->head) != REWIND_NONE ||
+           block_index_discard_reason(index, &m->derived) != REWIND_NONE ||
+           block_index_discard_reason(index, &m->facts.ancestor) != REWIND_NONE;
 }
 
 bool member_is_on_chain(const struct member_report *m, const struct block_index *index)
 {
-    return member_has_live_node(m) && !block_index_history_contradicts(index, &m->head) &&
-           !block_index_history_contradicts(index, &m->facts.ancestor) &&
-           (block_index_history_has(index, &m->facts.ancestor) || !member_is_on_discarded(m, index));
+    if (!member_has_live_node(m))
+        return false;
+    if (block_index_history_contradicts(index, &m->head) || block_index_history_contradicts(index, &m->facts.ancestor))
+        return false;
+    return block_index_history_has(index, &m->facts.ancestor) || !member_is_on_discarded(m, index);
 }

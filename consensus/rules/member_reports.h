@@ -2,7 +2,7 @@
  *
  * A quorum is more than half of the configured voters, reachable or not. A voter counts towards it only if its report
  * is recent and its op-node does not follow another chain. Voters that share one op-node count once, so that a single
- * faulty op-node cannot supply a quorum's evidence.
+ * faulty op-node cannot supply a quorum's evidence. Comments call a voter that meets these conditions "counted".
  */
 #ifndef OC_CONSENSUS_RULES_MEMBER_REPORTS_H
 #define OC_CONSENSUS_RULES_MEMBER_REPORTS_H
@@ -22,7 +22,7 @@ struct member_report {
     bool rejects_next_block; /* The member's op-node rejects the next committed block. */
     struct block_id head, safe_head;
     struct block_id origin;                                   /* The L1 origin of `head`. */
-    struct block_id rewound_to, rewound_from, unacknowledged; /* As in struct msg_status_report. */
+    struct block_id rewound_to, rewound_from, unacknowledged; /* Copies of these fields of struct msg_status_report. */
     struct chain_facts facts;
     uint64_t l1_timestamp;       /* The timestamp of op-node's L1 head. */
     uint64_t endpoint_timestamp; /* The timestamp of the head of --l1.rpc, or 0 if it is not reported. */
@@ -34,7 +34,8 @@ struct member_report {
     /* member_reports_evaluate() sets the remaining fields. */
     struct block_id derived; /* The newest block that op-node has derived from L1. */
     bool is_on_other_chain;  /* The member's op-node follows another chain than the cluster. */
-    bool counts_for_quorum;  /* The member is a voter whose evidence counts (see above). */
+    /* The member is a voter with a recent report, is not on another chain, and does not duplicate another op-node. */
+    bool counts_for_quorum;
 };
 
 struct member_reports {
@@ -49,6 +50,21 @@ struct member_reports {
 
 /* A set of members, in which bit i stands for member_reports.of[i]. */
 typedef uint32_t member_set;
+
+static inline bool member_set_has(member_set set, unsigned position)
+{
+    return (set & (1u << position)) != 0;
+}
+
+static inline void member_set_add(member_set *set, unsigned position)
+{
+    *set |= 1u << position;
+}
+
+static inline void member_set_remove(member_set *set, unsigned position)
+{
+    *set &= ~(1u << position);
+}
 
 /* Computes the derived fields. Call it after filling in all reports, and before any other function here. */
 void member_reports_evaluate(struct member_reports *m, const struct block_index *index);

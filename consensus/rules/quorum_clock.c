@@ -9,7 +9,9 @@
 static uint64_t estimate_ms(const struct voter_clock *v)
 {
     const bool is_current = v->age_ms <= LIMIT_UNREACHABLE_MS && v->round_trip_age_ms <= LIMIT_UNREACHABLE_MS;
-    return is_current && v->wall_ms != 0 && v->wall_ms <= INT64_MAX ? v->wall_ms + v->age_ms : 0;
+    if (!is_current || v->wall_ms == 0 || v->wall_ms > INT64_MAX)
+        return 0;
+    return v->wall_ms + v->age_ms;
 }
 
 uint64_t quorum_clock_find_ms(const struct voter_clock *voters, unsigned count)
@@ -20,7 +22,8 @@ uint64_t quorum_clock_find_ms(const struct voter_clock *voters, unsigned count)
         unsigned agreeing = 0;
         for (unsigned j = 0; j < count; j++) {
             const uint64_t ms = estimate_ms(&voters[j]);
-            agreeing += ms != 0 && ms <= latest_ms && latest_ms - ms <= LIMIT_CLOCK_SKEW_MS;
+            if (ms != 0 && ms <= latest_ms && latest_ms - ms <= LIMIT_CLOCK_SKEW_MS)
+                agreeing++;
         }
         if (agreeing > count / 2)
             found_ms = max_u64(found_ms, latest_ms);

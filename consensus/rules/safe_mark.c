@@ -47,7 +47,8 @@ static uint64_t find_quorum_number(const struct block_index *index, const struct
     for (unsigned candidate = 0; candidate < members->count; candidate++) {
         member_set reached = 0;
         for (unsigned i = 0; i < members->count; i++)
-            reached |= (member_set)(numbers[i] >= numbers[candidate]) << i;
+            if (numbers[i] >= numbers[candidate])
+                member_set_add(&reached, i);
         if (numbers[candidate] > best && member_reports_have_quorum(members, reached))
             best = numbers[candidate];
     }
@@ -58,7 +59,8 @@ struct safe_marks safe_marks_find(const struct block_index *index, const struct 
 {
     struct safe_marks marks = block_index_marks(index);
     marks.finalized = max_u64(marks.finalized, find_quorum_number(index, members, finalized_of));
-    marks.safe = max_u64(max_u64(marks.safe, marks.finalized), find_quorum_number(index, members, safe_of));
+    marks.safe = max_u64(marks.safe, find_quorum_number(index, members, safe_of));
+    marks.safe = max_u64(marks.safe, marks.finalized); /* A finalized block is also safe. */
     return marks;
 }
 
@@ -68,35 +70,49 @@ void safe_marks_attach(const struct pending_chain *chain, const struct member_re
     p->has_marks = level >= LEVEL_SAFE_MARKS && block_index_level(chain->block_index) >= LEVEL_ORDERS;
     /* The reports are compared with the applied chain. After a move or a replacement, the same heights may hold other
      * blocks, so such a proposal, and any proposal behind a pending move, raises no mark. */
-    if (p->has_marks && !chain->has_pending_move && p->kind != PROPOSAL_MOVE && p->kind != PROPOSAL_REPLACE)
+    const bool may_change_branch = chain->has_pending_move || p->kind == PROPOSAL_MOVE || p->kind == PROPOSAL_REPLACE;
+    if (p->has_marks && !may_change_branch)
         p->marks = safe_marks_find(chain->block_index, members);
     p->marks.safe = min_u64(p->marks.safe, p->block.number);
     p->marks.finalized = min_u64(p->marks.finalized, p->block.number);
+}
+
+/* Raises the prune mark to its candidate once that block has stayed safe for the whole margin, and then makes the
+ * quorum's current safe head the next candidate. */
+static void advance_candidate(struct prune_mark *mark, const struct block_index *index,
+                              const struct member_reports *members)
+{
+    const uint64_t safe = find_quorum_number(index, members, safe_of);
+    const uint64_t l1_number = find_quorum_number(index, members, l1_head_of);
+    if (safe == 0 || l1_number == 0)
+        return;
+    const uint64_t l1_s = find_quorum_number(index, members, l1_time_of);
+    const bool has_margin_passed =
+        l1_number >= mark->next_l1 + SAFE_MARGIN_L1_BLOCKS && l1_s >= mark->next_l1_s + LIMIT_SAFE_MARGIN_S;
+    mark->next = min_u64(mark->next, safe); /* An L1 reorg may have removed the candidate's batch. */
+    if (mark->next > mark->number && has_margin_passed)
+        mark->number = mark->next;
+    if (mark->next <= mark->number) {
+        mark->next = safe;
+        mark->next_l1 = l1_number;
+        mark->next_l1_s = l1_s;
+    }
 }
 
 void prune_mark_update(struct prune_mark *mark, const struct block_index *index, const struct member_reports *members)
 {
     const struct block_id *head = block_index_head(index);
     const struct safe_marks stored = block_index_marks(index);
-    const uint64_t safe = find_quorum_number(index, members, safe_of),
-                   l1_number = find_quorum_number(index, members, l1_head_of);
     if (head == NULL)
         return;
-    if (safe != 0 && l1_number != 0) {
-        const uint64_t l1_s = find_quorum_number(index, members, l1_time_of);
-        mark->next = min_u64(mark->next, safe);
-        if (mark->next > mark->number && l1_number >= mark->next_l1 + SAFE_MARGIN_L1_BLOCKS &&
-            l1_s >= mark->next_l1_s + LIMIT_SAFE_MARGIN_S)
-            mark->number = mark->next;
-        if (mark->next <= mark->number) {
-            mark->next = safe;
-            mark->next_l1 = l1_number;
-            mark->next_l1_s = l1_s;
-        }
-    }
-    mark->number = min_u64(max_u64(mark->number, stored.finalized), stored.safe);
+    advance_candidate(mark, index, members);
+    /* Finalized blocks need no margin. */
+    mark->number = max_u64(mark->number, stored.finalized);
+    mark->claimed = max_u64(mark->claimed, stored.safe);
+    /* After a rewind, the same heights get new blocks that are not safe yet, so all three numbers must fall with it. */
+    mark->number = min_u64(mark->number, stored.safe);
     mark->next = min_u64(mark->next, head->number);
-    mark->claimed = min_u64(max_u64(mark->claimed, stored.safe), head->number);
+    mark->claimed = min_u64(mark->claimed, head->number);
     for (const struct member_report *m = members->of; m < members->of + members->count; m++)
         if (m->counts_for_quorum)
             mark->claimed = max_u64(mark->claimed, safe_of(index, m));

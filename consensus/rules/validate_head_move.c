@@ -2,6 +2,7 @@
 
 #include "consensus/rules/l1_evidence.h"
 #include "shared/base/err.h"
+#include "shared/base/min_max.h"
 
 #include <inttypes.h>
 #include <stddef.h>
@@ -18,7 +19,7 @@ static member_set find_reporters(const struct member_reports *m, size_t offset, 
     member_set set = 0;
     for (unsigned i = 0; i < m->count; i++)
         if (m->of[i].is_node_up && block_id_equal((const void *)((const char *)&m->of[i] + offset), block))
-            set |= 1u << i;
+            member_set_add(&set, i);
     return hash_is_known(block->hash) ? set : 0;
 }
 #define REPORTERS(members, field, block) find_reporters(members, offsetof(struct member_report, field), block)
@@ -65,8 +66,18 @@ static member_set find_up_to_date(const struct head_input *in)
 {
     member_set set = 0;
     for (unsigned i = 0; i < in->members->count; i++)
-        set |= (member_set)member_has_derived_past(in->members, &in->members->of[i], in->stall_l1) << i;
+        if (member_has_derived_past(in->members, &in->members->of[i], in->stall_l1))
+            member_set_add(&set, i);
     return set;
+}
+
+/* Returns whether the member's safe block was discarded after an L1 reorg, although the origin of its unsafe head is
+ * indexed. This happens if L1 returned to its old branch before the replacement blocks were built. Both L2 branches
+ * then have the same origins, neither is orphaned, and the branch that was batched wins. */
+static bool is_safe_on_shared_origins(const struct head_input *in, const struct member_report *m)
+{
+    return block_index_epoch_by_origin(in->block_index, &m->origin) != NULL &&
+           block_index_discard_reason(in->block_index, &m->derived) == REWIND_L1_REORG;
 }
 
 /* Returns whether the replacement block at height `number` may be discarded in favour of a block that was discarded
@@ -81,41 +92,51 @@ static bool may_discard_replacement(const struct head_input *in, uint64_t number
     bool is_unanimous = true;
     for (unsigned i = 0; i < in->members->count; i++) {
         const struct member_report *m = &in->members->of[i];
+        const bool contradicts = member_set_has(contradicting, i);
         if (m->counts_for_quorum && l1_evidence_shows_orphaned(in, m, number))
             return true;
-        /* If L1 returned to its old branch before the replacements were built, both L2 branches have the same L1
-         * origins. Neither branch is orphaned, so the branch that was batched wins. */
-        if (m->counts_for_quorum && (contradicting >> i & 1) != 0 &&
-            block_index_epoch_by_origin(in->block_index, &m->origin) != NULL &&
-            block_index_discard_reason(in->block_index, &m->derived) == REWIND_L1_REORG)
+        if (m->counts_for_quorum && contradicts && is_safe_on_shared_origins(in, m))
             return true;
-        is_unanimous &= m->is_witness || m->is_placeholder || (contradicting >> i & 1) != 0;
+        if (!contradicts && !m->is_witness && !m->is_placeholder)
+            is_unanimous = false;
     }
     return is_unanimous;
 }
 
+/* Returns which of the `reporters` may attest to `safe`, a block that the cluster has discarded. Adopting that block
+ * would discard its replacements, including the one at height `number`. */
+static member_set filter_for_discarded(const struct head_input *in, const struct block_id *safe, uint64_t number,
+                                       member_set reporters)
+{
+    /* may_discard_replacement() applies only if `safe` is known by hash. After a rewind below the index, newly derived
+     * blocks also match by height, and one unreachable member must not prevent their adoption. */
+    const bool is_known_by_hash = block_index_discard_reason(in->block_index, safe) != REWIND_NONE;
+    if (is_known_by_hash && !may_discard_replacement(in, number, reporters))
+        return 0;
+    if (is_any_on_chain(in) || !in->is_long_stall)
+        return 0;
+    return reporters & find_up_to_date(in);
+}
+
+/* Adopts a safe block that is on another branch than the committed chain. Every node derives the same blocks from L1,
+ * so the committed blocks that conflict with a safe block can never become safe. */
 static void rule_derived(const struct head_input *in, const struct member_report *m, struct head_verdict *v)
 {
     const struct block_id *head = block_index_head(in->block_index), *safe = &m->derived;
-    const struct block_id *reported = safe->number <= head->number ? safe : &m->facts.ancestor;
-    const struct block_id indexed =
-        indexed_block(in->block_index, safe->number <= head->number ? safe->number : head->number);
+    /* A safe block above the consensus head is compared by op-node's ancestor at the head's height. */
+    const bool is_above_head = safe->number > head->number;
+    const struct block_id *reported = is_above_head ? &m->facts.ancestor : safe;
+    const struct block_id indexed = indexed_block(in->block_index, min_u64(safe->number, head->number));
     if (indexed.number == 0 || reported->number != indexed.number || block_id_equal(reported, &indexed))
         return;
     *v = (struct head_verdict){.evidence = {.kind = EVIDENCE_DERIVED, .lost = indexed, .found = *safe},
                                .reason = REWIND_MAJORITY,
                                .head = *safe,
                                .attesting_voters = REPORTERS(in->members, derived, safe)};
-    if (reported != safe)
+    if (is_above_head)
         v->attesting_voters &= REPORTERS(in->members, facts.ancestor, reported);
-    if (find_discard_reason(in->block_index, safe) == REWIND_NONE)
-        return;
-    /* The stricter test applies only to a block that is known by hash to be discarded. After a rewind below the index,
-     * newly derived blocks also match by height, and one unreachable member must not prevent their adoption. */
-    if (block_index_discard_reason(in->block_index, safe) != REWIND_NONE &&
-        !may_discard_replacement(in, indexed.number, v->attesting_voters))
-        v->attesting_voters = 0;
-    v->attesting_voters &= is_any_on_chain(in) || !in->is_long_stall ? 0 : find_up_to_date(in);
+    if (find_discard_reason(in->block_index, safe) != REWIND_NONE)
+        v->attesting_voters = filter_for_discarded(in, safe, indexed.number, v->attesting_voters);
 }
 
 static void rule_bad_hash(const struct head_input *in, const struct member_report *m, struct head_verdict *v)
@@ -139,14 +160,22 @@ static void rule_refused(const struct head_input *in, const struct member_report
                                .attesting_voters = REPORTERS(in->members, head, &m->head)};
     for (unsigned i = 0; i < in->members->count; i++)
         if (!in->members->of[i].rejects_next_block)
-            v->attesting_voters &= ~(1u << i);
+            member_set_remove(&v->attesting_voters, i);
 }
 
 /* ---- Rules that adopt a descendant ---- */
 
-/* Proposes to adopt `block`, which the members in `reporters` report, if it descends from the consensus head. Adopting
- * a discarded block loses nothing, but would undo a rewind, so op-nodes first get a long stall in which to leave it. No
- * stall is needed if an operator discarded the block: the operator chose a head that no op-node is on. */
+/* Returns whether a discarded descendant of the consensus head may be adopted again. That loses no block, but undoes a
+ * rewind, so op-nodes first get a long stall in which to leave the discarded blocks. An operator's rewind to a head
+ * that no op-node is on is undone at once. */
+static bool may_readopt(const struct head_input *in, enum rewind_reason discard_reason)
+{
+    if (is_any_on_chain(in))
+        return false;
+    return discard_reason == REWIND_OPERATOR || in->is_long_stall;
+}
+
+/* Adopts `block`, which `reporters` have, if it descends from the consensus head. */
 static void find_descendant(const struct head_input *in, const struct block_id *block, member_set reporters,
                             struct head_verdict *v)
 {
@@ -154,8 +183,7 @@ static void find_descendant(const struct head_input *in, const struct block_id *
     if (block->number <= head->number)
         return;
     const enum rewind_reason discard_reason = find_discard_reason(in->block_index, block);
-    if (discard_reason != REWIND_NONE &&
-        (is_any_on_chain(in) || (discard_reason != REWIND_OPERATOR && !in->is_long_stall)))
+    if (discard_reason != REWIND_NONE && !may_readopt(in, discard_reason))
         return;
     *v = (struct head_verdict){.evidence = {.kind = EVIDENCE_DESCENDS, .found = *block},
                                .reason = REWIND_MAJORITY,
@@ -186,10 +214,11 @@ static void validate_request(const struct head_input *in, struct head_verdict *v
         const struct member_report *m = &in->members->of[i];
         if (!m->is_recent || !block_id_equal(&m->head, requested) || !hash_is_known(requested->hash))
             continue;
-        v->attesting_voters |= 1u << i;
+        member_set_add(&v->attesting_voters, i);
         if (head == NULL || requested->number <= head->number || m->facts.ancestor.number != head->number)
             continue;
-        descends |= block_id_equal(&m->facts.ancestor, head);
+        if (block_id_equal(&m->facts.ancestor, head))
+            descends = true;
         ancestor = &m->facts.ancestor;
     }
     if (v->attesting_voters == 0) {
@@ -198,9 +227,12 @@ static void validate_request(const struct head_input *in, struct head_verdict *v
                  "no member reports block %" PRIu64 " with that hash as its op-node's unsafe head. It must stay the "
                  "head until it is adopted: see conductorctl status",
                  requested->number);
-    } else if (descends || in->is_forced) {
-        v->evidence.kind = descends ? EVIDENCE_DESCENDS : EVIDENCE_OPERATOR;
-        if (!descends && (ancestor != NULL || requested->number <= head->number))
+    } else if (descends) {
+        v->evidence.kind = EVIDENCE_DESCENDS;
+    } else if (in->is_forced) {
+        v->evidence.kind = EVIDENCE_OPERATOR;
+        /* The old head is recorded as lost only if it is known not to lie below the requested block. */
+        if (ancestor != NULL || requested->number <= head->number)
             v->evidence.lost = *head;
     } else if (requested->number > head->number) {
         v->rc = OC_ECONFLICT;
@@ -225,7 +257,8 @@ static void apply_rules(const struct head_input *in, struct head_verdict *v)
     static const rule_fn RULES[] = {
         l1_evidence_by_hash, l1_evidence_by_sequencer, l1_evidence_below_index, rule_derived, rule_bad_hash,
         rule_refused,        rule_higher_head,         rule_higher_safe_head};
-    for (size_t i = 0; i < sizeof RULES / sizeof RULES[0] && block_index_head(in->block_index) != NULL; i++) {
+    const bool has_head = block_index_head(in->block_index) != NULL;
+    for (size_t i = 0; has_head && i < sizeof RULES / sizeof RULES[0]; i++) {
         for (const struct member_report *m = in->members->of; m < in->members->of + in->members->count; m++) {
             v->attesting_voters = 0;
             RULES[i](in, m, v);
@@ -259,9 +292,12 @@ void validate_head_move(const struct head_input *in, struct head_verdict *v)
         apply_rules(in, v);
     v->keeps_history = keeps_history(in, v);
     v->evidence.voters = in->members->voters;
-    for (unsigned i = 0; i < in->members->count; i++)
-        if ((v->attesting_voters >> i & 1) != 0 && (in->members->of[i].counts_for_quorum || in->requested_head != NULL))
+    for (unsigned i = 0; i < in->members->count; i++) {
+        /* An operator may adopt any member's head, so that evidence also lists members that no quorum would count. */
+        const bool may_attest = in->members->of[i].counts_for_quorum || in->requested_head != NULL;
+        if (may_attest && member_set_has(v->attesting_voters, i))
             v->evidence.attesting_voters[count++] = in->members->of[i].id;
+    }
 }
 
 bool head_verdict_is_by_l1(const struct head_verdict *v)

@@ -46,16 +46,27 @@ static bool may_replace(const struct payload_input *in)
 static enum acknowledgement summarize_displaced(const struct payload_input *in, uint64_t number)
 {
     enum acknowledgement summary = ACK_NEVER;
-    for (const uint8_t *hash; summary != ACK_YES && (hash = pending_chain_hash(in->chain, number)) != NULL; number++) {
-        enum acknowledgement s = acknowledgements_get(in->acknowledgements, in->term, hash);
-        if (s < summary)
-            summary = s;
+    for (const uint8_t *hash; (hash = pending_chain_hash(in->chain, number)) != NULL; number++) {
+        const enum acknowledgement state = acknowledgements_get(in->acknowledgements, in->term, hash);
+        if (state == ACK_YES)
+            return ACK_YES;
+        if (state == ACK_PENDING)
+            summary = ACK_PENDING;
     }
     return summary;
 }
 
-/* Returns whether the chain is known well enough to compare the payload: it has the head's height, or the hash below it
- * is known. The oldest known hash does not qualify, because it may come only from its child's parent hash. */
+/* Returns whether the block was discarded because of a quorum's evidence. A block that an operator discarded does not
+ * count, because the operator may want it back. */
+static bool was_discarded_by_evidence(const struct payload_input *in, const struct block_id *block)
+{
+    const enum rewind_reason reason = block_index_discard_reason(in->chain->block_index, block);
+    return reason != REWIND_NONE && reason != REWIND_OPERATOR;
+}
+
+/* Returns whether the payload is recent enough to be compared with the chain: it is at the head's height, or the chain
+ * has a hash at its parent's height. The oldest known height is excluded, because that hash may come only from a
+ * child's parent hash, and not from a commit. */
 static bool is_comparable(const struct payload_input *in, const struct block_id *head)
 {
     return in->block.number == head->number || pending_chain_hash(in->chain, in->block.number - 1) != NULL;
@@ -119,13 +130,14 @@ static void validate_first_block(const struct payload_input *in, struct payload_
         const struct member_report *m = &in->members->of[i];
         if (m->is_on_other_chain)
             continue;
-        if (!m->is_head_known && !(m->is_placeholder && in->block.number == 1)) {
+        const bool needs_no_report = m->is_placeholder && in->block.number == 1;
+        if (!m->is_head_known && !needs_no_report) {
             reject(v, PAYLOAD_RETRY, OC_ENOTYET,
                    "there is no unsafe head yet, and not all members have reported theirs. To decide without them, use "
                    "conductorctl adopt-head");
             return;
         }
-        if (m->head.number > 0 && (in->block.number == 0 || in->block.number - 1 < m->head.number)) {
+        if (m->head.number > 0 && in->block.number <= m->head.number) {
             reject(v, PAYLOAD_REJECT, OC_ECONFLICT,
                    "there is no unsafe head yet, and payload %" PRIu64 " is not above the head of a member, %" PRIu64,
                    in->block.number, m->head.number);
@@ -141,8 +153,7 @@ static void reject_gap(const struct payload_input *in, struct payload_verdict *v
 {
     struct block_id parent = {.number = in->block.number - 1};
     memcpy(parent.hash, in->parent_hash, HASH_SIZE);
-    enum rewind_reason discard_reason = block_index_discard_reason(in->chain->block_index, &parent);
-    if (discard_reason != REWIND_NONE && discard_reason != REWIND_OPERATOR)
+    if (was_discarded_by_evidence(in, &parent))
         reject(v, PAYLOAD_GAP, OC_ECONFLICT, "payload %" PRIu64 " builds on a block that was discarded",
                in->block.number);
     else
@@ -153,8 +164,7 @@ static void reject_gap(const struct payload_input *in, struct payload_verdict *v
 void validate_payload(const struct payload_input *in, struct payload_verdict *v)
 {
     const struct block_id *head = pending_chain_head(in->chain);
-    enum rewind_reason discard_reason = block_index_discard_reason(in->chain->block_index, &in->block);
-    bool is_duplicate =
+    const bool is_duplicate =
         head != NULL && is_comparable(in, head) && pending_chain_has(in->chain, in->block.number, in->block.hash);
     memset(v, 0, sizeof *v);
     if (in->transferring)
@@ -167,8 +177,7 @@ void validate_payload(const struct payload_input *in, struct payload_verdict *v)
         reject(v, PAYLOAD_RETRY, OC_ENOTYET,
                "this cluster is new, and its op-node may sequence for another one. If not, and conductorctl "
                "status shows no halt, use conductorctl resume");
-    /* A block that an operator discarded needs no permit, because the operator may want it back. */
-    else if (discard_reason != REWIND_NONE && discard_reason != REWIND_OPERATOR && !may_replace(in))
+    else if (was_discarded_by_evidence(in, &in->block) && !may_replace(in))
         reject(v, PAYLOAD_REJECT, OC_ECONFLICT, "payload %" PRIu64 " was discarded", in->block.number);
     else if (head == NULL)
         validate_first_block(in, v);

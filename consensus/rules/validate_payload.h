@@ -2,7 +2,7 @@
  * compare the payload with the pending chain, which includes the entries that are not applied yet.
  *
  * The guarantee is that no commit displaces an acknowledged block. op-node gossips a block once its commit call
- * succeeds, so displacing that block would be an unsafe reorg. Only validate_head_move.h can permit one.
+ * succeeds, so displacing that block would be an unsafe reorg. Only the rules in validate_head_move.h permit that.
  *
  *   the payload                                          the action
  *   is a child of the head                               EXTEND
@@ -54,10 +54,10 @@ enum payload_action {
     PAYLOAD_EXTEND,    /* Propose the block as a child of the head. */
     PAYLOAD_DUPLICATE, /* Succeed if the chain still contains the block after a Raft barrier. */
     PAYLOAD_REPLACE,   /* Propose the block in place of blocks that were never acknowledged. */
-    PAYLOAD_CONFLICT,  /* Reject it: op-node has left the committed chain, and needs a replay or a rewind. */
-    PAYLOAD_GAP,       /* Reject it: op-node is ahead of the consensus head, which must catch up. */
-    PAYLOAD_RETRY,     /* Reject it for a temporary reason, which `text` gives. */
-    PAYLOAD_REJECT,    /* Reject it for a reason that a retry does not remove. */
+    PAYLOAD_CONFLICT,  /* Reject the block: op-node has left the committed chain, and needs a replay or a rewind. */
+    PAYLOAD_GAP,       /* Reject the block: op-node is ahead of the consensus head, which must catch up. */
+    PAYLOAD_RETRY,     /* Reject the block for a temporary reason, which `text` gives. */
+    PAYLOAD_REJECT,    /* Reject the block for a reason that a retry does not remove. */
 };
 
 struct payload_verdict {

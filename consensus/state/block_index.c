@@ -26,6 +26,12 @@ int series_reserve(struct series *s, size_t count)
     return 0;
 }
 
+/* Returns the item that lies `back` places before the newest one, or NULL if there are too few items. */
+static void *series_from_end(const struct series *s, size_t back)
+{
+    return back < s->count ? series_at(s, s->count - 1 - back) : NULL;
+}
+
 static void series_drop_oldest(struct series *s, size_t count)
 {
     s->count -= count;
@@ -34,8 +40,8 @@ static void series_drop_oldest(struct series *s, size_t count)
 
 static void series_push(struct series *s, const void *item)
 {
+    /* A full array drops an eighth of its items at once, so that not every push has to move all items. */
     if (series_reserve(s, s->count + 1) != 0)
-        /* Dropping an eighth at once spares the next pushes from moving every item. */
         series_drop_oldest(s, s->count / 8);
     memcpy(series_at(s, s->count++), item, s->item_bytes);
 }
@@ -99,9 +105,7 @@ const struct quarantine *block_index_quarantines(const struct block_index *index
 
 const struct block_range *block_index_recent_adopted_range(const struct block_index *index, size_t back)
 {
-    return back < index->adopted_ranges.count
-               ? series_at(&index->adopted_ranges, index->adopted_ranges.count - 1 - back)
-               : NULL;
+    return series_from_end(&index->adopted_ranges, back);
 }
 
 const struct block_range *block_index_adopted_range_of(const struct block_index *index, uint64_t number)
@@ -161,8 +165,7 @@ bool block_index_has(const struct block_index *index, const struct block_id *blo
 
 const struct epoch *block_index_recent_epoch(const struct block_index *index, size_t back)
 {
-    const struct epoch *e =
-        back < index->epochs.count ? series_at(&index->epochs, index->epochs.count - 1 - back) : NULL;
+    const struct epoch *e = series_from_end(&index->epochs, back);
     return e != NULL && e->first >= newest_adopted_number(index) ? e : NULL;
 }
 
@@ -205,7 +208,9 @@ const struct epoch *block_index_epoch_by_origin(const struct block_index *index,
 
 enum rewind_reason block_index_discard_reason(const struct block_index *index, const struct block_id *block)
 {
-    for (size_t i = block_index_history_has(index, block) ? 0 : index->discarded.count; i-- > 0;) {
+    if (block_index_history_has(index, block))
+        return REWIND_NONE;
+    for (size_t i = index->discarded.count; i-- > 0;) {
         const struct discarded_block *item = series_at(&index->discarded, i);
         if (block_id_equal(&item->block, block))
             return (enum rewind_reason)item->reason;
@@ -215,8 +220,9 @@ enum rewind_reason block_index_discard_reason(const struct block_index *index, c
 
 enum rewind_reason block_index_discard_reason_by_height(const struct block_index *index, const struct block_id *block)
 {
-    bool is_above_first = block->number > block_index_first(index) && !block_index_has(index, block);
-    for (size_t i = is_above_first ? index->discarded.count : 0; i-- > 0;) {
+    if (block->number <= block_index_first(index) || block_index_has(index, block))
+        return REWIND_NONE;
+    for (size_t i = index->discarded.count; i-- > 0;) {
         const struct discarded_block *item = series_at(&index->discarded, i);
         if (!hash_is_known(item->block.hash) && block->number <= item->block.number)
             return (enum rewind_reason)item->reason;
@@ -238,21 +244,25 @@ const uint8_t *block_index_discarded_hash(const struct block_index *index, uint6
 
 void block_index_raise_marks(struct block_index *index, struct safe_marks marks)
 {
-    index->marks.safe = min_u64(max_u64(index->marks.safe, marks.safe), index->head.number);
-    index->marks.finalized = min_u64(max_u64(index->marks.finalized, marks.finalized), index->marks.safe);
+    const uint64_t safe = max_u64(index->marks.safe, marks.safe);
+    const uint64_t finalized = max_u64(index->marks.finalized, marks.finalized);
+    /* These two caps are what lowers the marks after a rewind. */
+    index->marks.safe = min_u64(safe, index->head.number);
+    index->marks.finalized = min_u64(finalized, index->marks.safe);
 }
 
+/* Drops the `count` oldest hashes, together with the epochs and adopted ranges that only those blocks needed. */
 static void drop_oldest_blocks(struct block_index *index, size_t count)
 {
-    size_t ranges = 0;
     series_drop_oldest(&index->hashes, count);
-    size_t epochs = count_epochs_up_to(index, block_index_history_first(index));
-    series_drop_oldest(&index->epochs, epochs > 0 ? epochs - 1 : 0);
-    for (const struct block_range *a = series_at(&index->adopted_ranges, 0); ranges < index->adopted_ranges.count;
-         ranges++)
-        if (a[ranges].last > block_index_history_first(index))
-            break;
-    series_drop_oldest(&index->adopted_ranges, ranges);
+    const uint64_t first = block_index_history_first(index);
+    /* The last epoch that begins at or below `first` contains that block, so it stays. */
+    series_drop_oldest(&index->epochs, saturating_sub(count_epochs_up_to(index, first), 1));
+    const struct block_range *ranges = series_at(&index->adopted_ranges, 0);
+    size_t obsolete = 0;
+    while (obsolete < index->adopted_ranges.count && ranges[obsolete].last <= first)
+        obsolete++;
+    series_drop_oldest(&index->adopted_ranges, obsolete);
 }
 
 static void add_block(struct block_index *index, const struct block_id *block, const struct l1_origin *origin)
@@ -301,7 +311,7 @@ static bool adopt_descendant(struct block_index *index, const struct block_id *b
     /* A zero hash is valid only inside an adopted range, so the oldest range is evicted together with its blocks. */
     if (series_reserve(&index->adopted_ranges, index->adopted_ranges.count + 1) != 0) {
         const struct block_range *oldest = series_at(&index->adopted_ranges, 0);
-        drop_oldest_blocks(index, oldest->last - min_u64(block_index_history_first(index), oldest->last));
+        drop_oldest_blocks(index, saturating_sub(oldest->last, block_index_history_first(index)));
     }
     series_push(&index->adopted_ranges, &(struct block_range){.first = base.number + 1, .last = block->number});
     for (uint64_t number = base.number + 1; number < block->number; number++)
@@ -328,7 +338,7 @@ static void record_quarantine(struct block_index *index, uint64_t log_index, con
  * blocks below the new head's height are recorded only if the evidence names them. */
 static void record_discarded(struct block_index *index, const struct proposal *p)
 {
-    size_t count = index->hashes.count < BLOCK_INDEX_DISCARDED_MAX ? index->hashes.count : BLOCK_INDEX_DISCARDED_MAX;
+    const size_t count = min_u64(index->hashes.count, BLOCK_INDEX_DISCARDED_MAX);
     /* PROPOSAL_ADOPT, the only move at feature level 1, carries no reason. */
     struct discarded_block item = {.reason = p->reason != REWIND_NONE ? p->reason : REWIND_MAJORITY};
     /* One item without a hash represents all discarded blocks below the index. */
@@ -342,8 +352,8 @@ static void record_discarded(struct block_index *index, const struct proposal *p
         if (hash == NULL)
             continue;
         memcpy(item.block.hash, hash, HASH_SIZE);
-        if ((item.block.number >= p->block.number && !block_id_equal(&item.block, &p->block)) ||
-            block_id_equal(&item.block, &p->evidence.lost))
+        const bool is_displaced = item.block.number >= p->block.number && !block_id_equal(&item.block, &p->block);
+        if (is_displaced || block_id_equal(&item.block, &p->evidence.lost))
             series_push(&index->discarded, &item);
     }
 }
@@ -408,10 +418,9 @@ void block_index_apply(struct block_index *index, uint64_t log_index, const stru
 
 void block_index_prune_below(struct block_index *index, uint64_t number)
 {
-    size_t prunable = index->hashes.count > BLOCK_INDEX_BLOCKS_MIN ? index->hashes.count - BLOCK_INDEX_BLOCKS_MIN : 0;
-    uint64_t count = number > block_index_history_first(index) ? number - block_index_history_first(index) : 0;
-    if (count > prunable)
-        count = prunable;
+    const uint64_t unneeded = saturating_sub(number, block_index_history_first(index));
+    const uint64_t above_minimum = saturating_sub(index->hashes.count, BLOCK_INDEX_BLOCKS_MIN);
+    const uint64_t count = min_u64(unneeded, above_minimum);
     if (count >= BLOCK_INDEX_BLOCKS_MIN / 8) /* Pruning moves all remaining hashes, so it waits for a batch. */
         drop_oldest_blocks(index, count);
 }

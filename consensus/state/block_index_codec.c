@@ -19,7 +19,7 @@ struct header {
     uint16_t version, level;
     struct chain_id id;
     uint64_t head_number;
-    uint64_t counts[3];
+    uint64_t counts[3]; /* The numbers of hashes, epochs and discarded blocks. */
 };
 _Static_assert(sizeof(struct header) == 88 && sizeof(struct epoch) == 56, "layout of the part");
 
@@ -121,7 +121,8 @@ static bool is_consistent(const struct block_index *index)
 {
     for (size_t i = 0; i < index->epochs.count; i++) {
         const struct epoch *e = series_at(&index->epochs, i);
-        if (e->is_start_known > 1 || e->first > index->head.number || (i > 0 && e[-1].first >= e->first))
+        const bool is_ascending = i == 0 || e[-1].first < e->first;
+        if (e->is_start_known > 1 || e->first > index->head.number || !is_ascending)
             return false;
     }
     for (size_t i = 0; i < index->discarded.count; i++)
@@ -129,7 +130,8 @@ static bool is_consistent(const struct block_index *index)
             return false;
     for (size_t i = 0; i < index->adopted_ranges.count; i++) {
         const struct block_range *a = series_at(&index->adopted_ranges, i);
-        if (a->first <= (i > 0 ? a[-1].last : 0) || a->first > a->last || a->last > index->head.number)
+        const uint64_t previous_last = i > 0 ? a[-1].last : 0;
+        if (a->first <= previous_last || a->first > a->last || a->last > index->head.number)
             return false;
     }
     for (const struct quarantine *q = index->quarantines; q < index->quarantines + QUARANTINES_MAX; q++)
@@ -137,13 +139,15 @@ static bool is_consistent(const struct block_index *index)
             return false;
     if (index->marks.finalized > index->marks.safe || index->marks.safe > index->head.number)
         return false;
-    return index->hashes.count > 0 ? index->hashes.count - 1 <= index->head.number
-                                   : index->epochs.count + index->adopted_ranges.count == 0;
+    if (index->hashes.count == 0)
+        return index->epochs.count == 0 && index->adopted_ranges.count == 0;
+    return index->hashes.count - 1 <= index->head.number;
 }
 
 static int read_tail(struct block_index *index, const uint8_t *at, size_t len)
 {
-    index->adopted_ranges.count = (len - min_u64(tail_bytes(index), len)) / sizeof(struct block_range);
+    /* The number of ranges is not stored. It follows from the bytes that remain after the fixed fields. */
+    index->adopted_ranges.count = saturating_sub(len, tail_bytes(index)) / sizeof(struct block_range);
     if (len != tail_bytes(index) || index->adopted_ranges.count > index->adopted_ranges.max)
         return OC_ECORRUPT;
     if (series_reserve(&index->adopted_ranges, index->adopted_ranges.count) != 0)
@@ -183,7 +187,9 @@ static int read_part(struct block_index *index, const struct header *h, const ui
     if (index->hashes.count > 0)
         memcpy(index->head.hash, series_at(&index->hashes, index->hashes.count - 1), HASH_SIZE);
     int rc = read_tail(index, at, len - bytes);
-    return rc != 0 || is_consistent(index) ? rc : OC_ECORRUPT;
+    if (rc != 0)
+        return rc;
+    return is_consistent(index) ? 0 : OC_ECORRUPT;
 }
 
 int block_index_load(struct entry *part, struct block_index **ret)

@@ -24,11 +24,14 @@ bool orders_is_drained(const struct orders *o, const char *name)
 static enum order_effect set_halt(struct orders *o, enum halt_kind kind, const struct order_command *order,
                                   uint64_t wall_ms)
 {
-    if (kind == HALT_NONE ? o->halt.kind == HALT_NONE : o->halt.kind >= kind)
+    if (kind == HALT_NONE && o->halt.kind == HALT_NONE)
+        return ORDER_REDUNDANT;
+    if (kind != HALT_NONE && o->halt.kind >= kind)
         return ORDER_REDUNDANT;
     /* HALT_PAUSED keeps the serial of the preceding HALT_PREPARED, because a resume that names that serial may be in
      * transit. */
-    if (o->halt.kind != HALT_PREPARED || kind != HALT_PAUSED) {
+    const bool completes_prepared = o->halt.kind == HALT_PREPARED && kind == HALT_PAUSED;
+    if (!completes_prepared) {
         memset(&o->halt, 0, sizeof o->halt);
         memset(o->unresumed_ids, 0, sizeof o->unresumed_ids);
     }
@@ -52,7 +55,8 @@ static enum order_effect set_drained(struct orders *o, const char *name, bool is
     if (slot == CLUSTER_SERVERS_MAX || len == 0 || len >= SERVER_ID_SIZE)
         return ORDER_INVALID;
     memset(o->drained[slot], 0, SERVER_ID_SIZE);
-    memcpy(o->drained[slot], name, is_drained ? len : 0);
+    if (is_drained)
+        memcpy(o->drained[slot], name, len);
     return ORDER_APPLIED;
 }
 
@@ -92,7 +96,8 @@ struct halt_drain_state orders_for_member(const struct orders *o, uint64_t raft_
     struct halt_drain_state state = {
         .halt = (uint32_t)o->halt.kind, .halt_serial = o->halt.serial, .is_drained = orders_is_drained(o, name)};
     for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++)
-        state.was_unresumed |= o->unresumed_ids[i] == raft_id;
+        if (o->unresumed_ids[i] == raft_id)
+            state.was_unresumed = 1;
     return state;
 }
 
@@ -117,6 +122,20 @@ void orders_write(const struct orders *o, uint8_t *to)
 
 #define IS_TERMINATED(text) ((text)[sizeof(text) - 1] == '\0')
 
+static bool is_valid_halt(const struct halt *halt, uint64_t orders_serial)
+{
+    if (halt->kind >= HALT_KIND_COUNT || !IS_TERMINATED(halt->by) || !IS_TERMINATED(halt->reason))
+        return false;
+    if (halt->kind == HALT_NONE)
+        return halt->serial == 0;
+    return halt->serial != 0 && halt->serial <= orders_serial;
+}
+
+static bool is_valid_command(const struct order_command *command)
+{
+    return command->verb < ORDER_VERB_COUNT && IS_TERMINATED(command->by) && IS_TERMINATED(command->text);
+}
+
 bool orders_read(const uint8_t *from, struct orders *ret)
 {
     memcpy(ret, from, sizeof *ret);
@@ -124,8 +143,7 @@ bool orders_read(const uint8_t *from, struct orders *ret)
     for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++)
         if (!IS_TERMINATED(ret->drained[i]))
             return false;
-    return ret->serial != 0 && ret->serial != UINT64_MAX && ret->halt.kind < HALT_KIND_COUNT &&
-           (ret->halt.kind == HALT_NONE) == (ret->halt.serial == 0) && ret->halt.serial <= ret->serial &&
-           ret->last.verb < ORDER_VERB_COUNT && IS_TERMINATED(ret->halt.by) && IS_TERMINATED(ret->halt.reason) &&
-           IS_TERMINATED(ret->last.by) && IS_TERMINATED(ret->last.text);
+    if (ret->serial == 0 || ret->serial == UINT64_MAX)
+        return false;
+    return is_valid_halt(&ret->halt, ret->serial) && is_valid_command(&ret->last);
 }

@@ -24,14 +24,16 @@ static void drop(struct payload_window *w, struct window_item *s)
 static void drop_oldest(struct payload_window *w)
 {
     drop(w, slot_at(w, 0));
-    w->released -= w->released > 0;
+    if (w->released > 0)
+        w->released--;
     w->first = w->first + 1 < w->limit ? w->first + 1 : 0;
 }
 
 void window_drop_newest(struct payload_window *w)
 {
     drop(w, slot_at(w, w->count - 1));
-    w->released = w->released < w->count ? w->released : w->count;
+    if (w->released > w->count)
+        w->released = w->count;
 }
 
 void window_destroy(struct payload_window *w)

@@ -47,10 +47,15 @@ static void push(struct pending_chain *c, uint64_t number, const uint8_t hash[HA
  * restarts at that block. */
 static void truncate_or_restart_at(struct pending_chain *c, uint64_t number, const uint8_t hash[HASH_SIZE])
 {
-    if (pending_chain_has(c, number, hash))
-        c->count = c->head.number - number < c->count ? c->count - 1 - (unsigned)(c->head.number - number) : 0;
-    else
-        c->index_end = c->count = 0;
+    if (!pending_chain_has(c, number, hash)) {
+        c->index_end = 0;
+        c->count = 0;
+    } else if (c->head.number - number < c->count) {
+        c->count -=
+            (unsigned)(c->head.number - number) + 1; /* The block itself is dropped too, and pushed again below. */
+    } else {
+        c->count = 0;
+    }
     push(c, number, hash);
 }
 
@@ -60,7 +65,8 @@ enum proposal_result pending_chain_apply(struct pending_chain *c, struct entry *
     enum proposal_result result = proposal_accept(e, pending_chain_head(c), &p);
     if (result != PROPOSAL_ACCEPTED)
         return result;
-    c->has_pending_move |= p.kind >= PROPOSAL_ADOPT;
+    if (p.kind != PROPOSAL_EXTEND && p.kind != PROPOSAL_REPLACE)
+        c->has_pending_move = true;
     if (p.record == NULL || p.block.number == 0) {
         truncate_or_restart_at(c, p.block.number, p.block.hash);
     } else {

@@ -57,9 +57,11 @@ struct entry *proposal_entry_new(size_t record_len)
 /* Returns the size of the evidence or chain ID that follows the header, or 0 if the kind has neither. */
 static size_t body_len(enum proposal_kind kind)
 {
-    return kind == PROPOSAL_MOVE           ? sizeof(struct evidence)
-           : kind == PROPOSAL_SET_CHAIN_ID ? sizeof(struct chain_id)
-                                           : 0;
+    if (kind == PROPOSAL_MOVE)
+        return sizeof(struct evidence);
+    if (kind == PROPOSAL_SET_CHAIN_ID)
+        return sizeof(struct chain_id);
+    return 0;
 }
 
 struct entry *proposal_entry_new_bare(enum proposal_kind kind)
@@ -138,7 +140,8 @@ void proposal_entry_seal(struct entry *e, const struct proposal *p)
         h.expected = to_little_endian(p->expected);
     }
     if (p->has_marks) {
-        h.flags |= p->keeps_history ? FLAG_KEEPS_HISTORY : 0;
+        if (p->keeps_history)
+            h.flags |= FLAG_KEEPS_HISTORY;
         h.unacknowledged = p->unacknowledged;
         write_mark(h.safe, p->marks.safe);
         write_mark(h.finalized, p->marks.finalized);
@@ -149,12 +152,22 @@ void proposal_entry_seal(struct entry *e, const struct proposal *p)
     memcpy(proposal_entry_record(e), body_of(&stored), body_len(p->kind));
 }
 
+/* Checks the fields that version 2 adds. In version 1, they must all be zero. */
+static bool are_version_2_fields_valid(const struct proposal *p)
+{
+    const uint64_t highest_mark = p->has_marks ? p->block.number : 0;
+    if (p->marks.finalized > p->marks.safe || p->marks.safe > highest_mark)
+        return false;
+    if (p->keeps_history || p->unacknowledged != 0)
+        return p->has_marks && p->kind == PROPOSAL_MOVE;
+    return true;
+}
+
 static bool is_consistent(const struct proposal *p)
 {
-    if ((p->kind == PROPOSAL_REWIND || p->kind == PROPOSAL_MOVE) != (p->reason != REWIND_NONE))
-        return false;
-    if (p->marks.finalized > p->marks.safe || p->marks.safe > (p->has_marks ? p->block.number : 0) ||
-        ((p->keeps_history || p->unacknowledged != 0) && !(p->has_marks && p->kind == PROPOSAL_MOVE)))
+    const bool needs_reason = p->kind == PROPOSAL_REWIND || p->kind == PROPOSAL_MOVE;
+    const bool has_reason = p->reason != REWIND_NONE;
+    if (needs_reason != has_reason || !are_version_2_fields_valid(p))
         return false;
     switch (p->kind) {
     case PROPOSAL_EXTEND:
@@ -178,9 +191,20 @@ static bool is_consistent(const struct proposal *p)
     }
 }
 
+/* Checks the header fields that are reserved, or that repeat what `p` already says. */
+static bool is_header_canonical(const struct header *h, const struct proposal *p)
+{
+    static const struct block_id NO_BLOCK;
+    const uint64_t truncate_height = p->kind == PROPOSAL_REPLACE ? p->block.number : 0;
+    if ((h->flags & ~(FLAG_EXPECTED_VALID | FLAG_KEEPS_HISTORY)) != 0)
+        return false;
+    if (!p->expected_valid && !block_id_equal(&h->expected, &NO_BLOCK))
+        return false;
+    return le64toh(h->truncate_height) == truncate_height && le64toh(h->record_len) == p->record_len;
+}
+
 int proposal_decode(const uint8_t *data, size_t len, struct proposal *ret_proposal)
 {
-    static const struct header NONE;
     struct payload_view view;
     struct header h;
     if (len < sizeof h)
@@ -202,10 +226,7 @@ int proposal_decode(const uint8_t *data, size_t len, struct proposal *ret_propos
                          .keeps_history = (h.flags & FLAG_KEEPS_HISTORY) != 0,
                          .unacknowledged = h.unacknowledged,
                          .record_len = len - sizeof h};
-    if (h.version == 0 || (h.flags & ~(FLAG_EXPECTED_VALID | FLAG_KEEPS_HISTORY)) != 0 ||
-        (!p.expected_valid && !block_id_equal(&h.expected, &NONE.expected)) ||
-        le64toh(h.truncate_height) != (p.kind == PROPOSAL_REPLACE ? p.block.number : 0) ||
-        le64toh(h.record_len) != p.record_len || !is_consistent(&p))
+    if (h.version == 0 || !is_header_canonical(&h, &p) || !is_consistent(&p))
         return OC_ECORRUPT;
     memcpy(body_of(&p), data + sizeof h, body_len(p.kind));
     convert_body(&p);
@@ -290,7 +311,7 @@ bool proposal_is_too_new(const uint8_t *data, size_t len, char ret_text[TEXT_SIZ
     if (proposal_decode(data, len, &p) != OC_EVERSION)
         return false;
     memcpy(&h, data, sizeof h);
-    memcpy(&record, data + sizeof h, len - sizeof h < sizeof record ? len - sizeof h : sizeof record);
+    memcpy(&record, data + sizeof h, min_u64(len - sizeof h, sizeof record));
     if (le16toh(h.version) > PROPOSAL_VERSION)
         snprintf(ret_text, TEXT_SIZE, "has version %u, and this release reads up to %d", le16toh(h.version),
                  PROPOSAL_VERSION);
@@ -302,6 +323,13 @@ bool proposal_is_too_new(const uint8_t *data, size_t len, char ret_text[TEXT_SIZ
     return true;
 }
 
+static bool expects_head(const struct proposal *p, const struct block_id *head)
+{
+    if (head == NULL)
+        return !p->expected_valid;
+    return p->expected_valid && block_id_equal(head, &p->expected);
+}
+
 enum proposal_result proposal_accept(struct entry *e, const struct block_id *head, struct proposal *p)
 {
     int rc = proposal_decode(entry_payload(e), entry_len(e), p);
@@ -309,7 +337,7 @@ enum proposal_result proposal_accept(struct entry *e, const struct block_id *hea
         return rc == OC_EVERSION ? PROPOSAL_TOO_NEW : PROPOSAL_INVALID;
     if (p->kind == PROPOSAL_ORDERS)
         return PROPOSAL_ORDERS_ONLY;
-    if (p->expected_valid != (head != NULL) || (head != NULL && !block_id_equal(head, &p->expected)))
+    if (!expects_head(p, head))
         return PROPOSAL_REFUSED;
     /* The parent of a PROPOSAL_REPLACE is checked only by the leader. Members hold different numbers of older blocks,
      * so checking that parent here could give different results. */

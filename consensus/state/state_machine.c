@@ -72,7 +72,9 @@ const struct block_id *state_head(const struct state_machine *sm)
 bool state_is_consistent(const struct state_machine *sm)
 {
     const struct block_id *newest = state_head(sm), *indexed = block_index_head(sm->block_index);
-    return newest != NULL && indexed != NULL ? block_id_equal(newest, indexed) : newest == indexed;
+    if (newest == NULL || indexed == NULL)
+        return newest == indexed;
+    return block_id_equal(newest, indexed);
 }
 
 bool state_release_oldest(struct state_machine *sm)

@@ -88,7 +88,8 @@ int state_snapshot_save(const struct state_machine *sm, struct snapshot *s)
         rc = add_new_part(s, block_index_save(sm->block_index));
     if (rc == 0 && sm->orders_entry != NULL)
         rc = snapshot_add_part(s, sm->orders_entry);
-    for (unsigned i = first > sm->window.released ? first : sm->window.released; i < sm->window.count && rc == 0; i++)
+    const unsigned first_with_entry = (unsigned)max_u64(first, sm->window.released);
+    for (unsigned i = first_with_entry; i < sm->window.count && rc == 0; i++)
         rc = snapshot_add_part(s, window_at(&sm->window, i)->entry);
     return rc;
 }
@@ -109,11 +110,15 @@ unsigned state_snapshot_level(const struct snapshot *s)
     return version < LEVEL_RETAINED_PAYLOADS ? LEVEL_COMMON : (unsigned)min_u64(version, STATE_SNAPSHOT_VERSION);
 }
 
-/* Returns how many parts precede the window's entries. */
+/* Returns how many parts precede the window's entries: the header and, by level, the block index and the orders. */
 static unsigned count_leading_parts(const struct snapshot *s)
 {
-    unsigned level = state_snapshot_level(s);
-    return 1u + (level >= LEVEL_RETAINED_PAYLOADS) + (level >= LEVEL_ORDERS);
+    const unsigned level = state_snapshot_level(s);
+    if (level >= LEVEL_ORDERS)
+        return 3;
+    if (level >= LEVEL_RETAINED_PAYLOADS)
+        return 2;
+    return 1;
 }
 
 /* Validates the snapshot's header against its parts. Returns the number of window items, or a negative error code. */
@@ -160,8 +165,12 @@ static int decode_part(const struct state_machine *sm, const struct stored_item 
         return OC_ECORRUPT;
     if (rc != 0 || before == NULL)
         return rc;
-    bool is_linked = p->kind != PROPOSAL_EXTEND || memcmp(p->parent_hash, before->hash, HASH_SIZE) == 0;
-    return p->kind < PROPOSAL_ADOPT && p->block.number == before->number + 1 && is_linked ? 0 : OC_ECORRUPT;
+    const bool is_commit = p->kind == PROPOSAL_EXTEND || p->kind == PROPOSAL_REPLACE;
+    if (!is_commit || p->block.number != before->number + 1)
+        return OC_ECORRUPT;
+    if (p->kind == PROPOSAL_EXTEND && memcmp(p->parent_hash, before->hash, HASH_SIZE) != 0)
+        return OC_ECORRUPT;
+    return 0;
 }
 
 /* Restores a snapshot that has no block index. The index is rebuilt from the window's payloads. */
@@ -196,18 +205,22 @@ static int restore_with_index(struct state_machine *sm, const struct snapshot *s
         return has_orders && count == 0 ? 0 : OC_ECORRUPT;
     if (count == 0 || head->number - block_index_first(index) < count - 1)
         return OC_ECORRUPT;
+    /* The oldest items may be released, and have no part. check_header() has ensured that no part is left over. */
+    const unsigned leading = count_leading_parts(s);
+    const unsigned released = count - (s->part_count - leading);
     for (unsigned i = 0; i < count; i++) {
         struct stored_item item = item_of(s, i);
-        struct entry *e =
-            count - i <= s->part_count - count_leading_parts(s) ? s->parts[s->part_count - (count - i)] : NULL;
+        struct entry *e = i >= released ? s->parts[leading + i - released] : NULL;
         struct block_id block = {.number = head->number - (count - 1 - i)};
         memcpy(block.hash, block_index_hash(index, block.number), HASH_SIZE);
         struct proposal p = {.block = block, .record_len = item.bytes - PROPOSAL_HEADER_BYTES};
         if (item.bytes < PROPOSAL_HEADER_BYTES || item.bytes > ENTRY_PAYLOAD_MAX_BYTES)
             return OC_ECORRUPT;
         rc = e != NULL ? decode_part(sm, &item, e, &p) : 0;
-        if (rc != 0 || !block_id_equal(&p.block, &block))
-            return rc != 0 ? rc : OC_ECORRUPT;
+        if (rc != 0)
+            return rc;
+        if (!block_id_equal(&p.block, &block))
+            return OC_ECORRUPT;
         window_push(&sm->window, item.index, &p, e);
     }
     return 0;
@@ -239,7 +252,8 @@ int state_snapshot_check(const struct state_machine *sm, const struct snapshot *
         return -ENOMEM;
     int rc = state_snapshot_restore(scratch, s);
     /* A later snapshot cannot lack a head that this member already has, or hold older orders. */
-    if (rc == 0 && ((sm->window.count > 0 && scratch->window.count == 0) || scratch->orders.serial < sm->orders.serial))
+    const bool loses_head = sm->window.count > 0 && scratch->window.count == 0;
+    if (rc == 0 && (loses_head || scratch->orders.serial < sm->orders.serial))
         rc = OC_ECORRUPT;
     uint64_t before = 0;
     for (unsigned i = 0; i < scratch->window.count && rc == 0; i++) {

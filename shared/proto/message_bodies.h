@@ -307,9 +307,11 @@ static inline enum pause_state status_report_pause_state(const struct msg_status
 {
     if (r->pause_state != PAUSE_STATE_UNREPORTED)
         return (enum pause_state)r->pause_state;
-    return r->paused                                                  ? PAUSE_STATE_PAUSED
-           : r->reason == READY_STOPPED || r->reason == READY_WITNESS ? PAUSE_STATE_INACTIVE
-                                                                      : PAUSE_STATE_RESUMED;
+    if (r->paused)
+        return PAUSE_STATE_PAUSED;
+    if (r->reason == READY_STOPPED || r->reason == READY_WITNESS)
+        return PAUSE_STATE_INACTIVE;
+    return PAUSE_STATE_RESUMED;
 }
 
 /* ---- op-node ---- */
