@@ -56,8 +56,9 @@ int check_settings_run(void)
     if (config->replace_voter_after_ms != 0 && level_announce(config->max_level) < LEVEL_VOTER_SWAP)
         LOG_WARN("--raft.replace-voter-after has no effect until you raise or remove --raft.max-level",
                  LOG_U("needed", LEVEL_VOTER_SWAP));
-    return is_name_valid(config->common.server_id) && certificates_load_first(&node) == 0 &&
-                   can_listen(config->bind_host) && is_advertised_valid(config->advertised)
-               ? WORKER_EXIT_OK
-               : WORKER_EXIT_CONFIG;
+    if (!is_name_valid(config->common.server_id) || certificates_load_first(&node) != 0)
+        return WORKER_EXIT_CONFIG;
+    if (!can_listen(config->bind_host) || !is_advertised_valid(config->advertised))
+        return WORKER_EXIT_CONFIG;
+    return WORKER_EXIT_OK;
 }

@@ -244,15 +244,6 @@ static int on_supervisor_message(void *ctx, struct chan_msg *msg)
     }
 }
 
-/* Applies a reloaded configuration. Only --raft.replace-voter-after can change without a restart of this worker. */
-static int apply_settings(void *ctx, const void *config, char *ret_error)
-{
-    struct node *n = ctx;
-    *ret_error = '\0';
-    core_apply_settings(&n->core, config);
-    return 0;
-}
-
 /* The worker exits when its channel to the supervisor closes. Queued log writes still reach the disk first. */
 static void on_supervisor_end(void *ctx, int rc)
 {
@@ -272,8 +263,6 @@ struct channels *channels_new(struct node *n)
         .peer = "supervisor", .on_message = on_supervisor_message, .on_end = on_supervisor_end, .ctx = channels};
     channels->rpcd =
         (struct chan_poll){.peer = "rpcd", .on_message = on_rpcd_message, .on_end = on_rpcd_end, .ctx = channels};
-    n->worker.apply_settings = apply_settings;
-    n->worker.ctx = n;
     if (chan_poll_open(&channels->supervisor, &n->loop, n->worker.sup) < 0) {
         free(channels);
         return NULL;

@@ -10,14 +10,21 @@
 #include <stdio.h>
 #include <string.h>
 
+static enum offline_mode parse_mode(const char *last_argument)
+{
+    if (strcmp(last_argument, "--dry-run") == 0)
+        return OFFLINE_DRY_RUN;
+    if (strcmp(last_argument, "--yes") == 0)
+        return OFFLINE_YES;
+    return OFFLINE_ASK;
+}
+
 /* Runs a command on a stopped conductor's storage. Only conductorctl, or an operator, passes these arguments. */
 static int run_offline(int argc, char **argv)
 {
-    const char *last = argc > 3 ? argv[argc - 1] : "";
-    const enum offline_mode mode = strcmp(last, "--dry-run") == 0 ? OFFLINE_DRY_RUN
-                                   : strcmp(last, "--yes") == 0   ? OFFLINE_YES
-                                                                  : OFFLINE_ASK;
-    argc -= mode != OFFLINE_ASK;
+    const enum offline_mode mode = argc > 3 ? parse_mode(argv[argc - 1]) : OFFLINE_ASK;
+    if (mode != OFFLINE_ASK)
+        argc--;
     if (argc == 3 && strcmp(argv[1], "--force-new-cluster") == 0)
         return force_new_cluster(argv[2], mode);
     if (argc == 4 && mode != OFFLINE_DRY_RUN && strcmp(argv[1], "--backup") == 0)

@@ -62,14 +62,13 @@ static void on_prepare(uv_prepare_t *prepare)
     node_publish_changes(n);
     manual_bootstrap_mark_member(n);
     preallocate_next_entry(n, now);
-    uint64_t deadline = node_deadline_ms(n), peers_deadline = peers_deadline_ms(n->core.peers);
-    if (peers_deadline < deadline)
-        deadline = peers_deadline;
+    uint64_t deadline = node_deadline_ms(n);
+    deadline = min_u64(deadline, peers_deadline_ms(n->core.peers));
     deadline = min_u64(deadline, calls_tick(&n->calls, now));
-    if (n->bootstrap_again_ms && n->bootstrap_again_ms < deadline)
-        deadline = n->bootstrap_again_ms;
-    if (n->preallocate_at_ms != 0 && n->preallocate_at_ms < deadline)
-        deadline = n->preallocate_at_ms;
+    if (n->bootstrap_again_ms != 0)
+        deadline = min_u64(deadline, n->bootstrap_again_ms);
+    if (n->preallocate_at_ms != 0)
+        deadline = min_u64(deadline, n->preallocate_at_ms);
     uv_update_time(&n->loop);
     uv_timer_start(&n->timer, on_timer, deadline > now ? deadline - now : 0, 0);
 }
@@ -98,6 +97,14 @@ static bool close_all(struct node *n)
     return uv_loop_close(&n->loop) == 0;
 }
 
+static int apply_settings(void *ctx, const void *config, char *ret_error)
+{
+    struct node *n = ctx;
+    *ret_error = '\0';
+    core_apply_settings(&n->core, config);
+    return 0;
+}
+
 int node_run(void)
 {
     static struct node node;
@@ -121,6 +128,8 @@ int node_run(void)
     uv_prepare_start(&n->prepare, on_prepare);
     node_wire(n);
     forward_calls_init(n);
+    n->worker.apply_settings = apply_settings;
+    n->worker.ctx = n;
     n->channels = channels_new(n);
     if (n->channels != NULL)
         uv_run(&n->loop, UV_RUN_DEFAULT);

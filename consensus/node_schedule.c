@@ -5,6 +5,7 @@
 #include "consensus/silent_supervisor.h"
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
+#include "shared/base/min_max.h"
 #include "shared/base/time_limits.h"
 #include "shared/shm/page_contents.h"
 
@@ -45,21 +46,23 @@ void node_tick(struct node *n)
     export_tick(&n->core, &n->exports, now);
 }
 
-static uint64_t earliest(uint64_t a, uint64_t b)
+/* An unfinished scan of the retained payloads continues in the next loop iteration, without a delay. */
+static uint64_t backfill_deadline_ms(const struct node *n)
 {
-    return a < b ? a : b;
+    if (n->backfill.retained.is_scanning && retained_is_on_disk(&n->core))
+        return clock_mono_ms();
+    return fetch_deadline_ms(&n->core, &n->backfill);
 }
 
 uint64_t node_deadline_ms(const struct node *n)
 {
-    uint64_t ns = earliest(log_wait_deadline_ns(&n->core), member_changes_deadline_ns(&n->member_changes));
-    ns = earliest(ns, transfer_deadline_ns(&n->transfer));
-    ns = earliest(ns, export_deadline_ns(&n->exports));
-    ns = earliest(ns, n->publisher.beat_ns + PAGE_BEAT_MS * UINT64_C(1000000));
-    uint64_t kept_ms = n->backfill.retained.is_scanning && retained_is_on_disk(&n->core)
-                           ? clock_mono_ms()
-                           : fetch_deadline_ms(&n->core, &n->backfill);
-    return earliest(earliest(driver_deadline_ms(n->core.driver), kept_ms), (ns + 999999) / 1000000);
+    uint64_t ns = min_u64(log_wait_deadline_ns(&n->core), member_changes_deadline_ns(&n->member_changes));
+    ns = min_u64(ns, transfer_deadline_ns(&n->transfer));
+    ns = min_u64(ns, export_deadline_ns(&n->exports));
+    ns = min_u64(ns, n->publisher.beat_ns + PAGE_BEAT_MS * UINT64_C(1000000));
+    const uint64_t backfill_ms = backfill_deadline_ms(n);
+    uint64_t ms = min_u64(driver_deadline_ms(n->core.driver), backfill_ms);
+    return min_u64(ms, (ns + 999999) / 1000000);
 }
 
 static void publish_changes(struct node *n)
@@ -98,7 +101,7 @@ static void keep_page_fresh(struct node *n, uint64_t now_ns)
      * node. */
     const bool follows = core_view(&n->core).state == RAFT_ROLE_FOLLOWER && core_view(&n->core).leader_id != 0;
     const uint64_t old_ms =
-        follows ? FOLLOWER_PAGE_OLD_MS : earliest(PAGE_OLD_MS, n->core.config.election_timeout_ms / 6);
+        follows ? FOLLOWER_PAGE_OLD_MS : min_u64(PAGE_OLD_MS, n->core.config.election_timeout_ms / 6);
     if (now_ns >= n->publisher.page_ns + old_ms * MS_NS ||
         driver_lease_end_ms(n->core.driver) != n->publisher.lease_end_ms)
         publish_page(n);

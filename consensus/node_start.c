@@ -52,6 +52,20 @@ static void on_probed(void *ctx, const struct frame_hello *hello)
     formation_on_probed(&n->core, &n->formation, hello);
 }
 
+static int exit_code_of_listen(int rc)
+{
+    if (rc == UV_EADDRINUSE || rc == UV_EAI_AGAIN || rc == UV_ENOMEM)
+        return WORKER_EXIT_TRY_LATER;
+    return rc == UV_EACCES ? WORKER_EXIT_PERMISSION : WORKER_EXIT_CONFIG;
+}
+
+static const char *describe_tls(const struct config_consensus *config)
+{
+    if (!config->has_tls)
+        return "off";
+    return config->allows_plain ? "optional" : "required";
+}
+
 static int listen_for_peers(struct node *n)
 {
     struct frame_hello self = {.raft_id = n->core.raft_id,
@@ -82,9 +96,7 @@ static int listen_for_peers(struct node *n)
                      ? "The consensus address is in use: stop the other process or change --consensus.port"
                      : "Cannot listen on the consensus address: check --consensus.addr and --consensus.port",
                  LOG_S("address", text), LOG_S("err", uv_strerror(rc)));
-        return rc == UV_EADDRINUSE || rc == UV_EAI_AGAIN || rc == UV_ENOMEM ? WORKER_EXIT_TRY_LATER
-               : rc == UV_EACCES                                            ? WORKER_EXIT_PERMISSION
-                                                                            : WORKER_EXIT_CONFIG;
+        return exit_code_of_listen(rc);
     }
     if (n->core.config.advertised[0])
         snprintf(n->core.advertised, sizeof n->core.advertised, "%s", n->core.config.advertised);
@@ -98,9 +110,7 @@ static int listen_for_peers(struct node *n)
     }
     peers_set_address(n->core.peers, n->core.advertised);
     LOG_INFO("Consensus is listening", LOG_S("address", text), LOG_S("advertised", n->core.advertised),
-             LOG_S("tls", !n->core.config.has_tls       ? "off"
-                          : n->core.config.allows_plain ? "optional"
-                                                        : "required"));
+             LOG_S("tls", describe_tls(&n->core.config)));
     return 0;
 }
 

@@ -15,15 +15,19 @@
 static const uint64_t suffrages[] = {
     [MEMBER_VOTER] = SUFFRAGE_VOTER, [MEMBER_NON_VOTER] = SUFFRAGE_NONVOTER, [MEMBER_SPARE] = SUFFRAGE_STAGING};
 
+/* Returns the time since the last message of any kind from the member, or UINT64_MAX if there was none. */
+static uint64_t find_contact_age_ms(const struct core *core, uint64_t id, uint64_t now_ms)
+{
+    const uint64_t contact_ms = max_u64(peers_contact_ms(core->peers, id), driver_last_contact_ms(core->driver, id));
+    return contact_ms != 0 ? saturating_sub(now_ms, contact_ms) : UINT64_MAX;
+}
+
 static void fill_server(const struct node *n, const struct member *m, uint64_t now_ms, struct page_server *s)
 {
-    uint64_t heard = peers_contact_ms(n->core.peers, m->id), raft_heard = driver_last_contact_ms(n->core.driver, m->id);
-    if (raft_heard > heard)
-        heard = raft_heard;
     (void)identity_parse_address(m->address, s->id, s->addr);
     s->suffrage = suffrages[m->role];
     if (m->id != n->core.raft_id)
-        s->contact_age_ms = !heard ? UINT64_MAX : now_ms > heard ? now_ms - heard : 0;
+        s->contact_age_ms = find_contact_age_ms(&n->core, m->id, now_ms);
     s->is_connected = m->id == n->core.raft_id || peers_is_connected(n->core.peers, m->id);
     s->is_drained = orders_is_drained(state_orders(n->core.state), s->id);
     s->queued_bytes = peers_queued_bytes(n->core.peers, m->id);

@@ -24,22 +24,33 @@ static int exit_code_of_storage(int rc)
     }
 }
 
+/* Returns the sentences that tell the operator how to fix the error, or "". */
+static const char *find_advice(int rc)
+{
+    switch (rc) {
+    case OC_ECORRUPT:
+        return ". Without its old data this server must not vote: empty the directory and start it. The leader "
+               "then adds it again";
+    case -EACCES:
+    case -EPERM:
+        return ". All of it must belong to the user of this process. For the package's service, that is op-conductor. "
+               "In a container, set fsGroup, or run it as the owner of the volume";
+    case -EROFS:
+        return ". If a service runs this, add the directory to its ReadWritePaths=";
+    default:
+        return "";
+    }
+}
+
 int storage_error_report(const char *dir, const char *what, int rc, const char *text)
 {
     char reason[STORAGE_TEXT_SIZE + 256];
-    bool is_damaged = rc == OC_ECORRUPT;
-    const char *fix =
-        is_damaged ? ". Without its old data this server must not vote: empty the directory and start it. The leader "
-                     "then adds it again"
-        : rc == -EACCES || rc == -EPERM
-            ? ". All of it must belong to the user of this process. For the package's service, that is op-conductor. "
-              "In a container, set fsGroup, or run it as the owner of the volume"
-        : rc == -EROFS ? ". If a service runs this, add the directory to its ReadWritePaths="
-                       : "";
-    snprintf(reason, sizeof reason, "%s%s", *text ? text : err_text(rc), fix);
-    LOG_CRIT(is_damaged          ? "The raft storage is damaged"
-             : rc == OC_EVERSION ? "The raft storage is too new"
-                                 : what,
-             LOG_S("dir", dir), LOG_S("reason", reason));
+    const char *message = what;
+    if (rc == OC_ECORRUPT)
+        message = "The raft storage is damaged";
+    else if (rc == OC_EVERSION)
+        message = "The raft storage is too new";
+    snprintf(reason, sizeof reason, "%s%s", *text ? text : err_text(rc), find_advice(rc));
+    LOG_CRIT(message, LOG_S("dir", dir), LOG_S("reason", reason));
     return exit_code_of_storage(rc);
 }

@@ -4,6 +4,7 @@
 #include "consensus/core/core.h"
 #include "consensus/entries/level.h"
 #include "consensus/rewind/rewind.h"
+#include "shared/base/min_max.h"
 
 #define ROUND_BYTES ((size_t)1 << 20)
 #define ROUND_MAX_MS 5000
@@ -51,8 +52,11 @@ static uint64_t choose_member(const struct core *core, unsigned skip)
     const struct driver_view view = core_view(core);
     for (unsigned i = 0; i < view.membership->count; i++) {
         uint64_t id = view.membership->members[i].id;
-        if (id != view.leader_id && can_answer(core, id) && skip-- == 0)
+        if (id == view.leader_id || !can_answer(core, id))
+            continue;
+        if (skip == 0)
             return id;
+        skip--;
     }
     return skip == 0 && can_answer(core, view.leader_id) ? view.leader_id : 0;
 }
@@ -67,10 +71,18 @@ static void back_off(struct payload_fetch *f, uint64_t now_ms)
     f->failed_members = 0;
 }
 
+/* Returns how many payloads to request at once: about ROUND_BYTES, estimated from the last payload received. */
+static size_t find_round_size(const struct payload_fetch *f)
+{
+    if (f->block_bytes == 0 || f->block_bytes > ROUND_BYTES)
+        return 1;
+    return min_u64(ROUND_BYTES / f->block_bytes, FETCH_BLOCKS_MAX);
+}
+
 static void begin_round(struct core *core, struct backfill *backfill, uint64_t now_ms)
 {
     struct payload_fetch *f = &backfill->fetch;
-    size_t max_count = f->block_bytes > 0 ? ROUND_BYTES / f->block_bytes : 0;
+    const size_t max_count = find_round_size(f);
     f->number = find_missing(core, backfill);
     f->member_id = choose_member(core, f->failed_members);
     if (f->member_id == 0) {
@@ -81,8 +93,7 @@ static void begin_round(struct core *core, struct backfill *backfill, uint64_t n
     f->began_ms = now_ms;
     f->until_ms = now_ms + ROUND_MAX_MS;
     f->pending_count = 0;
-    for (size_t i = 0; i < FETCH_BLOCKS_MAX && (i == 0 || i < max_count) && should_fetch(core, backfill, f->number - i);
-         i++) {
+    for (size_t i = 0; i < max_count && should_fetch(core, backfill, f->number - i); i++) {
         struct block_id *block = &f->pending[f->pending_count];
         if (retained_find_block_id(core, f->number - i, block) && !retained_has(core, block)) {
             f->pending_count++;
@@ -96,11 +107,13 @@ static void end_round(struct core *core, struct backfill *backfill, uint64_t now
     struct payload_fetch *f = &backfill->fetch;
     bool has_arrived = retained_first(core, backfill) <= f->number || retained_has_number(core, f->number);
     f->state = FETCH_IDLE;
-    f->until_ms = now_ms + 1 + (has_arrived ? now_ms - f->began_ms : 0);
-    if (has_arrived)
+    f->until_ms = now_ms + 1;
+    if (has_arrived) {
+        f->until_ms += now_ms - f->began_ms;
         f->backoff_ms = 0;
-    else
+    } else {
         f->failed_members++;
+    }
 }
 
 void fetch_tick(struct core *core, struct backfill *backfill, uint64_t now_ms)
@@ -124,8 +137,9 @@ void fetch_tick(struct core *core, struct backfill *backfill, uint64_t now_ms)
 uint64_t fetch_deadline_ms(const struct core *core, const struct backfill *backfill)
 {
     const struct payload_fetch *f = &backfill->fetch;
-    return f->state == FETCH_REQUESTING || (f->state == FETCH_IDLE && is_due(core, backfill)) ? f->until_ms
-                                                                                              : UINT64_MAX;
+    if (f->state == FETCH_REQUESTING || (f->state == FETCH_IDLE && is_due(core, backfill)))
+        return f->until_ms;
+    return UINT64_MAX;
 }
 
 static bool is_in_chain(const struct block_index *index, const struct proposal *p)

@@ -90,9 +90,9 @@ uint64_t retained_first(const struct core *core, const struct backfill *backfill
     if (oldest == NULL)
         return UINT64_MAX;
     if (!retained_is_on_disk(core))
-        return oldest->block.number + (oldest->record == NULL);
+        return oldest->record != NULL ? oldest->block.number : oldest->block.number + 1;
     uint64_t indexed_first = block_index_history_first(state_block_index(core->state));
-    return backfill->retained.first > indexed_first ? backfill->retained.first : indexed_first;
+    return max_u64(backfill->retained.first, indexed_first);
 }
 
 static uint64_t count_from(const struct core *core, uint64_t first)
@@ -179,7 +179,7 @@ void retained_reset(struct retained_range *range)
 
 void retained_note_missing(struct retained_range *range, uint64_t number)
 {
-    uint64_t above = (number < range->top.number ? number : range->top.number) + 1;
+    uint64_t above = min_u64(number, range->top.number) + 1;
     if (above > range->first)
         range->first = above;
     if (above > range->known_first)
@@ -223,9 +223,10 @@ static void update_policy(struct core *core, struct backfill *backfill)
     struct retention_policy policy = {.head = backfill->retained.top.number,
                                       .window_from = window_at(&core->state->window, 0)->block.number,
                                       .max_bytes = core->config.retention_cap_bytes};
-    policy.from = policy.max_bytes > 0 && backfill->rewind->prune.number < policy.window_from
-                      ? backfill->rewind->prune.number + 1
-                      : policy.window_from;
+    const uint64_t prunable = backfill->rewind->prune.number;
+    policy.from = policy.window_from;
+    if (policy.max_bytes > 0 && prunable < policy.window_from)
+        policy.from = prunable + 1;
     if (policy.from < indexed_first)
         policy.from = indexed_first;
     memcpy(policy.quarantines, block_index_quarantines(state_block_index(core->state)), sizeof policy.quarantines);
@@ -240,7 +241,8 @@ static void poll_disk_status(struct core *core, struct backfill *backfill, uint6
     const struct retention_status status = retention_poll_status(core->storage);
     if (status.lost_number != 0)
         retained_note_missing(range, status.lost_number);
-    range->is_scanning |= status.changes != range->disk.changes;
+    if (status.changes != range->disk.changes)
+        range->is_scanning = true;
     if (status.damaged_total > range->disk.damaged_total &&
         (range->damage_logged_ms == 0 || now_ms - range->damage_logged_ms >= DAMAGE_LOG_PERIOD_MS)) {
         range->damage_logged_ms = now_ms;
@@ -260,8 +262,9 @@ static void release_window(struct core *core, struct backfill *backfill, uint64_
            (item->record == NULL || retention_has_block(core->storage, &item->block)))
         if (!state_release_oldest(core->state))
             return;
-    if (item == NULL || item->index > core_view(core).durable_index || range->disk.is_loading ||
-        range->disk.is_writing || (item->index == range->stored_index && now_ms - range->stored_ms < STORE_AGAIN_MS))
+    if (item == NULL || item->index > core_view(core).durable_index || range->disk.is_loading || range->disk.is_writing)
+        return;
+    if (item->index == range->stored_index && now_ms - range->stored_ms < STORE_AGAIN_MS)
         return;
     range->stored_index = item->index;
     range->stored_ms = now_ms;

@@ -7,7 +7,8 @@ static bool has_room_for(const struct payload_requests *requests, uint64_t membe
 {
     unsigned own = 0;
     for (unsigned i = 0; i < requests->count; i++)
-        own += requests->list[i].member_id == member_id;
+        if (requests->list[i].member_id == member_id)
+            own++;
     return requests->count < PAYLOAD_REQUESTS_MAX && own < FETCH_BLOCKS_MAX;
 }
 

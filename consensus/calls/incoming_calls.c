@@ -71,7 +71,8 @@ static void open_call(struct calls *c, uint64_t member, uint64_t id, uint64_t no
     unsigned count = 0, of_member = 0;
     for (const struct incoming_call *s = c->incoming; s != NULL; s = s->next) {
         count++;
-        of_member += s->member == member;
+        if (s->member == member)
+            of_member++;
     }
     struct incoming_call *s = count < CALLS_INCOMING_MAX && of_member < CALLS_IN_FLIGHT_MAX ? malloc(sizeof *s) : NULL;
     if (s == NULL) {

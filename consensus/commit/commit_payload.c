@@ -39,6 +39,14 @@ static void send_result(struct core *core, struct commits *commits, const struct
     core_send_rpcd(core, MSG_COMMIT_RESULT, p->wait.request_id, &result, -1);
 }
 
+/* Whether the chain has the commit's block, now that its entry or barrier has been applied. */
+static bool is_block_committed(const struct core *core, const struct commit *p)
+{
+    if (p->is_duplicate)
+        return block_index_has(state_block_index(core->state), &p->block);
+    return p->wait.result == PROPOSAL_ACCEPTED;
+}
+
 static void finish(struct core *core, struct log_wait *w, int rc)
 {
     struct commits *commits = w->ctx;
@@ -46,8 +54,7 @@ static void finish(struct core *core, struct log_wait *w, int rc)
     const char *text = rc == OC_EDEADLINE ? "the payload was not committed before its deadline" : NULL;
     p->stamps.quorum = w->quorum_ns;
     p->stamps.applied = clock_mono_ns();
-    if (rc == 0 && (p->is_duplicate ? !block_index_has(state_block_index(core->state), &p->block)
-                                    : w->result != PROPOSAL_ACCEPTED)) {
+    if (rc == 0 && !is_block_committed(core, p)) {
         rc = OC_ECONFLICT;
         text = "the unsafe head moved before the payload was applied";
     }
@@ -292,7 +299,8 @@ void commit_request(struct core *core, struct commits *commits, struct chan_msg 
     p.stamps.copied = now;
     p.block.number = view.header.block_number;
     memcpy(p.block.hash, view.header.block_hash, HASH_SIZE);
-    validate(core, commits, &p.block, &view, first_byte && first_byte < now ? first_byte : now, &verdict);
+    const uint64_t received_ns = first_byte != 0 && first_byte < now ? first_byte : now;
+    validate(core, commits, &p.block, &view, received_ns, &verdict);
     rc = verdict.rc;
     if (rc == 0)
         rc = propose(core, commits, &p, &verdict, &e);

@@ -7,6 +7,10 @@
 void core_reply(struct core *core, uint64_t request_id, int rc, const char *text)
 {
     struct msg_member_result result = {.rc = rc, .version = core_membership(core)->index};
-    snprintf(result.text, sizeof result.text, "%s", rc == 0 ? "" : text != NULL && *text ? text : err_text(rc));
+    if (rc == 0)
+        text = "";
+    else if (text == NULL || *text == '\0')
+        text = err_text(rc);
+    snprintf(result.text, sizeof result.text, "%s", text);
     core_send_rpcd(core, MSG_MEMBER_RESULT, request_id, &result, -1);
 }

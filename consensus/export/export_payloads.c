@@ -5,6 +5,7 @@
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
+#include "shared/base/min_max.h"
 
 /* At most this much is copied in one loop iteration, because a commit may be waiting. */
 #define STEP_BYTES ((size_t)512 << 10)
@@ -43,7 +44,7 @@ static void reply(struct core *core, struct payload_export *job, int rc)
     free_job(job);
 }
 
-/* choose, miss_block, copy_part and copy return 1 when the reply is complete, 0 if work remains, or a negative code. */
+/* The next four functions return 1 when the export is complete, 0 if work remains, or a negative code on failure. */
 
 /* Chooses the first block to export. If op-node's next block is not retained and backfill will not deliver it in time,
  * the export starts at the window instead. op-node's execution client may be able to sync the blocks in between. */
@@ -62,7 +63,7 @@ static int choose_first_block(struct core *core, struct exports *exports, struct
     }
     if (job->has_gap) {
         uint64_t oldest = window_at(&core->state->window, 0)->block.number;
-        number = oldest > retained_first(core, exports->backfill) ? oldest : retained_first(core, exports->backfill);
+        number = max_u64(oldest, retained_first(core, exports->backfill));
         const struct block_range *adopted = block_index_recent_adopted_range(state_block_index(core->state), 0);
         if (adopted != NULL && number <= adopted->last)
             number = adopted->last + 1;
@@ -89,7 +90,7 @@ static int on_missing_payload(struct exports *exports, struct payload_export *jo
 static int copy_part(struct payload_export *job, size_t *left, uint64_t now_ns)
 {
     uint64_t len = proposal_entry_record_len(job->entry);
-    size_t part = len - job->copied_bytes < *left ? len - job->copied_bytes : *left;
+    size_t part = min_u64(len - job->copied_bytes, *left);
     int rc = job->copied_bytes == 0 ? fd_write_all(job->fd, &len, sizeof len) : 0;
     if (rc == 0)
         rc = fd_write_all(job->fd, proposal_entry_record(job->entry) + job->copied_bytes, part);
@@ -159,9 +160,9 @@ static void on_barrier(struct core *core, struct log_wait *w, int rc)
     job->result.head_valid = 1;
     job->result.head = *head;
     job->state = EXPORT_CHOOSING;
-    job->soft_deadline_ns = w->deadline_ns > now_ns ? now_ns + (w->deadline_ns - now_ns) / 2 : 0;
-    if (job->soft_deadline_ns > now_ns + SOFT_DEADLINE_MAX_NS)
-        job->soft_deadline_ns = now_ns + SOFT_DEADLINE_MAX_NS;
+    job->soft_deadline_ns = 0;
+    if (w->deadline_ns > now_ns)
+        job->soft_deadline_ns = now_ns + min_u64((w->deadline_ns - now_ns) / 2, SOFT_DEADLINE_MAX_NS);
     run_step(core, exports, job, now_ns);
 }
 

@@ -37,7 +37,8 @@ static bool may_have_cluster(const struct bootstrap_view *v, struct reason *ret_
     bool has_unprobed = false;
     for (unsigned i = 0; i < v->list->count; i++) {
         const struct probe_result *s = v->probed[i];
-        has_unprobed |= s->kind == PROBED_UNKNOWN;
+        if (s->kind == PROBED_UNKNOWN)
+            has_unprobed = true;
         if (s->kind == PROBED_MEMBER || s->kind == PROBED_ALONE || s->announced.height > 0) {
             reason_set(ret_why, REASON_AWAITING_JOIN, OUTSIDE_NOT_ADDED " %s's cluster adds it",
                        v->list->members[i].name);
@@ -58,12 +59,14 @@ uint64_t bootstrap_choose_node(const struct bootstrap_view *v, struct reason *re
         return 0;
     for (unsigned i = v->list->initial_count; i-- > 0;) {
         const struct probe_result *s = v->probed[i];
-        if (!can_take_part(v, s))
+        if (!can_take_part(v, s)) {
             reason_set(ret_why, REASON_TOO_FEW_MEMBERS, OUTSIDE_TOO_FEW ". %.60s: %.150s", v->list->members[i].name,
                        s->kind == PROBED_ABSENT ? s->problem : "its --raft.initial-members differs");
-        else if (s == v->self || s->announced.founder_id != 0)
+            continue;
+        }
+        participants++;
+        if (s == v->self || s->announced.founder_id != 0)
             node_id = s->raft_id;
-        participants += can_take_part(v, s);
     }
     if (!is_majority(v, participants))
         return 0;
@@ -75,10 +78,13 @@ bool bootstrap_is_due(const struct bootstrap_view *v, uint64_t chosen_ms, uint64
 {
     unsigned supporters = 0;
     for (unsigned i = 0; i < v->list->initial_count; i++)
-        supporters += can_take_part(v, v->probed[i]) && v->probed[i]->announced.founder_id == v->self->raft_id;
-    return v->self->announced.founder_id == v->self->raft_id &&
-           ((supporters == v->list->initial_count && supporters > 1) ||
-            (is_majority(v, supporters) && now_ms >= chosen_ms + MISSING_MEMBERS_WAIT_MS));
+        if (can_take_part(v, v->probed[i]) && v->probed[i]->announced.founder_id == v->self->raft_id)
+            supporters++;
+    if (v->self->announced.founder_id != v->self->raft_id)
+        return false;
+    if (supporters == v->list->initial_count && supporters > 1)
+        return true;
+    return is_majority(v, supporters) && now_ms >= chosen_ms + MISSING_MEMBERS_WAIT_MS;
 }
 
 void bootstrap_make_membership(const struct bootstrap_view *v, struct membership *ret)
@@ -106,7 +112,10 @@ bool bootstrap_has_lost_quorum(const struct bootstrap_view *v, const struct memb
         const struct member *named = identity_find_name(m, v->list->members[i].name);
         if (s == v->self || named == NULL || named->role != MEMBER_VOTER || is_in_cluster_of(s, v->self))
             continue;
-        left -= s->kind == PROBED_MEMBER || (s->kind == PROBED_EMPTY && s->raft_id != named->id);
+        const bool is_in_other_cluster = s->kind == PROBED_MEMBER;
+        const bool has_new_storage = s->kind == PROBED_EMPTY && s->raft_id != named->id;
+        if (is_in_other_cluster || has_new_storage)
+            left--;
     }
     return left <= voters / 2;
 }
@@ -125,7 +134,8 @@ bool bootstrap_was_redundant(const struct bootstrap_view *v)
         const struct probe_result *s = v->probed[i];
         if (s->kind == PROBED_UNKNOWN || (s->announced.height > 0 && is_in_cluster_of(s, v->self)))
             return false;
-        has_cluster_with_blocks |= s->kind == PROBED_MEMBER && s->announced.height > 0;
+        if (s->kind == PROBED_MEMBER && s->announced.height > 0)
+            has_cluster_with_blocks = true;
     }
     return may_discard_log(v) && has_cluster_with_blocks;
 }

@@ -108,7 +108,7 @@ static void seek_cluster(struct core *core, struct formation *formation, uint64_
     if (!is_empty) {
         const bool is_leaderless = now_ms >= formation->leader_seen_ms + LEADERLESS_AFTER_MS;
         /* formation->announced dates from the previous tick, and may miss a new block. */
-        self.announced.height = core_has_blocks(core);
+        self.announced.height = core_has_blocks(core) ? 1 : 0;
         if ((is_leaderless && bootstrap_must_discard_cluster(&v, core_membership(core))) || bootstrap_was_redundant(&v))
             restart_with_empty_storage(core);
         else if (is_leaderless && bootstrap_has_lost_quorum(&v, core_membership(core)))
@@ -157,7 +157,10 @@ static bool does_mark_prevent_bootstrap(const struct core *core, const struct fo
 static void update_hello(struct core *core, struct formation *formation)
 {
     const struct block_id *head = state_head(core->state);
-    formation->announced.height = head != NULL ? head->number + 1 : core_has_blocks(core);
+    if (head != NULL)
+        formation->announced.height = head->number + 1;
+    else
+        formation->announced.height = core_has_blocks(core) ? 1 : 0;
     peers_set_formation(core->peers, &formation->announced);
 }
 
@@ -171,10 +174,9 @@ void formation_start(struct core *core, struct formation *formation, uint64_t no
 
 void formation_tick(struct core *core, struct formation *formation, uint64_t now_ms)
 {
-    if (now_ms < formation->next_ms &&
-        !(core->is_dirty &&
-          /* A non-member skips the period after a change, so that its status shows at once when it has been added. */
-          formation->non_member_reason.code != REASON_NONE))
+    /* A non-member checks again after every change, so that its status shows at once when it has been added. */
+    const bool may_have_joined = core->is_dirty && formation->non_member_reason.code != REASON_NONE;
+    if (now_ms < formation->next_ms && !may_have_joined)
         return;
     formation->next_ms = now_ms + PERIOD_MS;
     if (storage_is_deleted(core->storage)) {

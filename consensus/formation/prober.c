@@ -20,9 +20,12 @@ static bool is_expected_server(const struct listed_member *server, const struct 
 
 static void store_hello(struct probe_result *s, const struct frame_hello *h)
 {
-    s->kind = identity_has_cluster(h->cluster_id) ? PROBED_MEMBER
-              : h->membership_index > 0           ? PROBED_ALONE
-                                                  : PROBED_EMPTY;
+    if (identity_has_cluster(h->cluster_id))
+        s->kind = PROBED_MEMBER;
+    else if (h->membership_index > 0)
+        s->kind = PROBED_ALONE;
+    else
+        s->kind = PROBED_EMPTY;
     s->raft_id = h->raft_id;
     s->announced = h->formation;
     memcpy(s->cluster_id, h->cluster_id, sizeof s->cluster_id);

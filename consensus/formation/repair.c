@@ -6,9 +6,11 @@ bool repair_may_remove(const struct repair_input *in)
 {
     unsigned non_voters = 0;
     for (unsigned i = 0; i < in->membership->count; i++)
-        non_voters += in->membership->members[i].role == MEMBER_NON_VOTER;
+        if (in->membership->members[i].role == MEMBER_NON_VOTER)
+            non_voters++;
     const bool is_needed = in->membership->count - non_voters <= in->list->initial_count;
-    return member_list_is_optional(in->list, in->name) && !(in->replaces_voters && non_voters > 0 && is_needed);
+    const bool may_be_replacement = in->replaces_voters && non_voters > 0 && is_needed;
+    return member_list_is_optional(in->list, in->name) && !may_be_replacement;
 }
 
 enum repair repair_choose(const struct repair_input *in, uint64_t now_ms)
@@ -22,8 +24,10 @@ enum repair repair_choose(const struct repair_input *in, uint64_t now_ms)
     /* A non-member is added if it is new, or if it is an optional member that was in this cluster before. An initial
      * member that still has its log was removed by an operator, and stays out. A server without --raft.initial-members
      * has not asked to join. */
-    if (m == NULL)
-        return (is_new || (is_of_this_cluster && is_optional)) && s->announced.list_id != 0 ? REPAIR_JOIN : REPAIR_NONE;
+    if (m == NULL) {
+        const bool may_join = is_new || (is_of_this_cluster && is_optional);
+        return may_join && s->announced.list_id != 0 ? REPAIR_JOIN : REPAIR_NONE;
+    }
     if (in->is_connected && m->role == MEMBER_SPARE)
         return REPAIR_PROMOTE;
     if (is_new && identity_is_placeholder(m))

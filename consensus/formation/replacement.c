@@ -4,23 +4,27 @@
  * stale on every node. */
 static bool can_sequence(const struct msg_status_report *r)
 {
-    return r->reason == READY_OK ||
-           (r->reason == READY_UNHEALTHY && r->rank_inputs.eligibility == ELIGIBILITY_FULL &&
-            !r->rank_inputs.is_behind && (r->rank_inputs.failing & ~HEALTH_BITS_OF_PROGRESS) == 0);
+    if (r->reason == READY_OK)
+        return true;
+    const bool has_other_failure = (r->rank_inputs.failing & ~HEALTH_BITS_OF_PROGRESS) != 0;
+    return r->reason == READY_UNHEALTHY && r->rank_inputs.eligibility == ELIGIBILITY_FULL &&
+           !r->rank_inputs.is_behind && !has_other_failure;
 }
 
 static bool can_replace(const struct replacement_input *in, const struct member_condition *failed,
                         const struct member_condition *candidate)
 {
-    unsigned voters = 1, optional = candidate->is_optional, sequencers = 0;
+    unsigned voters = 1, optional = candidate->is_optional ? 1 : 0, sequencers = 0;
     if (candidate->role != MEMBER_NON_VOTER || candidate->out_of_sync_ms != 0 || candidate->is_drained)
         return false;
     for (const struct member_condition *m = in->members; m < in->members + in->count; m++) {
         if (m == failed || m->role == MEMBER_NON_VOTER)
             continue;
         voters++;
-        optional += m->is_optional;
-        sequencers += can_sequence(&m->report);
+        if (m->is_optional)
+            optional++;
+        if (can_sequence(&m->report))
+            sequencers++;
     }
     /* Optional members must stay a minority of the voters, because they may all be stopped at once, as when a
      * StatefulSet is scaled down. */
@@ -33,7 +37,9 @@ static bool can_replace(const struct replacement_input *in, const struct member_
 
 static bool is_better(const struct msg_status_report *a, const struct msg_status_report *b)
 {
-    return can_sequence(a) != can_sequence(b) ? can_sequence(a) : a->priority > b->priority;
+    if (can_sequence(a) != can_sequence(b))
+        return can_sequence(a);
+    return a->priority > b->priority;
 }
 
 int replacement_choose(const struct replacement_input *in, unsigned position)

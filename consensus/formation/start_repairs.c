@@ -3,6 +3,7 @@
 #include "consensus/formation/formation.h"
 #include "consensus/formation/repair.h"
 #include "consensus/membership/member_changes.h"
+#include "shared/base/min_max.h"
 
 /* How long a probe counts as a request to join. A server that wants to join probes more often than this. */
 #define JOIN_REQUEST_MAX_AGE_MS 5000
@@ -26,6 +27,14 @@ static bool find_server(const struct core *core, const struct formation *formati
     return *ret_may_answer;
 }
 
+/* `m` is the server's entry in the configuration, or NULL. A non-voter that rejoins stays a non-voter. */
+static enum member_verb choose_verb(enum repair repair, const struct member *m)
+{
+    if (repair == REPAIR_LEAVE)
+        return MEMBER_REMOVE;
+    return m != NULL && m->role == MEMBER_NON_VOTER ? MEMBER_ADD_NONVOTER : MEMBER_ADD_VOTER;
+}
+
 /* Starts the repair that this server needs, and returns whether it started one. The server is probed even while another
  * change is running. Otherwise a server that never catches up would always be retried before the probes of the others
  * had finished. */
@@ -47,8 +56,7 @@ static bool repair_server(struct core *core, struct formation *formation, const 
                               .replaces_voters = core->config.replace_voter_after_ms != 0,
                               .name = server->name,
                               .is_connected = peers_is_connected(core->peers, known_id),
-                              .contact_ms = contact_ms > formation->last_not_leader_ms ? contact_ms
-                                                                                       : formation->last_not_leader_ms};
+                              .contact_ms = max_u64(contact_ms, formation->last_not_leader_ms)};
     struct msg_status_report report;
     uint64_t age_ms;
     in.has_stopped =
@@ -62,9 +70,7 @@ static bool repair_server(struct core *core, struct formation *formation, const 
     const enum repair repair = repair_choose(&in, now_ms);
     if (repair == REPAIR_NONE)
         return false;
-    struct msg_member_op op = {.verb = repair == REPAIR_LEAVE                     ? MEMBER_REMOVE
-                                       : m != NULL && m->role == MEMBER_NON_VOTER ? MEMBER_ADD_NONVOTER
-                                                                                  : MEMBER_ADD_VOTER,
+    struct msg_member_op op = {.verb = choose_verb(repair, m),
                                .deadline_mono_ns = (now_ms + REPAIR_TIMEOUT_MS) * 1000000};
     memcpy(op.id, server->name, sizeof op.id);
     memcpy(op.addr, server->address, sizeof op.addr);

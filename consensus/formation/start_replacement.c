@@ -20,9 +20,10 @@ static bool is_in_sync(const struct core *core, uint64_t id, uint64_t now_ms)
     const struct driver_view view = core_view(core);
     if (id == core->raft_id)
         return true;
-    return peers_is_connected(core->peers, id) && now_ms <= peers_contact_ms(core->peers, id) + LIMIT_REPORT_AGE_MS &&
-           (view.state != RAFT_ROLE_LEADER ||
-            driver_match_index(core->driver, id) + LAG_MAX_ENTRIES >= view.commit_index);
+    if (!peers_is_connected(core->peers, id) || now_ms > peers_contact_ms(core->peers, id) + LIMIT_REPORT_AGE_MS)
+        return false;
+    return view.state != RAFT_ROLE_LEADER ||
+           driver_match_index(core->driver, id) + LAG_MAX_ENTRIES >= view.commit_index;
 }
 
 void formation_track_members(struct core *core, struct formation *formation, uint64_t now_ms)

@@ -99,17 +99,20 @@ static int apply_command(struct core *core, const struct msg_order *m, struct or
 {
     const struct order_command *command = &m->order;
     const bool is_drain = command->verb == ORDER_VERB_DRAIN;
-    if ((is_drain || (command->verb == ORDER_VERB_UNDRAIN && !orders_is_drained(orders, command->text))) &&
-        identity_find_name(core_membership(core), command->text) == NULL) {
+    /* A name that is drained may be undrained even after its member was removed. */
+    const bool needs_member =
+        is_drain || (command->verb == ORDER_VERB_UNDRAIN && !orders_is_drained(orders, command->text));
+    if (needs_member && identity_find_name(core_membership(core), command->text) == NULL) {
         snprintf(ret_text, TEXT_SIZE, "no member is called %.128s", command->text);
         return OC_EUNKNOWN;
     }
     if (is_drain)
         free_drain_slot(core, orders);
     const enum order_effect effect = orders_apply(orders, command, clock_wall_ms());
+    if (effect == ORDER_REDUNDANT)
+        return driver_barrier(core->driver, clock_mono_ms(), &w->index, &w->term);
     if (effect != ORDER_APPLIED)
-        return effect == ORDER_REDUNDANT ? driver_barrier(core->driver, clock_mono_ms(), &w->index, &w->term)
-                                         : OC_ERANGE;
+        return OC_ERANGE;
     if (is_drain && m->is_forced == 0 && !has_voter_that_may_sequence(core, orders)) {
         snprintf(ret_text, TEXT_SIZE,
                  "no voter would be left that may sequence: undrain another one first, or force it");
@@ -123,10 +126,12 @@ static int apply_command(struct core *core, const struct msg_order *m, struct or
 
 static void finish(struct core *core, struct log_wait *w, int rc)
 {
-    if (rc == 0)
-        core_publish_page(core); /* The caller may request the status next, and must see the change. */
-    core_reply(core, w->request_id, rc == 0 ? 0 : OC_EUNCONFIRMED,
-               rc == 0 ? NULL : "no quorum has confirmed the request. " UNCONFIRMED_TEXT);
+    if (rc != 0) {
+        core_reply(core, w->request_id, OC_EUNCONFIRMED, "no quorum has confirmed the request. " UNCONFIRMED_TEXT);
+        return;
+    }
+    core_publish_page(core); /* The caller may request the status next, and must see the change. */
+    core_reply(core, w->request_id, 0, NULL);
 }
 
 void orders_request(struct core *core, struct halt_state *halts, const struct chan_msg *msg)
@@ -234,9 +239,14 @@ void orders_review_reports(struct core *core, struct halt_state *halts)
     }
     struct orders orders = *find_newest(core, &scratch);
     const struct halt_decision decision = halt_by_pausing_decide(&c, &orders.halt, &halts->pauses);
-    if (core_level(core) >= LEVEL_ORDERS &&
-        (decision.verb != ORDER_VERB_NOOP ? apply_halt_decision(core, &c, &decision, &orders)
-                                          : prepare_first_orders(core, &orders)))
+    if (core_level(core) < LEVEL_ORDERS)
+        return;
+    bool has_changed;
+    if (decision.verb != ORDER_VERB_NOOP)
+        has_changed = apply_halt_decision(core, &c, &decision, &orders);
+    else
+        has_changed = prepare_first_orders(core, &orders);
+    if (has_changed)
         (void)propose(core, &orders, &index, &term);
 }
 

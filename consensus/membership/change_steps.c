@@ -44,7 +44,10 @@ static void on_probe(void *ctx, int rc, const struct frame_hello *hello, const c
     struct member_changes *changes = ctx;
     struct core *core = changes->probe_core;
     changes->probe = NULL;
-    rc = rc ? change_job_fail(changes, rc, "%s", text != NULL ? text : "") : check_hello(core, changes, hello);
+    if (rc != 0)
+        rc = change_job_fail(changes, rc, "%s", text != NULL ? text : "");
+    else
+        rc = check_hello(core, changes, hello);
     if (rc != 0)
         change_job_finish(core, changes, rc);
 }
@@ -53,13 +56,14 @@ static int probe(struct core *core, struct member_changes *changes)
 {
     struct member_job *job = changes->jobs;
     uint64_t now = clock_mono_ns();
-    uint64_t left_ms = job->op.deadline_mono_ns > now ? (job->op.deadline_mono_ns - now) / 1000000 : 0;
+    uint64_t left_ms = saturating_sub(job->op.deadline_mono_ns, now) / 1000000;
     if (changes->probe != NULL)
         return 0;
     changes->probe_core = core;
-    changes->probe = peer_probe_start(core->peers, job->op.addr, left_ms < DIAL_TIMEOUT_MS ? left_ms : DIAL_TIMEOUT_MS,
-                                      on_probe, changes);
-    return changes->probe != NULL ? 0 : core->is_stopped ? OC_ESHUTDOWN : -ENOMEM;
+    changes->probe = peer_probe_start(core->peers, job->op.addr, min_u64(left_ms, DIAL_TIMEOUT_MS), on_probe, changes);
+    if (changes->probe != NULL)
+        return 0;
+    return core->is_stopped ? OC_ESHUTDOWN : -ENOMEM;
 }
 
 /* ---- changing the configuration ---- */
@@ -72,9 +76,20 @@ static uint32_t find_alive(const struct core *core, const struct membership *con
     for (unsigned i = 0; i < conf->count; i++) {
         uint64_t id = conf->members[i].id;
         bool is_in_contact = peers_is_connected(core->peers, id) && peers_contact_ms(core->peers, id) >= since_ms;
-        alive |= (uint32_t)(is_in_contact || id == core->raft_id) << i;
+        if (is_in_contact || id == core->raft_id)
+            alive |= UINT32_C(1) << i;
     }
     return alive;
+}
+
+/* Returns the member that may gain or lose its vote in the job's current step. */
+static uint64_t find_affected_id(const struct member_job *job)
+{
+    if (job->step == STEP_ADD)
+        return job->old_id;
+    if (job->step == STEP_SWAP)
+        return job->replaced_id;
+    return job->target_id;
 }
 
 /* Refuses a change after which the live voters would not be a quorum. A voter counts as alive only if a message from it
@@ -83,9 +98,7 @@ static int check_quorum(struct core *core, struct member_changes *changes)
 {
     struct member_job *job = changes->jobs;
     const struct membership *conf = core_membership(core);
-    const uint64_t id = job->step == STEP_ADD    ? job->old_id
-                        : job->step == STEP_SWAP ? job->replaced_id
-                                                 : job->target_id;
+    const uint64_t id = find_affected_id(job);
     const uint64_t now = clock_mono_ms();
     bool votes_after = job->step == STEP_PROMOTE && job->op.verb == MEMBER_ADD_VOTER;
     char text[TEXT_SIZE];
@@ -216,7 +229,8 @@ static int run_step(struct core *core, struct member_changes *changes)
     }
     if (view.state != RAFT_ROLE_LEADER || view.term != job->term)
         return view.state == RAFT_ROLE_STOPPED ? OC_ESHUTDOWN : OC_ELOST;
-    if (job->step < STEP_CONNECT || job->step > STEP_CATCH_UP || peers_is_connected(core->peers, job->target_id))
+    const bool needs_connection = job->step == STEP_CONNECT || job->step == STEP_CATCH_UP;
+    if (!needs_connection || peers_is_connected(core->peers, job->target_id))
         job->connected_ms = clock_mono_ms();
     if (job->is_repair && clock_mono_ms() > job->connected_ms + REPAIR_CONNECT_MS)
         return change_job_fail(changes, OC_EDEADLINE, "the server is gone again");

@@ -23,11 +23,17 @@ static int plan_known(struct core *core, struct member_changes *changes, const s
         return change_job_fail(changes, OC_ECONFLICT,
                                "the leader's own address cannot be changed: transfer leadership first. (The only voter "
                                "takes its address from --consensus.advertised when it starts)");
-    if (!has_new_address &&
-        (known->role == MEMBER_VOTER || (known->role == MEMBER_NON_VOTER && job->op.verb == MEMBER_ADD_NONVOTER)))
+    const bool has_role =
+        known->role == MEMBER_VOTER || (known->role == MEMBER_NON_VOTER && job->op.verb == MEMBER_ADD_NONVOTER);
+    if (has_role && !has_new_address)
         return JOB_DONE;
     job->old_id = job->target_id;
-    job->step = has_new_address ? STEP_ADD : job->replaced_id != 0 ? STEP_SWAP : STEP_CONNECT;
+    if (has_new_address)
+        job->step = STEP_ADD;
+    else if (job->replaced_id != 0)
+        job->step = STEP_SWAP;
+    else
+        job->step = STEP_CONNECT;
     return 0;
 }
 

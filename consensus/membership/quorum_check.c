@@ -13,13 +13,17 @@ int quorum_check_change(const struct membership *m, uint32_t alive, uint64_t id,
     size_t len = 0;
     bool changes = false;
     for (unsigned i = 0; i < m->count; i++) {
-        bool is_it = m->members[i].id == id, votes = m->members[i].role == MEMBER_VOTER;
-        changes |= is_it && votes != votes_after;
-        votes = is_it ? votes_after : votes;
-        voters += votes;
-        alive_voters += votes && (alive >> i & 1);
-        if (votes && (alive >> i & 1) == 0 && len < sizeof silent &&
-            identity_parse_address(m->members[i].address, name, NULL) == 0)
+        bool votes = m->members[i].role == MEMBER_VOTER;
+        if (m->members[i].id == id && votes != votes_after) {
+            changes = true;
+            votes = votes_after;
+        }
+        if (!votes)
+            continue;
+        voters++;
+        if ((alive >> i & 1) != 0)
+            alive_voters++;
+        else if (len < sizeof silent && identity_parse_address(m->members[i].address, name, NULL) == 0)
             len += (size_t)snprintf(silent + len, sizeof silent - len, "%s%s", len > 0 ? ", " : "", name);
     }
     if (!changes || voters == 0 || alive_voters > voters / 2)

@@ -6,6 +6,7 @@
 #include "shared/base/crc32c.h"
 #include "shared/base/min_max.h"
 
+/* Lists the newest L1 origins of the chain, as far back as their numbers are consecutive and their hashes known. */
 static void list_origins(const struct block_index *index, struct msg_question *q)
 {
     const struct epoch *newest = block_index_recent_epoch(index, 0), *e;
@@ -18,20 +19,27 @@ static void list_origins(const struct block_index *index, struct msg_question *q
         memcpy(q->origins[q->origin_count - 1 - i], e->origin.hash, HASH_SIZE);
 }
 
+/* Samples the L1 origins below those of list_origins, one in each stride of ORIGINS_STRIDE blocks. The stride that
+ * contains `confirmed`, the newest origin that healthd found on L1, is listed in full, because a deep reorg starts
+ * there. */
 static void list_older_origins(const struct block_index *index, uint64_t confirmed, struct msg_question *q)
 {
     const uint64_t newest = q->first_origin + q->origin_count - 1;
     const struct epoch *oldest = block_index_epoch_of(index, block_index_first(index));
     if (q->origin_count < ORIGINS_NEWEST_MAX || oldest == NULL)
         return;
-    uint64_t number = max_u64(oldest->origin.number, newest - min_u64(newest, ORIGINS_DEPTH_MAX - 1));
+    const uint64_t deepest = saturating_sub(newest, ORIGINS_DEPTH_MAX - 1);
+    uint64_t number = max_u64(oldest->origin.number, deepest);
     while (number < q->first_origin && q->older_count < ORIGINS_OLDER_MAX) {
         const struct epoch *e = block_index_recent_epoch(index, newest - number);
         const bool is_known = e != NULL && e->origin.number == number && hash_is_known(e->origin.hash);
         if (is_known)
             q->older[q->older_count++] = e->origin;
-        const bool takes_next = !is_known || number / ORIGINS_STRIDE == confirmed / ORIGINS_STRIDE;
-        number += takes_next ? 1 : ORIGINS_STRIDE - number % ORIGINS_STRIDE;
+        const bool is_in_confirmed_stride = number / ORIGINS_STRIDE == confirmed / ORIGINS_STRIDE;
+        if (!is_known || is_in_confirmed_stride)
+            number++;
+        else
+            number += ORIGINS_STRIDE - number % ORIGINS_STRIDE;
     }
 }
 
@@ -80,8 +88,11 @@ static bool suspects_reorg(const struct leader_view *v, bool is_stalled)
         const bool has_rewound = !v->is_halted && has_just_rewound(v->chain.block_index, m);
         if (has_rewound || shows_reorg(v, &m->facts.endpoint) || shows_reorg(v, &m->facts.node_l1))
             return true;
-        live |= (member_set)member_has_live_node(m) << i;
-        on_head |= (member_set)(member_has_live_node(m) && block_id_equal(&m->head, head)) << i;
+        if (!member_has_live_node(m))
+            continue;
+        live |= (member_set)1 << i;
+        if (block_id_equal(&m->head, head))
+            on_head |= (member_set)1 << i;
     }
     return is_stalled && !v->is_halted && live != on_head && !member_reports_have_quorum(&v->members, on_head);
 }

@@ -38,7 +38,8 @@ static bool is_head_unpublished(const struct leader_view *v)
     for (const struct member_report *m = v->members.of; m < v->members.of + v->members.count; m++) {
         if (block_id_equal(&m->head, &v->chain.head))
             return false;
-        is_reported |= m->is_recent && block_id_equal(&m->unacknowledged, &v->chain.head);
+        if (m->is_recent && block_id_equal(&m->unacknowledged, &v->chain.head))
+            is_reported = true;
     }
     return is_reported && v->chain.has_head;
 }
@@ -47,12 +48,12 @@ static bool is_head_unpublished(const struct leader_view *v)
 static uint8_t count_unacknowledged(const struct core *core, const struct rewind *rewind, const struct leader_view *v)
 {
     const struct pending_chain *chain = &v->chain;
-    uint8_t count = is_head_unpublished(v);
-    for (const uint8_t *hash;
-         count < ACKNOWLEDGEMENTS_MAX && (hash = pending_chain_hash(chain, chain->head.number - count)) != NULL;
-         count++)
-        if (acknowledgements_get(rewind->acknowledgements, core_view(core).term, hash) != ACK_NEVER)
+    uint8_t count = is_head_unpublished(v) ? 1 : 0;
+    for (; count < ACKNOWLEDGEMENTS_MAX; count++) {
+        const uint8_t *hash = pending_chain_hash(chain, chain->head.number - count);
+        if (hash == NULL || acknowledgements_get(rewind->acknowledgements, core_view(core).term, hash) != ACK_NEVER)
             break;
+    }
     return count;
 }
 
@@ -110,8 +111,10 @@ void move_head_assess(struct core *core, struct rewind *rewind, const struct lea
     validate_head_move(&c, &rewind->verdict);
     /* For op-node's head position, the rejected block counts whenever it was built, provided that its parent is
      * op-node's head. If it uses the committed L1 origin, it shows that L1 did not reorg. */
-    c.rebuilt = self != NULL && block_id_equal(&rewind->rebuilt.parent, &self->head) ? rewind->rebuilt
-                                                                                     : (struct rebuilt_block){0};
+    if (self != NULL && block_id_equal(&rewind->rebuilt.parent, &self->head))
+        c.rebuilt = rewind->rebuilt;
+    else
+        c.rebuilt = (struct rebuilt_block){0};
     enum head_position position = self != NULL ? head_position_find(&c, &rewind->verdict, self) : POSITION_ON_CHAIN;
     if (position != rewind->head_position || (self != NULL && hash_is_known(self->rewound_to.hash)))
         core_mark_dirty(core);
@@ -123,6 +126,31 @@ void move_head_assess(struct core *core, struct rewind *rewind, const struct lea
 
 /* ---- proposals, on the leader ---- */
 
+static bool has_left_orphaned_blocks(enum head_position position)
+{
+    return position == POSITION_BELOW_ORPHANED || position == POSITION_ON_DISCARDED || position == POSITION_DIVERGED;
+}
+
+/* Whether to adopt the higher head that a quorum's op-nodes report. Another sequencer may still be producing those
+ * blocks, so the leader normally waits until neither op-node's head nor the consensus head has advanced for a while.
+ * `is_sequencing` is set if this node's own op-node has just submitted a block. */
+static bool is_adoption_due(const struct core *core, const struct rewind *rewind, const struct leader_view *v,
+                            bool is_sequencing, uint64_t now_ms)
+{
+    if (v->is_halted) /* A halted chain must not grow through gossip. */
+        return false;
+    if (v->chain.count > 0) /* The adoption would replace a block that is not applied yet. */
+        return false;
+    /* This node's own sequencer built the block, and gossiped it although its commit was rejected. There is no other
+     * sequencer to wait for. */
+    if (block_id_equal(&rewind->verdict.head, &rewind->rejected_block))
+        return true;
+    if (core->is_paused && !is_sequencing)
+        return false;
+    return now_ms >= rewind->op_node_advanced_ms + LIMIT_EVIDENCE_MS &&
+           now_ms >= core->head_changed_ms + LIMIT_NO_BLOCK_MS;
+}
+
 /* Whether the leader should propose the verdict's head now. Orphaned blocks are discarded only after the leader's own
  * op-node has left them. Otherwise its next commit would be rejected, and it would retry that commit forever without
  * noticing the L1 reorg. If it never leaves them, the supervisor transfers leadership. */
@@ -130,11 +158,8 @@ static bool is_due(const struct core *core, const struct rewind *rewind, const s
                    bool is_sequencing, uint64_t now_ms)
 {
     const struct head_verdict *verdict = &rewind->verdict;
-    enum head_position position = rewind->head_position;
     if (head_verdict_is_by_l1(verdict))
-        return (position == POSITION_BELOW_ORPHANED || position == POSITION_ON_DISCARDED ||
-                position == POSITION_DIVERGED) &&
-               !verdict->must_wait;
+        return has_left_orphaned_blocks(rewind->head_position) && !verdict->must_wait;
     switch (verdict->evidence.kind) {
     /* A safe block is not discarded: L1 has it, so the fault lies in the clients or the retained payload. */
     case EVIDENCE_BAD_HASH:
@@ -143,15 +168,7 @@ static bool is_due(const struct core *core, const struct rewind *rewind, const s
         return core->config.drop_refused != 0 && advice_recommends_head(rewind, &verdict->head) &&
                now_ms >= rewind->recovery.since_ms + LIMIT_EVIDENCE_MS;
     case EVIDENCE_DESCENDS:
-        if (v->is_halted) /* A halted chain must not grow through gossip. */
-            return false;
-        /* This node's own sequencer built the block and gossiped it although its commit was rejected. There is no other
-         * sequencer to wait for. */
-        if (block_id_equal(&verdict->head, &rewind->rejected_block) && v->chain.count == 0)
-            return true;
-        return (is_sequencing || !core->is_paused) && v->chain.count == 0 &&
-               now_ms >= rewind->op_node_advanced_ms + LIMIT_EVIDENCE_MS &&
-               now_ms >= core->head_changed_ms + LIMIT_NO_BLOCK_MS;
+        return is_adoption_due(core, rewind, v, is_sequencing, now_ms);
     default:
         return false;
     }
@@ -162,9 +179,11 @@ static bool is_due(const struct core *core, const struct rewind *rewind, const s
 static bool must_store_chain_id(const struct core *core, const struct leader_view *v)
 {
     unsigned level = proposal_kind_level(PROPOSAL_SET_CHAIN_ID);
-    return v->chain.has_head && core_level(core) >= level &&
-           (block_index_level(v->chain.block_index) < level ||
-            memcmp(&v->members.chain, block_index_chain_id(v->chain.block_index), sizeof v->members.chain) != 0);
+    if (!v->chain.has_head || core_level(core) < level)
+        return false;
+    if (block_index_level(v->chain.block_index) < level)
+        return true;
+    return memcmp(&v->members.chain, block_index_chain_id(v->chain.block_index), sizeof v->members.chain) != 0;
 }
 
 /* Whether the safe and finalized marks need an entry of their own. Block entries normally carry them, but batches still
@@ -175,9 +194,11 @@ static bool must_store_marks(const struct core *core, const struct leader_view *
     struct proposal p = {.kind = PROPOSAL_SET_CHAIN_ID, .block = v->chain.head};
     safe_marks_attach(&v->chain, &v->members, core_level(core), &p);
     const bool have_risen = p.marks.safe > stored.safe || p.marks.finalized > stored.finalized;
-    return v->chain.has_head && p.has_marks &&
-           (block_index_level(v->chain.block_index) < LEVEL_SAFE_MARKS ||
-            (have_risen && now_ms >= core->head_changed_ms + LIMIT_EVIDENCE_MS));
+    if (!v->chain.has_head || !p.has_marks)
+        return false;
+    if (block_index_level(v->chain.block_index) < LEVEL_SAFE_MARKS)
+        return true;
+    return have_risen && now_ms >= core->head_changed_ms + LIMIT_EVIDENCE_MS;
 }
 
 static void propose_if_due(struct core *core, struct rewind *rewind, const struct leader_view *v, bool is_sequencing,

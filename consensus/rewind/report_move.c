@@ -18,22 +18,38 @@ static void name_attesting_voters(const struct core *core, struct msg_head_event
     }
 }
 
+/* A move to a higher head discards blocks only if that head is on another branch, in which case its evidence names a
+ * lost block. */
+static bool discards_blocks(const struct proposal *p, const struct block_id *head)
+{
+    if (p->kind < PROPOSAL_ADOPT || p->kind == PROPOSAL_SET_CHAIN_ID)
+        return false;
+    return p->block.number <= head->number || hash_is_known(p->evidence.lost.hash);
+}
+
+/* Returns the lowest block that is certain to be discarded. If the new head is on another branch, blocks below that
+ * one may differ too. */
+static uint64_t find_first_discarded(const struct block_index *index, const struct block_id *new_head,
+                                     const struct block_id *old_head)
+{
+    if (new_head->number > old_head->number)
+        return old_head->number;
+    if (block_index_history_contradicts(index, new_head))
+        return new_head->number;
+    return new_head->number + 1;
+}
+
 bool report_move_prepare(const struct core *core, struct entry *e, struct msg_head_event *ret)
 {
     const struct block_index *index = state_block_index(core->state);
     const struct block_id *head = block_index_head(index);
     struct proposal p;
-    if (head == NULL || proposal_accept(e, head, &p) != PROPOSAL_ACCEPTED || p.kind < PROPOSAL_ADOPT ||
-        p.kind == PROPOSAL_SET_CHAIN_ID || (p.block.number > head->number && !hash_is_known(p.evidence.lost.hash)))
+    if (head == NULL || proposal_accept(e, head, &p) != PROPOSAL_ACCEPTED || !discards_blocks(&p, head))
         return false;
-    /* If the new head differs from the chain's block at that height, that block is discarded too, and so may be others
-     * below it. */
-    bool is_other = block_index_history_contradicts(index, &p.block);
     *ret = (struct msg_head_event){.kind = HEAD_REWOUND,
                                    .reason = p.reason,
                                    .term = core_view(core).term,
-                                   .from_number =
-                                       p.block.number > head->number ? head->number : p.block.number + !is_other,
+                                   .from_number = find_first_discarded(index, &p.block, head),
                                    .head = *head,
                                    .block = p.block,
                                    .evidence = p.evidence};
@@ -73,7 +89,8 @@ void report_move_rewind(struct core *core, struct rewind *rewind, const struct m
              LOG_U("old_head", event->head.number), LOG_HASH("old_hash", event->head.hash),
              LOG_U("l1_block", event->lost_l1.number), LOG_HASH("l1_hash", event->lost_l1.hash),
              LOG_S("witnesses", event->attesting_voters));
-    rewind->rewinds_total += event->acknowledged_count > 0;
+    if (event->acknowledged_count > 0)
+        rewind->rewinds_total++;
     rewind->rewound_blocks_total += event->acknowledged_count;
     core_publish_page(core); /* The supervisor reads the status page when it receives the message. */
     core_send_supervisor(core, MSG_HEAD_EVENT, 0, event, -1);

@@ -68,8 +68,9 @@ void advice_update(struct core *core, struct rewind *rewind, const struct head_i
         r->since_ms = now_ms;
     if (r->advice.state != state || (bool)r->advice.is_advised != was_advised)
         r->logged_ms = 0;
-    if (r->advice.state == RECOVERY_NONE || !core_view(core).leader_ready ||
-        (r->logged_ms != 0 && now_ms < r->logged_ms + LOG_REPEAT_REMINDER_MS))
+    if (r->advice.state == RECOVERY_NONE || !core_view(core).leader_ready)
+        return;
+    if (r->logged_ms != 0 && now_ms < r->logged_ms + LOG_REPEAT_REMINDER_MS)
         return;
     r->logged_ms = now_ms;
     log_advice(core, rewind, heads);

@@ -5,6 +5,7 @@
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/log.h"
+#include "shared/base/min_max.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -46,7 +47,8 @@ static int find_target(const struct core *core, const char *name, uint64_t *ret_
     if (rc != 0)
         return rc;
     for (unsigned i = 0; i < m->count; i++)
-        others += m->members[i].role == MEMBER_VOTER && m->members[i].id != core->raft_id;
+        if (m->members[i].role == MEMBER_VOTER && m->members[i].id != core->raft_id)
+            others++;
     if (*name && (target == NULL || target->role != MEMBER_VOTER))
         snprintf(text, TEXT_SIZE, "cannot find replication state for %s", name);
     else if (others == 0)
@@ -126,10 +128,10 @@ void transfer_on_view(struct core *core, struct transfer *transfer, const struct
 {
     if (!transfer->is_active)
         return;
+    const bool has_new_leader = view->leader_id != 0 && view->leader_id != core->raft_id;
     if (view->state == RAFT_ROLE_STOPPED) {
         finish(core, transfer, OC_ESHUTDOWN, "", 0);
-    } else if (view->state != RAFT_ROLE_LEADER &&
-               (transfer->steps_down || (view->leader_id && view->leader_id != core->raft_id))) {
+    } else if (view->state != RAFT_ROLE_LEADER && (transfer->steps_down || has_new_leader)) {
         finish(core, transfer, 0, "", view->leader_id);
     } else if (view->state == RAFT_ROLE_LEADER && transfer->has_started && !view->transferring) {
         /* The driver has aborted the transfer, and this server still leads. */
@@ -151,8 +153,8 @@ void transfer_tick(struct core *core, struct transfer *transfer, uint64_t now_ns
 {
     if (!transfer->is_active)
         return;
-    if (now_ns >= transfer->deadline_ns || (!transfer->has_started && now_ns >= transfer->start_deadline_ns) ||
-        must_step_down_early(core, transfer, now_ns)) {
+    const bool is_start_overdue = !transfer->has_started && now_ns >= transfer->start_deadline_ns;
+    if (now_ns >= transfer->deadline_ns || is_start_overdue || must_step_down_early(core, transfer, now_ns)) {
         fail_or_step_down(core, transfer, now_ns);
     } else if (now_ns >= transfer->next_check_ns) {
         transfer->next_check_ns = now_ns + TRY_AGAIN_MS * UINT64_C(1000000);
@@ -165,7 +167,7 @@ uint64_t transfer_deadline_ns(const struct transfer *transfer)
 {
     if (!transfer->is_active)
         return UINT64_MAX;
-    return (!transfer->has_started || transfer->steps_down) && transfer->next_check_ns < transfer->deadline_ns
-               ? transfer->next_check_ns
-               : transfer->deadline_ns;
+    if (transfer->has_started && !transfer->steps_down)
+        return transfer->deadline_ns;
+    return min_u64(transfer->next_check_ns, transfer->deadline_ns);
 }
