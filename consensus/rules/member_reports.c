@@ -28,11 +28,11 @@ const struct l1_view *member_reports_endpoint(const struct member_reports *m, co
 
 static bool quorum_reports_chain_id(const struct member_reports *m, const struct chain_id *id)
 {
-    unsigned count = 0;
+    unsigned agreeing = 0;
     for (const struct member_report *a = m->of; a < m->of + m->count; a++)
         if (a->is_voter && a->is_recent && memcmp(id, &a->facts.chain, sizeof *id) == 0)
-            count++;
-    return count > m->voters / 2;
+            agreeing++;
+    return agreeing > m->voters / 2;
 }
 
 /* Returns whether the chain ID in this member's report can be taken as the cluster's chain ID. */

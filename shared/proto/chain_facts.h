@@ -66,6 +66,7 @@ enum l1_endpoint {
     L1_ENDPOINT_COUNT
 };
 
+/* What healthd observes about op-node's chain and about L1. Status reports carry these facts to the other members. */
 struct chain_facts {
     struct chain_id chain;     /* The chain that op-node follows. */
     uint64_t node_id;          /* A checksum of op-node's peer ID, which reveals a shared op-node. */
@@ -141,6 +142,17 @@ struct quarantine {
     struct block_range blocks;
     uint8_t last_hash[HASH_SIZE];
     uint64_t index; /* The index of the log entry that discarded the blocks, or 0 in an unused slot. */
+};
+
+/* Why committed blocks were discarded. The values are stored in the log. */
+enum rewind_reason {
+    REWIND_NONE,
+    REWIND_L1_REORG, /* The blocks' L1 origins were reorged out. */
+    REWIND_BAD_HASH, /* The hash of the first discarded block does not match its contents. */
+    REWIND_INVALID,  /* A quorum's clients reject the first discarded block. */
+    REWIND_MAJORITY, /* A quorum's op-nodes have other blocks instead. */
+    REWIND_OPERATOR, /* An operator ran adopt-head. */
+    REWIND_REASON_COUNT
 };
 
 /* What justified a move of the consensus head. `lost` and `found` are the fields of struct evidence. The values are

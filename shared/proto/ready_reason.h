@@ -1,10 +1,38 @@
-/* The names and texts of the readiness reasons. */
+/* The readiness reasons, with their names and texts. */
 #ifndef OC_SHARED_PROTO_READY_REASON_H
 #define OC_SHARED_PROTO_READY_REASON_H
 
-#include "shared/proto/message_bodies.h"
-
 #include <stdbool.h>
+#include <stdint.h>
+
+/* The readiness reason: why a node cannot sequence at once. */
+enum ready_reason {
+    READY_OK,
+    READY_UNKNOWN,
+    READY_NODE_DOWN,
+    READY_CONDUCTOR_DISABLED,
+    READY_UNHEALTHY,
+    READY_EL_SYNCING,
+    READY_LAGGING,
+    READY_PAUSED,
+    READY_STOPPED,
+    READY_HELD_DOWN,
+    READY_WITNESS, /* The node is a witness, and has no op-node. */
+    /* The next three reasons appear only in the node's own shared page, and are never sent to peers. */
+    READY_NO_CONSENSUS, /* The consensus worker is down. */
+    READY_NOT_MEMBER,   /* The node is not in its own Raft configuration. */
+    READY_NO_LEADER,    /* The node has had no contact with a leader for a while. */
+    /* The remaining reasons are sent to peers. Releases that do not have them read them as READY_UNKNOWN. */
+    READY_SPLIT_BRAIN,     /* The cluster is new, and a sequencer outside the cluster builds the same chain. */
+    READY_NO_RPC,          /* rpcd is down, unstable or cut off from consensus, so op-node cannot commit. */
+    READY_AWAITS_EVIDENCE, /* op-node has rewound, and consensus waits for evidence of an L1 reorg. */
+    READY_OTHER_BRANCH,    /* op-node has diverged from the committed chain. */
+    READY_REJECTS_BLOCK,   /* op-node has received the next committed block, and rejects it. */
+    READY_OTHER_CHAIN,     /* op-node follows another chain. */
+    READY_SHARED_NODE,     /* Another member uses the same op-node. */
+    READY_DRAINED,         /* The node is drained, but otherwise ready. */
+    READY_REASON_COUNT
+};
 
 struct ready_reason_texts {
     const char *name;     /* The name in JSON, such as "node_down". */

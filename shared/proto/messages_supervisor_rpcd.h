@@ -1,0 +1,75 @@
+/* The bodies of the messages with which rpcd passes operators' requests to the supervisor. */
+#ifndef OC_SHARED_PROTO_MESSAGES_SUPERVISOR_RPCD_H
+#define OC_SHARED_PROTO_MESSAGES_SUPERVISOR_RPCD_H
+
+#include "shared/proto/messages_common.h"
+#include "shared/proto/orders.h"
+
+#include <stdint.h>
+
+enum admin_verb {
+    ADMIN_PAUSE = 1,
+    ADMIN_RESUME,
+    ADMIN_STOP,
+    ADMIN_OVERRIDE,    /* Sets the leader override to msg_admin.flag. */
+    ADMIN_TRANSFER,    /* Transfers leadership to the healthiest voter. */
+    ADMIN_TRANSFER_TO, /* Transfers leadership to the member in msg_admin.id and msg_admin.addr. */
+    ADMIN_NODE_START,
+    ADMIN_NODE_STOP,
+    ADMIN_NODE_RESTART,
+    ADMIN_RESTART_WORKER /* Restarts the worker whose role msg_admin.id names. */
+};
+
+struct msg_admin {
+    uint32_t verb;
+    uint32_t flag;
+    char id[SERVER_ID_SIZE];
+    char addr[SERVER_ADDR_SIZE];
+    char who[WHO_SIZE];
+};
+
+struct msg_ask_settings {
+    uint64_t is_reload; /* 1 to reload the settings, 0 to only show them. */
+    char who[WHO_SIZE];
+};
+
+/* An operator's request to consensus and its result, which the supervisor records as an event. */
+struct msg_note {
+    int32_t rc;
+    uint32_t reserved;
+    char request[SERVER_ID_SIZE]; /* The JSON-RPC method. */
+    char params[TEXT_SIZE];       /* The parameters as JSON, possibly truncated. */
+    char text[TEXT_SIZE];         /* The error message, if the request failed. */
+    char who[WHO_SIZE];
+};
+
+/* Asks for the output of the managed op-node. */
+struct msg_node_log {
+    uint64_t after;      /* Return the oldest lines after this sequence number. */
+    uint32_t is_newest;  /* Ignore `after`, and return the newest lines. */
+    uint32_t line_limit; /* The most lines to return. Fewer are returned if they do not fit. */
+};
+
+/* Besides op-node's output lines, the log holds the supervisor's markers for each start and exit of op-node. */
+enum node_log_kind { NODE_LOG_LINE, NODE_LOG_STARTED, NODE_LOG_ENDED, NODE_LOG_KIND_COUNT };
+
+struct node_log_line {
+    uint64_t wall_ms;
+    uint32_t kind; /* An enum node_log_kind. */
+    uint32_t len;
+};
+
+#define NODE_LOG_RESULT_LINES 128
+#define NODE_LOG_RESULT_BYTES 14000
+
+struct msg_node_log_result {
+    int32_t rc; /* 0, or OC_EUNKNOWN if op-node is not managed. */
+    uint32_t line_count;
+    uint64_t instance;       /* Changes when op-conductor restarts, which also restarts sequence numbers at 1. */
+    uint64_t first_sequence; /* The sequence number of lines[0]. */
+    uint64_t next_sequence;  /* The sequence number of the next line that op-node will write. */
+    struct node_log_line lines[NODE_LOG_RESULT_LINES];
+    char text[NODE_LOG_RESULT_BYTES]; /* The concatenated text of all lines, without line ends. */
+};
+
+#endif

@@ -1,0 +1,82 @@
+/* The status report: a node's health and heads. The supervisor sends it to consensus, which completes it and sends it
+ * to the other members. */
+#ifndef OC_SHARED_PROTO_STATUS_REPORT_H
+#define OC_SHARED_PROTO_STATUS_REPORT_H
+
+#include "shared/proto/chain_facts.h"
+#include "shared/proto/failover_report.h"
+#include "shared/proto/orders.h"
+#include "shared/proto/ready_reason.h"
+
+#include <stdint.h>
+
+/* How well a node could sequence, from worst to best. The values are sent to peers. JSON calls this `ability`. */
+enum eligibility {
+    ELIGIBILITY_UNREPORTED,      /* The node runs a release that does not report its eligibility. */
+    ELIGIBILITY_NONE,            /* The node cannot sequence, or is not allowed to. */
+    ELIGIBILITY_HELD_DOWN,       /* The node has failed as leader in this stall, and is backing off. */
+    ELIGIBILITY_MAYBE,           /* The node may be able to sequence, but not at once. */
+    ELIGIBILITY_RECENTLY_FAILED, /* Sent only by 0.2.0, for a healthy node that recently failed as leader. */
+    ELIGIBILITY_DEGRADED, /* The node leads and commits blocks, although its health checks suggest that it cannot. */
+    ELIGIBILITY_FULL,
+    ELIGIBILITY_COUNT
+};
+
+/* What a node reports about itself so that the voters can be ranked (supervisor/conductor/decide/ranking.h). */
+struct rank_inputs {
+    uint32_t eligibility;  /* An enum eligibility. */
+    uint32_t failures;     /* How many times in a row the node has failed as leader. */
+    uint32_t failing;      /* The failing health checks, as HEALTH_BIT() of each enum health_reason. */
+    uint32_t is_behind;    /* op-node's unsafe head is stale and not catching up, or its own blocks fall behind. */
+    uint64_t l1_timestamp; /* The timestamp of op-node's L1 head, in seconds. */
+};
+
+struct msg_status_report {
+    uint32_t reason; /* An enum ready_reason. */
+    uint32_t paused;
+    uint32_t sequencing;
+    uint32_t health_unknown;
+    struct block_id unsafe_head;
+    uint64_t wall_ms;
+    /* Each of the following fields is all zero if it is unknown, or if the member's release does not report it. */
+    struct block_id unsafe_origin; /* The L1 origin of `unsafe_head`. */
+    struct block_id safe_head;
+    /* op-node's unsafe head after and before its last rewind on the current branch of L1. A lower head is not
+     * reported as a rewind if the execution client may have lost blocks. */
+    struct block_id rewound_to, rewound_from;
+    uint64_t priority;            /* The value of --raft.priority while the node can take over at once, otherwise 0. */
+    struct block_id acknowledged; /* The newest acknowledged block. Consensus sets this field, on the leader only. */
+    struct chain_facts facts;
+    struct rank_inputs rank_inputs;
+    uint64_t disk_ms;             /* The recent duration of a durable write. Consensus sets this field. */
+    uint64_t pause_state;         /* An enum pause_state. */
+    uint64_t resumed_halt_serial; /* The serial of the halt by pausing that a resume of this node has ended, or 0. */
+    struct derivation_report derivation;
+    /* The oldest block whose payload may be retained, and the applied log index. Consensus sets both fields. */
+    uint64_t retained_from, applied_index;
+    /* The consensus head, if this member proposed but never acknowledged it. Consensus sets this field. */
+    struct block_id unacknowledged;
+    struct failover_report failover;
+    struct endpoint_report endpoint;
+    /* The remaining fields are only for the local consensus worker, and are not sent to peers. */
+    uint64_t saw_halt_by_pausing; /* The supervisor has seen both steps of a halt by pausing. */
+    uint64_t campaigns_later;     /* This node delays its campaign, so that healthier voters campaign first. */
+    uint64_t late_ms;             /* The time without a block after which a leader is late. */
+    uint64_t rewound_ns;          /* When op-node rewound, or 0 if its L1 heads have reorged or skipped since. */
+    uint64_t is_rewind_repeated;  /* op-node made the same rewind while it had an earlier L1 head. */
+};
+
+/* Returns the member's pause state. Earlier releases send none, so it is inferred, and an active member counts as
+ * resumed. */
+static inline enum pause_state status_report_pause_state(const struct msg_status_report *r)
+{
+    if (r->pause_state != PAUSE_STATE_UNREPORTED)
+        return (enum pause_state)r->pause_state;
+    if (r->paused)
+        return PAUSE_STATE_PAUSED;
+    if (r->reason == READY_STOPPED || r->reason == READY_WITNESS)
+        return PAUSE_STATE_INACTIVE;
+    return PAUSE_STATE_RESUMED;
+}
+
+#endif
