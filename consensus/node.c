@@ -13,7 +13,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define PREALLOCATE_DELAY_MS 1 /* The delay lets the reply to the commit go out first. */
+/* The buffer for the next entry is allocated this long after a commit, so that the commit's reply goes out first. */
+#define PREALLOCATE_DELAY_MS 1
 
 void node_exit(struct node *n, int code)
 {
@@ -75,7 +76,8 @@ static void on_prepare(uv_prepare_t *prepare)
 
 /* ---- startup and shutdown ---- */
 
-/* How long shutdown waits for libuv handles to close. A refusal may still be being sent, or a DNS lookup be running. */
+/* How long shutdown waits for libuv handles to close. A last frame to a rejected peer may still be in the send queue,
+ * or a DNS lookup may be running. */
 #define CLOSE_MS 1500
 
 /* Frees everything. Returns false if the loop is still in use by work that cannot be cancelled, such as a DNS

@@ -20,7 +20,7 @@
  * therefore cheap, and less of the log is held in memory. */
 #define RETENTION_SNAPSHOT_THRESHOLD_BYTES ((uint64_t)16 << 20)
 #define RETENTION_TRAILING_BYTES ((uint64_t)16 << 20)
-/* The entry memory that one snapshot frees, including buffer padding. */
+/* The most freed entry buffers to hold for reuse: what one snapshot frees, including padding. */
 #define RETENTION_SPARE_BYTES ((size_t)22 << 20)
 
 static int io_save_term_vote(void *ctx, uint64_t term, uint64_t voted_for)

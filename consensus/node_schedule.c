@@ -11,7 +11,8 @@
 
 /* While the loop is awake anyway, it rewrites a status page of this age. */
 #define PAGE_OLD_MS 50
-#define FOLLOWER_PAGE_OLD_MS LIMIT_REPORT_INTERVAL_MS /* In between, a follower updates only the page's heartbeat. */
+/* A follower rewrites its status page only at this age, and otherwise updates just the page's heartbeat. */
+#define FOLLOWER_PAGE_OLD_MS LIMIT_REPORT_INTERVAL_MS
 
 void node_on_disk_event(struct node *n, const struct storage_event *event)
 {
@@ -113,8 +114,11 @@ void node_publish_changes(struct node *n)
 {
     uint64_t now_ms = clock_mono_ms();
     run_backfill(n, now_ms);
-    silent_supervisor_tick(&n->core, now_ms); /* Not in node_tick, because the next timer may be far away. */
-    if (n->core.is_paused) /* The pause of the last member must reach the log at once, because a restart may follow. */
+    /* The check for a hung supervisor runs here and not in node_tick, whose next call may be far away. */
+    silent_supervisor_tick(&n->core, now_ms);
+    /* While this node is paused, a halt by pausing is checked in every iteration. It must reach the log as soon as the
+     * last member is paused, because a restart may follow at once. */
+    if (n->core.is_paused)
         orders_review_reports(&n->core, &n->halts);
     enum other_cluster other_cluster = peers_other_cluster(n->core.peers, now_ms);
     if (other_cluster != n->other_cluster)

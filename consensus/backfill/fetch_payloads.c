@@ -128,7 +128,8 @@ void fetch_tick(struct core *core, struct backfill *backfill, uint64_t now_ms)
         end_round(core, backfill, now_ms);
     if (f->state != FETCH_IDLE || !is_due(core, backfill))
         return;
-    if (f->backoff_ms != 0 && f->number != find_missing(core, backfill)) /* The backoff applied to a different block. */
+    /* A different block is missing now, so the backoff for the previous one is cleared. */
+    if (f->backoff_ms != 0 && f->number != find_missing(core, backfill))
         f->backoff_ms = f->until_ms = f->failed_members = 0;
     if (now_ms >= f->until_ms)
         begin_round(core, backfill, now_ms);

@@ -8,15 +8,15 @@
 
 #define FETCH_BLOCKS_MAX 8
 
-struct core;
 struct backfill;
+struct core;
 
 struct payload_fetch {
     enum { FETCH_IDLE, FETCH_REQUESTING, FETCH_STORING } state;
     uint64_t began_ms, until_ms; /* When the round began, and when the current request or pause ends. */
     uint64_t number;             /* The highest block number of the round. */
     uint64_t member_id;
-    unsigned failed_members; /* How many members have failed to deliver the payload. It selects the next one. */
+    unsigned failed_members; /* The members that failed to deliver the payload, which choose_member skips. */
     uint64_t backoff_ms;     /* The current delay after all members have failed, or 0 if they have not. */
     size_t block_bytes;      /* The size of the last payload received, or 0 if there was none. */
     unsigned pending_count;
@@ -25,7 +25,7 @@ struct payload_fetch {
 
 /* Starts and ends rounds. Call it after retained_tick. */
 void fetch_tick(struct core *core, struct backfill *backfill, uint64_t now_ms);
-/* UINT64_MAX if nothing is scheduled. */
+/* Returns when fetch_tick is next due, or UINT64_MAX if there is nothing to fetch. */
 uint64_t fetch_deadline_ms(const struct core *core, const struct backfill *backfill);
 /* Handles a member's response. `e` is borrowed, and NULL if the member lacks the payload. Returns 0, or a negative code
  * if the entry is malformed. */

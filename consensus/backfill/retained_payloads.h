@@ -9,8 +9,8 @@
 
 #include "consensus/disk/retention/retention.h"
 
-struct core;
 struct backfill;
+struct core;
 
 struct retained_range {
     /* The range runs from block `first` to `top`, which is the consensus head as of the last tick. */
@@ -26,7 +26,8 @@ struct retained_range {
     uint64_t damage_logged_ms;
 };
 
-/* Updates the range and the retention rule after changes of the head or the disk. Call it in every loop iteration. */
+/* Updates the retained range and the retention policy after changes of the head or the disk. Call it in every loop
+ * iteration. */
 void retained_tick(struct core *core, struct backfill *backfill, uint64_t now_ms);
 /* Forgets the range. Call it when a snapshot replaces the state machine. */
 void retained_reset(struct retained_range *range);

@@ -6,8 +6,8 @@
 
 #define PAYLOAD_REQUESTS_MAX 32
 
-struct core;
 struct backfill;
+struct core;
 
 /* The requests whose payload is being read from disk, oldest first. */
 struct payload_requests {

@@ -26,12 +26,13 @@
 #define CALLS_FORGET_MS 3000  /* The called member drops a call after this long without a frame for it. */
 #define CALLS_WINDOW_PIECES 4
 #define CALLS_WINDOW_BYTES (CALLS_WINDOW_PIECES * FRAME_SMALL_MAX_BYTES)
-#define CALLS_INCOMING_MAX (2 * CALLS_IN_FLIGHT_MAX) /* The limit for all callers together. */
+#define CALLS_INCOMING_MAX (2 * CALLS_IN_FLIGHT_MAX) /* The most incoming calls, from all callers together. */
 
 /* These callbacks must not call any function of this header. */
 struct calls_io {
     void *ctx;
-    void (*send)(void *ctx, uint64_t member, const struct frame_call *frame); /* May drop the frame. */
+    /* Sends a frame to a member. Delivery is not guaranteed. */
+    void (*send)(void *ctx, uint64_t member, const struct frame_call *frame);
     /* Reports the end of an outgoing call. With CALL_ANSWERED, `fd` is a borrowed, sealed memfd with the response. */
     void (*finish)(void *ctx, uint64_t request_id, enum call_outcome outcome, int fd);
     /* Passes an incoming request to rpcd, whose response must go to calls_answer. Returns false if no rpcd is

@@ -283,7 +283,7 @@ void commit_request(struct core *core, struct commits *commits, struct chan_msg 
     uint64_t now = clock_mono_ns(), first_byte = req->stamps.first_byte;
     int rc = core_check_leader(core);
     if (rc == 0 && !core_view(core).leader_ready)
-        rc = OC_ETRANSFER; /* A new leader is ready within moments, and this code makes rpcd wait and retry. */
+        rc = OC_ETRANSFER; /* A new leader is ready within moments, and OC_ETRANSFER makes rpcd wait and retry. */
     if (rc == 0 && slot == NULL)
         rc = OC_EFULL;
     if (rc == 0 && now >= req->deadline_mono_ns)

@@ -2,9 +2,9 @@
  * every published block is on the disks of a quorum.
  *
  * 1. The payload is copied from rpcd's shared memory into a log entry. Only that copy is parsed.
- * 2. The block is validated against the chain as it will be once the whole log is applied, so a commit need
- *    not wait for the previous one. A block that conflicts with the chain or leaves a gap is rejected, and is passed
- *    to rewind/ as possible evidence.
+ * 2. The block is validated against the chain as it will be once the whole log is applied, so a commit need not wait
+ *    for the previous one. A block that conflicts with the chain or leaves a gap is rejected, and is passed to rewind/
+ *    as possible evidence.
  * 3. The entry is proposed. It names the head that it was validated against, and every member ignores it if the head
  *    differs when the entry is applied.
  * 4. The commit succeeds when this node has applied the entry in the term in which it was proposed, and the state
@@ -41,8 +41,9 @@ struct commit {
 };
 
 struct commits {
-    struct rewind *rewind;           /* Receives the blocks that conflict with the chain or leave a gap. */
-    struct last_blocks *last_blocks; /* Is told of each commit before its acknowledgement. */
+    struct rewind *rewind; /* Receives the blocks that conflict with the chain or leave a gap. */
+    /* Closes the relay before the last block ahead of a leader change is acknowledged. */
+    struct last_blocks *last_blocks;
     struct commit in_flight[COMMITS_IN_FLIGHT_MAX];
     struct acknowledgements acknowledgements;
     struct replace_permit permit;
@@ -50,7 +51,7 @@ struct commits {
     uint64_t ok_total, failed_total;
     uint64_t future_total; /* Blocks that were rejected only because their timestamp is in the future. */
     uint64_t next_clock_warning_ms, next_level_warning_ms;
-    uint64_t last_us; /* The duration of the last successful commit, from stamps.taken to stamps.applied. */
+    uint64_t last_us; /* The duration of the last successful commit, from stamps.copied to stamps.applied. */
 };
 
 /* Handles MSG_COMMIT, replies now or later, and closes msg->fd. `ring` is NULL until rpcd has sent MSG_RING. */
@@ -59,6 +60,7 @@ void commit_request(struct core *core, struct commits *commits, struct chan_msg 
 void commit_drop_callers(struct core *core, struct commits *commits);
 void commit_on_status_report(struct commits *commits, const struct msg_status_report *report);
 void commit_set_permit(struct commits *commits, const struct msg_permit *permit);
+/* Records, for the latency metrics, that this node's disk has the log up to `index`. It acknowledges no commit. */
 void commit_on_durable(struct commits *commits, uint64_t index);
 
 #endif

@@ -29,6 +29,7 @@ void log_wait_on_applied(struct core *core, uint64_t index, uint64_t term, enum 
 /* Fails every wait that was started in a term in which this node no longer leads. */
 void log_wait_on_view(struct core *core, const struct driver_view *view);
 void log_wait_tick(struct core *core, uint64_t now_ns);
-uint64_t log_wait_deadline_ns(const struct core *core); /* UINT64_MAX if no wait has a deadline. */
+/* Returns the earliest deadline of all waits, or UINT64_MAX if there is none. */
+uint64_t log_wait_deadline_ns(const struct core *core);
 
 #endif

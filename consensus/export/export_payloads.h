@@ -47,7 +47,8 @@ struct exports {
 void export_request(struct core *core, struct exports *exports, const struct chan_msg *msg);
 /* Continues the exports in progress, and fails those whose deadline has passed. */
 void export_tick(struct core *core, struct exports *exports, uint64_t now_ns);
-uint64_t export_deadline_ns(const struct exports *exports); /* UINT64_MAX if no export is in progress. */
+/* Returns when export_tick is next due, or UINT64_MAX if no export is in progress. */
+uint64_t export_deadline_ns(const struct exports *exports);
 /* Handles MSG_PAYLOAD_GET from rpcd, and replies now or after a disk read. */
 void export_get_payload(struct core *core, struct exports *exports, const struct chan_msg *msg);
 /* Continues the requests that wait for this block. `e` is borrowed, and NULL if the read failed. */

@@ -22,10 +22,10 @@
 #include "shared/config/member_list.h"
 #include "shared/proto/reason_codes.h"
 
-/* One server's probe results for all listed servers. That server need not be listed itself. */
+/* What this server has found by probing all initial and optional members. It need not be one of them itself. */
 struct bootstrap_view {
     const struct member_list *list;
-    /* In the order of `list`. This server's own slot points to `self`. */
+    /* One result for each server in `list`. This server's own slot points to `self`. */
     const struct probe_result *probed[CLUSTER_SERVERS_MAX];
     const struct probe_result *self;
 };
@@ -44,12 +44,12 @@ void bootstrap_make_membership(const struct bootstrap_view *v, struct membership
  * quorum. */
 bool bootstrap_has_lost_quorum(const struct bootstrap_view *v, const struct membership *m);
 
-/* The next two functions give the reasons to restart with empty storage. Both return false if this server has
- * blocks. */
+/* The next two functions decide whether this server should restart with empty storage. */
 
 /* Whether this server's cluster has no block yet, while a listed server belongs to another cluster that has blocks. */
 bool bootstrap_was_redundant(const struct bootstrap_view *v);
-/* For a server without a leader: whether its cluster, with the members `m`, has lost its quorum for good. */
+/* Whether this server has no blocks and its cluster, with the members `m`, has lost its quorum for good. Call it only
+ * after a long time without a leader. */
 bool bootstrap_must_discard_cluster(const struct bootstrap_view *v, const struct membership *m);
 
 #endif

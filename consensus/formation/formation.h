@@ -34,15 +34,18 @@ struct formation {
     struct member_changes *changes; /* Executes the repairs. */
 
     struct prober prober;
-    struct frame_formation announced; /* What this server's hello announces about formation. */
+    struct frame_formation announced; /* The bootstrap state that this server sends in its hello frames. */
     bool was_member; /* This server was once in a cluster with blocks, so it never helps to form another one. */
     uint64_t next_ms;
-    uint64_t leader_seen_ms;                 /* When a leader was last known, or the time of startup. */
-    uint64_t last_not_leader_ms;             /* The last time at which this server was not a ready leader. */
-    uint64_t chosen_ms;                      /* When this server last changed its choice of bootstrap node. */
-    uint64_t probed_ms[CLUSTER_SERVERS_MAX]; /* When each listed server last probed this one, or 0. */
-    uint64_t repaired_ms, repaired_version;  /* When the last repair began, and the configuration index at that time. */
-    unsigned next_repair; /* The last position examined. It rotates, so a failing repair cannot starve the others. */
+    uint64_t leader_seen_ms;     /* When a leader was last known, or the time of startup. */
+    uint64_t last_not_leader_ms; /* The last time at which this server was not a ready leader. */
+    uint64_t chosen_ms;          /* When this server last changed its choice of bootstrap node. */
+    /* When each server in config.listed last probed this one, or 0 if it has not. */
+    uint64_t probed_ms[CLUSTER_SERVERS_MAX];
+    uint64_t repaired_ms, repaired_version; /* When the last repair began, and the configuration index at that time. */
+    /* The index of the server that was last examined for a repair. The search resumes after it, so that a repair that
+     * keeps failing cannot starve the others. */
+    unsigned next_repair;
     struct member_sync sync[CLUSTER_SERVERS_MAX];
     struct reason non_member_reason; /* Why this server is not a member, for the status page. */
 };
@@ -51,7 +54,7 @@ void formation_start(struct core *core, struct formation *formation, uint64_t no
 /* Call it in every loop iteration, before changes are published. It needs no timer of its own, because the status
  * page's heartbeat wakes the loop often enough. */
 void formation_tick(struct core *core, struct formation *formation, uint64_t now_ms);
-/* Records that a listed server has probed this one, which is how a server asks to be added. */
+/* Records that an initial or optional member has probed this server, which is how it asks to be added. */
 void formation_on_probed(struct core *core, struct formation *formation, const struct frame_hello *hello);
 /* Logs an automatic membership change and reports it as an event. `text` continues a sentence that begins with
  * `name`. */

@@ -14,7 +14,7 @@ struct prober_slot {
     uint64_t used_ms, answered_ms;
 };
 
-/* Initialize it with zeros. There are enough slots for all listed servers and all members. */
+/* A prober starts as all zeros. It has enough slots for all servers in the settings and in the configuration. */
 struct prober {
     struct prober_slot slots[2 * CLUSTER_SERVERS_MAX];
 };

@@ -20,7 +20,7 @@
 
 enum repair {
     REPAIR_NONE,
-    REPAIR_JOIN,    /* Add a listed server that is not a member, or only a placeholder. */
+    REPAIR_JOIN,    /* Add an initial or optional member that the configuration lacks or has as a placeholder. */
     REPAIR_REJOIN,  /* Replace a member's old Raft ID with that of its new storage. */
     REPAIR_PROMOTE, /* Promote a MEMBER_SPARE, whose addition as a voter was interrupted. */
     REPAIR_LEAVE,   /* Remove an optional member that has stopped or is unreachable. */

@@ -99,7 +99,8 @@ static int apply_command(struct core *core, const struct msg_order *m, struct or
 {
     const struct order_command *command = &m->order;
     const bool is_drain = command->verb == ORDER_VERB_DRAIN;
-    /* A name that is drained may be undrained even after its member was removed. */
+    /* A drain needs a current member. An undrain also accepts the name of a drained member that has since been
+     * removed. */
     const bool needs_member =
         is_drain || (command->verb == ORDER_VERB_UNDRAIN && !orders_is_drained(orders, command->text));
     if (needs_member && identity_find_name(core_membership(core), command->text) == NULL) {

@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-#define QUEUED_TOO_LONG "timed out enqueuing operation" /* The same text as in the Go op-conductor. */
+#define QUEUED_TOO_LONG "timed out enqueuing operation" /* This error text matches that of the Go op-conductor. */
 #define POLL_NS UINT64_C(5000000)                       /* How often a waiting job is checked. */
 
 static const char *deadline_text(const struct core *core, const struct member_changes *changes)
@@ -83,7 +83,8 @@ void member_changes_request(struct core *core, struct member_changes *changes, c
         core_reply(core, msg->request_id, rc, text);
         return;
     }
-    if (changes->count > 0 && changes->jobs[0].is_repair) /* The repair restarts later if it is still needed. */
+    /* An operator's request cancels a running repair, which restarts later if it is still needed. */
+    if (changes->count > 0 && changes->jobs[0].is_repair)
         change_job_finish(core, changes, change_job_fail(changes, OC_ECHANGING, "an operator's request goes first"));
     struct member_job *job = &changes->jobs[changes->count];
     *job = (struct member_job){.request_id = msg->request_id, .op = op};

@@ -32,7 +32,7 @@ enum member_step {
     STEP_PROBE,   /* Ask the server at the given address for its name and Raft ID. */
     STEP_DECIDE,  /* Compare the request with the configuration, and choose the next step. */
     STEP_ADD,     /* Add the server without a vote, replacing old_id if that is set. */
-    STEP_SWAP,    /* In one entry, demote replaced_id and make the target, a non-voter, a spare. */
+    STEP_SWAP,    /* In one entry, demote replaced_id and mark the target for promotion (MEMBER_SPARE). */
     STEP_CONNECT, /* Wait until the target is connected. */
     STEP_CATCH_UP,
     STEP_PROMOTE,
@@ -43,15 +43,16 @@ enum member_step {
 
 struct member_job {
     enum member_step step;
-    bool is_repair;      /* formation/ started the job, not an operator. */
-    uint64_t request_id; /* rpcd's request, or 0 if no reply is expected. */
+    bool is_repair;      /* The leader started the job on its own (formation/), not for an operator. */
+    uint64_t request_id; /* The ID of rpcd's request, or 0 if no reply is expected. */
     struct msg_member_op op;
-    uint64_t term;      /* The term in which the job runs, or 0 before STEP_DECIDE. */
-    uint64_t target_id; /* The Raft ID of the server to add, promote, demote or remove. */
-    uint64_t old_id;
-    uint64_t replaced_id;
+    uint64_t term;        /* The term in which the job runs, or 0 before STEP_DECIDE. */
+    uint64_t target_id;   /* The Raft ID of the server to add, promote, demote or remove. */
+    uint64_t old_id;      /* The member whose place STEP_ADD gives to the target, or 0. */
+    uint64_t replaced_id; /* The voter that STEP_SWAP demotes, or 0. */
     struct member added;
-    uint64_t connected_ms;    /* The last time at which the job was not waiting for the target to connect. */
+    /* When the target was last connected, or the job was last in a step that needs no connection. */
+    uint64_t connected_ms;
     uint64_t quorum_check_ms; /* When check_quorum began to wait for silent voters, or 0 if it is not waiting. */
     uint64_t block_due_ms;    /* When STEP_LAST_BLOCK stops waiting, or 0 if its wait has not begun. */
 };
@@ -63,9 +64,9 @@ struct member_changes {
     uint64_t next_poll_ns;
     /* The following fields belong to the running job. */
     struct peer_probe *probe;
-    struct core *probe_core; /* For the callback of the probe, which has only one context pointer. */
+    struct core *probe_core; /* Stored for on_probe, whose only context pointer is this struct. */
     struct log_wait change;  /* Waits for the submitted configuration entry to commit. */
-    bool is_committed;       /* That configuration entry has been committed. */
+    bool is_committed;       /* The entry that `change` waited for has been committed. */
     char text[TEXT_SIZE];    /* The reason for the job's failure, or empty. */
 };
 
@@ -79,6 +80,7 @@ void member_changes_start_repair(struct member_changes *changes, const struct ms
 void member_changes_drop_callers(struct member_changes *changes);
 void member_changes_on_view(struct core *core, struct member_changes *changes);
 void member_changes_tick(struct core *core, struct member_changes *changes, uint64_t now_ns);
-uint64_t member_changes_deadline_ns(const struct member_changes *changes); /* UINT64_MAX if there is no job. */
+/* Returns when member_changes_tick is next due, or UINT64_MAX if there is no job. */
+uint64_t member_changes_deadline_ns(const struct member_changes *changes);
 
 #endif

@@ -17,14 +17,14 @@ struct last_block {
     uint64_t committed_ms; /* When the last block was committed, or 0 if that has not happened yet. */
 };
 
-/* The supervisor and membership/ make and withdraw their requests independently. */
+/* A last block can be requested for a leadership transfer and for a membership change, independently. */
 struct last_blocks {
     struct last_block for_transfer, for_membership;
 };
 
 /* Handles MSG_LAST_BLOCK, with which the supervisor makes or withdraws its request. */
 void last_block_request(struct core *core, struct last_blocks *last_blocks, const struct msg_last_block *request);
-/* Make and withdraw the request of a membership change. */
+/* With these two, a membership change requests a last block in `term`, and withdraws that request. */
 void last_block_request_for_membership(struct last_blocks *last_blocks, uint64_t term);
 void last_block_cancel_for_membership(struct core *core, struct last_blocks *last_blocks);
 /* Closes the relay if a last block is requested for `term`. Call it before a commit of that term is acknowledged. */

@@ -21,19 +21,22 @@
 struct core;
 
 struct transfer {
-    bool is_active, has_started; /* has_started: the driver is transferring, or this node has stepped down. */
-    bool is_operator_target;     /* An operator named the target. */
-    bool steps_down;             /* Step down if the transfer fails. */
+    bool is_active;
+    bool has_started;        /* The driver has started the transfer, or this node has stepped down. */
+    bool is_operator_target; /* An operator named the target. */
+    bool steps_down;         /* Step down if the transfer fails. */
     bool has_stepped_down;
     uint64_t target_id; /* The target's Raft ID, or 0 for the most up-to-date voter. */
     uint64_t request_id, deadline_ns;
-    uint64_t start_deadline_ns, next_check_ns; /* When a transfer that has not started fails, and when to check next. */
+    uint64_t start_deadline_ns; /* The request fails if the transfer has not started by this time. */
+    uint64_t next_check_ns;
 };
 
 /* Handles MSG_TRANSFER from the supervisor, and replies now or later. */
 void transfer_request(struct core *core, struct transfer *transfer, const struct chan_msg *msg);
 void transfer_on_view(struct core *core, struct transfer *transfer, const struct driver_view *view);
 void transfer_tick(struct core *core, struct transfer *transfer, uint64_t now_ns);
-uint64_t transfer_deadline_ns(const struct transfer *t); /* UINT64_MAX if nothing is scheduled. */
+/* Returns when transfer_tick is next due, or UINT64_MAX if no transfer is active. */
+uint64_t transfer_deadline_ns(const struct transfer *transfer);
 
 #endif

@@ -33,7 +33,7 @@ static struct {
     struct msg_member_result answer;
 } f;
 
-/* ---- in place of what members.c stands on ---- */
+/* ---- stubs for the core, the driver and the peers ---- */
 
 struct driver_view core_view(const struct core *core)
 {
