@@ -38,8 +38,9 @@ struct base_intervals {
 #define LIMIT_REPORT_AGE_MS (LIMIT_RESPONSE_MS + 5 * LIMIT_REPORT_INTERVAL_MS / 2)
 /* A member from which no message has arrived for this long is shown and logged as unreachable. */
 #define LIMIT_UNREACHABLE_MS UINT64_C(2000)
-/* Another server's report counts as evidence for this long, both about the chain and that the server and its cluster
- * are alive. A rejected block or a higher head must therefore persist for this long before consensus acts on it. */
+/* Another server's report counts for this long, as evidence about the chain and as a sign that the server and its
+ * cluster are alive. A rejected block or a higher head must therefore persist for this long before consensus acts on
+ * it. */
 #define LIMIT_EVIDENCE_MS UINT64_C(5000)
 /* A candidate defers to a voter with a higher --raft.priority only if that voter's status report is younger than
  * this. */
@@ -78,7 +79,7 @@ static inline uint64_t limit_health_age_ms(const struct base_intervals *p)
 }
 
 /* While a health check keeps a node from being ready, healthd repeats the check sooner than --healthcheck.interval. The
- * pause doubles from the first of these values up to the second. */
+ * pause doubles from LIMIT_RECHECK_FIRST_MS up to LIMIT_RECHECK_MAX_MS. */
 #define LIMIT_RECHECK_FIRST_MS UINT64_C(1000)
 #define LIMIT_RECHECK_MAX_MS UINT64_C(5000)
 /* The minimum time between two restarts of a hanging op-node doubles up to this value. */
@@ -107,9 +108,9 @@ static inline uint64_t limit_health_age_ms(const struct base_intervals *p)
 /* After a stall of this length, consensus looks for the cause among the op-nodes' heads. A leader then also accepts a
  * transfer target whose op-node has diverged. */
 #define LIMIT_NO_BLOCK_MS UINT64_C(10000)
-/* These two are measured in L1 timestamps, because a number of blocks means little on a fast L1. A block's payload is
- * retained for LIMIT_SAFE_MARGIN_S (one Ethereum epoch) after the block has become safe. LIMIT_RESET_AGAIN_S is the
- * first pause between two resets of op-node, which doubles nine times, to four epochs. */
+/* The next two limits are measured by L1 timestamps, because a number of blocks means little on a fast L1. A block's
+ * payload is retained for LIMIT_SAFE_MARGIN_S (one Ethereum epoch) after the block has become safe. LIMIT_RESET_AGAIN_S
+ * is the first pause between two resets of op-node, which doubles nine times, to four epochs. */
 #define LIMIT_SAFE_MARGIN_S UINT64_C(384)
 #define LIMIT_RESET_AGAIN_S UINT64_C(3)
 /* On a fast L1, the last known head of --l1.rpc can be this old without any fault, because healthd limits its L1
@@ -130,8 +131,8 @@ static inline uint64_t limit_failover_delay_ms(const struct base_intervals *p)
     return p->check_ms + LIMIT_RESPONSE_MS;
 }
 
-/* During a stall, a node that has failed as leader backs off for the first of these times. The backoff doubles with
- * each further failure, up to the second. */
+/* During a stall, a node that has failed as leader backs off for LIMIT_BACKOFF_FIRST_MS. The backoff doubles with each
+ * further failure, up to LIMIT_BACKOFF_MAX_MS. */
 #define LIMIT_BACKOFF_FIRST_MS UINT64_C(5000)
 #define LIMIT_BACKOFF_MAX_MS UINT64_C(60000)
 /* Returns the write time above which a disk is slow: the two writes that a vote needs no longer fit into the election
@@ -163,6 +164,7 @@ static inline uint64_t limit_status_calls_ms(uint64_t status_ms)
 /* The timeout for stopping the sequencer before an urgent transfer. op-node answers a stop only when its current commit
  * has ended, and an urgent transfer does not wait for that. */
 #define LIMIT_URGENT_STOP_MS UINT64_C(100)
+/* The timeout of a leadership transfer, before any allowance for the target's disk. */
 #define LIMIT_TRANSFER_MS LIMIT_RESPONSE_MS
 /* A worker enforces the deadline of its command itself. The supervisor waits this much longer before it concludes that
  * the worker hangs. */
@@ -186,12 +188,13 @@ static inline uint64_t limit_status_calls_ms(uint64_t status_ms)
 #define LIMIT_GOSSIP_MS UINT64_C(700)
 /* A block received by gossip shows for this long that gossip works. */
 #define LIMIT_GOSSIP_WORKS_MS LIMIT_NO_BLOCK_MS
-/* A follower replays blocks without waiting for gossip for the first of these times after it found gossip missing, and
- * for the second while it catches up. Afterwards it tests gossip again. */
+/* A follower that has found gossip missing replays blocks at once for LIMIT_GOSSIP_RETEST_MS, and then tests gossip
+ * again. A follower that is catching up does the same for LIMIT_GOSSIP_CATCH_UP_MS. */
 #define LIMIT_GOSSIP_RETEST_MS LIMIT_L1_NOTICE_MS
 #define LIMIT_GOSSIP_CATCH_UP_MS LIMIT_NO_BLOCK_MS
-/* op-node's gossip validation drops blocks that are over 60 s old, or over 5 s ahead of its clock. A block counts as
- * fresh enough for gossip up to the age of LIMIT_FRESH_MS, and as from the future beyond LIMIT_FUTURE_MS. */
+/* op-node's gossip validation drops blocks that are over 60 s old, or over 5 s ahead of its clock. The conductor
+ * therefore expects gossip to deliver a block only if the block is younger than LIMIT_FRESH_MS, and rejects a block
+ * whose timestamp is over LIMIT_FUTURE_MS ahead. */
 #define LIMIT_FRESH_MS UINT64_C(50000)
 #define LIMIT_FUTURE_MS UINT64_C(5000)
 /* An op-node that has not imported a replayed block within this time counts as rejecting the block. The limit is

@@ -19,8 +19,8 @@ struct conductor_io {
     /* Sends a message on the control channel of worker `to`, as chan_send() does. The conductor retains ownership of
      * `fd`. Returns OC_ECLOSED if the worker is not in its running phase. */
     int (*send)(void *ctx, enum proc_role to, enum msg_type type, uint64_t request_id, const void *body, int fd);
-    /* These three start, stop or restart the managed op-node at an operator's request. They return 0 or a negative
-     * error code without waiting for the process. After node_stop, op-node stays down until node_start or
+    /* node_start, node_stop and node_restart control the managed op-node at an operator's request. They return 0 or a
+     * negative error code without waiting for the process. After node_stop, op-node stays down until node_start or
      * node_restart. */
     int (*node_start)(void *ctx);
     int (*node_stop)(void *ctx);

@@ -33,7 +33,7 @@ struct pending_resumes {
 
 /* rpcd's MSG_END_NODE requests, which are answered once the managed op-node has exited. */
 struct exit_waiters {
-    bool has_process;
+    bool has_process; /* The managed op-node is running. */
     unsigned count;
     uint64_t ids[EXIT_WAITERS_MAX];
 };
@@ -61,7 +61,7 @@ struct conductor {
     struct hang_restarts hang_restarts;
     /* The newest MSG_QUESTION from consensus, which is repeated to a restarted healthd. */
     struct msg_question question;
-    struct page_supervisor status;
+    struct page_supervisor status; /* The working copy of the supervisor's page, which also holds its counters. */
     struct published published;
     struct event_history events;
     struct health_log health_log;
@@ -79,10 +79,10 @@ static inline struct situation conductor_situation(const struct conductor *c)
 }
 
 /* ---- worker_updates.c ---- */
-void conductor_apply_leadership(struct conductor *c, struct leadership_change news);
+void conductor_apply_leadership(struct conductor *c, struct leadership_change change);
 void conductor_on_health(struct conductor *c, const struct msg_health *h);
 void conductor_on_node_result(struct conductor *c, const struct chan_msg *msg);
-void conductor_observe_sequencer(struct conductor *c, enum sequencer_observation news);
+void conductor_observe_sequencer(struct conductor *c, enum sequencer_observation observation);
 
 /* ---- sequencer_outcomes.c ---- */
 
@@ -119,7 +119,8 @@ void conductor_send_status_report(struct conductor *c);
 void operator_on_message(struct conductor *c, const struct chan_msg *msg);
 /* Pauses or resumes this node as the split-brain fence requires, and answers pending resume requests when possible. */
 void operator_on_time(struct conductor *c);
-/* Stores the halt and drain state that the orders in the Raft log give this node. */
+/* Stores whether the chain is halted and whether this node is drained, as consensus reports them from the Raft log. If
+ * that releases this node, its deadlines and backoffs start afresh. */
 void operator_on_orders(struct conductor *c, const struct halt_drain_state *orders);
 /* Completes an operator's request after the leadership transfer that preceded it, and answers the request. With `verb`
  * 0, this only sends the answer. */

@@ -64,8 +64,8 @@ static void log_check(enum health_reason reason, const char *text)
         LOG_ERROR("health check failed", role, LOG_S("err", health_reason_text(reason)), why);
 }
 
-/* Writes a description of a failed check to `ret`. healthd describes only the first check that fails. If a halt
- * explains that one (the age of the unsafe head), the later checks need the descriptions given here. */
+/* Writes a description of a failed check to `ret`. healthd sends a text only for the first check that fails. If that is
+ * the age of the unsafe head and a halt explains it, the other failed checks must be described here. */
 static void describe_later_check(enum health_reason reason, char *ret, size_t size)
 {
     static const char *const details[HEALTH_REASON_COUNT] = {

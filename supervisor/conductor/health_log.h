@@ -14,7 +14,8 @@ struct health_log {
     /* The lowest age of op-node's unsafe head since the halt. After a halt, the head stays stale until the sequencer
      * has built the missed blocks. */
     uint64_t lowest_age_s;
-    uint64_t catch_up_until_ns; /* Unless the head's age falls again by this time, the halt no longer explains it. */
+    /* The halt stops explaining a stale head unless that head's age falls again by this time. */
+    uint64_t catch_up_until_ns;
 };
 
 /* Logs the result of a full health check, which must already be stored in `f`. */

@@ -68,7 +68,8 @@ static int pause_conductor(struct conductor *c)
         LOG_INFO("OpConductor has been paused", LOG_S("server", f->opts->server_id));
     f->controls.pause = PAUSE_BY_OPERATOR;
     f->controls.pause_state = PAUSE_STATE_PAUSED;
-    f->controls.resumed_halt_serial = 0; /* This cancels an earlier resume that no leader has acted on yet. */
+    /* The pause cancels an earlier resume that has not ended the halt by pausing yet. */
+    f->controls.resumed_halt_serial = 0;
     sequencer_on_event(&c->sequencer, EVENT_FORBIDDEN);
     return 0;
 }
@@ -149,7 +150,8 @@ void operator_on_orders(struct conductor *c, const struct halt_drain_state *orde
 void operator_on_time(struct conductor *c)
 {
     apply_fence_pause(c);
-    apply_fence_pause(c); /* One call makes one transition, and the fence may require a second one at once. */
+    /* Each call makes at most one change. The second call covers a pause that ends just as another one begins. */
+    apply_fence_pause(c);
     if (c->pending_resumes.count > 0)
         answer_resumes(c);
     pause_watch_update(&c->facts.pause_watch, &c->facts.cluster, c->facts.controls.pause_state, &c->facts.node);

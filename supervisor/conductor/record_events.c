@@ -34,8 +34,8 @@ static void record_leadership(struct conductor *c)
     const char *id = is_ours ? f->opts->server_id : f->cluster.last.leader_id;
     const bool is_other_leader = strcmp(c->events.leader_id, id) != 0;
 
-    /* The state is a number that changes with the term and with this node's leadership. It stays 0 while no leader is
-     * known, so that a series of failed elections causes only one event. */
+    /* `state` changes with the term and with this node's leadership. It stays 0 while no leader is known, so that a
+     * series of failed elections causes only one event. */
     uint64_t state = 0;
     if (*id != '\0')
         state = f->cluster.last.term * 2 + (is_ours ? 1 : 0);

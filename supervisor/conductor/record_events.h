@@ -14,10 +14,10 @@
 struct conductor;
 
 struct event_history {
-    /* A number for the last recorded state of each kind, or 0 if there is none. */
+    /* The last recorded state for each kind of event, encoded as a number for comparison, or 0 if there is none. */
     uint64_t last_state[EVENT_KIND_COUNT];
     char leader_id[SERVER_ID_SIZE];      /* The leader named in the last leadership event. */
-    bool is_clock_wrong, waits_for_turn; /* The states that were last logged. */
+    bool is_clock_wrong, waits_for_turn; /* Whether the log last showed a wrong clock, and a staggered start delay. */
 };
 
 /* Records an event for each change of leadership, membership, reachability, health, readiness, sequencer state or
@@ -33,7 +33,7 @@ void events_note_successor(struct conductor *c, const struct outcome *o);
 void events_note_order(struct conductor *c, const struct order_command *m);
 void events_note_repair(struct conductor *c, const struct msg_repair *m);
 void events_note_head(struct conductor *c, const struct msg_head_event *m);
-/* These two record an operator's request to the supervisor, and the refusal of such a request. */
+/* Records an operator's request to the supervisor. If the request fails, events_note_refusal() records the error. */
 void events_note_request(struct conductor *c, const struct msg_admin *a);
 void events_note_refusal(struct conductor *c, int rc, const char *text);
 /* Records an operator's request to consensus, with its result. */

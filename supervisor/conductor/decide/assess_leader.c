@@ -25,7 +25,8 @@
 static bool is_far_behind(const struct situation *s)
 {
     const struct facts *f = s->facts;
-    /* A command's result may show a newer head than the last health check does. */
+    /* `next` is the first block that op-node lacks. A replay's result may show a newer head than the last health check
+     * does. */
     const uint64_t next = max_u64(op_node_usable_head(&f->node) + 1, s->sequencer.next_number);
     return f->cluster.last.head.number >= next + EXPORT_BLOCKS_MAX && facts_can_catch_up(f);
 }
@@ -88,7 +89,8 @@ static uint64_t find_head_time_ns(const struct facts *f)
 {
     const uint64_t now_ms = max_u64(f->wall_ms, facts_cluster_wall_ms(f));
     const uint64_t head_ms = f->node.health.unsafe_timestamp * 1000;
-    /* With blocks below one second, several blocks share a timestamp, so the head may belong late in its second. */
+    /* Timestamps are whole seconds. With a block time below one second, the head may be due up to this much later than
+     * its timestamp. */
     const uint64_t same_second_ms = 1000 - min_u64(f->timing.intervals.block_ms, 1000);
     if (head_ms <= now_ms + LIMIT_WORKER_MARGIN_MS || f->node.health.unsafe_head.number > f->progress.head.number)
         return 0;

@@ -114,7 +114,8 @@ static uint64_t check_cluster(const struct situation *s)
     found |= COND_IF(NO_CONSENSUS, !k->is_up);
     found |= COND_IF(NOT_MEMBER, k->view_valid && cluster_find_member(k, k->self_id) == NULL);
     found |= COND_IF(NO_LEADER, without_leader_ns > limit_no_leader_ms(&f->timing.intervals) * MS_NS);
-    /* A transfer without criteria was requested by an operator or a shutdown, so op-node may be about to stop. */
+    /* During a requested transfer, which has no failover criteria, this node reports itself as ineligible, because its
+     * op-node may be about to stop. */
     if (s->sequencer.step == WAIT_TRANSFER)
         found |= s->tenure->term.transfer_criteria != 0 ? COND(FAILING_OVER) : COND(LEAVING);
     /* After an indirect transfer, the intermediate voter may receive this node's status report before that of the

@@ -11,13 +11,13 @@
 enum condition {
     COND_STOPPED,
     COND_SPLIT_BRAIN,
-    COND_REMOVED,
+    COND_REMOVED, /* This node was or should be a member, and consensus reports why it is not. */
     COND_PAUSED,
     COND_WITNESS,
     COND_NODE_EXITED,
     COND_RPCD_DOWN,
     COND_RPCD_UNSTABLE,
-    COND_UNCHECKED,
+    COND_UNCHECKED, /* op-node has no health check that is still valid. */
     COND_OTHER_CHAIN,
     COND_SHARED_NODE,
     COND_CONDUCTOR_DISABLED,
@@ -25,7 +25,7 @@ enum condition {
     COND_EL_EXITED,
     COND_EL_UNRESPONSIVE,
     COND_EL_LOST_BLOCKS,
-    COND_WEDGED,
+    COND_WEDGED, /* op-node is stuck on a block, and does not answer admin_stopSequencer. */
     COND_CHECK_FAILS,
     COND_REWOUND, /* op-node rewound its unsafe head, and consensus waits for evidence of an L1 reorg. */
     COND_DIVERGED,
@@ -44,15 +44,15 @@ enum condition {
     COND_HALTED,         /* The chain is halted, by an ordered halt or by pausing all members. */
     COND_COMMITS_HALTED, /* The chain is under an ordered halt, so consensus accepts no block. */
     COND_MANUAL,         /* The conductor is paused or stopped, so an operator controls the sequencer. */
-    COND_BACKOFF,
-    COND_HELD_DOWN,   /* This node has failed as leader in the current stall. */
-    COND_LATE,        /* The leader's soft deadline has passed (see assess_leader.c). */
-    COND_TIMED_OUT,   /* The leader's hard deadline has passed (see assess_leader.c). */
-    COND_REJECTED,    /* op-node rejects starts, or consensus rejects the timestamps of op-node's blocks. */
-    COND_WITHDRAWING, /* This leader is paused or drained, but may still be sequencing. */
-    COND_WITHDRAWN,   /* This leader is paused or drained, and has stopped committing blocks. */
-    COND_FAILING_OVER,
-    COND_LEAVING, /* This node is giving up leadership, and must not be chosen as a transfer target. */
+    COND_BACKOFF,        /* This node has just failed as leader, and lets the other voters try first. */
+    COND_HELD_DOWN,      /* This node has failed as leader in the current stall. */
+    COND_LATE,           /* The leader's soft deadline has passed (see assess_leader.c). */
+    COND_TIMED_OUT,      /* The leader's hard deadline has passed (see assess_leader.c). */
+    COND_REJECTED,       /* op-node rejects starts, or consensus rejects the timestamps of op-node's blocks. */
+    COND_WITHDRAWING,    /* This leader is paused or drained, but may still be sequencing. */
+    COND_WITHDRAWN,      /* This leader is paused or drained, and has stopped committing blocks. */
+    COND_FAILING_OVER,   /* This leader is in the middle of an automatic transfer. */
+    COND_LEAVING,        /* This node is giving up leadership, and must not be chosen as a transfer target. */
     COND_NO_CONSENSUS,
     COND_NOT_MEMBER,
     COND_NO_LEADER,

@@ -3,7 +3,10 @@
  *
  * The eight (leader, healthy, active) cases of the Go op-conductor keep their meaning: a follower's sequencer is
  * stopped, a leader's sequencer is started, and an unhealthy leader transfers leadership. Unlike in the Go
- * op-conductor, a leader transfers only to a voter that ranks higher (see failover.h). */
+ * op-conductor, a leader transfers only to a voter that ranks higher (see failover.h).
+ *
+ * A leader "adopts" a sequencer that is already running: it checks that op-node is on the consensus head, and grants
+ * the commit permit without a restart. This is unrelated to the adoption of a head by consensus. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_DECIDE_H
 #define OC_SUPERVISOR_CONDUCTOR_DECIDE_DECIDE_H
 
@@ -59,8 +62,8 @@ struct decide_input {
 struct decide_output {
     enum decide_action action;
     const char *why; /* The reason for the log, or "" with DECIDE_NOTHING. */
-    /* With DECIDE_NOTHING: the wait reason, and when to decide again if no input arrives (DECIDE_NEVER for no
-     * timer). */
+    /* For DECIDE_NOTHING, this holds the wait reason, and the time of the next decision if no input arrives earlier (or
+     * DECIDE_NEVER). */
     struct wait wait;
 };
 

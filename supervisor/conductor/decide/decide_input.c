@@ -32,7 +32,7 @@ static enum decide_mode find_mode(const struct facts *f, const struct assessment
  * stopped sooner than usual. */
 static enum leadership find_leadership(const struct facts *f)
 {
-    /* This node's old cluster has the real leader. */
+    /* A node that has bootstrapped beside its running old cluster must stop its sequencer, as a follower would. */
     if (fence_is_stray_bootstrap(f))
         return LEADERSHIP_ELSEWHERE;
 
@@ -73,8 +73,8 @@ static bool must_stop(const struct situation *s, const struct assessment *a)
          * head. */
         return !op_node_has_quirk(n, QUIRK_COMMITS_FIRST) && assessment_may_be_adopted(a);
     }
-    /* A single failed commit gets the next one rejected, which is handled above. The client gets further ahead of the
-     * consensus head only if its commits keep failing without a rejection. */
+    /* A client that gossips uncommitted blocks is also stopped once it is over two blocks above the consensus head. One
+     * failed commit cannot cause that, because consensus rejects the next block, so all its commits must be failing. */
     return op_node_has_quirk(n, QUIRK_GOSSIPS_REFUSED) && assessment_has(a, COND(AHEAD)) &&
            n->health.unsafe_head.number > s->facts->cluster.last.head.number + 2;
 }

@@ -8,9 +8,9 @@
 /* The failover delay of each criterion, and the reason that is logged for a transfer. */
 /* clang-format off */
 static const struct {
-    unsigned checks;    /* The failover delay is at least this many times limit_failover_delay_ms(). */
-    uint64_t delay_ms;  /* The failover delay is also at least this long. */
-    uint64_t repeat_ms; /* The minimum delay, doubling, after a transfer for this criterion did not help. */
+    unsigned checks;    /* The failover delay is at least this multiple of limit_failover_delay_ms(). */
+    uint64_t delay_ms;  /* The minimum failover delay, regardless of the health check interval. */
+    uint64_t repeat_ms; /* The minimum delay after a transfer that did not help. It doubles with each. */
     const char *why;
 } criteria[CRITERION_COUNT] = {
     [CRITERION_ELIGIBILITY] = {
@@ -40,8 +40,9 @@ static const struct {
 };
 /* clang-format on */
 
-/* One sample of these criteria says little, because a batch reaches one node before another, and any disk is slow now
- * and then. Their failover delay applies even before the sequencer has started. */
+/* A single sample says little about the safe head or the disk, because a batch reaches one node before another, and any
+ * disk is slow now and then. The failover delay of these criteria therefore applies even before the sequencer has
+ * started. */
 #define CRITERIA_NOISY (CRITERION_BIT(CRITERION_SAFE) | CRITERION_BIT(CRITERION_DISK))
 
 static const char *explain(const struct assessment *a, unsigned outranked)
@@ -202,8 +203,8 @@ static bool needs_failover_delay(const struct situation *s, const struct assessm
         return false;
     if (s->tenure->term.has_started || assessment_is_exempt(a))
         return true;
-    /* Before the sequencer has started, a transfer interrupts nothing. It is delayed only if all its criteria are
-     * noisy. */
+    /* Before the sequencer has started, a transfer interrupts nothing, so it is delayed only if all its criteria are in
+     * CRITERIA_NOISY. */
     return (out->outranked & ~CRITERIA_NOISY) == 0;
 }
 

@@ -8,7 +8,7 @@
  *          leader stays while its sequencer may be running, until its hard deadline.
  * To whom  The target is the best voter by rank_find_best(). A voter whose op-node is on other blocks qualifies only
  *          after the chain has stalled for LIMIT_NO_BLOCK_MS. If the leader cannot sequence and reaches no better
- *          voter, it transfers to a voter that reports reaching one. That voter passes leadership on.
+ *          voter, it transfers to a voter that does reach a possible sequencer, and that voter passes leadership on.
  * When     If no further block is expected, the transfer is immediate. Otherwise it is planned for the end of a
  *          block, and a leader that can build first waits for the failover delay of the criterion (the table in
  *          failover.c). The delay gives a shared fault time to show on the other voters as well.

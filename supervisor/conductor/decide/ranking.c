@@ -85,9 +85,10 @@ static enum divergence find_divergence(const struct msg_status_report *report, c
     return DIVERGENCE_NONE;
 }
 
-/* With only two sequencers, the one that was suspected first ranks higher. Suppose that B has lost its P2P network: A
- * is suspected and transfers to B, whose blocks then reach nobody, so leadership must return to A. With more
- * sequencers, several followers confirm each suspicion, and all suspects rank equally. */
+/* Returns the severity of a node's suspected failure to publish blocks, or 0 if the node is not suspected. With only
+ * two sequencers, the one that was suspected first ranks higher. Suppose that B has lost its P2P network: A is
+ * suspected and transfers to B, whose blocks then reach nobody, so leadership must return to A. With more sequencers,
+ * several followers confirm each suspicion, and all suspects rank equally. */
 static uint64_t publishing_fault(const struct msg_status_report *report, const struct rank_baseline *baseline)
 {
     if (report->failover.suspected_term == 0)

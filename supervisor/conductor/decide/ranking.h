@@ -53,7 +53,7 @@ struct rank {
     /* The clock's distance from the members' median, in whole multiples of LIMIT_FUTURE_MS. That unit exceeds the age
      * of any current status report, so a correct clock gives 0. */
     uint64_t clock_error;
-    unsigned failures;
+    unsigned failures; /* The number of the node's consecutive terms that ended in a failover. */
     uint64_t priority;
     uint64_t distance; /* The number of blocks between op-node's unsafe head and the consensus head. */
 };
@@ -65,7 +65,7 @@ struct rank_baseline {
     /* An unsafe head above this number counts as diverged. It is the consensus head on a leader, and UINT64_MAX on a
      * follower, where gossip can be faster than consensus. */
     uint64_t ahead_of;
-    unsigned sequencers;        /* The number of sequencers. */
+    unsigned sequencers;        /* The number of voters that count as sequencers. */
     uint64_t l1_timestamp;      /* The timestamp of the newest L1 head of any sequencer. */
     uint64_t current_l1;        /* The highest L1 block that any sequencer's derivation has reached. */
     uint64_t safe_number;       /* The highest safe head of any sequencer. */
@@ -75,22 +75,23 @@ struct rank_baseline {
     uint64_t min_safe_head; /* An op-node with a lower safe head builds nothing (see observe/safe_lag.h). */
 };
 
-/* Returns whether `s` is a voter that is reachable, follows this leader and has a current status report. */
+/* Returns whether `s` is a reachable voter with a current status report. On a leader, `s` must also have followed that
+ * leader in the current term. */
 bool rank_is_reachable(const struct page_server *s);
 /* Returns whether `s` passes rank_is_reachable() and is neither paused nor drained. */
 bool rank_is_candidate(const struct page_server *s);
 struct rank_baseline rank_baseline_of(const struct page_consensus *page, bool leads,
                                       const struct base_intervals *intervals);
 struct rank rank_of(const struct msg_status_report *report, const struct rank_baseline *baseline);
-/* If `a` outranks `b`, returns the CRITERION_BIT()s on which `a` is better. Otherwise returns 0. Criteria other than
- * eligibility count only between fully eligible nodes, because they do not show which of two other nodes could
- * build. */
+/* If `a` outranks `b`, returns the CRITERION_BIT()s on which `a` is better. Otherwise returns 0. The criteria after
+ * eligibility count only if both nodes are fully eligible, because for less eligible nodes those criteria do not show
+ * which one could build. */
 unsigned rank_outranks(const struct rank *a, const struct rank *b);
 
 /* The voters that rank_find_best() skips or ranks lower. */
 struct rank_filter {
     const char *self_id, *other_id; /* The names of the voters to skip. other_id may be "". */
-    enum divergence tolerated;
+    enum divergence tolerated;      /* Voters with a greater divergence are skipped. */
     /* The voters to which a transfer has failed, as bits by position in the membership. They come last among equally
      * eligible voters. */
     uint32_t failed_targets;

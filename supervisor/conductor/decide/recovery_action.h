@@ -7,8 +7,8 @@
 
 enum recovery_method {
     RECOVER_BY_REPLAY, /* Replay the committed blocks that op-node lacks, if any. This is the normal case. */
-    /* Stop the sequencer, then replay. If the blocks are orphaned, a running sequencer would rewind from each one
-     * before op-node's status showed it. */
+    /* Stop the sequencer, then replay. If the blocks are orphaned, a running sequencer would rewind from each replayed
+     * block before any health check showed that block. */
     RECOVER_BY_STOP_AND_REPLAY,
     RECOVER_BY_WAITING, /* Replay nothing, and start no sequencer. */
     /* Start the sequencer on op-node's own head. Consensus rejects the resulting block, but that block reveals
@@ -37,7 +37,7 @@ struct recovery_action_input {
 
 struct recovery_action {
     enum recovery_method method;
-    enum ready_reason reason; /* READY_OK, READY_AWAITS_EVIDENCE or READY_OTHER_BRANCH. */
+    enum ready_reason reason; /* The readiness reason: READY_OK, READY_AWAITS_EVIDENCE or READY_OTHER_BRANCH. */
     bool must_reset;          /* op-node's head is orphaned, so its derivation pipeline must be reset. */
     /* A replay may rewind op-node by posting an older block. On orphaned blocks, the target is the last valid block. */
     bool may_rewind;

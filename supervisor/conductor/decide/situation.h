@@ -11,12 +11,12 @@ struct sequencer_summary {
     enum wait_reason step;    /* What the operation in progress waits for, or WAIT_NONE if there is none. */
     bool has_permit;          /* op-node holds the commit permit (see sequencer/commit_permit.h). */
     bool is_restoring_blocks; /* Consensus rejected a commit, and op-node is not back on the consensus head yet. */
-    /* With is_restoring_blocks: when consensus first rejected a conflicting block. Only a later status of op-node shows
-     * where op-node rewound to, and why. */
+    /* When consensus first rejected a conflicting block, or 0 unless is_restoring_blocks is set. Only a later status of
+     * op-node shows where op-node rewound to, and why. */
     uint64_t first_rejection_ns;
     /* The first block that op-node lacks, if a command or a rejected commit has shown that, or else 0. */
     uint64_t next_number;
-    bool rejects_replay; /* op-node has been replayed the next committed block, and does not import it. */
+    bool rejects_replay; /* op-node does not import the next committed block, although a replay delivered it. */
     bool has_tried_start;
     unsigned rejected_starts; /* The number of consecutive starts that op-node has rejected. */
     enum gossip_state gossip;

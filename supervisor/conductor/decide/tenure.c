@@ -21,9 +21,9 @@ void tenure_end(struct tenure *t, uint64_t now_ns)
             t->criteria[c].transfers += t->term.transfer_criteria >> c & t->term.has_started;
         return;
     }
-    /* The backoff after rejected starts is shorter, because repeating them is harmless. A sequencer that stalls may
-     * instead be at a maximum safe lag that the conductor was not told, and each start builds one more block beyond
-     * that limit. */
+    /* The maximum backoff is lower after rejected starts, because repeating those is harmless. A sequencer that timed
+     * out may instead be at a maximum safe lag that is not configured in the conductor, where each start builds one
+     * more block beyond the limit. */
     const uint64_t max_ms = (failure & COND(REJECTED)) != 0 ? LIMIT_BACKOFF_MAX_MS / 4 : LIMIT_BACKOFF_MAX_MS;
     t->failed_as = t->term.health;
     t->retry_ns = now_ns + limit_backoff_ms(t->failures, LIMIT_BACKOFF_FIRST_MS, max_ms) * MS_NS;
@@ -50,7 +50,7 @@ static void clear_penalties(struct tenure *t)
 void tenure_note(struct tenure *t, enum tenure_event event, uint64_t now_ns)
 {
     switch (event) {
-    /* Only the first start of a term restarts the deadlines. Otherwise a sequencer that keeps being restarted would
+    /* TENURE_STARTED restarts the deadlines only once per term. Otherwise a sequencer that keeps being restarted would
      * never be late. */
     case TENURE_STARTED:
         t->term.from_ns = max_u64(t->term.from_ns, now_ns);
@@ -64,7 +64,8 @@ void tenure_note(struct tenure *t, enum tenure_event event, uint64_t now_ns)
         t->failures = 0;
         clear_penalties(t);
         break;
-    /* The deadlines restart after the pause that op-node makes following a rejected commit. */
+    /* After a rewind or adoption, the deadlines restart with a delay, because op-node pauses after a rejected
+     * commit. */
     case TENURE_HEAD_REPLACED:
         restart_deadlines(&t->term, now_ns + LIMIT_RESPONSE_MS * MS_NS);
         t->failed_as = ELIGIBILITY_UNREPORTED;

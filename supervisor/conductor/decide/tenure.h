@@ -1,7 +1,8 @@
 /* A node's record of its own terms as leader, from which its deadlines and penalties follow. Each node assesses only
  * itself, and sends the result in its status report. The functions change only struct tenure.
  *
- *   hold-down    A node that timed out or was rejected as leader ranks lower until the stall ends or it is repaired.
+ *   hold-down    A leader that missed its hard deadline, or whose starts or blocks were rejected, ranks lower until
+ *                the stall ends or the node is repaired.
  *   backoff      For the first part of the hold-down, the node ranks lower still, so that other voters try first.
  *   repetitions  Each planned transfer that does not cure a fault doubles the failover delay for that criterion.
  *   suspicion    A leader whose blocks did not reach the followers over P2P ranks lower until gossip has worked for
@@ -27,14 +28,15 @@ struct term {
     uint64_t outranked_ns[CRITERION_COUNT]; /* Since when another voter has been better on each criterion. */
     unsigned transfer_criteria; /* The CRITERION_BIT()s that caused the automatic transfer in progress, or 0. */
     unsigned failed_transfers;
+    /* The ends of the backoffs after a failed transfer, for an immediate transfer and for a planned one. */
     uint64_t urgent_retry_ns, planned_retry_ns;
     uint32_t failed_targets; /* The voters to which a transfer has failed, as bits by position in the membership. */
 };
 
 struct tenure {
     struct term term;
-    unsigned failures; /* The number of this node's consecutive terms that ended in a failover. */
-    uint64_t failed_ns;
+    unsigned failures;  /* The number of this node's consecutive terms that ended in a failover. */
+    uint64_t failed_ns; /* The time of this node's last failure as leader. */
     /* The eligibility that this node's health allowed when it failed in the current stall, or ELIGIBILITY_UNREPORTED if
      * the node is not held down. */
     enum eligibility failed_as;
@@ -44,7 +46,7 @@ struct tenure {
     uint64_t suspected_term; /* The term in which this node's blocks were not published, or 0 if it is not suspected. */
     uint64_t leader_term;    /* The Raft term at the last update of `criteria`. */
     struct {
-        /* This node's planned transfers for the criterion that have not cured the fault for long. */
+        /* The number of this node's planned transfers for this criterion after which the fault soon returned. */
         unsigned transfers;
         uint64_t faulty_ns; /* When leadership last changed, or any leader last had a fault on the criterion. */
     } criteria[CRITERION_COUNT];

@@ -107,10 +107,9 @@ struct required_pause fence_required_pause(const struct fence *fence, const stru
 
 struct resume_answer fence_answer_resume(const struct fence *fence, const struct facts *f, uint64_t asked_ns)
 {
-    /* The operator may have stopped the other sequencer just before the request. So only a foreign block that arrives
-     * after this time, when the last gossip has been delivered, refuses the request at once. Otherwise the request
-     * stays pending until the split brain expires or this cluster commits a block, and is refused if neither happens in
-     * time. */
+    /* The operator may have stopped the other sequencer just before the request, and gossip can deliver its last blocks
+     * until `gossip_end_ns`. Only a later foreign block refuses the request at once. Otherwise the request stays
+     * pending until the split brain has expired, and is refused if that takes longer than LIMIT_SPLIT_BRAIN_MS. */
     const uint64_t gossip_end_ns = asked_ns + LIMIT_LAST_GOSSIP_MS * MS_NS;
     if (f->controls.pause == PAUSE_NONE)
         return (struct resume_answer){0};

@@ -7,17 +7,17 @@
  *    lasts. Example: a node loses its disk and restarts with --raft.bootstrap. It elects itself at once, and would
  *    otherwise sequence beside its old cluster.
  * 2. Quiet period (fence.c, foreign_blocks.c). A block is foreign if it reaches op-node although no member can have
- *    built it and op-node did not derive it from L1. A cluster that may have a twin starts no sequencer until
- *    op-node has received no foreign block for LIMIT_QUIET_MS. Nor does any cluster start one while a paused member
- *    sequences by hand above the consensus head. Example: an operator resumes the new cluster by mistake, while the
- *    old one is gossiping blocks.
+ *    built it and op-node did not derive it from L1. A cluster that is new, has no blocks yet or shares servers with
+ *    another cluster starts no sequencer until op-node has received no foreign block for LIMIT_QUIET_MS. Example: an
+ *    operator resumes the new cluster by mistake, while the old one is gossiping blocks.
  * 3. Staggered starts (fence.c). Two clusters that end their quiet periods together would both start, so they must
  *    start at different times, and rule 2 then stops the later one. If their conductors are in contact, the older
  *    cluster waits twice as long. Single-node clusters take turns by the wall clock. Example: three nodes all have
  *    --raft.bootstrap, and a script resumes them at once.
  *
- * An established cluster, which has a consensus head and no sign of another cluster, needs no quiet period, so the
- * fence does not delay its failovers.
+ * An established cluster, to which rule 2 does not apply, normally fails over without delay. Its leader waits only
+ * while foreign blocks raise op-node's head above the consensus head. In every cluster, a start also waits while a
+ * paused member sequences by hand above the consensus head.
  *
  * The fence catches mistakes, but cannot exclude a split brain: without gossip, clusters do not see each other's
  * blocks. A block signer would not close that gap, because a second cluster has the same credentials, and op-batcher

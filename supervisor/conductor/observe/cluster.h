@@ -22,7 +22,7 @@ struct known_cluster {
     const char *self_id;
     bool is_up;                     /* The consensus worker is running. */
     const struct page_reader *page; /* The reader of the consensus worker's shared memory page, or NULL. */
-    struct page_consensus view;     /* The last copy of that page. It is all zero unless view_valid is set. */
+    struct page_consensus view; /* The last copy of the consensus worker's page. It is valid only with view_valid. */
     bool view_valid;
     bool has_had_head;
     struct msg_leadership last; /* The newest leadership message, with the consensus head updated from the page. */

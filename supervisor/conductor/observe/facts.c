@@ -185,9 +185,9 @@ static uint64_t count_missing_blocks(const struct facts *f)
 
 bool facts_is_within_window(const struct facts *f)
 {
-    /* The window is also limited in bytes, so it may hold fewer payloads than configured. If it is less than half full,
-     * a low replay depth shows only that this node has few blocks yet, and op-node merely seems to lag because its head
-     * is reported late. */
+    /* The missing blocks must also still be retained, because the window's byte limit can make it shorter than
+     * configured. This is not required while the window is less than half full: a low replay depth then shows only that
+     * the chain is new on this node, and op-node would seem to lag merely because its head is reported late. */
     const struct page_consensus *view = &f->cluster.view;
     bool is_retained =
         count_missing_blocks(f) <= view->replay_depth || view->retained_bytes < f->opts->window_bytes / 2;

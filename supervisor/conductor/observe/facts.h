@@ -19,7 +19,7 @@
 enum pause {
     PAUSE_NONE,
     PAUSE_BY_OPERATOR,          /* An operator paused the conductor, by a request or with --paused. */
-    PAUSE_BY_FENCE,             /* The split-brain fence paused it: the cluster is new, or another sequencer runs. */
+    PAUSE_BY_FENCE,             /* The cluster is new, or the split-brain fence has seen another sequencer. */
     PAUSE_UNTIL_CLUSTER_STARTS, /* This is an initial member, and its cluster has not been told to start the chain. */
 };
 
@@ -32,7 +32,7 @@ struct controls {
     /* The halt and drain state from the Raft log. It is preserved while consensus is down. */
     struct halt_drain_state orders;
     uint64_t resumed_halt_serial; /* The serial of the halt by pausing that a resume of this node has ended, or 0. */
-    uint64_t unbarred_ns;         /* When a halt or drain last stopped barring this node from sequencing. */
+    uint64_t unbarred_ns;         /* When this node was last released from a halt or drain. */
 };
 
 struct facts {
@@ -47,9 +47,8 @@ struct facts {
     struct deadline_settings timing;
     struct op_node node;
     uint64_t lag_blocks; /* How far op-node was behind the consensus head at the last full health check. */
-    uint64_t
-        /* --healthcheck.interval at the last full health check. A reload may have shortened the interval since. */
-        last_check_interval_ms;
+    /* The value of --healthcheck.interval at the last full health check. A reload may have shortened it since. */
+    uint64_t last_check_interval_ms;
     struct safe_lag safe_lag;
     struct op_node_position position;
     struct rpcd_health rpcd;
@@ -99,7 +98,7 @@ bool facts_is_at_safe_lag(const struct facts *f);
 struct ownership facts_ownership(const struct facts *f);
 /* Returns whether commands may be sent to op-node: healthd is running, and op-node belongs to this node. */
 bool facts_may_command(const struct facts *f);
-/* Returns whether this node is paused, by itself or by a halt by pausing in the Raft log. */
+/* Returns whether this node is paused, either locally or because the Raft log holds a halt by pausing. */
 bool facts_is_paused(const struct facts *f);
 /* Returns whether the chain is halted, by an ordered halt or by pausing. */
 bool facts_is_halted(const struct facts *f);

@@ -13,8 +13,8 @@ static bool is_missing(const struct gossip *g)
 
 void gossip_reset(struct gossip *g, const struct known_cluster *k)
 {
-    /* The next block is skipped too, because this follower may not have applied the previous leader's last block
-     * yet. */
+    /* The observation begins two blocks above the consensus head, because this follower may not have applied the
+     * previous leader's last block yet. */
     *g = (struct gossip){.term = k->last.term, .accounted_number = k->view.head.number + 1};
 }
 

@@ -13,10 +13,11 @@ struct gossip {
     uint64_t term; /* The Raft term whose leader is being assessed. */
     /* Blocks up to this number were replayed, already counted, or built by an earlier leader. */
     uint64_t accounted_number;
-    uint64_t works_until_ns; /* op-node received a block by gossip, which vouches for commits until this time. */
-    uint64_t probe_ns;       /* Until this time, blocks are replayed at once. Afterwards, gossip is tested again. */
-    unsigned misses;         /* The number of consecutive replays that op-node needed. */
-    uint64_t missed_blocks;  /* The number of blocks in the replays that `misses` counts. */
+    /* Gossip is assumed to work for commits before this time, because op-node recently received a block by gossip. */
+    uint64_t works_until_ns;
+    uint64_t probe_ns;      /* Until this time, blocks are replayed at once. Afterwards, gossip is tested again. */
+    unsigned misses;        /* The number of consecutive replays that op-node needed. */
+    uint64_t missed_blocks; /* The number of blocks in the replays that `misses` counts. */
 };
 
 /* Discards all observations. Call this after a change of leader or a rewind. */

@@ -10,10 +10,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/* What is known about op-node's sequencer. The states are ordered by how likely the sequencer is to be running, and
+ * callers compare them with < and >. */
 enum sequencer_state {
     SEQUENCER_DOWN,    /* op-node is down, or this node has no op-node. */
     SEQUENCER_IDLE,    /* op-node reports that it is not sequencing. */
-    SEQUENCER_UNKNOWN, /* op-node has not answered, but is new or was last seen idle. */
+    SEQUENCER_UNKNOWN, /* The state is unconfirmed, but op-node is new or was last seen idle. */
     SEQUENCER_MAY_RUN, /* The sequencer was running or was sent a command, and its current state is unknown. */
     SEQUENCER_RUNS,    /* op-node reports that it is sequencing. */
     SEQUENCER_STATE_COUNT
@@ -45,12 +47,12 @@ struct op_node {
     bool is_checked;  /* The current op-node process has had a full check. */
     uint32_t failing; /* The HEALTH_BIT()s of the checks that failed. */
     uint64_t checked_ns;
-    struct block_id last_head,
-        last_el_head; /* The previous heads of op-node and its execution client, for detecting rewinds. */
+    /* The previous heads of op-node and its execution client, for detecting rewinds. */
+    struct block_id last_head, last_el_head;
     bool was_unreachable;
     bool has_answered; /* The current op-node process has answered a call, so it is no longer starting. */
-    /* The execution client has rewound, so no commit permit is granted before this time. It is reset to 0 when the
-     * client reaches the consensus head. */
+    /* After the execution client has rewound, a running sequencer gets no commit permit before this time. It is reset
+     * to 0 when the execution client reaches the consensus head. */
     uint64_t el_rewound_until_ns;
     uint64_t moved_ns;     /* When op-node's unsafe head last rose, or 0 if it never has. */
     uint64_t l1_timestamp; /* The timestamp of the newest L1 head that op-node has reported. */

@@ -1,6 +1,7 @@
 #include "supervisor/conductor/observe/op_node_owner.h"
 
-/* Returns whether op-node's chain is unconfirmed and suspect, in a cluster whose own chain ID is not known here yet. */
+/* Returns whether op-node must get no commands because it may follow the wrong chain. This applies only while this node
+ * does not have the cluster's chain ID, and no other member's op-node follows the same chain as this one. */
 static bool is_chain_in_doubt(const struct chain_facts *own, const struct page_consensus *page, const char *self_id,
                               const char *leader_id)
 {

@@ -6,14 +6,13 @@
 #include "shared/shm/page_contents.h"
 
 struct ownership {
-    enum ready_reason reason; /* READY_OK, READY_OTHER_CHAIN or READY_SHARED_NODE */
+    enum ready_reason reason; /* The readiness reason: READY_OK, READY_OTHER_CHAIN or READY_SHARED_NODE. */
     bool may_command;
 };
 
-/* Returns the readiness reason, and whether this node may send commands to its op-node. If two conductors share an
- * op-node, nothing shows which is the right one, except that op-node commits only to its own. A leader may therefore
- * always send commands, and a follower may not if it shares the leader's op-node. `leader_id` is "" if no leader is
- * known. */
+/* Returns the readiness reason, and whether this node may send commands to its op-node. An op-node on another chain
+ * gets none. If two conductors share an op-node, nothing shows which of them is misconfigured, so the leader may send
+ * commands, and a follower that shares the leader's op-node may not. `leader_id` is "" if no leader is known. */
 struct ownership op_node_owner_find(const struct chain_facts *own, const struct page_consensus *page,
                                     const char *self_id, const char *leader_id);
 

@@ -36,6 +36,6 @@ bool position_is_rewind_outdated(const struct op_node_position *p, const struct 
 /* Fills in the parts of the status report from which consensus computes the position and the evidence of an L1
  * reorg. */
 void position_fill_report(const struct op_node_position *p, const struct msg_health *h,
-                          struct msg_status_report *record);
+                          struct msg_status_report *report);
 
 #endif

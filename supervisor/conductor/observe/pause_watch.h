@@ -11,7 +11,9 @@
 enum watched_sequencer { WATCHED_NOTHING, WATCHED_RUNNING, WATCHED_STOP };
 
 struct pause_watch {
-    bool all_were_paused; /* All voters were paused or unreachable at some point, and none has cancelled that since. */
+    /* The halt's first step has happened (every voter was paused or unreachable), and no voter has cancelled that step
+     * since. */
+    bool all_were_paused;
     /* The voters that have reported a pause while all_were_paused was set, as bits by position in the membership. */
     uint32_t seen_paused;
     uint64_t membership_version; /* The version of the membership to which the bits of seen_paused refer. */

@@ -41,11 +41,12 @@ void progress_on_page(struct progress *p, const struct page_consensus *page, uin
 
 void progress_on_age(struct progress *p, uint64_t age_s, uint64_t now_ns)
 {
-    /* This leader has caught up, so the slowdown is over. */
+    /* Once this leader's head is fresh and its blocks are on time, the slowdown that it shared with its predecessor is
+     * over. */
     if (age_s == 0 && p->slow_blocks == 0 && p->on_time_blocks > 1)
         p->shared_until_ns = 0;
-    /* While blocks are on time, only a lower age is stored. A stall or a rewind makes the head older at once, so
-     * catching up is measured from that higher age. */
+    /* While blocks are on time, only a lower age is stored, so that age_set_ns shows when the leader last made up
+     * ground. After a stall or a rewind, a higher age is stored too, and catching up is measured from there. */
     if (p->age_s != 0 && age_s >= p->age_s && p->on_time_blocks > 1)
         return;
     p->age_s = age_s;

@@ -31,7 +31,7 @@ struct deadline_settings {
     struct base_intervals intervals;
     uint64_t disk_ms;        /* The write time of the fastest other voter. No leader could commit faster than that. */
     uint64_t start_ms;       /* The time that a client with slow status calls adds to each start of the sequencer. */
-    uint64_t min_ms, max_ms; /* --failover.min-deadline and --failover.max-deadline */
+    uint64_t min_ms, max_ms; /* The values of --failover.min-deadline and --failover.max-deadline. */
 };
 
 /* Returns the progress deadline without slowness and without timeouts. */

@@ -42,8 +42,8 @@ static const struct block_id *update_replay_target(struct sequencer *q)
         replay->awaited = *planned;
         replay->awaited_ns = f->now_ns;
     }
-    /* Only a block that this node has applied can be exported. The leader's status report can name a block before that,
-     * and always does so if this node's disk is slow. */
+    /* Consensus can export only blocks that this node has applied. The leader's status report can name a block that is
+     * not applied here yet, and always does so if this node's disk is slow. */
     if (f->cluster.view.head.number >= planned->number)
         replay->applied = *planned;
     return replay->applied.number > replay->awaited.number ? &replay->applied : &replay->awaited;
@@ -89,8 +89,8 @@ void replay_on_export_result(struct sequencer *q, const struct chan_msg *msg)
         replay->posted_l1 = f->node.health.derived_l1;
     }
     replay->target = res->head.number;
-    /* A partial export alone is no backlog: a few large blocks also fill an export, and they must still count as missed
-     * by gossip. */
+    /* Only an export that is full by its number of blocks shows a backlog. A few large blocks can also make an export
+     * partial, and those must still count as missed by gossip. */
     replay->is_backlog = res->is_partial != 0 && res->record_count >= EXPORT_BLOCKS_MAX;
     replay->posted_from = f->node.health.unsafe_head.number;
     replay->not_before_ns = cmd.deadline_mono_ns + LIMIT_RESPONSE_MS * MS_NS;
@@ -117,8 +117,8 @@ void replay_on_result(struct sequencer *q, const struct msg_node_result *res)
     note_gossip(q, res);
     if (has_moved && res->rc != NODE_BAD_HASH && !missing_blocks_head_is_unusable(q))
         replay->failures = 0;
-    /* Only these two results suggest that op-node rejects the blocks. With any other, op-node imported the blocks or
-     * never examined them. */
+    /* Only NODE_TIMEOUT and NODE_STUCK suggest that op-node rejects the blocks. With any other result, op-node imported
+     * the blocks or never examined them. */
     if (res->rc != NODE_TIMEOUT && res->rc != NODE_STUCK)
         replay->posted_above = (struct block_id){0};
     if (res->rc != NODE_OK && res->rc != NODE_AHEAD) {

@@ -39,13 +39,13 @@ struct operation {
 enum outcome_kind {
     OUTCOME_UNKNOWN_RESULT, /* A start was abandoned without an answer, so the sequencer may be running. */
     OUTCOME_START,          /* A start or an adoption of the sequencer has succeeded or failed. */
-    OUTCOME_OWN_HEAD,
-    OUTCOME_REPLAYED, /* A start has replayed part of the blocks that op-node lacks. */
+    OUTCOME_OWN_HEAD,       /* The sequencer was started on op-node's own head. */
+    OUTCOME_REPLAYED,       /* A start has replayed part of the blocks that op-node lacks. */
     OUTCOME_STOP,
     OUTCOME_TRANSFER,
-    OUTCOME_SUCCESSOR,
-    OUTCOME_END,     /* The whole operation has succeeded, or a transfer has failed. */
-    OUTCOME_DROPPED, /* The operation was cancelled, or now serves another operator's request. */
+    OUTCOME_SUCCESSOR, /* The wait for another node to sequence has ended. */
+    OUTCOME_END,       /* The whole operation has succeeded, or a transfer has failed. */
+    OUTCOME_DROPPED,   /* The operation was cancelled, or now serves another operator's request. */
 };
 
 struct outcome {
@@ -103,7 +103,8 @@ struct sequencer {
     uint64_t reset_from_l1;   /* op-node is not reset again until its L1 head has reached this number. */
     uint64_t reset_from_l1_s; /* op-node is not reset again until its L1 head has reached this timestamp. */
     unsigned resets;          /* The number of resets so far that have not helped. */
-    /* These suppress repeated log lines until a success or a change of leadership. */
+    /* The state for suppressing repeated log lines about attempts and failures, until a success or a change of
+     * leadership. */
     struct log_repeat begin_log, failure_log;
 };
 

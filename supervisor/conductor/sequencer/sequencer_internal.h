@@ -50,8 +50,8 @@ void operation_log_begin(struct sequencer *q, const char *what);
 void operation_log_failure(struct sequencer *q, const char *what, const char *err);
 
 /* ---- missing_blocks.c ---- */
-/* Returns whether op-node needs a replay whatever the number of its head: it has no head that its execution client has,
- * or it must be rewound. */
+/* Returns whether op-node needs a replay regardless of its head's height: op-node has no head, its execution client
+ * lacks that head, or op-node must be rewound. */
 bool missing_blocks_head_is_unusable(const struct sequencer *q);
 /* Returns the block number above which an export must begin so that op-node can reach block `target`. `failures` is the
  * number of earlier failed attempts. */

@@ -127,8 +127,8 @@ void operation_handle(struct sequencer *q, enum sequencer_event event, const str
 
 void sequencer_on_event(struct sequencer *q, enum sequencer_event event)
 {
-    /* The result is used only if the event makes a step fail. Of the events passed here, only EVENT_CONSENSUS_DOWN does
-     * that. */
+    /* The error below is used only if the event makes a step fail. Of the events that are passed to this function, only
+     * EVENT_CONSENSUS_DOWN does so. */
     operation_handle(q, event,
                      &(struct step_result){.rc = OC_ECLOSED, .text = "the consensus worker ended during the transfer"});
 }
