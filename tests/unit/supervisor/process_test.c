@@ -245,17 +245,19 @@ static void check_one_graceful_stop(struct rig *r)
     assert_null(strstr(term + 1, "node term"));
 }
 
+#define READER(name) "{ echo " name " reading 0 0 >>$J; exec cat; }"
+
 static void op_node_behind_a_script_gets_one_sigterm_and_its_time(void **state)
 {
     static const char *const scripts[] = {
         SLOW_NODE "; exit $?",
         "setsid " SLOW_NODE " & wait",
         "trap : TERM; " SLOW_NODE,
-        SLOW_NODE " 2>&1 | cat | cat",
+        SLOW_NODE " 2>&1 | " READER("first") " | " READER("second"),
         "trap 'kill $!' TERM; " SLOW_NODE " & wait; wait",
         "trap 'sleep 1; kill $!' TERM; " SLOW_NODE " & wait; wait",
         "(trap 'kill $!' TERM; " SLOW_NODE " & wait; wait); exit $?",
-        "mkfifo $J.pipe; cat <$J.pipe & exec " SLOW_NODE " >$J.pipe",
+        "mkfifo $J.pipe; " READER("first") " <$J.pipe & exec " SLOW_NODE " >$J.pipe",
     };
     for (size_t i = 0; i < sizeof scripts / sizeof scripts[0]; i++) {
         (void)teardown(state);
@@ -263,6 +265,12 @@ static void op_node_behind_a_script_gets_one_sigterm_and_its_time(void **state)
         struct rig *r = *state;
         rig_start(r, scripts[i], NULL, -1);
         rig_wait_for(r, "journal", "node up");
+        /* op-node can be up before the shell has started the readers of its output. A stop would then end the shell,
+         * and op-node would die of SIGPIPE. */
+        if (strstr(scripts[i], "first reading") != NULL)
+            rig_wait_for(r, "journal", "first reading");
+        if (strstr(scripts[i], "second reading") != NULL)
+            rig_wait_for(r, "journal", "second reading");
         stop(r, RIG_WAIT_MS);
         assert_true(rig_position(r, "node stopped") < rig_position(r, "rpcd drain"));
         check_one_graceful_stop(r);
