@@ -3,7 +3,7 @@
 
 * each executable links only the libraries on its own list;
 * no folder includes another worker's headers;
-* inside a worker, each room includes only the rooms that stand below it;
+* every folder is listed in MAY_INCLUDE, and includes only the folders that are listed for it;
 * the conductor's observers and decisions have no effects, and the time limits of decisions stand in one header;
 * the supervisor's symbols contain nothing that blocks, resolves names or parses what came from a network;
 * only consensus/raft and the configuration codec see the Raft library;
@@ -32,64 +32,96 @@ SUPERVISOR_MUST_NOT_CALL = {
     "fgets", "fread", "getline", "select", "syslog",
 }
 RAFT_USERS = re.compile(r"consensus/(raft/.*|entries/configuration\.c)$")
-# Which rooms a room may include, besides shared/. The folder of the process itself (main, loop, channels) may include all
-# of its rooms.
-MAY_KNOW = {
-    "consensus/entries": set(),
-    "consensus/raft": {"consensus/entries"},
-    "consensus/head": {"consensus/entries"},
-    "consensus/recovery": {"consensus/entries", "consensus/head"},
-    "consensus/disk": {"consensus/entries", "consensus/raft"},
-    "consensus/disk/retention": {"consensus/entries", "consensus/disk"},
-    "consensus/tls": set(),
-    "consensus/peers": {"consensus/entries", "consensus/raft", "consensus/tls"},
-    "consensus/requests": {"consensus/entries", "consensus/raft", "consensus/head", "consensus/recovery"},
-    "consensus/calls": {"consensus/peers"},
-    "consensus/kept": {"consensus/entries", "consensus/head", "consensus/disk", "consensus/disk/retention",
-                       "consensus/peers"},
-    "consensus/formation": {"consensus/entries", "consensus/disk", "consensus/peers", "consensus/requests"},
-    "consensus/offline": {"consensus/entries", "consensus/head", "consensus/recovery", "consensus/disk"},
-    "supervisor/config": set(),
-    "supervisor/output": set(),
-    "supervisor/check": {"supervisor/config", "supervisor/process"},
-    "supervisor/process": {"supervisor/config", "supervisor/output"},
-    # The conductor's data flows one way: observe, fence, decide, sequencer.
-    "supervisor/conductor": {"supervisor/config", "supervisor/conductor/observe", "supervisor/conductor/fence",
-                             "supervisor/conductor/decide", "supervisor/conductor/sequencer"},
-    "supervisor/conductor/observe": {"supervisor/config"},
-    "supervisor/conductor/fence": {"supervisor/conductor/observe"},
-    "supervisor/conductor/decide": {"supervisor/conductor/observe", "supervisor/conductor/fence"},
-    "supervisor/conductor/sequencer": {"supervisor/conductor/observe", "supervisor/conductor/decide"},
-    "rpcd/status": {"rpcd/report"},
-    "rpcd/access": set(),
-    "rpcd/rpc": {"rpcd/access", "rpcd/status"},
-    "rpcd/metrics": {"rpcd/report", "rpcd/access", "rpcd/status", "rpcd/rpc"},
-    "rpcd/fields": set(),
-    "rpcd/report": {"rpcd/fields"},
-    "rpcd/findings": {"rpcd/report"},
-    "rpcd/status_page": {"rpcd/status", "rpcd/findings", "rpcd/report"},
-    "rpcd/methods": {"rpcd/access", "rpcd/status", "rpcd/rpc", "rpcd/metrics"},
-    "rpcd/relay": {"rpcd/status"},
-    "rpcd/ctl": {"rpcd/access", "rpcd/fields", "rpcd/report", "rpcd/rpc"},
-    "rpcd/ctl/cluster": {"rpcd/ctl", "rpcd/ctl/doctor", "rpcd/fields", "rpcd/findings", "rpcd/rpc"},
-    "rpcd/ctl/doctor": {"rpcd/ctl", "rpcd/fields", "rpcd/findings", "rpcd/report"},
-    "rpcd/ctl/pki": {"rpcd/ctl"},
-    "rpcd/ctl/repair": {"rpcd/ctl", "rpcd/fields", "rpcd/report"},
-    "rpcd/ctl/show": {"rpcd/ctl", "rpcd/fields", "rpcd/findings", "rpcd/report"},
-}
-# The circles. A request's handler works on its worker's state, and answers through its channels.
-UPWARDS = {
-    "supervisor/check": {"supervisor/process/certificate_files.h", "supervisor/check/check_kernel.h"},
-    "consensus/requests": {"consensus/node.h", "consensus/dispatch_messages.h"},
-    "consensus/formation": {"consensus/node.h", "consensus/dispatch_messages.h"},
-    "consensus/kept": {"consensus/node.h"},
-    "rpcd/methods": {"rpcd/core/rpcd.h", "rpcd/core/channels.h"},
+# For each subfolder, the subfolders of the same top folder that it may include. Each must be listed earlier, so the includes
+# form no cycle. Any process may include all of shared/. The files at the top of a process's folder may include all of its
+# subfolders, and no subfolder may include them.
+MAY_INCLUDE = {
+    "shared": {
+        "base": "",
+        "clients": "",
+        "curl": "base",
+        "json": "base",
+        "proto": "base",
+        "tls": "base",
+        "http": "base tls",
+        "payload": "base json",
+        "shm": "base proto",
+        "config": "base clients payload proto",
+        "events": "base proto shm",
+        "ipc": "base proto shm",
+        "websocket": "base http",
+        "jwt": "base config",
+        "loop": "base ipc",
+        "worker": "base config ipc shm",
+        "outbound": "base curl json jwt websocket",
+        "sandbox": "base worker",
+    },
+    "supervisor": {
+        "config": "",
+        "output": "",
+        "conductor/observe": "config",
+        "process": "config output",
+        "check": "config process",
+        "conductor/fence": "conductor/observe",
+        "conductor/decide": "conductor/fence conductor/observe",
+        "conductor/sequencer": "conductor/decide conductor/observe",
+        "conductor": "conductor/decide conductor/fence conductor/observe conductor/sequencer config",
+    },
+    "consensus": {
+        "entries": "",
+        "tls": "",
+        "raft": "entries",
+        "state": "entries",
+        "disk": "entries raft",
+        "peers": "entries raft tls",
+        "rules": "entries state",
+        "calls": "peers",
+        "core": "disk entries peers raft rules state",
+        "disk/retention": "disk",
+        "recovery": "rules",
+        "halt": "core entries rules state",
+        "offline": "disk entries recovery state",
+        "rewind": "core entries recovery rules state",
+        "transfer": "core entries raft",
+        "backfill": "core disk/retention entries rewind",
+        "commit": "core entries rewind rules transfer",
+        "membership": "core entries transfer",
+        "export": "backfill core entries",
+        "formation": "core disk entries membership peers",
+    },
+    "healthd": {
+        "rpc": "",
+        "commands": "rpc",
+        "l1": "rpc",
+        "checks": "l1 rpc",
+    },
+    "rpcd": {
+        "access": "",
+        "fields": "",
+        "report": "fields",
+        "findings": "report",
+        "status": "report",
+        "relay": "status",
+        "rpc": "access status",
+        "status_page": "findings report status",
+        "core": "access rpc status status_page",
+        "ctl": "access fields report rpc",
+        "metrics": "access report rpc status",
+        "ctl/cluster": "ctl fields findings",
+        "ctl/doctor": "ctl fields findings report",
+        "ctl/pki": "ctl",
+        "ctl/repair": "ctl fields report",
+        "ctl/rollout": "ctl fields",
+        "ctl/show": "ctl fields findings report",
+        "methods": "core metrics rpc status",
+    },
 }
 # These only look and judge: they send nothing, log nothing and read no clock.
-PURE = re.compile(r"supervisor/conductor/(observe|fence|decide)/")
+PURE = re.compile(r"supervisor/conductor/(observe|fence|decide)/|consensus/rules/")
 EFFECTS = re.compile(r'#include "shared/(base/log|base/clock|ipc/\w+)\.h"')
 # Their time limits stand in shared/base/time_limits.h.
-DECIDES = re.compile(r"supervisor/conductor/|consensus/(head/|silent_supervisor|requests/(move_head|leader_view|ask_healthd))")
+DECIDES = re.compile(r"supervisor/conductor/|consensus/(state/|rules/|silent_supervisor|core/leader_view|"
+                     r"rewind/(move_head|evidence_query))")
 TIME_LIMIT = re.compile(r"#define \w+_(NS|MS|S)\b|\b\d+ \* MS_NS\b(?<!1000 \* MS_NS)")
 
 
@@ -123,13 +155,26 @@ def sources(*folders):
         yield from sorted(p for p in (ROOT / folder).rglob("*.[ch]"))
 
 
-def check_room(room, rel, included, errors):
-    target = included.rpartition("/")[0]
-    if room not in MAY_KNOW or target == room or target.startswith("shared/"):
-        return
-    if target in MAY_KNOW[room] or included in UPWARDS.get(room, ()):
-        return
-    errors.append(f"{rel} includes {included}: {room}/ does not know {target}/ (MAY_KNOW in this file)")
+def check_layers(errors):
+    for top, layers in MAY_INCLUDE.items():
+        found = {p.parent.relative_to(ROOT / top).as_posix() for p in sources(top)} - {"."}
+        errors += [f"{top}/{name}/ is not listed in MAY_INCLUDE" for name in sorted(found - set(layers))]
+        errors += [f"MAY_INCLUDE lists {top}/{name}/, which has no sources" for name in layers if name not in found]
+        earlier = set()
+        for name, allowed in layers.items():
+            errors += [f"MAY_INCLUDE must list {top}/{other}/ before {top}/{name}/, which includes it"
+                       for other in allowed.split() if other not in earlier]
+            earlier.add(name)
+
+
+def check_layer(rel, included, errors):
+    top, _, folder = rel.rpartition("/")[0].partition("/")
+    included_top, _, included_folder = included.rpartition("/")[0].partition("/")
+    if ".." in included.split("/"):
+        errors.append(f"{rel} includes {included}: name it from the root of the tree")
+    elif included_top == top and folder not in ("", included_folder):
+        if included_folder not in MAY_INCLUDE[top].get(folder, "").split():
+            errors.append(f"{rel} includes {included}, which MAY_INCLUDE does not allow for {top}/{folder}/")
 
 
 def check_includes(errors):
@@ -145,7 +190,7 @@ def check_includes(errors):
                 elif top not in (own, "shared"):
                     errors.append(f"{rel} includes {m.group(1)}: a process sees its own folder and shared/ only")
                 else:
-                    check_room(path.parent.relative_to(ROOT).as_posix(), rel, m.group(1), errors)
+                    check_layer(rel, m.group(1), errors)
             if re.match(r"\s*#\s*include\s+<raft(\.h|/)", line) and not RAFT_USERS.match(rel):
                 errors.append(f"{rel} includes the Raft library: only the driver and its codec may")
 
@@ -180,6 +225,7 @@ def main():
     bin_dir = pathlib.Path(sys.argv[1])
     check_links(bin_dir, errors)
     check_supervisor_symbols(bin_dir, errors)
+    check_layers(errors)
     check_includes(errors)
     check_decisions(errors)
     check_lengths(errors)
