@@ -76,7 +76,7 @@ static void a_lost_log_tail_has_an_upper_bound_or_none(void **state)
     assert_true(cost.bound == COST_UNKNOWN && cost.from_member == NODE_DONT_KNOW && cost.first == 120);
 }
 
-static void the_last_sequencer_takes_along_what_only_it_has(void **state)
+static void removing_the_last_sequencer_loses_what_only_it_has(void **state)
 {
     const struct discard_input c = {.operation = DISCARD_MEMBER, .member_id = 1};
     (void)state;
@@ -97,9 +97,9 @@ static void the_last_sequencer_takes_along_what_only_it_has(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        T(l1_and_retention_together_have_every_block),      T(a_replay_ends_at_an_adopted_range),
-        T(ancestry_decides_the_cost_of_another_head),       T(a_lost_log_tail_has_an_upper_bound_or_none),
-        T(the_last_sequencer_takes_along_what_only_it_has),
+        T(l1_and_retention_together_have_every_block),         T(a_replay_ends_at_an_adopted_range),
+        T(ancestry_decides_the_cost_of_another_head),          T(a_lost_log_tail_has_an_upper_bound_or_none),
+        T(removing_the_last_sequencer_loses_what_only_it_has),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

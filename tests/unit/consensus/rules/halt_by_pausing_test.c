@@ -11,10 +11,10 @@
 enum { SERIAL = 7 };
 
 /* The leader first. p: paused by a call; s: set aside; a: active since its start; r: resumed; l: it lifts the halt;
- * o: it has lifted an earlier one. A capital: that was its last word, and it is silent. -: never heard. */
+ * o: it has lifted an earlier one. A capital: that was its last report, and it is silent. -: never reported. */
 static struct pause_input describe(const char *members, bool sequences)
 {
-    static const enum pause_state words[] = {
+    static const enum pause_state states[] = {
         ['p'] = PAUSE_STATE_PAUSED,  ['s'] = PAUSE_STATE_INACTIVE, ['a'] = PAUSE_STATE_INITIAL,
         ['r'] = PAUSE_STATE_RESUMED, ['l'] = PAUSE_STATE_RESUMED,  ['o'] = PAUSE_STATE_RESUMED};
     struct pause_input c = {.term = 1,
@@ -27,7 +27,7 @@ static struct pause_input describe(const char *members, bool sequences)
         c.members[c.count++] = (struct pause_report){.id = (uint64_t)(m - members) + 1,
                                                      .is_voter = true,
                                                      .is_recent = islower(*m) != 0,
-                                                     .pause_state = words[tolower(*m)],
+                                                     .pause_state = states[tolower(*m)],
                                                      .resumed_halt_serial = *m == 'l' ? SERIAL : *m == 'o'};
     return c;
 }
@@ -128,8 +128,8 @@ static void test_leadership_passes_through_a_paused_member(void **state)
     assert_int_equal(halt_by_pausing_decide(&third, &(struct halt){0}, &memory).verb, ORDER_VERB_PREPARE_HALT);
 }
 
-static enum order_verb judge_at(const char *members, enum halt_kind kind, uint64_t head_number,
-                                struct pause_history *memory)
+static enum order_verb validate_at(const char *members, enum halt_kind kind, uint64_t head_number,
+                                   struct pause_history *memory)
 {
     struct pause_input c = describe(members, true);
     c.head_number = head_number;
@@ -147,9 +147,9 @@ static void test_an_unpaused_voter_cancels_only_a_prepared_halt(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct pause_history prepared = {0}, completed = {0};
         for (uint64_t number = 100; number <= 102; number++) {
-            assert_int_equal(judge_at(rows[i].members, HALT_PREPARED, number, &prepared),
+            assert_int_equal(validate_at(rows[i].members, HALT_PREPARED, number, &prepared),
                              rows[i].cancels && number == 102 ? ORDER_VERB_END_HALT : ORDER_VERB_NOOP);
-            assert_int_equal(judge_at(rows[i].members, HALT_PAUSED, number, &completed), ORDER_VERB_NOOP);
+            assert_int_equal(validate_at(rows[i].members, HALT_PAUSED, number, &completed), ORDER_VERB_NOOP);
         }
     }
 }
@@ -158,16 +158,16 @@ static void test_a_rewind_does_not_delay_the_cancellation(void **state)
 {
     struct pause_history memory = {0};
     (void)state;
-    assert_int_equal(judge_at("ppr", HALT_PREPARED, 100, &memory), ORDER_VERB_NOOP);
-    assert_int_equal(judge_at("ppr", HALT_PREPARED, 50, &memory), ORDER_VERB_NOOP);
-    assert_int_equal(judge_at("ppr", HALT_PREPARED, 52, &memory), ORDER_VERB_END_HALT);
+    assert_int_equal(validate_at("ppr", HALT_PREPARED, 100, &memory), ORDER_VERB_NOOP);
+    assert_int_equal(validate_at("ppr", HALT_PREPARED, 50, &memory), ORDER_VERB_NOOP);
+    assert_int_equal(validate_at("ppr", HALT_PREPARED, 52, &memory), ORDER_VERB_END_HALT);
 }
 
 /* The pauses are seen at 1000 ms, when this member does not lead yet. */
 static void test_silence_after_the_pauses_prepares_no_halt(void **state)
 {
     static const struct {
-        uint64_t heard_ms;
+        uint64_t received_ms;
         bool saw_both_steps;
         enum order_verb verb;
     } rows[] = {{900, false, ORDER_VERB_PREPARE_HALT},
@@ -180,7 +180,7 @@ static void test_silence_after_the_pauses_prepares_no_halt(void **state)
         before.now_ms = 1000;
         halt_by_pausing_observe(&before, &memory);
         after.now_ms = 5000;
-        after.members[2].received_ms = rows[i].heard_ms;
+        after.members[2].received_ms = rows[i].received_ms;
         after.saw_both_steps = rows[i].saw_both_steps;
         assert_int_equal(halt_by_pausing_decide(&after, &(struct halt){0}, &memory).verb, rows[i].verb);
         assert_true(memory.are_all_paused); /* so that admin_stopSequencer still halts the chain */

@@ -4,7 +4,7 @@
 
 #define SELF (&members.of[0])
 
-static enum head_position place_with(struct head_input c)
+static enum head_position position_with(struct head_input c)
 {
     const struct head_verdict v = members_validate(c);
     c.block_index = block_index;
@@ -12,29 +12,29 @@ static enum head_position place_with(struct head_input c)
     return head_position_find(&c, &v, SELF);
 }
 
-static enum head_position place(void)
+static enum head_position position(void)
 {
-    return place_with((struct head_input){0});
+    return position_with((struct head_input){0});
 }
 
-static enum head_position place_at(uint64_t number, uint64_t fork)
+static enum head_position position_at(uint64_t number, uint64_t fork)
 {
     SELF->head = make_block(number, fork);
-    return place();
+    return position();
 }
 
 static void without_a_verdict(void **state)
 {
     (void)state;
-    assert_int_equal(place_at(HEAD_BLOCK, 1), POSITION_ON_CHAIN);
-    assert_int_equal(place_at(111, 1), POSITION_ON_CHAIN); /* it lags, or its client has lost blocks */
-    assert_int_equal(place_at(5, 1), POSITION_ON_CHAIN);
-    assert_int_equal(place_at(HEAD_BLOCK + 1, 1), POSITION_ON_CHAIN);
-    assert_int_equal(place_at(111, 2), POSITION_DIVERGED);
+    assert_int_equal(position_at(HEAD_BLOCK, 1), POSITION_ON_CHAIN);
+    assert_int_equal(position_at(111, 1), POSITION_ON_CHAIN); /* it lags, or its client has lost blocks */
+    assert_int_equal(position_at(5, 1), POSITION_ON_CHAIN);
+    assert_int_equal(position_at(HEAD_BLOCK + 1, 1), POSITION_ON_CHAIN);
+    assert_int_equal(position_at(111, 2), POSITION_DIVERGED);
 }
 
 /* A reset helps only where L1 has no place for the block. */
-static void on_a_block_that_was_given_up(void **state)
+static void on_a_discarded_block(void **state)
 {
     (void)state;
     for (enum rewind_reason reason = REWIND_L1_REORG; reason < REWIND_REASON_COUNT; reason++) {
@@ -42,10 +42,10 @@ static void on_a_block_that_was_given_up(void **state)
             reason == REWIND_L1_REORG || reason == REWIND_MAJORITY ? POSITION_ON_DISCARDED : POSITION_DIVERGED;
         members_open(3);
         history_move(block_index, make_block(111, 1), reason);
-        assert_int_equal(place_at(111, 1), POSITION_ON_CHAIN);
-        assert_int_equal(place_at(115, 1), want);
+        assert_int_equal(position_at(111, 1), POSITION_ON_CHAIN);
+        assert_int_equal(position_at(115, 1), want);
         history_extend(block_index, 112, 120, 2);
-        assert_int_equal(place_at(115, 1), want);
+        assert_int_equal(position_at(115, 1), want);
     }
 }
 
@@ -53,72 +53,73 @@ static void when_a_reorg_is_proven(void **state)
 {
     (void)state;
     member_asks_l1(&members.of[1], make_view(L1_HEAD, 28, 2));
-    assert_int_equal(place_at(112, 1), POSITION_ON_CHAIN); /* one member's word resets nobody */
+    assert_int_equal(position_at(112, 1), POSITION_ON_CHAIN); /* one member's report resets nobody */
     member_asks_l1(&members.of[2], make_view(L1_HEAD, 28, 2));
-    assert_int_equal(place_at(HEAD_BLOCK + 1, 2), POSITION_ON_CHAIN); /* this member's log may be behind */
+    assert_int_equal(position_at(HEAD_BLOCK + 1, 2), POSITION_ON_CHAIN); /* this member's log may be behind */
     SELF->facts.ancestor = make_block(HEAD_BLOCK, 2);
-    assert_int_equal(place_at(HEAD_BLOCK + 1, 2), POSITION_ON_CHAIN);
+    assert_int_equal(position_at(HEAD_BLOCK + 1, 2), POSITION_ON_CHAIN);
     SELF->facts.ancestor = make_block(HEAD_BLOCK, 1);
-    assert_int_equal(place_at(HEAD_BLOCK + 1, 1), POSITION_ON_ORPHANED);
-    assert_int_equal(place_at(112, 1), POSITION_ON_ORPHANED);
-    assert_int_equal(place_at(111, 1), POSITION_BELOW_ORPHANED);
-    assert_int_equal(place_at(105, 1), POSITION_BELOW_ORPHANED);
+    assert_int_equal(position_at(HEAD_BLOCK + 1, 1), POSITION_ON_ORPHANED);
+    assert_int_equal(position_at(112, 1), POSITION_ON_ORPHANED);
+    assert_int_equal(position_at(111, 1), POSITION_BELOW_ORPHANED);
+    assert_int_equal(position_at(105, 1), POSITION_BELOW_ORPHANED);
     SELF->head = (struct block_id){0}; /* while it resets, nobody knows where it will stand */
-    assert_int_equal(place(), POSITION_ON_CHAIN);
+    assert_int_equal(position(), POSITION_ON_CHAIN);
     SELF->facts.chain = OTHER_CHAIN;
-    assert_int_equal(place_at(5, 2), POSITION_ON_CHAIN);
+    assert_int_equal(position_at(5, 2), POSITION_ON_CHAIN);
 }
 
 static void when_l1_derives_another_block(void **state)
 {
     (void)state;
     members.of[1].safe_head = members.of[2].safe_head = make_block(110, 2);
-    assert_int_equal(place_at(HEAD_BLOCK, 1), POSITION_ON_ORPHANED);
-    assert_int_equal(place_at(HEAD_BLOCK + 1, 2), POSITION_ON_CHAIN);
-    assert_int_equal(place_at(110, 1), POSITION_ON_ORPHANED);
-    assert_int_equal(place_at(109, 1), POSITION_ON_CHAIN); /* it has nothing to leave */
+    assert_int_equal(position_at(HEAD_BLOCK, 1), POSITION_ON_ORPHANED);
+    assert_int_equal(position_at(HEAD_BLOCK + 1, 2), POSITION_ON_CHAIN);
+    assert_int_equal(position_at(110, 1), POSITION_ON_ORPHANED);
+    assert_int_equal(position_at(109, 1), POSITION_ON_CHAIN); /* it has nothing to leave */
     SELF->safe_head = make_block(110, 2);
-    assert_int_equal(place_at(110, 2), POSITION_BELOW_ORPHANED);
+    assert_int_equal(position_at(110, 2), POSITION_BELOW_ORPHANED);
     SELF->safe_head = make_block(111, 2);
-    assert_int_equal(place_at(111, 2), POSITION_BELOW_ORPHANED);
-    assert_int_equal(place_at(125, 2), POSITION_BELOW_ORPHANED);
+    assert_int_equal(position_at(111, 2), POSITION_BELOW_ORPHANED);
+    assert_int_equal(position_at(125, 2), POSITION_BELOW_ORPHANED);
 }
 
-static void doubt_needs_a_reorg_that_can_explain_it(void **state)
+static void a_rewound_position_needs_a_possible_reorg(void **state)
 {
     (void)state;
     member_rewinds(SELF, 113); /* L1 takes no half epoch */
-    assert_int_equal(place(), POSITION_ON_CHAIN);
+    assert_int_equal(position(), POSITION_ON_CHAIN);
     member_rewinds(SELF, 111);
-    assert_int_equal(place(), POSITION_REWOUND);
-    assert_int_equal(place_with((struct head_input){.rebuilt = {SELF->head, make_l1_block(28, 1)}}), POSITION_ON_CHAIN);
+    assert_int_equal(position(), POSITION_REWOUND);
+    assert_int_equal(position_with((struct head_input){.rebuilt = {SELF->head, make_l1_block(28, 1)}}),
+                     POSITION_ON_CHAIN);
     SELF->facts.node_l1 = make_view(L1_HEAD, 0, 1);
-    assert_int_equal(place(), POSITION_ON_CHAIN);
+    assert_int_equal(position(), POSITION_ON_CHAIN);
     member_asks_l1(SELF, make_view(L1_HEAD, 28, 2)); /* that is newer than what op-node has seen */
-    assert_int_equal(place(), POSITION_REWOUND);
-    assert_int_equal(place_at(115, 1), POSITION_ON_CHAIN); /* it has taken the blocks again */
-    member_rewinds(SELF, 50);                              /* the record cannot tell */
-    assert_int_equal(place(), POSITION_REWOUND_BELOW_INDEX);
+    assert_int_equal(position(), POSITION_REWOUND);
+    assert_int_equal(position_at(115, 1), POSITION_ON_CHAIN); /* it has taken the blocks again */
+    member_rewinds(SELF, 50);                                 /* the index cannot tell */
+    assert_int_equal(position(), POSITION_REWOUND_BELOW_INDEX);
 }
 
-static void a_follower_that_follows_a_rewind_is_not_in_doubt(void **state)
+static void a_follower_that_follows_a_rewind_is_on_the_chain(void **state)
 {
     (void)state;
     history_move(block_index, make_block(111, 1), REWIND_L1_REORG);
     history_extend(block_index, 112, 113, 2);
     member_rewinds(SELF, 111);
-    assert_int_equal(place(), POSITION_ON_CHAIN);
+    assert_int_equal(position(), POSITION_ON_CHAIN);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         MEMBERS_TEST(without_a_verdict),
-        MEMBERS_TEST(on_a_block_that_was_given_up),
+        MEMBERS_TEST(on_a_discarded_block),
         MEMBERS_TEST(when_a_reorg_is_proven),
         MEMBERS_TEST(when_l1_derives_another_block),
-        MEMBERS_TEST(doubt_needs_a_reorg_that_can_explain_it),
-        MEMBERS_TEST(a_follower_that_follows_a_rewind_is_not_in_doubt),
+        MEMBERS_TEST(a_rewound_position_needs_a_possible_reorg),
+        MEMBERS_TEST(a_follower_that_follows_a_rewind_is_on_the_chain),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

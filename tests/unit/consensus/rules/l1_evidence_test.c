@@ -68,7 +68,7 @@ static void report_l1(struct member_report *m, char what)
     }
 }
 
-static struct head_verdict judge_l1(const char *reports)
+static struct head_verdict validate_l1(const char *reports)
 {
     members_open((unsigned)strlen(reports));
     for (unsigned i = 0; i < members.count; i++)
@@ -82,7 +82,7 @@ static void a_majority_names_the_same_other_hash(void **state)
                                          "Ro.", "R1c", "RR3", "ttR", "RRRcc", "RRRs", "Rnn", "RRf", "RRl"};
     (void)state;
     for (size_t i = 0; i < sizeof PROOFS / sizeof PROOFS[0]; i++) {
-        struct head_verdict v = judge_l1(PROOFS[i]);
+        struct head_verdict v = validate_l1(PROOFS[i]);
         if (v.evidence.kind != EVIDENCE_L1_HASH || v.must_wait)
             fail_msg("%s proves nothing", PROOFS[i]);
         assert_int_equal(v.reason, REWIND_L1_REORG);
@@ -96,7 +96,7 @@ static void nothing_less_is_a_proof(void **state)
 {
     static const char *const NO_PROOFS[] = {
         "Rcc", "R..", "Rss", "sss", "R.",  "RRss", "RRccc", "RRsss", /* no majority of the configured voters */
-        "Rnc", "Rfc", "ttc", "Ric", "Rxc", "iii",                    /* the second word does not count */
+        "Rnc", "Rfc", "ttc", "Ric", "Rxc", "iii",                    /* the second report does not count */
         "R3c", "Rdc", "R3d",                                         /* not the same evidence */
         "Rlc", "lll",                                                /* a lower head */
         "c22", "R2c", "a11",                                         /* stuck behind the others */
@@ -104,23 +104,23 @@ static void nothing_less_is_a_proof(void **state)
     };
     (void)state;
     for (size_t i = 0; i < sizeof NO_PROOFS / sizeof NO_PROOFS[0]; i++)
-        if (judge_l1(NO_PROOFS[i]).evidence.kind != EVIDENCE_NONE)
+        if (validate_l1(NO_PROOFS[i]).evidence.kind != EVIDENCE_NONE)
             fail_msg("%s passes as a proof", NO_PROOFS[i]);
 }
 
 /* They may be about to get the newest block, or hang on an orphan. */
-static void witnesses_that_all_lack_the_newest_block_must_wait(void **state)
+static void attesting_voters_without_the_newest_block_must_wait(void **state)
 {
     (void)state;
-    assert_true(judge_l1("c11").must_wait);
-    assert_true(judge_l1("aRR").must_wait);
-    assert_true(judge_l1("c11n").must_wait);
+    assert_true(validate_l1("c11").must_wait);
+    assert_true(validate_l1("aRR").must_wait);
+    assert_true(validate_l1("c11n").must_wait);
 }
 
 static void an_endpoint_that_hangs_on_the_old_branch_has_no_veto(void **state)
 {
     (void)state;
-    (void)judge_l1("oos");
+    (void)validate_l1("oos");
     member_asks_l1(&members.of[1], make_view(L1_HEAD - 2, 0, 1));
     assert_int_equal(members_validate((struct head_input){0}).evidence.kind, EVIDENCE_L1_HASH);
 }
@@ -128,7 +128,7 @@ static void an_endpoint_that_hangs_on_the_old_branch_has_no_veto(void **state)
 static void an_endpoint_keeps_its_veto_between_two_checks_of_a_fast_l1(void **state)
 {
     (void)state;
-    (void)judge_l1("oos");
+    (void)validate_l1("oos");
     members.of[0].facts.node_l1 = members.of[1].facts.node_l1 = make_view(L1_HEAD + 16, LOST, 2);
     member_asks_l1(&members.of[1], make_view(L1_HEAD, 0, 1));
     members.of[1].endpoint_timestamp = 1000;
@@ -141,7 +141,7 @@ static void an_endpoint_keeps_its_veto_between_two_checks_of_a_fast_l1(void **st
 static void an_endpoint_that_agrees_and_claims_too_high_a_head_has_no_veto(void **state)
 {
     (void)state;
-    (void)judge_l1("RRR");
+    (void)validate_l1("RRR");
     members.of[2].facts.endpoint.head.number += 100;
     const struct head_verdict v = members_validate((struct head_input){0});
     assert_int_equal(v.evidence.kind, EVIDENCE_L1_HASH);
@@ -153,7 +153,7 @@ static void an_endpoint_that_agrees_and_claims_too_high_a_head_has_no_veto(void 
 static void the_evidence_names_those_who_count(void **state)
 {
     static const uint64_t WITNESSES[CLUSTER_SERVERS_MAX] = {2, 4, 6};
-    const struct head_verdict v = judge_l1("cRnRsW");
+    const struct head_verdict v = validate_l1("cRnRsW");
     (void)state;
     assert_int_equal(v.evidence.voters, 5);
     assert_memory_equal(v.evidence.attesting_voters, WITNESSES, sizeof WITNESSES);
@@ -172,16 +172,16 @@ static void an_endpoint_below_an_origin_of_the_chain_is_stuck(void **state)
 static void l1_can_return_to_its_old_branch(void **state)
 {
     (void)state;
-    (void)judge_l1("ooo");
+    (void)validate_l1("ooo");
     for (unsigned i = 0; i < 2; i++) /* op-node notices that later */
         member_asks_l1(&members.of[i], make_view(L1_HEAD, 0, 1));
     assert_int_equal(members_validate((struct head_input){0}).evidence.kind, EVIDENCE_NONE);
 }
 
-static void a_report_is_used_up_by_the_rewind(void **state)
+static void a_report_justifies_only_one_rewind(void **state)
 {
     (void)state;
-    const struct head_verdict v = judge_l1("RRR");
+    const struct head_verdict v = validate_l1("RRR");
     history_move(block_index, v.head, REWIND_L1_REORG);
     assert_int_equal(members_validate((struct head_input){0}).evidence.kind, EVIDENCE_NONE);
     history_extend(block_index, LAST_GOOD + 1, 120, 2);
@@ -207,7 +207,7 @@ static void the_oldest_origin_cannot_be_proven_lost(void **state)
 
 /* ---- by the sequencer ---- */
 
-/* Capitals went back to the last good block. The op-node has: b, the new L1 head and nothing else; p, its parent; g, an
+/* Capitals rewound to the last good block. The op-node has: b, the new L1 head and nothing else; p, its parent; g, an
  * older block of that branch; o, another L1 head; a, one that is far ahead; c, the new head, and all origins on the way
  * there. q: like b, but its endpoint confirms the origin; s: silent; t: twins; w: a witness with the new head. */
 static void report_op_node(struct member_report *m, char letter)
@@ -238,7 +238,7 @@ static void report_op_nodes(const char *reports)
         report_op_node(&members.of[i], reports[i]);
 }
 
-static struct head_verdict judge_rebuilt(uint64_t parent, struct block_id origin)
+static struct head_verdict validate_rebuilt(uint64_t parent, struct block_id origin)
 {
     return members_validate((struct head_input){.rebuilt = {make_block(parent, 1), origin}});
 }
@@ -258,12 +258,12 @@ static void the_leader_builds_another_block(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         report_op_nodes(rows[i].reports);
-        const struct head_verdict named = judge_rebuilt(LAST_GOOD, make_l1_block(LOST, 2));
-        const struct head_verdict stays = judge_rebuilt(LAST_GOOD, make_l1_block(LOST - 1, 1));
+        const struct head_verdict named = validate_rebuilt(LAST_GOOD, make_l1_block(LOST, 2));
+        const struct head_verdict stays = validate_rebuilt(LAST_GOOD, make_l1_block(LOST - 1, 1));
         /* op-node may have met the origin on another branch than that of the L1 head which it reports. */
         for (unsigned k = 0; k < members.count; k++)
             members.of[k].facts.l1_reorg_number = LOST - 1;
-        const struct head_verdict unsure = judge_rebuilt(LAST_GOOD, make_l1_block(LOST, 2));
+        const struct head_verdict unsure = validate_rebuilt(LAST_GOOD, make_l1_block(LOST, 2));
         if (named.evidence.kind != (rows[i].with_new_origin ? EVIDENCE_NEW_ORIGIN : EVIDENCE_NONE) ||
             stays.evidence.kind != (rows[i].without ? EVIDENCE_REWOUND : EVIDENCE_NONE) ||
             unsure.evidence.kind != stays.evidence.kind)
@@ -295,24 +295,24 @@ static void the_leaders_block_names_the_same_hash_as_an_endpoint(void **state)
         members.of[0].facts.l1_reorg_number = 0;
         members.of[1].facts.node_l1 = (struct l1_view){0};
         report_l1(&members.of[1], rows[i].endpoint);
-        const struct head_verdict v = judge_rebuilt(LAST_GOOD, make_l1_block(LOST, rows[i].fork));
+        const struct head_verdict v = validate_rebuilt(LAST_GOOD, make_l1_block(LOST, rows[i].fork));
         if (v.evidence.kind != rows[i].want || v.must_wait != rows[i].must_wait)
             fail_msg("row %zu", i);
     }
 }
 
 /* A block on the earlier origin may only show a slow endpoint. */
-static void without_another_origin_a_majority_must_have_seen_a_break(void **state)
+static void without_another_origin_a_quorum_must_have_seen_a_reorg(void **state)
 {
     (void)state;
     report_op_nodes("BBB");
     members.of[1].facts.l1_reorg_number = 0;
-    assert_int_equal(judge_rebuilt(LAST_GOOD, make_l1_block(LOST - 1, 1)).evidence.kind, EVIDENCE_REWOUND);
+    assert_int_equal(validate_rebuilt(LAST_GOOD, make_l1_block(LOST - 1, 1)).evidence.kind, EVIDENCE_REWOUND);
     members.of[2].facts.l1_reorg_number = LOST - 1; /* an earlier reorg */
-    assert_int_equal(judge_rebuilt(LAST_GOOD, make_l1_block(LOST - 1, 1)).evidence.kind, EVIDENCE_NONE);
+    assert_int_equal(validate_rebuilt(LAST_GOOD, make_l1_block(LOST - 1, 1)).evidence.kind, EVIDENCE_NONE);
 }
 
-static void a_new_origin_needs_the_leaders_own_break_or_a_repeat(void **state)
+static void a_new_origin_needs_an_observed_reorg_or_a_repeated_rewind(void **state)
 {
     static const struct {
         const char *reports;
@@ -344,9 +344,9 @@ static void a_longer_branch_with_the_origin_makes_them_wait(void **state)
 {
     (void)state;
     report_op_nodes("BBo");
-    assert_false(judge_rebuilt(LAST_GOOD, make_l1_block(LOST, 2)).must_wait);
+    assert_false(validate_rebuilt(LAST_GOOD, make_l1_block(LOST, 2)).must_wait);
     members.of[2].facts.node_l1 = make_view(L1_HEAD + 1, 0, 1);
-    assert_true(judge_rebuilt(LAST_GOOD, make_l1_block(LOST, 2)).must_wait);
+    assert_true(validate_rebuilt(LAST_GOOD, make_l1_block(LOST, 2)).must_wait);
 }
 
 static void lower_heads_alone_prove_nothing(void **state)
@@ -355,20 +355,20 @@ static void lower_heads_alone_prove_nothing(void **state)
     report_op_nodes("BBB");
     assert_int_equal(members_validate((struct head_input){0}).evidence.kind, EVIDENCE_NONE);
     /* L1 still has the origin: the clients have only lost their blocks. */
-    assert_int_equal(judge_rebuilt(LAST_GOOD, make_l1_block(LOST, 1)).evidence.kind, EVIDENCE_NONE);
-    assert_int_equal(judge_rebuilt(LAST_GOOD, (struct block_id){0}).evidence.kind, EVIDENCE_NONE);
-    /* The block is from an earlier time that op-node went back. */
-    assert_int_equal(judge_rebuilt(115, make_l1_block(29, 2)).evidence.kind, EVIDENCE_NONE);
+    assert_int_equal(validate_rebuilt(LAST_GOOD, make_l1_block(LOST, 1)).evidence.kind, EVIDENCE_NONE);
+    assert_int_equal(validate_rebuilt(LAST_GOOD, (struct block_id){0}).evidence.kind, EVIDENCE_NONE);
+    /* The block is from an earlier time that op-node rewound. */
+    assert_int_equal(validate_rebuilt(115, make_l1_block(29, 2)).evidence.kind, EVIDENCE_NONE);
 }
 
-static void l1_takes_no_half_epoch(void **state)
+static void l1_orphans_only_whole_epochs(void **state)
 {
     (void)state;
     report_op_nodes("bbb");
     for (unsigned i = 0; i < 3; i++)
         member_rewinds(&members.of[i], 113);
-    assert_int_equal(judge_rebuilt(113, make_l1_block(LOST, 2)).evidence.kind, EVIDENCE_NONE);
-    assert_int_equal(judge_rebuilt(113, make_l1_block(LOST + 1, 2)).evidence.kind, EVIDENCE_NONE);
+    assert_int_equal(validate_rebuilt(113, make_l1_block(LOST, 2)).evidence.kind, EVIDENCE_NONE);
+    assert_int_equal(validate_rebuilt(113, make_l1_block(LOST + 1, 2)).evidence.kind, EVIDENCE_NONE);
 }
 
 static void following_an_earlier_verdict_is_no_new_evidence(void **state)
@@ -377,7 +377,7 @@ static void following_an_earlier_verdict_is_no_new_evidence(void **state)
     report_op_nodes("BBB");
     history_move(block_index, make_block(LAST_GOOD, 1), REWIND_L1_REORG);
     history_extend(block_index, LAST_GOOD + 1, 113, 2);
-    assert_int_equal(judge_rebuilt(LAST_GOOD, make_l1_block(LOST - 1, 1)).evidence.kind, EVIDENCE_NONE);
+    assert_int_equal(validate_rebuilt(LAST_GOOD, make_l1_block(LOST - 1, 1)).evidence.kind, EVIDENCE_NONE);
 }
 
 static void an_l1_head_below_the_origin_says_nothing_about_it(void **state)
@@ -389,15 +389,15 @@ static void an_l1_head_below_the_origin_says_nothing_about_it(void **state)
         members.of[i].rewound_from = make_block(115, 1);
         members.of[i].facts.node_l1 = make_blind_view(LOST - 1, 1);
     }
-    assert_int_equal(judge_rebuilt(LAST_GOOD, make_l1_block(LOST - 1, 1)).evidence.kind, EVIDENCE_NONE);
+    assert_int_equal(validate_rebuilt(LAST_GOOD, make_l1_block(LOST - 1, 1)).evidence.kind, EVIDENCE_NONE);
 }
 
-/* ---- below the record ---- */
+/* ---- below the index ---- */
 
 enum { DEEP = 91, DEEP_ORIGIN = DEEP / EPOCH_BLOCKS };
 
-/* The letters of report_op_node, but capitals went back to this block. */
-static void report_back_to(const char *reports, uint64_t number)
+/* The letters of report_op_node, but capitals rewound to this block. */
+static void report_rewind_to(const char *reports, uint64_t number)
 {
     report_op_nodes(reports);
     for (struct member_report *m = members.of; m < members.of + members.count; m++) {
@@ -412,13 +412,13 @@ static uint32_t find_evidence(void)
     return members_validate((struct head_input){0}).evidence.kind;
 }
 
-static void a_majority_went_back_below_the_record(void **state)
+static void a_quorum_rewound_below_the_index(void **state)
 {
     static const char *const PROOFS[] = {"B", "BBB", "bBB", "BPs", "BBo", "BBBss"};
     static const char *const NO_PROOFS[] = {"Bbb", "BSS", "BOb", "BGG", "BCC", "BQQ", "TTb", "BBa", "BBss"};
     (void)state;
     for (size_t i = 0; i < sizeof PROOFS / sizeof PROOFS[0]; i++) {
-        report_back_to(PROOFS[i], DEEP);
+        report_rewind_to(PROOFS[i], DEEP);
         const struct head_verdict v = members_validate((struct head_input){0});
         if (v.evidence.kind != EVIDENCE_REWOUND)
             fail_msg("%s proves nothing", PROOFS[i]);
@@ -428,21 +428,21 @@ static void a_majority_went_back_below_the_record(void **state)
         assert_block(v.evidence.found, make_l1_block(L1_HEAD, 2));
     }
     for (size_t i = 0; i < sizeof NO_PROOFS / sizeof NO_PROOFS[0]; i++) {
-        report_back_to(NO_PROOFS[i], DEEP);
+        report_rewind_to(NO_PROOFS[i], DEEP);
         if (find_evidence() != EVIDENCE_NONE)
             fail_msg("%s passes as a proof", NO_PROOFS[i]);
     }
 }
 
-static void below_the_record_all_must_name_one_block(void **state)
+static void below_the_index_all_must_name_one_block(void **state)
 {
     (void)state;
-    report_back_to("BBb", DEEP);
+    report_rewind_to("BBb", DEEP);
     members.of[1].head = members.of[1].rewound_to = make_block(DEEP - EPOCH_BLOCKS, 1);
     assert_int_equal(find_evidence(), EVIDENCE_NONE);
 }
 
-static void below_the_record_it_takes_a_break_or_an_endpoint_without_the_origins(void **state)
+static void below_the_index_needs_a_reorg_or_an_endpoint_without_the_origins(void **state)
 {
     static const struct {
         uint64_t broke_at, endpoint_state, endpoint_id;
@@ -457,7 +457,7 @@ static void below_the_record_it_takes_a_break_or_an_endpoint_without_the_origins
     struct chain_facts *facts = &members.of[1].facts;
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        report_back_to("BBb", DEEP);
+        report_rewind_to("BBb", DEEP);
         facts->l1_reorg_number = rows[i].broke_at;
         facts->endpoint_state = rows[i].endpoint_state;
         facts->endpoint_id = rows[i].endpoint_id;
@@ -466,40 +466,40 @@ static void below_the_record_it_takes_a_break_or_an_endpoint_without_the_origins
     }
 }
 
-static void it_ends_where_the_record_knows_the_next_origin(void **state)
+static void the_rule_ends_where_the_index_has_the_next_origin(void **state)
 {
     (void)state;
-    report_back_to("BBB", FIRST_BLOCK - 2);
+    report_rewind_to("BBB", FIRST_BLOCK - 2);
     assert_int_equal(find_evidence(), EVIDENCE_REWOUND);
-    report_back_to("BBB", FIRST_BLOCK - 1);
+    report_rewind_to("BBB", FIRST_BLOCK - 1);
     assert_int_equal(find_evidence(), EVIDENCE_NONE);
 }
 
-static void op_nodes_that_lagged_may_have_left_from_below_the_record(void **state)
+static void lagging_op_nodes_may_have_rewound_from_below_the_index(void **state)
 {
     (void)state;
-    report_back_to("BBb", DEEP);
+    report_rewind_to("BBb", DEEP);
     members.of[1].rewound_from = make_block(DEEP + 2, 1);
     assert_int_equal(find_evidence(), EVIDENCE_REWOUND);
     members.of[1].rewound_from = make_block(HEAD_BLOCK, 2); /* no block of the chain */
     assert_int_equal(find_evidence(), EVIDENCE_NONE);
 }
 
-static void going_back_below_the_record_is_used_up_by_the_rewind(void **state)
+static void a_rewind_below_the_index_justifies_only_one_move(void **state)
 {
     (void)state;
-    report_back_to("BBB", DEEP);
+    report_rewind_to("BBB", DEEP);
     history_move(block_index, make_block(DEEP, 1), REWIND_L1_REORG);
     assert_int_equal(find_evidence(), EVIDENCE_NONE);
     history_extend(block_index, DEEP + 1, HEAD_BLOCK, 2);
     assert_int_equal(find_evidence(), EVIDENCE_NONE);
 }
 
-/* The record begins anew above the block that they went back from, so their reports look like those of laggards. */
-static void op_nodes_that_are_on_the_chain_again_are_no_witnesses(void **state)
+/* The index restarts above the block that they rewound from, so their reports look like those of laggards. */
+static void op_nodes_that_are_on_the_chain_again_do_not_attest(void **state)
 {
     (void)state;
-    report_back_to("BBB", DEEP);
+    report_rewind_to("BBB", DEEP);
     history_move(block_index, make_block(125, 2), REWIND_L1_REORG);
     history_extend(block_index, 126, 127, 2);
     assert_true(block_index_first(block_index) > HEAD_BLOCK);
@@ -514,32 +514,32 @@ int main(void)
     const struct CMUnitTest tests[] = {
         MEMBERS_TEST(a_majority_names_the_same_other_hash),
         MEMBERS_TEST(nothing_less_is_a_proof),
-        MEMBERS_TEST(witnesses_that_all_lack_the_newest_block_must_wait),
+        MEMBERS_TEST(attesting_voters_without_the_newest_block_must_wait),
         MEMBERS_TEST(an_endpoint_that_hangs_on_the_old_branch_has_no_veto),
         MEMBERS_TEST(an_endpoint_that_agrees_and_claims_too_high_a_head_has_no_veto),
         MEMBERS_TEST(the_evidence_names_those_who_count),
         MEMBERS_TEST(an_endpoint_keeps_its_veto_between_two_checks_of_a_fast_l1),
         MEMBERS_TEST(an_endpoint_below_an_origin_of_the_chain_is_stuck),
         MEMBERS_TEST(l1_can_return_to_its_old_branch),
-        MEMBERS_TEST(a_report_is_used_up_by_the_rewind),
+        MEMBERS_TEST(a_report_justifies_only_one_rewind),
         MEMBERS_TEST(a_reorg_that_touches_no_origin_costs_nothing),
         MEMBERS_TEST(the_oldest_origin_cannot_be_proven_lost),
         MEMBERS_TEST(the_leader_builds_another_block),
         MEMBERS_TEST(the_leaders_block_names_the_same_hash_as_an_endpoint),
-        MEMBERS_TEST(without_another_origin_a_majority_must_have_seen_a_break),
-        MEMBERS_TEST(a_new_origin_needs_the_leaders_own_break_or_a_repeat),
+        MEMBERS_TEST(without_another_origin_a_quorum_must_have_seen_a_reorg),
+        MEMBERS_TEST(a_new_origin_needs_an_observed_reorg_or_a_repeated_rewind),
         MEMBERS_TEST(a_longer_branch_with_the_origin_makes_them_wait),
         MEMBERS_TEST(lower_heads_alone_prove_nothing),
-        MEMBERS_TEST(l1_takes_no_half_epoch),
+        MEMBERS_TEST(l1_orphans_only_whole_epochs),
         MEMBERS_TEST(following_an_earlier_verdict_is_no_new_evidence),
         MEMBERS_TEST(an_l1_head_below_the_origin_says_nothing_about_it),
-        MEMBERS_TEST(a_majority_went_back_below_the_record),
-        MEMBERS_TEST(below_the_record_all_must_name_one_block),
-        MEMBERS_TEST(below_the_record_it_takes_a_break_or_an_endpoint_without_the_origins),
-        MEMBERS_TEST(it_ends_where_the_record_knows_the_next_origin),
-        MEMBERS_TEST(op_nodes_that_lagged_may_have_left_from_below_the_record),
-        MEMBERS_TEST(going_back_below_the_record_is_used_up_by_the_rewind),
-        MEMBERS_TEST(op_nodes_that_are_on_the_chain_again_are_no_witnesses),
+        MEMBERS_TEST(a_quorum_rewound_below_the_index),
+        MEMBERS_TEST(below_the_index_all_must_name_one_block),
+        MEMBERS_TEST(below_the_index_needs_a_reorg_or_an_endpoint_without_the_origins),
+        MEMBERS_TEST(the_rule_ends_where_the_index_has_the_next_origin),
+        MEMBERS_TEST(lagging_op_nodes_may_have_rewound_from_below_the_index),
+        MEMBERS_TEST(a_rewind_below_the_index_justifies_only_one_move),
+        MEMBERS_TEST(op_nodes_that_are_on_the_chain_again_do_not_attest),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
-/* A cluster whose members report what a test says. Its record has the blocks 100 to 119 (make_history.h), on the L1
- * blocks 25 to 29. The first member is this node. At first all op-nodes are on the head, and know nothing of L1. */
+/* A cluster whose members report what a test says. Its block index has the blocks 100 to 119 (make_history.h), on the
+ * L1 blocks 25 to 29. The first member is this node. At first all op-nodes are on the head, and know nothing of L1. */
 #ifndef OC_TESTS_MAKE_MEMBERS_H
 #define OC_TESTS_MAKE_MEMBERS_H
 
@@ -23,7 +23,7 @@ struct l1_view make_view(uint64_t head, uint64_t lost, uint64_t fork);
 struct l1_view make_blind_view(uint64_t head, uint64_t fork);
 void member_asks_l1(struct member_report *m, struct l1_view view);
 void member_rewinds(struct member_report *m, uint64_t number);
-/* Weighs the members, and judges them with whatever else the case has. */
+/* Evaluates the reports, and validates a head move with the other fields of `c`. */
 struct head_verdict members_validate(struct head_input c);
 
 #define MEMBERS_TEST(f) cmocka_unit_test_setup_teardown(f, members_setup, members_teardown)

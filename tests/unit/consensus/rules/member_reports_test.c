@@ -1,9 +1,9 @@
-/* Whose word counts, and which chain the cluster has. */
+/* Who counts for a quorum, and which chain the cluster has. */
 #include "tests/unit/consensus/rules/make_members.h"
 
 #define EVERYBODY UINT32_MAX
 
-static bool are_majority(member_set set)
+static bool have_quorum(member_set set)
 {
     member_reports_evaluate(&members, block_index);
     return member_reports_have_quorum(&members, set);
@@ -15,18 +15,18 @@ static void a_majority_is_more_than_half_of_the_configured_voters(void **state)
     for (unsigned voters = 1; voters <= CLUSTER_SERVERS_MAX; voters++) {
         for (unsigned some = 0; some <= voters; some++) {
             members_open(voters);
-            assert_int_equal(are_majority((1u << some) - 1), 2 * some > voters);
+            assert_int_equal(have_quorum((1u << some) - 1), 2 * some > voters);
             /* It does not get smaller when the others are silent. */
             for (unsigned i = some; i < voters; i++)
                 members.of[i].is_recent = false;
-            assert_int_equal(are_majority(EVERYBODY), 2 * some > voters);
+            assert_int_equal(have_quorum(EVERYBODY), 2 * some > voters);
         }
     }
 }
 
-/* v: a voter; s: a silent one; n: no voter; f: its op-node is foreign; u: it does not say who it is; w: a witness;
- * d, D, x: a voter, a silent voter and a member without vote that all have the same op-node. */
-static void whose_word_counts(void **state)
+/* v: a voter; s: a silent one; n: no voter; f: its op-node is on another chain; u: it does not say who it is; w: a
+ * witness; d, D, x: a voter, a silent voter and a member without vote that all have the same op-node. */
+static void who_counts_for_a_quorum(void **state)
 {
     static const struct {
         const char *members, *count;
@@ -55,7 +55,7 @@ static void whose_word_counts(void **state)
             if (strchr("dDx", who) != NULL)
                 m->facts.node_id = 9;
         }
-        if (are_majority(EVERYBODY) != rows[r].is_majority)
+        if (have_quorum(EVERYBODY) != rows[r].is_majority)
             fail_msg("%s: the majority is wrong", rows[r].members);
         for (unsigned i = 0; i < members.count; i++)
             if (members.of[i].counts_for_quorum != (rows[r].count[i] == '1') ||
@@ -64,20 +64,20 @@ static void whose_word_counts(void **state)
     }
 }
 
-static void a_shared_op_node_speaks_through_this_node(void **state)
+static void a_shared_op_node_is_represented_by_this_node(void **state)
 {
     (void)state;
     members.of[0].is_self = false;
     members.of[2].is_self = true;
     members.of[0].facts.node_id = members.of[2].facts.node_id;
-    assert_false(are_majority(1 | 2));
-    assert_true(are_majority(2 | 4));
+    assert_false(have_quorum(1 | 2));
+    assert_true(have_quorum(2 | 4));
     assert_ptr_equal(member_reports_self(&members), &members.of[2]);
     members.count = 2;
     assert_null(member_reports_self(&members));
 }
 
-static void any_difference_makes_a_chain_foreign(void **state)
+static void any_difference_makes_it_another_chain(void **state)
 {
     (void)state;
     members.of[0].facts.chain.l1_id++;
@@ -88,9 +88,9 @@ static void any_difference_makes_a_chain_foreign(void **state)
         assert_true(members.of[i].is_on_other_chain);
 }
 
-/* o, f: an op-node of our or another chain that stands on a block of the record; O, F: one that does not; u: unknown.
+/* o, f: an op-node of our or another chain that stands on a block of the index; O, F: one that does not; u: unknown.
  */
-static void which_chain_it_is_until_the_record_names_it(void **state)
+static void the_chain_id_until_the_index_stores_one(void **state)
 {
     static const struct chain_id NONE;
     static const struct {
@@ -141,10 +141,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         MEMBERS_TEST(a_majority_is_more_than_half_of_the_configured_voters),
-        MEMBERS_TEST(whose_word_counts),
-        MEMBERS_TEST(a_shared_op_node_speaks_through_this_node),
-        MEMBERS_TEST(any_difference_makes_a_chain_foreign),
-        MEMBERS_TEST(which_chain_it_is_until_the_record_names_it),
+        MEMBERS_TEST(who_counts_for_a_quorum),
+        MEMBERS_TEST(a_shared_op_node_is_represented_by_this_node),
+        MEMBERS_TEST(any_difference_makes_it_another_chain),
+        MEMBERS_TEST(the_chain_id_until_the_index_stores_one),
         MEMBERS_TEST(the_highest_l1_head_is_that_of_a_source_that_counts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

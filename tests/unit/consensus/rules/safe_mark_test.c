@@ -1,4 +1,4 @@
-/* Up to which block payloads may go, and up to which the record may forget. */
+/* Up to which block payloads may go, and up to which the index may be pruned. */
 #include "consensus/rules/safe_mark.h"
 #include "tests/unit/consensus/rules/make_members.h"
 
@@ -32,11 +32,11 @@ static void report_safe(uint64_t number)
         members.of[i].safe_head = make_block(number, 1);
 }
 
-static void it_takes_the_word_of_a_majority(void **state)
+static void marks_need_a_quorum(void **state)
 {
     static const struct {
         uint64_t heads[3];
-        char last; /* s: silent; o: on another branch; f: foreign; t: shares the first one's op-node */
+        char last; /* s: silent; o: on another branch; f: another chain; t: shares the first one's op-node */
         uint64_t want;
     } rows[] = {
         {{110, 110, 110}, 0, 110},   {{115, 105, 110}, 0, 110},   {{115, 0, 0}, 0, 0},
@@ -101,7 +101,7 @@ static void one_member_cannot_cut_the_margin_short(void **state)
     assert_int_equal(mark.number, 0);
 }
 
-static void a_reorg_takes_a_batch_out_again(void **state)
+static void a_reorg_removes_a_batch_again(void **state)
 {
     (void)state;
     report_safe(115);
@@ -158,11 +158,11 @@ static void safe_blocks_from_before_the_first_commit_count(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        T(it_takes_the_word_of_a_majority),
+        T(marks_need_a_quorum),
         T(each_block_waits_for_the_margin),
         T(the_margin_holds_in_blocks_and_in_time),
         T(one_member_cannot_cut_the_margin_short),
-        T(a_reorg_takes_a_batch_out_again),
+        T(a_reorg_removes_a_batch_again),
         T(new_blocks_in_place_of_safe_ones_are_not_safe),
         T(one_op_node_silences_the_alarm_and_prunes_nothing),
         T(nothing_is_pruned_before_its_mark_is_replicated),

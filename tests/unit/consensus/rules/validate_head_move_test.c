@@ -2,18 +2,18 @@
 #include "shared/base/err.h"
 #include "tests/unit/consensus/rules/make_members.h"
 
-static struct head_verdict judge(void)
+static struct head_verdict validate(void)
 {
     return members_validate((struct head_input){0});
 }
 
-static struct head_verdict judge_after_a_standstill(void)
+static struct head_verdict validate_after_a_long_stall(void)
 {
     return members_validate((struct head_input){.is_long_stall = true, .stall_l1 = L1_HEAD - 1});
 }
 
 /* Its op-node is on that block, and has the block `ancestor` of that fork below it. ancestor 0: not known. */
-static void stand(struct member_report *m, uint64_t number, uint64_t fork, uint64_t ancestor)
+static void put_op_node_at(struct member_report *m, uint64_t number, uint64_t fork, uint64_t ancestor)
 {
     m->head = make_block(number, fork);
     m->facts.ancestor = ancestor != 0 ? make_block(ancestor, fork) : (struct block_id){0};
@@ -31,7 +31,7 @@ static void derives_another_block(struct member_report *m, unsigned variant)
 
 static void derives_a_higher_branch(struct member_report *m, unsigned variant)
 {
-    stand(m, 130, 2 + variant, HEAD_BLOCK);
+    put_op_node_at(m, 130, 2 + variant, HEAD_BLOCK);
     m->safe_head = make_block(125, 2 + variant);
 }
 
@@ -48,18 +48,18 @@ static void refuses_a_block(struct member_report *m, unsigned variant)
 
 static void has_a_higher_head(struct member_report *m, unsigned variant)
 {
-    stand(m, 125 + variant, 1, HEAD_BLOCK);
+    put_op_node_at(m, 125 + variant, 1, HEAD_BLOCK);
 }
 
 static void has_a_higher_safe_head(struct member_report *m, unsigned variant)
 {
-    stand(m, 130 + m->id, 1, HEAD_BLOCK);
+    put_op_node_at(m, 130 + m->id, 1, HEAD_BLOCK);
     m->safe_head = make_block(125 + variant, 1);
 }
 
 /* y: makes the claim; -: does not; v: another variant. These make it too: s, a silent one; d, one whose op-node is
- * down; n, no voter; f, a foreign op-node; t, twins with one op-node. */
-static struct head_verdict judge_claims(claim_fn claim, const char *who)
+ * down; n, no voter; f, an op-node of another chain; t, twins with one op-node. */
+static struct head_verdict validate_claims(claim_fn claim, const char *who)
 {
     members_open((unsigned)strlen(who));
     for (unsigned i = 0; i < members.count; i++) {
@@ -74,10 +74,10 @@ static struct head_verdict judge_claims(claim_fn claim, const char *who)
         if (who[i] == 't')
             m->facts.node_id = 9;
     }
-    return judge();
+    return validate();
 }
 
-static void it_takes_the_same_word_of_a_majority(void **state)
+static void a_quorum_must_report_the_same_evidence(void **state)
 {
     static const char *const ENOUGH[] = {"y", "yyy", "-yy", "yvy", "yys", "tty", "yyyss", "ynn"};
     static const char *const TOO_FEW[] = {"---", "y--", "yv-", "yss",  "yd-",  "yn-",
@@ -98,7 +98,7 @@ static void it_takes_the_same_word_of_a_majority(void **state)
     (void)state;
     for (size_t r = 0; r < sizeof rules / sizeof rules[0]; r++) {
         for (size_t i = 0; i < sizeof ENOUGH / sizeof ENOUGH[0]; i++) {
-            struct head_verdict v = judge_claims(rules[r].claim, ENOUGH[i]);
+            struct head_verdict v = validate_claims(rules[r].claim, ENOUGH[i]);
             if (v.evidence.kind != rules[r].kind)
                 fail_msg("rule %zu, %s: evidence %u", r, ENOUGH[i], v.evidence.kind);
             assert_int_equal(v.reason, rules[r].reason);
@@ -108,7 +108,7 @@ static void it_takes_the_same_word_of_a_majority(void **state)
                 assert_block(v.head, make_block(rules[r].number, rules[r].fork));
         }
         for (size_t i = 0; i < sizeof TOO_FEW / sizeof TOO_FEW[0]; i++)
-            if (judge_claims(rules[r].claim, TOO_FEW[i]).evidence.kind != EVIDENCE_NONE)
+            if (validate_claims(rules[r].claim, TOO_FEW[i]).evidence.kind != EVIDENCE_NONE)
                 fail_msg("rule %zu: %s is enough", r, TOO_FEW[i]);
     }
 }
@@ -124,7 +124,7 @@ static void what_proves_nothing(void **state)
     } rows[] = {
         {"a lower head", 111, 1, .safe = 105},
         {"another unsafe block", HEAD_BLOCK, 2, .safe = 0},
-        {"a safe head below the record", HEAD_BLOCK, 2, .safe = 50},
+        {"a safe head below the index", HEAD_BLOCK, 2, .safe = 50},
         {"a higher head of unknown descent", 125, 1, .ancestor = 0},
         {"a higher head of another branch", 125, 2, .ancestor = HEAD_BLOCK},
         {"a higher head that builds on an earlier one", 125, 1, .ancestor = HEAD_BLOCK - 1},
@@ -139,27 +139,27 @@ static void what_proves_nothing(void **state)
     for (size_t r = 0; r < sizeof rows / sizeof rows[0]; r++) {
         members_open(3);
         for (struct member_report *m = members.of; m < members.of + 3; m++) {
-            stand(m, rows[r].head, rows[r].fork, rows[r].ancestor);
+            put_op_node_at(m, rows[r].head, rows[r].fork, rows[r].ancestor);
             if (rows[r].safe != 0)
                 m->safe_head = make_block(rows[r].safe, rows[r].fork);
             if (rows[r].invalid != 0)
                 m->facts.invalid = make_block(rows[r].invalid, rows[r].fork);
             m->rejects_next_block = rows[r].refuses;
         }
-        if (judge().evidence.kind != EVIDENCE_NONE || judge_after_a_standstill().evidence.kind != EVIDENCE_NONE)
+        if (validate().evidence.kind != EVIDENCE_NONE || validate_after_a_long_stall().evidence.kind != EVIDENCE_NONE)
             fail_msg("%s moves the head", rows[r].what);
     }
 }
 
-static void each_witness_must_know_the_ancestor(void **state)
+static void each_attesting_voter_must_know_the_ancestor(void **state)
 {
     (void)state;
-    (void)judge_claims(has_a_higher_head, "yy-");
+    (void)validate_claims(has_a_higher_head, "yy-");
     members.of[1].facts.ancestor = (struct block_id){0};
-    assert_int_equal(judge().evidence.kind, EVIDENCE_NONE);
-    (void)judge_claims(derives_a_higher_branch, "yy-");
+    assert_int_equal(validate().evidence.kind, EVIDENCE_NONE);
+    (void)validate_claims(derives_a_higher_branch, "yy-");
     members.of[1].facts.ancestor = (struct block_id){0};
-    assert_int_equal(judge().evidence.kind, EVIDENCE_NONE);
+    assert_int_equal(validate().evidence.kind, EVIDENCE_NONE);
 }
 
 static void the_first_head_is_not_adopted(void **state)
@@ -167,35 +167,36 @@ static void the_first_head_is_not_adopted(void **state)
     (void)state;
     block_index_free(block_index);
     block_index = block_index_new();
-    assert_int_equal(judge().evidence.kind, EVIDENCE_NONE);
+    assert_int_equal(validate().evidence.kind, EVIDENCE_NONE);
 }
 
-/* ---- blocks that were given up ---- */
+/* ---- discarded blocks ---- */
 
 /* Their op-nodes have not noticed the reorg of L1 yet. */
-static void a_safe_head_that_l1_has_lost_takes_no_new_blocks(void **state)
+static void an_orphaned_safe_head_discards_no_new_blocks(void **state)
 {
     (void)state;
     history_move(block_index, make_block(111, 1), REWIND_L1_REORG);
     history_extend(block_index, 112, 116, 2);
     members.of[0].head = make_block(116, 2);
     members.of[1].safe_head = members.of[2].safe_head = make_block(115, 1);
-    assert_int_equal(judge().evidence.kind, EVIDENCE_NONE);
+    assert_int_equal(validate().evidence.kind, EVIDENCE_NONE);
 }
 
 /* In follow mode, they keep it until the next batch is safe. */
-static void nor_does_one_that_the_record_never_had(void **state)
+static void a_block_discarded_below_the_index_does_not_come_back(void **state)
 {
     (void)state;
     history_move(block_index, make_block(FIRST_BLOCK - 10, 1), REWIND_OPERATOR);
     history_extend(block_index, FIRST_BLOCK - 9, HEAD_BLOCK, 2);
     members.of[0].head = make_block(HEAD_BLOCK, 2);
     members.of[1].safe_head = members.of[2].safe_head = make_block(FIRST_BLOCK - 2, 1);
-    assert_int_equal(judge().evidence.kind, EVIDENCE_NONE);
+    assert_int_equal(validate().evidence.kind, EVIDENCE_NONE);
     members.of[0].is_node_up = false; /* the only op-node on the new blocks restarts */
-    assert_int_equal(judge().evidence.kind, EVIDENCE_NONE);
-    members.of[1].safe_head = members.of[2].safe_head = make_block(FIRST_BLOCK + 1, 3); /* this one is news */
-    assert_int_equal(judge().evidence.kind, EVIDENCE_DERIVED);
+    assert_int_equal(validate().evidence.kind, EVIDENCE_NONE);
+    members.of[1].safe_head = members.of[2].safe_head =
+        make_block(FIRST_BLOCK + 1, 3); /* this block was never discarded */
+    assert_int_equal(validate().evidence.kind, EVIDENCE_DERIVED);
 }
 
 static void they_come_back_only_if_nobody_can_go_on_without_them(void **state)
@@ -220,11 +221,11 @@ static void they_come_back_only_if_nobody_can_go_on_without_them(void **state)
         members_open(3);
         history_move(block_index, make_block(111, 1), rows[r].reason);
         for (unsigned i = 0; i < 3; i++) {
-            stand(&members.of[i], i == 0 ? rows[r].own_head : HEAD_BLOCK, 1, 111);
+            put_op_node_at(&members.of[i], i == 0 ? rows[r].own_head : HEAD_BLOCK, 1, 111);
             members.of[i].safe_head = make_block(rows[r].is_safe && i > 0 ? 115 : 105, 1);
         }
-        if (judge().evidence.kind != (rows[r].at_once ? EVIDENCE_DESCENDS : EVIDENCE_NONE) ||
-            judge_after_a_standstill().evidence.kind !=
+        if (validate().evidence.kind != (rows[r].at_once ? EVIDENCE_DESCENDS : EVIDENCE_NONE) ||
+            validate_after_a_long_stall().evidence.kind !=
                 (rows[r].after_a_standstill ? EVIDENCE_DESCENDS : EVIDENCE_NONE))
             fail_msg("row %zu", r);
     }
@@ -235,7 +236,7 @@ static void a_stale_safe_head_in_follow_mode_does_not_return_early(void **state)
     (void)state;
     history_move(block_index, make_block(111, 1), REWIND_L1_REORG);
     for (struct member_report *m = members.of; m < members.of + 3; m++) {
-        stand(m, HEAD_BLOCK, 1, 111);
+        put_op_node_at(m, HEAD_BLOCK, 1, 111);
         m->safe_head = make_block(115, 1);
         m->facts.node_l1 = make_blind_view(L1_HEAD, 1);
         m->derivation.current_l1 = L1_HEAD;
@@ -255,26 +256,26 @@ static void replacements_survive_an_outage_of_their_only_op_node(void **state)
         m->derivation.current_l1 = L1_HEAD;
     }
     members.of[0].is_node_up = false;
-    assert_int_equal(judge_after_a_standstill().evidence.kind, EVIDENCE_NONE);
+    assert_int_equal(validate_after_a_long_stall().evidence.kind, EVIDENCE_NONE);
     struct l1_view view = make_blind_view(L1_HEAD, 2);
     view.replaced = make_l1_block(116 / EPOCH_BLOCKS, 2); /* a later reorg, which leaves block 115 valid */
     member_asks_l1(&members.of[1], view);
-    assert_int_equal(judge_after_a_standstill().evidence.kind, EVIDENCE_NONE);
+    assert_int_equal(validate_after_a_long_stall().evidence.kind, EVIDENCE_NONE);
     view.replaced = make_l1_block(112 / EPOCH_BLOCKS, 2);
     member_asks_l1(&members.of[1], view);
-    assert_int_equal(judge_after_a_standstill().evidence.kind, EVIDENCE_DERIVED);
+    assert_int_equal(validate_after_a_long_stall().evidence.kind, EVIDENCE_DERIVED);
     view.head = make_l1_block(L1_HEAD - 2, 1); /* the endpoint is stuck on the old fork */
     member_asks_l1(&members.of[1], view);
-    assert_int_equal(judge_after_a_standstill().evidence.kind, EVIDENCE_NONE);
+    assert_int_equal(validate_after_a_long_stall().evidence.kind, EVIDENCE_NONE);
     members.of[1].origin = block_index_epoch_of(block_index, 115)->origin; /* both branches have the same origins */
-    assert_int_equal(judge_after_a_standstill().evidence.kind, EVIDENCE_DERIVED);
+    assert_int_equal(validate_after_a_long_stall().evidence.kind, EVIDENCE_DERIVED);
     members.of[1].origin = make_l1_block(115 / EPOCH_BLOCKS, 1);
-    assert_int_equal(judge_after_a_standstill().evidence.kind, EVIDENCE_NONE);
+    assert_int_equal(validate_after_a_long_stall().evidence.kind, EVIDENCE_NONE);
     members.of[0].is_witness = true; /* then no op-node is missing */
-    assert_int_equal(judge_after_a_standstill().evidence.kind, EVIDENCE_DERIVED);
+    assert_int_equal(validate_after_a_long_stall().evidence.kind, EVIDENCE_DERIVED);
     members.of[0].is_witness = false;
     members.of[0].is_node_up = true; /* it has left the replacements, too */
-    assert_int_equal(judge_after_a_standstill().evidence.kind, EVIDENCE_DERIVED);
+    assert_int_equal(validate_after_a_long_stall().evidence.kind, EVIDENCE_DERIVED);
 }
 
 static void a_safe_head_that_l1_has_again_replaces_the_new_blocks(void **state)
@@ -283,27 +284,27 @@ static void a_safe_head_that_l1_has_again_replaces_the_new_blocks(void **state)
     history_move(block_index, make_block(111, 1), REWIND_L1_REORG);
     history_extend(block_index, 112, 116, 2);
     members.of[1].safe_head = members.of[2].safe_head = make_block(115, 1);
-    /* No stall is long enough while one witness may not have noticed the reorg. */
+    /* No stall is long enough while one attesting voter may not have noticed the reorg. */
     for (unsigned i = 1; i < 3; i++) {
         members.of[i].facts.node_l1 = make_blind_view(L1_HEAD, 1);
         members.of[i].facts.node_l1.replaced = make_l1_block(112 / EPOCH_BLOCKS, 2);
         members.of[i].derivation.current_l1 = L1_HEAD - 1;
-        assert_int_equal(judge_after_a_standstill().evidence.kind, EVIDENCE_NONE);
+        assert_int_equal(validate_after_a_long_stall().evidence.kind, EVIDENCE_NONE);
         members.of[i].derivation.current_l1++;
     }
     members.of[0].facts.node_l1 = make_blind_view(L1_HEAD + 1, 2); /* their endpoints are stuck on the old fork */
-    assert_int_equal(judge_after_a_standstill().evidence.kind, EVIDENCE_NONE);
+    assert_int_equal(validate_after_a_long_stall().evidence.kind, EVIDENCE_NONE);
     members.of[0].facts.node_l1 = make_blind_view(L1_HEAD, 1);
     assert_int_equal(members_validate((struct head_input){.stall_l1 = L1_HEAD - 1}).evidence.kind, EVIDENCE_NONE);
-    assert_int_equal(judge().evidence.kind, EVIDENCE_NONE);
-    assert_block(judge_after_a_standstill().head, make_block(115, 1));
+    assert_int_equal(validate().evidence.kind, EVIDENCE_NONE);
+    assert_block(validate_after_a_long_stall().head, make_block(115, 1));
     members.of[0].head = make_block(116, 2);
-    assert_int_equal(judge_after_a_standstill().evidence.kind, EVIDENCE_NONE);
+    assert_int_equal(validate_after_a_long_stall().evidence.kind, EVIDENCE_NONE);
     members.of[0].is_node_up = false; /* then it cannot go on */
-    assert_int_equal(judge_after_a_standstill().evidence.kind, EVIDENCE_DERIVED);
+    assert_int_equal(validate_after_a_long_stall().evidence.kind, EVIDENCE_DERIVED);
     members.of[0].is_node_up = true;
     members.of[0].is_recent = false;
-    assert_int_equal(judge_after_a_standstill().evidence.kind, EVIDENCE_DERIVED);
+    assert_int_equal(validate_after_a_long_stall().evidence.kind, EVIDENCE_DERIVED);
 }
 
 /* ---- an operator ---- */
@@ -320,12 +321,12 @@ static void an_operator_needs_force_unless_the_block_builds_on_the_head(void **s
         {125, 2, HEAD_BLOCK, "does not build on"},
         {HEAD_BLOCK, 2, 0, "is not above"},
         {111, 1, 0, "is not above"},
-        {111, 1, HEAD_BLOCK, "is not above"}, /* an answer from before it went back */
+        {111, 1, HEAD_BLOCK, "is not above"}, /* an answer from before it rewound */
     };
     (void)state;
     for (size_t r = 0; r < sizeof rows / sizeof rows[0]; r++) {
         const struct block_id wanted = make_block(rows[r].number, rows[r].fork);
-        stand(&members.of[2], rows[r].number, rows[r].fork, rows[r].ancestor);
+        put_op_node_at(&members.of[2], rows[r].number, rows[r].fork, rows[r].ancestor);
         struct head_verdict v = members_validate((struct head_input){.requested_head = &wanted});
         assert_int_equal(v.rc, rows[r].refusal != NULL ? OC_ECONFLICT : 0);
         assert_int_equal(v.evidence.kind, rows[r].refusal != NULL ? EVIDENCE_NONE : EVIDENCE_DESCENDS);
@@ -367,12 +368,12 @@ static void an_operator_may_choose_the_first_head(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        MEMBERS_TEST(it_takes_the_same_word_of_a_majority),
+        MEMBERS_TEST(a_quorum_must_report_the_same_evidence),
         MEMBERS_TEST(what_proves_nothing),
-        MEMBERS_TEST(each_witness_must_know_the_ancestor),
+        MEMBERS_TEST(each_attesting_voter_must_know_the_ancestor),
         MEMBERS_TEST(the_first_head_is_not_adopted),
-        MEMBERS_TEST(a_safe_head_that_l1_has_lost_takes_no_new_blocks),
-        MEMBERS_TEST(nor_does_one_that_the_record_never_had),
+        MEMBERS_TEST(an_orphaned_safe_head_discards_no_new_blocks),
+        MEMBERS_TEST(a_block_discarded_below_the_index_does_not_come_back),
         MEMBERS_TEST(they_come_back_only_if_nobody_can_go_on_without_them),
         MEMBERS_TEST(an_operator_needs_force_unless_the_block_builds_on_the_head),
         MEMBERS_TEST(not_even_force_adopts_a_block_that_nobody_has),

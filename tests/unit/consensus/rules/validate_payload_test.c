@@ -17,7 +17,7 @@ enum { TERM = 5, FIRST = 100, COUNT = 4 }; /* blocks 100 to 103, fork 1 */
 
 static struct pending_chain the_chain;
 static struct acknowledgements book;
-static struct block_index *record;
+static struct block_index *indexed_chain;
 static struct member_reports members;
 
 static struct payload_input question(uint64_t number, uint64_t fork, uint64_t parent_fork)
@@ -40,30 +40,30 @@ static struct payload_verdict ask(const struct payload_input *in)
     return v;
 }
 
-static void give_permit(struct payload_input *in)
+static void grant_permit(struct payload_input *in)
 {
     in->permit = (struct replace_permit){.granted = true, .term = TERM, .granted_ns = NOW - 100};
 }
 
-/* has_given_up: the chain had the blocks 98 to 106 of both forks before. */
-static void make_chain(unsigned count, bool has_given_up)
+/* has_discarded: the chain had the blocks 98 to 106 of both forks before. */
+static void make_chain(unsigned count, bool has_discarded)
 {
-    block_index_free(record);
-    record = make_history(FIRST, 0);
-    for (uint64_t fork = 1; fork <= 2 && has_given_up; fork++) {
-        history_extend(record, 98, 106, fork);
-        history_move(record, make_block(97, 1), REWIND_L1_REORG);
+    block_index_free(indexed_chain);
+    indexed_chain = make_history(FIRST, 0);
+    for (uint64_t fork = 1; fork <= 2 && has_discarded; fork++) {
+        history_extend(indexed_chain, 98, 106, fork);
+        history_move(indexed_chain, make_block(97, 1), REWIND_L1_REORG);
     }
-    if (has_given_up)
-        history_move(record, make_block(FIRST - 1, 1), REWIND_MAJORITY);
-    history_extend(record, FIRST, FIRST + count - 1, 1);
-    pending_chain_init(&the_chain, record);
+    if (has_discarded)
+        history_move(indexed_chain, make_block(FIRST - 1, 1), REWIND_MAJORITY);
+    history_extend(indexed_chain, FIRST, FIRST + count - 1, 1);
+    pending_chain_init(&the_chain, indexed_chain);
 }
 
-static void give_up_104(enum rewind_reason reason)
+static void discard_104(enum rewind_reason reason)
 {
-    history_extend(record, 104, 104, 1);
-    history_move(record, make_block(103, 1), reason);
+    history_extend(indexed_chain, 104, 104, 1);
+    history_move(indexed_chain, make_block(103, 1), reason);
 }
 
 static int setup(void **state)
@@ -99,7 +99,7 @@ static void same_again(void **state)
     }
 }
 
-static void replaces_what_nobody_was_told_of(void **state)
+static void replaces_unacknowledged_blocks(void **state)
 {
     (void)state;
     for (uint64_t n = 102; n <= 103; n++) {
@@ -108,7 +108,7 @@ static void replaces_what_nobody_was_told_of(void **state)
     }
     struct payload_input in = question(102, 2, 1);
     assert_int_equal(ask(&in).action, PAYLOAD_CONFLICT); /* no permit */
-    give_permit(&in);
+    grant_permit(&in);
     struct payload_verdict v = ask(&in);
     assert_int_equal(v.action, PAYLOAD_REPLACE);
     assert_int_equal(v.proposal.kind, PROPOSAL_REPLACE);
@@ -118,21 +118,21 @@ static void replaces_what_nobody_was_told_of(void **state)
     in.received_ns = NOW;
     in.permit.term = TERM - 1;
     assert_int_equal(ask(&in).action, PAYLOAD_CONFLICT);
-    give_permit(&in);
+    grant_permit(&in);
     in.permit.granted = false; /* withdrawn */
     assert_int_equal(ask(&in).action, PAYLOAD_CONFLICT);
     /* One acknowledged block further down is enough to keep all. */
     in = question(101, 2, 1);
-    give_permit(&in);
+    grant_permit(&in);
     assert_int_equal(ask(&in).action, PAYLOAD_CONFLICT);
 }
 
-static void waits_for_a_rival_under_way(void **state)
+static void waits_for_a_competing_commit(void **state)
 {
     (void)state;
     acknowledgements_add(&book, TERM, make_block(103, 1).hash);
     struct payload_input in = question(103, 2, 1);
-    give_permit(&in);
+    grant_permit(&in);
     assert_int_equal(ask(&in).action, PAYLOAD_RETRY);
     acknowledgements_answer(&book, TERM, make_block(103, 1).hash, false);
     assert_int_equal(ask(&in).action, PAYLOAD_REPLACE);
@@ -148,19 +148,19 @@ static void acknowledged_ones_stay(void **state)
     (void)state;
     for (uint64_t n = FIRST; n < FIRST + COUNT; n++) {
         struct payload_input in = question(n, 2, 1);
-        give_permit(&in);
+        grant_permit(&in);
         assert_int_equal(ask(&in).action, PAYLOAD_CONFLICT);
         assert_int_equal(ask(&in).rc, OC_ECONFLICT);
     }
 }
 
 /* An old request may come late, when the chain is just where its block fits. */
-static void given_up_ones_do_not_come_back(void **state)
+static void discarded_blocks_do_not_come_back(void **state)
 {
     (void)state;
     struct payload_input in = question(104, 1, 1);
-    give_up_104(REWIND_L1_REORG);
-    give_permit(&in);
+    discard_104(REWIND_L1_REORG);
+    grant_permit(&in);
     in.received_ns = NOW - 100; /* not after the permit */
     assert_int_equal(ask(&in).action, PAYLOAD_REJECT);
     assert_int_equal(ask(&in).rc, OC_ECONFLICT);
@@ -169,13 +169,13 @@ static void given_up_ones_do_not_come_back(void **state)
 }
 
 /* L1 has returned to its old branch, and a block without transactions of users is always the same. */
-static void given_up_ones_may_be_built_again(void **state)
+static void discarded_blocks_may_be_built_again(void **state)
 {
     (void)state;
     struct payload_input in = question(104, 1, 1);
-    give_up_104(REWIND_L1_REORG);
+    discard_104(REWIND_L1_REORG);
     assert_int_equal(ask(&in).action, PAYLOAD_REJECT);
-    give_permit(&in);
+    grant_permit(&in);
     assert_int_equal(ask(&in).action, PAYLOAD_EXTEND);
 }
 
@@ -189,16 +189,16 @@ static void gaps_and_other_branches(void **state)
     assert_int_equal(ask(&in).action, PAYLOAD_CONFLICT);
     in = question(102, 2, 2);
     assert_int_equal(ask(&in).action, PAYLOAD_CONFLICT);
-    in = question(99, 1, 1); /* op-node went back further than the blocks that are kept */
+    in = question(99, 1, 1); /* op-node rewound to below the indexed blocks */
     assert_int_equal(ask(&in).action, PAYLOAD_CONFLICT);
 }
 
-/* A client that has fallen back on lost blocks must not gossip the next one: a majority would have it adopted. */
-static void a_block_on_lost_ones_is_no_mere_gap(void **state)
+/* A client that has fallen back on discarded blocks must not gossip the next one: a majority would have it adopted. */
+static void a_block_on_discarded_ones_is_no_mere_gap(void **state)
 {
     (void)state;
     struct payload_input in = question(105, 1, 1);
-    give_up_104(REWIND_L1_REORG);
+    discard_104(REWIND_L1_REORG);
     assert_int_equal(ask(&in).rc, OC_ECONFLICT);
     assert_non_null(strstr(ask(&in).text, "discarded"));
     in = question(105, 2, 2);
@@ -215,7 +215,7 @@ static void the_first_head(void **state)
     in = question(50, 1, 1); /* its parent is below a member's head */
     assert_int_equal(ask(&in).action, PAYLOAD_REJECT);
     in = question(51, 1, 1);
-    members.of[2].is_recent = false; /* it is down, and its last word counts */
+    members.of[2].is_recent = false; /* it is down, and its last report counts */
     assert_int_equal(ask(&in).action, PAYLOAD_EXTEND);
     members.of[2].is_head_known = false;
     assert_int_equal(ask(&in).action, PAYLOAD_RETRY);
@@ -237,7 +237,7 @@ static void not_while_not_leading(void **state)
 }
 
 /* A server that lost its disk may form a cluster of its own beside the old one, whose sequencer still runs there. */
-static void a_new_cluster_takes_no_blocks_of_another_one(void **state)
+static void a_new_cluster_rejects_the_blocks_of_another_one(void **state)
 {
     (void)state;
     struct payload_input in = question(104, 1, 1);
@@ -247,7 +247,7 @@ static void a_new_cluster_takes_no_blocks_of_another_one(void **state)
     in = question(51, 1, 1);
     in.is_new_cluster = true;
     assert_int_equal(ask(&in).rc, OC_ENOTYET);
-    give_permit(&in); /* its sequencer was started since */
+    grant_permit(&in); /* its sequencer was started since */
     assert_int_equal(ask(&in).action, PAYLOAD_EXTEND);
 }
 
@@ -260,7 +260,7 @@ static void an_idle_leader_extends_nothing(void **state)
     in.is_idle = true;
     assert_int_equal(ask(&in).action, PAYLOAD_RETRY);
     assert_int_equal(ask(&in).rc, OC_ENOTYET);
-    give_permit(&in);
+    grant_permit(&in);
     assert_int_equal(ask(&in).action, PAYLOAD_EXTEND);
     in.permit.term = TERM - 1;
     assert_int_equal(ask(&in).action, PAYLOAD_RETRY);
@@ -281,10 +281,10 @@ static void check_properties(const struct payload_input *in, const struct payloa
     if (!in->leader_ready || in->transferring)
         assert_int_equal(v->action, PAYLOAD_RETRY);
     if (v->action == PAYLOAD_DUPLICATE)
-        assert_true(block_index_has(record, &in->block));
+        assert_true(block_index_has(indexed_chain, &in->block));
     if (!proposes)
         return;
-    assert_true(usable_permit || block_index_discard_reason(record, &in->block) == REWIND_NONE);
+    assert_true(usable_permit || block_index_discard_reason(indexed_chain, &in->block) == REWIND_NONE);
     assert_memory_equal(&v->proposal.block, &in->block, sizeof in->block);
     assert_int_equal(v->proposal.expected_valid, has_head);
     if (has_head)
@@ -323,7 +323,7 @@ static void with_bits(struct payload_input *in, unsigned bits)
 {
     unsigned permit = bits & 3;
     if (permit > 0) {
-        give_permit(in);
+        grant_permit(in);
         if (permit == 2)
             in->permit.term = TERM - 1;
         if (permit == 3)
@@ -336,7 +336,7 @@ static void with_bits(struct payload_input *in, unsigned bits)
 static void every_combination(void **state)
 {
     (void)state;
-    for (unsigned past = 0; past < 3; past++)        /* blocks; blocks and some that were given up; nothing */
+    for (unsigned past = 0; past < 3; past++)        /* blocks; blocks and some that were discarded; nothing */
         for (unsigned acks = 0; acks < 81; acks++) { /* yes, pending or never for each of four blocks */
             bool empty = past == 2;
             make_chain(empty ? 0 : COUNT, past == 1);
@@ -371,7 +371,7 @@ static void a_halt_refuses_all_that_is_new(void **state)
     for (uint64_t number = FIRST + 1; number <= FIRST + COUNT + 1; number++)
         for (uint64_t fork = 1; fork <= 2; fork++) {
             struct payload_input in = question(number, fork, 1);
-            give_permit(&in);
+            grant_permit(&in);
             in.is_halted = true;
             assert_int_equal(ask(&in).rc, fork == 1 && number < FIRST + COUNT ? 0 : OC_EHALTED);
         }
@@ -382,21 +382,21 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(extends, setup),
         cmocka_unit_test_setup(same_again, setup),
-        cmocka_unit_test_setup(replaces_what_nobody_was_told_of, setup),
-        cmocka_unit_test_setup(waits_for_a_rival_under_way, setup),
+        cmocka_unit_test_setup(replaces_unacknowledged_blocks, setup),
+        cmocka_unit_test_setup(waits_for_a_competing_commit, setup),
         cmocka_unit_test_setup(acknowledged_ones_stay, setup),
-        cmocka_unit_test_setup(given_up_ones_do_not_come_back, setup),
-        cmocka_unit_test_setup(given_up_ones_may_be_built_again, setup),
+        cmocka_unit_test_setup(discarded_blocks_do_not_come_back, setup),
+        cmocka_unit_test_setup(discarded_blocks_may_be_built_again, setup),
         cmocka_unit_test_setup(gaps_and_other_branches, setup),
-        cmocka_unit_test_setup(a_block_on_lost_ones_is_no_mere_gap, setup),
+        cmocka_unit_test_setup(a_block_on_discarded_ones_is_no_mere_gap, setup),
         cmocka_unit_test_setup(the_first_head, setup),
-        cmocka_unit_test_setup(a_new_cluster_takes_no_blocks_of_another_one, setup),
+        cmocka_unit_test_setup(a_new_cluster_rejects_the_blocks_of_another_one, setup),
         cmocka_unit_test_setup(not_while_not_leading, setup),
         cmocka_unit_test_setup(a_halt_refuses_all_that_is_new, setup),
         cmocka_unit_test_setup(every_combination, setup),
         cmocka_unit_test_setup(an_idle_leader_extends_nothing, setup),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
-    block_index_free(record);
+    block_index_free(indexed_chain);
     return failed;
 }

@@ -1,11 +1,11 @@
-/* The record of the chain: what it knows after each kind of entry, its limits, and its part of a snapshot. */
+/* The block index: what it knows after each kind of entry, its limits, and its part of a snapshot. */
 #include "consensus/entries/level.h"
 #include "shared/base/err.h"
 #include "tests/unit/consensus/rules/make_members.h"
 
 #include <endian.h>
 
-static enum rewind_reason gave_up(uint64_t number, uint64_t fork)
+static enum rewind_reason discard_reason(uint64_t number, uint64_t fork)
 {
     struct block_id block = make_block(number, fork);
     return block_index_discard_reason(block_index, &block);
@@ -23,7 +23,7 @@ static const struct epoch *epoch_on(uint64_t number, uint64_t fork)
     return block_index_epoch_by_origin(block_index, &origin);
 }
 
-static void a_new_one_knows_nothing(void **state)
+static void a_new_index_is_empty(void **state)
 {
     struct block_index *r = block_index_new();
     (void)state;
@@ -65,23 +65,23 @@ static void a_rewind_is_remembered_until_the_blocks_come_back(void **state)
     history_move(block_index, make_block(111, 1), REWIND_L1_REORG);
     assert_block(*block_index_head(block_index), make_block(111, 1));
     for (uint64_t n = FIRST_BLOCK; n < 125; n++)
-        assert_int_equal(gave_up(n, 1), n > 111 && n <= HEAD_BLOCK ? REWIND_L1_REORG : REWIND_NONE);
+        assert_int_equal(discard_reason(n, 1), n > 111 && n <= HEAD_BLOCK ? REWIND_L1_REORG : REWIND_NONE);
     assert_null(epoch_on(28, 1));
     assert_non_null(epoch_on(27, 1));
     history_extend(block_index, 112, 113, 2);
     assert_non_null(epoch_on(28, 2));
-    assert_int_equal(gave_up(112, 1), REWIND_L1_REORG);
+    assert_int_equal(discard_reason(112, 1), REWIND_L1_REORG);
     /* L1 returns to its old branch. */
     history_move(block_index, make_block(111, 1), REWIND_L1_REORG);
     history_extend(block_index, 112, 112, 1);
-    assert_int_equal(gave_up(112, 1), REWIND_NONE);
-    assert_int_equal(gave_up(113, 1), REWIND_L1_REORG);
-    assert_int_equal(gave_up(113, 2), REWIND_L1_REORG);
+    assert_int_equal(discard_reason(112, 1), REWIND_NONE);
+    assert_int_equal(discard_reason(113, 1), REWIND_L1_REORG);
+    assert_int_equal(discard_reason(113, 2), REWIND_L1_REORG);
     history_move(block_index, make_block(111, 1), REWIND_OPERATOR);
-    assert_int_equal(gave_up(112, 1), REWIND_OPERATOR);
+    assert_int_equal(discard_reason(112, 1), REWIND_OPERATOR);
 }
 
-static void blocks_that_a_reorg_took_together_come_back_together(void **state)
+static void blocks_orphaned_together_are_restored_together(void **state)
 {
     (void)state;
     history_move(block_index, make_block(111, 1), REWIND_L1_REORG);
@@ -89,18 +89,18 @@ static void blocks_that_a_reorg_took_together_come_back_together(void **state)
     history_move(block_index, make_block(113, 2), REWIND_L1_REORG);
     history_move(block_index, make_block(113, 1), REWIND_MAJORITY);
     for (uint64_t n = 112; n <= HEAD_BLOCK; n++)
-        assert_int_equal(gave_up(n, 1), REWIND_NONE);
-    assert_int_equal(gave_up(113, 2), REWIND_MAJORITY);
-    assert_int_equal(gave_up(114, 2), REWIND_L1_REORG);
+        assert_int_equal(discard_reason(n, 1), REWIND_NONE);
+    assert_int_equal(discard_reason(113, 2), REWIND_MAJORITY);
+    assert_int_equal(discard_reason(114, 2), REWIND_L1_REORG);
 }
 
-static void what_an_operator_gave_up_stays_so_above_the_head(void **state)
+static void what_an_operator_discarded_stays_so_above_the_head(void **state)
 {
     (void)state;
     history_move(block_index, make_block(111, 1), REWIND_OPERATOR);
     history_move(block_index, make_block(113, 1), REWIND_OPERATOR);
-    assert_int_equal(gave_up(112, 1), REWIND_NONE);
-    assert_int_equal(gave_up(114, 1), REWIND_OPERATOR);
+    assert_int_equal(discard_reason(112, 1), REWIND_NONE);
+    assert_int_equal(discard_reason(114, 1), REWIND_OPERATOR);
 }
 
 static void below_another_block_it_claims_nothing(void **state)
@@ -108,15 +108,15 @@ static void below_another_block_it_claims_nothing(void **state)
     (void)state;
     history_move(block_index, make_block(110, 2), REWIND_MAJORITY);
     assert_true(has(110, 2));
-    assert_int_equal(gave_up(110, 1), REWIND_MAJORITY);
+    assert_int_equal(discard_reason(110, 1), REWIND_MAJORITY);
     assert_false(has(109, 1));
-    assert_int_equal(gave_up(109, 1), REWIND_NONE);
+    assert_int_equal(discard_reason(109, 1), REWIND_NONE);
     history_extend(block_index, 111, 112, 2);
     assert_false(block_index_epoch_of(block_index, 111)->is_start_known);
     assert_true(block_index_epoch_of(block_index, 112)->is_start_known);
 }
 
-static void a_higher_block_of_another_branch_gives_the_head_up(void **state)
+static void a_higher_block_of_another_branch_discards_the_head(void **state)
 {
     (void)state;
     block_index_apply(block_index, 1,
@@ -124,19 +124,19 @@ static void a_higher_block_of_another_branch_gives_the_head_up(void **state)
                                          .block = make_block(125, 2),
                                          .reason = REWIND_MAJORITY,
                                          .evidence = {.kind = EVIDENCE_DERIVED, .lost = make_block(HEAD_BLOCK, 1)}});
-    assert_int_equal(gave_up(HEAD_BLOCK, 1), REWIND_MAJORITY);
+    assert_int_equal(discard_reason(HEAD_BLOCK, 1), REWIND_MAJORITY);
     history_move(block_index, make_block(130, 2), REWIND_MAJORITY);
-    assert_int_equal(gave_up(125, 2), REWIND_NONE);
+    assert_int_equal(discard_reason(125, 2), REWIND_NONE);
 }
 
-static void a_block_that_was_never_acknowledged_is_not_given_up(void **state)
+static void an_unacknowledged_block_does_not_count_as_discarded(void **state)
 {
     struct proposal p = {.kind = PROPOSAL_REPLACE, .block = make_block(118, 2), .record = (const uint8_t *)""};
     (void)state;
     memcpy(p.parent_hash, make_block(117, 1).hash, HASH_SIZE);
     block_index_apply(block_index, 1, &p);
     assert_true(has(118, 2) && has(FIRST_BLOCK, 1) && !has(119, 1));
-    assert_int_equal(gave_up(119, 1), REWIND_NONE);
+    assert_int_equal(discard_reason(119, 1), REWIND_NONE);
 }
 
 static void only_an_operator_can_begin_another_chain(void **state)
@@ -194,7 +194,7 @@ static void a_restart_forgets_nothing(void **state)
     assert_int_equal(block_index_level(block_index), 3);
     assert_true(has(FIRST_BLOCK - 1, 1));
     assert_int_equal(epoch_on(26, 1)->first, 104);
-    assert_int_equal(gave_up(HEAD_BLOCK, 1), REWIND_BAD_HASH);
+    assert_int_equal(discard_reason(HEAD_BLOCK, 1), REWIND_BAD_HASH);
     block_index_free(block_index);
     block_index = block_index_new();
     reload();
@@ -213,8 +213,8 @@ static void it_has_an_end_if_nothing_becomes_final(void **state)
     history_move(block_index, make_block(back, 1), REWIND_OPERATOR);
     history_move(block_index, make_block(back - 1, 1), REWIND_L1_REORG);
     reload();
-    assert_int_equal(gave_up(head, 1), REWIND_OPERATOR);
-    assert_int_equal(gave_up(back, 1), REWIND_L1_REORG);
+    assert_int_equal(discard_reason(head, 1), REWIND_OPERATOR);
+    assert_int_equal(discard_reason(back, 1), REWIND_L1_REORG);
 }
 
 /* If the first `len` bytes load, the result must bear every question and change. */
@@ -295,14 +295,14 @@ static void bytes_of_another_member_are_checked(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_new_one_knows_nothing),
+        cmocka_unit_test(a_new_index_is_empty),
         MEMBERS_TEST(it_knows_hashes_and_origins),
         MEMBERS_TEST(a_rewind_is_remembered_until_the_blocks_come_back),
-        MEMBERS_TEST(blocks_that_a_reorg_took_together_come_back_together),
-        MEMBERS_TEST(what_an_operator_gave_up_stays_so_above_the_head),
+        MEMBERS_TEST(blocks_orphaned_together_are_restored_together),
+        MEMBERS_TEST(what_an_operator_discarded_stays_so_above_the_head),
         MEMBERS_TEST(below_another_block_it_claims_nothing),
-        MEMBERS_TEST(a_higher_block_of_another_branch_gives_the_head_up),
-        MEMBERS_TEST(a_block_that_was_never_acknowledged_is_not_given_up),
+        MEMBERS_TEST(a_higher_block_of_another_branch_discards_the_head),
+        MEMBERS_TEST(an_unacknowledged_block_does_not_count_as_discarded),
         MEMBERS_TEST(only_an_operator_can_begin_another_chain),
         MEMBERS_TEST(it_forgets_only_what_is_final_and_old),
         MEMBERS_TEST(a_restart_forgets_nothing),

@@ -1,4 +1,4 @@
-/* Records of a chain for tests. Blocks are those of make_block. Every fourth block begins an epoch, so block 100 is the
+/* Block indexes for tests. Blocks are those of make_block. Every fourth block begins an epoch, so block 100 is the
  * first one on the L1 block 25. Fork 1 is the one that consensus has, on L1 too. */
 #ifndef OC_TESTS_MAKE_HISTORY_H
 #define OC_TESTS_MAKE_HISTORY_H

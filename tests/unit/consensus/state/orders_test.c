@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-static enum order_effect give(struct orders *o, enum order_verb verb, const char *text)
+static enum order_effect apply_command(struct orders *o, enum order_verb verb, const char *text)
 {
     struct order_command order = {.verb = verb, .by = "alice"};
     snprintf(order.text, sizeof order.text, "%s", text);
@@ -22,21 +22,21 @@ static void a_halt_only_gets_stronger(void **state)
 {
     struct orders o = {0};
     (void)state;
-    assert_int_equal(give(&o, ORDER_VERB_END_HALT, ""), ORDER_REDUNDANT);
-    assert_int_equal(give(&o, ORDER_VERB_PREPARE_HALT, "pauses"), ORDER_APPLIED);
+    assert_int_equal(apply_command(&o, ORDER_VERB_END_HALT, ""), ORDER_REDUNDANT);
+    assert_int_equal(apply_command(&o, ORDER_VERB_PREPARE_HALT, "pauses"), ORDER_APPLIED);
     o.unresumed_ids[3] = 7;
-    assert_int_equal(give(&o, ORDER_VERB_HALT_BY_PAUSING, "pauses"), ORDER_APPLIED);
+    assert_int_equal(apply_command(&o, ORDER_VERB_HALT_BY_PAUSING, "pauses"), ORDER_APPLIED);
     assert_true(o.halt.kind == HALT_PAUSED && o.halt.serial == 1);
     assert_true(orders_for_member(&o, 7, "a").was_unresumed && !orders_for_member(&o, 8, "b").was_unresumed);
-    assert_int_equal(give(&o, ORDER_VERB_HALT, "an exploit"), ORDER_APPLIED);
-    assert_int_equal(give(&o, ORDER_VERB_HALT, "something else"), ORDER_REDUNDANT);
-    assert_int_equal(give(&o, ORDER_VERB_HALT_BY_PAUSING, "pauses"), ORDER_REDUNDANT);
-    assert_int_equal(give(&o, ORDER_VERB_NOOP, ""), ORDER_REDUNDANT);
-    assert_int_equal(give(&o, ORDER_VERB_DRAIN, "a"), ORDER_APPLIED);
+    assert_int_equal(apply_command(&o, ORDER_VERB_HALT, "an exploit"), ORDER_APPLIED);
+    assert_int_equal(apply_command(&o, ORDER_VERB_HALT, "something else"), ORDER_REDUNDANT);
+    assert_int_equal(apply_command(&o, ORDER_VERB_HALT_BY_PAUSING, "pauses"), ORDER_REDUNDANT);
+    assert_int_equal(apply_command(&o, ORDER_VERB_NOOP, ""), ORDER_REDUNDANT);
+    assert_int_equal(apply_command(&o, ORDER_VERB_DRAIN, "a"), ORDER_APPLIED);
     assert_true(o.serial == 4 && o.halt.serial == 3 && o.halt.kind == HALT_ORDERED && o.halt.wall_ms == 1002);
     assert_string_equal(o.halt.reason, "an exploit");
     assert_string_equal(o.halt.by, "alice");
-    assert_int_equal(give(&o, ORDER_VERB_END_HALT, ""), ORDER_APPLIED);
+    assert_int_equal(apply_command(&o, ORDER_VERB_END_HALT, ""), ORDER_APPLIED);
     const struct halt_drain_state own = orders_for_member(&o, 7, "a");
     assert_true(own.halt == HALT_NONE && own.halt_serial == 0 && !own.was_unresumed && own.is_drained);
 }
@@ -46,17 +46,17 @@ static void drains_go_by_name(void **state)
     struct orders o = {0};
     char name[HALT_REASON_SIZE] = "";
     (void)state;
-    assert_int_equal(give(&o, ORDER_VERB_DRAIN, ""), ORDER_INVALID);
+    assert_int_equal(apply_command(&o, ORDER_VERB_DRAIN, ""), ORDER_INVALID);
     memset(name, 'x', SERVER_ID_SIZE);
-    assert_int_equal(give(&o, ORDER_VERB_DRAIN, name), ORDER_INVALID);
+    assert_int_equal(apply_command(&o, ORDER_VERB_DRAIN, name), ORDER_INVALID);
     for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++) {
         snprintf(name, sizeof name, "node-%u", i);
-        assert_int_equal(give(&o, ORDER_VERB_DRAIN, name), ORDER_APPLIED);
-        assert_int_equal(give(&o, ORDER_VERB_DRAIN, name), ORDER_REDUNDANT);
+        assert_int_equal(apply_command(&o, ORDER_VERB_DRAIN, name), ORDER_APPLIED);
+        assert_int_equal(apply_command(&o, ORDER_VERB_DRAIN, name), ORDER_REDUNDANT);
     }
-    assert_int_equal(give(&o, ORDER_VERB_DRAIN, "one more"), ORDER_INVALID);
-    assert_int_equal(give(&o, ORDER_VERB_UNDRAIN, "node-1"), ORDER_APPLIED);
-    assert_int_equal(give(&o, ORDER_VERB_UNDRAIN, "node-1"), ORDER_REDUNDANT);
+    assert_int_equal(apply_command(&o, ORDER_VERB_DRAIN, "one more"), ORDER_INVALID);
+    assert_int_equal(apply_command(&o, ORDER_VERB_UNDRAIN, "node-1"), ORDER_APPLIED);
+    assert_int_equal(apply_command(&o, ORDER_VERB_UNDRAIN, "node-1"), ORDER_REDUNDANT);
     assert_true(!orders_is_drained(&o, "node-1") && orders_is_drained(&o, "node-10") && !orders_is_drained(&o, ""));
 }
 
@@ -87,7 +87,7 @@ static void faulty_entries_change_nothing(void **state)
     struct orders o = {0};
     struct state_machine *w = state_new(4, 1 << 20);
     (void)state;
-    (void)give(&o, ORDER_VERB_HALT, "why");
+    (void)apply_command(&o, ORDER_VERB_HALT, "why");
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct entry *e = seal(&o);
         proposal_entry_record(e)[rows[i].at] = rows[i].value;
@@ -113,7 +113,7 @@ static struct snapshot *save(const struct state_machine *w)
     return s;
 }
 
-static void snapshots_have_them(void **state)
+static void snapshots_have_the_orders(void **state)
 {
     (void)state;
     for (unsigned blocks = 0; blocks < 3; blocks++) {
@@ -123,7 +123,7 @@ static void snapshots_have_them(void **state)
             apply(w, i, make_proposal(PROPOSAL_EXTEND, state_head(w), make_block(i, 1), make_block(i - 1, 1).hash, 8),
                   PROPOSAL_ACCEPTED);
         struct snapshot *before = save(w);
-        (void)give(&o, ORDER_VERB_HALT, "why");
+        (void)apply_command(&o, ORDER_VERB_HALT, "why");
         struct entry *e = seal(&o);
         assert_true(proposal_entry_level(e) == LEVEL_ORDERS && !proposal_entry_may_change_head(e));
         apply(w, 10, e, PROPOSAL_ORDERS_ONLY);
@@ -153,7 +153,7 @@ int main(void)
         cmocka_unit_test(a_halt_only_gets_stronger),
         cmocka_unit_test(drains_go_by_name),
         cmocka_unit_test(faulty_entries_change_nothing),
-        cmocka_unit_test(snapshots_have_them),
+        cmocka_unit_test(snapshots_have_the_orders),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

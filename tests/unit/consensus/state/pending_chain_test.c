@@ -1,4 +1,4 @@
-/* The chain with its pending entries must be what the record becomes when it applies them. */
+/* The chain with its pending entries must be what the block index becomes when it applies them. */
 #include "tests/unit/consensus/rules/make_members.h"
 
 static struct pending_chain chain;

@@ -53,7 +53,7 @@ static void the_entry_stores_the_evidence_or_the_name(void **state)
     }
 }
 
-static void it_holds_only_on_the_head_that_was_judged(void **state)
+static void a_move_applies_only_to_the_validated_head(void **state)
 {
     struct proposal move = example(PROPOSAL_MOVE), name = example(PROPOSAL_SET_CHAIN_ID);
     (void)state;
@@ -112,7 +112,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_entry_stores_the_evidence_or_the_name),
-        cmocka_unit_test(it_holds_only_on_the_head_that_was_judged),
+        cmocka_unit_test(a_move_applies_only_to_the_validated_head),
         cmocka_unit_test(malformed_ones_are_invalid),
         cmocka_unit_test(no_part_of_one_is_valid),
         cmocka_unit_test(only_a_move_removes_payloads),

@@ -132,7 +132,8 @@ static struct entry *make_random(const struct state_machine *w, uint64_t random,
     return e;
 }
 
-/* What a member keeps is its own setting, and a leader judges by the chain: none of it may change what is accepted. */
+/* What a member keeps is its own setting, and a leader validates against the chain: none of it may change what is
+ * accepted. */
 static void windows_and_tail_accept_the_same(void **state)
 {
     (void)state;
@@ -284,7 +285,7 @@ static void snapshots_round_trip_and_are_checked(void **state)
     state_free(tiny);
 }
 
-/* One member still has the block that the head went back to, the other one only its name. */
+/* One member still has the block that the head was rewound to, the other one only its name. */
 static void snapshots_after_a_rewind_are_restored(void **state)
 {
     (void)state;
@@ -334,7 +335,7 @@ static void snapshots_from_outside_are_checked(void **state)
     state_free(w);
 }
 
-static void what_a_later_version_may_know_is_no_nonsense(void **state)
+static void an_entry_of_a_later_version_is_not_corrupt(void **state)
 {
     (void)state;
     struct state_machine *w = state_new(8, 1 << 20);
@@ -491,7 +492,7 @@ int main(void)
         cmocka_unit_test(snapshots_round_trip_and_are_checked),
         cmocka_unit_test(snapshots_after_a_rewind_are_restored),
         cmocka_unit_test(snapshots_from_outside_are_checked),
-        cmocka_unit_test(what_a_later_version_may_know_is_no_nonsense),
+        cmocka_unit_test(an_entry_of_a_later_version_is_not_corrupt),
         cmocka_unit_test(tail_sees_what_is_not_applied),
         cmocka_unit_test(proposals_are_checked),
         cmocka_unit_test(rewinds_are_checked),
