@@ -187,15 +187,38 @@ static void test_silence_after_the_pauses_prepares_no_halt(void **state)
     }
 }
 
+static void test_a_non_voter_neither_blocks_nor_completes_a_halt(void **state)
+{
+    struct pause_input unpaused = describe("pppa", true), paused = describe("pp", true);
+    (void)state;
+    unpaused.members[3].is_voter = paused.members[1].is_voter = false;
+    assert_int_equal(halt_by_pausing_decide(&unpaused, &(struct halt){0}, &(struct pause_history){0}).verb,
+                     ORDER_VERB_PREPARE_HALT);
+    assert_int_equal(halt_by_pausing_decide(&paused, &(struct halt){0}, &(struct pause_history){0}).verb,
+                     ORDER_VERB_NOOP);
+}
+
+static void test_no_halt_is_prepared_before_the_first_block(void **state)
+{
+    struct pause_input in = describe("ppp", true);
+    (void)state;
+    in.has_head = false;
+    assert_int_equal(halt_by_pausing_decide(&in, &(struct halt){0}, &(struct pause_history){0}).verb, ORDER_VERB_NOOP);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_the_table),
-                                       cmocka_unit_test(test_leadership_passes_through_a_paused_member),
-                                       cmocka_unit_test(test_an_unpaused_voter_cancels_only_a_prepared_halt),
-                                       cmocka_unit_test(test_a_rewind_does_not_delay_the_cancellation),
-                                       cmocka_unit_test(test_silence_after_the_pauses_prepares_no_halt),
-                                       cmocka_unit_test(test_a_member_is_missed_only_after_the_stop),
-                                       cmocka_unit_test(test_a_new_leader_knows_who_sequenced_last),
-                                       cmocka_unit_test(test_a_restart_ends_the_pauses_if_blocks_go_on)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_the_table),
+        cmocka_unit_test(test_leadership_passes_through_a_paused_member),
+        cmocka_unit_test(test_an_unpaused_voter_cancels_only_a_prepared_halt),
+        cmocka_unit_test(test_a_rewind_does_not_delay_the_cancellation),
+        cmocka_unit_test(test_silence_after_the_pauses_prepares_no_halt),
+        cmocka_unit_test(test_a_member_is_missed_only_after_the_stop),
+        cmocka_unit_test(test_a_new_leader_knows_who_sequenced_last),
+        cmocka_unit_test(test_a_restart_ends_the_pauses_if_blocks_go_on),
+        cmocka_unit_test(test_a_non_voter_neither_blocks_nor_completes_a_halt),
+        cmocka_unit_test(test_no_halt_is_prepared_before_the_first_block),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

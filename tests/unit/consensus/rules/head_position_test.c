@@ -111,6 +111,26 @@ static void a_follower_that_follows_a_rewind_is_on_the_chain(void **state)
     assert_int_equal(position(), POSITION_ON_CHAIN);
 }
 
+static enum head_position position_after_derived(struct block_id head, struct block_id safe_head)
+{
+    members.of[0].head = head;
+    members.of[0].safe_head = safe_head;
+    members.of[1].safe_head = members.of[2].safe_head = make_block(110, 2);
+    const struct head_verdict v = members_validate((struct head_input){0});
+    assert_int_equal(v.evidence.kind, EVIDENCE_DERIVED);
+    assert_true(head_verdict_is_by_l1(&v));
+    return head_position_find(&(struct head_input){.block_index = block_index, .members = &members}, &v,
+                              &members.of[0]);
+}
+
+/* The leader proposes the rewind only once its own op-node has left the orphaned blocks. */
+static void a_stale_safe_head_has_not_left_the_orphaned_blocks(void **state)
+{
+    (void)state;
+    assert_int_equal(position_after_derived(make_block(HEAD_BLOCK, 1), make_block(112, 1)), POSITION_ON_ORPHANED);
+    assert_int_equal(position_after_derived(make_block(115, 2), make_block(105, 1)), POSITION_BELOW_ORPHANED);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -120,6 +140,7 @@ int main(void)
         MEMBERS_TEST(when_l1_derives_another_block),
         MEMBERS_TEST(a_rewound_position_needs_a_possible_reorg),
         MEMBERS_TEST(a_follower_that_follows_a_rewind_is_on_the_chain),
+        MEMBERS_TEST(a_stale_safe_head_has_not_left_the_orphaned_blocks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

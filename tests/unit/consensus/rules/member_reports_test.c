@@ -137,6 +137,67 @@ static void the_highest_l1_head_is_that_of_a_source_that_counts(void **state)
     assert_null(member_reports_endpoint(&members, m));
 }
 
+static void only_a_reachable_quorum_names_the_chain_before_the_first_block(void **state)
+{
+    (void)state;
+    members_open(3);
+    block_index_free(block_index);
+    block_index = block_index_new();
+    members.of[1].is_recent = false;
+    member_reports_evaluate(&members, block_index);
+    assert_true(chain_id_is_known(&members.chain));
+    members.of[2].is_voter = false;
+    member_reports_evaluate(&members, block_index);
+    assert_false(chain_id_is_known(&members.chain));
+}
+
+/* Recovery advice offers the head of an op-node that is on the chain as the block to continue from. */
+static void any_sign_of_discarded_blocks_takes_an_op_node_off_the_chain(void **state)
+{
+    struct member_report *m = &members.of[1];
+    (void)state;
+    members_open(3);
+    history_move(block_index, make_block(111, 1), REWIND_L1_REORG);
+    m->head = make_block(125, 1);
+    member_reports_evaluate(&members, block_index);
+    assert_true(member_is_on_chain(m, block_index));
+    m->derived = make_block(115, 1);
+    assert_false(member_is_on_chain(m, block_index));
+    m->derived = (struct block_id){0};
+    m->facts.ancestor = make_block(115, 1);
+    assert_false(member_is_on_chain(m, block_index));
+
+    /* A rewind to below the index discards blocks whose hashes were never known. */
+    history_move(block_index, make_block(50, 1), REWIND_L1_REORG);
+    m->facts.ancestor = (struct block_id){0};
+    m->head = make_block(60, 1);
+    assert_false(member_is_on_chain(m, block_index));
+}
+
+static void an_op_node_of_another_chain_or_without_a_head_is_no_block_source(void **state)
+{
+    (void)state;
+    members_open(3);
+    members.of[1].facts.chain = OTHER_CHAIN;
+    members.of[2].head = (struct block_id){0};
+    member_reports_evaluate(&members, block_index);
+    assert_true(member_is_on_chain(&members.of[0], block_index));
+    assert_false(member_is_on_chain(&members.of[1], block_index));
+    assert_false(member_is_on_chain(&members.of[2], block_index));
+}
+
+static void derivation_is_not_current_until_a_stall_has_an_l1_head(void **state)
+{
+    struct member_report *m = &members.of[0];
+    (void)state;
+    members_open(3);
+    m->facts.node_l1 = make_blind_view(L1_HEAD, 1);
+    m->derivation.current_l1 = L1_HEAD;
+    member_reports_evaluate(&members, block_index);
+    assert_true(member_has_derived_past(&members, m, L1_HEAD - 1));
+    assert_false(member_has_derived_past(&members, m, 0));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -146,6 +207,10 @@ int main(void)
         MEMBERS_TEST(any_difference_makes_it_another_chain),
         MEMBERS_TEST(the_chain_id_until_the_index_stores_one),
         MEMBERS_TEST(the_highest_l1_head_is_that_of_a_source_that_counts),
+        MEMBERS_TEST(only_a_reachable_quorum_names_the_chain_before_the_first_block),
+        MEMBERS_TEST(any_sign_of_discarded_blocks_takes_an_op_node_off_the_chain),
+        MEMBERS_TEST(an_op_node_of_another_chain_or_without_a_head_is_no_block_source),
+        MEMBERS_TEST(derivation_is_not_current_until_a_stall_has_an_l1_head),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

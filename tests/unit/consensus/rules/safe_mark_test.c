@@ -1,4 +1,5 @@
 /* Up to which block payloads may go, and up to which the index may be pruned. */
+#include "consensus/entries/level.h"
 #include "consensus/rules/safe_mark.h"
 #include "tests/unit/consensus/rules/make_members.h"
 
@@ -155,6 +156,66 @@ static void safe_blocks_from_before_the_first_commit_count(void **state)
 
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, members_teardown)
 
+static struct proposal attach_marks(enum proposal_kind kind, unsigned level, bool has_pending_move)
+{
+    struct proposal p = {.kind = kind, .block = make_block(HEAD_BLOCK, 1)};
+    struct pending_chain chain;
+    for (unsigned i = 0; i < members.count; i++)
+        members.of[i].safe_head = make_block(110, 1);
+    member_reports_evaluate(&members, block_index);
+    pending_chain_init(&chain, block_index);
+    chain.has_pending_move = has_pending_move;
+    safe_marks_attach(&chain, &members, level, &p);
+    return p;
+}
+
+static void marks_are_attached_only_if_every_member_can_read_them(void **state)
+{
+    (void)state;
+    assert_false(attach_marks(PROPOSAL_EXTEND, LEVEL_SAFE_MARKS, false).has_marks); /* The log has no orders yet. */
+    block_index_apply(block_index, 1, &(struct proposal){.kind = PROPOSAL_ORDERS});
+    assert_false(attach_marks(PROPOSAL_EXTEND, LEVEL_ORDERS, false).has_marks);
+    assert_int_equal(attach_marks(PROPOSAL_EXTEND, LEVEL_SAFE_MARKS, false).marks.safe, 110);
+}
+
+/* Otherwise the mark would cover new blocks that are not on L1, and their payloads would be pruned. */
+static void a_change_of_branch_raises_no_mark(void **state)
+{
+    (void)state;
+    history_enter_level_5(block_index);
+    assert_int_equal(attach_marks(PROPOSAL_MOVE, LEVEL_SAFE_MARKS, false).marks.safe, 0);
+    assert_int_equal(attach_marks(PROPOSAL_REPLACE, LEVEL_SAFE_MARKS, false).marks.safe, 0);
+    assert_int_equal(attach_marks(PROPOSAL_EXTEND, LEVEL_SAFE_MARKS, true).marks.safe, 0);
+}
+
+static void the_margin_starts_only_when_a_quorum_reports_l1(void **state)
+{
+    struct prune_mark m = {0};
+    (void)state;
+    block_index_raise_marks(block_index, (struct safe_marks){.safe = 110});
+    for (unsigned i = 0; i < members.count; i++)
+        members.of[i].safe_head = make_block(110, 1);
+    member_reports_evaluate(&members, block_index);
+    prune_mark_update(&m, block_index, &members);
+    for (unsigned i = 0; i < 2; i++) {
+        members.of[i].facts.node_l1 = make_blind_view(5000, 1);
+        members.of[i].l1_timestamp = 60000;
+    }
+    prune_mark_update(&m, block_index, &members);
+    assert_int_equal(m.number, 0);
+    assert_int_equal(m.next, 110);
+}
+
+static void nothing_is_pruned_without_a_head(void **state)
+{
+    struct prune_mark m = {0};
+    (void)state;
+    block_index_free(block_index);
+    block_index = block_index_new();
+    prune_mark_update(&m, block_index, &members);
+    assert_int_equal(m.number, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -167,6 +228,10 @@ int main(void)
         T(one_op_node_silences_the_alarm_and_prunes_nothing),
         T(nothing_is_pruned_before_its_mark_is_replicated),
         T(safe_blocks_from_before_the_first_commit_count),
+        T(marks_are_attached_only_if_every_member_can_read_them),
+        T(a_change_of_branch_raises_no_mark),
+        T(the_margin_starts_only_when_a_quorum_reports_l1),
+        T(nothing_is_pruned_without_a_head),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -365,6 +365,52 @@ static void an_operator_may_choose_the_first_head(void **state)
                      EVIDENCE_DESCENDS);
 }
 
+/* The first member has built replacement blocks and is down. The others call a discarded block safe. */
+static enum evidence_kind validate_old_safe_head(enum rewind_reason reason, struct block_id origin, bool is_placeholder)
+{
+    members_open(3);
+    history_move(block_index, make_block(111, 1), reason);
+    history_extend(block_index, 112, 115, 2);
+    members.of[0].is_recent = members.of[0].is_node_up = false;
+    members.of[0].is_placeholder = is_placeholder;
+    for (struct member_report *m = &members.of[1]; m <= &members.of[2]; m++) {
+        m->safe_head = make_block(113, 1);
+        m->origin = origin;
+        m->facts.node_l1 = make_blind_view(L1_HEAD, 1);
+        m->derivation.current_l1 = L1_HEAD;
+    }
+    return (enum evidence_kind)members_validate((struct head_input){.is_long_stall = true, .stall_l1 = L1_HEAD - 1})
+        .evidence.kind;
+}
+
+static void shared_origins_undo_only_a_rewind_for_an_l1_reorg(void **state)
+{
+    (void)state;
+    assert_int_equal(validate_old_safe_head(REWIND_L1_REORG, make_l1_block(27, 1), false), EVIDENCE_DERIVED);
+    assert_int_equal(validate_old_safe_head(REWIND_OPERATOR, make_l1_block(27, 1), false), EVIDENCE_NONE);
+}
+
+static void a_member_that_never_started_has_no_replacement_blocks(void **state)
+{
+    (void)state;
+    assert_int_equal(validate_old_safe_head(REWIND_L1_REORG, make_l1_block(29, 1), false), EVIDENCE_NONE);
+    assert_int_equal(validate_old_safe_head(REWIND_L1_REORG, make_l1_block(29, 1), true), EVIDENCE_DERIVED);
+}
+
+static void another_block_in_place_of_an_adopted_head_keeps_no_history(void **state)
+{
+    const struct block_id requested = make_block(130, 2);
+    (void)state;
+    history_enter_level_5(block_index);
+    history_adopt(block_index, requested.number);
+    members.of[0].head = requested;
+    members.of[0].facts.ancestor = make_block(HEAD_BLOCK, 1);
+    const struct head_verdict v =
+        members_validate((struct head_input){.requested_head = &requested, .is_forced = true});
+    assert_int_equal(v.evidence.kind, EVIDENCE_OPERATOR);
+    assert_false(v.keeps_history);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -381,6 +427,9 @@ int main(void)
         MEMBERS_TEST(a_stale_safe_head_in_follow_mode_does_not_return_early),
         MEMBERS_TEST(replacements_survive_an_outage_of_their_only_op_node),
         MEMBERS_TEST(a_safe_head_that_l1_has_again_replaces_the_new_blocks),
+        MEMBERS_TEST(shared_origins_undo_only_a_rewind_for_an_l1_reorg),
+        MEMBERS_TEST(a_member_that_never_started_has_no_replacement_blocks),
+        MEMBERS_TEST(another_block_in_place_of_an_adopted_head_keeps_no_history),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

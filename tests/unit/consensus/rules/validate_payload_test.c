@@ -377,6 +377,28 @@ static void a_halt_refuses_all_that_is_new(void **state)
         }
 }
 
+static void only_an_operators_rewind_can_be_undone_without_the_permit(void **state)
+{
+    const struct payload_input in = question(104, 1, 1);
+    (void)state;
+    discard_104(REWIND_OPERATOR);
+    assert_int_equal(ask(&in).action, PAYLOAD_EXTEND);
+    discard_104(REWIND_L1_REORG);
+    assert_int_equal(ask(&in).action, PAYLOAD_REJECT);
+}
+
+/* On an existing chain, the op-node of a member that has never started may have higher blocks. */
+static void only_block_1_need_not_wait_for_a_member_that_never_started(void **state)
+{
+    const struct payload_input first = question(1, 1, 1), later = question(2, 1, 1);
+    (void)state;
+    make_chain(0, false);
+    members.of[0].head = members.of[1].head = make_block(0, 1);
+    members.of[2] = (struct member_report){.is_voter = true, .is_placeholder = true};
+    assert_int_equal(ask(&first).action, PAYLOAD_EXTEND);
+    assert_int_equal(ask(&later).action, PAYLOAD_RETRY);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -395,6 +417,8 @@ int main(void)
         cmocka_unit_test_setup(a_halt_refuses_all_that_is_new, setup),
         cmocka_unit_test_setup(every_combination, setup),
         cmocka_unit_test_setup(an_idle_leader_extends_nothing, setup),
+        cmocka_unit_test_setup(only_an_operators_rewind_can_be_undone_without_the_permit, setup),
+        cmocka_unit_test_setup(only_block_1_need_not_wait_for_a_member_that_never_started, setup),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     block_index_free(indexed_chain);

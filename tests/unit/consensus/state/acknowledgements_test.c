@@ -33,10 +33,36 @@ static void what_is_forgotten_counts_as_acknowledged(void **state)
     assert_int_equal(acknowledgements_get(&notes, TERM, make_block(5, 1).hash), ACK_YES);
 }
 
+static void a_failed_retry_does_not_make_an_acknowledged_block_replaceable(void **state)
+{
+    static const uint8_t hash[HASH_SIZE] = {1};
+    struct acknowledgements a = {0};
+    (void)state;
+    acknowledgements_add(&a, 1, hash);
+    acknowledgements_answer(&a, 1, hash, true);
+    acknowledgements_add_caller(&a, 1, hash);
+    acknowledgements_answer(&a, 1, hash, false);
+    assert_int_equal(acknowledgements_get(&a, 1, hash), ACK_YES);
+}
+
+static void a_success_in_a_later_term_acknowledges_the_block(void **state)
+{
+    static const uint8_t hash[HASH_SIZE] = {1};
+    struct acknowledgements a = {0};
+    (void)state;
+    acknowledgements_add(&a, 1, hash);
+    acknowledgements_answer(&a, 1, hash, false);
+    assert_int_equal(acknowledgements_get(&a, 1, hash), ACK_NEVER);
+    acknowledgements_answer(&a, 2, hash, true);
+    assert_int_equal(acknowledgements_get(&a, 1, hash), ACK_YES);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_is_forgotten_counts_as_acknowledged),
+        cmocka_unit_test(a_failed_retry_does_not_make_an_acknowledged_block_replaceable),
+        cmocka_unit_test(a_success_in_a_later_term_acknowledges_the_block),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

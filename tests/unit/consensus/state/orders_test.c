@@ -147,6 +147,34 @@ static void snapshots_have_the_orders(void **state)
     }
 }
 
+static void an_ordered_halt_does_not_inherit_the_serial_of_a_prepared_one(void **state)
+{
+    struct orders o = {0};
+    (void)state;
+    assert_int_equal(orders_apply(&o, &(struct order_command){.verb = ORDER_VERB_PREPARE_HALT}, 1), ORDER_APPLIED);
+    const uint64_t prepared = o.halt.serial;
+    assert_int_equal(orders_apply(&o, &(struct order_command){.verb = ORDER_VERB_HALT}, 2), ORDER_APPLIED);
+    assert_int_not_equal(o.halt.serial, prepared);
+    assert_int_equal(orders_apply(&o, &(struct order_command){.verb = ORDER_VERB_COUNT}, 3), ORDER_INVALID);
+    assert_int_equal(o.halt.kind, HALT_ORDERED);
+}
+
+static bool is_readable(struct orders o)
+{
+    uint8_t bytes[sizeof o];
+    orders_write(&o, bytes);
+    return orders_read(bytes, &o);
+}
+
+/* A halt with serial 0 would be ended by every member's report, and the last serial would wrap around. */
+static void unusable_serials_are_rejected(void **state)
+{
+    (void)state;
+    assert_true(is_readable((struct orders){.serial = 1, .halt = {.kind = HALT_PAUSED, .serial = 1}}));
+    assert_false(is_readable((struct orders){.serial = 1, .halt = {.kind = HALT_PAUSED}}));
+    assert_false(is_readable((struct orders){.serial = UINT64_MAX}));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -154,6 +182,8 @@ int main(void)
         cmocka_unit_test(drains_go_by_name),
         cmocka_unit_test(faulty_entries_change_nothing),
         cmocka_unit_test(snapshots_have_the_orders),
+        cmocka_unit_test(an_ordered_halt_does_not_inherit_the_serial_of_a_prepared_one),
+        cmocka_unit_test(unusable_serials_are_rejected),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
