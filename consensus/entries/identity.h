@@ -1,6 +1,7 @@
 /* How servers are identified. Operators identify a server by its name. Raft identifies it by a hash of its name and its
- * storage ID, so a server whose disk was emptied, and which has forgotten its votes, counts as a new server. In the
- * configuration, a server's address is "name@host:port". */
+ * storage ID. A server whose disk was emptied has forgotten its votes and its log, so it must rejoin as a new server
+ * (section 3.8 of the Raft dissertation), and its new storage ID enforces that. In the configuration, a server's
+ * address is "name@host:port". */
 #ifndef OC_CONSENSUS_ENTRIES_IDENTITY_H
 #define OC_CONSENSUS_ENTRIES_IDENTITY_H
 

@@ -33,7 +33,8 @@ struct stall_watch {
     uint64_t highest_ms, target_l1; /* When `highest` was reached, and the L1 head at that time. */
     uint64_t stall_l1;              /* The highest L1 head of any op-node when the stall began. */
     uint64_t stall_l1_s;            /* The timestamp of L1 block `stall_l1`. */
-    /* The first observed unsafe head and derivation position, and the greatest value of `highest`. */
+    /* The best unsafe head (`first_block`) and derivation's L1 block (`first_l1`) when they were first observed, from
+     * which their speeds follow. `peak` is the greatest value that `highest` has had. */
     struct progress_sample first_block, first_l1, peak;
     bool is_l1_exhausted; /* Derivation has passed `target_l1` without finding the next block. */
 };

@@ -5,7 +5,7 @@
 #include "consensus/rules/safe_mark.h"
 #include "shared/base/min_max.h"
 
-/* What the counted members report for and against the consensus head. */
+/* What the voters report for and against the consensus head. Only voters that count towards a quorum are included. */
 struct support {
     member_set on_head;
     bool is_confirmed;     /* Some member confirms the L1 origin of the consensus head. */

@@ -82,7 +82,8 @@ static struct halt_decision decide_while_prepared(const struct pause_input *in, 
         history->ends_at_number = 0;
         return NO_CHANGE;
     }
-    /* The count of blocks starts here, and starts again if a rewind has moved the head away from the target. */
+    /* The cancellation waits for PROOF_BLOCKS more blocks. If a rewind has lowered the head meanwhile, the count
+     * restarts from the new head. */
     const uint64_t proof_number = in->head_number + PROOF_BLOCKS;
     if (history->ends_at_number == 0 || history->ends_at_number > proof_number) {
         history->ends_at_number = proof_number;

@@ -15,7 +15,8 @@ static bool view_confirms(const struct block_index *index, const struct l1_view 
     return view->confirmed.number >= e->origin.number && is_indexed_origin(index, &view->confirmed);
 }
 
-/* Members poll L1 at different moments, so a view that lacks only the newest L1 block is not stuck. */
+/* Returns whether the view is at least two blocks behind the highest known L1 head. One block is tolerated, because
+ * members poll L1 at different moments. */
 static bool is_stuck(const struct head_input *in, const struct l1_view *view)
 {
     return view->head.number + 1 < in->members->l1_number;
@@ -194,8 +195,8 @@ void l1_evidence_by_sequencer(const struct head_input *in, const struct member_r
     if (!has_rebuilt(in, claimant, e))
         return;
     const bool names_other_hash = block->origin.number == e->origin.number;
-    /* The other hash alone is not proof. Without an observed L1 reorg or a repeated rewind, op-node may have its L1
-     * head from the canonical branch, and the new origin from a wrong fork. */
+    /* A block that names another hash for the origin is not proof by itself. Without an observed L1 reorg or a repeated
+     * rewind, op-node may have its L1 head from the canonical branch, and the new origin from a wrong fork. */
     const bool is_block_proof = names_other_hash && (saw_l1_reorg(claimant, e->origin.number) || block->is_repeated);
     *v = (struct head_verdict){.evidence = {.kind = is_block_proof ? EVIDENCE_NEW_ORIGIN : EVIDENCE_REWOUND,
                                             .lost = e->origin,
@@ -213,7 +214,9 @@ void l1_evidence_by_sequencer(const struct head_input *in, const struct member_r
         }
         if (!either_view_shares_head(in, m, own_view, e->origin.number))
             continue;
-        /* These are cases (b) and (c) of rule 2 in l1_evidence.h: the member's own rewind is the evidence. */
+        /* If the sequencer's block is no proof, the member must have rewound to the same block. If that block does not
+         * even name another hash for the origin, the member must also have seen an L1 reorg (cases b and c in
+         * l1_evidence.h). */
         const bool is_rewind_proof = has_rewound_to(in->block_index, m, &block->parent) &&
                                      (names_other_hash || saw_l1_reorg(m, e->origin.number));
         if (is_block_proof || is_rewind_proof)

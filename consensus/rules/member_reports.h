@@ -2,7 +2,7 @@
  *
  * A quorum is more than half of the configured voters, reachable or not. A voter counts towards it only if its report
  * is recent and its op-node does not follow another chain. Voters that share one op-node count once, so that a single
- * faulty op-node cannot supply a quorum's evidence. Comments call a voter that meets these conditions "counted".
+ * faulty op-node cannot supply a quorum's evidence.
  */
 #ifndef OC_CONSENSUS_RULES_MEMBER_REPORTS_H
 #define OC_CONSENSUS_RULES_MEMBER_REPORTS_H
@@ -34,7 +34,8 @@ struct member_report {
     /* member_reports_evaluate() sets the remaining fields. */
     struct block_id derived; /* The newest block that op-node has derived from L1. */
     bool is_on_other_chain;  /* The member's op-node follows another chain than the cluster. */
-    /* The member is a voter with a recent report, is not on another chain, and does not duplicate another op-node. */
+    /* The member is a voter with a recent report, whose op-node is neither on another chain nor already counted for
+     * another voter. */
     bool counts_for_quorum;
 };
 
@@ -44,8 +45,9 @@ struct member_reports {
     /* member_reports_evaluate() sets the remaining fields. */
     unsigned voters;
     struct chain_id chain; /* The cluster's chain, from the block index or else from the op-nodes. */
-    uint64_t l1_number;    /* The highest L1 block number among the counted members' heads and the indexed origins. */
-    uint64_t l1_timestamp; /* The newest timestamp among the counted members' L1 heads. */
+    /* The highest known L1 block: the newest indexed origin, or the L1 head of a voter that counts towards a quorum. */
+    uint64_t l1_number;
+    uint64_t l1_timestamp; /* The newest L1 head timestamp of any voter that counts towards a quorum. */
 };
 
 /* A set of members, in which bit i stands for member_reports.of[i]. */
@@ -69,7 +71,8 @@ static inline void member_set_remove(member_set *set, unsigned position)
 /* Computes the derived fields. Call it after filling in all reports, and before any other function here. */
 void member_reports_evaluate(struct member_reports *m, const struct block_index *index);
 
-/* Returns whether the counted members in `set` are more than half of the configured voters. */
+/* Returns whether `set` holds more than half of the configured voters. Members without `counts_for_quorum` are
+ * ignored. */
 bool member_reports_have_quorum(const struct member_reports *m, member_set set);
 /* Returns this node's report, or NULL if this node is not a member. */
 const struct member_report *member_reports_self(const struct member_reports *m);

@@ -77,8 +77,8 @@ void safe_marks_attach(const struct pending_chain *chain, const struct member_re
     p->marks.finalized = min_u64(p->marks.finalized, p->block.number);
 }
 
-/* Raises the prune mark to its candidate once that block has stayed safe for the whole margin, and then makes the
- * quorum's current safe head the next candidate. */
+/* Raises the prune mark to its candidate (`next`) once that block has stayed safe for SAFE_MARGIN_L1_BLOCKS and
+ * LIMIT_SAFE_MARGIN_S. The quorum's current safe head then becomes the next candidate. */
 static void advance_candidate(struct prune_mark *mark, const struct block_index *index,
                               const struct member_reports *members)
 {
@@ -106,10 +106,11 @@ void prune_mark_update(struct prune_mark *mark, const struct block_index *index,
     if (head == NULL)
         return;
     advance_candidate(mark, index, members);
-    /* Finalized blocks need no margin. */
+    /* An L1 reorg cannot undo a finalized block, so its payload may be pruned at once. */
     mark->number = max_u64(mark->number, stored.finalized);
     mark->claimed = max_u64(mark->claimed, stored.safe);
-    /* After a rewind, the same heights get new blocks that are not safe yet, so all three numbers must fall with it. */
+    /* After a rewind, the discarded heights get new blocks that are not safe yet. No field of the mark may keep
+     * covering those heights. */
     mark->number = min_u64(mark->number, stored.safe);
     mark->next = min_u64(mark->next, head->number);
     mark->claimed = min_u64(mark->claimed, head->number);

@@ -26,9 +26,11 @@ void safe_marks_attach(const struct pending_chain *chain, const struct member_re
                        struct proposal *p);
 
 struct prune_mark {
-    uint64_t number;        /* Payloads up to this block may be deleted. It never exceeds the stored safe mark. */
-    uint64_t next, next_l1; /* The candidate for `number`, and the quorum's L1 head when the candidate was chosen. */
-    uint64_t next_l1_s;     /* The quorum's L1 timestamp when the candidate was chosen. */
+    uint64_t number; /* Payloads up to this block may be deleted. It never exceeds the stored safe mark. */
+    /* The safe block that becomes `number` once the safety margin has passed, and the L1 head from which that margin is
+     * counted. */
+    uint64_t next, next_l1;
+    uint64_t next_l1_s; /* The timestamp of the L1 head from which the margin for `next` is counted. */
     /* The highest block that any single op-node has reported as safe. That report is no proof, so it never permits
      * pruning. It only suppresses the alert when the retention cap evicts such a block. */
     uint64_t claimed;

@@ -44,8 +44,8 @@ static enum rewind_reason find_discard_reason(const struct block_index *index, c
     return discard_reason != REWIND_NONE ? discard_reason : block_index_discard_reason_by_height(index, block);
 }
 
-/* Returns whether a counted op-node is on an indexed block. Such an op-node can continue the committed chain, so the
- * cluster must not return to discarded blocks. */
+/* Returns whether the op-node of a voter that counts towards a quorum is on an indexed block. Such an op-node can
+ * continue the committed chain, so the cluster must not return to discarded blocks. */
 static bool is_any_on_chain(const struct head_input *in)
 {
     for (const struct member_report *m = in->members->of; m < in->members->of + in->members->count; m++)
@@ -118,8 +118,9 @@ static member_set filter_for_discarded(const struct head_input *in, const struct
     return reporters & find_up_to_date(in);
 }
 
-/* Adopts a safe block that is on another branch than the committed chain. Every node derives the same blocks from L1,
- * so the committed blocks that conflict with a safe block can never become safe. */
+/* Fills in a verdict that adopts the member's safe block, if that block is on another branch than the committed chain.
+ * Every node derives the same blocks from L1, so committed blocks that conflict with a safe block can never become
+ * safe. */
 static void rule_derived(const struct head_input *in, const struct member_report *m, struct head_verdict *v)
 {
     const struct block_id *head = block_index_head(in->block_index), *safe = &m->derived;
@@ -175,7 +176,8 @@ static bool may_readopt(const struct head_input *in, enum rewind_reason discard_
     return discard_reason == REWIND_OPERATOR || in->is_long_stall;
 }
 
-/* Adopts `block`, which `reporters` have, if it descends from the consensus head. */
+/* Fills in a verdict that adopts `block`, if that block is above the consensus head. Of the `reporters`, which have the
+ * block, only those attest whose op-node descends from the consensus head. */
 static void find_descendant(const struct head_input *in, const struct block_id *block, member_set reporters,
                             struct head_verdict *v)
 {
@@ -293,7 +295,8 @@ void validate_head_move(const struct head_input *in, struct head_verdict *v)
     v->keeps_history = keeps_history(in, v);
     v->evidence.voters = in->members->voters;
     for (unsigned i = 0; i < in->members->count; i++) {
-        /* An operator may adopt any member's head, so that evidence also lists members that no quorum would count. */
+        /* An operator may adopt the head of any member, so the evidence of an adopt-head also lists non-voters and
+         * other members that do not count towards a quorum. */
         const bool may_attest = in->members->of[i].counts_for_quorum || in->requested_head != NULL;
         if (may_attest && member_set_has(v->attesting_voters, i))
             v->evidence.attesting_voters[count++] = in->members->of[i].id;

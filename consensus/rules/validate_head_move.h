@@ -17,13 +17,14 @@
  *
  * After a rewind, slow op-nodes still report the discarded blocks, which look like DERIVED or DESCENDS evidence.
  * Following them would undo the rewind and discard the replacement blocks. Yet L1 can really return to its old branch.
- * The two rules therefore accept a discarded block only if no counted op-node is on the committed chain, and only under
+ * The two rules therefore accept a discarded block only if no voter's op-node is on the committed chain, and only under
  * the further conditions that validate_head_move.c gives for each.
  *
  * An operator's adopt-head bypasses the quorum, but some member must report the block as its unsafe head. Without
  * --force, the block must descend from the consensus head.
  *
- * A verdict only permits a move. The leader chooses when to propose it, and stores the evidence in the log entry.
+ * A verdict only permits a move. The leader chooses when to propose it, as a new log entry that stores the evidence.
+ * A rewind therefore never truncates the Raft log.
  */
 #ifndef OC_CONSENSUS_RULES_VALIDATE_HEAD_MOVE_H
 #define OC_CONSENSUS_RULES_VALIDATE_HEAD_MOVE_H

@@ -246,7 +246,7 @@ void block_index_raise_marks(struct block_index *index, struct safe_marks marks)
 {
     const uint64_t safe = max_u64(index->marks.safe, marks.safe);
     const uint64_t finalized = max_u64(index->marks.finalized, marks.finalized);
-    /* These two caps are what lowers the marks after a rewind. */
+    /* Capping the marks at the head is what lowers them after a rewind. */
     index->marks.safe = min_u64(safe, index->head.number);
     index->marks.finalized = min_u64(finalized, index->marks.safe);
 }
@@ -308,7 +308,8 @@ static bool adopt_descendant(struct block_index *index, const struct block_id *b
         return false;
     memcpy(base.hash, hash, HASH_SIZE);
     truncate_or_restart_at(index, &base);
-    /* A zero hash is valid only inside an adopted range, so the oldest range is evicted together with its blocks. */
+    /* If the list of adopted ranges is full, the oldest range is evicted. Its blocks must be dropped too, because their
+     * hashes are zero, and a zero hash is valid only inside an adopted range. */
     if (series_reserve(&index->adopted_ranges, index->adopted_ranges.count + 1) != 0) {
         const struct block_range *oldest = series_at(&index->adopted_ranges, 0);
         drop_oldest_blocks(index, saturating_sub(oldest->last, block_index_history_first(index)));

@@ -27,12 +27,12 @@
 
 enum proposal_kind {
     PROPOSAL_EXTEND = 1,   /* Appends a block to the expected head, or sets the first head. */
-    PROPOSAL_REPLACE,      /* Drops all blocks from the new block's height on, and appends it. */
+    PROPOSAL_REPLACE,      /* Drops all blocks from the new block's height on, and appends the new block. */
     PROPOSAL_ADOPT,        /* Drops all blocks, and makes the new block the head. The payload is optional. */
-    PROPOSAL_REWIND,       /* Drops all blocks above the new head, for `reason`. It has no payload. */
+    PROPOSAL_REWIND,       /* Drops all blocks above the new head. The entry has a reason, but no payload. */
     PROPOSAL_MOVE,         /* Rewinds the head or adopts a higher one, and stores the evidence. */
     PROPOSAL_SET_CHAIN_ID, /* Stores the chain ID and the marks. The head does not change. */
-    PROPOSAL_ORDERS,       /* Stores the orders. It names neither a block nor an expected head. */
+    PROPOSAL_ORDERS,       /* Stores the halt and drain state, whatever the head is. */
 };
 
 /* Returns the feature level that all members must support before this kind is proposed (level.h). */

@@ -205,7 +205,8 @@ static int restore_with_index(struct state_machine *sm, const struct snapshot *s
         return has_orders && count == 0 ? 0 : OC_ECORRUPT;
     if (count == 0 || head->number - block_index_first(index) < count - 1)
         return OC_ECORRUPT;
-    /* The oldest items may be released, and have no part. check_header() has ensured that no part is left over. */
+    /* The oldest window items may be released, in which case the snapshot has no part for them. check_header() has
+     * ensured that there are no more parts than items. */
     const unsigned leading = count_leading_parts(s);
     const unsigned released = count - (s->part_count - leading);
     for (unsigned i = 0; i < count; i++) {

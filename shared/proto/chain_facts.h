@@ -102,9 +102,9 @@ struct endpoint_report {
 /* The margin for L1 finality. An Ethereum block is normally final after at most 96 more blocks. */
 #define L1_FINALITY_BLOCKS 128
 
-/* The deepest L1 reorg that can be proved, in origins: the duration of L1_FINALITY_BLOCKS at four L1 blocks per second.
- * These origins do not fit into one message, so struct msg_question lists the newest ones and one per stride of the
- * rest. */
+/* The deepest L1 reorg that can be proved, in L1 blocks: the duration of L1_FINALITY_BLOCKS on Ethereum, at four L1
+ * blocks per second. So many origins do not fit into one message, which is why struct msg_question lists the newest
+ * ones and samples the rest. */
 #define ORIGINS_DEPTH_MAX (L1_FINALITY_BLOCKS * L1_SLOT_S * 4)
 #define ORIGINS_NEWEST_MAX L1_FINALITY_BLOCKS
 #define ORIGINS_STRIDE 64
@@ -115,14 +115,14 @@ struct msg_question {
     uint64_t ancestor_number; /* The height for chain_facts.ancestor, or 0 if none is needed. */
     uint64_t l1_id;           /* The L1 chain ID of the cluster's chain. */
     uint64_t l1_number;       /* The highest L1 head that any member has. */
-    /* Changes with each new sign of an L1 reorg, which makes healthd query --l1.rpc again. */
+    /* A checksum that changes with each new sign of an L1 reorg, which makes healthd query --l1.rpc again. */
     uint64_t reorg_fingerprint;
     uint64_t suspects_reorg; /* A rewind may be waiting for --l1.rpc, so the request budget does not apply. */
     uint64_t first_origin, origin_count;
     /* The hashes of the chain's newest origins, from `first_origin` on. */
     uint8_t origins[ORIGINS_NEWEST_MAX][HASH_SIZE];
-    /* Older origins in ascending order, one per ORIGINS_STRIDE. The stride that contains the endpoint's last confirmed
-     * origin is listed completely, because a deep reorg begins there. */
+    /* A sample of older origins, in ascending order: one of every ORIGINS_STRIDE. Around the last origin that --l1.rpc
+     * confirmed, all ORIGINS_STRIDE origins are listed, because a deep reorg begins there. */
     uint64_t older_count;
     struct block_id older[ORIGINS_OLDER_MAX];
 };
@@ -160,7 +160,8 @@ enum rewind_reason {
 enum evidence_kind {
     EVIDENCE_NONE,
     EVIDENCE_L1_HASH, /* A quorum has the L1 block `found` in place of the origin `lost`. */
-    /* A quorum shares the sequencer's L1 head, and the sequencer uses `found` in place of `lost`. */
+    /* A quorum shares the sequencer's L1 head, and the sequencer builds on the L1 block `found` in place of the origin
+     * `lost`. */
     EVIDENCE_NEW_ORIGIN,
     EVIDENCE_REWOUND,  /* A quorum shares the L1 head `found`, and rewound to before the origin `lost`. */
     EVIDENCE_DERIVED,  /* A quorum has derived `found` from L1, on another branch than the block `lost`. */
@@ -176,19 +177,21 @@ struct evidence {
     uint32_t kind;   /* An enum evidence_kind. */
     uint32_t voters; /* The number of configured voters at the time. */
     struct block_id lost, found;
-    /* Raft IDs, followed by zeros. JSON calls these voters `witnesses`. */
+    /* The Raft IDs of the voters that reported the evidence, followed by zeros. JSON calls these voters `witnesses`. */
     uint64_t attesting_voters[CLUSTER_SERVERS_MAX];
 };
 
 /* The position of an op-node's unsafe head relative to the committed chain (consensus/rules/head_position.h). */
 enum head_position {
-    POSITION_ON_CHAIN,            /* On the committed chain, ahead of it, or not known to be anywhere else. */
-    POSITION_REWOUND,             /* Rewound to the end of an epoch, with no evidence yet about the next origin. */
-    POSITION_REWOUND_BELOW_INDEX, /* Rewound to a block whose successor has no indexed origin to compare with. */
-    POSITION_BELOW_ORPHANED,      /* Already off the orphaned blocks, whose rewind is not committed yet. */
-    POSITION_ON_ORPHANED,         /* On an orphaned block whose rewind is not committed yet. */
-    POSITION_ON_DISCARDED,        /* On a block that was discarded because of L1. */
-    POSITION_DIVERGED,            /* On a block that was discarded for another reason, or on another branch. */
+    POSITION_ON_CHAIN, /* op-node is on the committed chain or ahead of it, or nothing shows otherwise. */
+    /* op-node rewound to the end of an epoch, and no evidence shows yet whether L1 still has the next origin. */
+    POSITION_REWOUND,
+    /* op-node rewound, and the block index lacks the L1 origin of the next block, so that origin cannot be checked. */
+    POSITION_REWOUND_BELOW_INDEX,
+    POSITION_BELOW_ORPHANED, /* op-node has left the orphaned blocks, but consensus has not discarded them yet. */
+    POSITION_ON_ORPHANED,    /* op-node is on an orphaned block that consensus has not discarded yet. */
+    POSITION_ON_DISCARDED,   /* op-node is on a block that was discarded because L1 contradicted it. */
+    POSITION_DIVERGED, /* op-node is on another branch, or on a block that was discarded for a reason other than L1. */
 };
 
 #endif

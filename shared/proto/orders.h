@@ -50,7 +50,7 @@ enum pause_state {
     PAUSE_STATE_INITIAL,    /* The member was neither paused nor resumed since it started. */
     PAUSE_STATE_PAUSED,     /* The member was paused by conductor_pause. */
     PAUSE_STATE_RESUMED,    /* The member was resumed by conductor_resume. */
-    PAUSE_STATE_INACTIVE,   /* The member does not sequence for another reason, such as a drain or being a witness. */
+    PAUSE_STATE_INACTIVE,   /* The member is kept from sequencing by a flag, a stop or a drain, or is a witness. */
     PAUSE_STATE_COUNT
 };
 

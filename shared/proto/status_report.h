@@ -24,10 +24,12 @@ enum eligibility {
 
 /* What a node reports about itself so that the voters can be ranked (supervisor/conductor/decide/ranking.h). */
 struct rank_inputs {
-    uint32_t eligibility;  /* An enum eligibility. */
-    uint32_t failures;     /* How many times in a row the node has failed as leader. */
-    uint32_t failing;      /* The failing health checks, as HEALTH_BIT() of each enum health_reason. */
-    uint32_t is_behind;    /* op-node's unsafe head is stale and not catching up, or its own blocks fall behind. */
+    uint32_t eligibility; /* An enum eligibility. */
+    uint32_t failures;    /* How many times in a row the node has failed as leader. */
+    uint32_t failing;     /* The failing health checks, as HEALTH_BIT() of each enum health_reason. */
+    /* On a follower, op-node's unsafe head is stale and is not catching up. On the leader, block production is falling
+     * behind. */
+    uint32_t is_behind;
     uint64_t l1_timestamp; /* The timestamp of op-node's L1 head, in seconds. */
 };
 
