@@ -232,7 +232,7 @@ static int on_supervisor_message(void *ctx, struct chan_msg *msg)
     case MSG_PERMIT:
         commit_set_permit(&n->commits, msg->body);
         return 0;
-    case MSG_SELF_RECORD:
+    case MSG_STATUS_REPORT:
         node_on_status_report(n, msg->body);
         return 0;
     case MSG_RELEASE_HOLD:

@@ -159,7 +159,7 @@ void healthd_handle_message(struct healthd *d, enum msg_type type, uint64_t requ
         monitor_node_event(d->monitor, event->up != 0, event->node_incarnation, now_ns);
     } else if (type == MSG_CLOCK) {
         monitor_set_clock(d->monitor, ((const struct msg_clock *)body)->is_trusted != 0);
-    } else if (type == MSG_HEALTH_QUESTION) {
+    } else if (type == MSG_HEALTH_QUERY) {
         monitor_set_query(d->monitor, body);
         if (d->l1 != NULL)
             l1_watch_set_query(d->l1, body);

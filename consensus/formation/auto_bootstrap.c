@@ -65,7 +65,7 @@ uint64_t bootstrap_choose_node(const struct bootstrap_view *v, struct reason *re
             continue;
         }
         participants++;
-        if (s == v->self || s->announced.founder_id != 0)
+        if (s == v->self || s->announced.bootstrap_node_id != 0)
             node_id = s->raft_id;
     }
     if (!is_majority(v, participants))
@@ -78,9 +78,9 @@ bool bootstrap_is_due(const struct bootstrap_view *v, uint64_t chosen_ms, uint64
 {
     unsigned supporters = 0;
     for (unsigned i = 0; i < v->list->initial_count; i++)
-        if (can_take_part(v, v->probed[i]) && v->probed[i]->announced.founder_id == v->self->raft_id)
+        if (can_take_part(v, v->probed[i]) && v->probed[i]->announced.bootstrap_node_id == v->self->raft_id)
             supporters++;
-    if (v->self->announced.founder_id != v->self->raft_id)
+    if (v->self->announced.bootstrap_node_id != v->self->raft_id)
         return false;
     if (supporters == v->list->initial_count && supporters > 1)
         return true;

@@ -115,8 +115,8 @@ static void seek_cluster(struct core *core, struct formation *formation, uint64_
             reason_set(ret_why, REASON_CLUSTER_LOST, CLUSTER_LOST_TEXT);
         return;
     }
-    self.announced.founder_id = choose_bootstrap_node(core, formation, &v, now_ms, ret_why);
-    if (self.announced.founder_id != formation->announced.founder_id)
+    self.announced.bootstrap_node_id = choose_bootstrap_node(core, formation, &v, now_ms, ret_why);
+    if (self.announced.bootstrap_node_id != formation->announced.bootstrap_node_id)
         formation->chosen_ms = now_ms;
     formation->announced = self.announced;
     formation->leader_seen_ms = now_ms; /* A new cluster gets the full time for its first election. */
@@ -195,7 +195,7 @@ void formation_tick(struct core *core, struct formation *formation, uint64_t now
         formation->last_not_leader_ms = now_ms;
     if (view.leader_id != 0) {
         formation->leader_seen_ms = now_ms;
-        formation->announced.founder_id = 0;
+        formation->announced.bootstrap_node_id = 0;
     }
     if (core->config.listed.count > 0 &&
         (!core_has_blocks(core) || now_ms >= formation->leader_seen_ms + PROBE_AFTER_MS))

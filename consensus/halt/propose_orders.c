@@ -277,5 +277,5 @@ void orders_report_applied(struct core *core, enum halt_kind before)
         return;
     LOG_WARN(texts[command->verb], LOG_S(command->verb >= ORDER_VERB_DRAIN ? "member" : "reason", command->text),
              LOG_S("by", command->by));
-    core_send_supervisor(core, MSG_ORDER_NEWS, 0, command, -1);
+    core_send_supervisor(core, MSG_ORDER_APPLIED, 0, command, -1);
 }

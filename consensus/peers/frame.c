@@ -108,7 +108,7 @@ static void hello_fields(struct layout *l, struct frame_hello *h)
 static void formation_fields(struct layout *l, struct frame_formation *f)
 {
     u64(l, &f->list_id);
-    u64(l, &f->founder_id);
+    u64(l, &f->bootstrap_node_id);
     u64(l, &f->height);
 }
 

@@ -97,7 +97,7 @@ enum frame_purpose { PURPOSE_CONTROL = 1, PURPOSE_LOG, PURPOSE_PROBE };
 struct frame_formation {
     uint64_t list_id; /* A checksum of the sender's --raft.initial-members, or 0 if that flag is unset. */
     /* The Raft ID of the server that the sender has chosen to bootstrap the cluster, or 0 for none. */
-    uint64_t founder_id;
+    uint64_t bootstrap_node_id;
     uint64_t height; /* A number that increases with the sender's unsafe head, or 0 if the sender has no block. */
 };
 

@@ -7,7 +7,7 @@
 #include "shared/base/min_max.h"
 
 /* Lists the newest L1 origins of the chain, as far back as their numbers are consecutive and their hashes known. */
-static void list_origins(const struct block_index *index, struct msg_question *q)
+static void list_origins(const struct block_index *index, struct msg_evidence_query *q)
 {
     const struct epoch *newest = block_index_recent_epoch(index, 0), *e;
     while (q->origin_count < ORIGINS_NEWEST_MAX && (e = block_index_recent_epoch(index, q->origin_count)) != NULL &&
@@ -22,7 +22,7 @@ static void list_origins(const struct block_index *index, struct msg_question *q
 /* Samples the L1 origins below those of list_origins, one in each stride of ORIGINS_STRIDE blocks. The stride that
  * contains `confirmed`, the newest origin that healthd found on L1, is listed in full, because a deep reorg starts
  * there. */
-static void list_older_origins(const struct block_index *index, uint64_t confirmed, struct msg_question *q)
+static void list_older_origins(const struct block_index *index, uint64_t confirmed, struct msg_evidence_query *q)
 {
     const uint64_t newest = q->first_origin + q->origin_count - 1;
     const struct epoch *oldest = block_index_epoch_of(index, block_index_first(index));
@@ -102,9 +102,10 @@ void evidence_query_send(struct core *core, struct rewind *rewind, const struct 
     const struct block_id *head = block_index_head(v->chain.block_index);
     const struct member_report *self = member_reports_self(&v->members);
     const uint64_t confirmed = self != NULL ? self->facts.endpoint.confirmed.number : 0;
-    struct msg_question q = {.l1_id = v->members.chain.l1_id,
-                             .l1_number = v->members.l1_number,
-                             .suspects_reorg = suspects_reorg(v, now_ms >= core->head_changed_ms + LIMIT_QUIET_MS)};
+    struct msg_evidence_query q = {.l1_id = v->members.chain.l1_id,
+                                   .l1_number = v->members.l1_number,
+                                   .suspects_reorg =
+                                       suspects_reorg(v, now_ms >= core->head_changed_ms + LIMIT_QUIET_MS)};
     /* Gossip often delivers a block before its commit is applied here. The ancestor of op-node's head is therefore
      * requested only if that head stays ahead of the consensus head. */
     if (head != NULL && rewind->op_node_head.number > head->number &&
@@ -120,10 +121,10 @@ void evidence_query_send(struct core *core, struct rewind *rewind, const struct 
     if (memcmp(&q, &rewind->query, sizeof q) == 0)
         return;
     rewind->query = q;
-    core_send_supervisor(core, MSG_QUESTION, 0, &q, -1);
+    core_send_supervisor(core, MSG_EVIDENCE_QUERY, 0, &q, -1);
 }
 
 void evidence_query_forget(struct rewind *rewind)
 {
-    rewind->query = (struct msg_question){0};
+    rewind->query = (struct msg_evidence_query){0};
 }

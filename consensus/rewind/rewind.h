@@ -45,7 +45,7 @@ struct rewind {
     struct chain_id chain;            /* The chain that the cluster follows. */
     struct advice_state recovery;
     struct prune_mark prune;
-    struct msg_question query; /* The last query sent to healthd. */
+    struct msg_evidence_query query; /* The last query sent to healthd. */
 
     /* An operator's adopt-head, while it is in progress. */
     struct msg_adopt_head adopt_request;

@@ -221,7 +221,7 @@ void monitor_node_event(struct monitor *m, bool up, uint32_t incarnation, uint64
     monitor_emit(m, true, now_ns);
 }
 
-void monitor_set_query(struct monitor *m, const struct msg_question *query)
+void monitor_set_query(struct monitor *m, const struct msg_evidence_query *query)
 {
     const struct l1_view before = m->page.last.facts.node_l1;
     if (query->ancestor_number != 0 && query->ancestor_number != m->facts.query.ancestor_number)

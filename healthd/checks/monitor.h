@@ -80,7 +80,7 @@ void monitor_note_status(struct monitor *m, const struct node_status *status, ui
 
 /* Stores consensus's query about L1 origins and an ancestor block. Publishes a report if op-node's view of those
  * origins has changed. */
-void monitor_set_query(struct monitor *m, const struct msg_question *query);
+void monitor_set_query(struct monitor *m, const struct msg_evidence_query *query);
 /* Publishes the state of --l1.rpc and its view of L1. */
 void monitor_note_endpoint(struct monitor *m, enum l1_endpoint state, uint64_t chain_id, const struct l1_view *view,
                            const struct endpoint_report *report);

@@ -27,7 +27,7 @@ void node_facts_note_status(struct node_facts *f, const struct node_status *s, s
     h->facts.finalized = s->finalized_head;
 }
 
-void node_facts_set_query(struct node_facts *f, const struct msg_question *query, struct msg_health *h)
+void node_facts_set_query(struct node_facts *f, const struct msg_evidence_query *query, struct msg_health *h)
 {
     f->query = *query;
     h->facts.node_l1 = l1_heads_view(&f->l1_heads, query);

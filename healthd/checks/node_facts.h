@@ -7,7 +7,7 @@
 #include "healthd/rpc/node_status.h"
 
 struct node_facts {
-    struct msg_question query;
+    struct msg_evidence_query query;
     struct l1_heads l1_heads;
     struct block_id head; /* The unsafe head in the last status that had one. */
     /* True if, since `head` last advanced, the execution client has lost blocks or either client has failed to respond.
@@ -20,6 +20,6 @@ void node_facts_note_status(struct node_facts *f, const struct node_status *stat
 /* Records that op-node received this block in a replay, and reset before any status showed the block as its head. The
  * next, lower head then counts as a rewind from this block. */
 void node_facts_note_posted(struct node_facts *f, const struct block_id *block);
-void node_facts_set_query(struct node_facts *f, const struct msg_question *query, struct msg_health *health);
+void node_facts_set_query(struct node_facts *f, const struct msg_evidence_query *query, struct msg_health *health);
 
 #endif

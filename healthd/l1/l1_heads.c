@@ -17,19 +17,19 @@ static struct block_id block_of(uint64_t number, const uint8_t hash[HASH_SIZE])
     return block;
 }
 
-static size_t count_older(const struct msg_question *q)
+static size_t count_older(const struct msg_evidence_query *q)
 {
     return q->older_count < ORIGINS_OLDER_MAX ? q->older_count : ORIGINS_OLDER_MAX;
 }
 
-struct block_id query_origin_at(const struct msg_question *q, size_t position)
+struct block_id query_origin_at(const struct msg_evidence_query *q, size_t position)
 {
     const size_t older = count_older(q);
     return position < older ? q->older[position]
                             : block_of(q->first_origin + position - older, q->origins[position - older]);
 }
 
-size_t query_count_up_to(const struct msg_question *q, uint64_t number)
+size_t query_count_up_to(const struct msg_evidence_query *q, uint64_t number)
 {
     size_t low = 0,
            end = count_older(q) + (q->origin_count < ORIGINS_NEWEST_MAX ? q->origin_count : ORIGINS_NEWEST_MAX);
@@ -43,7 +43,7 @@ size_t query_count_up_to(const struct msg_question *q, uint64_t number)
     return low;
 }
 
-const uint8_t *query_origin_hash(const struct msg_question *q, uint64_t number)
+const uint8_t *query_origin_hash(const struct msg_evidence_query *q, uint64_t number)
 {
     const uint64_t i = number - q->first_origin;
     if (number >= q->first_origin)
@@ -77,7 +77,7 @@ bool l1_heads_note(struct l1_heads *h, const struct block_id *head, const uint8_
     return replaces_head || contradicts_parent;
 }
 
-struct l1_view l1_heads_view(const struct l1_heads *h, const struct msg_question *q)
+struct l1_view l1_heads_view(const struct l1_heads *h, const struct msg_evidence_query *q)
 {
     struct l1_view view = {0};
     if (h->first == h->end)

@@ -21,13 +21,13 @@ bool l1_heads_note(struct l1_heads *h, const struct block_id *head, const uint8_
 bool l1_heads_has(const struct l1_heads *h, const struct block_id *block);
 /* Compares the heads with the L1 origins in the query. The view names the newest origin that the heads confirm, and the
  * following origin if the heads have another block at its height. */
-struct l1_view l1_heads_view(const struct l1_heads *h, const struct msg_question *q);
+struct l1_view l1_heads_view(const struct l1_heads *h, const struct msg_evidence_query *q);
 
 /* Returns the hash of the L1 origin at height `number`, or NULL if the query does not include that origin. */
-const uint8_t *query_origin_hash(const struct msg_question *q, uint64_t number);
+const uint8_t *query_origin_hash(const struct msg_evidence_query *q, uint64_t number);
 /* Returns how many of the query's L1 origins are at or below height `number`. */
-size_t query_count_up_to(const struct msg_question *q, uint64_t number);
+size_t query_count_up_to(const struct msg_evidence_query *q, uint64_t number);
 /* Returns the L1 origin at `position` in the ascending list of the query's older and newest origins. */
-struct block_id query_origin_at(const struct msg_question *q, size_t position);
+struct block_id query_origin_at(const struct msg_evidence_query *q, size_t position);
 
 #endif

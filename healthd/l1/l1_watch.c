@@ -23,7 +23,7 @@ struct l1_watch {
     const char *url;
     l1_watch_fn changed;
     void *ctx;
-    struct msg_question query;
+    struct msg_evidence_query query;
     bool has_reorg_sign, has_begun;
     struct l1_schedule schedule;
     uint64_t chain_id; /* The endpoint's chain ID, or 0 if the next check must request it. */
@@ -39,7 +39,7 @@ struct l1_watch {
     uint64_t answered_id, expires_ms;
     /* The fields below describe the check in progress. */
     struct rpc_call *call;
-    struct msg_question asked;
+    struct msg_evidence_query asked;
     struct l1_view found;
     uint64_t head_timestamp;
     size_t position; /* The position in `asked` of the origin that is being requested. */
@@ -299,7 +299,7 @@ void l1_watch_free(struct l1_watch *w)
     free(w);
 }
 
-void l1_watch_set_query(struct l1_watch *w, const struct msg_question *query)
+void l1_watch_set_query(struct l1_watch *w, const struct msg_evidence_query *query)
 {
     const bool is_newly_suspected = query->suspects_reorg > w->query.suspects_reorg;
     if (is_newly_suspected || query->reorg_fingerprint != w->query.reorg_fingerprint || query->l1_id != w->query.l1_id)

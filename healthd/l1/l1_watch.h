@@ -34,7 +34,7 @@ typedef void (*l1_watch_fn)(void *ctx, enum l1_endpoint state, uint64_t chain_id
 struct l1_watch *l1_watch_new(struct outbound *h, const char *url, l1_watch_fn changed, void *ctx);
 void l1_watch_free(struct l1_watch *w); /* Accepts NULL. */
 
-void l1_watch_set_query(struct l1_watch *w, const struct msg_question *query);
+void l1_watch_set_query(struct l1_watch *w, const struct msg_evidence_query *query);
 /* Expires an old view of L1, and starts a check if one is due. Returns the monotonic time by which l1_watch_tick must
  * be called again. */
 uint64_t l1_watch_tick(struct l1_watch *w, uint64_t now_ns);

@@ -37,7 +37,7 @@ static void on_killed(void *ctx, int rc, const void *body, int *fd)
 
 static void kill_node(struct held_refusal *r)
 {
-    if (channels_request(r->call->app->channels, ROLE_SUPERVISOR, MSG_END_NODE, &(struct msg_empty){0}, -1,
+    if (channels_request(r->call->app->channels, ROLE_SUPERVISOR, MSG_KILL_NODE, &(struct msg_empty){0}, -1,
                          clock_mono_ns() + KILL_TIMEOUT_MS * MS_NS, on_killed, r) != 0)
         release(r);
 }

@@ -34,7 +34,7 @@ static const char *const health_checks[] = {
     [HEALTH_NODE_HANGS] = "node_hangs",
 };
 static const char *const eligibilities[] = {
-    [ELIGIBILITY_NONE] = "none",      [ELIGIBILITY_HELD_DOWN] = "tried",
+    [ELIGIBILITY_NONE] = "none",      [ELIGIBILITY_BACKOFF] = "tried",
     [ELIGIBILITY_MAYBE] = "maybe",    [ELIGIBILITY_RECENTLY_FAILED] = "doubted",
     [ELIGIBILITY_DEGRADED] = "shaky", [ELIGIBILITY_FULL] = "full",
 };

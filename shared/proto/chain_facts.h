@@ -71,7 +71,7 @@ struct chain_facts {
     struct chain_id chain;     /* The chain that op-node follows. */
     uint64_t node_id;          /* A checksum of op-node's peer ID, which reveals a shared op-node. */
     struct block_id finalized; /* op-node's finalized_l2. */
-    struct block_id ancestor;  /* The ancestor of op-node's unsafe head at msg_question.ancestor_number. */
+    struct block_id ancestor;  /* The ancestor of op-node's unsafe head at msg_evidence_query.ancestor_number. */
     struct block_id invalid;   /* A block whose hash, according to op-node, does not match its contents. */
     struct l1_view node_l1;    /* The view from op-node's latest unbroken sequence of L1 heads. */
     uint64_t l1_reorg_number;  /* The number of the last L1 head of op-node that contradicted an earlier one. */
@@ -103,15 +103,15 @@ struct endpoint_report {
 #define L1_FINALITY_BLOCKS 128
 
 /* The deepest L1 reorg that can be proved, in L1 blocks: the duration of L1_FINALITY_BLOCKS on Ethereum, at four L1
- * blocks per second. So many origins do not fit into one message, which is why struct msg_question lists the newest
- * ones and samples the rest. */
+ * blocks per second. So many origins do not fit into one message, which is why struct msg_evidence_query lists the
+ * newest ones and samples the rest. */
 #define ORIGINS_DEPTH_MAX (L1_FINALITY_BLOCKS * L1_SLOT_S * 4)
 #define ORIGINS_NEWEST_MAX L1_FINALITY_BLOCKS
 #define ORIGINS_STRIDE 64
 #define ORIGINS_OLDER_MAX (ORIGINS_DEPTH_MAX / ORIGINS_STRIDE + ORIGINS_STRIDE)
 
 /* What consensus asks healthd to look up. healthd answers in the struct chain_facts of its health reports. */
-struct msg_question {
+struct msg_evidence_query {
     uint64_t ancestor_number; /* The height for chain_facts.ancestor, or 0 if none is needed. */
     uint64_t l1_id;           /* The L1 chain ID of the cluster's chain. */
     uint64_t l1_number;       /* The highest L1 head that any member has. */

@@ -1,5 +1,5 @@
 /* The bodies of the messages between the supervisor and consensus: leadership, transfers, exports and head events. The
- * status report is in status_report.h, and the question for healthd in chain_facts.h. */
+ * status report is in status_report.h, and the evidence query for healthd in chain_facts.h. */
 #ifndef OC_SHARED_PROTO_MESSAGES_SUPERVISOR_CONSENSUS_H
 #define OC_SHARED_PROTO_MESSAGES_SUPERVISOR_CONSENSUS_H
 

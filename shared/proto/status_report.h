@@ -14,7 +14,7 @@
 enum eligibility {
     ELIGIBILITY_UNREPORTED,      /* The node runs a release that does not report its eligibility. */
     ELIGIBILITY_NONE,            /* The node cannot sequence, or is not allowed to. */
-    ELIGIBILITY_HELD_DOWN,       /* The node has failed as leader in this stall, and is backing off. */
+    ELIGIBILITY_BACKOFF,         /* The node has failed as leader in this stall, and is backing off. */
     ELIGIBILITY_MAYBE,           /* The node may be able to sequence, but not at once. */
     ELIGIBILITY_RECENTLY_FAILED, /* Sent only by 0.2.0, for a healthy node that recently failed as leader. */
     ELIGIBILITY_DEGRADED, /* The node leads and commits blocks, although its health checks suggest that it cannot. */

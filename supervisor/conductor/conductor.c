@@ -138,12 +138,12 @@ int conductor_on_message(struct conductor *c, uint64_t now_ns, struct chan_msg *
     case MSG_REPAIR:
         events_note_repair(c, msg->body);
         break;
-    case MSG_ORDER_NEWS:
+    case MSG_ORDER_APPLIED:
         events_note_order(c, msg->body);
         break;
-    case MSG_QUESTION:
-        c->question = *(const struct msg_question *)msg->body;
-        (void)conductor_send(c, ROLE_HEALTHD, MSG_HEALTH_QUESTION, 0, &c->question, -1);
+    case MSG_EVIDENCE_QUERY:
+        c->evidence_query = *(const struct msg_evidence_query *)msg->body;
+        (void)conductor_send(c, ROLE_HEALTHD, MSG_HEALTH_QUERY, 0, &c->evidence_query, -1);
         break;
     case MSG_LAST_BLOCK_DONE:
         sequencer_on_last_block(&c->sequencer, msg->body);
@@ -160,7 +160,7 @@ int conductor_on_message(struct conductor *c, uint64_t now_ns, struct chan_msg *
     case MSG_ADMIN:
         operator_on_message(c, msg);
         break;
-    case MSG_END_NODE:
+    case MSG_KILL_NODE:
         restart_node_on_failed_commit(c, msg->request_id);
         break;
     case MSG_NOTE:
@@ -197,8 +197,8 @@ static void on_healthd_worker(struct conductor *c, bool up)
         return;
     }
     send_process_state(c);
-    if (c->question.reorg_fingerprint != 0)
-        (void)conductor_send(c, ROLE_HEALTHD, MSG_HEALTH_QUESTION, 0, &c->question, -1);
+    if (c->evidence_query.reorg_fingerprint != 0)
+        (void)conductor_send(c, ROLE_HEALTHD, MSG_HEALTH_QUERY, 0, &c->evidence_query, -1);
 }
 
 static void on_rpcd_worker(struct conductor *c, bool up)

@@ -31,7 +31,7 @@ struct pending_resumes {
 
 #define EXIT_WAITERS_MAX 64
 
-/* rpcd's MSG_END_NODE requests, which are answered once the managed op-node has exited. */
+/* rpcd's MSG_KILL_NODE requests, which are answered once the managed op-node has exited. */
 struct exit_waiters {
     bool has_process; /* The managed op-node is running. */
     unsigned count;
@@ -59,8 +59,8 @@ struct conductor {
     struct exit_waiters exit_waiters;
     struct last_restart last_restart;
     struct hang_restarts hang_restarts;
-    /* The newest MSG_QUESTION from consensus, which is repeated to a restarted healthd. */
-    struct msg_question question;
+    /* The newest MSG_EVIDENCE_QUERY from consensus, which is repeated to a restarted healthd. */
+    struct msg_evidence_query evidence_query;
     struct page_supervisor status; /* The working copy of the supervisor's page, which also holds its counters. */
     struct published published;
     struct event_history events;
@@ -103,7 +103,7 @@ struct msg_transfer conductor_make_transfer(const struct page_server *target);
 
 /* ---- restart_op_node.c ---- */
 void restart_node_on_time(struct conductor *c);
-/* Handles MSG_END_NODE. rpcd withholds a commit's error from op-node until this request is answered, so that a client
+/* Handles MSG_KILL_NODE. rpcd withholds a commit's error from op-node until this request is answered, so that a client
  * which would gossip the uncommitted block can be killed first. */
 void restart_node_on_failed_commit(struct conductor *c, uint64_t request_id);
 void restart_node_on_process(struct conductor *c, bool is_up);

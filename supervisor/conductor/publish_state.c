@@ -93,5 +93,5 @@ void conductor_send_status_report(struct conductor *c)
         return;
     r.wall_ms = f->wall_ms;
     c->published.status_report = r;
-    (void)conductor_send(c, ROLE_CONSENSUS, MSG_SELF_RECORD, 0, &r, -1);
+    (void)conductor_send(c, ROLE_CONSENSUS, MSG_STATUS_REPORT, 0, &r, -1);
 }

@@ -290,7 +290,7 @@ static void take_supervisor_letter(struct node *n, const struct chan_msg *msg)
     case MSG_PERMIT:
         commit_set_permit(&n->commits, msg->body);
         break;
-    case MSG_SELF_RECORD:
+    case MSG_STATUS_REPORT:
         node_on_status_report(n, msg->body);
         break;
     case MSG_RELEASE_HOLD:

@@ -261,19 +261,19 @@ void health_step(struct host *h)
 {
     struct health *d = h->healthd;
     struct letter *l;
-    bool is_news = false;
+    bool has_reorg_sign = false;
     while ((l = channel_take(h->world, &h->channels[SUP_TO_HEALTH])) != NULL) {
         if (l->type == MSG_NODE_CMD && l->fd >= 0)
             h->last_verb = ((const struct msg_node_cmd *)l->body)->verb;
         healthd_handle_message(d->healthd, l->type, l->request_id, l->body, l->fd);
         letter_free(l);
-        is_news = true;
+        has_reorg_sign = true;
     }
     if (d->http.is_lost && d->http.lost != NULL)
         d->http.lost(d->http.lost_ctx);
     d->http.is_lost = false;
     while (step_request(&d->http))
-        is_news = true;
-    if (is_news || d->wake_ns <= h->world->now_ms * 1000000)
+        has_reorg_sign = true;
+    if (has_reorg_sign || d->wake_ns <= h->world->now_ms * 1000000)
         d->wake_ns = healthd_tick(d->healthd, clock_mono_ns());
 }

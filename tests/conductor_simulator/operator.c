@@ -104,7 +104,7 @@ static void begin(struct world *w, struct host *h, int move)
 {
     static const char *const names[MOVE_COUNT] = {
         [MOVE_ADD] = "makes it a voter",
-        [MOVE_ADD_STANDBY] = "makes it a standby",
+        [MOVE_ADD_NON_VOTER] = "makes it a standby",
         [MOVE_DEMOTE] = "demotes it",
         [MOVE_REMOVE] = "removes it",
         [MOVE_REPLACE] = "replaces the machine",
@@ -171,7 +171,7 @@ void operator_move(struct world *w)
     } else if (h->absent) {
         operator_join(w, h);
         if (dice_chance(&w->dice, 20))
-            w->operator.move = MOVE_ADD_STANDBY;
+            w->operator.move = MOVE_ADD_NON_VOTER;
     } else if (!world_is_voter(h)) {
         bool comes_back = h->leave_ms != 0;
         h->leave_ms = 0;
@@ -191,7 +191,7 @@ void operator_move(struct world *w)
 static void ask(struct world *w)
 {
     static const enum member_verb verbs[MOVE_COUNT] = {
-        [MOVE_ADD] = MEMBER_ADD_VOTER, [MOVE_ADD_STANDBY] = MEMBER_ADD_NONVOTER, [MOVE_DEMOTE] = MEMBER_DEMOTE,
+        [MOVE_ADD] = MEMBER_ADD_VOTER, [MOVE_ADD_NON_VOTER] = MEMBER_ADD_NONVOTER, [MOVE_DEMOTE] = MEMBER_DEMOTE,
         [MOVE_REMOVE] = MEMBER_REMOVE, [MOVE_REPLACE] = MEMBER_ADD_VOTER,
     };
     struct operator* o = & w->operator;
@@ -217,7 +217,7 @@ static const char *what_is_wrong(const struct operator* o)
     case MOVE_ADD:
     case MOVE_REPLACE:
         return m != NULL && m->role == MEMBER_VOTER ? NULL : "it is no voter";
-    case MOVE_ADD_STANDBY:
+    case MOVE_ADD_NON_VOTER:
     case MOVE_DEMOTE:
         return m != NULL && m->role == MEMBER_NON_VOTER ? NULL : "it is no standby";
     default:

@@ -229,7 +229,7 @@ static bool has_kept_refused(const struct world *w, const struct host *leader)
 }
 
 /* A new cluster does not begin below the newest block of all members. Only a standby has it, and cannot lead. */
-static bool is_standby_ahead(const struct world *w)
+static bool is_non_voter_ahead(const struct world *w)
 {
     uint64_t voters = 0, standbys = 0;
     for (unsigned i = 0; i < w->host_count; i++) {
@@ -273,6 +273,6 @@ void operator_choose_head(struct world *w)
         (advice->state == RECOVERY_STUCK && is_unproven(w, &checked)))
         operator_adopt_head(leader, &checked, true);
     else if (has_returned(w, leader) || has_returned_unnoticed(w, leader) || is_beyond_choice(w, leader) ||
-             has_kept_refused(w, leader) || (!w->has_chain && leader->opnode.up && is_standby_ahead(w)))
+             has_kept_refused(w, leader) || (!w->has_chain && leader->opnode.up && is_non_voter_ahead(w)))
         operator_adopt_head(leader, &w->blocks[leader->opnode.head].id, true);
 }

@@ -39,7 +39,7 @@ static void end_node_first(struct host *h, uint64_t caller, int rc)
     h->refusal.rc = rc;
     h->refusal.request_id = ++h->next_request_id;
     world_log(h->world, h, "rpcd holds a refusal back: %s", err_text(rc));
-    channel_send(h, RPC_TO_SUP, MSG_END_NODE, h->refusal.request_id, &(struct msg_empty){0}, sizeof(struct msg_empty),
+    channel_send(h, RPC_TO_SUP, MSG_KILL_NODE, h->refusal.request_id, &(struct msg_empty){0}, sizeof(struct msg_empty),
                  -1);
 }
 

@@ -509,7 +509,7 @@ static const struct scenario SCENARIOS[] = {
     {"many faults", scenario_many_faults, SHARES, false},
 };
 
-static bool has_standby(const struct scenario *s)
+static bool has_non_voter(const struct scenario *s)
 {
     return s->play == scenario_dead_voter || s->play == scenario_interrupted_replacement ||
            s->play == scenario_replacements_among_faults;
@@ -517,7 +517,7 @@ static bool has_standby(const struct scenario *s)
 
 unsigned scenarios_hosts_min(const struct scenario *s)
 {
-    return s != NULL && has_standby(s) ? 4 : 3;
+    return s != NULL && has_non_voter(s) ? 4 : 3;
 }
 
 static bool can_play(const struct world *w, const struct scenario *s)
@@ -548,7 +548,7 @@ static void set_flags(struct host *h, const struct scenario *s)
     const struct world *w = h->world;
     if (s->play == scenario_safe_lag) /* the usual lag stays below this limit */
         h->options.max_safe_lag = h->options.safe_interval_ms / w->block_time_ms + w->block_count;
-    if (has_standby(s))
+    if (has_non_voter(s))
         h->options.replace_voter_after_ms = s->play == scenario_replacements_among_faults ? 1000 : 20000;
     if (s->play == scenario_overloaded_builders)
         h->options.boost_enabled = true;

@@ -84,7 +84,7 @@ static void expect_live_voters(struct world *w)
             world_fail(w, "the cluster does not return to %d live voters", VOTERS);
 }
 
-static void order_for_standbys(struct world *w, enum order_verb verb)
+static void order_for_non_voters(struct world *w, enum order_verb verb)
 {
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
         if (!world_is_voter(h))
@@ -96,7 +96,7 @@ void scenario_dead_voter(struct world *w)
     set_up(w);
     const bool is_drained = dice_chance(&w->dice, 30);
     if (is_drained)
-        order_for_standbys(w, ORDER_VERB_DRAIN);
+        order_for_non_voters(w, ORDER_VERB_DRAIN);
     struct host *failed = find_voter(w);
     failed->lost = true;
     if (dice_chance(&w->dice, 20))
@@ -106,7 +106,7 @@ void scenario_dead_voter(struct world *w)
     expect_no_change(w, delay_ms(w) - 500, "the delay has not passed");
     if (is_drained) {
         expect_no_change(w, delay_ms(w), "all standbys are drained");
-        order_for_standbys(w, ORDER_VERB_UNDRAIN);
+        order_for_non_voters(w, ORDER_VERB_UNDRAIN);
     }
     expect_live_voters(w);
     expect_progress(w, 2);

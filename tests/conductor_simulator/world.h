@@ -265,7 +265,7 @@ struct operator
     enum {
         MOVE_NONE,
         MOVE_ADD,
-        MOVE_ADD_STANDBY,
+        MOVE_ADD_NON_VOTER,
         MOVE_DEMOTE,
         MOVE_REMOVE,
         MOVE_REPLACE,

@@ -114,7 +114,7 @@ def make_authorizations():
     yield from (base64.urlsafe_b64encode(claims).rstrip(b"=") for claims in (b'{"iat":1700000000}', b'{"exp":1e9,"iat":"x"}'))
 
 
-def make_passed_calls():
+def make_forwarded_calls():
     call = {"jsonrpc": "2.0", "id": 1, "method": "conductor_events", "params": [0, 5]}
     yield bytes(64) + json.dumps({"to": "a", "access": 1, "by": "uid 0", "time_ms": 1, "number": 2, "call": call}).encode()
 
@@ -144,7 +144,7 @@ def make_outbound_steps():
 
 MAKERS = {"authorization": make_authorizations, "http": make_requests, "jsonrpc": make_calls,
           "op_node_answers": make_answers, "op_node_commands": make_commands, "payload": make_payloads,
-          "websocket": make_websockets, "passed_call": make_passed_calls, "calls": make_call_steps,
+          "websocket": make_websockets, "forwarded_call": make_forwarded_calls, "calls": make_call_steps,
           "outbound": make_outbound_steps}
 
 

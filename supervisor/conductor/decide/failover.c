@@ -49,7 +49,7 @@ static const char *explain(const struct assessment *a, unsigned outranked)
 {
     static const char *const by_eligibility[ELIGIBILITY_COUNT] = {
         [ELIGIBILITY_NONE] = "this node cannot sequence, and another voter may be able to",
-        [ELIGIBILITY_HELD_DOWN] = "this node commits no blocks, and another voter may be able to",
+        [ELIGIBILITY_BACKOFF] = "this node commits no blocks, and another voter may be able to",
         [ELIGIBILITY_MAYBE] = "this node cannot build blocks now, and another voter can",
         [ELIGIBILITY_DEGRADED] = "this node is still building blocks but is not ready, and another voter is ready",
     };
@@ -226,7 +226,7 @@ static struct failover decide_indirect(const struct situation *s, const struct a
     /* A new leader waits one election timeout, because it has not yet been in contact with every voter. */
     const uint64_t earliest_ns =
         max_u64(s->tenure->step_down_ns, f->cluster.since_ns + f->timing.intervals.election_ms * MS_NS);
-    if (target == NULL || a->rank.eligibility > ELIGIBILITY_HELD_DOWN || assessment_has(a, COND(HALTED)) ||
+    if (target == NULL || a->rank.eligibility > ELIGIBILITY_BACKOFF || assessment_has(a, COND(HALTED)) ||
         f->now_ns < earliest_ns)
         return (struct failover){0};
     struct failover out = {.outranked = CRITERION_BIT(CRITERION_ELIGIBILITY),

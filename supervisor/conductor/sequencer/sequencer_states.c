@@ -12,7 +12,7 @@ static const enum sequencer_action actions[EVENT_COUNT][STEP_COUNT] = {
     ROW(WANT_RESTART,   START,      NEVER,  NEVER,  NEVER,  NEVER,      NEVER,      NEVER,     NEVER),
     ROW(WANT_STOP,      STOP,       STOP,   STOP,   NEVER,  NEVER,      NEVER,      NEVER,     NEVER),
     ROW(WANT_PLANNED,   LAST_BLOCK, NEVER,  NEVER,  NEVER,  NEVER,      NEVER,      NEVER,     NEVER),
-    ROW(WANT_HANDOVER,  STOP_FIRST, NEVER,  NEVER,  NEVER,  NEVER,      NEVER,      NEVER,     NEVER),
+    ROW(WANT_TRANSFER,  STOP_FIRST, NEVER,  NEVER,  NEVER,  NEVER,      NEVER,      NEVER,     NEVER),
     ROW(DONE,           NEVER,      START,  FINISH, FINISH, STOP_FIRST, TRANSFER,   SUCCESSOR, FINISH),
     /* A transfer continues even if no block came or the sequencer did not stop. The sequencer is then stopped later,
      * when op-node answers again. */

@@ -43,7 +43,7 @@ enum sequencer_event {
     EVENT_WANT_RESTART, /* Begins a start on op-node's own head, which needs no export. */
     EVENT_WANT_STOP,
     EVENT_WANT_PLANNED,  /* Begins a leadership transfer that waits for the end of the current block. */
-    EVENT_WANT_HANDOVER, /* Begins an immediate leadership transfer. */
+    EVENT_WANT_TRANSFER, /* Begins an immediate leadership transfer. */
     EVENT_DONE,          /* The step's request succeeded, or the step is not needed. */
     EVENT_FAILED,        /* The step's request failed, or could not be sent. */
     EVENT_TIMEOUT,

@@ -20,7 +20,7 @@ void sequencer_transfer(struct sequencer *q, const struct leadership_transfer *t
     }
     sequencer_on_event(q, EVENT_CANCEL);
     bool is_planned = transfer->kind == TRANSFER_PLANNED && q->facts->now_ns < q->plan.block_due_ns;
-    operation_begin(q, is_planned ? EVENT_WANT_PLANNED : EVENT_WANT_HANDOVER,
+    operation_begin(q, is_planned ? EVENT_WANT_PLANNED : EVENT_WANT_TRANSFER,
                     &(struct operation){.transfer = *transfer});
 }
 

@@ -132,7 +132,7 @@ static void test_the_ancestor_is_asked_for_at_once(void **state)
 {
     (void)state;
     check();
-    healthd_handle_message(b.healthd, MSG_HEALTH_QUESTION, 0, &(struct msg_question){.ancestor_number = 90}, -1);
+    healthd_handle_message(b.healthd, MSG_HEALTH_QUERY, 0, &(struct msg_evidence_query){.ancestor_number = 90}, -1);
     RUN_UNTIL(b.health.facts.ancestor.number == 90);
     assert_memory_equal(b.health.facts.ancestor.hash, fake_block(90).hash, HASH_SIZE);
     fake_node_set_branch(b.node, 0, 90);
@@ -192,7 +192,7 @@ static void test_a_bad_hash_is_reported_until_blocks_are_discarded(void **state)
 
 static void test_a_witness_asks_only_l1(void **state)
 {
-    struct msg_question query = {.l1_id = 1, .first_origin = 96, .origin_count = 2};
+    struct msg_evidence_query query = {.l1_id = 1, .first_origin = 96, .origin_count = 2};
     (void)state;
     fake_hash(96, query.origins[0]);
     fake_hash(97, query.origins[1]);
@@ -200,7 +200,7 @@ static void test_a_witness_asks_only_l1(void **state)
     fake_node_url(b.node, b.config.l1_rpc, sizeof b.config.l1_rpc);
     b.config.is_witness = 1;
     start();
-    healthd_handle_message(b.healthd, MSG_HEALTH_QUESTION, 0, &query, -1);
+    healthd_handle_message(b.healthd, MSG_HEALTH_QUERY, 0, &query, -1);
     RUN_UNTIL(b.health.facts.endpoint_state == L1_ENDPOINT_OK);
     assert_int_equal(b.health.facts.endpoint_id, 1);
     assert_int_equal(b.health.facts.endpoint.replaced.number, 97);

@@ -34,7 +34,7 @@ static struct {
     char params[64];
     /* The watch, and what it has done. */
     struct l1_watch *watch;
-    struct msg_question query;
+    struct msg_evidence_query query;
     enum l1_endpoint state;
     struct l1_view view;
     struct endpoint_report report;
@@ -421,7 +421,7 @@ static void test_a_block_that_it_lacks_is_not_lost(void **state)
 static void test_without_origins_it_only_reads_the_head(void **state)
 {
     (void)state;
-    l1_watch_set_query(b.watch, &(struct msg_question){0});
+    l1_watch_set_query(b.watch, &(struct msg_evidence_query){0});
     assert_int_equal(pass(0), 2);
     expect_view(0, 0);
 }

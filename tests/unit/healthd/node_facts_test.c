@@ -18,7 +18,7 @@ static struct block_id block(uint64_t number, uint8_t fork)
 
 static void ask(uint64_t first, uint64_t count)
 {
-    struct msg_question q = {.first_origin = first, .origin_count = count};
+    struct msg_evidence_query q = {.first_origin = first, .origin_count = count};
     for (uint64_t i = 0; i < count && i < ORIGINS_NEWEST_MAX; i++)
         memcpy(q.origins[i], block(first + i, 1).hash, HASH_SIZE);
     node_facts_set_query(&facts, &q, &health);

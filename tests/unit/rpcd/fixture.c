@@ -174,7 +174,7 @@ static int on_sup(void *ctx, struct chan_msg *msg)
         return 0;
     case MSG_PEER_STATE:
         return 0;
-    case MSG_END_NODE:
+    case MSG_KILL_NODE:
         f->end_request = msg->request_id;
         return 0;
     case MSG_ASK_SETTINGS:

@@ -37,7 +37,7 @@ struct fixture {
     struct msg_admin last_admin;
     struct msg_note last_note;
     int admin_rc;
-    uint64_t end_request; /* the id of the last END_NODE, which the test answers */
+    uint64_t end_request; /* the id of the last KILL_NODE, which the test answers */
     struct msg_member_op last_member;
     int member_rc;
     bool upstream_fails, upstream_hangs;

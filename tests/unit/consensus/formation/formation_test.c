@@ -59,13 +59,13 @@ static void a_bootstrap_needs_an_empty_majority_and_no_cluster(void **state)
 {
     static const struct {
         const char *seen;
-        uint64_t founder_id;
+        uint64_t bootstrap_node_id;
     } cases[] = {{"a00--", A}, {"000--", B}, {"-0b--", B}, {"-0---", 0}, {"-0-00", 0}, {"x0x--", 0},
                  {"a0?--", 0}, {"a0t--", 0}, {"a01--", 0}, {"a0~--", 0}, {"a0a-T", 0}, {"a0a?-", 0}};
     struct reason why;
     (void)state;
     for (size_t i = 0; i < COUNT(cases); i++)
-        if (bootstrap_choose_node(view_of_b(cases[i].seen), &why) != cases[i].founder_id ||
+        if (bootstrap_choose_node(view_of_b(cases[i].seen), &why) != cases[i].bootstrap_node_id ||
             why.code != reason_from_text(REASON_OF_MEMBERSHIP, why.text))
             fail_msg("%s: %s", cases[i].seen, why.text);
 }

@@ -24,7 +24,7 @@ static struct {
     uint64_t start_ms;
     struct proposal proposal;
     struct entry *pending;
-    struct msg_question question;
+    struct msg_evidence_query question;
 } stub;
 
 /* ---- in place of the rest of the worker ---- */
@@ -74,9 +74,9 @@ static void publish_page(void *ctx)
 static void send_supervisor(void *ctx, enum msg_type type, uint64_t request_id, const void *body, int fd)
 {
     (void)ctx, (void)request_id, (void)fd;
-    if (type == MSG_QUESTION)
-        stub.question = *(const struct msg_question *)body;
-    stub.questions += type == MSG_QUESTION;
+    if (type == MSG_EVIDENCE_QUERY)
+        stub.question = *(const struct msg_evidence_query *)body;
+    stub.questions += type == MSG_EVIDENCE_QUERY;
     stub.adoptions += type == MSG_HEAD_EVENT && ((const struct msg_head_event *)body)->kind == HEAD_ADOPTED;
 }
 
@@ -462,7 +462,7 @@ static void a_rewound_op_node_suspends_the_l1_budget_only_briefly(void **state)
 static void a_deep_reorg_is_narrowed_down_and_proven(void **state)
 {
     enum { NEWEST = 7000, LOST = 1000, STRIDE_START = LOST - LOST % ORIGINS_STRIDE };
-    const struct msg_question *q = &stub.question;
+    const struct msg_evidence_query *q = &stub.question;
     (void)state;
     history_extend(block_index, HEAD_BLOCK + 1, (uint64_t)NEWEST * EPOCH_BLOCKS, 1);
     (void)review(0);

@@ -273,7 +273,7 @@ static int on_supervisor(void *ctx, struct chan_msg *msg)
     case MSG_READY:
         chan_set_phase(n->sup, PHASE_RUNNING);
         n->is_ready = true;
-        assert_int_equal(chan_send(n->sup, MSG_SELF_RECORD, 0, &n->record, -1), 0);
+        assert_int_equal(chan_send(n->sup, MSG_STATUS_REPORT, 0, &n->record, -1), 0);
         open_rpcd(n);
         break;
     case MSG_HEAD_EVENT:
@@ -333,7 +333,7 @@ static void send_records(struct cluster *c, uint64_t now)
     c->next_record_ns = now + RECORD_PERIOD_NS;
     for (unsigned i = 0; i < CLUSTER_NODES; i++)
         if (c->nodes[i].is_ready && c->nodes[i].sup != NULL)
-            (void)chan_send(c->nodes[i].sup, MSG_SELF_RECORD, 0, &c->nodes[i].record, -1);
+            (void)chan_send(c->nodes[i].sup, MSG_STATUS_REPORT, 0, &c->nodes[i].record, -1);
 }
 
 bool cluster_run(struct cluster *c, unsigned timeout_ms, cluster_done_fn done, void *ctx)

@@ -112,7 +112,7 @@ static void expect_one(const char *check, enum doctor_severity severity, const c
     expect_part(report.findings[0].text, part);
 }
 
-static void a_sound_cluster_has_no_finding(void **state)
+static void a_healthy_cluster_has_no_finding(void **state)
 {
     (void)state;
     expect_findings(0);
@@ -270,7 +270,7 @@ static void a_known_cause_gets_no_advice_for_another(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        CASE(a_sound_cluster_has_no_finding),
+        CASE(a_healthy_cluster_has_no_finding),
         CASE(a_missing_endpoint_is_only_advice),
         CASE(a_useless_endpoint_is_named),
         CASE(an_endpoint_is_stuck_behind_fresh_reports_of_this_chain),

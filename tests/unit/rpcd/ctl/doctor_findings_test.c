@@ -72,20 +72,20 @@ static void expect(const char *json, const char *problems, const char *next)
 
 static void a_non_voter_is_named_when_it_would_help(void **state)
 {
-#define WITH_STANDBY(a, c, reason)                                                                                     \
+#define WITH_NON_VOTER(a, c, reason)                                                                                   \
     "{" WELL SERVERS(a, SEQUENCING("b", "ready"),                                                                      \
                      c ",{'id':'d','suffrage':1,'contact_age_ms':1,'record':{'age_ms':1,'ready_reason':'" reason       \
                        "'}}") "}"
 #define WITNESS(id) VOTER(id, "", "'ready_reason':'witness'")
     static const char *const rows[][2] = {
-        {WITH_STANDBY(READY("a"), READY("c"), "ready"), ""},
-        {WITH_STANDBY(WITNESS("a"), PAUSED("c"), "ready"), ""},
-        {WITH_STANDBY(READY("a"), PAUSED("c"), "ready"), ""},
-        {WITH_STANDBY(READY("a"), SILENT("c"), "el_syncing"), ""},
-        {WITH_STANDBY(WITNESS("a"), SILENT("c"), "witness"), ""},
-        {WITH_STANDBY(READY("a"), SILENT("c"), "witness"), "demote c && conductorctl add-voter d"},
-        {WITH_STANDBY(WITNESS("a"), FAILING("c", "'peers'"), "ready"), "add-voter d && conductorctl demote c"},
-        {WITH_STANDBY(READY("a"), READY("c") "," READY("e"), "ready"), "add-voter d"},
+        {WITH_NON_VOTER(READY("a"), READY("c"), "ready"), ""},
+        {WITH_NON_VOTER(WITNESS("a"), PAUSED("c"), "ready"), ""},
+        {WITH_NON_VOTER(READY("a"), PAUSED("c"), "ready"), ""},
+        {WITH_NON_VOTER(READY("a"), SILENT("c"), "el_syncing"), ""},
+        {WITH_NON_VOTER(WITNESS("a"), SILENT("c"), "witness"), ""},
+        {WITH_NON_VOTER(READY("a"), SILENT("c"), "witness"), "demote c && conductorctl add-voter d"},
+        {WITH_NON_VOTER(WITNESS("a"), FAILING("c", "'peers'"), "ready"), "add-voter d && conductorctl demote c"},
+        {WITH_NON_VOTER(READY("a"), READY("c") "," READY("e"), "ready"), "add-voter d"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
@@ -105,13 +105,13 @@ static void the_feature_level_is_not_assessed_without_a_leader(void **state)
     (void)state;
     for (size_t has_leader = 0; has_leader < 2; has_leader++) {
         struct conductor_status *status = ctl_status_from_json(parse(rows[has_leader]));
-        bool is_judged = false;
+        bool is_assessed = false;
         report.count = 0;
         doctor_check_cluster(&report, status);
         ctl_status_free(status);
         for (unsigned i = 0; i < report.count; i++)
-            is_judged |= strstr(report.findings[i].text, "stays at level 2") != NULL;
-        assert_int_equal(is_judged, has_leader);
+            is_assessed |= strstr(report.findings[i].text, "stays at level 2") != NULL;
+        assert_int_equal(is_assessed, has_leader);
     }
 }
 

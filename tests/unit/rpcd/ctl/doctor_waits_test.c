@@ -179,7 +179,7 @@ static void test_a_stall_is_explained(void **state)
     own.wait_reason = WAIT_BETTER_VOTER;
     health.last.reason = HEALTH_UNSAFE_LAG;
     failed.count = 7;
-    a->report.rank_inputs.eligibility = ELIGIBILITY_HELD_DOWN;
+    a->report.rank_inputs.eligibility = ELIGIBILITY_BACKOFF;
     b->report.rank_inputs.eligibility = ELIGIBILITY_UNREPORTED;
     c->report_age_ms = LIMIT_UNREACHABLE_MS + 1;
     expect_part(expect("waits")->fix, "--sequencer.max-safe-lag, give the conductor that flag too");

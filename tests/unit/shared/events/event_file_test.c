@@ -198,7 +198,7 @@ static void a_restarted_consensus_catches_up_over_more_than_a_round(void **state
     recorder_free(rec);
 }
 
-static void torn_and_foreign_slots_are_mended(void **state)
+static void torn_and_foreign_slots_are_repaired(void **state)
 {
     struct recorder *rec = recorder_new(path);
     struct event_file *copy = event_file_start(recorder_fd(rec), path);
@@ -272,7 +272,7 @@ static void the_file_of_a_later_release_is_kept(void **state)
     assert_true(slot_is(1, 1));
 }
 
-static void without_a_file_it_goes_on_in_memory_and_says_so_once(void **state)
+static void without_a_file_events_stay_in_memory_with_one_warning(void **state)
 {
     struct event_record r;
     uint64_t end_ms = clock_mono_ms() + WAIT_MS;
@@ -307,10 +307,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(records_reach_the_file_at_once_and_the_next_run, setup, teardown),
         cmocka_unit_test_setup_teardown(a_tool_leaves_its_event_while_the_server_is_stopped, setup, teardown),
         cmocka_unit_test_setup_teardown(a_restarted_consensus_catches_up_over_more_than_a_round, setup, teardown),
-        cmocka_unit_test_setup_teardown(torn_and_foreign_slots_are_mended, setup, teardown),
+        cmocka_unit_test_setup_teardown(torn_and_foreign_slots_are_repaired, setup, teardown),
         cmocka_unit_test_setup_teardown(a_damaged_file_is_replaced, setup, teardown),
         cmocka_unit_test_setup_teardown(the_file_of_a_later_release_is_kept, setup, teardown),
-        cmocka_unit_test_setup_teardown(without_a_file_it_goes_on_in_memory_and_says_so_once, setup, teardown),
+        cmocka_unit_test_setup_teardown(without_a_file_events_stay_in_memory_with_one_warning, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -59,7 +59,7 @@ static struct msg_node_cmd answer_export(uint64_t above, uint64_t up_to)
 
 static void request_kill(uint64_t request_id)
 {
-    struct chan_msg msg = {.type = MSG_END_NODE,
+    struct chan_msg msg = {.type = MSG_KILL_NODE,
                            .request_id = request_id,
                            .body = &(struct msg_empty){0},
                            .body_len = sizeof(struct msg_empty),
@@ -124,7 +124,7 @@ static void test_which_client_is_killed_before_a_commit_error(void **state)
 
 static void test_which_fault_gets_a_restart(void **state)
 {
-    enum twist { PLAIN, FOREIGN, OLD_NEWS, PAUSED, STOPPED, FOLLOWS, OWN_MODE };
+    enum twist { PLAIN, FOREIGN, STALE_REPORT, PAUSED, STOPPED, FOLLOWS, OWN_MODE };
     static const struct {
         enum client_fault fault;
         enum twist twist;
@@ -132,7 +132,7 @@ static void test_which_fault_gets_a_restart(void **state)
     } rows[] = {
         {CLIENT_FAULT_NONE, PLAIN, false, false},       {CLIENT_FAULT_TOO_LARGE, PLAIN, false, false},
         {CLIENT_FAULT_WEDGED, PLAIN, true, false},      {CLIENT_FAULT_WEDGED, FOLLOWS, true, false},
-        {CLIENT_FAULT_WEDGED, FOREIGN, false, false},   {CLIENT_FAULT_WEDGED, OLD_NEWS, false, false},
+        {CLIENT_FAULT_WEDGED, FOREIGN, false, false},   {CLIENT_FAULT_WEDGED, STALE_REPORT, false, false},
         {CLIENT_FAULT_WEDGED, PAUSED, false, false},    {CLIENT_FAULT_WEDGED, STOPPED, false, false},
         {CLIENT_FAULT_BLOCK_UNSEEN, PLAIN, true, true}, {CLIENT_FAULT_BLOCK_UNSEEN, OWN_MODE, true, false},
         {CLIENT_FAULT_NO_HEAD, PLAIN, true, true},      {CLIENT_FAULT_NO_HEAD, OWN_MODE, false, false},
@@ -145,7 +145,7 @@ static void test_which_fault_gets_a_restart(void **state)
         f = fake_new("a", twist != FOREIGN);
         f->opts.node_uses_el_sync = twist != OWN_MODE;
         (twist == FOLLOWS || twist == STOPPED ? follow_with : lead_with)(CLIENT_UNKNOWN);
-        if (twist == OLD_NEWS) {
+        if (twist == STALE_REPORT) {
             conductor_on_node(f->c, f->now_ns, false, 1);
             conductor_on_node(f->c, f->now_ns, true, 2);
         }

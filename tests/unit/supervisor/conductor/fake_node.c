@@ -22,7 +22,7 @@ static int on_send(void *ctx, enum proc_role to, enum msg_type type, uint64_t re
     assert_true((spec->from_roles & ROLE_SUPERVISOR) != 0 && (spec->to_roles & to) != 0);
     if (f->down[to])
         return OC_ECLOSED;
-    if (type == MSG_SELF_RECORD) {
+    if (type == MSG_STATUS_REPORT) {
         f->record = *(const struct msg_status_report *)body;
         f->records++;
         return 0;

@@ -26,7 +26,7 @@ struct fake_sent {
         struct msg_status_report record;
         struct msg_node_event node_event;
         struct msg_clock clock;
-        struct msg_question question;
+        struct msg_evidence_query question;
     } body;
 };
 

@@ -419,11 +419,11 @@ static void test_op_node_stays_foreign_while_consensus_restarts(void **state)
     assert_int_not_equal(f->record.reason, READY_OTHER_CHAIN);
 }
 
-static void test_a_new_healthd_gets_the_last_question(void **state)
+static void test_a_new_healthd_gets_the_last_query(void **state)
 {
     (void)state;
-    fake_deliver(f, MSG_QUESTION, &(struct msg_question){.reorg_fingerprint = 1, .first_origin = 45});
-    assert_int_equal(fake_take(f, MSG_HEALTH_QUESTION).body.question.first_origin, 45);
+    fake_deliver(f, MSG_EVIDENCE_QUERY, &(struct msg_evidence_query){.reorg_fingerprint = 1, .first_origin = 45});
+    assert_int_equal(fake_take(f, MSG_HEALTH_QUERY).body.question.first_origin, 45);
     f->more.facts.endpoint_state = L1_ENDPOINT_OK;
     stay(500, 10, NODE_NO);
     assert_int_equal(f->record.facts.endpoint_state, L1_ENDPOINT_OK);
@@ -431,7 +431,7 @@ static void test_a_new_healthd_gets_the_last_question(void **state)
     assert_int_equal(f->record.facts.endpoint_state,
                      L1_ENDPOINT_UNREACHABLE); /* otherwise its last answer would never expire */
     fake_worker(f, ROLE_HEALTHD, true);
-    assert_int_equal(fake_take(f, MSG_HEALTH_QUESTION).body.question.first_origin, 45);
+    assert_int_equal(fake_take(f, MSG_HEALTH_QUERY).body.question.first_origin, 45);
 }
 
 /* ---- what is forgotten ---- */
@@ -485,7 +485,7 @@ int main(void)
         TF(test_a_foreign_op_node_gets_no_commands),
         TF(test_the_leaders_op_node_is_not_stopped_by_a_follower),
         TF(test_an_op_node_that_two_followers_share_gets_no_replay_or_reset),
-        TF(test_a_new_healthd_gets_the_last_question),
+        TF(test_a_new_healthd_gets_the_last_query),
         TL(test_an_l1_skip_causes_an_early_replay),
         TF(test_a_start_says_how_often_op_node_had_rewound),
         TF(test_op_node_stays_foreign_until_healthd_has_asked_again),

@@ -127,7 +127,7 @@ static void test_no_transfer_target_that_does_not_follow(void **state)
 /* It says nothing of L1, which must not count as a fault. */
 static void test_an_earlier_release(void **state)
 {
-    static const enum eligibility abilities[READY_REASON_COUNT] = {
+    static const enum eligibility eligibilities[READY_REASON_COUNT] = {
         [READY_OK] = ELIGIBILITY_FULL,           [READY_HELD_DOWN] = ELIGIBILITY_RECENTLY_FAILED,
         [READY_UNKNOWN] = ELIGIBILITY_MAYBE,     [READY_UNHEALTHY] = ELIGIBILITY_MAYBE,
         [READY_LAGGING] = ELIGIBILITY_MAYBE,     [READY_AWAITS_EVIDENCE] = ELIGIBILITY_MAYBE,
@@ -138,7 +138,7 @@ static void test_an_earlier_release(void **state)
     for (uint32_t reason = 0; reason < READY_REASON_COUNT; reason++) {
         const struct rank r = rank_of(&(struct msg_status_report){.reason = reason}, &baseline);
         assert_int_equal(r.eligibility,
-                         abilities[reason] != ELIGIBILITY_UNREPORTED ? abilities[reason] : ELIGIBILITY_NONE);
+                         eligibilities[reason] != ELIGIBILITY_UNREPORTED ? eligibilities[reason] : ELIGIBILITY_NONE);
         assert_int_equal(r.faults[CRITERION_L1], 0);
     }
 }
@@ -224,7 +224,7 @@ static void test_a_voter_on_other_blocks(void **state)
     assert_int_equal(outranks(&fit, b), CRITERION_BIT(CRITERION_ELIGIBILITY));
     const struct rank_baseline of_follower = rank_baseline_of(&page, false, &intervals);
     assert_int_equal(rank_of(b, &of_follower).eligibility, ELIGIBILITY_FULL); /* gossip may be faster than consensus */
-    page.servers[2].report.rank_inputs.eligibility = ELIGIBILITY_HELD_DOWN;
+    page.servers[2].report.rank_inputs.eligibility = ELIGIBILITY_BACKOFF;
     assert_int_equal(find_best((struct rank_filter){.tolerated = DIVERGENCE_AHEAD}), 'b');
     assert_int_equal(find_best((struct rank_filter){.tolerated = DIVERGENCE_BRANCH}), 'c');
     b->unsafe_head.number = 100;

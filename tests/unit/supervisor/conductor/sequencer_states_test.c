@@ -46,7 +46,7 @@ static void check_cell(enum sequencer_step step, enum sequencer_event event)
 {
     const struct sequencer_transition transition = sequencer_find_transition(step, event);
     enum sequencer_action action = transition.action;
-    bool is_wish = event <= EVENT_WANT_HANDOVER;
+    bool is_wish = event <= EVENT_WANT_TRANSFER;
     assert_in_range(action, DO_NEVER, DO_COUNT - 1);
     if (action == DO_NEVER || action == DO_STAY)
         assert_int_equal(transition.next, step);
@@ -92,7 +92,7 @@ static void test_the_paths_through_the_step_table(void **state)
         {EVENT_WANT_START, {DO_EXPORT, DO_START, DO_FINISH}},
         {EVENT_WANT_RESTART, {DO_START, DO_FINISH}},
         {EVENT_WANT_STOP, {DO_STOP, DO_FINISH}},
-        {EVENT_WANT_HANDOVER, {DO_STOP_FIRST, DO_TRANSFER, DO_SUCCESSOR, DO_FINISH}},
+        {EVENT_WANT_TRANSFER, {DO_STOP_FIRST, DO_TRANSFER, DO_SUCCESSOR, DO_FINISH}},
         {EVENT_WANT_PLANNED, {DO_LAST_BLOCK, DO_STOP_FIRST, DO_TRANSFER, DO_SUCCESSOR, DO_FINISH}},
     };
 
