@@ -33,8 +33,8 @@ static bool serve(void *ctx, uint64_t ticket, uint64_t member, const uint8_t *re
 
 void forward_calls_init(struct node *n)
 {
-    n->calls = (struct calls){.io = {.ctx = n, .send = send_frame, .finish = finish, .serve = serve},
-                              .last_id = clock_mono_ns()};
+    const struct calls_io io = {.ctx = n, .send = send_frame, .finish = finish, .serve = serve};
+    calls_init(&n->calls, &io, clock_mono_ns());
 }
 
 int forward_calls_request(struct node *n, const struct chan_msg *msg)

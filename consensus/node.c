@@ -85,8 +85,8 @@ static void on_prepare(uv_prepare_t *prepare)
 static bool close_all(struct node *n)
 {
     channels_free(n->channels);
-    peer_probe_cancel(n->member_changes.probe);
-    prober_close(&n->formation.prober);
+    member_changes_close(&n->member_changes);
+    formation_close(&n->formation);
     peers_free(n->core.peers);
     uv_close((uv_handle_t *)&n->timer, NULL);
     uv_close((uv_handle_t *)&n->prepare, NULL);

@@ -67,6 +67,8 @@ void incoming_calls_drop_all(struct calls *c);
 
 /* ---- both directions (calls.c) ---- */
 
+/* `last_id` must be above every call ID and ticket of an earlier process. */
+void calls_init(struct calls *c, const struct calls_io *io, uint64_t last_id);
 /* Handles a frame that the peer layer has validated. Returns 0, or OC_EPROTO if it contradicts an earlier frame of the
  * call. */
 int calls_on_frame(struct calls *c, uint64_t member, const struct frame_call *f, uint64_t now_ms);

@@ -209,3 +209,8 @@ void formation_tick(struct core *core, struct formation *formation, uint64_t now
         LOG_INFO("This server is not a member", LOG_S("reason", why.text));
     formation->non_member_reason = why;
 }
+
+void formation_close(struct formation *formation)
+{
+    prober_close(&formation->prober);
+}

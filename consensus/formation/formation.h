@@ -54,6 +54,8 @@ void formation_start(struct core *core, struct formation *formation, uint64_t no
 /* Call it in every loop iteration, before changes are published. It needs no timer of its own, because the status
  * page's heartbeat wakes the loop often enough. */
 void formation_tick(struct core *core, struct formation *formation, uint64_t now_ms);
+/* Cancels the probes in flight. Call it when the worker exits. */
+void formation_close(struct formation *formation);
 /* Records that an initial or optional member has probed this server, which is how it asks to be added. */
 void formation_on_probed(struct core *core, struct formation *formation, const struct frame_hello *hello);
 /* Logs an automatic membership change and reports it as an event. `text` continues a sentence that begins with

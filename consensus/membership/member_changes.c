@@ -109,3 +109,8 @@ void member_changes_drop_callers(struct member_changes *changes)
     changes->jobs[0].request_id = 0;
     changes->count = 1;
 }
+
+void member_changes_close(struct member_changes *changes)
+{
+    peer_probe_cancel(changes->probe);
+}

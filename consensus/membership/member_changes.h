@@ -82,5 +82,7 @@ void member_changes_on_view(struct core *core, struct member_changes *changes);
 void member_changes_tick(struct core *core, struct member_changes *changes, uint64_t now_ns);
 /* Returns when member_changes_tick is next due, or UINT64_MAX if there is no job. */
 uint64_t member_changes_deadline_ns(const struct member_changes *changes);
+/* Cancels the probe in flight, if there is one. Call it when the worker exits. */
+void member_changes_close(struct member_changes *changes);
 
 #endif

@@ -278,22 +278,24 @@ static inline uint64_t limit_leader_silence_ms(uint64_t election_ms)
 
 /* ---- relations between the limits ---- */
 
-_Static_assert(LIMIT_REPORT_INTERVAL_MS < LIMIT_REPORT_AGE_MS && LIMIT_REPORT_AGE_MS < LIMIT_UNREACHABLE_MS &&
-                   LIMIT_UNREACHABLE_MS < LIMIT_EVIDENCE_MS,
-               "a silent member first loses its rank, then raises a warning, and only then loses its say");
+_Static_assert(
+    LIMIT_REPORT_INTERVAL_MS < LIMIT_REPORT_AGE_MS && LIMIT_REPORT_AGE_MS < LIMIT_UNREACHABLE_MS &&
+        LIMIT_UNREACHABLE_MS < LIMIT_EVIDENCE_MS,
+    "an unreachable member must lose its rank, then raise a warning, and only then stop counting as evidence");
 _Static_assert(LIMIT_REPORT_INTERVAL_MS + LIMIT_REPORT_REPEAT_MS < LIMIT_PRIORITY_AGE_MS,
-               "a report is renewed while it still counts");
-_Static_assert(LIMIT_REPORT_AGE_MS < LIMIT_CLOCK_SKEW_MS, "a late report does not make a clock wrong");
+               "a status report must be repeated before its priority expires");
+_Static_assert(LIMIT_REPORT_AGE_MS < LIMIT_CLOCK_SKEW_MS, "a late status report must not look like clock skew");
 _Static_assert(LIMIT_UNREACHABLE_MS + DEFAULT_BLOCK_TIME_MS < LIMIT_FUTURE_MS,
-               "a late report and a block that is sealed early do not add up to a fast clock");
+               "a late status report and a block that is sealed early must not look like a fast clock");
 _Static_assert(LIMIT_RECOVERY_MS > LIMIT_NO_BLOCK_MS,
-               "a leader that is ahead stays until consensus can adopt its head");
+               "a leader whose op-node is ahead must stay until consensus can adopt that head");
 _Static_assert(LIMIT_AWAIT_REORG_MS < LIMIT_RECOVERY_MS && LIMIT_RECOVERY_MS < LIMIT_L1_NOTICE_MS,
-               "others get their try before an op-node that went back gets the blocks again");
+               "other voters must get an attempt before blocks are replayed to an op-node that has rewound");
 _Static_assert(LIMIT_RELAY_CLOSED_MS > LIMIT_CLIENT_MS + LIMIT_TRANSFER_MS,
-               "the relay stays closed for a whole handover");
-_Static_assert(LIMIT_GOSSIP_MS + LIMIT_CLIENT_MS < LIMIT_IMPORT_MS, "a block is refused only after a whole attempt");
+               "the relay must stay closed for a whole leadership transfer");
+_Static_assert(LIMIT_GOSSIP_MS + LIMIT_CLIENT_MS < LIMIT_IMPORT_MS,
+               "a block must not count as rejected before one replay has had its full time");
 _Static_assert(LIMIT_LAST_GOSSIP_MS < LIMIT_QUIET_MS && LIMIT_QUIET_MS < LIMIT_SPLIT_BRAIN_MS,
-               "a watch outlasts our own blocks, and a rival outlasts a watch");
+               "the quiet period must outlast this cluster's own gossip, and a split brain the quiet period");
 
 #endif
