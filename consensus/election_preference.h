@@ -3,7 +3,7 @@
 #ifndef OC_CONSENSUS_ELECTION_PREFERENCE_H
 #define OC_CONSENSUS_ELECTION_PREFERENCE_H
 
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/status_report.h"
 
 struct core;
 

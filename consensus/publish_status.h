@@ -3,7 +3,7 @@
 #ifndef OC_CONSENSUS_PUBLISH_STATUS_H
 #define OC_CONSENSUS_PUBLISH_STATUS_H
 
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/messages_supervisor_consensus.h"
 
 struct node;
 

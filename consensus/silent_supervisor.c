@@ -2,6 +2,7 @@
 
 #include "consensus/core/core.h"
 #include "shared/base/log.h"
+#include "shared/base/time_limits.h"
 
 static bool is_ready(const struct core *core, uint64_t id, uint64_t now_ms)
 {

@@ -4,6 +4,7 @@
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/log.h"
+#include "shared/base/time_limits.h"
 #include "shared/curl/authorities.h"
 #include "shared/loop/chan_poll.h"
 #include "shared/sandbox/sandbox.h"

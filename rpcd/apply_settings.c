@@ -2,7 +2,7 @@
 
 #include "rpcd/rpc_tls.h"
 #include "shared/base/err.h"
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/messages_common.h"
 
 #include <errno.h>
 #include <stdio.h>

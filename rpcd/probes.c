@@ -1,5 +1,6 @@
 #include "rpcd/probes.h"
 
+#include "shared/base/time_limits.h"
 #include "shared/proto/ready_reason.h"
 
 #include <stdio.h>

@@ -4,7 +4,9 @@
 #ifndef OC_SUPERVISOR_LEADER_HOOK_H
 #define OC_SUPERVISOR_LEADER_HOOK_H
 
-#include "shared/proto/message_bodies.h"
+#include "shared/base/time_limits.h"
+#include "shared/proto/messages_common.h"
+#include "shared/proto/messages_supervisor_consensus.h"
 #include "supervisor/output/child_output.h"
 #include "supervisor/process/loop.h"
 #include "supervisor/process/role_users.h"

@@ -25,6 +25,7 @@
 #include "consensus/rules/validate_payload.h"
 #include "shared/ipc/chan.h"
 #include "shared/ipc/ring.h"
+#include "shared/proto/status_report.h"
 
 /* The most commits that may await their reply. Further ones fail with OC_EFULL. */
 #define COMMITS_IN_FLIGHT_MAX 16

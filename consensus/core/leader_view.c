@@ -2,6 +2,7 @@
 
 #include "consensus/core/core.h"
 #include "shared/base/clock.h"
+#include "shared/base/time_limits.h"
 
 static void copy_report(struct member_report *member, const struct msg_status_report *report, uint64_t age_ms)
 {

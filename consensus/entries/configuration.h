@@ -8,7 +8,8 @@
 #define OC_CONSENSUS_ENTRIES_CONFIGURATION_H
 
 #include "consensus/entries/entry.h"
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/chain_facts.h"
+#include "shared/proto/messages_common.h"
 
 #include <stdbool.h>
 #include <stddef.h>

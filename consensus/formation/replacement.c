@@ -1,5 +1,7 @@
 #include "consensus/formation/replacement.h"
 
+#include "shared/proto/health_reason.h"
+
 /* Whether the member is ready, or unhealthy only because its heads are stale. During a stall or a halt, the heads are
  * stale on every node. */
 static bool can_sequence(const struct msg_status_report *r)

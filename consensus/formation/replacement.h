@@ -9,6 +9,7 @@
 #define OC_CONSENSUS_FORMATION_REPLACEMENT_H
 
 #include "consensus/entries/configuration.h"
+#include "shared/proto/status_report.h"
 
 /* The state of one member, as the leader sees it. */
 struct member_condition {

@@ -5,6 +5,7 @@
 #include "consensus/formation/repair.h"
 #include "consensus/formation/replacement.h"
 #include "consensus/membership/member_changes.h"
+#include "shared/base/time_limits.h"
 
 #include <inttypes.h>
 #include <stdio.h>

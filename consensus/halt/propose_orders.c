@@ -6,6 +6,7 @@
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/log.h"
+#include "shared/base/time_limits.h"
 #include "shared/proto/reason_codes.h"
 
 #include <errno.h>

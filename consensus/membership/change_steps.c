@@ -6,6 +6,7 @@
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/min_max.h"
+#include "shared/base/time_limits.h"
 
 #include <errno.h>
 #include <string.h>

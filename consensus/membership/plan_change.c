@@ -4,6 +4,7 @@
 #include "consensus/membership/change_job.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
+#include "shared/base/time_limits.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 #ifndef OC_CONSENSUS_MEMBERSHIP_QUORUM_CHECK_H
 #define OC_CONSENSUS_MEMBERSHIP_QUORUM_CHECK_H
 
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/messages_common.h"
 
 #include <stdbool.h>
 #include <stdint.h>

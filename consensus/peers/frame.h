@@ -20,6 +20,7 @@
 #include "consensus/entries/identity.h"
 #include "consensus/raft/driver.h"
 #include "shared/proto/forwarded_calls.h"
+#include "shared/proto/status_report.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -4,6 +4,7 @@
 
 #include "consensus/peers/peers.h"
 #include "consensus/tls/tls_stream.h"
+#include "shared/base/time_limits.h"
 
 #define HELLO_TIMEOUT_MS 2000
 #define REPORT_PERIOD_MS LIMIT_REPORT_INTERVAL_MS

@@ -10,7 +10,7 @@
 
 #include "consensus/entries/entry.h"
 #include "consensus/entries/snapshot.h"
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/messages_supervisor_consensus.h"
 
 #include <stdbool.h>
 #include <stdint.h>

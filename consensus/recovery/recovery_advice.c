@@ -2,6 +2,7 @@
 
 #include "consensus/recovery/unproven_reorg.h"
 #include "shared/base/min_max.h"
+#include "shared/base/time_limits.h"
 
 /* Returns the highest unsafe head of any voter on the committed chain. A non-voter cannot sequence, so its blocks do
  * not end a stall. */

@@ -5,6 +5,7 @@
 #include "consensus/rewind/rewind.h"
 #include "shared/base/crc32c.h"
 #include "shared/base/min_max.h"
+#include "shared/base/time_limits.h"
 
 /* Lists the newest L1 origins of the chain, as far back as their numbers are consecutive and their hashes known. */
 static void list_origins(const struct block_index *index, struct msg_evidence_query *q)

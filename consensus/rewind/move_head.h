@@ -4,6 +4,7 @@
 #define OC_CONSENSUS_REWIND_MOVE_HEAD_H
 
 #include "consensus/rules/validate_head_move.h"
+#include "shared/proto/status_report.h"
 
 #include <stdint.h>
 

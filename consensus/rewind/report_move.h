@@ -3,6 +3,7 @@
 #define OC_CONSENSUS_REWIND_REPORT_MOVE_H
 
 #include "consensus/rules/validate_head_move.h"
+#include "shared/proto/messages_supervisor_consensus.h"
 
 struct core;
 struct rewind;

@@ -20,7 +20,8 @@
 #ifndef OC_CONSENSUS_RULES_HALT_BY_PAUSING_H
 #define OC_CONSENSUS_RULES_HALT_BY_PAUSING_H
 
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/chain_facts.h"
+#include "shared/proto/orders.h"
 
 #include <stdbool.h>
 #include <stdint.h>

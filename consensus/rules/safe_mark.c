@@ -2,6 +2,7 @@
 
 #include "consensus/entries/level.h"
 #include "shared/base/min_max.h"
+#include "shared/base/time_limits.h"
 
 typedef uint64_t (*number_fn)(const struct block_index *index, const struct member_report *m);
 

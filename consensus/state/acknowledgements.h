@@ -4,7 +4,7 @@
 #ifndef OC_CONSENSUS_STATE_ACKNOWLEDGEMENTS_H
 #define OC_CONSENSUS_STATE_ACKNOWLEDGEMENTS_H
 
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/chain_facts.h"
 
 #define ACKNOWLEDGEMENTS_MAX 128
 

@@ -3,7 +3,9 @@
 #ifndef OC_CONSENSUS_STATE_ORDERS_H
 #define OC_CONSENSUS_STATE_ORDERS_H
 
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/chain_facts.h"
+#include "shared/proto/messages_common.h"
+#include "shared/proto/orders.h"
 
 #include <stdbool.h>
 #include <stdint.h>

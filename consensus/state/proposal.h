@@ -14,7 +14,8 @@
 #include "consensus/entries/entry.h"
 #include "consensus/state/orders.h"
 #include "shared/payload/l1_origin.h"
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/chain_facts.h"
+#include "shared/proto/messages_common.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -6,7 +6,7 @@
 #include "consensus/state/block_index.h"
 #include "consensus/state/payload_window.h"
 #include "shared/config/worker_config.h"
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/chain_facts.h"
 
 struct state_machine {
     struct payload_window window;

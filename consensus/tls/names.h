@@ -14,7 +14,8 @@
 #ifndef OC_CONSENSUS_TLS_NAMES_H
 #define OC_CONSENSUS_TLS_NAMES_H
 
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/chain_facts.h"
+#include "shared/proto/messages_common.h"
 
 #include <openssl/types.h>
 #include <stdbool.h>

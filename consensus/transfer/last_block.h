@@ -8,7 +8,7 @@
 #ifndef OC_CONSENSUS_TRANSFER_LAST_BLOCK_H
 #define OC_CONSENSUS_TRANSFER_LAST_BLOCK_H
 
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/messages_supervisor_consensus.h"
 
 struct core;
 

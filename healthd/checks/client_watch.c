@@ -1,6 +1,7 @@
 #include "healthd/checks/client_watch.h"
 
 #include "shared/base/min_max.h"
+#include "shared/base/time_limits.h"
 #include "shared/clients/client_kinds.h"
 
 /* A slow client's timeout is this multiple of its last response time, because a call may queue behind those of other

@@ -4,6 +4,7 @@
 #define OC_HEALTHD_CHECKS_CLIENT_WATCH_H
 
 #include "healthd/rpc/node_status.h"
+#include "shared/proto/messages_supervisor_healthd.h"
 
 /* After its start, op-node reports a head within this time, unless it is waiting to receive a block. */
 #define CLIENT_BLANK_MS 1000

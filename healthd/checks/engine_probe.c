@@ -2,6 +2,7 @@
 
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
+#include "shared/base/time_limits.h"
 
 #define TIMEOUT_MS 2000
 #define RETRY_MS 5000

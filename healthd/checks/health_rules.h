@@ -4,7 +4,8 @@
 #define OC_HEALTHD_CHECKS_HEALTH_RULES_H
 
 #include "shared/config/worker_config.h"
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/health_reason.h"
+#include "shared/proto/messages_common.h"
 
 #include <stdbool.h>
 #include <stdint.h>

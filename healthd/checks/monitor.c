@@ -3,6 +3,7 @@
 
 #include "shared/base/log.h"
 #include "shared/base/min_max.h"
+#include "shared/base/time_limits.h"
 #include "shared/proto/health_text.h"
 
 #include <stdio.h>

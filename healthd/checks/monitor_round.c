@@ -2,6 +2,7 @@
 
 #include "healthd/checks/forks.h"
 #include "shared/base/clock.h"
+#include "shared/base/time_limits.h"
 
 #include <inttypes.h>
 #include <stdio.h>

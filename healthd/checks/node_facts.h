@@ -5,6 +5,7 @@
 
 #include "healthd/l1/l1_heads.h"
 #include "healthd/rpc/node_status.h"
+#include "shared/proto/messages_supervisor_healthd.h"
 
 struct node_facts {
     struct msg_evidence_query query;

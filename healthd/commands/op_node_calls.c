@@ -3,6 +3,7 @@
 
 #include "healthd/commands/engine_api.h"
 #include "shared/base/min_max.h"
+#include "shared/base/time_limits.h"
 #include "shared/payload/hex.h"
 #include "shared/payload/json.h"
 

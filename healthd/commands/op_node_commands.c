@@ -1,6 +1,7 @@
 /* Queues and cancels commands, enforces their deadlines, and reports their results. op_node_steps.c runs each
  * command. */
 #include "healthd/commands/op_node_commands_internal.h"
+#include "shared/base/time_limits.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -27,6 +27,7 @@
 #include "shared/outbound/outbound.h"
 
 #include "shared/config/worker_config.h"
+#include "shared/proto/messages_supervisor_healthd.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,6 +1,7 @@
 /* Handles the responses to admin_startSequencer and admin_stopSequencer. If an error does not reveal what happened,
  * admin_sequencerActive decides the command's result. */
 #include "healthd/commands/op_node_commands_internal.h"
+#include "shared/base/time_limits.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -5,6 +5,7 @@
 #include "healthd/commands/engine_api.h"
 #include "shared/base/clock.h"
 #include "shared/base/min_max.h"
+#include "shared/base/time_limits.h"
 #include "shared/payload/json.h"
 
 #include <stdio.h>

@@ -19,6 +19,7 @@
 
 #include "healthd/commands/payloads.h"
 #include "healthd/rpc/node_status.h"
+#include "shared/proto/messages_supervisor_healthd.h"
 
 #define REPLAY_LATEST_BLOCK UINT64_MAX
 

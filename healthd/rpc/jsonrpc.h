@@ -5,7 +5,8 @@
 #include "shared/outbound/outbound.h"
 
 #include "shared/clients/client_kinds.h"
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/chain_facts.h"
+#include "shared/proto/messages_supervisor_healthd.h"
 
 #include <cJSON.h>
 #include <stdbool.h>

@@ -3,7 +3,7 @@
 #ifndef OC_HEALTHD_RPC_NODE_STATUS_H
 #define OC_HEALTHD_RPC_NODE_STATUS_H
 
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/chain_facts.h"
 
 #include <cJSON.h>
 #include <stdbool.h>

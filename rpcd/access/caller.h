@@ -3,7 +3,7 @@
 #define OC_RPCD_ACCESS_CALLER_H
 
 #include "rpcd/access/token.h"
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/orders.h"
 
 #include <stdbool.h>
 

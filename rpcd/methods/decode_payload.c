@@ -3,6 +3,7 @@
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
 #include "shared/payload/json.h"
+#include "shared/proto/messages_rpcd_consensus.h"
 
 #include <fcntl.h>
 #include <stdio.h>

@@ -5,7 +5,7 @@
 
 #include "shared/ipc/ring.h"
 #include "shared/payload/size_limits.h"
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/chain_facts.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -17,6 +17,7 @@
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
+#include "shared/base/time_limits.h"
 
 #include <fcntl.h>
 #include <stdio.h>

@@ -6,6 +6,7 @@
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
+#include "shared/base/time_limits.h"
 #include "shared/payload/json.h"
 
 #include <fcntl.h>

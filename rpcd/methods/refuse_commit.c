@@ -4,6 +4,7 @@
 #include "rpcd/core/rpcd.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
+#include "shared/base/time_limits.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -5,6 +5,7 @@
 #include "rpcd/status/flashblocks.h"
 #include "rpcd/status/heads.h"
 #include "shared/base/clock.h"
+#include "shared/base/time_limits.h"
 #include "shared/proto/health_text.h"
 #include "shared/proto/reason_codes.h"
 #include "shared/proto/wait_reason.h"

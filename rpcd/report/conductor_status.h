@@ -9,6 +9,7 @@
 #include "shared/base/time_limits.h"
 #include "shared/clients/client_kinds.h"
 #include "shared/proto/reason_codes.h"
+#include "shared/proto/wait_reason.h"
 #include "shared/shm/page_contents.h"
 
 #include <cjson/cJSON.h>

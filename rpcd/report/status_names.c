@@ -1,5 +1,6 @@
 #include "rpcd/report/status_names.h"
 
+#include "shared/proto/messages_supervisor_consensus.h"
 #include "shared/proto/ready_reason.h"
 #include "shared/proto/wait_reason.h"
 #include "shared/shm/page_contents.h"

@@ -9,7 +9,8 @@
 #include "rpcd/rpc/client_queue.h"
 #include "rpcd/rpc/jsonrpc.h"
 #include "rpcd/status/text_buffer.h"
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/chain_facts.h"
+#include "shared/proto/orders.h"
 
 struct metrics;
 struct rpcd;

@@ -1,5 +1,7 @@
 #include "rpcd/status/event_sentence.h"
 
+#include "shared/proto/ready_reason.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

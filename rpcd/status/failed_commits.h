@@ -4,7 +4,8 @@
 #define OC_RPCD_STATUS_FAILED_COMMITS_H
 
 #include "rpcd/status/text_buffer.h"
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/chain_facts.h"
+#include "shared/proto/messages_common.h"
 
 struct failed_commits {
     uint64_t count;

@@ -1,6 +1,7 @@
 #include "rpcd/status/heads.h"
 
 #include "shared/base/min_max.h"
+#include "shared/base/time_limits.h"
 
 #include <string.h>
 

@@ -2,7 +2,8 @@
 #ifndef OC_SHARED_CONFIG_MEMBER_LIST_H
 #define OC_SHARED_CONFIG_MEMBER_LIST_H
 
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/chain_facts.h"
+#include "shared/proto/messages_common.h"
 
 #include <stdbool.h>
 #include <string.h>

@@ -6,7 +6,7 @@
 #include "shared/clients/client_kinds.h"
 #include "shared/config/jwt_secret.h"
 #include "shared/config/member_list.h"
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/messages_common.h"
 
 #include <stdint.h>
 

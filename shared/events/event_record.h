@@ -4,7 +4,9 @@
 #ifndef OC_SHARED_EVENTS_EVENT_RECORD_H
 #define OC_SHARED_EVENTS_EVENT_RECORD_H
 
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/chain_facts.h"
+#include "shared/proto/messages_common.h"
+#include "shared/proto/orders.h"
 
 #include <stdbool.h>
 #include <stddef.h>

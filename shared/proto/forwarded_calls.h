@@ -2,7 +2,7 @@
 #ifndef OC_SHARED_PROTO_FORWARDED_CALLS_H
 #define OC_SHARED_PROTO_FORWARDED_CALLS_H
 
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/messages_common.h"
 
 #define CALL_REQUEST_MAX_BYTES 2048
 #define CALL_ANSWER_MAX_BYTES ((size_t)4 << 20)

@@ -2,7 +2,7 @@
 #ifndef OC_SHARED_PROTO_HEALTH_TEXT_H
 #define OC_SHARED_PROTO_HEALTH_TEXT_H
 
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/health_reason.h"
 
 /* Returns "" for HEALTH_OK. Several reasons share one text. */
 const char *health_reason_text(enum health_reason reason);

@@ -3,8 +3,13 @@
 #define OC_SHARED_PROTO_PROTO_H
 
 #include "shared/proto/forwarded_calls.h"
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/messages_rpcd_consensus.h"
+#include "shared/proto/messages_supervisor_consensus.h"
+#include "shared/proto/messages_supervisor_healthd.h"
+#include "shared/proto/messages_supervisor_rpcd.h"
+#include "shared/proto/messages_supervisor_workers.h"
 #include "shared/proto/recovery.h"
+#include "shared/proto/status_report.h"
 
 #include <stdbool.h>
 #include <stddef.h>

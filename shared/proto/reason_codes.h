@@ -3,7 +3,7 @@
 #ifndef OC_SHARED_PROTO_REASON_CODES_H
 #define OC_SHARED_PROTO_REASON_CODES_H
 
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/messages_common.h"
 
 /* Each row is X(suffix of the enum constant, public name). docs/rpc.md explains each name. */
 #define REASON_LIST(X)                                                                                                 \

@@ -2,7 +2,8 @@
 #ifndef OC_SHARED_PROTO_RECOVERY_H
 #define OC_SHARED_PROTO_RECOVERY_H
 
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/chain_facts.h"
+#include "shared/proto/messages_common.h"
 
 #define COST_TEXT_SIZE 512
 

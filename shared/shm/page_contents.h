@@ -3,7 +3,9 @@
 #ifndef OC_SHARED_SHM_PAGE_CONTENTS_H
 #define OC_SHARED_SHM_PAGE_CONTENTS_H
 
+#include "shared/proto/messages_supervisor_healthd.h"
 #include "shared/proto/recovery.h"
+#include "shared/proto/status_report.h"
 #include "shared/shm/page_histogram.h"
 
 #include <stddef.h>

@@ -3,6 +3,7 @@
 #include "supervisor/config/options_internal.h"
 
 #include "shared/base/err.h"
+#include "shared/base/time_limits.h"
 #include "shared/base/url.h"
 #include "supervisor/config/env.h"
 #include "supervisor/config/parse_values.h"

@@ -2,7 +2,7 @@
 #include "supervisor/config/help.h"
 
 #include "shared/base/wrap.h"
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/messages_common.h"
 #include "supervisor/config/env.h"
 #include "supervisor/config/flags_and_defaults.h"
 

@@ -3,7 +3,7 @@
 #ifndef OC_SUPERVISOR_OUTPUT_NODE_LOG_H
 #define OC_SUPERVISOR_OUTPUT_NODE_LOG_H
 
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/messages_supervisor_rpcd.h"
 
 #include <stddef.h>
 #include <stdint.h>

@@ -7,7 +7,6 @@
 #ifndef OC_SUPERVISOR_PROCESS_CERTIFICATE_FILES_H
 #define OC_SUPERVISOR_PROCESS_CERTIFICATE_FILES_H
 
-#include "shared/proto/message_bodies.h"
 #include "supervisor/config/file_watch.h"
 #include "supervisor/config/options.h"
 #include "supervisor/process/worker_start.h"

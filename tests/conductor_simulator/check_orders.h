@@ -3,7 +3,8 @@
 #define OC_TESTS_SIMULATION_CHECK_ORDERS_H
 
 #include "consensus/entries/entry.h"
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/messages_supervisor_rpcd.h"
+#include "shared/proto/orders.h"
 
 struct host;
 struct world;

@@ -2,6 +2,7 @@
  * rpcd/methods/commit_calls.c and refuse_commit.c. */
 #include "consensus/state/proposal.h"
 #include "shared/base/err.h"
+#include "shared/base/time_limits.h"
 #include "tests/conductor_simulator/world.h"
 #include "tests/l1_attributes.h"
 #include "tests/unit/consensus/state/make_record.h"

@@ -3,6 +3,7 @@
 #include "supervisor/conductor/conductor.h"
 #include "shared/base/err.h"
 #include "shared/base/log.h"
+#include "shared/base/time_limits.h"
 #include "tests/fuzz/conductor_input.h"
 #include "tests/fuzz/target.h"
 

@@ -2,6 +2,7 @@
 #include "healthd/commands/op_node_commands.h"
 #include "shared/base/clock.h"
 #include "shared/base/fd.h"
+#include "shared/base/time_limits.h"
 #include "tests/fuzz/op_node_http.h"
 #include "tests/unit/healthd/fake_node.h"
 

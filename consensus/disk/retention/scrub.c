@@ -8,6 +8,7 @@
 #include "consensus/disk/retention/retention_internal.h"
 #include "shared/base/clock.h"
 #include "shared/base/min_max.h"
+#include "shared/base/time_limits.h"
 
 #include <sys/stat.h>
 #include <unistd.h>

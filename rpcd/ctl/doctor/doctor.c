@@ -5,7 +5,8 @@
 #include "rpcd/ctl/doctor/bench_disk.h"
 #include "rpcd/fields/json_field.h"
 #include "shared/base/redact.h"
-#include "shared/proto/message_bodies.h"
+#include "shared/base/time_limits.h"
+#include "shared/proto/chain_facts.h"
 
 #include <inttypes.h>
 #include <stdio.h>

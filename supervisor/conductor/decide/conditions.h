@@ -4,7 +4,8 @@
 #ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_CONDITIONS_H
 #define OC_SUPERVISOR_CONDUCTOR_DECIDE_CONDITIONS_H
 
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/ready_reason.h"
+#include "shared/proto/status_report.h"
 
 /* The order matters: of the conditions that hold, the first one with a readiness reason determines the reported
  * reason. */

@@ -21,6 +21,7 @@
 #ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_RANKING_H
 #define OC_SUPERVISOR_CONDUCTOR_DECIDE_RANKING_H
 
+#include "shared/base/time_limits.h"
 #include "shared/shm/page_contents.h"
 
 #include <stdbool.h>

@@ -1,5 +1,7 @@
 #include "supervisor/conductor/observe/clock_check.h"
 
+#include "shared/base/time_limits.h"
+
 #include <stdlib.h>
 #include <string.h>
 

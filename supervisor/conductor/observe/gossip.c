@@ -1,6 +1,7 @@
 #include "supervisor/conductor/observe/gossip.h"
 
 #include "shared/base/min_max.h"
+#include "shared/base/time_limits.h"
 
 /* Gossip counts as missing after this many missed blocks. The leader may commit one more before the followers' reports
  * reach it, which gives the five blocks that docs/failover.md names. */

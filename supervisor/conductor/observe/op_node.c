@@ -1,6 +1,7 @@
 #include "supervisor/conductor/observe/op_node.h"
 
 #include "shared/base/min_max.h"
+#include "shared/base/time_limits.h"
 
 /* ---- sequencer state ---- */
 

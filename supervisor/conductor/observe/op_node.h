@@ -4,7 +4,10 @@
 #define OC_SUPERVISOR_CONDUCTOR_OBSERVE_OP_NODE_H
 
 #include "shared/clients/client_kinds.h"
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/chain_facts.h"
+#include "shared/proto/health_reason.h"
+#include "shared/proto/messages_common.h"
+#include "shared/proto/messages_supervisor_healthd.h"
 #include "supervisor/conductor/observe/block_time.h"
 
 #include <stdbool.h>

@@ -1,5 +1,7 @@
 #include "supervisor/conductor/observe/op_node_owner.h"
 
+#include "shared/base/time_limits.h"
+
 /* Returns whether op-node must get no commands because it may follow the wrong chain. This applies only while this node
  * does not have the cluster's chain ID, and no other member's op-node follows the same chain as this one. */
 static bool is_chain_in_doubt(const struct chain_facts *own, const struct page_consensus *page, const char *self_id,

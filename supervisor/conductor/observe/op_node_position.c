@@ -1,5 +1,7 @@
 #include "supervisor/conductor/observe/op_node_position.h"
 
+#include "shared/base/time_limits.h"
+
 void position_note_rewind(struct op_node_position *p, const struct msg_health *h, uint64_t now_ns)
 {
     const bool is_same_rewind =

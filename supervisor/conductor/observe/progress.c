@@ -1,6 +1,7 @@
 #include "supervisor/conductor/observe/progress.h"
 
 #include "shared/base/min_max.h"
+#include "shared/base/time_limits.h"
 
 void progress_on_page(struct progress *p, const struct page_consensus *page, uint64_t late_ns, uint64_t now_ns)
 {

@@ -4,7 +4,7 @@
 #ifndef OC_SUPERVISOR_CONDUCTOR_OBSERVE_SAFE_LAG_H
 #define OC_SUPERVISOR_CONDUCTOR_OBSERVE_SAFE_LAG_H
 
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/messages_supervisor_healthd.h"
 
 struct safe_lag {
     bool is_disproved;

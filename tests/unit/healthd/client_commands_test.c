@@ -3,6 +3,7 @@
 
 #include "shared/base/clock.h"
 #include "shared/base/fd.h"
+#include "shared/base/time_limits.h"
 #include "tests/unit/testing.h"
 
 #include <curl/curl.h>

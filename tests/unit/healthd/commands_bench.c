@@ -1,6 +1,7 @@
 #include "commands_bench.h"
 
 #include "shared/base/clock.h"
+#include "shared/base/time_limits.h"
 #include "tests/outbound_loop.h"
 
 #include <setjmp.h>

@@ -3,7 +3,7 @@
 #ifndef TEST_FAKE_NODE_H
 #define TEST_FAKE_NODE_H
 
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/chain_facts.h"
 
 #include <stdbool.h>
 #include <stddef.h>

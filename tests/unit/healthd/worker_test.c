@@ -4,6 +4,7 @@
 #include "healthd/checks/monitor.h"
 #include "shared/base/clock.h"
 #include "shared/base/fd.h"
+#include "shared/base/time_limits.h"
 #include "shared/ipc/chan.h"
 #include "shared/shm/page.h"
 #include "shared/worker/worker.h"

@@ -1,5 +1,6 @@
 /* Tests which non-voter replaces a failed voter. */
 #include "consensus/formation/replacement.h"
+#include "shared/proto/health_reason.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

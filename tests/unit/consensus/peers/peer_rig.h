@@ -3,6 +3,7 @@
 #define OC_TESTS_PEER_RIG_H
 
 #include "consensus/peers/peers.h"
+#include "shared/base/time_limits.h"
 
 #include <stdbool.h>
 #include <stdint.h>

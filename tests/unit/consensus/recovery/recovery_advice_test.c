@@ -1,5 +1,6 @@
 /* When an operator is told to wait, and when to rewind. */
 #include "consensus/recovery/recovery_advice.h"
+#include "shared/base/time_limits.h"
 #include "tests/unit/consensus/rules/make_members.h"
 
 static struct stall_watch watch;

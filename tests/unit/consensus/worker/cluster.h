@@ -6,7 +6,10 @@
 
 #include "shared/ipc/chan.h"
 #include "shared/ipc/ring.h"
-#include "shared/proto/message_bodies.h"
+#include "shared/proto/chain_facts.h"
+#include "shared/proto/messages_rpcd_consensus.h"
+#include "shared/proto/messages_supervisor_consensus.h"
+#include "shared/proto/status_report.h"
 #include "shared/shm/page.h"
 #include "shared/shm/page_contents.h"
 

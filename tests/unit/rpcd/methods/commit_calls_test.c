@@ -3,6 +3,7 @@
 #include "rpcd/methods/decode_payload.h"
 #include "shared/base/fd.h"
 #include "shared/payload/record.h"
+#include "shared/proto/messages_supervisor_consensus.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,7 @@
 /* What users see of the records: sentences, and the JSON of conductor_events. */
 #include "rpcd/status/event_sentence.h"
 #include "rpcd/status/events_json.h"
+#include "shared/proto/ready_reason.h"
 #include "tests/unit/shared/testing.h"
 
 #include <cjson/cJSON.h>

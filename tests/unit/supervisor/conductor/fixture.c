@@ -1,4 +1,5 @@
 #include "fixture.h"
+#include "shared/base/time_limits.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,5 @@
 /* Whether the op-node of "a" is its own, and follows this chain. "b" and "c" are the other members. */
+#include "shared/base/time_limits.h"
 #include "supervisor/conductor/observe/op_node_owner.h"
 
 #include <setjmp.h>

@@ -2,6 +2,7 @@
 #include "fixture.h"
 
 #include "shared/base/err.h"
+#include "shared/proto/wait_reason.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

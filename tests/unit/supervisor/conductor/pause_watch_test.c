@@ -1,4 +1,5 @@
 /* Which steps of an operator are a halt, and which are not. */
+#include "shared/base/time_limits.h"
 #include "supervisor/conductor/observe/pause_watch.h"
 
 #include <setjmp.h>

@@ -1,5 +1,6 @@
 /* What counts as progress of the chain, and how long a block takes. */
 #include "shared/base/min_max.h"
+#include "shared/base/time_limits.h"
 #include "supervisor/conductor/observe/block_time.h"
 #include "supervisor/conductor/observe/progress.h"
 

@@ -3,6 +3,7 @@
 #include "fixture.h"
 
 #include "shared/base/err.h"
+#include "shared/proto/wait_reason.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
