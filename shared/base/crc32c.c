@@ -41,9 +41,10 @@ static uint32_t crc_scalar(uint32_t crc, const unsigned char *p, size_t len)
 
 #if defined(__x86_64__)
 /* The crc32 instruction has a latency of three cycles, but a new one can start in every cycle. Long inputs are
- * therefore split into three lanes of equal length, whose checksums are computed in parallel. To join two lanes, the
- * checksum of the first is advanced over a lane of zeros and XORed with that of the second. Advancing is a linear
- * operation, so it needs only one lookup in lane_shift per byte of the checksum. */
+ * therefore split into three consecutive pieces ("lanes") of LANE_BYTES, whose checksums are computed in parallel. To
+ * join two lanes, the checksum of the first is continued over LANE_BYTES zero bytes, and then XORed with the checksum
+ * of the second. Continuing over zeros is a linear operation, so it takes only one lookup in lane_shift per byte of the
+ * checksum. */
 #define LANE_BYTES ((size_t)4096)
 
 static uint32_t lane_shift[4][256];

@@ -8,11 +8,12 @@
 /* Closes *fd unless it is -1, and sets it to -1. Preserves errno. */
 void fd_close(int *fd);
 
-/* Opens /dev/null with the open(2) flags in `mode` for each of the descriptors 0 to 2 that is closed. Otherwise a later
- * socket could become stdout, and libuv aborts when it closes a descriptor below 3. Returns 0 or -errno. */
+/* Opens /dev/null, with the open(2) flags in `mode`, as each of the descriptors 0 to 2 that is closed. Without this, a
+ * socket opened later could get one of those numbers. It would then act as stdout, for example, and libuv would abort
+ * when closing it. Returns 0 or -errno. */
 int fd_fill_standard(int mode);
 
-/* Both functions return 0 or -errno. */
+/* These two functions set O_NONBLOCK and FD_CLOEXEC respectively. Both return 0 or -errno. */
 int fd_set_nonblocking(int fd);
 int fd_set_cloexec(int fd);
 

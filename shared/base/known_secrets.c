@@ -97,8 +97,9 @@ void known_secrets_find(struct known_secrets *k, char *const entries[])
         const char *entry = *entries, *separator = strpbrk(entry, *entry == '-' ? "= " : "=");
         const bool is_value = *entry != '-' && (*flag != '\0' || separator == NULL);
         const char *name = is_value ? flag : entry;
-        /* A hex key is a secret under any flag or variable name that does not say "hash", because op-node logs every
-         * argument that it cannot parse. */
+        /* A run of hex digits with the length of a private key counts as a secret under any flag or variable name, even
+         * a misspelt one, because op-node logs every argument that it cannot parse. Names that contain "hash" are
+         * exempt, since a hash has the same length but is public. */
         if (!name_contains(name, "hash"))
             add_runs(k, entry, HEX_DIGITS, KEY_DIGITS_MIN, KEY_DIGITS_MAX);
         if (is_value || separator != NULL)

@@ -36,8 +36,9 @@ static int open_exactly(const struct sockaddr *addr, int backlog)
 static int open_dual_stack(const struct sockaddr_in *v4, int backlog)
 {
     const struct sockaddr_in6 v6 = {.sin6_family = AF_INET6, .sin6_port = v4->sin_port};
-    /* Binding is attempted twice. If a process that holds the port exits between the dual-stack bind and the IPv4 bind,
-     * a single attempt would leave this listener without IPv6. */
+    /* The dual-stack bind is tried first, and an IPv4-only bind if that fails. A process that holds the port may exit
+     * between the two binds, which would leave this listener without IPv6 for no reason. If only the IPv4 bind
+     * succeeds, both are therefore tried a second time. */
     for (bool is_last = false;; is_last = true) {
         const int dual_stack_fd = open_exactly((const struct sockaddr *)&v6, backlog);
         if (dual_stack_fd >= 0)

@@ -5,8 +5,8 @@
 #include <sys/socket.h>
 
 /* Opens a listening socket, and returns its fd (non-blocking, close-on-exec) or -errno. As in Go, both 0.0.0.0 and ::
- * mean all IPv4 and IPv6 addresses. 0.0.0.0 falls back to IPv4 only if the machine has no IPv6, or if the port is
- * already in use on IPv6. */
+ * mean all IPv4 and IPv6 addresses. For 0.0.0.0, an IPv4-only socket is used instead if the machine has no IPv6, or if
+ * the port is already in use on IPv6. */
 int listener_open(const struct sockaddr *addr, int backlog);
 
 /* Makes the socket listen again if it was shut down from outside, for example by `ss --kill`. Call this when accept

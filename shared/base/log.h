@@ -81,8 +81,8 @@ void log_emit(enum log_level level, const char *msg, const struct log_attr *attr
 size_t log_format_line(char *buf, size_t buf_size, const struct log_options *options, uint64_t wall_ns,
                        enum log_level level, const char *msg, const struct log_attr *attrs, size_t n_attrs);
 
-/* Like log_format_line, but produces the plain sentence of log_init_plain. Every level except LOG_CRIT is labelled as a
- * warning. */
+/* Like log_format_line, but formats the message as a plain sentence without a timestamp, for interactive commands (see
+ * log_init_plain). Every level except LOG_CRIT is labelled as a warning. */
 size_t log_format_plain(char *buf, size_t buf_size, enum log_level level, const char *msg, const struct log_attr *attrs,
                         size_t n_attrs);
 

@@ -145,8 +145,8 @@ static void put_attr(struct line *l, const struct log_attr *attr, size_t limit)
     put_value(l, attr, limit);
 }
 
-/* Appends an attribute, and shortens its string value if necessary. If the attribute still does not fit, nothing is
- * appended and the result is false. A truncated line therefore stays well-formed. */
+/* Appends an attribute, and shortens its string value if the line is too full for it. If the attribute still does not
+ * fit, appends nothing and returns false, so that the line stays well-formed. */
 static bool fit_attr(struct line *l, const struct log_attr *attr)
 {
     size_t mark = l->out.len;

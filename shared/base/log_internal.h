@@ -21,7 +21,8 @@ void log_put_u64(struct log_buf *b, uint64_t value, bool has_commas);
 /* Each of these functions appends a string, with the quotes and escapes that Go's log handler uses for that format. */
 void log_put_logfmt(struct log_buf *b, const char *text, size_t len);
 void log_put_terminal(struct log_buf *b, const char *text, size_t len);
-/* Unlike log_put_terminal, this variant for the message does not quote a string merely because it contains spaces. */
+/* Appends the message text of a line in the terminal format. Unlike log_put_terminal, it does not quote the text merely
+ * because it contains spaces. */
 void log_put_terminal_msg(struct log_buf *b, const char *text, size_t len);
 void log_put_json(struct log_buf *b, const char *text, size_t len);
 

@@ -5,8 +5,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* The number of occurrences that are logged before rate limiting begins. It exceeds one so that the log distinguishes a
- * persistent failure from a single one. */
+/* The number of times that a recurring problem is logged before rate limiting begins. It is greater than one so that a
+ * reader of the log can tell a persistent failure from a single one. */
 #define LOG_REPEAT_BURST 3
 #define LOG_REPEAT_REMINDER_MS 60000
 

@@ -7,8 +7,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* A share of up to this size is always granted, so that large allocations cannot starve small ones. The caller must
- * therefore limit the number of users by other means, such as a connection limit. */
+/* Each user of a memory budget may always hold up to this many bytes, even if the budget is exhausted, so that large
+ * allocations cannot starve small ones. The caller must therefore limit the number of users by other means, such as a
+ * connection limit. */
 #define MEMORY_BUDGET_SMALL_BYTES ((size_t)32 << 10)
 
 struct memory_budget {
@@ -16,8 +17,9 @@ struct memory_budget {
     uint64_t refusals;
 };
 
-/* Sets a user's share, which must initially be 0, to `bytes`. Returns false and leaves the share unchanged if the new
- * size would exceed the budget. A NULL budget has no limit. */
+/* Changes the number of bytes charged to one user of the budget to `bytes`. The user keeps that number in *share, which
+ * must initially be 0. Returns false and changes nothing if the increase would exceed the budget. A NULL budget has no
+ * limit. */
 bool memory_budget_resize(struct memory_budget *budget, size_t *share, size_t bytes);
 void memory_budget_release(struct memory_budget *budget, size_t *share);
 

@@ -4,7 +4,8 @@
 
 #include <sys/socket.h>
 
-/* Tries to bind a socket to `address`, whose port must be 0, without allocating a port. Returns 0 or -errno. */
+/* Returns 0 if `address` belongs to this machine, and otherwise -errno. The check binds a temporary socket without
+ * allocating a port. The port in `address` must be 0. */
 int own_address_check(const struct sockaddr *address, socklen_t len);
 
 #endif

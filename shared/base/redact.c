@@ -59,8 +59,8 @@ static bool is_host_character(char c)
     return isalnum((unsigned char)c) || strchr(".-_:[]%", c) != NULL;
 }
 
-/* Returns whether the text is a host with an optional numeric port. Other characters after the colon may be the
- * password of a truncated "user:password@host". */
+/* Returns whether the text is a host with an optional numeric port. Anything but digits after the colon is rejected,
+ * because it may be the password of a "user:password@host" that was cut off before the '@'. */
 static bool is_host_and_port(const char *at, const char *end)
 {
     if (find_key(at, end) < end)
@@ -142,7 +142,8 @@ static const char *find_possible_secret(const char *value, const char *end)
         if (user_end != NULL || !is_host_and_port(url, path) || !is_well_known_path(path, url_end))
             stop = url;
     }
-    /* With a missing closing quote, the value also contains the following lines or flags, which may hold secrets. */
+    /* If the operator forgot a closing quote, the value also contains the following lines or flags, which may hold
+     * secrets. */
     for (const char *at = value; at < stop; at++) {
         const bool starts_flag = *at == ' ' && at[1] == '-';
         const bool starts_line = iscntrl((unsigned char)*at) && at[strspn(at, " \t\r\n")] != '\0';
@@ -204,8 +205,9 @@ const char *redact_value(enum secrecy secrecy, const char *value, char *ret, siz
 
 /* ---- output of other programs ---- */
 
-/* Returns whether the URL was already redacted. A log line can be redacted twice, first by a worker and then by the
- * supervisor, and the second pass must not mistake the mark's ")" for punctuation. */
+/* Returns whether the URL ends with REDACTION_MARK, which means that it was already redacted. A log line can be
+ * redacted twice, first by a worker and then by the supervisor. The second pass must not mistake the ")" that ends
+ * REDACTION_MARK for punctuation after the URL. */
 static bool ends_with_mark(const char *url, const char *end)
 {
     return (size_t)(end - url) >= strlen(REDACTION_MARK) &&

@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 struct url_server {
-    char host[256]; /* An IPv6 address has no brackets. "" if the host is missing or malformed. */
+    char host[256]; /* The host, without IPv6 brackets, or "" if it is missing or malformed. */
     uint16_t port;  /* The scheme's default port if the URL has no port, or 0 if the URL is malformed. */
     bool is_tls;
 };

@@ -21,8 +21,9 @@ struct reader {
     unsigned line;
     char *out; /* The write position. The output is never longer than the input, apart from a final NUL. */
     struct env_file *file;
-    /* If the previous entry ends with a backslash that failed to continue its line, a description of that mistake, and
-     * otherwise NULL. A malformed next line is attributed to that mistake. */
+    /* NULL unless the previous entry ends with a backslash that looks like a line continuation but is not one, for
+     * example because blanks follow it. The text describes that mistake, and is reported if the next line turns out to
+     * be malformed. */
     const char *broken_end;
     unsigned end_line; /* The line on which the previous entry ends. */
 };
@@ -88,8 +89,8 @@ static void skip_comment(struct reader *r)
     }
 }
 
-/* `ahead` is just after a backslash. Returns a description of the mistake if the backslash looks like a line
- * continuation but is not one, and otherwise NULL. */
+/* Checks whether a backslash looks like a line continuation but is not one. Returns a description of the mistake if so,
+ * and otherwise NULL. `ahead` must be positioned just after the backslash. */
 static const char *find_broken_end(struct reader ahead)
 {
     if (is_at_text(&ahead, "\r\n"))

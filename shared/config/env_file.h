@@ -13,15 +13,16 @@ struct env_file {
     char *entries[ENV_FILE_ENTRIES_MAX + 1]; /* The "NAME=VALUE" strings, one for each name, followed by NULL. */
     unsigned lines[ENV_FILE_ENTRIES_MAX];    /* The number of the line on which each entry begins. */
     size_t count;
-    /* The number of the first line that is certainly a mistake, or 0 if there is none. Even with a bad line, the
-     * entries are those that systemd would read. */
+    /* The number of the first line that certainly contains a mistake, or 0 if there is none. Even if there is such a
+     * line, `entries` holds exactly what systemd would read from the file. */
     unsigned bad_line;
     const char *problem; /* A string literal that describes the mistake in bad_line. */
     char *text;          /* The buffer that the entries point into; owned. */
 };
 
-/* These two functions return 0, OC_ERANGE if the file exceeds a limit, or -errno. On failure, *ret is empty.
- * env_file_read returns -EINVAL for anything but a regular file, so that it never blocks on a pipe. */
+/* These two functions parse an environment file into *ret, from memory and from disk respectively. They return 0,
+ * OC_ERANGE if the file is too large or has too many entries, or -errno. On failure, *ret is empty. env_file_read
+ * returns -EINVAL for anything but a regular file, so that it never blocks on a pipe. */
 int env_file_parse(const char *text, size_t len, struct env_file *ret);
 int env_file_read(const char *path, struct env_file *ret);
 void env_file_free(struct env_file *file); /* Accepts a zeroed struct. */

@@ -16,8 +16,9 @@
 #define FILE_MAX_BYTES 512
 #define SECRET_DIGITS ((size_t)2 * JWT_SECRET_BYTES)
 
-/* Parses up to `max` secrets, and returns their number or OC_ESYNTAX. No separator is required, because releases up to
- * 0.2.0 wrote the file without a final newline, so that an appended secret continues the first line. */
+/* Parses up to `max` secrets, and returns their number or OC_ESYNTAX. No separator is required between two secrets.
+ * Releases up to 0.2.0 wrote the file without a final newline, so a secret that an operator appends to such a file
+ * directly follows the first one. */
 static int parse(const char *text, size_t len, uint8_t (*ret)[JWT_SECRET_BYTES], int max)
 {
     int count = 0;

@@ -28,7 +28,8 @@ static bool has_service(char *const envp[], const char *name, size_t len)
     return false;
 }
 
-/* A matching NAME_SERVICE_HOST variable must exist too. Without that check, an operator's mistaken
+/* An entry counts as injected by Kubernetes only if it has one of the generated forms and the environment also has the
+ * variable <service>_SERVICE_HOST for the same service. Without the second check, an operator's mistaken
  * OP_CONDUCTOR_RPC_PORT=tcp://… would be ignored instead of rejected. */
 bool kubernetes_variable_is_injected(const char *entry, char *const envp[])
 {

@@ -13,8 +13,8 @@
 #define CONFIG_URL_SIZE 1024
 #define CONFIG_PATH_SIZE 1024
 #define CONFIG_HOST_LIST_SIZE 16384
-#define CONFIG_PEM_SIZE 65536 /* The limit for a certificate, its chain and its key together. */
-/* The limit for --consensus.tls.ca. Debian's whole CA bundle has 0.2 MB. */
+#define CONFIG_PEM_SIZE 65536 /* The size limit for a certificate, its chain and its key together. */
+/* The size limit for the file of --consensus.tls.ca. For comparison, Debian's whole CA bundle has 0.2 MB. */
 #define CONFIG_AUTHORITIES_MAX_BYTES (1 << 20)
 #define RPC_TOKEN_SIZE 65                    /* A token has 64 hex digits and a NUL. */
 #define WINDOW_PAYLOADS_MAX 1024             /* The maximum of --raft.window-payloads. */
@@ -59,10 +59,11 @@ struct config_consensus {
     uint64_t window_bytes;
     uint64_t retention_cap_bytes;    /* The retention cap, from --raft.keep-bytes. */
     uint64_t max_level;              /* The highest feature level to use, or 0 for no limit. */
-    uint64_t replace_voter_after_ms; /* If 0, voters are never replaced. */
+    uint64_t replace_voter_after_ms; /* The value of --raft.replace-voter-after, or 0 for never. */
     uint32_t auto_rejoin;
-    uint32_t had_blocks; /* An earlier consensus process of this supervisor was in a cluster that had blocks. */
-    uint32_t has_tls;    /* mTLS is on, and the certificates are in WORKER_FD_CERTIFICATES. */
+    /* Non-zero if a previous consensus worker, started by the same supervisor, had a consensus head. */
+    uint32_t had_blocks;
+    uint32_t has_tls; /* mTLS is on, and the certificates are in WORKER_FD_CERTIFICATES. */
     uint32_t allows_plain;
     struct member_list listed;
 };
@@ -117,8 +118,8 @@ struct config_rpcd {
     uint64_t commit_hold_ms;    /* How long a commit may wait for a leader. */
     uint32_t enable_proxy;
     uint32_t status_page;
-    /* The number of secrets, or 0 without authentication. New tokens are made from the first secret, and those of any
-     * secret are accepted. */
+    /* The number of entries in jwt_secrets, or 0 if authentication is off. New tokens are derived from the first
+     * secret, and tokens derived from any of the secrets are accepted. */
     uint32_t jwt_secret_count;
     uint8_t jwt_secrets[JWT_SECRETS_MAX][JWT_SECRET_BYTES];
     char node_token[RPC_TOKEN_SIZE]; /* The token with which the managed op-node authenticates. */

@@ -1,5 +1,6 @@
-/* All connections share one certificate store. By default, libcurl parses all CA certificates again for each
- * connection, which blocks the event loop for 60 ms with the system's CA bundle. */
+/* Keeps the trusted CA certificates in one OpenSSL store that all of libcurl's connections share. By default, libcurl
+ * parses all CA certificates again for each connection, which blocks the event loop for 60 ms with the system's CA
+ * bundle. */
 #include "shared/curl/authorities.h"
 
 #include "shared/base/fd.h"
@@ -205,7 +206,7 @@ static void add_system(void)
     static const char *const files[] = {SYSTEM_AUTHORITY_FILES}, *const directories[] = {SYSTEM_AUTHORITY_DIRECTORIES};
     if (find_store() == NULL)
         return;
-    /* An intermediate CA can be a trust anchor too. */
+    /* This flag makes OpenSSL trust an intermediate CA in the store even if the store lacks its root CA. */
     (void)X509_STORE_set_flags(trusted.store, X509_V_FLAG_PARTIAL_CHAIN);
     for (size_t i = 0; !trusted.has_file && i < sizeof files / sizeof *files; i++)
         if (add_file(files[i]) > 0)

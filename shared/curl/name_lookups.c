@@ -1,8 +1,8 @@
 /* libcurl starts a thread for each DNS lookup. If the request ends first, libcurl either blocks until that thread
  * exits, or abandons the thread and never reports its exit. This module chooses abandoning, and limits the abandoned
- * threads as follows. After each batch of lookups for a host name, it starts a lookup of its own, the probe. Once the
- * probe has returned, the lookups that began before it are assumed to have returned too. If another batch fills up
- * while the probe is still running, further lookups are refused. */
+ * threads as follows. After each batch of NAME_LOOKUPS_BATCH lookups for a host name, it starts a test lookup of its
+ * own, the probe. Once the probe has returned, the lookups that began before it are assumed to have returned too. If
+ * another batch fills up while the probe is still running, further lookups are refused. */
 #include "shared/curl/name_lookups.h"
 
 #include "shared/base/url.h"
@@ -12,13 +12,14 @@
 #include <stdatomic.h>
 #include <string.h>
 
-/* This exceeds the number of host names in a worker's configuration. Any further names share the last table entry. */
+/* The number of host names whose lookups are counted separately. It exceeds the number of names in a worker's
+ * configuration. Any further names share the last name's counter. */
 #define NAMES_MAX 16
 
 struct name {
     struct url_server server;
-    unsigned started_count; /* The number of lookups started in the current batch. */
-    atomic_bool is_probing; /* The probe that followed the previous batch is still running. */
+    unsigned started_count; /* The lookups of this name in the current batch, up to NAME_LOOKUPS_BATCH. */
+    atomic_bool is_probing; /* The test lookup that was started after the previous batch has not returned. */
 };
 
 static struct name *find_name(const struct url_server *server)

@@ -5,8 +5,8 @@
 
 #include <curl/curl.h>
 
-/* The number of DNS lookups in one batch. At most about two batches of resolver threads can be pending for one host
- * name. */
+/* The lookups of each host name are counted in batches of this size. libcurl starts a thread for each lookup, and at
+ * most about two batches of those threads can be pending for one name (see name_lookups.c). */
 #define NAME_LOOKUPS_BATCH 32
 
 /* Configures a libcurl handle so that a request to `url` can end without waiting for its pending DNS lookup. If too

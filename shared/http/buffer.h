@@ -13,8 +13,8 @@ struct http_buffer {
     unsigned references;
 };
 
-/* Takes ownership of `data`, which must come from malloc, even on failure. Returns NULL if the budget or memory is
- * exhausted. */
+/* Creates a buffer with one reference, and charges it to `budget`. Takes ownership of `data`, which must come from
+ * malloc, even on failure. Returns NULL if the budget or memory is exhausted. */
 struct http_buffer *http_buffer_new(struct memory_budget *budget, char *data, size_t len);
 struct http_buffer *http_buffer_copy(struct memory_budget *budget, const char *data, size_t len);
 struct http_buffer *http_buffer_ref(struct http_buffer *b);

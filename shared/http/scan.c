@@ -1,6 +1,6 @@
 #include "shared/http/scan.h"
 
-/* RFC 9112 asks servers to ignore blank lines before a request. */
+/* The number of CR and LF bytes that may precede a request. RFC 9112 asks servers to ignore such blank lines. */
 #define BLANK_MAX_BYTES 8
 
 enum http_scan_result http_scan_step(struct http_scan *s, const char *data, size_t len, uint32_t max_bytes,

@@ -18,8 +18,8 @@ struct http_scan {
 
 enum http_scan_result { HTTP_SCAN_MORE, HTTP_SCAN_END, HTTP_SCAN_BAD, HTTP_SCAN_TOO_LARGE };
 
-/* Checks the next bytes of a request, and sets *ret_used to the number of them that belong to the head. `max_lines`
- * includes the request line. */
+/* Checks the next bytes of a request's head (request line and headers), and sets *ret_used to the number of bytes that
+ * belong to the head. `max_bytes` and `max_lines` limit the whole head, including the request line. */
 enum http_scan_result http_scan_step(struct http_scan *s, const char *data, size_t len, uint32_t max_bytes,
                                      uint32_t max_lines, size_t *ret_used);
 

@@ -18,8 +18,8 @@
 /* How long a listener is not polled when no connection can be accepted. The listener stays readable in that state, so
  * polling it would make the loop spin. */
 #define ACCEPT_PAUSE_MS 50
-/* This shorter write timeout applies while the response budget is exhausted. It frees the memory held by clients that
- * do not read their responses. */
+/* This timeout replaces options.write_timeout_ms while the memory budget for unsent responses is exhausted. It frees
+ * memory sooner, by disconnecting the clients that do not read their responses. */
 #define LOW_MEMORY_WRITE_TIMEOUT_MS 2000
 
 void http_server_options_init(struct http_server_options *options)
@@ -122,10 +122,11 @@ void http_server_set_tls(struct http_server *s, SSL_CTX *context)
     s->tls = context;
 }
 
-/* Returns the connection to evict for a new one, or NULL. Priority connections are evicted only if there are more than
- * HTTP_PRIORITY_CONNECTIONS of them. Otherwise the victim comes from the larger of two groups, established connections
- * (see http_conn_is_established) and all others, so that a flood of connections mostly evicts its own. Within a group,
- * the victim is the connection that has been in its current state the longest. */
+/* Returns the connection to evict for a new one, or NULL. Connections whose latest request had priority are evicted
+ * only if there are more than HTTP_PRIORITY_CONNECTIONS of them. The other connections form two groups: the established
+ * ones, which have already been answered (see http_conn_is_established), and the rest. The victim comes from the larger
+ * group, so that a flood of new connections mostly evicts its own. Within a group, the victim is the connection that
+ * has been in its current state the longest. */
 static struct http_conn *find_victim(const struct http_server *s)
 {
     enum { OTHER, ESTABLISHED, PRIORITY, GROUP_COUNT };
@@ -201,8 +202,9 @@ static void on_listener(uv_poll_t *poll, int status, int events)
         if (fd < 0 && (errno == EINTR || errno == ECONNABORTED))
             continue;
         if (fd < 0) {
-            /* Without a free descriptor, accept fails even if no client is waiting. Only in the first iteration is a
-             * client certain to be waiting, so later failures are ignored. */
+            /* A failure is handled only on the first pass of this loop, where the poll event proves that a client is
+             * waiting. On later passes, the backlog may be empty: without a free descriptor, accept fails even if no
+             * client is waiting. */
             if (errno != EAGAIN && i == 0)
                 on_accept_failed(l, -errno);
             return;

@@ -24,14 +24,15 @@ struct http_request;
 typedef void (*http_handler_fn)(void *ctx, struct http_request *req);
 
 #define HTTP_PEEK_BYTES ((size_t)2048)
-/* Up to this many connections whose latest request had priority are protected from eviction by new connections. */
+/* At the connection limit, each new connection evicts an old one. Up to this many connections are exempt from that
+ * eviction if their latest request had priority (see has_priority below). */
 #define HTTP_PRIORITY_CONNECTIONS 16
 
 struct http_server_options {
-    /* The memory limits for the bodies of all ordinary requests and of all priority requests. When a limit is exceeded,
-     * the oldest incomplete request of that kind gets status 503. */
+    /* The memory limits for the bodies of all ordinary requests and of all priority requests (see has_priority). When a
+     * limit is exceeded, the oldest incomplete request of that kind gets status 503. */
     uint64_t bodies_total_bytes, priority_bodies_total_bytes;
-    uint64_t answers_total_bytes;  /* The limit of http_server_answer_budget. */
+    uint64_t answers_total_bytes;  /* The memory limit for all unsent responses together. */
     uint64_t max_body_bytes;       /* A larger request body gets status 413. */
     uint32_t max_header_bytes;     /* A longer head (request line and headers) gets status 431. */
     uint32_t max_header_count;     /* A request with more headers gets status 431. */
@@ -39,15 +40,18 @@ struct http_server_options {
     uint32_t header_timeout_ms;    /* The time from a request's first byte to the end of its headers. */
     uint32_t body_timeout_ms;      /* The time from the end of the headers to the end of the body. */
     uint32_t idle_timeout_ms;      /* The time that a connection may be idle between requests. */
-    uint32_t write_timeout_ms;     /* The time that sending a response may make no progress. */
+    uint32_t write_timeout_ms;     /* The time that a response may be stuck without any progress. */
     uint32_t write_queue_bytes;    /* Above this many unsent bytes, a connection's next request waits. */
-    uint32_t read_ahead_bytes;     /* The pipelined bytes buffered while a request awaits its response. */
+    uint32_t read_ahead_bytes;     /* The limit on pipelined bytes buffered while a request is unanswered. */
     uint32_t handshake_timeout_ms; /* The time from the first TLS byte to the end of the handshake. */
-    uint32_t max_handshakes;       /* At this limit, a new TLS handshake evicts the busiest address's oldest. */
-    bool keep_alive;               /* If false, each connection serves only one request. */
+    /* The limit on concurrent TLS handshakes. At the limit, a new handshake evicts the oldest handshake of the client
+     * address that has the most. */
+    uint32_t max_handshakes;
+    bool keep_alive; /* If false, each connection serves only one request. */
     http_handler_fn handler;
-    /* Decides whether a request has priority. It is called once per request, when the head and up to HTTP_PEEK_BYTES of
-     * the body have arrived. May be NULL. */
+    /* Decides whether a request has priority, which gives it a memory budget and a read allowance separate from those
+     * of ordinary requests. It is called once per request, when the head and up to HTTP_PEEK_BYTES of the body have
+     * arrived. May be NULL. */
     bool (*has_priority)(void *ctx, struct http_request *req);
     /* While TLS is enabled, this is called after the head of each plaintext request from another machine. It returns
      * NULL to serve the request, or the text of a 403 response. If the callback is NULL, all plaintext requests are
@@ -68,8 +72,9 @@ void http_server_options_init(struct http_server_options *options);
 /* Creates a server with a copy of the options. Returns NULL if out of memory. */
 struct http_server *http_server_new(uv_loop_t *loop, const struct http_server_options *options);
 
-/* A guard decides whether to serve a newly accepted connection. It returns NULL to serve the connection, or else the
- * text of the 403 response to the first request. The text must stay valid as long as the connection. */
+/* A listener's guard is a callback that decides whether to serve a newly accepted connection. It returns NULL to serve
+ * the connection, or else the text of the 403 response to the first request. The text must stay valid as long as the
+ * connection. */
 typedef const char *(*http_guard_fn)(int fd);
 
 /* Accepts connections on a listening TCP or Unix socket, and takes ownership of the fd even on failure. A server can
@@ -89,9 +94,10 @@ void http_server_stop_accepting(struct http_server *s);
  * and all pending requests are answered. `s` may be NULL. */
 void http_server_close(struct http_server *s);
 
-/* Returns the memory budget for unsent responses. The application also charges it for responses that are still being
- * built. A large response that exceeds the budget is replaced by status 503, and clients that do not read their
- * responses are then disconnected sooner. */
+/* Returns the memory budget for unsent responses. The application also charges this budget for responses that it is
+ * still building. If a large response does not fit the budget, http_respond_owned sends status 503 instead, and the
+ * functions that copy the body close the connection. While responses are being refused, a shorter write timeout
+ * disconnects the clients that do not read theirs. */
 struct memory_budget *http_server_answer_budget(struct http_server *s);
 #define HTTP_TOO_MANY_ANSWERS "too many large answers at once: try again"
 
@@ -117,7 +123,8 @@ uint64_t http_request_complete_ns(const struct http_request *req);
  * response. */
 bool http_request_client_closed(const struct http_request *req);
 bool http_request_has_priority(const struct http_request *req);
-/* Returns whether the request arrived on a listener with a guard, which implies that the guard admitted the client. */
+/* Returns whether the request arrived on a listener that has an admission callback (http_guard_fn). A true result
+ * implies that the callback admitted the client. */
 bool http_request_is_guarded(const struct http_request *req);
 /* Writes the client's IP address without the port, or "" for a Unix socket or a closed connection. */
 void http_request_peer(const struct http_request *req, char *ret, size_t size);

@@ -6,7 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Bodies up to this size are not charged to a budget, because the connection limit already bounds their total. */
+/* Request bodies up to this size do not count towards the memory limits for bodies, because the connection limit
+ * already bounds their total. */
 #define SMALL_BODY_BYTES ((size_t)8 << 10)
 /* The body buffer of a priority request is reused for the next one, up to this size. Reuse avoids a page fault for
  * every 4 KiB of a large commit. */
@@ -58,8 +59,9 @@ static bool reserve(struct http_request *req, size_t len)
     return true;
 }
 
-/* Rejects the oldest other incomplete request that is charged to the same budget as c's request. Otherwise clients that
- * never finish their bodies could exhaust the budget until their timeout. Returns false if there is no such request. */
+/* Frees memory for the body of c's request, by rejecting the oldest other incomplete request of the same kind (priority
+ * or ordinary). Without this, clients that never finish their bodies could hold all the memory for that kind until they
+ * time out. Returns false if there is no request to reject. */
 static bool drop_oldest_body(const struct http_conn *c)
 {
     struct http_conn *oldest = NULL;

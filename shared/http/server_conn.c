@@ -10,8 +10,8 @@
 #include <string.h>
 #include <sys/socket.h>
 
-/* The read size for connections without priority. It is small because one read may contain pipelined requests, which
- * the connection must then buffer. */
+/* The read size for connections whose latest request had no priority. It is small because one read may contain
+ * pipelined requests, which the connection must then buffer. */
 #define SHORT_READ_BYTES ((size_t)16 << 10)
 /* The value for TCP_NOTSENT_LOWAT. Without it, the kernel buffers up to 4 MiB for each client that does not read. */
 #define KERNEL_UNSENT_BYTES (128 << 10)
@@ -120,8 +120,9 @@ void http_conn_set_reading(struct http_conn *c, bool on)
         http_conn_close(c);
 }
 
-/* Shuts down the sending side of a lingering connection once libuv has the last slice of its output. uv_shutdown waits
- * for libuv's own write queue, but not for the slices that are still in c->output. */
+/* Shuts down the sending side of a connection that is closing gracefully (CONN_LINGER), but only once all of its output
+ * has been passed to libuv. uv_shutdown waits for libuv's own write queue, but not for the parts of long responses that
+ * are still in c->output. */
 static void shut_down_once_queued(struct http_conn *c)
 {
     if (c->state != CONN_LINGER || c->is_send_shut_down || c->output != NULL)

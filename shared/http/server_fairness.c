@@ -6,8 +6,8 @@
  * connections could starve the last, because libuv always serves connections in the same order. */
 #include "shared/http/server_internal.h"
 
-/* The per-turn read limit for priority connections. It is large so that a commit needs few turns, because other clients
- * can make every turn slow. */
+/* The number of bytes that all priority connections together may read in one turn (iteration of the event loop). It is
+ * large so that a commit is read in few turns, because other clients can make every turn slow. */
 #define PRIORITY_TURN_BYTES ((size_t)8 << 20)
 
 static struct http_read_group *group_of(const struct http_conn *c)
@@ -22,8 +22,9 @@ bool http_fairness_allow_read(struct http_conn *c)
     const uint64_t turn = c->server->turn;
     struct http_read_group *group = group_of(c);
     const bool was_served = c->read_turn >= group->round_start;
-    /* Only a priority connection may read repeatedly within one turn. All others read once per round, which keeps
-     * rounds short for a connection's first request, whose priority is not yet known. */
+    /* Only a priority connection may read repeatedly within one turn (loop iteration). Any other connection reads once,
+     * and then waits until every readable connection of its group has read too. That keeps the wait short for a new
+     * connection, whose first request may turn out to be a priority request. */
     const bool may_continue = c->has_priority && c->read_turn == turn;
     if (was_served && !may_continue)
         return false;

@@ -42,8 +42,8 @@ void http_handshake_fail(struct http_conn *c, const char *reason)
     http_conn_close(c);
 }
 
-/* Returns the handshake to evict for a new one, or NULL if fewer than max_handshakes are in progress. The victim is the
- * oldest handshake of the client address that has the most. */
+/* Returns the connection whose handshake should be evicted for a new one, or NULL if fewer than max_handshakes are in
+ * progress. The victim is the oldest handshake of the client address that has the most handshakes in progress. */
 static struct http_conn *find_victim(const struct http_server *s)
 {
     uint32_t total = 0, counts[HTTP_SOURCE_COUNT] = {0};
@@ -79,8 +79,8 @@ void http_handshake_begin(struct http_conn *c)
         http_handshake_fail(c, "out of memory");
 }
 
-/* Returns the calling thread's CPU time. Wall time would include waiting for a core, and would allow few handshakes on
- * a busy machine. */
+/* Returns the calling thread's CPU time, which is counted against the time allowed for handshakes (PERIOD_BUSY_MAX_NS).
+ * Elapsed time would include waiting for a core, so a busy machine would complete few handshakes. */
 static uint64_t thread_time_ns(void)
 {
     struct timespec now = {0};
@@ -135,9 +135,9 @@ static void on_pause_over(uv_timer_t *timer)
     start_next_step(timer->data);
 }
 
-/* Returns whether a's handshake step should run before b's. The client address that was served least recently goes
- * first. For one address, handshakes that have already had a step go first, and then the newest. Under overload,
- * serving the oldest first would let almost every handshake be evicted before it finishes. */
+/* Returns whether the next handshake step of connection `a` should run before that of `b`. The client address that was
+ * served least recently goes first. For one address, handshakes that have already had a step go first, and then the
+ * newest. The oldest does not go first, because under overload it would almost always be evicted before it finishes. */
 static bool goes_before(const struct http_handshakes *h, const struct http_conn *a, const struct http_conn *b)
 {
     if (a->source != b->source)
@@ -181,7 +181,7 @@ void http_handshake_receive(struct http_conn *c, const char *data, size_t len)
     *step = (struct http_handshake_step){.work.data = step, .server = c->server, .conn = c, .tls = c->tls};
     memcpy(step->input, data, len);
     tls_stream_set_input(step->tls, step->input, len);
-    c->tls = NULL; /* The step owns the stream for now, so that two threads never use it at once. */
+    c->tls = NULL; /* The step owns the stream until it is done, so that two threads never use it at once. */
     c->step = step;
     http_conn_set_reading(c, false);
     start_next_step(c->server);

@@ -10,8 +10,9 @@
 #include <llhttp.h>
 
 #define HTTP_READ_CHUNK_BYTES ((size_t)64 << 10)
-/* The bytes that a group of connections may read per loop iteration (see server_fairness.c), and also the bytes of long
- * responses sent per iteration. Processing this amount takes about 0.1 ms. */
+/* The number of bytes that each group of non-priority connections (enum http_read_class) may read per loop iteration.
+ * The server also sends at most this many bytes of long responses per iteration. This amount takes about 0.1 ms to
+ * process. */
 #define HTTP_TURN_BYTES ((size_t)256 << 10)
 /* A response longer than this is sent in slices of this size. */
 #define HTTP_SLICE_BYTES MEMORY_BUDGET_SMALL_BYTES
@@ -25,17 +26,19 @@ struct http_listener {
     struct http_server *server;
     uv_poll_t poll;
     int fd;
-    http_guard_fn guard; /* NULL if every connection is admitted. */
+    http_guard_fn guard; /* The callback that admits connections, or NULL to admit all. */
 };
 
-/* The groups of connections that have separate read limits: those without a response so far, those with one, and those
- * whose latest request had priority. server_fairness.c explains turns and rounds. */
+/* The groups of connections that have separate limits on the bytes read per loop iteration: those that have not been
+ * answered yet, those that have, and those whose latest request had priority. See server_fairness.c. */
 enum http_read_class { READ_NEW, READ_ANSWERED, READ_PRIORITY, READ_CLASS_COUNT };
 
 struct http_read_group {
-    uint64_t round_start; /* The turn (loop iteration) in which the current round of reads began. */
-    size_t read_bytes;    /* The bytes that the group has read in the current loop iteration. */
-    bool has_waiting;     /* The group's read limit blocked a connection that has not yet read in this round. */
+    /* The loop iteration in which the current round began. In a round, every readable connection of the group gets to
+     * read once. */
+    uint64_t round_start;
+    size_t read_bytes; /* The bytes that the group has read in the current loop iteration. */
+    bool has_waiting;  /* The group's read limit blocked a connection that has not yet read in this round. */
 };
 
 #define HTTP_SOURCE_COUNT 251 /* Client addresses are hashed into this many buckets, called sources. */
@@ -56,8 +59,9 @@ struct http_server {
     char *spare;            /* A body buffer saved for the next priority request, or NULL. */
     size_t spare_size;
     struct memory_budget answers;
-    uint64_t seen_refusals;                   /* answers.refusals at the previous deadline check. */
-    struct http_conn *writers, **writers_end; /* The queue of connections that have a slice to send. */
+    uint64_t seen_refusals; /* The value of answers.refusals when `tick` last fired. */
+    /* The queue of connections that wait to send the next slice of a long response. */
+    struct http_conn *writers, **writers_end;
     uv_idle_t write_turn;
     struct http_listener *listeners;
     struct http_conn *conns;
@@ -114,12 +118,12 @@ struct http_conn {
     bool has_priority; /* The connection's latest request had priority. */
     bool is_eof;
     bool has_trailer;
-    bool is_guarded;     /* The connection was accepted by a listener with a guard. */
-    const char *refusal; /* The guard's text for a 403 response, or NULL if the connection is admitted. */
+    bool is_guarded;     /* The connection's listener has an admission callback (http_guard_fn). */
+    const char *refusal; /* The text of the 403 response if the listener's http_guard_fn refused, or NULL. */
     int reject_status;   /* The error status to send before closing, or 0 if there is no error. */
     char reject_text[96];
     uint64_t framing_bytes; /* The bytes of chunk framing in the current request's body. */
-    uint64_t read_turn;     /* The last loop iteration in which the connection could read, or 0 if none. */
+    uint64_t read_turn;     /* The last loop iteration in which the connection was allowed to read, or 0. */
     struct http_request *req;
     /* Pipelined bytes that wait until the current request is answered. The unparsed range is [read_ahead_off,
      * read_ahead_len). */
@@ -132,7 +136,7 @@ struct http_conn {
     unsigned source;        /* The hash bucket of the client's address, for scheduling handshakes. */
     bool has_had_step;
     struct http_handshake_step *step;         /* The queued or running TLS handshake step, or NULL. */
-    struct http_output *output, *output_last; /* The parts of long responses that libuv does not have yet. */
+    struct http_output *output, *output_last; /* The parts of long responses not yet passed to libuv. */
     size_t output_bytes;
     struct http_conn *next_writer;
     bool is_writer; /* The connection is in the queue server->writers. */
@@ -251,8 +255,8 @@ int http_parse_refuse(struct http_conn *c, int status, const char *text);
 /* Sends a response of at most 1 + HTTP_PARTS_MAX parts. Closes the connection if there is no memory to queue the
  * response. */
 void http_conn_write(struct http_conn *c, const struct http_part *parts, size_t count);
-/* Writes a small amount of data to the socket without encrypting it, and queues a copy of whatever the socket does not
- * accept immediately. */
+/* Writes a small amount of data to the socket as it is, so on a TLS connection the data must already be encrypted.
+ * Queues a copy of whatever the socket does not accept immediately. */
 void http_conn_send(struct http_conn *c, const uv_buf_t *bufs, unsigned count);
 /* Discards the connection's unsent long responses. Call this when the connection closes. */
 void http_conn_drop_output(struct http_conn *c);

@@ -7,11 +7,12 @@
 #include <string.h>
 #include <strings.h>
 
-/* The limit on the framing bytes of a chunked body is a fixed amount plus an amount per body byte. */
+/* The framing of a chunked body (chunk sizes, extensions and line ends) may take at most FRAMING_BASE_BYTES, plus
+ * FRAMING_PER_BODY_BYTE for each byte of the body. */
 #define FRAMING_BASE_BYTES ((uint64_t)64 << 10)
 #define FRAMING_PER_BODY_BYTE 2
-/* How many pending requests are allowed beyond max_connections. A request stays pending after its client has
- * disconnected, so the connection limit alone does not bound their number. */
+/* How many unanswered requests are allowed beyond max_connections. A request remains with the handler even after its
+ * client has disconnected, so the connection limit alone does not bound their number. */
 #define DISCONNECTED_REQUESTS_MAX 256
 
 int http_parse_refuse(struct http_conn *c, int status, const char *text)

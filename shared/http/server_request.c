@@ -221,7 +221,8 @@ void http_stream_begin(struct http_request *req, const char *content_type)
     /* A small send buffer keeps the kernel from holding megabytes for a client that does not read. */
     int buffer_bytes = STREAM_SEND_BUFFER_BYTES;
     char head[HTTP_HEAD_MAX_BYTES];
-    /* The request body is freed now, or it would be charged to the body budget for as long as the stream lasts. */
+    /* The request body is freed now. Otherwise it would count towards the server's memory limit for request bodies for
+     * as long as the stream lasts. */
     http_body_release(req);
     if (req->conn == NULL)
         return;

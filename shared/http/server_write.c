@@ -14,7 +14,7 @@ struct pending_write {
 
 struct http_output {
     struct http_output *next;
-    struct http_part rest; /* The unsent remainder of the part. It holds a reference to its buffer. */
+    struct http_part rest; /* The unsent remainder of one response part. It holds a reference to its buffer. */
 };
 
 static const char *status_text(int status)

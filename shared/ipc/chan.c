@@ -199,9 +199,9 @@ static int queue_push(struct chan *c, const struct msg_header *header, const voi
     q->header = *header;
     q->fd = fd;
     memcpy(q->body, body, header->body_bytes);
-    /* A PONG is queued even beyond the cap. A supervisor that was suspended pings before it has read its backlog, and
-     * would kill the worker for a dropped PONG. The excess is bounded, because only one PING is outstanding at a
-     * time. */
+    /* A PONG is queued even if the queue is full, because the supervisor kills a worker that does not answer its PING.
+     * A healthy worker's queue can be full: a supervisor that was suspended sends a PING before it reads the messages
+     * that have piled up. The excess is bounded, because only one PING is outstanding at a time. */
     if (c->queued_bytes + queued_cost(q) > c->queue_cap_bytes && header->type != MSG_PONG) {
         free(q);
         return OC_EFULL;

@@ -34,8 +34,9 @@ struct chan_msg {
  * send messages and set the phase, but must not close the channel. */
 typedef int (*chan_handler_fn)(void *ctx, struct chan_msg *msg);
 
-/* chan_open takes ownership of `fd`, even on failure, and returns NULL when out of memory. While the socket is full,
- * the channel queues up to `queue_cap_bytes` of messages, and counts each attached fd as CHAN_QUEUED_FD_BYTES. */
+/* chan_open creates a channel on the socket `fd`, and takes ownership of the socket even on failure. It returns NULL
+ * when out of memory. While the socket is full, the channel queues up to `queue_cap_bytes` of messages, and counts each
+ * fd attached to a message as CHAN_QUEUED_FD_BYTES. */
 #define CHAN_QUEUED_FD_BYTES 4096
 struct chan *chan_open(int fd, enum proc_role self, uint32_t self_incarnation, enum proc_role peer,
                        size_t queue_cap_bytes);
@@ -45,8 +46,8 @@ void chan_close(struct chan *c);
 int chan_fd(const struct chan *c);
 /* Returns the poll events to wait for: POLLIN, and also POLLOUT while messages are queued. */
 short chan_want(const struct chan *c);
-/* The phase decides which messages are legal. A channel to the supervisor starts in PHASE_HANDSHAKE, one between two
- * workers in PHASE_RUNNING. */
+/* Sets the channel's protocol phase. messages.def lists the phases in which each message is legal. A channel to the
+ * supervisor starts in PHASE_HANDSHAKE, and a channel between two workers in PHASE_RUNNING. */
 void chan_set_phase(struct chan *c, enum msg_phase phase);
 
 /* Sends or queues a message. `body` is copied, and `fd` is borrowed, or -1 for none. Returns 0, OC_EFULL (the peer is

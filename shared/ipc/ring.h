@@ -40,7 +40,8 @@ struct ring_view {
     const uint8_t *base;
     size_t bytes;
 };
-/* Maps a ring read-only after checking its seals and size. `fd` is borrowed. Returns 0, OC_EPROTO or -errno. */
+/* Maps a ring's shared memory read-only, after checking that its size is sealed and at most `max_bytes`. `fd` is
+ * borrowed. Returns 0, OC_EPROTO or -errno. */
 int ring_view_open(struct ring_view *ret_view, int fd, size_t max_bytes);
 void ring_view_close(struct ring_view *v);
 /* Copies `len` bytes at `offset` from the ring to `dst`. Returns 0, or OC_ERANGE if the range is not inside the

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-/* An idle connection is polled for the same events as one that awaits a reply, which saves four epoll_ctl calls per
- * request. */
+/* The poll events for reading. They are the same for an idle connection as for one that awaits a reply, so that
+ * switching between the two states needs no system call. That saves four epoll_ctl calls per request. */
 #define READ_EVENTS (UV_READABLE | UV_DISCONNECT)
 
 struct polled_socket {
@@ -21,7 +21,9 @@ struct polled_socket {
 
 static void schedule_wake(struct curl_transfer *t)
 {
-    if (t == NULL || !t->client->is_driving) /* The handle is internal to libcurl, or the request is being closed. */
+    /* `t` is NULL for libcurl's internal handles. Outside drive(), libcurl gets here only for a request that is being
+     * closed. Neither needs to be woken. */
+    if (t == NULL || !t->client->is_driving)
         return;
     for (const struct curl_transfer *noted = t->client->to_wake; noted != NULL; noted = noted->next_to_wake)
         if (noted == t)
@@ -30,10 +32,10 @@ static void schedule_wake(struct curl_transfer *t)
     t->client->to_wake = t;
 }
 
-/* Works around a bug in libcurl 7.88. After connecting to one address of a host has failed, libcurl may have no socket
- * and set no timer to try the next address. If the first address drops packets, the request then sleeps until it times
- * out. Every request that has begun or ended a connection attempt is therefore scheduled once more. Pausing and
- * resuming is the only way to schedule a single request that has no socket. */
+/* Makes libcurl process the requests in o->to_wake once more. Those are the requests that have just begun or ended a
+ * connection attempt. This works around a bug in libcurl 7.88: after failing to connect to one address of a host,
+ * libcurl may have no socket and set no timer to try the next address. If the first address drops packets, the request
+ * then sleeps until it times out. Pausing and resuming is the only way to wake a single request that has no socket. */
 static void wake_transfers(struct outbound *o)
 {
     for (const struct curl_transfer *t = o->to_wake; t != NULL; t = t->next_to_wake) {
@@ -81,9 +83,9 @@ static void poll_for(struct polled_socket *s, int events)
         s->events = events;
 }
 
-/* Handles input on an idle connection. Any data makes the connection unusable: over TLS, libcurl 7.88 would mistake the
- * data, such as the 408 that a load balancer sends before closing, for the reply to the next request. The connection is
- * therefore shut down and read to EOF, after which libcurl discards it. */
+/* Handles data or EOF on an idle pooled connection. Unexpected data, such as the 408 response that a load balancer
+ * sends before closing, makes the connection unusable: over TLS, libcurl 7.88 would mistake it for the reply to the
+ * next request. The connection is therefore shut down and read to EOF, after which libcurl discards it. */
 static void read_idle(struct polled_socket *s)
 {
     char discarded[4096];
@@ -216,13 +218,13 @@ void curl_loop_track_sockets(struct curl_transfer *t)
     (void)curl_easy_setopt(t->easy, CURLOPT_OPENSOCKETFUNCTION, open_socket);
     (void)curl_easy_setopt(t->easy, CURLOPT_OPENSOCKETDATA, t);
     (void)curl_easy_setopt(t->easy, CURLOPT_CLOSESOCKETFUNCTION, close_socket);
-    /* The client is passed instead of the request, because a pooled connection outlives its request. */
+    /* close_socket receives the struct outbound instead of `t`, because a pooled connection outlives its request. */
     (void)curl_easy_setopt(t->easy, CURLOPT_CLOSESOCKETDATA, t->client);
 }
 
-/* A connection is marked as pooled here, after a successful request, and not already in open_socket. libcurl 7.88
- * closes a socket that never connected without calling close_socket, and libuv aborts if it polls a closed
- * descriptor. */
+/* A socket that is marked as pooled stays polled until libcurl calls close_socket. It is marked only here, after a
+ * successful request, and not already in open_socket. The reason is that libcurl 7.88 closes a socket that never
+ * connected without calling close_socket, and libuv aborts if it polls a closed descriptor. */
 void curl_loop_watch_pooled(const struct curl_transfer *t, bool reports_loss)
 {
     curl_socket_t fd = CURL_SOCKET_BAD;

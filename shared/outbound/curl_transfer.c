@@ -68,8 +68,8 @@ int curl_transfer_open(struct curl_transfer *t, const char *url, const char *ca_
     (void)curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
     (void)curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
     (void)curl_easy_setopt(easy, CURLOPT_USERAGENT, "op-conductor");
-    /* HTTP/2 is avoided because a timeout would close only the request's stream, not the connection. After a NAT has
-     * dropped the connection's state, every later request on that connection would time out too. */
+    /* HTTP/2 is avoided because a timeout would close only the request's stream, and leave the connection in the pool.
+     * If a NAT has silently dropped that connection, every later request on it would time out too. */
     (void)curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     /* libcurl divides the connect timeout among the addresses of the host. */
     (void)curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)(connect_ms > 0 ? connect_ms : timeout_ms));

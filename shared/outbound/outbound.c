@@ -105,9 +105,9 @@ static void arm_deadline(struct outbound *o)
 }
 
 /* Delivers the replies of finished calls, and starts waiting calls. Completion callbacks run only here, where neither
- * libcurl nor a stream is in the middle of an operation. A callback may change the list of calls, so each search
- * restarts at the list's head. The iteration limit keeps the event loop running if a callback keeps retrying a call
- * that fails immediately. */
+ * libcurl nor a stream is in the middle of an operation. A callback may change the list of calls, so each search for a
+ * finished call restarts at the list's head. At most OUTBOUND_CALLS_MAX replies are delivered at a time. Otherwise a
+ * callback that keeps retrying a call that fails immediately would block the event loop. */
 static void dispatch(uv_idle_t *dispatcher)
 {
     struct outbound *o = dispatcher->data;

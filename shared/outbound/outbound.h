@@ -32,12 +32,13 @@ struct outbound_endpoint {
     const uint8_t *jwt_secret; /* If not NULL, each HTTP request carries a new Engine API token. */
     const char *proxy;         /* The URL of a proxy to tunnel through, or NULL or "" for none. */
     const char *no_proxy;      /* Hosts that bypass the proxy, as in NO_PROXY. Loopback always bypasses it. */
-    /* The server is a third-party RPC provider. Requests accept gzip and follow redirects, and the closing of an idle
-     * connection is not reported to outbound_watch. */
+    /* The server is a third-party RPC provider. Requests to it accept gzip and follow redirects. If it closes an idle
+     * connection, that is not taken for a crash, so the callback of outbound_watch is not called. */
     bool is_provider;
 };
 
-/* The client keeps the pointers in these options, so their targets must outlive it. */
+/* The options of outbound_new. The client copies this struct but not the data that it points to, so that data must
+ * outlive the client. */
 struct outbound_options {
     size_t reply_max_bytes;             /* The size limit for one reply, after decompression. */
     struct memory_budget *reply_budget; /* Each reply is charged to this budget until its callback runs. May be NULL. */

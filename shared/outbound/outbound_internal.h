@@ -15,7 +15,7 @@ struct outbound {
     struct outbound_call *calls; /* The unfinished calls, oldest first. */
     struct pooled_stream *pool;  /* The WebSocket and IPC connections, newest first. */
     struct polled_socket *sockets;
-    struct curl_transfer *to_wake; /* The libcurl requests that wake_transfers must schedule again. */
+    struct curl_transfer *to_wake; /* The requests that libcurl must process once more (see wake_transfers). */
     bool is_driving;               /* True during a call of curl_multi_socket_action. */
     CURLM *multi;
     uv_timer_t curl_timer, deadline_timer;
@@ -72,14 +72,15 @@ void outbound_set_state(struct outbound_call *call, enum outbound_call_state sta
 
 void curl_loop_attach(struct outbound *o);
 void curl_loop_track_sockets(struct curl_transfer *t);
-/* Call this after a successful request. If libcurl keeps the connection for reuse, the connection is polled whenever it
- * is idle. With `reports_loss`, its closing triggers the callback of outbound_watch. */
+/* Starts watching the connection of a request that has just succeeded. If libcurl keeps the connection for reuse, it is
+ * polled whenever it is idle. If `reports_loss` is true and the server closes the idle connection, the callback of
+ * outbound_watch is called. */
 void curl_loop_watch_pooled(const struct curl_transfer *t, bool reports_loss);
 
 /* ---- curl_transfer.c ---- */
 
-/* Set t->client, t->done and t->ctx before opening. curl_transfer_open and curl_transfer_start return 0 or -ENOMEM.
- * Call curl_transfer_close even after a failure. */
+/* These functions create, start and free a libcurl handle. Set t->client, t->done and t->ctx before curl_transfer_open.
+ * curl_transfer_open and curl_transfer_start return 0 or -ENOMEM. Call curl_transfer_close even after a failure. */
 int curl_transfer_open(struct curl_transfer *t, const char *url, const char *ca_file, uint64_t timeout_ms);
 int curl_transfer_start(struct curl_transfer *t);
 void curl_transfer_close(struct curl_transfer *t);

@@ -10,7 +10,8 @@
 
 /* A connection that has been idle for longer is not reused, because a firewall may have dropped its state. */
 #define IDLE_MAX_MS 118000
-/* A longer message is assumed to be the reply, and is not parsed to check whether it is a notification. */
+/* A received message up to this size is parsed to tell a JSON-RPC notification, which is ignored, from the reply to the
+ * current call. A longer message is assumed to be the reply. */
 #define NOTIFICATION_MAX_BYTES ((size_t)64 << 10)
 
 struct pooled_stream {

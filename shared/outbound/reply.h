@@ -16,7 +16,7 @@ char *reply_buffer_detach(struct reply_buffer *b);
 
 __attribute__((format(printf, 3, 4))) void reply_fail(struct outbound_reply *reply, int rc, const char *format, ...);
 /* Marks the reply as failed because it could not be stored or decoded. `rc` is -EMSGSIZE if the reply exceeds
- * `max_bytes`, -ENOBUFS if the reply budget is exhausted, or any other error code. */
+ * `max_bytes`, -ENOBUFS if the memory budget for replies is exhausted, or any other error code. */
 void reply_fail_to_read(struct outbound_reply *reply, int rc, size_t max_bytes);
 
 /* Parses the value of a Retry-After header, which is a number of seconds or a date. Returns the delay in milliseconds,

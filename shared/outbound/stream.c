@@ -15,8 +15,8 @@
 #define READS_MAX 4
 #define WRITE_BYTES ((size_t)256 << 10)
 #define WRITES_MAX 16
-/* A control frame is dropped if this many frames are already queued. Only a flood of pings causes that, and some of
- * those pings then get no pong. */
+/* An outgoing WebSocket control frame, such as a pong, is dropped if this many frames are already queued. That happens
+ * only if the server sends a flood of pings. */
 #define CONTROL_FRAMES_MAX 64
 
 /* One queued outgoing message. Messages are not joined in one growing buffer, because OpenSSL requires a retried write
@@ -118,7 +118,8 @@ static void on_event(uv_poll_t *poll, int status, int events);
 static void flush(struct stream *s)
 {
     write_some(s);
-    /* If unread bytes may remain, polling for writability makes on_event run again in the next loop iteration. */
+    /* Bytes that remain unread in the TLS layer do not make the socket readable. If there may be any, the socket is
+     * also polled for writability, which makes on_event run again in the next loop iteration. */
     const int wanted = UV_READABLE | (s->output != NULL || s->has_unread ? UV_WRITABLE : 0);
     if (wanted != s->polled_events && uv_poll_start(&s->poll, wanted, on_event) == 0)
         s->polled_events = wanted;

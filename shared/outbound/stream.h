@@ -23,7 +23,9 @@ struct stream_owner {
 
 struct stream {
     enum stream_state state;
-    struct outbound_reply end;    /* Why the stream has ended. end.text is set even if end.rc is 0. */
+    /* Why the stream has ended. end.rc is 0 if the reason is expressed as an HTTP status, such as 413 or 429, in
+     * end.status. end.text is always set. */
+    struct outbound_reply end;
     int fd;                       /* The socket, or -1 while libcurl is still connecting. */
     uint64_t last_read_ms;        /* The time (uv_now) at which data last arrived. */
     struct stream_output *output; /* The queue of unsent messages, oldest first. */
@@ -33,9 +35,10 @@ struct stream {
     struct curl_transfer transfer; /* Its `easy` handle is NULL for an IPC stream. */
     uv_poll_t poll;                /* poll.data is NULL until the handle is initialized. */
     int polled_events;
-    bool has_unread; /* Reading stopped before EAGAIN, so the TLS layer may hold bytes that polling would not reveal. */
+    /* Reading stopped before EAGAIN. The TLS layer may then hold bytes that polling the socket would not reveal. */
+    bool has_unread;
     struct reply_buffer input; /* The incomplete handshake response or IPC message. */
-    size_t input_share;        /* The bytes charged to the client's reply budget for the incoming message. */
+    size_t input_share;        /* The bytes of the incoming message that are charged to options.reply_budget. */
     struct json_stream json;
     struct frames *frames; /* The WebSocket frame codec, or NULL for an IPC stream. */
     char key[HANDSHAKE_KEY_SIZE];
@@ -48,7 +51,7 @@ struct stream *stream_open(struct outbound *client, const char *url, uint64_t co
 void stream_free(struct stream *s);
 
 /* Both functions queue a copy of the message, and require an open stream. stream_send also starts writing. stream_queue
- * is for use during an I/O event, whose handler writes the queue afterwards. */
+ * does not, so use it only while the stream is processing received data, after which the queue is written anyway. */
 void stream_send(struct stream *s, enum wslay_opcode opcode, const void *data, size_t len);
 void stream_queue(struct stream *s, enum wslay_opcode opcode, const void *data, size_t len);
 /* Ends the stream with an error. If the stream has already ended, the earlier reason is preserved. */

@@ -10,7 +10,7 @@
 
 #define BACKOFF_FIRST_MS 100
 #define BACKOFF_MAX_MS 5000
-#define CONNECT_TIMEOUT_MS 5000 /* Includes the WebSocket handshake. */
+#define CONNECT_TIMEOUT_MS 5000 /* The time for connecting, including the WebSocket handshake. */
 #define PING_EVERY_MS 15000
 #define PONG_TIMEOUT_MS 10000
 #define TCP_TIMEOUT_MS 5000
@@ -21,8 +21,8 @@ static void send_ping(uv_timer_t *timer);
 static void back_off(struct subscription *s, const char *reason)
 {
     const enum subscription_event event = s->is_connected ? SUBSCRIPTION_DISCONNECTED : SUBSCRIPTION_CONNECT_FAILED;
-    /* A server may send no message for days, so the backoff is also reset after a connection that stayed up for
-     * BACKOFF_MAX_MS. */
+    /* on_message resets the reconnect backoff, but a working server may send no message for days. The backoff is
+     * therefore also reset after a connection that stayed up for BACKOFF_MAX_MS. */
     if (s->is_connected && uv_now(s->timer.loop) - s->connected_ms >= BACKOFF_MAX_MS)
         s->backoff_ms = BACKOFF_FIRST_MS;
     s->is_connected = false;
@@ -34,8 +34,9 @@ static void back_off(struct subscription *s, const char *reason)
     s->stream = NULL;
 }
 
-/* A subscriber sends almost nothing. Without TCP keepalive, it would not detect a network partition, and would receive
- * stale messages once the partition heals. */
+/* Enables TCP keepalive, so that the connection fails after TCP_TIMEOUT_MS of a network partition. A subscriber sends
+ * almost nothing, so it would otherwise not notice the partition, and would receive stale messages once the partition
+ * heals. */
 static void enable_keepalive(int fd)
 {
     (void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &(int){1}, sizeof(int));
@@ -86,8 +87,8 @@ static void on_progress(void *ctx)
         back_off(s, explain_end(s));
 }
 
-/* Any byte received since the ping counts as a pong, because a server that never reads its socket does not answer
- * pings. */
+/* Reconnects if the server has not reacted to the last ping. Any byte received since the ping counts as a pong, because
+ * some servers send messages but never read their socket, and so never answer pings. */
 static void check_pong(uv_timer_t *timer)
 {
     struct subscription *s = timer->data;

@@ -22,8 +22,8 @@ int64_t payload_record_from_json(const char *json, size_t len, uint8_t *dst, siz
 char *payload_record_to_json(const struct payload_view *view, size_t *ret_len);
 /* Like payload_record_to_json, but returns only the executionPayload object, without the envelope. */
 char *payload_record_to_bare_json(const struct payload_view *view, size_t *ret_len);
-/* Returns an upper bound on the length of the envelope's JSON, excluding the names and punctuation of the known
- * fields. */
+/* Returns an upper bound on the length of the payload's JSON envelope. The bound excludes the names and punctuation of
+ * the fields that this release knows, which add a nearly constant amount. */
 size_t payload_json_content_bytes(const struct payload_view *view);
 
 #endif

@@ -34,8 +34,9 @@ static const struct field_spec root_spec = {
 
 size_t payload_json_record_bound(size_t json_len)
 {
-    /* Each JSON character yields at most one byte of the record. The fixed part and the withdrawals are counted
-     * separately, because they have a fixed size however short their JSON is. */
+    /* Each JSON character yields at most one byte of the record. The exceptions are SSZ's fixed-size fields and the
+     * withdrawals, which take their full size however short their JSON is, so their maximum size is added
+     * separately. */
     size_t most = PAYLOAD_SSZ_MAX_BYTES;
     size_t body =
         (size_t)SSZ_FIXED_V4 + PAYLOAD_EXTRA_DATA_MAX_BYTES + (size_t)PAYLOAD_WITHDRAWALS_MAX * SSZ_WITHDRAWAL_BYTES;
@@ -51,8 +52,8 @@ static bool is_next(struct json_cursor *c, char ch)
     return c->at < c->end && *c->at == ch;
 }
 
-/* Consumes a value that does not have the expected type. A null is treated as a missing field. Any other value fails
- * with the message "`path` `what`". */
+/* Consumes a value that does not have the expected type. A null is accepted, and treated as a missing field. Any other
+ * value is an error, whose message consists of `path` followed by `what`. */
 static int consume_null(struct payload_reader *r, const char *path, const char *what)
 {
     struct json_span value;
@@ -131,9 +132,10 @@ static int index_array(struct payload_reader *r, struct envelope *env, const cha
     return rc;
 }
 
-/* Returns whether a field name is printable ASCII without escapes. Other unknown names must not be stored, because Go's
- * JSON decoder resolves escapes in names and ignores case, even for non-ASCII letters. When the payload is replayed,
- * op-node would read "block\u0048ash" as a second blockHash. */
+/* Returns whether a field name is printable ASCII without escapes. An unknown field may be stored only if its name
+ * passes this test, because Go's JSON decoder resolves escapes in names and ignores case, even for non-ASCII letters.
+ * For example, the unknown name "block\u0048ash" would be a second blockHash to op-node when the payload is
+ * replayed. */
 static bool is_plain_name(struct json_span name)
 {
     for (size_t i = 0; i < name.len; i++)
@@ -328,13 +330,15 @@ static int write_withdrawals(struct payload_reader *r, const struct envelope *en
     return rc;
 }
 
-/* Copies the unknown fields of one object to `dst`, separated by commas. Call this only after the known fields were
- * decoded. The first pass does not validate their hex strings, and with an escaped quote in one of them, this scan
- * could find different fields than the first pass did. */
+/* Copies the unknown fields of one object to `dst`, separated by commas. Call this only after the known fields have
+ * been decoded, which proves that their strings hold only hex digits. The first pass skipped those strings without
+ * handling escapes, whereas this scan handles them. With an escaped quote in such a string, the two could disagree
+ * about where the fields are. */
 static void write_unknown(const struct unknown_fields *fields, bool (*is_wanted)(struct json_span name), uint8_t *dst)
 {
-    /* The depth limit is raised because the scan may have to skip the whole executionPayload object, which is nested
-     * one level deeper than its own fields. */
+    /* The envelope's unknown fields may lie on both sides of executionPayload, so this scan may have to skip that whole
+     * object. The first pass applied the default depth limit to each of the object's fields, and the object itself is
+     * one level deeper, so the limit is raised here. */
     struct json_cursor c = {.at = fields->start, .end = fields->end, .depth_max = JSON_DEPTH_MAX};
     struct json_span name;
     size_t used = 0;

@@ -137,8 +137,9 @@ static char *put_envelope(char *p, const struct payload_view *view, const struct
 
 size_t payload_json_content_bytes(const struct payload_view *view)
 {
-    /* Besides its hex digits, a transaction needs five characters: two quotes, "0x" and a comma. Its 4-byte SSZ offset,
-     * which the JSON omits, adds eight characters to this bound and so covers them. */
+    /* Each SSZ byte is counted as two hex digits. A transaction needs five more characters: two quotes, "0x" and a
+     * comma. Those are covered by the eight characters counted for the transaction's 4-byte SSZ offset, which does not
+     * appear in JSON. */
     return 2 * (size_t)view->header.ssz_bytes + payload_record_unknown_bytes(&view->header);
 }
 

@@ -39,8 +39,8 @@ static bool consume_rlp_item(struct bytes *from, struct bytes *ret_content)
     if (from->len == 0)
         return false;
     uint8_t tag = *from->at;
-    /* A tag below 0x80 is itself a one-byte string. Any other tag encodes the length of a string (from 0x80) or of a
-     * list (from 0xc0). A value above 55 means that the length follows in value - 55 bytes. */
+    /* A tag below 0x80 is itself a one-byte string. Any other tag is the content's length plus 0x80 for a string, or
+     * plus 0xc0 for a list. A length of 55 + n means that the real length follows the tag, in n bytes. */
     size_t skip = 0, len = 1;
     if (tag >= 0x80) {
         const bool is_list = tag >= 0xc0;
@@ -74,11 +74,13 @@ static bool read_deposit(const uint8_t *transaction, size_t len, struct bytes *r
     return true;
 }
 
-/* Returns whether the calldata has Ecotone's packed layout. A known selector proves that. A future fork with a new
- * selector may have moved the fields, and a misread origin would not be found on L1, so it would count as evidence of a
- * reorg. Rejecting every new selector, however, would disable automatic reorg recovery after most forks. The deposit's
- * source hash commits to the origin's hash and the sequence number, so recomputing it proves that these two fields are
- * still in place. The origin's timestamp and number, which lie between them, can only be checked for plausibility. */
+/* Returns whether the calldata of an L1 attributes deposit has Ecotone's packed layout. A known selector proves that.
+ *
+ * An unknown selector means a future fork, which may have moved the fields. A misread L1 origin would not be found on
+ * L1, and would count as evidence of an L1 reorg. But rejecting every unknown selector would disable automatic reorg
+ * recovery after most forks. The layout is therefore verified. The deposit's source hash is derived from the origin's
+ * hash and the sequence number, so recomputing it proves that these two fields are still in place. The origin's
+ * timestamp and number, which lie between them, can only be checked for plausibility. */
 static bool has_packed_layout(const uint8_t data[PACKED_BYTES], struct bytes source_hash, uint64_t block_time_s)
 {
     static const uint8_t L1_INFO_DOMAIN[32] = {[31] = 1};

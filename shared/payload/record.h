@@ -1,7 +1,7 @@
-/* The payload record is the format of an unsafe block in the ring buffer, the Raft log, snapshots and exports. A record
- * consists of a header, the SSZ payload, the fields of executionPayload that this release does not recognize, and the
- * unrecognized fields of the envelope. Both lists of unknown fields are JSON text of the form "name":value,… All
- * integers are little-endian. */
+/* The payload record is the format of an unsafe block in the payload ring (shared/ipc/ring.h), the Raft log, snapshots
+ * and exports. A record consists of a header, the SSZ payload, the fields of executionPayload that this release does
+ * not recognize, and the unrecognized fields of the envelope. Both lists of unknown fields are JSON text of the form
+ * "name":value,… All integers are little-endian. */
 #ifndef OC_SHARED_PAYLOAD_RECORD_H
 #define OC_SHARED_PAYLOAD_RECORD_H
 
@@ -15,7 +15,8 @@
  * the forks that they support. */
 enum payload_record_version {
     PAYLOAD_RECORD_V1 = 1,
-    /* Needed for unknown envelope fields, and for unknown payload fields above PAYLOAD_RECORD_V1_UNKNOWN_MAX_BYTES. */
+    /* Needed if the envelope has JSON fields that this release does not know, or if the unknown fields of
+     * executionPayload exceed PAYLOAD_RECORD_V1_UNKNOWN_MAX_BYTES. */
     PAYLOAD_RECORD_V2 = 2,
 };
 
@@ -29,7 +30,8 @@ enum payload_version {
 
 enum { PAYLOAD_HAS_BEACON_ROOT = 1 };
 
-/* parent_beacon_root is the last field, so that it and the payload after the header form a contiguous SSZ envelope. */
+/* The header of a payload record. parent_beacon_root is the last field, so that it and the SSZ payload that follows the
+ * header form a contiguous SSZ envelope. */
 struct payload_record_header {
     uint32_t magic;
     uint16_t record_version;  /* An enum payload_record_version. */
@@ -58,7 +60,8 @@ struct payload_view {
 
 /* Returns the lowest record version that can represent the sizes in this header. */
 enum payload_record_version payload_record_choose_version(const struct payload_record_header *h);
-/* Returns the combined length of the unknown fields of the payload and of the envelope. */
+/* Returns the combined length of the JSON text of the fields that this release does not know, in executionPayload and
+ * in the envelope. */
 size_t payload_record_unknown_bytes(const struct payload_record_header *h);
 
 /* Validates a record of exactly `len` bytes, including that its header matches its payload, and fills in the view.
@@ -69,7 +72,8 @@ int payload_view_parse(const uint8_t *record, size_t len, struct payload_view *r
  * were validated earlier and are protected by a checksum, as in the Raft log and in snapshots. */
 int payload_view_open(const uint8_t *record, size_t len, struct payload_view *ret_view);
 
-/* Returns whether the unknown fields of executionPayload include one with this name and a value other than null. */
+/* Returns whether executionPayload has a field with this name and a value other than null. Only the fields that this
+ * release does not know, which the record stores as JSON text, are searched. */
 bool payload_view_has_field(const struct payload_view *view, const char *name);
 
 /* Copies the record to `dst` without the envelope's unknown fields. The copy is header.envelope_unknown_bytes

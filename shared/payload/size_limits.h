@@ -5,14 +5,15 @@
 
 #include <stddef.h>
 
-/* The limit on a block's SSZ payload and the JSON text of its unknown fields together. The block's JSON is up to about
- * twice as long, and must fit into --rpc.max-body-size. */
+/* The size limit for a block's SSZ payload, together with the JSON text of any fields that this release does not know.
+ * The block's JSON is up to about twice as long, and must fit into --rpc.max-body-size. */
 #define PAYLOAD_SSZ_MAX_BYTES ((size_t)32 << 20)
 #define PAYLOAD_TRANSACTIONS_MAX 1048576
 #define PAYLOAD_WITHDRAWALS_MAX 16
 #define PAYLOAD_EXTRA_DATA_MAX_BYTES 32
 
-/* The limit on the JSON text of unknown fields in a version 1 record. Releases up to 0.2.0 cannot read more. */
+/* A version 1 payload record holds at most this much JSON text of unknown executionPayload fields. Releases up to 0.2.0
+ * cannot read more. */
 #define PAYLOAD_RECORD_V1_UNKNOWN_MAX_BYTES ((size_t)64 << 10)
 
 /* The size limit of one flashblock, which is the same as in the Go op-conductor. */

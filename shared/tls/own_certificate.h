@@ -15,7 +15,8 @@
 /* The contents of a certificate file and a key file, in PEM format. The first certificate is the conductor's own, and
  * intermediate CA certificates may follow it. */
 struct tls_own_files {
-    /* The common prefix of the two flags for error messages, to which ".cert" or ".key" is appended. */
+    /* The common prefix of the flags that name the two files, such as "--rpc.tls". Error messages append ".cert" or
+     * ".key" to it. */
     const char *flags;
     const char *cert, *key;
     size_t cert_bytes, key_bytes;

@@ -7,7 +7,8 @@
 
 struct backlog_message {
     struct backlog_message *next;
-    unsigned references;   /* Counts the cursors at this message, the previous message's `next`, and backlog.newest. */
+    /* The number of pointers to this message, from cursors, from the previous message and from backlog.newest. */
+    unsigned references;
     uint64_t bytes_before; /* The total size of all earlier messages, including those already freed. */
     uint64_t added_ms;
     uint64_t tag;
@@ -47,7 +48,8 @@ static uint64_t bytes_up_to(const struct backlog_message *m)
 
 int backlog_init(struct backlog *b, backlog_filter_fn filter, void *ctx)
 {
-    /* This empty message is the cursor position of clients that connect before the first real one. */
+    /* The list starts with an empty message, so that the cursor of a client that connects before the first real message
+     * has something to point at. */
     struct backlog_message *empty = calloc(1, sizeof *empty);
     struct frames *frames = empty != NULL ? frames_new(WEBSOCKET_SERVER, 0) : NULL;
     if (frames == NULL) {

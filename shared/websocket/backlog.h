@@ -12,7 +12,8 @@
 
 struct backlog_message;
 
-/* A filter returns whether a message with this tag may still be sent. */
+/* A filter returns whether a queued message may still be sent. `tag` is the value that backlog_add received with that
+ * message. */
 typedef bool (*backlog_filter_fn)(void *ctx, uint64_t tag);
 
 struct backlog {
@@ -28,7 +29,8 @@ struct backlog_cursor {
     size_t sent_bytes;               /* How many bytes of `message` have been sent. */
 };
 
-/* backlog_init and backlog_add return 0 or -ENOMEM. */
+/* backlog_init creates an empty backlog, and backlog_add appends a copy of a message for all clients. Both return 0 or
+ * -ENOMEM. */
 int backlog_init(struct backlog *b, backlog_filter_fn filter, void *ctx);
 int backlog_add(struct backlog *b, const uint8_t *payload, size_t len, uint64_t tag, uint64_t now_ms);
 void backlog_free(struct backlog *b);

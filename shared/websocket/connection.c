@@ -13,8 +13,8 @@
 #define CLOSE_LIMIT_MS 1000
 #define CONTROL_BYTES 1024
 
-/* The server expects only pings and pongs, so it reads at most this much per WEBSOCKET_CHECK_EVERY_MS. A client that
- * sends more is throttled. */
+/* The server expects only pings and pongs from a client. It therefore reads at most SERVER_READS_PER_CHECK times
+ * SERVER_READ_BYTES in each WEBSOCKET_CHECK_EVERY_MS, which throttles a client that sends more. */
 #define SERVER_READ_BYTES 2048
 #define SERVER_READS_PER_CHECK 4
 
@@ -151,8 +151,9 @@ static void update_events(struct websocket *ws)
         ws->polled_events = wanted;
 }
 
-/* Writes up to `allowed_bytes`, and updates the connection's state. Every caller except websocket_send allows only
- * CONTROL_BYTES, so that server.c alone decides which client's messages are sent first. */
+/* Writes up to `allowed_bytes`, and updates the connection's state. Only websocket_send allows a large amount. The
+ * other callers allow just CONTROL_BYTES, enough for pings, pongs and the close frame. The order in which server.c
+ * calls websocket_send thus decides which client gets its messages first. */
 static void flush(struct websocket *ws, size_t allowed_bytes)
 {
     int rc = write_some(ws, allowed_bytes);
@@ -243,7 +244,8 @@ struct websocket *websocket_open(uv_loop_t *loop, const struct websocket_options
         (void)close(options->fd);
         return NULL;
     }
-    /* Without TCP_USER_TIMEOUT, the kernel would deliver stale messages when a network partition heals. */
+    /* TCP_USER_TIMEOUT ends the connection if sent data stays unacknowledged for too long. Without it, the kernel would
+     * deliver stale messages when a network partition heals. */
     (void)setsockopt(options->fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &(int){BACKLOG_MAX_AGE_MS}, sizeof(int));
     ws->options = *options;
     ws->poll.data = ws;

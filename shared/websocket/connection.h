@@ -18,11 +18,13 @@ extern const char websocket_too_slow[];
 struct websocket_options {
     int fd;
     size_t message_max_bytes;
-    struct backlog_cursor *outgoing; /* The client's position in the backlog. The caller owns it. */
-    void (*on_can_send)(void *ctx); /* More data is waiting and the socket is writable, so call websocket_send again. */
+    /* The client's position in the shared list of outgoing messages. The caller owns it. */
+    struct backlog_cursor *outgoing;
+    /* Tells the caller to call websocket_send again, because more data is waiting and the socket is writable. */
+    void (*on_can_send)(void *ctx);
 
-    /* Reports that the connection has ended, after which it frees itself. Any websocket_* function that changes the
-     * connection may invoke this callback. */
+    /* Reports that the connection has ended. The struct websocket frees itself afterwards. Any websocket_* function
+     * that changes the connection may invoke this callback. */
     void (*on_end)(void *ctx, const char *reason);
     void *ctx;
 };
@@ -30,7 +32,8 @@ struct websocket_options {
 /* Starts serving a WebSocket, and takes ownership of options->fd even on failure. Returns NULL if out of memory. */
 struct websocket *websocket_open(uv_loop_t *loop, const struct websocket_options *options);
 
-/* Sends a limited amount of the client's backlog, and calls on_can_send if more could be sent. */
+/* Sends a limited amount of the messages that are waiting for this client, and calls on_can_send if more could be
+ * sent. */
 void websocket_send(struct websocket *ws);
 void websocket_check_deadlines(struct websocket *ws);
 

@@ -1,5 +1,5 @@
-/* This file uses wslay's frame API. wslay's event API would copy each message for each client, and would queue pongs
- * without a limit. */
+/* Encodes and decodes WebSocket frames with the low-level frame API of the wslay library. wslay's higher-level event
+ * API would copy each message for each client, and would queue pongs without a limit. */
 #include "shared/websocket/frames.h"
 
 #include "shared/base/err.h"

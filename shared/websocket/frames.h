@@ -10,8 +10,8 @@
 #define FRAMES_HEADER_MAX_BYTES 14
 #define FRAMES_CONTROL_MAX_BYTES 125
 
-/* A client masks the frames that it sends. The server side only broadcasts, so it discards the data messages that it
- * receives. */
+/* Which end of a connection a codec serves. A client masks the frames that it sends. A server discards the data
+ * messages that it receives, because the conductor's WebSocket server only broadcasts. */
 enum websocket_side { WEBSOCKET_CLIENT, WEBSOCKET_SERVER };
 
 struct frames;

@@ -3,8 +3,8 @@
 #include "shared/base/err.h"
 #include "shared/base/url.h"
 
-/* The deprecated SHA1_* functions are used because their EVP replacements allocate memory, and after one failed
- * allocation may fail permanently. */
+/* The deprecated SHA1_* functions are used because they allocate no memory. Their EVP replacements do, and may keep
+ * failing forever once one allocation has failed. */
 #define OPENSSL_SUPPRESS_DEPRECATED
 
 #include <curl/curl.h>

@@ -129,8 +129,9 @@ static void on_request(void *ctx, struct http_request *req)
 
 /* ---- broadcasting ---- */
 
-/* Sends queued messages for at most SEND_TURN_NS, always starting with the oldest client. If there are more clients
- * than this machine can serve, the newest ones therefore fall behind and are disconnected. */
+/* Sends queued messages for at most SEND_TURN_NS, always starting with the client that connected first, and disconnects
+ * clients that are too slow. If there are more clients than this machine can serve, those that connected last therefore
+ * fall behind and are disconnected. */
 static void on_send(uv_idle_t *idle)
 {
     struct websocket_server *s = idle->data;
@@ -162,7 +163,7 @@ static void for_each_connection(struct websocket_server *s, void (*action)(struc
 static void on_check(uv_timer_t *timer)
 {
     struct websocket_server *s = timer->data;
-    on_send(&s->send); /* on_send also disconnects the clients whose backlog has become too old. */
+    on_send(&s->send); /* on_send also disconnects the clients whose unsent messages have become too old. */
     for_each_connection(s, websocket_check_deadlines);
 }
 

@@ -18,7 +18,7 @@ enum websocket_server_event {
     WEBSOCKET_SERVER_EVENT_COUNT
 };
 
-/* The callbacks may_send and on_event may be NULL. */
+/* The options of websocket_server_new. The callbacks may_send and on_event may be NULL. */
 struct websocket_server_options {
     uint32_t clients_max; /* The client limit. Up to clients_max / 2 further connections may be in their handshake. */
     /* Called just before a message is sent to a client. If it returns false, that client skips the message. */
