@@ -30,7 +30,7 @@ struct base_intervals {
 
 /* ---- status reports and health checks ---- */
 
-/* Members send each other status reports at this interval. */
+/* Members send each other their status reports at this interval, if the reports have changed. */
 #define LIMIT_REPORT_INTERVAL_MS UINT64_C(200)
 /* An unchanged status report is repeated only at this interval, because each report wakes up all members. */
 #define LIMIT_REPORT_REPEAT_MS (2 * LIMIT_REPORT_INTERVAL_MS)
@@ -68,11 +68,11 @@ static inline uint64_t limit_no_leader_ms(const struct base_intervals *p)
     return max_u64(3 * p->election_ms, LIMIT_RESPONSE_MS);
 }
 
-/* The timeout for a client request that may be queued behind the processing of a block: a health check, a stop or a
- * replay. */
+/* The timeout for a request to op-node or its execution client that may be queued behind the processing of a block: a
+ * health check, a sequencer stop or a replay. */
 #define LIMIT_CLIENT_MS UINT64_C(3000)
-/* Returns how long the result of a health check stays valid. The minimum allows for a full check, which may take two
- * response times. */
+/* Returns how long the result of a health check stays valid: two check intervals, but at least LIMIT_CLIENT_MS, because
+ * one full check may itself take twice LIMIT_RESPONSE_MS. */
 static inline uint64_t limit_health_age_ms(const struct base_intervals *p)
 {
     return max_u64(2 * p->check_ms, LIMIT_CLIENT_MS);
@@ -102,8 +102,8 @@ static inline uint64_t limit_health_age_ms(const struct base_intervals *p)
 /* An op-node's rewind counts as evidence of an L1 reorg for this long. That is enough for two other nodes in turn to
  * lead, notice the reorg and reset. */
 #define LIMIT_REWIND_EVIDENCE_MS (4 * LIMIT_L1_NOTICE_MS)
-/* Discarded blocks can be adopted again only after a stall of this length. During a shorter stall, an op-node on those
- * blocks may simply not have noticed the L1 reorg yet. */
+/* Blocks that a rewind has discarded can be adopted again only after a stall of this length. During a shorter stall, an
+ * op-node that is still on those blocks may simply not have noticed the L1 reorg yet. */
 #define LIMIT_READOPT_MS (2 * LIMIT_L1_NOTICE_MS)
 /* After a stall of this length, consensus looks for the cause among the op-nodes' heads. A leader then also accepts a
  * transfer target whose op-node has diverged. */
@@ -119,9 +119,11 @@ static inline uint64_t limit_health_age_ms(const struct base_intervals *p)
 
 /* ---- failover ---- */
 
-/* A stall counts as over, and hold-downs end, when this many consecutive blocks have met the progress deadline. */
+/* A stall counts as over, and hold-downs end, after a series of this many blocks in which each followed the previous
+ * one within the progress deadline. */
 #define LIMIT_BLOCKS_IN_A_ROW 5
-/* A leader has failed when op-node has rejected this many consecutive starts. With the backoff, that takes 0.7 s. */
+/* A leader has failed when op-node has rejected this many consecutive starts of its sequencer. With the backoffs
+ * between them, those attempts take 0.7 s. */
 #define LIMIT_REJECTED_STARTS 4
 
 /* Returns how long a leader must be less healthy than another voter before it transfers leadership. A fault that all
@@ -148,15 +150,15 @@ static inline uint64_t limit_slow_disk_ms(const struct base_intervals *p)
 
 /* ---- starting and stopping the sequencer ---- */
 
-/* The first backoff after a failed start, stop, replay or transfer. It doubles up to a limit that depends on the
- * step. */
+/* The first backoff after a failed sequencer start, sequencer stop, replay or leadership transfer. It doubles with each
+ * failure, up to a maximum that differs for each of the four. */
 #define LIMIT_RETRY_MS UINT64_C(100)
 /* Each step of a sequencer start has LIMIT_START_MS, plus LIMIT_POST_MS for each block that is replayed before the
  * start. */
 #define LIMIT_START_MS UINT64_C(2000)
 #define LIMIT_POST_MS UINT64_C(100)
-/* Returns the time that a command to op-node needs for status calls, if one call takes `status_ms`. The command reads
- * the status before and after it posts blocks, and each read may be queued behind a health check's. */
+/* Returns the time that a command to op-node needs for sync status calls, if one call takes `status_ms`. The command
+ * makes one call before and one after it posts blocks, and each may be queued behind a call of the health check. */
 static inline uint64_t limit_status_calls_ms(uint64_t status_ms)
 {
     return 4 * min_u64(status_ms, LIMIT_START_MS);
@@ -175,7 +177,8 @@ static inline uint64_t limit_status_calls_ms(uint64_t status_ms)
 #define LIMIT_SUCCESSOR_WAIT_MS LIMIT_REPORT_AGE_MS
 /* After its execution client has rewound, a running sequencer gets no commit permit for at most this long. */
 #define LIMIT_EL_REWIND_MS LIMIT_NO_BLOCK_MS
-/* After the last block before a planned transfer, the leader's relay forwards no flashblocks for at most this long. */
+/* In a planned leadership transfer, the leader's relay stops forwarding flashblocks after the leader's last block. It
+ * resumes after this time at the latest. */
 #define LIMIT_RELAY_CLOSED_MS UINT64_C(5000)
 /* rpcd counts as unstable for LIMIT_RPCD_PENALTY_MS after it has exited twice within LIMIT_CRASH_LOOP_MS. */
 #define LIMIT_RPCD_PENALTY_MS LIMIT_NO_BLOCK_MS
@@ -205,11 +208,12 @@ static inline uint64_t limit_status_calls_ms(uint64_t status_ms)
 
 /* Gossip may still deliver a member's blocks for this long after that member has stopped sequencing. */
 #define LIMIT_LAST_GOSSIP_MS (2 * LIMIT_RESPONSE_MS)
-/* The fence's quiet period. If any sequencer of the chain is running, op-node receives one of its blocks within this
- * time. */
+/* The quiet period, for which a new cluster watches op-node for another sequencer's blocks before it starts its own
+ * sequencer. If any sequencer of the chain is running, op-node receives one of its blocks within this time. */
 #define LIMIT_QUIET_MS (DEFAULT_BLOCK_TIME_MS + 2 * LIMIT_RESPONSE_MS)
-/* New single-node clusters start in turns of LIMIT_QUIET_MS each. A cluster may start only within this time from the
- * beginning of its turn, so that the cluster with the next turn sees the first block before it starts. */
+/* New single-node clusters of one chain take turns of LIMIT_QUIET_MS each to start their sequencers. A cluster may
+ * start only within this time from the beginning of its turn. The cluster with the next turn then sees the first block,
+ * and does not start. */
 #define LIMIT_TURN_OPEN_MS UINT64_C(500)
 /* A sequencer outside the cluster counts as running for this long after its last block, because its own cluster may be
  * failing over. */
@@ -222,8 +226,8 @@ static inline uint64_t limit_status_calls_ms(uint64_t status_ms)
 /* Each failed election doubles the timeout of the next one, at most this many times. */
 #define LIMIT_ELECTION_DOUBLINGS 3
 
-/* Returns the time to allow for one durable write: 50% more than measured. The cap keeps a hanging disk from causing an
- * endless wait. */
+/* Returns the time to allow for one durable write: 50% more than the measured `disk_ms`. `disk_ms` is capped, so that a
+ * hanging disk cannot cause an endless wait. */
 static inline uint64_t limit_write_ms(uint64_t disk_ms)
 {
     return min_u64(disk_ms, LIMIT_NO_BLOCK_MS) * 3 / 2;
@@ -249,7 +253,8 @@ static inline uint64_t limit_campaign_ms(uint64_t election_ms, uint64_t disk_ms)
     return limit_entry_ms(election_ms, disk_ms) + limit_write_ms(disk_ms);
 }
 
-/* Returns the timeout of a whole leadership transfer, in which the target also stores the first entry of its term. */
+/* Returns the timeout of a whole leadership transfer. It allows for four durable writes by the target: one already in
+ * progress, the last log entry, its own vote, and the first entry of its term. */
 static inline uint64_t limit_transfer_ms(uint64_t disk_ms)
 {
     return LIMIT_TRANSFER_MS + min_u64(4 * limit_write_ms(disk_ms), LIMIT_NO_BLOCK_MS);

@@ -15,7 +15,8 @@ static int send_for_sequencer(void *ctx, enum proc_role to, enum msg_type type, 
                               int fd)
 {
     struct conductor *c = ctx;
-    /* op-node calls conductor_leader while it stops, so rpcd must see the new page before the stop is sent. */
+    /* A stopping op-node calls conductor_leader, and must get the answer false. rpcd takes that answer from the
+     * supervisor's shared page, so the page is published before the stop command is sent. */
     if (sequencer_is_stopping_as_leader(&c->sequencer))
         conductor_publish_page(c);
     return conductor_send(c, to, type, request_id, body, fd);
@@ -112,7 +113,8 @@ static void on_head_event(struct conductor *c, const struct msg_head_event *m)
     events_note_head(c, m);
     if (m->kind >= HEAD_ADOPTED) { /* Consensus has adopted a head or has rewound. */
         tenure_note(&c->tenure, TENURE_HEAD_REPLACED, c->facts.now_ns);
-        /* The block on which op-node was stuck may be gone now, so another restart of op-node may help. */
+        /* If op-node was restarted because it was stuck on a block, the new consensus head may have discarded that
+         * block. The last restart is therefore forgotten, so that it does not delay another one. */
         c->last_restart.fault = CLIENT_FAULT_NONE;
     }
     sequencer_on_head_event(&c->sequencer, m);
@@ -128,7 +130,8 @@ int conductor_on_message(struct conductor *c, uint64_t now_ns, struct chan_msg *
         on_leadership(c, msg->body);
         break;
     case MSG_EXPORT_RESULT:
-        /* op-node may have rewound since the export was requested, so the replay plan must be current. */
+        /* op-node may have rewound since the export was requested. Reassessing first updates which blocks the sequencer
+         * module will replay. */
         (void)conductor_reassess(c);
         sequencer_on_export_result(&c->sequencer, msg);
         break;
@@ -283,8 +286,8 @@ void conductor_begin_shutdown(struct conductor *c, uint64_t now_ns)
     (void)conductor_reassess(c);
     /* rpcd must answer conductor_leader with false before op-node is told to stop: see status_answers_leader(). */
     conductor_publish_page(c);
-    /* The sequencer is left untouched if an operator controls it. The same holds before the first message from
-     * consensus, because op-node could belong to another chain or to the leader. */
+    /* The shutdown does not stop the sequencer while an operator controls it manually. Nor does it before the first
+     * message from consensus: until then, op-node might belong to another chain, or might be the leader's sequencer. */
     if (facts_is_manual(f) || !f->cluster.has_reported) {
         sequencer_on_event(&c->sequencer, EVENT_CANCEL);
         c->io.stop_finished(c->io.ctx);

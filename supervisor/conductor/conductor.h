@@ -25,8 +25,8 @@ struct conductor_io {
     int (*node_start)(void *ctx);
     int (*node_stop)(void *ctx);
     int (*node_restart)(void *ctx);
-    /* Kills the managed op-node, which the supervisor then restarts as after a crash. struct restart_decision explains
-     * `why` and `finds_own_head`. With `wants_dump`, op-node first writes a goroutine dump. */
+    /* Kills the managed op-node, which the supervisor then restarts as after a crash. `why` is the reason for the log.
+     * struct restart_decision explains `finds_own_head`. With `wants_dump`, op-node first writes a goroutine dump. */
     void (*node_kill)(void *ctx, const char *why, bool finds_own_head, bool wants_dump);
     /* Restarts a worker. Returns 0 or a negative error code. */
     int (*worker_restart)(void *ctx, enum proc_role role);
@@ -46,7 +46,7 @@ struct conductor_io {
 
 struct conductor;
 
-/* `opts` must outlive the conductor; `io` is copied. Returns NULL when out of memory. */
+/* Creates a conductor, or returns NULL when out of memory. `opts` must outlive the conductor; `io` is copied. */
 struct conductor *conductor_new(const struct options *opts, const struct conductor_io *io, uint64_t now_ns);
 void conductor_free(struct conductor *c); /* `c` may be NULL. */
 

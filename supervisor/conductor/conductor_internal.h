@@ -90,7 +90,8 @@ void conductor_observe_sequencer(struct conductor *c, enum sequencer_observation
 void conductor_on_outcome(void *ctx, const struct outcome *o);
 
 /* ---- execute_decisions.c ---- */
-/* Recomputes c->assessment and the sequencer's plan. Returns the situation from which they were computed. */
+/* Recomputes c->assessment (this node's conditions and readiness) and c->sequencer.plan from the current facts. Returns
+ * the situation from which both were computed. */
 struct situation conductor_reassess(struct conductor *c);
 /* Makes and executes decisions until the decision is to wait. */
 void conductor_execute_decisions(struct conductor *c);
@@ -120,10 +121,10 @@ void operator_on_message(struct conductor *c, const struct chan_msg *msg);
 /* Pauses or resumes this node as the split-brain fence requires, and answers pending resume requests when possible. */
 void operator_on_time(struct conductor *c);
 /* Stores whether the chain is halted and whether this node is drained, as consensus reports them from the Raft log. If
- * that releases this node, its deadlines and backoffs start afresh. */
+ * the end of a halt or drain allows this node to sequence again, its deadlines and backoffs start afresh. */
 void operator_on_orders(struct conductor *c, const struct halt_drain_state *orders);
-/* Completes an operator's request after the leadership transfer that preceded it, and answers the request. With `verb`
- * 0, this only sends the answer. */
+/* Executes and answers an operator's request (`verb`) that was waiting for a leadership transfer to end, such as a stop
+ * of op-node. `rc` and `text` are the transfer's result. With `verb` 0, this only sends that result as the answer. */
 void operator_finish(struct conductor *c, uint32_t verb, uint64_t request_id, int rc, const char *text);
 
 #endif

@@ -61,7 +61,8 @@ static void start_failover(struct conductor *c, const struct failover *failover)
     sequencer_transfer(&c->sequencer, &transfer);
 }
 
-/* Executes a decision. Returns false if the action must be retried later, which happens only to a commit permit. */
+/* Executes a decision. Returns false if the action must be retried later, which happens only when the commit permit
+ * could not be sent. */
 static bool act(struct conductor *c, const struct decide_input *in, const struct decide_output *out)
 {
     events_note_decision(c, in, out);
@@ -88,9 +89,9 @@ static bool act(struct conductor *c, const struct decide_input *in, const struct
     }
 }
 
-/* Updates the target of a planned transfer that is waiting for the end of the current block, because the target may
- * fail or this node may recover meanwhile. Returns false after cancelling an automatic transfer that is no longer
- * needed. */
+/* Reviews a leadership transfer that is waiting for the sequencer to finish its current block. During that wait, the
+ * transfer target may fail or this node may recover. The function selects the best target again, and returns true. If
+ * an automatic transfer is no longer needed, it cancels the transfer and returns false. */
 static bool review_transfer(struct conductor *c, const struct situation *s, const struct failover *failover)
 {
     const struct page_server *voter = failover->target;
@@ -117,7 +118,7 @@ void conductor_execute_decisions(struct conductor *c)
         const struct decide_input in = decide_gather_input(&s, &c->assessment);
         tenure_update(&c->tenure, &c->facts, &c->assessment, in.failover.outranked);
         events_record_changes(c);
-        /* If either call changes the sequencer's step, `in` is outdated and must be gathered again. */
+        /* If one of the next two calls changes the sequencer's step, `in` is outdated, so the loop starts again. */
         if (sequencer_follow_plan(&c->sequencer))
             continue;
         if (s.sequencer.step == WAIT_BLOCK_END && !review_transfer(c, &s, &in.failover))

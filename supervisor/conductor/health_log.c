@@ -11,8 +11,8 @@
  * before the last committed blocks have reached every op-node. */
 #define HALT_LAG_MAX_BLOCKS 2
 
-/* Returns how a halt affects the age of op-node's head now. After a halt, the effect lasts while that age keeps
- * falling. */
+/* Returns whether op-node's unsafe head is expected to be stale now, either because the chain is halted or because it
+ * is catching up after a halt. The chain counts as catching up for as long as the head's age keeps falling. */
 static enum halt_effect track_halt(struct health_log *state, const struct facts *f)
 {
     const uint64_t now_s = f->wall_ms / 1000, age_s = saturating_sub(now_s, f->node.health.unsafe_timestamp);
@@ -28,7 +28,8 @@ static enum halt_effect track_halt(struct health_log *state, const struct facts 
     return is_halted ? HALT_EFFECT_STALE : HALT_EFFECT_CATCHING_UP;
 }
 
-/* Returns the HEALTH_BIT()s of the checks whose failure the halt explains. */
+/* Returns the HEALTH_BIT()s of the health checks that are expected to fail during a halt, or while the chain catches up
+ * after one. */
 static uint32_t find_expected(const struct health_log *state, const struct facts *f, enum halt_effect effect)
 {
     const struct op_node *n = &f->node;
@@ -37,7 +38,8 @@ static uint32_t find_expected(const struct health_log *state, const struct facts
     if (effect == HALT_EFFECT_NONE)
         return 0;
     if (effect == HALT_EFFECT_CATCHING_UP) {
-        /* If the halt did not explain a stale safe head, catching up after the halt does not explain it either. */
+        /* A stale safe head that already counted as a fault in the previous check remains a fault while the chain
+         * catches up. */
         const uint32_t safe = HEALTH_BIT(HEALTH_SAFE_LAG) & ~state->faults;
         return expected | HEALTH_BIT(HEALTH_UNSAFE_LAG) | safe;
     }
@@ -64,8 +66,9 @@ static void log_check(enum health_reason reason, const char *text)
         LOG_ERROR("health check failed", role, LOG_S("err", health_reason_text(reason)), why);
 }
 
-/* Writes a description of a failed check to `ret`. healthd sends a text only for the first check that fails. If that is
- * the age of the unsafe head and a halt explains it, the other failed checks must be described here. */
+/* Writes a description of the failed check `reason` to `ret`. healthd describes only the first check that fails. When a
+ * halt explains that first failure, the log reports the later failed checks instead, which need their own
+ * descriptions. */
 static void describe_later_check(enum health_reason reason, char *ret, size_t size)
 {
     static const char *const details[HEALTH_REASON_COUNT] = {

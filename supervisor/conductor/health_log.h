@@ -7,14 +7,15 @@
 
 enum halt_effect { HALT_EFFECT_NONE, HALT_EFFECT_STALE, HALT_EFFECT_CATCHING_UP };
 
-/* The state between two health checks. It starts as all zero. */
+/* What health_log_check() remembers from one health check to the next. It starts as all zero. */
 struct health_log {
     uint32_t faults; /* The HEALTH_BIT()s that failed in the previous check and that no halt explained. */
     enum halt_effect logged_effect;
     /* The lowest age of op-node's unsafe head since the halt. After a halt, the head stays stale until the sequencer
      * has built the missed blocks. */
     uint64_t lowest_age_s;
-    /* The halt stops explaining a stale head unless that head's age falls again by this time. */
+    /* After a halt, a stale unsafe head counts as a fault again unless its age falls below `lowest_age_s` by this
+     * time. */
     uint64_t catch_up_until_ns;
 };
 

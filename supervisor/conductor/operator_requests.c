@@ -68,7 +68,8 @@ static int pause_conductor(struct conductor *c)
         LOG_INFO("OpConductor has been paused", LOG_S("server", f->opts->server_id));
     f->controls.pause = PAUSE_BY_OPERATOR;
     f->controls.pause_state = PAUSE_STATE_PAUSED;
-    /* The pause cancels an earlier resume that has not ended the halt by pausing yet. */
+    /* If this node was resumed during a halt by pausing and that halt has not ended yet, the new pause withdraws the
+     * resume. */
     f->controls.resumed_halt_serial = 0;
     sequencer_on_event(&c->sequencer, EVENT_FORBIDDEN);
     return 0;
@@ -96,7 +97,8 @@ static void apply_fence_pause(struct conductor *c)
     const struct log_attr server = LOG_S("server", f->opts->server_id);
     if (required.pause == f->controls.pause)
         return;
-    /* When the initial members start the chain, this node proceeds as if an operator had resumed it. */
+    /* This node was paused only until the initial members had formed the cluster. That wait is over, so the node
+     * proceeds as if an operator had resumed it. */
     if (f->controls.pause == PAUSE_UNTIL_CLUSTER_STARTS) {
         resume_conductor(c);
         return;
@@ -135,8 +137,8 @@ void operator_on_orders(struct conductor *c, const struct halt_drain_state *orde
     struct facts *f = &c->facts;
     const bool was_barred = is_barred_from_starting(f);
     f->controls.orders = *orders;
-    /* An operator resumed this node before the halt by pausing reached this node's log. That resume must still end the
-     * halt. */
+    /* The leader may have recorded a halt by pausing while this node was still paused, and an operator may have resumed
+     * this node before that log entry arrived. Such a resume must still end the halt. */
     if (halt_is_by_pausing(orders->halt) && orders->was_unresumed != 0 &&
         f->controls.pause_state == PAUSE_STATE_RESUMED)
         f->controls.resumed_halt_serial = orders->halt_serial;
@@ -150,7 +152,8 @@ void operator_on_orders(struct conductor *c, const struct halt_drain_state *orde
 void operator_on_time(struct conductor *c)
 {
     apply_fence_pause(c);
-    /* Each call makes at most one change. The second call covers a pause that ends just as another one begins. */
+    /* apply_fence_pause() makes at most one change per call. This second call covers an automatic pause that ends just
+     * as another one begins. */
     apply_fence_pause(c);
     if (c->pending_resumes.count > 0)
         answer_resumes(c);
@@ -202,8 +205,8 @@ static int request_transfer(struct conductor *c, const struct msg_admin *a, uint
     }
     if (!cluster_is_led_here(&f->cluster))
         return to_server ? OC_ENOTLEADER : 0;
-    /* An automatic transfer may wait for a slow block for minutes, so the operator's request replaces such a
-     * transfer. */
+    /* An automatic transfer may wait minutes for the sequencer to finish a slow block. An operator's transfer therefore
+     * replaces an automatic one that is still waiting. */
     const bool replaces = c->sequencer.step == STEP_LAST_BLOCK && !sequencer_transfer_is_requested(&c->sequencer);
     if (is_transferring(c) && !replaces)
         return OC_ETRANSFER;

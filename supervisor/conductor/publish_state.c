@@ -86,8 +86,8 @@ void conductor_send_status_report(struct conductor *c)
     position_fill_report(&f->position, &f->node.health, &r);
     if (f->now_ns < c->published.status_report_due_ns && memcmp(&r, &c->published.status_report, sizeof r) == 0)
         return;
-    /* The due time is a multiple of the interval. The supervisor pings consensus at the same times, so that worker
-     * wakes up only once for both messages. */
+    /* The next report is due at a multiple of the report interval. The supervisor pings the consensus worker at the
+     * same times, so the worker wakes up only once for the report and the ping. */
     c->published.status_report_due_ns = f->now_ns - f->now_ns % interval_ns + interval_ns;
     if (!f->cluster.is_up)
         return;

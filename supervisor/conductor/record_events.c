@@ -155,8 +155,8 @@ static void log_clock(struct conductor *c)
                  LOG_I("ahead_ms", clock->offset_ms));
 }
 
-/* Logs the start of a staggered start delay (WAIT_TURN), because an operator who has just resumed this node expects
- * blocks at once. */
+/* Logs when this node begins to delay its sequencer start in a new cluster (WAIT_TURN). An operator who has just
+ * resumed the node would otherwise expect blocks at once. */
 static void log_turn(struct conductor *c)
 {
     bool waits = c->wait.reason == WAIT_TURN;

@@ -16,8 +16,9 @@ struct conductor;
 struct event_history {
     /* The last recorded state for each kind of event, encoded as a number for comparison, or 0 if there is none. */
     uint64_t last_state[EVENT_KIND_COUNT];
-    char leader_id[SERVER_ID_SIZE];      /* The leader named in the last leadership event. */
-    bool is_clock_wrong, waits_for_turn; /* Whether the log last showed a wrong clock, and a staggered start delay. */
+    char leader_id[SERVER_ID_SIZE]; /* The leader named in the last leadership event. */
+    /* Whether the last log messages reported a wrong clock, and a delayed first start in a new cluster (WAIT_TURN). */
+    bool is_clock_wrong, waits_for_turn;
 };
 
 /* Records an event for each change of leadership, membership, reachability, health, readiness, sequencer state or

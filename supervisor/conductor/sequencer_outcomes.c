@@ -1,5 +1,6 @@
 /* Handles the outcomes that sequencer/ reports for starts, stops and leadership transfers: records their events, counts
- * them for the metrics, updates the facts and the tenure, and answers the operator's request that was waiting. */
+ * them for the metrics, updates the facts and the state of this node's time as leader (struct tenure), and answers any
+ * operator's request that was waiting. */
 #include "supervisor/conductor/conductor_internal.h"
 
 #include "shared/base/min_max.h"
@@ -7,8 +8,8 @@
 static void count_start(struct conductor *c, const struct msg_node_result *res)
 {
     const struct facts *f = &c->facts;
-    /* A takeover is measured from the time when this node could first have started its sequencer: when it won
-     * leadership, was resumed, or was released from a halt or drain. */
+    /* The takeover metric measures how long this node took to start its sequencer. It counts from the latest of three
+     * events: winning leadership, being resumed, and being released from a halt or drain. */
     const uint64_t released_ns = max_u64(f->controls.resumed_ns, f->controls.unbarred_ns);
     const uint64_t since_ns = max_u64(released_ns, f->cluster.since_ns);
 
@@ -74,8 +75,8 @@ static void on_transfer_outcome(struct conductor *c, const struct outcome *o)
         return;
     }
 
-    /* An automatic transfer counts as a failover unless this node was not meant to sequence anyway. A step-down is not
-     * counted here, because the winner of the following election counts it. */
+    /* An automatic transfer counts as a failover unless this node was not meant to sequence anyway. If this node
+     * stepped down instead of transferring to a target, the winner of the following election counts the failover. */
     const bool is_meant_to_sequence =
         !assessment_has(&c->assessment, COND(DRAINED) | COND(PAUSED) | COND(STOPPED) | COND(WITNESS));
     if (o->operation->transfer.has_stepped_down)

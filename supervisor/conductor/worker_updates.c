@@ -1,5 +1,5 @@
-/* Applies the workers' updates (leadership changes, health reports and the results of op-node commands) to the facts,
- * and notifies the tenure, the fence and the sequencer of what has changed. */
+/* Applies the workers' updates (leadership changes, health reports and the results of op-node commands) to the facts.
+ * It also passes the changes on to decide/tenure.h, fence/ and sequencer/. */
 #include "supervisor/conductor/conductor_internal.h"
 
 #include "shared/base/log.h"
@@ -50,8 +50,8 @@ void conductor_on_health(struct conductor *c, const struct msg_health *h)
                  LOG_U("limit", f->opts->max_safe_lag));
     if (changes.has_full_check)
         health_log_check(&c->health_log, f);
-    /* During a start, only the start's result shows the sequencer's state, because this health check may predate the
-     * start. */
+    /* While a sequencer start is in progress, the sequencer state in a health report is ignored, because the report may
+     * predate the start. The result of the start command provides the state instead. */
     if (c->sequencer.step != STEP_START)
         op_node_observe_sequencer(&f->node, sequencer_observation_of(h->sequencer_active));
     if (changes.has_recovered || changes.may_be_new)
@@ -71,8 +71,9 @@ void conductor_on_node_result(struct conductor *c, const struct chan_msg *msg)
     case NODE_CMD_CHECK:
     case NODE_CMD_RESET:
     case NODE_CMD_FOLLOW:
-        /* The next health check shows the effect of these commands. Only a start that awaits the result needs op-node's
-         * new head sooner. */
+        /* The next health check shows the effect of these commands, so their results are normally not stored. The
+         * exception is a result that a sequencer start is waiting for, because the start needs op-node's new head at
+         * once. */
         if (is_awaited)
             op_node_on_result(&c->facts.node, &result);
         break;

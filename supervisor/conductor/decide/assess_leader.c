@@ -20,8 +20,8 @@
 #include "shared/base/min_max.h"
 #include "supervisor/conductor/decide/tenure.h"
 
-/* Returns whether op-node lacks more blocks than one export holds. The next command then only replays blocks, and does
- * not start the sequencer. */
+/* Returns whether op-node lacks more blocks than one export of payloads holds (EXPORT_BLOCKS_MAX). In that case, the
+ * next command to op-node only replays blocks, and does not start the sequencer yet. */
 static bool is_far_behind(const struct situation *s)
 {
     const struct facts *f = s->facts;
@@ -40,10 +40,10 @@ static bool is_any_voter_within_safe_lag(const struct known_cluster *k, const st
     return false;
 }
 
-/* Returns whether op-node has committed a block but has not imported it, although the followers have. This happens when
- * op-node waits for a hung signer, and op-node still answers requests meanwhile. The followers' imports show that the
- * block itself is not slow. The rule applies only if the block was committed on time, because a slow L1 endpoint blocks
- * every op-node now and then. */
+/* Returns whether this leader's op-node has committed a block but has not imported it, although the followers have.
+ * This happens when op-node waits for a hung block signer, and op-node still answers requests meanwhile. The followers'
+ * imports show that the block itself is not slow. A block that was committed late does not count, because the cause may
+ * be a slow L1 endpoint, which stalls every op-node now and then. */
 static bool is_stuck_on_own_block(const struct facts *f)
 {
     const struct progress *p = &f->progress;
@@ -68,7 +68,8 @@ static enum activity find_activity(const struct situation *s, const struct asses
     if (f->node.sequencer == SEQUENCER_RUNS && facts_is_at_safe_lag(f)) {
         if (!is_any_voter_within_safe_lag(&f->cluster, &a->baseline))
             return ACTIVITY_AT_SAFE_LAG;
-        /* The batch that ends the stall may reach another voter first, so this leader gets a grace period. */
+        /* Another voter is no longer at the maximum safe lag. The L1 batch that raised its safe head may be about to
+         * reach this leader too, so this leader gets a grace period. */
         if (f->now_ns < s->tenure->term.grace_ns)
             return ACTIVITY_EXEMPT;
     }
@@ -81,10 +82,10 @@ static enum activity find_activity(const struct situation *s, const struct asses
     return is_stuck_on_own_block(f) ? ACTIVITY_UNRESPONSIVE : ACTIVITY_BUILDING;
 }
 
-/* Returns the earliest time from which the deadlines may count if the head's timestamp is in the future, or else 0.
- * op-node builds no block before that block's timestamp, and a previous leader with a fast clock may have left the head
- * seconds ahead. The members' median clock is used if it is later than the local one, so that a slow local clock earns
- * no extra time. */
+/* If the timestamp of op-node's unsafe head is in the future, returns when that time arrives, because the leader's
+ * deadlines must not count before then. Otherwise returns 0. op-node builds no block before that block's timestamp, and
+ * a previous leader with a fast clock may have left the head seconds ahead. The members' median clock is used if it is
+ * later than the local one, so that a slow local clock earns no extra time. */
 static uint64_t find_head_time_ns(const struct facts *f)
 {
     const uint64_t now_ms = max_u64(f->wall_ms, facts_cluster_wall_ms(f));
@@ -105,8 +106,8 @@ static uint64_t find_from_ns(const struct situation *s, const struct assessment 
 
     if (assessment_is_exempt(a))
         return max_u64(from_ns, f->now_ns);
-    /* The cluster is being formed beside a running sequencer that does not commit to it yet, so op-node's own head
-     * shows the progress. */
+    /* A running sequencer without a consensus head means that the cluster is being formed beside a sequencer that does
+     * not commit to it yet. The deadlines then count from the last rise of op-node's own head. */
     if (facts_consensus_head(f) == NULL && f->node.sequencer == SEQUENCER_RUNS)
         return max_u64(from_ns, f->node.moved_ns + LIMIT_RESPONSE_MS * MS_NS + facts_first_deadline_ns(f));
     return from_ns;
@@ -130,12 +131,14 @@ static void set_deadlines(const struct situation *s, struct assessment *a)
     }
 
     a->soft_deadline_ns = doubled_deadline_ns;
-    /* After a long stall, the doubled deadline is minutes long. A leader that has already failed in this stall yields
-     * after the undoubled deadline, so that a voter which was repaired meanwhile need not wait. */
+    /* The progress deadline doubles with each leader that times out, so it is minutes long after a long stall. A leader
+     * that has already failed in this stall yields after the undoubled deadline, so that a voter which was repaired
+     * meanwhile need not wait that long. */
     if (assessment_has(a, COND(HELD_DOWN)))
         a->soft_deadline_ns = from_ns + first_ns;
 
-    /* A leader that has just finished a recovery still gets the time for one block, within the limit for recoveries. */
+    /* A leader whose op-node has just finished resetting or catching up still gets the time to build one block, but not
+     * beyond `recovery_end_ns`. */
     const uint64_t after_recovery_ns = min_u64(t->recovering_ns + first_ns, recovery_end_ns);
     a->hard_deadline_ns = max_u64(doubled_deadline_ns, after_recovery_ns);
 }
@@ -162,8 +165,9 @@ void assess_leader(const struct situation *s, struct assessment *a)
     set_deadlines(s, a);
     if (has_started && op_node_may_build(&f->node))
         a->block_due_ns = a->soft_deadline_ns;
-    /* An elected node gets a new attempt, so its backoff ends. Its hold-down lasts until its sequencer has started, so
-     * that a voter which has not failed can still take over first. */
+    /* A node that failed earlier in this stall gets a new attempt once it is elected again, so its backoff ends. Its
+     * hold-down lasts until its sequencer has started, so that a voter which has not failed can still take over
+     * first. */
     a->conditions &= ~COND(BACKOFF);
     if (has_started)
         a->conditions &= ~COND(HELD_DOWN);

@@ -4,14 +4,15 @@
 #include "supervisor/conductor/decide/tenure.h"
 #include "supervisor/conductor/observe/gossip.h"
 
-/* Each of these conditions explains why op-node does not import a block, so the block need not be invalid. */
+/* The conditions under which op-node fails to import even a valid block. While one of them holds, a replayed block that
+ * op-node does not import is not reported as rejected (COND_REJECTS_BLOCK). */
 #define CONDS_PREVENT_IMPORT                                                                                           \
     (COND(UNCHECKED) | COND(NODE_UNRESPONSIVE) | COND(CHECK_FAILS) | COND(EL_SYNCING) | COND(EL_AWAITS_REPLAY) |       \
      COND(REWOUND) | COND(DIVERGED))
 
-/* Returns whether op-node's stale head is explained by the state of the whole chain: this node leads and is catching
- * up, or the chain is stalled and op-node has all of it. A follower may lack the last block, because the leader may
- * have failed before gossiping that block. */
+/* Returns whether op-node's head is stale only because the whole chain is behind. On a leader, that means that it is
+ * building blocks and catching up. Otherwise it means that op-node has all committed blocks, except perhaps the last
+ * one, which a failed leader may never have gossiped. */
 static bool is_as_old_as_the_chain(const struct facts *f)
 {
     if (cluster_is_led_here(&f->cluster) && !facts_is_halted_by_order(f))
@@ -53,7 +54,8 @@ static uint64_t check_head(const struct facts *f, const struct recovery_action *
         found |= COND_IF(RESETTING, !hash_is_known(n->health.unsafe_head.hash));
         found |= COND_IF(NO_HEAD, op_node_needs_blocks(n));
     }
-    /* An op-node that lacks only orphaned blocks is neither stale nor lagging. */
+    /* An op-node that has rewound after an L1 reorg lacks only orphaned blocks, so it counts as neither stale nor
+     * lagging. */
     if (f->position.kind != POSITION_BELOW_ORPHANED) {
         found |= COND_IF(STALE_HEAD, n->failing != 0 && !is_as_old_as_the_chain(f));
         found |= COND_IF(LAGGING, !facts_is_within_window(f));
@@ -90,8 +92,9 @@ static uint64_t check_health(const struct situation *s, const struct recovery_ac
 static uint64_t check_controls(const struct situation *s)
 {
     const struct facts *f = s->facts;
-    /* A witness in a cluster that has not started reports itself as a witness instead of as paused, so that the other
-     * members do not wait for its op-node's head. */
+    /* Before a cluster commits its first block, it waits for the head of each member's op-node. A witness has no
+     * op-node. During its initial pause, it therefore reports itself as a witness instead of as paused, so that nobody
+     * waits for it. */
     const bool is_new_witness = f->opts->raft_witness && f->controls.pause == PAUSE_UNTIL_CLUSTER_STARTS;
     uint64_t found = COND_IF(STOPPED, f->controls.stopped || f->controls.is_shutting_down);
     found |= COND_IF(PAUSED, facts_is_paused(f) && !is_new_witness);
@@ -114,12 +117,13 @@ static uint64_t check_cluster(const struct situation *s)
     found |= COND_IF(NO_CONSENSUS, !k->is_up);
     found |= COND_IF(NOT_MEMBER, k->view_valid && cluster_find_member(k, k->self_id) == NULL);
     found |= COND_IF(NO_LEADER, without_leader_ns > limit_no_leader_ms(&f->timing.intervals) * MS_NS);
-    /* During a requested transfer, which has no failover criteria, this node reports itself as ineligible, because its
-     * op-node may be about to stop. */
+    /* A transfer without `transfer_criteria` was requested by an operator or a shutdown. During such a transfer, this
+     * node reports itself as ineligible (COND_LEAVING), because its op-node may be about to stop. */
     if (s->sequencer.step == WAIT_TRANSFER)
         found |= s->tenure->term.transfer_criteria != 0 ? COND(FAILING_OVER) : COND(LEAVING);
-    /* After an indirect transfer, the intermediate voter may receive this node's status report before that of the
-     * intended sequencer, and must not transfer leadership back. */
+    /* This node stays ineligible for a moment after a step-down or an indirect transfer, in which an intermediate voter
+     * passes leadership on to a third node. That voter may receive this node's status report before the third node's,
+     * and must not transfer leadership back. */
     found |= COND_IF(LEAVING, f->now_ns < s->tenure->leaving_until_ns);
     return found;
 }

@@ -14,21 +14,22 @@ enum activity {
     ACTIVITY_BUILDING,     /* No fault is known. */
     ACTIVITY_UNRESPONSIVE, /* op-node or its execution client hangs, which a slow block does not explain. */
     ACTIVITY_RECOVERING,   /* op-node must first reset, catch up, or be started by an operator. */
-    ACTIVITY_EXEMPT,       /* Any other leader would have to wait as well, as during a halt. */
-    ACTIVITY_AT_SAFE_LAG,  /* Like ACTIVITY_EXEMPT, because every voter is at --sequencer.max-safe-lag. */
+    ACTIVITY_EXEMPT,       /* The leader must wait, as during a halt, and so would any other leader. */
+    ACTIVITY_AT_SAFE_LAG,  /* Every voter is at --sequencer.max-safe-lag, so no other leader could build. */
 };
 
 struct assessment {
     uint64_t conditions;
     struct recovery_action recovery;
-    struct consequences health, rank, peers; /* The consequences in SCOPE_HEALTH, SCOPE_RANK and SCOPE_PEERS. */
-    enum ready_reason readiness;             /* The readiness reason that operators see (SCOPE_OPERATOR). */
+    /* What `conditions` cause in SCOPE_HEALTH, SCOPE_RANK and SCOPE_PEERS. */
+    struct consequences health, rank, peers;
+    enum ready_reason readiness; /* The readiness reason that operators see (SCOPE_OPERATOR). */
     enum gossip_state gossip;
     struct rank_baseline baseline;
     /* The remaining fields are set only on a leader. */
     enum activity activity;
     struct wait fence_wait;    /* What the split-brain fence requires a sequencer start to wait for. */
-    uint64_t deadline_from_ns; /* The time from which both deadlines count. */
+    uint64_t deadline_from_ns; /* The time from which the soft and the hard deadline count. */
     uint64_t soft_deadline_ns; /* From this time, the leader yields to a voter that can build at once. */
     uint64_t hard_deadline_ns; /* From this time, the leader yields to any voter that might be able to build. */
     uint64_t block_due_ns;     /* When the block being built is due, or 0 if the sequencer is not building one. */

@@ -7,8 +7,8 @@
 #include "shared/proto/ready_reason.h"
 #include "shared/proto/status_report.h"
 
-/* The order matters: of the conditions that hold, the first one with a readiness reason determines the reported
- * reason. */
+/* Everything that can be wrong with a node. The order matters: if several conditions hold, the node reports the
+ * readiness reason of the first one that has such a reason. */
 enum condition {
     COND_STOPPED,
     COND_SPLIT_BRAIN,
@@ -40,15 +40,15 @@ enum condition {
     COND_ORPHANED,
     COND_DISK_HANGS,
     COND_AHEAD,     /* op-node's unsafe head is above the consensus head. */
-    COND_OFF_CHAIN, /* op-node's head has a position other than POSITION_ON_CHAIN. */
+    COND_OFF_CHAIN, /* op-node has rewound, has diverged, or is affected by an L1 reorg (enum head_position). */
     COND_DRAINED,
     COND_HALTED,         /* The chain is halted, by an ordered halt or by pausing all members. */
     COND_COMMITS_HALTED, /* The chain is under an ordered halt, so consensus accepts no block. */
     COND_MANUAL,         /* The conductor is paused or stopped, so an operator controls the sequencer. */
     COND_BACKOFF,        /* This node has just failed as leader, and lets the other voters try first. */
     COND_HELD_DOWN,      /* This node has failed as leader in the current stall. */
-    COND_LATE,           /* The leader's soft deadline has passed (see assess_leader.c). */
-    COND_TIMED_OUT,      /* The leader's hard deadline has passed (see assess_leader.c). */
+    COND_LATE,           /* The leader's next block is overdue, so it yields to a voter that can build at once. */
+    COND_TIMED_OUT,      /* The leader's block is so overdue that it yields to any voter that might build. */
     COND_REJECTED,       /* op-node rejects starts, or consensus rejects the timestamps of op-node's blocks. */
     COND_WITHDRAWING,    /* This leader is paused or drained, but may still be sequencing. */
     COND_WITHDRAWN,      /* This leader is paused or drained, and has stopped committing blocks. */
@@ -76,7 +76,7 @@ enum condition_scope {
 struct consequences {
     enum ready_reason readiness;
     enum eligibility eligibility;
-    bool is_urgent; /* No further block is expected, so a transfer does not wait for the current one. */
+    bool is_urgent; /* No further block is expected, so a leadership transfer need not wait for one. */
 };
 
 /* Combines the consequences of those `conditions` that belong to `scope`: the first readiness reason, the lowest

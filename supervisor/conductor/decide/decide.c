@@ -25,7 +25,8 @@ static uint64_t sequencer_tolerated_until_ns(const struct decide_input *in)
     /* The conductor may have just been started beside a live sequencer, and may be about to win the election. */
     if (in->leadership == LEADERSHIP_UNKNOWN)
         return DECIDE_NEVER;
-    /* The restarted consensus worker may win the election again, in which case the sequencer can continue. */
+    /* This node led until its consensus worker exited. The restarted worker may win the election again, in which case
+     * the sequencer can continue. */
     if (in->leadership == LEADERSHIP_ENDED_WITH_WORKER)
         return in->leadership_since_ns + LIMIT_UNREACHABLE_MS * MS_NS;
     return 0;
@@ -52,8 +53,9 @@ static struct decide_output keep_stopped(const struct decide_input *in, enum wai
 
 /* ---- decisions of a leader ---- */
 
-/* Decides on a start or an adoption of the sequencer. Both replay committed blocks, which an L1 reorg may have
- * orphaned, so the recovery method can delay or replace `action`. */
+/* Decides whether to start the sequencer, or to accept one that is already running (DECIDE_ADOPT). Both actions replay
+ * committed blocks to op-node. If an L1 reorg may have orphaned those blocks, in->recovery delays or replaces
+ * `action`. */
 static struct decide_output start_or_adopt(const struct decide_input *in, enum decide_action action, const char *why)
 {
     if (!in->may_command)

@@ -38,7 +38,7 @@ enum decide_action {
     DECIDE_STOP,     /* Stop the sequencer, and cancel a start that is in progress. */
     DECIDE_TRANSFER, /* Stop the sequencer if it runs, then transfer leadership to the failover target. */
     DECIDE_PERMIT,   /* Grant the commit permit (see sequencer/commit_permit.h). */
-    DECIDE_START_ON_OWN_HEAD, /* Start the sequencer on op-node's own head (see recovery_action.c). */
+    DECIDE_START_ON_OWN_HEAD, /* Start the sequencer without a replay (see RECOVER_BY_OWN_HEAD_START). */
     DECIDE_ACTION_COUNT
 };
 
@@ -53,9 +53,9 @@ struct decide_input {
     enum recovery_method recovery;
     bool must_stop; /* This leader's sequencer must be stopped, because each further block would do harm. */
     enum permit_status permit;
-    /* What a start or adoption of the sequencer must wait for, and what a stop must wait for. */
+    /* The waits before the sequencer may be started or a running one accepted (`start`), and before a stop (`stop`). */
     struct wait start, stop;
-    struct wait block;        /* The wait reason of a running sequencer, and the deadline at which to decide again. */
+    struct wait block;        /* A running sequencer's wait reason, and when its next block is overdue. */
     struct failover failover; /* Whether and when to transfer leadership. It is set only on a leader. */
 };
 

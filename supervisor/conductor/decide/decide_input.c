@@ -28,16 +28,16 @@ static enum decide_mode find_mode(const struct facts *f, const struct assessment
     return assessment_has(a, COND(DRAINED)) ? MODE_DRAIN : MODE_SEQUENCE;
 }
 
-/* Returns the leadership that the decision assumes. It differs from the observed one where a running sequencer must be
- * stopped sooner than usual. */
+/* Returns the leadership state on which the decision is based. This is the observed state, except in two cases in which
+ * a running sequencer must be stopped sooner than usual. */
 static enum leadership find_leadership(const struct facts *f)
 {
     /* A node that has bootstrapped beside its running old cluster must stop its sequencer, as a follower would. */
     if (fence_is_stray_bootstrap(f))
         return LEADERSHIP_ELSEWHERE;
 
-    /* A client that gossips rejected blocks must not keep sequencing until a leader is known, whoever started it. It
-     * gets only the short grace period of LEADERSHIP_ENDED_WITH_WORKER. */
+    /* While no leader is known, a running sequencer is normally left alone. A client that gossips rejected blocks must
+     * not run for that long, whoever started it. LEADERSHIP_ENDED_WITH_WORKER gives it at most a short grace period. */
     const bool is_harmful =
         op_node_has_quirk(&f->node, QUIRK_GOSSIPS_REFUSED) && f->cluster.has_had_head && !f->controls.overridden;
     if (f->cluster.leadership == LEADERSHIP_UNKNOWN && is_harmful)
@@ -50,12 +50,12 @@ static enum recovery_method find_recovery_method(const struct situation *s, enum
     const struct facts *f = s->facts;
     const struct msg_health *h = &f->node.health;
 
-    /* Consensus has rejected a conflicting block, and op-node's last status is too old to show whether an L1 reorg
-     * caused that. */
+    /* Consensus has rejected a block of op-node that conflicts with the committed chain. Only a sync status from after
+     * the rejection can show whether an L1 reorg was the cause, so the recovery waits for one. */
     if (h->status_ns < s->sequencer.first_rejection_ns)
         return RECOVER_BY_WAITING;
-    /* The sequencer is started on op-node's own head only after consensus has reported the position of that very
-     * head. */
+    /* A start on op-node's own head is chosen from how that head relates to the committed chain, which consensus
+     * computes. The start waits while that result (for `assessed_head`) still describes an earlier head of op-node. */
     if (method == RECOVER_BY_OWN_HEAD_START && !block_id_equal(&f->cluster.view.assessed_head, &h->unsafe_head))
         return RECOVER_BY_WAITING;
     return method;
@@ -73,8 +73,9 @@ static bool must_stop(const struct situation *s, const struct assessment *a)
          * head. */
         return !op_node_has_quirk(n, QUIRK_COMMITS_FIRST) && assessment_may_be_adopted(a);
     }
-    /* A client that gossips uncommitted blocks is also stopped once it is over two blocks above the consensus head. One
-     * failed commit cannot cause that, because consensus rejects the next block, so all its commits must be failing. */
+    /* A client that gossips uncommitted blocks is also stopped once it is over two blocks above the consensus head.
+     * After a single failed commit, consensus rejects the next block, which the branch above handles. A client gets
+     * further ahead only if all its commits are failing. */
     return op_node_has_quirk(n, QUIRK_GOSSIPS_REFUSED) && assessment_has(a, COND(AHEAD)) &&
            n->health.unsafe_head.number > s->facts->cluster.last.head.number + 2;
 }
@@ -95,7 +96,7 @@ static enum permit_status find_permit(const struct situation *s, const struct as
     const bool may_lack_blocks = s->sequencer.is_restoring_blocks || f->now_ns < f->node.el_rewound_until_ns;
     if (!is_seen_sequencing_in_term || may_be_foreign || may_lack_blocks)
         return PERMIT_STATUS_NONE;
-    /* An op-node that bypasses its conductor gets the permit only while an operator controls the sequencer. */
+    /* An op-node that bypasses its conductor gets the commit permit only while this conductor is paused or stopped. */
     if (assessment_has(a, COND(CONDUCTOR_DISABLED)) && !assessment_has(a, COND(MANUAL)))
         return PERMIT_STATUS_NONE;
     if (consensus_head != NULL && !block_id_equal(&h->unsafe_head, consensus_head))
@@ -106,8 +107,9 @@ static enum permit_status find_permit(const struct situation *s, const struct as
 static struct wait find_start_wait(const struct situation *s, const struct assessment *a)
 {
     const struct facts *f = s->facts;
-    /* A running sequencer is adopted only once its execution client has its head again. A start, or an adoption after a
-     * rejected commit, need not wait, because it replays the lost blocks. */
+    /* If the execution client has lost blocks, a sequencer that is already running is accepted (DECIDE_ADOPT) only once
+     * those blocks are back. A start of the sequencer need not wait, because it replays the lost blocks. The same holds
+     * for the replay that follows a rejected commit. */
     const bool needs_el_head = f->node.sequencer == SEQUENCER_RUNS && !s->sequencer.is_restoring_blocks;
     const struct wait waits[] = {
         {WAIT_OP_NODE, assessment_has(a, COND(NODE_EXITED) | COND(CONDUCTOR_DISABLED)) ? DECIDE_NEVER : 0},

@@ -10,7 +10,7 @@
 static const struct {
     unsigned checks;    /* The failover delay is at least this multiple of limit_failover_delay_ms(). */
     uint64_t delay_ms;  /* The minimum failover delay, regardless of the health check interval. */
-    uint64_t repeat_ms; /* The minimum delay after a transfer that did not help. It doubles with each. */
+    uint64_t repeat_ms; /* The minimum delay after a transfer that did not help. Each such transfer doubles it. */
     const char *why;
 } criteria[CRITERION_COUNT] = {
     [CRITERION_ELIGIBILITY] = {
@@ -40,9 +40,9 @@ static const struct {
 };
 /* clang-format on */
 
-/* A single sample says little about the safe head or the disk, because a batch reaches one node before another, and any
- * disk is slow now and then. The failover delay of these criteria therefore applies even before the sequencer has
- * started. */
+/* The criteria for which a single measurement says little: an L1 batch raises one node's safe head before another's,
+ * and any disk is slow now and then. For these criteria, the failover delay applies even before the leader's sequencer
+ * has started. */
 #define CRITERIA_NOISY (CRITERION_BIT(CRITERION_SAFE) | CRITERION_BIT(CRITERION_DISK))
 
 static const char *explain(const struct assessment *a, unsigned outranked)
@@ -74,9 +74,9 @@ const struct page_server *failover_find_any_target(const struct situation *s, co
     return find_target(s, a, DIVERGENCE_AHEAD, &rank);
 }
 
-/* Returns how far the target's op-node may diverge from the committed chain. Early in a stall it may not diverge at
- * all, because a diverged voter would do no better than a leader whose op-node is merely restarting. The time counts
- * from the last change of the consensus head, so that the chain waits once, and not once for each leader. */
+/* Returns how far a transfer target's op-node may diverge from the committed chain. Early in a stall it may not diverge
+ * at all, because a diverged voter would do no better than a leader whose op-node is merely restarting. The stall is
+ * measured from the last change of the consensus head, so that a new leader does not begin this wait again. */
 static enum divergence find_tolerated(const struct facts *f, const struct assessment *a)
 {
     if (f->now_ns < f->progress.moved_ns + LIMIT_NO_BLOCK_MS * MS_NS)
@@ -84,8 +84,9 @@ static enum divergence find_tolerated(const struct facts *f, const struct assess
     return assessment_may_be_adopted(a) ? DIVERGENCE_BRANCH : DIVERGENCE_AHEAD;
 }
 
-/* Returns a voter that reaches a possible sequencer which this leader does not reach, or NULL. That sequencer lacks the
- * newest log entries and cannot win an election, so the returned voter must lead first and replicate them. */
+/* Returns an intermediate voter for an indirect transfer, or NULL. Suppose that a third node could sequence, but this
+ * leader does not reach it. That node lacks the newest log entries, so it cannot win an election. A voter that reaches
+ * both must lead first, replicate the entries, and then pass leadership on. */
 static const struct page_server *find_intermediary(const struct known_cluster *k)
 {
     uint64_t unreachable = 0;
@@ -100,9 +101,11 @@ static const struct page_server *find_intermediary(const struct known_cluster *k
 
 /* ---- timing of the transfer ---- */
 
-/* Returns whether the leader stays because of an operator's action. During a halt, only a drain moves leadership. On a
- * paused leader, the operator controls the sequencer until the hard deadline passes. A paused new cluster is still
- * being set up until another node has led it. */
+/* Returns whether this node must remain the leader because of an operator's action. There are three cases:
+ * - The chain is halted, and this node is not drained.
+ * - This node is paused, and has created a cluster that no other node has led yet, so setup is still in progress.
+ * - This node is paused, an operator may be running its sequencer, and it has not timed out yet.
+ */
 static bool is_under_operator_control(const struct facts *f, const struct assessment *a)
 {
     if (assessment_has(a, COND(HALTED)) && !assessment_has(a, COND(DRAINED)))
@@ -116,7 +119,8 @@ static bool is_under_operator_control(const struct facts *f, const struct assess
     return may_run && f->now_ns < a->hard_deadline_ns;
 }
 
-/* Returns until when a leader that an operator chose may try to build its first block, or 0 for any other leader. */
+/* If an operator transferred leadership to this node, returns until when the node may try to build its first block
+ * without being replaced. Returns 0 for any other leader. */
 static uint64_t operator_choice_end_ns(const struct situation *s, const struct assessment *a)
 {
     const struct facts *f = s->facts;
@@ -158,14 +162,15 @@ static struct wait find_grace_period(const struct situation *s, const struct ass
         /* No transfer happens while all voters are at the maximum safe lag, because each start of a sequencer builds
          * one more block beyond that limit. */
         {WAIT_SAFE_HEAD, a->activity == ACTIVITY_AT_SAFE_LAG ? UINT64_MAX : 0},
-        /* While consensus may adopt op-node's higher head, another leader would build on the old consensus head, and so
-         * fork off blocks that a quorum's op-nodes may have. */
+        /* op-node is above the consensus head, and consensus may be about to adopt op-node's head. Another leader would
+         * build on the old consensus head instead, and so fork off blocks that a quorum's op-nodes may already have. */
         {WAIT_ADOPTION, assessment_may_be_adopted(a) ? a->hard_deadline_ns : 0},
     };
     return wait_find_first(waits, sizeof waits / sizeof waits[0], f->now_ns);
 }
 
-/* Returns when `target` will have been better on criterion `c` for that criterion's failover delay. */
+/* Returns when the failover delay for criterion `c` ends. The delay counts from when another voter began to rank higher
+ * than this leader on that criterion. */
 static uint64_t criterion_delay_end_ns(const struct situation *s, const struct page_server *target, enum criterion c)
 {
     const struct facts *f = s->facts;
@@ -186,7 +191,8 @@ static uint64_t criterion_delay_end_ns(const struct situation *s, const struct p
     return end_ns;
 }
 
-/* Returns the earliest time at which any criterion in out->outranked has held for its failover delay. */
+/* Returns when the failover delay ends. Each criterion in out->outranked has its own delay, and the first one to end
+ * counts. */
 static uint64_t find_delay_end_ns(const struct situation *s, const struct failover *out)
 {
     uint64_t end_ns = UINT64_MAX;
@@ -203,8 +209,8 @@ static bool needs_failover_delay(const struct situation *s, const struct assessm
         return false;
     if (s->tenure->term.has_started || assessment_is_exempt(a))
         return true;
-    /* Before the sequencer has started, a transfer interrupts nothing, so it is delayed only if all its criteria are in
-     * CRITERIA_NOISY. */
+    /* Before the sequencer has started, a transfer interrupts nothing. It is then delayed only if it rests entirely on
+     * criteria whose measurements fluctuate (CRITERIA_NOISY). */
     return (out->outranked & ~CRITERIA_NOISY) == 0;
 }
 

@@ -33,7 +33,7 @@ enum transfer_kind {
 };
 
 struct failover {
-    unsigned outranked; /* The CRITERION_BIT()s on which the target is better, or 0 if this leader stays. */
+    unsigned outranked; /* The CRITERION_BIT()s on which `target` ranks higher, or 0 if this leader stays. */
     const struct page_server *target;
     enum transfer_kind kind;
     const char *why;  /* The reason for the log. */

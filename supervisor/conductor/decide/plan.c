@@ -15,9 +15,9 @@ static bool may_replay(const struct facts *f, const struct assessment *a)
     return f->node.sequencer == SEQUENCER_IDLE && !is_resetting && facts_can_catch_up(f);
 }
 
-/* Returns the newest block to replay outside of a start, or all zero. A follower gets only blocks that the leader has
- * acknowledged, as it would by gossip. A block that is merely committed may still be replaced, and op-node would not
- * rewind from it. */
+/* Returns the newest block to replay to an op-node that is not sequencing, or all zero for no replay. A follower gets
+ * only blocks that the leader has acknowledged, as it would by gossip. A block that is merely committed may still be
+ * replaced, and op-node would not rewind from it. */
 static struct block_id find_replay_target(const struct facts *f, const struct assessment *a)
 {
     const struct page_server *leader = cluster_member_or_blank(&f->cluster, f->cluster.last.leader_id);
@@ -33,15 +33,17 @@ static struct block_id find_replay_target(const struct facts *f, const struct as
     /* If this op-node or the leader's has rewound, an L1 reorg may have orphaned the committed blocks. */
     if (!recovery_method_replays(a->recovery.method) || leader->report.reason == READY_AWAITS_EVIDENCE)
         return (struct block_id){0};
-    /* The acknowledged block in the leader's status report lags behind gossip. A client that makes any posted block its
-     * head would rewind to that block and miss the next one again, so such a client gets the consensus head. */
+    /* The acknowledged block in the leader's status report can be older than the blocks that gossip delivers. A client
+     * that makes any posted block its head would rewind to that older block, and then miss the next gossiped block
+     * again. Such a client is therefore sent the blocks up to the consensus head. */
     if (op_node_has_quirk(&f->node, QUIRK_ACCEPTS_ANY_BLOCK))
         return f->cluster.view.head;
     return leader->report.acknowledged;
 }
 
-/* Returns whether a transfer should wait for the current block. A block that will not be gossiped only prolongs the
- * stall that users see, unless users have already seen its flashblocks. */
+/* Returns whether a leadership transfer should wait for the block being built. If this leader's gossip does not work,
+ * waiting only prolongs the stall that users see. The exception is a chain with flashblocks, where users have already
+ * seen parts of that block. */
 static bool is_block_worth_finishing(const struct options *o, const struct assessment *a)
 {
     return a->gossip != GOSSIP_MISSING || o->boost_enabled || o->boost_next_enabled || o->relay_source[0] != '\0';

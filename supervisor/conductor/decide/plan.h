@@ -8,9 +8,9 @@
 
 struct plan {
     struct recovery_action recovery;
-    bool may_reset;            /* If recovery.must_reset is set, the reset can be sent now. */
-    struct block_id replay_to; /* The newest block to replay outside of a start, or all zero for no replay. */
-    uint64_t block_due_ns;     /* Until when a planned transfer waits for the current block, or 0 for no wait. */
+    bool may_reset;            /* op-node can be reset now, if recovery.must_reset asks for that. */
+    struct block_id replay_to; /* The newest block to replay to an idle op-node, or all zero for no replay. */
+    uint64_t block_due_ns;     /* Until when a leadership transfer waits for the block being built, or 0. */
 };
 
 struct plan plan_make(const struct situation *s, const struct assessment *a);

@@ -28,8 +28,9 @@ static struct rank_inputs infer_rank_inputs(const struct msg_status_report *r)
     }
 }
 
-/* A fresh status report is not enough, because the report of a leader that has just crashed is still fresh. The new
- * leader therefore also excludes voters that have not followed it in this term (is_absent). */
+/* Returns whether `s` is a voter that is in contact with this node. A fresh status report does not prove that, because
+ * the last report of a leader that has just crashed is still fresh. A new leader therefore also excludes voters that
+ * have not answered it in its term (is_absent). */
 bool rank_is_reachable(const struct page_server *s)
 {
     return s->suffrage == SUFFRAGE_VOTER && !s->is_absent &&
@@ -85,10 +86,11 @@ static enum divergence find_divergence(const struct msg_status_report *report, c
     return DIVERGENCE_NONE;
 }
 
-/* Returns the severity of a node's suspected failure to publish blocks, or 0 if the node is not suspected. With only
- * two sequencers, the one that was suspected first ranks higher. Suppose that B has lost its P2P network: A is
- * suspected and transfers to B, whose blocks then reach nobody, so leadership must return to A. With more sequencers,
- * several followers confirm each suspicion, and all suspects rank equally. */
+/* Returns the severity of the suspicion that a node's blocks do not reach the followers over P2P, or 0 if the node is
+ * not suspected. With more than two possible sequencers, several followers confirm each suspicion, and all suspects
+ * rank equally. With only two, the fault may be the follower's. The leader is then suspected first and transfers to
+ * that follower, whose blocks reach nobody, so leadership must return. The node that was suspected in the earlier term
+ * therefore ranks higher. */
 static uint64_t publishing_fault(const struct msg_status_report *report, const struct rank_baseline *baseline)
 {
     if (report->failover.suspected_term == 0)
@@ -128,8 +130,8 @@ struct rank rank_of(const struct msg_status_report *report, const struct rank_ba
     };
 
     /* A member cannot build at once if it has diverged, or if it is at the maximum safe lag while another voter is not.
-     * Both depend on the leader's consensus head, which the member may not have yet, so its own report cannot account
-     * for them. */
+     * Both are judged against this node's consensus head, which the member may not have yet, so the eligibility that
+     * the member reports cannot account for them. */
     const bool is_held_back = safe_number < baseline->min_safe_head && baseline->safe_number >= baseline->min_safe_head;
     if (is_held_back || r.divergence != DIVERGENCE_NONE)
         r.eligibility = (enum eligibility)min_u64(r.eligibility, ELIGIBILITY_MAYBE);

@@ -27,7 +27,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* The criteria by which nodes are compared, most important first. */
+/* The criteria by which voters are ranked, most important first. Each comment names the fault that lowers the rank. */
 enum criterion {
     CRITERION_ELIGIBILITY, /* The node's eligibility is lower. */
     CRITERION_PUBLISHING,  /* The node's blocks did not reach the followers over P2P when it led. */
@@ -51,33 +51,34 @@ struct rank {
     enum divergence divergence;
     /* The remaining fields break ties between transfer targets, but never justify a transfer. */
     bool is_deriving; /* op-node is rereading L1 after a restart. It follows the head but cannot build yet. */
-    /* The clock's distance from the members' median, in whole multiples of LIMIT_FUTURE_MS. That unit exceeds the age
-     * of any current status report, so a correct clock gives 0. */
+    /* The distance of the node's clock from the members' median clock, divided by LIMIT_FUTURE_MS. The node's time
+     * comes from its status report, whose age is always below that divisor, so a correct clock gives 0. */
     uint64_t clock_error;
     unsigned failures; /* The number of the node's consecutive terms that ended in a failover. */
     uint64_t priority;
     uint64_t distance; /* The number of blocks between op-node's unsafe head and the consensus head. */
 };
 
-/* The cluster-wide values with which each node's status report is compared. A "sequencer" here is a voter that passes
- * rank_is_candidate() and reports an eligibility above ELIGIBILITY_NONE. */
+/* The cluster-wide values with which each node's status report is compared. A "possible sequencer" is a voter that
+ * passes rank_is_candidate() and reports an eligibility above ELIGIBILITY_NONE. */
 struct rank_baseline {
     const struct page_consensus *page;
-    /* An unsafe head above this number counts as diverged. It is the consensus head on a leader, and UINT64_MAX on a
-     * follower, where gossip can be faster than consensus. */
+    /* A voter whose unsafe head is above this block number counts as diverged. When this node leads, the number is that
+     * of the consensus head. Otherwise it is UINT64_MAX, because gossip can deliver a block before a follower learns of
+     * its commit. */
     uint64_t ahead_of;
-    unsigned sequencers;        /* The number of voters that count as sequencers. */
-    uint64_t l1_timestamp;      /* The timestamp of the newest L1 head of any sequencer. */
-    uint64_t current_l1;        /* The highest L1 block that any sequencer's derivation has reached. */
-    uint64_t safe_number;       /* The highest safe head of any sequencer. */
-    uint64_t fresh_safe_number; /* The highest safe head that a sequencer does not report as stale. */
+    unsigned sequencers;        /* The number of possible sequencers. */
+    uint64_t l1_timestamp;      /* The timestamp of the newest L1 head of any possible sequencer. */
+    uint64_t current_l1;        /* The highest L1 block that any possible sequencer's derivation has reached. */
+    uint64_t safe_number;       /* The highest safe head of any possible sequencer. */
+    uint64_t fresh_safe_number; /* The highest safe head that a possible sequencer does not report as stale. */
     uint64_t wall_ms;           /* The median of the members' clocks. */
     uint64_t disk_max_ms;
-    uint64_t min_safe_head; /* An op-node with a lower safe head builds nothing (see observe/safe_lag.h). */
+    uint64_t min_safe_head; /* An op-node with a lower safe head is at --sequencer.max-safe-lag, and builds nothing. */
 };
 
-/* Returns whether `s` is a reachable voter with a current status report. On a leader, `s` must also have followed that
- * leader in the current term. */
+/* Returns whether `s` is a reachable voter with a current status report. If this node leads, `s` must also have
+ * answered it in the current term. */
 bool rank_is_reachable(const struct page_server *s);
 /* Returns whether `s` passes rank_is_reachable() and is neither paused nor drained. */
 bool rank_is_candidate(const struct page_server *s);

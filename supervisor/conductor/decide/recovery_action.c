@@ -58,8 +58,9 @@ static bool has_elapsed(const struct recovery_action_input *in, uint64_t since_n
 
 /* ---- clients that rewind by themselves ---- */
 
-/* Returns how to replay. If op-node has itself abandoned the blocks, it may do so again. The sequencer is stopped
- * first, because a running one would rewind from each replayed block before any health check showed that block. */
+/* Returns whether to stop the sequencer before a replay. If op-node has itself rewound from the missing blocks, they
+ * may be orphaned, and op-node may rewind again. A running sequencer would do that too quickly for a health check to
+ * see the rewind, so the sequencer is stopped first. */
 static enum recovery_method replay_method(const struct recovery_action_input *in)
 {
     return in->is_at_rewind_target ? RECOVER_BY_STOP_AND_REPLAY : RECOVER_BY_REPLAY;
@@ -184,8 +185,8 @@ static void remove_harmful_steps(const struct recovery_action_input *in, struct 
     /* The execution client would never accept a rewind below its safe head. */
     if (in->would_rewind_safe_head)
         action->may_rewind = false;
-    /* A start on op-node's own head ends in a rejected commit. These clients would gossip the rejected block, or retry
-     * its commit forever. */
+    /* A sequencer start on op-node's own head ends in a rejected commit. A client with one of these quirks would gossip
+     * the rejected block, or retry its commit forever. */
     if (action->method == RECOVER_BY_OWN_HEAD_START &&
         client_has(in->client_kind, QUIRK_GOSSIPS_REFUSED | QUIRK_REPEATS_REFUSED))
         action->method = RECOVER_BY_WAITING;

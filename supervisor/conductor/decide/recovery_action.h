@@ -7,12 +7,12 @@
 
 enum recovery_method {
     RECOVER_BY_REPLAY, /* Replay the committed blocks that op-node lacks, if any. This is the normal case. */
-    /* Stop the sequencer, then replay. If the blocks are orphaned, a running sequencer would rewind from each replayed
-     * block before any health check showed that block. */
+    /* Stop the sequencer, then replay. The replayed blocks may be orphaned. A running sequencer would rewind from them
+     * so quickly that no health check would see the rewind, which is needed as evidence of the L1 reorg. */
     RECOVER_BY_STOP_AND_REPLAY,
     RECOVER_BY_WAITING, /* Replay nothing, and start no sequencer. */
-    /* Start the sequencer on op-node's own head. Consensus rejects the resulting block, but that block reveals
-     * op-node's L1 origin, and the start makes op-node check L1 again. */
+    /* Start the sequencer on op-node's current head, without a replay. Consensus rejects the resulting block, but the
+     * block's L1 origin can be evidence of an L1 reorg, and the start makes op-node check L1 again. */
     RECOVER_BY_OWN_HEAD_START,
     RECOVER_BY_COUNT
 };
@@ -25,10 +25,12 @@ struct recovery_action_input {
     uint64_t rewound_ns;
     bool leads;
     bool sequences;
-    bool is_at_rewind_target; /* op-node is still on the block to which it rewound, below the consensus head. */
-    bool is_rewind_outdated;  /* Another rewind would be better evidence: see position_is_rewind_outdated(). */
-    bool has_new_l1_head;     /* op-node's L1 head has changed since the sequencer was last started on its own head. */
-    bool is_alone_ahead;      /* op-node is one uncommitted block ahead, and no other member has that block. */
+    bool is_at_rewind_target; /* op-node has rewound below the consensus head, and has not moved since. */
+    /* op-node's last rewind is weak evidence of an L1 reorg, and a new one would be better
+     * (position_is_rewind_outdated()). */
+    bool is_rewind_outdated;
+    bool has_new_l1_head; /* op-node's L1 head has changed since the last RECOVER_BY_OWN_HEAD_START. */
+    bool is_alone_ahead;  /* op-node is one uncommitted block ahead, and no other member has that block. */
     /* op-node is above the consensus head, on blocks that do not descend from that head. */
     bool is_ahead_on_other_branch;
     bool would_rewind_safe_head; /* op-node's safe head is above the block to which a replay would rewind op-node. */
@@ -39,7 +41,8 @@ struct recovery_action {
     enum recovery_method method;
     enum ready_reason reason; /* The readiness reason: READY_OK, READY_AWAITS_EVIDENCE or READY_OTHER_BRANCH. */
     bool must_reset;          /* op-node's head is orphaned, so its derivation pipeline must be reset. */
-    /* A replay may rewind op-node by posting an older block. On orphaned blocks, the target is the last valid block. */
+    /* A replay may rewind the client by posting an older block (QUIRK_ACCEPTS_ANY_BLOCK). If the client is on orphaned
+     * blocks, it is sent the newest block that is not orphaned. */
     bool may_rewind;
     bool must_stop; /* A leader must stop its sequencer, which would otherwise keep building on the wrong blocks. */
 };

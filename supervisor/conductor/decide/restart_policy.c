@@ -21,9 +21,9 @@ static bool may_act(const struct facts *f)
     return !facts_is_manual(f) && !f->controls.is_shutting_down;
 }
 
-/* Handles an execution client that crashed and lost its last block. op-node keeps sending the following block, and
- * ignores a replay at or below its own head. After a restart or a reset, op-node has the execution client's head, and
- * accepts the replay. */
+/* Decides whether to restart or reset op-node after its execution client crashed and lost its last block. op-node keeps
+ * sending the following block to the execution client, and ignores replayed blocks at or below its own head. After a
+ * restart or a reset, op-node takes its head from the execution client, and so accepts a replay of the lost block. */
 static struct restart_decision decide_for_gap(const struct facts *f)
 {
     static const char why[] = "the execution client lacks blocks that op-node does not send again";
@@ -78,8 +78,8 @@ struct restart_decision restart_policy_for_hang(const struct facts *f, const str
     /* An op-node that has never answered is still starting, which can take any amount of time. */
     if (!n->has_answered || n->health.client.silent_ms < timeout_ms)
         return (struct restart_decision){0};
-    /* An op-node whose RPC server is dead may still be building blocks, and is then not killed. Recent commits show
-     * this, except under an override, where op-node builds without committing. */
+    /* An op-node whose RPC server is dead must not be killed while it still builds blocks. Recent commits show that it
+     * does. Under an override, op-node may be building without committing, so it is never killed. */
     const bool has_recent_commit =
         f->progress.own_commit_ns != 0 && (f->now_ns - f->progress.own_commit_ns) / MS_NS < timeout_ms;
     if (f->controls.overridden || has_recent_commit)
@@ -96,7 +96,8 @@ struct hang_restarts restart_policy_count_hang(struct hang_restarts before, uint
     return (struct hang_restarts){.count = is_recent ? before.count + 1 : 1, .last_ns = now_ns};
 }
 
-/* An overridden op-node is not killed, because the operator wants its blocks although no commit can succeed. */
+/* Returns whether a managed client must be killed when its commit fails, before it gossips the uncommitted block. Under
+ * an override it is not killed, because the operator wants its blocks although no commit can succeed. */
 bool restart_policy_kills_on_failed_commit(const struct facts *f)
 {
     return f->node.is_managed && op_node_has_quirk(&f->node, QUIRK_GOSSIPS_REFUSED) && !f->controls.overridden;

@@ -19,8 +19,8 @@ struct restart_decision {
     enum restart_kind kind;
 };
 
-/* The last restart or reset for a client fault. The same fault on the same block causes another one only after a
- * backoff, because an immediate repetition would not help either. */
+/* The last restart or reset of op-node for a client fault. If the same fault recurs on the same block, that restart did
+ * not help, so the next one waits for a backoff. */
 struct last_restart {
     enum client_fault fault;
     struct block_id block; /* The block that healthd reported with the fault. */

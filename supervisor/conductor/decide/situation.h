@@ -1,5 +1,5 @@
-/* The situation is the input of all decisions. The files in this folder only read it, except that tenure.c updates the
- * tenure. */
+/* struct situation is the input of all decisions. The files in this folder only read it, except that tenure.c updates
+ * struct tenure, this node's record of its own terms as leader. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_SITUATION_H
 #define OC_SUPERVISOR_CONDUCTOR_DECIDE_SITUATION_H
 
@@ -11,10 +11,10 @@ struct sequencer_summary {
     enum wait_reason step;    /* What the operation in progress waits for, or WAIT_NONE if there is none. */
     bool has_permit;          /* op-node holds the commit permit (see sequencer/commit_permit.h). */
     bool is_restoring_blocks; /* Consensus rejected a commit, and op-node is not back on the consensus head yet. */
-    /* When consensus first rejected a conflicting block, or 0 unless is_restoring_blocks is set. Only a later status of
-     * op-node shows where op-node rewound to, and why. */
+    /* When consensus first rejected a block of op-node that conflicts with the committed chain, or 0 unless
+     * is_restoring_blocks is set. Only a sync status from after this time shows where op-node rewound to, and why. */
     uint64_t first_rejection_ns;
-    /* The first block that op-node lacks, if a command or a rejected commit has shown that, or else 0. */
+    /* The first block that op-node lacked at the last partial replay or rejected commit, or 0 before either. */
     uint64_t next_number;
     bool rejects_replay; /* op-node does not import the next committed block, although a replay delivered it. */
     bool has_tried_start;

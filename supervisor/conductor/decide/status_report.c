@@ -32,7 +32,8 @@ static void fill_rank_inputs(const struct situation *s, const struct assessment 
         return;
     r->rank_inputs.is_behind = progress_falls_behind(&f->progress, f->now_ns);
     /* Without fresh blocks, rollup-boost reports itself unhealthy merely because the head is stale, and does so at a
-     * different time on each node. That difference must not cause a transfer. */
+     * different time on each node. The leader then ignores its own rollup-boost checks, so that they cause no
+     * transfer. */
     if (s->tenure->term.has_started && (!facts_is_building(f) || op_node_fails(&f->node, HEALTH_UNSAFE_LAG)))
         r->rank_inputs.failing &= ~HEALTH_BITS_BUILDER;
 }
@@ -41,16 +42,17 @@ struct rank status_report_own_rank(const struct situation *s, const struct asses
 {
     struct msg_status_report report = {0};
     struct rank_baseline baseline = a->baseline;
-    /* A leader does not rank itself lower at the maximum safe lag. The next batch may arrive in time, and otherwise the
-     * progress deadline handles the stall. */
+    /* A leader does not lower its own rank for being at --sequencer.max-safe-lag. The next L1 batch may raise its safe
+     * head in time, and otherwise the progress deadline handles the stall. */
     baseline.min_safe_head = 0;
     fill_rank_inputs(s, a, &report);
     return rank_of(&report, &baseline);
 }
 
 /* Returns the other voters that this node reaches and that might be able to sequence, as bits by position in the
- * membership. The leader uses them for an indirect transfer. While op-nodes are deriving lost blocks from L1, only a
- * fully eligible voter is worth the two elections that such a transfer costs. */
+ * membership. A leader that does not reach those voters itself can transfer leadership to them through this node. Such
+ * an indirect transfer costs two elections. While op-nodes are deriving lost blocks from L1, only a fully eligible
+ * voter is worth that cost. */
 static uint64_t find_sequencers(const struct known_cluster *k)
 {
     const enum eligibility needed =
@@ -65,7 +67,8 @@ static uint64_t find_sequencers(const struct known_cluster *k)
 void status_report_fill_ranking(const struct situation *s, const struct assessment *a, struct msg_status_report *r)
 {
     const struct facts *f = s->facts;
-    /* The last leader is left out of the comparison, because an election happens only when that leader is gone. */
+    /* This node campaigns later if one of the voters in `others` outranks it. The last leader is left out, because an
+     * election happens only when that leader is gone. */
     const struct rank_filter others = {f->cluster.self_id, f->cluster.leader_id, DIVERGENCE_AHEAD, 0};
     struct rank best;
     r->failover = (struct failover_report){.deadline = f->deadline,

@@ -21,15 +21,15 @@ void tenure_end(struct tenure *t, uint64_t now_ns)
             t->criteria[c].transfers += t->term.transfer_criteria >> c & t->term.has_started;
         return;
     }
-    /* The maximum backoff is lower after rejected starts, because repeating those is harmless. A sequencer that timed
-     * out may instead be at a maximum safe lag that is not configured in the conductor, where each start builds one
-     * more block beyond the limit. */
+    /* The maximum backoff is lower if op-node rejected the sequencer starts, because repeating those is harmless. After
+     * a timeout, a retry can do harm: op-node may be at a --sequencer.max-safe-lag that the conductor was not told
+     * about, and each start then builds one more block beyond that limit. */
     const uint64_t max_ms = (failure & COND(REJECTED)) != 0 ? LIMIT_BACKOFF_MAX_MS / 4 : LIMIT_BACKOFF_MAX_MS;
     t->failed_as = t->term.health;
     t->retry_ns = now_ns + limit_backoff_ms(t->failures, LIMIT_BACKOFF_FIRST_MS, max_ms) * MS_NS;
-    /* No backoff is needed if this timeout doubles the progress deadline, which already paces the attempts at one
-     * block. The backoff stays if each term commits a few blocks before it fails, because each commit resets the
-     * doubling. */
+    /* If this timeout doubles the progress deadline, no backoff is needed, because the growing deadline already spaces
+     * out the attempts at one block. Each commit resets that doubling, however. A node that fails repeatedly, each time
+     * as the first leader to try a block, therefore keeps its backoff. */
     if (t->term.if_replaced.timeouts > t->term.inherited_timeouts &&
         (t->term.inherited_timeouts > 0 || t->failures == 1))
         t->retry_ns = now_ns;
@@ -64,8 +64,8 @@ void tenure_note(struct tenure *t, enum tenure_event event, uint64_t now_ns)
         t->failures = 0;
         clear_penalties(t);
         break;
-    /* After a rewind or adoption, the deadlines restart with a delay, because op-node pauses after a rejected
-     * commit. */
+    /* A rewind or adoption of the consensus head usually follows a rejected commit, after which op-node pauses. The
+     * leader's deadlines therefore restart with a delay. */
     case TENURE_HEAD_REPLACED:
         restart_deadlines(&t->term, now_ns + LIMIT_RESPONSE_MS * MS_NS);
         t->failed_as = ELIGIBILITY_UNREPORTED;
@@ -90,21 +90,24 @@ static void update_term(struct tenure *all, const struct facts *f, const struct 
         t->building_ns = max_u64(a->deadline_from_ns, f->now_ns);
     t->from_ns = a->deadline_from_ns;
     t->conditions = a->conditions;
-    /* COND_RPCD_UNSTABLE is left out. It expires by itself, and its expiry must not look like a repair that ends the
-     * hold-down. */
+    /* A node's hold-down ends once its health is better than the value stored here. COND_RPCD_UNSTABLE is left out,
+     * because it expires by itself, and its expiry must not look like a repair. */
     t->health = conditions_evaluate(a->conditions & ~COND(RPCD_UNSTABLE), SCOPE_HEALTH, ELIGIBILITY_NONE).eligibility;
     t->if_replaced = f->deadline;
     t->inherited_timeouts = f->deadline.timeouts;
     if (a->activity == ACTIVITY_RECOVERING)
         t->recovering_ns = f->now_ns;
-    /* A timeout doubles the deadline only if no commit has failed, because more time does not help a failing commit. */
+    /* If this leader times out, its successor gets twice the progress deadline. That does not apply after a failed
+     * commit, because more time does not help a failing commit. */
     else if (f->progress.failed_ns <= a->deadline_from_ns)
         t->if_replaced.timeouts += (a->conditions & (COND(TIMED_OUT) | COND(REJECTED))) == COND(TIMED_OUT);
-    /* While all op-nodes are at the maximum safe lag or derive lost blocks from L1, no other leader would be faster. */
+    /* While all op-nodes are at the maximum safe lag or derive lost blocks from L1, no other leader would be faster, so
+     * this leader's grace period is extended. */
     if (a->activity == ACTIVITY_AT_SAFE_LAG ||
         (f->cluster.view.recovery.state == RECOVERY_CATCHING_UP && !facts_can_catch_up(f)))
         tenure_note(all, TENURE_PROGRESSED, f->now_ns);
-    /* An operator can sequence without consensus, so a rise of op-node's own head counts as progress. */
+    /* While the conductor is paused or stopped, an operator may run the sequencer without commits. A rise of op-node's
+     * own head then counts as progress. */
     else if (assessment_has(a, COND(MANUAL)))
         tenure_note(all, TENURE_PROGRESSED, f->node.moved_ns);
     for (unsigned c = 0; c < CRITERION_COUNT; c++)
@@ -113,8 +116,9 @@ static void update_term(struct tenure *all, const struct facts *f, const struct 
     t->outranked = outranked;
 }
 
-/* Resets the transfer count of each criterion on which the current leader, whichever node that is, has had no fault for
- * LIMIT_LASTING_FAULT_MS. The suspicion of unpublished blocks ends in the same way. */
+/* Watches the current leader, whichever node that is. Once it has had no fault on a criterion for
+ * LIMIT_LASTING_FAULT_MS, this node resets its count of futile transfers for that criterion. After the same time
+ * without unpublished blocks, this node is no longer suspected of failing to publish its own. */
 static void watch_leader(struct tenure *t, const struct facts *f, const struct rank_baseline *baseline)
 {
     const struct page_server *leader = cluster_find_member(&f->cluster, f->cluster.last.leader_id);
@@ -162,15 +166,16 @@ void tenure_note_failed_transfer(struct tenure *t, unsigned position, uint64_t n
     t->term.urgent_retry_ns = now_ns + limit_backoff_ms(count, LIMIT_RETRY_MS, LIMIT_TRANSFER_MS) * MS_NS;
     /* Each failed transfer interrupts the sequencer, so a leader that still builds blocks retries less often. */
     t->term.planned_retry_ns = now_ns + limit_backoff_ms(count, LIMIT_BACKOFF_FIRST_MS, LIMIT_HISTORY_MS) * MS_NS;
-    /* A target is retried only after all other targets have failed. Its second failure therefore begins a new round, in
-     * which only this target is marked. */
+    /* failed_targets marks the voters to which a transfer has failed, so that the others are tried first. If a marked
+     * voter fails again, all of them have been tried. A new round then begins, in which only this target is marked. */
     t->term.failed_targets = (t->term.failed_targets & bit) != 0 ? bit : t->term.failed_targets | bit;
 }
 
 _Static_assert(CLUSTER_SERVERS_MAX < 32, "each position, and one for an unknown target, has a bit");
 
-/* Stepping down helps if this node's links are at fault. If this node is soon elected again, the other voters could do
- * no better, so a backoff delays the next step-down. */
+/* Notes that this node has stepped down as leader, and starts a backoff before it may do so again. Stepping down helps
+ * if this node's network links are at fault. If this node is soon elected again, the other voters could do no
+ * better. */
 void tenure_note_step_down(struct tenure *t, uint64_t now_ns)
 {
     t->step_down_ns = now_ns + limit_backoff_ms(t->failures, LIMIT_BACKOFF_FIRST_MS, LIMIT_BACKOFF_MAX_MS) * MS_NS;

@@ -17,8 +17,8 @@
 struct term {
     bool has_started;                       /* The sequencer has run in this term. */
     uint64_t from_ns;                       /* The time from which the leader's deadlines count. */
-    uint64_t grace_ns;                      /* A recovery that is making progress may continue until this time. */
-    uint64_t recovering_ns;                 /* The last time at which the activity was ACTIVITY_RECOVERING. */
+    uint64_t grace_ns;                      /* Until this time, a leader that is catching up does not time out. */
+    uint64_t recovering_ns;                 /* When op-node was last resetting or catching up (ACTIVITY_RECOVERING). */
     uint64_t building_ns;                   /* Since when this leader has worked on the next block without an outage. */
     uint64_t conditions;                    /* The set of conditions at the last decision. */
     enum eligibility health;                /* The eligibility that this node's health allowed at the last decision. */
@@ -41,12 +41,14 @@ struct tenure {
      * the node is not held down. */
     enum eligibility failed_as;
     uint64_t retry_ns;         /* The end of this node's backoff. */
-    uint64_t step_down_ns;     /* This node does not step down again before this time. */
+    uint64_t step_down_ns;     /* After a step-down as leader, the earliest time for the next one. */
     uint64_t leaving_until_ns; /* Until this time, the node reports itself as ineligible (COND_LEAVING). */
-    uint64_t suspected_term; /* The term in which this node's blocks were not published, or 0 if it is not suspected. */
-    uint64_t leader_term;    /* The Raft term at the last update of `criteria`. */
+    /* The term in which this leader's blocks failed to reach the followers, or 0. */
+    uint64_t suspected_term;
+    uint64_t leader_term; /* The Raft term at the last update of `criteria`. */
     struct {
-        /* The number of this node's planned transfers for this criterion after which the fault soon returned. */
+        /* The number of this node's planned transfers for this criterion that have not cured the fault. It returns to 0
+         * once a leader has been free of the fault for LIMIT_LASTING_FAULT_MS. */
         unsigned transfers;
         uint64_t faulty_ns; /* When leadership last changed, or any leader last had a fault on the criterion. */
     } criteria[CRITERION_COUNT];
@@ -66,13 +68,14 @@ enum tenure_event {
 void tenure_begin(struct tenure *t, uint64_t now_ns);
 void tenure_end(struct tenure *t, uint64_t now_ns);
 void tenure_note(struct tenure *t, enum tenure_event event, uint64_t now_ns);
-/* Call this after each assessment. `outranked` has the CRITERION_BIT()s on which another voter is better. */
+/* Updates the state of the current term and this node's penalties. Call this after each assess(). `outranked` has the
+ * CRITERION_BIT()s on which another voter ranks higher. */
 void tenure_update(struct tenure *t, const struct facts *f, const struct assessment *a, unsigned outranked);
 /* Starts the backoff after a failed transfer. `position` is the target's index in the membership, or
  * CLUSTER_SERVERS_MAX if the target is unknown. */
 void tenure_note_failed_transfer(struct tenure *t, unsigned position, uint64_t now_ns);
-/* Notes that this node gave up leadership without handing it to a sequencer: it stepped down or made an indirect
- * transfer. */
+/* Notes that this node gave up leadership without handing it to a node that can sequence. It either stepped down, or
+ * transferred to a voter that only passes leadership on. */
 void tenure_note_step_down(struct tenure *t, uint64_t now_ns);
 
 /* Returns those of COND_HELD_DOWN and COND_BACKOFF that apply now. `health` is the eligibility that the node's current

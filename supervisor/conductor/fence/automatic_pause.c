@@ -31,8 +31,9 @@ static bool is_all_safe(const struct block_id *unsafe_head, const struct block_i
     return is_known && unsafe_head->number <= safe_head->number;
 }
 
-/* Returns whether no op-node has an unsafe block, which only a sequencer could have built. An initial member that has
- * never started is assumed to have none, unless it could be running an older cluster together with optional members. */
+/* Returns whether the chain has never been sequenced, as far as the members can tell: no member's op-node has an unsafe
+ * block. An initial member that has never started is assumed to have none. That assumption is not made if there are
+ * optional members, because the missing member could be running an older cluster together with them. */
 static bool is_new_chain(const struct facts *f)
 {
     const struct known_cluster *k = &f->cluster;
@@ -62,9 +63,9 @@ static bool is_any_listed_member_unpaused(const struct facts *f)
     return false;
 }
 
-/* Returns whether an initial member may end its initial pause. The initial members start together once they have a
- * leader, if the cluster has blocks, an operator has resumed one of them, or --raft.start-active is set. That flag
- * tends to stay in a configuration, so it counts only on a new chain (see is_new_chain()). */
+/* Returns whether an initial member may end the pause in which it starts. The cluster must have a leader. In addition,
+ * the cluster must have blocks, another listed member must be unpaused, or --raft.start-active must be set. That flag
+ * tends to stay in a configuration, so it counts only on a chain without unsafe blocks (see is_new_chain()). */
 static bool may_start_with_cluster(const struct facts *f)
 {
     const struct msg_leadership *leadership = &f->cluster.last;
@@ -86,8 +87,8 @@ struct required_pause fence_required_pause(const struct fence *fence, const stru
             return (struct required_pause){PAUSE_UNTIL_CLUSTER_STARTS, "not in a running cluster yet"};
         if (is_new && !was_resumed)
             return (struct required_pause){PAUSE_BY_FENCE, "new cluster"};
-        /* The pause lasts until an operator decides which cluster is right, because the other sequencer may come back
-         * after falling silent. */
+        /* A leader pauses when any member sees a sequencer outside the cluster. The pause lasts until an operator
+         * decides which cluster is right, because that sequencer may come back after falling silent. */
         if (cluster_is_led_here(k) && fence_any_member_sees_split_brain(fence, f))
             return (struct required_pause){PAUSE_BY_FENCE, NULL};
         break;
@@ -107,9 +108,10 @@ struct required_pause fence_required_pause(const struct fence *fence, const stru
 
 struct resume_answer fence_answer_resume(const struct fence *fence, const struct facts *f, uint64_t asked_ns)
 {
-    /* The operator may have stopped the other sequencer just before the request, and gossip can deliver its last blocks
-     * until `gossip_end_ns`. Only a later foreign block refuses the request at once. Otherwise the request stays
-     * pending until the split brain has expired, and is refused if that takes longer than LIMIT_SPLIT_BRAIN_MS. */
+    /* A resume is not allowed while op-node receives the blocks of a sequencer outside the cluster. The operator may
+     * have stopped that sequencer just before the request, and gossip can deliver its last blocks until
+     * `gossip_end_ns`. Only a later block refuses the request at once. Otherwise the request stays pending until no
+     * member reports a split brain, and is refused if that takes longer than LIMIT_SPLIT_BRAIN_MS. */
     const uint64_t gossip_end_ns = asked_ns + LIMIT_LAST_GOSSIP_MS * MS_NS;
     if (f->controls.pause == PAUSE_NONE)
         return (struct resume_answer){0};

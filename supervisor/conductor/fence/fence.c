@@ -3,7 +3,8 @@
 
 #include "shared/base/min_max.h"
 
-/* Single-node clusters start in one of this many turns, which repeat in a cycle. */
+/* The wall clock is divided into a repeating cycle of this many turns. A new single-node cluster starts its sequencer
+ * only in the turn that its name selects, so that two such clusters do not start at once. */
 #define TURN_COUNT UINT64_C(5)
 
 /* Returns whether this node must check for a second cluster. That is so if its cluster has no blocks yet, is new, or
@@ -33,8 +34,8 @@ static bool have_all_members_reported(const struct facts *f, uint64_t within_ms)
 
 /* ---- detection of foreign blocks ---- */
 
-/* Returns whether this node's own sequencer may have built op-node's new blocks. While consensus rejects that
- * sequencer's commits, only foreign blocks can raise op-node's head. */
+/* Returns whether this node's own sequencer may have built op-node's new blocks. In a new cluster, consensus may be
+ * rejecting that sequencer's commits, in which case only the blocks of another cluster can raise op-node's head. */
 static bool may_be_own_blocks(const struct facts *f)
 {
     const bool has_recent_failed_commit =
@@ -75,7 +76,8 @@ void fence_observe_node(struct fence *fence, const struct facts *f, bool is_repl
     const struct page_consensus *view = &f->cluster.view;
     const struct msg_health *h = &f->node.health;
 
-    /* Without the membership, no block can be identified as foreign, so the observation starts over. */
+    /* Without the list of members, nothing shows whether a block comes from outside the cluster, so the observation
+     * starts over. */
     if (view->server_count == 0) {
         fence->foreign = (struct foreign_blocks){0};
         return;
@@ -88,8 +90,9 @@ void fence_observe_node(struct fence *fence, const struct facts *f, bool is_repl
     foreign_blocks_observe(&fence->foreign, f->now_ns, h->unsafe_head.number, derived, is_replayed || may_be_ours(f));
 }
 
-/* A paused member sequences above the consensus head only if an operator has started it by hand, because the quorum was
- * lost or because the cluster is being formed beside a running sequencer. */
+/* Notes the highest head of any other member that is paused but sequences above the consensus head. That happens only
+ * if an operator has started the member's sequencer by hand, because the quorum was lost or because the cluster is
+ * being formed beside a running sequencer. */
 void fence_observe_members(struct fence *fence, const struct facts *f)
 {
     const struct page_consensus *view = &f->cluster.view;
@@ -129,14 +132,14 @@ uint64_t fence_quiet_period_end_ns(const struct fence *fence, const struct facts
     const uint64_t quiet_ns = LIMIT_QUIET_MS * MS_NS, last_ns = fence->foreign.last_ns;
     if (!may_have_split_brain(f) || f->opts->raft_witness)
         return 0;
-    /* Of two clusters in contact, the newer one starts first. The older one waits twice as long, and so sees the newer
-     * one's blocks. */
+    /* If two clusters of one chain are in contact, the newer one starts its sequencer first. The older one waits twice
+     * as long, so it sees the newer one's blocks and does not start. */
     if (k->last.other_cluster == OTHER_CLUSTER_NEWER)
         return max_u64(last_ns, k->since_ns) + 2 * quiet_ns;
     if (k->last.other_cluster != OTHER_CLUSTER_NONE)
         return max_u64(last_ns, k->since_ns) + quiet_ns;
-    /* A single-node cluster waits longer if its op-node may be sequencing, because the first blocks observed may be
-     * op-node's own. */
+    /* A single-node cluster waits longer if its op-node may be sequencing. New blocks then count as op-node's own, so
+     * the blocks of another cluster can go unnoticed for LIMIT_LAST_GOSSIP_MS. */
     if (k->view.server_count <= 1) {
         const uint64_t extra_ns = f->node.sequencer > SEQUENCER_IDLE ? LIMIT_LAST_GOSSIP_MS * MS_NS : 0;
         return foreign_blocks_quiet_ns(&fence->foreign, from_ns) + extra_ns;
@@ -147,9 +150,9 @@ uint64_t fence_quiet_period_end_ns(const struct fence *fence, const struct facts
     return last_ns != 0 ? last_ns + quiet_ns : 0;
 }
 
-/* Returns the end of the quiet period that a cluster without a consensus head always needs. If a member has no recent
- * status report, that member may have built the last block and may still be sequencing, so the period restarts with
- * every block, foreign or not. */
+/* Returns when a cluster without a consensus head may start its first sequencer: once op-node has received no block
+ * from outside the cluster for LIMIT_QUIET_MS. If a member has no recent status report, that member may still be
+ * sequencing, so every new block restarts the wait, whoever built it. */
 static uint64_t first_quiet_period_end_ns(const struct fence *fence, const struct facts *f)
 {
     const uint64_t ends_ns = foreign_blocks_quiet_ns(&fence->foreign, f->now_ns);
@@ -178,9 +181,9 @@ struct wait fence_start_wait(const struct fence *fence, const struct facts *f, b
     bool runs = f->node.sequencer == SEQUENCER_RUNS;
     if (fence->manual_number > 0 && f->now_ns < fence->manual_ns + split_brain_ns)
         return (struct wait){WAIT_OTHER_SEQUENCER, fence->manual_ns + split_brain_ns};
-    /* An established cluster needs no quiet period, and waits only while foreign blocks keep raising op-node's head
-     * above the consensus head. Such blocks come from an operator who sequences by hand, or from a new cluster that was
-     * resumed while this one had no quorum. */
+    /* A cluster that has blocks and shows no sign of a second cluster normally starts at once. It waits only while
+     * blocks that no member builds keep raising op-node's head above the consensus head. Such blocks come from an
+     * operator who sequences by hand, or from a new cluster that was resumed while this cluster had no quorum. */
     if (!may_have_split_brain(f)) {
         if (facts_is_ahead(f) && !runs && foreign_blocks_show_split_brain(&fence->foreign, f->now_ns))
             return (struct wait){WAIT_OTHER_SEQUENCER, fence->foreign.last_ns + split_brain_ns};

@@ -38,27 +38,30 @@ struct fence {
 
 /* ---- quiet period ---- */
 
-/* Checks op-node's head for foreign blocks. Call this after each health report. `is_replaying` says that this conductor
- * is replaying a backlog of blocks to op-node. */
+/* Checks whether op-node's head has risen by foreign blocks, which a sequencer outside the cluster has built. Call this
+ * after each health report. `is_replaying` says that this conductor is in the middle of a long replay to op-node. */
 void fence_observe_node(struct fence *fence, const struct facts *f, bool is_replaying);
-/* Checks for a paused member that sequences by hand. Call this after each read of the consensus worker's page. */
+/* Checks for a paused member whose sequencer an operator runs by hand, above the consensus head. Call this after each
+ * read of the consensus worker's page. */
 void fence_observe_members(struct fence *fence, const struct facts *f);
 /* Returns whether this node's op-node is receiving the blocks of a sequencer outside the cluster. */
 bool fence_sees_split_brain(const struct fence *fence, const struct facts *f);
 /* Like fence_sees_split_brain(), but also true if another member reports a split brain. */
 bool fence_any_member_sees_split_brain(const struct fence *fence, const struct facts *f);
-/* Returns the end of the quiet period, or 0 if none is needed. If op-node has not been observed yet, the period counts
- * from `from_ns`. */
+/* Returns the end of the quiet period, or 0 if none is needed. In that period, a cluster starts no sequencer, and
+ * watches op-node for the blocks of another cluster. If op-node has not been observed yet, the period counts from
+ * `from_ns`. */
 uint64_t fence_quiet_period_end_ns(const struct fence *fence, const struct facts *f, uint64_t from_ns);
-/* Returns what a start of the sequencer must wait for, which may already have expired. `needs_turn` says that this
- * would be the conductor's first attempt to start the sequencer, and not merely a replay of blocks. */
+/* Returns what a start of the sequencer must wait for to avoid a split brain. The wait may already have expired.
+ * `needs_turn` says that this would be the conductor's first attempt to start the sequencer, which a single-node
+ * cluster may make only during its turn (see fence_turn_wait_ms()). */
 struct wait fence_start_wait(const struct fence *fence, const struct facts *f, bool needs_turn);
 
 /* ---- staggered starts ---- */
 
-/* Returns the time until the next turn of the single-node cluster `server_id`, or 0 if it may start now. Such clusters
- * cannot communicate, so the turn follows from the wall clock and the name. Consecutive names, such as node-1 and
- * node-2, have different turns. */
+/* Returns how long the single-node cluster `server_id` must wait for its turn to start sequencing, or 0 if it may start
+ * now. Turns keep several such clusters of one chain from starting at once. The clusters cannot communicate, so the
+ * turn follows from the wall clock and the name. Consecutive names, such as node-1 and node-2, have different turns. */
 uint64_t fence_turn_wait_ms(const char *server_id, uint64_t wall_ms);
 
 /* ---- automatic pause ---- */

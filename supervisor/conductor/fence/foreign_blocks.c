@@ -11,8 +11,8 @@ void foreign_blocks_observe(struct foreign_blocks *b, uint64_t now_ns, uint64_t 
     }
     if (is_ours)
         b->ours_until_ns = now_ns + LIMIT_LAST_GOSSIP_MS * MS_NS;
-    /* Blocks that looked foreign are forgotten once they turn out to be derived from L1. op-node raises its safe head
-     * only a moment after its unsafe head, so a derived block can look foreign at first. */
+    /* Blocks that seemed to come from another sequencer are forgotten once they turn out to be derived from L1. op-node
+     * raises its safe head only a moment after its unsafe head, so a derived block is not recognized at first. */
     if (derived >= b->last_number)
         b->first_ns = b->last_ns = 0;
     if (number <= b->number)
@@ -31,7 +31,8 @@ void foreign_blocks_observe(struct foreign_blocks *b, uint64_t now_ns, uint64_t 
 
 bool foreign_blocks_show_split_brain(const struct foreign_blocks *b, uint64_t now_ns)
 {
-    /* The series must span some time, because blocks that arrive all at once show only that op-node has caught up. */
+    /* The blocks from outside the cluster must have kept arriving for some time. Blocks that arrive all at once show
+     * only that op-node has caught up, not that a sequencer is running. */
     return b->last_ns >= b->first_ns + LIMIT_RESPONSE_MS * MS_NS && now_ns < b->last_ns + LIMIT_SPLIT_BRAIN_MS * MS_NS;
 }
 

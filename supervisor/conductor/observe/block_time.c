@@ -4,10 +4,10 @@
 
 #include <stdbool.h>
 
-/* A measurement covers about this many blocks. Timestamps are whole seconds, so more blocks give a better mean, but a
- * chain may change its block time. */
+/* One measurement of the block time averages about this many blocks. More blocks would reduce the error from
+ * whole-second timestamps, but would be slower to show a change of the chain's block time. */
 #define MEAN_OF_BLOCKS 64
-/* A measurement starts over if it spans this many seconds. */
+/* A measurement of the block time starts over if its blocks' timestamps span this many seconds. */
 #define SECONDS_MAX 3600
 
 static uint64_t mean_block_time_ms(uint64_t blocks, uint64_t seconds)

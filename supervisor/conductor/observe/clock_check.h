@@ -5,21 +5,21 @@
 
 #include "supervisor/conductor/observe/cluster.h"
 
-/* Computes how far this machine's clock is ahead of the median clock of all members with a current status report,
- * including this one. Of two middle values, the one further from this clock counts, because either of two clocks may be
- * wrong. Returns false if no other member has a current report. */
+/* Computes how far this machine's clock is ahead of the median clock of this node and all other members with a current
+ * status report. With an even number of clocks, the middle value that is further from the local clock counts, because
+ * either of two clocks may be wrong. Returns false if no other member has a current report. */
 bool clock_compare(const struct page_consensus *page, const char *self_id, uint64_t wall_ms, int64_t *ret_offset_ms);
 
-/* Returns whether a clock with this offset is trusted. The limit is lower for a clock that was not trusted before, so
- * that the result does not flap. */
+/* Returns whether a clock that is `offset_ms` ahead of the members' median is trusted. A clock that was not trusted
+ * before must come closer to the median, so that the result does not flap. */
 bool clock_is_trusted(int64_t offset_ms, bool was_trusted);
 
 struct clock_check {
     bool is_wrong;
     int64_t offset_ms;
     uint64_t changed_ns; /* Since when comparisons with other clocks have continuously confirmed is_wrong. */
-    /* The value of is_wrong once that has been stable for LIMIT_UNREACHABLE_MS. After a suspension or a partition, this
-     * node reads old status reports first, so its clock briefly seems to be ahead. */
+    /* The value of is_wrong after it has been stable for LIMIT_UNREACHABLE_MS. The delay hides false alarms: after a
+     * suspension or a partition, this node reads old status reports first, so its clock briefly seems to be ahead. */
     bool stays_wrong;
     /* healthd has the current value of is_wrong, which it needs because a wrong clock makes op-node's head look
      * stale. */

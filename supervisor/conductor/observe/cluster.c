@@ -48,9 +48,9 @@ static bool end_leadership(struct known_cluster *k, uint64_t now_ns)
     return true;
 }
 
-/* Returns whether the term that is ending lost its leader through a failure. A candidate has no known leader during its
- * pre-vote, whereas a transfer target follows the old leader until the new term. A leader that was removed or demoted
- * also leaves without a transfer, but has not failed. */
+/* Returns whether the term that is ending lost its leader through a failure. After a failure, this node knows no leader
+ * before the new term begins, because a pre-vote comes first. In a transfer, it follows the old leader until the new
+ * term. A leader that was removed or demoted also leaves without a transfer, but does not count as failed. */
 static bool has_lost_leader(const struct known_cluster *k)
 {
     return *k->last.leader_id == '\0' && cluster_member_or_blank(k, k->leader_id)->suffrage == SUFFRAGE_VOTER;

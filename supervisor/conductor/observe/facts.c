@@ -2,7 +2,8 @@
 
 #include "shared/base/min_max.h"
 
-/* Returns the write time of the fastest other voter, at most LIMIT_RECOVERY_MS, or 0 if no other voter is reporting. */
+/* Returns the disk write time of the fastest other voter, at most LIMIT_RECOVERY_MS, or 0 if no other voter is
+ * reporting. */
 static uint64_t fastest_voter_disk_ms(const struct known_cluster *k)
 {
     uint64_t disk_ms = LIMIT_RECOVERY_MS;
@@ -57,8 +58,8 @@ uint64_t facts_advance_time(struct facts *f, uint64_t now_ns, uint64_t wall_ms)
 static void update_deadline(struct facts *f, uint64_t building_ns)
 {
     const struct progress *p = &f->progress;
-    /* A slow block is often followed by a burst of quick ones. Only the time up to the first block of the burst
-     * counts. */
+    /* This measures how long the last block took to build. A slow block is often followed by a burst of quick ones, so
+     * only the time up to the first block of the burst counts. */
     const uint64_t built_ns = saturating_sub(p->block_ns, f->cluster.view.burst_ms * MS_NS);
     const uint64_t build_ns = cluster_is_led_here(&f->cluster) ? saturating_sub(built_ns, building_ns) : 0;
     if (!block_id_equal(&f->deadline.head, &p->head))
@@ -120,7 +121,8 @@ void facts_on_healthd(struct facts *f, bool is_up)
     if (is_up)
         return;
     op_node_on_healthd_down(&f->node);
-    /* The next healthd restarts its L1 counters, so it could not show that L1 has changed since op-node's rewind. */
+    /* op-node's last rewind is evidence of an L1 reorg only until L1 reorgs again. The next healthd process counts L1
+     * reorgs from zero and could not show that, so the rewind is forgotten. */
     position_forget_rewind(&f->position);
 }
 
@@ -185,9 +187,10 @@ static uint64_t count_missing_blocks(const struct facts *f)
 
 bool facts_is_within_window(const struct facts *f)
 {
-    /* The missing blocks must also still be retained, because the window's byte limit can make it shorter than
-     * configured. This is not required while the window is less than half full: a low replay depth then shows only that
-     * the chain is new on this node, and op-node would seem to lag merely because its head is reported late. */
+    /* The blocks that op-node lacks must also still be retained, because the window's byte limit can make it hold fewer
+     * payloads than configured. This check is skipped while the window is less than half full. This node then retains
+     * few blocks only because it has just joined the chain, and an op-node whose head is merely reported late would
+     * seem to lag. */
     const struct page_consensus *view = &f->cluster.view;
     bool is_retained =
         count_missing_blocks(f) <= view->replay_depth || view->retained_bytes < f->opts->window_bytes / 2;

@@ -31,8 +31,10 @@ struct controls {
     enum pause_state pause_state;
     /* The halt and drain state from the Raft log. It is preserved while consensus is down. */
     struct halt_drain_state orders;
-    uint64_t resumed_halt_serial; /* The serial of the halt by pausing that a resume of this node has ended, or 0. */
-    uint64_t unbarred_ns;         /* When this node was last released from a halt or drain. */
+    /* The serial number of the halt by pausing during which an operator resumed this node, or 0. That halt no longer
+     * pauses this node. */
+    uint64_t resumed_halt_serial;
+    uint64_t unbarred_ns; /* When this node was last released from a halt or drain. */
 };
 
 struct facts {
@@ -63,7 +65,8 @@ uint64_t facts_advance_time(struct facts *f, uint64_t now_ns, uint64_t wall_ms);
 /* Reads the consensus worker's page, and updates all facts that depend on it. On a leader, `building_ns` is the time
  * since which this node has worked on the next block without an outage. */
 void facts_read_page(struct facts *f, uint64_t building_ns);
-/* Updates f->position. Call this whenever op-node's head may have changed. */
+/* Updates f->position, which says how op-node's head relates to the committed chain. Call this whenever that head may
+ * have changed. */
 void facts_update_position(struct facts *f);
 struct op_node_changes facts_on_health(struct facts *f, const struct msg_health *h);
 void facts_on_healthd(struct facts *f, bool is_up);
@@ -90,8 +93,8 @@ bool facts_is_ahead(const struct facts *f);
 bool facts_can_catch_up(const struct facts *f);
 /* Returns whether op-node is at most one window behind the consensus head, so that this node can take over at once. */
 bool facts_is_within_window(const struct facts *f);
-/* Returns the lowest safe head with which an op-node builds on the consensus head (see safe_lag.h), or 0 for no
- * limit. */
+/* Returns the lowest safe head at which --sequencer.max-safe-lag lets an op-node build on the consensus head, or 0 if
+ * no limit applies. */
 uint64_t facts_min_safe_head(const struct facts *f);
 /* Returns whether op-node builds nothing because it has reached --sequencer.max-safe-lag. */
 bool facts_is_at_safe_lag(const struct facts *f);

@@ -14,8 +14,8 @@ static bool is_missing(const struct gossip *g)
 
 void gossip_reset(struct gossip *g, const struct known_cluster *k)
 {
-    /* The observation begins two blocks above the consensus head, because this follower may not have applied the
-     * previous leader's last block yet. */
+    /* The first block that tests the new leader's gossip is two above the consensus head, because this follower may not
+     * have applied the previous leader's last block yet. */
     *g = (struct gossip){.term = k->last.term, .accounted_number = k->view.head.number + 1};
 }
 
@@ -33,8 +33,8 @@ void gossip_on_replay(struct gossip *g, const struct msg_node_result *result, ui
     gossip_on_head(g, saturating_sub(head, result->posted_count), now_ns);
     const uint64_t missed = saturating_sub(target, g->accounted_number);
     g->accounted_number += missed;
-    /* A failed replay is no evidence against the leader, because an op-node that is too busy for a replay is also too
-     * busy for gossip. */
+    /* A failed replay does not show that the leader's gossip is broken, because an op-node that is too busy for a
+     * replay is also too busy for gossip. */
     if (result->rc != NODE_OK) {
         g->missed_blocks = g->probe_ns = 0;
         g->misses = (unsigned)min_u64(g->misses, 1);
@@ -50,8 +50,8 @@ void gossip_on_replay(struct gossip *g, const struct msg_node_result *result, ui
         g->misses = 1;
         g->probe_ns = now_ns + LIMIT_GOSSIP_CATCH_UP_MS * MS_NS;
     } else if (is_missing(g)) {
-        /* Blocks are now replayed at once, but only for a limited time. Otherwise replay would always beat gossip, and
-         * a repair of gossip would go unnoticed. */
+        /* Gossip is missing, so blocks are now replayed without waiting for it, but only for a limited time. Otherwise
+         * replay would always beat gossip, and a repair of gossip would go unnoticed. */
         g->probe_ns = now_ns + LIMIT_GOSSIP_RETEST_MS * MS_NS;
     }
 }

@@ -11,7 +11,8 @@
 
 struct gossip {
     uint64_t term; /* The Raft term whose leader is being assessed. */
-    /* Blocks up to this number were replayed, already counted, or built by an earlier leader. */
+    /* Only blocks above this number test gossip. The others were already delivered, or were built by an earlier
+     * leader. */
     uint64_t accounted_number;
     /* Gossip is assumed to work for commits before this time, because op-node recently received a block by gossip. */
     uint64_t works_until_ns;
@@ -24,14 +25,15 @@ struct gossip {
 void gossip_reset(struct gossip *g, const struct known_cluster *k);
 /* Notes an unsafe head that op-node has reached without a replay. */
 void gossip_on_head(struct gossip *g, uint64_t number, uint64_t now_ns);
-/* Notes the result of a replay up to block `target`. `is_current` says that neither the chain nor this op-node is
- * catching up. */
+/* Notes the result of a replay up to block `target`. Blocks that had to be replayed count as missed by gossip.
+ * `is_current` says that neither the chain nor this node's op-node is catching up. */
 void gossip_on_replay(struct gossip *g, const struct msg_node_result *result, uint64_t target, bool is_current,
                       uint64_t now_ns);
 /* Returns how long to wait for gossip before replaying the next block. `interval_ns` is the time between the last two
  * commits. */
 uint64_t gossip_wait_ns(const struct gossip *g, uint64_t interval_ns, uint64_t now_ns);
-/* Returns the gossip state for a follower's status report. `block_ns` is the time of the last commit. */
+/* Returns whether this follower receives the leader's blocks by gossip, for its status report. `block_ns` is the time
+ * of the last commit. */
 enum gossip_state gossip_of_follower(const struct gossip *g, uint64_t block_ns);
 /* Combines the followers' reports about this leader's blocks. Gossip works if any follower receives the blocks. It is
  * missing if a follower with enough peers misses them, and no ready follower is undecided. */

@@ -32,8 +32,8 @@ static bool check_member(struct member_contact *m, const struct page_server *s, 
     return m->is_unreachable != was_unreachable;
 }
 
-/* Only the time since a member's last message counts, because the connection to a hung or partitioned member may stay
- * open. */
+/* Finds the members whose reachability has changed. Only the time since a member's last message counts, because the
+ * connection to a hung or partitioned member may stay open. */
 unsigned contacts_check(struct contacts *contacts, const struct known_cluster *k, uint64_t now_ns,
                         struct contact_change ret[CLUSTER_SERVERS_MAX])
 {

@@ -92,8 +92,8 @@ static void compare_heads(struct op_node *n, const struct block_id *head, uint64
         n->el_rewound_until_ns = 0;
 }
 
-/* Copies the facts about --l1.rpc. They do not depend on op-node, so they are valid even in a report that is otherwise
- * ignored. */
+/* Copies the facts about the conductor's own L1 endpoint (--l1.rpc). They do not depend on op-node, so they are valid
+ * even in a health report that is otherwise ignored. */
 static void copy_l1_endpoint(struct chain_facts *known, const struct chain_facts *reported)
 {
     known->endpoint_state = reported->endpoint_state;
@@ -128,7 +128,8 @@ struct op_node_changes op_node_on_health(struct op_node *n, const struct msg_hea
     n->health = *h;
     if (h->client.kind == CLIENT_AUTO)
         n->health.client.kind = kind;
-    if (h->is_identified == 0) { /* The last known identity is preserved until healthd has identified op-node again. */
+    /* The last known chain ID and node ID stay until healthd has read them from op-node again. */
+    if (h->is_identified == 0) {
         n->health.facts.chain = known.chain;
         n->health.facts.node_id = known.node_id;
     }

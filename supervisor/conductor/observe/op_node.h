@@ -66,7 +66,8 @@ struct op_node {
 struct op_node_changes {
     bool is_accepted; /* The report is about the current op-node process. If not, all other fields are false. */
     bool has_full_check;
-    /* op-node reaches L1 again, or a check that does not depend on the chain's progress passes again. */
+    /* op-node's L1 head has jumped ahead after an outage, or a failed health check passes again. Checks that fail
+     * whenever the chain stalls (HEALTH_BITS_OF_PROGRESS) do not count. */
     bool has_recovered;
     bool may_be_new; /* An unmanaged op-node answers again after an outage, so it may have been restarted. */
     bool has_rewound, el_has_rewound;

@@ -2,8 +2,8 @@
 
 #include "shared/base/time_limits.h"
 
-/* Returns whether op-node must get no commands because it may follow the wrong chain. This applies only while this node
- * does not have the cluster's chain ID, and no other member's op-node follows the same chain as this one. */
+/* Returns whether op-node must get no commands because it may follow the wrong chain. That is possible only while this
+ * node lacks the cluster's chain ID, and no other member reports the same chain ID as this node's op-node. */
 static bool is_chain_in_doubt(const struct chain_facts *own, const struct page_consensus *page, const char *self_id,
                               const char *leader_id)
 {
@@ -21,8 +21,8 @@ static bool is_chain_in_doubt(const struct chain_facts *own, const struct page_c
             return false;
     }
 
-    /* This node's log has unapplied entries, which will identify the chain as soon as the leader reports them as
-     * committed. */
+    /* This node's Raft log has unapplied entries, which will reveal the cluster's chain ID as soon as the leader
+     * reports them as committed. Commands to op-node wait until then. */
     const bool is_about_to_know = *leader_id != '\0' && !page->head_valid && page->applied_index < page->last_index &&
                                   chain_id_is_known(&own->chain);
     return is_contradicted || is_about_to_know;
@@ -45,7 +45,7 @@ struct ownership op_node_owner_find(const struct chain_facts *own, const struct 
         if (is_shared)
             o.reason = READY_SHARED_NODE;
         /* A node that has just started has the leader's name before it has the leader's status report. Until that
-         * report arrives, this op-node could be the leader's. */
+         * report arrives, this node could be sharing its op-node with the leader. */
         const bool has_no_report = s->report_age_ms == UINT64_MAX;
         if (strcmp(s->id, leader_id) == 0 && (is_shared || has_no_report))
             o.may_command = false;

@@ -10,9 +10,10 @@ struct ownership {
     bool may_command;
 };
 
-/* Returns the readiness reason, and whether this node may send commands to its op-node. An op-node on another chain
- * gets none. If two conductors share an op-node, nothing shows which of them is misconfigured, so the leader may send
- * commands, and a follower that shares the leader's op-node may not. `leader_id` is "" if no leader is known. */
+/* Checks whether op-node is on another chain or is shared with another member, and returns whether this node may send
+ * it commands. An op-node on another chain gets no commands. If two conductors share an op-node, nothing shows which of
+ * them is misconfigured, so the leader may send commands, and a follower that shares the leader's op-node may not.
+ * `leader_id` is "" if no leader is known. */
 struct ownership op_node_owner_find(const struct chain_facts *own, const struct page_consensus *page,
                                     const char *self_id, const char *leader_id);
 

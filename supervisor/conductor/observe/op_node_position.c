@@ -36,8 +36,9 @@ void position_update(struct op_node_position *p, const struct msg_health *h, con
      * valid again. If those blocks are still orphaned, op-node will rewind again. */
     if (now_ns >= p->rewound_ns + LIMIT_REWIND_EVIDENCE_MS * MS_NS || h->l1_reorg_count != p->l1_reorg_count)
         position_forget_rewind(p);
-    /* The page may still describe an earlier head of op-node. A new rewind must show in the position at once, or the
-     * abandoned blocks would be replayed before consensus has assessed the rewind. */
+    /* The position on the consensus worker's page may still describe an earlier head of op-node. If op-node has just
+     * rewound, the position must show that at once. Otherwise the abandoned blocks would be replayed before consensus
+     * has checked whether they are orphaned. */
     if (hash_is_known(h->unsafe_head.hash) && !block_id_equal(&page->assessed_head, &h->unsafe_head)) {
         if (block_id_equal(&h->unsafe_head, &p->rewound_to))
             kind = POSITION_REWOUND;

@@ -12,7 +12,7 @@ struct op_node_position {
     /* The heads after and before op-node's last rewind, or all zero once that rewind is no longer evidence. */
     struct block_id rewound_to, rewound_from;
     uint64_t rewound_ns;
-    /* healthd's counts of op-node's L1 reorgs and L1 discontinuities at the last rewind. */
+    /* How many times op-node's L1 head had reorged, and had reorged or skipped blocks, when op-node last rewound. */
     uint64_t l1_reorg_count, l1_discontinuity_count;
     struct block_id l1_head; /* op-node's L1 head at the last rewind. */
     bool is_repeated;        /* op-node had already rewound to the same block under an earlier L1 head. */
@@ -25,13 +25,15 @@ void position_note_rewind(struct op_node_position *p, const struct msg_health *h
 void position_forget_rewind(struct op_node_position *p);
 /* Notes that the sequencer was started on op-node's own head, at a time when op-node's L1 head was `l1_head`. */
 void position_note_own_head_start(struct op_node_position *p, const struct block_id *l1_head);
-/* Updates the position. Call this whenever op-node's head or the consensus worker's page may have changed. */
+/* Updates p->kind, the position of op-node's head relative to the committed chain. Call this whenever that head or the
+ * consensus worker's page may have changed. */
 void position_update(struct op_node_position *p, const struct msg_health *h, const struct page_consensus *page,
                      uint64_t now_ns);
 
-/* Returns whether a second rewind would be better evidence of an L1 reorg than the last one. That is so if op-node's L1
- * heads have had a discontinuity since, or if the last rewind was inconclusive and op-node has a new L1 head. Only the
- * reset that accompanies a rewind makes op-node choose its next L1 origin afresh. */
+/* Returns whether a second rewind of op-node would be better evidence of an L1 reorg than the last one. op-node chooses
+ * its next L1 origin afresh only when it rewinds, so a rewind reflects its view of L1 at that time. A new rewind is
+ * better if op-node's L1 head has since reorged or skipped blocks, or if the last rewind was inconclusive and the L1
+ * head has changed. */
 bool position_is_rewind_outdated(const struct op_node_position *p, const struct msg_health *h);
 /* Fills in the parts of the status report from which consensus computes the position and the evidence of an L1
  * reorg. */

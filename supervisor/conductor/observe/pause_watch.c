@@ -22,10 +22,10 @@ static uint32_t find_voters(const struct known_cluster *k, enum pause_state paus
     return voters;
 }
 
-/* Returns whether a voter has cancelled the first step of the halt. A resumed voter always does, and a paused voter
- * that has restarted never does. A voter that was merely unreachable and returns unpaused does so until the halt is
- * complete. Otherwise a short freeze of the only unpaused voter would turn any later stop of the sequencer into a
- * halt. */
+/* Returns whether a voter has cancelled the first step of a halt by pausing, in which every voter was paused or
+ * unreachable. A voter that an operator resumes always cancels it. A paused voter that restarts unpaused never does. A
+ * voter that was merely unreachable and returns unpaused cancels it, unless the sequencer has already stopped.
+ * Otherwise a short freeze of the only unpaused voter would turn any later stop of the sequencer into a halt. */
 static bool is_cancelled(const struct pause_watch *w, const struct known_cluster *k)
 {
     if (find_voters(k, PAUSE_STATE_RESUMED) != 0)
@@ -42,8 +42,9 @@ void pause_watch_update(struct pause_watch *w, const struct known_cluster *k, en
         *w = (struct pause_watch){0};
         return;
     }
-    /* An unmanaged op-node that crashes never becomes SEQUENCER_DOWN. It returns idle, which would look like an
-     * operator's stop, so refused connections count as down here. */
+    /* An unmanaged op-node that crashes never becomes SEQUENCER_DOWN. It comes back with an idle sequencer, which would
+     * look as if an operator had stopped the sequencer. Refused connections (node_gone) therefore count as down
+     * here. */
     w->sequencer = next[w->sequencer][node->health.node_gone != 0 ? SEQUENCER_DOWN : node->sequencer];
     /* A membership change can move the members' positions, which invalidates the bits of seen_paused. */
     if (k->view_valid && k->view.membership_version != w->membership_version) {

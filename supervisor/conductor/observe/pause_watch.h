@@ -11,8 +11,8 @@
 enum watched_sequencer { WATCHED_NOTHING, WATCHED_RUNNING, WATCHED_STOP };
 
 struct pause_watch {
-    /* The halt's first step has happened (every voter was paused or unreachable), and no voter has cancelled that step
-     * since. */
+    /* The first step of a halt by pausing has happened (every voter was paused or unreachable), and no voter has
+     * cancelled that step since. */
     bool all_were_paused;
     /* The voters that have reported a pause while all_were_paused was set, as bits by position in the membership. */
     uint32_t seen_paused;
@@ -20,7 +20,8 @@ struct pause_watch {
     enum watched_sequencer sequencer;
 };
 
-/* Updates the watch. `pause_state` is this node's own pause state. */
+/* Checks the members' pause states and the local sequencer for the two steps of a halt by pausing. `pause_state` is
+ * this node's own pause state. */
 void pause_watch_update(struct pause_watch *w, const struct known_cluster *k, enum pause_state pause_state,
                         const struct op_node *node);
 

@@ -19,8 +19,8 @@ void progress_on_page(struct progress *p, const struct page_consensus *page, uin
     /* The page is read only a few times a second, so its own timestamp of the change is more precise than `now_ns`. */
     const bool has_change_time = page->head_changed_ms != 0 && page->head_changed_ms <= now_ns / MS_NS;
     p->moved_ns = has_change_time ? page->head_changed_ms * MS_NS : now_ns;
-    /* A successful commit that replaces an unacknowledged block at the same height also counts as a block. That can
-     * happen only once for each height. */
+    /* A new block normally raises the consensus head. A commit that replaces an unacknowledged block at the same height
+     * counts as a new block too, which can happen only once for each height. */
     bool is_block =
         page->head.number > p->head.number || (page->head.number == p->head.number && page->commits_total > p->commits);
     if (!is_block || p->moved_ns > p->block_ns + late_ns)
@@ -42,12 +42,12 @@ void progress_on_page(struct progress *p, const struct page_consensus *page, uin
 
 void progress_on_age(struct progress *p, uint64_t age_s, uint64_t now_ns)
 {
-    /* Once this leader's head is fresh and its blocks are on time, the slowdown that it shared with its predecessor is
-     * over. */
+    /* shared_until_ns excuses a stale head for a while if the previous leader was slow too. That ends early once this
+     * leader's head is fresh and its blocks are on time. */
     if (age_s == 0 && p->slow_blocks == 0 && p->on_time_blocks > 1)
         p->shared_until_ns = 0;
-    /* While blocks are on time, only a lower age is stored, so that age_set_ns shows when the leader last made up
-     * ground. After a stall or a rewind, a higher age is stored too, and catching up is measured from there. */
+    /* While blocks are on time, only a lower age is stored, so that age_set_ns shows when the head's age last fell.
+     * After a stall or a rewind, a higher age is stored too, and catching up is measured from there. */
     if (p->age_s != 0 && age_s >= p->age_s && p->on_time_blocks > 1)
         return;
     p->age_s = age_s;
@@ -65,8 +65,9 @@ void progress_on_time(struct progress *p, uint64_t block_time_ns, uint64_t now_n
 
 void progress_on_leader_change(struct progress *p, uint64_t block_time_ns, uint64_t now_ns)
 {
-    /* Suppose that L1 is slow for all nodes. The leader is replaced, and its successor is just as slow. Trying the
-     * other voters too would cost a block or two each, so transfers for a stale head are suspended for a while. */
+    /* The previous leader's blocks were slow. The cause may affect all nodes, as a slow L1 does, and then the new
+     * leader is just as slow. Trying the other voters too would cost a block or two each, so transfers for a stale head
+     * are suspended for a while. */
     if (p->slow_blocks > 0 || p->interval_ns > block_time_ns + block_time_ns / 8)
         p->shared_until_ns = now_ns + LIMIT_SHARED_SLOWDOWN_MS * MS_NS;
     p->age_s = p->slow_blocks = p->on_time_blocks = 0;

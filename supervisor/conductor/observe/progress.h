@@ -13,8 +13,10 @@ struct progress {
     uint64_t interval_ns; /* The time between the last two blocks, capped at the progress deadline. */
     /* The last time at which there was no fully eligible follower, or one of them lacked the consensus head. */
     uint64_t importing_ns;
-    unsigned on_time_blocks; /* The number of consecutive blocks that were not late, up to LIMIT_BLOCKS_IN_A_ROW. */
-    uint64_t steady_ns;      /* When a block was last committed with on_time_blocks at its maximum. */
+    /* The length of the current series of blocks without a stall, up to LIMIT_BLOCKS_IN_A_ROW. A late block begins a
+     * new series. */
+    unsigned on_time_blocks;
+    uint64_t steady_ns;                  /* When a block was last committed with on_time_blocks at its maximum. */
     uint64_t failed_commits, failed_ns;  /* The number of this node's failed commits, and the time of the last. */
     uint64_t own_commits, own_commit_ns; /* The number of this node's successful commits, and the time of the last. */
     /* The number of commits rejected for a future timestamp, and the time of the last. */
@@ -22,7 +24,7 @@ struct progress {
     /* The remaining fields show whether a leader whose head is stale is catching up. */
     uint64_t age_s;         /* The lowest age that the stale head has had, or 0 if the head is not stale. */
     unsigned slow_blocks;   /* Consecutive blocks that took over two block times, including the current one. */
-    uint64_t slow_after_ns; /* The value of block_ns when slow_blocks last rose, so that a block counts once. */
+    uint64_t slow_after_ns; /* The value of block_ns when slow_blocks last rose, so that no block counts twice. */
     /* Until this time, a stale head causes no transfer, because the previous leader was slow too. */
     uint64_t shared_until_ns;
     uint64_t age_set_ns; /* When age_s was last set. */
@@ -36,7 +38,8 @@ void progress_on_page(struct progress *p, const struct page_consensus *page, uin
 void progress_on_age(struct progress *p, uint64_t age_s, uint64_t now_ns);
 /* Counts the current block as slow once it has taken two block times. Call this after progress_on_page(). */
 void progress_on_time(struct progress *p, uint64_t block_time_ns, uint64_t now_ns);
-/* Resets the counts when this node wins or loses leadership, because a leader is assessed only by its own blocks. */
+/* Resets the counts of slow and on-time blocks when this node wins or loses leadership, because a leader is assessed
+ * only by its own blocks. */
 void progress_on_leader_change(struct progress *p, uint64_t block_time_ns, uint64_t now_ns);
 /* Returns whether this leader's head is stale and is not catching up. */
 bool progress_falls_behind(const struct progress *p, uint64_t now_ns);

@@ -2,7 +2,8 @@
 
 #include "shared/base/min_max.h"
 
-/* This many doublings give a deadline of days, and still fit into 64 bits of nanoseconds. */
+/* The progress deadline doubles at most this many times. It is then days long, and still fits into 64 bits of
+ * nanoseconds. */
 #define TIMEOUTS_MAX 20
 
 /* Returns the deadline that allows for a block which takes `block_ms`. The first term equals two block times plus 1.5
@@ -13,7 +14,7 @@ static uint64_t allow_for(const struct deadline_settings *s, uint64_t block_ms)
 }
 
 /* Returns the duration of the slowest recent block, decayed towards the block time. The decay follows the chain's
- * height instead of the clock, so that a stall does not erase the sample. */
+ * height instead of the clock, so that the slow block is not forgotten during a stall. */
 static uint64_t decayed_ms(const struct deadline_state *d, const struct deadline_settings *s, uint64_t height)
 {
     const uint64_t lifetime = max_u64(LIMIT_HISTORY_MS / s->intervals.block_ms, 1);
@@ -48,17 +49,17 @@ void deadline_merge(struct deadline_state *d, const struct deadline_settings *s,
     }
 }
 
-/* Estimates the duration of a block that a successor finished in `build_ms` after a timeout. Suppose that all nodes
- * need 3 s to import a heavy block. The leader times out after 2.3 s, and its successor needs only the remaining 0.7 s.
- * The successor's time is therefore added to the remembered duration, or every such block would cost a transfer. After
- * a real hang, the successor commits almost at once, and nothing is added, so that a series of hangs does not look like
- * a slow block. */
+/* Estimates the full duration of a block that this leader finished in `build_ms` after its predecessor had timed out.
+ * Suppose that all nodes need 3 s to import a heavy block. The first leader times out after 2.3 s, and its successor
+ * needs only the remaining 0.7 s. A deadline based on 0.7 s would make every such block cost a transfer. `build_ms` is
+ * therefore added to the duration of the slowest recent block. If the predecessor merely hung, its successor commits
+ * almost at once. Nothing is added in that case, so that a series of hangs does not look like a slow block. */
 static uint64_t duration_after_timeout_ms(const struct deadline_state *d, const struct deadline_settings *s,
                                           uint64_t build_ms)
 {
     const uint64_t first_ms = deadline_first_ms(d, s);
-    /* If the build would have fitted into the previous leader's deadline, that leader timed out because of an outage,
-     * not a slow block. The sample is capped instead of dropped, in case the outage keeps recurring. */
+    /* If `build_ms` would have fitted into the previous leader's deadline, that leader timed out because of an outage,
+     * not a slow block. `build_ms` is then capped instead of ignored, in case the outage keeps recurring. */
     if (build_ms < first_ms << (d->timeouts - 1))
         build_ms = min_u64(build_ms, first_ms);
     if (build_ms > s->start_ms + s->intervals.election_ms)

@@ -29,19 +29,20 @@
 
 struct deadline_settings {
     struct base_intervals intervals;
-    uint64_t disk_ms;        /* The write time of the fastest other voter. No leader could commit faster than that. */
+    uint64_t disk_ms;        /* The disk write time of the fastest other voter. No leader can commit faster. */
     uint64_t start_ms;       /* The time that a client with slow status calls adds to each start of the sequencer. */
     uint64_t min_ms, max_ms; /* The values of --failover.min-deadline and --failover.max-deadline. */
 };
 
-/* Returns the progress deadline without slowness and without timeouts. */
+/* Returns the shortest progress deadline, without the allowance for recent slow blocks and without any doubling. */
 uint64_t deadline_base_ms(const struct deadline_settings *s);
 /* Returns the progress deadline for the first attempt at a block. Shift it left by d->timeouts for the current
  * attempt. */
 uint64_t deadline_first_ms(const struct deadline_state *d, const struct deadline_settings *s);
 
-/* Notes a new consensus head, which resets the timeouts and may raise the slowness. `build_ms` is how long this node
- * worked on that block without an outage, or 0 if another node built the block. */
+/* Notes a new consensus head. This ends any doubling of the progress deadline, and a slow block may raise the allowance
+ * for the following ones. `build_ms` is how long this node worked on that block without an outage, or 0 if another node
+ * built the block. */
 void deadline_on_head(struct deadline_state *d, const struct deadline_settings *s, const struct block_id *head,
                       uint64_t build_ms);
 void deadline_merge(struct deadline_state *d, const struct deadline_settings *s, const struct deadline_state *other);

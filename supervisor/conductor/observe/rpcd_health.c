@@ -14,8 +14,8 @@ void rpcd_health_note(struct rpcd_health *rpcd, bool is_up, uint64_t now_ns)
     rpcd->down_ns = now_ns;
 }
 
-/* Hangs are remembered for much longer than exits, because an exit delays a commit by milliseconds, but a hang delays
- * it by most of a second. */
+/* Notes that rpcd hung. A second hang within LIMIT_HISTORY_MS makes rpcd count as unstable. Hangs are remembered for
+ * much longer than exits, because an exit delays a commit by milliseconds, but a hang delays it by most of a second. */
 void rpcd_health_note_hang(struct rpcd_health *rpcd, uint64_t now_ns)
 {
     if (rpcd->hung_ns != 0 && now_ns < rpcd->hung_ns + LIMIT_HISTORY_MS * MS_NS)
@@ -27,6 +27,7 @@ bool rpcd_health_is_stable(const struct rpcd_health *rpcd, uint64_t now_ns)
 {
     if (now_ns < rpcd->unstable_until_ns)
         return false;
-    /* rpcd is restarted at once, so it may be down for as long as op-node waits for a commit. */
+    /* An rpcd that has exited is restarted at once. It still counts as stable for as long as op-node would wait for a
+     * commit. */
     return rpcd->is_up || now_ns < rpcd->down_ns + LIMIT_RESPONSE_MS * MS_NS;
 }

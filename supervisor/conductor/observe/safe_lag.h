@@ -1,6 +1,7 @@
 /* Tracks op-node's --sequencer.max-safe-lag, at which a sequencer stops building on purpose. No RPC reports that limit,
- * so the conductor has a flag of the same name. If op-node had no such limit, the flag would excuse any stall, so the
- * flag is ignored once op-node builds beyond it. The functions change only struct safe_lag. */
+ * so the conductor has a flag of the same name, and does not replace a leader that has reached it. If op-node had no
+ * such limit, the conductor's flag would hide real stalls, so it is ignored once op-node builds beyond the limit. The
+ * functions change only struct safe_lag. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_OBSERVE_SAFE_LAG_H
 #define OC_SUPERVISOR_CONDUCTOR_OBSERVE_SAFE_LAG_H
 
@@ -9,7 +10,7 @@
 struct safe_lag {
     bool is_disproved;
     uint64_t number; /* The number of op-node's unsafe head in the last health report. */
-    unsigned beyond; /* How many times in a row a running sequencer's head has risen while beyond the limit. */
+    unsigned beyond; /* How many times in a row a running sequencer's head has risen beyond the maximum safe lag. */
 };
 
 /* Checks a health report against `limit`, which is the conductor's --sequencer.max-safe-lag, or 0 for no limit. */

@@ -46,8 +46,8 @@ struct permit {
     enum permit_state state;
     uint64_t held_ns;           /* The last time at which the state was PERMIT_HELD, or 0 if it never was. */
     uint64_t last_rejection_ns; /* When consensus last rejected a commit. */
-    /* When a rejected conflicting block last put the permit into PERMIT_RESTORING. Only a later status of op-node shows
-     * where op-node rewound to, and why. */
+    /* When the state last became PERMIT_RESTORING because of a block that conflicts with the committed chain. Only a
+     * sync status from after this time shows where op-node rewound to, and why. */
     uint64_t first_rejection_ns;
     /* The lowest block that op-node lacks, according to a rejected commit or a partial replay. */
     uint64_t first_missing;

@@ -3,8 +3,9 @@
 #include "shared/base/min_max.h"
 #include "supervisor/conductor/sequencer/sequencer_internal.h"
 
-/* A client that must be rewound by replay does not show where its branch diverged. Each failed attempt therefore
- * doubles the number of older blocks that are replayed, at most this many times. */
+/* A client with QUIRK_ACCEPTS_ANY_BLOCK is rewound by replaying older blocks, but does not show where its branch
+ * diverged. Each failed attempt therefore doubles the number of older blocks that are replayed, at most this many
+ * times. */
 #define OLDER_DOUBLINGS_MAX 5
 
 bool missing_blocks_head_is_unusable(const struct sequencer *q)
@@ -20,7 +21,8 @@ uint64_t missing_blocks_above(const struct sequencer *q, uint64_t target, unsign
     if (!missing_blocks_head_is_unusable(q) || target == 0)
         return usable_head;
 
-    /* op-node's head is unusable, so the export must at least contain block `target`. */
+    /* op-node cannot build on its current head, even if that is at or above `target`. The replay must therefore include
+     * at least block `target`. */
     const uint64_t above = min_u64(usable_head, target - 1);
     if (!op_node_has_quirk(&f->node, QUIRK_ACCEPTS_ANY_BLOCK))
         return above;

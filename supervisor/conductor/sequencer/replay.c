@@ -19,21 +19,24 @@ void replay_watch_gossip(struct sequencer *q)
 static bool is_overdue(const struct sequencer *q)
 {
     const struct facts *f = q->facts;
-    /* The known head of op-node may be a second old. While gossip works, a block therefore counts as missing only if a
-     * health check made after the wait does not show it. */
+    /* A block is replayed if gossip has not delivered it within gossip_wait_ns(). The last reported head of op-node may
+     * be a second old, however. As long as gossip has missed no block, only a health check made after that wait can
+     * therefore show that the block is missing. */
     const uint64_t seen_ns = q->gossip.misses == 0 ? f->node.health.checked_mono_ns : f->now_ns;
     return f->node.health.unsafe_head.number < q->replay.awaited.number &&
            seen_ns >= q->replay.awaited_ns + gossip_wait_ns(&q->gossip, f->progress.interval_ns, f->now_ns);
 }
 
-/* Updates the blocks that q->replay tracks from the plan, and returns the newest block that a replay should deliver. */
+/* Returns the newest block that a replay should deliver. This also updates q->replay from q->plan.replay_to, the newest
+ * block that op-node may be sent. */
 static const struct block_id *update_replay_target(struct sequencer *q)
 {
     const struct facts *f = q->facts;
     struct replay *replay = &q->replay;
     const struct block_id *node_head = &f->node.health.unsafe_head, *planned = &q->plan.replay_to;
 
-    /* An op-node whose head has changed since the last replay is not rejecting the posted block. */
+    /* `posted_above` is the head that op-node had when blocks were replayed to it. If the head has changed since,
+     * op-node is not rejecting those blocks. */
     if (!block_id_equal(&replay->posted_above, node_head))
         replay->posted_above = (struct block_id){0};
 
@@ -89,8 +92,8 @@ void replay_on_export_result(struct sequencer *q, const struct chan_msg *msg)
         replay->posted_l1 = f->node.health.derived_l1;
     }
     replay->target = res->head.number;
-    /* Only an export that is full by its number of blocks shows a backlog. A few large blocks can also make an export
-     * partial, and those must still count as missed by gossip. */
+    /* op-node counts as catching up on a backlog only if the export holds the maximum number of blocks. A few large
+     * blocks can also fill an export, and those must still count as missed by gossip. */
     replay->is_backlog = res->is_partial != 0 && res->record_count >= EXPORT_BLOCKS_MAX;
     replay->posted_from = f->node.health.unsafe_head.number;
     replay->not_before_ns = cmd.deadline_mono_ns + LIMIT_RESPONSE_MS * MS_NS;
@@ -126,8 +129,8 @@ void replay_on_result(struct sequencer *q, const struct msg_node_result *res)
             sequencer_after(q, limit_backoff_ms(++replay->failures, LIMIT_RETRY_MS, LIMIT_CLIENT_MS));
         return;
     }
-    /* op-node's head still looks unusable until healthd and consensus have seen the result, so the next replay waits
-     * for them. */
+    /* If op-node had no usable head before this replay, it still seems so until healthd and consensus have seen its new
+     * head. The next replay waits for that. */
     replay->not_before_ns = missing_blocks_head_is_unusable(q) ? sequencer_after(q, LIMIT_REPORT_INTERVAL_MS) : 0;
     q->replayed_total += res->posted_count;
 }

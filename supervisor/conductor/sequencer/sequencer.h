@@ -38,7 +38,7 @@ struct operation {
 
 enum outcome_kind {
     OUTCOME_UNKNOWN_RESULT, /* A start was abandoned without an answer, so the sequencer may be running. */
-    OUTCOME_START,          /* A start or an adoption of the sequencer has succeeded or failed. */
+    OUTCOME_START,          /* Starting the sequencer, or accepting a running one, has succeeded or failed. */
     OUTCOME_OWN_HEAD,       /* The sequencer was started on op-node's own head. */
     OUTCOME_REPLAYED,       /* A start has replayed part of the blocks that op-node lacks. */
     OUTCOME_STOP,
@@ -69,7 +69,7 @@ struct retry {
     uint64_t not_before_ns;
 };
 
-/* The state of replay.c, which replays blocks outside of a start. */
+/* The state of replay.c, which replays blocks to an op-node whose sequencer is not being started. */
 struct replay {
     struct block_id awaited; /* The acknowledged block that op-node should receive next. */
     uint64_t awaited_ns;     /* When the wait for `awaited` began. */
@@ -80,7 +80,7 @@ struct replay {
     uint64_t not_before_ns;
     unsigned failures;            /* The number of consecutive failed replays. */
     uint64_t posted_from;         /* The number of op-node's head before the newest replay. */
-    struct block_id posted_above; /* The head on which op-node has stayed despite a replay, or all zero. */
+    struct block_id posted_above; /* The head that op-node has kept although later blocks were replayed, or all zero. */
     uint64_t posted_ns;           /* When the blocks above posted_above were first replayed. */
     uint64_t posted_l1;           /* The L1 block that op-node's derivation had reached at posted_ns. */
 };
@@ -100,9 +100,9 @@ struct sequencer {
     struct replay replay;
     struct gossip gossip;
     uint64_t replayed_total;
-    uint64_t reset_from_l1;   /* op-node is not reset again until its L1 head has reached this number. */
+    uint64_t reset_from_l1;   /* op-node is not reset again until its L1 head has reached this block number. */
     uint64_t reset_from_l1_s; /* op-node is not reset again until its L1 head has reached this timestamp. */
-    unsigned resets;          /* The number of resets so far that have not helped. */
+    unsigned resets;          /* The number of consecutive resets of op-node, at most RESET_DOUBLINGS_MAX. */
     /* The state for suppressing repeated log lines about attempts and failures, until a success or a change of
      * leadership. */
     struct log_repeat begin_log, failure_log;
@@ -126,7 +126,8 @@ uint64_t sequencer_wake_ns(const struct sequencer *q);
 /* Replays blocks, resets op-node, and ends a planned transfer's wait for the last block, as q->plan requires. Returns
  * whether the operation has moved to another step. */
 bool sequencer_follow_plan(struct sequencer *q);
-/* Begins a start or an adoption of the sequencer. struct operation lists the values of `verb`. */
+/* Begins to start the sequencer, or to verify and accept one that is already running. struct operation lists the values
+ * of `verb`. */
 void sequencer_start(struct sequencer *q, enum node_verb verb);
 void sequencer_stop(struct sequencer *q);
 /* Grants the commit permit on the basis of the last health check. Returns whether op-node now holds the permit. */
@@ -135,7 +136,8 @@ bool sequencer_grant_permit(struct sequencer *q);
  * already in progress, that transfer serves the new request instead. OUTCOME_END may be reported before this
  * returns. */
 void sequencer_transfer(struct sequencer *q, const struct leadership_transfer *transfer);
-/* Changes the target of a transfer that is waiting for the end of the block, unless an operator chose the target. */
+/* Changes the target of a leadership transfer that is waiting for the sequencer's last block, unless an operator chose
+ * the target. */
 void sequencer_set_target(struct sequencer *q, const struct msg_transfer *target);
 /* Resets op-node's derivation pipeline, without waiting for the result. */
 void sequencer_reset_node(struct sequencer *q);
@@ -144,9 +146,10 @@ void sequencer_request_check(struct sequencer *q);
 
 /* ---- notifications ---- */
 
-/* Passes an event to the state table. Use this for events that carry no answer from a worker. */
+/* Passes an event that carries no answer from a worker to the state machine of sequencer_states.h. */
 void sequencer_on_event(struct sequencer *q, enum sequencer_event event);
-/* Ends the current step if its deadline has passed, and updates the gossip observation. */
+/* Ends the current step of the operation if its deadline has passed, and notes whether op-node has received blocks by
+ * gossip. */
 void sequencer_on_time(struct sequencer *q);
 void sequencer_on_leadership(struct sequencer *q, bool is_won);
 void sequencer_on_resume(struct sequencer *q);

@@ -50,11 +50,11 @@ void operation_log_begin(struct sequencer *q, const char *what);
 void operation_log_failure(struct sequencer *q, const char *what, const char *err);
 
 /* ---- missing_blocks.c ---- */
-/* Returns whether op-node needs a replay regardless of its head's height: op-node has no head, its execution client
- * lacks that head, or op-node must be rewound. */
+/* Returns whether op-node needs a replay regardless of its head's height. That is so if op-node has no head, if its
+ * execution client lacks that head, or if op-node must be rewound by replaying an older block. */
 bool missing_blocks_head_is_unusable(const struct sequencer *q);
-/* Returns the block number above which an export must begin so that op-node can reach block `target`. `failures` is the
- * number of earlier failed attempts. */
+/* Returns the block number above which payloads must be exported and replayed so that op-node can reach block `target`.
+ * `failures` is the number of earlier replays that have failed. */
 uint64_t missing_blocks_above(const struct sequencer *q, uint64_t target, unsigned failures);
 /* Returns a command for healthd, filled in with the client's kind and state. Except for a stop, the timeout is extended
  * for a client with slow status calls. */
@@ -69,15 +69,16 @@ void start_fail(struct sequencer *q, const struct step_result *r);
 
 /* ---- stop_and_transfer.c ---- */
 void last_block_step_request(struct sequencer *q);
-/* Reopens the flashblocks relay if a planned transfer closed it. Call this when this node's sequencer continues after
- * all. */
+/* Lets the relay forward flashblocks again, if a leadership transfer had stopped that after this leader's last block.
+ * Call this when this node's sequencer continues after all. */
 void sequencer_open_relay(struct sequencer *q);
 void stop_step_request(struct sequencer *q);
 void stop_step_on_result(struct sequencer *q, const struct step_result *r);
 void stop_step_fail(struct sequencer *q, const struct step_result *r);
 void transfer_step_request(struct sequencer *q);
 void transfer_step_fail(struct sequencer *q, const struct step_result *r);
-/* Ends a planned transfer's wait for the last block if that block is overdue. Returns true if it ended the wait. */
+/* A planned leadership transfer first waits for the sequencer to commit one last block. This ends that wait if the
+ * block is overdue, and returns whether it did so. */
 bool last_block_step_check_deadline(struct sequencer *q);
 void successor_step_poll(struct sequencer *q);
 
@@ -92,7 +93,7 @@ void permit_on_rejection(struct sequencer *q, const struct msg_head_event *m);
 void permit_grant(struct sequencer *q, uint64_t checked_ns);
 
 /* ---- reset_derivation.c ---- */
-/* Resets op-node if q->plan requires a reset and the pause since the last one has passed. */
+/* Resets op-node's derivation pipeline if q->plan requires that and the backoff after the previous reset has ended. */
 void reset_derivation_on_time(struct sequencer *q);
 
 /* ---- replay.c ---- */

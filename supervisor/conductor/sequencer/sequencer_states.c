@@ -14,13 +14,13 @@ static const enum sequencer_action actions[EVENT_COUNT][STEP_COUNT] = {
     ROW(WANT_PLANNED,   LAST_BLOCK, NEVER,  NEVER,  NEVER,  NEVER,      NEVER,      NEVER,     NEVER),
     ROW(WANT_TRANSFER,  STOP_FIRST, NEVER,  NEVER,  NEVER,  NEVER,      NEVER,      NEVER,     NEVER),
     ROW(DONE,           NEVER,      START,  FINISH, FINISH, STOP_FIRST, TRANSFER,   SUCCESSOR, FINISH),
-    /* A transfer continues even if no block came or the sequencer did not stop. The sequencer is then stopped later,
-     * when op-node answers again. */
+    /* A leadership transfer continues even if the last block did not come or the sequencer did not stop. The sequencer
+     * is then stopped later, when op-node answers again. */
     ROW(FAILED,         NEVER,      FAIL,   FAIL,   FAIL,   STOP_FIRST, TRANSFER,   FAIL,      NEVER),
     ROW(TIMEOUT,        NEVER,      FAIL,   FAIL,   FAIL,   STOP_FIRST, TRANSFER,   FAIL,      FINISH),
     ROW(NOT_NEEDED,     STAY,       NEVER,  NEVER,  NEVER,  FINISH,     FINISH,     FINISH,    FINISH),
-    /* An export can be dropped, because it has changed nothing yet. A start that was sent to op-node must run to its
-     * end, or be followed by a stop. */
+    /* A sequencer start that is still waiting for its export can be dropped, because it has changed nothing yet. Once
+     * the start command has been sent to op-node, it must run to its end, or be followed by a stop. */
     ROW(FORBIDDEN,      STAY,       DROP,   STAY,   STAY,   STOP_FIRST, STAY,       STAY,      STAY),
     ROW(NEW_TERM,       STAY,       DROP,   DROP,   STAY,   STAY,       STAY,       STAY,      STAY),
     ROW(CANCEL,         STAY,       DROP,   DROP,   DROP,   DROP,       DROP,       DROP,      DROP),

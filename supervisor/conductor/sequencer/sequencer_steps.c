@@ -153,7 +153,8 @@ void sequencer_on_time(struct sequencer *q)
         [STEP_STOP_FIRST] = "healthd did not answer in time",
         [STEP_TRANSFER] = "leadership transfer timeout",
     };
-    /* A transfer does not wait for the stop of an op-node that has meanwhile failed to answer a health check. */
+    /* A leadership transfer does not wait for the sequencer to stop if op-node has meanwhile failed to answer a health
+     * check. */
     const bool is_futile = q->step == STEP_STOP_FIRST && !op_node_answers(&q->facts->node);
     if (q->step == STEP_SUCCESSOR)
         successor_step_poll(q);

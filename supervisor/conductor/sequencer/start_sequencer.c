@@ -60,7 +60,7 @@ void start_on_export_result(struct sequencer *q, const struct chan_msg *msg)
     const struct facts *f = q->facts;
     const struct msg_export_result *res = msg->body;
     uint64_t payloads = min_u64(res->record_count, WINDOW_PAYLOADS_MAX);
-    /* An export from another term may have an outdated head. */
+    /* If the export was made in another term, the consensus head that it reports may be outdated. */
     int rc = res->rc == 0 && res->term != f->cluster.last.term ? OC_ESTALE : res->rc;
     struct step_result r = {
         .rc = rc,
@@ -123,8 +123,9 @@ static bool has_succeeded(const struct sequencer *q, const struct msg_node_resul
     case NODE_ALREADY:
         return q->operation.verb != NODE_CMD_RESTART;
     case NODE_AHEAD:
-        /* A running sequencer commits blocks while it is being adopted, so its head may be above the exported one and
-         * still be the current consensus head. After a partial export, a higher head is merely progress. */
+        /* An already running sequencer (NODE_CMD_ADOPT) keeps committing blocks while its head is verified. That head
+         * may therefore be above the last exported block, and still be the current consensus head. If the export held
+         * only part of the missing blocks, a higher head is merely progress. */
         return q->operation.is_partial ||
                (q->operation.verb == NODE_CMD_ADOPT && block_id_equal(&q->facts->cluster.last.head, &res->head));
     default:
@@ -144,7 +145,8 @@ void start_on_result(struct sequencer *q, const struct step_result *r)
     if (q->operation.verb == NODE_CMD_RESTART) {
         operation_report(q, OUTCOME_OWN_HEAD, res);
     } else if (q->operation.is_partial) {
-        /* The next decision begins another start, which exports further blocks. */
+        /* op-node has received only part of the blocks that it lacks. The next decision begins another start, which
+         * exports and replays further blocks. */
         q->permit.first_missing = res->head.number + 1;
         operation_report(q, OUTCOME_REPLAYED, res);
     } else {

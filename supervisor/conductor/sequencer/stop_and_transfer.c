@@ -10,8 +10,8 @@
 void sequencer_transfer(struct sequencer *q, const struct leadership_transfer *transfer)
 {
     struct leadership_transfer *running = &q->operation.transfer;
-    /* A transfer is already in progress. Its earlier requester gets an error, and its result will answer the new
-     * request. */
+    /* A transfer is already in progress, and simply continues. An operator's request that was waiting for it gets an
+     * error, and the transfer's result will answer the new request instead. */
     if (q->step >= STEP_LAST_BLOCK && q->step <= STEP_TRANSFER) {
         operation_report_failure(q, OUTCOME_DROPPED, &(struct step_result){.rc = OC_ETRANSFER, .text = ""});
         running->admin_verb = transfer->admin_verb;
@@ -119,8 +119,8 @@ void transfer_step_request(struct sequencer *q)
         return;
     }
     uint64_t disk_ms = 0;
-    /* An operator wants this particular target and an accurate answer, so the timeout allows for the target's disk. Any
-     * other transfer does not wait for a slow disk. */
+    /* An operator who requested the transfer needs an accurate result, so the timeout allows for the write time of the
+     * target's disk. Any other transfer does not wait for a slow disk. */
     if (transfer->admin_verb != 0)
         disk_ms = cluster_member_or_blank(&q->facts->cluster, transfer->target.target_id)->report.disk_ms;
     else
@@ -175,8 +175,8 @@ bool last_block_step_check_deadline(struct sequencer *q)
 {
     if (q->step != STEP_LAST_BLOCK)
         return false;
-    /* An automatic transfer lets a slow block finish. An operator or a service manager waits at most
-     * LIMIT_RECOVERY_MS. */
+    /* An automatic transfer waits for the last block for up to the whole progress deadline, so that a slow block can
+     * finish. A transfer for an operator or a shutdown waits at most LIMIT_RECOVERY_MS. */
     uint64_t wait_ns = facts_first_deadline_ns(q->facts) << q->facts->deadline.timeouts;
     if (sequencer_transfer_is_requested(q))
         wait_ns = min_u64(wait_ns, LIMIT_RECOVERY_MS * MS_NS);
