@@ -10,8 +10,8 @@
 enum incoming_state {
     INCOMING_OPEN,
     INCOMING_WORKING,
-    /* The caller has left, but rpcd is still executing the request. The call keeps its slot, so that callers cannot
-     * pile up work in rpcd. */
+    /* The caller has closed the call or fallen silent, but rpcd is still executing the request. The call still counts
+     * towards the limit on incoming calls, so that callers cannot pile up work in rpcd. */
     INCOMING_ABANDONED,
     INCOMING_ANSWERED,
 };
@@ -107,7 +107,9 @@ static void close_call(struct calls *c, struct incoming_call *s)
 
 int incoming_calls_on_frame(struct calls *c, uint64_t member, const struct frame_call *f, uint64_t now_ms)
 {
-    (void)incoming_calls_tick(c, now_ms); /* Expire calls first: after a suspension, this frame may be stale. */
+    /* Expire old calls first. If this process was suspended, the frame may carry a request that its caller has given
+     * up. */
+    (void)incoming_calls_tick(c, now_ms);
     struct incoming_call *s = c->incoming;
     while (s != NULL && (s->id != f->id || s->member != member || s->state == INCOMING_ABANDONED))
         s = s->next;

@@ -119,7 +119,7 @@ int outgoing_calls_on_frame(struct calls *c, uint64_t member, const struct frame
     if (f->step == CALL_STEP_READY) {
         if (a->is_sent)
             return 0;
-        /* This process was suspended, and the request is too old to send now. */
+        /* If the call should already have timed out, this process was suspended, and the request is too old to send. */
         if (now_ms >= a->contact_ms + CALLS_SILENCE_MS) {
             fail_call(c, a);
             return 0;

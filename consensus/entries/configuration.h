@@ -1,8 +1,8 @@
-/* The members of a cluster, and their encoding in a CHANGE entry. The format is libraft's, but libraft's decoder does
- * not validate its input, so every configuration must pass configuration_decode() first. Integers are little-endian.
+/* The members of a cluster, and their encoding in an ENTRY_CHANGE log entry. The format is libraft's, but libraft's
+ * decoder does not validate its input, so every configuration must pass configuration_decode() first. Integers are
+ * little-endian, and the whole is padded with zeros to a multiple of 8 bytes:
  *
- *   format u8 = 1 | server count u64 | {id u64 | address, NUL-terminated | role u8}… | zeros up to a multiple of 8
- * bytes
+ *   format u8 = 1 | server count u64 | {id u64 | address, NUL-terminated | role u8}…
  */
 #ifndef OC_CONSENSUS_ENTRIES_CONFIGURATION_H
 #define OC_CONSENSUS_ENTRIES_CONFIGURATION_H
@@ -15,7 +15,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum member_role { MEMBER_NON_VOTER = 0, MEMBER_VOTER = 1, MEMBER_SPARE = 2 }; /* The values are libraft's. */
+/* The values are libraft's. A MEMBER_NON_VOTER always receives the log. A MEMBER_SPARE has no vote either, and receives
+ * the log only while it catches up for its promotion. */
+enum member_role { MEMBER_NON_VOTER = 0, MEMBER_VOTER = 1, MEMBER_SPARE = 2 };
 
 #define MEMBER_ADDRESS_SIZE (SERVER_ID_SIZE + SERVER_ADDR_SIZE + 4)
 
@@ -38,7 +40,7 @@ size_t configuration_len(const struct membership *m);
 /* `dst` must have room for configuration_len(m) bytes. */
 void configuration_encode(const struct membership *m, uint8_t *dst);
 
-/* These two decode and encode a whole CHANGE entry. */
+/* These two functions decode and encode a configuration as a log entry of type ENTRY_CHANGE. */
 int configuration_from_entry(struct entry *e, struct membership *ret_membership);
 struct entry *configuration_to_entry(const struct membership *m, uint64_t term); /* NULL if out of memory. */
 

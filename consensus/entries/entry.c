@@ -32,7 +32,7 @@ enum { SPARE_MIN_BYTES = 64 << 10, SPARES_MAX = 512 };
 /* The largest buffer that is allocated in advance. A larger one would block the event loop for too long. */
 #define PREALLOCATE_MAX_BYTES ((size_t)4 << 20)
 
-/* How much physical memory an announced payload gets beyond the bytes that have arrived. */
+/* While a payload is arriving from a peer, it gets at most this much physical memory beyond the bytes received. */
 #define ANNOUNCED_STEP_BYTES ((size_t)256 << 10)
 
 static struct {
@@ -80,8 +80,8 @@ static uint8_t *acquire_spare(size_t need, size_t *ret_capacity)
     return buffer;
 }
 
-/* Keeps a buffer for reuse. The oldest spare buffers are evicted first, because blocks of their size may never
- * recur. */
+/* Keeps a buffer for reuse. If the list of spare buffers is full, the oldest are freed first, because entries of their
+ * size may never recur. */
 static void add_spare(uint8_t *buffer, size_t capacity)
 {
     pthread_mutex_lock(&spares.mutex);

@@ -10,8 +10,7 @@
 
 #define ENTRY_HEADER_BYTES 64
 #define ENTRY_ALIGN 4096
-/* The largest entry in the ring buffer, on the wire and in the log: a 32 MiB SSZ payload plus headers and extra
- * fields. */
+/* The largest payload of a log entry: a block of 32 MiB in SSZ encoding, plus headers and extra fields. */
 #define ENTRY_PAYLOAD_MAX_BYTES (((size_t)32 << 20) + ((size_t)128 << 10))
 
 enum entry_type { ENTRY_COMMAND = 1, ENTRY_BARRIER = 2, ENTRY_CHANGE = 3 };
@@ -24,11 +23,11 @@ struct entry *entry_new(enum entry_type type, uint64_t term, size_t len);
 /* Like entry_new(), for a payload whose length a peer has announced but whose bytes have not arrived. Physical memory
  * is only allocated step by step, in entry_writable_bytes(). */
 struct entry *entry_new_announced(enum entry_type type, uint64_t term, size_t len);
-/* Returns how many bytes, at least 1, may be written after the first `have` bytes of the payload. `have` must be less
- * than the payload's length. */
+/* For a payload of which `have` bytes have arrived, returns how many more may be written now, at least 1. Physical
+ * memory is allocated for them if needed. `have` must be less than the payload's length. */
 size_t entry_writable_bytes(struct entry *e, size_t have);
-/* Sets the true payload length of an entry that was read together with its padding. Returns false if `len` exceeds the
- * current length, or would need a smaller buffer. */
+/* Sets the true payload length of an entry that was read from disk together with its padding. Returns false if `len`
+ * exceeds the current length, or is so short that the padded entry would have fewer pages. */
 bool entry_shorten(struct entry *e, size_t len);
 struct entry *entry_ref(struct entry *e);
 void entry_unref(struct entry *e); /* Accepts NULL. */
@@ -45,16 +44,19 @@ void entry_set_term(struct entry *e, uint64_t term);
 /* Returns the whole buffer, for the disk writer. Its size is a multiple of ENTRY_ALIGN. */
 uint8_t *entry_buffer(struct entry *e, size_t *ret_bytes);
 
-/* Limits the total size of spare buffers. The buffers of large entries are kept for reuse, because the page faults of
- * new memory cost more than processing the entry. */
+/* Limits the total size of the spare buffers, which are buffers of freed large entries that are kept for reuse. Reuse
+ * pays off, because the page faults of new memory cost more than processing the entry. */
 void entry_limit_spare_bytes(size_t bytes);
-/* Returns the buffer size that another entry like the last large one would need, or 0 if a spare buffer fits. */
+/* Returns the size of the buffer that should be allocated in advance for the next large entry, assuming that it
+ * resembles the last one. Returns 0 if a spare buffer of that size exists, or if the size is too large to allocate in
+ * advance. */
 size_t entry_missing_spare_bytes(void);
 /* Allocates the spare buffer that entry_missing_spare_bytes() reports. This is slow, so call it while the node is
  * idle. */
 void entry_make_spare(void);
 
-/* Replaces the last index of a log whose end is unknown: the log may have held any entry of its last term. */
+/* Stands for the last index of a log whose end is unknown. In log_is_behind, such a log counts as longer than any other
+ * that ends in the same term. */
 #define LOG_END_UNKNOWN UINT64_MAX
 
 /* Returns whether a log that ends at (`term`, `index`) is less up to date than one that ends at (`than_term`,

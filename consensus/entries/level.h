@@ -18,7 +18,8 @@
 #define LEVEL_RETAINED_PAYLOADS 3
 /* From this level on, the log stores halts and drains. */
 #define LEVEL_ORDERS 4
-/* From this level on, the safe and finalized marks are replicated, and the block index survives an adopted head. */
+/* From this level on, the safe and finalized marks are replicated, and the block index is kept when a descendant of the
+ * consensus head is adopted. */
 #define LEVEL_SAFE_MARKS 5
 /* From this level on, one configuration entry may demote a voter and name the non-voter that replaces it. */
 #define LEVEL_VOTER_SWAP 5

@@ -20,7 +20,7 @@ struct snapshot {
     struct membership membership; /* The configuration that was committed at `index`. */
     size_t data_len;              /* The total size of the parts. */
     unsigned part_count;
-    struct entry *parts[SNAPSHOT_PARTS_MAX]; /* No part is empty. */
+    struct entry *parts[SNAPSHOT_PARTS_MAX]; /* The snapshot's data, as a sequence of non-empty buffers. */
 };
 
 /* Returns an empty snapshot, or NULL if out of memory. */

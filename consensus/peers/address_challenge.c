@@ -91,8 +91,7 @@ void peers_close_unproven(struct peers *p)
         struct peer *peer = peers_find(p, c->hello.raft_id);
         if (peer != NULL)
             peer->their_challenge =
-                /* The challenge is probably genuine. Remembering it lets this server's next dial be proven
-                 * immediately. */
+                /* Keep the challenge, which is probably genuine, so that the next dial can echo it at once. */
                 c->hello.challenge;
         conn_close(c);
     }

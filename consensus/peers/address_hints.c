@@ -11,7 +11,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#define HINT_LIFETIME_MS 5000 /* A running server reconnects or reports within this time, which renews the hint. */
+/* How long an address hint stays valid. A running server reconnects or reports within this time, which renews its
+ * hint. */
+#define HINT_LIFETIME_MS 5000
 #define IPV4_AT 12
 
 static const struct frame_ip IPV4_PREFIX = {{[10] = 0xff, [11] = 0xff}};
@@ -38,7 +40,8 @@ static void make_address(const struct frame_ip *ip, uint16_t port, struct sockad
         memcpy(ret, &v6, sizeof v6);
 }
 
-/* Stores a hint, replacing the existing hint for the same host and port, or else the oldest hint. */
+/* Records `ip` as an address at which host_port can probably be reached. It replaces the existing hint for host_port,
+ * or else the oldest hint. */
 static void note(struct peers *p, const char *host_port, const struct frame_ip *ip, uint64_t now_ms)
 {
     struct address_hint *place = p->hints;
@@ -50,9 +53,10 @@ static void note(struct peers *p, const char *host_port, const struct frame_ip *
     place->received_ms = now_ms;
 }
 
-/* Dialing a hint reveals the cluster key and the member's address challenge to that address. A caller therefore
- * provides a hint only if it has a trusted certificate or already has the key. A server without a cluster has no secret
- * to protect, and accepts any caller anyway. */
+/* Records the source address of an accepted connection as a hint for dialing the caller. Such a dial would reveal the
+ * cluster key (the secret half of the cluster ID) and the member's address challenge to that address. The hint is
+ * therefore recorded only if the caller has a trusted certificate or already knows the key. If this server has no
+ * cluster yet, it has no secret to protect and accepts any caller. */
 void hint_note_caller(const struct conn *c)
 {
     struct peers *p = c->peers;

@@ -30,9 +30,9 @@ static bool has_own_name(const struct conn *c, const struct member_names *names,
     return c->tls == NULL || tls_stream_check_peer_name(c->tls, c->peers->certificates, c->hello.name, names, reason);
 }
 
-/* Returns whether the certificates of this server and its connected members stay valid for `names`, which include a new
- * server. A member's certificate that also lists the new name could become ambiguous, which would disconnect that
- * member. */
+/* Returns whether this server and its connected members could keep their certificates if a new server joined. `names`
+ * lists the members' names and the new one. A member's certificate that also contains the new name could no longer be
+ * attributed to one server, which would disconnect that member. */
 static bool keeps_members_valid(const struct peers *p, const struct member_names *names, char reason[NAMES_REASON_SIZE])
 {
     for (const struct peer *peer = p->list; peer != NULL; peer = peer->next)
@@ -66,8 +66,9 @@ bool conn_check_certificate(const struct conn *c, char *text, size_t text_size)
     return false;
 }
 
-/* Only accepted connections show a member's current certificate, because a member redials after a renewal, while the
- * connections dialed by this server stay open. */
+/* Returns whether this server could switch to the renewed `certificates` without losing a connected member. Only
+ * accepted connections are examined, because only they show a member's current certificate. A member redials after its
+ * own renewal, while the connections that this server dialed stay open. */
 bool peers_check_renewal(const struct peers *p, const struct certificates *certificates, char *text, size_t text_size)
 {
     char reason[NAMES_REASON_SIZE];

@@ -26,8 +26,9 @@ static void note_cluster(const struct conn *c)
     if (!c->dialed && c->purpose == PURPOSE_LOG && identity_has_cluster(h->cluster_id) &&
         !identity_is_same_cluster(p->cluster_id, h->cluster_id))
         p->dialed_by_other_cluster_ms = c->received_ms;
-    /* Evidence of another cluster normally counts only on a dialed connection, because anyone can connect and claim a
-     * cluster ID. The only member of a cluster dials nobody, so it must rely on accepted connections. */
+    /* A hello from another cluster is normally believed only on a connection that this server dialed, because anyone
+     * can connect and claim a cluster ID. If this server is its cluster's only member, it dials nobody, and so must
+     * also believe accepted connections. */
     if (!identity_has_cluster(p->cluster_id) || !identity_has_cluster(h->cluster_id) ||
         identity_is_same_cluster(p->cluster_id, h->cluster_id) || (!c->dialed && p->membership.count != 1))
         return;
@@ -115,8 +116,8 @@ void conn_end(struct conn *c, int rc)
     if (c->down != NULL)
         c->down(c, rc, NULL);
     if (was_up && !c->dialed && c->purpose == PURPOSE_CONTROL) {
-        /* While the dialer for this peer is waiting to retry, the end of the accepted connection is the only sign that
-         * the peer has exited. */
+        /* Redial the peer now, to find out whether its process has exited. If this server's own connection to the peer
+         * is down and waiting for a retry, the end of the accepted connection is the only sign of such an exit. */
         struct peer *peer = peers_find(c->peers, c->hello.raft_id);
         if (peer != NULL)
             dialer_retry_now(&peer->control, true);
@@ -161,8 +162,8 @@ bool conn_may_log_refusal(const struct conn *c)
     return true;
 }
 
-/* Refuses an accepted connection and sends the reason. A server of another cluster gets a hello instead, so that it
- * detects this cluster. */
+/* Closes an accepted connection after sending the reason for the refusal. A server of another cluster gets a hello
+ * instead of the reason, so that it learns that a second cluster exists. */
 static void refuse(struct conn *c, const char *text)
 {
     struct frame_out out = {.payload_len = 0};
@@ -263,9 +264,9 @@ static bool report_progress(const struct peer *peer)
     return true;
 }
 
-/* Earlier releases send no duration in a lease grant, so it is derived from the election timeout in their hello. That
- * timeout determines how long they withhold their vote, and may be shorter than this server's during a rolling change
- * of the setting. */
+/* Fills in the duration of a lease grant from an earlier release, which sends none. The duration is derived from the
+ * election timeout in the sender's hello, because that timeout determines how long the sender refuses to elect another
+ * leader. It may be shorter than this server's timeout while the setting is being changed node by node. */
 static void complete_lease_grant(const struct conn *c, struct wire_msg *m)
 {
     if (m->kind == WIRE_APPEND_RESULT && wire_msg_is_lease(m) && m->append_result.grant_ms == 0)
@@ -313,7 +314,8 @@ static int on_frame(struct conn *c, struct frame *f)
         }
         return OC_EPROTO;
     }
-    /* A proof on an established connection is either a duplicate or was not required, so it is ignored. */
+    /* An answer to an address challenge (FRAME_PROOF) that arrives on an established connection is either a duplicate
+     * or was not required, so it is ignored. */
     if (f->kind == FRAME_PROOF)
         return 0;
     if (f->kind == FRAME_HELLO || f->kind == FRAME_REFUSE || c->purpose == PURPOSE_PROBE ||

@@ -9,7 +9,8 @@
 #include <netinet/in.h>
 #include <string.h>
 
-/* A healthy control connection is never idle this long, because it carries a status report every REPORT_REPEAT_MS. */
+/* An accepted connection is closed after this long without data. A healthy control connection is never idle this long,
+ * because it carries a status report at least every LIMIT_REPORT_REPEAT_MS. */
 #define IDLE_TIMEOUT_MS 10000
 
 /* The rate limit for TLS handshakes, each of which takes up to 1 ms of CPU time. A member needs only a few, when it
@@ -19,13 +20,13 @@
 
 enum conn_class {
     CLASS_HANDSHAKE,  /* The TLS handshake is not complete. */
-    CLASS_NON_MEMBER, /* A non-member, a probe, or a connection without a hello yet. */
-    CLASS_CLAIMED,    /* The hello claims a member's ID, but the proof is missing. */
+    CLASS_NON_MEMBER, /* A non-member, a probe (PURPOSE_PROBE), or a connection without a hello yet. */
+    CLASS_CLAIMED,    /* The hello claims a member's ID, but the address challenge is unanswered. */
     CLASS_MEMBER,
 };
 
-/* The first two limits apply to all connections of their class together. The other two apply separately to each member
- * and connection purpose. */
+/* The maximum number of accepted connections in each class. The limits for CLASS_CLAIMED and CLASS_MEMBER apply
+ * separately to each member and connection purpose. The other two apply to the whole class. */
 static const unsigned MAX_CONNS[] = {
     [CLASS_HANDSHAKE] = 128, [CLASS_NON_MEMBER] = 128, [CLASS_CLAIMED] = 8, [CLASS_MEMBER] = 2};
 

@@ -30,9 +30,9 @@ void dialer_close(struct dialer *d)
     d->is_suspect = false;
 }
 
-/* Call this after a failed dial. If the dial followed a broken control connection, it reports that the peer's process
- * has exited. A slow answer alone is not reported, because the link may be slow, and Raft's election timeout detects a
- * silent peer. */
+/* Call this after a failed dial. If an established control connection to the peer broke just before that dial, this
+ * function reports that the peer's process has exited. Any other failed dial is not reported, because the link may only
+ * be slow, and Raft's election timeout detects a silent peer. */
 static void report_gone(struct dialer *d)
 {
     struct peers *p = d->peer->peers;
@@ -48,16 +48,16 @@ static void wait_and_retry(struct dialer *d, uint64_t delay_ms)
     d->deadline_ms = clock_mono_ms() + delay_ms;
 }
 
-/* Finds an address hint to try if the current dial fails. Returns false if the current dial already uses a hint, so
- * that hints alternate with the host name. */
+/* Finds an alternative IP address (a hint, see address_hints.c) to try if the current dial fails. Returns false if
+ * there is none, or if the current dial already uses a hint, so that hints alternate with the host name. */
 static bool find_hint(const struct dialer *d, struct sockaddr_storage *ret_addr)
 {
     return d->hint.ss_family == AF_UNSPEC &&
            hint_find(d->peer->peers, d->peer->host_port, &d->addr, clock_mono_ms(), ret_addr);
 }
 
-/* Schedules the next dial after a failure: immediately if there is an address hint, and otherwise after delay_ms, with
- * a new DNS lookup. */
+/* Schedules the next dial after a failure. If an alternative IP address (a hint) is known for the peer, it is dialed
+ * immediately. Otherwise, the dial follows after delay_ms, with a new DNS lookup. */
 static void schedule_redial(struct dialer *d, uint64_t delay_ms)
 {
     bool has_hint = find_hint(d, &d->hint);
@@ -96,7 +96,8 @@ static void note_refusal(struct peer *peer, const char *what, const char *reason
 static void refused(struct dialer *d, const char *text)
 {
     note_refusal(d->peer, "Another conductor refuses this one, or its address belongs to another server", text);
-    /* The member may have moved, and another server may now have its old address. */
+    /* Look up the host name again, because the member may have moved and another server may now have its old
+     * address. */
     schedule_redial(d, RETRY_REFUSED_MS);
     report_gone(d); /* A refusal after a broken connection also means that the previous process has exited. */
 }
@@ -167,7 +168,8 @@ static void on_up(struct conn *c)
         LOG_DEBUG("Connected to another conductor", LOG_S("peer", d->peer->name), LOG_S("to", d->peer->host_port));
     else
         p->events.connected(p->events.ctx, d->peer->id);
-    /* A restarted process no longer leads. Report that now, instead of waiting for the election timeout. */
+    /* If the peer has restarted, its previous process is gone. Report that now, so that Raft need not wait for the
+     * election timeout in case that process was the leader. */
     if (is_restarted)
         p->events.gone(p->events.ctx, d->peer->id);
 }
@@ -249,8 +251,9 @@ void dialer_renew(struct dialer *d)
     wait_and_retry(d, 0);
 }
 
-/* Returns whether the current dial should be aborted. A stale address often does not answer at all, so the TCP connect
- * gets only HINT_CONNECT_TIMEOUT_MS if there is both a resolved address and a hint to try. */
+/* Returns whether the current dial should be aborted. A stale IP address often does not answer at all. If the dialer
+ * has two addresses to choose from, one from DNS and one from a hint (address_hints.c), the TCP connect therefore gets
+ * only HINT_CONNECT_TIMEOUT_MS. */
 static bool is_overdue(const struct dialer *d, uint64_t now_ms)
 {
     struct sockaddr_storage unused;

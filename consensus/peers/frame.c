@@ -138,7 +138,7 @@ static void report_fields(struct layout *l, uint32_t *valid, struct frame_report
     u64(l, &r->report.wall_ms);
 }
 
-/* Older releases end their status report before these fields. */
+/* Encodes or decodes the second group of fields in a status report. The report of an older release ends before them. */
 static void report_origin_fields(struct layout *l, struct msg_status_report *r)
 {
     block_fields(l, &r->unsafe_origin);
@@ -470,7 +470,8 @@ int frame_get_hello(const uint8_t *data, size_t len, struct frame_hello *ret)
     return 0;
 }
 
-/* A later release may send enum values that this one lacks. Each is replaced with the value for "no information". */
+/* Replaces each enum value that this release does not know with the value that means "no information". A member with a
+ * later release may send such values. */
 static void replace_unknown_values(struct msg_status_report *r)
 {
     if (r->failover.gossip > GOSSIP_MISSING)
@@ -549,7 +550,8 @@ int frame_get_membership(const uint8_t *data, size_t len, struct membership *ret
 
 int frame_get_call(const struct frame_fields *f, const uint8_t *payload, struct frame_call *ret)
 {
-    /* The maximum of each field for each call step. A field that the step does not use must be 0. */
+    /* The maximum value of each field in each step of a forwarded call. A field that the step does not use must be
+     * 0. */
     static const struct {
         uint64_t len, offset, total, failure;
     } MOST[] = {

@@ -42,13 +42,14 @@ enum frame_kind {
     FRAME_STATUS_REPORT,
     FRAME_PROGRESS, /* The sender is still receiving a large payload from the peer. */
     FRAME_PROOF,    /* Echoes an address challenge (see address_challenge.c). */
-    /* From feature level 3: requests a retained payload {a: block number}. The frame's payload is the block hash. */
+    /* Requests a retained payload. Header field `a` is the block number, and the frame's payload is the block hash. It
+     * requires feature level 3. */
     FRAME_BLOCK_REQUEST,
-    /* From feature level 3: answers a block request {a: block number}. The frame's payload is the block's log entry, or
-     * empty if the sender lacks it. */
+    /* Answers a FRAME_BLOCK_REQUEST. Header field `a` is the block number. The frame's payload is the block's log
+     * entry, or is empty if the sender lacks the block. It requires feature level 3. */
     FRAME_BLOCK,
-    /* With FEATURE_CALLS: one step of a forwarded call {a: id, b: offset, c: total, e: step, f: failure}. See struct
-     * frame_call. */
+    /* One step of an RPC call that is forwarded between members (struct frame_call). The header fields a, b, c, e and f
+     * hold its id, offset, total, step and failure. The receiver must have announced FEATURE_CALLS. */
     FRAME_CALL,
 };
 
@@ -56,8 +57,8 @@ enum frame_kind {
  * ignored. */
 enum frame_feature { FEATURE_CALLS = 1 };
 
-/* The steps of a forwarded call (consensus/calls/calls.h). The calling member sends the steps up to CALL_STEP_CLOSE,
- * and the called member sends the others. */
+/* The steps of an RPC call that one member forwards to another (consensus/calls/calls.h). The calling member sends the
+ * steps up to CALL_STEP_CLOSE, and the called member sends the others. */
 enum call_step {
     CALL_STEP_OPEN = 1,
     CALL_STEP_ASK,
@@ -89,8 +90,9 @@ struct frame_challenge {
     uint64_t half[2];
 };
 
-/* A control connection carries urgent messages, a log connection carries entries and snapshots, and a probe only asks
- * which server listens at an address. */
+/* What a connection is for. A control connection carries small, urgent messages such as votes and heartbeats. A log
+ * connection carries entries and snapshots. A probe only exchanges hellos, to learn which server listens at an
+ * address. */
 enum frame_purpose { PURPOSE_CONTROL = 1, PURPOSE_LOG, PURPOSE_PROBE };
 
 /* The part of a hello that initial members use to form a cluster (see consensus/formation/). It is all zeros if the
@@ -156,7 +158,8 @@ struct frame_out {
  * too large. */
 int frame_put_msg(struct frame_out *out, const struct wire_msg *msg);
 
-/* The position in a snapshot that is being sent. Initialize it with zeros. */
+/* The position in a snapshot that is being sent. A snapshot consists of several parts, each of which is sent in chunks.
+ * Initialize the cursor with zeros. */
 struct frame_cursor {
     unsigned part; /* The current part. It equals the snapshot's part_count once everything is sent. */
     size_t in_part, total;

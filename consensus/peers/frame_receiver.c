@@ -20,7 +20,7 @@ struct frame_receiver {
     struct entry *target; /* The entry that receives the payload at offset target_at, or NULL if `small` receives it. */
     size_t target_at;
     struct entry *entry; /* The log entry or retained payload that is being received, or NULL. */
-    /* The snapshot that is being received, and its announcement. */
+    /* The snapshot that is being received, and the FRAME_SNAPSHOT message that announced it. */
     struct wire_msg install;
     struct snapshot *snapshot;
     uint64_t snapshot_bytes; /* The snapshot's total size, according to its announcement. */
@@ -140,8 +140,9 @@ static bool is_in_scope(const struct frame_receiver *r)
     return true;
 }
 
-/* Validates a chunk's header and directs its payload into the current snapshot part. Parts are allocated one at a time,
- * so an announcement alone cannot make this server allocate a whole snapshot. */
+/* Validates the header of a snapshot chunk, and directs the payload into the snapshot part that the chunk belongs to.
+ * Each part is allocated only when its first chunk arrives, so a peer cannot make this server allocate a whole snapshot
+ * merely by announcing one. */
 static int begin_chunk(struct frame_receiver *r)
 {
     const struct frame_fields *f = &r->fields;

@@ -11,8 +11,8 @@
 #include <string.h>
 
 #define REPORT_EARLY_MS 50 /* A status report may be sent this much ahead of time, which saves a wake-up. */
-/* Partially received payloads may use this multiple of the window's size limit, and at least BUFFERED_MIN_BYTES.
- * Non-members may use half of that memory. */
+/* Partially received payloads may together use this multiple of --raft.window-bytes, but at least BUFFERED_MIN_BYTES.
+ * Connections from non-members may use half of that memory. */
 #define BUFFERED_WINDOWS 4
 #define BUFFERED_MIN_BYTES ((size_t)256 << 20)
 #define CALL_QUEUE_MAX_BYTES ((size_t)64 << 10)
@@ -30,8 +30,9 @@ static void send_reports(struct peers *p, uint64_t now_ms)
     struct frame_out out = {.payload_len = 0};
     struct frame_report report = p->report;
     report.age_ms = report.valid ? (uint32_t)(now_ms - p->report_ms) : 0;
-    /* Recompute the timestamp, because the supervisor's report may have waited in the channel while this process was
-     * frozen. age_ms omits that wait, so the original timestamp would look like clock skew to the receiver. */
+    /* The receiver compares wall_ms + age_ms with its own clock to detect clock skew. But age_ms omits any time that
+     * the supervisor's report waited in the channel while this process was frozen. The supervisor's timestamp would
+     * then look like skew, so derive it from the current time instead. */
     report.report.wall_ms = clock_wall_ms() - report.age_ms;
     hint_put_reached(p, &report);
     frame_put_report(&out, &report);
@@ -50,8 +51,9 @@ void peers_tick(struct peers *p, uint64_t now_ms)
     }
     if (now_ms + REPORT_EARLY_MS < p->next_report_ms)
         return;
-    /* Schedule the next report from the time at which this one was due. Heartbeats wake the loop often enough to send
-     * every report early, which would otherwise raise the report rate. */
+    /* Schedule the next status report from the time at which this one was due, not from now. Heartbeats wake the event
+     * loop so often that each report is sent up to REPORT_EARLY_MS early, which would otherwise raise the report
+     * rate. */
     p->last_report_due_ms = now_ms > p->next_report_ms ? now_ms : p->next_report_ms;
     p->next_report_ms = p->last_report_due_ms + REPORT_REPEAT_MS;
     send_reports(p, now_ms);
@@ -97,8 +99,8 @@ static void add_new(struct peers *p)
 {
     for (unsigned i = 0; i < p->membership.count; i++) {
         const struct member *m = &p->membership.members[i];
-        /* This server is recognized by its name, because an old configuration may list it with the Raft ID of its
-         * previous storage. */
+        /* Skip this server and the known peers. This server is recognized by its name, because an old configuration may
+         * list it with the Raft ID of its previous storage. */
         if (m == identity_find_name(&p->membership, p->self.name) || peers_find(p, m->id) != NULL)
             continue;
         struct peer *peer = calloc(1, sizeof *peer);
@@ -206,7 +208,8 @@ void peers_send(struct peers *p, uint64_t id, const struct wire_msg *msg)
     struct dialer *d = NULL;
     if (peer != NULL)
         d = is_log ? &peer->log : &peer->control;
-    /* A heartbeat keeps the member from electing another leader, so it is sent only while entries can be sent too. */
+    /* Send no heartbeat while the log connection is down. The member could receive no entries, and heartbeats would
+     * keep it from electing a leader that can reach it. */
     if (peer != NULL && msg->kind == WIRE_APPEND && peer->log.state != DIAL_UP)
         return;
     if (d != NULL && d->state == DIAL_UP) {
@@ -215,8 +218,8 @@ void peers_send(struct peers *p, uint64_t id, const struct wire_msg *msg)
     }
     if (is_log)
         return;
-    /* The server is not in this server's configuration yet, or is still being dialed. Reply on the control connection
-     * that it opened. */
+    /* There is no dialed connection to the recipient, because it is not in this server's configuration yet or is still
+     * being dialed. Use the control connection that the recipient opened instead. */
     for (struct conn *c = p->conns; c != NULL; c = c->next)
         if (!c->dialed && c->is_up && c->purpose == PURPOSE_CONTROL && c->hello.raft_id == id) {
             conn_send_msg(c, msg);

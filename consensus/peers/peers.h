@@ -41,10 +41,11 @@ struct peers_events {
     /* Delivers a member's answer to a block request, which may be unsolicited. `e` is borrowed, and is NULL if the
      * member lacks the block. A negative code closes the connection. */
     int (*block_received)(void *ctx, uint64_t from_id, uint64_t number, struct entry *e);
-    /* Reports the hello of a server that has probed this one. Without TLS, that hello is unauthenticated. The callback
-     * may be NULL. */
+    /* Reports the hello of a server that has connected only to learn this server's identity (peer_probe_start). Without
+     * TLS, that hello is unauthenticated. The callback may be NULL. */
     void (*probed)(void *ctx, const struct frame_hello *hello);
-    /* Delivers one step of a forwarded call. A negative code closes the connection. The callback may be NULL. */
+    /* Delivers one frame of an RPC call that is forwarded between members. A negative code closes the connection. The
+     * callback may be NULL. */
     int (*call)(void *ctx, uint64_t from_id, const struct frame_call *call);
 };
 
@@ -57,8 +58,8 @@ struct peers *peers_new(uv_loop_t *loop, const struct frame_hello *self, uint64_
  * more afterwards to release the handles. */
 void peers_free(struct peers *p);
 
-/* Listens on the consensus port. Returns 0 or a negative errno. ret_text receives the address for messages, even on
- * failure. */
+/* Listens on the consensus port. Returns 0 or a negative errno. ret_text receives the listen address for use in log and
+ * error messages, even on failure. */
 int peers_listen(struct peers *p, const char *host, uint16_t port, uint16_t *ret_port, char *ret_text,
                  size_t text_size);
 void peers_set_address(struct peers *p, const char *host_port);
@@ -72,8 +73,8 @@ void peers_set_certificates(struct peers *p, struct certificates *certificates, 
 void peers_set_listed(struct peers *p, const struct member_list *listed);
 /* Collects the names of this server, the members, and the servers given to peers_set_listed. */
 void peers_find_names(const struct peers *p, struct member_names *ret);
-/* Returns whether every connected member could stay connected, as far as names are concerned, if this server used the
- * given certificates. If not, `text` receives the reason. */
+/* Returns whether the names in the given certificates are compatible with those of every connected member, so that this
+ * server could switch to these certificates without losing a connection. If not, `text` receives the reason. */
 bool peers_check_renewal(const struct peers *p, const struct certificates *certificates, char *text, size_t text_size);
 /* Returns the number of connections that were refused because of TLS. */
 uint64_t peers_tls_refused_total(const struct peers *p);
@@ -88,11 +89,11 @@ void peers_send(struct peers *p, uint64_t id, const struct wire_msg *msg);
  * feature level 3, and an answer if the log connection is busy. */
 void peers_request_block(struct peers *p, uint64_t id, const struct block_id *block);
 void peers_send_block(struct peers *p, uint64_t id, uint64_t number, struct entry *e);
-/* Checks whether calls can be forwarded to a member. Returns 0, OC_ECLOSED if the member is not connected, or
- * OC_EVERSION if it lacks FEATURE_CALLS. */
+/* Checks whether RPC calls can be forwarded to a member. Returns 0, OC_ECLOSED if the member is not connected, or
+ * OC_EVERSION if its release does not support forwarding (FEATURE_CALLS). */
 int peers_check_calls(const struct peers *p, uint64_t id);
-/* Sends one step of a forwarded call. The frame is dropped if peers_check_calls fails, or if the control connection's
- * queue is so long that votes and heartbeats would be delayed. */
+/* Sends one frame of a forwarded RPC call. The frame is dropped if peers_check_calls fails, or if the control
+ * connection's queue is so long that votes and heartbeats would be delayed. */
 void peers_send_call(struct peers *p, uint64_t id, const struct frame_call *call);
 /* Dials members, sends status reports and closes idle connections when that is due. Call it before the event loop
  * sleeps, which it may do until peers_deadline_ms. */
@@ -120,8 +121,8 @@ bool peers_is_connected(const struct peers *p, uint64_t id);
  * this server. */
 bool peers_is_dialed(const struct peers *p);
 uint64_t peers_queued_bytes(const struct peers *p, uint64_t id);
-/* Gets the cluster ID, including the key, of the peer whose message is being delivered. Call it only from
- * peers_events.receive. Returns false if the peer has not sent both. */
+/* Gets the full cluster ID, including its secret half (the cluster key), of the peer whose message is being delivered.
+ * Call it only from peers_events.receive. Returns false if the peer's hello lacks either half. */
 bool peers_get_sender_cluster(const struct peers *p, uint8_t ret_cluster_id[CLUSTER_ID_BYTES]);
 /* If at least half of the other members refuse this server's connections, returns the reason that one of them gave, as
  * a borrowed string. Returns NULL otherwise. */
@@ -136,11 +137,11 @@ enum other_cluster peers_other_cluster(const struct peers *p, uint64_t now_ms);
 /* ---- probes, which ask which server listens at an address ---- */
 
 struct peer_probe;
-/* Receives a probe's result: rc 0 and the server's hello, or a negative code and a text that is worded like a Go dial
- * error. It is never called from within peer_probe_start. */
+/* Receives the result of peer_probe_start: rc 0 and the hello of the server at the probed address, or a negative code
+ * and an error text in the wording of Go's net.Dial. It is never called from within peer_probe_start. */
 typedef void (*peer_probe_fn)(void *ctx, int rc, const struct frame_hello *hello, const char *text);
-/* Starts a probe. A refused connection is retried for 1.5 s, because the conductor may still be starting. Returns NULL
- * if out of memory. */
+/* Starts a probe, which connects to host_port and reads the hello of the conductor there. A refused connection is
+ * retried for 1.5 s, because that conductor may still be starting. Returns NULL if out of memory. */
 struct peer_probe *peer_probe_start(struct peers *p, const char *host_port, uint64_t timeout_ms, peer_probe_fn done,
                                     void *ctx);
 /* Cancels a probe, which may be NULL, without calling its callback. */

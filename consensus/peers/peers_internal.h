@@ -31,7 +31,7 @@ struct conn {
     struct frame_receiver *receiver;
     struct frame_hello hello; /* The hello that the peer sent. */
     enum frame_purpose purpose;
-    struct peer *dialed_peer; /* The dialed member, or NULL for an accepted connection or a probe. */
+    struct peer *dialed_peer; /* The dialed member, or NULL for an accepted connection or PURPOSE_PROBE. */
     bool dialed, is_closed;
     bool uses_tls;     /* The connection was dialed with TLS. */
     bool has_tcp;      /* The TCP connect has succeeded. */
@@ -65,7 +65,8 @@ struct dialer {
     struct conn *conn;
     struct sockaddr_storage addr; /* The member's last resolved or working address. */
     bool addr_known;              /* The next dial needs no DNS lookup. */
-    struct sockaddr_storage hint; /* The hinted address to dial instead of `addr`, or AF_UNSPEC for none. */
+    /* An alternative address to dial instead of `addr` (address_hints.c), or AF_UNSPEC for none. */
+    struct sockaddr_storage hint;
     int last_rc;
 };
 
@@ -81,12 +82,12 @@ struct peer {
     struct peers *peers;
     uint64_t id;
     bool is_plain;                      /* The next dial uses plaintext. */
-    struct handshake_budget handshakes; /* The handshakes that came from the member's host. */
+    struct handshake_budget handshakes; /* The recent TLS handshakes from the member's host, for rate limiting. */
     char name[SERVER_ID_SIZE];
     char host_port[SERVER_ADDR_SIZE];
-    /* The challenge that is sent to the member's address, and that the member must echo. */
+    /* The address challenge that this server sends to the member's address, and that the member must echo. */
     struct frame_challenge challenge;
-    struct frame_challenge their_challenge; /* The member's last challenge, which this server echoes. */
+    struct frame_challenge their_challenge; /* The member's last address challenge, which this server echoes. */
     struct dialer control, log;
     struct frame_report report;
     uint64_t report_ms, received_ms;
@@ -114,10 +115,10 @@ struct peers {
     const struct member_list *listed;  /* The initial and optional members (borrowed), or NULL. */
     bool allows_plain;                 /* Plaintext connections are allowed although TLS is on. */
     uint64_t tls_refused_total;
-    struct handshake_budget handshakes; /* The handshakes from all hosts that run no member. */
+    struct handshake_budget handshakes; /* The recent TLS handshakes from all hosts that run no member. */
     uint8_t tls_bytes[TLS_READ_BYTES];  /* The read buffer for ciphertext, which all connections share. */
     struct frame_hello self;
-    /* The cluster ID and key, which are set even while `self` does not announce them. */
+    /* The full cluster ID, including its secret half. It is set even while this server's hello (`self`) omits it. */
     uint8_t cluster_id[CLUSTER_ID_BYTES];
     struct membership membership;
     bool is_uncommitted; /* `membership` is not known to be committed. */
@@ -161,21 +162,22 @@ bool conn_may_log_refusal(const struct conn *c);
 /* ---- address_challenge.c ---- */
 /* Generates the address challenge for a member. Returns false if no random numbers are available. */
 bool peer_make_challenge(struct peer *peer);
-/* On a dialed connection, echoes every challenge that has arrived under the dialed member's name. */
+/* On a dialed connection, echoes every address challenge that has arrived under the dialed member's name. */
 void conn_echo_challenges(struct conn *c);
-/* Echoes a newly received challenge on those dialed connections to the member that are still waiting for its hello. */
+/* Echoes a newly received address challenge on each connection that this server has dialed to the member, and that is
+ * still waiting for the member's hello. */
 void peer_echo_challenge(const struct peer *peer, const struct frame_challenge *challenge);
 /* Returns whether an accepted connection claims a member's ID and has not proven that claim yet. */
 bool conn_must_prove(const struct conn *c);
 bool conn_check_proof(struct conn *c, const struct frame_challenge *challenge);
-/* Returns whether an accepted connection comes from a server that is not a proven member and has not sent the cluster
- * key. */
+/* Returns whether an accepted connection comes from a server that has neither proven that it is a member nor sent the
+ * cluster key, which is the secret half of the cluster ID. */
 bool conn_is_non_member(const struct conn *c);
-/* Calls events.added_elsewhere if a frame of this kind shows that the non-member leads another cluster which lists this
- * server. */
+/* Handles a frame of the given kind from a non-member. Calls events.added_elsewhere if the frame shows that its sender
+ * leads another cluster, which lists this server as a member. */
 void conn_check_added_elsewhere(const struct conn *c, unsigned kind);
-/* Closes the connections that need a proof because the configuration has changed. Their peers will redial and send
- * one. */
+/* Closes the accepted connections whose peer has become a member without having answered an address challenge. Call it
+ * after the configuration has changed. Those peers will redial and answer one. */
 void peers_close_unproven(struct peers *p);
 
 /* ---- encryption.c ---- */
@@ -206,11 +208,13 @@ void conn_flush_encrypted(struct conn *c);
 void conn_drop_unencrypted(struct conn *c);
 
 /* ---- connection_limits.c ---- */
-/* Returns whether the host at this address may start a TLS handshake now, and counts the attempt. A handshake costs far
- * more CPU time than refusing the connection, so all hosts without a member share one small budget. */
+/* Returns whether the host at this address may start a TLS handshake now, and counts the attempt. Handshakes are
+ * rate-limited, because each costs far more CPU time than refusing the connection. Each member's host has its own
+ * budget, and all other hosts share one. */
 bool peers_allow_handshake(struct peers *p, const struct sockaddr *from, uint64_t now_ms);
-/* Closes the longest idle connection of the same class as `c` (such as non-member or member) if that class is over its
- * limit. Call it whenever the class of `c` may have changed: after the accept, the hello and the proof. */
+/* Limits the number of accepted connections in the class of `c`, such as non-members or one member's connections. If
+ * the class is over its limit, closes the other connection in it that has been idle longest. Call it whenever the class
+ * of `c` may have changed: after the accept, the TLS handshake, the hello, and the answer to the address challenge. */
 void conn_enforce_limit(struct conn *c);
 /* Enforces the memory limit for partially received payloads. Returns 0, or OC_EFULL if the caller must close this
  * connection. */
@@ -252,11 +256,12 @@ void name_lookup_cancel(struct name_lookup *l); /* Cancels a lookup, which may b
 /* How long a dial waits for the TCP connect if there is another address to try. */
 #define HINT_CONNECT_TIMEOUT_MS 500
 struct frame_ip hint_ip_of(const struct sockaddr *addr);
-/* Stores the source address of an accepted connection as a hint, if its hello is trustworthy. */
+/* Remembers the source IP address of an accepted connection as a hint, which is an address to dial if the caller's host
+ * name fails. Does nothing unless the caller's hello is trustworthy. */
 void hint_note_caller(const struct conn *c);
 void hint_put_reached(const struct peers *p, struct frame_report *report);
 void hint_note_reached(struct peers *p, const struct frame_report *report, uint64_t now_ms);
-/* Finds a hint for host_port that differs from the address `tried`. Returns false if there is none. */
+/* Finds an IP address other than `tried` at which host_port has recently been seen. Returns false if there is none. */
 bool hint_find(const struct peers *p, const char *host_port, const struct sockaddr_storage *tried, uint64_t now_ms,
                struct sockaddr_storage *ret_addr);
 

@@ -81,8 +81,8 @@ static void on_retry(uv_timer_t *timer)
 
 static void on_start(uv_timer_t *timer);
 
-/* Moves on to the host name's next address, or else to an address hint. Returns false if there is nothing left to
- * try. */
+/* Moves on to the host name's next IP address, or else to an address at which that host has recently been seen
+ * (address_hints.c). Returns false if there is nothing left to try. */
 static bool try_next_address(struct peer_probe *b)
 {
     if (b->attempt + 1 < b->address_count)

@@ -8,10 +8,11 @@
 #include <string.h>
 
 #define LOG_QUEUE_MAX_BYTES ((size_t)64 << 20)
-/* Retained payloads may fill only this much of the log queue, which leaves the rest for entries. */
+/* A retained payload is sent only while the log connection's queue is at most this long, which leaves room for
+ * entries. */
 #define BLOCK_QUEUE_MAX_BYTES ((size_t)8 << 20)
 #define CONTROL_QUEUE_MAX_BYTES ((size_t)1 << 20)
-/* The limit on accepted control connections, whose peer may never read. */
+/* The send queue limit of an accepted control connection. It is small, because the peer may never read. */
 #define ANSWER_QUEUE_MAX_BYTES ((size_t)64 << 10)
 
 /* The maximum number of snapshot chunks in flight. Sending more in one iteration of the event loop would delay

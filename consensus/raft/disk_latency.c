@@ -27,7 +27,8 @@ void driver_note_vote_written(struct driver *d, uint64_t took_ms)
     d->disk.vote_write_ms = took_ms;
 }
 
-/* A write starts now unless an earlier entry is still being written, or the same step has first written a vote. */
+/* Starts timing the write of the queued entries, unless an earlier entry is still being written. If this server has
+ * just written a vote, which blocks the process, the timing starts at the end of that write. */
 void driver_note_entries_queued(struct driver *d, uint64_t first_index)
 {
     if (d->raft.last_stored + 1 >= first_index)
@@ -71,9 +72,9 @@ uint64_t driver_voters_disk_ms(const struct driver *d)
             disks_ms[others++] = p != NULL ? p->disk_ms : 0;
     }
     qsort(disks_ms, others, sizeof *disks_ms, compare_shortest_first);
-    /* A candidate needs votes from half of the other voters. One of the fastest voters may be the failed leader, so the
-     * latency of the next slower voter counts. A voter reports no latency if it has not written recently or runs an
-     * earlier release, so the duration of this server's own last vote write serves as a lower bound. */
+    /* A candidate needs votes from the faster half of the other voters. One of those may be the failed leader, so the
+     * latency of the next slower voter is used. A voter reports no latency if it has not written recently or runs an
+     * earlier release. The duration of this server's own last vote write therefore serves as a lower bound. */
     const size_t needed = others > 0 ? min_u64((others + 1) / 2, others - 1) : 0;
     return max_u64(disks_ms[needed], d->disk.vote_write_ms);
 }

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The time after which libraft resends a snapshot. It must exceed SNAPSHOT_RESEND_MS, or send.c would suppress the
- * resend. */
+/* The time after which libraft resends a snapshot to a follower. It must exceed SNAPSHOT_RESEND_MS in send.c, which
+ * drops any earlier resend as a duplicate. */
 #define SNAPSHOT_TIMEOUT_MS 3000
 
 int driver_open(const struct driver_options *options, const struct driver_io *io, struct driver **ret_driver)
@@ -136,10 +136,10 @@ static int load_log(struct driver *d, const struct driver_recovered *r, struct m
     return rc;
 }
 
-/* Makes a sole voter start in a new term. libraft would make it leader immediately, in its old term. But in that term
- * the server may have sent entries to non-voters, and crashed before its own disk had them. It would then create
- * different entries with the same term and index, which violates Log Matching (section 3.5 of the Raft
- * dissertation). */
+/* If this server is the only voter, advances its term at startup. libraft would make the server leader immediately, in
+ * its old term. But in that term the server may have sent entries to non-voters, and crashed before its own disk had
+ * them. The server would then create different entries with the same term and index, which violates Log Matching
+ * (section 3.5 of the Raft dissertation). */
 static int begin_term_of_sole_voter(struct driver *d, struct driver_recovered *r, const struct membership *m)
 {
     if (r->term == 0 || !configuration_has_sole_voter(m, d->options.self_id))

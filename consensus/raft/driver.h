@@ -25,8 +25,8 @@ enum wire_kind {
     WIRE_APPEND,
     WIRE_APPEND_RESULT,
     WIRE_INSTALL_SNAPSHOT,
-    /* Asks the receiver to campaign now. With last_log_index 0, which matches no voter's log, it is instead a step-down
-     * notice, which says that the sender no longer leads. */
+    /* Asks the receiver to campaign now. If last_log_index is 0, which matches no voter's log, the message instead
+     * announces that the sender has stepped down as leader. */
     WIRE_TIMEOUT_NOW,
 };
 
@@ -56,7 +56,8 @@ struct wire_msg {
         } append;
         struct {
             uint64_t rejected, last_log_index;
-            /* In a lease grant: its duration, and whether the sender has an unexpired grant to another server. */
+            /* In a lease grant: the grant's duration, and whether the sender has also given another server a grant that
+             * has not expired. */
             uint64_t grant_ms, has_other_grant;
             uint32_t features;
             uint16_t capacity;
@@ -70,7 +71,8 @@ struct wire_msg {
             uint8_t by_operator; /* Whether an operator chose the receiver as the transfer target. */
         } timeout_now;
     };
-    uint8_t version; /* The version of libraft's message struct. */
+    /* The `version` field of the corresponding libraft message, which says which of its fields are valid. */
+    uint8_t version;
 };
 
 /* Releases the message's entry or snapshot, and clears the message. */
@@ -100,7 +102,7 @@ struct driver_io {
     /* Sends the message, or drops it if the peer is not connected or its queue is full. */
     void (*send)(void *ctx, uint64_t peer_id, const struct wire_msg *msg);
     /* Applies a committed entry to the state machine. It is called for entries of every type, in log order. A negative
-     * code stops the driver, so that no snapshot can claim to contain the entry. */
+     * code stops the driver, so that no later snapshot can cover an entry that was never applied. */
     int (*apply)(void *ctx, uint64_t index, uint64_t term, struct entry *e);
     /* Replaces the state machine's state with the snapshot's. A negative code stops the driver. */
     int (*restore)(void *ctx, const struct snapshot *s);
@@ -131,10 +133,10 @@ struct driver_options {
     unsigned election_timeout_ms;
     uint64_t snapshot_threshold; /* The number of applied entries that triggers a snapshot. */
     uint64_t snapshot_threshold_bytes;
-    /* The time after which any applied entry triggers a snapshot, or 0 for no such limit. */
+    /* The time after the last snapshot at which even a single applied entry triggers the next one, or 0 for never. */
     uint64_t snapshot_interval_ms;
     uint64_t trailing_entries; /* The number of snapshotted entries that stay in the log for slow followers. */
-    uint64_t trailing_bytes;   /* The maximum total size of the trailing entries. */
+    uint64_t trailing_bytes;   /* The maximum total size of the entries that trailing_entries keeps. */
     uint64_t random_seed;
     enum campaign_delay campaign_delay; /* The initial campaign delay, which driver_set_campaign_delay can change. */
 };
@@ -147,8 +149,8 @@ struct driver_recovered {
     uint64_t first_index;
     struct entry **entries; /* The log, without gaps, starting at first_index. */
     unsigned entry_count;
-    /* The term and index at which the log ended before it lost its tail (see lost_log_tail.c). Both are 0 if no entries
-     * were lost. The index may be LOG_END_UNKNOWN. */
+    /* If this server has a lost log tail (lost_log_tail.c), the term and index at which the log used to end. The index
+     * may be LOG_END_UNKNOWN. Both fields are 0 if no entries were lost. */
     uint64_t lost_tail_term, lost_tail_index;
 };
 
@@ -181,10 +183,11 @@ void driver_peer_gone(struct driver *d, uint64_t now_ms, uint64_t peer_id);
 /* Reports that a large message to or from the peer is still being transmitted, which shows that the peer is alive. */
 void driver_peer_progress(struct driver *d, uint64_t now_ms, uint64_t peer_id);
 void driver_peer_connected(struct driver *d, uint64_t now_ms, uint64_t peer_id);
-/* Sets the campaign delay. If the new delay is shorter and has already elapsed, the driver starts the campaign that it
- * had been delaying. */
+/* Sets how long this server delays its campaign after the leader is lost. If a campaign is being delayed, and the new
+ * delay is shorter and has already elapsed, that campaign starts now. */
 void driver_set_campaign_delay(struct driver *d, uint64_t now_ms, enum campaign_delay campaign_delay);
-/* Sets the voter that gets a short head start over this server when the leader is lost. An ID of 0 means none. */
+/* Sets the preferred voter. When the leader is lost, this server briefly delays its own campaign so that the preferred
+ * voter can win. An ID of 0 means that no voter is preferred. */
 void driver_set_preferred(struct driver *d, uint64_t id);
 /* Records the write latency (driver_disk_ms) that a member has reported. 0 means unknown. */
 void driver_set_peer_disk(struct driver *d, uint64_t peer_id, uint64_t disk_ms);
@@ -206,16 +209,17 @@ void driver_fail(struct driver *d, int rc, const char *why);
 int driver_propose(struct driver *d, uint64_t now_ms, struct entry *e, uint64_t *ret_index, uint64_t *ret_term);
 /* Proposes a no-op entry. Returns the same codes as driver_propose. */
 int driver_barrier(struct driver *d, uint64_t now_ms, uint64_t *ret_index, uint64_t *ret_term);
-/* These three functions change one server of the configuration: they add a non-voter, change a role, or remove a
- * member. An added server replaces the member old_id, unless old_id is 0. They return 0, OC_ENOTLEADER, OC_ECHANGING,
- * OC_EUNKNOWN, -EEXIST or OC_ERANGE. OC_ERANGE includes a change that would leave no voter, or that would take this
- * leader's vote and leave a single voter. In the latter case, transfer leadership first. */
+/* These three functions each change one server of the configuration: they add a non-voter, change a role, or remove a
+ * member. An added server replaces the member old_id, unless old_id is 0. Besides 0, the usual results are
+ * OC_ENOTLEADER, OC_ETRANSFER, OC_ECHANGING, OC_EUNKNOWN, -EEXIST and OC_ERANGE. A change fails with OC_ERANGE if, for
+ * example, it would leave no voter, or would remove or demote this leader and leave a single voter. In the second case,
+ * transfer leadership first. */
 int driver_member_add(struct driver *d, uint64_t now_ms, const struct member *added, uint64_t old_id);
 int driver_member_set_role(struct driver *d, uint64_t now_ms, uint64_t id, enum member_role role);
 int driver_member_remove(struct driver *d, uint64_t now_ms, uint64_t id);
-/* In one entry, demotes a voter or spare to MEMBER_NON_VOTER, and turns another MEMBER_NON_VOTER into a MEMBER_SPARE.
- * Only the demotion can change the set of voters, so this is still a single-server change. It requires
- * LEVEL_VOTER_SWAP. */
+/* Changes two roles in one log entry. The member demoted_id becomes a MEMBER_NON_VOTER, and the non-voter non_voter_id
+ * becomes a MEMBER_SPARE, which is a non-voter that awaits promotion. Only the demotion can change the set of voters,
+ * so this is still a single-server change. The cluster's feature level must be at least LEVEL_VOTER_SWAP. */
 int driver_member_swap(struct driver *d, uint64_t now_ms, uint64_t demoted_id, uint64_t non_voter_id);
 /* If this server is the only voter, updates its address in the configuration to options.self_address. Returns -EEXIST
  * if there are other voters or the address is up to date. */
@@ -224,12 +228,13 @@ int driver_renew_address(struct driver *d, uint64_t now_ms);
  * dissertation). */
 int driver_catch_up_start(struct driver *d, uint64_t now_ms, uint64_t id);
 void driver_catch_up_cancel(struct driver *d);
-/* A catch-up that was aborted for being too slow is also reported as CATCH_UP_NONE. */
+/* The state of the replication that driver_catch_up_start began. If libraft aborted it because the non-voter was too
+ * slow, the state is CATCH_UP_NONE. */
 enum catch_up_state { CATCH_UP_NONE, CATCH_UP_RUNNING, CATCH_UP_FINISHED };
 enum catch_up_state driver_catch_up_state(const struct driver *d, uint64_t id);
 /* Starts a leadership transfer to the voter `id`, or to the most up-to-date voter if `id` is 0. `by_operator` tells the
  * target that an operator chose it. The transfer is in progress while driver_view().transferring is true. Returns 0,
- * OC_ENOTLEADER, OC_ETRANSFER or OC_EUNKNOWN. */
+ * OC_ENOTLEADER, OC_ETRANSFER, OC_ESHUTDOWN, -ENOMEM, or OC_EUNKNOWN if libraft rejects the target. */
 int driver_transfer(struct driver *d, uint64_t now_ms, uint64_t id, bool by_operator);
 /* Makes this leader step down immediately, even during a transfer, and asks the voter target_id to campaign with the
  * log that it has. If target_id is 0 or cannot win, the most up-to-date voter is asked instead. Uncommitted entries may
@@ -251,7 +256,8 @@ struct driver_view {
     uint64_t term;
     uint64_t leader_id; /* The leader of the current term, or 0 if none is known. */
     uint64_t commit_index, applied_index, last_index, durable_index, first_index, snapshot_index;
-    /* While a lost log tail keeps this server from leading, the index at which the log used to end. Otherwise 0. */
+    /* While a lost log tail keeps this server from leading, the index at which the log used to end, or last_index + 1
+     * if that end is unknown. Otherwise 0. */
     uint64_t lost_index;
     uint64_t elections; /* How often this server has turned from follower to candidate since it started. */
     const struct membership *membership; /* The latest configuration, which may be uncommitted. */
@@ -272,15 +278,16 @@ bool driver_is_replication_overdue(const struct driver *d, uint64_t now_ms, uint
 /* Returns this server's write latency: the median of the last few durable writes, or the age of the write in progress
  * if that is longer. Returns 0 if there was no recent write. */
 uint64_t driver_disk_ms(const struct driver *d, uint64_t now_ms);
-/* Returns the time at which the lease ends for the flashblocks relay and the /leader endpoint, or 0 if there is no
- * lease. That time is half an election timeout before a quorum's grants expire. The RPC method conductor_leader also
- * uses that last half timeout. The lease is valid only while driver_view.leader_ready is true. */
+/* Returns the end of the leader lease with a safety margin, or 0 if there is no lease. The result is half an election
+ * timeout before a quorum's grants expire. The flashblocks relay and the /leader endpoint use it as it is, while the
+ * RPC method conductor_leader adds the margin back. The lease is valid only while driver_view.leader_ready is true. */
 uint64_t driver_lease_end_ms(const struct driver *d);
 /* Returns the time since this server sent the newest lease request that the peer has answered, or UINT64_MAX if the
  * peer has answered none. */
 uint64_t driver_round_trip_age_ms(const struct driver *d, uint64_t now_ms, uint64_t id);
-/* Returns whether this server's lost log tail makes it wait for the given voter. It waits for voters that have not
- * reported where their log ends. Once all have reported, it waits for those with a more up-to-date log. */
+/* Returns whether this server has a lost log tail and needs the given voter before it can lead again. At first, it
+ * needs every voter that has not reported where its log ends. Once all have reported, it needs those whose log is more
+ * up to date than its own. */
 bool driver_awaits_log_end_of(const struct driver *d, uint64_t peer_id);
 /* Returns a borrowed reference to the log entry at `index`, or NULL if that entry is not in memory. */
 struct entry *driver_entry_at(const struct driver *d, uint64_t index);

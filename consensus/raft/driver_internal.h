@@ -14,7 +14,7 @@ _Static_assert(RAFT_VERSION_MAJOR == 0 && RAFT_VERSION_MINOR == 22, "the driver 
 /* The peer table is larger than any configuration, because it also holds removed servers and those about to join. */
 #define DRIVER_PEERS_MAX (2 * CLUSTER_SERVERS_MAX)
 
-/* An entry is resent after this long without a sign that it is still being transmitted. */
+/* The leader resends an unacknowledged entry once its transmission has shown no progress for this long. */
 #define ENTRY_RESEND_MS 1000
 
 /* The payload size of a barrier, which is libraft's name for a no-op entry. */
@@ -33,19 +33,23 @@ struct driver_peer {
 
     /* The highest entry that was sent to the peer in sent_term, and when it was sent. */
     uint64_t sent_term, sent_index, sent_ms;
-    /* The peer's last log index in the last rejection that caused a resend, and when that rejection arrived. */
+    /* The log end that the peer reported when it last rejected an AppendEntries and so caused a resend, and when that
+     * rejection arrived. */
     uint64_t rejected_last, rejected_ms;
     /* The leader's term and snapshot index when it last sent the peer a snapshot, and the time of sending. */
     uint64_t snapshot_term, snapshot_index, snapshot_ms;
-    /* The highest entry that was resent because the peer lost it after acknowledging it (0 for none), and when. */
+    /* If the peer has lost entries after acknowledging them, the highest index that was resent and the time of sending.
+     * Otherwise the index is 0. */
     uint64_t resent_index, resent_ms;
 
     /* The end of the peer's log, according to its last vote request. Only lost_log_tail.c writes these fields. */
     bool is_end_known;
     uint64_t end_term, end_index;
-    uint64_t end_sent_ms; /* When this non-voter last reported its own log end to the peer, or 0 if it never has. */
+    /* When this server, as a non-voter, last told the peer where its own log ends, or 0 if it never has. */
+    uint64_t end_sent_ms;
 
-    /* The peer's match index in `term`, and since when it has lacked the next entry. Only step_down.c writes this. */
+    /* How far the peer lags behind this leader: its match index in `term`, whether it lacks later entries, and since
+     * when it has lacked the next one. Only step_down.c writes this. */
     struct {
         uint64_t term, match, since_ms;
         bool is_behind;
@@ -53,7 +57,9 @@ struct driver_peer {
 
     /* The lease grant that this leader holds from the peer. Only lease.c writes this. */
     struct {
-        uint64_t round; /* The heartbeat round (next_tick_ms) of the last request, or 0 if none was sent. */
+        /* The value of next_tick_ms when the last lease request was sent, or 0 if none was. It limits the requests to
+         * one per round of heartbeats. */
+        uint64_t round;
         uint64_t end_ms;
         uint64_t requested_ms; /* When the newest request that the peer has answered was sent. */
         uint64_t round_trips_ms[2];
@@ -61,7 +67,8 @@ struct driver_peer {
     } grant_from;
     /* The lease grant that this server has given to the peer. Only lease.c writes this. */
     struct {
-        uint64_t term, index; /* The term and the encoded timestamp of the newest granted request. */
+        /* The term and log index of the newest granted lease request. The index encodes the leader's timestamp. */
+        uint64_t term, index;
         uint64_t end_ms;
     } grant_to;
 };
@@ -80,7 +87,7 @@ struct driver {
     /* ---- log and configuration ---- */
 
     struct logcache log;
-    uint64_t commit_index; /* The commit index after the previous step, which only an invariant reads. */
+    uint64_t commit_index; /* The commit index after the previous step, kept to check that it never falls. */
     uint64_t applied;
     bool applying;
     uint64_t ready_term; /* The last term in which this server led and applied an entry of that term. */
@@ -92,7 +99,8 @@ struct driver {
     } acknowledged;
 
     struct membership latest, committed;
-    /* libraft's two configuration indexes at the time when `latest` was copied from it. */
+    /* The log indexes of libraft's committed and uncommitted configurations when `latest` was last copied from
+     * libraft. */
     uint64_t latest_committed_index, latest_uncommitted_index;
     uint64_t membership_revision; /* A counter that increases whenever `latest` is updated. */
 
@@ -101,7 +109,8 @@ struct driver {
     struct entry *step_entry;
     struct snapshot *step_snapshot;
     void *step_batch; /* A dummy allocation that libraft owns and frees in place of step_entry's memory. */
-    /* If the AppendEntries being handled precedes this server's log, the index to acknowledge instead. Otherwise 0. */
+    /* If this server's snapshot already covers the AppendEntries being handled, the snapshot's index, which the answer
+     * acknowledges. Otherwise 0. */
     uint64_t covered_index;
 
     /* ---- written only by snapshots.c ---- */
@@ -111,7 +120,7 @@ struct driver {
         struct snapshot *taking;     /* The snapshot of this server's own state that is being written, or NULL. */
         struct snapshot *installing; /* The leader's snapshot that is being written, or NULL. */
         unsigned taking_trailing;    /* The number of entries covered by `taking` that will stay in the log. */
-        uint64_t began_ms;           /* The start of the snapshot interval, or of the backoff after a failure. */
+        uint64_t began_ms;           /* The time from which snapshot_interval_ms or backoff_ms is counted. */
         uint64_t applied_bytes;      /* The size of the entries that were applied since the last snapshot. */
         uint64_t backoff_ms;         /* The wait before a failed snapshot is retried, or 0 if none has failed. */
     } snapshot;
@@ -120,8 +129,8 @@ struct driver {
 
     struct {
         uint64_t term;             /* The term in which this leader requests grants, or 0 while it requests none. */
-        uint64_t exclusive_term;   /* The last term in which a quorum confirmed that all earlier leases had ended. */
-        uint64_t released_ms;      /* Grants for requests that were sent up to this time are void. */
+        uint64_t exclusive_term;   /* The last term in which a quorum confirmed that earlier leases had ended. */
+        uint64_t released_ms;      /* When the lease was last released. Grants for earlier requests are void. */
         uint64_t forgotten_end_ms; /* A grant that this server gave before its restart may be in use until this time. */
     } lease;
 
@@ -137,7 +146,8 @@ struct driver {
         bool campaigns_last;           /* This server stepped down, and no leader has been known since. */
         uint64_t preferred_id;         /* The voter that gets a head start when the leader is lost, or 0 for none. */
     } election;
-    /* An election that does not wait for libraft's random timeout. */
+    /* The running fast election, in which the voters replace a lost leader without waiting for libraft's random
+     * timeout. */
     struct {
         uint64_t leader_id; /* The lost leader, or 0 if no fast election is running. */
         uint64_t next_ms;
@@ -145,14 +155,15 @@ struct driver {
         unsigned tries;
         bool is_silence; /* The leader has only fallen silent, and may come back. */
     } fast_election;
-    /* The term in which this server last yielded to a better candidate, and until when it yields. */
+    /* The term in which this server last held back its own campaign in favour of a better candidate, and until when. */
     struct {
         uint64_t term, until_ms;
     } yield;
     struct {
-        bool is_by_operator;       /* An operator chose the target of this leader's transfer. */
-        uint64_t end_ms;           /* The time at which this leader aborts its transfer. */
-        uint64_t by_operator_term; /* The term that this server starts as the target of an operator's transfer. */
+        bool is_by_operator; /* An operator chose the target of this leader's transfer. */
+        uint64_t end_ms;     /* The time at which this leader aborts its transfer. */
+        /* The term in which this server campaigns because an operator chose it as the transfer target. */
+        uint64_t by_operator_term;
     } transfer;
     uint64_t next_tick_ms; /* The time of this leader's next round of heartbeats. */
 
@@ -162,14 +173,17 @@ struct driver {
     struct {
         uint64_t term; /* The written term, or 0 if nothing was written since startup. */
         uint64_t voted_for;
-        uint64_t end_ms;         /* The time at which the write completed. */
-        unsigned terms_in_a_row; /* The number of terms written since an entry of the current term was last applied. */
+        uint64_t end_ms; /* The time at which the write completed. */
+        /* The number of new terms written since the last successful election, which is one whose leader has committed
+         * an entry. */
+        unsigned terms_in_a_row;
     } vote;
     /* The term and vote on disk, including those found at startup. Only the invariants read them. */
     struct {
         uint64_t term, voted_for;
     } saved;
-    /* The last relaxed vote. libraft has no record of it, because libraft would have rejected the request. */
+    /* The last relaxed vote, which is a vote that the driver grants although libraft rejects the request (see votes.c).
+     * libraft has no record of such a vote. */
     struct {
         uint64_t term, candidate;
         bool granting; /* The step in progress must answer with a granted vote or pre-vote. */
@@ -274,8 +288,8 @@ bool driver_is_unreadable(const struct driver *d, const struct wire_msg *m);
 /* ---- send.c ---- */
 
 void driver_send_messages(struct driver *d, const struct raft_message *messages, unsigned n);
-/* Resends a batch of entries to a member whose log ends at last_index, although it acknowledged entries up to `match`
- * in this term. Does nothing while such a batch is still in flight. */
+/* Resends lost entries to a member that has acknowledged entries up to `match` in this term, but whose log now ends at
+ * last_index. Each call sends one batch, unless the previous batch is still in flight. */
 void driver_resend_lost(struct driver *d, struct driver_peer *p, uint64_t last_index, uint64_t match);
 
 /* ---- snapshots.c ---- */
@@ -296,24 +310,26 @@ bool driver_describe_snapshot(struct driver *d, const struct snapshot *s, struct
 
 /* ---- votes.c ---- */
 
-/* Returns whether this server accepts this kind of message from the sender `from`. */
+/* Returns whether this server accepts the message `m` from the sender `from`, given the sender's role. */
 bool driver_accepts_sender(const struct driver *d, uint64_t from, const struct wire_msg *m);
 /* Returns whether this candidate's vote request may be granted although a leader is known. */
 bool driver_may_disrupt(const struct driver *d, uint64_t candidate);
-/* Returns whether a vote request gets a relaxed vote. If it does, the next step saves and grants the vote, whatever
- * libraft decides. Call driver_end_relaxed_vote after that step. */
+/* Returns whether the request gets a relaxed vote, which the driver grants even if libraft rejects the request (see
+ * votes.c). If so, the next step saves and sends that vote. Call driver_end_relaxed_vote after that step. */
 bool driver_begin_relaxed_vote(struct driver *d, const struct wire_msg *request);
 void driver_end_relaxed_vote(struct driver *d);
 /* Records the term and vote that are on disk at startup. */
 void driver_start_votes(struct driver *d, uint64_t term, uint64_t voted_for);
-/* Writes the current term and vote, which may be a relaxed vote. Returns 0 or the code of driver_io.save_term_vote. */
+/* Writes the current term and vote to disk, even if the driver granted that vote against libraft's decision. Returns 0
+ * or the code of driver_io.save_term_vote. */
 int driver_save_term_vote(struct driver *d);
 /* Resets the count of failed elections. Call it when an entry of the current term has been applied. */
 void driver_note_term_committed(struct driver *d);
 
 /* ---- lost_log_tail.c ---- */
 
-/* Reports the new end of the durable log, and lifts the restrictions of a lost tail if that end has caught up. */
+/* Reports the new end of the durable log. If this server had a lost log tail and the log has now caught up with its old
+ * end, the server may vote and lead normally again. */
 void driver_note_durable(struct driver *d, uint64_t term, uint64_t index);
 /* Records where a peer's log ends, from its vote request. A non-voter also replies with its own log end. */
 void driver_note_log_end(struct driver *d, struct driver_peer *p, const struct wire_msg *m);
@@ -330,16 +346,19 @@ void driver_start_elections(struct driver *d);
 void driver_note_state(struct driver *d, bool became_leader);
 /* Records that an AppendEntries or snapshot with this term has arrived from the current leader. */
 void driver_note_leader_contact(struct driver *d, uint64_t term);
-/* Reports that the server `id` has exited or stepped down. If this voter follows it, a fast election starts. */
+/* Reports that the server `id` has exited or stepped down. If this server is a voter and `id` was its leader, it starts
+ * a fast election, which does not wait for the election timeout. */
 void driver_note_leader_lost(struct driver *d, uint64_t id);
-/* Stops a fast election that was started for the loss of this leader, because the leader is reachable again. */
+/* Reports that the server leader_id is reachable again. If this server was replacing it as a lost leader, it cancels
+ * its remaining early campaigns and returns to the normal election timeout. */
 void driver_cancel_fast_election(struct driver *d, uint64_t leader_id);
-/* Gives this server the longest campaign delay until a leader is known again. */
+/* Delays this server's campaign until all other voters have had their chance. The delay ends when a leader is known. */
 void driver_campaign_last(struct driver *d);
 /* Returns whether an outgoing pre-vote request must be dropped because this server's campaign is delayed, and records
  * that it was. */
 bool driver_suppress_pre_vote(struct driver *d);
-/* Reports that this server has granted a pre-vote. If that candidate is the better one, this server yields to it. */
+/* Reports that this server has granted a pre-vote to candidate_id. If that server would be the better leader, this
+ * server holds back its own campaign for the length of one election. */
 void driver_note_pre_vote(struct driver *d, uint64_t candidate_id);
 /* Repeats this candidate's vote request to a peer that asks for a pre-vote for the same term. Such a peer has not voted
  * in that term, probably because it still followed the old leader when the first request arrived. */
@@ -351,13 +370,14 @@ void driver_note_timeout_now(struct driver *d, const struct wire_msg *m);
 
 /* ---- step_down.c ---- */
 
-/* Updates each voter's replication backlog. Call it on a leader after each input. */
+/* Records which voters lack entries of this leader's log, and since when. Call it on a leader after each input. */
 void driver_note_backlogs(struct driver *d);
 /* Steps down if this new leader's first entry makes no replication progress. Returns whether it stepped down. */
 bool driver_step_down_if_uncommitted(struct driver *d);
 /* Tells the other voters that this server no longer leads, so that they start an election immediately. */
 void driver_announce_step_down(struct driver *d);
-/* Resends TimeoutNow if the target of a step-down acknowledges another entry, which has changed its log end. */
+/* After a step-down, resends TimeoutNow to the chosen successor if it acknowledges another entry. A server obeys
+ * TimeoutNow only if the message names the current end of its log. */
 void driver_repeat_timeout_now(struct driver *d, uint64_t from, const struct wire_msg *result);
 /* Returns the index at which the log would end without the uncommitted entries of `term`. */
 uint64_t driver_last_needed_index(const struct driver *d, uint64_t term);

@@ -45,8 +45,8 @@ static uint64_t at_least_1(uint64_t ms)
 }
 
 /* Returns the interval between heartbeats, which is kept long because each heartbeat wakes an idle follower. The driver
- * does not use libraft's heartbeat timer. With that timer, one unresponsive follower puts the other followers'
- * heartbeats out of step, and new entries then wait for the next heartbeat. */
+ * sends all heartbeats together and does not use libraft's heartbeat timer. With libraft's timer, one unresponsive
+ * follower shifts the heartbeats of the other followers, and new entries then wait for the next heartbeat. */
 static uint64_t tick_interval_ms(const struct driver *d)
 {
     return at_least_1(d->options.election_timeout_ms / 4);
@@ -54,8 +54,9 @@ static uint64_t tick_interval_ms(const struct driver *d)
 
 /* ---- campaign delay ---- */
 
-/* Returns how long this server suppresses its pre-vote requests after it has lost the leader. The other voters may
- * notice the loss up to one election timeout later, and their random timeouts last up to two election timeouts. */
+/* Returns how long this server suppresses its pre-vote requests after it has lost the leader. The delays span several
+ * election timeouts, because a better voter may notice the loss up to one election timeout later, and may then wait up
+ * to two more before it campaigns. */
 static uint64_t campaign_delay_ms(const struct driver *d)
 {
     static const unsigned TIMEOUTS[] = {
@@ -131,8 +132,9 @@ static bool awaits_result(const struct driver *d)
     return d->raft.state == RAFT_FOLLOWER && d->vote.term == term && d->election.leader_contact_term != term;
 }
 
-/* Returns when this server stops waiting for the result of the current election. libraft's random timeout of one to two
- * election timeouts is scaled up to driver_election_ms, which also spreads the servers' next attempts further apart. */
+/* Returns when this server stops waiting for the result of the current election. libraft has drawn a random timeout of
+ * one to two election timeouts. This server waits for the same multiple of driver_election_ms, which is longer with
+ * slow disks and after failed elections. The scaling also spreads the servers' next attempts further apart. */
 static uint64_t election_end_ms(const struct driver *d)
 {
     const uint64_t drawn_ms = raft_timeout(&d->raft) - d->raft.election_timer_start;
@@ -154,9 +156,9 @@ static bool is_better_candidate(const struct driver *d, const struct driver_peer
     return p->id < d->options.self_id;
 }
 
-/* If a round trip or a write takes longer than the stagger between campaigns, two candidates grant each other's
- * pre-vote and then split the vote. The worse candidate therefore yields. It yields only once per term, because the
- * better candidate may be unable to win. */
+/* Voters start their campaigns only a short time apart. If a round trip or a write takes longer than that, two
+ * candidates grant each other's pre-vote and then split the vote. The worse candidate therefore yields: it ignores the
+ * pre-votes that it receives. It yields only once per term, because the better candidate may be unable to win. */
 void driver_note_pre_vote(struct driver *d, uint64_t candidate_id)
 {
     const struct driver_peer *p = driver_find_peer(d, candidate_id);
@@ -184,8 +186,8 @@ bool driver_disturbs_election(const struct driver *d, const struct wire_msg *m)
     if (m->kind == WIRE_VOTE_RESULT)
         return m->vote_result.pre_vote && m->vote_result.granted && d->yield.term == raft_current_term(&d->raft) &&
                d->now_ms < d->yield.until_ms;
-    /* The voters may still be writing their votes for the current term. The sender of a new pre-vote request may have
-     * timed out only because it has no report of their write latency. */
+    /* Drop pre-vote requests while the voters may still be writing their votes for the current term. The sender may
+     * have timed out too early, because it does not know how slow their disks are. */
     return m->request_vote.pre_vote && awaits_result(d) &&
            d->now_ms < d->vote.end_ms + limit_write_ms(driver_voters_disk_ms(d));
 }
@@ -212,7 +214,8 @@ static uint64_t timeout_end_ms(const struct driver *d)
 
     if (is_voter_with_leader(d)) {
         const uint64_t contact_ms = max_u64(progress_ms, d->election.leader_contact_ms);
-        /* The write of a term blocks this process, so that time does not count as silence of the leader. */
+        /* This process cannot receive messages while it writes a new term to disk, so the leader's silence is counted
+         * only from the end of that write. */
         const uint64_t silent_since_ms = max_u64(contact_ms, d->vote.end_ms);
         const uint64_t grant_end_ms = leader != NULL ? leader->grant_to.end_ms : 0;
         return max_u64(silent_since_ms + limit_leader_silence_ms(timeout_ms), grant_end_ms);
@@ -258,9 +261,9 @@ static void step_timeout(struct driver *d)
 
 /* ---- fast elections ---- */
 
-/* Returns whether the fast election should continue. It ends when a leader is known again. It also ends when this
- * server has voted and is waiting for the result, because more tries would make the candidates cancel each other's
- * elections with new terms. */
+/* Returns whether this server should continue its fast election, the rapid series of campaigns that follows the loss of
+ * a leader. The series ends when a leader is known again. It also ends when this server has voted and is waiting for
+ * the result, because further campaigns would start new terms and cancel each other. */
 static bool may_campaign_fast(const struct driver *d)
 {
     if (d->fast_election.is_silence && is_voter_with_leader(d) && d->now_ms < timeout_end_ms(d))
@@ -284,9 +287,9 @@ static uint64_t fast_retry_ms(const struct driver *d)
 
 static void step_fast_election(struct driver *d)
 {
-    /* If all quick tries have failed, probably only this voter saw the leader's connection close. The other voters
-     * reject pre-votes until their own timeouts expire, so continue at the slower rate that is used for a silent
-     * leader. */
+    /* If all campaigns after the leader's apparent exit have failed, probably only this server saw the leader's
+     * connection close. The other voters reject pre-votes until their own timeouts expire, so continue at the slower
+     * rate that is used for a silent leader. */
     if (d->fast_election.tries >= FAST_TRIES_MAX && !d->fast_election.is_silence &&
         d->fast_election.leader_id != d->options.self_id) {
         d->fast_election.is_silence = true;
@@ -310,9 +313,10 @@ static void step_fast_election(struct driver *d)
     raft_set_election_timeout(&d->raft, d->options.election_timeout_ms);
 }
 
-/* Schedules a fast election, in which the remaining voters campaign step_ms apart, in the order of their IDs. The first
- * voter's pre-vote is usually rejected, because the others still follow the old leader (section 4.2.3 of the Raft
- * dissertation). The first voter has then forgotten that leader, so it grants the second voter's request. */
+/* Schedules a fast election, in which the voters other than the lost leader campaign step_ms apart, in the order of
+ * their IDs. The first voter's pre-vote request is usually rejected, because the others still follow the old leader
+ * (section 4.2.3 of the Raft dissertation). But campaigning makes the first voter forget that leader, so it grants the
+ * second voter's request. */
 static void begin_fast_election(struct driver *d, uint64_t leader_id, uint64_t step_ms, bool is_silence)
 {
     unsigned rank = 0;
@@ -321,9 +325,9 @@ static void begin_fast_election(struct driver *d, uint64_t leader_id, uint64_t s
         if (m->role == MEMBER_VOTER && m->id != leader_id && m->id < d->options.self_id)
             rank++;
     }
-    /* A server with a campaign delay times out after all other voters. If the leader only fell silent, the server keeps
-     * its normal position, because it grants no pre-vote before its own timeout and would hold up the other voters. Its
-     * own pre-vote requests are suppressed in either case. */
+    /* A server that should not win (it has a campaign delay) takes its turn after all other voters. If the leader only
+     * fell silent, the server keeps its normal turn. It grants no pre-vote before its own turn, so a late turn would
+     * hold up the other voters. In both cases, the campaign delay suppresses the server's own pre-vote requests. */
     if (d->options.campaign_delay != CAMPAIGN_DELAY_NONE && !is_silence)
         rank += d->latest.count;
     d->fast_election.leader_id = leader_id;
@@ -331,9 +335,9 @@ static void begin_fast_election(struct driver *d, uint64_t leader_id, uint64_t s
     d->fast_election.is_silence = is_silence;
     d->fast_election.next_ms = d->now_ms + 1 + step_ms * rank;
     d->fast_election.head_start_end_ms = 0;
-    /* Give the preferred voter a head start. This server times out immediately, so that it can grant that voter's
-     * pre-vote, but suppresses its own requests. The head start lasts only about two tries, because the preferred
-     * voter's log may be too short to win. */
+    /* Give the preferred voter (driver_set_preferred) a head start. This server times out immediately, which makes it
+     * forget the old leader and grant that voter's pre-vote. It sends no pre-vote requests of its own during the head
+     * start. The head start is short, because the preferred voter may lack entries and be unable to win. */
     if (d->election.preferred_id != 0 && d->election.preferred_id != leader_id && driver_leader_id(d) != 0) {
         d->fast_election.head_start_end_ms =
             d->fast_election.next_ms + d->options.election_timeout_ms / (is_silence ? 2 : 4);
@@ -355,8 +359,8 @@ void driver_set_campaign_delay(struct driver *d, uint64_t now_ms, enum campaign_
     const bool is_campaign_due = is_shorter && d->election.has_suppressed_pre_votes && !is_campaign_delayed(d);
     if (!is_campaign_due || d->fast_election.leader_id != 0)
         return;
-    /* Start the delayed campaign, with two tries. This server's own ID is passed in place of a lost leader, so the fast
-     * election ends as soon as another server is known to lead. */
+    /* Start the campaign that was being delayed, as a fast election with two tries. This server's own ID is passed in
+     * place of a lost leader's, so the fast election ends as soon as any other server is known to lead. */
     begin_fast_election(d, d->options.self_id, FAST_STAGGER_MS, false);
     d->fast_election.tries = FAST_TRIES_MAX - 2;
 }
@@ -451,12 +455,13 @@ int driver_transfer(struct driver *d, uint64_t now_ms, uint64_t id, bool by_oper
     int rc = driver_enter_as_leader(d, now_ms);
     if (rc != 0)
         return rc;
-    /* The flag is set first, because the step may already send TimeoutNow. */
+    /* Set is_by_operator before the step, which may already send the TimeoutNow that carries this flag. */
     d->transfer.is_by_operator = by_operator && id != 0;
     int rv = driver_step(d, &event);
     const struct driver_peer *target = driver_find_peer(d, raft_transferee(&d->raft));
-    /* No entries are accepted during a transfer, so the target's latency is capped. Otherwise, a disk that has just
-     * hung for seconds would stall the chain for a multiple of that time. */
+    /* The transfer's deadline grows with the target's write latency, and no entries are accepted until the transfer
+     * ends. The latency is therefore capped. Otherwise, a disk that has just hung for seconds would stall the chain for
+     * a multiple of that time. */
     const uint64_t disk_ms = target != NULL ? min_u64(target->disk_ms, LIMIT_TRANSFER_MS) : 0;
     d->transfer.end_ms = d->now_ms + limit_campaign_ms(d->options.election_timeout_ms, disk_ms);
     driver_leave(d);

@@ -28,8 +28,8 @@
 
 #include <stdlib.h>
 
-/* The longest round trip for which a grant is extended. On a slower link op-node's commits time out, and a longer grant
- * would only delay the failover. */
+/* A lease grant is made longer on a slow link, but only up to this round-trip time. On an even slower link op-node's
+ * commits time out, so a longer grant would only delay the failover. */
 #define ROUND_TRIP_MAX_MS LIMIT_RESPONSE_MS
 #define CLOCK_DRIFT_PERCENT 1
 #define BOOTSTRAP_TERM 1 /* The term of a new cluster's first configuration, in which no lease is granted. */
@@ -41,8 +41,9 @@ bool wire_msg_is_lease(const struct wire_msg *m)
            (m->kind == WIRE_TIMEOUT_NOW && m->timeout_now.last_log_index >= LEASE_INDEX_BASE);
 }
 
-/* A grant is one round trip old when it reaches the leader. A slow link therefore needs a longer grant, or the lease
- * would lapse between renewals and op-node would refuse to start. Fast links get no extension, so their failover is not
+/* Returns the duration of a lease grant. The leader counts that duration from its request, so one round trip has
+ * already elapsed when the grant arrives. A slow link therefore needs a longer grant, or the lease would lapse between
+ * renewals and op-node would refuse to start sequencing. Fast links get no extension, so their failover is not
  * delayed. */
 static uint64_t grant_duration_ms(uint64_t election_ms, uint64_t round_trip_ms)
 {
@@ -87,8 +88,9 @@ void driver_grant_lease(struct driver *d, struct driver_peer *p, const struct wi
     p->grant_to.index = p->grant_to.term == m.term ? max_u64(p->grant_to.index, index) : index;
     p->grant_to.term = m.term;
     p->grant_to.end_ms = max_u64(p->grant_to.end_ms, d->now_ms + duration_ms);
-    /* If the sender is a ready leader, all earlier leaders' leases have ended. Only the sender can still be using a
-     * grant from before this server's restart, and the new grant replaces that one. */
+    /* This server may have given a grant before its restart, and no longer knows to whom. If the sender is a ready
+     * leader, all earlier leaders' leases have ended. Only the sender can then still be using that grant, and the new
+     * grant replaces it. */
     if (request->append.is_leader_ready != 0)
         d->lease.forgotten_end_ms = 0;
     m.append_result.rejected = index;
@@ -126,8 +128,8 @@ void driver_request_lease(struct driver *d, struct driver_peer *p)
 static void receive_grant(const struct driver *d, struct driver_peer *p, const struct wire_msg *m)
 {
     const uint64_t sent_ms = m->append_result.rejected - LEASE_INDEX_BASE;
-    /* A grant counts only if its request was sent after the last release. Checking the term is not enough, because
-     * earlier releases of op-conductor answer a request from a past term with their current term. */
+    /* A grant counts only if its request was sent after this server last released its lease. Checking the term is not
+     * enough, because older versions of op-conductor answer a request from a past term with their current term. */
     if (m->term != d->lease.term || sent_ms <= d->lease.released_ms || sent_ms > d->now_ms)
         return;
     const uint64_t duration_ms =
@@ -164,7 +166,9 @@ void driver_update_lease(struct driver *d)
     if (release.term == 0 || release.term == d->lease.term)
         return;
     d->lease.released_ms = d->now_ms;
-    /* Publish the end of the lease before sending the release, because this process may freeze right after sending. */
+    /* Tell the other processes of this conductor that the lease has ended before sending the release to the peers.
+     * Otherwise, if this process froze right after sending, they would keep claiming leadership while a successor
+     * leads. */
     d->io.changed(d->io.ctx);
     release.timeout_now.last_log_index = LEASE_INDEX_BASE + d->now_ms;
     for (struct driver_peer *p = d->peers; p < d->peers + d->peer_count; p++) {

@@ -6,8 +6,9 @@ void libraft_disable_tracing(struct raft *r)
     r->tracer = NULL;
 }
 
-/* If the server that is catching up dies, the library rejects every configuration change, including that server's
- * removal, until the round times out. A library that is built with assertions also requires the round to be cleared. */
+/* If a non-voter dies during its catch-up, libraft rejects every configuration change, including that server's removal,
+ * until the catch-up round times out. Clearing promotee_id ends the catch-up. The round_* fields are cleared too,
+ * because libraft's assertions require that. */
 void libraft_cancel_catch_up(struct raft *r)
 {
     r->leader_state.promotee_id = 0;
@@ -16,9 +17,10 @@ void libraft_cancel_catch_up(struct raft *r)
     r->leader_state.round_start = 0;
 }
 
-/* The library runs a pre-vote only before a candidate's first election. A candidate that is partitioned after that
- * would increment its term at every timeout, and depose a healthy leader when it returns. The target of a failed
- * leadership transfer would also keep asking the voters to disregard their leader. */
+/* Makes every retry of a candidate start with a pre-vote. libraft runs a pre-vote only before the first attempt. A
+ * candidate that is partitioned after that would increment its term at every timeout, and depose a healthy leader when
+ * it returns. disrupt_leader is cleared too, or the target of a failed leadership transfer would keep asking the voters
+ * to disregard their leader. */
 void libraft_retry_with_pre_vote(struct raft *r, raft_time now)
 {
     if (r->state != RAFT_CANDIDATE || now < raft_timeout(r))
@@ -27,8 +29,9 @@ void libraft_retry_with_pre_vote(struct raft *r, raft_time now)
     r->candidate_state.in_pre_vote = true;
 }
 
-/* The library aborts a transfer one election timeout after transfer_start. A target with a slow disk needs longer
- * to persist the last entry and its own vote. */
+/* libraft aborts a transfer one election timeout after curl_transfer_start, but a target with a slow disk needs longer
+ * to persist the last entry and its own vote. Setting curl_transfer_start to `now` keeps the transfer alive, and
+ * setting it to 0 aborts the transfer. */
 void libraft_apply_transfer_deadline(struct raft *r, raft_time now, raft_time deadline)
 {
     if (raft_transferee(r) != 0)

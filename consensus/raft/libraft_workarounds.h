@@ -11,7 +11,8 @@ void libraft_disable_tracing(struct raft *r);
 /* Aborts the catch-up of a non-voter. Call it only on a leader. */
 void libraft_cancel_catch_up(struct raft *r);
 
-/* The following functions prepare a RAFT_TIMEOUT event. The caller must step the library with it next, at `now`. */
+/* The following functions change how libraft handles its next RAFT_TIMEOUT event. After calling one, the caller must
+ * pass that event to raft_step, with the same time `now`. */
 
 /* Makes a candidate whose election has timed out retry with a pre-vote. Does nothing in any other state. */
 void libraft_retry_with_pre_vote(struct raft *r, raft_time now);

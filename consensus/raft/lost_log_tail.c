@@ -21,9 +21,10 @@
 #include "consensus/raft/driver_internal.h"
 #include "shared/base/err.h"
 
-/* Tells a peer where this non-voter's log ends, with a pre-vote request whose result is ignored. The peer's
- * configuration may already list this server as a voter, so a peer with a lost tail would wait for its report. But a
- * server that considers itself a non-voter never campaigns. */
+/* If this server is a non-voter without a leader, tells a peer where its log ends. A peer with a lost log tail waits
+ * until every voter has reported its log end in a vote request. The peer's configuration may already list this server
+ * as a voter, while this server still considers itself a non-voter and never campaigns. It therefore sends a pre-vote
+ * request only as a report, and ignores the result. */
 static void send_log_end(struct driver *d, struct driver_peer *p)
 {
     struct wire_msg m = {.kind = WIRE_REQUEST_VOTE, .term = raft_current_term(&d->raft) + 1, .version = 2};

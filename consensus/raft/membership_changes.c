@@ -38,8 +38,9 @@ int driver_configuration_from(const struct membership *m, struct raft_configurat
     return 0;
 }
 
-/* A new configuration entry may overwrite another at the same index, so comparing the indexes alone would miss it. The
- * caller reports a new entry with has_new_change. */
+/* Copies libraft's configuration to d->latest if it has changed. A change normally shows in libraft's configuration
+ * indexes, but a new configuration entry may also overwrite another at the same index. The caller therefore sets
+ * has_new_change whenever it has appended such an entry. */
 void driver_refresh_membership(struct driver *d, bool has_new_change)
 {
     const struct raft *r = &d->raft;
@@ -100,8 +101,9 @@ static int submit(struct driver *d, const struct membership *m)
 {
     struct membership checked;
     unsigned voters = configuration_count_voters(m);
-    /* A leader that gives up its own vote must leave at least two voters. It cannot campaign once the change is in its
-     * log, and may step down before the others have the change, so they must be able to form a quorum without it. */
+    /* A leader that removes or demotes itself must leave at least two voters. It cannot campaign once the change is in
+     * its log, and it may lose leadership before the others have the change. They then still use the old configuration,
+     * and must be able to form its quorum among themselves. */
     if (voters == 0 || (voters < 2 && !configuration_has_voter(m, d->options.self_id)))
         return OC_ERANGE;
     struct entry *e = configuration_to_entry(m, 0);
@@ -203,7 +205,8 @@ int driver_catch_up_start(struct driver *d, uint64_t now_ms, uint64_t id)
         return -EEXIST;
     event.catch_up.server_id = id;
     driver_step_or_fail(d, &event, "catch up");
-    /* libraft evaluates the catch-up only when the member stores a new entry, so append a no-op entry. */
+    /* libraft checks whether the member has caught up only when that member stores a new entry, so append a no-op
+     * entry. */
     rc = d->failed ? OC_ESHUTDOWN : driver_submit_barrier(d);
     driver_leave(d);
     return rc;

@@ -17,8 +17,8 @@
  * elections would take months. A huge term that was stored would spread to all members, and could leave no terms for
  * future elections. */
 #define TERM_JUMP_MAX (UINT64_C(1) << 24)
-/* The upper bound for terms. It is twice the largest term that earlier releases accepted, so that a cluster which has
- * reached that term can still hold elections. */
+/* The upper bound for terms. It is twice the largest term that earlier releases accepted, so that a cluster whose term
+ * is already at that old limit can still hold elections. */
 #define TERM_MAX (UINT64_C(1) << 63)
 
 /* Returns whether the configuration has at least one voter, and a valid address for every member. */
@@ -61,8 +61,9 @@ static bool is_swap(const struct membership *next, const struct membership *last
     return demoted == 1 && chosen == 1 && count_missing(next, last) == 2;
 }
 
-/* Returns whether the configuration `next` may directly follow `last`. A normal change affects one voter at most. The
- * exception is an operator who forces a surviving member to become the only member. */
+/* Returns whether the configuration `next` may directly follow `last`. A normal change adds, removes, alters or
+ * replaces one member. There are two exceptions: driver_member_swap changes two roles, and an operator can force a
+ * surviving member to become the only one. */
 static bool may_follow(const struct membership *next, const struct membership *last)
 {
     char name[SERVER_ID_SIZE];
@@ -79,8 +80,8 @@ static bool check_change(const struct driver *d, const struct wire_msg *m)
     struct membership next;
     if (configuration_from_entry(e, &next) != 0 || !is_usable(&next))
         return false;
-    /* The change can be compared with its predecessor only if this server's log matches the sender's up to the entry,
-     * because only then is this server's latest configuration that predecessor. */
+    /* Compare the new configuration with this server's latest one only if this server's log matches the sender's up to
+     * the new entry. Otherwise, this server's latest configuration may not be the one that the change was based on. */
     bool is_next = d->latest.count > 0 && d->latest.index <= prev && prev <= d->log.last &&
                    driver_term_of(d, prev) == m->append.prev_log_term;
     return !is_next || may_follow(&next, &d->latest);

@@ -36,8 +36,9 @@ static bool is_ignored(const struct driver *d, uint64_t from, const struct wire_
     case WIRE_APPEND:
         return driver_is_unreadable(d, m);
     case WIRE_INSTALL_SNAPSHOT:
-        /* libraft answers a snapshot from an old term with success and uninitialized values, which the old leader would
-         * trust if it were re-elected. libraft also leaks a snapshot that arrives while another is being installed. */
+        /* libraft answers a snapshot from an old term with success and uninitialized values. The sender would trust
+         * that answer if it had since been re-elected. libraft also leaks a snapshot that arrives while another is
+         * being installed. */
         return d->snapshot.installing != NULL || m->term < raft_current_term(&d->raft) || driver_is_unreadable(d, m);
     case WIRE_TIMEOUT_NOW:
         return driver_lacks_log_tail(d) || is_step_down_notice(m);
@@ -46,9 +47,9 @@ static bool is_ignored(const struct driver *d, uint64_t from, const struct wire_
             return false;
         if (m->append_result.rejected == 0) /* Drop an acknowledgement of entries that this leader never had. */
             return m->append_result.last_log_index > d->log.last;
-        /* A rejection below the match index is either delayed or comes from a member that has lost entries. libraft
-         * would move its next index below the match index, and then either stop sending or repeat entries that the
-         * member cannot accept yet. */
+        /* Drop a rejection of entries that the member has already acknowledged. It is either delayed, or the member has
+         * lost those entries, which resend_if_lost handles. libraft would move the member's next index below its match
+         * index, and then either stop sending or repeat entries that the member cannot accept yet. */
         return m->append_result.rejected <= driver_match_index(d, from) ||
                m->append_result.last_log_index < driver_match_index(d, from);
     default:
@@ -68,9 +69,10 @@ static void resend_if_lost(struct driver *d, struct driver_peer *p, const struct
         driver_resend_lost(d, p, last, match);
 }
 
-/* Lets entries be resent after a rejection. If one entry is lost in transit, the peer rejects every later entry, and
- * only the first of those rejections may trigger a resend. If the peer's log conflicts with the leader's instead, every
- * rejection counts, because libraft goes back one entry each time. */
+/* Handles a peer's rejection of an AppendEntries by forgetting which entries are in flight, so that they are sent
+ * again. If one entry is lost in transit, the peer rejects every later entry, and only the first of those rejections
+ * may trigger a resend. If the peer's log conflicts with the leader's instead, every rejection triggers one, because
+ * libraft goes back one entry each time. */
 static void note_rejection(const struct driver *d, struct driver_peer *p, uint64_t rejected, uint64_t last_index)
 {
     if (last_index < rejected && last_index <= p->rejected_last && d->now_ms - p->rejected_ms < ENTRY_RESEND_MS)
@@ -123,9 +125,9 @@ static void convert_control(const struct wire_msg *m, struct raft_message *rm)
     }
 }
 
-/* A leader starts a membership change only after the previous one is committed, so receiving a change proves that
- * commit. libraft does not infer this. If the new change were later truncated, libraft would fall back to the
- * configuration before both changes. */
+/* If the message carries a new configuration, tells libraft that the previous configuration is committed. A leader
+ * starts a membership change only after the previous one is committed, but libraft does not infer this. If the new
+ * change were later truncated, libraft would fall back to the configuration before both changes. */
 static void confirm_change_before(struct driver *d, const struct wire_msg *m)
 {
     const uint64_t uncommitted = d->raft.configuration_uncommitted_index, prev = m->append.prev_log_index;
@@ -149,8 +151,8 @@ static bool is_covered_by_snapshot(const struct driver *d, const struct wire_msg
     return prev <= d->raft.trail.offset && driver_term_of(d, prev) == 0 && prev < d->snapshot.index;
 }
 
-/* Passes an AppendEntries message to libraft. If libraft does not append the entry, it frees the dummy `batch`
- * allocation itself. */
+/* Passes an AppendEntries message to libraft. libraft expects to own an entry's memory, so it is given a dummy
+ * allocation (`batch`). It frees that allocation itself if it does not append the entry. */
 static void receive_append(struct driver *d, struct wire_msg *m, struct raft_message *rm, struct raft_event *event)
 {
     struct raft_append_entries *a = &rm->append_entries;
@@ -176,8 +178,8 @@ static void receive_append(struct driver *d, struct wire_msg *m, struct raft_mes
     const uint64_t end_index = e != NULL ? a->prev_log_index + 1 : a->prev_log_index;
     if (end_index < raft_commit_index(&d->raft))
         a->leader_commit = 0;
-    /* libraft rejects a message from an old term by echoing its prev_log_index. An echo of 0 would mean success, which
-     * the old leader would trust if it were re-elected in the current term. */
+    /* libraft rejects a message from an old term by echoing its prev_log_index, but an echo of 0 means success. The
+     * sender would trust that false success if it had since been re-elected, so replace a 0 with 1. */
     if (m->term < raft_current_term(&d->raft) && a->prev_log_index == 0)
         a->prev_log_index = 1;
     if (e != NULL) {
@@ -233,7 +235,8 @@ static void receive_control(struct driver *d, struct wire_msg *m, struct raft_me
     convert_control(m, rm);
     if (m->kind == WIRE_TIMEOUT_NOW)
         driver_note_timeout_now(d, m);
-    /* Without disrupt_leader, libraft would not even adopt the request's term while it remembers a leader. */
+    /* The driver may grant a vote that libraft would reject (a relaxed vote, see votes.c). libraft must still adopt the
+     * request's term, and while it remembers a leader it does so only if disrupt_leader is set. */
     if (m->kind == WIRE_REQUEST_VOTE && driver_begin_relaxed_vote(d, m))
         rm->request_vote.disrupt_leader = true;
     driver_step_or_fail(d, event, "message");

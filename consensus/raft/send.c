@@ -31,8 +31,9 @@ static bool is_snapshot_in_flight(const struct driver *d, const struct driver_pe
            is_recent(d, p->snapshot_ms, p->progress_ms, SNAPSHOT_RESEND_MS);
 }
 
-/* Heartbeats use a separate connection, so one can overtake the entry or snapshot that it refers to, and the peer would
- * reject it. While such data is in flight, the heartbeat refers to the peer's match index instead. */
+/* Sends a heartbeat. Heartbeats use a different connection than entries and snapshots, so a heartbeat can overtake the
+ * data that its prev_log_index refers to, and the peer would reject it. While such data is in flight, the heartbeat
+ * refers to the peer's match index instead. */
 static void send_heartbeat(struct driver *d, const struct driver_peer *p, struct wire_msg *m)
 {
     uint64_t prev = m->append.prev_log_index;
@@ -111,8 +112,9 @@ void driver_resend_lost(struct driver *d, struct driver_peer *p, uint64_t last_i
     struct raft_install_snapshot snapshot = {.term = raft_current_term(&d->raft)};
     struct wire_msg m = {.kind = WIRE_APPEND, .term = snapshot.term};
     size_t bytes = 0;
-    /* Do not repeat a batch that is still in flight. The peer's progress reports may concern other entries, so they
-     * postpone the repeat by RESEND_LOST_TIMEOUT_MS at most. */
+    /* Do not repeat a batch that is still in flight. Any large message to or from the peer updates progress_ms, even
+     * one that is not part of the batch. The batch is therefore repeated after RESEND_LOST_TIMEOUT_MS regardless of
+     * progress. */
     if (p->resent_index > last_index && is_recent(d, p->resent_ms, p->progress_ms, ENTRY_RESEND_MS) &&
         d->now_ms - p->resent_ms < RESEND_LOST_TIMEOUT_MS)
         return;
@@ -147,9 +149,9 @@ static void send_vote_request(struct driver *d, uint64_t to, const struct raft_r
     send(d, to, &m);
 }
 
-/* Returns the index to acknowledge, which is the highest that was acknowledged in this term. An earlier acknowledgement
- * may have been lost with its connection. The leader's heartbeats then refer to an older entry, and libraft would
- * confirm only that entry. */
+/* Records that this follower acknowledges `index`, and returns the highest index that it has acknowledged in this term.
+ * The caller sends that highest index, because an earlier acknowledgement may have been lost with its connection. The
+ * leader's heartbeats then refer to an older entry, and libraft alone would acknowledge only that older entry. */
 static uint64_t acknowledge(struct driver *d, uint64_t term, uint64_t index)
 {
     if (d->acknowledged.term != term || d->acknowledged.index < index) {
@@ -210,7 +212,8 @@ void driver_send_messages(struct driver *d, const struct raft_message *messages,
 {
     for (unsigned i = 0; i < n; i++) {
         const struct raft_message *m = &messages[i];
-        /* libraft also answers the vote request with which a sole voter votes for itself. That answer is not sent. */
+        /* A sole voter votes for itself by passing a vote request to its own libraft (vote_for_self in elections.c).
+         * Drop libraft's answer to that request. */
         if (m->server_id == d->options.self_id)
             continue;
         switch (m->type) {

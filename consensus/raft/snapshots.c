@@ -79,7 +79,8 @@ static bool is_due(const struct driver *d)
     uint64_t since = d->snapshot.index;
     if (d->failed || !d->started || d->snapshot.taking != NULL || d->snapshot.installing != NULL || d->applied <= since)
         return false;
-    if (d->applied == 1) /* libraft would not send a snapshot of only the first entry to a server with an empty log. */
+    /* A snapshot at index 1 is avoided, because libraft would never send it to a server with an empty log. */
+    if (d->applied == 1)
         return false;
     if (d->snapshot.backoff_ms > 0)
         return d->now_ms - d->snapshot.began_ms >= d->snapshot.backoff_ms;
@@ -186,7 +187,8 @@ static void finish_installing(struct driver *d, const struct snapshot *s)
     driver_note_durable(d, s->term, s->index);
 }
 
-/* A snapshot that is neither `installing` nor `taking` was superseded by one from the leader, and is ignored. */
+/* Completes the installation of the leader's snapshot, or compacts the log after a snapshot of this server's own state.
+ * If `s` is neither of those pending snapshots, a snapshot from the leader has superseded it, and it is ignored. */
 void driver_snapshot_durable(struct driver *d, uint64_t now_ms, struct snapshot *s)
 {
     if (driver_enter(d, now_ms) && s == d->snapshot.installing) {

@@ -17,7 +17,7 @@ static struct entry *take_entry(struct driver *d, const struct raft_entry *re)
         d->step_entry = NULL;
         return e;
     }
-    /* Any other entry is the no-op that libraft itself creates at the start of a leader's term. */
+    /* An entry that the driver did not pass in is the no-op that libraft creates at the start of a leader's term. */
     struct entry *e = entry_new((enum entry_type)re->type, re->term, re->buf.len);
     if (e != NULL)
         memcpy(entry_payload(e), re->buf.base, re->buf.len);

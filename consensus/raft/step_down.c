@@ -79,7 +79,8 @@ bool driver_is_replication_overdue(const struct driver *d, uint64_t now_ms, uint
            now_ms >= p->backlog.since_ms + limit_entry_ms(d->options.election_timeout_ms, p->disk_ms);
 }
 
-/* Asks the target to campaign. The target ignores the message unless its log ends exactly at `index`. */
+/* Asks the successor that was chosen at the step-down to campaign. That voter ignores the message unless its log ends
+ * exactly at `index`. */
 static void send_timeout_now(struct driver *d, uint64_t index)
 {
     struct wire_msg m = {.kind = WIRE_TIMEOUT_NOW, .term = d->step_down.term};
@@ -98,8 +99,9 @@ void driver_repeat_timeout_now(struct driver *d, uint64_t from, const struct wir
         send_timeout_now(d, index);
 }
 
-/* Heartbeats that were delayed by a broken link may still arrive, and would make the voters wait for this former leader
- * again. The step-down notice follows them on the same connection, and starts the election. */
+/* Sends each voter a TimeoutNow with log index 0, which announces that this server has stepped down. Heartbeats that a
+ * broken link has delayed may still arrive, and would make the voters wait for this former leader again. The
+ * announcement follows those heartbeats on the same connection, and so still starts the election. */
 void driver_announce_step_down(struct driver *d)
 {
     const struct wire_msg m = {.kind = WIRE_TIMEOUT_NOW, .term = raft_current_term(&d->raft)};
@@ -116,8 +118,9 @@ static void end_term(struct driver *d, uint64_t wanted_id)
      * second candidate would split the vote. */
     d->step_down.target_id = d->raft.leader_state.transferring ? raft_transferee(&d->raft) : find_target(d, wanted_id);
     driver_campaign_last(d);
-    /* Before its first commit, a leader may not have the target's match index yet. The best guess is that the target's
-     * log ends where the leader's did before this term. */
+    /* TimeoutNow must name the end of the target's log, which is normally its match index. Before its first commit, a
+     * leader may not know that index yet. The best guess is then that the target's log ends where the leader's did
+     * before this term. */
     const uint64_t index =
         max_u64(driver_match_index(d, d->step_down.target_id), driver_last_needed_index(d, d->step_down.term));
     libraft_force_step_down(&d->raft, d->now_ms);

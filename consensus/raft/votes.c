@@ -31,9 +31,10 @@
 
 /* ---- disruptive servers ---- */
 
-/* Removed servers, non-voters and non-members may request votes or claim to lead, and are ignored while another leader
- * is known. If such a sender is really a new voter that has been elected, the old leader falls silent, and this server
- * then accepts the sender's messages. */
+/* Returns whether a message is accepted, given its sender's role. While a leader is known, vote requests and claims to
+ * lead are ignored if they come from any other server that is not a voter here. Such a sender may really be a new voter
+ * that has been elected. In that case the old leader falls silent, and this server then accepts the sender's
+ * messages. */
 bool driver_accepts_sender(const struct driver *d, uint64_t from, const struct wire_msg *m)
 {
     /* A server without a configuration is about to join a cluster, and must accept any leader. */
@@ -51,8 +52,8 @@ bool driver_accepts_sender(const struct driver *d, uint64_t from, const struct w
     }
 }
 
-/* A candidate may disrupt a leader only as the target of a leadership transfer. The leader can check the target's ID.
- * Other servers can only check that the candidate is a voter. */
+/* Returns whether a candidate may get votes although a leader is known. Only the target of a leadership transfer
+ * should. The leader knows its target and checks the ID. Other servers can only check that the candidate is a voter. */
 bool driver_may_disrupt(const struct driver *d, uint64_t candidate)
 {
     return driver_is_leader(d) ? raft_transferee(&d->raft) == candidate : driver_is_voter(d, candidate);
@@ -77,9 +78,9 @@ static unsigned count_voters_before(const struct driver *d)
     return was_voter && d->raft.configuration_uncommitted_index > 0 ? voters : 0;
 }
 
-/* Returns an index that the uncommitted configuration proves to be committed. Before a leader proposes a change, it has
- * committed both the previous configuration and the first entry of its own term. The result is the later of those
- * two. */
+/* Returns a log index that must be committed, given that the log contains an uncommitted configuration. Before a leader
+ * proposes a configuration, it has committed both the previous configuration and the first entry of its own term. The
+ * result is the later of those two entries. */
 static uint64_t index_before_change(const struct driver *d)
 {
     uint64_t first = d->raft.configuration_uncommitted_index, term = driver_term_of(d, first);
@@ -99,18 +100,17 @@ static bool may_ignore_own_tail(const struct driver *d)
            d->raft.configuration_uncommitted_index == 0;
 }
 
-/* Returns the index up to which a candidate must have this server's log to get a relaxed vote. Normally that is the
- * whole log.
+/* Returns the index up to which a candidate must have this server's log to get a relaxed vote, which is a vote that
+ * libraft would refuse. Normally that is the whole log.
  *
  * If an uncommitted configuration takes away this server's vote, the candidate may lack that entry and all later ones.
- * This server does not count towards their commit, which takes a majority of the other voters. Every election quorum
- * contains one of that majority, which rejects a candidate that lacks committed entries. Earlier entries may have been
- * committed with this server's acknowledgement, so the candidate must have them.
+ * Committing those entries takes a majority of the other voters. Every election quorum contains a voter of that
+ * majority, and that voter rejects a candidate that lacks committed entries. Earlier entries may have been committed
+ * with this server's acknowledgement, so the candidate must have them.
  *
- * If the previous configuration has an even number of voters, any two of its quorums share a server other than this
- * one, and that server protects the earlier entries. The candidate then needs only what is known to be committed. That
- * includes the previous configuration, because the argument holds only for candidates that use exactly that one.
- */
+ * If the previous configuration has an even number of voters, any two of its quorums share at least two servers. One of
+ * them is not this server, and its vote protects the earlier entries. The candidate then needs only what is known to be
+ * committed. That includes the previous configuration, because the argument holds only for candidates that use it. */
 static uint64_t needed_index(const struct driver *d)
 {
     unsigned voters = count_voters_before(d);
@@ -124,10 +124,11 @@ static uint64_t needed_index(const struct driver *d)
     return before > committed ? before : committed;
 }
 
-/* Returns whether a vote request gets a relaxed vote. Such a vote overrides libraft's rejection, so this function
- * repeats libraft's other conditions: a current term, no known leader unless the request is part of a transfer, and no
- * vote for another candidate in the same term. While a snapshot is being installed, the log is empty and cannot be
- * compared. */
+/* Returns whether to grant a relaxed vote, which is a vote that libraft would refuse because this server is a non-voter
+ * or has a longer log than the candidate. Since the result overrides libraft, this function repeats libraft's other
+ * conditions: a current term, no known leader unless the request is part of a transfer, and no vote for another
+ * candidate in the same term. No such vote is granted while a snapshot is being installed, because the log is then
+ * empty and cannot be compared. */
 static bool grants_relaxed_vote(const struct driver *d, const struct wire_msg *m)
 {
     const uint64_t term = raft_current_term(&d->raft), needed = needed_index(d);

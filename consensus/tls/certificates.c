@@ -50,16 +50,16 @@ static void note_times(struct certificates *c, const STACK_OF(X509) * chain)
         tls_validity_narrow(&c->valid, sk_X509_value(chain, i));
 }
 
-/* Verifies a chain, and accepts an intermediate CA as the trust anchor. A company's root CA has often signed far more
- * certificates than the conductors should trust. */
+/* Verifies a certificate chain, and accepts an intermediate CA as the trust anchor. Operators can thus avoid trusting a
+ * company's root CA, which has often signed far more certificates than the conductors should accept. */
 static int verify_chain(X509_STORE_CTX *check)
 {
     X509_STORE_CTX_set_flags(check, X509_V_FLAG_PARTIAL_CHAIN);
     return X509_verify_cert(check);
 }
 
-/* Verifies a certificate, and returns X509_V_OK or an X509_V_ERR code. If ret_own is not NULL, it receives the validity
- * period of the chain. */
+/* Verifies a certificate, and returns X509_V_OK or an X509_V_ERR code. If ret_own is not NULL, its `valid` field
+ * receives the period in which the whole chain is valid. */
 static int verify_with(const struct certificates *c, X509 *certificate, STACK_OF(X509) * chain, const char *purpose,
                        unsigned long flags, struct certificates *ret_own)
 {
@@ -168,8 +168,8 @@ static SSL_CTX *make_context(void)
     SSL_CTX *context = SSL_CTX_new(TLS_method());
     if (context == NULL)
         return NULL;
-    /* AES-128 is secure, and faster than the default cipher. The groups are restricted because an OpenSSL 3.0 handshake
-     * takes 5 ms with the default groups, and 1.3 ms with these. */
+    /* AES-128 is secure, and faster than the default cipher. The key exchange groups are restricted, because an OpenSSL
+     * 3.0 handshake takes 5 ms with the default groups, and 1.3 ms with these. */
     if (SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION) != 1 ||
         SSL_CTX_set_ciphersuites(context, "TLS_AES_128_GCM_SHA256:TLS_CHACHA20_POLY1305_SHA256") != 1 ||
         SSL_CTX_set1_groups_list(context, "X25519:P-256") != 1 || SSL_CTX_set_num_tickets(context, 0) != 1) {

@@ -27,7 +27,7 @@ struct pem_text {
  * CAs, and may run in any thread. */
 struct certificates *certificates_new(const struct pem_text *pem, const char *server_name,
                                       char error[CERTIFICATES_ERROR_SIZE]);
-/* `c` may be NULL. Open connections hold their own references, and stay usable. */
+/* Frees the certificates, which may be NULL. Open connections hold their own references, and stay usable. */
 void certificates_free(struct certificates *c);
 
 /* Returns the earliest expiry in this server's certificate chain, including the CA, as Unix time. */
@@ -44,8 +44,8 @@ bool certificates_check_name(const struct certificates *c, const X509 *certifica
 /* Applies certificates_check_name to this server's own certificate and name. */
 bool certificates_check_own_name(const struct certificates *c, const struct member_names *members,
                                  char reason[NAMES_REASON_SIZE]);
-/* Returns whether this server accepts the names in a member's certificate, and that member would accept the names in
- * this server's certificate. */
+/* Checks the names in both directions between this server and the member `name`, whose certificate is `certificate`.
+ * Returns whether each would accept the other's certificate as being for the right server. */
 bool certificates_check_both_names(const struct certificates *c, const X509 *certificate, const char *name,
                                    const struct member_names *members, char reason[NAMES_REASON_SIZE]);
 /* Returns whether a peer's certificate and chain lead to a trusted CA. Validity periods are ignored. */

@@ -5,7 +5,8 @@
 #include <string.h>
 #include <strings.h>
 
-/* The rule of names.h by which a certificate matches a member. A lower value takes precedence. */
+/* How a certificate matches a member's name: exactly in its common name, exactly in a DNS name, or as NAME.DOMAIN in
+ * either. A lower value takes precedence (see names.h). */
 enum match { MATCH_COMMON_NAME, MATCH_DNS_NAME, MATCH_WITH_DOMAIN, MATCH_NONE };
 
 /* An iterator over the common names and DNS names of a certificate. */
@@ -28,8 +29,8 @@ bool member_names_add(struct member_names *m, const char *name)
     return true;
 }
 
-/* Returns an iterator, whose `alternatives` the caller must free. Pass the iterator by value to go through the names
- * more than once. */
+/* Returns an iterator over the certificate's names. The caller must free its `alternatives` field. Pass the iterator by
+ * value to go through the names more than once. */
 static struct name_cursor open_cursor(const X509 *certificate)
 {
     return (struct name_cursor){.subject = X509_get_subject_name(certificate),
@@ -86,8 +87,9 @@ static bool is_full_name_of(const struct name_cursor *l, const char *name, const
     return true;
 }
 
-/* Returns the best match between the certificate and `name`. Any domain counts here, so that servers in different
- * domains cannot attribute one certificate to different members. */
+/* Returns the best match between the certificate's names and the server name `name`. NAME.DOMAIN matches here with any
+ * domain, and check_domain restricts the domain later. The result therefore does not depend on the verifying server's
+ * domain, so two servers cannot attribute one certificate to different members. */
 static enum match find_match(struct name_cursor l, const char *name, const struct member_names *members)
 {
     enum match best = MATCH_NONE;

@@ -20,8 +20,8 @@
 #include <openssl/types.h>
 #include <stdbool.h>
 
-/* Enough for a full configuration, a full list of initial and optional members, this server, a new server, and the name
- * being checked. */
+/* The capacity of struct member_names. It is enough for a full configuration, a full list of initial and optional
+ * members, this server, a joining server, and the name being checked. */
 #define MEMBER_NAMES_MAX (2 * CLUSTER_SERVERS_MAX + 3)
 #define NAMES_REASON_SIZE 200
 
