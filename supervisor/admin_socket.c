@@ -44,8 +44,8 @@ void admin_socket_choose_path(const struct options *opts, char *const envp[], ch
         snprintf(ret, ret_size, "/run/op-conductor/" FILE_NAME);
 }
 
-/* Returns 0 if no process is bound to the socket file, -EADDRINUSE if one is, or another -errno. The probe is a
- * datagram: a bound stream socket rejects it with EPROTOTYPE, so no connection is needed. */
+/* Returns 0 if no process is bound to the socket file, -EADDRINUSE if one is, or another -errno. To find out without
+ * connecting, it sends an empty datagram, which a bound stream socket rejects with EPROTOTYPE. */
 static int check_unused(const struct sockaddr_un *addr)
 {
     int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);

@@ -14,9 +14,9 @@
 #include <stdio.h>
 #include <string.h>
 
-/* After running for this long, rpcd is restarted without backoff. The period is short because commits wait while rpcd
- * is down. A restart is delayed only if rpcd exits so often that the node is no longer eligible, in which case another
- * voter leads. */
+/* An rpcd that has run for this long is restarted without delay when it exits. The period is short, because commits
+ * wait while rpcd is down. An rpcd that keeps exiting sooner is restarted with a delay, but those exits also make this
+ * node ineligible, so that another voter leads. */
 #define RPCD_STABLE_MS 1000
 _Static_assert(RPCD_STABLE_MS + LIMIT_RESPONSE_MS < LIMIT_CRASH_LOOP_MS,
                "a delayed restart costs the node its eligibility");
@@ -74,7 +74,8 @@ static void on_spawned(void *ctx, struct child *c, bool ok)
 {
     struct runtime *rt = ctx;
     struct worker_channel *channel = channel_of(rt, c);
-    /* The supervisor must close its copy of the child's end, or the channel would stay open after the child exits. */
+    /* The supervisor must close its copy of the worker's end of the control channel. Otherwise the channel would stay
+     * open after the worker exits. */
     fd_close(&rt->spawn_control_fd);
     fd_close(&rt->spawn_config_fd);
     if (!ok && channel == NULL)
@@ -235,8 +236,8 @@ void children_init(struct runtime *rt)
         uint64_t drain_ms;
         bool is_optional;
     } specs[CHILD_NODE] = {
-        /* Consensus has longer limits, because on a slow disk it needs time to read its log at startup and to finish
-         * its writes at shutdown. */
+        /* Consensus gets more time to start and to stop, because reading its Raft log and finishing its writes can take
+         * long on a slow disk. */
         [CHILD_CONSENSUS] = {ROLE_CONSENSUS, sizeof(struct page_consensus), 120000, 5000, false},
         [CHILD_HEALTHD] = {ROLE_HEALTHD, sizeof(struct page_health), 15000, 3000, false},
         [CHILD_RPCD] = {ROLE_RPCD, 0, 15000, 3000, false},
@@ -261,8 +262,8 @@ void children_init(struct runtime *rt)
     for (unsigned i = 0; i < CHILD_NODE; i++) {
         struct child *c = &rt->children[i];
         const char *name = proc_role_name(specs[i].role);
-        /* Workers already log in the supervisor's format. Any other line comes from a library or the C runtime, often
-         * before a crash, and is therefore logged as a warning. */
+        /* Workers write their log lines in the supervisor's format. A line in any other format comes from a library or
+         * the C runtime, often before a crash, and is therefore logged as a warning. */
         const struct child_line_style style = {
             .format = rt->opts->log_format, .role = name, .prefix = "", .level = LOG_WARN};
 
@@ -334,8 +335,8 @@ void children_sweep_orphans(struct runtime *rt)
     orphans_reap(is_own_child, rt);
     if (!rt->must_kill_orphans)
         return;
-    /* The supervisor adopts the children of each orphan that it kills. Every exit raises SIGCHLD, which repeats this
-     * sweep until no orphan is left. */
+    /* When an orphan is killed, its children become orphans of the supervisor in turn. The killed orphan's exit raises
+     * SIGCHLD, which repeats this sweep until no orphan is left. */
     unsigned count = orphans_kill(is_own_child, rt);
     if (count > 0)
         LOG_DEBUG("Killed processes that op-node left behind", LOG_U("count", count));

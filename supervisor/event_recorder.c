@@ -136,7 +136,8 @@ static struct repeat_counter *find_or_replace_oldest(struct recorder *rec, uint6
     return oldest;
 }
 
-/* Counts this occurrence of the event in r->repeats. Returns whether the occurrence should be stored. */
+/* Counts this occurrence of the event, and sets r->repeats to the count. Returns whether the occurrence should be
+ * stored. */
 static bool count_repeat(struct recorder *rec, uint64_t now_ns, struct event_record *r)
 {
     struct repeat_counter *s = find_or_replace_oldest(rec, key_of(r));

@@ -1,6 +1,6 @@
-/* Records the conductor's events (`conductorctl events`) in a ring in shared memory. Consensus copies the ring to a
- * file (consensus/disk/event_file.h), so that the supervisor never waits for a disk. The supervisor reads that file
- * only once, before it starts the workers. */
+/* Records the conductor's events (`conductorctl events`) in a ring buffer in shared memory. The consensus worker copies
+ * the ring to a file (consensus/disk/event_file.h), so that the supervisor never waits for a disk. The supervisor reads
+ * that file only once, before it starts the workers. */
 #ifndef OC_SUPERVISOR_EVENT_RECORDER_H
 #define OC_SUPERVISOR_EVENT_RECORDER_H
 
@@ -9,8 +9,8 @@
 #include <stdint.h>
 
 /* If an event repeats, its first RECORDER_REPEATS_MAX occurrences are stored, and then only the 16th, 32nd, 64th and so
- * on. A failure loop therefore cannot push the event that caused it out of the ring. The count restarts after
- * RECORDER_REPEAT_RESET_NS without an occurrence. */
+ * on. A recurring failure therefore cannot push the event that explains its cause out of the fixed-size history. The
+ * count restarts after RECORDER_REPEAT_RESET_NS without an occurrence. */
 #define RECORDER_REPEATS_MAX 8
 #define RECORDER_REPEAT_RESET_NS UINT64_C(60000000000)
 

@@ -128,8 +128,8 @@ static void reap_or_kill(struct leader_hook *h, bool has_timed_out)
     (void)pid_fd_collect(h->process.pidfd, WNOWAIT, &end);
     if (end.si_pid == 0 && !has_timed_out)
         return;
-    /* Kill the hook's process group, because its background processes could otherwise finish after the next run. The
-     * hook has not been reaped yet, so its pid cannot have been reused. */
+    /* Kill the hook's process group, because its background processes could otherwise finish after the hook's next run.
+     * The hook has not been reaped yet, so its pid cannot have been reused. */
     (void)kill(-h->process.pid, SIGKILL);
     (void)kill(h->process.pid, SIGKILL); /* The hook itself may have left its process group. */
     if (end.si_pid == 0)
@@ -144,7 +144,8 @@ static void reap_or_kill(struct leader_hook *h, bool has_timed_out)
 
 /* ---- detecting leader changes ---- */
 
-/* This node counts as the leader only once it is ready to lead. Any other leader counts as soon as it is known. */
+/* Returns whether `m` names a leader that the hook may be told about. Another member counts as soon as it is known to
+ * lead. This node counts only once it has applied a log entry of its own term. */
 static bool names_leader(const struct leader_hook *h, const struct msg_leadership *m)
 {
     if (m->leader_id[0] == '\0')
@@ -154,7 +155,7 @@ static bool names_leader(const struct leader_hook *h, const struct msg_leadershi
 
 static void update_leadership(struct leader_hook *h, const struct msg_leadership *m, bool is_stopping, uint64_t now_ns)
 {
-    if (is_stopping) { /* A stopping node reports only the end of its own leadership. */
+    if (is_stopping) { /* While this node stops, the hook learns only that this node no longer leads. */
         if (is_self(h, h->newest.leader))
             h->newest.leader[0] = '\0';
     } else if (names_leader(h, m)) {

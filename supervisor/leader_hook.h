@@ -16,8 +16,8 @@
 /* The hook's time limit while op-conductor shuts down. It is short, because the cluster lacks a voter until this node
  * has restarted. */
 #define HOOK_STOP_LIMIT_NS (2000 * MS_NS)
-/* The hook is told that there is no leader only after this long, because every leader change includes a moment without
- * one. */
+/* The hook is told that there is no leader only after none has been known for this long, because every leader change
+ * includes a moment without a leader. */
 #define HOOK_NO_LEADER_NS (2000 * MS_NS)
 
 struct hook_leadership {
@@ -43,13 +43,14 @@ struct leader_hook {
     struct loop_source log_source;
 };
 
-/* Borrows all pointer arguments. Returns 0, or a negative code with a message in `error`. */
+/* Initializes *h without running the hook. All pointer arguments except `error` must outlive *h. Returns 0, or a
+ * negative code with a message in `error`. */
 int leader_hook_init(struct leader_hook *h, const struct options *opts, char *const envp[], struct loop *loop,
                      struct output *out, char *error, size_t error_size);
 
-/* Starts, kills and reaps the hook command. Call this in every turn of the event loop. No timer is needed, because
- * SIGCHLD and the page's heartbeat wake the loop often enough. `is_stopping` means that the shutdown has reached
- * consensus. */
+/* Starts, kills and reaps the hook command. Call this in every turn of the event loop. No timer is needed, because the
+ * loop wakes on SIGCHLD and several times a second. `is_stopping` means that the shutdown has reached its last stage,
+ * in which the consensus worker stops. */
 void leader_hook_tick(struct leader_hook *h, const struct msg_leadership *m, bool is_stopping, uint64_t now_ns);
 
 #endif

@@ -22,8 +22,8 @@
 
 /* ---- results ---- */
 
-/* Answers a settings request of rpcd. If `rc` is an error, `text` is the error message. Otherwise `text` is the JSON
- * result, or NULL if memory ran out. */
+/* Answers rpcd's request to show or reload the settings. If `rc` is an error, `text` is the error message. Otherwise
+ * `text` is the JSON result, or NULL if memory ran out. */
 static void answer(struct runtime *rt, uint64_t request_id, int rc, const char *text)
 {
     struct msg_admin_result result = {.rc = rc};
@@ -85,7 +85,8 @@ static int read_everything(struct runtime *rt, char *error, size_t error_size)
         goto out;
     changes_decide(rt->opts, &wanted, &r->next, &changes);
     r->next_tls = rt->workers.rpc_tls;
-    /* If TLS is being turned off, the old certificate files may already be deleted. */
+    /* CHANGE_AT_RESTART means that the new settings turn TLS off. The certificate files are not read then, because the
+     * operator may already have deleted them. */
     if (*changes_of(&changes, "rpc.tls.cert") != CHANGE_AT_RESTART)
         rc = certificate_files_read_rpc(&r->next, &r->next_tls, error, error_size);
     if (rc < 0)
@@ -149,8 +150,9 @@ static void put_into_effect(struct runtime *rt)
         r->needs_settings[i] = i != CHILD_RPCD;
 }
 
-/* Returns whether the RPC port's certificate files have changed and are unreadable or differ from those in use. They do
- * not differ if a full reload has already applied them. */
+/* Returns whether the RPC port's certificate files need a reload: they have changed on disk, and are now unreadable or
+ * differ from the certificate and key in use. Changed files may match those in use if SIGHUP or a conductor_reload call
+ * has already loaded them. */
 static bool has_new_certificates(struct runtime *rt, uint64_t now_ns)
 {
     struct reload *r = &rt->reload;
@@ -197,7 +199,8 @@ bool reload_on_signal(struct runtime *rt)
     if (rt->reload.config->path == NULL && rt->opts->jwt_secret_count == 0 && rt->opts->rpc_tls_cert[0] == '\0' &&
         !rt->certificates.is_tls_enabled)
         return false;
-    /* The mTLS certificates are reloaded even if the other settings are invalid. */
+    /* Reload the consensus port's mTLS certificates separately, so that they take effect even if the other settings are
+     * invalid. */
     certificate_files_read_again(&rt->certificates);
     rt->reload.is_signalled = true;
     return true;

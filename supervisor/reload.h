@@ -27,8 +27,8 @@ struct reload {
     unsigned waiting_count;
     bool is_signalled;
 
-    /* The reload that awaits rpcd's answer. It needs no deadline, because an rpcd that hangs misses a ping and is
-     * killed. */
+    /* The reload in progress, which waits for rpcd to accept the new settings. It needs no deadline, because an rpcd
+     * that hangs misses a ping and is killed, which ends the reload. */
     struct reload_request current;
     uint64_t sequence;
     struct options next;

@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 /* If a turn of the event loop starts this much later than planned, the supervisor is assumed to have been suspended or
- * starved of CPU. The delay is not counted against the workers' pings. */
+ * starved of CPU. The workers then get that much more time to answer their pings. */
 #define LATE_NS (50 * MS_NS)
 #define DROP_REPORT_EVERY_NS (10000 * MS_NS)
 /* The interval between attempts to write the log while its disk is full. */
@@ -168,8 +168,8 @@ static uint64_t turn(struct runtime *rt, uint64_t now_ns, uint64_t overslept_ns)
     uint64_t deadline_ns = broker_tick(&rt->broker, now_ns);
     conductor_set_rpcd_cut_off(rt->conductor, now_ns, broker_is_rpcd_cut_off(&rt->broker, now_ns));
     deadline_ns = min_u64(deadline_ns, conductor_tick(rt->conductor, now_ns));
-    /* Ping right after conductor_tick has sent the status report, so that consensus wakes only once for both
-     * messages. */
+    /* Ping the workers right after conductor_tick, which sends this node's status report to the consensus worker, so
+     * that the consensus worker wakes only once for both messages. */
     for (unsigned i = 0; i < CHILD_NODE; i++)
         worker_channel_ping(&rt->channels[i], rt->status.leader != 0, now_ns);
     stop_processes_advance(rt, now_ns);
@@ -185,8 +185,9 @@ static uint64_t turn(struct runtime *rt, uint64_t now_ns, uint64_t overslept_ns)
     for (unsigned i = 0; i < CHILD_COUNT; i++)
         deadline_ns = min_u64(deadline_ns, child_next_deadline(&rt->children[i]));
     deadline_ns = min_u64(deadline_ns, stop_processes_deadline(rt));
-    /* Changes to the page of consensus are not announced by a message, so the supervisor polls the page. A leader polls
-     * more often than it pings. */
+    /* No message announces a change to the consensus worker's shared page, so the loop must wake regularly to read it.
+     * While this node leads, the loop wakes every PAGE_BEAT_MS. Otherwise it is enough to wake for the workers'
+     * pings. */
     const uint64_t page_poll_ms = rt->status.leader ? PAGE_BEAT_MS : WORKER_CHANNEL_PING_EVERY_MS;
     deadline_ns = min_u64(deadline_ns, now_ns + page_poll_ms * MS_NS);
     deadline_ns = min_u64(deadline_ns, service_manager_tick(&rt->service_manager, now_ns));

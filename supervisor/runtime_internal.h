@@ -53,7 +53,7 @@ struct runtime {
     struct certificate_files certificates;
     struct reload reload;
     struct admin_socket admin;
-    struct broker broker;   /* The broker also stores the fds of the listening ports. */
+    struct broker broker;   /* Connects the workers to each other, and stores the fds of the listening ports. */
     const char *relay_host; /* The relay's listen address, or "" if there is no relay. */
 
     struct recorder *recorder; /* NULL if events are not recorded. */
@@ -81,8 +81,8 @@ struct runtime {
 /* Publishes rt->status on the supervisor's shared page (runtime.c). */
 void runtime_publish(struct runtime *rt, uint64_t now_ns);
 
-/* Creates the sockets, event loop, shared page and conductor (setup.c). Returns 0, or a negative code with a message in
- * `error`. */
+/* Creates the sockets, the event loop, the shared page and rt->conductor (setup.c). Returns 0, or a negative code with
+ * a message in `error`. */
 int setup_make(struct runtime *rt, char *const envp[], char *error, size_t error_size);
 /* Frees what setup_make created, even if setup_make failed partway. */
 void setup_free(struct runtime *rt);
@@ -95,14 +95,14 @@ void children_apply_options(struct runtime *rt);
 void children_start_workers(struct runtime *rt);
 /* Requests the first start of the managed op-node once healthd and rpcd are running. */
 void children_start_node_when_due(struct runtime *rt);
-/* Reaps each worker or guardian that has exited, and then sweeps the orphans. */
+/* Reaps each worker or guardian that has exited, and then calls children_sweep_orphans. */
 void children_check_exits(struct runtime *rt, uint64_t now_ns);
-/* Reaps adopted processes that have exited. If op-node's guardian was killed, also kills the adopted processes that
- * still run. */
+/* Reaps the orphans that have exited. Orphans are descendants that were reparented to the supervisor when their parent
+ * died. If op-node's guardian was killed, also kills the orphans that still run. */
 void children_sweep_orphans(struct runtime *rt);
 
-/* Begins the next reload, and sends changed settings to the workers. Call this in every turn of the event loop. The
- * reload_ functions are in reload.c. */
+/* Begins the next settings reload if one is waiting, and sends changed settings to the workers. Call this in every turn
+ * of the event loop. The reload_ functions are in reload.c. */
 void reload_tick(struct runtime *rt, uint64_t now_ns);
 /* Schedules a reload for SIGHUP. Returns false if this conductor has no configuration, secret or certificate file to
  * reload. */
@@ -112,7 +112,7 @@ void reload_on_result(struct runtime *rt, enum proc_role role, const struct chan
 void reload_on_rpcd_gone(struct runtime *rt, uint64_t now_ns);
 void reload_free(struct runtime *rt);
 
-/* Fills *ret with the callbacks through which the conductor acts (conductor_io.c). */
+/* Fills *ret with the callbacks through which the decision logic in supervisor/conductor acts (conductor_io.c). */
 void conductor_io_fill(struct runtime *rt, struct conductor_io *ret);
 
 /* Begins the shutdown (stop_processes.c). `why` is the reason, which is logged as a failure unless `exit_code` is 0. */

@@ -14,13 +14,14 @@
 #include <poll.h>
 #include <stdio.h>
 
-/* How long startup retries an address that is in use. After a supervisor is killed, its workers hold its listening
- * sockets until they have exited too. */
+/* How long startup keeps trying to listen on an address that is in use. If the previous supervisor was killed, its
+ * workers hold its listening sockets until they have exited too. */
 #define SOCKET_WAIT_MS 2000
 #define SOCKET_RETRY_MS 10
 
-/* If the address was in use and SOCKET_WAIT_MS has not passed, sleeps briefly and returns true to request a retry.
- * Sleeping is allowed here, because the event loop has not started. */
+/* Returns whether a failed attempt to listen should be repeated, and sleeps briefly if so. It is repeated if `rc` says
+ * that the address is in use and SOCKET_WAIT_MS has not passed. Sleeping is allowed here, because the event loop has
+ * not started. */
 static bool await_socket(int rc, uint64_t begun_ms)
 {
     return rc == -EADDRINUSE && clock_mono_ms() < begun_ms + SOCKET_WAIT_MS && poll(NULL, 0, SOCKET_RETRY_MS) == 0;

@@ -9,8 +9,8 @@
  * failure. */
 int loop_open_reserve(void);
 
-/* Calls uv_loop_init, and gives the loop the fd from loop_open_reserve. Call this after sandbox_enter. Otherwise libuv
- * would set up an io_uring, which the sandbox would then deny. */
+/* Calls uv_loop_init, and gives the loop the spare fd from loop_open_reserve. Call this after sandbox_enter. If called
+ * earlier, libuv would set up an io_uring, and the sandbox would then deny the system calls that use it. */
 int loop_init(uv_loop_t *loop, int reserve_fd);
 
 #endif

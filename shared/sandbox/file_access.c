@@ -68,9 +68,10 @@ static int allow_link_target(int ruleset, const char *file)
 }
 
 /* Allows reading the system files for name resolution and TLS. The rules cover whole directories, because a Landlock
- * rule is tied to an inode, and editing a file usually replaces it. File permissions still protect the secrets there,
- * which belong to other users. /run is included because /etc/resolv.conf may link to a file there that does not exist
- * yet. Link targets are included because SUSE keeps its CA certificates in /var/lib. */
+ * rule is tied to an inode, and editing a file usually replaces its inode. File permissions still protect the secrets
+ * in those directories, which belong to other users. /run is included because /etc/resolv.conf may link to a file there
+ * that does not exist yet. The targets of symbolic links are included because SUSE keeps its CA certificates in
+ * /var/lib. */
 static int allow_system_files(int ruleset)
 {
     const char *const directories[] = {"/etc", "/usr", "/lib", "/lib64", "/run", SYSTEM_AUTHORITY_DIRECTORIES};
@@ -84,9 +85,10 @@ static int allow_system_files(int ruleset)
     return rc;
 }
 
-/* Allows connecting to the Unix sockets near `socket_path`. A Landlock rule is tied to an inode, but a server recreates
- * its socket at each start, and systemd also recreates the socket's directory. The rule is therefore placed on the
- * parent of that directory, unless the parent is the root, or else on the nearest ancestor that exists. */
+/* Allows connecting to all Unix sockets beneath a directory that contains `socket_path`. A Landlock rule is tied to an
+ * inode, but a server recreates its socket at each start, and systemd also recreates the socket's directory. The rule
+ * is therefore placed one level higher: for /run/geth/geth.ipc, on /run. A socket directly in a top-level directory
+ * uses that directory. If the chosen directory does not exist yet, its nearest existing ancestor is used. */
 static int allow_sockets_near(int ruleset, const char *socket_path)
 {
     char path[PATH_MAX];
@@ -129,7 +131,8 @@ static struct ruleset find_handled(int abi, const struct sandbox_limits *limits)
     };
     if (abi >= KERNEL_LANDLOCK_TRUNCATE)
         handled.files |= ACCESS_TRUNCATE;
-    /* Without any sockets, seccomp already forbids creating one. */
+    /* A worker that needs no Unix socket needs no Landlock restriction on them, because seccomp already forbids it to
+     * create one. */
     if (abi >= KERNEL_LANDLOCK_UNIX_SOCKETS && limits->socket_count > 0)
         handled.files |= ACCESS_UNIX_SOCKET;
     if (abi >= KERNEL_LANDLOCK_PORTS && limits->port_count > 0)
@@ -145,7 +148,8 @@ int sandbox_limit_files_and_ports(const struct sandbox_limits *limits)
     if (abi < 0)
         return abi;
     const struct ruleset handled = find_handled(abi, limits);
-    /* An older kernel accepts this longer struct, because the fields that it does not support are zero. */
+    /* An older kernel expects a shorter struct than `handled`, but accepts it because the fields that the kernel does
+     * not know are zero. */
     int fd = (int)syscall(SYS_landlock_create_ruleset, &handled, sizeof handled, 0);
     int rc = fd < 0 ? -errno : 0;
 #ifdef __SANITIZE_ADDRESS__

@@ -40,7 +40,8 @@ static struct sandbox_limits find_limits(const struct sandbox_needs *needs)
         if (sandbox_url_needs_files(url, &limits.ports[limits.port_count++]))
             limits.reads_system = true;
     }
-    /* DNS falls back to TCP for answers that do not fit into a datagram. */
+    /* A worker that resolves host names also needs TCP port 53, because DNS falls back to TCP for answers that do not
+     * fit into a datagram. */
     if (limits.reads_system && limits.port_count > 0)
         limits.ports[limits.port_count++] = DNS_PORT;
     return limits;
@@ -49,7 +50,7 @@ static struct sandbox_limits find_limits(const struct sandbox_needs *needs)
 void sandbox_enter(const struct sandbox_needs *needs)
 {
     const struct sandbox_limits limits = find_limits(needs);
-    /* Landlock and seccomp both require this of an unprivileged process. */
+    /* An unprivileged process must set no_new_privs before it can use Landlock or seccomp. */
     (void)prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
     int rc = sandbox_limit_files_and_ports(&limits);
     if (rc < 0 && kernel_find_landlock() > 0)

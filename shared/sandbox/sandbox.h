@@ -24,15 +24,15 @@ struct sandbox_needs {
     bool serves; /* The worker accepts connections. */
     /* The worker may connect to any address, because the members' addresses are not known in advance. */
     bool connects_anywhere;
-    /* Unless connects_anywhere is set, the only URLs and IPC paths that the worker connects to. NULL and "" are
-     * skipped. */
+    /* The only URLs and IPC paths that the worker may connect to, unless connects_anywhere is set. Entries that are
+     * NULL or "" are skipped. */
     const char *urls[SANDBOX_URLS_MAX];
     const char *directory; /* The only directory that the worker may write to, or NULL if it writes no files. */
 };
 
-/* Restricts this process to `needs` for the rest of its life. Call this before creating any thread. A layer that cannot
- * be set up is skipped with a warning, unless the kernel lacks it, which the supervisor has already logged. The process
- * exits if memory runs out. */
+/* Restricts this process to `needs` for the rest of its life, with Landlock and seccomp. Call this before creating any
+ * thread. If either of the two cannot be set up, it is skipped. That is logged as a warning, except if the kernel lacks
+ * the feature, which the supervisor has already logged. The process exits if memory runs out. */
 void sandbox_enter(const struct sandbox_needs *needs);
 
 #endif

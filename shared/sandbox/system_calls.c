@@ -1,6 +1,6 @@
-/* Limits the system calls of this process with seccomp. A call that is not on the allowlists fails with ENOSYS, as it
- * would on an older kernel. A newer C library then falls back to an older call, whereas it would treat EPERM as
- * fatal. */
+/* Limits the system calls of this process with seccomp. A call that is not on the allowlists fails with ENOSYS, as if
+ * the kernel were too old to have it. The C library then falls back to an older system call where it can, whereas it
+ * would treat EPERM as fatal. */
 #include "shared/sandbox/sandbox_internal.h"
 
 #include <errno.h>
@@ -93,9 +93,9 @@ static int allow_internet(scmp_filter_ctx filter, bool has_datagrams)
     return rc;
 }
 
-/* Allows setsockopt for every option except SO_LINGER. A compromised worker could pass a lingering socket to the
- * supervisor, which would block indefinitely when closing it. Each rule allows the option numbers that differ from
- * SO_LINGER in one particular bit. */
+/* Allows setsockopt for every option except SO_LINGER. With that option, a compromised worker could pass the supervisor
+ * a socket whose close() blocks indefinitely. The filter allows an option number that differs from SO_LINGER in any of
+ * its low eight bits, which takes one rule per bit. */
 static int allow_socket_options(scmp_filter_ctx filter)
 {
     int rc = 0;
@@ -121,7 +121,7 @@ static int add_rules(scmp_filter_ctx filter, const struct sandbox_limits *limits
         rc = allow_checked(filter, &checked[i]);
     if (rc == 0)
         rc = allow_socket_options(filter);
-    if (rc == 0) /* Only stream pairs are allowed, because a datagram socket could send to any local server. */
+    if (rc == 0) /* Allow only SOCK_STREAM pairs, because a datagram socket could send to any local server. */
         rc = allow_socket(filter, CALL(socketpair), AF_UNIX, SOCK_STREAM);
     if (rc == 0 && limits->connects)
         rc = allow_internet(filter, limits->reads_system);

@@ -14,8 +14,8 @@ int kernel_find_landlock(void)
     return version < 0 ? -errno : (int)version;
 }
 
-/* Probes both system calls that libseccomp can use, by installing a NULL filter. Only a kernel that supports filters
- * gets far enough to fail with EFAULT. */
+/* Tests for seccomp filter support by trying to install a NULL filter, with each of the two system calls that
+ * libseccomp can use. Only a kernel that supports filters gets far enough to fail with EFAULT. */
 int kernel_find_seccomp(void)
 {
     if (syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, 0, NULL) == 0 || errno == EFAULT)

@@ -142,7 +142,8 @@ int worker_open(struct worker *w, enum proc_role role, void *ret_config, size_t 
     if (role != ROLE_CONSENSUS)
         memory_raise_oom_score();
     memory_forbid_dumps();
-    /* The process is named "oc-ROLE", because the kernel truncates names to 15 characters. */
+    /* Use the short process name "oc-ROLE". The kernel truncates names to 15 characters, which would cut most of the
+     * role off "op-conductor-ROLE". */
     snprintf(thread_name, sizeof thread_name, "oc-%s", proc_role_name(role));
     (void)prctl(PR_SET_NAME, thread_name);
 

@@ -35,9 +35,9 @@ struct worker {
     uint64_t drain_deadline_ns;
     uint64_t descriptor_limit; /* The soft limit of open files, after worker_open has raised it to the hard limit. */
     size_t config_bytes;
-    /* An optional callback for reloads, which the worker sets, with `ctx`, after worker_open. `config` is the
-     * configuration struct of this worker's role, and is valid only during the call. The callback returns 0, or changes
-     * nothing and returns a negative code with a message of at most TEXT_SIZE bytes in `ret_error`. */
+    /* An optional callback that applies reloaded settings. The worker sets it and `ctx` after worker_open. `config` is
+     * the configuration struct of this worker's role, and is valid only during the call. The callback returns 0, or
+     * changes nothing and returns a negative code with a message of at most TEXT_SIZE bytes in `ret_error`. */
     int (*apply_settings)(void *ctx, const void *config, char *ret_error);
     void *ctx;
 };
@@ -57,12 +57,12 @@ void worker_close(struct worker *w);
 #define WORKER_CHECK_ARGUMENT "--check"
 int worker_open_for_check(enum proc_role role, void *ret_config, size_t config_bytes);
 
-/* The worker must pass every message from the supervisor to this function first. Returns 1 if the message has been
- * handled (PING, DRAIN, SETTINGS), 0 if the worker must handle it (START, among others), or a negative code to end the
- * channel. */
+/* Handles the control messages that are the same for all workers. The worker must pass every message from the
+ * supervisor to this function first. Returns 1 if the message has been handled (PING, DRAIN, SETTINGS), 0 if the worker
+ * must handle it (START, among others), or a negative code to end the channel. */
 int worker_handle(struct worker *w, const struct chan_msg *msg);
 
-/* Tells the supervisor that the worker is ready. Returns 0 or a negative code. */
+/* Tells the supervisor that the worker has finished starting. Returns 0 or a negative code. */
 int worker_ready(struct worker *w);
 
 #endif

@@ -14,7 +14,8 @@ static int check_op_node(struct options *opts, char *const envp[], char *error, 
 {
     static struct op_node op_node;
     const struct role_user unchanged = {.is_dedicated = false};
-    /* The packaged user does not exist before the first installation. */
+    /* Do not look up --node.user if it names a user that the op-conductor package creates. That user does not exist yet
+     * when the settings are checked before the first installation. */
     if (role_users_is_for_op_node(opts->node_user))
         opts->node_user[0] = '\0';
     int rc = op_node_init(&op_node, opts, &unchanged, envp, "", error, error_size);
@@ -55,7 +56,8 @@ int check_run(struct options *opts, const struct config_file *config, const stru
 {
     char error[2 * CONFIG_PATH_SIZE] = "";
     log_init_plain();
-    /* Log the warnings even if there is an error, which a misspelt variable may have caused. */
+    /* Log the warnings even if the options are invalid, because a warning about a misspelt variable may explain the
+     * error. */
     options_log_warnings(opts);
     if (report->outcome != OPTIONS_RUN) {
         LOG_CRIT(options_error_cause(report));

@@ -15,8 +15,8 @@ int check_run(struct options *opts, const struct config_file *config, const stru
 /* Checks the listen addresses, ports and paths that op-conductor would use. */
 int check_ports_and_paths(const struct options *opts, char *error, size_t error_size);
 
-/* Runs a worker to validate its configuration. On failure, `error` is empty if the worker has already printed the
- * cause. */
+/* Runs the worker of `role` with --check, so that it validates its part of the configuration and exits. On failure,
+ * `error` is empty if the worker has already printed the cause. */
 int check_in_worker(struct workers *workers, enum proc_role role, char *error, size_t error_size);
 /* Checks for settings that contradict each other. A contradiction that may be intended is only logged as a warning. */
 int check_contradictions(const struct options *opts, char *const envp[], char *error, size_t error_size);

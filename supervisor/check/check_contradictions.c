@@ -1,5 +1,5 @@
-/* Finds settings that are valid alone but contradict each other. A contradiction is only a warning if a proxy, NAT or a
- * wrapper script around op-node could explain it. */
+/* Finds settings that are valid alone but contradict each other. If a proxy, NAT or a wrapper script around op-node
+ * could explain a contradiction, it causes a warning instead of an error. */
 #include "supervisor/check/check.h"
 
 #include "shared/base/err.h"
@@ -86,9 +86,8 @@ static void warn_about_clients(const struct options *o, char *const envp[])
         LOG_WARN("The conductor and op-node have the same --metrics.port", LOG_U("port", o->metrics_port));
 }
 
-/* Returns whether op-node and the conductor have different JWT secrets for the same Engine API. Different secrets are
- * valid if op-node uses another endpoint, such as rollup-boost; healthd tests the conductor's secret at startup in any
- * case. */
+/* Returns whether op-node and the conductor use the same Engine API server but have different JWT secrets. If op-node
+ * uses another server, such as rollup-boost, the secrets may rightly differ and the result is false. */
 static bool has_wrong_engine_secret(const struct options *o, char *const envp[])
 {
     const char *url = options_find_node_setting(o, envp, "l2", "OP_NODE_L2_ENGINE_RPC");

@@ -14,7 +14,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define ANSWER_MS 60000 /* The limit is long, because a name server may be slow. */
+/* How long a worker may take to validate its configuration. The time is long, because DNS may be slow. */
+#define ANSWER_MS 60000
 
 /* Waits for the worker to exit, and returns 0 if it succeeded. `end_fd` is the read end of a pipe whose only writer is
  * the worker, so it becomes readable when the worker exits. */

@@ -20,7 +20,7 @@ struct listener {
     const char *host_flag, *port_flag, *host;
     uint32_t port;
     bool is_used;
-    bool may_be_name; /* The host may be a DNS name, which the worker validates instead. */
+    bool may_be_name; /* The host may be a DNS name, so the consensus worker checks it and this file does not. */
 };
 
 static const char *numeric(const char *host)

@@ -16,9 +16,13 @@
 #define RAFT_TIMEOUT_MIN_MS 5
 #define RAFT_TIMEOUT_MAX_MS 60000
 #define UPSTREAM_HEARTBEAT_MS 1000
-#define LOG_ENTRIES_MAX 65536 /* The cap exists because even the smallest log entry takes 4 KiB of memory and disk. */
+/* The maximum for --raft.snapshot-threshold and --raft.trailing-logs. Even the smallest Raft log entry takes 4 KiB of
+ * memory and disk. */
+#define LOG_ENTRIES_MAX 65536
 #define BODY_MIN_BYTES 4096
-#define BODY_MAX_BYTES (1 << 30) /* The code that prints and proxies bodies stores their length in an int. */
+/* The largest allowed --rpc.max-body-size. rpcd keeps the length of an HTTP body in an int when it prints or proxies
+ * the body. */
+#define BODY_MAX_BYTES (1 << 30)
 #define COMMIT_TIMEOUT_MIN_MS 10
 #define REPLACE_VOTER_MIN_MS 1000
 #define BOOST_TOLERANCE "--healthcheck.rollup-boost-partial-healthiness-tolerance-"
@@ -80,8 +84,9 @@ static void warn_about_inert_flags(const struct check *c)
     }
 }
 
-/* Returns whether a host flag seems to hold a secret by mistake. Such a value must be rejected, because later messages
- * print hosts unredacted. A value that could be a DNS name is accepted, however random it looks. */
+/* Returns whether the value of a host flag looks like a secret that was put there by mistake. Such a value must be
+ * rejected, because later log and error messages print hosts unredacted. A value that could be a DNS name is accepted,
+ * however random it looks. */
 static bool is_secret_in_place_of_host(const char *flag, const char *host)
 {
     return strcmp(FLAG_SHOWN(flag, host), host) != 0 &&
@@ -126,8 +131,8 @@ static int check_advertised(const struct check *c)
     const char *addr = c->opts->consensus_advertised;
     const bool is_wildcard =
         strcmp(c->opts->consensus_host, "0.0.0.0") == 0 || strcmp(c->opts->consensus_host, "::") == 0;
-    /* A node in the member list would have taken its advertised address from its entry, so this node is missing from
-     * the list. */
+    /* If --raft.initial-members listed this node, the advertised address would have been copied from its entry. An
+     * empty address therefore means that the list lacks this node. */
     if (*addr == '\0' && is_wildcard && c->opts->listed.count > 0)
         return FAIL_CONFIG(
             c,
@@ -191,7 +196,8 @@ static int check_url(const struct check *c, const char *flag, const char *what, 
 /* Validates a JSON-RPC endpoint, which may be an HTTP or WebSocket URL or the path of an IPC socket. */
 static int check_endpoint(const struct check *c, const char *flag, const char *what, char *url, bool required)
 {
-    /* The generic message below redacts the value, so the stray character would not be visible. */
+    /* Report a leading quote or blank separately. The general error message below redacts such a value, so the operator
+     * would not see the stray character. */
     if (*url != '\0' && strchr("\"' \t", *url) != NULL)
         return FAIL_CONFIG(c, "%s: --%s begins with a quote or whitespace", what, flag);
     if (*url == '\0' || strncmp(url, "http://", 7) == 0 || strncmp(url, "https://", 8) == 0)
@@ -219,8 +225,8 @@ static int check_identity(const struct check *c)
     return 0;
 }
 
-/* Clamps *value to `max` with a warning. A larger value is not an error, because it only asks consensus to retain more
- * than it ever does. */
+/* Lowers *value, a limit on how much the consensus worker retains, to `max` with a warning. A larger value is not an
+ * error, because retaining less than the operator allows does no harm. */
 static void limit_with_warning(const struct check *c, const char *flag, uint64_t *value, uint64_t max)
 {
     if (*value <= max)
@@ -239,8 +245,9 @@ static int check_raft(const struct check *c)
         return FAIL_CONFIG(c, "failed to create raft: --raft.heartbeat-timeout is %llums; want %dms to %dms",
                            (unsigned long long)o->election_timeout_ms, RAFT_TIMEOUT_MIN_MS, RAFT_TIMEOUT_MAX_MS);
     if (lease_text != NULL && go_parse_duration(lease_text, &lease_ns) == 0) {
-        /* The Go op-conductor's default lease timeout (500ms) must stay valid although our default heartbeat timeout is
-         * shorter. Unless --raft.heartbeat-timeout is set, the limit is therefore Go's default of 1s. */
+        /* The lease timeout must not exceed the heartbeat timeout. However, the Go op-conductor's default lease timeout
+         * (500ms) must stay valid, although our default heartbeat timeout is shorter. Unless --raft.heartbeat-timeout
+         * is set, compare with the Go op-conductor's default heartbeat timeout of 1s. */
         if (given_text(c->given, "raft.heartbeat-timeout") == NULL)
             limit_ms = UPSTREAM_HEARTBEAT_MS;
         if (lease_ns < RAFT_TIMEOUT_MIN_MS * UINT64_C(1000000) || lease_ns / 1000000 > limit_ms)
@@ -267,7 +274,7 @@ static int check_raft(const struct check *c)
                            (unsigned long long)o->window_payloads, WINDOW_PAYLOADS_MAX);
     limit_with_warning(c, "raft.snapshot-threshold", &o->snapshot_threshold, LOG_ENTRIES_MAX);
     limit_with_warning(c, "raft.trailing-logs", &o->trailing_logs, LOG_ENTRIES_MAX);
-    /* The window must fit into a snapshot. */
+    /* The window's size in bytes is capped, because all of its payloads must fit into one Raft snapshot. */
     limit_with_warning(c, "raft.window-bytes", &o->window_bytes, WINDOW_BYTES_MAX);
     return 0;
 }
@@ -528,8 +535,9 @@ static int check_relay(const struct check *c)
     return *o->relay_host != '\0' ? check_host(c, "websocket.server-addr", "invalid relay config", o->relay_host) : 0;
 }
 
-/* Chooses the proxy for L1. An L1 endpoint without TLS is assumed to be on a private network, and is reached directly.
- * Overlong proxy variables cause only a warning, because earlier releases started with them. */
+/* Chooses the HTTP proxy through which L1 is reached. An L1 endpoint without TLS is assumed to be on a private network,
+ * and is reached directly. Overlong proxy variables cause only a warning, so that an installation that has them still
+ * starts after an upgrade. */
 static void find_l1_proxy(const struct check *c)
 {
     struct options *o = c->opts;

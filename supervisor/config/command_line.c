@@ -59,8 +59,8 @@ static bool name_equals(const char *name, size_t len, const char *expected)
     return len == strlen(expected) && memcmp(name, expected, len) == 0;
 }
 
-/* Reads the flag at argv[0], where `rest` arguments remain. Returns the number of arguments consumed, or 0 with a
- * message in line->err. */
+/* Reads the flag at argv[0]. `rest` is the number of arguments in `argv`. Returns the number of arguments consumed, or
+ * 0 with a message in line->err. */
 static int line_read_flag(struct line *line, int rest, char *const argv[])
 {
     const char *name = argv[0] + (argv[0][1] == '-' ? 2 : 1);
@@ -84,9 +84,9 @@ static int line_read_flag(struct line *line, int rest, char *const argv[])
         return 1;
     }
     index = flag_find(name, len);
-    /* Ignore unknown --override.* flags, because each hard fork adds some. Their type is unknown, so the next argument
-     * is consumed as the value unless it starts with '-'. That is safe, because a boolean flag is never followed by a
-     * bare argument. */
+    /* Ignore unknown --override.* flags, because each OP Stack hard fork adds some. Such a flag may or may not take a
+     * value, so the next argument is skipped too unless it starts with '-'. That is safe, because a valid command line
+     * has no positional arguments. */
     if (index < 0 && len > strlen(OVERRIDE_PREFIX) && strncmp(name, OVERRIDE_PREFIX, strlen(OVERRIDE_PREFIX)) == 0)
         return value == NULL && rest > 1 && argv[1][0] != '-' ? 2 : 1;
     if (index < 0) {

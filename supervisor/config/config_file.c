@@ -26,8 +26,9 @@ static bool is_in_environment(const struct env_file *file, char *const envp[])
     return true;
 }
 
-/* Returns the variables of `envp` that were set on purpose, which excludes copies of the file's lines and Kubernetes
- * service variables. Returns NULL when out of memory. */
+/* Returns the variables of `envp` that the operator set on purpose. This excludes variables that the service manager
+ * copied from the --config file, and those that Kubernetes injects for each Service. Returns NULL when out of
+ * memory. */
 static char **pick_own_variables(const struct env_file *file, char *const envp[])
 {
     const bool has_copies = is_in_environment(file, envp);
@@ -68,8 +69,8 @@ static const char *why_unreadable(int rc)
     }
 }
 
-/* Returns the number of the line that sets `flag_name`, or if that is NULL, the first flag that `message` names.
- * Returns 0 if the flag's value did not come from the file. */
+/* Returns the number of the line in the --config file that sets the flag `flag_name`, or 0 if the flag's value did not
+ * come from the file. If `flag_name` is NULL, the first flag that `message` names is used. */
 static unsigned find_line(const struct env_file *file, const struct options *opts, const char *flag_name,
                           const char *message)
 {
@@ -119,8 +120,9 @@ enum options_outcome config_file_start(struct config_file *c, int argc, char *co
         snprintf(cause, sizeof cause, "cannot read %.200s of --config: %s",
                  c->path != NULL ? FLAG_SHOWN("config", c->path) : "the file",
                  why_unreadable(is_joined ? c->start_rc : -ENOMEM));
-        /* An unreadable file is only a warning if OP_CONDUCTOR_CONFIG names it and the options are valid. The packaged
-         * service sets that variable, and systemd has already loaded the file's values into the environment. */
+        /* An unreadable --config file is an error, with one exception at a real startup: the variable
+         * OP_CONDUCTOR_CONFIG names the file, and the options are valid without it. This happens under the packaged
+         * systemd unit, where systemd has already loaded the file's values into the environment. */
         if (!is_joined || is_flag || has_failed || ret_report->is_check)
             return add_cause(ret_report, is_flag, cause);
         options_warn(ret_opts, "", "Configuration reloads will fail: %s", cause);
@@ -158,7 +160,8 @@ static int read_strictly(const struct config_file *c, struct env_file *ret, char
         snprintf(error, error_size, "cannot read %s: %s", FLAG_SHOWN("config", c->path), why_unreadable(rc));
         return rc;
     }
-    /* Without the file's contents at startup, the environment's copies of its variables cannot be identified. */
+    /* The environment may hold copies of the --config file's variables, which would override the file. They can be
+     * recognized only by comparing them with the file as it was at startup. */
     if (c->start_rc < 0) {
         snprintf(error, error_size, "%s could not be read at startup: restart once to enable reloads", c->path);
         return c->start_rc;
@@ -169,8 +172,9 @@ static int read_strictly(const struct config_file *c, struct env_file *ret, char
     return OC_ESYNTAX;
 }
 
-/* Copies `message` with everything from its first to its last double quote redacted, because the quoted value may
- * itself contain quotes. A reload's error reaches callers who may not be allowed to read the file. */
+/* Copies `message` without the setting's value that it quotes, because a reload's error reaches callers who may not be
+ * allowed to read the --config file. Everything from the first to the last double quote is redacted, because the value
+ * may itself contain quotes. */
 static void drop_quoted_value(const char *message, char *ret, size_t size)
 {
     const char *last = strrchr(message, '"');

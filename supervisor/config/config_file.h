@@ -1,10 +1,11 @@
 /* Reads the --config file, whose lines are environment variables. A variable in the real environment overrides the same
  * variable in the file.
  *
- * A service manager may have loaded the same file into the environment, where the old values would override every later
- * edit. Therefore, if the environment at startup has all of the file's variables, those with equal values are
- * attributed to the file. Any other variable was set on purpose, and keeps its precedence. A reload thus yields the
- * same settings as a restart. */
+ * A service manager may have loaded the same file into the environment. Those copies would override every later edit of
+ * the file, so they must be recognized. If the environment at startup has all of the file's variables, each one whose
+ * value equals the file's counts as a copy, and is ignored. Any other variable was set on purpose, and still overrides
+ * the file. A reload thus yields the same settings as a restart.
+ */
 #ifndef OC_SUPERVISOR_CONFIG_CONFIG_FILE_H
 #define OC_SUPERVISOR_CONFIG_CONFIG_FILE_H
 
@@ -33,8 +34,8 @@ enum options_outcome config_file_start(struct config_file *c, int argc, char *co
                                        bool stdout_is_tty, struct options *ret_opts, struct options_report *ret_report);
 void config_file_free(struct config_file *c);
 
-/* If the flag's value came from the --config file, appends " (line N of FILE)" to a startup error message. If
- * `flag_name` is NULL, the flag is the first one that the message names. */
+/* Appends " (line N of FILE)" to the startup error `message` if the value of the flag `flag_name` came from the
+ * --config file. If `flag_name` is NULL, the first flag that `message` names is used. */
 void config_file_append_line_number(const struct config_file *c, const struct options *opts, const char *flag_name,
                                     char *message, size_t size);
 

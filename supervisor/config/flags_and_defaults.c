@@ -9,7 +9,8 @@
 
 #define FIELD_THAT(traits, f) offsetof(struct options, f), sizeof(((struct options *)NULL)->f), traits
 #define FIELD(f) FIELD_THAT(0, f)
-/* A TEXT flag has no field in struct options. options_check parses the flag's text instead. */
+/* In flag_table, TEXT marks a flag that has no field in struct options. options_check parses the flag's text
+ * instead. */
 #define TEXT_THAT(traits) FLAG_NO_FIELD, 0, traits
 #define TEXT TEXT_THAT(0)
 #define NOWHERE TEXT_THAT(FLAG_UNUSED)
@@ -337,7 +338,7 @@ const char *flag_type_name(enum flag_type type)
     }
 }
 
-/* Rounds up to whole milliseconds, so that a tiny duration does not become 0. */
+/* Parses a Go duration into milliseconds. It rounds up, so that a tiny duration does not become 0. */
 static int store_duration_ms(const char *text, uint64_t *ret_ms)
 {
     uint64_t ns;

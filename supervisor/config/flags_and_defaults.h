@@ -40,10 +40,10 @@ enum flag_group {
 enum flag_need { NEED_NO, NEED_YES, NEED_UNLESS_WITNESS };
 
 enum flag_trait {
-    FLAG_RELOADS = 1, /* A reload applies the flag. reload_changes.c has the exceptions. */
+    FLAG_RELOADS = 1, /* A reload can change the flag. can_change_now lists the exceptions. */
     FLAG_MATCHES = 2, /* All members should have the same value. */
     FLAG_UNUSED = 4,  /* The flag is accepted, but its value has no effect. */
-    /* These traits say which part of the flag's value must be redacted (see enum secrecy). */
+    /* The next three traits say which part of the flag's value must be redacted (see enum secrecy). */
     FLAG_SECRET_IN_URL = 8,
     FLAG_SECRET_OR_PATH = 16,
     FLAG_SECRET_ALWAYS = 32,
@@ -57,7 +57,7 @@ struct flag {
     const char *value_name;   /* The value's placeholder in --help, or NULL for a boolean. */
     const char *default_text; /* The default value, or "" if there is none. */
     const char *help;
-    size_t offset;   /* The field's offset in struct options, or FLAG_NO_FIELD if the value is not stored. */
+    size_t offset;   /* The offset of the flag's field in struct options, or FLAG_NO_FIELD if it has none. */
     size_t size;     /* The field's size in bytes. */
     unsigned traits; /* A bit set of enum flag_trait. */
 };
@@ -80,7 +80,7 @@ enum secrecy flag_secrecy_by_name(const char *name);
  * OC_ERANGE. On error, *ret_expected describes the valid values. */
 int flag_store(const struct flag *flag, const char *text, struct options *opts, const char **ret_expected);
 
-/* Returns the Go name of a flag type for error messages, or "" if Go has no such type. */
+/* Returns the name that the Go op-conductor's error messages use for a flag type, or "" if they use none. */
 const char *flag_type_name(enum flag_type type);
 
 #endif

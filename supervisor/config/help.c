@@ -16,7 +16,8 @@ const char *options_version(void)
     return OC_VERSION;
 }
 
-/* Returns the help text's markers for a flag's traits, or NULL if the flag has none. */
+/* Returns the note in --help that says whether the flag can be reloaded and whether it should match on all members.
+ * Returns NULL if neither applies. */
 static const char *describe_traits(const struct flag *flag)
 {
     const bool reloads = (flag->traits & FLAG_RELOADS) != 0, should_match = (flag->traits & FLAG_MATCHES) != 0;

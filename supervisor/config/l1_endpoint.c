@@ -31,8 +31,8 @@ static const char *find_url_problem(const char *url)
     return NULL;
 }
 
-/* Copies the L1 URL from the managed op-node's command or environment. op-node's built-in default is never used,
- * because it is also the default address of the conductor's own RPC. */
+/* Copies the L1 URL from the managed op-node's command or environment. If neither sets it, op-node's built-in default
+ * is not used, because that address (port 8545 on this machine) is also the default of the conductor's own RPC. */
 static void use_node_url(struct options *opts, const struct given *given)
 {
     const char *url = options_find_node_setting(opts, given->envp, CLIENT_L1_FLAG_LONG, NULL);
@@ -53,7 +53,7 @@ static void use_node_url(struct options *opts, const struct given *given)
 int options_read_l1(struct options *opts, const struct given *given, char *err, size_t err_size)
 {
     const char *text = given_text(given, "l1.rpc");
-    char url[CONFIG_URL_SIZE + 2]; /* A URL that this buffer truncates is still rejected as too long. */
+    char url[CONFIG_URL_SIZE + 2]; /* The extra bytes ensure that a truncated URL is still rejected as too long. */
     const size_t len = (size_t)snprintf(url, sizeof url, "%s", text != NULL ? text : "");
     /* A Kubernetes secret that was made from a file often ends with a newline. */
     if (len > 0 && len < sizeof url && url[len - 1] == '\n')
@@ -75,8 +75,8 @@ int options_read_l1(struct options *opts, const struct given *given, char *err, 
     return 0;
 }
 
-/* Returns the suffix of `host` that may be logged: at most the last two labels, and never the first of several, because
- * some providers put the API key into a subdomain. */
+/* Returns the suffix of `host` that may be logged, because some providers put the API key into a subdomain. The suffix
+ * has at most two labels, and omits the first label unless that is the only one. */
 static const char *find_domain(const char *host)
 {
     const char *last = strrchr(host, '.');
@@ -95,8 +95,8 @@ void options_log_l1(const struct options *opts)
     }
     authority += strlen("://");
     const struct url_server server = url_find_server(url);
-    /* If a password contains an unescaped slash, the credentials are parsed as the host and port, which must then not
-     * be logged. */
+    /* If a password contains an unescaped slash, the parser mistakes the user name and password for the host and port.
+     * An '@' after the first slash reveals this case, in which neither host nor port is logged. */
     const bool is_ambiguous = strchr(authority + strcspn(authority, "/?#"), '@') != NULL;
     const char *shown = "";
     if (!is_ambiguous)

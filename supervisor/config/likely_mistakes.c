@@ -1,5 +1,5 @@
 /* Finds settings that are valid but probably mistakes, such as a comment that became part of a value. --check rejects
- * them, but a normal startup only warns, because earlier releases started with them. */
+ * them. A normal startup only warns, so that an installation that has such a setting still starts after an upgrade. */
 #include "supervisor/config/options_internal.h"
 
 #include "shared/base/url.h"
@@ -32,7 +32,8 @@ static const char *find_mistake_in_word(const char *word)
 static const char *find_mistake_in_value(const struct flag *flag, const char *text)
 {
     const enum secrecy secrecy = flag_secrecy(flag);
-    /* Commands, which are SECRET_ALWAYS, may legitimately contain any text. */
+    /* The SECRET_ALWAYS flags are shell commands, which may contain any text, and --l1.rpc, which options_read_l1
+     * validates. */
     if (secrecy == SECRET_ALWAYS || (flag->traits & FLAG_UNUSED) != 0)
         return NULL;
     if (strstr(text, " #") != NULL || strstr(text, "\t#") != NULL)

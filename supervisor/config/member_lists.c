@@ -8,7 +8,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define SEPARATORS ", \t\r\n" /* White space is allowed, because lists in YAML files are often folded. */
+/* White space also separates entries, because a long list in a YAML file often spans several lines. */
+#define SEPARATORS ", \t\r\n"
 
 /* Parses one NAME=HOST:PORT entry of `len` bytes and appends it to `list`. Returns NULL, or a description of the
  * error. */

@@ -1,5 +1,5 @@
-/* The configuration of all processes, read from the command line and the environment. Names, defaults and
- * precedence are those of the Go op-conductor. Host names are not resolved here. */
+/* The configuration of all processes, read from the command line and the environment. The flags' names and precedence,
+ * and most of their defaults, are those of the Go op-conductor. Host names are not resolved here. */
 #ifndef OC_SUPERVISOR_CONFIG_OPTIONS_H
 #define OC_SUPERVISOR_CONFIG_OPTIONS_H
 
@@ -81,9 +81,10 @@ struct options {
     /* ---- the managed op-node ---- */
     /* The managed op-node's command: the arguments after `--`, or command_words. NULL if op-node is unmanaged. */
     char *const *node_argv;
-    char **command_words;   /* The value of --node.command, split into words; owned. */
-    bool node_uses_el_sync; /* op-node uses execution-layer sync, in which it has no head until it receives a block. */
-    bool node_engine_sync;  /* op-node's deprecated --l2.engine-sync enables execution-layer sync. */
+    char **command_words; /* The value of --node.command, split into words; owned. */
+    /* Whether op-node uses execution-layer sync, in which it has no head until it receives a block. */
+    bool node_uses_el_sync;
+    bool node_engine_sync; /* Whether op-node's deprecated --l2.engine-sync, which selects that sync mode, is set. */
     uint64_t node_stop_timeout_ms;
     uint64_t node_hang_timeout_ms; /* If 0, a hung op-node is never restarted. */
     uint64_t node_restart_delay_max_ms;
@@ -111,10 +112,12 @@ struct options {
     uint32_t metrics_port;
 
     /* ---- flashblocks ---- */
-    char relay_source[CONFIG_URL_SIZE];            /* The URL that flashblocks come from, or "" if there is no relay. */
-    char relay_host[OPTIONS_HOST_SIZE];            /* The relay's listen address, or "" for all addresses. */
-    uint32_t relay_port;                           /* If 0, the system picks a port. */
-    const char *relay_proxy, *l1_proxy, *no_proxy; /* The proxy variables' values, which point into the environment. */
+    char relay_source[CONFIG_URL_SIZE]; /* The URL that flashblocks come from, or "" if there is no relay. */
+    char relay_host[OPTIONS_HOST_SIZE]; /* The relay's listen address, or "" for all addresses. */
+    uint32_t relay_port;                /* If 0, the system picks a port. */
+    /* The HTTP proxies for the flashblocks source and for L1, and the value of NO_PROXY. They point into the
+     * environment. */
+    const char *relay_proxy, *l1_proxy, *no_proxy;
 
     /* ---- operation ---- */
     char config_path[CONFIG_PATH_SIZE]; /* The file of --config, or "" if not set. */
@@ -165,16 +168,16 @@ void options_log_warnings(const struct options *opts);
 /* Logs which L1 endpoint is used and why, with any API key redacted. */
 void options_log_l1(const struct options *opts);
 
-/* The two free functions accept zeroed structs. */
+/* options_free and options_report_free accept zeroed structs. */
 void options_free(struct options *opts);
 void options_report_free(struct options_report *report);
 
 /* Returns the version as "vX.Y.Z+COMMIT", the form that /healthz and the info metric report. */
 const char *options_version(void);
 
-/* Returns the value of a setting of the managed op-node, or NULL if the setting is absent or empty, or op-node is
- * unmanaged. The rules are op-node's own: a flag has one dash or two, its last occurrence wins, and a flag overrides
- * the variable `env_name`. */
+/* Returns the value that the managed op-node gets for its flag `flag_name` or its variable `env_name`. Returns NULL if
+ * the setting is absent or empty, or op-node is unmanaged. The rules are op-node's own: a flag has one dash or two, its
+ * last occurrence wins, and a flag overrides the variable. */
 const char *options_find_node_setting(const struct options *opts, char *const envp[], const char *flag_name,
                                       const char *env_name);
 /* Returns whether a boolean setting of the managed op-node is explicitly set to `wanted`. */

@@ -46,8 +46,9 @@ static bool differs(unsigned index, const struct options *a, const struct option
         return true;
     if ((flag->traits & FLAG_RELOADS) != 0)
         return field_differs(flag, a, b);
-    /* Both the text and the parsed field must differ. Different texts may spell the same value, and a field may differ
-     * only because it defaults to another flag. */
+    /* The flag counts as changed only if both its text and its parsed field differ. Two texts may spell the same value,
+     * such as 1s and 1000ms. An unset flag's field may differ merely because its default is the value of another
+     * flag. */
     return strcmp(text_of(a, index), text_of(b, index)) != 0 &&
            (flag->offset == FLAG_NO_FIELD || field_differs(flag, a, b));
 }
@@ -56,14 +57,15 @@ static bool can_change_now(const struct flag *flag, const struct options *in_eff
 {
     if ((flag->traits & FLAG_RELOADS) == 0)
         return false;
-    /* A reload never turns authentication off. Nor can it turn authentication on with a managed op-node, which was
-     * started without a token and would be locked out. */
+    /* A reload never turns RPC authentication off. Nor can it turn authentication on if op-node is managed, because
+     * that op-node was started without a token and would be locked out. */
     if (has_name_prefix(flag, "rpc.jwt-secret"))
         return wanted->jwt_secret_count > 0 && (in_effect->jwt_secret_count > 0 || in_effect->node_argv == NULL);
     if (has_name_prefix(flag, "rpc.tls."))
         return wanted->rpc_tls_cert[0] != '\0' || in_effect->rpc_tls_cert[0] == '\0';
-    /* Health limits that were not validated may be 0, and must not take effect. options_check skips the limits of a
-     * disabled peer check, and all health limits of a witness. */
+    /* Health check thresholds that options_check has not validated may be 0, and must not take effect. It skips the
+     * peer count of the execution client if the new settings disable that check, and all thresholds if they make this
+     * node a witness. Those two changes need a restart, so the running checks would use the unvalidated values. */
     if (has_name_prefix(flag, "healthcheck.execution-p2p-") && in_effect->el_p2p_enabled && !wanted->el_p2p_enabled)
         return false;
     return flag->group != GROUP_HEALTH || in_effect->raft_witness == wanted->raft_witness;

@@ -10,8 +10,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-/* Returns whether `text` is the path of an IPC socket. geth treats any text without a scheme as a path, but this test
- * is stricter, because "op-node" or "localhost:8545" is more likely a mistake. */
+/* Returns whether `text` is the path of an IPC socket. geth treats any text without a URL scheme as a path. This
+ * function is stricter, because a value such as "op-node" or "localhost:8545" is more likely a mistyped URL. */
 static bool is_path(const char *text)
 {
     const size_t len = strlen(text);

@@ -12,7 +12,7 @@
 #include <string.h>
 
 #define VALUE_SIZE (CLUSTER_SERVERS_MAX * sizeof(struct listed_member))
-#define LIST_MAX 160 /* The most items in one list of a result, which keeps the result small. */
+#define LIST_MAX 160 /* The most items in each list of a reload's result, which keeps the result small. */
 
 struct json {
     FILE *out;
@@ -48,8 +48,8 @@ __attribute__((format(printf, 3, 4))) static void append(char *text, size_t size
 
 static void show_text(const struct flag *flag, const char *text, char *ret)
 {
-    /* The URL of a disabled health check is not validated and may hold anything, so a value that is no URL is fully
-     * redacted. */
+    /* A URL flag is not validated while its health check is disabled, so it may hold anything, even a bare secret. A
+     * value that is not a URL is therefore redacted completely. */
     const bool is_no_url = flag_secrecy(flag) == SECRET_IN_URL && !url_is_ipc(text) && strstr(text, "://") == NULL;
     redact_value(is_no_url ? SECRET_ALWAYS : flag_secrecy(flag), text, ret, VALUE_SIZE);
 }
@@ -112,7 +112,8 @@ static void show_field(const struct options *o, unsigned index, char *ret)
     case FLAG_LEVEL:
         append(ret, VALUE_SIZE, "%s", log_level_name(o->log_level));
         break;
-    default: /* The other types are keywords that no reload changes, so their original text is still current. */
+    /* Flags of the other types hold keywords and cannot be reloaded, so the text given at startup is still current. */
+    default:
         append(ret, VALUE_SIZE, "%s", o->given[index] != NULL ? o->given[index] : flag->default_text);
         break;
     }
@@ -154,7 +155,7 @@ char *settings_show(const struct options *opts)
 struct summary {
     char *text;
     size_t size;
-    const char *title; /* The text that precedes the first item of the current list. */
+    const char *title; /* The summary's heading for the list being written, such as "changed: ". */
 };
 
 static void begin_list(struct json *j, const char *text)
@@ -171,13 +172,14 @@ static void put_item(struct json *j, const char *text)
     put_string(j, text);
 }
 
-/* Adds a flag's or variable's name to the current list and to the summary. Anything from the first '=' on is
- * dropped. */
+/* Adds the name of a flag or variable to the JSON list being written and to the one-line summary `s`. If `name` is a
+ * NAME=VALUE entry, the value is dropped. */
 static void put_name(struct json *j, const struct summary *s, const char *name)
 {
     char text[ENV_NAME_SIZE];
     snprintf(text, sizeof text, "%.*s", (int)strcspn(name, "="), name);
-    /* A pasted base64 key that ends with '=' is parsed as a variable's name. */
+    /* Even a name may be a secret: a base64 key pasted into the --config file ends with '=', and is therefore parsed as
+     * a variable's name. */
     const char *shown = REDACTED(SECRET_BY_MISTAKE, text);
     append(s->text, s->size, "%s%s", j->item_count == 0 ? s->title : ", ", shown);
     put_item(j, shown);
@@ -195,7 +197,8 @@ static bool is_ours(const char *entry)
     return strncmp(entry, ENV_PREFIX, strlen(ENV_PREFIX)) == 0;
 }
 
-/* Lists the changed, added and removed variables that are not the conductor's own, such as op-node's. */
+/* Lists the environment variables that differ between `before` and `now`, except the conductor's own OP_CONDUCTOR_*
+ * variables. The listed ones are typically op-node's. */
 static void put_variables(struct json *j, const struct summary *s, char *const before[], char *const now[])
 {
     for (char *const *entry = now; *entry != NULL; entry++) {

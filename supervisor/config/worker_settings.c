@@ -9,7 +9,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The longest time that a commit may wait for a leader. It is below op-node's commit timeout of 1 s. */
+/* The longest time that rpcd delays a commit request while an election, a leadership transfer or a restart of consensus
+ * is in progress. It is below op-node's commit timeout of 1 s. */
 #define COMMIT_HOLD_MAX_MS 800
 
 /* The health check interval of a witness is one day, because a witness has no op-node to check. */
@@ -41,7 +42,7 @@ void worker_settings_for_consensus(const struct options *opts, uint32_t incarnat
     size_t dir_len = strlen(opts->storage_dir);
     memset(ret, 0, sizeof *ret);
     pack_common(opts, ROLE_CONSENSUS, incarnation, sizeof *ret, &ret->common);
-    /* options_check has verified that the directory and the server ID fit together. */
+    /* options_check has verified that the path DIRECTORY/SERVER_ID fits into ret->storage_dir. */
     memcpy(ret->storage_dir, opts->storage_dir, dir_len);
     ret->storage_dir[dir_len] = '/';
     pack_string(ret->storage_dir + dir_len + 1, sizeof ret->storage_dir - dir_len - 1, opts->server_id);

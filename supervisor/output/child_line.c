@@ -7,7 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The largest line after wrapping it in JSON, which escapes one byte with up to six. */
+/* The largest size of a child's line after it has become the message of a JSON object. Escaping turns one byte into at
+ * most six. */
 #define WRAPPED_BYTES (CHILD_LINE_MAX_BYTES * 6 + 256)
 
 bool child_line_is_json(enum log_format format)

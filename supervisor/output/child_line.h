@@ -17,7 +17,7 @@ struct child_line_style {
     enum log_format format;
     const char *role;                    /* The child's name, for the "role" field of the JSON formats. */
     const char *prefix;                  /* The line prefix for the formats other than JSON. */
-    enum log_level level;                /* In the JSON formats, the level of a line that names none. */
+    enum log_level level;                /* In the JSON formats, the log level for a line that has none. */
     const struct known_secrets *secrets; /* Secrets to redact from the lines, or NULL. */
     struct node_log *node_log;           /* A buffer that also receives every line, or NULL. */
 };

@@ -14,7 +14,7 @@
 /* The requested pipe size, which lets a child write a burst without blocking. If the kernel refuses, the pipe keeps its
  * default of 64 KiB. */
 #define PIPE_BYTES (1 << 20)
-/* After a child has exited, at most one full pipe is read, because its descendants may keep writing forever. */
+/* child_output_close reads at most one full pipe, because descendants of the exited child may keep writing forever. */
 #define CLOSE_BUDGET_BYTES ((size_t)PIPE_BYTES)
 
 int child_output_open(struct child_output *p, struct output *out, const struct child_line_style *style,

@@ -18,8 +18,8 @@ struct child_output {
     struct last_lines last_lines;
 };
 
-/* Creates the pipe. `out` and `style` are borrowed. The caller passes *ret_write_fd to the child and closes it after
- * the spawn. Returns 0 or -errno. */
+/* Creates the pipe for a child's output. `out` and `style` are borrowed. The caller passes *ret_write_fd to the child
+ * and closes it after the spawn. Returns 0 or -errno. */
 int child_output_open(struct child_output *p, struct output *out, const struct child_line_style *style,
                       int *ret_write_fd);
 

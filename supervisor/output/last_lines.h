@@ -18,8 +18,9 @@ void last_lines_add(struct last_lines *w, const char *line, size_t len);
  * the goroutine dump after a Go panic would otherwise displace it. */
 void last_lines_copy(const struct last_lines *w, char *ret, size_t size);
 
-/* Shortens a log line for quoting in another message. Writes "message: reason" to `ret` if the line is in one of
- * op-conductor's log formats, and otherwise the whole line. The result has no newline. `size` must not be 0. */
+/* Shortens a log line for quoting in another message. If the line is in one of op-conductor's log formats, `ret`
+ * receives its message, followed by ": " and its reason or error field, if any. Otherwise `ret` receives the whole
+ * line. The result has no newline. `size` must not be 0. */
 void last_lines_extract_message(const char *line, char *ret, size_t size);
 
 #endif

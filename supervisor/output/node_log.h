@@ -13,12 +13,12 @@
 
 /* An all-zero struct is an empty log, so a static instance occupies no physical memory until lines are added. */
 struct node_log {
-    uint64_t instance;       /* Changes when op-conductor restarts, so that readers can detect new line numbering. */
+    uint64_t instance;       /* Identifies this run of op-conductor. Line numbers restart whenever it changes. */
     uint64_t dropped, added; /* How many lines were ever evicted and added. The first line has sequence number 1. */
     uint64_t added_bytes;
     struct node_log_slot {
         struct node_log_line line;
-        uint64_t position; /* The line's offset in the whole output: added_bytes before the line was added. */
+        uint64_t position; /* The total size of all earlier lines. Modulo NODE_LOG_BYTES, it indexes `text`. */
     } slots[NODE_LOG_LINES];
     char text[NODE_LOG_BYTES];
 };

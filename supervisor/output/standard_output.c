@@ -14,8 +14,8 @@
 #define WRITE_STEP_BYTES 4096
 /* The most bytes that one output_flush writes, so that a flood of log lines does not stall the event loop. */
 #define FLUSH_BUDGET_BYTES ((size_t)256 << 10)
-/* The pause between the attempts of output_finish while the disk is full. poll cannot provide the wait, because it
- * always reports a file as writable. */
+/* How long output_finish sleeps between writes while the disk is full. It cannot wait for POLLOUT instead, because poll
+ * always reports a regular file as writable. */
 #define FULL_RETRY_MS 10
 
 struct output {

@@ -22,7 +22,7 @@ struct certificate_files {
     struct worker_certificates pending; /* The changed certificates that consensus is validating. */
     bool is_awaiting_result;            /* Consensus has not yet accepted or rejected `pending`. */
     struct file_watch watch;
-    bool is_read_requested; /* The next poll must read the files, even if they are unchanged. */
+    bool is_read_requested; /* The next certificate_files_poll must read the files, even if they are unchanged. */
     bool is_rejected;       /* The files on disk are unusable, so a restart of op-conductor would fail. */
 };
 
@@ -32,13 +32,15 @@ int certificate_files_init(struct certificate_files *f, const struct options *op
 /* Makes the next certificate_files_poll read the files, whether or not they have changed. */
 void certificate_files_read_again(struct certificate_files *f);
 
-/* Call this in every turn of the event loop. If the files have changed, or a read was requested, returns a sealed file
- * with a struct config_tls, which the caller sends to consensus and closes. Otherwise returns -1. */
+/* Checks the mTLS certificate files for changes. Call this in every turn of the event loop. If the files have changed,
+ * or a read was requested, returns the fd of a sealed memory file that holds them as a struct config_tls. The caller
+ * sends the fd to the consensus worker and closes it. Otherwise returns -1. */
 int certificate_files_poll(struct certificate_files *f, uint64_t now_ns);
 
 /* Handles the struct msg_certificates_result with which consensus accepts or rejects the pending certificates. */
 void certificate_files_on_result(struct certificate_files *f, const void *result);
-/* Call this when consensus has exited. If certificates were pending, the files are read again for the next process. */
+/* Call this when the consensus worker has exited. If it had not yet accepted or rejected changed certificates, the
+ * files are read again for its successor. */
 void certificate_files_on_restart(struct certificate_files *f);
 
 /* Reads the certificate and key of the RPC port into *ret, which is all zero if --rpc.tls.cert is not set. Returns 0,

@@ -7,11 +7,11 @@
 
 #include <sys/socket.h>
 
-/* The minimum time between two attempts to open the peer channel, so that a channel that always fails does not keep
- * three processes busy. */
+/* The minimum time between two attempts to open the channel between rpcd and consensus, so that a channel that always
+ * fails does not keep them and the supervisor busy. */
 #define REOPEN_PAUSE_NS (50 * MS_NS)
-/* How long rpcd has to confirm a new peer channel. A hung consensus would have been killed sooner, so after this time
- * the channel itself must be at fault. */
+/* How long rpcd has to report that a new channel to consensus works. A hung consensus worker would have been killed
+ * sooner for a missed ping, so after this time the channel itself must be at fault. */
 #define CONFIRM_LIMIT_NS ((WORKER_CHANNEL_PONG_LIMIT_CONSENSUS_MS + 1000) * MS_NS)
 
 static bool is_up(const struct worker_channel *w)
@@ -74,7 +74,8 @@ void broker_on_peer_state(struct broker *b, const struct msg_peer_state *state, 
         p->is_reopened = true;
         return;
     }
-    /* Only the reopening is logged. The end of a channel is not, because it usually means that consensus is exiting. */
+    /* Log a broken channel only now that it has been reopened. When a channel ends, the usual cause is that consensus
+     * is exiting, which needs no warning of its own. */
     if (p->is_reopened && log_repeat_should_log(&p->reopen_log, 0, now_ns))
         LOG_WARN("The channel between rpcd and consensus had ended, and was reopened");
     p->state = PEER_CHANNEL_OPEN;
@@ -85,8 +86,9 @@ static uint64_t next_attempt_ns(const struct peer_channel *p)
 {
     if (p->state == PEER_CHANNEL_NONE)
         return p->attempt_ns + REOPEN_PAUSE_NS;
-    /* The channel may have been sent while consensus was still starting and could not answer. The time for the
-     * confirmation therefore counts only from when both workers were running. */
+    /* rpcd confirms a channel once consensus has answered on it, which consensus cannot do while it is still starting.
+     * CONFIRM_LIMIT_NS therefore counts from the last attempt or from when both workers were running, whichever is
+     * later. */
     const uint64_t waiting_since_ns = max_u64(p->attempt_ns, p->missing_since_ns);
     return waiting_since_ns + CONFIRM_LIMIT_NS;
 }
@@ -94,8 +96,8 @@ static uint64_t next_attempt_ns(const struct peer_channel *p)
 uint64_t broker_tick(struct broker *b, uint64_t now_ns)
 {
     struct peer_channel *p = &b->peers;
-    /* The channel counts as missing only while both workers are RUNNING. A starting consensus may read its log for
-     * minutes without answering. */
+    /* The channel between rpcd and consensus counts as missing only while both are in state LIFE_RUNNING. While
+     * consensus starts, it may read its Raft log for minutes without answering. */
     if (p->state == PEER_CHANNEL_OPEN || b->consensus->child->state != LIFE_RUNNING ||
         b->rpcd->child->state != LIFE_RUNNING) {
         p->missing_since_ns = 0;
@@ -123,8 +125,8 @@ void broker_replace_admin_socket(struct broker *b, int fd)
 void broker_on_started(struct broker *b, struct worker_channel *w, uint64_t now_ns)
 {
     const struct msg_empty empty = {0};
-    /* Send the peer channel before the pages and listening sockets. Once rpcd can name a leader, clients send requests
-     * that need consensus. */
+    /* Connect rpcd to consensus before sending it the shared pages and listening sockets. With those, rpcd can tell
+     * clients who leads, and the clients then send requests that rpcd must pass to consensus. */
     if (b->peers.state == PEER_CHANNEL_NONE && is_up(b->consensus) && is_up(b->rpcd))
         connect_peers(b, now_ns);
     if (w == b->rpcd || w == b->relay)

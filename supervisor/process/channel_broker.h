@@ -1,17 +1,17 @@
 /* The channel broker connects the workers with each other. A worker starts with only its control channel to the
  * supervisor, over which the broker passes it file descriptors:
  *
- *   consensus  the peer channel to rpcd, and the event ring
- *   rpcd       the peer channel to consensus, the event ring, the shared pages of all other processes, and the
- *              listening sockets for RPC, metrics and the admin socket
+ *   consensus  a channel to rpcd, and the shared memory that holds the events
+ *   rpcd       a channel to consensus, the shared memory that holds the events, the shared pages of all other
+ *              processes, and the listening sockets for RPC, metrics and the admin socket
  *   relay      the shared pages of the supervisor and consensus, and the listening socket for flashblocks
  *
  * A restarted worker has a new page, so a page is sent again whenever its writer or its reader has started. The
  * supervisor keeps the listening sockets open, so that connections queue up while a worker restarts.
  *
- * The peer channel between rpcd and consensus carries all commits. It can end while both processes stay alive and keep
- * answering pings, for example after a protocol error. No restart would follow, and this node could never commit again.
- * The broker therefore owns the channel, and repairs it:
+ * The channel between rpcd and consensus, called the peer channel, carries all commits. It can end while both processes
+ * stay alive and keep answering pings, for example after a protocol error. No restart would follow, and this node could
+ * never commit again. The broker therefore tracks the channel's state (enum peer_channel_state), and repairs it:
  *
  * 1. When both workers have started, the broker sends each one end of a new socket pair (UNCONFIRMED).
  * 2. rpcd reports when a message from consensus has arrived (OPEN), and when the channel ends (NONE).
@@ -20,7 +20,8 @@
  *
  * Each socket pair has a serial number that rpcd's reports repeat, so a late report about an old channel cannot change
  * the state of its replacement. If the repair takes longer than op-node waits for a commit, broker_is_rpcd_cut_off
- * makes the node not ready. */
+ * makes the node not ready.
+ */
 #ifndef OC_SUPERVISOR_PROCESS_CHANNEL_BROKER_H
 #define OC_SUPERVISOR_PROCESS_CHANNEL_BROKER_H
 
@@ -32,7 +33,7 @@
 
 enum peer_channel_state {
     PEER_CHANNEL_NONE,
-    PEER_CHANNEL_UNCONFIRMED, /* Both ends were sent, but rpcd has not yet reported a message from consensus. */
+    PEER_CHANNEL_UNCONFIRMED, /* Each worker was sent its end, but rpcd has not yet heard from consensus. */
     PEER_CHANNEL_OPEN,
 };
 
@@ -40,9 +41,10 @@ struct peer_channel {
     enum peer_channel_state state;
     uint64_t serial;
     uint64_t attempt_ns; /* The time of the last attempt to open the channel. */
-    /* Since when both workers have been running without an open channel, or 0 if the channel is not missing. */
+    /* The time since which rpcd and consensus have both been running without a working channel between them, or 0 if
+     * that is not the case. */
     uint64_t missing_since_ns;
-    bool is_reopened; /* An earlier channel between the same two processes has ended. */
+    bool is_reopened; /* An earlier channel between the current rpcd and consensus processes has ended. */
     struct log_repeat failure_log, reopen_log;
 };
 
@@ -64,8 +66,8 @@ struct broker {
     struct peer_channel peers;
 };
 
-/* Sends worker `w` the channels, pages and sockets that it needs, and sends its page to the readers. Call this right
- * after sending MSG_START to the worker. */
+/* Sends worker `w` the channels, shared pages and sockets that it needs, and sends its own page to the workers that
+ * read it. Call this right after sending MSG_START to `w`. */
 void broker_on_started(struct broker *b, struct worker_channel *w, uint64_t now_ns);
 /* Handles rpcd's report that the channel to consensus works or has ended. */
 void broker_on_peer_state(struct broker *b, const struct msg_peer_state *state, uint64_t now_ns);

@@ -355,8 +355,8 @@ void child_check_exit(struct child *c, uint64_t now_ns)
     if (c->pidfd < 0 || pid_fd_collect(c->pidfd, 0, &info) < 0)
         return;
     if (info.si_pid == 0) {
-        /* The child is alive, but SIGCHLD may mean that it was suspended. Resume a guardian here, because unlike a
-         * worker it receives no pings that would detect the suspension. */
+        /* The child is alive, but the SIGCHLD may mean that it was suspended. A suspended worker misses its pings and
+         * is killed. A guardian receives no pings, so resume it here. */
         if (c->kind == LIFE_KIND_NODE)
             send_signal(c, SIGCONT);
         return;
@@ -418,7 +418,8 @@ static bool is_kill_due(const struct child *c)
     return c->kill_reason != NULL && c->state != LIFE_KILLING && lifecycle_is_alive(c->state);
 }
 
-/* The start that belongs to a restart waits until the old process has exited. */
+/* Returns whether a requested start can be executed now. During a restart, the start waits until the old process has
+ * exited. */
 static bool is_start_due(const struct child *c)
 {
     return c->start_requested && !c->restart_requested;
@@ -433,8 +434,8 @@ void child_tick(struct child *c, uint64_t now_ns)
     if (c->stop_requested) {
         bool alive = lifecycle_is_alive(c->state);
         c->stop_requested = false;
-        /* If a restart is requested during the backoff delay, no STOP is needed. The START below ends the delay
-         * immediately. */
+        /* A restart that is requested during the backoff delay needs no LIFE_EV_STOP, because no process runs. The
+         * LIFE_EV_START below ends the delay immediately. */
         if (alive || !c->should_run)
             child_event(c, now_ns, LIFE_EV_STOP);
         if (!alive)

@@ -22,8 +22,8 @@ struct child;
 
 struct child_hooks {
     void *ctx;
-    /* Fills `spec`, whose fds 0 to 2 are already set. Returns 0, or a negative code with a message in `error`. -ENOENT
-     * and -EACCES count as a failed exec. */
+    /* This hook runs before each spawn, and fills in `spec`, whose fds 0 to 2 are already set. It returns 0, or a
+     * negative code with a message in `error`. -ENOENT and -EACCES count as a failed exec. */
     int (*prepare)(void *ctx, struct child *c, struct spawn_spec *spec, char *error, size_t error_size);
     /* This hook runs after every spawn attempt, and closes the fds that only the child needs. */
     void (*spawned)(void *ctx, struct child *c, bool ok);
@@ -42,7 +42,8 @@ struct child {
     uint64_t backoff_cap_ms;
     /* For op-node, the key that identifies this conductor's guardians (see struct guardian_options). */
     uint64_t node_key;
-    /* The conductor works without this child, so it is always restarted, and startup does not wait for it. */
+    /* Whether the conductor can work without this child, as it can without the relay. Startup does not wait for an
+     * optional child, and no failure of it stops the supervisor: it is always restarted. */
     bool is_optional;
     const struct child_hooks *hooks;
     struct loop *loop;
@@ -52,7 +53,7 @@ struct child {
     enum lifecycle_state state;
     uint64_t deadline_ns; /* When the current state times out, or UINT64_MAX for never. */
     uint64_t spawned_ns;  /* When the current process was spawned. */
-    uint64_t ready_ns;    /* When the current process became ready, or 0 if it has not. */
+    uint64_t ready_ns;    /* When the current process reached LIFE_RUNNING, or 0 if it has not. */
     uint32_t incarnation; /* The number of start attempts so far, which identifies the current process. */
     uint32_t failures;    /* The number of unrequested exits and failed starts. */
     bool should_run;
@@ -68,10 +69,11 @@ struct child {
 
     /* ---- the process ---- */
     pid_t pid; /* The supervisor's direct child, which for op-node is the guardian, or 0 if there is none. */
-    /* The pid of the newest worker or op-node command, even after its exit, or 0 if it was not started. */
+    /* The pid of the most recently started worker or op-node process (not its guardian). It is kept after the exit, and
+     * is 0 if the last attempt started no process. */
     pid_t last_pid;
     struct guardian_report report;
-    /* The last guardian was killed by a signal, so the supervisor has adopted op-node's processes. */
+    /* op-node's last guardian was killed by a signal, so op-node's processes have been reparented to the supervisor. */
     bool has_lost_guardian;
     int pidfd;
     int status_fd;
@@ -101,8 +103,8 @@ void child_request_dump(struct child *c, const char *why);
 /* Sets how long op-node may take to stop. The new timeout also applies to an op-node that is already running. */
 void child_set_stop_timeout(struct child *c, uint64_t timeout_ms);
 
-/* Applies an event to the state table and executes the resulting action. Other modules call this for events that only
- * they observe, such as a worker's HELLO. */
+/* Moves the child to the state that the table of lifecycle.h gives for `event`, and executes the transition's action.
+ * Other modules call this for events that only they observe, such as a worker's MSG_HELLO. */
 void child_event(struct child *c, uint64_t now_ns, enum life_event event);
 
 /* Executes the pending requests and checks the current state's deadline. Call this once per turn of the event loop. */

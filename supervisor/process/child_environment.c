@@ -33,8 +33,9 @@ static size_t count_entries(char *const envp[])
     return n;
 }
 
-/* Returns an array of the entries whose name is in `keys`, or if `listed` is false, is not in `keys`. The single
- * allocation has space for ADDED_MAX more entries, and for `bytes` of their text at *ret_text. */
+/* Returns a new array with those entries of `envp` whose name is in `keys` (if `listed` is true) or is not in `keys`
+ * (if `listed` is false). The same allocation has space for ADDED_MAX more entries, and for `bytes` of their text at
+ * *ret_text. */
 static char **pick_entries(char *const envp[], const char *const *keys, bool listed, size_t bytes, char **ret_text)
 {
     size_t capacity = count_entries(envp) + ADDED_MAX + 1;
@@ -89,8 +90,9 @@ static char *add_entry(char **env, char *text, const char *key, const char *valu
     return text + sprintf(text, "%s=%s", key, value) + 1;
 }
 
-/* The variables of every supported client are set, because the client's kind is detected only once it runs. A client
- * that had started without its variables could by then be sequencing without the conductor. */
+/* The added variables have different names for each supported consensus client. Those of all clients are set, because
+ * the kind of client is detected only once it runs. A client that had started without its variables could by then be
+ * sequencing without the conductor. */
 char **child_environment_build_node(char *const envp[], const char *rpc_url, bool json_log)
 {
     static const char *const unwanted[] = {

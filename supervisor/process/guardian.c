@@ -20,8 +20,8 @@
 
 /* The guardian's name must not contain "op-conductor", so that `pkill -9 op-conductor` spares the guardian. */
 #define PROCESS_NAME "oc-guardian"
-/* The polling interval during a stop. Polling is needed, because the kernel does not notify a subreaper that it has
- * adopted a process. */
+/* How often the guardian looks for descendants while it stops op-node. Polling is needed, because the kernel sends no
+ * notification when an orphaned descendant becomes the guardian's child. */
 #define POLL_MS 20
 #define ARGUMENTS_MAX_BYTES (128 << 10)
 
@@ -81,7 +81,7 @@ static void read_requests(struct guardian *g)
 }
 
 /* Waits until the guardian of this conductor's previous run has exited. If a killed conductor is restarted immediately,
- * its old op-node is still stopping, and holds the ports and the database. The new op-node would fail repeatedly. As a
+ * its old op-node is still stopping, and holds the ports and the database, so a new op-node would fail repeatedly. As a
  * lock, each guardian binds an abstract socket name, which the kernel releases when the guardian exits. */
 static void await_earlier_guardian(struct guardian *g)
 {
@@ -121,7 +121,8 @@ static int detach(struct guardian *g)
 }
 
 /* Overwrites the command line that the guardian inherited from the supervisor, so that `pkill -f op-conductor` does not
- * match the guardian. Call this only after starting the command, whose arguments point into that memory. */
+ * match the guardian. Call this only after starting op-node, because op-node's arguments are part of that command
+ * line. */
 static void erase_arguments(void)
 {
     /* The kernel places the environment strings directly after the argument strings, so environ[0] marks the end of the
@@ -164,9 +165,9 @@ static void handle_root_exit(struct guardian *g, const siginfo_t *end)
     g->report.exit_code = sig == 0 ? end->si_status : 0;
     g->report.exit_signal = sig;
     send_report(g);
-    /* The command has exited without a stop request, and may have left descendants. If a start script was ended by a
-     * stop signal, op-node is stopped gracefully too. After a crash, the descendants are killed, so that the restart is
-     * not delayed. */
+    /* If op-node's command exits without a stop request, it may leave descendants, such as the op-node of a start
+     * script. If a stop signal ended the command, they are stopped gracefully too. Otherwise they are killed, so that
+     * the restart after a crash is not delayed. */
     if (g->requested_stage == GUARDIAN_RUN) {
         const bool is_stop_signal = sig == SIGTERM || sig == SIGINT || sig == SIGHUP;
         request_stage(g, is_stop_signal ? GUARDIAN_TERM : GUARDIAN_KILL);
@@ -242,7 +243,8 @@ static _Noreturn void run_guardian(void *ctx)
             break;
         advance_stop(g, now_ns);
     }
-    /* Without subreaper support, descendants may survive in the command's process group. */
+    /* On a system without subreapers, orphaned descendants do not become the guardian's children, and may still be
+     * running. Kill those that remain in the command's process group. */
     process_tree_kill(&g->tree);
     _exit(0);
 }

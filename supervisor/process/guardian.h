@@ -2,18 +2,18 @@
  * op-node's processes, even if op-node's command is a start script or the supervisor was killed. A leftover op-node
  * would hold its ports and database, and could keep sequencing.
  *
- * The guardian is a fork of the supervisor, the parent of the command, and a subreaper, so no descendant can escape by
- * daemonizing. It exits when the last descendant has exited, or is stuck in the kernel after SIGKILL. To the supervisor
- * (child.c), the guardian's exit therefore means that op-node is gone. A socket pair carries stop requests to the
- * guardian, and reports about the command back.
+ * The guardian is a fork of the supervisor and the parent of op-node's command. It is a subreaper, which inherits its
+ * orphaned descendants, so none can escape by daemonizing. The guardian exits once every descendant has exited or is
+ * stuck in the kernel after SIGKILL. To the supervisor (child.c), the guardian's exit therefore means that op-node is
+ * gone. A socket pair carries stop requests to the guardian, and reports about the command back.
  *
  * A stop passes through these stages, for as long as any descendant is left (process_tree.h delivers the signals):
  *
- *   TERM  SIGTERM, for at most the stop timeout
+ *   TERM  SIGTERM, for at most --node.stop-timeout
  *   QUIT  SIGQUIT, which makes op-node write a goroutine dump, for at most GUARDIAN_DUMP_MS
  *   KILL  SIGKILL
  *
- * A stop begins in three ways:
+ * A stop begins in one of three ways:
  *
  * * The supervisor requests a stage.
  * * The socket pair closes, because the supervisor has died. The stop begins at TERM, and the guardian's own timers
@@ -21,8 +21,9 @@
  * * The command exits but leaves descendants. They get TERM if the command was ended by SIGTERM, SIGINT or SIGHUP, and
  *   otherwise KILL, so that the restart after a crash is not delayed.
  *
- * A restarted supervisor's guardian first waits for the previous one to finish. If a guardian itself is killed, the
- * supervisor adopts and kills op-node's processes (orphans.h). */
+ * After a restart of the supervisor, the new guardian first waits for the old guardian to exit. If a guardian itself is
+ * killed, the supervisor inherits and kills op-node's processes (orphans.h).
+ */
 #ifndef OC_SUPERVISOR_PROCESS_GUARDIAN_H
 #define OC_SUPERVISOR_PROCESS_GUARDIAN_H
 
@@ -33,8 +34,8 @@
 /* The time between SIGQUIT and SIGKILL, in which op-node can write a goroutine dump. */
 #define GUARDIAN_DUMP_MS 2000
 
-/* The stages of a stop, which only advances. The guardian enters the next stage on request, or when the current stage
- * times out. */
+/* The stages through which the guardian stops op-node. GUARDIAN_RUN means that no stop has begun. The guardian enters a
+ * later stage on request, or when the current stage times out, and never goes back. */
 enum guardian_stage { GUARDIAN_RUN, GUARDIAN_TERM, GUARDIAN_QUIT, GUARDIAN_KILL };
 
 struct guardian_options {
@@ -48,7 +49,7 @@ struct guardian_options {
 /* The state of the managed command, which the guardian sends to the supervisor after each change. */
 struct guardian_report {
     pid_t pid;
-    bool is_waiting; /* The start had to wait for the guardian of an earlier run. */
+    bool is_waiting; /* Whether the command's start had to wait for the guardian of an earlier run to exit. */
     bool has_started, has_ended;
     struct spawn_failure failure;
     int exit_code, exit_signal;

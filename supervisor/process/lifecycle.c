@@ -27,7 +27,8 @@ static const struct transition transitions[] = {
     IF(BOTH, SPAWNING, GIVE_UP, FAILED, NONE),
     IF(WORKER, SPAWNING, EXEC_OK, HANDSHAKE, NONE),
     IF(NODE, SPAWNING, EXEC_OK, STARTING, NONE),
-    /* A worker's HELLO may be read before its EXEC_OK when both arrive in the same turn of the event loop. */
+    /* A worker's HELLO message may be read before the news that its exec succeeded (EXEC_OK), because they arrive on
+     * different fds. */
     IF(WORKER, SPAWNING, HELLO, STARTING, SEND_START),
     IF(WORKER, SPAWNING, CHAN_END, TERMINATING, NONE),
     IF(BOTH, SPAWNING, FAULT, KILLING, KILL),

@@ -41,10 +41,10 @@ enum life_event {
     LIFE_EV_HELLO,        /* A worker sent a valid HELLO. */
     LIFE_EV_READY,        /* A worker sent READY, or op-node's RPC answered. */
     LIFE_EV_FAULT,        /* The process misbehaves and must be killed (child_request_kill). */
-    LIFE_EV_HUNG,         /* op-node hangs, and must dump its goroutines and die (child_request_dump). */
+    LIFE_EV_HUNG,         /* op-node hangs: it gets SIGQUIT for a goroutine dump, then SIGKILL (child_request_dump). */
     LIFE_EV_CHAN_END,     /* A worker closed its channel, which means that it is exiting. */
     LIFE_EV_STOP,         /* A graceful stop was requested. */
-    LIFE_EV_SKIP_WAIT,    /* The operator repeated the stop signal, which skips the current wait. */
+    LIFE_EV_SKIP_WAIT,    /* The operator repeated the stop signal, so the stop escalates without waiting. */
     LIFE_EV_TIMEOUT,      /* The state's time limit has passed. */
     LIFE_EV_EXITED,       /* The process has exited and was reaped. */
     LIFE_EV_RETRY,        /* After an exit, the child is to be restarted after its backoff delay. */
@@ -58,7 +58,7 @@ enum life_action {
     LIFE_ACT_SPAWN,      /* Create the process. */
     LIFE_ACT_SEND_START, /* Send MSG_START to the worker. */
     LIFE_ACT_DRAIN,      /* Send MSG_DRAIN to the worker. */
-    LIFE_ACT_TERM,       /* Send SIGTERM, and SIGCONT in case the process is suspended. */
+    LIFE_ACT_TERM,       /* Send SIGTERM, which workers ignore, and SIGCONT in case the process is suspended. */
     LIFE_ACT_QUIT,       /* Send SIGQUIT, for a goroutine dump. */
     LIFE_ACT_KILL,       /* Send SIGKILL. */
     LIFE_ACT_DELAY,      /* Set the deadline of BACKOFF to the restart delay. */

@@ -89,7 +89,9 @@ int op_node_prepare(struct op_node *n, struct spawn_spec *spec, char *error, siz
     n->disables_el_sync = false;
     spec->envp = n->envp;
     spec->own_group = true;
-    spec->death_signal = SIGTERM; /* op-node then stops even if the guardian is killed together with the supervisor. */
+    /* op-node gets this signal when its parent, the guardian, dies. It therefore stops even if the guardian and the
+     * supervisor are killed together. */
+    spec->death_signal = SIGTERM;
     spec->user = n->user.is_dedicated ? &n->user.user : NULL;
     spec->no_new_privs = true;
     return 0;

@@ -28,7 +28,8 @@ void orphans_reap(orphans_is_own_fn is_own, void *ctx)
         siginfo_t info;
 
         memset(&info, 0, sizeof info);
-        /* Peek with WNOWAIT first, because the supervisor's own children must be left for child_check_exit to reap. */
+        /* Peek with WNOWAIT first, because only orphans may be reaped here. The code that started a worker, guardian or
+         * hook reaps that child itself, and needs its exit status. */
         if (waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) < 0 || info.si_pid == 0)
             return;
         if (is_own(ctx, info.si_pid))

@@ -52,8 +52,9 @@ static void add_children(pid_t parent, struct process_list *list)
     (void)closedir(threads);
 }
 
-/* If /proc belongs to another PID namespace, /proc/self/task has no entry for getpid(), and the list is empty. That is
- * intended, because the pids in that /proc would name other processes here. */
+/* Lists the direct children of this process. If /proc belongs to another PID namespace, /proc/self/task has no entry
+ * for getpid(), and the list is empty. That is intended, because the pids in that /proc would name other processes
+ * here. */
 void process_tree_list_children(struct process_list *ret)
 {
     ret->count = 0;
@@ -98,8 +99,8 @@ static bool writes_to(pid_t pid, const char *fd_name, const struct stat *pipe)
 }
 
 /* Returns whether process `pid` reads from a pipe that another descendant writes to, or wrote to within FORWARD_NS.
- * With `op-node | tee`, tee must outlive op-node, which would otherwise die of SIGPIPE during its shutdown. tee then
- * needs a moment to copy the last lines. */
+ * Such a reader must not be stopped yet. With `op-node | tee`, op-node would die of SIGPIPE during its shutdown if tee
+ * exited first. After op-node has exited, tee needs a moment to copy the last lines. */
 static bool is_still_reading(struct process_tree *t, pid_t pid, const struct process_list *all, uint64_t now_ns)
 {
     struct stat input;
@@ -122,9 +123,13 @@ static bool was_resumed(pid_t pid)
     return name_end != NULL && (name_end[2] == 'R' || name_end[2] == 'S');
 }
 
-/* Returns whether the signalled parent of `child` is stopping the child itself. There are two signs. A script that
- * starts a new program after its signal is running a trap, which will stop op-node when it is ready. A wrapper such as
- * `timeout` forwards the signal with SIGCONT, so that the child has resumed and already received the signal. */
+/* Returns whether the parent of the suspended process `child` is handling the stop signal itself, so that `child` must
+ * not be signalled from here. There are two signs:
+ *
+ * * The parent has started a new program since the stop began. It is a script that runs a trap, and will stop `child`
+ *   when it is ready.
+ * * `child` is running again. A wrapper such as `timeout` has forwarded the signal together with SIGCONT.
+ */
 static bool is_handled_by_parent(struct process_tree *t, const struct tree_process *child,
                                  const struct process_list *all)
 {
@@ -156,13 +161,14 @@ static void signal_process(const struct process_tree *t, struct tree_process *p,
     p->signalled_ns = now_ns;
 }
 
-/* Suspends the descendants and signals the root. A signal that a parent forwards to a suspended child stays pending,
- * and merges with the one that this module sends later (see process_tree.h). */
+/* Signals the root, which is the command that the guardian started, after suspending all other descendants. If a parent
+ * forwards the signal to a suspended child, the signal stays pending and merges with the one that this module sends
+ * later. The child thus receives it only once. */
 void process_tree_begin_stop(struct process_tree *t, int signal, uint64_t now_ns)
 {
     t->signal = signal;
     list_descendants(&t->known);
-    /* Without /proc, only the root is known. */
+    /* If /proc is unavailable, the list is empty. Add the root command, whose pid is known without /proc. */
     if (t->has_root && find(&t->known, t->root) == NULL && t->known.count < PROCESS_LIST_MAX)
         t->known.processes[t->known.count++] = (struct tree_process){.pid = t->root};
     for (struct tree_process *p = t->known.processes; p < t->known.processes + t->known.count; p++) {
@@ -180,8 +186,9 @@ void process_tree_begin_stop(struct process_tree *t, int signal, uint64_t now_ns
     t->group_signal_ns = needs_group_signal ? now_ns + FORWARD_NS : 0;
 }
 
-/* Signals or resumes one descendant if its turn has come, by rules 2 to 4 of process_tree.h. `now` is the process's
- * entry in `all`, the current list of descendants. */
+/* Signals or resumes one descendant if its turn has come. An orphan that has become a child of this process is
+ * signalled now. A suspended process first waits until its parent has had FORWARD_NS to forward the signal. `now` is
+ * the process's entry in `all`, the current list of descendants. */
 static void advance(struct process_tree *t, const struct tree_process *now, const struct process_list *all,
                     uint64_t now_ns)
 {

@@ -4,20 +4,21 @@
  * Exactly once matters, because a second SIGTERM cuts op-node's graceful shutdown short. op-node may be the child of a
  * start script, and some scripts forward their signal while others do not. Signalling only the script could miss
  * op-node, and signalling every process could reach op-node twice. The signal therefore moves down the tree one level
- * at a time:
+ * at a time, starting at the root, which is the command that the guardian started:
  *
- * 1. All descendants except the root command are suspended with SIGSTOP, and the root is signalled.
+ * 1. All descendants except the root are suspended with SIGSTOP, and the root is signalled.
  * 2. Each signalled process has 500 ms to forward the signal. A signal for a suspended child stays pending.
  * 3. Its children are then signalled and resumed. The kernel merges this signal with a pending one, so each child
  *    receives one. If the parent is evidently handling the stop itself, as a shell that runs a trap does, its children
  *    are only resumed.
- * 4. A process whose parent has exited is adopted by this process, and is signalled unless it already was.
+ * 4. A process whose parent has exited becomes a child of this process, and is signalled unless it already was.
  *
  * The reader of a pipeline, such as tee in `op-node | tee`, is neither suspended nor signalled while its writer lives,
  * because op-node would otherwise block or die of SIGPIPE during its shutdown.
  *
  * Descendants are found through /proc, which hides the children of another user's process unless this process has
- * CAP_SYS_PTRACE. Hidden processes are found by rule 4, once their parent has exited. */
+ * CAP_SYS_PTRACE. Hidden processes are found by rule 4, once their parent has exited.
+ */
 #ifndef OC_SUPERVISOR_PROCESS_PROCESS_TREE_H
 #define OC_SUPERVISOR_PROCESS_PROCESS_TREE_H
 
@@ -31,7 +32,7 @@ struct tree_process {
     pid_t pid, parent;
     enum {
         PROCESS_RUNNING,   /* The process runs, and is signalled only after its parent has exited. */
-        PROCESS_SUSPENDED, /* The process is stopped, and is signalled unless its parent handles the stop. */
+        PROCESS_SUSPENDED, /* The process got SIGSTOP. It is signalled later, unless its parent stops it itself. */
         PROCESS_SIGNALLED,
     } state;
     uint64_t signalled_ns;
@@ -50,7 +51,9 @@ struct process_tree {
     bool has_group; /* The root's process group still has members, so its ID cannot have been reused. */
     /* The remaining fields describe the stop that is in progress. */
     int signal;
-    struct process_list known;    /* The descendants that existed when the stop began, and those adopted since. */
+    /* The descendants that existed when the stop began, and the orphans that have become children of this process
+     * since. */
+    struct process_list known;
     uint64_t group_signal_ns;     /* When to signal the whole process group, or 0 for never. */
     uint64_t pipe_writer_seen_ns; /* When a descendant's input pipe was last seen to have a writer. */
 };

@@ -61,8 +61,9 @@ static bool may_reach_programs(const struct user *user)
     return seteuid(0) == 0 && may;
 }
 
-/* Returns whether `user` can write to the storage directory. A missing directory is created for that user if its parent
- * exists, but an existing directory never changes its owner. The caller must be root. */
+/* Returns whether `user` can write to the Raft storage directory. If the directory is missing and its parent exists, it
+ * is first created and given to `user`. The owner of an existing directory is never changed. The caller must be
+ * root. */
 static bool may_use_storage(const struct options *opts, const struct user *user)
 {
     char own[CONFIG_PATH_SIZE + SERVER_ID_SIZE];

@@ -25,7 +25,7 @@ void role_users_find(const struct options *opts, struct role_users *ret);
  * supervisor's user. Returns 0, or -ENOENT with a message in `error`. */
 int role_users_find_hook(struct role_user *ret, char *error, size_t error_size);
 
-/* Returns whether `name` is one of the users that the package creates and op-node may run as. */
+/* Returns whether `name` is one of the users that the op-conductor package creates and that op-node may run as. */
 bool role_users_is_for_op_node(const char *name);
 
 /* Returns the user of the worker with this role, or NULL if the worker runs as the supervisor's user. */

@@ -67,8 +67,8 @@ int spawn_keep_only(const int *fds, unsigned count)
     return close_range(count, ~0U, 0) == 0 ? 0 : close_listed_fds((int)count);
 }
 
-/* Arranges the child's fds as `spec` says. The status pipe moves to the next number and is close-on-exec, so that it
- * can report a failure until exec succeeds. */
+/* Arranges the child's fds as `spec` says. *status_fd, the pipe on which the child reports a failed start, moves to the
+ * first number after them. It is close-on-exec, so it stays open until exec succeeds. */
 static int place_fds(const struct spawn_spec *spec, int *status_fd)
 {
     int fds[SPAWN_FDS_MAX + 1];
@@ -126,7 +126,7 @@ static _Noreturn void run_child(void *ctx)
         fail_child(status_fd, SPAWN_STEP_FDS);
     if (spec->user != NULL && become_user(spec->user) < 0)
         fail_child(status_fd, SPAWN_STEP_USER);
-    /* The new user may not be allowed in the inherited directory. */
+    /* Fall back to the home directory if the new user may not enter the inherited working directory. */
     if (spec->user != NULL && spec->directory_fd == 0 && chdir(".") < 0)
         (void)chdir(spec->user->home);
     /* Drop the ambient capabilities that the service manager may have given the supervisor, because they would survive

@@ -22,8 +22,8 @@ struct spawn_spec {
     int death_signal;        /* The signal that the child receives when its parent dies, or 0 for none. */
     bool no_new_privs;       /* Set PR_SET_NO_NEW_PRIVS, so that setuid programs gain no privileges. */
     const struct user *user; /* The user to run as, or NULL for the supervisor's user. */
-    /* The child's working directory. With 0, the child inherits the supervisor's, or uses the home directory of `user`
-     * if that user may not enter the supervisor's. */
+    /* An fd of the child's working directory. If 0, the child inherits the supervisor's working directory, or uses the
+     * home directory of `user` if that user may not enter it. */
     int directory_fd;
 };
 

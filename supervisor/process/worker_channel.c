@@ -14,7 +14,8 @@
 #include <string.h>
 
 #define WORKER_CHANNEL_QUEUE_CAP_BYTES ((size_t)1 << 20)
-/* The supervisor's incarnation never changes, because a worker talks only to the supervisor that started it. */
+/* Each message carries its sender's incarnation, a number that counts the sender's starts. The supervisor's is
+ * constant, because a worker talks only to the supervisor that started it. */
 #define SUPERVISOR_INCARNATION 1
 
 void worker_channel_init(struct worker_channel *w, enum proc_role role, size_t page_bytes, enum log_level log_level,

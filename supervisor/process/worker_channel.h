@@ -10,12 +10,13 @@
 
 #include <stdint.h>
 
-/* A worker that does not answer a PING within its limit is killed. Consensus has a longer limit, because it writes its
- * term and vote synchronously, and a restart would not cure a slow disk. rpcd has a shorter limit, so that a commit
- * which a hung rpcd holds up reaches the restarted rpcd before op-node times out. */
+/* The interval between the PINGs with which the supervisor detects a hung worker. */
 #define WORKER_CHANNEL_PING_EVERY_MS 200
-/* The longer interval for workers other than consensus while this node does not lead. */
+/* The longer PING interval for the workers other than consensus while this node does not lead. */
 #define WORKER_CHANNEL_PING_IDLE_MS 400
+/* A worker that does not answer a PING within its limit is killed. rpcd's limit is the shortest, so that a commit which
+ * a hung rpcd holds up reaches the restarted rpcd before op-node times out. The consensus worker's is the longest,
+ * because it blocks while it writes its term and vote, and a restart would not cure a slow disk. */
 #define WORKER_CHANNEL_PONG_LIMIT_RPCD_MS 700
 #define WORKER_CHANNEL_PONG_LIMIT_MS 1000
 #define WORKER_CHANNEL_PONG_LIMIT_CONSENSUS_MS 2000
@@ -58,8 +59,8 @@ void worker_channel_send_drain(struct worker_channel *w, uint64_t deadline_ns);
 /* Sends a message like chan_send. If the queue is full, the worker is not reading its messages, and is killed. */
 int worker_channel_send(struct worker_channel *w, enum msg_type type, uint64_t request_id, const void *body, int fd);
 
-/* Sends a PING if one is due. `leads` tells whether this node is the leader, which pings more often. Call this in every
- * turn of the event loop. */
+/* Sends a PING if one is due. `leads` tells whether this node is the leader, whose workers are pinged more often. Call
+ * this in every turn of the event loop. */
 void worker_channel_ping(struct worker_channel *w, bool leads, uint64_t now_ns);
 /* Kills the worker if its PONG is overdue, and updates the epoll events for queued messages. Call this in every turn of
  * the event loop. `overslept_ns` is how much later than planned the supervisor woke up, which does not count against

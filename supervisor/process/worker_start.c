@@ -111,8 +111,8 @@ void workers_remember_consensus(struct workers *w, const struct page_consensus *
 {
     const char *colon = strrchr(page->self_addr, ':');
     unsigned long port = colon != NULL ? strtoul(colon + 1, NULL, 10) : 0;
-    /* The port is taken from self_addr only if no address is advertised. An advertised port may be translated by NAT,
-     * and differ from the port that consensus listens on. */
+    /* self_addr shows the port that consensus listened on only if --consensus.advertised is not set. Otherwise it holds
+     * the advertised address, whose port may differ because of NAT. */
     if (w->opts->consensus_port == 0 && w->opts->consensus_advertised[0] == '\0' && port <= UINT16_MAX)
         w->consensus_port = (uint32_t)port;
     w->had_blocks = w->had_blocks || page->head_valid != 0;
@@ -191,9 +191,9 @@ int workers_prepare(struct workers *w, enum proc_role role, uint32_t incarnation
     /* Consensus inherits the working directory, because the storage path may be relative. */
     spec->directory_fd = role == ROLE_CONSENSUS ? 0 : w->empty_dir_fd;
     spec->user = role_users_of_worker(w->users, role);
-    /* If the supervisor dies, the workers exit when their channel ends. The kernel also kills them, because a hung
-     * worker would keep the storage or the ports locked for the next run. healthd is exempt, because it must survive to
-     * stop the sequencer. */
+    /* If the supervisor dies, the workers exit when their control channel ends. The kernel also kills them, because a
+     * hung worker would keep the storage or the ports locked for the next run. healthd is exempt, because it first has
+     * to stop op-node's sequencer. */
     if (role != ROLE_HEALTHD)
         spec->death_signal = SIGKILL;
     *ret_config_fd = config_fd;

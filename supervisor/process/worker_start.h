@@ -12,7 +12,7 @@
 
 /* The certificates for mTLS between conductors, in the form in which consensus receives them. */
 struct worker_certificates {
-    int fd; /* A sealed file with a struct config_tls, or -1 if mTLS is off. */
+    int fd; /* A sealed memory file that holds a struct config_tls, or -1 if mTLS is off. */
     bool allows_plain;
 };
 
@@ -23,14 +23,15 @@ struct workers {
     struct config_tls rpc_tls;             /* The certificate and key of the RPC port. */
     char **envp;
     char dir[PATH_MAX]; /* The directory of the workers' executables. */
-    int empty_dir_fd;   /* The working directory of the workers that store no files, or 0 if none could be made. */
+    int empty_dir_fd;   /* An empty working directory for all workers but consensus, or 0 if none could be made. */
     char path[PATH_MAX + 64];
     char *argv[2];
     char node_token[RPC_TOKEN_SIZE]; /* The random token with which the managed op-node calls rpcd. */
-    /* The port that the system picked for --consensus.port=0, or 0 before the first restart of consensus. */
+    /* With --consensus.port=0, the port that the system picked for an earlier consensus process, which its successors
+     * reuse. It is 0 until a consensus process has exited. */
     uint32_t consensus_port;
-    bool had_blocks;  /* An earlier consensus process had a consensus head. */
-    bool had_cluster; /* An earlier consensus process had a head, or a cluster of several members. */
+    bool had_blocks;  /* An earlier consensus process of this run had a consensus head. */
+    bool had_cluster; /* Like had_blocks, but also true if that process was in a cluster of several members. */
 };
 
 /* Initializes *w. The workers' executables must be beside op-conductor or in ../libexec/op-conductor. Returns 0, or a
@@ -39,9 +40,9 @@ int workers_init(struct workers *w, const struct options *opts, const struct rol
                  char *error, size_t error_size);
 void workers_free(struct workers *w);
 
-/* Saves two facts from the last page of an exited consensus process for its successor. If the system picked the port,
- * the successor must reuse it, because the other conductors dial that port. If the node was in a working cluster, the
- * successor must not form a new cluster, even if its disk is now empty. */
+/* Saves what the next consensus process must know from `page`, the last shared page of the one that has exited. If the
+ * system picked the consensus port, the next process must reuse it, because the other conductors dial that port. If
+ * this node was in a working cluster, the next process must not bootstrap a new one, even if its disk is now empty. */
 void workers_remember_consensus(struct workers *w, const struct page_consensus *page);
 
 /* Writes a worker's configuration to a sealed memory file. Returns its fd or a negative code. */
