@@ -24,7 +24,7 @@ static bool can_listen(const char *host)
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE};
     struct addrinfo *found = NULL;
     int rc = getaddrinfo(host, "0", &hints, &found);
-    if (rc != 0) { /* A DNS timeout is only a warning, because startup would retry the lookup. */
+    if (rc != 0) { /* A DNS timeout is only a warning, because a real start would retry the lookup. */
         LOG_AT(rc == EAI_AGAIN ? LOG_WARN : LOG_CRIT, "cannot look up --consensus.addr",
                LOG_S("reason", gai_strerror(rc)), LOG_S("host", host));
         return rc == EAI_AGAIN;

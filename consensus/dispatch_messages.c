@@ -20,7 +20,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The queue to rpcd must hold the replies to all requests that rpcd may have in flight (rpcd/pending_requests.h). */
+/* The queue to rpcd must hold the replies to all requests that rpcd may have in flight
+ * (rpcd/core/pending_requests.h). */
 #define RPCD_QUEUE_BYTES ((size_t)1 << 20)
 #define RING_MAX_BYTES ((size_t)256 << 20)
 
@@ -71,7 +72,8 @@ static void accept_lost_tail(struct node *n, const struct chan_msg *msg)
         core_reply(&n->core, msg->request_id, estimate.rc, estimate.cost.text);
         return;
     }
-    /* The acceptance is stored before Raft acts on it. Otherwise a restart would wait for the lost entries again. */
+    /* The operator's acceptance of the lost log tail is stored before Raft acts on it. Otherwise, after a restart, this
+     * server would wait for the lost entries again. */
     int rc = storage_accept_lost_tail(n->core.storage);
     if (rc == 0) {
         LOG_WARN("An operator accepted the loss of the Raft log tail", LOG_U("last_index", view.last_index),
@@ -169,8 +171,8 @@ static int store_resumed(struct node *n)
     return 0;
 }
 
-/* Starts saving the supervisor's events. The event file lies beside the storage directory, whose lock also keeps other
- * conductors from writing that file. */
+/* Starts saving the supervisor's events to the event file, which lies beside the storage directory. The file needs no
+ * lock of its own, because the lock on that directory already excludes other conductors. */
 static void start_event_file(struct channels *channels, int fd)
 {
     struct node *n = channels->node;
@@ -183,8 +185,8 @@ static void start_event_file(struct channels *channels, int fd)
         LOG_WARN("Events are kept in memory only", LOG_S("file", path), LOG_E(-errno));
 }
 
-/* The leadership state and the evidence query for healthd are sent only when they change. If a full queue has dropped
- * one of them, the supervisor would never get it, so both are sent again. */
+/* Sends two state updates to the supervisor again, after a full queue has dropped a message: the leadership state, and
+ * the query that tells healthd which evidence to collect. Both are normally sent only when they change. */
 static void resend_updates(struct channels *channels)
 {
     struct node *n = channels->node;
@@ -218,7 +220,7 @@ static int on_supervisor_message(void *ctx, struct chan_msg *msg)
     case MSG_EVENT_RING:
         start_event_file(channels, msg->fd);
         return 0;
-    case MSG_PAGE: /* Consensus reads no status page of another process. */
+    case MSG_PAGE: /* Consensus does not read the shared pages of other processes. */
         return 0;
     case MSG_TRANSFER:
         transfer_request(&n->core, &n->transfer, msg);

@@ -1,5 +1,6 @@
-/* Biases Raft elections towards a node that can sequence: a node that cannot campaigns later, and every node lets a
- * voter with a higher --raft.priority campaign first. This changes only timeouts, so it does not affect safety. */
+/* Biases Raft elections towards a node that can sequence. A node that is unable to sequence campaigns later, and every
+ * node lets a voter with a higher --raft.priority campaign first. This changes only timeouts, so it does not affect
+ * safety. */
 #ifndef OC_CONSENSUS_ELECTION_PREFERENCE_H
 #define OC_CONSENSUS_ELECTION_PREFERENCE_H
 

@@ -6,8 +6,8 @@
 #include <libgen.h>
 #include <string.h>
 
-/* File access is limited to the parent of the storage directory, because the event file and the member mark lie beside
- * that directory. */
+/* The sandbox allows file access in the parent of the storage directory, because two files lie beside the storage
+ * directory: the event file, and the file that records that this server was a member (was_member_file.h). */
 void consensus_enter_sandbox(const struct config_consensus *config)
 {
     char copy[CONFIG_PATH_SIZE];

@@ -1,4 +1,5 @@
-/* Connects the transport of forwarded calls (calls/) to rpcd and to the peer layer. */
+/* rpcd can forward an RPC call to another member over the consensus connection. This module connects the transport of
+ * those calls (calls/) to rpcd and to the peer layer. */
 #ifndef OC_CONSENSUS_FORWARD_CALLS_H
 #define OC_CONSENSUS_FORWARD_CALLS_H
 

@@ -72,8 +72,8 @@ static void load_parse(struct load *l)
     snprintf(l->error, sizeof l->error, TLS_UNUSABLE);
 }
 
-/* Whether the certificate identifies this member and no other. During op-conductor --check there are no peers, so only
- * the names in the settings are compared. */
+/* Whether the certificate identifies this node and no other member. During op-conductor --check there are no peers, so
+ * only the member names in the settings are compared. */
 static bool identifies_only_self(struct load *l)
 {
     const struct node *n = l->node;
@@ -105,7 +105,8 @@ static bool load_install(struct load *l)
         return false;
     }
     int64_t days = (certificates_expire_s(l->certificates) - now_s) / TLS_DAY_S;
-    /* No valid certificate is in use either, so the worker runs with this one until it is renewed. */
+    /* An expired or not yet valid certificate gets here only if no valid one is in use. The worker then runs with it
+     * until it is renewed. */
     if (problem != NULL)
         LOG_ERROR("Other conductors will reject this node's mTLS certificate", LOG_S("reason", problem));
     else if (tls_needs_renewal(certificates_expire_s(l->certificates), now_s))

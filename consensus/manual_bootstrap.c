@@ -6,8 +6,8 @@
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
 
-/* After discarding its own cluster, a server waits this long to be added to the other cluster. That cluster's leader
- * normally connects within two seconds. */
+/* A newly bootstrapped server discards its cluster when another cluster is adding it. The server then waits this long
+ * to be added before it bootstraps again. The other cluster's leader normally connects within two seconds. */
 #define OTHER_CLUSTER_WAIT_MS 15000
 
 int manual_bootstrap_start(struct node *n, const char *address)
@@ -63,8 +63,8 @@ void manual_bootstrap_discard_cluster(struct node *n)
     node_exit(n, WORKER_EXIT_TRY_LATER);
 }
 
-/* This server discarded its cluster because a peer claimed to be adding it to another one. If the wait ends and no
- * cluster has added it, the worker restarts and bootstraps again. */
+/* Ends the wait that begins when this server discards its cluster because a peer claims to be adding it to another one.
+ * If no cluster has added this server by then, the worker restarts and bootstraps again. */
 void manual_bootstrap_tick(struct node *n)
 {
     uint64_t now = clock_mono_ms();

@@ -1,21 +1,25 @@
 /* Implements --raft.bootstrap, which forms a cluster with this server as its only voter. Deployments often leave the
- * flag set, so two guards keep it from forming a second cluster for a chain that already has one:
+ * flag set, so two rules keep it from forming a second cluster for a chain that already has one:
  *
- * - A server that has been in a cluster with blocks has a member mark beside its storage, and never bootstraps again.
- * - A server that is still alone and has no blocks discards its cluster when another cluster adds it. */
+ * - A server that has been in a cluster with blocks never bootstraps again. A file beside its storage directory, the
+ *   member mark, records this.
+ * - A server that is still alone and has no blocks discards its cluster when another cluster adds it.
+ */
 #ifndef OC_CONSENSUS_MANUAL_BOOTSTRAP_H
 #define OC_CONSENSUS_MANUAL_BOOTSTRAP_H
 
 struct node;
 
-/* Bootstraps the empty storage if the flag is set and no guard objects. `address` is this server's address in the Raft
- * configuration. Returns 0, also if the bootstrap is skipped, or an exit code. */
+/* Bootstraps a cluster if --raft.bootstrap is set and the storage is empty, unless this server was once a member or is
+ * waiting to be added to another cluster. `address` is this server's address in the Raft configuration. Returns 0, also
+ * if the bootstrap is skipped, or an exit code. */
 int manual_bootstrap_start(struct node *n, const char *address);
 void manual_bootstrap_mark_member(struct node *n);
 /* Discards this server's cluster, which must not be established (core_cluster_is_established), and restarts the worker.
  * Call it when a peer claims to be adding this server to another cluster. */
 void manual_bootstrap_discard_cluster(struct node *n);
-/* Call it at n->bootstrap_again_ms. An earlier call does nothing. */
+/* Restarts the worker to bootstrap again, if this server discarded its cluster and no other cluster has added it. Call
+ * it at n->bootstrap_again_ms. An earlier call does nothing. */
 void manual_bootstrap_tick(struct node *n);
 
 #endif

@@ -33,7 +33,8 @@ static void on_timer(uv_timer_t *timer)
     manual_bootstrap_tick(timer->data);
 }
 
-/* Allocates the buffer for the next large block while no commit is in progress, so that the next commit need not. */
+/* Allocates the buffer for the next large log entry while no commit is in progress, so that the allocation does not
+ * slow down the next commit. */
 static void preallocate_next_entry(struct node *n, uint64_t now_ms)
 {
     const struct driver_view view = core_view(&n->core);
@@ -115,8 +116,8 @@ int node_run(void)
         worker_open(&n->worker, ROLE_CONSENSUS, &n->core.config, sizeof n->core.config, sizeof(struct page_consensus));
     if (code)
         return code;
-    /* libuv uses at most half of its pool for DNS lookups. A large pool keeps lookups that hang from delaying the
-     * others. */
+    /* libuv runs DNS lookups on at most half of its thread pool. With a large pool, a few lookups that hang do not
+     * delay the others. */
     (void)setenv("UV_THREADPOOL_SIZE", "16", 1);
     int reserve_fd = loop_open_reserve();
     consensus_enter_sandbox(&n->core.config);

@@ -1,5 +1,6 @@
-/* The whole consensus worker: the core, the state of each feature, and the event loop that drives them. Only the
- * top-level files of consensus/ include this header. They pass each feature the core and its own struct. */
+/* The whole consensus worker: the state of each feature (commits, rewinds, membership changes and so on), the struct
+ * core that they share, and the event loop that drives them. Only the top-level files of consensus/ include this
+ * header. They pass each feature the core and the feature's own struct. */
 #ifndef OC_CONSENSUS_NODE_H
 #define OC_CONSENSUS_NODE_H
 
@@ -26,7 +27,8 @@ struct channels;
 struct node {
     struct core core;
 
-    /* Each of these is written by its own folder. node_wire connects them before the loop starts. */
+    /* The state of each feature, which only that feature's folder writes. node_wire connects these structs to each
+     * other before the loop starts. */
     struct commits commits;
     struct rewind rewind;
     struct member_changes member_changes;
@@ -54,7 +56,7 @@ struct node {
 
     /* Written by manual_bootstrap.c. */
     uint64_t bootstrap_again_ms; /* When to bootstrap again after discarding this server's cluster, or 0 for never. */
-    bool has_member_mark;        /* This process has tried to write the member mark (was_member_file.h). */
+    bool has_member_mark;        /* This process has tried to create the NAME.joined file (was_member_file.h). */
 
     /* Written by load_certificates.c. */
     int64_t certificate_expires_s;   /* The expiry of the mTLS certificate in Unix time, or 0 without TLS. */
@@ -93,24 +95,28 @@ void node_close_log(struct node *n);
 
 /* ---- callbacks (node_wiring.c, node_callbacks.c) ---- */
 
-/* Connects the core to the top level, and each feature to the siblings that it uses. Call it first. */
+/* Sets the callbacks in n->core.io, and gives each feature its pointers to the other features that it uses. Call it
+ * before any other function that takes `n`. */
 void node_wire(struct node *n);
 struct driver_io node_driver_io(struct node *n);
 struct peers_events node_peers_events(struct node *n);
 
 /* ---- status reports (status_report.c) ---- */
 
-/* Handles the supervisor's status report: completes it, sends it to the peers, and lets the features act on it. */
+/* Handles this node's status report from the supervisor: adds the fields that consensus owns, sends the report to the
+ * peers, and acts on it. */
 void node_on_status_report(struct node *n, const struct msg_status_report *report);
 
 /* ---- one loop iteration (node_schedule.c) ---- */
 
 /* Passes a finished or failed disk write to Raft. Takes ownership of event->snapshot. */
 void node_on_disk_event(struct node *n, const struct storage_event *event);
-/* Runs the timers of Raft and of the features. Call it at node_deadline_ms. An earlier call is harmless. */
+/* Runs the timers of Raft, of requests that wait for a log entry, and of membership changes, leadership transfers and
+ * exports. Call it at node_deadline_ms. An earlier call is harmless. */
 void node_tick(struct node *n);
 uint64_t node_deadline_ms(const struct node *n);
-/* Runs backfill, publishes what has changed, and keeps the status page fresh. Call it before the loop sleeps. */
+/* Fetches missing retained payloads, publishes what has changed, and keeps the shared page fresh. Call it before the
+ * loop sleeps. */
 void node_publish_changes(struct node *n);
 
 #endif

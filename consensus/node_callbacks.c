@@ -1,5 +1,5 @@
-/* The callbacks through which the Raft driver and the peer layer reach the storage, the state machine and the
- * features. */
+/* The callbacks through which the Raft driver and the peer layer reach the storage, the state machine and the rest of
+ * the consensus worker. */
 #include "consensus/node.h"
 
 #include "consensus/core/leader_view.h"
@@ -16,11 +16,13 @@
 #include <string.h>
 
 #define REJECTION_LOG_PERIOD_MS 10000
-/* From feature level 3 on, snapshots omit most payloads, and a follower that installs one backfills them. Snapshots are
- * therefore cheap, and less of the log is held in memory. */
+/* Byte limits for the Raft log from feature level 3 on. At that level snapshots omit most payloads, which a follower
+ * fetches from its peers after it installs a snapshot. Snapshots are therefore cheap, so they are taken more often and
+ * less of the log is held in memory. */
 #define RETENTION_SNAPSHOT_THRESHOLD_BYTES ((uint64_t)16 << 20)
 #define RETENTION_TRAILING_BYTES ((uint64_t)16 << 20)
-/* The most freed entry buffers to hold for reuse: what one snapshot frees, including padding. */
+/* The limit on freed entry buffers that are held for reuse. It covers the entries that one snapshot removes from the
+ * log, including their padding. */
 #define RETENTION_SPARE_BYTES ((size_t)22 << 20)
 
 static int io_save_term_vote(void *ctx, uint64_t term, uint64_t voted_for)
@@ -92,8 +94,8 @@ static void io_send(void *ctx, uint64_t peer_id, const struct wire_msg *msg)
     peers_send(n->core.peers, peer_id, msg);
 }
 
-/* Whether the entry should be logged and reported as an event. Entries that are replayed after a restart, or that
- * precede this server's membership, are history and are applied silently. */
+/* Whether applying the entry should produce a log message and an event. Entries that are applied again after a restart,
+ * or that precede this server's membership, are old and are applied silently. */
 static bool is_live_entry(const struct node *n, uint64_t index)
 {
     return index > n->core.startup_last_index &&
@@ -117,9 +119,10 @@ static enum proposal_result apply_proposal(struct node *n, uint64_t index, struc
     core_note_head_changed(&n->core, now_ms);
     if (is_live_entry(n, index))
         advice_note_new_head(&n->rewind, before.number);
-    /* op-node's head position is assessed again at once, so that the status page never pairs the new head with an old
-     * assessment. For example, gossip can deliver a replacement block before the log does. op-node would then still
-     * count as diverged if this node were elected next. */
+    /* op-node's head is compared with the new consensus head at once, so that the shared page never pairs the new head
+     * with an outdated head_position. For example, op-node can receive a replacement block by gossip before this node
+     * applies it, and then counts as diverged. If this node were elected next, that outdated result would still
+     * apply. */
     if ((is_rewind || n->rewind.head_position == POSITION_DIVERGED) && is_live_entry(n, index)) {
         leader_view_build(&n->core, &view);
         move_head_assess(&n->core, &n->rewind, &view, now_ms);
@@ -209,7 +212,8 @@ static void io_changed(void *ctx)
 {
     struct node *n = ctx;
     core_mark_dirty(&n->core);
-    /* A shortened lease must be on the status page before the peers are told that it is released. */
+    /* When a leader gives up its lease, its shared page must show the earlier end before the peers are told. Otherwise
+     * this node could still act as leader while another node is elected. */
     if (driver_lease_end_ms(n->core.driver) < n->publisher.lease_end_ms)
         publish_page(n);
 }

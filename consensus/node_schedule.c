@@ -9,9 +9,10 @@
 #include "shared/base/time_limits.h"
 #include "shared/shm/page_contents.h"
 
-/* While the loop is awake anyway, it rewrites a status page of this age. */
+/* The shared page is rewritten when it is this old and the loop is awake anyway. No timer is set for that. */
 #define PAGE_OLD_MS 50
-/* A follower rewrites its status page only at this age, and otherwise updates just the page's heartbeat. */
+/* A follower rewrites an unchanged shared page only when it is this old. In between, it updates just the page's
+ * heartbeat. */
 #define FOLLOWER_PAGE_OLD_MS LIMIT_REPORT_INTERVAL_MS
 
 void node_on_disk_event(struct node *n, const struct storage_event *event)
@@ -24,7 +25,7 @@ void node_on_disk_event(struct node *n, const struct storage_event *event)
         break;
     case STORAGE_SNAPSHOT_DURABLE:
         driver_snapshot_durable(n->core.driver, now, event->snapshot);
-        core_mark_dirty(&n->core); /* The status page shows the first log index, which has just changed. */
+        core_mark_dirty(&n->core); /* The shared page shows the first log index, which has just changed. */
         break;
     case STORAGE_SNAPSHOT_FAILED:
         LOG_WARN("Cannot write a snapshot now. Consensus continues until the log fills the disk: check the disk",
@@ -81,8 +82,9 @@ static void publish_changes(struct node *n)
     transfer_on_view(&n->core, &n->transfer, &view);
 }
 
-/* Handles at most one payload read from disk in each loop iteration, because a commit may be waiting. The storage wakes
- * the loop again for each further one. */
+/* Runs backfill, which fetches missing retained payloads from peers, and passes on a payload that was read from disk.
+ * Only one such read is handled in each loop iteration, because a commit may be waiting. The storage wakes the loop
+ * again for each further read. */
 static void run_backfill(struct node *n, uint64_t now_ms)
 {
     struct retention_read read;
@@ -97,9 +99,9 @@ static void run_backfill(struct node *n, uint64_t now_ms)
 
 static void keep_page_fresh(struct node *n, uint64_t now_ns)
 {
-    /* A follower of a known leader rewrites its page rarely. A leader must renew the lease on the page before it
-     * expires, and during an election the supervisor needs the other members' current status reports to rank this
-     * node. */
+    /* Only a follower of a known leader can afford to rewrite its page rarely. A leader must renew the lease on the
+     * page before the lease expires. During an election, the supervisor needs the other members' current status reports
+     * from the page to rank this node. */
     const bool follows = core_view(&n->core).state == RAFT_ROLE_FOLLOWER && core_view(&n->core).leader_id != 0;
     const uint64_t old_ms =
         follows ? FOLLOWER_PAGE_OLD_MS : min_u64(PAGE_OLD_MS, n->core.config.election_timeout_ms / 6);
@@ -116,8 +118,8 @@ void node_publish_changes(struct node *n)
     run_backfill(n, now_ms);
     /* The check for a hung supervisor runs here and not in node_tick, whose next call may be far away. */
     silent_supervisor_tick(&n->core, now_ms);
-    /* While this node is paused, a halt by pausing is checked in every iteration. It must reach the log as soon as the
-     * last member is paused, because a restart may follow at once. */
+    /* While this node is paused, every iteration checks whether all members are paused (a halt by pausing). The halt
+     * must reach the log as soon as the last member is paused, because a restart may follow at once. */
     if (n->core.is_paused)
         orders_review_reports(&n->core, &n->halts);
     enum other_cluster other_cluster = peers_other_cluster(n->core.peers, now_ms);

@@ -43,7 +43,7 @@ static uint64_t make_random(void)
     uint64_t value;
     if (getrandom(&value, sizeof value, 0) != sizeof value)
         value = clock_mono_ns();
-    return value | 1; /* Never 0, which stands for an unknown process nonce. */
+    return value | 1; /* Never 0, which in a process_nonce means "unknown". */
 }
 
 static void on_probed(void *ctx, const struct frame_hello *hello)
@@ -235,8 +235,8 @@ void node_start(struct node *n)
 static int restart_raft_with(struct node *n, const struct membership *m)
 {
     const char *address = identity_find_id(m, n->core.raft_id)->address;
-    /* A term above 0 means that this server took part in an election of an earlier bootstrap attempt, whose log never
-     * arrived. That term and vote must not carry over to the new cluster. */
+    /* A term above 0 means that this server took part in an election during an earlier attempt to form the cluster, but
+     * never received a log entry. That term and vote must not carry over to the new cluster. */
     int rc = core_view(&n->core).term > 0 ? storage_discard_cluster(n->core.storage) : 0;
     node_close_log(n);
     int code = open_storage(n);

@@ -1,4 +1,5 @@
-/* Connects the core to the top level, and each feature to the siblings that it uses. */
+/* Sets the callbacks through which struct core reaches the channels and the event loop, and gives each feature of the
+ * consensus worker its pointers to the other features that it uses. */
 #include "consensus/dispatch_messages.h"
 #include "consensus/node.h"
 

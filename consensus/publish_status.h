@@ -1,4 +1,4 @@
-/* Publishes the state of consensus to the conductor's other processes, on the status page and in MSG_LEADERSHIP. The
+/* Publishes the state of consensus to the conductor's other processes, on the shared page and in MSG_LEADERSHIP. The
  * page is always updated before the message is sent. */
 #ifndef OC_CONSENSUS_PUBLISH_STATUS_H
 #define OC_CONSENSUS_PUBLISH_STATUS_H

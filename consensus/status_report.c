@@ -1,5 +1,6 @@
-/* Completes the supervisor's status report with what only consensus knows, sends it to the peers, and passes it to the
- * features. The supervisor reports several times a second, which also paces the features' periodic checks. */
+/* Completes the supervisor's status report with what only consensus knows, and sends it to the peers. The supervisor
+ * reports several times a second, so each report also triggers periodic checks, such as whether to move the consensus
+ * head. */
 #include "consensus/core/leader_view.h"
 #include "consensus/election_preference.h"
 #include "consensus/node.h"
@@ -16,8 +17,8 @@ static void note_peer_disks(struct node *n, uint64_t now_ms)
         uint64_t age_ms;
         if (id == n->core.raft_id)
             continue;
-        /* A member sends no status report while it writes its vote, so a report may be older by the duration of one
-         * write. */
+        /* A member sends no status report while it writes its vote to disk. The age limit for its report is therefore
+         * extended by the duration of one write. */
         bool is_known = peers_get_status_report(n->core.peers, id, now_ms, &report, &age_ms) &&
                         age_ms < LIMIT_REPORT_AGE_MS + limit_write_ms(report.disk_ms);
         driver_set_peer_disk(n->core.driver, id, is_known ? report.disk_ms : 0);

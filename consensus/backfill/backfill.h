@@ -1,16 +1,17 @@
-/* Keeps every member supplied with the committed payloads that an op-node may need for a replay.
+/* Backfill keeps every member supplied with the committed payloads that an op-node may need for a replay.
  *
  * Raft alone does not do that. From feature level 3 on, a snapshot holds the block index but few payloads, so a member
- * that installs one, such as a new member, lacks the older payloads. This differs from section 5 of the Raft
+ * that installs one, such as a new member, lacks the older payloads. This differs from chapter 5 of the Raft
  * dissertation, where a snapshot carries the whole state. A member can also lose payloads to a damaged file.
  *
- * - retained_payloads.c tracks the range of payloads that this member has, and which ones it should have.
+ * - retained_payloads.c tracks the range of payloads that this node has, and which ones it should have.
  * - fetch_payloads.c requests the missing ones from the other members, at a pace that leaves room for commits.
  * - serve_payloads.c answers such requests.
  *
  * Backfill bypasses the log and needs no leader. It is safe because the block index is replicated: a payload is
  * requested by the hash that the index has, and is stored only if its block hash and parent hash match the index. Only
- * the files of this folder write struct backfill. */
+ * the files of this folder write struct backfill.
+ */
 #ifndef OC_CONSENSUS_BACKFILL_BACKFILL_H
 #define OC_CONSENSUS_BACKFILL_BACKFILL_H
 
@@ -21,7 +22,9 @@
 struct rewind;
 
 struct backfill {
-    const struct rewind *rewind; /* Supplies the prune mark and the op-nodes' heads, which show what is still needed. */
+    /* Supplies the block up to which payloads may be deleted, and the op-nodes' heads. Both show which payloads are
+     * still needed. */
+    const struct rewind *rewind;
     struct retained_range retained;
     struct payload_fetch fetch;
     struct payload_requests requests;

@@ -9,8 +9,8 @@
 #define ROUND_BYTES ((size_t)1 << 20)
 #define ROUND_MAX_MS 5000
 #define LOOK_AHEAD_BLOCKS 256
-/* The delay before all members are asked again. One of them may have been starting, or may have fetched the payload
- * meanwhile. */
+/* If no member could deliver a payload, all are asked again after a delay within these bounds. One of them may have
+ * been starting, or may have fetched the payload meanwhile. */
 #define BACKOFF_MIN_MS 250
 #define BACKOFF_MAX_MS 30000
 
@@ -19,9 +19,10 @@ static bool should_fetch(const struct core *core, const struct backfill *backfil
     return retained_should_have(core, backfill, number) && retained_has_room(backfill, number);
 }
 
-/* Returns the number of the next payload to fetch, normally the one just below the retained range. That order stops at
- * a payload that every member has lost. If the op-nodes are stuck below such a payload, the ones just above the highest
- * op-node head come first, because they reduce the loss. */
+/* Returns the number of the next payload to fetch. Normally that is the newest missing one, so fetching proceeds
+ * downwards, and cannot get past a payload that every member has lost. If the op-nodes are stuck and L1 has no more
+ * blocks for them, the payloads just above the highest op-node head are therefore fetched first. Each of those is one
+ * block fewer that a rewind would discard. */
 static uint64_t find_missing(const struct core *core, const struct backfill *backfill)
 {
     const uint64_t newest = retained_first(core, backfill) - 1,
@@ -45,8 +46,8 @@ static bool can_answer(const struct core *core, uint64_t id)
            peers_announced_level(core->peers, id) >= LEVEL_RETAINED_PAYLOADS;
 }
 
-/* Returns the member to ask after skipping the given number of candidates, or 0 if none is left. The leader comes last,
- * because its connections carry the commits. */
+/* Returns the member to ask for payloads, after skipping the first `skip` members that could be asked. Returns 0 if
+ * none is left. The leader comes last, because its connections carry the commits. */
 static uint64_t choose_member(const struct core *core, unsigned skip)
 {
     const struct driver_view view = core_view(core);
@@ -157,8 +158,9 @@ int fetch_on_payload(struct core *core, struct backfill *backfill, uint64_t from
     unsigned i = 0;
     while (i < f->pending_count && f->pending[i].number != number)
         i++;
-    /* A payload is also accepted from a member that was asked in an earlier round, because a large one may take longer
-     * than a round. A denial counts only from the current member. */
+    /* A payload is also accepted from a member that was asked earlier, because a large one may arrive after its request
+     * has timed out. The answer that a member lacks the payload (e is NULL) counts only from the member being asked
+     * now. */
     if (i == f->pending_count || (e == NULL && from_id != f->member_id))
         return 0;
     f->pending[i] = f->pending[--f->pending_count];

@@ -8,7 +8,7 @@
 #include "shared/base/log.h"
 #include "shared/base/min_max.h"
 
-#define SCAN_STEPS_MAX 4096 /* The most blocks that the scan checks in one loop iteration. */
+#define SCAN_STEPS_MAX 4096 /* The most payloads that scan_down looks up in one loop iteration. */
 #define STORE_AGAIN_MS 1000
 #define DAMAGE_LOG_PERIOD_MS 10000
 
@@ -36,7 +36,8 @@ static bool is_entry_of(struct entry *e, const struct block_id *block)
            block_id_equal(&found, block);
 }
 
-/* Returns the block's entry from the window or the log cache as a borrowed reference, or NULL if it is in neither. */
+/* Returns the block's entry from the window or from the Raft log in memory, as a borrowed reference. Returns NULL if it
+ * is in neither. */
 static struct entry *find_in_memory(const struct core *core, const struct block_id *block)
 {
     const struct window_item *oldest = window_at(&core->state->window, 0), *item = NULL;
@@ -49,8 +50,8 @@ static struct entry *find_in_memory(const struct core *core, const struct block_
     struct entry *e = item != NULL ? driver_entry_at(core->driver, item->index) : NULL;
     if (is_entry_of(e, block))
         return e;
-    /* The other members can commit a block before this member's own write has finished. Such an entry is only in the
-     * log cache. */
+    /* The other members can commit a block before this node's own disk write has finished. That entry is then only in
+     * the Raft log in memory. */
     const struct driver_view view = core_view(core);
     for (uint64_t index = view.applied_index; index > view.durable_index; index--)
         if (is_entry_of(driver_entry_at(core->driver, index), block))
@@ -112,9 +113,10 @@ uint64_t retained_count(const struct core *core, const struct backfill *backfill
     return count;
 }
 
-/* Returns the first block that may be replayed to this node's op-node. An op-node below an adopted range can get the
- * payloads up to that range. One inside or above the range must not get them, because kona-node would rewind to them
- * and could not cross the range again. */
+/* Returns the first block that may be replayed to this node's op-node. An adopted range has no payloads, so a replay
+ * cannot cross it. An op-node whose head is below such a range may get the payloads below the range. An op-node whose
+ * head is inside or above the range must not get them, because kona-node would rewind to them and then be stuck below
+ * the range. */
 static uint64_t find_replay_first(const struct core *core, const struct backfill *backfill)
 {
     const uint64_t first = retained_first(core, backfill), next = backfill->rewind->op_node_head.number + 1;
@@ -136,7 +138,8 @@ uint64_t retained_first_to_report(const struct core *core, const struct backfill
 {
     if (retained_is_on_disk(core) && (backfill->retained.is_scanning || backfill->retained.disk.is_loading))
         return block_index_history_first(state_block_index(core->state)) + 1;
-    /* The block that the op-nodes need next may be retained below a damaged file. */
+    /* A damaged file can leave a gap in the retained payloads. If the block that the op-nodes need next is retained
+     * below such a gap, report that block, so that the leader knows that it has a source. */
     const uint64_t needed = backfill->rewind->recovery.watch.highest.number + 1;
     if (hash_is_known(backfill->rewind->recovery.watch.highest.hash) && needed < retained_first(core, backfill) &&
         retained_has_number(core, needed))
@@ -144,7 +147,7 @@ uint64_t retained_first_to_report(const struct core *core, const struct backfill
     return max_u64(retained_first(core, backfill), 1);
 }
 
-/* The first block of the block index is excluded, because usually no member ever had its payload. */
+/* The oldest block in the block index is never fetched, because usually no member ever had its payload. */
 bool retained_should_have(const struct core *core, const struct backfill *backfill, uint64_t number)
 {
     return retained_is_on_disk(core) && number >= backfill->retained.policy.from &&
@@ -155,8 +158,8 @@ bool retained_should_have(const struct core *core, const struct backfill *backfi
 bool retained_has_room(const struct backfill *backfill, uint64_t number)
 {
     const struct retention_status *disk = &backfill->retained.disk;
-    /* A payload that the cap has evicted is fetched again only when a whole file fits. Otherwise it would be fetched
-     * and evicted forever. */
+    /* Payloads are evicted a whole file at a time. One that the retention cap has evicted is fetched again only when a
+     * whole file fits under the cap. Otherwise it would be fetched and evicted forever. */
     uint64_t needed = number <= disk->evicted_number ? disk->step_bytes : 0;
     return number >= backfill->retained.policy.window_from ||
            disk->file_bytes - disk->quarantine_bytes + needed < disk->cap_bytes;

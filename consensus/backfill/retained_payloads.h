@@ -1,9 +1,10 @@
-/* Tracks which payloads this member can supply, and tells the storage which ones to retain.
+/* Tracks which payloads this node can supply, and tells the storage which ones to retain.
  *
  * The retained range is the unbroken run of payloads that ends at the consensus head. Adopted ranges, which never had
  * payloads, do not break it. Below feature level 3, the range is the window. From that level on, the storage retains
- * every payload until its block is safe on L1. The storage may also hold discarded blocks, so a payload is always
- * looked up by the hash that the block index has for its number. */
+ * payloads, within the retention cap, until their blocks are finalized or have been safe for long enough. The storage
+ * may also hold discarded blocks, so a payload is always looked up by the hash that the block index has for its number.
+ */
 #ifndef OC_CONSENSUS_BACKFILL_RETAINED_PAYLOADS_H
 #define OC_CONSENSUS_BACKFILL_RETAINED_PAYLOADS_H
 
@@ -13,36 +14,39 @@ struct backfill;
 struct core;
 
 struct retained_range {
-    /* The range runs from block `first` to `top`, which is the consensus head as of the last tick. */
+    /* This node has the payloads from block `first` to `top`, the consensus head as of the last retained_tick. */
     struct block_id top;
     uint64_t first;
-    /* After a head change, a scan moves `first` down from the new head. It skips the blocks from known_first up to, but
-     * not including, known_end, which were in the previous range. known_end is 0 if there are none. */
+    /* After a head change, a scan checks the payloads from the new head downwards, and lowers `first` until one is
+     * missing. It skips the blocks from known_first up to, but not including, known_end, whose payloads were present
+     * before the head change. known_end is 0 if there are none. */
     uint64_t known_first, known_end;
     bool is_scanning; /* The scan is unfinished, so the payload below `first` may be retained too. */
     struct retention_status disk;
     struct retention_policy policy;
-    uint64_t stored_index, stored_ms; /* The log index of the last window entry passed to the storage, and when. */
+    /* The log index of the last payload that release_window passed to the storage, and when it did so. */
+    uint64_t stored_index, stored_ms;
     uint64_t damage_logged_ms;
 };
 
-/* Updates the retained range and the retention policy after changes of the head or the disk. Call it in every loop
- * iteration. */
+/* Updates the range of payloads that this node has, and tells the storage which ones to retain, after changes of the
+ * head or the disk. Call it in every loop iteration. */
 void retained_tick(struct core *core, struct backfill *backfill, uint64_t now_ms);
-/* Forgets the range. Call it when a snapshot replaces the state machine. */
+/* Forgets which payloads this node has. Call it when a snapshot replaces the state machine. */
 void retained_reset(struct retained_range *range);
 /* Shrinks the range to the blocks above `number`, whose payload the storage could not read. */
 void retained_note_missing(struct retained_range *range, uint64_t number);
 
 /* Whether the cluster has a head and uses feature level 3 or higher, so that payloads are retained on disk. */
 bool retained_is_on_disk(const struct core *core);
-/* Returns the first block of the retained range. A result above the head means that the range is empty. */
+/* Returns the oldest block from which this node has all payloads up to the consensus head. A result above the head
+ * means that it lacks even the head's payload. */
 uint64_t retained_first(const struct core *core, const struct backfill *backfill);
 uint64_t retained_count(const struct core *core, const struct backfill *backfill);
-/* Returns how many blocks this member's op-node may be behind the consensus head and still be helped by a replay. */
+/* Returns how many blocks this node's op-node may be behind the consensus head and still be helped by a replay. */
 uint64_t retained_replay_depth(const struct core *core, const struct backfill *backfill);
-/* Returns the oldest payload to announce in the status report. While the files are still being loaded or scanned, this
- * is the oldest payload that they might contain. */
+/* Returns the number of the oldest retained payload, for this node's status report. While the files are still being
+ * loaded or scanned, this is the oldest payload that they might contain. */
 uint64_t retained_first_to_report(const struct core *core, const struct backfill *backfill);
 /* For a block below retained_first: whether its payload should be retained, and whether the retention cap leaves room
  * for it. */
@@ -55,9 +59,9 @@ bool retained_is_capped(const struct core *core, const struct backfill *backfill
 bool retained_find_block_id(const struct core *core, uint64_t number, struct block_id *ret_block);
 bool retained_has(const struct core *core, const struct block_id *block);
 bool retained_has_number(const struct core *core, uint64_t number);
-/* Returns 1 with a new reference to the payload's entry if that is in memory, or 0 if a disk read has started, whose
- * result retention_poll_read delivers. Fails with OC_EUNKNOWN if this member lacks the payload, or with OC_EFULL if too
- * many reads are queued. */
+/* Gets a block's payload. Returns 1 with a new reference to its entry if that is in memory, or 0 if a disk read has
+ * started, whose result retention_poll_read delivers. Fails with OC_EUNKNOWN if this node lacks the payload, or with
+ * OC_EFULL if too many reads are queued. */
 int retained_read(struct core *core, const struct block_id *block, struct entry **ret_entry);
 
 #endif

@@ -12,9 +12,9 @@
 /* Opens a file with O_DSYNC, so that each write is durable when it returns. Also uses O_DIRECT, unless the file system
  * rejects that flag (as tmpfs does). Returns the descriptor or -errno. */
 int disk_file_open_direct(int dir_fd, const char *name, int flags);
-/* Allocates a buffer for direct I/O, in huge pages if the kernel has any. Each physically contiguous piece of a buffer
- * takes one slot in the device's request queue, so a megabyte of ordinary pages can fill a virtual disk's queue. The
- * caller frees the buffer. Returns NULL if out of memory. */
+/* Allocates a buffer for direct I/O, in huge pages if the kernel has any. The caller frees it. Returns NULL if out of
+ * memory. Huge pages are faster, because each physically contiguous piece of a buffer takes one slot in the device's
+ * request queue, and a megabyte of ordinary pages can fill a virtual disk's queue. */
 uint8_t *disk_file_alloc_buffer(size_t bytes);
 int disk_file_write_at(int fd, const void *data, size_t len, uint64_t offset);
 /* Replaces a small file atomically. Returns 0 when the new contents are durable, else -errno. */

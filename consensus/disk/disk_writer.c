@@ -1,17 +1,18 @@
 /* The disk thread, which writes the log and the snapshots so that the event loop never waits for them.
  *
  * The event loop queues jobs. The thread runs them in order, and storage_poll reports them in order once they are
- * durable. Appends that have queued up share one write (dissertation section 10.2.2), so that a disk with high latency
- * keeps up with the leader. A snapshot of this server's own state is the one exception to the order: it is written in
- * small pieces, and later log jobs run between the pieces. The event loop cancels jobs that a truncation or a snapshot
- * from the leader has made obsolete.
+ * durable. Appends that have queued up share one write, called a batch (Raft dissertation, section 10.2.2), so that a
+ * disk with high latency keeps up with the leader. A snapshot of this server's own state is the one exception to the
+ * order: it is written in small pieces, and later log jobs run between the pieces. The event loop cancels jobs that a
+ * truncation or a snapshot from the leader has made obsolete.
  *
  * The thread also saves the position of the last entry in the `end` file, by which the next start detects a lost log
- * tail (storage_recover.c). To keep that write off the commit path, it follows a single entry only after the entry was
- * reported. A batch is reported only after `end` covers it.
+ * tail (storage_recover.c). A single entry is reported as durable first, and `end` is saved later, so that commits do
+ * not wait for that write. A batch is reported only after `end` covers it.
  *
  * After the first error, nothing more is written. Only a failed snapshot of this server's own state is not fatal,
- * because the log still has the entries. */
+ * because the log still has the entries.
+ */
 #include "consensus/disk/disk_thread.h"
 #include "consensus/disk/snapshot_file.h"
 #include "consensus/disk/storage_internal.h"
@@ -34,12 +35,13 @@
 /* An upper bound for the size of a snapshot file's header, membership and table of parts. */
 #define SNAPSHOT_EXTRA_BYTES ((uint64_t)40 << 10)
 #define IDLE_NS UINT64_C(10000000) /* After this long without a job, the disk counts as idle. */
-/* After saving the `end` file, the disk must stay idle this long before segments_prepare runs. */
+/* Idle work first saves the `end` file, which records where the log ends. The disk must then stay idle this long before
+ * segments_prepare preallocates space for the next writes. */
 #define PREPARE_NS UINT64_C(20000000)
 #define IDLE_STEP_NS UINT64_C(1000000)     /* The pause between two steps of idle work. */
 #define END_PERIOD_NS UINT64_C(1000000000) /* How often the `end` file is saved while the disk is busy. */
-/* The disk counts as slow if saving the `end` file takes SLOW_NS or longer. Idle work is then suspended for
- * BACKOFF_FACTOR times the duration of that write, up to BACKOFF_MAX_NS. */
+/* The disk counts as slow if saving the small `end` file takes SLOW_NS or longer. The writes that are done in idle time
+ * (use_idle_time) are then suspended for BACKOFF_FACTOR times the duration of that save, up to BACKOFF_MAX_NS. */
 #define SLOW_NS UINT64_C(100000000)
 #define BACKOFF_FACTOR 10
 #define BACKOFF_MAX_NS UINT64_C(10000000000)
@@ -50,7 +52,7 @@ struct job {
     STAILQ_ENTRY(job) next;
     enum job_kind kind;
     _Atomic bool is_cancelled; /* Set by the event loop when the job has become obsolete. */
-    bool may_batch;            /* The job is an append, and the storage format allows batches. */
+    bool may_batch;            /* The job is an append, and the storage format lets appends share one write. */
     uint64_t index;
     struct entry *entry;
     struct snapshot *snapshot;
@@ -76,7 +78,7 @@ struct disk {
     struct segments *segments;
     struct meta *end;
     uint64_t end_ns;         /* When the `end` file was last saved. */
-    uint64_t backoff_end_ns; /* When idle work resumes on a slow disk, or 0 if the disk is not slow. */
+    uint64_t backoff_end_ns; /* When use_idle_time may write again on a slow disk, or 0 if the disk is not slow. */
     int dir_fd;
     uint64_t snapshot_bytes;
     uint64_t piece_ns; /* When the write of the current snapshot piece began. */
@@ -133,8 +135,9 @@ static int save_log_end(struct disk *d)
     return term != 0 ? save_end(d, term, index, true) : 0;
 }
 
-/* Saves the `end` file, and suspends idle work if that write was slow. On a slow disk, a new entry that had to wait
- * behind idle work could make its block miss the progress deadline. */
+/* Saves the log's last position in the `end` file. If that write was slow, the writes that are done in idle time are
+ * suspended for a while. On a slow disk, a new entry that had to wait for one of them could make its block miss the
+ * progress deadline. */
 static int save_end_and_back_off(struct disk *d)
 {
     const uint64_t began_ns = clock_mono_ns();
@@ -148,8 +151,8 @@ static int save_end_and_back_off(struct disk *d)
     return rc;
 }
 
-/* Lowers the position in the `end` file before a truncation. Otherwise the next start would mistake the truncated
- * entries for a lost log tail. */
+/* Lowers the end of the log that the `end` file records, before the log is truncated. Otherwise the next start would
+ * mistake the truncated entries for a lost log tail. */
 static int lower_end(struct disk *d, uint64_t from_index)
 {
     uint64_t term = segments_term_of(d->segments, from_index - 1);
@@ -176,8 +179,9 @@ static unsigned write_log(struct disk *d, const struct job *j, struct entry *con
         for (int i = 0; i < rc; i++)
             if (entry_type(entries[i]) == ENTRY_CHANGE)
                 d->end->configuration_index = j->index + (unsigned)i;
-        /* A power failure can leave a gap inside a batch, and so can later damage to acknowledged entries. Recovery
-         * distinguishes the two cases by the `end` file, so a batch is reported only once that file covers it. */
+        /* Several entries that share one write (a batch) are reported as durable only after the `end` file has recorded
+         * the new end of the log. Recovery relies on that if it finds a gap inside a batch. A gap beyond the recorded
+         * end is a write torn by a power failure, and a gap before it is damage to entries that were reported. */
         const int end_rc = rc > 1 ? save_end_and_back_off(d) : 0;
         if (end_rc != 0)
             rc = end_rc;
@@ -279,8 +283,8 @@ static void run_snapshot(struct disk *d, struct job *j)
     int rc = snapshot_file_write(d->dir_fd, j->snapshot, install ? NULL : pause_snapshot, d);
     while (hooks_free_space(&d->segments->retention, rc))
         rc = snapshot_file_write(d->dir_fd, j->snapshot, install ? NULL : pause_snapshot, d);
-    /* On a full disk, delete the preallocated spare segment and retry. The snapshot is worth more, because it allows
-     * old segments to be removed. */
+    /* On a full disk, delete the file that is preallocated for the next segment, and retry. The snapshot needs the
+     * space more urgently, because it allows old segments to be removed. */
     if (rc == -ENOSPC && segments_release_spare(d->segments, j->snapshot->data_len + SNAPSHOT_EXTRA_BYTES))
         rc = snapshot_file_write(d->dir_fd, j->snapshot, install ? NULL : pause_snapshot, d);
     if (rc == -ECANCELED)
@@ -307,9 +311,9 @@ static uint64_t pause_before_step_ns(unsigned step)
     return step == 1 ? PREPARE_NS : IDLE_STEP_NS;
 }
 
-/* While the disk is idle, saves the `end` file and then prepares the segments for the next writes. Each step is one
- * small write, so that a new job never waits long. While the disk is busy, only saves the `end` file, once a second.
- * The caller holds the mutex. */
+/* Does background work between jobs. While the disk is idle, saves the log's last position in the `end` file, and then
+ * preallocates space for the next writes. Each step is one small write, so that a new job never waits long. While the
+ * disk is busy, only the `end` file is saved, once a second. The caller holds the mutex. */
 static void use_idle_time(struct disk *d)
 {
     bool more = true;

@@ -151,7 +151,7 @@ static void *run(void *ctx)
     struct event_file *f = ctx;
     bool last;
     do {
-        last = f->stopping; /* Read the flag before copying, so that one more copy follows a stop request. */
+        last = f->stopping; /* Read the flag first, so that the events are copied once more after a stop request. */
         if (f->fd < 0 && (last || clock_mono_ms() >= f->retry_ms))
             open_file(f);
         if (f->fd >= 0)

@@ -12,22 +12,24 @@
 /* The highest storage format that this release reads. Raise it before storing anything that an earlier release would
  * misread, because releases refuse a directory with a higher version. */
 #define IDENTITY_VERSION 5
-/* The version number in the identity file of both storage format 1 and format 2. A new directory starts with this
- * version, so that a downgrade stays possible. */
+/* Storage formats 1 and 2 both have this version number in the identity file, and has_end distinguishes them. A new
+ * directory starts with this version, so that a downgrade stays possible. */
 #define IDENTITY_VERSION_FIRST 1
-/* The first format with retained payloads. From this format on, the version equals the highest feature level of any
- * stored entry or snapshot. */
+/* The first storage format with retained payloads. From this format on, the version in the identity file equals the
+ * highest feature level of any stored entry or snapshot. */
 #define IDENTITY_VERSION_RETENTION 3
-/* The first format in which log records may share a write. Earlier releases would report a torn batch as corruption. */
+/* The first storage format in which several log records may share one write. If a power failure tore such a write,
+ * earlier releases would report corruption. */
 #define IDENTITY_VERSION_BATCHES 5
 
 struct identity_file {
     struct storage_identity id;
-    uint64_t salt;      /* A random number in every log record header, which payloads cannot imitate. */
-    bool bootstrapping; /* If this is set on disk, the next start discards the log and the snapshots. */
-    bool has_log;       /* The log has had entries, so an empty log means data loss. */
-    bool has_end;       /* The directory has an `end` file, which distinguishes format 2 from format 1. */
-    uint32_t version;   /* The storage format. */
+    uint64_t salt; /* A random number in every log record header, so that payload bytes cannot pass as a header. */
+    /* Set while a cluster is being created or discarded. A start that finds it set erases the log and the snapshots. */
+    bool bootstrapping;
+    bool has_log;     /* The log has had entries, so an empty log means data loss. */
+    bool has_end;     /* The directory has an `end` file, which distinguishes format 2 from format 1. */
+    uint32_t version; /* The storage format. */
 };
 
 /* Initializes the identity of a new directory, with a random storage ID and salt. Returns 0 or -errno. */

@@ -1,6 +1,9 @@
-/* The callbacks through which the log reaches payload retention (retention/), which reads log segments and therefore
- * depends on this folder. The struct is all zero during recovery, and in a storage that was opened without retention.
- * The functions below then do nothing. A segment is identified by its first log index. */
+/* The callbacks through which the Raft log calls retention (retention/), the module that stores retained payloads.
+ * Direct calls would create a cycle, because retention reads log segments and so depends on this folder.
+ *
+ * The struct is all zero during recovery, and in a storage that was opened without retention. The functions below then
+ * do nothing. A segment is identified by its first log index.
+ */
 #ifndef OC_CONSENSUS_DISK_RETENTION_HOOKS_H
 #define OC_CONSENSUS_DISK_RETENTION_HOOKS_H
 
@@ -31,14 +34,15 @@ static inline void hooks_stop(struct retention_hooks *h)
     *h = (struct retention_hooks){0};
 }
 
-/* Lets retention take over the segments that leave the log. Call this once the storage has format 3 or later. */
+/* From now on, segments that leave the log are kept as files of retained payloads instead of being deleted. Call this
+ * once the storage has format 3 or later. */
 static inline void hooks_enable(const struct retention_hooks *h)
 {
     if (h->ctx != NULL)
         h->enable(h->ctx);
 }
 
-/* Returns the total size of the retained files. */
+/* Returns the total size of the files that hold retained payloads. */
 static inline uint64_t hooks_disk_bytes(const struct retention_hooks *h)
 {
     return h->ctx != NULL ? h->disk_bytes(h->ctx) : 0;
@@ -66,15 +70,16 @@ static inline void hooks_note_truncation(const struct retention_hooks *h, uint64
         h->note_truncation(h->ctx, segment, offset);
 }
 
-/* Offers retention a segment of size `bytes` that leaves the log. Returns true if retention has renamed the file, in
- * which case the caller must sync the directory. After false, the caller deletes the file. */
+/* Offers a segment of size `bytes` that leaves the log to retention, which may keep the file for its payloads. Returns
+ * true if retention has renamed the file, in which case the caller must sync the directory. After false, the caller
+ * deletes the file. */
 static inline bool hooks_retain_segment(const struct retention_hooks *h, uint64_t segment, uint64_t bytes)
 {
     return h->ctx != NULL && h->retain_segment(h->ctx, segment, bytes);
 }
 
-/* Deletes the least valuable retained file if `rc`, the result of a write, means that the disk is full. Returns true if
- * a file was deleted, so that the write is worth retrying. */
+/* If `rc`, the result of a write, means that the disk is full, deletes the file of retained payloads that is needed
+ * least. Returns true if a file was deleted, so that the write is worth retrying. */
 static inline bool hooks_free_space(const struct retention_hooks *h, int rc)
 {
     return h->ctx != NULL && h->free_space(h->ctx, rc);

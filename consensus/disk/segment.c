@@ -11,7 +11,8 @@
 #include <string.h>
 #include <unistd.h>
 
-/* How far ahead of the last record the idle disk writes zeros, and the size of each such write. */
+/* While the disk is idle, the space after the last record is overwritten with zeros, which speeds up later appends.
+ * These are the distance to zero ahead, and the size of each write. */
 #define ZERO_AHEAD_BYTES ((uint64_t)16 << 20)
 #define PIECE_BYTES ((uint64_t)256 << 10)
 /* A removed segment is freed in pieces of this size. */
@@ -170,7 +171,8 @@ bool segments_prepare(struct segments *s)
         return true;
     if (s->spare_fd >= 0 && ahead + s->spare_zeroed_end < ZERO_AHEAD_BYTES && s->spare_zeroed_end < s->segment_bytes)
         return write_zeros(s->spare_fd, s->segment_bytes, &s->spare_zeroed_end);
-    /* Last, free a removed segment. That also helps if the disk had no room for the spare. */
+    /* Last, free a piece of a removed segment. That also helps if the disk had no room to preallocate the next
+     * segment. */
     return s->old_fd >= 0 && free_old_piece(s);
 }
 
@@ -221,8 +223,9 @@ static int mark_end(const struct segments *s, const struct segment *g, int fd)
     return rc;
 }
 
-/* Starts a new segment for entry `index`, of at least `need` bytes. The old segment's end mark tells recovery that
- * another segment must exist, so the mark is written only after the new file is durable. */
+/* Starts a new segment for entry `index`, of at least `need` bytes. The old segment gets an end mark, a final record
+ * that tells recovery that another segment must exist. The mark is therefore written only after the new file is
+ * durable. */
 static int rotate(struct segments *s, uint64_t index, uint64_t need)
 {
     char name[NUMBERED_NAME_SIZE];
@@ -263,8 +266,8 @@ static int rotate(struct segments *s, uint64_t index, uint64_t need)
     return rc;
 }
 
-/* Returns how many of the entries fit into one batch. A batch stays within one segment, and leaves room for the end
- * mark. */
+/* Returns how many of the entries fit into one write to segment `g`, and gets their total size. One disk block stays
+ * free for the record that marks the end of the segment. */
 static unsigned fit_batch(const struct segment *g, struct entry *const *entries, unsigned count, uint64_t *ret_bytes)
 {
     unsigned n = 1;
@@ -319,7 +322,7 @@ int segments_append_batch(struct segments *s, uint64_t index, struct entry *cons
     if (s->count > 0 && index != s->next)
         return -EINVAL;
     if (s->count == 0 || s->list[s->count - 1].size - s->list[s->count - 1].end < bytes + DISK_BLOCK) {
-        rc = rotate(s, index, bytes + DISK_BLOCK); /* The extra block is for the end mark. */
+        rc = rotate(s, index, bytes + DISK_BLOCK); /* The extra block is for the record that ends the segment. */
         if (rc != 0)
             return rc;
     }
@@ -401,8 +404,8 @@ int segments_truncate(struct segments *s, uint64_t from_index)
     return rc;
 }
 
-/* Removes the whole log, and offers each segment to retention. A snapshot from the leader is replacing the log, but
- * most blocks in the segments still belong to the committed chain. */
+/* Removes the whole log, which a snapshot from the leader is replacing. Each segment is offered to retention, the store
+ * of retained payloads, because most blocks in the segments still belong to the committed chain. */
 static int retain_all(struct segments *s)
 {
     struct segment *last = &s->list[s->count - 1];
@@ -432,8 +435,9 @@ int segments_drop_all(struct segments *s)
     return hooks_is_enabled(&s->retention) ? retain_all(s) : segments_truncate(s, s->list[0].first);
 }
 
-/* Removes the oldest segment from the log. Retention takes the file over, or else segments_prepare frees its space
- * later. If an earlier segment is still being freed, the file is deleted at once. */
+/* Removes the oldest segment from the log. The file is kept for its payloads if retention wants it. Otherwise
+ * segments_prepare frees its space later, in pieces. If an earlier segment is still being freed that way, the file is
+ * deleted at once. */
 static int retire_oldest(struct segments *s)
 {
     char name[NUMBERED_NAME_SIZE];

@@ -65,12 +65,12 @@ struct segments {
     unsigned count;
     int fd;                    /* The descriptor of the last segment, or -1 if it is not open. */
     int spare_fd;              /* The preallocated file for the next segment, or -1. */
-    uint64_t spare_zeroed_end; /* The spare file has been overwritten with zeros up to this offset. */
+    uint64_t spare_zeroed_end; /* The file spare_fd has been overwritten with zeros up to this offset. */
     int old_fd;                /* A removed segment whose space is being freed in pieces, or -1. */
     uint64_t old_size;
     uint64_t next;                    /* The log index of the next append. */
     uint32_t chain;                   /* The header checksum of the last record, or 0 if there is no record. */
-    struct retention_hooks retention; /* Retention is notified of log changes, and takes over compacted segments. */
+    struct retention_hooks retention; /* Callbacks to the module that keeps old segments for their payloads. */
     uint64_t skip_below;              /* segments_load may skip entries below this index. With 0, it reads all. */
     uint8_t *batch;                   /* The buffer in which a batch is assembled, or NULL before the first write. */
 };
@@ -97,20 +97,22 @@ int segments_load(struct segments *s, int (*on_entry)(void *ctx, uint64_t index,
 /* Appends one entry, and writes the record header into the entry's buffer. `index` must be s->next, unless the log is
  * empty. */
 int segments_append(struct segments *s, uint64_t index, struct entry *e);
-/* Appends as many of the entries as fit into one batch, and at least one. Returns their number or -errno. */
+/* Appends as many of the entries as fit into one write, and at least one. Returns their number or -errno. */
 int segments_append_batch(struct segments *s, uint64_t index, struct entry *const *entries, unsigned count);
 int segments_truncate(struct segments *s, uint64_t from_index);
 /* Removes the segments whose entries are all below keep_from, but never the last segment. */
 int segments_purge(struct segments *s, uint64_t keep_from);
 /* Removes the whole log, because a snapshot from the leader replaces it. */
 int segments_drop_all(struct segments *s);
-/* Runs one small step of background work while the disk is idle, and returns true if more remains. The steps create the
- * spare segment, write zeros ahead of the log (the first write to preallocated space costs twice as much), and free a
- * removed segment in pieces (freeing a whole one takes many milliseconds). */
+/* Runs one small step of background work while the disk is idle, and returns true if more remains. The steps are:
+ * - Preallocate the file for the next segment (the spare).
+ * - Write zeros ahead of the log, because the first write to preallocated space takes twice as long as later ones.
+ * - Free a removed segment in pieces, because freeing a whole one takes many milliseconds.
+ */
 bool segments_prepare(struct segments *s);
 
-/* Deletes the spare segment if that makes room for `bytes` and at least a quarter of the last segment is still free.
- * Returns true if the spare was deleted. */
+/* Deletes the preallocated file for the next segment, if that makes room for `bytes` and at least a quarter of the last
+ * segment is still free. Returns true if the file was deleted. */
 bool segments_release_spare(struct segments *s, uint64_t bytes);
 
 uint64_t segments_bytes(const struct segments *s);
@@ -136,7 +138,7 @@ struct segment_header {
     uint32_t data_crc;
     uint32_t chain;
     uint8_t type;
-    uint8_t batch_position; /* The number of earlier records in the same batch. Always 0 before format 5. */
+    uint8_t batch_position; /* The number of earlier records in the same write. Always 0 before storage format 5. */
     uint8_t zero[18];
 };
 _Static_assert(sizeof(struct segment_header) == ENTRY_HEADER_BYTES, "a record header must fill its place in an entry");

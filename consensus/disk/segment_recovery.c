@@ -120,11 +120,13 @@ static int check_record(const struct loader *l, const struct segment *g, struct 
     return rc;
 }
 
-/* Describes the data after the last good record of a segment. */
+/* Describes the data after the last valid record of a segment. */
 struct tail {
-    bool is_blank;        /* The rest of the file is all zeros. */
-    bool has_later_batch; /* A later batch exists, which proves that the bad record was once complete. */
-    uint64_t index, term; /* The index and term (0 if unknown) of the last known record in the bad record's batch. */
+    bool is_blank; /* The rest of the file is all zeros. */
+    /* A record from a later write exists, which proves that the first invalid record was once complete. */
+    bool has_later_batch;
+    /* The index and term (0 if unknown) of the last record known to share a write with the first invalid record. */
+    uint64_t index, term;
 };
 
 static int check_tail(const struct loader *l, const struct segment *g, struct segment_reader *r, struct tail *tail)
@@ -144,12 +146,13 @@ static int check_tail(const struct loader *l, const struct segment *g, struct se
         if (!segment_read_header(l->s->salt, block, &h))
             continue;
         const uint64_t index = le64toh(h.index);
-        /* Only the bad record's own header and the headers of later entries say anything about the last write. */
+        /* bad_index is the entry whose record failed its checks. Only that record's own header and the headers of later
+         * entries say anything about the last write. */
         const bool is_relevant = at == g->end ? index == bad_index : index > bad_index;
         if (!is_relevant)
             continue;
-        /* The header's batch began at index - batch_position. If that is after the bad record, the batch is a later
-         * one. */
+        /* The write that this header belongs to began at entry index - batch_position. If that is after bad_index, the
+         * record of bad_index was written by an earlier write. */
         tail->has_later_batch = index - bad_index > h.batch_position;
         if (tail->has_later_batch)
             return 0;
@@ -166,12 +169,13 @@ static void set_lost_tail(struct loader *l, uint64_t index, uint64_t term, const
     snprintf(l->loaded->torn_file, sizeof l->loaded->torn_file, "%s", name);
 }
 
-/* Classifies the data after a segment's good records as unused space, a torn write or damage. Returns OC_ECORRUPT for
+/* Classifies the data after a segment's valid records as unused space, a torn write or damage. Returns OC_ECORRUPT for
  * damage. */
 static int handle_tail(struct loader *l, struct segment *g, struct segment_reader *r, bool is_last, const char *name)
 {
     uint64_t index = g->first + g->count;
-    /* Find out how far zeros were written before the restart, so that segments_prepare does not write them again. */
+    /* Find out how far the space after the records was overwritten with zeros before the restart, so that
+     * segments_prepare does not repeat that work. */
     uint64_t written = segment_reader_next_data(r, g->end) == g->end ? r->data_to : g->end;
     struct tail tail;
     int rc = check_tail(l, g, r, &tail);
@@ -190,8 +194,8 @@ static int handle_tail(struct loader *l, struct segment *g, struct segment_reade
     return 0;
 }
 
-/* Skips to the first record that Raft needs, so that the startup time does not grow with the segment. The skipped
- * records matter only as retained payloads, so damage to them is no reason to refuse the log. */
+/* Skips to the first record that Raft needs, so that the startup time does not grow with the segment. A snapshot covers
+ * the skipped records. They matter only as retained payloads, so damage to them is no reason to refuse the log. */
 static int skip_records(struct loader *l, struct segment *g, const struct segment_reader *r)
 {
     uint64_t index = 0;
@@ -248,8 +252,9 @@ static int load_segment(struct loader *l, uint64_t first, bool is_last, bool *re
         if (rc != 0 && rc != OC_ECORRUPT)
             fail(l, rc, "%s: %s", name, err_text(rc));
     } else if (is_last && state == RECORD_GOOD) {
-        /* Writes always leave room for an end mark after the last record, so the file was cut short. A power failure
-         * during segments_clear_end looks the same, but treating that as a loss costs little. */
+        /* The file ends right after a valid record. Writes always leave room for one more block (the end mark), so the
+         * file was cut short. A power failure during segments_clear_end looks the same, but treating that case as a
+         * lost log tail costs little. */
         l->loaded->is_cut_short = true;
         if (g->size < l->s->segment_bytes)
             g->size = l->s->segment_bytes;
@@ -318,7 +323,8 @@ int segments_load(struct segments *s, int (*on_entry)(void *ctx, uint64_t index,
             fail(&l, rc, "cannot prepare the end of the log: %s", err_text(rc));
     }
     if (from != 0 && ret_loaded->lost_tail_index >= from)
-        ret_loaded->lost_tail_index = 0; /* The interrupted truncation would have removed the dropped records anyway. */
+        /* Nothing is lost, because the interrupted truncation would have removed the dropped records anyway. */
+        ret_loaded->lost_tail_index = 0;
     if (rc == 0 && from != 0)
         rc = disk_file_remove(s->dir_fd, SEGMENT_TRUNCATE_FILE);
     free(firsts);

@@ -4,7 +4,7 @@
 #include <endian.h>
 #include <string.h>
 
-/* Reading this many bytes takes little longer than reading one header. */
+/* The size of one read during a scan. Reading this much takes little longer than reading one header. */
 #define PIECE_BYTES ((uint64_t)128 << 10)
 
 uint64_t segment_scan(int fd, uint64_t salt, uint64_t from, uint64_t to, segment_scan_fn visit, void *ctx)
@@ -47,8 +47,8 @@ static bool accept_up_to_wanted(void *ctx, uint64_t offset, const struct segment
     return true;
 }
 
-/* Scans one piece from offset `from`. Returns true if the piece has a later record whose index is still at most
- * s->wanted. */
+/* Scans PIECE_BYTES from offset `from`, and advances `s` to the last record there whose index is at most s->wanted.
+ * Returns true if `s` advanced. */
 static bool probe(int fd, uint64_t salt, uint64_t size, uint64_t from, struct search *s)
 {
     uint64_t before = s->end;
@@ -59,8 +59,9 @@ static bool probe(int fd, uint64_t salt, uint64_t size, uint64_t from, struct se
 uint64_t segment_seek(int fd, uint64_t salt, uint64_t size, uint64_t index, uint64_t *ret_index)
 {
     struct search s = {.wanted = index};
-    /* A probe into the middle of a large record finds no header. A segment with large records has few of them, so the
-     * linear search after the bisection stays short. */
+    /* Bisect first, and then search linearly. A bisection step that lands inside a large record finds no header, so the
+     * bisection may stop early. A segment of large records has few records, however, so the linear search stays
+     * short. */
     for (uint64_t step = size / 2; step >= PIECE_BYTES; step /= 2)
         (void)probe(fd, salt, size, (s.end + step) & ~(uint64_t)(DISK_BLOCK - 1), &s);
     while (probe(fd, salt, size, s.end, &s))

@@ -18,8 +18,8 @@
 #define SNAPSHOT_FILE_TEMPORARY "snapshot.tmp"
 enum { PIECE_BYTES = 256 << 10, KEEP = 2, MEMBERSHIP_MAX_BYTES = 16 << 10 };
 
-/* The header of a snapshot file, with little-endian numbers. The encoded membership, the table and the parts follow
- * it. */
+/* The header of a snapshot file, with little-endian numbers. It is followed by the encoded membership, a table with the
+ * size and checksum of each part of the snapshot, and those parts. */
 struct header {
     uint64_t magic;
     uint32_t version;
@@ -152,8 +152,8 @@ int snapshot_file_write(int dir_fd, const struct snapshot *s, bool (*pause)(void
         rc = -errno;
     if (rc == 0 && fsync(dir_fd) != 0) {
         rc = -errno;
-        /* The rename may not be durable. Remove the new file, because otherwise the last durable snapshot would become
-         * the second-newest, and the next write would overwrite it. */
+        /* The rename may not be durable, so remove the new file. If it stayed, the last durable snapshot would be the
+         * second-newest file, which the next snapshot overwrites (open_temporary). */
         (void)unlinkat(dir_fd, name, 0);
     } else if (rc != 0) {
         (void)unlinkat(dir_fd, SNAPSHOT_FILE_TEMPORARY, 0); /* Free the space for other writes. */

@@ -1,11 +1,12 @@
 /* The storage directory of one server, which holds its identity, term and vote, log and snapshots (the persistent state
- * of dissertation section 3.8). A disk thread writes the log and the snapshots, and reports to the event loop through
- * storage_fd and storage_poll. The order of calls is:
+ * of the Raft dissertation, section 3.8). A disk thread writes the log and the snapshots, and reports to the event loop
+ * through storage_fd and storage_poll. The order of calls is:
  *
  *   storage_open → [storage_bootstrap] → storage_recover → storage_start → event loop
  *
  * docs/formats.md describes the files. An earlier release's files are migrated. A later release's files are refused
- * with OC_EVERSION, and nothing is written or removed. storage_recover.c explains which damage is tolerated. */
+ * with OC_EVERSION, and nothing is written or removed. storage_recover.c explains which damage is tolerated.
+ */
 #ifndef OC_CONSENSUS_DISK_STORAGE_H
 #define OC_CONSENSUS_DISK_STORAGE_H
 
@@ -86,8 +87,8 @@ int storage_bootstrap(struct storage *s, uint64_t self_id, const char *self_addr
 /* Like storage_bootstrap, but with the members `m`, and without setting fresh_bootstrap. */
 int storage_form_cluster(struct storage *s, const struct membership *m);
 /* Makes this server the only voter of a new cluster that continues the existing log. The new cluster ID is written
- * first, so that after a later interruption the server cannot reach the old members, and the call can be repeated. Call
- * this between storage_recover and storage_start. */
+ * first. If the call is interrupted after that, the old members already reject this server, and the call can be
+ * repeated. Call this between storage_recover and storage_start. */
 int storage_force_new_cluster(struct storage *s, uint64_t self_id, const char *self_address, uint64_t last_index);
 /* Discards the cluster durably. The next storage_open finds a pristine directory with the same storage ID. */
 int storage_discard_cluster(struct storage *s);
@@ -98,7 +99,8 @@ int storage_allow_bootstrap(struct storage *s); /* Clears storage_identity.disca
  * has the reason, and the server must not run. */
 int storage_recover(struct storage *s, struct driver_recovered *ret_recovered, char ret_text[STORAGE_TEXT_SIZE]);
 
-/* Erases the record of a lost log tail. Blocks until the change is durable. */
+/* Erases the stored note that the log has lost its tail, so that the next start does not wait for the lost entries.
+ * Blocks until the change is durable. */
 int storage_accept_lost_tail(struct storage *s);
 
 /* Raises the storage format to a feature level. Call this before storing any entry or snapshot of that level. Levels
@@ -106,7 +108,7 @@ int storage_accept_lost_tail(struct storage *s);
  * directory. The first call for each level blocks until the change is durable. Returns 0 or -errno. */
 int storage_enter_level(struct storage *s, unsigned level);
 
-/* Starts the disk thread and retention. Returns 0 or a negative code. */
+/* Starts the disk thread, and the thread that stores retained payloads. Returns 0 or a negative code. */
 int storage_start(struct storage *s);
 
 /* ---- writes for the Raft driver (struct driver_io) ---- */
@@ -118,7 +120,8 @@ void storage_save_snapshot(struct storage *s, struct snapshot *snapshot, uint64_
 
 /* ---- completion of writes ---- */
 
-/* Returns a descriptor that is readable when storage_poll or retention has a result. storage_close closes it. */
+/* Returns a descriptor that is readable when storage_poll or retention_poll_read has a result. storage_close closes
+ * it. */
 int storage_fd(const struct storage *s);
 
 enum storage_event_kind {

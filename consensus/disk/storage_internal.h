@@ -11,9 +11,9 @@ struct storage {
     int dir_fd, lock_fd;
     struct identity_file identity;
     struct meta meta;
-    /* Once the disk thread runs, only that thread may use `end` and `segments`. `end` holds the position of the last
-     * entry, by which a start detects a lost log tail. It is saved after a batch, when the disk is idle, every second
-     * under load, before entries are removed, and at shutdown. */
+    /* The `end` file, which holds the position of the last log entry so that the next start can detect a lost log tail.
+     * It is saved after a write of several entries, when the disk is idle, every second under load, before entries are
+     * removed, and at shutdown. Once the disk thread runs, only that thread may use `end` and `segments`. */
     struct meta end;
     struct segments segments;
     struct disk *disk;
@@ -37,8 +37,9 @@ int storage_report(const struct storage *s, int rc, const char *format, ...) __a
 int storage_report_too_new(const struct storage *s, const char *where, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 /* Records in the identity file that this server has a log, so that an empty log means data loss from now on. Call this
- * after the first entry or snapshot is durable, or a crash before that write would look like a loss. Call it before the
- * write is reported to Raft, or the loss of an acknowledged entry could go unnoticed. */
+ * after the first entry or snapshot is durable, but before that write is reported to Raft. If it were called earlier, a
+ * crash before the write would look like data loss. If it were called later, the loss of an entry that the leader
+ * counts on could go unnoticed. */
 int storage_note_log(struct storage *s);
 
 /* ---- migrate.c ---- */

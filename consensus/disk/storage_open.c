@@ -99,8 +99,8 @@ static int lock_directory(struct storage *s)
     return 0;
 }
 
-/* Creates the `meta` and `end` files. Call this before writing the identity file, because their absence from a
- * directory with an identity counts as corruption. */
+/* Creates the `meta` file (term and vote) and the `end` file (last log position). Call this before writing the identity
+ * file, because their absence from a directory with an identity counts as corruption. */
 static int create_meta_files(struct storage *s)
 {
     int rc = meta_create(s->dir_fd, META_FILE);

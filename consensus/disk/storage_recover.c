@@ -34,8 +34,9 @@
 
 /* How many entries before the snapshot are loaded into memory at startup, for followers that lag slightly. */
 enum { RECOVER_TRAILING = 64 };
-/* Replaces RECOVER_TRAILING from storage format 3 on. Snapshots then no longer contain the window's blocks, so these
- * entries cannot share memory with the snapshot, and sending the small snapshot instead is cheap. */
+/* Replaces RECOVER_TRAILING from storage format 3 on. In earlier formats the snapshot contains the window's blocks, so
+ * the entries before it share that memory. From format 3 on it does not, so each entry needs its own memory. The
+ * snapshot is also small, so a lagging follower can cheaply be sent the snapshot instead. */
 enum { RECOVER_TRAILING_WITH_RETENTION = 8 };
 
 static bool has_same_data(struct entry *a, struct entry *b)
@@ -141,11 +142,12 @@ static int record_lost_tail(struct storage *s, const struct segments_loaded *loa
 {
     struct meta *m = &s->meta;
     uint64_t term = m->end_term, index = m->end_index;
-    /* The `end` file is saved soon after each write. A bad record beyond that position therefore belongs to a write
-     * that never completed, and was never acknowledged. */
+    /* The `end` file records the last log position soon after each write. An invalid record beyond that position is
+     * therefore taken for a write that never completed, and that was never reported to Raft. */
     bool is_unfinished = !loaded->is_cut_short && s->end.end_index > 0 && loaded->lost_tail_index > s->end.end_index;
 
-    /* Format 1 did not record where the log ended (migrate.c), so any number of entries may have been cut off. */
+    /* Storage format 1 did not record where the log ended (migrate.c). If a segment from that format was cut short, any
+     * number of entries may be missing. */
     const bool is_end_unrecorded = s->end.file_term != 0 && s->end.end_index == 0;
     if (loaded->is_cut_short && loaded->lost_tail_index > 0 && is_end_unrecorded)
         raise_end(m, m->term, LOG_END_UNKNOWN);
@@ -161,7 +163,8 @@ static int record_lost_tail(struct storage *s, const struct segments_loaded *loa
     int rc = m->end_term != term || m->end_index != index ? meta_save(m) : 0;
     if (rc != 0 || s->segments.count > 0 || s->end.file_term == 0)
         return rc;
-    /* All segments are gone and any loss is recorded, so the next start must not expect a segment. */
+    /* All segments are gone, and any loss is recorded in the `meta` file. Update the `end` file, so that the next start
+     * does not expect a segment. */
     s->end.file_term = 0;
     s->end.end_term = last_term;
     s->end.end_index = last_index;
@@ -263,7 +266,8 @@ int storage_recover(struct storage *s, struct driver_recovered *ret, char ret_te
     s->keep_from = covered > trailing ? covered - trailing : 1;
     s->segments.skip_below = has_retention ? s->keep_from : 0;
     rc = read_log(s, snapshot, &loaded);
-    /* If the `end` file expects a segment and none is left, treat the log as cut off right after the snapshot. */
+    /* If the `end` file says that a segment existed, and none is left, treat the log as cut off right after the
+     * snapshot. */
     if (rc == 0 && s->segments.count == 0 && s->end.file_term != 0) {
         loaded.is_cut_short = true;
         loaded.lost_tail_index = covered + 1;

@@ -17,7 +17,7 @@ enum { BLOCKS = 4, COPIES = 3 };
 #define WRITE_BYTES ((size_t)COPIES * DISK_BLOCK)
 #define FILE_BYTES ((size_t)BLOCKS * DISK_BLOCK)
 
-/* One copy of the numbers, at the start of a disk block. Numbers are little-endian. */
+/* One copy of the numbers of struct meta, at the start of a disk block. Numbers are little-endian. */
 struct block {
     uint64_t magic;
     uint64_t sequence;
@@ -72,9 +72,10 @@ static uint64_t decode(const uint8_t *data, struct meta *m)
     return le64toh(b.sequence);
 }
 
-/* Reads the newest copy into `m`. Every write covers both middle blocks, so either of them is proof of the newest
- * numbers. If both are invalid, the newest numbers may be in the first or the last block, so both of those must be
- * valid. *ret_is_whole is false if fewer than three blocks have the newest numbers. */
+/* Reads the newest copy of the stored numbers into `m`. The file has four blocks with one copy each, and a write covers
+ * either the first three or the last three. A valid middle block therefore has the newest numbers. If both middle
+ * blocks are invalid, the newest numbers may be in the first or the last block, so both of those must be valid.
+ * *ret_is_whole is false if fewer than three blocks have the newest numbers. */
 static int read_newest(struct meta *m, int dir_fd, const char *name, bool *ret_is_whole)
 {
     uint64_t sequences[BLOCKS];
@@ -115,7 +116,7 @@ int meta_open(struct meta *m, int dir_fd, const char *name)
     m->buffer = buffer;
     m->fd = disk_file_open_direct(dir_fd, name, O_RDWR);
     rc = m->fd < 0 ? m->fd : 0;
-    /* A torn write or damage has left fewer than three current copies, so write them again. */
+    /* If a torn write or damage has left fewer than three copies of the newest numbers, write them again. */
     if (rc == 0 && !is_whole)
         rc = meta_save(m);
     if (rc != 0)

@@ -1,6 +1,6 @@
-/* The NAME.joined file, which marks that this server has been a member of a cluster with blocks. The file is outside
- * the storage directory, because an operator empties that directory after corruption. Without the mark,
- * --raft.bootstrap would then form a second cluster for the same chain. */
+/* The member mark, a file named NAME.joined, which records that this server has been a member of a cluster with blocks.
+ * The file is outside the storage directory, because an operator empties that directory after corruption. Without the
+ * mark, --raft.bootstrap would then form a second cluster for the same chain. */
 #ifndef OC_CONSENSUS_DISK_WAS_MEMBER_FILE_H
 #define OC_CONSENSUS_DISK_WAS_MEMBER_FILE_H
 

@@ -9,7 +9,8 @@
 
 /* At most this much is copied in one loop iteration, because a commit may be waiting. */
 #define STEP_BYTES ((size_t)512 << 10)
-/* The longest wait for missing payloads. A longer one would delay the leadership transfer to a member that has them. */
+/* The longest time that an export waits for missing payloads to be fetched from peers. Waiting longer would delay the
+ * alternative, which is to transfer leadership to a member that has them. */
 #define SOFT_DEADLINE_MAX_NS UINT64_C(500000000)
 #define RETRY_NS UINT64_C(5000000)
 
@@ -46,8 +47,9 @@ static void reply(struct core *core, struct payload_export *job, int rc)
 
 /* The next four functions return 1 when the export is complete, 0 if work remains, or a negative code on failure. */
 
-/* Chooses the first block to export. If op-node's next block is not retained and backfill will not deliver it in time,
- * the export starts at the window instead. op-node's execution client may be able to sync the blocks in between. */
+/* Chooses the first block to export, which is normally the one after op-node's head. If this node lacks that payload
+ * and cannot fetch it from a peer in time, the export starts at the window instead. op-node's execution client may be
+ * able to sync the blocks in between. */
 static int choose_first_block(struct core *core, struct exports *exports, struct payload_export *job, uint64_t now_ns)
 {
     const struct block_id *head = &job->result.head;
@@ -77,7 +79,8 @@ static int choose_first_block(struct core *core, struct exports *exports, struct
     return job->fd < 0 ? job->fd : 0;
 }
 
-/* Handles a payload that cannot be read. A batch that already has payloads is complete. An empty one starts over. */
+/* Handles a payload that cannot be read. If the export has already copied some payloads, it ends with those. Otherwise
+ * it chooses its first block again. */
 static int on_missing_payload(struct exports *exports, struct payload_export *job, uint64_t now_ns)
 {
     retained_note_missing(&exports->backfill->retained, job->block.number);

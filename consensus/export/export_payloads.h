@@ -15,14 +15,18 @@ struct backfill;
 struct core;
 
 struct payload_export {
-    struct log_wait wait; /* Waits for the barrier. Must be the first field, because the callback casts it. */
-    /* The progress after the barrier. Copying may take many loop iterations. */
+    /* Waits for a barrier, an empty log entry whose commit proves that this node still leads. Must be the first field,
+     * because on_barrier casts its address. */
+    struct log_wait wait;
+    /* The progress after `wait` has ended. Copying may take many loop iterations. */
     enum { EXPORT_FREE, EXPORT_CHOOSING, EXPORT_COPYING, EXPORT_READING } state;
     struct msg_export request;
     struct msg_export_result result;
     uint64_t next_step_ns;
-    uint64_t soft_deadline_ns; /* After this time, the export no longer waits for backfill, and ends its batch early. */
-    bool has_gap;              /* This member lacks the next payload that op-node needs. */
+    /* After this time, the export stops waiting for payloads from peers. Unless has_gap is set, it also ends after the
+     * payload that it is copying. */
+    uint64_t soft_deadline_ns;
+    bool has_gap; /* This node lacks the next payload that op-node needs. */
     int fd;
     struct block_id block, last; /* The block being copied, and the last block that was copied completely. */
     struct entry *entry;         /* The entry of `block`, or NULL until it has been read. */
@@ -42,8 +46,8 @@ struct exports {
     struct payload_read reads[EXPORTS_IN_FLIGHT_MAX];
 };
 
-/* Handles MSG_EXPORT from the supervisor. Unless the request is local, the reply waits for a barrier entry, which
- * proves that the exported head is current. */
+/* Handles MSG_EXPORT from the supervisor. Unless the request has is_local set, this node must lead, and the export
+ * waits until an empty log entry (a barrier) is committed. That proves that the exported head is current. */
 void export_request(struct core *core, struct exports *exports, const struct chan_msg *msg);
 /* Continues the exports in progress, and fails those whose deadline has passed. */
 void export_tick(struct core *core, struct exports *exports, uint64_t now_ns);

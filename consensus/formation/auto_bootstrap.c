@@ -4,8 +4,9 @@
 
 #include <stdio.h>
 
-/* How long a majority waits for the remaining initial members, which may be about to start and may belong to an
- * existing cluster. A sole initial member waits equally long, in case an existing cluster is trying to reach it. */
+/* Before a mere majority of the initial members forms a cluster, it waits this long for the rest, which may be about to
+ * start and may belong to an existing cluster. A sole initial member waits equally long, in case an existing cluster is
+ * trying to reach it. */
 #define MISSING_MEMBERS_WAIT_MS 3000
 
 uint64_t bootstrap_list_id(const struct member_list *list)
@@ -23,15 +24,15 @@ static bool is_majority(const struct bootstrap_view *v, unsigned count)
     return count > v->list->initial_count / 2;
 }
 
-/* Whether the probed server can take part in this bootstrap. It must have the same initial members, because majorities
- * of different lists need not overlap. */
+/* Whether the server `s` can take part in forming the cluster. Its storage must be empty. It must also have the same
+ * --raft.initial-members as this server, because majorities of different lists need not overlap. */
 static bool can_take_part(const struct bootstrap_view *v, const struct probe_result *s)
 {
     return s->kind == PROBED_EMPTY && s->announced.list_id == v->self->announced.list_id;
 }
 
-/* Whether a listed server has a cluster, or has not been probed yet. A server that was once seen with blocks still
- * counts after it becomes unreachable. */
+/* Whether a cluster may already exist, because an initial or optional member has one or has not been probed yet. A
+ * server that was once seen with blocks still counts after it becomes unreachable. */
 static bool may_have_cluster(const struct bootstrap_view *v, struct reason *ret_why)
 {
     bool has_unprobed = false;
@@ -49,8 +50,9 @@ static bool may_have_cluster(const struct bootstrap_view *v, struct reason *ret_
     return has_unprobed;
 }
 
-/* The loop runs backwards, so that it ends on the first listed candidate. Another server is a candidate if it supports
- * anyone, which shows that it also sees an empty majority. */
+/* Chooses the first initial member that sees a majority of the initial members with empty storage. Another server shows
+ * that it sees such a majority by announcing a choice of its own (bootstrap_node_id). The loop runs backwards, so that
+ * the first such member is assigned last. */
 uint64_t bootstrap_choose_node(const struct bootstrap_view *v, struct reason *ret_why)
 {
     unsigned participants = 0;
@@ -120,8 +122,8 @@ bool bootstrap_has_lost_quorum(const struct bootstrap_view *v, const struct memb
     return left <= voters / 2;
 }
 
-/* Only a log without blocks may be discarded automatically. Any other may hold the only copy of an acknowledged block,
- * and the other cluster's height does not prove that it continues the same chain. */
+/* Only a log without blocks may be discarded automatically. A log with blocks may hold the only copy of an acknowledged
+ * block. Even if another cluster has more blocks, that does not prove that it continues the same chain. */
 static bool may_discard_log(const struct bootstrap_view *v)
 {
     return v->self->announced.height == 0;

@@ -2,9 +2,11 @@
  * functions are pure.
  *
  * Section 4.4 of the Raft dissertation bootstraps one server by hand and adds the others. Here all servers start with
- * the same --raft.initial-members, and agree on a bootstrap node through their hellos:
+ * the same --raft.initial-members, and agree on the bootstrap node, which is the one that forms the cluster. Each
+ * server probes the others by connecting to them, and announces in its hello which node it supports:
  *
- * 1. An empty server supports nobody while a listed server has a cluster, or has not been probed yet.
+ * 1. A server with empty storage supports nobody while an initial or optional member has a cluster, or has not been
+ *    probed yet.
  * 2. If it sees that a majority of the initial members are empty and have the same list, it supports the first of them
  *    that also sees such a majority.
  * 3. A server that all initial members support forms the cluster at once. With only a majority, it first waits a few
@@ -13,7 +15,7 @@
  * The agreement is not needed for safety. The first configuration has every initial member as a voter, with a
  * placeholder ID for those that were not seen, and a server joins only one cluster. If two clusters form, at most one
  * can therefore have a quorum. The servers of the other one find that their quorum is lost, restart with empty storage,
- * and are added by the repairs (repair.h). A log with blocks is never discarded in this way.
+ * and are added by the leader (repair.h). A log with blocks is never discarded in this way.
  */
 #ifndef OC_CONSENSUS_FORMATION_AUTO_BOOTSTRAP_H
 #define OC_CONSENSUS_FORMATION_AUTO_BOOTSTRAP_H
@@ -22,7 +24,8 @@
 #include "shared/config/member_list.h"
 #include "shared/proto/reason_codes.h"
 
-/* What this server has found by probing all initial and optional members. It need not be one of them itself. */
+/* What this server has learned by connecting to (probing) each initial and optional member. This server need not be
+ * such a member itself. */
 struct bootstrap_view {
     const struct member_list *list;
     /* One result for each server in `list`. This server's own slot points to `self`. */
@@ -33,20 +36,22 @@ struct bootstrap_view {
 /* Returns a checksum that is equal on servers with the same initial members, and 0 only for an empty list. */
 uint64_t bootstrap_list_id(const struct member_list *list);
 
-/* For an empty server, returns the Raft ID of the bootstrap node that it supports, or 0 if no cluster may be formed
- * yet. ret_why receives what the server is waiting for. */
+/* For a server with empty storage, returns the Raft ID of the initial member that it wants to form the cluster, or 0 if
+ * no cluster may be formed yet. ret_why receives what the server is waiting for. */
 uint64_t bootstrap_choose_node(const struct bootstrap_view *v, struct reason *ret_why);
-/* Whether this server should form the cluster now. `chosen_ms` is the time since which it has supported itself. */
+/* Whether this server should form the cluster now, because enough initial members have chosen it to do so. `chosen_ms`
+ * is the time at which its own bootstrap_choose_node began to return this server. */
 bool bootstrap_is_due(const struct bootstrap_view *v, uint64_t chosen_ms, uint64_t now_ms);
 void bootstrap_make_membership(const struct bootstrap_view *v, struct membership *ret);
 
-/* Whether so many voters of `m` have answered with new storage or from another cluster that the rest can never be a
- * quorum. */
+/* Whether the configuration `m` has lost its quorum for good. That is so if too many of its voters have answered this
+ * server's probes with new storage, or as members of another cluster. */
 bool bootstrap_has_lost_quorum(const struct bootstrap_view *v, const struct membership *m);
 
 /* The next two functions decide whether this server should restart with empty storage. */
 
-/* Whether this server's cluster has no block yet, while a listed server belongs to another cluster that has blocks. */
+/* Whether this server's cluster has no block yet, while an initial or optional member belongs to another cluster that
+ * has blocks. */
 bool bootstrap_was_redundant(const struct bootstrap_view *v);
 /* Whether this server has no blocks and its cluster, with the members `m`, has lost its quorum for good. Call it only
  * after a long time without a leader. */

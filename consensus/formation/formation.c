@@ -10,7 +10,8 @@
 #include <stdio.h>
 
 #define PERIOD_MS 100
-/* A member without a leader for this long starts to probe the listed servers. A normal election is shorter. */
+/* A member that has had no leader for this long starts to probe the initial and optional members, to find out whether
+ * its cluster still exists. A normal election is shorter. */
 #define PROBE_AFTER_MS 2000
 #define LEADERLESS_AFTER_MS 5000
 #define PATH_SHOWN_BYTES 150
@@ -35,8 +36,9 @@ void formation_on_probed(struct core *core, struct formation *formation, const s
         formation->probed_ms[listed - core->config.listed.members] = clock_mono_ms();
 }
 
-/* Forgets the probes of servers that are now connected members. A probe counts as a request to join for several
- * seconds, so a member that an operator removed right after it joined would otherwise be added again. */
+/* Forgets the requests to join of servers that are now connected members. A server asks to join by probing this server,
+ * and such a request stays valid for several seconds. A member that an operator removed right after it joined would
+ * otherwise be added again. */
 static void forget_probes_of_members(struct core *core, struct formation *formation)
 {
     for (unsigned i = 0; i < core->config.listed.count; i++) {
@@ -60,8 +62,8 @@ static void restart_with_empty_storage(struct core *core)
     core_exit(core, rc != 0 ? WORKER_EXIT_CONFIG : WORKER_EXIT_TRY_LATER);
 }
 
-/* Explains that the member mark (was_member_file.h) prevents a bootstrap, and names that file. A long path is shortened
- * at its beginning. */
+/* Sets ret_why to say that this server forms no cluster because it was a member of one before. The text names the file
+ * that records this (was_member_file.h). A long path is shortened at its beginning. */
 static void explain_member_mark(const struct core *core, struct reason *ret_why)
 {
     const char *dir = core->config.storage_dir;
@@ -71,8 +73,9 @@ static void explain_member_mark(const struct core *core, struct reason *ret_why)
                PATH_SHOWN_BYTES, dir + skipped, MEMBER_MARK_SUFFIX);
 }
 
-/* Returns the result of bootstrap_choose_node, or 0 if this server must not take part in a bootstrap: it is not listed
- * with its advertised address, it was in a cluster with blocks, or an existing cluster is trying to reach it. */
+/* Returns the Raft ID of the server that this server wants to form the cluster, or 0 for none. Unlike
+ * bootstrap_choose_node, this also returns 0 if this server must not take part: its settings do not list it with its
+ * advertised address, it was in a cluster with blocks, or an existing cluster is trying to reach it. */
 static uint64_t choose_bootstrap_node(const struct core *core, const struct formation *formation,
                                       const struct bootstrap_view *v, uint64_t now_ms, struct reason *ret_why)
 {
@@ -90,9 +93,9 @@ static uint64_t choose_bootstrap_node(const struct core *core, const struct form
     return 0;
 }
 
-/* Probes the listed servers, and forms a cluster or discards this server's cluster if the results call for it. The
- * probes also tell an existing leader that this server wants to join. ret_why receives the reason why it is not a
- * member. */
+/* Probes the initial and optional members, and forms a cluster or discards this server's cluster if the results call
+ * for it. The probes also tell an existing leader that this server wants to join. ret_why receives the reason why this
+ * server is not a member. */
 static void seek_cluster(struct core *core, struct formation *formation, uint64_t now_ms, struct reason *ret_why)
 {
     const bool is_empty = core_membership(core)->count == 0;
@@ -107,7 +110,8 @@ static void seek_cluster(struct core *core, struct formation *formation, uint64_
     }
     if (!is_empty) {
         const bool is_leaderless = now_ms >= formation->leader_seen_ms + LEADERLESS_AFTER_MS;
-        /* formation->announced dates from the previous tick, and may miss a new block. */
+        /* formation->announced dates from the previous tick, and may miss a new block. Check again, because a log with
+         * blocks must not be discarded. */
         self.announced.height = core_has_blocks(core) ? 1 : 0;
         if ((is_leaderless && bootstrap_must_discard_cluster(&v, core_membership(core))) || bootstrap_was_redundant(&v))
             restart_with_empty_storage(core);
@@ -119,7 +123,7 @@ static void seek_cluster(struct core *core, struct formation *formation, uint64_
     if (self.announced.bootstrap_node_id != formation->announced.bootstrap_node_id)
         formation->chosen_ms = now_ms;
     formation->announced = self.announced;
-    formation->leader_seen_ms = now_ms; /* A new cluster gets the full time for its first election. */
+    formation->leader_seen_ms = now_ms; /* The time without a leader counts only from when a cluster is formed. */
     if (bootstrap_is_due(&v, formation->chosen_ms, now_ms)) {
         struct membership m;
         bootstrap_make_membership(&v, &m);
@@ -128,7 +132,8 @@ static void seek_cluster(struct core *core, struct formation *formation, uint64_
     }
 }
 
-/* Sets ret_why if this server should be a member but is not a full one. */
+/* Sets ret_why if this server is waiting to be added to a cluster, is still catching up, has been removed, or is being
+ * refused by the other members. */
 static void find_non_member_reason(const struct core *core, uint64_t now_ms, struct reason *ret_why)
 {
     const struct driver_view view = core_view(core);
@@ -145,9 +150,9 @@ static void find_non_member_reason(const struct core *core, uint64_t now_ms, str
         reason_set(ret_why, reason_from_text(REASON_OF_MEMBERSHIP, refusal), "%s", refusal);
 }
 
-/* Whether only the member mark (was_member_file.h) keeps --raft.bootstrap from forming a cluster. This is false while
- * an existing cluster is trying to reach this server, because the operator must not be advised to delete the mark
- * then. */
+/* Whether --raft.bootstrap would form a cluster, were it not for the file that marks this server as a former member
+ * (was_member_file.h). The result is false while an existing cluster is trying to reach this server, because the
+ * operator must not be advised to delete the file then. */
 static bool does_mark_prevent_bootstrap(const struct core *core, const struct formation *formation, uint64_t now_ms)
 {
     return core->config.bootstrap && formation->was_member && core_membership(core)->count == 0 &&

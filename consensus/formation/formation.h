@@ -3,7 +3,7 @@
  * - Bootstrap (auto_bootstrap.h). A server that has no blocks, or has had no leader for a while, probes the servers in
  *   --raft.initial-members and --raft.optional-members. If a majority of the initial members is empty and none of the
  *   probed servers has a cluster, one of them forms it.
- * - Repair (repair.h). The leader adds listed servers, readmits members that have lost their storage, finishes
+ * - Repair (repair.h). The leader adds those servers, readmits members that have lost their storage, finishes
  *   interrupted promotions, and removes optional members that are gone.
  * - Replacement (replacement.h). The leader replaces a voter that stays unreachable or lagging with a non-voter.
  *
@@ -31,41 +31,44 @@ struct formation {
     /* Restarts Raft on this empty server, with `m` as its first configuration. The worker exits if that fails. */
     void (*restart_raft)(void *ctx, const struct membership *m);
     void *ctx;
-    struct member_changes *changes; /* Executes the repairs. */
+    struct member_changes *changes; /* Executes the automatic membership changes (repairs). */
 
     struct prober prober;
-    struct frame_formation announced; /* The bootstrap state that this server sends in its hello frames. */
+    struct frame_formation announced; /* What this server's hello frames say about forming a cluster. */
     bool was_member; /* This server was once in a cluster with blocks, so it never helps to form another one. */
     uint64_t next_ms;
     uint64_t leader_seen_ms;     /* When a leader was last known, or the time of startup. */
     uint64_t last_not_leader_ms; /* The last time at which this server was not a ready leader. */
-    uint64_t chosen_ms;          /* When this server last changed its choice of bootstrap node. */
-    /* When each server in config.listed last probed this one, or 0 if it has not. */
+    uint64_t chosen_ms;          /* When this server last changed its choice of who should form the cluster. */
+    /* When each server in config.listed last probed this server, or 0 if it has not. */
     uint64_t probed_ms[CLUSTER_SERVERS_MAX];
-    uint64_t repaired_ms, repaired_version; /* When the last repair began, and the configuration index at that time. */
-    /* The index of the server that was last examined for a repair. The search resumes after it, so that a repair that
-     * keeps failing cannot starve the others. */
+    /* When the last automatic membership change began, and the configuration index at that time. */
+    uint64_t repaired_ms, repaired_version;
+    /* The index of the server that was last examined for an automatic membership change. The search resumes after that
+     * server, so that a change that keeps failing cannot starve the others. */
     unsigned next_repair;
     struct member_sync sync[CLUSTER_SERVERS_MAX];
-    struct reason non_member_reason; /* Why this server is not a member, for the status page. */
+    struct reason non_member_reason; /* Why this server is not a member, for the shared page. */
 };
 
 void formation_start(struct core *core, struct formation *formation, uint64_t now_ms);
-/* Call it in every loop iteration, before changes are published. It needs no timer of its own, because the status
- * page's heartbeat wakes the loop often enough. */
+/* Forms the cluster, or starts an automatic membership change, if either is due. Call it in every loop iteration,
+ * before changes are published. It needs no timer of its own, because the heartbeat of the shared page wakes the loop
+ * often enough. */
 void formation_tick(struct core *core, struct formation *formation, uint64_t now_ms);
 /* Cancels the probes in flight. Call it when the worker exits. */
 void formation_close(struct formation *formation);
-/* Records that an initial or optional member has probed this server, which is how it asks to be added. */
+/* Records that an initial or optional member has connected to this server with a probe. That is how a server asks to be
+ * added to the cluster. */
 void formation_on_probed(struct core *core, struct formation *formation, const struct frame_hello *hello);
 /* Logs an automatic membership change and reports it as an event. `text` continues a sentence that begins with
  * `name`. */
 void formation_report(struct core *core, const char *name, const char *text);
-/* On the leader, starts the next repair or replacement, if one is needed (start_repairs.c). */
+/* On the leader, starts the next automatic membership change, if one is needed (start_repairs.c). */
 void formation_start_repair(struct core *core, struct formation *formation, uint64_t now_ms);
 /* Records in formation->sync which members are reachable and caught up (start_replacement.c). */
 void formation_track_members(struct core *core, struct formation *formation, uint64_t now_ms);
-/* On the leader, starts replacing `failed` with a non-voter if that is due, and returns whether it did.
+/* On the leader, starts replacing the voter `failed` with a non-voter if that is due, and returns whether it did.
  * formation_track_members must have run with the same `now_ms`. */
 bool formation_start_replacement(struct core *core, struct formation *formation, const struct member *failed,
                                  uint64_t now_ms);

@@ -1,4 +1,4 @@
-/* The result of probing another server's consensus address. */
+/* The result of a probe, which connects to another server's consensus address only to read that server's hello. */
 #ifndef OC_CONSENSUS_FORMATION_PROBE_RESULT_H
 #define OC_CONSENSUS_FORMATION_PROBE_RESULT_H
 
@@ -14,7 +14,7 @@ enum probe_result_kind {
 
 struct probe_result {
     enum probe_result_kind kind;
-    /* The next three fields come from the server's last answer, and stay set when it becomes absent. */
+    /* The next three fields come from the server's last answer, and stay set when `kind` becomes PROBED_ABSENT. */
     uint64_t raft_id;
     uint8_t cluster_id[CLUSTER_ID_BYTES];
     struct frame_formation announced;

@@ -5,13 +5,14 @@
 #include <stdio.h>
 
 #define PROBE_TIMEOUT_MS 2000
-/* An empty server is probed often, because its choice of bootstrap node may change. */
+/* A server with empty storage is probed often, because its choice of who should form the cluster may change. */
 #define PROBE_EMPTY_PERIOD_MS 200
 #define PROBE_PERIOD_MS 1000
 #define RESULT_MAX_AGE_MS (PROBE_PERIOD_MS + PROBE_TIMEOUT_MS + 1000)
 
-/* Whether the hello comes from the expected server. A stale address may lead to a server of the same name in another
- * installation. A server with --raft.initial-members advertises its listed address, which tells the two apart. */
+/* Whether the hello comes from the expected server. The name alone is not enough, because a stale address may lead to a
+ * server of the same name in another installation. If the sender has --raft.initial-members (list_id is not 0), the
+ * address that it advertises must therefore match too. */
 static bool is_expected_server(const struct listed_member *server, const struct frame_hello *h)
 {
     return strcmp(h->name, server->name) == 0 &&

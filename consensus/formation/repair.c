@@ -1,7 +1,8 @@
 #include "consensus/formation/repair.h"
 
-/* Only optional members are removed, and not one that may have replaced an initial member. Removing that one would
- * leave the cluster a voter short, although the initial member may be back as a non-voter. */
+/* Only optional members are removed. The exception is an optional member that --raft.replace-voter-after may have
+ * promoted in place of a failed initial member. That initial member stays a non-voter even when it returns, so removing
+ * its replacement would leave the cluster a voter short. */
 bool repair_may_remove(const struct repair_input *in)
 {
     unsigned non_voters = 0;

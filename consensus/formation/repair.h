@@ -1,9 +1,9 @@
-/* Decides which membership change the leader makes on its own for one server. The functions are pure.
+/* Decides whether one server needs a repair, which is a membership change that the leader makes on its own. The
+ * functions are pure.
  *
  * A server that has lost its storage has forgotten its votes and its log (section 3.8 of the Raft dissertation). It is
- * therefore never taken back under its old Raft ID. It replaces that member under a new ID, and votes only after it has
- * caught up. An initial member that an operator removed is not added again while it still has its log, but an optional
- * member is.
+ * therefore never taken back under its old Raft ID. It rejoins under a new ID, and votes only after it has caught up.
+ * An initial member that an operator removed is not added again while it still has its log, but an optional member is.
  */
 #ifndef OC_CONSENSUS_FORMATION_REPAIR_H
 #define OC_CONSENSUS_FORMATION_REPAIR_H
@@ -14,13 +14,13 @@
 /* An optional member is removed after this long without contact. Removing it too early is cheap, because it rejoins
  * automatically. */
 #define REPAIR_LEAVE_MS 30000
-/* The deadline of one repair. A server that needs longer to catch up keeps the entries that it has received, and the
- * next repair continues from there. */
+/* The time limit of one automatic membership change. A server that needs longer to catch up keeps the entries that it
+ * has received, and the next attempt continues from there. */
 #define REPAIR_TIMEOUT_MS 15000
 
 enum repair {
     REPAIR_NONE,
-    REPAIR_JOIN,    /* Add an initial or optional member that the configuration lacks or has as a placeholder. */
+    REPAIR_JOIN,    /* Add an initial or optional member that the configuration lacks, or that has never joined. */
     REPAIR_REJOIN,  /* Replace a member's old Raft ID with that of its new storage. */
     REPAIR_PROMOTE, /* Promote a MEMBER_SPARE, whose addition as a voter was interrupted. */
     REPAIR_LEAVE,   /* Remove an optional member that has stopped or is unreachable. */
@@ -32,14 +32,14 @@ struct repair_input {
     const uint8_t *cluster_id;
     bool auto_rejoin;
     bool replaces_voters;              /* Whether --raft.replace-voter-after is set. */
-    const char *name;                  /* The name of the member or listed server to examine. */
+    const char *name;                  /* The name of the server to examine. */
     bool is_connected;                 /* The server is connected under the Raft ID that the configuration has. */
     bool has_stopped;                  /* The server's last status report said that it was stopped. */
     uint64_t contact_ms;               /* The later of the last contact and the start of this node's leadership. */
     const struct probe_result *probed; /* The result of probing the server's address, or NULL if it was not probed. */
 };
 
-/* Whether this member should be removed when it is unreachable. If not, a non-voter may replace it instead. */
+/* Whether the member in->name should be removed when it is unreachable. If not, a non-voter may replace it instead. */
 bool repair_may_remove(const struct repair_input *in);
 enum repair repair_choose(const struct repair_input *in, uint64_t now_ms);
 

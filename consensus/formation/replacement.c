@@ -32,8 +32,8 @@ static bool can_replace(const struct replacement_input *in, const struct member_
      * StatefulSet is scaled down. */
     if (candidate->is_optional && 2 * optional >= voters)
         return false;
-    /* A witness is promoted only if two other voters can sequence. The failed voter returns as a non-voter, so the
-     * cluster would otherwise be left without a failover target for good. */
+    /* A witness is promoted only if two other voters can sequence. Otherwise the cluster would be left without a
+     * failover target for good, because the failed voter stays a non-voter even when it returns. */
     return can_sequence(&candidate->report) || (candidate->report.reason == READY_WITNESS && sequencers >= 2);
 }
 
@@ -48,8 +48,8 @@ int replacement_choose(const struct replacement_input *in, unsigned position)
 {
     const struct member_condition *failed = &in->members[position];
     int best = -1;
-    /* A member that awaits promotion (MEMBER_SPARE) is replaced like a voter, because it may have failed between the
-     * two steps of an earlier replacement. */
+    /* A member that awaits promotion (MEMBER_SPARE) is replaced like a voter. It may have been chosen in an earlier
+     * replacement, and then have failed before it got its vote. */
     if (in->after_ms == 0 || failed->role == MEMBER_NON_VOTER || failed->out_of_sync_ms < in->after_ms)
         return -1;
     for (unsigned i = 0; i < in->count; i++)

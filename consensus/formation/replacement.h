@@ -1,9 +1,11 @@
 /* Chooses the non-voter that replaces a failed voter (--raft.replace-voter-after). The function is pure.
  *
  * The failed voter is demoted first, and the non-voter is promoted second. Section 4.4 of the Raft dissertation
- * recommends adding first, but that raises the quorum in between: with voters A, B and the failed C, promoting D makes
- * it three of four, so the chain would stall if D failed just then. The entry that demotes C also makes D a spare, so
- * that any later leader completes the promotion (repair.h). If C returns, it is a non-voter.
+ * recommends adding first, but that raises the quorum in between. Suppose that one of three voters has failed.
+ * Promoting a fourth raises the quorum to three, so the chain would stall if the new voter failed just then.
+ *
+ * The entry that demotes the failed voter also marks the non-voter for promotion (MEMBER_SPARE), so that any later
+ * leader completes the promotion (repair.h). If the failed voter returns, it is a non-voter.
  */
 #ifndef OC_CONSENSUS_FORMATION_REPLACEMENT_H
 #define OC_CONSENSUS_FORMATION_REPLACEMENT_H

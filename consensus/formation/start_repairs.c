@@ -1,17 +1,20 @@
-/* Examines each member and each listed server in turn, and starts one repair at a time as a membership change. */
+/* Starts repairs, which are the membership changes that the leader makes on its own. Each current, initial and optional
+ * member is examined in turn, and one repair runs at a time. */
 #include "consensus/core/core.h"
 #include "consensus/formation/formation.h"
 #include "consensus/formation/repair.h"
 #include "consensus/membership/member_changes.h"
 #include "shared/base/min_max.h"
 
-/* How long a probe counts as a request to join. A server that wants to join probes more often than this. */
+/* A server asks to join by probing the members. Its request stays valid for this long, and it probes more often than
+ * that. */
 #define JOIN_REQUEST_MAX_AGE_MS 5000
 #define RETRY_MS 5000
 
-/* Finds the server at `position`, which counts the members first and then the listed servers. Returns false if that
- * server needs no examination. *ret_may_answer is set if the server is worth probing: its last connection was refused,
- * or it has recently probed this node. */
+/* Gets the server at `position`, which counts the current members first and then the initial and optional members in
+ * config.listed. Returns false if that server needs no examination. *ret_may_answer is set if the server is worth
+ * probing, because it seems to be running: a connection with it was refused during the handshake, or it has recently
+ * probed this node. */
 static bool find_server(const struct core *core, const struct formation *formation, unsigned position, uint64_t now_ms,
                         struct listed_member *ret_server, bool *ret_may_answer)
 {
@@ -27,7 +30,8 @@ static bool find_server(const struct core *core, const struct formation *formati
     return *ret_may_answer;
 }
 
-/* `m` is the server's entry in the configuration, or NULL. A non-voter that rejoins stays a non-voter. */
+/* Returns the membership operation that carries out `repair`. `m` is the server's entry in the configuration, or NULL.
+ * A non-voter that rejoins stays a non-voter. */
 static enum member_verb choose_verb(enum repair repair, const struct member *m)
 {
     if (repair == REPAIR_LEAVE)
@@ -35,9 +39,9 @@ static enum member_verb choose_verb(enum repair repair, const struct member *m)
     return m != NULL && m->role == MEMBER_NON_VOTER ? MEMBER_ADD_NONVOTER : MEMBER_ADD_VOTER;
 }
 
-/* Starts the repair that this server needs, and returns whether it started one. The server is probed even while another
- * change is running. Otherwise a server that never catches up would always be retried before the probes of the others
- * had finished. */
+/* Starts the automatic membership change that `server` needs, and returns whether one was started. `server` is probed
+ * even while another change is running, so that the result is ready when that change ends. Otherwise a different server
+ * that never catches up would be retried again and again before this probe could finish. */
 static bool repair_server(struct core *core, struct formation *formation, const struct listed_member *server,
                           bool may_answer, uint64_t now_ms)
 {
@@ -78,7 +82,8 @@ static bool repair_server(struct core *core, struct formation *formation, const 
     if (m != NULL && in.is_connected)
         (void)identity_parse_address(m->address, NULL, op.addr);
     const struct listed_member *listed = member_list_find(in.list, server->name);
-    if (listed != NULL) /* The server must probe again to be added again, since it may have stopped meanwhile. */
+    /* Consume the server's request to join. It may stop meanwhile, so a retry needs a new request. */
+    if (listed != NULL)
         formation->probed_ms[listed - in.list->members] = 0;
     formation_report(core, server->name, texts[repair]);
     member_changes_start_repair(formation->changes, &op, in.probed != NULL ? in.probed->raft_id : known_id, 0);
@@ -90,8 +95,9 @@ void formation_start_repair(struct core *core, struct formation *formation, uint
     const uint64_t version = core_membership(core)->index;
     const unsigned count = core_membership(core)->count + core->config.listed.count;
     const bool has_just_failed = version == formation->repaired_version && now_ms < formation->repaired_ms + RETRY_MS;
-    /* A paused cluster makes no repairs. It may stem from force-new-cluster or have been paused by the split-brain
-     * protection, and must not take servers away from the live cluster. */
+    /* A paused cluster makes no automatic membership changes. It may have been created by force-new-cluster, or paused
+     * because a split brain was detected. Another cluster may then be sequencing, and this one must not take its
+     * servers. */
     const bool is_paused_cluster =
         storage_identity(core->storage)->fresh_bootstrap || (core->is_paused && core_has_blocks(core));
     if (core->is_stopped || is_paused_cluster || core_check_leader(core) != 0 || has_just_failed)

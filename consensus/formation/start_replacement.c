@@ -10,12 +10,13 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* How far a member may trail the commit index and still be in sync. A member outside the fastest quorum stores entries
- * after they are committed. */
+/* How far a member may trail the commit index and still be in sync. Some lag is normal, because an entry is committed
+ * as soon as the fastest quorum has stored it. */
 #define LAG_MAX_ENTRIES 16
 
-/* Whether the member is reachable and, as far as this node can tell, caught up. Only the leader has the match indexes.
- * Followers still track reachability, so that a change of leader does not restart the wait for a failed voter. */
+/* Whether the member is reachable and caught up. Only the leader knows how much of the log a member has, so a follower
+ * checks reachability alone. Followers track this too, so that a change of leader does not restart the
+ * --raft.replace-voter-after wait for a failed voter. */
 static bool is_in_sync(const struct core *core, uint64_t id, uint64_t now_ms)
 {
     const struct driver_view view = core_view(core);

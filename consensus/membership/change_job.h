@@ -1,4 +1,4 @@
-/* Private to membership/: the operations on the running job, which is changes->jobs[0]. */
+/* Private to membership/: the operations on the running membership change (the job), which is changes->jobs[0]. */
 #ifndef OC_CONSENSUS_MEMBERSHIP_CHANGE_JOB_H
 #define OC_CONSENSUS_MEMBERSHIP_CHANGE_JOB_H
 
@@ -13,7 +13,7 @@ __attribute__((format(printf, 3, 4))) int change_job_fail(struct member_changes 
 void change_job_finish(struct core *core, struct member_changes *changes, int rc);
 /* Removes jobs[i] from the queue without a reply. */
 void change_job_drop(struct member_changes *changes, unsigned i);
-/* Executes STEP_DECIDE (plan_change.c). */
+/* Executes STEP_DECIDE, which compares the request with the configuration and chooses the next step (plan_change.c). */
 int change_job_plan(struct core *core, struct member_changes *changes);
 /* Executes steps until the running job has to wait or the queue is empty (change_steps.c). */
 void change_jobs_run(struct core *core, struct member_changes *changes);

@@ -12,9 +12,11 @@
 #include <string.h>
 
 #define DIAL_TIMEOUT_MS 5000 /* The same timeout as in the Go op-conductor. */
-/* How long to wait for silent voters before a change is refused. They may just have been restarted. */
+/* A membership change is refused if too few voters answer to form a quorum afterwards. This is how long to wait for
+ * their answers first, because they may just have been restarted. */
 #define QUORUM_WAIT_MS 2000
-/* A repair fails if its target is disconnected for this long, because it blocks all other repairs. */
+/* An automatic membership change fails if the server that it adds is disconnected for this long, because it blocks all
+ * other automatic changes meanwhile. */
 #define REPAIR_CONNECT_MS 3000
 
 /* ---- probing the new server ---- */
@@ -114,8 +116,9 @@ static int check_quorum(struct core *core, struct member_changes *changes)
     return rc ? change_job_fail(changes, rc, "%s", text) : 0;
 }
 
-/* Returns how long to wait for the block that this change would interrupt, or 0 if the target is not the sequencing
- * leader. With fewer than three voters there is no wait either, because the driver will not let the leader leave. */
+/* Returns how long a leader that is removing or demoting itself should wait for its current block to be committed.
+ * Returns 0 if the change concerns another member, or if this node is not sequencing. With fewer than three voters
+ * there is no wait either, because the driver will not let the leader leave. */
 static uint64_t find_block_wait_ms(const struct core *core, const struct member_changes *changes, uint64_t now_ms)
 {
     struct msg_status_report self;
@@ -126,8 +129,10 @@ static uint64_t find_block_wait_ms(const struct core *core, const struct member_
     return min_u64(self.late_ms, LIMIT_RECOVERY_MS);
 }
 
-/* Lets the leader finish its block before it loses its vote. The quorum is checked before the wait, so that a rejected
- * request does not close the relay. submit_change checks the quorum again, because a voter may fail during the wait. */
+/* Lets a leader that is removing or demoting itself finish its current block first. The flashblocks relay closes when
+ * that block is committed (last_block.h). The quorum is checked before the wait, so that a request that will be
+ * rejected does not close the relay. submit_change checks the quorum again, because a voter may fail during the
+ * wait. */
 static int await_last_block(struct core *core, struct member_changes *changes)
 {
     struct member_job *job = changes->jobs;

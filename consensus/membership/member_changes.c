@@ -43,8 +43,9 @@ void member_changes_tick(struct core *core, struct member_changes *changes, uint
     changes->next_poll_ns = now_ns + POLL_NS;
 }
 
-/* A sole voter that has moved to another address updates the configuration itself, so that new members can reach it.
- * With other voters this is not needed: it could not have been elected unless they had its new address. */
+/* If this server is the only voter and has moved to another address, it updates the configuration itself, so that new
+ * members can reach it. With other voters this is not needed, because this server could not have been elected unless
+ * they had its new address. */
 void member_changes_on_view(struct core *core, struct member_changes *changes)
 {
     if (driver_renew_address(core->driver, clock_mono_ms()) == 0)
@@ -83,7 +84,7 @@ void member_changes_request(struct core *core, struct member_changes *changes, c
         core_reply(core, msg->request_id, rc, text);
         return;
     }
-    /* An operator's request cancels a running repair, which restarts later if it is still needed. */
+    /* An operator's request cancels a running automatic change, which restarts later if it is still needed. */
     if (changes->count > 0 && changes->jobs[0].is_repair)
         change_job_finish(core, changes, change_job_fail(changes, OC_ECHANGING, "an operator's request goes first"));
     struct member_job *job = &changes->jobs[changes->count];

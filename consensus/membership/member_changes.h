@@ -1,13 +1,13 @@
-/* Adds, demotes and removes members, for an operator or for formation/. Each configuration entry changes at most one
- * vote, as in section 4.1 of the Raft dissertation. Changes run as jobs, one at a time, and each has a deadline.
- * Repeating a request that has taken effect succeeds. The steps of a job (change_steps.c) are:
+/* Adds, demotes and removes members, for an operator or automatically (formation/). Each configuration entry changes at
+ * most one vote, as in section 4.1 of the Raft dissertation. Changes run as jobs, one at a time, and each has a
+ * deadline. Repeating a request that has taken effect succeeds. The steps of a job (enum member_step) are:
  *
  *   add               PROBE, DECIDE, ADD, CONNECT, CATCH_UP, PROMOTE
  *   replace a voter   DECIDE, SWAP, CONNECT, CATCH_UP, PROMOTE
  *   demote or remove  DECIDE, LAST_BLOCK, DEMOTE or REMOVE
  *
- * The probe is needed because a Raft ID depends on the server's storage ID, which the operator does not know. A server
- * that has lost its storage therefore has a new ID, and ADD replaces the member that has its name.
+ * PROBE asks the new server for its Raft ID. That ID depends on the server's storage ID, which the operator does not
+ * know. A server that has lost its storage thus has a new Raft ID, and ADD replaces the member that has its name.
  *
  * A future voter first joins as a spare, which has no vote, and is promoted when it has caught up (section 4.2.1).
  * Unlike in the dissertation, the spare role is in the log and always means "promote this member". If the leader fails
@@ -23,7 +23,7 @@
 #include "consensus/transfer/last_block.h"
 #include "shared/ipc/chan.h"
 
-#define MEMBER_OPS_MAX 8 /* The most jobs, queued or running. Further requests fail with OC_EFULL. */
+#define MEMBER_OPS_MAX 8 /* The most membership changes, queued or running. More requests get OC_EFULL. */
 
 struct core;
 struct peer_probe;
@@ -53,7 +53,7 @@ struct member_job {
     struct member added;
     /* When the target was last connected, or the job was last in a step that needs no connection. */
     uint64_t connected_ms;
-    uint64_t quorum_check_ms; /* When check_quorum began to wait for silent voters, or 0 if it is not waiting. */
+    uint64_t quorum_check_ms; /* When check_quorum began to wait for the voters' answers, or 0 if it is not waiting. */
     uint64_t block_due_ms;    /* When STEP_LAST_BLOCK stops waiting, or 0 if its wait has not begun. */
 };
 
@@ -82,7 +82,7 @@ void member_changes_on_view(struct core *core, struct member_changes *changes);
 void member_changes_tick(struct core *core, struct member_changes *changes, uint64_t now_ns);
 /* Returns when member_changes_tick is next due, or UINT64_MAX if there is no job. */
 uint64_t member_changes_deadline_ns(const struct member_changes *changes);
-/* Cancels the probe in flight, if there is one. Call it when the worker exits. */
+/* Cancels the connection attempt of STEP_PROBE, if one is in flight. Call it when the worker exits. */
 void member_changes_close(struct member_changes *changes);
 
 #endif

@@ -51,7 +51,8 @@ static int plan_add(struct core *core, struct member_changes *changes, const str
     if (same_id != NULL && same_id != same_name)
         return change_job_fail(changes, OC_ECONFLICT, "found duplicate ID in configuration: %.100s", job->op.id);
     if (same_name == NULL && same_address != NULL && identity_is_placeholder(same_address))
-        /* --raft.initial-members had a wrong name for this address, so that placeholder is replaced. */
+        /* The address belongs to a placeholder, the entry of an initial member that has never joined.
+         * --raft.initial-members had a wrong name for that address, so the new server replaces the placeholder. */
         same_name = same_address;
     if (same_address != NULL && same_address != same_name)
         return change_job_fail(changes, OC_ECONFLICT, "found duplicate address in configuration: %.200s", job->op.addr);
@@ -83,7 +84,8 @@ int change_job_plan(struct core *core, struct member_changes *changes)
     if (rc != 0)
         return rc;
     if (view.membership->index != view.committed_membership->index)
-        return 0; /* Wait: the uncommitted configuration may be lost, so it must not make this job look done. */
+        /* Wait for the newest configuration to commit. It may already contain the requested change, and yet be lost. */
+        return 0;
     if (job->op.version && job->op.version != view.membership->index)
         return change_job_fail(changes, OC_ECONFVERSION,
                                "configuration changed since %" PRIu64 " (latest is %" PRIu64 ")", job->op.version,

@@ -148,9 +148,9 @@ static int check_target(const struct copy *c)
     return EXIT_USAGE;
 }
 
-/* Creates the directory of the copy, or returns false and sets errno. An existing directory is reused only for an
- * inspection, whose copy lies inside the locked source directory and so can only be left over from an interrupted run.
- */
+/* Creates the directory of the copy, or returns false and sets errno. An existing directory is an error, except for
+ * backup_inspect. That function's copy lies inside the locked source directory, so an existing one can only be left
+ * over from an interrupted run. */
 static bool create_partial(const struct copy *c)
 {
     if (mkdir(c->partial, 0700) == 0)

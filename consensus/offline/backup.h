@@ -15,8 +15,8 @@
 int backup_make(const char *dir, const char *to);
 
 /* Restores the storage directory `dir` from a backup of this or an earlier release. `dir` must be missing or empty, and
- * be named after the server. Under root, the files get the owner of the parent directory. A dry run verifies a
- * temporary copy and prints the block loss, without changing `dir`. */
+ * be named after the server. When run as root, the files get the owner of the parent directory. A dry run verifies a
+ * temporary copy and prints which blocks would be lost, without changing `dir`. */
 int backup_restore(const char *from, const char *dir, bool is_dry_run);
 /* Calls `inspect` on a temporary copy of `dir`, and returns its exit code. Dry runs need the copy, because opening a
  * storage directory may repair it. */

@@ -6,8 +6,9 @@
 
 #include "consensus/offline/offline.h"
 
-/* `dir` is the server's own storage directory. Prints its findings and actions to stdout, and errors to stderr. Returns
- * the exit code: 0 if done or not needed, 1 on failure, and 2 for wrong usage or a missing confirmation. */
+/* Makes the stopped server whose storage directory is `dir` the only member of a new cluster. Prints what it finds and
+ * does to stdout, and errors to stderr. Returns the exit code: 0 if done or not needed, 1 on failure, and 2 for wrong
+ * usage or a missing confirmation. */
 int force_new_cluster(const char *dir, enum offline_mode mode);
 
 #endif

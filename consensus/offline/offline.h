@@ -24,7 +24,8 @@ int offline_check_directory(const char *dir);
 /* Locks and recovers the storage, as a server does at startup. Call offline_close() even if this function fails. */
 int offline_open(const char *dir, struct offline_storage *ret);
 void offline_close(struct offline_storage *s);
-/* Prints the block loss of continuing the chain from this log, and any halt that would stay in force. */
+/* Prints which blocks could be lost if a new cluster continued the chain from this log, and any halt that would stay in
+ * force. */
 void offline_print_cost(const struct offline_storage *s);
 
 #endif

@@ -17,7 +17,7 @@ void last_block_request_for_membership(struct last_blocks *last_blocks, uint64_t
 
 void last_block_cancel_for_membership(struct core *core, struct last_blocks *last_blocks)
 {
-    if (last_blocks->for_membership.committed_ms != 0) /* The status page must reopen the relay. */
+    if (last_blocks->for_membership.committed_ms != 0) /* Republish the shared page to reopen the relay. */
         core_mark_dirty(core);
     last_blocks->for_membership = (struct last_block){0};
 }

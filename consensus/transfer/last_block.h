@@ -2,9 +2,10 @@
  *
  * op-node begins the next block as soon as its commit is acknowledged, and the builder's first flashblock follows
  * within milliseconds. The sequencer cannot be stopped that fast, and clients must not receive flashblocks of a block
- * that will never be committed. The relay is therefore closed, through the status page, before the last commit is
- * acknowledged. The supervisor requests this before a leadership transfer, and membership/ before the leader is removed
- * or demoted. */
+ * that will never be committed. Before the last commit is acknowledged, consensus therefore tells the relay through
+ * its shared page to stop forwarding. The supervisor requests this before a leadership transfer, and membership/
+ * before the leader is removed or demoted.
+ */
 #ifndef OC_CONSENSUS_TRANSFER_LAST_BLOCK_H
 #define OC_CONSENSUS_TRANSFER_LAST_BLOCK_H
 
@@ -17,17 +18,21 @@ struct last_block {
     uint64_t committed_ms; /* When the last block was committed, or 0 if that has not happened yet. */
 };
 
-/* A last block can be requested for a leadership transfer and for a membership change, independently. */
+/* The requests to close the flashblocks relay at the next commit. A leadership transfer and a membership change can
+ * each make one, independently. */
 struct last_blocks {
     struct last_block for_transfer, for_membership;
 };
 
-/* Handles MSG_LAST_BLOCK, with which the supervisor makes or withdraws its request. */
+/* Handles MSG_LAST_BLOCK, with which the supervisor asks to close the flashblocks relay at the next commit, or
+ * withdraws that request. */
 void last_block_request(struct core *core, struct last_blocks *last_blocks, const struct msg_last_block *request);
-/* With these two, a membership change requests a last block in `term`, and withdraws that request. */
+/* With these two functions, a membership change asks to close the flashblocks relay at the next commit in `term`, and
+ * withdraws that request. */
 void last_block_request_for_membership(struct last_blocks *last_blocks, uint64_t term);
 void last_block_cancel_for_membership(struct core *core, struct last_blocks *last_blocks);
-/* Closes the relay if a last block is requested for `term`. Call it before a commit of that term is acknowledged. */
+/* Closes the flashblocks relay if that was requested for `term`. Call it before a commit of that term is
+ * acknowledged. */
 void last_block_on_commit(struct core *core, struct last_blocks *last_blocks, uint64_t term);
 /* Returns when the relay may forward again, or 0 if it is not closed in `term`. The closure expires so that a
  * supervisor that hangs cannot keep the relay closed. */

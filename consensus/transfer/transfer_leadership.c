@@ -70,8 +70,8 @@ static void fail_or_step_down(struct core *core, struct transfer *transfer, uint
         return;
     }
     transfer->has_stepped_down = true;
-    transfer->has_started =
-        true; /* transfer_on_view replies, after the supervisor has been told of the lost leadership. */
+    /* The reply is left to transfer_on_view, which runs after the supervisor has been told of the lost leadership. */
+    transfer->has_started = true;
     transfer->deadline_ns = transfer->next_check_ns = UINT64_MAX;
     core_mark_dirty(core);
 }
@@ -136,7 +136,8 @@ void transfer_on_view(struct core *core, struct transfer *transfer, const struct
     } else if (view->state == RAFT_ROLE_LEADER && transfer->has_started && !view->transferring) {
         /* The driver has aborted the transfer, and this server still leads. */
         if (transfer->steps_down) {
-            /* The next tick steps down. Doing it here would change the view that is being published. */
+            /* The next transfer_tick steps down. Doing it here would change the Raft state while the caller is still
+             * publishing `view`. */
             transfer->deadline_ns = clock_mono_ns();
             return;
         }

@@ -127,7 +127,7 @@ bool retained_index_has(struct retained_index *x, const struct block_id *block)
 {
     const struct retained_file *f = NULL;
     uint64_t digest = digest_of(block);
-    /* Try the last match and its two neighbours first. */
+    /* Callers usually walk along the chain, so first try the previous lookup's result and its two neighbours. */
     for (size_t step = 0; step < 3 && x->hint_file < x->count; step++)
         if (is_at(&x->files[x->hint_file], x->hint_item + step - 1, block->number, digest)) {
             x->hint_item = x->hint_item + step - 1;
@@ -168,9 +168,10 @@ static bool is_quarantined(const struct retained_file *f, const struct retention
     return false;
 }
 
-/* Blocks above the consensus head are not needed, and neither are blocks that an operator has discarded. After such a
- * rewind, new blocks reuse the discarded heights, so only the log index tells them apart: a file whose entries all
- * precede the rewind's entry (q->index) has only discarded blocks at those heights. */
+/* Blocks above the consensus head are not needed, and neither are blocks that an operator has discarded. Each
+ * quarantine `q` describes one such rewind, whose log entry is q->index. New blocks reuse the discarded heights, so
+ * only the log index tells them apart. If all of a file's entries precede q->index, its blocks at those heights are the
+ * discarded ones. */
 uint64_t retained_file_highest_needed(const struct retained_file *f, const struct retention_policy *policy)
 {
     uint64_t high = f->is_policy_current ? min_u64(f->high, policy->head) : f->high;

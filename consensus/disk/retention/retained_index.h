@@ -1,6 +1,6 @@
-/* The in-memory index of the blocks in log segments and retained files, and the choice of the next file to delete. The
- * index may hold several blocks of one height, because it includes blocks that are not in the committed chain. This
- * module does no I/O. */
+/* The in-memory index of the blocks in log segments and in retained files (the .kept files that hold retained
+ * payloads), and the choice of the next file to delete. The index may hold several blocks of one height, because it
+ * includes blocks that are not in the committed chain. This module does no I/O. */
 #ifndef OC_CONSENSUS_DISK_RETENTION_RETAINED_INDEX_H
 #define OC_CONSENSUS_DISK_RETENTION_RETAINED_INDEX_H
 
@@ -14,16 +14,16 @@ struct retained_item {
 };
 
 struct retained_file {
-    uint64_t serial;                  /* The number in the name <serial>.kept. Newer files have higher numbers. */
-    uint64_t log_first;               /* The segment's first log index, or 0 if the file is not part of the log. */
-    uint64_t bytes;                   /* The file's size, or 0 while the file is part of the log. */
-    uint64_t unscanned;               /* The offset up to which the file must still be scanned, or 0 after the scan. */
-    uint64_t low, high;               /* The lowest and highest block number in the file. */
-    uint64_t first_index, last_index; /* The lowest and highest log index of the blocks, or 0 for fetched blocks. */
+    uint64_t serial;    /* The number in the name <serial>.kept. Newer files have higher numbers. */
+    uint64_t log_first; /* The segment's first log index, or 0 if the file is not part of the log. */
+    uint64_t bytes;     /* The file's size, or 0 while the file is part of the log. */
+    uint64_t unscanned; /* The file must still be scanned for blocks up to this offset. 0 after the scan. */
+    uint64_t low, high; /* The lowest and highest block number in the file. */
+    uint64_t first_index, last_index; /* The range of the blocks' log indexes, or 0 if is_fetched is set. */
     uint64_t changed_ns;              /* The file's ctime at the last check, or 0 if unchecked since the start. */
-    size_t unverified;                /* How many items remain to be verified in the current pass. */
-    bool is_suspect;                  /* Another program may have changed the file, so it is verified first. */
-    bool is_fetched;                  /* The file's blocks did not come through the log. */
+    size_t unverified; /* How many items the background checksum verification (scrub.c) has yet to read. */
+    bool is_suspect;   /* Another program may have changed the file, so it is verified first. */
+    bool is_fetched;   /* The blocks came from a peer or a snapshot, and not through the log. */
     /* True if the retention policy was set after this file got its last block and left the log. If false, the policy's
      * head may be older than the file's newest blocks, so blocks above that head must not be deleted yet. */
     bool is_policy_current;
@@ -59,9 +59,9 @@ void retained_index_add(struct retained_index *x, struct retained_file *f, const
 void retained_index_forget(struct retained_index *x, struct retained_file *f, uint64_t from_offset, uint64_t to_offset);
 
 bool retained_index_has(struct retained_index *x, const struct block_id *block);
-/* Finds a block by number and hash, or returns NULL. Of several copies, the one that the log wrote last wins: an
- * invalid block whose contents did not match its hash may have been discarded, and the real block committed later under
- * the same hash. */
+/* Finds a block by number and hash, or returns NULL. If there are several copies, returns the one that the log wrote
+ * last. An earlier copy may be an invalid block whose contents did not match its hash, and that was discarded before
+ * the real block was committed under the same hash. */
 const struct retained_item *retained_index_find(const struct retained_index *x, const struct block_id *block,
                                                 const struct retained_file **ret_file);
 
@@ -71,15 +71,15 @@ struct retained_file *retained_index_unscanned(const struct retained_index *x);
 uint64_t retained_index_bytes(const struct retained_index *x);
 /* Returns the total size of the files that are retained only for their quarantined blocks. */
 uint64_t retained_index_quarantine_bytes(const struct retained_index *x, const struct retention_policy *policy);
-/* Returns the highest block number for which the policy needs this file, or 0 if the policy needs none of its
- * blocks. */
+/* Returns the highest block number in this file that the retention policy still needs, or 0 if it needs none of the
+ * file's blocks. */
 uint64_t retained_file_highest_needed(const struct retained_file *f, const struct retention_policy *policy);
 /* Returns the retained file whose highest needed block is lowest, or NULL if there is no retained file. */
 struct retained_file *retained_index_least_valuable(const struct retained_index *x,
                                                     const struct retention_policy *policy);
-/* Returns a file that the policy no longer needs. If there is none and the cap is exceeded, returns the least valuable
- * file, unless it holds part of the window. Returns NULL if all files stay, or while the scan after a start is
- * running. */
+/* Returns a file that the retention policy no longer needs. If there is none and the retention cap is exceeded, returns
+ * the result of retained_index_least_valuable, unless that file holds part of the window. Returns NULL if all files
+ * stay, or while the files are still being scanned after a start. */
 struct retained_file *retained_index_next_to_delete(const struct retained_index *x,
                                                     const struct retention_policy *policy, uint64_t cap_bytes);
 

@@ -106,8 +106,8 @@ void retention_note_loss(struct retention *r, uint64_t number)
 void retention_forget_file(struct retention *r, struct retained_file *f, char ret_name[NUMBERED_NAME_SIZE])
 {
     disk_file_name(f->serial, RETAINED_SUFFIX, ret_name);
-    /* Before the first policy arrives, it is unknown whether the file's blocks were still needed, so no eviction is
-     * reported. */
+    /* Record the eviction of blocks that were still needed. Before the first retention_set_policy, it is unknown which
+     * blocks are needed, so no eviction is recorded. */
     if (r->policy.head != 0)
         r->evicted_number = max_u64(r->evicted_number, retained_file_highest_needed(f, &r->policy));
     if (r->free_bytes < UINT64_MAX - f->bytes)

@@ -3,7 +3,7 @@
  * simply discards the entries that a snapshot covers.
  *
  * What is retained. From storage format 3 on, a segment that leaves the log is renamed to <serial>.kept, so no block is
- * written twice. Blocks that did not come through this member's log (fetched from a peer, or received in a snapshot)
+ * written twice. Blocks that did not come through this server's log (fetched from a peer, or received in a snapshot)
  * are appended to files of the same kind. An in-memory index (retained_index.h) covers these files and the log's
  * segments. The files may also hold uncommitted or discarded blocks, so every lookup is by number and hash.
  *
@@ -18,7 +18,7 @@
  * disk full, any retained file may be deleted, because the log matters more.
  *
  * Crash safety. The index is never stored. After a start, the files' record headers are scanned, newest file first,
- * while the member already votes and commits. Until that scan has ended and a policy has arrived, only a full disk
+ * while the server already votes and commits. Until that scan has ended and a policy has arrived, only a full disk
  * deletes a file. A rename is atomic, so a crash leaves a segment either in the log or retained. A deletion that a
  * crash undoes is repeated. Each record has its own checksums, so a torn or damaged record loses only its own block. No
  * error in this module is fatal: the block leaves the index, and the caller can fetch it from a peer.
@@ -37,7 +37,7 @@
 /* Starts retention. Pass this function to storage_open as storage_options.start_retention. */
 int retention_start(const struct storage *s, int wake_fd, struct retention_hooks *ret_hooks);
 
-/* Specifies the blocks to retain, which are those numbered `from` to `head`. Only whole files are deleted, so some
+/* The retention policy. The blocks to retain are those numbered `from` to `head`. Only whole files are deleted, so some
  * other blocks stay too. */
 struct retention_policy {
     uint64_t from, head;
@@ -45,7 +45,7 @@ struct retention_policy {
     uint64_t max_bytes;   /* The configured retention cap, which excludes the log's segments. */
     struct quarantine quarantines[QUARANTINES_MAX]; /* Discarded blocks that stay until the cap is reached. */
 };
-/* Replaces the policy. Before the first call, files are deleted only if the disk is full. */
+/* Sets which blocks to retain. Before the first call, files are deleted only if the disk is full. */
 void retention_set_policy(struct storage *s, const struct retention_policy *policy);
 
 struct retention_status {
@@ -58,13 +58,13 @@ struct retention_status {
     uint64_t quarantine_bytes; /* The size of the files that are retained only for quarantined blocks. */
     uint64_t cap_bytes;        /* The effective cap: policy.max_bytes, or less if free space is short. */
     uint64_t step_bytes;       /* The usual size of a file, and thus of one eviction. */
-    bool is_loading;           /* The scan after a start has not found all blocks yet. */
+    bool is_loading;           /* The files are still being scanned for blocks after a start. */
     bool is_writing;           /* A block from retention_store_block is still waiting to be written. */
 };
 struct retention_status retention_poll_status(struct storage *s);
 
-/* Returns true if the index has the block. This reads nothing from disk, so a damaged block counts as present until a
- * read or the background verification reaches it. */
+/* Returns true if the block is in a log segment or a retained file. Only the in-memory index is consulted, so a damaged
+ * block counts as present until a read or the background verification reaches it. */
 bool retention_has_block(struct storage *s, const struct block_id *block);
 /* Queues the read of a block. retention_poll_read returns the results in the order of the requests. Returns 0, or
  * OC_EFULL if too many reads are pending. */

@@ -30,12 +30,12 @@ struct retention {
     unsigned write_count;
     /* Only the retention thread uses the fields below. */
     uint64_t scan_serial, scan_at; /* The file that is being scanned, and the offset reached. */
-    uint64_t write_serial;         /* The file that receives fetched blocks, or 0 if there is none. */
+    uint64_t write_serial;         /* The file that retention_store_block appends to, or 0 if there is none. */
     int old_fd;                    /* An unlinked file whose space is being freed in pieces, or -1. */
     uint64_t old_bytes;
     uint64_t measured_ms;       /* When free_bytes was last measured. */
-    uint64_t scrubbed_ms;       /* When the last round of verification began. */
-    uint64_t scrub_spent_bytes; /* Bytes verified in this round. Any excess over the budget carries over. */
+    uint64_t scrubbed_ms;       /* When the last one-second round of checksum verification (scrub.c) began. */
+    uint64_t scrub_spent_bytes; /* Bytes verified in that round. Any excess over its limit counts for the next. */
 };
 
 void *retention_run(void *retention);
@@ -55,7 +55,8 @@ void retention_note_loss(struct retention *r, uint64_t number);
 /* Removes an item from the index if `rc`, the result of reading it, shows damage. If the file is missing, all of its
  * items are removed. Returns true if the index has changed. */
 bool retention_note_damage(struct retention *r, uint64_t serial, const struct retained_item *item, int rc);
-/* Runs one step of the background verification, and releases the mutex during I/O. Returns false if no step is due. */
+/* Runs one step of the background verification of the payloads' checksums, and releases the mutex during I/O. Returns
+ * false if no step is due. */
 bool retention_scrub(struct retention *r);
 
 #endif

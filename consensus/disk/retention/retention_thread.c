@@ -29,8 +29,8 @@ static void wake_loop(const struct retention *r)
     (void)eventfd_write(r->wake_fd, 1);
 }
 
-/* The disk thread may rename a log segment to a retained file at any time, so try the segment's name first and the
- * retained name second. */
+/* The disk thread may rename a log segment to a retained file at any time. The segment's name is therefore tried first,
+ * and the retained file's name second. */
 int retention_open_file(const struct retention *r, const struct retained_file *f)
 {
     char name[NUMBERED_NAME_SIZE];
@@ -112,8 +112,8 @@ static void read_block(struct retention *r)
 
 /* ---- storing a block ---- */
 
-/* Returns the file for the next fetched block, and adds a new one if the current file is full. Returns NULL if out of
- * memory. */
+/* Returns the file for the next block from retention_store_block, and adds a new one if the current file is full.
+ * Returns NULL if out of memory. */
 static struct retained_file *find_write_file(struct retention *r, uint64_t bytes)
 {
     struct retained_file *f = retained_index_file(&r->index, r->write_serial);

@@ -14,8 +14,8 @@
 #include <unistd.h>
 
 #define ROUND_MS 1000
-/* The budget of one round is 512 KiB or eight records, whichever is reached first, so that verification does not slow
- * down commits. A pass over 8 GiB takes about five hours. */
+/* Each round reads about ROUND_BYTES, so that verification does not slow down commits. A record counts as at least
+ * REPORT_MIN_BYTES, which limits a round to eight small records. Verifying 8 GiB thus takes about five hours. */
 #define ROUND_BYTES ((uint64_t)512 << 10)
 #define REPORT_MIN_BYTES ((uint64_t)64 << 10)
 #define SUSPECT_SPEEDUP 16
@@ -30,8 +30,8 @@ uint64_t retention_read_ctime(const struct retention *r, uint64_t serial)
     return (uint64_t)st.st_ctim.tv_sec * 1000 * MS_NS + (uint64_t)st.st_ctim.tv_nsec;
 }
 
-/* Marks the retained files whose ctime has changed as suspect. This detects deletion, truncation and overwriting
- * without reading the file. */
+/* Marks the retained files whose ctime has changed as suspect, so that their checksums are verified first. The ctime
+ * reveals that a file was deleted, truncated or overwritten, without reading the file. */
 static void find_suspects(struct retention *r)
 {
     for (size_t i = 0; i < r->index.count; i++) {
@@ -57,8 +57,9 @@ static bool is_more_urgent(const struct retained_file *f, const struct retained_
     return !other->is_suspect || f->changed_ns > other->changed_ns;
 }
 
-/* Returns the next file to verify: the suspect that changed last, or else the newest file with unverified items.
- * Returns NULL if the pass is complete. */
+/* Returns the next file to verify. Files that another program may have changed (is_suspect) come first, starting with
+ * the one that changed last. Then comes the newest file with unverified items. Returns NULL if all items are
+ * verified. */
 static struct retained_file *choose_file(const struct retained_index *x)
 {
     struct retained_file *next = NULL;
