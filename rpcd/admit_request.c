@@ -54,9 +54,9 @@ struct caller admit_request(struct rpcd *app, struct http_request *req)
     const char *problem;
     if (http_request_is_guarded(req))
         return (struct caller){.access = ACCESS_ALL, .keys = app->credentials.keys};
-    /* Browsers add an Origin header to the requests of scripts, except to same-origin GET requests. The status page
-     * makes only those, and other clients do not send the header. A request with an Origin thus comes from a foreign
-     * page. */
+    /* Browsers add an Origin header to all requests of scripts, except to same-origin GET requests. rpcd's status page
+     * makes only same-origin GET requests, and clients other than browsers do not send the header. A request with an
+     * Origin header thus comes from a foreign web page. */
     const char *origin = http_request_header(req, "origin");
     if (origin != NULL) {
         const char *allowance = web_origins_allow(&app->origins, origin);
@@ -67,8 +67,8 @@ struct caller admit_request(struct rpcd *app, struct http_request *req)
         if (answer_preflight(req))
             return NOBODY;
     }
-    /* The check for DNS rebinding is needed only without authentication, because a browser has no token for an
-     * attacker's host name. */
+    /* Protect the status page from DNS rebinding (web_origins.h). This is needed only without authentication, because a
+     * browser does not send the token to an attacker's host name. */
     if (!app->credentials.is_required && app->config.status_page != 0 && page_is_wanted(req) && !is_own_host(app, req))
         return refuse(
             app, req, REFUSED_WEB_PAGE,

@@ -6,8 +6,8 @@
 #include "rpcd/core/rpcd.h"
 
 /* Authenticates the request and returns its caller. A result with access 0 means that the request has already been
- * answered, either with a refusal or as a CORS preflight. Callers have all permissions if there is no --rpc.jwt-secret,
- * and on the admin socket, whose peers were checked when they connected. */
+ * answered, either with a refusal or as a CORS preflight. Every caller has all permissions if there is no
+ * --rpc.jwt-secret. So do callers on the admin socket, who were checked when they connected. */
 struct caller admit_request(struct rpcd *app, struct http_request *req);
 /* Returns the permissions of the request's sender as bits of enum access, without answering the request or counting a
  * refusal. */

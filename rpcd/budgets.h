@@ -5,14 +5,14 @@
 
 #include <stddef.h>
 
-/* The default of --rpc.max-body-size. The budgets for bodies and answers are derived from this size, or from the flag
- * if it is larger. */
+/* The default of --rpc.max-body-size. The memory budgets for request bodies and for answers are derived from this size,
+ * or from the flag's value if that is larger. */
 #define BUDGET_DEFAULT_BODY_BYTES ((size_t)64 << 20)
-/* The budget for commit bodies exceeds the maximum body size by this much, so that an ordinary commit fits beside the
- * largest one. The HTTP server also keeps a spare buffer of this size. */
+/* The memory budget for the bodies of commits exceeds the maximum body size by this much, so that an ordinary commit
+ * fits beside the largest one. The HTTP server also keeps a spare buffer of this size. */
 #define BUDGET_COMMIT_BODIES_EXTRA_BYTES ((size_t)16 << 20)
-/* The budget for answers is this multiple of the maximum body size. The JSON of the largest payload must fit beside the
- * record from which it is encoded, and beside other answers. */
+/* The memory budget for answers is this multiple of the maximum body size. The budget must hold the JSON of the largest
+ * payload, the payload record from which that JSON is encoded, and other answers at the same time. */
 #define BUDGET_ANSWERS_PER_BODY 2
 #define BUDGET_PROXY_ANSWER_BYTES ((size_t)64 << 20)
 

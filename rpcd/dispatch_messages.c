@@ -55,8 +55,8 @@ static int on_supervisor_message(void *ctx, struct chan_msg *msg)
     struct rpcd *app = ctx;
     bool was_draining = app->worker.draining;
     int rc = worker_handle(&app->worker, msg);
-    /* A closed channel to consensus is reported again with each ping, because a full queue may have dropped the first
-     * report. */
+    /* If the channel to consensus is closed, tell the supervisor again at each ping, because a full send queue may have
+     * dropped the first notification. */
     if (msg->type == MSG_PING)
         channels_report_if_closed(app->channels);
     if (rc != 0) {
@@ -88,7 +88,7 @@ static int on_supervisor_message(void *ctx, struct chan_msg *msg)
     }
 }
 
-/* rpcd exits when the supervisor is gone, because it could only give stale answers. */
+/* rpcd exits when the supervisor is gone, because rpcd could then give only stale answers. */
 static void on_supervisor_end(void *ctx, int rc)
 {
     http_servers_exit(ctx, rc == OC_ECLOSED ? WORKER_EXIT_OK : WORKER_EXIT_INTERNAL);

@@ -30,8 +30,8 @@ static uint32_t find_connection_limit(uint64_t descriptors)
     return (uint32_t)(descriptors - reserved);
 }
 
-/* Sets the options that both servers share. To bound memory, a connection holds at most one request or answer, plus a
- * few bytes of the next request. */
+/* Sets the options that the RPC server and the metrics server share. To bound memory, a connection holds at most one
+ * request or answer, plus READ_AHEAD_BYTES of the next request. */
 static void init_options(struct http_server_options *options, struct rpcd *app)
 {
     http_server_options_init(options);
@@ -92,7 +92,8 @@ _Noreturn void http_servers_exit(struct rpcd *app, int code)
 
 static void on_drain(uv_timer_t *timer)
 {
-    /* Counts consecutive periods without a pending request. Answers may still be in transit during them. */
+    /* The number of consecutive timer ticks without a pending request. rpcd waits for several such ticks while
+     * connections are open, because answers may still be in transit. */
     static unsigned quiet_periods;
     struct rpcd *app = timer->data;
     quiet_periods = http_server_pending_count(app->rpc_server) == 0 ? quiet_periods + 1 : 0;

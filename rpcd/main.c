@@ -25,8 +25,8 @@
 #define TRIM_THRESHOLD_BYTES (4 << 20)
 
 /* Makes malloc return large allocations to the kernel when they are freed. By default, once glibc has freed an
- * allocation of up to 32 MiB, it serves that size from the heap and keeps the pages. Many partly sent bodies would then
- * leave far more memory resident than the budgets allow. */
+ * allocation of up to 32 MiB, it serves that size from the heap and keeps the pages. Many clients that each send part
+ * of a large body would then leave far more memory resident than budgets.h allows. */
 static void return_large_blocks_at_once(void)
 {
     (void)mallopt(M_MMAP_THRESHOLD, MMAP_THRESHOLD_BYTES);
@@ -93,7 +93,8 @@ int main(int argc, char **argv)
     if (code != 0)
         return code;
     return_large_blocks_at_once();
-    /* This must precede the sandbox, because OpenSSL may read its configuration file. */
+    /* The credentials must be derived before the sandbox is entered, because OpenSSL may read its configuration
+     * file. */
     credentials_init(&app.credentials, &app.config);
     if (rpc_tls_load_initial(&app) < 0)
         return WORKER_EXIT_CONFIG;
@@ -105,7 +106,8 @@ int main(int argc, char **argv)
         LOG_CRIT("rpcd cannot start: out of memory or file descriptors");
         return WORKER_EXIT_TRY_LATER;
     }
-    /* rpcd publishes its page only once, because the supervisor checks its liveness with pings. */
+    /* rpcd publishes its shared page only once and never renews the page's heartbeat, because the supervisor checks
+     * rpcd's liveness with pings. */
     page_publish(app.worker.page, &page, clock_mono_ns());
     uv_run(&app.loop, UV_RUN_DEFAULT); /* The loop runs until http_servers_exit ends the process. */
     return WORKER_EXIT_INTERNAL;

@@ -14,8 +14,8 @@ static void answer(struct http_request *req, bool is_yes, const char *line)
 
 void probes_serve_leader(const struct status *s, struct http_request *req)
 {
-    /* Unlike the relay, the probe passes no previous term as a fallback, because the previous probe may be arbitrarily
-     * old. */
+    /* The second argument is the term that status_leading_term falls back to if it cannot read the shared page of
+     * consensus. GET /leader passes none, because the result of the previous request may be arbitrarily old. */
     uint64_t term = status_leading_term(s, 0);
     if (term != 0)
         answer(req, true, term == STATUS_OVERRIDDEN ? "leader by override\n" : "leader\n");
@@ -23,8 +23,8 @@ void probes_serve_leader(const struct status *s, struct http_request *req)
         answer(req, false, status_answers_leader(s) ? "not the leader: its lease has ended\n" : "not the leader\n");
 }
 
-/* Detects a hung supervisor by the age of its last status report to consensus. The supervisor's shared page cannot show
- * a hang, because it would keep saying "ready". */
+/* Returns whether the supervisor seems to hang, judged by the age of its last status report to consensus. The
+ * supervisor's own shared page cannot show a hang, because that page would keep saying "ready". */
 static bool is_supervisor_silent(const struct status *s, const struct page_consensus *consensus)
 {
     for (unsigned i = 0; i < consensus->server_count; i++)

@@ -82,7 +82,7 @@ static void serve(void *ctx)
     struct caller caller;
     if (http_request_is_disconnected(req))
         http_respond_abort(req);
-    else if (is_healthz(path)) /* The three probes for load balancers need no token. */
+    else if (is_healthz(path)) /* /healthz, /leader and /ready are for load balancers, and need no token. */
         serve_version(app, req);
     else if (strcmp(path, "/leader") == 0)
         probes_serve_leader(&app->status, req);
@@ -119,8 +119,8 @@ void routes_on_rpc(void *ctx, struct http_request *req)
     client_queue_add(&app->client_queue, choose_lane(req), serve, req);
 }
 
-/* The caller's permissions alone cannot identify a commit, because without authentication everybody may commit. The
- * request's content is therefore checked too. */
+/* Returns whether the request is a commit from a caller that may commit. The permissions alone are not enough, because
+ * without authentication everybody may commit, so the path and the start of the body are checked too. */
 bool routes_is_commit(void *ctx, struct http_request *req)
 {
     const char *path = http_request_path(req);

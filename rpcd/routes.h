@@ -1,5 +1,5 @@
-/* Routes HTTP requests by their path. Each request first waits in a lane of the client queue, where commits have
- * priority. */
+/* Routes HTTP requests by their path. Each request is scheduled through the client queue (rpc/client_queue.h), which
+ * gives commits priority. */
 #ifndef OC_RPCD_ROUTES_H
 #define OC_RPCD_ROUTES_H
 
@@ -7,7 +7,8 @@
 
 /* The request handler of the RPC server. In all callbacks of this file, `ctx` is the struct rpcd. */
 void routes_on_rpc(void *ctx, struct http_request *req);
-/* Returns whether the request may use the memory and the lane that are reserved for commits. */
+/* Returns whether the request is a commit from a caller that may commit. Only such a request may use the memory and the
+ * lane of the client queue that are reserved for commits. */
 bool routes_is_commit(void *ctx, struct http_request *req);
 void routes_on_metrics(void *ctx, struct http_request *req);
 /* Counts and logs a commit whose body the HTTP server has rejected. */

@@ -118,7 +118,8 @@ int rpc_tls_change(struct rpcd *app, const struct config_tls *tls, char error[TL
     return 0;
 }
 
-/* Limits the rate of a log line that any remote client can trigger. */
+/* Returns whether a log line may be written now, which is true once per LOG_PERIOD_MS. This limits lines that any
+ * remote client can trigger. */
 static bool may_log(uint64_t *next_ms)
 {
     const uint64_t now_ms = clock_mono_ms();
@@ -128,8 +129,8 @@ static bool may_log(uint64_t *next_ms)
     return true;
 }
 
-/* Probes are allowed without TLS, because they carry no token, reveal no secret, and many load balancers cannot send
- * them over TLS. */
+/* Returns whether the request is a load balancer's probe. Probes are allowed without TLS, because they carry no token
+ * and reveal no secret, and many load balancers cannot send them over TLS. */
 static bool is_probe(const struct http_request *req)
 {
     static const char *const paths[] = {"/healthz", "/healthz/", "/leader", "/ready"};

@@ -13,8 +13,8 @@ void rpc_tls_start(struct rpcd *app);
 /* Applies reloaded TLS settings. Returns 0, or -1 with a message in `error`, in which case nothing has changed. */
 int rpc_tls_change(struct rpcd *app, const struct config_tls *tls, char error[TLS_ERROR_SIZE]);
 
-/* The callback for a plaintext request from another machine to a port with TLS. Returns NULL to allow the request, or
- * the message of the refusal. `ctx` is the struct rpcd. */
+/* Decides on a plaintext request that another machine has sent to the RPC port although the port has TLS. Returns NULL
+ * to allow the request, or the message of the refusal. `ctx` is the struct rpcd. */
 const char *rpc_tls_check_plaintext(void *ctx, const struct http_request *req);
 void rpc_tls_log_failure(void *ctx, const char *peer, const char *reason);
 

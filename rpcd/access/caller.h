@@ -17,8 +17,9 @@ struct caller {
     unsigned access; /* The permissions as bits of enum access, or 0 if the caller is refused. */
     /* The credential's name for events, such as "operate token", or NULL for the admin socket. */
     const char *token_label;
-    bool is_managed_node;  /* The caller has the managed op-node's token, which is valid on this node only. */
-    struct call_keys keys; /* The signing keys of the JWT secrets that the caller's credential stands for. */
+    bool is_managed_node; /* The caller has the managed op-node's token, which is valid on this node only. */
+    /* The keys with which rpcd signs this caller's forwarded calls. A token gets only the key of its own JWT secret. */
+    struct call_keys keys;
 };
 
 #define CALLER_CLAIM_HEADER "x-conductor-user"
@@ -28,8 +29,9 @@ struct caller {
  * caller. `claim` is the user name that the client sent, or NULL. The claim is not verified, so spaces, parentheses and
  * other characters with which it could imitate `origin` are replaced. */
 void caller_describe(const char *claim, const char *origin, char ret[WHO_SIZE]);
-/* Describes the caller of a forwarded call as "WHO via MEMBER". `who` comes from the forwarding member, so it is
- * sanitized. If the result is too long, `who` is truncated and the member's name is preserved. */
+/* Describes the caller of a forwarded call as "WHO via MEMBER". `who` is text from the forwarding member, so its
+ * unprintable characters are replaced. If the result is too long, `who` is truncated and the member's name is
+ * preserved. */
 void caller_describe_via(const char *who, const char *member, char ret[WHO_SIZE]);
 
 #endif

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
-/* The buffer for a decoded Basic credential. It fits a user name and a JSON web token. */
+/* The size of the buffer for a decoded Basic credential, which fits a user name and a JSON web token. */
 #define PASSWORD_MAX_BYTES 1024
 
 void credentials_init(struct credentials *c, const struct config_rpcd *config)

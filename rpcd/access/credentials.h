@@ -9,7 +9,7 @@
 /* The secrets and tokens that rpcd accepts. The struct must start zeroed. */
 struct credentials {
     bool is_required;      /* False if no JWT secret is configured, in which case every caller has all permissions. */
-    struct call_keys keys; /* One signing key for each JWT secret. */
+    struct call_keys keys; /* The keys that sign forwarded calls, one for each JWT secret. */
     uint8_t secrets[JWT_SECRETS_MAX][JWT_SECRET_BYTES];
     char tokens[JWT_SECRETS_MAX][TOKEN_KIND_COUNT][RPC_TOKEN_SIZE];
     char node_token[RPC_TOKEN_SIZE]; /* The token of the managed op-node. */
@@ -20,8 +20,9 @@ struct credentials {
 void credentials_init(struct credentials *c, const struct config_rpcd *config);
 
 /* Authenticates a request. `authorization` is its Authorization header, or NULL. The header carries a JSON web token or
- * a static token, either as a Bearer credential or as the password of Basic, which is how clients send the password of
- * a URL. If the result has access 0, *ret_problem tells the caller what is wrong and how to fix it. */
+ * a static token, either as a Bearer credential or as the password of Basic authentication, which is how clients send
+ * the password of a URL. If the result has access 0, *ret_problem is a message for the client that says what is wrong
+ * and how to fix it. */
 struct caller credentials_check(const struct credentials *c, const char *authorization, uint64_t now_s,
                                 const char **ret_problem);
 

@@ -34,8 +34,8 @@ struct forwarded_call {
     bool has_wrong_secret; /* Set when forwarded_call_decode rejects the signatures. */
 };
 
-/* A ring of the digests of the latest signed commands, which keeps a replayed command from running twice. It must start
- * zeroed. */
+/* A ring of the digests of the latest signed commands (forwarded calls that change something). It keeps a command from
+ * running twice if somebody records the command and sends it again. The struct must start zeroed. */
 struct forwarded_history {
     uint8_t digests[FORWARDED_CALLS_REMEMBERED][16];
     unsigned next;
@@ -48,8 +48,8 @@ int forwarded_call_encode(const struct forwarded_call *p, const struct call_keys
  * Returns NULL on success, and otherwise the reason for the refusal, as a phrase that follows the member's name. */
 const char *forwarded_call_decode(const uint8_t *data, size_t len, const struct call_keys *keys, const char *self,
                                   uint64_t wall_ms, struct forwarded_call *ret);
-/* Adds a call that forwarded_call_decode has accepted to the history. Returns false if the history already had the
- * call. */
+/* Returns whether a call that forwarded_call_decode has accepted is missing from the history `h`, and adds it if so. If
+ * `keys` is empty, calls are not signed, and every call counts as new. */
 bool forwarded_call_is_new(struct forwarded_history *h, const uint8_t *data, size_t len, const struct call_keys *keys);
 
 #endif

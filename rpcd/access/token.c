@@ -90,8 +90,8 @@ static bool read_issue_time(const char *claims, size_t len, uint64_t *ret_s)
     return is_found;
 }
 
-/* The signature is always checked as HMAC-SHA256. The algorithm that the JWT header names is ignored, so "none" cannot
- * bypass the check. */
+/* Returns whether `secret` has signed the JSON web token. The signature is always checked as HMAC-SHA256. The algorithm
+ * that the JWT header names is ignored, so "none" cannot bypass the check. */
 bool jwt_is_signed_with(const uint8_t secret[JWT_SECRET_BYTES], const char *jwt)
 {
     const char *last = strrchr(jwt, '.');

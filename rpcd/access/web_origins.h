@@ -20,8 +20,9 @@ const char *web_origins_allow(const struct web_origins *o, const char *origin);
 bool web_origins_have_host(const struct web_origins *o, const char *host);
 
 /* Returns whether `host`, a Host header, is safe from DNS rebinding. In that attack, a foreign site points its own DNS
- * name at this machine, so that browsers treat its scripts as same-origin. IP addresses and names without a dot cannot
- * be used for it. This machine's own names, `own_name` and `own_addr` (HOST:PORT), are trusted as well. */
+ * name at this machine, so that browsers let the site's scripts access this port. IP addresses and names without a dot
+ * cannot be used for the attack. This machine's own names, `own_name` and `own_addr` (HOST:PORT), are trusted as
+ * well. */
 bool web_host_is_trusted(const char *host, const char *own_name, const char *own_addr);
 
 #endif

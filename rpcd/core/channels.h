@@ -18,13 +18,14 @@ struct channel_handlers {
     void (*on_supervisor_end)(void *ctx, int rc);
 };
 
-/* Creates the payload ring and starts polling the supervisor's channel. The caller must store the result in
- * app->channels before the event loop runs. Returns NULL when out of memory. */
+/* Creates the ring buffer that carries payloads to consensus, and starts polling the supervisor's channel. The caller
+ * must store the result in app->channels before the event loop runs. Returns NULL when out of memory. */
 struct channels *channels_new(struct rpcd *app, const struct channel_handlers *handlers);
 
 /* ---- sending ---- */
 
-/* Sends a request to ROLE_SUPERVISOR or ROLE_CONSENSUS. pending_start describes the other parameters and the result. */
+/* Sends a request to ROLE_SUPERVISOR or ROLE_CONSENSUS, and calls `fn` with the answer or the failure. See
+ * pending_start (pending_requests.h) for the other parameters and the result. */
 int channels_request(struct channels *l, enum proc_role to, enum msg_type type, const void *body, int fd,
                      uint64_t deadline_ns, pending_answer_fn fn, void *ctx);
 
@@ -54,7 +55,7 @@ void channels_confirm_consensus(struct channels *l);
 /* Closes the channel to consensus if it is open, fails its pending requests, and notifies the supervisor. */
 void channels_close_consensus(struct channels *l);
 
-/* Tells the supervisor again that the channel to consensus is closed. Does nothing if the channel is open. */
+/* If the channel to consensus is closed, tells the supervisor so again, in case the first notification was lost. */
 void channels_report_if_closed(struct channels *l);
 
 #endif

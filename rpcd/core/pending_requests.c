@@ -8,8 +8,8 @@
 
 #define SLOTS 64
 #define READ_SLOTS 2
-/* The limit for queued reads of one type. A connection makes one call at a time, so this exceeds the number of possible
- * callers. */
+/* The maximum number of read-only requests of one type that may wait to be sent. Each RPC connection makes one call at
+ * a time, and there are fewer connections than this. */
 #define WAITING_MAX 2048
 #define DEADLINE_PERIOD_MS 10
 
@@ -19,11 +19,13 @@ struct pending_request {
     struct chan_poll *chan;
     pending_answer_fn fn;
     void *ctx;
-    unsigned char body[]; /* A copy of the message body, present only if the request had to wait for a slot. */
+    /* A copy of the message body, present only if the request was queued instead of sent at once. */
+    unsigned char body[];
 };
 
-/* Returns whether requests of this type are reads, which get few slots but may wait for one. Forwarded calls (MSG_CALL)
- * are not treated as reads, because they can take 28 s and have a limit of their own. */
+/* Returns whether requests of this type are reads. Only READ_SLOTS reads of a type are in flight at once, and further
+ * ones wait. Forwarded calls (MSG_CALL) are not treated as reads, because they can take 28 s and have a limit of their
+ * own. */
 static bool is_read(enum msg_type type)
 {
     return type == MSG_PAYLOAD_GET || type == MSG_COST || type == MSG_ASK_SETTINGS || type == MSG_NODE_LOG;

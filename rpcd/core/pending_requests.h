@@ -1,8 +1,8 @@
 /* Tracks the requests that rpcd has sent to the supervisor or to consensus until they are answered or time out.
  *
- * Each message type has its own fixed number of slots, so that other requests cannot use up the slots of commits. The
- * slots also bound the answers that the other process must queue, and the work that it does between two commits. A read
- * that finds no free slot waits here, and any other request is refused. */
+ * Each unanswered request occupies a slot. Every message type has its own fixed number of slots, so that other requests
+ * cannot use up the slots of commits. The slots also bound the answers that the other process must queue, and the work
+ * that it does between two commits. Without a free slot, a read-only request waits, and any other is refused. */
 #ifndef OC_RPCD_CORE_PENDING_REQUESTS_H
 #define OC_RPCD_CORE_PENDING_REQUESTS_H
 
@@ -26,8 +26,9 @@ struct pending_requests {
 };
 
 void pending_init(struct pending_requests *all, uv_loop_t *loop);
-/* Sends a request, or queues it if it is a read without a free slot. The body is copied, and `fd` (-1 for none) is
- * borrowed. Returns 0, OC_ECLOSED or OC_EFULL. After an error, `fn` is not called. */
+/* Sends a request, and later calls `fn` with the answer or the failure. If too many requests of this type are
+ * unanswered, a read-only request is queued, and any other fails with OC_EFULL. The body is copied, and `fd` (-1 for
+ * none) is borrowed. Returns 0, OC_ECLOSED or OC_EFULL. After an error, `fn` is not called. */
 int pending_start(struct pending_requests *all, struct chan_poll *chan, enum msg_type type, const void *body, int fd,
                   uint64_t deadline_ns, pending_answer_fn fn, void *ctx);
 /* Passes an answer to the callback of its request. The answer is ignored if the request has already timed out. */

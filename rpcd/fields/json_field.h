@@ -9,8 +9,8 @@
 
 /* Returns the field, or NULL if it does not exist. */
 const cJSON *field_get(const cJSON *object, const char *key);
-/* Returns a string field, or "" by default. Control characters are replaced by "?" in the object itself, because text
- * from other machines must not control the terminal or fake a line of output. */
+/* Returns a string field, or "" if there is none. Control characters in the string are replaced by "?", which modifies
+ * `object`. Text from other machines must not control the terminal or fake a line of output. */
 const char *field_text(const cJSON *object, const char *key);
 /* Like field_text, but keeps line breaks. */
 const char *field_lines(const cJSON *object, const char *key);

@@ -32,8 +32,8 @@ static void check_kind(struct doctor_report *r, const struct conductor_status *s
 }
 
 /* Advises setting --engine.rpc if the gas limit allows blocks that are too large to replay through op-node's RPC, where
- * each byte takes two hex digits. It is not a warning, because most chains have such a gas limit, and scripts expect
- * exit code 0 from a healthy cluster. */
+ * each byte takes two hex digits. The finding is only advice and not a warning, because most chains have such a gas
+ * limit, and scripts expect doctor to exit with 0 on a healthy cluster. */
 static void check_block_size(struct doctor_report *r, const struct conductor_status *s)
 {
     const uint64_t max_bytes = client_of(s->client.kind)->request_max_bytes / 2, gas_limit = s->client.gas_limit;
@@ -86,8 +86,9 @@ static void check_forks(struct doctor_report *r, const struct conductor_status *
             s->unknown_fork.name, when);
 }
 
-/* Reports a block that is too large to replay. Discarding it is mentioned only as a last resort, because its payload is
- * retained, and only if consensus gives recovery advice, because otherwise another op-node has the block. */
+/* Reports a block that is too large to replay through op-node's RPC. The block's payload is retained, so the fix
+ * mentions discarding the block only as a last resort. It omits that option if consensus gives no recovery advice,
+ * which means that another op-node has the block. */
 static void report_too_large(struct doctor_report *r, const struct conductor_status *s)
 {
     char fix[DOCTOR_FIX_SIZE];
@@ -144,7 +145,8 @@ static void check_fault(struct doctor_report *r, const struct conductor_status *
     }
 }
 
-/* These checks apply to a client that does not notice when an L1 reorg orphans its blocks. */
+/* Checks a consensus client that does not notice when an L1 reorg orphans its blocks. Reports if the conductor has no
+ * L1 endpoint to detect the reorg with, and if the client is on orphaned blocks now. */
 static void check_orphaned_blocks(struct doctor_report *r, const struct conductor_status *s)
 {
     const char *name = client_of(s->client.kind)->name;

@@ -41,7 +41,8 @@ static void check_failover_targets(struct doctor_report *r, const struct conduct
     FOR_EACH_MEMBER (m, s) {
         if (!m->is_voter || !m->is_current)
             continue;
-        /* A hung op-node has its own finding, so it is not reported again as a missing failover target. */
+        /* A member with a hung op-node counts as ready here. The hang has its own finding, and should not be reported
+         * again as a missing failover target. */
         if (expected_ready(s, m) || member_op_node_hangs(m))
             ready++;
     }
@@ -52,8 +53,8 @@ static void check_failover_targets(struct doctor_report *r, const struct conduct
                               : "there is no failover target: no other voter is ready to take over");
 }
 
-/* Reports a missing, unconfirmed or idle leader. A halt, an unready leader and this node's own wait reason are reported
- * by other checks. */
+/* Reports that there is no leader, that no quorum confirms the leader, or that the leader is ready but does not
+ * sequence. Other checks report a halt, a leader that is not ready, and this node's own wait reason. */
 static void check_leader(struct doctor_report *r, const struct conductor_status *s)
 {
     char fix[DOCTOR_FIX_SIZE];
@@ -61,7 +62,8 @@ static void check_leader(struct doctor_report *r, const struct conductor_status 
     if (!s->has_leader)
         doctor_add(r, DOCTOR_ERROR, FINDING_NO_LEADER, CHECK_QUORUM,
                    "this node knows no leader, so it cannot commit blocks");
-    /* The lease expires long before the other voters count as unreachable. */
+    /* A leader that is cut off loses its lease long before the other voters count as unreachable, so the missing lease
+     * needs a finding of its own. */
     else if (s->is_leader && !s->has_lease && !s->is_transferring)
         doctor_add(r, DOCTOR_ERROR, FINDING_LEADER_UNCONFIRMED, "if this persists, " CHECK_QUORUM,
                    "no quorum confirms that this node is the leader, so it cannot commit blocks");
@@ -71,9 +73,9 @@ static void check_leader(struct doctor_report *r, const struct conductor_status 
         doctor_pass(r, FINDING_NO_LEADER, "%s leads", s->leader_id);
 }
 
-/* Detects a leader whose op-node builds blocks without committing them, as it does after admin_overrideLeader until it
- * is restarted. An op-node on another branch is excluded: it can also be ahead of the consensus head, but it builds
- * nothing. */
+/* Reports a leader whose op-node builds blocks without committing them, as op-node does from admin_overrideLeader until
+ * its restart. The sign is an unsafe head far ahead of the consensus head. An op-node on another branch is excluded,
+ * because it can be that far ahead without building anything. */
 static void check_commits(struct doctor_report *r, const struct conductor_status *s)
 {
     const struct member_status *leader = s->leader;
@@ -88,8 +90,8 @@ static void check_commits(struct doctor_report *r, const struct conductor_status
                    leader->id, leader->unsafe_head.number, s->consensus_head.number);
 }
 
-/* Reports a stall that no earlier finding explains. Only the leader knows its own wait reason, so without this check a
- * follower would describe a stalled chain as running. */
+/* Reports a stall that no finding already in `r` explains. Only the leader knows its own wait reason, so without this
+ * check a follower would describe a stalled chain as running. */
 static void check_progress(struct doctor_report *r, const struct conductor_status *s)
 {
     const struct member_status *leader = s->leader;
@@ -107,8 +109,9 @@ static void check_progress(struct doctor_report *r, const struct conductor_statu
                s->head_unchanged_ms / 1000, member_op_node_hangs(leader) ? ", because its op-node hangs" : "");
 }
 
-/* Reports a lost log tail. With a leader it is a warning, because the leader replicates the missing entries again.
- * Without a leader it is an error, because this node's restricted vote may be what prevents an election. */
+/* Reports this node's lost log tail. If there is a leader, the finding is a warning, because the leader replicates the
+ * missing entries again. Otherwise it is an error: this node votes only for a candidate that has those entries, which
+ * may be what prevents an election. */
 static void check_log_tail(struct doctor_report *r, const struct conductor_status *s)
 {
     char names[200] = "";
@@ -138,8 +141,8 @@ static void check_feature_level(struct doctor_report *r, const struct conductor_
                    "when you no longer need to be able to downgrade, upgrade that node or remove its --raft.max-level",
                    "%s keeps the cluster at feature level %" PRIu64 ", and this release supports level %" PRIu64, m->id,
                    m->level, s->highest_level);
-    /* This case requires a leader, because a restarted node learns the cluster's feature level only once a leader has
-     * committed its log. */
+    /* A member that has announced no level is reported only if there is a leader. A restarted node learns the cluster's
+     * feature level only once a leader has committed the log, so s->level may be too low until then. */
     else if (m->level == 0 && s->level < s->highest_level && s->has_leader)
         doctor_add(r, DOCTOR_WARNING, FINDING_FEATURE_LEVEL, "start that node. formats.md lists what each level adds",
                    "%s has not announced its feature level, so the cluster stays at level %" PRIu64 " of %" PRIu64,

@@ -27,7 +27,8 @@ static void check_chain(struct doctor_report *r, const struct conductor_status *
         doctor_add(r, DOCTOR_ERROR, FINDING_OTHER_CHAIN, fix, "op-node of %s follows another chain", m->id);
 }
 
-/* Reports members that share one op-node. Each such group is reported once, when `m` is its first member. */
+/* Reports the members that share one op-node with `m`. So that each such group is reported only once, nothing is
+ * reported unless `m` is the group's first member. */
 static void check_shared_op_node(struct doctor_report *r, const struct conductor_status *s,
                                  const struct member_status *m)
 {

@@ -5,7 +5,7 @@
 
 #include <inttypes.h>
 
-/* An L1 head older than this is stale. It equals 15 slots, and Ethereum never misses that many in a row. */
+/* An L1 head older than this is stale. The limit equals 15 slots, and Ethereum never misses that many in a row. */
 #define L1_LAG_MAX_S 180
 
 static void check_safe_head(struct doctor_report *r, const struct conductor_status *s)
@@ -57,8 +57,8 @@ static const struct status_range *find_discarded(const struct conductor_status *
     return NULL;
 }
 
-/* Reports a member whose op-node is on another branch. The fix does not presume an L1 fault, because an op-node also
- * stays on its own invalid blocks after the cluster has discarded them. */
+/* Reports a member whose op-node is on another branch. The suggested fix does not presume an L1 fault, because there is
+ * a second cause: an op-node stays on its own invalid blocks after the cluster has discarded them. */
 static void report_fork(struct doctor_report *r, const struct conductor_status *s, const struct member_status *m)
 {
     static const char fix[] = "if this persists, look for discarded blocks in conductorctl timeline, and for invalid "
@@ -85,7 +85,7 @@ void doctor_check_l1(struct doctor_report *r, const struct conductor_status *s)
     check_safe_head(r, s);
     check_l1_heads(r, s);
     FOR_EACH_MEMBER (m, s)
-        /* check_evidence.c reports an op-node on another chain. */
+        /* An op-node on another chain is skipped, because check_evidence.c reports it. */
         if (m->is_forked && m->readiness != READY_OTHER_CHAIN)
             report_fork(r, s, m);
 }

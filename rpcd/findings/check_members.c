@@ -126,7 +126,8 @@ void doctor_check_members(struct doctor_report *r, const struct conductor_status
 void doctor_check_disks(struct doctor_report *r, const struct conductor_status *s)
 {
     const struct base_intervals pace = {.election_ms = s->election_timeout_ms};
-    if (pace.election_ms == 0) /* The node runs an earlier release, or its consensus process is down. */
+    /* The election timeout is unknown if the node runs an earlier release, or if its consensus process is down. */
+    if (pace.election_ms == 0)
         return;
     FOR_EACH_MEMBER (m, s) {
         const uint64_t reported_ms = m->is_current ? m->disk_ms : 0;

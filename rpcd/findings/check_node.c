@@ -51,8 +51,8 @@ static void check_processes(struct doctor_report *r, const struct conductor_stat
         doctor_pass(r, FINDING_PROCESS_DOWN, "all processes are running");
 }
 
-/* Checks the health of a node whose head is stale for an expected reason, such as a halt. All failing checks are
- * examined, because s->health names only the first, and the expected failure could mask a real one. */
+/* Checks the health of a node whose head is stale for an expected reason, such as a halt. Examines all failing health
+ * checks, because s->health names only the first, so that the stale head could mask a real fault. */
 static void check_health_with_old_head(struct doctor_report *r, const struct conductor_status *s)
 {
     const uint32_t others = s->self->failing & ~HEALTH_BITS_OF_AGE;
@@ -139,8 +139,8 @@ static void check_op_node(struct doctor_report *r, const struct conductor_status
                    "op-node sequences although this node is not the leader");
 }
 
-/* Reports a recent commit that rpcd could not decode. Any caller can send one, so it is only advice if a block has been
- * committed since. A stray request thus does not change doctor's exit code. */
+/* Reports a recent commit that rpcd could not decode. Any caller can send such a commit, so the finding is only advice
+ * if a block has been committed since. A stray request thus does not change doctor's exit code. */
 static void check_unreadable_commit(struct doctor_report *r, const struct conductor_status *s)
 {
     static const char fix[] =
@@ -179,8 +179,8 @@ static void check_readiness(struct doctor_report *r, const struct conductor_stat
                    "op-node has rewound its unsafe head, and the cluster waits for evidence of an L1 reorg");
 }
 
-/* Reports a stop, a pause or an override. During a halt, the fix for a pause avoids `conductorctl resume`, which would
- * also end the halt. */
+/* Reports that an operator has stopped, paused or overridden this conductor. During a halt, the suggested fix for a
+ * pause avoids `conductorctl resume`, which would also end the halt. */
 static void check_operator_mode(struct doctor_report *r, const struct conductor_status *s)
 {
     if (s->is_stopped)

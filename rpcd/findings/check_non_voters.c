@@ -33,7 +33,8 @@ static bool is_better_to_demote(const struct member_status *m, const struct memb
     return best->readiness == READY_WITNESS && !m->is_leader;
 }
 
-/* Returns the condition that precedes the advice to replace an unreachable voter. `ready` counts the ready voters. */
+/* Returns the opening words, such as "unless that voter returns soon, ", of the suggestion to replace an unreachable
+ * voter. `ready` is the number of ready voters. */
 static const char *replacement_caveat(const struct conductor_status *s, unsigned ready)
 {
     if (!s->is_leader)
@@ -41,8 +42,10 @@ static const char *replacement_caveat(const struct conductor_status *s, unsigned
     return ready > 0 ? "unless that voter returns soon, " : "";
 }
 
-/* The order of the suggested commands matters. An unreachable voter is demoted before the promotion, which alone would
- * raise the quorum. A reachable voter is demoted after the promotion, because its vote is still useful. */
+/* Reports a non-voter that should be promoted, either to make the number of voters odd or to replace a voter. The order
+ * of the suggested commands matters. An unreachable voter is demoted first, because promoting first would enlarge the
+ * quorum while that voter is missing. A voter that is reachable but not ready is demoted last, because its vote is
+ * still useful. */
 void doctor_check_non_voters(struct doctor_report *r, const struct conductor_status *s)
 {
     const struct member_status *unreachable = NULL, *unready = NULL;
@@ -60,7 +63,7 @@ void doctor_check_non_voters(struct doctor_report *r, const struct conductor_sta
             unready = m;
     }
     const struct member_status *non_voter = find_non_voter(s, ready >= 2);
-    /* Without a leader and a quorum, no membership change could be committed. */
+    /* Suggest nothing unless there is a leader and a quorum, because no membership change could be committed. */
     if (non_voter == NULL || !s->has_leader || s->reachable_voters < s->quorum)
         return;
     if (s->voters % 2 == 0) {

@@ -34,7 +34,7 @@ void doctor_check_publishing(struct doctor_report *r, const struct conductor_sta
                    "%s commits blocks, but they are not published. No follower receives them by gossip, so its signer "
                    "or the P2P network has probably failed",
                    leader->id);
-        return; /* The followers' missing gossip is only a symptom, so it is not reported. */
+        return; /* The followers' missing gossip is only a symptom of the leader's fault, so it is not reported. */
     }
     FOR_EACH_MEMBER (m, s)
         if (m->is_current)

@@ -7,9 +7,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* The finding and the fix for each wait reason. The steps of a sequencer start or a transfer have no entry, because
- * they end at a deadline. WAIT_OPERATOR and WAIT_HALT have none because other checks report them, and avoid advising a
- * resume that would do harm. */
+/* The finding and the fix for each wait reason. Waits within a sequencer start or a leadership transfer have no entry,
+ * because a timeout ends them. WAIT_OPERATOR and WAIT_HALT have none either, because other checks report them, and
+ * those checks know when advising `conductorctl resume` would do harm. */
 static const struct remedy {
     enum finding_id id;
     const char *fix;
@@ -47,7 +47,8 @@ static const struct remedy {
     [WAIT_REASON_COUNT] = {FINDING_WAITING, "use the conductorctl of that node's release, which knows this reason"},
 };
 
-/* Lists the facts that may explain a stall, because op-node does not report why it builds no blocks. */
+/* Appends details that may explain a stall to `ret`: the lag of the safe head, the node's health, the number of failed
+ * commits and the voters' eligibility. op-node itself does not report why it builds no blocks. */
 static void describe_stall(const struct conductor_status *s, char ret[DOCTOR_TEXT_SIZE])
 {
     const char *comma = "";
@@ -76,7 +77,7 @@ static void check_wait(struct doctor_report *r, const struct conductor_status *s
     if (s->wait == WAIT_BETTER_VOTER && expected_no_blocks(s))
         return; /* The finding "halted" or "drained" already explains the wait. */
     if (s->wait == WAIT_OTHER_SEQUENCER && s->readiness == READY_SPLIT_BRAIN)
-        return; /* The finding "split_brain" already has the fix for a new cluster. */
+        return; /* The finding "split_brain" already explains the wait, and has the right fix. */
     if (s->wait == WAIT_SAFE_HEAD || s->wait == WAIT_BETTER_VOTER)
         describe_stall(s, facts);
     doctor_add(r, remedy->id == FINDING_WAITING ? DOCTOR_WARNING : DOCTOR_ERROR,

@@ -22,8 +22,8 @@ struct sequencer_counts expected_count_sequencers(const struct conductor_status 
     return count;
 }
 
-/* If undrained voters exist but none is available, the drains are blamed only while there is a leader. Without one, the
- * chain would stall regardless of the drains. */
+/* Returns whether the chain is stalled only because of drains. If undrained voters exist but none of them can sequence,
+ * the result is true only while there is a leader. Without a leader, the chain would stall regardless of the drains. */
 bool expected_stall_by_drain(const struct conductor_status *s)
 {
     const struct sequencer_counts count = expected_count_sequencers(s);
@@ -32,7 +32,8 @@ bool expected_stall_by_drain(const struct conductor_status *s)
     return count.undrained == 0 || (count.available == 0 && s->has_leader);
 }
 
-/* During a halt by pausing, blocks are still expected if an operator has started a sequencer manually. */
+/* Returns whether a halt or drains explain the absence of blocks. During a halt by pausing, blocks are still expected
+ * if an operator has started a sequencer manually. */
 bool expected_no_blocks(const struct conductor_status *s)
 {
     if (s->halt.kind == HALT_ORDERED)
@@ -42,9 +43,11 @@ bool expected_no_blocks(const struct conductor_status *s)
     return expected_stall_by_drain(s);
 }
 
-/* Returns whether the leader's status report shows no obstacle to building blocks. A leader that has missed its
- * progress deadline is no longer fully eligible, one whose old head is not catching up reports is_behind, and one that
- * waits at --sequencer.max-safe-lag fails HEALTH_SAFE_LAG. */
+/* Returns whether the leader's status report shows no obstacle to building blocks. Obstacles show as follows:
+ *
+ * - A leader that has missed its progress deadline is no longer ELIGIBILITY_FULL.
+ * - A leader whose block production is falling behind the clock reports is_behind.
+ * - A leader whose op-node waits at --sequencer.max-safe-lag fails the health check HEALTH_SAFE_LAG. */
 static bool can_build(const struct member_status *leader)
 {
     if (!leader->is_current || leader->eligibility != ELIGIBILITY_FULL || leader->is_behind)
@@ -54,9 +57,10 @@ static bool can_build(const struct member_status *leader)
     return (leader->failing & HEALTH_BIT(HEALTH_SAFE_LAG)) == 0;
 }
 
-/* The limit is independent of the progress deadline, which can grow to minutes. Just after a halt, the consensus head
- * is as old as the halt. A leader that is still starting its sequencer is therefore not overdue, unless it replaces a
- * late leader. */
+/* Returns whether the consensus head has been unchanged for LIMIT_RECOVERY_MS and for two block times. The progress
+ * deadline is not used, because it can grow to minutes. Just after a halt, the consensus head is as old as the halt, so
+ * the result is false while a leader is still starting its sequencer. That exception does not apply if the leader
+ * replaces one that missed its progress deadline. */
 bool expected_block_is_overdue(const struct conductor_status *s)
 {
     const bool is_starting = can_build(s->leader) && !s->leader->is_sequencing && s->leader->timeouts == 0;
@@ -68,8 +72,9 @@ static bool has_stale_unsafe_head(const struct member_status *m)
     return (m->failing & HEALTH_BIT(HEALTH_UNSAFE_LAG)) != 0;
 }
 
-/* A follower that is behind is excused only while the leader itself is still catching up, and thus builds at full
- * speed. */
+/* Returns whether the member's unsafe head is stale only because the chain is catching up with the clock. If the member
+ * reports that its own head is not catching up (is_behind), the result is true only while the leader's head is stale
+ * too. The leader then builds at full speed, and a follower may be unable to keep pace. */
 bool expected_catch_up(const struct conductor_status *s, const struct member_status *m)
 {
     const struct member_status *leader = s->leader;

@@ -5,8 +5,8 @@
 
 #include "rpcd/report/conductor_status.h"
 
-/* The health checks that fail merely because the newest block is old. They include rollup-boost's, because it also
- * checks the age of its head. */
+/* The health checks that fail merely because the newest block is old. They include the check of rollup-boost, because
+ * rollup-boost's own health depends on the age of the newest block. */
 #define HEALTH_BITS_OF_AGE                                                                                             \
     (HEALTH_BIT(HEALTH_UNSAFE_LAG) | HEALTH_BIT(HEALTH_SAFE_LAG) | HEALTH_BIT(HEALTH_BOOST_PARTIAL) |                  \
      HEALTH_BIT(HEALTH_BOOST_UNHEALTHY))
@@ -21,10 +21,11 @@ struct sequencer_counts {
 struct sequencer_counts expected_count_sequencers(const struct conductor_status *s);
 /* Returns whether the chain is stalled only because every voter that could sequence is drained. */
 bool expected_stall_by_drain(const struct conductor_status *s);
-/* Returns whether no blocks are due, because of a halt or because of drains. */
+/* Returns whether the chain is expected to produce no blocks, because it is halted or because its sequencers are
+ * drained. */
 bool expected_no_blocks(const struct conductor_status *s);
-/* Returns whether the consensus head has been unchanged for long enough to indicate a stall, provided that blocks are
- * due. */
+/* Returns whether the consensus head has been unchanged for long enough to indicate a stall. Halts and drains are not
+ * considered, so callers also check expected_no_blocks. */
 bool expected_block_is_overdue(const struct conductor_status *s);
 /* Returns whether the member's stale head only means that the leader is still building the blocks missed during a halt
  * or stall. */

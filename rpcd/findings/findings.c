@@ -66,7 +66,8 @@ const char *doctor_severity_name(enum doctor_severity severity)
     return names[severity];
 }
 
-/* Among findings of equal severity, the order of findings.def decides. */
+/* Returns whether `a` should be fixed before `b`. Among findings of equal severity, the one that comes first in
+ * findings.def has priority. */
 static bool has_priority_over(const struct doctor_finding *a, const struct doctor_finding *b)
 {
     if (a->severity != b->severity)

@@ -8,8 +8,8 @@
 #define DOCTOR_FINDINGS_MAX 512
 #define DOCTOR_TEXT_SIZE 896
 #define DOCTOR_FIX_SIZE 640
-/* A head counts as lagging only beyond this many blocks, because the members' heads are sampled at different
- * moments. */
+/* An unsafe head counts as lagging only if it is more than this many blocks behind another head, because the members'
+ * heads are sampled at different moments. */
 #define DOCTOR_LAG_BLOCKS 5
 
 enum doctor_severity { DOCTOR_OK, DOCTOR_WARNING, DOCTOR_ERROR };
@@ -27,9 +27,10 @@ struct doctor_finding {
     bool is_outage;             /* As far as this node can tell, no blocks are being committed, or none published. */
     const char *code, *runbook; /* The stable code and its runbook link, both "" for FINDING_NONE. */
     const char *check;
-    const char *advice;          /* A suggested improvement although nothing is wrong, or "". */
-    char text[DOCTOR_TEXT_SIZE]; /* The description. The verdict may quote only its first sentence. */
-    char fix[DOCTOR_FIX_SIZE];   /* What the operator should do, or "" if nothing is wrong. */
+    const char *advice; /* A suggested improvement although nothing is wrong, or "". */
+    /* The description. The cluster's summary (verdict.h) quotes just its first sentence. */
+    char text[DOCTOR_TEXT_SIZE];
+    char fix[DOCTOR_FIX_SIZE]; /* What the operator should do, or "" if nothing is wrong. */
 };
 
 struct doctor_report {
@@ -53,7 +54,8 @@ const char *doctor_severity_name(enum doctor_severity severity);
 const struct doctor_finding *doctor_next_step(const struct doctor_report *r);
 /* Returns the most likely cause among the findings with is_outage, or NULL if there are none. */
 const struct doctor_finding *doctor_find_outage(const struct doctor_report *r);
-/* The caller deletes the returned JSON, which is NULL when out of memory. */
+/* These encode a finding and a whole report as JSON. The caller deletes the result, which is NULL when out of
+ * memory. */
 cJSON *doctor_finding_to_json(const struct doctor_finding *f);
 cJSON *doctor_report_to_json(const struct doctor_report *r);
 
@@ -70,19 +72,22 @@ void doctor_check_client(struct doctor_report *r, const struct conductor_status 
 void doctor_check_cluster(struct doctor_report *r, const struct conductor_status *s);
 /* Checks the safe head, the op-nodes' L1 heads, and whether members are on different branches. */
 void doctor_check_l1(struct doctor_report *r, const struct conductor_status *s);
-/* Checks whether the voters could confirm an L1 reorg. */
+/* Checks whether the voters could confirm an L1 reorg. Also reports faulty L1 endpoints, and op-nodes that are shared
+ * by several members or follow another chain. */
 void doctor_check_evidence(struct doctor_report *r, const struct conductor_status *s);
 /* Checks the members' fsync latency. */
 void doctor_check_disks(struct doctor_report *r, const struct conductor_status *s);
-/* doctor_check_node calls these checks. */
+/* Parts of doctor_check_node. They report the node's wait reason and hold-down, and problems with its retained
+ * payloads. */
 void doctor_check_waits(struct doctor_report *r, const struct conductor_status *s);
 void doctor_check_retention(struct doctor_report *r, const struct conductor_status *s);
-/* doctor_check_cluster calls these checks. */
+/* Parts of doctor_check_cluster. They check for lost or rejected blocks, missing gossip, faults of single members, and
+ * non-voters that should be promoted. */
 void doctor_check_recovery(struct doctor_report *r, const struct conductor_status *s);
 void doctor_check_publishing(struct doctor_report *r, const struct conductor_status *s);
 void doctor_check_members(struct doctor_report *r, const struct conductor_status *s);
 void doctor_check_non_voters(struct doctor_report *r, const struct conductor_status *s);
-/* Adds a finding and returns false if the node is not a member of a cluster. */
+/* Returns whether the node is a member of a cluster, and adds a finding if it is not. */
 bool doctor_check_membership(struct doctor_report *r, const struct conductor_status *s);
 
 #endif

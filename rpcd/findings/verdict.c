@@ -39,8 +39,9 @@ struct member_state verdict_member_state(const struct conductor_status *s, const
     return (struct member_state){ready_reason_texts(own)->name, ready_reason_texts(own)->state, false};
 }
 
-/* Returns the finding that the verdict quotes, or NULL. A stop or an override takes precedence over an outage: a
- * stopped node never sequences, and an override is the operator's response to the outage. */
+/* Returns the finding to quote in the one-sentence summary of the cluster, or NULL. A finding about a stopped or
+ * overridden conductor takes precedence over one about an outage. A stopped node would not sequence even without the
+ * outage, and an override is the operator's response to the outage. */
 static const struct doctor_finding *find_headline(const struct doctor_report *r)
 {
     for (const struct doctor_finding *f = r->findings; f < r->findings + r->count; f++)
@@ -101,7 +102,7 @@ void verdict_summarize(const struct conductor_status *s, const struct doctor_rep
         APPEND(ret, "The chain is halted. %s leads, and waits for an operator to end the halt.", s->leader_id);
     } else if (s->halt.kind == HALT_PAUSED && !s->leader->is_sequencing) {
         APPEND(ret, "The chain is halted. %s leads, but all conductors are paused.", s->leader_id);
-    } else if (s->is_leader && s->wait != WAIT_NONE) { /* Only the leader's own status has the leader's wait reason. */
+    } else if (s->is_leader && s->wait != WAIT_NONE) { /* A follower's status lacks the leader's wait reason. */
         APPEND(ret, "%s leads, and waits for %s.", s->leader_id, s->wait_text);
     } else if (!s->leader->is_sequencing) {
         APPEND(ret, "%s leads, but its sequencer is not running (%s).", s->leader_id,

@@ -21,9 +21,9 @@ void verdict_summarize(const struct conductor_status *s, const struct doctor_rep
 /* Returns "good", "warn" or "bad". */
 const char *verdict_level_name(enum verdict_level level);
 
-/* The state to display for a member. It is the member's readiness reason, unless "unreachable", "no_quorum" or
- * "no_leader" overrules that. A member reports only on its own op-node, so it calls itself ready even in a cluster that
- * cannot commit. */
+/* The state to display for a member. This is the member's readiness reason, unless the code "unreachable", "no_quorum"
+ * or "no_leader" replaces it (`is_overruled`). The replacement is needed because a member reports only on its own
+ * op-node, and thus calls itself ready even in a cluster that cannot commit. */
 struct member_state {
     const char *code, *text;
     bool is_overruled;

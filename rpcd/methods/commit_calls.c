@@ -17,7 +17,8 @@
 #include <strings.h>
 
 #define COMMITS_MAX 64
-/* The interval at which rpcd checks whether held commits can be sent. */
+/* rpcd holds a commit back while no leader is ready. It checks at this interval whether held commits can be sent to
+ * consensus. */
 #define HOLD_PERIOD_MS 2
 /* The delay before a commit is sent again after a transient error from consensus. */
 #define RETRY_NS UINT64_C(5000000)
@@ -25,8 +26,8 @@
  * replaces a hung consensus process much sooner. */
 #define ANSWER_MAX_NS UINT64_C(60000000000)
 /* Some clients retry a refused commit in a busy loop. A retry counts as a repeat if it arrives within REPEAT_SOON_NS of
- * the refusal, which is sooner than op-node would send it. From the REPEATS_BEFORE_DELAY-th consecutive repeat on, each
- * is delayed by REPEAT_DELAY_NS. */
+ * the refusal, which is sooner than op-node itself would retry. From the REPEATS_BEFORE_DELAY-th consecutive repeat on,
+ * rpcd delays each repeat by REPEAT_DELAY_NS. */
 #define REPEAT_SOON_NS UINT64_C(25000000)
 #define REPEAT_DELAY_NS UINT64_C(250000000)
 #define REPEATS_BEFORE_DELAY 8
@@ -170,7 +171,8 @@ enum commit_action commit_choose_action(const struct page_consensus *consensus, 
 
 static void on_result(void *ctx, int rc, const void *body, int *fd);
 
-/* Returns whether the commit was sent to consensus. If not, the commit stays held. */
+/* Tries to send the commit to consensus, and returns whether that worked. If not, the commit keeps waiting for another
+ * attempt. */
 static bool send_commit(struct commit *c, uint64_t now_ns)
 {
     struct commits *cs = c->all;
@@ -191,7 +193,8 @@ static bool send_commit(struct commit *c, uint64_t now_ns)
     return true;
 }
 
-/* Sends a held commit, refuses it, or keeps holding it. A refusal frees `c`. */
+/* Handles a commit that is not yet sent: sends it to consensus, refuses it, or keeps it waiting for a leader. A refusal
+ * frees `c`. */
 static void step(struct commit *c, uint64_t now_ns)
 {
     struct commits *cs = c->all;
@@ -321,8 +324,8 @@ static struct commit *commit_new(struct commits *cs, const struct http_request *
     return c;
 }
 
-/* Creates a held commit, which takes ownership of the record. On failure, it releases the record, writes the error
- * message to `text`, and returns NULL. */
+/* Creates a commit that waits to be sent to consensus, and that takes ownership of `record`. On failure, releases the
+ * record, writes the error message to `text`, and returns NULL. */
 static struct commit *admit_commit(struct commits *cs, const struct http_request *req, struct commit_record *record,
                                    char *text, size_t text_size)
 {
@@ -354,7 +357,8 @@ static void start(struct commit *c)
 struct json_commit {
     struct rpc_call *call;
     struct json_span payload;
-    /* The fast path guessed where the payload ends, so a syntax error may only mean that the guess was wrong. */
+    /* The request was not fully parsed, and the end of `payload` is only a guess (jsonrpc_peek_commit). A syntax error
+     * may therefore only mean that the guess was wrong. */
     bool is_guess;
     struct commit_record record;
     int rc;
@@ -425,9 +429,9 @@ void commit_payload(struct rpc_call *call)
     read_call(call, call->args.value[0], false);
 }
 
-/* Checks for the content type that op-node sends. Requiring it keeps foreign web pages from submitting blocks: a
- * browser sends this type to another origin only after a CORS preflight, but it would send a body without a type
- * directly. */
+/* Returns whether `type` is the content type with which op-node sends SSZ commits. Requiring this type keeps foreign
+ * web pages from submitting blocks. A browser sends this type to another origin only after a CORS preflight, whereas it
+ * sends a body without a type directly. */
 static bool is_octet_stream(const char *type)
 {
     static const char wanted[] = "application/octet-stream";

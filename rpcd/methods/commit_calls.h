@@ -31,25 +31,28 @@ struct commits;
 /* Creates the list of commits in progress, which borrows `app` for its lifetime. Returns NULL when out of memory. */
 struct commits *commits_new(struct rpcd *app);
 
-/* Serves conductor_commitUnsafePayload on the fast path, where jsonrpc_peek_commit has only guessed the end of the
- * payload. If the payload turns out to be malformed, the whole request is parsed again. */
+/* Serves a conductor_commitUnsafePayload request that has not been parsed as a whole. jsonrpc_peek_commit has only
+ * guessed where `payload` ends, so if the payload turns out to be malformed, the whole request is parsed and served
+ * again. */
 void commit_try_fast_path(struct rpc_call *call, struct json_span payload);
 /* Serves POST /commit-unsafe-payload, whose body is an SSZ envelope. */
 void commit_binary(struct rpcd *app, struct http_request *req);
 /* Counts and logs a commit that fails because of its encoding or size, without answering it. `req` may be NULL. */
 void commit_note_unreadable(struct rpcd *app, const struct http_request *req, const char *reason);
 
-/* Re-evaluates the held commits and the deadlines now, instead of waiting for the timer. */
+/* Sends or refuses the commits that wait for a leader, if that is possible now, and fails overdue commits. A timer also
+ * does this periodically. */
 void commits_wake(struct commits *cs);
 /* These return the number of held commits, which wait for a leader, and of sent commits, which wait for consensus. */
 uint32_t commits_held_count(const struct commits *cs);
 uint32_t commits_sent_count(const struct commits *cs);
 
-/* What to do with a held commit. It is refused if another node leads (OTHER) or if Raft has stopped on this node
- * (STOPPED). */
+/* What to do with a commit that rpcd has not yet sent to consensus: send it, keep holding it, or refuse it because
+ * another node leads (OTHER) or because Raft has stopped on this node (STOPPED). */
 enum commit_action { COMMIT_SEND, COMMIT_HOLD, COMMIT_REFUSE_OTHER, COMMIT_REFUSE_STOPPED };
-/* Decides what to do with a held commit, without side effects. `consensus` comes from status_read_leadership, or is
- * NULL if that page is stale. `has_channel` says whether the channel to consensus is open. */
+/* Decides what to do with a commit that has not yet been sent to consensus, without side effects. `consensus` is the
+ * shared page from status_read_leadership, or NULL if that page is stale. `has_channel` says whether the channel to
+ * consensus is open. */
 enum commit_action commit_choose_action(const struct page_consensus *consensus, bool has_channel, const char *self_id);
 
 #endif

@@ -13,8 +13,8 @@
 /* A membership change may take this long, because a new voter must catch up with the log before it is added. */
 #define MEMBER_TIMEOUT_MS 25000
 #define HEAD_TIMEOUT_MS 5000
-/* The deadline for consensus is this much earlier than rpcd's own, so that its more specific error message arrives in
- * time. */
+/* The deadline that rpcd gives to consensus is this much earlier than rpcd's own, so that the more specific error
+ * message from consensus arrives in time. */
 #define MARGIN_MS 500
 
 void reply_consensus_failure(struct rpc_call *call, int rc)

@@ -89,13 +89,14 @@ int commit_body_read(struct commit_record *ret, const void *data, size_t len, bo
     memset(ret, 0, sizeof *ret);
     ret->fd = -1;
     size_t bound = is_ssz ? PAYLOAD_RECORD_HEADER_BYTES + len : payload_json_record_bound(len);
-    /* A large JSON body is mostly hex, so its record nearly always fits into a little more than half of its length.
-     * Reserving only that much makes the ring suffice more often. The fallback, a memfd, is slower because each new
-     * page costs a page fault. */
+    /* A large JSON body is mostly hex, so its payload record nearly always needs little more than half of the body's
+     * length. If only that much is reserved, the record fits into the ring more often. The fallback, a memfd, is slower
+     * because each new page costs a page fault. */
     size_t reserved = is_ssz || len < LARGE_JSON_BYTES ? bound : len / 2 + len / 16;
     uint8_t *dst = ring_reserve(ring, reserved, &ret->offset);
     int64_t n = dst != NULL ? parse(data, len, is_ssz, dst, reserved, text, text_size) : 0;
-    /* The estimate was too small, for example because unknown fields do not shrink. Retry with the upper bound. */
+    /* The reserved space was too small, for example because unknown JSON fields keep their size in the record. Retry
+     * with the upper bound of the record's size. */
     if (n == OC_ERANGE && reserved < bound) {
         ring_release(ring, ret->offset);
         dst = ring_reserve(ring, bound, &ret->offset);

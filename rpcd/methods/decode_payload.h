@@ -11,8 +11,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The limit for the total size of all memfds. The largest payload fits twice, because op-node may send it again while
- * consensus still holds the first copy. */
+/* The limit for the total size of the memfds that hold payloads which did not fit into the ring buffer. The largest
+ * payload fits twice, because op-node may send it again while consensus still holds the first copy. */
 #define COMMIT_MEMFD_MAX_BYTES (2 * (uint64_t)PAYLOAD_SSZ_MAX_BYTES + (1 << 20))
 
 struct commit_record {
@@ -22,8 +22,9 @@ struct commit_record {
     struct block_id block;
 };
 
-/* Decodes a JSON or SSZ payload envelope. *memfd_bytes is the running total of all memfds, which this function updates.
- * Returns 0, or else OC_ESYNTAX, OC_ERANGE (too large) or OC_EFULL with an error message in `text`. */
+/* Decodes a JSON or SSZ payload envelope into a payload record in `ring`, or in a new memfd if the ring is full.
+ * *memfd_bytes is the total size of all such memfds, which this function updates. Returns 0, or else OC_ESYNTAX,
+ * OC_ERANGE (too large) or OC_EFULL with an error message in `text`. */
 int commit_body_read(struct commit_record *ret, const void *data, size_t len, bool is_ssz, struct ring *ring,
                      uint64_t *memfd_bytes, char *text, size_t text_size);
 /* These three functions, called in order, do the work of commit_body_read for a very large JSON body, always with a

@@ -10,8 +10,8 @@ static bool walk_over(struct json_walk *walk, struct json_span value)
     return json_walk_start(walk, (struct json_cursor){.at = value.at, .end = value.at + value.len});
 }
 
-/* Returns whether this conductor serves the method that an OpenRPC description is about. The generator always writes
- * the method's name as the first JSON member. */
+/* Returns whether this conductor serves the method that an OpenRPC description is about. The description comes from
+ * packaging/generate-rpc-docs, which always writes the method's name as the first JSON member. */
 static bool is_served(const struct rpcd *app, struct json_span description)
 {
     struct json_walk walk;

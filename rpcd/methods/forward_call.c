@@ -24,9 +24,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* This is longer than the timeout of consensus, so that the caller gets the more specific error from consensus. */
+/* rpcd's timeout for a forwarded call. It is longer than the timeout of consensus, so that the caller gets the more
+ * specific error from consensus. */
 #define TIMEOUT_MS (CALL_LONGEST_MS + 1000)
-/* Reads may not use the last few slots, so that monitoring cannot block an operator's command. */
+/* Read-only calls have a lower limit of forwarded calls in flight, so that monitoring cannot block an operator's
+ * command. */
 #define READS_IN_FLIGHT_MAX (CALLS_IN_FLIGHT_MAX - 8)
 
 #define UNREADABLE "gave an answer that cannot be read"
@@ -56,8 +58,8 @@ static void refuse(struct forwarding *p, int code, enum reason_code reason, cons
     forwarding_free(p);
 }
 
-/* Reports that the member's answer did not arrive. REASON_UNCONFIRMED means that the member may have received the call.
- * A read has no effects, so for a read that reason becomes REASON_UNREACHABLE. */
+/* Answers the caller that no usable answer arrived from the target member. REASON_UNCONFIRMED means that the member may
+ * have run the call. That does not matter for a read-only call, which gets REASON_UNREACHABLE instead. */
 static void reply_not_reached(struct forwarding *p, const char *why, enum reason_code reason)
 {
     char text[2 * TEXT_SIZE];
@@ -95,8 +97,9 @@ static void reply(void *ctx)
     forwarding_free(p);
 }
 
-/* Takes ownership of `answer`, or reports a failure if it is NULL. For a local call, `answer` is the response text. For
- * a forwarded call, it is an empty buffer into which the text in p->fd will be read. */
+/* Starts parsing the target member's answer, which is then relayed to the caller. Takes ownership of `answer`, or
+ * reports a failure if it is NULL. If the target is this node, `answer` is the response text. Otherwise it is an empty
+ * buffer into which the text in p->fd will be read. */
 static void handle_answer(void *ctx, char *answer, size_t len)
 {
     struct forwarding *p = ctx;
@@ -188,8 +191,8 @@ static void forward(struct forwarding *p)
                           REASON_UNREACHABLE);
 }
 
-/* Checks that the inner method exists, may be forwarded, and is allowed for the caller. If not, answers the call with
- * an error and returns false. */
+/* Checks that the method which conductor_onMember is asked to run exists, may be forwarded, and is allowed for the
+ * caller. If not, answers the call with an error and returns false. */
 static bool check_method(struct rpc_call *call, const char *name, const struct method *m)
 {
     struct jsonrpc_error e = {.code = 0};

@@ -11,8 +11,8 @@
 #include <string.h>
 
 #define TIMEOUT_NS UINT64_C(5000000000)
-/* The deadline for consensus is this much earlier than rpcd's own, so that its more specific error message arrives in
- * time. */
+/* The deadline that rpcd gives to consensus is this much earlier than rpcd's own, so that the more specific error
+ * message from consensus arrives in time. */
 #define MARGIN_NS UINT64_C(500000000)
 /* A halt's reason is accepted up to this length, and truncated to fit the log entry. An emergency halt must not fail
  * because of a wordy reason. */

@@ -13,7 +13,8 @@
 
 static const char not_leader[] = "refusing to proxy request to non-leader sequencer";
 
-/* The maximum widths of the hex arguments. The Go op-conductor parses block numbers as int64. */
+/* The maximum bit lengths of the hex arguments. BLOCK_BITS is 63 because the Go op-conductor parses block numbers as
+ * int64. */
 #define BLOCK_BITS 63
 #define OUTPUT_BITS 64
 #define SIZE_BITS 256
@@ -63,8 +64,8 @@ static bool is_tag(struct json_span value)
     return false;
 }
 
-/* If an argument is invalid, answers the call with an error and returns false. As in the Go op-conductor, this check
- * precedes the check for leadership. */
+/* Validates the arguments of a proxied call. If one is invalid, answers the call with an error and returns false. As in
+ * the Go op-conductor, this check precedes the check for leadership. */
 static bool check_args(struct rpc_call *call)
 {
     const struct json_span *args = call->args.value;
@@ -91,7 +92,8 @@ static bool check_args(struct rpc_call *call)
     return problem == NULL;
 }
 
-/* Only the leader proxies read methods, because clients such as op-batcher use them to find the active sequencer. */
+/* Returns whether the call must be refused because this node does not lead. Only the leader proxies read methods,
+ * because clients such as op-batcher use them to find the active sequencer. */
 static bool must_refuse_as_non_leader(const struct rpc_call *call)
 {
     return call->msg.method->access == ACCESS_READ && !status_answers_leader(&call->app->status);
@@ -106,7 +108,7 @@ struct answer {
     struct json_span result, error;
 };
 
-/* Parses the upstream answer. This may run in a thread. */
+/* Parses the answer from op-node or the execution client. This may run in a thread. */
 static void read_answer(void *ctx)
 {
     struct answer *a = ctx;
@@ -158,7 +160,8 @@ static void forward(struct rpc_call *call, const char *url)
         rpc_reply_error(call, JSONRPC_SERVER, "%s", not_leader);
         return;
     }
-    /* A witness must not answer "method not found" (-32601), because op-batcher exits on that error. */
+    /* Only a witness has no URL to proxy to. It must not answer "method not found" (-32601), because op-batcher exits
+     * on that error. */
     if (url[0] == '\0') {
         rpc_reply_error(call, JSONRPC_SERVER, "this node is a witness and has no clients to proxy to: use a sequencer");
         return;

@@ -15,7 +15,7 @@
 #include <sys/mman.h>
 
 #define TIMEOUT_MS 5000
-/* The cached JSON is freed after this long without a reader. */
+/* The cached JSON of the last requested payload is freed when no call has asked for a payload for KEEP_MS. */
 #define KEEP_MS 5000
 /* The allowance for the key names and punctuation in a payload's JSON. */
 #define JSON_FRAME_BYTES ((size_t)8 << 10)
@@ -25,7 +25,7 @@ struct reader {
     struct rpc_call *call;
     struct msg_payload_get request;
     uint64_t deadline_ns;
-    /* The following fields hold the outcome of the reader's round. */
+    /* The following fields hold the outcome of the request to consensus that served this call. */
     struct http_buffer *json; /* The payload as JSON, or NULL after the error `rc`. */
     int rc;
     const char *text;
@@ -34,7 +34,8 @@ struct reader {
 struct payload_readers {
     struct rpcd *app;
     struct reader *waiting, **waiting_end;
-    struct reader *round; /* The readers of the current round, or NULL if no round is in progress. */
+    /* The calls that share the request to consensus that is in progress (a "round"), or NULL if there is none. */
+    struct reader *round;
     struct http_buffer *json;
     struct payload_identity version; /* Identifies the payload in `json`, or the one that is being encoded. */
     uv_timer_t expiry;
@@ -74,8 +75,9 @@ static void answer(void *ctx)
     free(r);
 }
 
-/* Answers all readers of the round, with all->json if `rc` is 0, and starts the next round. `text` is the error message
- * as a string literal, or NULL for the default message of `rc`. */
+/* Answers all calls that shared the finished request to consensus, with all->json if `rc` is 0, and starts the request
+ * for the next waiting calls. `text` is the error message as a string literal, or NULL for the default message of
+ * `rc`. */
 static void finish_round(struct payload_readers *all, int rc, const char *text)
 {
     struct reader *round = all->round;
@@ -88,14 +90,14 @@ static void finish_round(struct payload_readers *all, int rc, const char *text)
         next = r->next;
         client_queue_add(&all->app->client_queue, CLIENT_QUEUE_OTHERS, answer, r);
     }
-    /* The round ends only here, so that a reader that asks again from within its answer cannot start a round ahead of
-     * the waiting readers. */
+    /* all->round is cleared only after the answers, because an answered client may call again at once. While all->round
+     * is set, that new call cannot start a request to consensus ahead of the calls that are already waiting. */
     all->round = NULL;
     uv_timer_start(&all->expiry, on_expiry, KEEP_MS, 0);
     start_round(all);
 }
 
-/* Encodes the mapped record as JSON and unmaps it. This may run in a thread. */
+/* Encodes the mapped payload record as JSON and unmaps it. This may run in a thread. */
 static void encode(void *ctx)
 {
     struct payload_readers *all = ctx;
@@ -159,7 +161,8 @@ static bool is_same_request(const struct msg_payload_get *a, const struct msg_pa
     return a->is_discarded == b->is_discarded && block_id_equal(&a->block, &b->block);
 }
 
-/* Moves all waiting readers that ask for `request` into the round. Returns the latest of their deadlines. */
+/* Moves all waiting calls that ask for the same payload as `request` to all->round, so that one request to consensus
+ * serves them all. Returns the latest of their deadlines. */
 static uint64_t gather_round(struct payload_readers *all, const struct msg_payload_get *request)
 {
     struct reader **round_end = &all->round, **link = &all->waiting;

@@ -10,7 +10,7 @@
 struct payload_readers;
 struct rpcd;
 
-/* Creates the queue of readers. Returns NULL when out of memory. */
+/* Creates the queue of the calls that wait for a payload from consensus. Returns NULL when out of memory. */
 struct payload_readers *payload_readers_new(struct rpcd *app);
 
 #endif

@@ -9,11 +9,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* The timeout for killing the client is very long, because releasing the refusal earlier would let the client gossip
- * the block. The client waits without a limit, and the supervisor may be hung. */
+/* How long rpcd withholds a commit's error while it waits for the supervisor to kill the managed client. The timeout is
+ * very long, because the supervisor may be hung, and the client would gossip the uncommitted block on receiving the
+ * error. The client itself waits without a limit. */
 #define KILL_TIMEOUT_MS UINT64_C(3600000)
-/* A client that is merely busy for longer than this is killed needlessly, which is safer than letting it gossip a
- * refused block. */
+/* How long the managed client has to answer the admin call of probe_node before it is killed. A client that is merely
+ * busy for longer is killed needlessly, which is safer than letting it gossip a refused block. */
 #define PROBE_TIMEOUT_MS 500
 
 struct held_refusal {
@@ -62,13 +63,13 @@ static void on_probe(void *ctx, struct outbound_reply *result)
 }
 
 /* Sends the managed client an admin call, to find out whether it is the sender of the refused commit. Returns whether
- * the probe was sent. kona-node commits and serves admin calls in the same task (see "commit hangs" in tests/contract).
- * If it answers while the commit is still unanswered, the commit came from another caller, and the client need not be
- * killed.
+ * the admin call was sent. kona-node commits and serves admin calls in the same task, so it answers none while it waits
+ * for a commit (see "commit hangs" in tests/contract). If it does answer, the commit came from another caller, and the
+ * client need not be killed.
  *
- * Asking the execution client for the block would not work, because gossip from a new leader may already have replaced
- * the block there. A commit without the managed client's token proves nothing either, because the operator may have
- * given the client another URL. */
+ * Asking the execution client whether it has the block would not identify the sender, because gossip from a new leader
+ * may already have replaced the block. Nor does the absence of the managed client's token, because the operator may
+ * have given that client another conductor URL. */
 static bool probe_node(struct held_refusal *r)
 {
     static const char body[] = "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"admin_sequencerActive\",\"params\":[]}";
@@ -84,12 +85,13 @@ static bool probe_node(struct held_refusal *r)
 static bool must_hold(struct rpc_call *call, int rc)
 {
     struct page_supervisor supervisor;
-    /* OC_EGAP means that the client has already gossiped an earlier, uncommitted block. No other node is building, so
-     * consensus can adopt both blocks, and the client need not be killed. */
+    /* OC_EGAP means that the block builds on an uncommitted block, which the client has already gossiped. No other node
+     * is building, so consensus can adopt both blocks, and the client need not be killed. */
     if (rc == OC_EGAP || !is_caller_waiting(call))
         return false;
-    /* The managed client sends a malformed payload only after an unknown hard fork. A malformed payload from any other
-     * caller must not get the client killed. */
+    /* A malformed payload gets the managed client killed only if the commit has that client's token. The client sends
+     * such a payload only after a hard fork that this release does not know, whereas any other caller can send one at
+     * any time. */
     if (rc == OC_ESYNTAX && !rpc_call_caller(call)->is_managed_node)
         return false;
     return !status_read_supervisor(&call->app->status, &supervisor) || supervisor.kills_node_on_refusal != 0;

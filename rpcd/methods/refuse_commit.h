@@ -8,8 +8,9 @@
 
 #include "rpcd/rpc/calls.h"
 
-/* Answers the call with `prefix` and `text` as the error message, now or after the client has been killed. `prefix` is
- * a string literal, and is "" if the payload could not be decoded. */
+/* Answers a failed commit with `prefix` and `text` as the error message. If the managed client would gossip the block
+ * despite the error, the answer waits until the supervisor has killed that client. `prefix` is a string literal, and is
+ * "" if the payload could not be decoded. */
 void refuse_commit(struct rpc_call *call, int rc, const char *prefix, const char *text);
 
 #endif

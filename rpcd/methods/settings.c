@@ -18,9 +18,9 @@
 #define FINGERPRINT_BYTES 4
 #define FINGERPRINTS_SIZE 64
 
-/* Writes a short fingerprint of each JWT secret as the last member of a JSON object, closes the object, and returns the
- * length. Fingerprints show whether members share a secret without revealing it. rpcd adds them because the supervisor
- * has no hash function. */
+/* Writes "secret_fingerprints" as the last member of a JSON object, closes the object, and returns the length. The
+ * short fingerprint of each JWT secret shows whether conductors share that secret, without revealing it. rpcd adds the
+ * fingerprints to the supervisor's answer because the supervisor has no hash function. */
 static size_t put_fingerprints(const struct config_rpcd *config, char ret[FINGERPRINTS_SIZE])
 {
     static const char purpose[] = "op-conductor fingerprint";

@@ -50,8 +50,9 @@ void answer_switch(struct rpc_call *call)
         rpc_reply_bool(call, s.overridden != 0);
 }
 
-/* A node that was a member, or is meant to be one, reports itself as unhealthy while it is outside its cluster. A new
- * node that has not been added yet may be healthy, because op-conductor-ops waits for that before it adds the node. */
+/* Answers conductor_sequencerHealthy. A node that was a member, or is meant to be one, reports itself as unhealthy
+ * while it is outside its cluster. A new node that has not been added yet may be healthy, because op-conductor-ops adds
+ * a node only once it is healthy. */
 void answer_healthy(struct rpc_call *call)
 {
     struct page_supervisor s;

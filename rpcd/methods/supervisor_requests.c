@@ -8,8 +8,8 @@
 
 #include <string.h>
 
-/* Requests that only set a flag get the short timeout. Those that may transfer leadership, or start or stop a process,
- * get the long one. */
+/* Requests that only set a flag get SWITCH_TIMEOUT_MS. Those that may transfer leadership, or start or stop a process,
+ * get LONG_TIMEOUT_MS. */
 #define SWITCH_TIMEOUT_MS 5000
 #define LONG_TIMEOUT_MS 20000
 

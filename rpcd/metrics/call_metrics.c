@@ -20,7 +20,7 @@ enum { CODE_COUNT = sizeof codes / sizeof codes[0] };
 enum stage {
     STAGE_BODY,
     STAGE_PARSE,
-    STAGE_TO_CONSENSUS, /* The metric's label for this stage is "hand_over". */
+    STAGE_TO_CONSENSUS, /* The transfer from rpcd to consensus, labelled "hand_over" in the metric. */
     STAGE_PROPOSE,
     STAGE_QUORUM,
     STAGE_APPLY,

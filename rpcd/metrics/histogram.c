@@ -4,7 +4,7 @@
 
 /* ---- upper bounds of the buckets, in seconds or bytes ---- */
 
-/* The supervisor's histograms use these buckets too, so their bounds are defined in shared/shm/page_histogram.h. */
+/* The supervisor's histograms also use buckets_of_calls, so its bounds are defined in shared/shm/page_histogram.h. */
 const struct histogram_buckets buckets_of_calls = {PAGE_BUCKET_COUNT, {PAGE_BUCKET_BOUNDS}};
 const struct histogram_buckets buckets_of_commits = {9, {.001, .0025, .005, .01, .025, .05, .1, .25, .5}};
 const struct histogram_buckets buckets_of_commit_stages = {

@@ -1,4 +1,4 @@
-/* Prometheus histograms. To change buckets, see the top of histogram.c. */
+/* Prometheus histograms. The bounds of their buckets are defined at the top of histogram.c. */
 #ifndef OC_RPCD_METRICS_HISTOGRAM_H
 #define OC_RPCD_METRICS_HISTOGRAM_H
 

@@ -339,8 +339,8 @@ static void put_orders(struct text *out, const struct page_consensus *p, const c
         put_server(out, "op_conductor_peer_drained", &p->servers[i], p->servers[i].is_drained != 0);
 }
 
-/* Writes the state of this node's L1 endpoint. The state comes from the node's own status report, so it is unknown
- * while the node is not a member. */
+/* Writes the metrics of this node's L1 endpoint. Its state comes from this node's own entry in the list of members, so
+ * the state is unknown while this node is not a member. */
 static void put_l1_endpoint(struct text *out, const struct page_consensus *p, const char *own_id)
 {
     const struct page_server *self = find_member(p, own_id);
@@ -423,8 +423,8 @@ void metrics_put_pages(const struct status *status, struct metrics_cpu *cpu, str
     struct page_consensus consensus;
     struct page_health health;
     struct page_supervisor supervisor;
-    /* A stale consensus page still provides useful numbers, but the metrics must not claim from it that any node leads.
-     * Missing pages read as zeros. */
+    /* A stale consensus page still provides useful numbers, but its leadership fields are cleared, because they may no
+     * longer be true. Missing pages read as zeros. */
     bool is_fresh = status_read_consensus(status, &consensus);
     if (!is_fresh && status_read_consensus_any_age(status, &consensus)) {
         consensus.leader_ready = 0;

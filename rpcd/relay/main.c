@@ -87,8 +87,8 @@ static void before_sleep(uv_prepare_t *prepare)
         _Exit(WORKER_EXIT_OK);
 }
 
-/* Clients may use at most half of the file descriptors, because handshakes and the connection to the source need some
- * too. */
+/* Returns the maximum number of flashblocks clients. They may use at most half of the file descriptors, because
+ * unfinished handshakes and the connection to the flashblocks source need some too. */
 static uint32_t find_client_limit(uint64_t descriptors)
 {
     if (descriptors / 2 >= CLIENTS_MAX)
@@ -105,7 +105,7 @@ int main(void)
     if (code != 0)
         return code;
     const uint32_t clients_max = find_client_limit(p.worker.descriptor_limit);
-    /* This must precede the sandbox, because OpenSSL reads its configuration file. */
+    /* libcurl must be initialized before the sandbox is entered, because OpenSSL reads its configuration file. */
     const CURLcode curl_code = curl_global_init(CURL_GLOBAL_DEFAULT);
     const int reserve_fd = loop_open_reserve();
     const struct sandbox_needs needs = {.serves = true, .urls = {p.config.source_url, p.config.proxy}};

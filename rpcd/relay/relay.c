@@ -25,7 +25,8 @@ static bool may_log(struct log_budget *budget)
     return true;
 }
 
-/* Updates the gate with the term in which this node leads. Returns the current monotonic time. */
+/* Reads the term in which this node leads, and passes it to r->gate, which decides whether flashblocks are forwarded.
+ * Returns the current monotonic time. */
 static uint64_t read_leadership(struct relay *r)
 {
     const uint64_t term = status_leading_term(&r->status, r->gate.term), now_ms = clock_mono_ms();
@@ -72,8 +73,9 @@ static void on_source_event(void *ctx, enum subscription_event event, const char
 
 /* ---- the clients ---- */
 
-/* Checks, just before a queued flashblock is sent, that leadership has not changed since it arrived. A slow client
- * could otherwise receive it when another node already leads. */
+/* Returns whether leadership is unchanged since a queued flashblock arrived, at which time r->gate.changes was
+ * `changes`. The WebSocket server asks just before it sends the flashblock. A slow client could otherwise receive the
+ * flashblock when another node already leads. */
 static bool still_leads(void *ctx, uint64_t changes)
 {
     struct relay *r = ctx;
@@ -124,8 +126,8 @@ int relay_start(struct relay *r, uv_loop_t *loop, const struct config_relay *con
 
 void relay_update(struct relay *r)
 {
-    /* The term is read before the socket is checked. Everything that arrives after the socket was found empty then
-     * belongs to that term. */
+    /* Read the term first, and only then check whether the source's socket is empty. In this order, every flashblock
+     * that arrives after the check is known to have arrived after the term began. */
     const uint64_t now_ms = read_leadership(r);
     if (subscription_is_drained(&r->source))
         gate_on_drained(&r->gate, now_ms);

@@ -27,7 +27,8 @@ struct relay {
  * Returns 0 or -ENOMEM. */
 int relay_start(struct relay *r, uv_loop_t *loop, const struct config_relay *config, uint32_t clients_max);
 
-/* Updates the gate and r->page. This must be called in every iteration of the event loop. */
+/* Updates the decision whether to forward flashblocks (r->gate) and the state to publish (r->page). This must be called
+ * in every iteration of the event loop. */
 void relay_update(struct relay *r);
 
 #endif

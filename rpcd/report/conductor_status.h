@@ -40,7 +40,7 @@ struct member_status {
     enum reason_code refusal_reason;
     uint64_t suffrage, level;
     uint64_t contact_age_ms; /* The time since the member's last message, or STATUS_NEVER. */
-    bool exists;             /* False for the placeholder that member_find returns for a non-member. */
+    bool exists;             /* False only in the all-empty entry that member_find returns for an unknown name. */
     bool is_self, is_leader, is_voter, is_drained, is_awaited, is_forked, is_reachable;
     bool has_report;
     bool is_current; /* The member is reachable, and its last status report is recent. */
@@ -53,7 +53,7 @@ struct member_status {
     uint32_t failing; /* The HEALTH_BIT of each failing health check. */
     const char *readiness_name, *op_node_id;
     uint64_t failures, priority, disk_ms, l1_timestamp, timeouts, empty_blocks;
-    uint64_t clock_ms; /* The member's wall clock at the time of this status, or 0 if unknown. */
+    uint64_t clock_ms; /* The member's wall clock at the moment when the status was produced, or 0 if unknown. */
     struct status_block unsafe_head;
     struct status_chain chain;
     struct {
@@ -90,12 +90,14 @@ struct status_range {
     const char *last_hash;
 };
 
-/* A decoded status has pointers into itself and into the JSON, so it must not be copied. */
+/* A decoded result of conductor_status. It has pointers into itself and into the JSON, so it must not be copied. */
 struct conductor_status {
     const cJSON *json;
     bool has_answered;
-    bool can_forward;        /* The node runs 0.2.0 or later, which has conductor_onMember, halts and drains. */
-    const char *missing_key; /* The first absent JSON key, as is normal for earlier releases, or NULL. */
+    bool can_forward; /* The node runs 0.2.0 or later, which has conductor_onMember, halts and drains. */
+    /* The first expected key that the JSON lacks, or NULL. Absent keys are normal in the status of an earlier
+     * release. */
+    const char *missing_key;
     const char *invalid_key; /* The first JSON key whose value had the wrong type, or NULL. */
 
     /* The state of the conductor that sent the status. */
@@ -117,7 +119,8 @@ struct conductor_status {
     struct status_block node_head, safe_head;
     uint64_t safe_lag_s, safe_interval_s, l1_lag_s, block_time_ms;
     struct {
-        /* CLIENT_AUTO for a witness, an earlier release, or an op-node that has never answered. */
+        /* The kind of consensus client. It is CLIENT_AUTO (not detected) if the conductor is a witness or runs an
+         * earlier release, or if its op-node has never answered. */
         enum client_kind kind;
         enum client_fault fault;
         enum engine_state engine;
@@ -138,7 +141,8 @@ struct conductor_status {
     uint64_t term, lost_index, membership_version, level, highest_level, election_timeout_ms, disk_ms;
     unsigned member_count, voters, reachable_voters, quorum;
     struct member_status members[CLUSTER_SERVERS_MAX], no_member;
-    /* The answering node and the leader among `members`. Each points to `no_member` if absent, never to NULL. */
+    /* The entries in `members` of the node that sent the status and of the leader. A pointer without such an entry
+     * points to `no_member`, and is never NULL. */
     const struct member_status *self, *leader;
 
     /* The replicated state, and the statistics of commits and retained payloads. */
@@ -159,8 +163,8 @@ struct conductor_status {
         const char *from, *reason; /* `reason` is "" if no commit has been unreadable. */
     } unreadable_commit;
 
-    /* Why conductorctl could not reach the leader through this node. route_note_failure sets these fields, which are
-     * not part of the JSON. */
+    /* Why a call of conductorctl did not reach the leader when the node that sent the status was asked to forward it.
+     * route_note_failure sets these fields, which are not part of the JSON. */
     struct {
         bool is_rejected;
         enum reason_code reason;
@@ -171,8 +175,8 @@ struct conductor_status {
 #define FOR_EACH_MEMBER(m, status)                                                                                     \
     for (const struct member_status *(m) = (status)->members; (m) < (status)->members + (status)->member_count; (m)++)
 
-/* Decodes a result of conductor_status. The status borrows `json`, in whose strings control characters are replaced. A
- * NULL `json` gives a status without has_answered. */
+/* Decodes a result of conductor_status. *ret borrows `json`, and this function replaces the control characters in the
+ * strings of `json`. If `json` is NULL, ret->has_answered is false. */
 void conductor_status_decode(const cJSON *json, struct conductor_status *ret);
 /* Like conductor_status_decode, but for a result of conductor_clusterMembership, which has only the membership version
  * and the members' names, addresses and suffrage. */
@@ -186,7 +190,8 @@ const char *conductor_status_find_sequencer(const struct conductor_status *s);
 /* Returns the member named `id`. For an unknown name, it returns a placeholder whose `exists` and other flags are all
  * false, never NULL. */
 const struct member_status *member_find(const struct conductor_status *s, const char *id);
-/* Defines "reachable" for all output that operators see, so that the status, doctor and the status page agree. */
+/* Returns whether a member counts as reachable. All output that operators see uses this definition, so that the status,
+ * doctor and the status page agree. */
 static inline bool member_counts_as_reachable(bool is_connected, uint64_t contact_age_ms)
 {
     return is_connected && contact_age_ms <= LIMIT_UNREACHABLE_MS;
@@ -196,8 +201,8 @@ static inline bool member_counts_as_reachable(bool is_connected, uint64_t contac
 bool member_is_ready(const struct member_status *m);
 /* Returns "voter", "standby" (the displayed name of a non-voter) or "joining". */
 const char *member_suffrage(const struct member_status *m);
-/* The buffer size for member_describe_absence, which says why a member has no recent status report, such as
- * "unreachable for 9 s". */
+/* member_describe_absence writes why a member has no recent status report, such as "unreachable for 9 s", into a buffer
+ * of this size. */
 #define MEMBER_ABSENCE_SIZE 64
 void member_describe_absence(const struct member_status *m, char ret[MEMBER_ABSENCE_SIZE]);
 /* Returns how far the member's clock is ahead of the clock of the node that sent the status, or 0 if that is
@@ -207,7 +212,7 @@ static inline bool member_op_node_hangs(const struct member_status *m)
 {
     return (m->failing & HEALTH_BIT(HEALTH_NODE_HANGS)) != 0;
 }
-/* Clocks that differ by at least this much are reported as skewed. */
+/* A member's clock is reported as skewed if member_clock_ahead_ms is at least this large in either direction. */
 #define MEMBER_CLOCK_SKEW_MS 500
 
 #endif

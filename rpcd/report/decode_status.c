@@ -71,8 +71,8 @@ static struct status_chain chain(struct conductor_status *s, const cJSON *parent
                                  text(s, json, "genesis")};
 }
 
-/* Returns the reason code with this `name`. Releases up to 0.2.0 send no name, so their code is inferred from the
- * message. */
+/* Returns the reason code with this `name`. Releases up to 0.2.0 send no name, so their code is inferred from
+ * `sentence`, the human-readable message. */
 static enum reason_code membership_reason(const char *name, const char *sentence)
 {
     return name[0] != '\0' ? reason_from_name(name) : reason_from_text(REASON_OF_MEMBERSHIP, sentence);

@@ -10,8 +10,8 @@
 #include <string.h>
 
 #define JSON_TYPE "application/json"
-/* Only bodies of at least this size take the fast path for commits. rpc_names_commit also searches only this many
- * bytes. */
+/* Only bodies of at least this size take the fast path for commits (jsonrpc_peek_commit). This is also the number of
+ * bytes in which rpc_names_commit looks for the method name. */
 #define PEEK_MIN_BYTES 2048
 /* An upper bound for the size of a JSON-RPC response without its id and its value. */
 #define RESPONSE_FRAME_BYTES 64
@@ -32,7 +32,7 @@ struct rpc_exchange {
     enum { NEXT_UNREAD, NEXT_READ, NEXT_NONE } next;
     struct rpc_call call; /* The current call. Calls are executed one at a time. */
     struct text out;
-    size_t out_share; /* The bytes of the answer budget that a batch has reserved for `out`. */
+    size_t out_share; /* The bytes that a batch has reserved for `out` in the memory budget for answers. */
     /* The result of a single call if it is in a shared buffer. It is sent after `out`, without a copy. */
     struct http_part result;
     struct json_span body;
@@ -114,8 +114,8 @@ static void exchange_finish(struct rpc_exchange *x)
 
 static void exchange_run(void *ctx);
 
-/* Counts a call whose answer has been written to the exchange, and continues the exchange. `result_bytes` is 0 for an
- * error. */
+/* Counts an answered call in the metrics, and continues its request with the next call or the HTTP response.
+ * `result_bytes` is 0 for an error. */
 static void finish_call(struct rpc_call *call, int code, size_t result_bytes)
 {
     struct rpc_exchange *x = call->exchange;
@@ -126,8 +126,8 @@ static void finish_call(struct rpc_call *call, int code, size_t result_bytes)
     if (!x->is_running && x->is_batch)
         client_queue_add(service->client_queue, CLIENT_QUEUE_OTHERS, exchange_run, x);
     else if (!x->is_running)
-        /* A single call bypasses the queue, because only the answer remains to be sent, and op-node may be waiting for
-         * it. */
+        /* A call outside a batch bypasses the client queue, because only its answer remains to be sent, and op-node may
+         * be waiting for that answer. */
         exchange_run(x);
 }
 
@@ -304,8 +304,8 @@ bool rpc_may_commit(unsigned access)
     return (access & method_get(METHOD_COMMIT)->access) != 0;
 }
 
-/* Reports a refused request as an unreadable commit if it is a commit from a caller that may commit. `m` is NULL if the
- * method is unknown, as when the whole body is refused. */
+/* Counts and logs a refused request as a failed commit, if the request is a commit and its caller may commit. `m` is
+ * NULL if the method is unknown, as when the whole body is refused. */
 static void note_if_commit(const struct rpc_exchange *x, const struct method *m, const char *reason)
 {
     if (x->req == NULL || !rpc_may_commit(x->caller.access))
@@ -340,7 +340,8 @@ static void read_next(void *ctx)
         read_call(&x->call, x->batch.value, &x->error);
 }
 
-/* Executes the calls of a request until one must wait for its answer, the time slice is used up, or all are done. */
+/* Executes the calls of a request until one must wait for its answer, the client queue's time slice is used up, or all
+ * calls are done. */
 static void exchange_run(void *ctx)
 {
     struct rpc_exchange *x = ctx;
@@ -350,8 +351,9 @@ static void exchange_run(void *ctx)
             exchange_finish(x);
             return;
         }
-        /* In a large batch, each call is parsed in a thread, because a single call may make up most of it. A batch that
-         * begins with a commit stays on the event loop: the size limit of batches keeps it short enough. */
+        /* In a large batch, each call is parsed in a thread, because a single call may make up most of the batch. A
+         * batch that begins with a commit is parsed on the event loop instead. That is fast enough, because batches are
+         * limited to JSONRPC_TEXT_MAX_BYTES. */
         if (x->next == NEXT_UNREAD && x->body.len > CLIENT_QUEUE_LOOP_MAX_BYTES && !http_request_has_priority(x->req)) {
             client_queue_work(x->service->client_queue, CLIENT_QUEUE_OTHERS, x->body.len, read_next, exchange_run, x);
             return;

@@ -21,8 +21,9 @@ struct rpc_call {
     struct rpcd *app;
     struct jsonrpc_message msg;
     struct jsonrpc_args args;
-    uint64_t start_ns;  /* When parsing of the call began, on the monotonic clock. */
-    char who[WHO_SIZE]; /* The caller's description for the event history. Local reads leave it empty. */
+    uint64_t start_ns; /* When parsing of the call began, on the monotonic clock. */
+    /* The caller's description for the event history. It is left empty for local calls that cannot cause an event. */
+    char who[WHO_SIZE];
 };
 typedef void (*rpc_handler_fn)(struct rpc_call *call);
 
@@ -32,27 +33,28 @@ struct rpc_service {
     const rpc_handler_fn *handlers; /* Indexed by enum method_id. */
     bool has_proxy;                 /* Whether the methods of op-node and the execution client are proxied. */
     struct memory_budget *answer_budget;
-    /* The fast path for a large body that looks like a commit. If the payload is malformed, the callback falls back to
-     * rpc_serve_with_full_parse. */
+    /* Serves a large request that looks like a commit, without parsing the whole request first. If the payload is
+     * malformed, the callback falls back to rpc_serve_with_full_parse. */
     void (*try_commit)(struct rpc_call *call, struct json_span payload);
     /* Counts and logs a commit that is refused before it reaches its handler. */
     void (*note_unreadable_commit)(struct rpcd *app, const struct http_request *req, const char *reason);
-    /* Counts an answered call. metrics_count_call describes the parameters. */
+    /* Counts an answered call in the metrics. See metrics_count_call for the parameters. */
     void (*count)(struct metrics *metrics, const struct method *method, int code, uint64_t took_ns,
                   uint64_t params_bytes, uint64_t result_bytes);
     struct metrics *metrics;
     struct refusals *refusals;
 };
 
-/* Serves a JSON-RPC request from an authenticated caller. This must be called from the client queue. */
+/* Serves a JSON-RPC request from an authenticated caller. It must be called from work that the client queue
+ * (client_queue.h) runs. */
 void rpc_serve(const struct rpc_service *service, struct http_request *req, const struct caller *caller);
 /* Parses the whole request that `call` belongs to, and serves it without the fast path for commits. */
 void rpc_serve_with_full_parse(struct rpc_call *call);
 /* Receives the JSON-RPC response to a forwarded call, and must free it. `answer` is NULL if memory ran out or the call
  * had no id. */
 typedef void (*rpc_done_fn)(void *ctx, char *answer, size_t len);
-/* Serves the inner call of a conductor_onMember with the permissions `access`. `text` must be well-formed JSON, and
- * must stay valid until `done` is called. */
+/* Serves the call that a conductor_onMember request carries, with the permissions `access`. `text` must be well-formed
+ * JSON, and must stay valid until `done` is called. */
 void rpc_serve_forwarded(const struct rpc_service *service, struct json_span text, unsigned access, const char *who,
                          rpc_done_fn done, void *ctx);
 /* Returns whether conductor_onMember may run the method. If not, sets ret_error. */

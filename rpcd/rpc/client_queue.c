@@ -36,8 +36,9 @@ static void on_idle(uv_idle_t *idle)
 static void run_waiting(struct client_queue *t, enum client_queue_lane lane)
 {
     struct client_queue_waiting *w;
-    /* If the lane for other requests has overrun its budget, half of the used time carries over into this loop
-     * iteration. The following iterations thus stay short, which matters because a commit needs several of them. */
+    /* If the lane CLIENT_QUEUE_OTHERS has overrun its time budget, half of the time that it used counts against this
+     * loop iteration too. The lane then pauses for a few iterations, which keeps those iterations short. That matters
+     * because a commit needs several iterations. */
     const bool has_overrun = lane == CLIENT_QUEUE_OTHERS && t->lanes[lane].used_ns > BUDGET_NS;
     t->lanes[lane].used_ns = has_overrun ? t->lanes[lane].used_ns / 2 : 0;
     while ((w = t->lanes[lane].first) != NULL && t->lanes[lane].used_ns < BUDGET_NS) {
@@ -115,8 +116,8 @@ static void run_in_background(uv_work_t *request)
 
 static void on_background_done(uv_work_t *request, int status);
 
-/* Background work runs one item at a time, so that readers use at most one core, and TLS handshakes still find a free
- * thread in libuv's pool. */
+/* Starts the first item of the background queue. Items run one at a time, so that large requests use at most one core,
+ * and TLS handshakes still find a free thread in libuv's pool. */
 static void start_first_in_background(struct client_queue *t)
 {
     t->background->request.data = t->background;
@@ -157,8 +158,9 @@ static void on_own_thread_done(uv_async_t *finished)
     client_queue_add(w->queue, CLIENT_QUEUE_COMMITS, w->done, w->ctx);
 }
 
-/* Starts a dedicated thread for a commit, and returns whether that worked. It takes ownership of `w` in either case.
- * libuv's pool is unsuitable, because its threads have lowered their priority and may not raise it again. */
+/* Starts a dedicated thread for a commit, and returns whether that worked. Takes ownership of `w` in either case.
+ * libuv's pool is unsuitable, because run_in_background lowers the priority of the pool's threads, and they may not
+ * raise it again. */
 static bool start_own_thread(struct client_thread_work *w)
 {
     if (uv_async_init(w->queue->check.loop, &w->finished, on_own_thread_done) != 0) {

@@ -9,7 +9,7 @@
 
 /* The number of bytes of an overlong method name that the error message quotes. */
 #define METHOD_SHOWN_BYTES 100
-/* The fast path for commits requires the params to begin within this many bytes. */
+/* jsonrpc_peek_commit recognizes a commit only if its params begin within this many bytes. */
 #define PEEK_MAX_BYTES 1024
 
 void jsonrpc_set_error(struct jsonrpc_error *e, int code, const char *fmt, ...)

@@ -59,7 +59,7 @@ void jsonrpc_parse(struct json_span text, struct jsonrpc_message *ret, struct js
 bool jsonrpc_peek_commit(const char *text, size_t len, struct jsonrpc_message *ret, struct json_span *ret_payload);
 
 /* Returns whether a possibly incomplete request, or the first request of a batch, is a commit. If the params precede
- * the method name, their form decides, because only a commit has an object as its first argument. */
+ * the method name, the request counts as a commit if its first argument is an object, which no other method takes. */
 bool jsonrpc_begins_with_commit(const char *text, size_t len);
 
 /* Splits the params into arguments and checks them against the method's signature. */
@@ -67,7 +67,7 @@ void jsonrpc_check_args(const struct jsonrpc_message *msg, struct jsonrpc_args *
 
 __attribute__((format(printf, 3, 4))) void jsonrpc_set_error(struct jsonrpc_error *e, int code, const char *fmt, ...);
 
-/* The size of the buffer into which jsonrpc_format_error writes an error object. That function returns the object's
+/* jsonrpc_format_error writes a JSON-RPC error object into `buf`, which must have this size, and returns the object's
  * length. */
 #define JSONRPC_ERROR_TEXT_BYTES 1200
 size_t jsonrpc_format_error(const struct jsonrpc_error *e, char *buf);

@@ -21,8 +21,8 @@ const struct method *method_get(enum method_id id)
     return &methods[id];
 }
 
-/* Methods that carry blocks are too large to forward, op-node's log is only for the admin socket, and forwarding cannot
- * be nested. */
+/* conductor_onMember forwards every method except these: proxied methods, methods that carry blocks (which are too
+ * large), conductor_nodeLogs (which is only for the admin socket), and conductor_onMember itself. */
 bool method_is_forwardable(const struct method *m)
 {
     return m->kind != KIND_PROXY && m->id != METHOD_COMMIT && m->id != METHOD_LATEST_PAYLOAD &&

@@ -13,9 +13,9 @@ enum method_kind {
     KIND_PROXY,  /* The method is proxied to op-node or the execution client. */
 };
 
-/* Each row is X(id, name, parameters, kind, required permission, handler in methods/). The letters for parameters are s
- * (string), b (bool), u (unsigned integer), e (payload envelope) and j (any JSON). Parameters after a "?" are
- * optional. */
+/* The RPC methods. Each row is X(id, name, parameters, kind, required permission, handler in rpcd/methods/). The
+ * letters for parameters are s (string), b (bool), u (unsigned integer), e (payload envelope) and j (any JSON).
+ * Parameters after a "?" are optional. */
 #define METHOD_LIST(X)                                                                                                 \
     X(LEADER, "conductor_leader", "", KIND_OWN, READ, answer_leader)                                                   \
     X(LEADER_WITH_ID, "conductor_leaderWithID", "", KIND_OWN, READ, answer_leader_with_id)                             \
@@ -81,7 +81,7 @@ struct method {
     enum access access;
 };
 
-/* Returns NULL if there is no method with this name. */
+/* Returns the method with this name, or NULL if there is none. */
 const struct method *method_find(const char *name);
 const struct method *method_get(enum method_id id);
 /* Returns whether the Go op-conductor also has the method. */

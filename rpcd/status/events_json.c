@@ -6,8 +6,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* Writes a string member of a JSON object. Control characters are removed, because the text may quote a process's
- * output. */
+/* Writes a string member of a JSON object. Control characters other than newlines become spaces, because the text may
+ * quote a process's output. */
 static void put_member(struct text *o, const char *name, const char *text)
 {
     char clean[EVENT_SENTENCE_SIZE];

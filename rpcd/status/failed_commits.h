@@ -9,21 +9,21 @@
 
 struct failed_commits {
     uint64_t count;
-    /* Failed and unreadable commits have separate log rate limits, so that malformed requests cannot crowd out the
-     * reasons why the sequencer's blocks fail. */
+    /* Commits that were decoded and commits that were unreadable have separate log rate limits, so that malformed
+     * requests cannot crowd out the reasons why the sequencer's blocks fail. */
     struct commit_log_budget {
         uint64_t until_ms, unlogged;
         unsigned left;
     } block_lines, unreadable_lines;
-    /* The following fields describe the last unreadable commit. */
+    /* The following fields describe the last commit that could not be decoded (failed_commits_add_unreadable). */
     uint64_t unreadable_ms; /* When that commit arrived on the monotonic clock, or 0 if there was none. */
     char from[64], reason[TEXT_SIZE];
 };
 
 /* Counts and logs a commit whose payload was decoded but not committed. */
 void failed_commits_add(struct failed_commits *f, const struct block_id *block, const char *reason, uint64_t now_ms);
-/* Counts and logs a commit that rpcd could not decode, or that a member at a lower feature level could not. `from` is
- * the caller's address. */
+/* Counts and logs an unreadable commit: one that rpcd could not decode, or whose format needs a higher feature level
+ * than the cluster has. `from` is the caller's address. */
 void failed_commits_add_unreadable(struct failed_commits *f, const char *from, const char *reason, uint64_t now_ms);
 /* Appends "commits_failed" and "unreadable_commit" to the open JSON object of conductor_status. */
 void failed_commits_put_json(const struct failed_commits *f, uint64_t now_ms, struct text *out);

@@ -19,8 +19,8 @@ enum flashblocks_state flashblocks_assess(const struct page_supervisor *supervis
         return FLASHBLOCKS_NO_SOURCE;
     if (relay->forwards_since_ms == 0)
         return FLASHBLOCKS_STANDBY;
-    /* A follower's builder may send nothing, so silence counts as a fault only after this node has led for the whole
-     * silence limit. */
+    /* A follower's builder may send nothing, so silence counts as a fault only if this node sequences and has led for
+     * longer than FLASHBLOCKS_SILENCE_MS. */
     const bool are_due = supervisor->active == NODE_YES && now_ms > relay->forwards_since_ms + FLASHBLOCKS_SILENCE_MS;
     return are_due && flashblocks_silence_ms(relay, now_ms) > FLASHBLOCKS_SILENCE_MS ? FLASHBLOCKS_SILENT
                                                                                      : FLASHBLOCKS_FORWARDING;

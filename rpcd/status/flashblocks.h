@@ -4,8 +4,8 @@
 
 #include "rpcd/status/status.h"
 
-/* The source counts as silent after this long without a flashblock. Builders publish several times a second, and at
- * least once for each block. */
+/* The relay's flashblocks source counts as silent if it sends nothing for FLASHBLOCKS_SILENCE_MS. Builders publish
+ * several times a second, and at least once for each block. */
 #define FLASHBLOCKS_SILENCE_MS 5000
 
 enum flashblocks_state {

@@ -31,7 +31,8 @@ static bool are_conflicting(const struct block_id *a, const struct block_id *b)
     return heads_is_known(a) && heads_is_known(b) && a->number == b->number && !block_id_equal(a, b);
 }
 
-/* A stale status report is ignored, because it may predate a reorg. */
+/* Returns whether the member's op-node is on another branch than the leader's. The result is false if either status
+ * report is stale, because that report may predate a reorg. */
 bool heads_are_forked(const struct page_consensus *c, const struct page_server *member)
 {
     const struct page_server *leader = NULL;
@@ -62,7 +63,8 @@ struct endpoint_lag heads_endpoint_lag(const struct page_consensus *c, const str
         highest = max_u64(highest, r->facts.node_l1.head.number);
         newest_s = max_u64(newest_s, r->rank_inputs.l1_timestamp);
     }
-    /* An earlier release reports no timestamp, so its lag in seconds is estimated from the number of blocks. */
+    /* A member that runs an earlier release reports no timestamp for its endpoint's head, so the lag in seconds is
+     * estimated from the number of blocks. */
     const uint64_t seconds = own_s != 0 ? newest_s - own_s : (highest - own) * L1_SLOT_S;
     /* A short lag is reported as 0 blocks, so that alerts do not fire merely because a fast L1 has advanced since the
      * last check. */

@@ -11,16 +11,17 @@
 /* Returns false for an all-zero block ID, with which op-node reports that it has no such block yet. */
 bool heads_is_known(const struct block_id *block);
 
-/* The two lag functions below return 0 while op-node is unreachable or lacks the head. */
+/* heads_safe_lag_s and heads_l1_lag_s return 0 while op-node is unreachable or has not reported the block in
+ * question. */
 
 /* Returns how much older the safe head is than the unsafe head. This lag does not grow while no blocks are built. */
 uint64_t heads_safe_lag_s(const struct msg_health *h);
 /* Returns the age of the newest L1 block that op-node knows. */
 uint64_t heads_l1_lag_s(const struct msg_health *h, uint64_t wall_s);
 
-/* Returns whether the member's op-node is on another branch than the leader's. That is so if the member says so in its
- * readiness reason, or if the two report different blocks at the same height as their safe head or as their unsafe
- * head's L1 origin. */
+/* Returns whether the member's op-node is on another branch than the leader's op-node. That is the case if the member's
+ * readiness reason says so. It is also the case if the two op-nodes have different blocks at the same height, either as
+ * their safe heads or as the L1 origins of their unsafe heads. */
 bool heads_are_forked(const struct page_consensus *c, const struct page_server *member);
 
 struct endpoint_lag {
@@ -30,12 +31,14 @@ struct endpoint_lag {
 /* Returns how far the member's L1 endpoint is behind the newest L1 block that any endpoint or op-node of this chain
  * reports. The lag is 0 if the member's endpoint does not answer or its status report is stale. */
 struct endpoint_lag heads_endpoint_lag(const struct page_consensus *c, const struct page_server *member);
-/* These return the gossip state that the member reports for the current term, and the missed progress deadlines that it
- * reports for the current consensus head. Reports about another term or head count as unknown and as 0. */
+/* heads_gossip returns whether the leader's blocks arrive over P2P, according to the member's status report. It returns
+ * GOSSIP_UNKNOWN if the report is about another term. heads_timeouts returns how many leaders have been replaced for
+ * missing the progress deadline on the current consensus head, or 0 if the report is about another head. */
 enum gossip_state heads_gossip(const struct page_consensus *c, const struct page_server *member);
 uint64_t heads_timeouts(const struct page_consensus *c, const struct page_server *member);
-/* Returns the age of the consensus head. A restart resets the time at which the head last changed, so the block's
- * timestamp is also used if op-node has the block. */
+/* Returns the age of the consensus head. This is the time since the head last changed, which a restart of consensus
+ * resets. If the block is also op-node's unsafe head and its timestamp gives a greater age, that age is returned
+ * instead. */
 uint64_t heads_block_age_ms(const struct page_consensus *p, const struct msg_health *h, uint64_t mono_ms,
                             uint64_t wall_ms);
 

@@ -21,7 +21,8 @@ int status_set_page(struct status *s, const struct msg_page *page, int fd)
     struct page_reader *reader = page_open(fd, (enum proc_role)owner, bytes[owner]);
     if (reader == NULL)
         return -errno;
-    /* Cache the halt from the old page, because the new page stays empty until consensus has read its log. */
+    /* Let status_read_halt cache the halt state from the old page, because the new page stays empty until the restarted
+     * consensus process has read its log. */
     if (owner == ROLE_CONSENSUS)
         (void)status_read_halt(s);
     page_close(s->pages[owner]);
@@ -79,8 +80,10 @@ bool status_read_leadership(const struct status *s, struct page_consensus *ret)
 
 /* Returns whether this node leads, has committed an entry of its term, and still has valid grants from a quorum. The
  * lease is checked against the clock here, because a consensus process that was suspended takes a moment to notice that
- * it no longer leads. The published lease ends half an election timeout before the grants do. That margin is added
- * back, so that a leader on a busy machine does not deny that it leads. */
+ * it no longer leads.
+ *
+ * As a safety margin, the published lease_end_ms is half an election timeout before the grants expire. This function
+ * adds that margin back (`spare_ms`), so that a leader on a busy machine does not deny that it leads. */
 static bool is_only_leader(const struct page_consensus *p)
 {
     const uint64_t now_ms = clock_mono_ms();
@@ -88,8 +91,8 @@ static bool is_only_leader(const struct page_consensus *p)
     return p->leader_ready != 0 && now_ms - min_u64(now_ms, spare_ms) < p->lease_end_ms;
 }
 
-/* Reads the whole consensus page. A faulty owner could write garbage to it, so its strings are terminated and the
- * member count is capped. */
+/* Copies the whole consensus page, and clears `leader_ready` in the copy if the leader lease has ended. A faulty
+ * consensus process could write garbage to the page, so the strings are terminated and the member count is capped. */
 static bool read_consensus(const struct page_reader *page, struct page_consensus *ret)
 {
     bool is_there = read_page(page, ret, sizeof *ret);
@@ -146,8 +149,8 @@ bool status_read_supervisor(const struct status *s, struct page_supervisor *ret)
     return read_page(s->pages[ROLE_SUPERVISOR], ret, sizeof *ret);
 }
 
-/* Sanitizes a text from the relay's page. Such texts can quote a remote server, and one becomes the label of a
- * metric. */
+/* Replaces the unprintable characters in a text from the relay's page by "?". These texts can quote a remote server,
+ * and the source's URL becomes the label of a metric. */
 static void make_printable(char text[TEXT_SIZE])
 {
     text[TEXT_SIZE - 1] = '\0';

@@ -27,21 +27,21 @@ struct status {
 
 /* Maps a shared page in place of its owner's previous one. Borrows fd. Returns 0, OC_EPROTO or -errno. */
 int status_set_page(struct status *s, const struct msg_page *page, int fd);
-/* Records that the consensus process with this incarnation has answered on a new channel. If the mapped page belongs to
- * that process, the page is trusted again. */
+/* Records that consensus has answered on a new channel. `incarnation` identifies which start of that process answered.
+ * If the mapped consensus page is from the same start, it no longer counts as stale because of the closed channel. */
 void status_note_consensus_alive(struct status *s, uint32_t incarnation);
 /* Maps the event ring. Borrows fd. Returns 0 or -errno. */
 int status_set_events(struct status *s, int fd);
 
-/* This and the next four functions copy a shared page. They return false and zero *ret if the page is missing or,
- * unless noted, stale. */
+/* status_read_consensus and the next four functions each copy a shared page to *ret. They return false and zero *ret if
+ * the page is missing, or if it is stale and the function's comment does not say otherwise. */
 bool status_read_consensus(const struct status *s, struct page_consensus *ret);
 /* Copies only the leadership fields of the consensus page, which are those before `commit_index`. */
 bool status_read_leadership(const struct status *s, struct page_consensus *ret);
-/* Copies the consensus page even if it is stale. Use this only for facts on which no decision depends. */
+/* Copies the shared page of consensus even if it is stale. Use this only for values on which no decision depends. */
 bool status_read_consensus_any_age(const struct status *s, struct page_consensus *ret);
 bool status_read_health(const struct status *s, struct page_health *ret);
-/* The supervisor's page never counts as stale, because rpcd exits when the supervisor dies. */
+/* Copies the supervisor's page. That page never counts as stale, because rpcd exits when the supervisor dies. */
 bool status_read_supervisor(const struct status *s, struct page_supervisor *ret);
 /* Copies the relay's page even if it is stale. If the relay is not running, the copy shows no source connection and no
  * clients. */
@@ -53,13 +53,14 @@ const struct halt *status_read_halt(const struct status *s);
  * optional. */
 bool status_has_child(const struct page_supervisor *supervisor, unsigned child);
 
-/* Reads the CPU and memory usage that a process publishes on its page. Returns false if there is no page of that
- * incarnation, where 0 matches any. */
+/* Reads the CPU and memory usage that the process `owner` publishes on its shared page. Returns false if there is no
+ * page, or if `incarnation` is not 0 and the page is from another start of that process. */
 bool status_read_usage(const struct status *s, enum proc_role owner, uint32_t incarnation, struct process_usage *ret);
 
-/* status_leading_term returns the term in which this node leads with a lease, STATUS_OVERRIDDEN during a leader
- * override, or 0. A page cannot be read while its owner is suspended in the middle of a write. In that case the result
- * is `previous`, until the page becomes stale. */
+/* status_leading_term returns the term in which this node leads with a lease, or STATUS_OVERRIDDEN during a leader
+ * override. It returns 0 if this node does not lead, is transferring leadership, or has committed its last block before
+ * a planned change of leader. A shared page cannot be read while its owner is suspended in the middle of a write. The
+ * function then returns `previous`, the caller's last result, until the page becomes stale. */
 #define STATUS_OVERRIDDEN UINT64_MAX
 uint64_t status_leading_term(const struct status *s, uint64_t previous);
 /* Returns the result of conductor_leader, which is true for a leader with a lease and during a leader override.
@@ -73,8 +74,9 @@ uint64_t status_leading_term(const struct status *s, uint64_t previous);
  * Without an override, the result is also false whenever another node may already lead: after this node was suspended,
  * and once a transfer target has been told to campaign. */
 bool status_answers_leader(const struct status *s);
-/* Returns the result of conductor_active. That method is the only way for tools written for the Go op-conductor to see
- * an ordered halt. The result is therefore also false just after a start, while `halt` is still NULL (unknown). */
+/* Returns the result of conductor_active, which is true unless this conductor is paused or stopped, or the chain is
+ * halted. Tools written for the Go op-conductor can see a halt only through this method. The result is therefore also
+ * false just after a start, while the halt state is unknown (`halt` is NULL). */
 bool status_is_active(const struct page_supervisor *supervisor, const struct halt *halt);
 
 /* Writes the result of conductor_status. */

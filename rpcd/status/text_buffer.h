@@ -7,8 +7,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* The buffer must start zeroed. An addition fails when memory runs out, and a text_put can fail above
- * TEXT_PIECE_MAX_BYTES. After a failure, further additions are ignored and text_finish returns NULL. */
+/* A growable text, which must start zeroed. An addition fails when memory runs out, and text_put can also fail if its
+ * output exceeds TEXT_PIECE_MAX_BYTES. After a failure, further additions are ignored and text_finish returns NULL. */
 struct text {
     char *at;
     size_t len, size;

@@ -12,10 +12,11 @@
 #define POLL_PERIOD_MS 100
 #define HEADS_PERIOD_MS 250
 #define HEARTBEAT_PERIOD_MS 1000
-/* The maximum number of events sent per poll. Any others follow in the next poll. */
+/* The maximum number of history events that are sent to viewers per POLL_PERIOD_MS. Any others follow in the next
+ * period. */
 #define NEW_EVENTS_MAX 100
-/* A viewer is disconnected if more than this is queued for it. The limit exceeds the initial data that a new viewer
- * receives. */
+/* A viewer of the event stream is disconnected if more than this many bytes are queued for it. The limit is larger than
+ * the initial data that a new viewer receives. */
 #define QUEUE_MAX_BYTES ((size_t)512 << 10)
 
 void event_stream_init(struct event_stream *s, uv_loop_t *loop, const struct status *status)
@@ -25,8 +26,8 @@ void event_stream_init(struct event_stream *s, uv_loop_t *loop, const struct sta
     s->timer.data = s;
 }
 
-/* Computes one checksum over the roles and health, and one over the heads, to detect changes. Ages are left out,
- * because they change all the time. */
+/* Computes two checksums of the status, with which changes are detected: one over the members' roles and health, and
+ * one over their heads. Ages are left out, because they change all the time. */
 static void compute_checksums(const struct status *status, uint32_t *ret_roles, uint32_t *ret_heads)
 {
     struct page_consensus c;

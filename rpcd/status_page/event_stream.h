@@ -21,14 +21,15 @@ struct event_stream {
     uv_timer_t timer;
     struct http_request *viewers[EVENT_STREAM_VIEWERS_MAX];
     unsigned viewer_count;
-    /* The following fields describe what has already been sent to all viewers. */
+    /* The following fields describe what has already been sent to all viewers: the newest event and commit, the time of
+     * the last status, and checksums of that status. */
     uint64_t event_sequence, commit_sequence, status_ms;
     uint32_t roles_crc, heads_crc;
 };
 
 void event_stream_init(struct event_stream *s, uv_loop_t *loop, const struct status *status);
-/* Adds the request as a viewer and starts its event stream, or answers with status 503 if there are too many
- * viewers. */
+/* Answers GET /events by starting a stream of server-sent events, or with status 503 if EVENT_STREAM_VIEWERS_MAX
+ * streams are already open. */
 void event_stream_serve(struct event_stream *s, struct http_request *req);
 
 #endif

@@ -58,8 +58,8 @@ static void put_verdict(const struct conductor_status *s, const struct doctor_re
     put_next_step(doctor_next_step(report), o);
 }
 
-/* The status is encoded and then decoded again, so that the verdict is derived from exactly the JSON that conductorctl
- * would get. */
+/* Writes the status together with its one-sentence verdict. The status is encoded and then decoded again, so that the
+ * verdict is derived from exactly the JSON that conductorctl would get. */
 void page_put_summary(const struct status *s, struct text *o)
 {
     struct conductor_status decoded;

@@ -32,17 +32,17 @@
  *   SEQ_SEEN      op-node reported that it is sequencing (`code` 1) or is not (`code` 0).
  *   TRANSFER      This node transferred leadership to `subject`.
  *   TAKEN_OVER    After this node's leadership transfer, another node is sequencing.
- *   PERMIT        op-node's permission to commit was granted (`code` 1) or withdrawn (`code` 0).
+ *   PERMIT        The commit permit was granted (`code` 1) or withdrawn (`code` 0).
  *   HEALTH        The node's health changed. `code` is an enum health_reason, and `text` says what failed.
  *   READY         The node's readiness changed. `code` is an enum ready_reason, and `text` describes it.
  *   MEMBERSHIP    The membership changed. `count` is its version, and `detail` lists the members.
  *   OPERATOR      An operator made the request `subject`. `text` has its arguments, or the error if `code` is not 0.
- *   HEAD          An unsafe head moved. `subject` is left, ahead, rewound or adopted; `code` is an enum evidence_kind.
+ *   HEAD          An unsafe head moved. `subject` is left, ahead, rewound, withdrawn or adopted. `code` is an enum
+ *                 evidence_kind.
  *   CONTACT       Contact with the member `subject` was lost (`code` 0), or regained (`code` 1) after `duration_us`.
  *   REPAIR        The cluster automatically repairs the membership of `subject`. `text` describes the action.
  *   ORDER         `subject` is halt, pause, resume, drain or undrain. `text` is the reason or the member, and `detail`
- *                 names the caller.
- */
+ *                 names the caller. */
 #define EVENT_KINDS(X)                                                                                                 \
     X(STARTED, "started")                                                                                              \
     X(STOPPING, "stopping")                                                                                            \
@@ -75,16 +75,18 @@ enum event_kind {
         EVENT_KIND_COUNT
 };
 
-/* The evidence in an unsafe_head event whose code is not 0. This struct overlays `detail`, so a release that predates
- * it shows only the voters' names. */
+/* The evidence in an unsafe_head event whose code is not 0. This struct shares its bytes with the text field `detail`
+ * of struct event_record, so a release that predates the struct shows only the first field, the voters' names. */
 struct event_evidence {
     char attesting_voters[TEXT_SIZE]; /* The attesting voters' names, separated by ", ". JSON calls them `witnesses`. */
     uint32_t attesting_count, voters;
-    struct block_id lost, found; /* The two blocks whose meaning enum evidence_kind defines for each kind. */
+    /* The two blocks that the evidence is about. Enum evidence_kind explains them for each kind. */
+    struct block_id lost, found;
 };
 
-/* The parameters and caller in an operator event. This struct overlays `detail`, so a release that predates it shows
- * only the parameters, and writes events with an empty `by`. */
+/* The parameters and the caller of the request in an operator event. This struct shares its bytes with the text field
+ * `detail` of struct event_record. A release that predates the struct therefore shows only `params`, and writes events
+ * with an empty `by`. */
 struct event_request {
     char params[TEXT_SIZE];
     char by[WHO_SIZE];

@@ -166,8 +166,8 @@ int event_ring_load(struct event_ring *g, const void *file, size_t len)
     }
     for (size_t i = 0; i < EVENT_SLOTS; i++) {
         r = record_at(file, i, &buf);
-        /* Skip a record that is more than one lap of the ring old. The write of the newer record for that slot never
-         * reached the disk. */
+        /* Skip a record that is at least EVENT_SLOTS older than the newest one. A newer record should have replaced it
+         * in this slot, but never reached the disk. */
         if (r == NULL || newest - r->sequence >= EVENT_SLOTS)
             continue;
         store(&g->shared->slots[i], r);

@@ -69,7 +69,7 @@ struct page_writer *page_create(enum proc_role owner, uint32_t incarnation, size
     w->shared->body_bytes = body_bytes;
     w->shared->owner = owner;
     w->shared->incarnation = incarnation;
-    publish_usage(w); /* This first call also opens the /proc files, which the sandbox would deny later. */
+    publish_usage(w); /* Measuring the usage now also opens the /proc files, which the sandbox would deny later. */
     return w;
 }
 

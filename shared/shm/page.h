@@ -28,12 +28,13 @@ struct page_writer;
 struct page_writer *page_create(enum proc_role owner, uint32_t incarnation, size_t body_bytes);
 void page_free(struct page_writer *w);
 int page_fd(const struct page_writer *w); /* Returns the fd to send to readers. The writer still owns it. */
-/* Publishes a whole body and renews the heartbeat. */
+/* Publishes a whole body, and renews the page's heartbeat as page_beat does. */
 void page_publish(struct page_writer *w, const void *body, uint64_t now_mono_ns);
 /* Publishes only the first `len` bytes of the body, a multiple of 8, and renews the heartbeat. The rest of the body is
  * unchanged. */
 void page_publish_part(struct page_writer *w, const void *body, size_t len, uint64_t now_mono_ns);
-/* Renews the heartbeat. Once a second, also publishes the CPU time and memory that the process uses. */
+/* Renews the page's heartbeat, the timestamp that shows readers that the writer is alive. Once a second, also publishes
+ * the CPU time and memory that the process uses. */
 void page_beat(struct page_writer *w, uint64_t now_mono_ns);
 
 /* ---- reader ---- */

@@ -16,7 +16,8 @@
 #define PAGE_STALE_MS 300
 #define PAGE_BEAT_MS 120
 /* If the heartbeat of healthd's page is older than HEALTH_PAGE_STALE_MS, readers treat the node's health as unknown.
- * The limit is long enough for the supervisor's pings alone to wake healthd in time to renew the heartbeat. */
+ * Every turn of healthd's event loop renews the heartbeat, and an idle loop wakes up after HEALTH_PAGE_BEAT_MS to do
+ * so. */
 #define HEALTH_PAGE_STALE_MS 700
 #define HEALTH_PAGE_BEAT_MS 500
 
@@ -32,7 +33,8 @@ struct page_server {
     uint64_t is_drained;
     uint64_t queued_bytes;   /* The bytes that are queued for sending to the member. */
     uint64_t is_placeholder; /* The member is an initial member that has never started. */
-    /* The member may have the entries of this node's lost log tail (see lost_tail_index). */
+    /* This node has a lost log tail (see lost_tail_index), and waits for the member, which may still have those
+     * entries. */
     uint64_t may_have_lost_tail;
     /* This node leads, and the member has not answered it in this term on the current connection. */
     uint64_t is_absent;
@@ -41,7 +43,8 @@ struct page_server {
     uint64_t level;
     struct msg_status_report report;
     char version[VERSION_SIZE]; /* The member's op-conductor version, or "" if it was never connected. */
-    /* Why the member refuses this node's connections, or its TLS connections. "" if it accepts them. */
+    /* The reason why the member refuses this node's consensus connections, for example a TLS error. It is "" if the
+     * member accepts them. */
     char refusal[TEXT_SIZE];
 };
 
@@ -57,8 +60,8 @@ struct page_consensus {
     uint64_t lease_end_ms;
     uint64_t election_timeout_ms;
     uint64_t transferring;
-    /* After the last block before a planned transfer, the relay forwards no flashblocks until this monotonic time. 0 if
-     * there is no such block. */
+    /* After the last block before a planned change of leader, the relay forwards no flashblocks until this monotonic
+     * time, because they would belong to a block that is never committed. 0 if there is no such last block. */
     uint64_t relay_opens_ms;
     /* ---- fields that are read less often ---- */
     uint64_t commit_index;
@@ -72,21 +75,21 @@ struct page_consensus {
     uint64_t window_count;
     uint64_t window_bytes;
     uint64_t head_changed_ms; /* When the consensus head last changed, in CLOCK_MONOTONIC. */
-    /* How long before head_changed_ms the current burst of commits began. After a slow block, a sequencer catches up
-     * faster than the supervisor reads this page. The supervisor subtracts this value to find when the slow block
-     * itself was committed. */
+    /* How long before head_changed_ms the current burst of commits began. After a slow block, a sequencer catches up by
+     * committing several blocks faster than the supervisor reads this page. The supervisor subtracts this value from
+     * the time of the newest commit to find when the slow block itself was committed. */
     uint64_t burst_ms;
     uint64_t commits_total;
     uint64_t commits_failed_total;
     uint64_t future_blocks_total; /* The commits that were rejected for a timestamp ahead of the quorum's clocks. */
-    /* The duration of the last commit, from its receipt until it was applied (struct commit_stamps). */
+    /* The duration of the last commit, from its receipt until its log entry was applied (struct commit_stamps). */
     uint64_t last_commit_us;
     uint64_t elections_total;
     uint64_t rewinds_total;        /* The number of rewinds that discarded acknowledged blocks. */
     uint64_t rewound_blocks_total; /* The number of blocks that those rewinds discarded. */
     struct block_id refused;       /* The block that a quorum's op-nodes reject, or all zero if there is none. */
     struct chain_id chain;         /* The chain that this cluster sequences. */
-    uint64_t head_position;        /* The enum head_position of `assessed_head`. */
+    uint64_t head_position;        /* `assessed_head` relative to the committed chain (enum head_position). */
     struct block_id assessed_head; /* The head of this node's op-node that `head_position` describes. */
     /* If op-node is on orphaned blocks, the newest block that the rewind keeps. All zero if unknown. */
     struct block_id last_good;
@@ -95,7 +98,7 @@ struct page_consensus {
     uint64_t mismatches_total; /* The log entries that were invalid or left the state machine inconsistent. */
     struct quarantine quarantines[QUARANTINES_MAX];
     uint64_t quarantine_bytes;
-    /* How many blocks op-node may be behind the consensus head for a replay to still catch it up. */
+    /* The number of blocks, counted back from the consensus head, that this node can replay to its op-node. */
     uint64_t replay_depth;
     uint64_t retained_count, retained_bytes;
     uint64_t retained_damaged_total;
@@ -107,12 +110,15 @@ struct page_consensus {
     uint64_t tls_refused_total;     /* The connections of other conductors that were refused for a TLS reason. */
     uint64_t level, highest_level;  /* The cluster's feature level, and the highest one that this release supports. */
     struct halt halt;
-    uint64_t are_all_paused; /* Whether all members are paused, as in a halt by pausing. Only a leader sets this. */
+    /* A quorum is paused and no reachable voter can start a sequencer, as in a halt by pausing. Only a leader sets
+     * this. */
+    uint64_t are_all_paused;
     uint64_t membership_version;
     uint8_t cluster_id[8];            /* The part of the cluster ID that is not secret. */
     char self_addr[SERVER_ADDR_SIZE]; /* This node's advertised consensus address. */
     uint64_t non_member_reason;       /* The enum reason_code for `non_member_text`. */
-    /* Why this node is not a member although it was one or should be, or "" if that is not the case. */
+    /* Explains why this node, which was a member or should be one, is not a member. It is "" if there is no such
+     * problem. */
     char non_member_text[TEXT_SIZE];
     uint64_t server_count;
     /* This array must be the last field, because only its first server_count entries are written. */
@@ -183,11 +189,11 @@ struct page_supervisor {
     uint32_t node_managed;
     uint64_t shutting_down;
     uint64_t
-        /* This leader is stopping its sequencer, so conductor_leader must answer false. Otherwise op-node would not
-         * stop until it had committed another block. */
+        /* This node leads and is stopping its sequencer, so conductor_leader must answer false. Otherwise op-node would
+         * not stop until it had committed another block. */
         denies_leadership;
-    /* The managed client gossips a block even if its commit is rejected, so rpcd has the client killed before it
-     * returns the rejection. */
+    /* The managed op-node is a client that gossips a block even if its commit is rejected. rpcd therefore asks the
+     * supervisor to kill op-node before rpcd returns the rejection. */
     uint64_t kills_node_on_refusal;
     uint32_t leader; /* Whether this node leads, according to the supervisor. */
     uint32_t healthy;
@@ -204,10 +210,12 @@ struct page_supervisor {
     uint64_t transfers_ok_total, transfers_failed_total;
     /* Leadership transfers for an operator's request or a shutdown. */
     uint64_t requested_transfers_ok_total, requested_transfers_failed_total;
-    uint64_t failovers_total;        /* Failovers. Only one member counts each, so the counters can be summed. */
-    uint64_t state_changes_total[8]; /* Indexed by leader * 4 + healthy * 2 + active. */
-    /* The time from last gaining leadership, or being resumed as leader, until the sequencer started, or 0 if that
-     * never happened. JSON and the metrics call this the "handover". */
+    /* The number of failovers. Only one member counts each, so the members' counters can be summed. */
+    uint64_t failovers_total;
+    /* Counts the changes into each state. The index is leader * 4 + healthy * 2 + active. */
+    uint64_t state_changes_total[8];
+    /* The duration of this node's last takeover, or 0 if there was none. A takeover lasts from gaining leadership, or
+     * from being resumed as leader, until the sequencer has started. JSON and the metrics call it the "handover". */
     uint64_t last_takeover_us;
     uint64_t last_takeover_wall_ms;
     uint64_t progress_deadline_ms;  /* The current progress deadline: the time that a leader has for its next block. */

@@ -13,7 +13,7 @@ void *shared_memory_create(const char *name, size_t bytes, int *ret_fd);
  * borrowed. Returns NULL on failure, with errno set. */
 const void *shared_memory_open(int fd, size_t bytes);
 
-/* Unmaps memory that one of the functions above returned. Accepts NULL. */
+/* Unmaps memory from shared_memory_create or shared_memory_open. Accepts NULL. */
 void shared_memory_unmap(const void *at, size_t bytes);
 
 #endif
