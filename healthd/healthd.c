@@ -115,8 +115,8 @@ struct healthd *healthd_new(struct outbound *outbound, const struct config_healt
         healthd_free(d);
         return NULL;
     }
-    /* Watch for lost connections, which hint that an unmanaged op-node has exited. The supervisor reports the exit of a
-     * managed one. */
+    /* Watch for closed connections, which hint that an unmanaged op-node has exited. A managed op-node needs no such
+     * watch, because the supervisor reports its exit. */
     if (!config->node_managed)
         outbound_watch(outbound, on_connection_lost, d);
     output->publish(output->ctx, monitor_page(d->monitor));
@@ -140,8 +140,8 @@ static void handle_command(struct healthd *d, uint64_t request_id, const struct 
     if (cmd->verb == NODE_CMD_CHECK) {
         monitor_request_check(d->monitor);
     } else if (cmd->verb == NODE_CMD_CANCEL) {
-        /* Consensus has discarded blocks. Stop reporting a block with an invalid hash, because a valid block may now be
-         * committed under the same hash. */
+        /* The supervisor cancels replays when the cluster has discarded blocks. Also stop reporting the block whose
+         * payload did not match its hash, because a valid payload may now be committed under that hash. */
         monitor_note_invalid(d->monitor, &(struct block_id){0});
         commands_cancel_posts(d->commands, now_ns);
     } else {

@@ -21,12 +21,12 @@ struct healthd_output {
     void (*publish)(void *ctx, const struct page_health *page); /* Updates healthd's shared memory page. */
 };
 
-/* `outbound` and `config` must outlive the returned object. Returns NULL if out of memory. */
+/* Creates healthd's state. `outbound` and `config` must outlive it. Returns NULL if out of memory. */
 struct healthd *healthd_new(struct outbound *outbound, const struct config_healthd *config,
                             const struct healthd_output *output);
 void healthd_free(struct healthd *d); /* Accepts NULL. */
 
-/* Handles a message from the supervisor. `fd` is the attached descriptor, or -1. The caller still owns it. */
+/* Handles a message from the supervisor. `fd` is the attached file descriptor, or -1. The caller still owns `fd`. */
 void healthd_handle_message(struct healthd *d, enum msg_type type, uint64_t request_id, const void *body, int fd);
 
 /* Call this after the health thresholds in the configuration have been reloaded. */
@@ -38,7 +38,8 @@ uint64_t healthd_tick(struct healthd *d, uint64_t now_ns);
 
 /* Returns true if no command is running or queued. */
 bool healthd_is_idle(const struct healthd *d);
-/* Returns true if op-node may be sequencing because this process has started or adopted its sequencer. */
+/* Returns true if op-node may be sequencing, because this process has started the sequencer or has taken charge of one
+ * that was already running (NODE_CMD_ADOPT). */
 bool healthd_may_be_active(const struct healthd *d);
 
 #endif

@@ -30,8 +30,9 @@ struct loop {
     bool is_stopping_sequencer;
 };
 
-/* A message that finds the channel's queue full is dropped. That is safe, because the next health report supersedes a
- * lost one, and the supervisor has a deadline for each command. */
+/* Sends a message to the supervisor, or drops it if the channel's queue is full. Dropping is safe: the next health
+ * report supersedes a lost report, and the supervisor stops waiting for a lost command result at the command's
+ * deadline. */
 static void send_message(void *ctx, enum msg_type type, uint64_t request_id, const void *body)
 {
     struct loop *l = ctx;
@@ -55,8 +56,8 @@ static int handle_start(struct loop *l, const struct msg_start *start)
     return l->healthd != NULL ? worker_ready(&l->worker) : -ENOMEM;
 }
 
-/* Applies reloaded settings. The checks hold a pointer to l->config, so overwriting it is enough. A reload never
- * changes the URLs, because the sandbox allows only the original ones. */
+/* Applies reloaded settings. The health checks hold a pointer to l->config, so overwriting it is enough. A reload never
+ * changes a URL, because the sandbox allows connections only to the URLs that healthd started with. */
 static int apply_settings(void *ctx, const void *config, char *ret_error)
 {
     struct loop *l = ctx;
@@ -110,8 +111,8 @@ static uint64_t tick(struct loop *l, uint64_t now_ns)
     return next_ns < beat_ns ? next_ns : beat_ns;
 }
 
-/* Returns true once the process may exit. During a shutdown, running commands may finish until the supervisor's
- * deadline. */
+/* Returns true once the process may exit. During a shutdown, it first waits for its running commands, but only until
+ * the deadline that the supervisor has set. */
 static bool is_finished(const struct loop *l, uint64_t now_ns)
 {
     const bool is_idle = l->healthd == NULL || healthd_is_idle(l->healthd);

@@ -4,8 +4,8 @@
 #include "shared/base/time_limits.h"
 #include "shared/clients/client_kinds.h"
 
-/* A slow client's timeout is this multiple of its last response time, because a call may queue behind those of other
- * callers. */
+/* If op-node is slow to answer optimism_syncStatus, the call's timeout is this multiple of the last response time,
+ * because the call may queue behind those of other callers. */
 #define SLOW_FACTOR 4
 #define SLOW_TIMEOUT_MS 5000
 
@@ -60,8 +60,8 @@ void client_watch_note_status(struct client_watch *w, const struct node_status *
         r->fault = CLIENT_FAULT_NONE;
 }
 
-/* `is_open` means that the execution client lacks blocks that no replay can supply. That gap becomes a fault once the
- * execution client's head has not moved for LIMIT_NO_BLOCK_MS. */
+/* Sets or clears CLIENT_FAULT_GAP. `is_open` means that the execution client lacks blocks that no replay can supply.
+ * This gap becomes a fault once the execution client's head has not moved for LIMIT_NO_BLOCK_MS. */
 static void watch_gap(struct client_watch *w, uint64_t el_number, bool is_open, uint64_t now_ns,
                       struct client_report *r)
 {
@@ -118,9 +118,9 @@ void client_watch_note_answer(struct client_watch *w, uint64_t now_ns, struct cl
     r->silent_ms = 0;
 }
 
-/* Adds an unanswered check to silent_ms, but counts no more time than the check and the pause before it should take.
- * Otherwise, after this machine was suspended for a minute, healthd would find its calls timed out and report op-node
- * as hung. */
+/* Adds the duration of an unanswered health check, and of the pause before it, to the time for which op-node has been
+ * silent. Each duration is capped at its normal maximum. Without the caps, a machine that was suspended for a minute
+ * would count that minute as silence, and report that op-node hangs. */
 void client_watch_note_silence(struct client_watch *w, const struct unanswered_check *check, uint64_t now_ns,
                                struct client_report *r)
 {

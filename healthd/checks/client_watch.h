@@ -10,13 +10,15 @@
 #define CLIENT_BLANK_MS 1000
 /* If op-node has responded for this long without ever reporting a head, that is the fault CLIENT_FAULT_NO_HEAD. */
 #define CLIENT_NO_HEAD_MS 5000
-/* If optimism_syncStatus takes longer than this, the client is assumed to query L1 for each call. */
+/* If optimism_syncStatus takes longer than this, the consensus client is assumed to query L1 for each such call, unless
+ * it is known to answer from memory. */
 #define CLIENT_SLOW_STATUS_MS 100
 
 struct client_watch {
     bool has_had_head; /* This op-node process has reported a head, so a status without one means a reset. */
-    uint64_t blank_ns; /* When op-node began to respond without ever having had a head, or 0. */
-    /* The execution client's head, and since when it has been stuck there below op-node's head (0 if it is not). */
+    uint64_t blank_ns; /* When op-node began to respond without a head. 0 once it has had one. */
+    /* el_number is the execution client's head. el_lacks_ns is the time since which that head has been stuck below
+     * op-node's head, or 0 if it is not stuck. */
     uint64_t el_number, el_lacks_ns;
     uint64_t status_ms;  /* The duration of the last optimism_syncStatus call. */
     uint64_t contact_ns; /* The time of op-node's last response, or the end of the last unanswered full check. */
@@ -31,16 +33,18 @@ struct unanswered_check {
 /* Call this when op-node may have restarted, so that a status without a head is not mistaken for a reset. */
 void client_watch_note_possible_restart(struct client_watch *w);
 
-/* If op-node's status has no head, fills in the execution client's head where that must be op-node's head too. This
- * holds for a client with QUIRK_OMITS_HEAD, and for any client that waits for a block at genesis. */
+/* If op-node's status has no head, copies the execution client's head into the status, provided that the two heads must
+ * be the same. They are for a client with QUIRK_OMITS_HEAD, and for any client that is still at the genesis block and
+ * waits to receive a block. */
 void client_watch_fill_status(const struct client_report *r, const struct block_id *el_head, uint64_t el_timestamp,
                               struct node_status *status);
-/* Clears the faults that this status disproves. Pass the original status, before client_watch_fill_status. */
+/* Records whether op-node's status has a head, and clears r->fault if the status shows that the fault is over. Pass the
+ * status as op-node sent it, before client_watch_fill_status has changed it. */
 void client_watch_note_status(struct client_watch *w, const struct node_status *status, uint64_t now_ns,
                               struct client_report *r);
-/* Updates which blocks op-node needs (needs_from), and the faults that follow from missing blocks. Call this after each
- * full check. el_number is the execution client's head, or UINT64_MAX if unknown. el_lacks is true if check_lost_blocks
- * has confirmed a loss. */
+/* Updates r->needs_from, the first block that must be replayed to op-node, and the faults that missing blocks cause.
+ * Call this after each full check. el_number is the execution client's head, or UINT64_MAX if unknown. el_lacks is true
+ * if check_lost_blocks has confirmed that the execution client has lost blocks. */
 void client_watch_note_el(struct client_watch *w, uint64_t el_number, bool el_lacks, uint64_t now_ns,
                           struct client_report *r);
 void client_watch_note_result(const struct msg_node_result *result, struct client_report *r);
@@ -49,8 +53,8 @@ void client_watch_note_answer(struct client_watch *w, uint64_t now_ns, struct cl
 void client_watch_note_silence(struct client_watch *w, const struct unanswered_check *check, uint64_t now_ns,
                                struct client_report *r);
 
-/* Returns true if the client's optimism_syncStatus is slow, so that additional calls would queue up and delay each
- * other. */
+/* Returns true if op-node is slow to answer optimism_syncStatus. Additional calls of that method would then queue up
+ * and delay each other. */
 bool client_watch_is_slow(const struct client_watch *w, const struct client_report *r);
 /* Returns the timeout for optimism_syncStatus, which is usual_ms unless the client is slow. */
 uint64_t client_watch_timeout_ms(const struct client_watch *w, const struct client_report *r, uint64_t usual_ms);

@@ -11,8 +11,8 @@
  * call. */
 #define EMPTY_BLOCKS_POLL_MS 10000
 #define EMPTY_BLOCKS_RETRY_MS 300000
-/* A warning requires the transaction pool to reach a new maximum size in this many polls. An idle chain with one
- * underpriced transaction therefore causes no warning. */
+/* healthd warns about empty blocks only after the transaction pool has grown to a new maximum size in this many polls.
+ * An idle chain with one underpriced transaction therefore causes no warning. */
 #define EMPTY_BLOCKS_RISES 3
 
 struct block_sample {
@@ -38,7 +38,7 @@ void empty_blocks_note_pool(struct empty_blocks *e, uint64_t pending);
 void empty_blocks_note_rejection(struct empty_blocks *e, uint64_t now_ns);
 /* Forgets the current run of empty blocks. Call this whenever the node is not sequencing. */
 void empty_blocks_reset(struct empty_blocks *e);
-/* Returns the number of consecutive empty blocks, or 0 if there is no cause to warn. */
+/* Returns the number of consecutive empty blocks. Returns 0 unless the transaction pool has kept growing meanwhile. */
 uint64_t empty_blocks_count(const struct empty_blocks *e);
 
 #endif

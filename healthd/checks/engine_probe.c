@@ -6,7 +6,8 @@
 
 #define TIMEOUT_MS 2000
 #define RETRY_MS 5000
-/* A successful probe is repeated, because the execution client may restart with another secret. */
+/* The Engine API is tested again even after a success, because the execution client may restart with another JWT
+ * secret. */
 #define RECHECK_MS 30000
 
 static enum engine_state classify(const struct rpc_answer *a)

@@ -13,7 +13,7 @@ struct engine_probe {
     struct rpc_call *call; /* The call in progress, or NULL. The owner of this struct cancels it at shutdown. */
 };
 
-/* Starts a probe if one is due. Returns the monotonic time at which the next probe is due. */
+/* Starts a test call to the Engine API if one is due. Returns the monotonic time at which the next one is due. */
 uint64_t engine_probe_tick(struct engine_probe *p, uint64_t now_ns);
 
 #endif

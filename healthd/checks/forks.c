@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The range of values that count as activation times. Smaller values are durations such as block_time, or forks that
- * are active from genesis. Larger values mean "never". */
+/* The range of numbers in the rollup config that count as a fork's activation time. Smaller numbers are durations such
+ * as block_time, or belong to forks that are active from genesis. Larger numbers mean "never". */
 #define ACTIVATION_MIN_S 1e9
 #define ACTIVATION_MAX_S 1e11
 
@@ -30,8 +30,8 @@ static bool is_more_urgent(uint64_t time_s, uint64_t other_s, uint64_t now_s)
     return time_s > other_s;
 }
 
-/* Searches the members of `object` whose keys end in key_suffix, and replaces *found with any unknown fork that is more
- * urgent. */
+/* Searches a JSON object for unknown forks, among the keys that end in key_suffix. Replaces *found with any that is
+ * more urgent. The next upcoming fork is the most urgent one or, if none is upcoming, the fork that activated last. */
 static void search(const cJSON *object, const char *name_prefix, const char *key_suffix, uint64_t now_s,
                    struct hard_fork *found)
 {

@@ -6,8 +6,8 @@
 
 #include <cJSON.h>
 
-/* Returns the unknown fork that activates next, or else the one that activated last. Returns all zeros if every fork is
- * known. */
+/* Searches the rollup config for hard forks that this release does not know. Returns the one that activates next or, if
+ * none is upcoming, the one that activated last. Returns all zeros if every fork is known. */
 struct hard_fork forks_find_unknown(const cJSON *rollup_config, uint64_t now_s);
 
 #endif

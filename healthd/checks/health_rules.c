@@ -29,8 +29,9 @@ static uint64_t age_s(const struct check_facts *f, uint64_t timestamp)
     return !f->wall_distrusted && f->wall_s > timestamp ? f->wall_s - timestamp : 0;
 }
 
-/* Fails the rule `reason` if a head's age in `seconds` exceeds the limit. The timestamp is 0 while op-node has no such
- * head, which happens after its start and briefly during a reset. */
+/* Records `reason` as a failed rule if a head's age, given in `seconds`, exceeds limit_ms. `which` is "unsafe" or
+ * "safe". `timestamp` is 0 while op-node has no such head, which happens after op-node's start and briefly during a
+ * reset. */
 static void check_age(struct check_result *v, enum health_reason reason, const char *which, uint64_t timestamp,
                       uint64_t seconds, uint64_t limit_ms)
 {
@@ -105,8 +106,9 @@ static void check_peers(const struct config_healthd *config, const struct check_
 static void check_builder(const struct config_healthd *config, const struct check_facts *f,
                           struct boost_tolerance *tolerance, struct check_result *v)
 {
-    /* While the unsafe head is stale, rollup-boost reports its builder as only partly healthy too. Those responses are
-     * counted in a throwaway copy, so that the stall does not use up the configured tolerance. */
+    /* Only a configured number of "partially healthy" responses from rollup-boost is tolerated per interval. A stale
+     * unsafe head causes such responses too. Count those in a throwaway copy, so that a stall does not use up the
+     * tolerance. */
     struct boost_tolerance copy = *tolerance;
     enum health_reason reason =
         check_boost(config, f, (v->failing & HEALTH_BIT(HEALTH_UNSAFE_LAG)) != 0 ? &copy : tolerance);
@@ -124,9 +126,9 @@ bool check_lost_blocks(struct check_el_head *head, uint64_t node_number, uint64_
     if (node_number != head->node_number || el_number != head->last_number)
         head->unchanged_since_ns = now_ns;
     bool is_lower = el_number < head->number && el_number < node_number;
-    /* A lag of one block is normal while a block is being inserted. But the execution client may also import a block,
-     * crash and lose it between two samples, and then stays one block behind. That lag therefore counts once both heads
-     * have stopped moving. */
+    /* The execution client is normally one block behind op-node while it imports that block. But it also stays one
+     * block behind if it has imported the block and then lost it in a crash. A lag of one block is therefore tolerated
+     * only until both heads have stood still for LIMIT_IMPORT_MS. */
     const bool have_heads_stopped = now_ns >= head->unchanged_since_ns + LIMIT_IMPORT_MS * MS_NS;
     const uint64_t slack = head->is_exact || have_heads_stopped ? 0 : 1;
     bool is_behind = el_number != UINT64_MAX && el_number + slack < node_number;

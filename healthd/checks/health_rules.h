@@ -22,8 +22,9 @@ struct check_facts {
     bool wall_distrusted;      /* This machine's clock is wrong, so the age of blocks cannot be computed. */
     uint64_t head_unchanged_s; /* Seconds since op-node's unsafe head last changed. */
     struct check_call sync;
-    uint64_t hang_ms; /* How long op-node has been unresponsive. It is 0 unless all calls of this round timed out. */
-    bool el_gone;     /* The execution client has stopped responding. el_text has the error. */
+    /* How long op-node has been unresponsive, or 0 unless every call to it in this check timed out. */
+    uint64_t hang_ms;
+    bool el_gone; /* The execution client has stopped responding. el_text has the error. */
     char el_text[128];
     bool el_lost;
     bool is_wedged;
@@ -36,7 +37,8 @@ struct check_facts {
     enum boost_state boost;
 };
 
-/* Counts rollup-boost's "partially healthy" responses in the current tolerance interval. Initialize it to zero. */
+/* Counts rollup-boost's "partially healthy" responses in the current interval. A configured number of them per interval
+ * is tolerated. Initialize the struct to zero. */
 struct boost_tolerance {
     uint64_t bucket;
     uint64_t count;
@@ -51,27 +53,30 @@ struct check_result {
 /* The state of check_lost_blocks, which compares samples of the execution client's head with op-node's head. Initialize
  * it to zero. */
 struct check_el_head {
-    uint64_t number;      /* The execution client's highest head. It falls only if op-node has rewound too. */
+    uint64_t number;      /* The execution client's highest head. It is lowered only if op-node rewinds too. */
     bool is_exact;        /* Set by the caller if op-node never reports a block before its execution client has it. */
     uint64_t node_number; /* op-node's unsafe head in the last sample. */
     uint64_t last_number; /* The execution client's head in the last sample. */
-    /* In the last sample, the execution client lagged op-node by more than one block import explains. */
+    /* In the last sample, the execution client was further behind op-node than a block that is being imported can
+     * explain. */
     bool is_behind;
-    /* 0 if the heads agree, 1 if a loss is suspected, and 2 if a second sample has confirmed it. */
+    /* 0 if the heads agree, 1 if the execution client may have lost blocks, and 2 if a second sample has confirmed
+     * that. */
     unsigned lost_count;
     uint64_t unchanged_since_ns; /* When either of the two heads last changed. */
 };
 
-/* Adds a sample of both heads. Returns true if two consecutive samples show that the execution client has lost blocks
- * that op-node has. An L1 reorg does not count, because op-node rewinds too. A block that is being inserted does not
- * count either, because the execution client has it by the next sample. el_number is UINT64_MAX if the execution
- * client's head is unknown. */
+/* Adds a sample of op-node's head and the execution client's head (UINT64_MAX if unknown). Returns true if two
+ * consecutive samples show that the execution client has lost blocks that op-node has. An L1 reorg does not count,
+ * because op-node rewinds too. A block that is being imported does not count either, because the execution client has
+ * it by the next sample. */
 bool check_lost_blocks(struct check_el_head *head, uint64_t node_number, uint64_t el_number, uint64_t now_ns);
 /* Returns the last result of check_lost_blocks. */
 bool check_is_loss_confirmed(const struct check_el_head *head);
 
-/* Applies the health rules. The first rule that fails determines the reason and the text. The remaining rules are still
- * evaluated, so that a fault that all nodes share cannot mask a fault of this node alone. */
+/* Applies the health rules. The first rule that fails determines ret->reason and ret->text. If op-node has returned its
+ * status, the remaining rules are still evaluated for ret->failing. A fault that all nodes share therefore cannot mask
+ * a fault of this node alone. */
 void check_evaluate(const struct config_healthd *config, const struct check_facts *facts,
                     struct boost_tolerance *tolerance, struct check_result *ret);
 

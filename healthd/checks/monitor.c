@@ -109,8 +109,9 @@ void monitor_note_connection_lost(struct monitor *m, uint64_t now_ns)
     m->full_wanted = true;
 }
 
-/* Returns the timeout of a full round. It is short enough to detect a hanging op-node before the last health result
- * expires after two intervals, and no longer than the Go op-conductor's timeout. */
+/* Returns the timeout for the calls of a full check. The last health result expires after two check intervals, so the
+ * timeout is one interval, which detects a hanging op-node before then. It is at least FULL_TIMEOUT_MIN_MS, and at most
+ * the Go op-conductor's timeout. */
 static uint64_t full_timeout_ms(const struct monitor *m)
 {
     if (m->config->interval_ms < FULL_TIMEOUT_MIN_MS)
@@ -199,7 +200,7 @@ void monitor_node_event(struct monitor *m, bool up, uint32_t incarnation, uint64
     monitor_invalidate_identity(m);
     m->client.blank_ns = m->client.el_lacks_ns = 0;
     m->rechecks = 0;
-    /* Reset silent_ms, which described the previous op-node process. */
+    /* Reset the time for which op-node has been silent, because it refers to the previous op-node process. */
     client_watch_note_answer(&m->client, now_ns, &h->client);
     h->client.fault = CLIENT_FAULT_NONE;
     h->client.needs_from = 0;
@@ -260,8 +261,8 @@ void monitor_note_invalid(struct monitor *m, const struct block_id *block)
 void monitor_note_result(struct monitor *m, const struct msg_node_result *result)
 {
     client_watch_note_result(result, &m->page.last.client);
-    /* Only a full check shows which blocks the execution client lacks. Run one if a replay has filled part of a known
-     * gap, or has found a new gap. */
+    /* Only a full check shows which blocks the execution client lacks. Request one if a replay has supplied some of the
+     * blocks that were known to be missing, or has newly found that blocks are missing. */
     const bool is_gap_known = m->page.last.client.needs_from != 0;
     if (is_gap_known && result->posted_count > 0)
         m->full_wanted = true;

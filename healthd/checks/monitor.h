@@ -31,7 +31,7 @@
 #define MONITOR_PROBE_FAST_MS 50
 #define MONITOR_PROBE_SLOW_MS 250
 #define MONITOR_PROBE_FAST_FOR_MS 15000
-/* The minimum time between two full checks that lost connections trigger. */
+/* A closed connection to a client triggers a full check, but at most once in this time. */
 #define MONITOR_LOSS_EVERY_MS 2000
 /* The time between light rounds, which read op-node's heads and whether it sequences. */
 #define MONITOR_LIGHT_MS 1000
@@ -45,7 +45,7 @@ struct monitor;
 /* Called for each new health report, which is in page->last. */
 typedef void (*monitor_health_fn)(void *ctx, const struct page_health *page);
 
-/* The pointer arguments must outlive the monitor. Returns NULL if out of memory. */
+/* Creates a monitor. The pointer arguments must outlive it. Returns NULL if out of memory. */
 struct monitor *monitor_new(struct outbound *h, const struct config_healthd *config, uint64_t now_ns,
                             monitor_health_fn health, void *ctx);
 void monitor_free(struct monitor *m); /* Accepts NULL. */
@@ -69,19 +69,21 @@ void monitor_note_settings(struct monitor *m);
 /* Requests a full check. If a round is in progress, the check starts after it. */
 void monitor_request_check(struct monitor *m);
 
-/* Publishes the sequencer's state after a command, and requests a light check. If `active` is NODE_DONT_KNOW, the last
- * known state remains, unless may_have_changed is set. */
+/* Call this when a command has finished. Publishes `active`, which says whether op-node sequences, and requests a light
+ * round to read op-node's status again. If `active` is NODE_DONT_KNOW, the last known value remains, unless
+ * may_have_changed is set. */
 void monitor_note_command(struct monitor *m, enum node_tristate active, bool may_have_changed, uint64_t now_ns);
-/* Records the client fault that a command's result reveals or clears. The next monitor_note_command publishes it. */
+/* Sets or clears op-node's fault (enum client_fault) according to a command's result. The next monitor_note_command
+ * publishes the change. */
 void monitor_note_result(struct monitor *m, const struct msg_node_result *result);
 void monitor_set_wedged(struct monitor *m, bool is_wedged);
 /* Stores a status that a command has read from op-node. The next health report includes it. */
 void monitor_note_status(struct monitor *m, const struct node_status *status, uint64_t now_ns);
 
-/* Stores consensus's query about L1 origins and an ancestor block. Publishes a report if op-node's view of those
- * origins has changed. */
+/* Stores what the consensus worker needs as evidence: whether certain L1 origins are still canonical, and the hash of
+ * this node's block at a certain height. Publishes a health report if the result for the L1 origins has changed. */
 void monitor_set_query(struct monitor *m, const struct msg_evidence_query *query);
-/* Publishes the state of --l1.rpc and its view of L1. */
+/* Publishes the state of the --l1.rpc endpoint, and the L1 blocks that it has reported. */
 void monitor_note_endpoint(struct monitor *m, enum l1_endpoint state, uint64_t chain_id, const struct l1_view *view,
                            const struct endpoint_report *report);
 /* Records that op-node received this block in a replay, but reset before any status showed the block. See

@@ -19,7 +19,7 @@ struct monitor {
     struct empty_blocks empty;
     /* The txpool_status call. It is not part of a round, so that no health result waits for it. */
     struct rpc_call *pool_call;
-    /* A call with a long timeout, outside the rounds, which distinguishes overload from a hang. */
+    /* An extra call to op-node with a long timeout, which shows whether a silent op-node is overloaded or hangs. */
     struct rpc_call *long_call;
 
     struct round *round;          /* The full, light or probe round in progress, or NULL. */
@@ -38,8 +38,8 @@ struct monitor {
     uint64_t el_timestamp;
     uint64_t next_full_ns, next_light_ns, next_probe_ns, next_liveness_ns, next_identity_ns;
     uint64_t round_begun_ns, round_timeout_ms;
-    unsigned rechecks;          /* Consecutive full checks that kept this node from being ready. */
-    uint64_t fast_until_ns;     /* Until this time, probes run every MONITOR_PROBE_FAST_MS. */
+    unsigned rechecks;          /* Consecutive full checks that found this node not ready. */
+    uint64_t fast_until_ns;     /* Until this time, a silent op-node is polled every MONITOR_PROBE_FAST_MS. */
     uint64_t next_loss_ns;      /* Until this time, lost connections trigger no check. */
     uint64_t head_moved_ns;     /* When op-node's unsafe head last changed. */
     unsigned active_generation; /* Incremented whenever the sequencer's state may have changed. */
@@ -59,8 +59,8 @@ void monitor_invalidate_identity(struct monitor *m);
 void monitor_apply_status(struct monitor *m, const struct node_status *given, uint64_t now_ns);
 /* Handles the end of a full, light or probe round. */
 void monitor_on_round(void *ctx, enum round_kind kind, const struct round_facts *f);
-/* Handles the end of a liveness or ping round. The only result that this function publishes is that op-node has stopped
- * responding. For any other change, it requests a light or full check. */
+/* Handles the end of a liveness or ping round, which looks for a hang while op-node sequences. If op-node has stopped
+ * responding, publishes that at once. For any other change, only requests a light or full round. */
 void monitor_on_liveness_round(void *ctx, enum round_kind kind, const struct round_facts *f);
 
 #endif

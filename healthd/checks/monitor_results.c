@@ -20,8 +20,8 @@ void monitor_apply_status(struct monitor *m, const struct node_status *given, ui
     client_watch_note_answer(&m->client, now_ns, &h->client);
     client_watch_note_status(&m->client, given, now_ns, &h->client);
     client_watch_fill_status(&h->client, &m->el_latest, m->el_timestamp, &filled);
-    /* A client that accepts any block also rewinds when it receives an old block, so its rewinds are no evidence of an
-     * L1 reorg. */
+    /* A client with this quirk rewinds whenever it receives an old block. Set may_have_lost_blocks, so that its rewinds
+     * do not count as evidence of an L1 reorg. */
     if (client_has(h->client.kind, QUIRK_ACCEPTS_ANY_BLOCK))
         m->facts.may_have_lost_blocks = true;
     if (!block_id_equal(&h->unsafe_head, &s->unsafe_head))
@@ -43,16 +43,18 @@ void monitor_apply_status(struct monitor *m, const struct node_status *given, ui
 
 static void apply_sequencer_state(struct monitor *m, enum node_tristate active)
 {
-    /* If a command has finished during the round, the round's response may be out of date, so read the state again. */
+    /* If a command has finished during the round, it may have started or stopped the sequencer after `active` was read.
+     * In that case, discard `active` and read it again. */
     if (m->round_generation == m->active_generation)
         m->page.last.sequencer_active = active;
     else
         m->light_wanted = true;
 }
 
-/* Returns true once the execution client has missed EL_SILENT_CHECKS full checks. One is not enough, because a
- * connection can break for other reasons. Timeouts do not count while op-node's head advances. A client that has never
- * responded does not count either, because an operator who does not need its RPC may have configured any address. */
+/* Returns true once the execution client has failed to answer EL_SILENT_CHECKS full checks in a row. One failure is not
+ * enough, because a connection can break for other reasons. Timeouts do not count while op-node's head advances. An
+ * execution client that has never responded is never reported as gone, because an operator who does not need its RPC
+ * may have configured a dummy address. */
 static bool el_is_gone(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
 {
     bool is_slow = f->el_timeouts > 0 && now_ns < m->head_moved_ns + LIMIT_CLIENT_MS * MS_NS;
@@ -79,11 +81,12 @@ static bool el_has_lost_blocks(struct monitor *m, const struct round_facts *f, u
 {
     m->el_head.is_exact = client_has(m->page.last.client.kind, QUIRK_ACCEPTS_ANY_BLOCK);
     if (f->check.sync.ok) {
-        /* Skip a status without a head, which means that op-node is resetting, perhaps because of the lost blocks. */
+        /* Skip a status without a head. It means that op-node is resetting, perhaps because the execution client lost
+         * blocks. */
         if (!node_status_is_blank(&f->status))
             (void)check_lost_blocks(&m->el_head, f->status.unsafe_head.number, f->el_number, now_ns);
     } else if (f->node_answered) {
-        /* op-node responded without a status, as in a ping round, so use its last known head. */
+        /* op-node is alive but this round has no status from it, so use its last known head. */
         (void)check_lost_blocks(&m->el_head, m->page.last.unsafe_head.number, f->el_number, now_ns);
     } else {
         (void)check_lost_blocks(&m->el_head, 0, f->el_number, now_ns);
@@ -97,7 +100,8 @@ static void apply_identity(struct monitor *m, const struct round_facts *f, uint6
 {
     if (f->identity_answers < ROUND_IDENTITY_CALLS || !f->check.sync.ok)
         return;
-    /* A client kind that was detected from incomplete responses must not replace a known kind. */
+    /* If a call that identifies the consensus client has failed, the detected kind may be wrong. Use it only if no kind
+     * is known yet. */
     const bool may_replace_kind = !f->is_kind_uncertain || m->page.last.client.kind == CLIENT_AUTO;
     if (m->config->node_kind == CLIENT_AUTO && may_replace_kind)
         m->page.last.client.kind = client_kind_detect(f->user_agent, f->version);
@@ -159,7 +163,8 @@ static void apply_full_round(struct monitor *m, const struct round_facts *f, uin
     if (f->gas_limit != 0)
         h->client.gas_limit = f->gas_limit;
     client_watch_note_el(&m->client, f->el_number, el_lacks, now_ns, &h->client);
-    /* op-node has received its first block, but has not finished execution-layer sync, so it cannot sequence yet. */
+    /* A client with this quirk has no safe head until it has finished execution-layer sync, and cannot sequence until
+     * then. Report it as syncing. */
     if (client_has(h->client.kind, QUIRK_SYNCS_FIRST) && f->check.sync.ok && node_status_lacks_safe_head(&f->status))
         h->el_syncing = NODE_YES;
     if (v.reason == HEALTH_OK)
@@ -176,8 +181,8 @@ static void on_long_call_answer(void *ctx, const struct rpc_answer *a)
         client_watch_note_answer(&m->client, clock_mono_ns(), &m->page.last.client);
 }
 
-/* Tracks how long op-node has been unresponsive. Only a full round counts against op-node, because it calls several
- * methods. optimism_syncStatus alone may just be waiting for L1. */
+/* Tracks how long op-node has been unresponsive. Only an unanswered full check adds to that time, because it calls
+ * several methods. If optimism_syncStatus alone goes unanswered, op-node may just be waiting for L1. */
 static void track_responsiveness(struct monitor *m, enum round_kind kind, const struct round_facts *f, uint64_t now_ns)
 {
     const bool asks_boost = m->config->boost_enabled || m->config->boost_next_enabled;
@@ -196,8 +201,8 @@ static void track_responsiveness(struct monitor *m, enum round_kind kind, const 
                                  on_long_call_answer, m);
 }
 
-/* Schedules an early full check, with backoff, while the node has a fault. Only a full check can clear such a fault,
- * and some operators set an interval of minutes. */
+/* Schedules an early full check, with backoff, while this node has a fault that keeps it from being ready. Only a full
+ * check can clear such a fault, and some operators set a --healthcheck.interval of minutes. */
 static void plan_recheck(struct monitor *m, uint64_t now_ns)
 {
     const struct msg_health *h = &m->page.last;
@@ -241,8 +246,8 @@ void monitor_on_round(void *ctx, enum round_kind kind, const struct round_facts 
     m->round = NULL;
     m->next_light_ns = now_ns + MONITOR_LIGHT_MS * MS_NS;
     m->next_probe_ns = now_ns + (fast ? MONITOR_PROBE_FAST_MS : MONITOR_PROBE_SLOW_MS) * MS_NS;
-    /* A failed status call counts as a slow one only if the client is known to be slow and has answered another call.
-     * Otherwise the client may be hanging. */
+    /* Record how long optimism_syncStatus took, because that duration extends the next timeout. Record a failed call
+     * only if op-node is known to be slow and has answered another call. Otherwise op-node may be hanging. */
     const bool is_slow_but_alive = client_has(h->client.kind, QUIRK_SLOW_STATUS) && f->active != NODE_DONT_KNOW;
     if (f->check.sync.ok || is_slow_but_alive)
         m->client.status_ms = f->status_ms;
@@ -301,8 +306,8 @@ void monitor_on_liveness_round(void *ctx, enum round_kind kind, const struct rou
         client_watch_note_answer(&m->client, now_ns, &h->client);
     if (f->check.sync.ok)
         m->client.status_ms = f->status_ms;
-    /* If the sequencer has rewound or has a new L1 head, consensus may need that evidence of a reorg. A light check
-     * publishes it. */
+    /* If op-node has rewound or has a new L1 head, the consensus worker may need that as evidence of an L1 reorg.
+     * Request a light round, which reads the status again and publishes it. */
     if (f->check.sync.ok && may_show_reorg(m, &f->status))
         m->light_wanted = true;
     if (m->el_head.lost_count == 1)

@@ -10,8 +10,8 @@
 #include <string.h>
 
 #define EL_TIMEOUT_MS 1000
-/* If eth_syncing names no target block, an execution client at most this far behind op-node does not count as syncing.
- * The margin is needed because the two heads are read at different moments. */
+/* If eth_syncing reports a sync but names no target block, the execution client counts as syncing only if it is more
+ * than this many blocks behind op-node. The margin is needed because the two heads are read at different moments. */
 #define EL_NEAR_BLOCKS 8
 
 struct round_slot {
@@ -34,9 +34,9 @@ struct round {
     struct round_facts facts;
 };
 
-/* Overrides a misleading eth_syncing result. Execution clients also report a sync before a chain's first block, and
- * geth does while it indexes old transactions. reth never names a higher target block, so only op-node's head shows
- * whether blocks are really missing. */
+/* Clears el_syncing if eth_syncing reports a sync although no blocks are missing. Execution clients do that before a
+ * chain's first block, and geth does it while it indexes old transactions. Such a report names no higher target block.
+ * But reth names none in a real sync either, so the execution client's head is also compared with op-node's. */
 static void correct_el_syncing(struct round *r)
 {
     struct round_facts *f = &r->facts;
@@ -292,7 +292,8 @@ static void start_boost(struct round *r)
 static void start_full(struct round *r, uint64_t timeout_ms)
 {
     const struct config_healthd *c = r->config;
-    /* A hanging execution client must not delay the round's result for op-node. */
+    /* Calls to the execution client get a short timeout, so that a hang there does not delay the health check of
+     * op-node. */
     uint64_t el_timeout_ms = timeout_ms < EL_TIMEOUT_MS ? timeout_ms : EL_TIMEOUT_MS;
     start_call(r, CALL_ENABLED, c->node_rpc, "admin_conductorEnabled", "[]", timeout_ms);
     start_call(r, CALL_PEERS, c->node_rpc, "opp2p_peerStats", "[]", timeout_ms);

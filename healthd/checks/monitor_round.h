@@ -20,7 +20,7 @@ enum round_kind {
 /* The number of calls that every full round makes to op-node, and to the execution client. */
 #define ROUND_NODE_CALLS 4
 #define ROUND_EL_CALLS 2
-/* The number of calls that round_ask_identity adds. */
+/* The number of calls that identify op-node (chain, peer ID and version). round_ask_identity adds them to a round. */
 #define ROUND_IDENTITY_CALLS 3
 
 enum round_call {

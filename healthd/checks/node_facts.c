@@ -20,7 +20,8 @@ void node_facts_note_status(struct node_facts *f, const struct node_status *s, s
     }
     if (s->unsafe_head.number > f->head.number)
         f->may_have_lost_blocks = false;
-    /* A new head may be on another branch, so the known ancestor no longer applies. */
+    /* facts.ancestor is the ancestor of op-node's head at a height that consensus has asked about. A new head may be on
+     * another branch, so forget that ancestor. */
     if (!block_id_equal(&s->unsafe_head, &f->head))
         h->facts.ancestor = (struct block_id){0};
     f->head = s->unsafe_head;

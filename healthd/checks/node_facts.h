@@ -18,8 +18,8 @@ struct node_facts {
 
 /* Updates op-node's view of L1, its rewinds and its finalized block in *health. */
 void node_facts_note_status(struct node_facts *f, const struct node_status *status, struct msg_health *health);
-/* Records that op-node received this block in a replay, and reset before any status showed the block as its head. The
- * next, lower head then counts as a rewind from this block. */
+/* Call this if a replay has sent `block` to op-node, and op-node has reset before any status showed `block` as its
+ * head. The lower head in the next status then counts as a rewind from `block`. */
 void node_facts_note_posted(struct node_facts *f, const struct block_id *block);
 void node_facts_set_query(struct node_facts *f, const struct msg_evidence_query *query, struct msg_health *health);
 

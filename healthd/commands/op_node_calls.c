@@ -15,8 +15,8 @@
 /* The timeout of optimism_syncStatus. It is shorter than a command's deadline, so that a call to a hanging op-node is
  * retried. */
 #define STATUS_TIMEOUT_MS 2000
-/* The timeout for reading a block from the execution client. With most consensus clients, a command can proceed without
- * the response, so a sequencer start must not wait long for it. */
+/* The timeout for reading a block from the execution client. It is short so that it does not delay a sequencer start.
+ * With most consensus clients, the start can proceed without the block. */
 #define QUERY_EL_TIMEOUT_MS 300
 
 static uint64_t remaining_ms(const struct commands *c, uint64_t now_ns)
@@ -94,8 +94,8 @@ static struct rpc_call *make_call(struct commands *c, uint64_t left_ms)
 
 void command_make_call(struct commands *c, uint64_t now_ns)
 {
-    /* Never start the sequencer after the deadline. This process may have been suspended while another node became
-     * leader, and not every client checks leadership itself. */
+    /* Never start the sequencer after the command's deadline. This process may have been suspended while another node
+     * became leader, and not every consensus client checks leadership before it starts. */
     if (c->stage == STAGE_START && now_ns >= c->job.cmd.deadline_mono_ns) {
         command_finish(c, NODE_TIMEOUT, NODE_DONT_KNOW, "too late to start the sequencer", now_ns);
         return;

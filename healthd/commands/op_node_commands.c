@@ -121,8 +121,8 @@ void command_finish(struct commands *c, enum node_rc rc, enum node_tristate acti
         r.rc = NODE_STUCK;
     if (r.rc == NODE_STUCK)
         r.large = c->head;
-    /* NODE_UNREACHABLE also counts as unanswered, because some servers close the connection of a call that takes too
-     * long. */
+    /* Record an admin_stopSequencer call that op-node has not answered. NODE_UNREACHABLE counts too, because some RPC
+     * servers close the connection of a call that takes too long. */
     if (c->stage == STAGE_STOP && (rc == NODE_TIMEOUT || rc == NODE_UNREACHABLE))
         note_unanswered_stop(c, now_ns);
     snprintf(r.text, sizeof r.text, "%s", text);
@@ -139,8 +139,8 @@ void command_finish(struct commands *c, enum node_rc rc, enum node_tristate acti
 
 /* ---- the queue ---- */
 
-/* Counts the queued commands. The limit for a new STOP counts only other STOPs, because a STOP cancels all other
- * commands. */
+/* Counts the queued commands, or only the queued STOPs. A new STOP cancels all other kinds of command, so only other
+ * STOPs can fill the queue for it. */
 static size_t waiting_count(const struct commands *c, bool stops_only)
 {
     size_t count = 0;

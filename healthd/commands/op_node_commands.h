@@ -45,7 +45,7 @@ struct commands_events {
     void (*status)(void *ctx, const struct node_status *status);
 };
 
-/* `h` and `config` must outlive the returned object. Returns NULL if out of memory. */
+/* Creates an empty command queue. `h` and `config` must outlive it. Returns NULL if out of memory. */
 struct commands *commands_new(struct outbound *h, const struct config_healthd *config,
                               const struct commands_events *events);
 void commands_free(struct commands *c); /* Drops the pending commands without reporting results. Accepts NULL. */
@@ -69,7 +69,7 @@ uint64_t commands_tick(struct commands *c, uint64_t now_ns);
 void commands_node_down(struct commands *c, uint64_t now_ns);
 
 /* Call this when op-node has reported that it is not sequencing. If an earlier admin_stopSequencer went unanswered,
- * this sends a second one, to find out whether the client is wedged. */
+ * this function sends a second one, to find out whether op-node is stuck on a block (see commands_is_wedged). */
 void commands_note_inactive(struct commands *c);
 /* Returns true if op-node has left two calls of admin_stopSequencer unanswered, which means that it is stuck on a
  * block. */
@@ -77,7 +77,8 @@ bool commands_is_wedged(const struct commands *c);
 
 bool commands_is_idle(const struct commands *c);
 
-/* Returns true if op-node may be sequencing because this process has started or adopted its sequencer. */
+/* Returns true if op-node may be sequencing, because this process has started the sequencer or has taken charge of one
+ * that was already running (NODE_CMD_ADOPT). */
 bool commands_may_be_active(const struct commands *c);
 
 #endif

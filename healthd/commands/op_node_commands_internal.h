@@ -20,8 +20,8 @@ enum stage {
     STAGE_COUNT
 };
 
-/* After a rejected commit, some clients retry the block forever, and meanwhile do not answer admin_stopSequencer. After
- * two unanswered stops, the client counts as wedged. */
+/* Whether op-node answers admin_stopSequencer. After a rejected commit, some consensus clients retry the block forever,
+ * and meanwhile do not answer that call. After two unanswered calls, op-node counts as wedged, and needs a restart. */
 enum stop_state { STOP_ANSWERED, STOP_UNANSWERED, STOP_WEDGED };
 
 struct job {
@@ -39,15 +39,18 @@ struct commands {
     uint64_t rewind_count;
     struct block_id reported_head;
     enum stop_state stop_state;
-    struct rpc_call *second_stop; /* The stop that commands_note_inactive sent, or NULL. It is not part of `job`. */
+    /* A repeat of an unanswered admin_stopSequencer call, or NULL. It runs independently of `job`. */
+    struct rpc_call *second_stop;
     struct job queue[COMMANDS_QUEUE_MAX];
     size_t queued;
 
     bool busy; /* True while `job` is running. */
     struct job job;
-    enum stage stage;           /* The stage of the call in flight, or of the next call if `call` is NULL. */
-    struct rpc_call *call;      /* The call in flight, or NULL while waiting for next_call_ns. */
-    struct rpc_call *wake_call; /* The call that wake_sequencer made, or NULL. It is not part of `job`. */
+    enum stage stage;      /* The stage of the call in flight, or of the next call if `call` is NULL. */
+    struct rpc_call *call; /* The call in flight, or NULL while waiting for next_call_ns. */
+    /* The call that makes a newly started sequencer build at once (wake_sequencer), or NULL. It runs independently of
+     * `job`. */
+    struct rpc_call *wake_call;
     uint64_t next_call_ns;
     uint64_t cancel_ns;         /* When to cancel the job for a waiting STOP, or 0 if no STOP waits. */
     struct block_id head;       /* op-node's last known unsafe head, which may have come from the execution client. */
@@ -66,7 +69,7 @@ struct commands {
     bool has_moved;     /* op-node's head has changed since the first post. */
     bool is_head_stuck; /* op-node's head was still unchanged STUCK_NS after the first post. */
     uint64_t first_post_ns, asked_ns;
-    bool has_stopped;     /* During a RESTART, op-node has answered the first stop. */
+    bool has_stopped;     /* During a RESTART, op-node has answered admin_stopSequencer once. */
     uint64_t progress_ns; /* The time of the last post, or of the last change of op-node's head. */
     unsigned failures;    /* The number of consecutive failed calls. */
     unsigned start_failures;

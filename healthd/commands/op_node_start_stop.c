@@ -36,14 +36,15 @@ static void ask_active(struct commands *c, const struct rpc_answer *a, uint64_t 
     command_call_now(c, STAGE_ASK_ACTIVE, now_ns);
 }
 
-/* Returns true if a START need not read op-node's status first, because the client verifies the head itself. */
+/* Returns true if a START command can call admin_startSequencer without reading op-node's status first. It can if the
+ * consensus client itself refuses to start on any head but the requested one. */
 bool command_can_start_directly(const struct commands *c)
 {
     return c->job.cmd.verb == NODE_CMD_START && c->job.cmd.head_valid && command_has_quirk(c, QUIRK_CHECKS_START);
 }
 
-/* Retries a rejected start. Unless the client verifies the head itself, its status is read again first, because its
- * head may have moved. */
+/* Retries a rejected admin_startSequencer. op-node's head may have moved meanwhile, so its status is read again first,
+ * unless the consensus client itself refuses to start on the wrong head. */
 static void retry_start(struct commands *c, const char *text, uint64_t now_ns)
 {
     c->failures = c->start_failures++;
@@ -65,8 +66,9 @@ void command_on_start(struct commands *c, const struct rpc_answer *a, uint64_t n
         command_finish(c, NODE_ALREADY, NODE_YES, a->text, now_ns);
     } else if (error == CLIENT_ERROR_OTHER_HEAD && c->lacks_safe_head && !command_can_start_directly(c)) {
         command_finish(c, NODE_NO_HEAD, NODE_NO, "op-node needs a newer block to finish execution-layer sync", now_ns);
-        /* The sequencer's view of the head can lag behind op-node's status, so retry until the deadline. */
     } else if (error == CLIENT_ERROR_OTHER_HEAD) {
+        /* op-node says that it is on another head. Its sequencer can lag behind its status, so retry until the
+         * deadline. */
         snprintf(c->text, sizeof c->text, "%s", a->text);
         command_call_later(c, command_can_start_directly(c) ? STAGE_START : STAGE_READ_STATUS, now_ns + START_AGAIN_NS);
     } else if (error == CLIENT_ERROR_NOT_LEADER) {
@@ -76,9 +78,9 @@ void command_on_start(struct commands *c, const struct rpc_answer *a, uint64_t n
     }
 }
 
-/* Continues a RESTART after admin_stopSequencer. Starting on op-node's own head is safe only if the client drops a
- * block whose commit was rejected. Only such clients answer "not running" (was_idle) when they are stopped twice, so a
- * client that is not known to be safe gets a second stop as a test. */
+/* Continues a RESTART command after admin_stopSequencer. The next step starts the sequencer on op-node's own head,
+ * which is safe only if the consensus client drops a block whose commit was rejected. If that is not known, a second
+ * stop tests it: only clients that drop such blocks answer it with "not running" (was_idle). */
 static void continue_restart(struct commands *c, bool was_idle, uint64_t now_ns)
 {
     const bool is_first_stop = !c->has_stopped;

@@ -15,15 +15,15 @@
  * not move. */
 #define POLL_FIRST_NS (3 * MS_NS)
 #define POLL_LAST_NS (15 * MS_NS)
-/* After this time without progress, post the missing payloads again. */
+/* If op-node's head has not moved for this long, a replay sends it the missing payloads again. */
 #define REPOST_NS (500 * MS_NS)
-/* If the head has not moved this long after the first post, despite repeated posts, the client counts as stuck. */
+/* op-node counts as stuck if its head has not moved for this long after a replay has sent it the first payload. */
 #define STUCK_NS (3 * REPOST_NS)
 /* The pause before a failed call is retried. */
 #define RETRY_NS (50 * MS_NS)
 #define FAILURES_MAX 5
-/* A block that was too large is posted again after this time, because an operator may have raised the client's request
- * limit. */
+/* A block that was too large for op-node's RPC is sent again after this time, because an operator may have raised
+ * op-node's request size limit. */
 #define LARGE_AGAIN_NS (60000 * MS_NS)
 #define HTTP_TOO_LARGE 413
 /* The size of an admin_postUnsafePayload request, apart from the block's hex digits and unknown fields. */
@@ -91,15 +91,15 @@ static void note_large(struct commands *c, uint64_t now_ns)
 
 static void post_next(struct commands *c, uint64_t now_ns)
 {
-    /* op-node can take a second to reject an oversized request. If the Engine API is available, do not even try the
-     * post. */
+    /* op-node can take a second to reject an oversized request. If the Engine API can import the block instead, mark
+     * the block as too large without sending it to op-node. */
     if (c->next_post < c->post_end && c->replay.has_engine && exceeds_limit(c))
         note_large(c, now_ns);
     const struct block_id next = c->next_post < c->post_end ? next_block(c) : (struct block_id){0};
     bool is_too_large =
         hash_is_known(next.hash) && block_id_equal(&next, &c->large) && now_ns < c->large_ns + LARGE_AGAIN_NS;
-    /* Stop posting here. Once op-node has the preceding blocks, replay_decide imports this one through the Engine
-     * API. */
+    /* Send no more payloads if the next block is too large for op-node's RPC. Once op-node has the preceding blocks,
+     * replay_decide has the large block imported through the Engine API. */
     if (is_too_large)
         c->replay.too_large = next.number;
     if (c->next_post < c->post_end && !is_too_large)
@@ -123,8 +123,8 @@ static void on_at_head(struct commands *c, uint64_t now_ns)
     command_finish(c, NODE_OK, NODE_DONT_KNOW, "", now_ns);
 }
 
-/* The supervisor chose RESET or RESTART from an earlier status. Proceeds only if op-node still has the same L1 origin
- * (for RESET) or the same unsafe head (for RESTART). */
+/* Continues a RESET or RESTART command, which the supervisor chose from an earlier status of op-node. The command fails
+ * unless op-node still has the same L1 origin (for RESET) or the same unsafe head (for RESTART). */
 static void act_if_head_unchanged(struct commands *c, const struct node_status *status, uint64_t now_ns)
 {
     bool is_reset = c->job.cmd.verb == NODE_CMD_RESET;
@@ -194,7 +194,7 @@ static void track_progress(struct commands *c, const struct block_id *unsafe_hea
         c->has_moved = true;
     c->shown_head = *unsafe_head;
     c->is_head_stuck = has_posted && !c->has_moved && c->asked_ns >= c->first_post_ns + STUCK_NS;
-    /* The posts have moved op-node's head, so any rewind that the command allowed is done. Allow no second one. */
+    /* The replay has moved op-node's head, so any rewind that the command allowed has happened. Allow no second one. */
     if (c->has_moved)
         c->job.cmd.may_rewind = 0;
 }
@@ -240,7 +240,8 @@ static void on_el_block(struct commands *c, const struct rpc_answer *a, uint64_t
     el->is_asked = true;
     if (c->skips_status && is_latest) {
         if (is_read && c->job.cmd.may_rewind == 0 && el->latest.number < c->job.cmd.head.number) {
-            /* The execution client is below the consensus head. Replay from its head, whatever op-node's head is. */
+            /* The execution client is below the consensus head. Replay the blocks that it lacks, whatever head op-node
+             * reports. */
             c->replay.own = el->latest;
         } else if (el->latest.number >= c->replay.own.number) {
             /* op-node's last reported head may be out of date, so read its status after all. */
@@ -258,8 +259,9 @@ static void on_el_block(struct commands *c, const struct rpc_answer *a, uint64_t
     command_call_later(c, STAGE_READ_STATUS, now_ns + RETRY_NS);
 }
 
-/* Returns true if a post failed because of its size. A server may close the connection during the upload instead of
- * sending status 413, so the client's known limit counts too. */
+/* Returns true if admin_postUnsafePayload failed because the payload is too large. op-node may close the connection
+ * during the upload instead of sending status 413, so any failure counts if the payload exceeds op-node's known
+ * limit. */
 static bool is_too_large(const struct commands *c, const struct rpc_answer *a)
 {
     return a->http_status == HTTP_TOO_LARGE || exceeds_limit(c);
@@ -314,7 +316,8 @@ static void on_engine(struct commands *c, const struct rpc_answer *a, uint64_t n
     }
 }
 
-/* op-node performs a reset only when it sees the next L1 block, so the command ends without waiting for the effect. */
+/* Handles the response to admin_resetDerivationPipeline. op-node performs the reset only when it sees the next L1
+ * block, so the command ends without waiting for the effect. */
 static void on_reset(struct commands *c, const struct rpc_answer *a, uint64_t now_ns)
 {
     if (c->job.cmd.verb == NODE_CMD_RESET)
@@ -357,9 +360,9 @@ void command_begin(struct commands *c, const struct job *job, uint64_t now_ns)
         c->stage = command_can_start_directly(c) ? STAGE_START : STAGE_READ_STATUS;
     if (c->stage == STAGE_START)
         c->head = job->cmd.head;
-    /* A client that accepts any block also accepts gossiped blocks whose parents its execution client lacks. That gap
-     * closes only if it is filled before the next block arrives. Reading a status can take that long, so start from the
-     * last reported head. */
+    /* A client with this quirk accepts a gossiped block even if its execution client lacks the parent. A replay can
+     * close the resulting gap only before the next block arrives. Reading op-node's status may take longer than that,
+     * so skip it and use the head from the last health report. */
     c->skips_status = job->cmd.verb == NODE_CMD_FOLLOW && command_has_quirk(c, QUIRK_ACCEPTS_ANY_BLOCK);
     if (c->skips_status) {
         c->replay.own = c->reported_head;

@@ -39,8 +39,9 @@ static bool is_parent(const struct replay_input *c, const struct block_id *block
     return child != NULL && memcmp(child->parent_hash, block->hash, HASH_SIZE) == 0;
 }
 
-/* Selects the payloads from block `number` to the consensus head for `action`. Fails if one is missing, or if they end
- * in a different block. */
+/* Makes the next step send the payloads from block `number` up to the consensus head. `action` says whether they go to
+ * op-node or to the Engine API. The step fails if a payload is missing, or if the last one is not the consensus
+ * head. */
 static void send_from(const struct replay_input *c, enum replay_action action, uint64_t number, struct replay_step *s)
 {
     const struct block_id *head = &c->cmd->head;
@@ -57,7 +58,8 @@ static void send_from(const struct replay_input *c, enum replay_action action, u
         *s = (struct replay_step){.action = action, .first_needed = first, .needed_end = last + 1};
 }
 
-/* Selects the payloads after block `at`. Fails unless `at` is an ancestor of the consensus head. */
+/* Makes the next step send the payloads after block `at`. The step fails unless `at` is an ancestor of the consensus
+ * head. */
 static void replay_forwards(const struct replay_input *c, enum replay_action action, const struct block_id *at,
                             struct replay_step *s)
 {
@@ -96,8 +98,8 @@ static bool el_lacks_blocks(const struct replay_input *c)
         return false;
     if (has_quirk(c, QUIRK_ACCEPTS_ANY_BLOCK))
         return latest->number <= c->own.number && !block_id_equal(latest, &c->own);
-    /* op-node may report a block just before its execution client does, so a lead of one block is normal. If the
-     * execution client lacks the parent too, op-node is at least two blocks ahead. */
+    /* op-node may report a block just before its execution client does, so a lead of one block is normal. Only a lead
+     * of two or more shows that blocks are missing. */
     return latest->number + 1 < c->own.number;
 }
 
@@ -116,8 +118,9 @@ static bool must_query_el(const struct replay_input *c)
     return starts && hash_is_known(c->own.hash) && is_at_consensus_head(c, &c->own);
 }
 
-/* Handles an op-node that has no head until it receives a block that its execution client can execute. Leaves the step
- * at REPLAY_WAIT if op-node is not known to need a block, or if the execution client's head is unknown. */
+/* Plans the replay for an op-node without a head. Such an op-node may be waiting for any block that its execution
+ * client can execute, so the step sends it those blocks. The step remains REPLAY_WAIT if op-node is not known to need a
+ * block, or if the execution client's head is unknown. */
 static void plan_first_head(const struct replay_input *c, struct replay_step *s)
 {
     const struct block_id *latest = &c->el.latest;
@@ -146,16 +149,17 @@ static bool must_search_lower(const struct replay_input *c, const struct block_i
     return !is_parent(c, at) && find(c, at->number, &index) != NULL && at->number > 0;
 }
 
-/* Handles a client with QUIRK_ACCEPTS_ANY_BLOCK. A replay can rewind such a client or move it to another branch, but
- * posting an old block causes a reorg. The replay therefore starts exactly where the execution client diverges from the
- * chain. It abandons blocks only if the supervisor allows a rewind, or if the execution client has a gap. */
+/* Plans the replay for a consensus client that makes any block that it receives its head. A replay can rewind such a
+ * client or move it to another branch, but sending it an old block causes an unsafe reorg. The replay therefore starts
+ * exactly where the execution client diverges from the committed chain. The client is made to discard blocks only if
+ * the supervisor allows a rewind, or if the execution client lacks blocks. */
 static void plan_for_any_block_client(const struct replay_input *c, const struct block_id *own, struct replay_step *s)
 {
     const struct block_id *head = &c->cmd->head;
     const struct block_id *at = ancestor_candidate(c, own);
     bool has_gap = el_lacks_blocks(c) || (c->cmd->needs_blocks != 0 && own->number < head->number);
-    /* If gossip has carried the client past this command's consensus head, that is no reason to rewind the client. The
-     * next command will have a newer head. */
+    /* The consensus head in this command may be out of date, and op-node may have received newer blocks by gossip. That
+     * is no reason to rewind op-node. The next command will have a newer consensus head. */
     bool is_gossip_ahead = own->number > head->number && (at->number > head->number || block_id_equal(at, head));
     const bool must_keep_blocks = c->cmd->may_rewind == 0 && (!has_gap || is_gossip_ahead);
     if (c->cmd->verb == NODE_CMD_ADOPT && own->number <= head->number)
@@ -216,8 +220,8 @@ void replay_decide(const struct replay_input *c, struct replay_step *s)
         replay_forwards(c, REPLAY_POST, &own, s);
     if (s->action == REPLAY_POST && payloads_get(c->records, s->first_needed)->header.block_number == c->too_large)
         plan_large_block(c, s);
-    /* The execution client may lack blocks that are no longer retained. A client that retries forever derives them from
-     * L1 only after a restart, so report such a client as stuck. */
+    /* The execution client may lack blocks whose payloads are no longer retained, so that they must be derived from L1.
+     * A consensus client with QUIRK_RETRIES_FOREVER does that only after a restart, so report it as stuck. */
     const bool lacks_payloads = s->action == REPLAY_FAIL && s->rc == NODE_GAP;
     if (lacks_payloads && c->cmd->needs_blocks != 0 && el_lacks_blocks(c) && has_quirk(c, QUIRK_RETRIES_FOREVER))
         s->rc = NODE_STUCK;

@@ -23,11 +23,11 @@
 
 #define REPLAY_LATEST_BLOCK UINT64_MAX
 
-/* The blocks that the execution client has returned since op-node's last status. An unknown block is all zero. */
+/* The blocks that were read from the execution client since op-node's last status. An unknown block is all zero. */
 struct el_blocks {
     bool is_asked;
     struct block_id latest;
-    struct block_id lower; /* The block last requested by number, in the search for a common ancestor. */
+    struct block_id lower; /* The last block read while searching for an ancestor of the consensus head. */
 };
 
 struct replay_input {

@@ -8,9 +8,9 @@
 
 enum { PAYMENT_REQUIRED = 402, TOO_MANY_REQUESTS = 429, LIMIT_EXCEEDED = -32005 };
 
-/* A WebSocket response has no HTTP status, so Alchemy reports a quota error with the code 429, and Infura with -32005.
- * Other codes, such as QuickNode's -32007 and -32012, have different meanings at other providers, so only the message
- * identifies them. */
+/* Over HTTP, the status reveals a quota error. Over WebSocket there is no status, but Alchemy uses the JSON-RPC code
+ * 429, and Infura -32005. Other providers' codes, such as QuickNode's -32007 and -32012, mean something else elsewhere,
+ * so those errors are recognized by their message. */
 int64_t l1_error_quota_code(const struct rpc_answer *a)
 {
     static const char *const PHRASES[] = {"rate limit", "rate exceeded", "request limit",  "too many requests",

@@ -6,8 +6,8 @@
 
 #include "shared/proto/chain_facts.h"
 
-/* The number of L1 heads remembered, which covers half an hour of 2 s blocks. On a faster L1, polling skips heads
- * anyway. */
+/* The number of L1 heads that are remembered, which covers half an hour of 2 s blocks. A faster L1 needs no more,
+ * because polling would skip some of its heads, and each skipped head restarts the list. */
 #define L1_HEADS_MAX 1024
 
 struct l1_heads {
@@ -19,15 +19,17 @@ struct l1_heads {
  * the list changes nothing. */
 bool l1_heads_note(struct l1_heads *h, const struct block_id *head, const uint8_t parent_hash[HASH_SIZE]);
 bool l1_heads_has(const struct l1_heads *h, const struct block_id *block);
-/* Compares the heads with the L1 origins in the query. The view names the newest origin that the heads confirm, and the
- * following origin if the heads have another block at its height. */
+/* Compares the remembered L1 heads with the chain's L1 origins, which the query lists. In the result, `confirmed` is
+ * the newest origin that is among the heads. `replaced` is the next origin, if the heads have another block at its
+ * height. */
 struct l1_view l1_heads_view(const struct l1_heads *h, const struct msg_evidence_query *q);
 
 /* Returns the hash of the L1 origin at height `number`, or NULL if the query does not include that origin. */
 const uint8_t *query_origin_hash(const struct msg_evidence_query *q, uint64_t number);
 /* Returns how many of the query's L1 origins are at or below height `number`. */
 size_t query_count_up_to(const struct msg_evidence_query *q, uint64_t number);
-/* Returns the L1 origin at `position` in the ascending list of the query's older and newest origins. */
+/* Returns one of the query's L1 origins. `position` indexes them in ascending order: first q->older, then
+ * q->origins. */
 struct block_id query_origin_at(const struct msg_evidence_query *q, size_t position);
 
 #endif

@@ -2,12 +2,12 @@
 
 #include "shared/base/min_max.h"
 
-/* The request budget allows four requests per three L1 blocks, so each request costs three quarters of a block time.
- * These bounds on that cost keep the budget between 9,600 and 44,300 requests a day. */
+/* Requests to --l1.rpc have a budget of four per three L1 blocks. The budget is kept as time: each request costs three
+ * quarters of an L1 block time. These bounds on that cost keep the budget between 9,600 and 44,300 requests a day. */
 #define COST_MIN_MS 1950
 #define COST_MAX_MS 9000
-/* Checks for new L1 blocks may overdraw the request budget by this much, so that a restart or a slow response does not
- * delay the following checks. */
+/* Checks that a new L1 block triggers may overdraw the request budget by this much. The extra requests after a restart
+ * or a slow response then do not delay the following checks. */
 #define BURST_MS 120000
 
 #define DOUBLINGS_MAX 8
@@ -22,15 +22,15 @@ void l1_schedule_note_request(struct l1_schedule *s, uint64_t now_ms)
     if (s->is_urgent)
         return;
     const uint64_t cost_ms = clamp(s->block_ms / 4 * 3, COST_MIN_MS, COST_MAX_MS);
-    /* Each request moves refilled_ms forward by its cost. The lower bound keeps unused budget from accumulating, and
-     * the upper bound limits the overdraft. */
+    /* refilled_ms is the time at which the budget has recovered from all requests, so each request moves it forward by
+     * its cost. The lower bound keeps unused budget from accumulating, and the upper bound limits the overdraft. */
     const uint64_t before_ms = clamp(s->refilled_ms, now_ms, now_ms + BURST_MS + L1_PERIOD_MAX_MS);
     s->refilled_ms = before_ms + cost_ms;
 }
 
-/* The backoff is shorter while a reorg is suspected, because the chain may be stalled until this endpoint responds.
- * Retry-After is limited too: a provider may name the end of the month, although the operator buys a larger quota at
- * once. */
+/* The backoff doubles with each failure. Its maximum is lower while a reorg is suspected, because the chain may be
+ * stalled until --l1.rpc responds. A provider's Retry-After delay is capped too: it may last until a monthly quota
+ * renews, although the operator can buy a larger quota at once. */
 uint64_t l1_schedule_backoff_ms(const struct l1_schedule *s)
 {
     static const struct backoff {
@@ -50,8 +50,8 @@ uint64_t l1_schedule_due_ms(const struct l1_schedule *s, enum l1_trigger trigger
 {
     const uint64_t refilled_ms = s->is_urgent ? 0 : s->refilled_ms;
     const uint64_t latest_ms = s->begun_ms + (s->is_ignored ? L1_PERIOD_IGNORED_MS : L1_PERIOD_MAX_MS);
-    /* A reorg is newly suspected, so the chain may depend on this endpoint. Try once without the backoff, because the
-     * provider may have recovered since the last failure. */
+    /* A reorg has been suspected since the last failure, so the chain may be stalled until --l1.rpc responds. Try once
+     * without the backoff, because the provider may have recovered meanwhile. */
     if (s->failures > 0 && s->is_urgent && !s->was_urgent)
         return s->failed_ms + L1_PAUSE_MS;
     if (s->failures > 0)

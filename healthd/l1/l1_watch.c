@@ -13,9 +13,9 @@
 #include <stdlib.h>
 
 #define CALL_TIMEOUT_MS 4000
-/* Once a request has confirmed an origin, later L1 heads that descend from that check's head need no new request for
- * this long. The time is limited, because a load balancer may have served the head and the origin from different
- * branches. */
+/* How long an L1 origin stays confirmed as canonical without a new request, provided that the endpoint's newer heads
+ * descend from the head that it had at the confirmation. The time is limited because a load balancer may have served
+ * that head and the origin from different branches of L1. */
 #define RECONFIRM_MS 60000
 #define SERVICE_UNAVAILABLE 503
 
@@ -44,7 +44,7 @@ struct l1_watch {
     struct l1_view found;
     uint64_t head_timestamp;
     size_t position; /* The position in `asked` of the origin that is being requested. */
-    size_t low, end; /* The range of positions in `asked` that the bisection has yet to decide. */
+    size_t low, end; /* The positions in `asked` that remain in the search for the first reorged origin. */
     bool is_any_replaced;
 };
 
@@ -141,9 +141,10 @@ static void ask_origin(struct l1_watch *w, size_t position)
     ask_block(w, query_origin_at(&w->asked, position).number, on_origin);
 }
 
-/* Handles the L1 block at the height of an origin, as one step of the bisection. An origin counts as reorged out only
- * if this one header both contradicts it and confirms the preceding origin, because a load balancer may answer each
- * request from another branch. */
+/* Handles one step of the binary search for the first L1 origin that was reorged out. The response is the endpoint's
+ * block at the height of one origin. That origin is reported only if this block differs from it and has the preceding
+ * origin as its parent. Both facts must come from one block, because a load balancer may answer each request from
+ * another branch. */
 static void on_origin(void *ctx, const struct rpc_answer *a)
 {
     struct l1_watch *w = ctx;
@@ -185,8 +186,8 @@ static void on_origin(void *ctx, const struct rpc_answer *a)
         finish(w, L1_ENDPOINT_OK);
 }
 
-/* Returns true if the endpoint's head descends from this origin, or from a head under which a request recently
- * confirmed the origin. */
+/* Returns true if an L1 origin is known to be canonical without a further request. That holds if the endpoint's head
+ * descends from the origin, or from the head that the endpoint had when it recently confirmed the origin. */
 static bool is_confirmed(const struct l1_watch *w, const struct block_id *origin)
 {
     const bool was_confirmed = block_id_equal(origin, &w->view.confirmed) && w->schedule.begun_ms < w->reconfirm_ms &&
@@ -205,8 +206,8 @@ static void check_origins(struct l1_watch *w)
         finish(w, L1_ENDPOINT_OK);
         return;
     }
-    /* If the last check found a reorged origin, start there instead of bisecting again. A bisection is slow, and a view
-     * counts as evidence only while its head is still current. */
+    /* If the last check found a reorged origin, request that origin first instead of repeating the binary search. The
+     * search is slow, and its result counts as evidence only until the next L1 block arrives. */
     const uint64_t replaced = w->view.replaced.number;
     const bool was_replaced = hash_is_known(w->view.replacement_hash) && replaced <= newest.number &&
                               query_origin_hash(&w->asked, replaced) != NULL;
@@ -239,8 +240,9 @@ static void on_head(void *ctx, const struct rpc_answer *a)
     (void)rpc_get_quantity(cJSON_GetObjectItemCaseSensitive(a->result, "timestamp"), &w->head_timestamp);
     if (last_timestamp != 0 && w->head_timestamp >= last_timestamp && w->found.head.number > last_number)
         w->schedule.block_ms = (w->head_timestamp - last_timestamp) * 1000 / (w->found.head.number - last_number);
-    /* If exactly one head was skipped, fetch it to keep the remembered heads consecutive. Otherwise every check would
-     * need a second request until the chain's origins had passed the gap. */
+    /* If exactly one L1 block was missed since the last check, fetch it, so that the remembered heads stay linked by
+     * their parent hashes. Without that link, every check would need an extra request to confirm an origin below the
+     * missed block. */
     if (w->heads.end != 0 && w->found.head.number - 1 == w->heads.end && !w->schedule.is_urgent)
         ask_block(w, w->heads.end, on_parent);
     else
@@ -270,8 +272,8 @@ static void begin(struct l1_watch *w, uint64_t now_ms)
     if (w->has_reorg_sign || w->is_any_replaced || w->schedule.is_urgent || w->schedule.failures > 0)
         w->reconfirm_ms = 0;
     w->schedule.begun_ms = now_ms;
-    /* A sign of a reorg can start a check long before the routine one. If that check fails, the old view must expire
-     * soon, so count its lifetime from now. */
+    /* A sign of a reorg can start a check long before the routine check was due. If this check fails, the last view of
+     * L1 must not stay valid for long, so limit its remaining lifetime. */
     w->expires_ms = min_u64(w->expires_ms, now_ms + L1_PERIOD_MS + L1_WATCH_GRACE_MS);
     w->has_begun = true;
     w->head_timestamp = 0;
@@ -317,8 +319,9 @@ static enum l1_trigger find_trigger(const struct l1_watch *w)
         return L1_TRIGGER_REORG_SIGN;
     if (highest != w->asked.l1_number && (is_behind || w->schedule.is_urgent))
         return L1_TRIGGER_BLOCK;
-    /* A reorg counts as evidence only if the endpoint also has the newest L1 block. An endpoint that receives each
-     * block just after the other sources would be one block behind at every check, so ask it again soon. */
+    /* The endpoint shows a reorg, which counts as evidence only if the endpoint also has the newest L1 block that any
+     * member has seen. An endpoint that receives each block slightly late would be one block behind at every check, so
+     * ask it again soon. */
     if (hash_is_known(w->view.replacement_hash) && w->view.head.number + 1 == highest)
         return L1_TRIGGER_EVIDENCE;
     return L1_TRIGGER_PERIOD;

@@ -1,9 +1,9 @@
 /* Checks at --l1.rpc whether the chain's L1 origins are still canonical. Consensus lists the origins in a query, and
- * receives this member's view of L1. The view is only an observation: consensus rewinds when a quorum's views agree.
+ * receives this node's view of L1. The view is only an observation: consensus rewinds when a quorum's views agree.
  *
  * One check runs at a time, when l1_schedule.h allows:
  * 1. It reads the chain ID if that is unknown or in doubt. An endpoint on another network is ignored, so that a wrong
- *    URL never looks like a reorg. The same holds for an endpoint that has none of the listed origins.
+ *    URL never looks like a reorg. An endpoint that has none of the listed origins is ignored too.
  * 2. It reads the newest L1 block. Usually this is the only request, because the parent hashes of the heads seen so far
  *    lead to the newest origin (l1_heads.h). Origins above the endpoint's head are not checked.
  * 3. Otherwise it reads the block at the height of the newest origin. If that block differs, a bisection finds the
@@ -13,7 +13,8 @@
  * only if a single header both replaces that origin and names the preceding origin as its parent.
  *
  * A failed check leaves the last view in place, but each view expires. An endpoint that has stopped responding thus
- * cannot keep attesting to an old state of L1. */
+ * cannot keep attesting to an old state of L1.
+ */
 #ifndef OC_HEALTHD_L1_L1_WATCH_H
 #define OC_HEALTHD_L1_L1_WATCH_H
 
@@ -30,7 +31,7 @@ struct l1_watch;
 typedef void (*l1_watch_fn)(void *ctx, enum l1_endpoint state, uint64_t chain_id, const struct l1_view *view,
                             const struct endpoint_report *report);
 
-/* `h` and `url` must outlive the watch. Returns NULL if out of memory. */
+/* Creates a watch on the L1 endpoint at `url`. `h` and `url` must outlive the watch. Returns NULL if out of memory. */
 struct l1_watch *l1_watch_new(struct outbound *h, const char *url, l1_watch_fn changed, void *ctx);
 void l1_watch_free(struct l1_watch *w); /* Accepts NULL. */
 

@@ -68,8 +68,8 @@ static void on_reply(void *ctx, struct outbound_reply *reply)
         answer.is_silent = answer.is_gone || reply->rc == -EIO;
         answer.text = reply->text;
     } else if (reply->status < 200 || reply->status > 299) {
-        /* A provider explains a quota error in the body, so keep its code and message. The result stays
-         * NODE_UNREACHABLE, because the call did not reach the client behind the provider. */
+        /* An L1 provider explains a quota error in the body of an HTTP error, so keep the JSON-RPC code and message.
+         * answer.rc stays NODE_UNREACHABLE, because the call did not reach the L1 node behind the provider. */
         struct rpc_answer body = {.rc = NODE_UNREACHABLE};
         read_object(root, &body);
         const bool has_error = body.rc == NODE_REFUSED;
@@ -86,7 +86,7 @@ static void on_reply(void *ctx, struct outbound_reply *reply)
         answer.text = "the answer is not a JSON-RPC object";
     }
     /* Redact error messages, because they appear in the status and the events. op-node's errors quote the URLs of L1
-     * and of the conductor, and a proxy's errors may quote the key in our URL. */
+     * and of the conductor, and a proxy's errors may quote an API key from the URL of this call. */
     if (answer.rc != NODE_OK) {
         struct known_secrets secrets = {.count = 0};
         if (!url_is_ipc(call->url))

@@ -34,7 +34,7 @@ struct rpc_call *rpc_start(struct outbound *h, const char *url, const char *meth
 /* Ends a call without calling its callback. Accepts NULL. */
 void rpc_cancel(struct rpc_call *call);
 
-/* Returns NULL if the body is not JSON, or has too many values. The caller deletes the result. */
+/* Parses a response body. Returns NULL if it is not JSON, or has too many values. The caller deletes the result. */
 cJSON *rpc_parse_body(const struct outbound_reply *reply);
 
 /* Classifies a JSON-RPC error. Returns CLIENT_ERROR_UNRECOGNIZED for an unknown error, and for any response that is not

@@ -47,8 +47,8 @@ int ctl_ask_within(FILE *err, const struct ctl_request *req, const char *method,
         fprintf(err,
                 "conductorctl: the other voter has not taken over in time. If it hangs, it may still do so when it "
                 "wakes up: see conductorctl status\n");
-    /* An unreachable leader gives CTL_REFUSED instead of CTL_UNREACHABLE, because the conductor that the operator
-     * addressed did answer. */
+    /* If the call was forwarded to a leader that did not answer, the exit code is CTL_REFUSED. CTL_UNREACHABLE would be
+     * misleading, because the conductor that conductorctl connected to did answer. */
     return call.failure == CALL_NOT_REACHED && req->is_for_leader ? CTL_REFUSED : code;
 }
 

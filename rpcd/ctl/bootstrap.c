@@ -120,7 +120,7 @@ static struct conductor_status *wait_status(const struct bootstrap *b, const cha
 
 /* ---- finding the leader ---- */
 
-/* Returns the advice for the operator when no leader is found. */
+/* Returns what the operator should do if the cluster has no leader. */
 static const char *find_fix(const struct conductor_status *status)
 {
     if (status->is_consensus_down)
@@ -189,8 +189,8 @@ static bool is_alone_without_blocks(const struct conductor_status *status)
     return status->member_count <= 1 && !status->consensus_head.is_known;
 }
 
-/* Explains that a listed node belongs to another cluster. The advice does not simply say to wipe that node, because its
- * cluster may be the one that sequences. */
+/* Tells the operator that a node on the command line belongs to another cluster. The message does not simply advise
+ * wiping that node, because its cluster may be the one that sequences. */
 static void explain_other_cluster(const struct conductor_status *leader, const struct conductor_status *other)
 {
     const char *name = other->node;
@@ -203,9 +203,10 @@ static void explain_other_cluster(const struct conductor_status *leader, const s
                         "of the other one, and empty their storage directories\n");
 }
 
-/* Checks a listed node through its RPC address, if it has one. A member of another cluster is refused at once, because
- * the leader would reject every attempt to add it until the timeout. A single-node cluster without blocks is accepted,
- * because the node abandons it when it is added. */
+/* Checks that a node on the command line has the given name and can join the cluster. Does nothing if its RPC address
+ * is unknown. A member of another cluster is refused at once, because every attempt to add it would fail until the
+ * timeout. A node that is alone in a cluster without blocks passes, because it abandons that cluster when it is
+ * added. */
 static int check_member(const struct bootstrap *b, const struct member *m, const struct conductor_status *leader)
 {
     if (m->rpc[0] == '\0')
@@ -252,8 +253,8 @@ static int add_member(const struct bootstrap *b, const struct member *m)
     return code;
 }
 
-/* Adds the node even if it is already listed as a voter, because it may have lost its storage. The leader checks which
- * node is at the address, and changes nothing if that is the existing voter. */
+/* Adds a node to the cluster as a voter. The request is sent even if the cluster already has that voter, because the
+ * node may have lost its storage. If it has not, the leader changes nothing. */
 static int make_voter(const struct bootstrap *b, const struct member *m, const struct conductor_status *leader)
 {
     int code = check_member(b, m, leader);
@@ -307,8 +308,8 @@ static int resume_one(const struct bootstrap *b, const char *name, const char *r
     printf("resuming %s\n", name);
     (void)fflush(stdout);
     if (ctl_call(NULL, rpc, "conductor_resume", "[]", &result) != CTL_OK) {
-        /* A node that was just added may briefly mistake the cluster's blocks for those of a foreign sequencer, and
-         * refuse to resume. Retry once after a delay. */
+        /* A node that was just added may refuse to resume. Until it has caught up, it can mistake the blocks that its
+         * op-node receives for those of a sequencer outside the cluster. Retry once after a delay. */
         ctl_sleep_ms(SETTLE_MS);
         code = ctl_call(stderr, rpc, "conductor_resume", "[]", &result);
     }
@@ -331,8 +332,9 @@ static int resume_all(const struct bootstrap *b, bool is_halted)
     return code;
 }
 
-/* Resumes the members unless the chain is halted by pausing. Scripts run bootstrap repeatedly, and a single
- * conductor_resume would end such a halt. An ordered halt is safe, because conductor_resume does not end it. */
+/* Resumes the members, unless the chain is halted by pausing. Resuming a single member would end such a halt, and
+ * scripts run bootstrap repeatedly. A halt by `conductorctl halt` needs no such care, because conductor_resume does not
+ * end it. */
 static int resume_without_ending_halt(const struct bootstrap *b)
 {
     struct conductor_status *status = wait_status(b, "the leader", b->leader_rpc);

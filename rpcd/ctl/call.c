@@ -79,8 +79,9 @@ static char *make_body(const struct call *c)
     return len < 0 ? NULL : body;
 }
 
-/* Writes the Authorization header for a call, and returns whether there is one. A forwarded call needs the permission
- * of its inner method. The admin socket needs no token, and a URL with a password already has one. */
+/* Writes the Authorization header for a call, and returns whether the call has one. For a forwarded call, the token
+ * must permit the forwarded method. No header is needed for the admin socket, or for a URL that already contains
+ * credentials. */
 static bool authorize(const struct call *c, unsigned secret, char *ret, size_t size)
 {
     if (c->rpc[0] == '/' || strchr(c->rpc, '@') != NULL)
@@ -218,8 +219,8 @@ static void on_reply(void *ctx, struct outbound_reply *reply)
         read_answer(t->call, reply);
 }
 
-/* Every invocation uses a new HTTP client. If a reused connection broke, libcurl would silently send a command a second
- * time. */
+/* Each call of this function creates a new HTTP client, so that no connection is reused. If a reused connection broke,
+ * libcurl would silently send a command a second time. */
 void call_all(struct call *calls, unsigned count)
 {
     static const struct outbound_options options = {

@@ -34,7 +34,8 @@ static bool is_number(const char *text)
     return len > 0 && len <= 20 && strspn(text, "0123456789") == len;
 }
 
-/* Adds one argument of the type that the method's signature gives. Returns false if `word` has another type. */
+/* Appends `word` to the JSON-RPC params as a string, boolean or unsigned number, for `type` 's', 'b' or 'u'. Returns
+ * false if `word` is not a valid value of that type. */
 static bool add_param(cJSON *params, char type, const char *word)
 {
     cJSON *item = NULL;
@@ -55,12 +56,13 @@ static int build_params(const struct command *c, struct ctl_request *ret)
     cJSON *params = cJSON_CreateArray();
     int rc = CTL_OK;
     const char *types = m->params;
-    /* If all parameters are optional, they are sent only when the operator gave arguments. */
+    /* In the method's list of parameter types, '?' marks the start of the optional ones. If all are optional, send them
+     * only if the operator gave arguments. */
     if (types[0] == '?' && ret->word_count > 0)
         types++;
     for (unsigned i = 0; types[i] != '\0' && types[i] != '?' && rc == CTL_OK; i++) {
-        /* An omitted VERSION defaults to 0. An omitted address is left empty here, and the command looks it up
-         * later. */
+        /* Membership commands may omit two arguments. The membership version then defaults to 0. The member's address
+         * is left empty here, and the command looks it up later. */
         const char *fallback = types[i] == 's' ? "" : "0";
         const char *word = i < ret->word_count ? ret->words[i] : fallback;
         if (!add_param(params, types[i], word))
@@ -126,7 +128,8 @@ static int parse_command(char *const *words, unsigned count, struct ctl_request 
     return c->run == NULL ? build_call(ret) : CTL_OK;
 }
 
-/* Stores the help topic in ret->command. Errors in the rest of the command line are ignored. */
+/* Handles a request for help. Stores the command or group to explain in ret->command, and ignores errors in the rest of
+ * the command line. */
 static int parse_help(char *const *words, unsigned count, struct ctl_request *ret)
 {
     ret->is_help = true;

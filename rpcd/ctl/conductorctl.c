@@ -10,7 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Explains an empty leader name, with which rpcd answers when no leader is known, as the Go op-conductor does. */
+/* Tells the operator why no leader is known. In that case rpcd, like the Go op-conductor, answers with an empty leader
+ * name instead of an error. */
 static int explain_no_leader(const struct ctl_request *req, const cJSON *answer)
 {
     struct conductor_status *status = NULL;

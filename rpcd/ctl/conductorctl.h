@@ -50,7 +50,8 @@ struct ctl_request {
     ctl_run_fn run;                      /* The command's implementation, or NULL for one call of `method`. */
     char *params;                        /* The params of `method`, as an allocated JSON array. */
     const char *dir;                     /* The directory of --dir, or NULL. */
-    const char *limit;                   /* This and the next six options are digit strings, or NULL. */
+    /* The value of --limit. This and the next six fields are digit strings, or NULL if the option is absent. */
+    const char *limit;
     const char *since;
     const char *lines;
     const char *timeout;           /* --timeout, in seconds. */
@@ -71,8 +72,8 @@ int ctl_parse(int argc, char **argv, const char *rpc_default, struct ctl_request
 /* Writes the default RPC address. It is $CONDUCTORCTL_RPC if that is set, else the admin socket if this user may use
  * it, else localhost with the port in $OP_CONDUCTOR_RPC_PORT or op-conductor's default port. */
 void ctl_default_rpc(char *ret, size_t size);
-/* Looks up a setting of this machine's conductor, such as "RPC_PORT". It tries the environment first, as in a
- * container, and then the service's configuration file. If the setting is absent, it writes "" and returns false. */
+/* Looks up a setting of this machine's conductor, such as "RPC_PORT". It tries the environment first, which a container
+ * uses, and then the service's configuration file. If the setting is absent, it writes "" and returns false. */
 bool ctl_service_setting(const char *name, char *ret, size_t size);
 bool ctl_read_setting(const char *path, const char *name, char *ret, size_t size);
 /* Warns on stderr if the service's configuration file has a line that is ignored or does not mean what it appears
@@ -114,8 +115,9 @@ int ctl_resolve_target(struct ctl_request *req);
 int ctl_poll_call(const struct ctl_request *req, const char *params, bool can_wait, bool *is_disconnected,
                   cJSON **ret_result);
 
-/* Writes the Authorization header for `method`, derived from the JWT secret with the zero-based index `secret`. Returns
- * false if the method is unknown, or if that secret does not exist or this user cannot read it. */
+/* Writes an Authorization header with a token that permits `method`. The secret file may hold several JWT secrets, and
+ * `secret` is the zero-based index of the one to use. Returns false if the method is unknown, or if that secret does
+ * not exist or this user cannot read it. */
 bool ctl_authorize(const char *method, unsigned secret, char *ret, size_t size);
 /* After a conductor has demanded a token, this prints why the JWT secret cannot be read, if that is the cause. */
 void ctl_hint_secret(FILE *err);
@@ -124,7 +126,7 @@ void ctl_hint_secret(FILE *err);
 void ctl_format_user_header(char *ret, size_t size);
 /* Sets the CA file of --ca for later TLS calls. NULL selects the default CAs. */
 void ctl_set_ca_file(const char *ca);
-/* Loads the trusted CAs, which must precede a call over TLS. Returns NULL, or a sentence that describes a problem. */
+/* Loads the trusted CAs. Call this before any call over TLS. Returns NULL, or a sentence that describes a problem. */
 const char *ctl_load_authorities(void);
 
 /* Makes Ctrl-C exit the program with CTL_OK, because that is the normal way to end --follow. */
@@ -149,9 +151,9 @@ int ctl_resolve_head(struct ctl_request *req);
 /* Refuses adopt-head without --force if the block is above the consensus head but is not known to descend from it.
  * Returns an exit code, which is CTL_OK for all other commands. */
 int ctl_check_head(const struct ctl_request *req);
-/* Returns why the block of adopt-head might not descend from the consensus head. Returns NULL if it does descend, or if
- * consensus will reject it anyway. `at_wanted` and `at_head` are the execution client's hashes at the heights of the
- * two blocks, or "" if unknown. */
+/* Returns why the block that adopt-head is asked to adopt might not descend from the consensus head. Returns NULL if it
+ * does descend, or if consensus will reject it anyway. `at_wanted` and `at_head` are the execution client's hashes at
+ * the heights of that block and of the consensus head, or "" if unknown. */
 const char *ctl_check_ancestry(const struct ctl_request *req, const struct conductor_status *status,
                                const char *at_wanted, const char *at_head);
 

@@ -6,8 +6,8 @@ enum events_progress event_position_advance(struct event_position *p, const cJSO
     uint64_t next = field_number(result, "next_sequence"), run = field_number(result, "run");
     bool is_restarted = p->is_known && run != p->run;
     p->run = run;
-    /* Events that were not yet on disk when the conductor crashed are lost, and the next run reuses their sequence
-     * numbers. To miss none of the new events, ask again from the start of the new run. */
+    /* Events that were not yet on disk when the conductor crashed are lost, and their sequence numbers are reused after
+     * the restart. To miss none of the new events, ask again from the first event after the restart. */
     if (is_restarted && field_number(result, "run_first_sequence") <= p->last) {
         p->last = field_number(result, "run_first_sequence") - 1;
         return EVENTS_ASK_AGAIN;

@@ -16,7 +16,7 @@ struct event_position {
 enum events_progress {
     EVENTS_COMPLETE,
     EVENTS_MORE,      /* The node has newer events than those in this answer. */
-    EVENTS_ASK_AGAIN, /* The position was moved back, so discard this answer and ask again. */
+    EVENTS_ASK_AGAIN, /* The node has restarted and reuses sequence numbers. Discard this answer and ask again. */
 };
 
 /* Advances the position past the events in `result`, an answer of conductor_events. */

@@ -7,8 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
-/* The installer puts the certificate of the cluster's CA at CA_PATH, and conductorctl pki issue puts that of the CA for
- * RPC ports at RPC_CA_PATH. */
+/* The default CA certificates. The installer writes CA_PATH, for the CA that signs the members' mTLS certificates.
+ * `conductorctl pki issue` writes RPC_CA_PATH, for the CA that signs the certificates of RPC ports. */
 #define CA_PATH "/etc/op-conductor/tls/ca.crt"
 #define RPC_CA_PATH "/etc/op-conductor/tls/rpc/ca.crt"
 

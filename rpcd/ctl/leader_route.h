@@ -18,8 +18,8 @@ enum route {
 
 /* Records in `own`, the status of the node at --rpc, why a call that this node forwarded to the leader has failed. */
 void route_note_failure(struct conductor_status *own, const struct call *call);
-/* Classifies a status from cluster_fetch_status. Unless the result is ROUTE_OPEN, `ret_why` receives the cause.
- * `ret_why` may be NULL. */
+/* Returns whether commands can reach the leader, given a status from cluster_fetch_status. Unless the result is
+ * ROUTE_OPEN, `ret_why` receives the cause. `ret_why` may be NULL. */
 enum route route_check(const struct conductor_status *status, char ret_why[ROUTE_TEXT_SIZE]);
 /* Writes why a command did not reach the leader, and the operator's next step. */
 void route_explain(const struct conductor_status *status, char ret[ROUTE_TEXT_SIZE]);

@@ -43,8 +43,8 @@ bool preflight_is_disabled(const struct member_status *m, enum ready_reason read
     return !m->is_voter || declines_leadership(m, readiness) || readiness == READY_PAUSED;
 }
 
-/* Returns whether block production depends on this leader. It does not if the sequencer runs without committing its
- * blocks here, as before a migration, or if the chain is halted anyway. */
+/* Returns whether block production depends on the leader that sent `status`. It does not if that node's op-node is not
+ * sequencing, or sequences without using its conductor (as before a migration), or if the chain is halted anyway. */
 static bool depends_on_leader(const struct conductor_status *status)
 {
     return status->sequencer_active == NODE_YES && status->conductor_enabled != NODE_NO &&
@@ -93,7 +93,8 @@ bool confirmed_removed(const struct conductor_status *status, const char *name)
     return status->is_leader && !member_find(status, name)->exists;
 }
 
-/* The lease is required because a new leader may show a membership change that no quorum has stored yet. */
+/* Only a leader that holds the leader lease can confirm a change. A new leader may show a membership change that no
+ * quorum has stored yet. */
 bool confirmed_voter(const struct conductor_status *status, const char *name)
 {
     return status->is_leader && status->has_lease && member_find(status, name)->is_voter;

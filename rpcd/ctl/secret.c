@@ -21,8 +21,8 @@ static int read_secrets(uint8_t ret[JWT_SECRETS_MAX][JWT_SECRET_BYTES], char *er
     return jwt_secrets_read(path[0] != '\0' ? path : SECRET_PATH, ret, error, error_size);
 }
 
-/* A read method gets only the read token, and any other method a short-lived JSON web token. This limits the damage if
- * another program listens at the RPC address. */
+/* A read-only method is called with the token that permits only reads. Any other method is called with a JSON web token
+ * that soon expires. Both limit the damage if another program listens at the RPC address and captures the token. */
 bool ctl_authorize(const char *method, unsigned secret, char *ret, size_t size)
 {
     const struct method *m = method_find(method);

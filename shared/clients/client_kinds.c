@@ -4,8 +4,8 @@
 
 static const struct client clients[CLIENT_KIND_COUNT] = {
     [CLIENT_UNKNOWN] = {.name = "unknown", .aliases = "", .request_max_bytes = (size_t)5 << 20, .caveat = ""},
-    /* The aliases "follow" and "elsync" name modes of op-node. They select nothing beyond op-node, because the
-     * conductor recognizes a mode from op-node's behaviour. */
+    /* The aliases "follow" and "elsync" name modes of op-node. They mean the same as "op-node", because the conductor
+     * recognizes a mode from op-node's behaviour. */
     [CLIENT_OP_NODE] = {.name = "op-node",
                         .aliases = " opnode follow elsync ",
                         .user_agent = "optimism",

@@ -1,7 +1,7 @@
 /* Everything that differs between the supported consensus clients: how they are recognized, their environment
- * variables, limits and quirks, and the meaning of their errors. No other file names a client or matches its error
- * texts. The rest of the program says "op-node" for any client, and tests for a quirk instead of a kind. tests/contract
- * checks these facts against the real clients. */
+ * variables, limits and quirks, and the meaning of their errors. No other file matches a client's error texts. The rest
+ * of the program says "op-node" for any client, and tests for a quirk instead of a kind. tests/contract checks these
+ * facts against the real clients. */
 #ifndef OC_SHARED_CLIENTS_CLIENT_KINDS_H
 #define OC_SHARED_CLIENTS_CLIENT_KINDS_H
 
@@ -11,12 +11,12 @@
 
 enum client_kind { CLIENT_AUTO, CLIENT_UNKNOWN, CLIENT_OP_NODE, CLIENT_KONA, CLIENT_BASE, CLIENT_KIND_COUNT };
 
-/* A quirk is set only if the client is known to have it. An unknown client therefore gets neither the shortcuts that
- * some quirks allow nor the workarounds that others require. */
+/* The behaviours in which consensus clients differ. A quirk is set only if the client is known to have it. An unknown
+ * client therefore gets neither the shortcuts that some quirks allow nor the workarounds that others require. */
 enum client_quirk {
     QUIRK_COMMITS_FIRST = 1 << 0, /* The client publishes a block only after its commit has succeeded. */
-    QUIRK_DROPS_REFUSED = 1 << 1, /* A stop makes the client drop a block whose commit was rejected. */
-    /* The client starts sequencing only on the given head, and only if its conductor leads. */
+    QUIRK_DROPS_REFUSED = 1 << 1, /* Stopping the sequencer makes the client drop a block whose commit was rejected. */
+    /* admin_startSequencer succeeds only if the client is on the requested head, and only if its conductor leads. */
     QUIRK_CHECKS_START = 1 << 2,
     QUIRK_GOSSIPS_REFUSED = 1 << 3,   /* The client keeps and gossips a block even if its commit was rejected. */
     QUIRK_REPEATS_REFUSED = 1 << 4,   /* The client retries a rejected commit until it is restarted. */
@@ -84,7 +84,8 @@ enum client_error {
     CLIENT_ERROR_UNRECOGNIZED, /* The error is not a known one, so only the client's state shows what happened. */
     CLIENT_ERROR_RUNNING,
     CLIENT_ERROR_STOPPED,
-    CLIENT_ERROR_OTHER_HEAD, /* The sequencer is not on the requested head. It may just lag behind the status. */
+    /* The sequencer is not on the requested head. It may just lag behind the head that optimism_syncStatus reports. */
+    CLIENT_ERROR_OTHER_HEAD,
     CLIENT_ERROR_NOT_LEADER,
     CLIENT_ERROR_KNOWN_BLOCK,
     CLIENT_ERROR_BAD_HASH,

@@ -25,8 +25,8 @@ static bool explain_no_effect(const struct ctl_request *req, const struct conduc
     return is_same;
 }
 
-/* Builds the params of an add command that was given no address, using the address of the existing member. On failure,
- * prints a message and returns NULL. */
+/* Builds the params for add-voter or add-nonvoter when the operator gave no address, using the address of the existing
+ * member. On failure, prints a message and returns NULL. */
 static char *add_address(const struct ctl_request *req, const struct conductor_status *members)
 {
     const struct member_status *member = member_find(members, req->words[0]);

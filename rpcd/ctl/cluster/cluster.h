@@ -10,21 +10,23 @@
 #include "rpcd/fields/json_field.h"
 #include "shared/proto/chain_facts.h"
 
-/* A survey covers all members plus the node at --rpc, which need not be a member. */
+/* The most nodes that a command calls: all members, plus the node at --rpc, which need not be a member. */
 #define CLUSTER_NODES_MAX (CLUSTER_SERVERS_MAX + 1)
 #define CLUSTER_POLL_MS 100
 /* How long a command waits for a leader, or for a change to become visible on another member. */
 #define CLUSTER_SETTLE_MS 2000
 
-/* Returns the leader's status if it can be fetched, and otherwise that of the node at --rpc, which may lack
- * has_answered. route_check tells the cases apart. The caller frees the status. */
+/* Returns the leader's status if it can be fetched. Otherwise returns the status of the node at --rpc, in which
+ * has_answered is false if that node is unreachable too. route_check tells these cases apart. The caller frees the
+ * status. */
 struct conductor_status *cluster_fetch_status(const struct ctl_request *req);
-/* cluster_wait polls cluster_fetch_status until the goal `is_reached` holds or the timeout expires, and returns the
- * last status. It passes `name` on to the goal. */
+/* cluster_wait polls cluster_fetch_status until is_reached(status, name) returns true or the timeout expires. It
+ * returns the last status, which the caller frees. */
 typedef bool (*cluster_goal_fn)(const struct conductor_status *status, const char *name);
 struct conductor_status *cluster_wait(const struct ctl_request *req, cluster_goal_fn is_reached, const char *name,
                                       uint64_t timeout_ms);
-/* A goal for cluster_wait: either a leader is ready for commands, or waiting would not help. */
+/* A predicate for cluster_wait. Returns true if a leader is ready for commands, or if waiting for one would not
+ * help. */
 bool cluster_is_settled(const struct conductor_status *status, const char *unused);
 /* Prints on stderr "conductorctl: ", then `lead_in`, the reason why the leader cannot be reached, and the operator's
  * next step. */
@@ -47,8 +49,8 @@ struct survey {
     struct call calls[CLUSTER_NODES_MAX];
 };
 
-/* Lists the nodes from the status of the node at --rpc, and marks the unreachable ones as failed. Returns an exit code.
- * After CTL_OK, the caller must call survey_end. */
+/* Begins a survey, which calls every member. It takes the members from the status of the node at --rpc, and marks the
+ * unreachable ones as failed. Returns an exit code. After CTL_OK, the caller must call survey_end. */
 int survey_begin(FILE *err, const struct ctl_request *req, struct survey *ret);
 /* Prepares a call to one node for survey_send, unless an earlier call to that node has failed. */
 void survey_prepare(struct survey *s, unsigned node, const char *method, const char *params, long timeout_ms);

@@ -11,8 +11,8 @@ static bool is_led_by_other(const struct conductor_status *status, const char *n
     return status->is_leader && strcmp(status->leader_id, name) != 0;
 }
 
-/* A paused conductor does not control its sequencer, so a paused leader does not transfer leadership when it is
- * drained. */
+/* Returns whether `name` is the leader and is paused. Draining such a leader does not move leadership, because a paused
+ * conductor does not stop its sequencer. */
 static bool leads_paused(const struct conductor_status *status, const char *name)
 {
     return status->is_leader && strcmp(status->leader_id, name) == 0 && status->is_paused;
@@ -23,8 +23,8 @@ static bool is_decided(const struct conductor_status *status, const char *name)
     return is_led_by_other(status, name) || leads_paused(status, name);
 }
 
-/* Returns false only if the member is an undrained voter and no other voter is ready to sequence. All other errors,
- * such as an unknown name, are left to the leader. */
+/* Returns whether the member may be drained without --force. The result is false only if it is an undrained voter and
+ * no other voter is ready to sequence. Other errors, such as an unknown name, are left for the leader to report. */
 static bool may_drain(const struct conductor_status *status, const char *name)
 {
     const struct member_status *member = member_find(status, name);

@@ -40,8 +40,8 @@ struct conductor_status *cluster_wait(const struct ctl_request *req, cluster_goa
 {
     const uint64_t begin_ms = clock_mono_ms();
     for (;;) {
-        /* Polling a hung leader takes long, and yields a status that is outdated by then. The last poll therefore
-         * begins after the timeout has expired. */
+        /* If the leader hangs, a poll takes long, and the status that it returns is outdated by then. So that the
+         * caller gets a fresh status, the last poll is one that begins after the timeout has expired. */
         const bool is_last = clock_mono_ms() - begin_ms >= timeout_ms;
         struct conductor_status *status = cluster_fetch_status(req);
         if ((status->has_answered && is_reached(status, name)) || is_last)

@@ -3,15 +3,16 @@
  *
  * 1. Record the halt. The leader commits it to the Raft log, after which every leader rejects all commits. The call is
  *    retried if leadership moves, which is safe because halting twice is harmless. A failure is reported in one of two
- *    ways: nothing was recorded, or the halt is unconfirmed because a call got no clear answer and may still take
- * effect.
- * 2. Wait until no sequencer runs. This is a separate matter, because an op-node that does not stop can no longer
- *    commit, but some clients would keep gossiping blocks.
+ *    ways. Either nothing was recorded, or the halt is unconfirmed, because a call got no clear answer and may still
+ *    take effect.
+ * 2. Wait until no sequencer runs. An op-node that does not stop can no longer commit blocks, but some clients would
+ *    keep gossiping them.
  *
  * The command succeeds only if the halt shows in the status, no member reports a running sequencer, no member that has
- * stopped reporting was last seen sequencing, and the leader's op-node is not in an unknown state.
+ * stopped reporting was last seen sequencing, and the leader knows whether its op-node sequences.
  *
- * pause.c ends a halt, and also implements the commands for a halt by pausing. */
+ * pause.c ends a halt, and also implements the commands for a halt by pausing.
+ */
 #include "rpcd/ctl/cluster/cluster.h"
 #include "shared/base/clock.h"
 
@@ -20,7 +21,7 @@
 #include <string.h>
 
 #define STOP_TIMEOUT_S 10
-/* The call is attempted this many times, because leadership may move while it is in transit. */
+/* conductor_halt is called at most this many times. One call is not enough, because leadership may move meanwhile. */
 #define TRIES 3
 #define RETRY_MS 300
 
@@ -35,8 +36,9 @@ static bool has_stopped(const struct conductor_status *status, const char *unuse
     return is_ordered(status) && conductor_status_find_sequencer(status) == NULL;
 }
 
-/* Returns whether to send conductor_halt now, which requires a reachable leader with a lease. A release without
- * forwarding is called regardless, so that the operator learns that it lacks the method. */
+/* Returns whether to send conductor_halt now, which requires a reachable leader with a lease. If the node runs a
+ * release that is too old to forward calls, the call is sent anyway, so that its error tells the operator that halt is
+ * unsupported. */
 static bool can_be_asked(const struct conductor_status *status)
 {
     if (!status->has_answered)
@@ -131,8 +133,8 @@ static bool record_halt(const struct ctl_request *req, const char *self, const c
     }
 }
 
-/* Polls the member `name` until `end_ms`, and returns true if it still cannot tell whether its op-node sequences.
- * Status reports show an unresponsive op-node as "not sequencing", so the member must be asked directly. */
+/* Returns true if the member `name` still does not know at `end_ms` whether its op-node sequences. The member is polled
+ * directly, because its status reports to other members show an unresponsive op-node as "not sequencing". */
 static bool is_sequencer_state_unknown(const struct ctl_request *req, const char *self, const char *name,
                                        uint64_t end_ms)
 {

@@ -8,7 +8,8 @@
 /* How long resume waits for a leader. Conductors that have just started need this time for an election. */
 #define ELECTION_MS 3000
 
-/* Calls the method on the leader alone if `wants_leader`, and otherwise on all other nodes concurrently. */
+/* Calls the method on the leader alone if `wants_leader` is set, and otherwise on all nodes but the leader,
+ * concurrently. */
 static void ask_part(struct survey *s, const char *method, bool wants_leader)
 {
     for (unsigned i = 0; i < s->count; i++)
@@ -17,15 +18,16 @@ static void ask_part(struct survey *s, const char *method, bool wants_leader)
     survey_send(s);
 }
 
-/* Pauses or resumes all nodes. An active follower would take over from a paused leader, so the leader is paused last
- * and resumed first. */
+/* Pauses or resumes all nodes. The leader is paused last and resumed first, because an unpaused follower would take
+ * over from a paused leader. */
 static int switch_all(const struct ctl_request *req, bool is_resume)
 {
     struct survey s;
     int code = survey_begin(stderr, req, &s);
     if (code != CTL_OK)
         return code;
-    /* This short call marks hung nodes as failed, so that the long calls below skip them. */
+    /* First make a harmless call with a short timeout. A hung node fails it, and is skipped by the calls below, whose
+     * timeout is long. */
     survey_ask_all(&s, "conductor_paused", "[]", CALL_TIMEOUT_SHORT_MS);
     ask_part(&s, req->method, is_resume);
     ask_part(&s, req->method, !is_resume);
@@ -64,8 +66,8 @@ static bool has_no_halt(const struct conductor_status *status, const char *unuse
     return status->has_answered && status->halt.kind == HALT_NONE;
 }
 
-/* Polls all members until none reports a halt, for a limited time. A member that has not yet learned of the halt's end
- * may still report itself as paused. */
+/* Polls all members until none reports a halt, for at most CLUSTER_SETTLE_MS. The caller needs this because a member
+ * that has not yet learned of the halt's end may still report itself as paused. */
 static void poll_until_halt_cleared(struct survey *s)
 {
     const uint64_t begin_ms = clock_mono_ms();
@@ -91,7 +93,7 @@ static int check_sequencers(const struct ctl_request *req)
     struct survey s;
     unsigned may_sequence = 0, paused = 0;
     if (survey_begin(NULL, req, &s) != CTL_OK)
-        return CTL_OK; /* The halt has ended, even though this check is impossible. */
+        return CTL_OK; /* The halt has ended, so the command succeeds even if the voters cannot be checked. */
     poll_until_halt_cleared(&s);
     for (unsigned i = 0; i < s.count; i++) {
         const struct member_status *member = member_find(s.status, s.names[i]);
@@ -115,9 +117,9 @@ static int check_sequencers(const struct ctl_request *req)
     return may_sequence > 0 ? CTL_OK : CTL_REFUSED;
 }
 
-/* Calls conductor_endHalt on the leader, and retries a failed call with whichever node leads by then. The preceding
- * resume can itself cause a failover, because a leader whose op-node is down transfers leadership as soon as it is
- * unpaused. Ending a halt twice is harmless. */
+/* Calls conductor_endHalt on the leader. A failed call is retried on whichever node leads by then, which is safe
+ * because ending a halt twice is harmless. Leadership may well move now: the command has just resumed a node, and a
+ * resumed leader whose op-node is down transfers leadership at once. */
 static int ask_leader_to_end_halt(const struct ctl_request *req)
 {
     const uint64_t begin_ms = clock_mono_ms();
@@ -142,7 +144,8 @@ static int end_halt(const struct ctl_request *req, const struct conductor_status
     const bool is_halt_by_pausing = before->halt.kind == HALT_PAUSED;
     char text[CTL_HALT_SIZE];
     int code;
-    /* The leader cannot be called, but it ends a halt by pausing when a status report shows it the resume. */
+    /* The leader cannot be called. It ends a halt by pausing on its own when a status report shows that a member was
+     * resumed, so wait for that. */
     if (is_halt_by_pausing && !before->is_leader) {
         struct conductor_status *after = cluster_wait(req, has_no_halt, NULL, CLUSTER_SETTLE_MS);
         code = has_no_halt(after, NULL) ? CTL_OK : CTL_REFUSED;
@@ -160,15 +163,16 @@ static int end_halt(const struct ctl_request *req, const struct conductor_status
     return check_sequencers(req);
 }
 
-/* Ends the pauses first and a halt afterwards, so that the leader is already active when the halt ends. */
+/* Resumes one node or all nodes, and then ends any halt. This order lets a resumed leader sequence as soon as the halt
+ * ends. */
 static int resume(const struct ctl_request *req, const struct conductor_status *status)
 {
     char why[ROUTE_TEXT_SIZE];
     const enum route route = route_check(status, why);
     const bool is_halted = status->halt.kind != HALT_NONE;
     const bool is_cut_off = route == ROUTE_NO_LEADER || route == ROUTE_NOT_MEMBER;
-    /* A node that has no contact with a leader is not resumed during a halt. Its resume would end a halt by pausing
-     * whenever contact returns, when no operator expects it. */
+    /* During a halt, refuse to resume a node that has no contact with a leader. The resumed node would end a halt by
+     * pausing whenever contact returns, at a time when no operator expects it. */
     if (is_halted && is_cut_off) {
         cluster_explain_route("the chain stays halted, and nothing was changed: ", status);
         return CTL_REFUSED;
@@ -181,8 +185,8 @@ static int resume(const struct ctl_request *req, const struct conductor_status *
                     why);
         return code;
     }
-    /* If the resume has failed, the halt stays in force, so that a failed command never starts the chain. With --all,
-     * however, one member that is down must not prevent the end of the halt. */
+    /* If a node could not be resumed, leave the halt in force, so that a failed command never starts the chain. The
+     * exception is --all, where one member that is down must not prevent the end of the halt. */
     if (code == CTL_UNREACHABLE || (code != CTL_OK && !req->is_all)) {
         fprintf(stderr, "conductorctl: the halt was not ended. For that, resume on another member, or with --all\n");
         return code;

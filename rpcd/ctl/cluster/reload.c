@@ -43,10 +43,11 @@ static int reload_all(const struct ctl_request *req)
     int code = survey_begin(stderr, req, &s);
     if (code != CTL_OK)
         return code;
-    /* This short call marks hung nodes as failed, so that the long calls below skip them. */
+    /* First make a harmless call with a short timeout. A hung node fails it, and is skipped by the calls below, whose
+     * timeout is long. */
     survey_ask_all(&s, "conductor_paused", "[]", CALL_TIMEOUT_SHORT_MS);
-    /* The node at --rpc reloads last, because afterwards it may require another JWT secret or present another
-     * certificate. */
+    /* All calls pass through the node at --rpc, so it reloads last. After its reload, it may require another JWT secret
+     * or present another certificate. */
     for (unsigned i = 0; i < s.count; i++)
         if (i != s.self)
             survey_prepare(&s, i, req->method, "[]", CALL_TIMEOUT_LONG_MS);

@@ -14,7 +14,8 @@
 #include <time.h>
 #include <unistd.h>
 
-/* The timeout is longer than for a status, because a member's event history is a few hundred kilobytes. */
+/* The timeout for fetching a member's events or settings. It is generous because the events take a few hundred
+ * kilobytes. */
 #define EVENTS_TIMEOUT_MS 5000
 
 static void add_findings(cJSON *entry)
@@ -55,7 +56,8 @@ static cJSON *make_report(const struct ctl_request *req, struct survey *s)
     }
     collect(s, members, "conductor_status", "[]", NULL);
     collect(s, members, "conductor_events", "[null," EVENT_PAGE_LIMIT "]", "events");
-    /* This call comes last, because it fails on earlier releases, and a failed node gets no further calls. */
+    /* Fetch the settings last. Earlier releases lack this method, and a node gets no further calls after one has
+     * failed. */
     collect(s, members, "conductor_settings", "[]", "settings");
     for (unsigned i = 0; i < s->count; i++) {
         cJSON *entry = cJSON_GetArrayItem(members, (int)i);

@@ -95,8 +95,9 @@ enum rolling_result rolling_check_restarted(const struct conductor_status *own, 
 
 /* ---- the next step ---- */
 
-/* Members with a higher rank restart first. The current leader goes last and the original leader just before it, so
- * that an op-node that is known to work remains until a restarted one has built blocks. */
+/* Returns a number that orders the restarts, highest first. The current leader goes last, and the member that led when
+ * the command began goes just before it. An op-node that is known to build blocks thus remains until a restarted one
+ * has built some. */
 static unsigned restart_rank(const struct rolling_plan *plan, const char *name, const char *leader)
 {
     if (strcmp(name, leader) == 0)
@@ -123,8 +124,8 @@ static unsigned find_pending(const struct rolling_plan *plan, const char *leader
     return best;
 }
 
-/* A restarted member is a better transfer target than an unmanaged or skipped one, because the grace period is meant to
- * test the new version. Otherwise the higher --raft.priority wins. */
+/* Returns whether `a` is a better transfer target than `b`. A member whose op-node has been restarted is preferred,
+ * because the transfer is meant to test the new op-node version. Otherwise the higher --raft.priority wins. */
 static bool is_better_target(const struct rolling_member *a, const struct rolling_member *b,
                              const struct conductor_status *status)
 {
@@ -148,8 +149,8 @@ static unsigned find_target(const struct rolling_plan *plan, const struct conduc
     return best;
 }
 
-/* Returns the leader's index if its op-node has been restarted and no member has passed a grace period yet. Otherwise
- * returns plan->count. */
+/* Returns the leader's index if it must still prove that a restarted op-node builds blocks. It must if its op-node has
+ * been restarted and no member has given that proof yet. Otherwise returns plan->count. */
 static unsigned find_unverified(const struct rolling_plan *plan, const char *leader)
 {
     if (plan->verified != NULL)
@@ -233,8 +234,8 @@ struct rolling_step rolling_choose(const struct rolling_plan *plan, const struct
 
 /* ---- the grace period ---- */
 
-/* Checks that the op-node that was not restarted accepts the new leader's blocks. A faulty new version could build
- * invalid blocks that only op-nodes of the same version accept. */
+/* Checks that the member whose op-node has not been restarted yet accepts the new leader's blocks. A faulty new op-node
+ * version could build invalid blocks that only op-nodes of the same version accept. */
 static enum rolling_result check_not_restarted(const struct rolling_grace *p, const struct conductor_status *status,
                                                uint64_t now_ms, char why[PREFLIGHT_WHY_SIZE])
 {

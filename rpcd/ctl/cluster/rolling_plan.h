@@ -21,7 +21,7 @@
 #include "rpcd/ctl/preflight.h"
 #include "shared/proto/chain_facts.h"
 
-/* A restart counts as failed once op-node has exited this many times afterwards. */
+/* The restart of an op-node counts as failed once the new op-node has exited this many times. */
 #define ROLLING_EXITS_MAX 3
 /* An op-node counts as caught up within this many blocks of the consensus head, because its head is only sampled, and a
  * follower may lack the newest block. */
@@ -46,21 +46,22 @@ struct rolling_plan {
     unsigned count;
     struct rolling_member members[CLUSTER_SERVERS_MAX + 1];
     const char *first_leader;
-    const char *verified; /* The member that has passed the grace period as leader, or NULL if none has. */
+    const char *verified; /* The member that has led successfully for the --grace period, or NULL. */
 };
 
 enum rolling_action {
     ROLLING_FINISH,
     ROLLING_WAIT,     /* Wait until the obstacle described in `why` is gone. */
     ROLLING_RESTART,  /* Restart the op-node of `member`. */
-    ROLLING_TRANSFER, /* Transfer leadership to `member`, and then run its grace period. */
-    ROLLING_VERIFY,   /* Run the grace period of `member`, which already leads. */
+    ROLLING_TRANSFER, /* Transfer leadership to `member`, and then verify it as in ROLLING_VERIFY. */
+    ROLLING_VERIFY,   /* `member` already leads. Check that it keeps committing blocks for --grace seconds. */
 };
 
 struct rolling_step {
     enum rolling_action action;
     unsigned member;
-    unsigned not_restarted; /* The pending member to which leadership returns if the grace period fails. */
+    /* A member whose op-node has not been restarted. Leadership returns to it if the new leader fails. */
+    unsigned not_restarted;
     char why[PREFLIGHT_WHY_SIZE];
 };
 
@@ -68,8 +69,8 @@ enum rolling_result { ROLLING_GOOD, ROLLING_NOT_YET, ROLLING_BAD };
 
 /* Sets the initial state of a member from `own`, the member's own status. */
 void rolling_classify(struct rolling_member *m, const struct conductor_status *own);
-/* Returns whether another voter could sequence during each restart. If not, ret_why receives the cause and the
- * operator's next step. */
+/* Returns whether the rolling restart can keep the chain running, which requires another ready voter while each op-node
+ * restarts. If not, ret_why receives the cause and the operator's next step. */
 bool rolling_can_finish(const struct rolling_plan *plan, const struct conductor_status *status,
                         char ret_why[PREFLIGHT_WHY_SIZE]);
 /* Chooses the next step of the rolling restart. `status` is the leader's, or that of the node at --rpc if no leader is
@@ -79,12 +80,14 @@ struct rolling_step rolling_choose(const struct rolling_plan *plan, const struct
 /* Returns the incarnation of the member's managed op-node, which increases with each start, or 0 if op-node is
  * unmanaged. */
 uint64_t rolling_incarnation(const struct conductor_status *own);
-/* Checks whether the member runs an op-node that is newer than `incarnation`, healthy, and at the consensus head. If
- * not, ret_why receives the reason. */
+/* Checks whether a member has recovered from its op-node's restart. `incarnation` is from before the restart. The
+ * result is ROLLING_GOOD if a newer op-node runs, is healthy, and is at the consensus head. Otherwise ret_why receives
+ * the reason. */
 enum rolling_result rolling_check_restarted(const struct conductor_status *own, uint64_t incarnation,
                                             char ret_why[PREFLIGHT_WHY_SIZE]);
 
-/* The state of a new leader's grace period. */
+/* The state of the grace period, in which a new leader with a restarted op-node must prove that it builds valid
+ * blocks. */
 struct rolling_grace {
     const char *leader, *not_restarted;
     uint64_t grace_ms, stall_ms;
@@ -94,8 +97,9 @@ struct rolling_grace {
     uint64_t progress_ms; /* When the consensus head last advanced, or the leader was last healthy during a halt. */
 };
 
-/* Evaluates the grace period with a fresh status, and updates `p`. `now_ms` counts from the start of the grace period.
- * For ROLLING_BAD, ret_why receives the reason. */
+/* Checks with a fresh status whether the new leader has passed its grace period, has failed it, or must be watched
+ * longer. Updates `p`. `now_ms` counts from the start of the grace period. For ROLLING_BAD, ret_why receives the
+ * reason. */
 enum rolling_result rolling_check_grace(struct rolling_grace *p, const struct conductor_status *status, uint64_t now_ms,
                                         char ret_why[PREFLIGHT_WHY_SIZE]);
 

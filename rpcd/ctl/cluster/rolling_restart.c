@@ -14,11 +14,12 @@
 
 #define GRACE_DEFAULT_S 30
 #define TIMEOUT_DEFAULT_S 120
-/* A new leader fails its grace period after this long without a block. It exceeds any block time, and a failover
- * normally replaces a late leader much sooner. */
+/* The rolling restart gives up on a new leader that commits no block for this long. This exceeds any block time, and a
+ * failover normally replaces such a leader much sooner. */
 #define STALL_MS 30000
 #define TRANSFER_BACK_MS 10000
-/* The limit for leadership transfers, so that the command ends even if leadership keeps returning to the old leader. */
+/* The most leadership transfers that a rolling restart attempts, so that it ends even if leadership keeps returning to
+ * the old leader. */
 #define TRANSFERS_MAX 3
 
 struct rolling {
@@ -37,7 +38,7 @@ static void on_signal(int number)
     is_interrupted = 1;
 }
 
-/* The first signal stops the rolling restart before its next step. A second signal of the same kind ends the program at
+/* Makes a signal stop the rolling restart before its next step. A second signal of the same kind ends the program at
  * once. */
 static void catch_signals(void)
 {
@@ -75,7 +76,7 @@ static bool send_command(FILE *err, const struct rolling *r, const char *name, c
     return code == CTL_OK;
 }
 
-/* Prints the reason for a wait, unless the wait is still short or the same reason was printed last. */
+/* Prints why the command is waiting, unless it has only just begun to wait or has already printed that reason. */
 static void print_wait_reason(const struct rolling *r, const char *name, const char *why, uint64_t waited_ms,
                               char last_printed[PREFLIGHT_WHY_SIZE])
 {
@@ -140,7 +141,8 @@ static bool leads(const struct conductor_status *status, const char *name)
     return status->is_leader && strcmp(status->leader_id, name) == 0;
 }
 
-/* A goal for cluster_wait: the member leads or is ready to. An interruption also ends the wait. */
+/* A predicate for cluster_wait. Returns true if the member `name` leads or is ready to. It also returns true after a
+ * signal, to end the wait. */
 static bool can_lead(const struct conductor_status *status, const char *name)
 {
     if (is_interrupted != 0 || leads(status, name))
@@ -161,7 +163,7 @@ static bool transfer(FILE *err, const struct rolling *r, const struct conductor_
 static void transfer_back(const struct rolling *r, const char *name)
 {
     bool is_back = false;
-    /* The transfer is retried, because it can collide with a transfer that the failing leader has started by itself. */
+    /* Retry the transfer, because it can collide with one that the faulty new leader has started by itself. */
     for (unsigned tries = 0; tries < TRANSFERS_MAX && !is_back && is_interrupted == 0; tries++) {
         ctl_sleep_ms(tries * CLUSTER_SETTLE_MS / 4);
         struct conductor_status *status = cluster_wait(r->req, can_lead, name, TRANSFER_BACK_MS);
@@ -221,8 +223,8 @@ static bool run_step(struct rolling *r, const struct rolling_step *step, const s
         return false;
     }
     cluster_print_line(r->req, "%s: transferring leadership to %s", status->leader_id, m->name);
-    /* After a failed transfer, the rolling restart continues and chooses its step again, because leadership may have
-     * moved meanwhile. */
+    /* After a successful transfer, check that the new leader commits blocks. After a failed one, return true so that
+     * the caller chooses the next step afresh, because leadership may have moved meanwhile. */
     return !transfer(stderr, r, status, m->name) || run_grace_period(r, step, status);
 }
 

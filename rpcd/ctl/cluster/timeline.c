@@ -24,8 +24,8 @@ struct timeline {
     struct reader readers[CLUSTER_NODES_MAX];
 };
 
-/* Returns the reader for the node `name`. A new node gets an unused reader, or else that of a node that has left the
- * cluster. */
+/* Returns the entry of t->readers that tracks which events of the node `name` have been printed. A new node gets an
+ * unused entry, or else that of a node that has left the cluster. */
 static struct reader *find_reader(struct timeline *t, const struct survey *s, const char *name)
 {
     struct reader *spare = t->readers;

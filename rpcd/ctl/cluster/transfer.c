@@ -74,8 +74,8 @@ static bool has_target(const struct conductor_status *status, const char *unused
     return status->is_leader && preflight_transfer(status, why);
 }
 
-/* Replaces the readiness reasons in `status` with those that the members give when asked directly. The leader's copy of
- * a status report may predate a pause. */
+/* Replaces the members' readiness reasons in the leader's `status` with those that the members give when asked
+ * directly. The leader knows only each member's last status report, which may predate a pause. */
 static void refresh_reasons(const struct ctl_request *req, struct conductor_status *status)
 {
     struct survey s;

@@ -127,7 +127,7 @@ static void print_json(const size_t *sizes, const struct bench_result *r, size_t
                i + 1 == count ? "]" : ",");
 }
 
-/* The text output covers one write size, and the JSON output covers three. */
+/* Runs `conductorctl bench-disk`. It measures writes of one size, or of three sizes with --json. */
 int ctl_bench_disk(const struct ctl_request *req)
 {
     static const size_t all_sizes[] = {4 << 10, BENCH_BLOCK_BYTES, WRITE_MAX_BYTES};

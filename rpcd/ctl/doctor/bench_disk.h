@@ -20,12 +20,12 @@ struct bench_result {
 /* Measures the latency of durable writes of `bytes` bytes, at most 1 MiB, in `dir`. Takes up to about 1.5 s, and leaves
  * no file behind. Returns 0 or -errno. */
 int bench_measure(const char *dir, size_t bytes, struct bench_result *ret);
-/* Rates a measurement. A 99th percentile of a whole block time is an error. A quarter of a block time is a warning,
- * because a commit also needs time for the network and for slower writes. A median above limit_slow_disk_ms is a
- * warning too, because it delays elections. The function is pure. */
+/* Rates a disk's write latency. It is an error if the 99th percentile reaches the block time. It is a warning if the
+ * 99th percentile reaches a quarter of the block time, because a commit also needs time for the network. A median above
+ * limit_slow_disk_ms is a warning too, because it delays elections. */
 enum doctor_severity bench_assess(const struct bench_result *r, const struct base_intervals *pace);
-/* Returns the election timeout against which to rate the disk: the value of --heartbeat-timeout if `option` is not
- * NULL, otherwise the node's own timeout if `of_node_ms` is not 0, and otherwise the default. */
+/* Returns the election timeout against which to rate the disk. In order of preference, that is `option` (the value of
+ * --heartbeat-timeout, or NULL), the node's own timeout `of_node_ms` (or 0), or the default. */
 uint64_t bench_election_ms(const char *option, uint64_t of_node_ms);
 
 #endif

@@ -128,7 +128,8 @@ static void check_settings(struct doctor_report *r, const struct ctl_request *re
 }
 
 /* Returns the block time from --block-time, otherwise from op-node's rollup configuration, and otherwise the default.
- * Only the leader forwards optimism_rollupConfig to its op-node. */
+ * The rollup configuration is available only if the conductor at --rpc leads, because only a leader proxies calls to
+ * op-node. */
 static uint64_t find_block_time_ms(const struct ctl_request *req)
 {
     cJSON *config = NULL;

@@ -144,8 +144,8 @@ static void check_secrets(struct doctor_report *r, const struct doctor_settings 
     }
 }
 
-/* Reports that members[at] returned no settings. Members that failed for the same reason share one finding, which is
- * added when `at` is the first of them. */
+/* Adds a finding if members[at] has returned no settings. Members that failed for the same reason share one finding,
+ * which is added when `at` is the first of them. */
 static void check_unanswered(struct doctor_report *r, const struct doctor_settings *members, unsigned count,
                              unsigned at)
 {

@@ -1,7 +1,9 @@
 /* Implements `conductorctl pki issue NAME,HOST...`, which writes a certificate for the RPC port to DIR/rpc/.
  *
- * RPC certificates are signed by a separate CA. The consensus port treats every DNS name in a certificate as a member's
- * name, and rpcd, which holds the RPC key, must not be able to authenticate on the consensus port at all. */
+ * RPC certificates are signed by a separate CA, which the consensus port does not trust. That port treats every DNS
+ * name in a trusted certificate as a member's name. With a single CA, rpcd could therefore use the RPC key to pose as
+ * a member.
+ */
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/ctl/pki/pem_file.h"
 #include "rpcd/ctl/pki/pki.h"
@@ -58,8 +60,9 @@ static bool list_hosts(const char *hosts, char *ret, size_t size)
     return true;
 }
 
-/* Opens the RPC CA, and creates it if it does not exist. Creating it requires the members' CA in `dir`, so that running
- * the command on the wrong machine does not create a second RPC CA. */
+/* Opens the CA for RPC certificates, and creates it if it does not exist. It is created only if `dir` has the key of
+ * the CA for members' certificates, so that running the command on the wrong machine does not create a second RPC
+ * CA. */
 static bool open_ca(const char *dir, const char *rpc_dir, struct pki_ca *ret)
 {
     struct pki_files files;
@@ -85,9 +88,9 @@ int pki_issue_rpc(const char *name_and_hosts, const char *dir)
     bool is_written = false;
     EVP_PKEY *key = NULL;
     X509 *cert = NULL;
-    /* A truncated name is still too long for pki_check_name. */
+    /* Truncation is harmless here, because pki_check_name rejects a name that fills the buffer. */
     snprintf(name, sizeof name, "%.*s", name_len, name_and_hosts);
-    snprintf(rpc_dir, sizeof rpc_dir, "%s/rpc", dir); /* A truncated path is still too long for pki_build_paths. */
+    snprintf(rpc_dir, sizeof rpc_dir, "%s/rpc", dir); /* If this path is truncated, pki_build_paths rejects it. */
     if (!pki_check_name(name) || !list_hosts(name_and_hosts + name_len, hosts, sizeof hosts) ||
         !pki_build_paths(rpc_dir, name, &files) || !open_ca(dir, rpc_dir, &ca))
         goto out;

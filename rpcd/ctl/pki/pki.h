@@ -26,7 +26,7 @@ struct pki_ca {
 bool pki_build_paths(const char *dir, const char *name, struct pki_files *ret);
 bool pki_open_ca(const char *dir, struct pki_ca *ret);
 void pki_close_ca(struct pki_ca *ca);
-/* Creates a CA in `dir`, unless there already is one. `title` starts the CA's common name. `users` completes the
+/* Creates a CA in `dir`, and fails if there already is one. `title` starts the CA's common name. `users` completes the
  * success message by saying who needs the CA's certificate. */
 bool pki_make_ca(const char *dir, const char *title, const char *users);
 bool pki_check_name(const char *name);

@@ -1,6 +1,6 @@
-/* Prepares `conductorctl adopt-head`, and checks whether it would discard acknowledged blocks. The consensus worker has
- * no record of the ancestors of a block that was never committed. The check therefore queries the execution client, to
- * which the leader's rpcd proxies calls. */
+/* Prepares `conductorctl adopt-head`, and checks whether it would discard acknowledged blocks. It would unless the
+ * block to adopt descends from the consensus head. The consensus worker does not know the ancestors of a block that was
+ * never committed, so the check asks the leader's execution client, through rpcd's proxy. */
 #include "rpcd/ctl/call.h"
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/fields/json_field.h"
@@ -21,7 +21,8 @@ const char *ctl_check_ancestry(const struct ctl_request *req, const struct condu
             is_reported = true;
     if (!is_reported || !head->is_known || strtoull(req->words[0], NULL, 10) <= head->number || !status->is_leader)
         return NULL;
-    if (req->node != NULL) /* A call that is forwarded to another member is not proxied to its execution client. */
+    /* The leader is another node, and calls that are forwarded to it do not reach its execution client. */
+    if (req->node != NULL)
         return "only conductorctl on the leader can confirm that the block builds on it";
     if (strcasecmp(at_wanted, wanted) != 0)
         return "this node's execution client cannot confirm that the block builds on it";
@@ -39,8 +40,9 @@ static void ask_hash(const struct ctl_request *req, uint64_t number, char *ret, 
     cJSON_Delete(block);
 }
 
-/* Returns whether the command would adopt a rewind that a leader of release 0.2.0 or earlier advises. Those releases
- * treat a stall of 5 s as proof that blocks are lost, and then rewind even below the finalized block. */
+/* Returns whether the command would perform a rewind that a leader of release 0.2.0 or earlier recommends. That
+ * recommendation is unreliable: those releases take a stall of 5 s as proof that blocks are lost, and may then rewind
+ * even below the finalized block. */
 static bool is_unchecked_rewind(const struct ctl_request *req, const struct conductor_status *status)
 {
     return !status->recovery.is_reported && !status->refused_block.is_known &&
@@ -85,8 +87,9 @@ int ctl_resolve_head(struct ctl_request *req)
     int code = ctl_ask_status(stderr, req, CALL_TIMEOUT_LONG_MS, &status);
     if (code != CTL_OK)
         return code;
-    /* The head from the recovery advice is used in any case, and the leader decides whether adopting it needs --force.
-     * Earlier releases report only majority_head. */
+    /* Take the block from the recovery advice even if that advice does not recommend a rewind. The leader decides
+     * whether adopting the block needs --force. Earlier releases have no recovery advice, and report the block as
+     * majority_head. */
     const struct status_block *head = status->recovery.is_reported ? &status->recovery.head : &status->majority_head;
     snprintf(req->head_number, sizeof req->head_number, "%" PRIu64, head->number);
     snprintf(req->head_hash, sizeof req->head_hash, "%s", head->hash);

@@ -80,8 +80,8 @@ static bool describe_member_change(struct impact *o, const struct conductor_stat
     return true;
 }
 
-/* Describes adopt-head, and returns whether it needs confirmation. A rewind that is neither forced nor advised needs
- * none, because the leader rejects it. */
+/* Describes the effect of adopt-head, and returns whether the operator must confirm it. A rewind needs no confirmation
+ * if it lacks --force and the leader recommends no rewind, because the leader will reject it. */
 static bool describe_head(struct impact *o, const struct ctl_request *req, const struct conductor_status *status)
 {
     const struct status_block *present = &status->consensus_head;

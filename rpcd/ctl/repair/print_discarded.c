@@ -7,8 +7,9 @@
 
 #define RANGE_BLOCKS_MAX (UINT64_C(1) << 18) /* The capacity of the block index, which bounds a discarded range. */
 
-/* Prints the payloads of one discarded range, from the highest block down. Each payload's parent hash identifies the
- * next block to request, because the block index keeps only the newest discarded hashes. */
+/* Prints the payloads of one range of discarded blocks, from the highest block down. Each further block is requested by
+ * the parent hash in the previous payload, because the conductor's block index keeps only the newest discarded
+ * hashes. */
 static int print_range(const struct ctl_request *req, const struct status_range *range)
 {
     const uint64_t first = range->first, last = range->last;

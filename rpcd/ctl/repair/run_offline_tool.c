@@ -18,7 +18,7 @@ int ctl_run_offline_tool(const struct ctl_request *req)
         mode = "--dry-run";
     else if (req->is_yes)
         mode = "--yes";
-    /* The mode option follows the command's one or two arguments. execl stops at the first NULL. */
+    /* --dry-run or --yes, if given, follows the command's one or two arguments. execl stops at the first NULL. */
     const char *second = mode, *third = NULL;
     if (req->word_count == 2) {
         second = req->words[1];

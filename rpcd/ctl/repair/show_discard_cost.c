@@ -9,8 +9,8 @@
 
 #define IMPACT_SIZE 1024
 
-/* Calls conductor_discardCost for the command. If the command never discards blocks, no call is made and call->method
- * stays NULL. The caller deletes call->result. */
+/* Asks the conductor which blocks the command would discard. For a command that never discards blocks, no call is made
+ * and call->method stays NULL. The caller deletes call->result. */
 static void ask_cost(const struct ctl_request *req, struct call *call)
 {
     const bool is_head = strncmp(req->command, "adopt-head", strlen("adopt-head")) == 0;

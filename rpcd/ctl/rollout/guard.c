@@ -1,8 +1,10 @@
-/* Implements `conductorctl rollout guard` and `conductorctl rollout prepare`, which apply the decisions of plan.c to
- * the StatefulSet. The guard runs continuously, and prepare runs once before Helm applies an update.
+/* Implements `conductorctl rollout guard` and `conductorctl rollout prepare`, which keep a Kubernetes rolling update
+ * from costing the quorum. Both apply the decisions of plan.c to the conductors' StatefulSet. `rollout guard` runs
+ * continuously, and `rollout prepare` runs once before Helm applies an update.
  *
  * All state is stored in the StatefulSet, so several instances may run at once. Each write that can lead to a stopped
- * pod is conditional on the StatefulSet's resource version, and therefore fails if another instance has acted first. */
+ * pod is conditional on the StatefulSet's resource version, and therefore fails if another instance has acted first.
+ */
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/ctl/rollout/observe.h"
 #include "shared/base/clock.h"
@@ -15,10 +17,11 @@
 #include <unistd.h>
 
 #define POLL_MS 500
-/* The command exits after failing for this long, so that a broken guard is visible as a crashing pod. */
+/* The rollout guard exits after failing for this long, so that operators notice the problem as a crashing pod. */
 #define FAILING_MAX_MS 20000
-/* How long the lock annotation lasts before a pod deletion and before a Helm update. Each change must become visible in
- * the API within that time. */
+/* Before a pod is deleted or Helm applies an update, an annotation on the StatefulSet tells all rollout guards to wait.
+ * It lasts this long, so that the deletion or the update is visible in the Kubernetes API before any guard acts
+ * again. */
 #define DELETE_LOCK_S 3
 #define UPDATE_LOCK_S 20
 #define LINE_SIZE 1024
@@ -67,8 +70,9 @@ static int patch(struct guard *g, const struct rollout_observation *o, const cha
     return kube_call(&g->client, "PATCH", "apis/apps/v1", path, body, NULL);
 }
 
-/* Holds the rollout by raising the partition above all ordinals. Holding never stops a pod, so the patch is not
- * conditional on the resource version. */
+/* Holds back the rolling update. Kubernetes updates only the pods whose ordinal is at least the StatefulSet's
+ * partition, so this raises the partition above all ordinals. That never stops a pod, so the patch need not fail if the
+ * StatefulSet has changed since it was read. */
 static int hold(struct guard *g, const struct rollout_observation *o)
 {
     char body[128];
@@ -87,8 +91,8 @@ static int release(struct guard *g, const struct rollout_observation *o)
     return patch(g, o, "", body);
 }
 
-/* Holds the rollout, and sets the lock annotation, which keeps every guard from releasing the hold or replacing a pod
- * before `until_s`. */
+/* Holds back the rolling update, and annotates the StatefulSet with the time `until_s`. Until then, no rollout guard
+ * lets the update continue or deletes a pod. Fails if the StatefulSet has changed since it was read. */
 static int lock(struct guard *g, const struct rollout_observation *o, int64_t until_s)
 {
     char body[256];
@@ -99,9 +103,10 @@ static int lock(struct guard *g, const struct rollout_observation *o, int64_t un
     return patch(g, o, "", body);
 }
 
-/* Selects the revision with which pods are recreated during a hold. A partition alone cannot update pod 0 while it
- * protects pod 2. The StatefulSet controller creates pods below the partition from status.currentRevision, and changes
- * that field itself only when a rollout is complete, so the guard can set it. */
+/* Chooses the revision (pod template) with which Kubernetes recreates pods while the rolling update is held back. This
+ * lets the rollout guard update any single pod, whereas Kubernetes would start with the highest ordinal. Pods that are
+ * held back are created from status.currentRevision. Kubernetes changes that field only when a rolling update is
+ * complete, so the value set here remains until then. */
 static int set_current_revision(struct guard *g, const struct rollout_observation *o, const char *revision)
 {
     char body[256];

@@ -45,16 +45,18 @@ static struct rollout_pod read_pod(const cJSON *metadata, const cJSON *status)
     return pod;
 }
 
-/* Returns whether the pod was created by a chart without the guard. The chart release that introduced the guard also
- * raised the readiness probe's successThreshold above 1. */
+/* Returns whether the pod was created by a version of the Helm chart that has no rollout guard. Such a pod is
+ * recognized by its readiness probe: the chart version that added the rollout guard also raised successThreshold above
+ * 1. */
 static bool predates_guard(const cJSON *spec)
 {
     const cJSON *container = find_item(field_get(spec, "containers"), "name", "op-conductor");
     return field_number(field_get(container, "readinessProbe"), "successThreshold") <= 1;
 }
 
-/* Classifies the pod by querying its conductor, and returns whether the conductor answered. The pod's Ready condition
- * is not enough, because it gives no reason, and stays true for most of a minute after a Kubernetes node has failed. */
+/* Sets the pod's state from its conductor's /ready and /metrics pages, and returns whether the conductor answered.
+ * Kubernetes' own Ready condition is not enough. It does not say why a pod is unready, and it stays true for most of a
+ * minute after the pod's machine has failed. */
 static bool probe(struct kube_client *c, struct rollout_pod *pod, const cJSON *status)
 {
     const cJSON *container = find_item(field_get(status, "containerStatuses"), "name", "op-conductor");
@@ -64,7 +66,8 @@ static bool probe(struct kube_client *c, struct rollout_pod *pod, const cJSON *s
         return false;
     snprintf(ready, sizeof ready, "%s", kube_probe(c, address, RPC_PORT, "/ready"));
     rollout_classify(pod, ready, "");
-    /* A leadership transfer makes a pod briefly unready, so the probe is repeated once. */
+    /* If Kubernetes still considers the pod ready, ask the conductor once more. A leadership transfer may have made it
+     * unready for just a moment. */
     if (pod->state != POD_READY && pod->has_ready_condition) {
         ctl_sleep_ms(RETRY_MS);
         snprintf(ready, sizeof ready, "%s", kube_probe(c, address, RPC_PORT, "/ready"));
@@ -92,8 +95,8 @@ static void read_pods(struct kube_client *c, struct rollout_observation *o)
         if (probe(c, &pods[ordinal], status))
             has_answer = true;
     }
-    /* If no pod answered, the Ready conditions are trusted instead, because a network policy may block all probes, as
-     * that of chart 0.2.0 does. */
+    /* If no conductor answered, a network policy may be blocking these requests, as the policy in version 0.2.0 of the
+     * Helm chart does. In that case, trust Kubernetes' own Ready condition of each pod. */
     for (unsigned i = 0; i < ROLLOUT_PODS_MAX && !has_answer; i++)
         if (pods[i].state == POD_UNREACHABLE && pods[i].has_ready_condition)
             pods[i].state = POD_READY;

@@ -6,7 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A pod must be unready for this long before the guard acts on that. An election or a restart takes less time. */
+/* The rollout guard replaces an unready pod only after it has been unready for this long. An election or a restart
+ * takes less time. */
 #define SETTLE_S 10
 #define CONTACT_MAX_S 3.0
 #define VOTERS_MIN 3
@@ -31,8 +32,9 @@ static bool has_peer_contact(const char *metrics)
     return false;
 }
 
-/* /ready reports only the first reason why a node is not ready, so the metrics are consulted too. The reason "paused"
- * can mask a failed health check, and "unhealthy" can mask the loss of contact with all peers. */
+/* Derives a pod's state from its conductor's /ready and /metrics pages. /ready alone is not enough, because it gives
+ * only the first reason why a node is not ready. "paused" can mask a failed health check, and "unhealthy" can mask the
+ * loss of contact with all peers. */
 static enum pod_state find_state(const char *ready, const char *metrics)
 {
     if (strcmp(ready, "ready\n") == 0)
@@ -63,8 +65,8 @@ bool rollout_is_outdated(const struct rollout *r, const struct rollout_pod *pod)
     return pod->revision != NULL && strcmp(pod->revision, r->update_revision) != 0;
 }
 
-/* Returns whether Kubernetes agrees with the guard on the pod's readiness, and that readiness has lasted long enough to
- * act on. */
+/* Returns whether the pod's state is stable enough to act on. Kubernetes and the pod's conductor must agree on whether
+ * the pod is ready, and the pod must have been ready or unready for a minimum time. */
 static bool is_settled(const struct rollout *r, const struct rollout_pod *pod, int64_t now_s)
 {
     const bool is_ready = pod->state == POD_READY;
@@ -73,7 +75,7 @@ static bool is_settled(const struct rollout *r, const struct rollout_pod *pod, i
     return is_ready == is_ready_in_kubernetes && now_s - pod->changed_s >= required_s;
 }
 
-/* ---- conditions for holding the rollout ---- */
+/* ---- reasons to hold back the rolling update ---- */
 
 static const struct rollout_pod *find_highest_outdated(const struct rollout *r)
 {
@@ -83,9 +85,10 @@ static const struct rollout_pod *find_highest_outdated(const struct rollout *r)
     return NULL;
 }
 
-/* If an updated pod is failing, returns a working pod that still has an old revision. Otherwise returns NULL, as it
- * does while any pod is missing or terminating. Kubernetes recreates an evicted or force-deleted pod before the guard
- * sees it terminate, so the working revision must be selected in advance. */
+/* If a pod that runs the new revision is failing, returns a healthy pod that still runs an old revision. Returns NULL
+ * otherwise, and while any pod is missing or terminating. The caller makes Kubernetes use that old revision for any pod
+ * that it recreates. This must be arranged in advance, because Kubernetes recreates an evicted or force-deleted pod
+ * before the rollout guard notices. */
 static const struct rollout_pod *find_fallback(const struct rollout *r)
 {
     const struct rollout_pod *fallback = NULL;
@@ -102,16 +105,16 @@ static const struct rollout_pod *find_fallback(const struct rollout *r)
     return is_update_suspect ? fallback : NULL;
 }
 
-/* Returns whether Kubernetes itself waits for this unready pod before stopping another, which makes a hold
- * unnecessary. */
+/* Returns whether Kubernetes by itself waits for this unready pod before it stops another. If so, the rollout guard
+ * need not hold back the rolling update. */
 static bool is_awaited_by_kubernetes(const struct rollout *r, const struct rollout_pod *pod)
 {
     if (pod == &r->pods[r->replicas - 1])
         return pod->is_terminating || !pod->has_ready_condition;
-    /* Kubernetes waits for a pod below the highest ordinal only until the template changes again, so such a pod
-     * normally needs a hold. The exception is a pod that the rollout has just begun to terminate, while the StatefulSet
-     * still counts all pods as ready. A hold at that moment would make kubectl and helm report the rollout as
-     * complete. */
+    /* Each new update starts at the highest ordinal, without waiting for the pods below. An unready lower pod therefore
+     * normally requires holding back the update. The exception is the pod that a running update has just begun to
+     * terminate, while the StatefulSet still counts all pods as ready. Holding back at that moment would make kubectl
+     * and helm report the update as complete. */
     return pod->is_terminating && pod == find_highest_outdated(r) && !r->is_held && r->ready_replicas >= r->replicas;
 }
 
@@ -123,9 +126,9 @@ static bool is_scaling_down(const struct rollout *r)
     return false;
 }
 
-/* Returns whether non-voters leave fewer than VOTERS_MIN voters among the replicas. For example, pod 4 has replaced pod
- * 0 as a voter, and then a scale-down to three removes pod 4. Until pod 0 is promoted again, all three pods are ready,
- * but the quorum needs both pod 1 and pod 2. */
+/* Returns whether some pods are non-voters and fewer than VOTERS_MIN pods are voters. Stopping a voter would then lose
+ * the quorum, even though every pod is ready. This can happen when a scale-down has removed voters, and a remaining
+ * non-voter has not been promoted yet. */
 static bool lacks_voters(const struct rollout *r)
 {
     unsigned non_voters = 0;
@@ -154,10 +157,10 @@ bool rollout_needs_lock(const struct rollout *r, unsigned next_replicas)
 
 /* ---- choice of the pod to replace ---- */
 
-/* Returns whether `pod` must be recreated with its old revision, because an updated pod that was created before `pod`
- * went down is failing. For example, a bad update breaks pod 2, and later pod 0 restarts. With the update, pod 0 would
- * break too, and the quorum would be lost permanently. In contrast, a pod that failed before the update was tried may
- * need the update as a repair. */
+/* Returns whether `pod` must be recreated with its old revision, because the update appears to be faulty. That is the
+ * case if another pod runs the update, is failing, and was created before `pod` went down. The update would probably
+ * break `pod` too, and the quorum could be lost permanently. If `pod` went down before the update was tried, it gets
+ * the update, which may be meant to repair it. */
 static bool must_keep_revision(const struct rollout *r, const struct rollout_pod *pod)
 {
     for (const struct rollout_pod *other = r->pods; other < r->pods + r->replicas; other++) {
@@ -168,11 +171,12 @@ static bool must_keep_revision(const struct rollout *r, const struct rollout_pod
     return false;
 }
 
-/* Returns whether the guard may delete `pod` now. A pod that is down may be deleted once is_settled holds for it. For
- * any other pod, is_settled must hold for all pods, and one of these cases must apply:
- * - No pod is healthy or may be sequencing, so the chain has already stalled.
- * - Every other pod is healthy, or votes and is at least as healthy as `pod`. If `pod` is ready, or may be sequencing
- *   and is not idle, another pod must also be ready to succeed it.
+/* Returns whether the cluster can spare `pod`, so that the rollout guard may delete it now. A pod that is down can be
+ * spared once its state is stable (is_settled). For any other pod, the cluster must not be short of voters, the states
+ * of all pods must be stable, and one of these cases must apply:
+ * - No pod is healthy, and none may be sequencing, so the chain has already stalled.
+ * - Every other pod is healthy, or at least votes and is no worse off than `pod`. If `pod` is ready, or may be
+ *   sequencing and is not POD_IDLE, another pod must also be ready to take over.
  */
 static bool can_spare(const struct rollout *r, const struct rollout_pod *pod, int64_t now_s)
 {
@@ -200,8 +204,8 @@ static bool can_spare(const struct rollout *r, const struct rollout_pod *pod, in
     return are_others_as_healthy && (has_successor || !needs_successor);
 }
 
-/* Returns whether stopping `a` does more harm than stopping `b`. Among pods in the same state, stopping the sequencer
- * is the most harmful, because it would halt the chain if all members are paused. */
+/* Returns whether stopping pod `a` does more harm than stopping pod `b`. A healthier pod is the greater loss. Among
+ * equally healthy pods, the one that may be sequencing is, because no other takes over if all members are paused. */
 static bool is_costlier_to_stop(const struct rollout_pod *a, const struct rollout_pod *b)
 {
     if (a->state != b->state)
@@ -223,8 +227,9 @@ static const struct rollout_pod *choose_pod(const struct rollout *r, int64_t now
     return best;
 }
 
-/* Returns the revision for the pod that Kubernetes recreates next. That is assumed to be the terminating pod that went
- * down most recently, because a pod on a failed Kubernetes node stays terminating forever. */
+/* Returns the revision, old or new, with which Kubernetes should create the next pod. If several pods are terminating,
+ * the one that went down last is assumed to be recreated next, because a pod on a failed machine stays terminating
+ * forever. */
 static const char *choose_revision(const struct rollout *r)
 {
     const struct rollout_pod *latest = NULL;
@@ -252,8 +257,9 @@ struct rollout_plan rollout_decide(const struct rollout *r, int64_t now_s)
         plan.replace = choose_pod(r, now_s);
     if (plan.replace != NULL)
         plan.is_held = true;
-    /* The fallback revision takes effect only during a hold. No hold is made for a fallback pod from a chart without a
-     * guard, because after a rollback to that chart nothing would release the hold. */
+    /* If an updated pod is failing, `fallback` is a healthy pod with an old revision, and any recreated pod should get
+     * that revision. Kubernetes uses it only while the update is held back, so hold it back. The exception is a
+     * revision without a rollout guard: after a rollback to it, nothing would ever let updates continue. */
     const struct rollout_pod *fallback = is_busy ? NULL : find_fallback(r);
     if (fallback != NULL && !fallback->predates_guard)
         plan.is_held = true;

@@ -11,8 +11,8 @@
 
 #define FOLLOW_PERIOD_MS 300
 #define RECONNECT_PERIOD_MS 1000
-/* When an event repeats more often than this in a row, only some occurrences are recorded, so the repeat count is
- * printed. */
+/* A conductor records every occurrence of a repeated event only up to this many in a row. Beyond that it skips some, so
+ * the repeat count is printed. */
 #define REPEATS_RECORDED 8
 
 static void format_duration(uint64_t us, char *ret, size_t size)

@@ -104,8 +104,8 @@ static int follow_given_urls(const struct ctl_request *req)
     return CTL_USAGE;
 }
 
-/* Builds the relay's WebSocket URL. If the relay listens on all addresses, the URL uses the host of the conductor's RPC
- * address. */
+/* Builds the WebSocket URL of the flashblocks relay. If the relay listens on all addresses, the URL uses the host of
+ * the conductor's RPC address. */
 static void find_url(const struct ctl_request *req, const struct status_flashblocks *relay, char ret[URL_SIZE])
 {
     const struct url_server rpc = url_find_server(req->rpc);

@@ -71,8 +71,9 @@ int ctl_flush(void)
 void ctl_print_json_text(const char *json)
 {
     for (const char *at = json, *end = json + strlen(json); at < end;) {
-        /* Control characters from U+007F upwards can occur only inside JSON strings, and are escaped here. cJSON has
-         * already escaped those below U+0020 in strings, so the remaining ones are white space between tokens. */
+        /* Escape the control characters from U+007F upwards, so that they cannot affect the terminal. They occur only
+         * inside JSON strings, where an escape is valid. Those below U+0020 are printed unchanged, because in valid
+         * JSON they can only be white space between tokens. */
         int32_t code;
         const size_t len = utf8_decode(at, (size_t)(end - at), &code);
         if (code >= 0x20 && control_char_length(at, len) > 0)
