@@ -111,9 +111,9 @@ static int copy_record(struct chan_msg *msg, const struct msg_commit *req, const
     return rc ? rc : fd_pread_all(msg->fd, proposal_entry_record(e), req->len, 0);
 }
 
-/* Below LEVEL_RECORD_V2, some member may be unable to read a payload record of version 2. The record is then converted
- * as an older leader would have stored it: the envelope's unknown fields are dropped, and a payload whose own unknown
- * fields are too large is rejected. May replace *e and reopen *view. */
+/* Converts a payload record of version 2 to version 1 if the cluster is below LEVEL_RECORD_V2, where some member may be
+ * unable to read it. As in older releases, unknown fields of the payload's envelope are dropped, and a payload whose
+ * own unknown fields are too large is rejected. The function may replace `*e` and reopen `*view`. */
 static int fit_record_to_level(struct core *core, struct commits *commits, struct entry **e, struct payload_view *view,
                                struct payload_verdict *verdict)
 {
@@ -144,8 +144,8 @@ static int fit_record_to_level(struct core *core, struct commits *commits, struc
     return payload_view_open(proposal_entry_record(shorter), proposal_entry_record_len(shorter), view);
 }
 
-/* Handles a block that conflicts with the chain or leaves a gap. The supervisor is told, so that it can correct
- * op-node's head, and rewind/ gets the block as possible evidence for moving the consensus head. */
+/* Reports a rejected block that conflicts with the chain or leaves a gap. The supervisor is told, so that it can
+ * correct op-node's head. The block also goes to move_head.c, as possible evidence for moving the consensus head. */
 static void report_conflict_or_gap(struct core *core, struct commits *commits, const struct payload_input *in,
                                    const struct leader_view *leader, bool is_gap, const struct payload_view *payload)
 {
@@ -166,7 +166,7 @@ static void report_conflict_or_gap(struct core *core, struct commits *commits, c
 }
 
 /* Whether this is a new cluster that no operator has resumed yet. Only the member that formed the cluster has
- * fresh_bootstrap set, so any other leader infers it from being paused while there is no head. */
+ * `fresh_bootstrap` set. Any other leader assumes a new cluster if it is paused and there is no consensus head. */
 static bool is_new_cluster(const struct core *core)
 {
     return storage_identity(core->storage)->fresh_bootstrap || (core->is_paused && state_head(core->state) == NULL);
@@ -183,8 +183,9 @@ static struct voter_clock read_clock(const struct core *core, uint64_t id, uint6
     return (struct voter_clock){report.wall_ms, age_ms, driver_round_trip_age_ms(core->driver, now_ms, id)};
 }
 
-/* Rejects a block whose timestamp is ahead of the clocks of a quorum. This is the last check, because this rejection
- * causes a failover, which a block that merely conflicts with the chain must not. */
+/* Rejects a block whose timestamp is ahead of the clocks of a quorum. This check runs last, because its rejection
+ * causes a failover. A block that also conflicts with the chain must be rejected for the conflict, which causes
+ * none. */
 static void check_timestamp(struct core *core, struct commits *commits, const struct member_reports *members,
                             const struct payload_view *payload, struct payload_verdict *verdict)
 {
@@ -240,8 +241,8 @@ static void validate(struct core *core, struct commits *commits, const struct bl
         report_conflict_or_gap(core, commits, &in, &leader, verdict->action == PAYLOAD_GAP, payload);
 }
 
-/* Proposes the entry, or a barrier if the chain already has the block, and records that a caller awaits the
- * acknowledgement. */
+/* Proposes the block's entry, or a Raft barrier if the chain already has the block. Also records that a commit call for
+ * the block is unanswered. */
 static int propose(struct core *core, struct commits *commits, struct commit *p, struct payload_verdict *verdict,
                    struct entry **e)
 {
@@ -283,7 +284,7 @@ void commit_request(struct core *core, struct commits *commits, struct chan_msg 
     uint64_t now = clock_mono_ns(), first_byte = req->stamps.first_byte;
     int rc = core_check_leader(core);
     if (rc == 0 && !core_view(core).leader_ready)
-        rc = OC_ETRANSFER; /* A new leader is ready within moments, and OC_ETRANSFER makes rpcd wait and retry. */
+        rc = OC_ETRANSFER; /* A new leader can commit within moments. OC_ETRANSFER makes rpcd wait and retry. */
     if (rc == 0 && slot == NULL)
         rc = OC_EFULL;
     if (rc == 0 && now >= req->deadline_mono_ns)

@@ -42,8 +42,9 @@ struct commit {
 };
 
 struct commits {
-    struct rewind *rewind; /* Receives the blocks that conflict with the chain or leave a gap. */
-    /* Closes the relay before the last block ahead of a leader change is acknowledged. */
+    struct rewind *rewind; /* Is told about rejected blocks that conflict with the chain or leave a gap. */
+    /* Requests to close the flashblocks relay just before the next commit is acknowledged, because that block is the
+     * last before a planned change of leader. */
     struct last_blocks *last_blocks;
     struct commit in_flight[COMMITS_IN_FLIGHT_MAX];
     struct acknowledgements acknowledgements;

@@ -1,6 +1,7 @@
-/* What all features of the consensus worker share: the configuration, the handles of the lower layers, and the means to
- * propose entries, wait for them and reply. A feature includes this header and the siblings that it uses, but never a
- * top-level header. It reaches the top level only through struct core_io.
+/* What all features of the consensus worker (commit/, rewind/, halt/ and so on) share: the configuration, the handles
+ * of the lower layers, and the means to propose entries, wait for them and reply. A feature includes this header and
+ * the headers of other features. It never includes the worker's top level, the files directly in consensus/, which it
+ * calls only through struct core_io.
  *
  * Features read the fields of struct core directly, and change them only through the functions below. */
 #ifndef OC_CONSENSUS_CORE_CORE_H
@@ -17,7 +18,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* The services of the top level. The functions of the same names below describe them. */
+/* Callbacks into the worker's main loop. Each is documented at its wrapper below, such as core_send_rpcd. */
 struct core_io {
     void *ctx;
     void (*send_supervisor)(void *ctx, enum msg_type type, uint64_t request_id, const void *body, int fd);
@@ -44,12 +45,13 @@ struct core {
 
     /* Written by core.c. */
     uint64_t head_changed_ms; /* When the consensus head last changed, or the time of startup. */
-    uint64_t burst_began_ms;  /* When the current run of head changes in quick succession began. */
+    uint64_t burst_began_ms;  /* When the latest burst of closely spaced consensus head changes began. */
     bool has_logged_block;    /* The log has contained a block, applied or not. */
-    bool is_initial_member;   /* Since startup, this server has been a member of a cluster that had no block yet. */
-    bool is_paused;           /* The conductor is paused, so its op-node may be sequencing for another cluster. */
-    bool is_stopped;          /* The conductor is stopped, so it starts no membership changes. */
-    bool is_dirty;            /* The published state is out of date. */
+    bool is_initial_member;   /* At some time since startup, this server was in the cluster and had no block. */
+    /* The conductor is paused. During a migration, its op-node may still sequence for the old cluster. */
+    bool is_paused;
+    bool is_stopped; /* The conductor is stopped, so it starts no membership changes. */
+    bool is_dirty;   /* The state that this worker publishes for other processes is out of date. */
 };
 
 /* ---- queries ---- */
@@ -57,8 +59,8 @@ struct core {
 struct driver_view core_view(const struct core *core);
 /* Returns the newest configuration in the log, which may be uncommitted. */
 const struct membership *core_membership(const struct core *core);
-/* Whether this server's cluster has a block or a second member. Until it has, its cluster ID is not announced, so that
- * a server that was started with a stray --raft.bootstrap can still be added to the real cluster. */
+/* Whether this server's cluster has a block or a second member. Until then, the server does not announce its cluster ID
+ * to peers. A server that was started with --raft.bootstrap by mistake can thus still be added to the real cluster. */
 bool core_cluster_is_established(const struct core *core);
 /* Whether this server has a block, in the log or in the state machine. */
 bool core_has_blocks(const struct core *core);
@@ -75,33 +77,34 @@ int core_check_leader(const struct core *core);
 /* Writes the proposal into the entry, with this node as the proposer, and appends the entry to the log, which owns it
  * on success. Returns the result of driver_propose, or OC_EVERSION if the proposal needs a higher feature level. */
 int core_propose(struct core *core, struct entry *e, struct proposal *p, uint64_t *ret_index, uint64_t *ret_term);
-/* These queue a message, or drop it if the channel is full or closed. `fd` is borrowed, or -1. */
+/* These two functions queue a message, or drop it if the channel is full or closed. `fd` is a descriptor to attach,
+ * which the caller keeps, or -1. */
 void core_send_supervisor(struct core *core, enum msg_type type, uint64_t request_id, const void *body, int fd);
 void core_send_rpcd(struct core *core, enum msg_type type, uint64_t request_id, const void *body, int fd);
 /* Replies to an operator's request with MSG_MEMBER_RESULT. If `text` is NULL or empty, a failure gets the error code's
  * standard text. */
 void core_reply(struct core *core, uint64_t request_id, int rc, const char *text);
-/* Rewrites the status page now, for a change that must be visible before the next message is sent. */
+/* Rewrites this worker's shared status page now, for a change that must be visible before the next message is sent. */
 void core_publish_page(struct core *core);
 /* Makes the worker exit after the current loop iteration. */
 void core_exit(struct core *core, int code);
 
 /* ---- updates ---- */
 
-/* Makes the loop publish the worker's state before it sleeps. */
+/* Makes the event loop publish the worker's state before it sleeps. */
 void core_mark_dirty(struct core *core);
 void core_clear_dirty(struct core *core);
 /* Applies a reloaded configuration. Only --raft.replace-voter-after can change without a restart of this worker. */
 void core_apply_settings(struct core *core, const struct config_consensus *config);
-/* Call it when an applied entry has changed the consensus head. */
+/* Records the time at which an applied entry has changed the consensus head. */
 void core_note_head_changed(struct core *core, uint64_t now_ms);
-/* Restarts the time since the last head change, at startup and after a snapshot was installed. */
+/* Sets `head_changed_ms` to now. It is called at startup, and when a snapshot is installed. */
 void core_reset_head_time(struct core *core, uint64_t now_ms);
-/* Call it for each entry that is recovered from the log or appended to it. */
+/* Updates `has_logged_block`. Call it for each entry that is recovered from the log or appended to it. */
 void core_note_logged_entry(struct core *core, struct entry *e);
-/* Call it with the newest configuration whenever the state is published. */
+/* Updates `is_initial_member`. Call it with the newest Raft configuration whenever the worker publishes its state. */
 void core_note_membership(struct core *core, const struct membership *m);
-/* Call it with each status report from this node's supervisor. */
+/* Updates `is_paused` and `is_stopped`. Call it with each status report from this node's supervisor. */
 void core_note_status_report(struct core *core, const struct msg_status_report *report);
 
 #endif

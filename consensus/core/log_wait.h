@@ -14,7 +14,7 @@ struct log_wait {
     /* Called once, when the wait ends. `rc` is 0 if the entry was applied in the term in which it was proposed.
      * Otherwise it is OC_ELOST (the term has ended), OC_ESHUTDOWN or OC_EDEADLINE. */
     void (*done)(struct core *core, struct log_wait *w, int rc);
-    void *ctx; /* The state of the feature that waits, for `done`. */
+    void *ctx; /* The waiting caller's own state, for use in `done`. */
     /* The following fields are set when an entry is applied at `index`. */
     enum proposal_result result;
     uint64_t quorum_ns; /* When this node learned that a quorum has stored the entry. */

@@ -1,4 +1,4 @@
-/* Proposes log entries on behalf of the features. */
+/* Implements core_propose(), through which all parts of the consensus worker append proposals to the Raft log. */
 #include "consensus/core/core.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"

@@ -20,9 +20,9 @@ bool core_cluster_is_established(const struct core *core)
 }
 
 /* Returns the lowest feature level that any member has announced. An initial member that has never started has
- * announced none. It normally counts with the lowest level, because it might start with an old release. A server that
- * saw the cluster before its first block ignores such members: a new cluster has no old release to stay compatible
- * with, and needs retention and halts from the start. */
+ * announced none. It normally counts as LEVEL_COMMON, because it might start with an old release. If this server was in
+ * the cluster before the first block, it ignores such members instead: a new cluster has no old release to stay
+ * compatible with, and needs retained payloads and halts from the start. */
 static unsigned find_announced_level(const struct core *core)
 {
     const struct membership *all = core_membership(core);

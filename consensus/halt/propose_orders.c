@@ -79,7 +79,8 @@ static bool has_voter_that_may_sequence(const struct core *core, const struct or
     return false;
 }
 
-/* A removed member stays in the list of drained names. If the list is full, this frees the slot of one such member. */
+/* Makes room in the list of drained names, if that list is full, by deleting the name of a former member. Removing a
+ * member from the cluster does not delete its name from the list. */
 static void free_drain_slot(const struct core *core, struct orders *orders)
 {
     char *former = NULL;
@@ -93,8 +94,9 @@ static void free_drain_slot(const struct core *core, struct orders *orders)
         memset(former, 0, SERVER_ID_SIZE);
 }
 
-/* Applies the command to `orders` and proposes the result. If the command changes nothing, a barrier is proposed
- * instead: the earlier entry may be uncommitted, and this node may no longer be the leader. */
+/* Applies an operator's command to `orders`, and proposes the result. If the command changes nothing, a Raft barrier is
+ * proposed instead of replying at once. The entry that already made the change may be uncommitted, and this node may no
+ * longer be the leader. */
 static int apply_command(struct core *core, const struct msg_order *m, struct orders *orders, struct log_wait *w,
                          char ret_text[TEXT_SIZE])
 {
@@ -212,17 +214,18 @@ static bool apply_halt_decision(const struct core *core, const struct pause_inpu
     }
     if (orders_apply(orders, &command, clock_wall_ms()) != ORDER_APPLIED)
         return false;
-    /* A new halt lists the members that it assumes to be paused. A member that is resumed while the entry is being
-     * replicated finds its ID in this list, and ends the halt. */
+    /* A new halt lists the members that had not been resumed when it was written. If one of them is resumed while the
+     * entry is being replicated, it later finds its ID in this list. It thus knows that the resume came after the halt,
+     * and has the leader end the halt. */
     for (unsigned i = 0; i < c->count && is_new; i++)
         if (c->members[i].pause_state == PAUSE_STATE_PAUSED || c->members[i].pause_state == PAUSE_STATE_INITIAL)
             orders->unresumed_ids[i] = members[i].id;
     return true;
 }
 
-/* Prepares a first, empty orders entry, which commits the cluster to LEVEL_ORDERS. Returns whether one is needed. This
- * is done early because an unreachable member may count with a low feature level, which would block a halt just when an
- * operator needs one. */
+/* Prepares the cluster's first orders entry, which is empty, and returns whether that entry is needed. Once it is
+ * applied, the cluster stays at LEVEL_ORDERS or above. Otherwise the level would depend on what each member has
+ * announced, and an unreachable member could prevent a halt just when an operator needs one. */
 static bool prepare_first_orders(const struct core *core, struct orders *orders)
 {
     return block_index_level(state_block_index(core->state)) >= LEVEL_RETAINED_PAYLOADS &&
@@ -257,8 +260,8 @@ void orders_review_reports(struct core *core, struct halt_state *halts)
 struct halt orders_find_published_halt(const struct core *core)
 {
     struct orders scratch;
-    /* After a restart, no entry is applied until a leader announces the commit index. Until then, the log is searched
-     * for the halt. */
+    /* After a restart, no entry is applied until a leader announces the commit index. Until this node has applied the
+     * log that it started with, the halt is therefore read from the unapplied entries. */
     const bool is_behind = core_view(core).applied_index < core->startup_last_index;
     const struct orders *known = is_behind ? find_newest(core, &scratch) : state_orders(core->state);
     return known->halt.kind != HALT_PREPARED ? known->halt : (struct halt){0};

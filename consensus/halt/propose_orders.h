@@ -33,10 +33,11 @@ void orders_drop_callers(struct core *core, struct halt_state *halts);
 /* Tracks the members' pauses. The leader also proposes the start or end of a halt by pausing, if the status reports
  * call for it. */
 void orders_review_reports(struct core *core, struct halt_state *halts);
-/* Logs the command whose entry was just applied, and reports it to the supervisor. `before` is the kind of halt that
- * was in effect before that entry. */
+/* Logs the halt or drain command whose entry was just applied, and reports it to the supervisor. `before` is the kind
+ * of halt that was in effect before that entry. */
 void orders_report_applied(struct core *core, enum halt_kind before);
-/* Returns the halt for the status page. HALT_PREPARED is internal, and is shown as no halt. */
+/* Returns the halt to show in the status. HALT_PREPARED is shown as no halt, because the chain still runs in that
+ * state. */
 struct halt orders_find_published_halt(const struct core *core);
 
 #endif

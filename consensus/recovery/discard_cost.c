@@ -22,7 +22,7 @@ struct sources {
     bool has_sequencer; /* At least one voter is not a witness. */
 };
 
-/* Returns whether the member's report settles which blocks it has. */
+/* Returns whether it is certain which blocks the member's op-node has, or that it has none. */
 static bool has_reported(const struct member_report *m)
 {
     if (m->is_placeholder)
@@ -31,8 +31,9 @@ static bool has_reported(const struct member_report *m)
         return true;
     if (!member_has_live_node(m))
         return false;
-    /* An op-node that is not deriving is resetting or syncing, so its head may still jump. A release that reports no
-     * `retained_from` does not report derivation either, so its head is taken as final. */
+    /* An op-node that reports no derivation progress is resetting or syncing, so its head may still jump. Older
+     * releases never report that progress. They are recognized by `retained_from` being 0, and their op-node's head is
+     * taken as settled. */
     return m->derivation.current_l1 != 0 || m->retained_from == 0;
 }
 
@@ -59,7 +60,8 @@ static struct sources find_sources(const struct discard_input *in, uint64_t with
         if (m->is_recent && m->retained_from != 0)
             s.retained_from = min_u64(s.retained_from, m->retained_from);
     }
-    /* The stored marks cannot exceed the truncated log's head, so an op-node's own heads are used too. */
+    /* The safe and finalized marks are capped at the last block of the log, so they say nothing about a lost log tail.
+     * The safe and finalized heads of the most advanced op-node are therefore used too. */
     if (in->operation == DISCARD_LOG_TAIL && s.best_unsafe != NULL) {
         s.marks.safe = max_u64(s.marks.safe, s.best_unsafe->safe_head.number);
         s.marks.finalized = max_u64(s.marks.finalized, s.best_unsafe->facts.finalized.number);
@@ -101,7 +103,8 @@ static void set_range_above(struct discard_cost *cost, enum cost_bound bound, ui
 static void find_adoption_loss(const struct discard_input *in, struct discard_cost *cost)
 {
     const struct block_id *head = block_index_head(in->block_index), *shared = &in->head;
-    /* For a block above the consensus head, its ancestor at the head's height shows which branch it is on. */
+    /* If the block to adopt is above the consensus head, its ancestor at the consensus head's height shows which branch
+     * it is on. */
     for (unsigned i = 0; head != NULL && in->head.number > head->number && i < in->members->count; i++) {
         const struct member_report *m = &in->members->of[i];
         if (block_id_equal(&m->head, &in->head) && m->facts.ancestor.number == head->number)
@@ -158,21 +161,21 @@ static enum node_tristate check_l1(const struct discard_input *in, const struct 
 {
     if (cost->safe_count > 0)
         return NODE_YES;
-    /* The safe mark cannot rise while a quorum is stuck. One op-node's safe head therefore suffices to count L1 as a
-     * source, which prevents the advice to rewind. */
+    /* The safe mark needs a quorum, so it cannot rise while most op-nodes are stuck. The safe head of a single op-node
+     * therefore suffices to count L1 as a block source. This keeps the recovery advice from recommending a rewind. */
     if (s->best_safe != NULL && count_up_to(cost, s->best_safe->derived.number) > 0)
         return NODE_YES;
     return in->is_l1_exhausted ? NODE_NO : NODE_DONT_KNOW;
 }
 
-/* Fills in how many of the discarded blocks are safe, finalized and recoverable, and which sources have some of them.
- */
+/* Fills in how many of the discarded blocks are safe, finalized and recoverable, and which block sources have any of
+ * those blocks. */
 static void find_recoverable(const struct discard_input *in, const struct sources *s, struct discard_cost *cost)
 {
-    /* A source is ruled out only if every member has reported. */
+    /* A block source is ruled out only if every member has reported its blocks. */
     const enum node_tristate not_found = in->members == NULL || s->unreported != NULL ? NODE_DONT_KNOW : NODE_NO;
-    /* A retained payload can be replayed only to an op-node that has its parent, so the replay starts at the highest
-     * block that the other sources provide. */
+    /* A retained payload can be replayed only to an op-node that has its parent. A replay therefore starts at the
+     * highest block that is not discarded, or that L1 or an op-node provides. */
     const uint64_t last_remaining = cost->first - 1;
     const uint64_t from_other_sources = max_u64(s->marks.safe, best_unsafe_number(s));
     const uint64_t replay_start = max_u64(last_remaining, from_other_sources);

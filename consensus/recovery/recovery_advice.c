@@ -41,8 +41,8 @@ static uint64_t find_l1_head(const struct member_reports *members, uint64_t *ret
     return number;
 }
 
-/* Returns how many L1 blocks take as long as L1_FINALITY_BLOCKS do on Ethereum, at the L1 block rate since the stall
- * began. */
+/* Returns how many L1 blocks span the time that L1_FINALITY_BLOCKS take on Ethereum. The block rate of this L1 is
+ * measured since the stall began. The result is at least L1_FINALITY_BLOCKS, and at most ORIGINS_DEPTH_MAX. */
 static uint64_t find_l1_margin(const struct member_reports *members, const struct stall_watch *w)
 {
     uint64_t timestamp;
@@ -55,16 +55,17 @@ static uint64_t find_l1_margin(const struct member_reports *members, const struc
     return min_u64(blocks, ORIGINS_DEPTH_MAX);
 }
 
-/* Tracks whether derivation has exhausted L1. Comparing it with the current L1 head would not work: op-node may always
- * stay some blocks behind (--verifier.l1-confs), and a stuck L1 node makes op-node look up to date. So the target is
- * fixed when the unsafe head stops moving, and derivation must pass that target. LIMIT_EVIDENCE_MS must pass too, so
- * that all recent reports are newer than the target. */
+/* Tracks whether derivation has read all of L1 without finding the next block. Comparing derivation with the current L1
+ * head would not work: op-node may always stay some blocks behind (--verifier.l1-confs), and a stuck L1 node makes
+ * op-node look up to date. Instead, the L1 head is recorded as a target when the highest unsafe head stops moving, and
+ * derivation must pass that target. LIMIT_EVIDENCE_MS must also elapse, so that all reports in use were sent after the
+ * target was set. */
 static void watch_derivation(const struct recovery_input *in, struct stall_watch *w, struct recovery_advice *a)
 {
     const struct member_reports *members = in->head_input->members;
     const uint64_t margin = find_l1_margin(members, w);
-    /* A remembered L1 block far above every current L1 head came from a member that was connected to another network.
-     */
+    /* If an L1 height that was recorded for this stall is far above every current L1 head, it came from a member that
+     * was connected to another L1 network. The observations then start over. */
     if (max_u64(w->stall_l1, w->target_l1) > members->l1_number + margin)
         *w = (struct stall_watch){0};
     if (w->stall_l1 == 0)
@@ -80,8 +81,8 @@ static void watch_derivation(const struct recovery_input *in, struct stall_watch
     }
     a->target_l1 = w->target_l1;
     const bool has_passed_target = a->current_l1 > w->target_l1 && in->now_ms >= w->highest_ms + LIMIT_EVIDENCE_MS;
-    /* Derivation must also be near the current L1 head, because an L1 node that restarted may have supplied too low a
-     * target. */
+    /* Passing `target_l1` is not enough, because an L1 node that had just restarted may have reported too low a head
+     * when the target was set. Derivation must also be near the current L1 head. */
     const bool is_near_l1_head = a->current_l1 + margin >= members->l1_number;
     w->is_l1_exhausted = has_passed_target && is_near_l1_head;
 }
@@ -97,8 +98,9 @@ static uint64_t estimate_s(struct progress_sample *first, uint64_t number, uint6
     return min_u64(goal - number, UINT32_MAX) * (now_ms - first->at_ms) / (number - first->number) / 1000 + 1;
 }
 
-/* Estimates the remaining time. Batches arrive in bursts, so derivation's progress on L1 is the better predictor.
- * Progress in L2 blocks is the fallback, which covers a replay of retained payloads. */
+/* Estimates how long the op-nodes need to catch up. Batches yield L2 blocks in bursts, so derivation's progress through
+ * L1 is the better predictor. Progress in L2 blocks is the fallback, which also covers a replay of retained
+ * payloads. */
 static void estimate_eta(const struct recovery_input *in, struct stall_watch *w, struct recovery_advice *a)
 {
     const uint64_t head_number = block_index_head(in->head_input->block_index)->number;
@@ -127,9 +129,10 @@ static void set_advice(const struct recovery_input *in, const struct stall_watch
     a->origin = epoch != NULL && a->cost.count > 0 ? epoch->origin : (struct block_id){0};
 }
 
-/* Returns whether this member has recent reports from a quorum, and no member has applied more of the log. A member
- * that is partitioned, or whose disk hangs, can miss a rewind. Its op-node follows the new branch by gossip and
- * contradicts the outdated index, so the member would suggest a forced rewind that the leader cannot veto. */
+/* Returns whether this node has recent reports from a quorum, and no other member has applied more of the log. Without
+ * this check, a node that is partitioned, or whose disk hangs, could give wrong advice. It can miss a rewind, while its
+ * op-node follows the new branch by gossip. That op-node then contradicts the node's outdated block index, which looks
+ * like a reason for a forced rewind. The leader does not veto a forced rewind. */
 static bool is_up_to_date(const struct recovery_input *in)
 {
     const struct member_reports *members = in->head_input->members;
@@ -157,7 +160,8 @@ static void advise_in_stall(const struct recovery_input *in, struct stall_watch 
         a->state = RECOVERY_LOST;
     } else if (in->now_ms >= in->head_changed_ms + LIMIT_NO_BLOCK_MS && is_up_to_date(in)) {
         /* An op-node that is catching up passes the end of every epoch, where it looks as if it had rewound after an L1
-         * reorg. While the best head still advances, only direct evidence therefore counts. */
+         * reorg. While the highest unsafe head still advances, being behind therefore raises no suspicion. Passing 0 as
+         * the stall's L1 head limits the search to op-nodes that have seen L1 contradict the chain. */
         const bool is_advancing = in->now_ms < w->peak.at_ms + LIMIT_EVIDENCE_MS;
         const struct block_id suspect =
             unproven_reorg_find(in->head_input, in->verdict, is_advancing ? 0 : w->stall_l1);

@@ -4,12 +4,12 @@
  * A stall alone proves nothing, because op-node's unsafe head stays put while it reads L1 between two batches. When the
  * chain has stalled and no voter's op-node has the consensus head, the state advances like this:
  *
- * 1. CATCHING_UP. Whenever the best unsafe head changes, the current L1 head becomes the target.
+ * 1. CATCHING_UP. Whenever the highest unsafe head changes, the current L1 head becomes the target of derivation.
  * 2. STUCK. The op-node on that unsafe head has derived past the target, and is near the L1 head, without finding the
- * next block. L1 is ruled out as a source, unless the safe mark or an op-node's safe head covers that block.
+ *    next block. L1 is ruled out as a block source, unless the safe mark or an op-node's safe head covers that block.
  * 3. LOST, which advises the rewind. No source is left: not L1, no member's op-node, and no retained payload. Every
- * member must have reported, because an unreachable one may have the block. This member must also know the safe mark,
- * have recent reports from a quorum, and not be behind in the log.
+ *    member must have reported, because an unreachable one may have the block. This node must also know the safe mark,
+ *    have recent reports from a quorum, and not be behind in the log.
  *
  * Two states have other causes. REFUSED means that a quorum rejects a block, and advises the rewind unless that block
  * is known to be safe. UNPROVEN means that an L1 reorg is suspected (unproven_reorg.h). It never advises the rewind:
@@ -33,8 +33,8 @@ struct stall_watch {
     uint64_t highest_ms, target_l1; /* When `highest` was reached, and the L1 head at that time. */
     uint64_t stall_l1;              /* The highest L1 head of any op-node when the stall began. */
     uint64_t stall_l1_s;            /* The timestamp of L1 block `stall_l1`. */
-    /* The best unsafe head (`first_block`) and derivation's L1 block (`first_l1`) when they were first observed, from
-     * which their speeds follow. `peak` is the greatest value that `highest` has had. */
+    /* `first_block` and `first_l1` are the first samples of `highest` and of the L1 block being derived, from which the
+     * speed of recovery is estimated. `peak` is the greatest number that `highest` has had in this stall. */
     struct progress_sample first_block, first_l1, peak;
     bool is_l1_exhausted; /* Derivation has passed `target_l1` without finding the next block. */
 };
@@ -43,7 +43,7 @@ struct recovery_input {
     const struct head_input *head_input;
     const struct head_verdict *verdict;
     uint64_t now_ms, head_changed_ms, applied_index;
-    bool are_marks_known; /* False if a restart may have lost the safe mark, as below feature level 5. */
+    bool are_marks_known; /* False if a restart may have lost the safe mark, which happens below feature level 5. */
 };
 
 void recovery_advise(const struct recovery_input *in, struct stall_watch *watch, struct recovery_advice *ret_advice);

@@ -8,8 +8,8 @@
 /* What the voters report for and against the consensus head. Only voters that count towards a quorum are included. */
 struct support {
     member_set on_head;
-    bool is_confirmed;     /* Some member confirms the L1 origin of the consensus head. */
-    uint64_t confirmed_l1; /* The highest L1 head among the members that confirm that origin. */
+    bool is_confirmed;     /* Some member still sees the consensus head's L1 origin on L1. */
+    uint64_t confirmed_l1; /* The highest L1 head among the members that still see that origin. */
     bool is_origin_lost;   /* Some member has another L1 block in place of an indexed origin. */
     uint64_t stall_l1;
 };
@@ -49,17 +49,18 @@ static bool has_derived_other_branch(const struct head_input *in, const struct m
     return reported->number != 0 && block_index_history_contradicts(in->block_index, reported);
 }
 
-/* Returns whether the member's derivation has passed the start of the stall. While op-node derives from older L1
- * blocks, its unsafe head says nothing about a reorg of newer ones. */
+/* Returns whether the member's op-node has derived past the L1 block that was the L1 head when the stall began. While
+ * op-node derives from older L1 blocks, its unsafe head says nothing about a reorg of newer ones. */
 static bool has_derived_past_stall(const struct support *s, const struct member_report *m)
 {
     return s->stall_l1 != 0 && m->derivation.current_l1 > s->stall_l1;
 }
 
-/* Returns whether L1 may have returned to the branch of the discarded blocks that the member's op-node is on. Normally
- * such an op-node is only slow: it stays on those blocks after a forced rewind while the chain grows, and adopting its
- * head at the next stall would discard good blocks. If L1 has returned, the op-node derives the old blocks from the
- * current L1, or the new branch has lost an origin or has no block yet. */
+/* For a member whose op-node is on discarded blocks, returns whether L1 may have returned to the branch of those
+ * blocks. Normally such an op-node is only slow to follow a rewind, and adopting its head would discard good blocks. A
+ * return of L1 is therefore suspected only in a long stall, and only with one of these signs: the op-node derives the
+ * discarded blocks from the current L1, a committed block's origin was reorged out, or no block was committed since the
+ * rewind. */
 static bool l1_may_have_returned(const struct head_input *in, const struct support *s, const struct member_report *m,
                                  enum head_position position)
 {
@@ -75,8 +76,9 @@ static bool l1_may_have_returned(const struct head_input *in, const struct suppo
     return s->is_origin_lost || is_new_branch_empty;
 }
 
-/* Returns whether the local sequencer has built the next block on another L1 block at the height of the indexed origin.
- * This counts even just after a restart of op-node, when a lower unsafe head alone could also mean lost data. */
+/* Returns whether this node's op-node has rewound, and then built a block whose L1 origin has the same number as the
+ * committed block's origin but another hash. That is a sign of a reorg even just after a restart of op-node, when a
+ * lower unsafe head alone could also mean lost data. */
 static bool builds_on_other_fork(const struct head_input *in, const struct member_report *m)
 {
     if (!m->is_self || !l1_evidence_lacks_next_origin(in, m))
@@ -108,7 +110,8 @@ static enum suspicion assess_member(const struct head_input *in, const struct su
         return l1_may_have_returned(in, s, m, position) ? SUSPICION_STRONG : SUSPICION_NONE;
     if (has_derived_other_branch(in, m))
         return SUSPICION_STRONG;
-    /* A confirmation refutes the reorg only if it is current, because a stuck view of L1 may predate the reorg. */
+    /* A member that still sees the consensus head's origin on L1 refutes the reorg, but only if its L1 head is current.
+     * An outdated view of L1 may predate the reorg. */
     const bool is_refuted = s->is_confirmed && s->confirmed_l1 + 1 >= in->members->l1_number;
     if (!is_refuted && (has_rewound_with_reorg(in, s, m, position) || builds_on_other_fork(in, m)))
         return SUSPICION_STRONG;
@@ -134,9 +137,9 @@ struct block_id unproven_reorg_find(const struct head_input *in, const struct he
         const enum suspicion suspicion = assess_member(in, &s, m, head_position_find(in, verdict, m));
         if (suspicion == SUSPICION_STRONG)
             return m->head;
-        /* Below the safe mark, lost data is far more likely than a reorg. A weak suspicion counts there only if an
-         * origin was replaced, or if some op-node has the consensus head, in which case lost data would not explain the
-         * stall. */
+        /* An op-node below the safe mark has far more likely lost data than followed a reorg. A weak suspicion counts
+         * there in only two cases: some member has seen an L1 origin reorged out, or some op-node has the consensus
+         * head, so that lost data would not explain the stall. */
         const bool is_plausible = m->head.number >= marks.safe || s.is_origin_lost || s.on_head != 0;
         if (suspicion == SUSPICION_WEAK && is_plausible && m->head.number >= weak.number)
             weak = m->head;

@@ -5,8 +5,9 @@
 
 #include "consensus/rules/validate_head_move.h"
 
-/* Returns the unsafe head of that op-node, or all zeros if there is none. `stall_l1` is the L1 head at the start of the
- * stall. If it is 0, only direct signs of a reorg count, and an op-node that is merely behind is not suspected. */
+/* Returns the unsafe head of an op-node that may have followed an unconfirmed L1 reorg, or all zeros if there is none.
+ * `stall_l1` is the L1 head at the start of the stall. If it is 0, only direct signs of a reorg count, and an op-node
+ * that is merely behind is not suspected. */
 struct block_id unproven_reorg_find(const struct head_input *in, const struct head_verdict *verdict, uint64_t stall_l1);
 
 #endif

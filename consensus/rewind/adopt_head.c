@@ -13,8 +13,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* How long a request waits for a member to report whether the requested block descends from the consensus head. Just
- * after startup, no member has asked its execution client yet. */
+/* How long an adopt-head request waits for a member to report whether the requested block descends from the consensus
+ * head. The wait is needed just after startup, when no member has asked its execution client yet. */
 #define ANCESTRY_WAIT_NS UINT64_C(4000000000)
 #define ANCESTRY_RETRY_NS UINT64_C(100000000)
 
@@ -39,7 +39,8 @@ static void try_again(struct core *core, struct log_wait *w, int rc)
         core_reply(core, w->request_id, rc, NULL);
 }
 
-/* Schedules another attempt, by a log wait that only times out. Returns false if the request has waited long enough. */
+/* Schedules another attempt at the adopt-head request. The timer is a struct log_wait that names no log entry, and so
+ * ends at its deadline. Returns false if the request has waited long enough. */
 static bool wait_for_ancestry(struct core *core, struct rewind *rewind, uint64_t request_id)
 {
     uint64_t again_ns = clock_mono_ns() + ANCESTRY_RETRY_NS;
@@ -60,9 +61,8 @@ static void validate_request(struct core *core, struct rewind *rewind, const str
     const struct msg_adopt_head *req = &rewind->adopt_request;
     const struct recovery_advice *advice = &rewind->recovery.advice;
     const struct discard_cost *cost = &estimate->cost;
-    move_head_assess(core, rewind, leader,
-                     /* Refreshes the recovery advice, which a newer status report may have changed. */
-                     clock_mono_ms());
+    /* Refreshes the recovery advice, which a newer status report may have changed. */
+    move_head_assess(core, rewind, leader, clock_mono_ms());
     cost_find(core, rewind, &(struct msg_cost){.operation = DISCARD_ADOPT_HEAD, .head = req->head}, estimate);
     validate_head_move(
         &(struct head_input){.block_index = leader->chain.block_index,
@@ -73,7 +73,8 @@ static void validate_request(struct core *core, struct rewind *rewind, const str
     const uint64_t state = block_id_equal(&advice->head, &req->head) ? advice->state : RECOVERY_NONE;
     if (state == RECOVERY_REFUSED)
         verdict->reason = REWIND_INVALID;
-    /* With this reason, the other op-nodes are also made to abandon the discarded blocks. */
+    /* By adopting this head, the operator confirms the suspected L1 reorg. With REWIND_L1_REORG as the reason, the
+     * other members reset their op-nodes, so that those leave the discarded blocks too. */
     if (state == RECOVERY_UNPROVEN)
         verdict->reason = REWIND_L1_REORG;
     const size_t len = strlen(verdict->text);
@@ -107,7 +108,7 @@ static void try_adopt(struct core *core, struct rewind *rewind, uint64_t request
     rc = verdict.rc;
     if (verdict.must_wait && wait_for_ancestry(core, rewind, request_id))
         return;
-    /* The verdict considers only applied entries. A pending entry may add a block that the requested head does not
+    /* The verdict considers only applied entries. An unapplied entry may add a block that the requested head does not
      * descend from, so the caller must retry. */
     if (rc == 0 && verdict.evidence.kind == EVIDENCE_DESCENDS && leader.chain.count > 0)
         rc = OC_ETRANSFER;

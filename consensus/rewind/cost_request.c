@@ -35,8 +35,8 @@ void cost_find(const struct core *core, const struct rewind *rewind, const struc
     const struct member *member = identity_find_name(view.membership, req->member);
     struct leader_view v;
     leader_view_build(core, &v);
-    /* The number of lost entries is known only if the lost tail ended above the current last index. A tail of a later
-     * term may have ended at or below it. */
+    /* The size of a lost log tail is known only if that tail ended above the log's current last index. A lost tail from
+     * a later term may have ended at or below that index. */
     const bool is_counted = view.lost_index > view.last_index && view.lost_index - view.last_index < UINT32_MAX;
     const struct discard_input c = {.operation = (enum discard_operation)req->operation,
                                     .block_index = v.chain.block_index,

@@ -20,9 +20,9 @@ static void list_origins(const struct block_index *index, struct msg_evidence_qu
         memcpy(q->origins[q->origin_count - 1 - i], e->origin.hash, HASH_SIZE);
 }
 
-/* Samples the L1 origins below those of list_origins, one in each stride of ORIGINS_STRIDE blocks. The stride that
- * contains `confirmed`, the newest origin that healthd found on L1, is listed in full, because a deep reorg starts
- * there. */
+/* Adds a sample of the L1 origins that are older than those of list_origins(): one from each group of ORIGINS_STRIDE
+ * consecutive L1 blocks. `confirmed` is the newest origin that healthd has found on L1. Its group is listed in full,
+ * because a deep reorg must begin just above that origin. */
 static void list_older_origins(const struct block_index *index, uint64_t confirmed, struct msg_evidence_query *q)
 {
     const uint64_t newest = q->first_origin + q->origin_count - 1;
@@ -44,8 +44,9 @@ static void list_older_origins(const struct block_index *index, uint64_t confirm
     }
 }
 
-/* Returns a checksum that changes whenever healthd should query its L1 endpoint again: when a member reports a new sign
- * of a reorg, or when the search moves to another stride of older origins. */
+/* Returns a checksum that changes whenever healthd should query --l1.rpc again: when a member reports a new sign of a
+ * reorg, or when `stride` changes. `stride` identifies the group of older origins that list_older_origins() lists in
+ * full. */
 static uint64_t compute_reorg_fingerprint(const struct member_reports *members, uint64_t stride)
 {
     uint32_t sum = crc32c(0, &stride, sizeof stride);
@@ -57,16 +58,17 @@ static uint64_t compute_reorg_fingerprint(const struct member_reports *members, 
     return sum;
 }
 
-/* Whether this view of L1 lacks an origin of the chain. A view far behind the highest L1 head is ignored: an endpoint
- * stuck on an abandoned fork would otherwise suspend every member's L1 request budget forever. */
+/* Whether this view of L1 has another block in place of an origin of the committed chain. A view far behind the highest
+ * L1 head is ignored. A suspected reorg lifts every member's limit on requests to --l1.rpc, and one endpoint that is
+ * stuck on an abandoned fork must not lift it forever. */
 static bool shows_reorg(const struct leader_view *v, const struct l1_view *view)
 {
     return view->head.number + L1_FINALITY_BLOCKS >= v->members.l1_number &&
            block_index_epoch_by_origin(v->chain.block_index, &view->replaced) != NULL;
 }
 
-/* Whether the member's op-node rewound recently and has not advanced since. If the chain has grown by many L1 origins
- * since the rewind, the op-node is merely behind, possibly for days. */
+/* Whether the member's op-node rewound recently and has not advanced since. A rewind is no longer recent once the chain
+ * has gained L1_FINALITY_BLOCKS more epochs. Such an op-node is merely behind, and may stay so for days. */
 static bool has_just_rewound(const struct block_index *index, const struct member_report *m)
 {
     const struct epoch *old = block_index_recent_epoch(index, L1_FINALITY_BLOCKS);
@@ -74,10 +76,12 @@ static bool has_just_rewound(const struct block_index *index, const struct membe
            (old == NULL || m->rewound_from.number >= old->first);
 }
 
-/* Whether healthd should poll its L1 endpoint regardless of the request budget. The evidence rules and the recovery
- * advice ignore an endpoint that is two blocks behind, which the budget can cause on a fast L1. A reorg is suspected if
- * a view of L1 lacks an origin, if an op-node has just rewound, or if the chain has stalled and no quorum of op-nodes
- * is on the head. During a halt, no block waits for a decision, so only the first case counts. */
+/* Whether an L1 reorg is suspected, in which case healthd polls --l1.rpc without its usual limit on requests. On a fast
+ * L1, that limit can leave the endpoint's view two blocks behind, and such a view is not accepted as evidence.
+ *
+ * A reorg is suspected if a view of L1 lacks an origin of the chain, if an op-node has just rewound, or if the chain
+ * has stalled and no quorum of op-nodes is on the consensus head. During a halt, no block production waits for a
+ * rewind, so only the first case counts. */
 static bool suspects_reorg(const struct leader_view *v, bool is_stalled)
 {
     const struct block_id *head = block_index_head(v->chain.block_index);
@@ -107,8 +111,9 @@ void evidence_query_send(struct core *core, struct rewind *rewind, const struct 
                                    .l1_number = v->members.l1_number,
                                    .suspects_reorg =
                                        suspects_reorg(v, now_ms >= core->head_changed_ms + LIMIT_QUIET_MS)};
-    /* Gossip often delivers a block before its commit is applied here. The ancestor of op-node's head is therefore
-     * requested only if that head stays ahead of the consensus head. */
+    /* If op-node is ahead of the consensus head, its ancestor at the consensus head's height shows whether its head can
+     * be adopted. Gossip often delivers a block just before this node applies its commit, so the ancestor is requested
+     * only after the consensus head has stood still for a moment. */
     if (head != NULL && rewind->op_node_head.number > head->number &&
         now_ms >= core->head_changed_ms + LIMIT_RESPONSE_MS)
         q.ancestor_number = head->number;

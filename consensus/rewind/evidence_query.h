@@ -1,5 +1,6 @@
-/* Tells healthd, through the supervisor, which L1 origins and which ancestor to look up. The answers return in this
- * node's status report, and are the evidence for moving the consensus head. */
+/* Tells healthd, through the supervisor, which L1 origins to look up on L1, and at which height to look up the ancestor
+ * of op-node's unsafe head. The answers return in this node's status report, and are the evidence for moving the
+ * consensus head. */
 #ifndef OC_CONSENSUS_REWIND_EVIDENCE_QUERY_H
 #define OC_CONSENSUS_REWIND_EVIDENCE_QUERY_H
 

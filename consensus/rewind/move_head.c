@@ -30,9 +30,9 @@ static int propose(struct core *core, const struct leader_view *v, struct propos
     return rc;
 }
 
-/* Whether the consensus head was never published. Only the member that proposed a block can report that its commit
- * failed. A later leader may still have replayed the block, so it counts as published if any op-node has it as its
- * head. */
+/* Whether the consensus head is known never to have been gossiped. The member that proposed the block must report that
+ * its commit call failed. Even then, a later leader may have replayed the block, so it counts as gossiped if it is the
+ * unsafe head of any op-node. */
 static bool is_head_unpublished(const struct leader_view *v)
 {
     bool is_reported = false;
@@ -45,7 +45,8 @@ static bool is_head_unpublished(const struct leader_view *v)
     return is_reported && v->chain.has_head;
 }
 
-/* Counts the newest blocks that op-node never published. A commit can time out for op-node and still reach a quorum. */
+/* Counts the blocks at the end of the chain that op-node never gossiped. Such blocks exist because a commit call can
+ * time out while its entry still reaches a quorum. */
 static uint8_t count_unacknowledged(const struct core *core, const struct rewind *rewind, const struct leader_view *v)
 {
     const struct pending_chain *chain = &v->chain;
@@ -79,15 +80,17 @@ int move_head_propose(struct core *core, struct rewind *rewind, const struct lea
 
 void move_head_on_status_report(struct rewind *rewind, const struct msg_status_report *report, uint64_t now_ms)
 {
-    /* op-node has advanced past the parent of the rejected block, so that block is forgotten. If op-node rewinds to the
-     * same parent later, L1 may have changed again, and only a newly built block is evidence. */
+    /* `rebuilt` describes the last block whose commit was rejected. It is forgotten once op-node advances past that
+     * block's parent. If op-node rewinds to the same parent later, L1 may have changed again, so only a newly built
+     * block is evidence. */
     if (block_id_equal(&rewind->op_node_head, &rewind->rebuilt.parent) &&
         report->unsafe_head.number > rewind->op_node_head.number)
         rewind->rebuilt = (struct rebuilt_block){0};
     rewind->op_node_head = report->unsafe_head;
     rewind->rewound_ns = report->rewound_ns;
     rewind->rebuilt.is_repeated = report->is_rewind_repeated != 0;
-    /* A head that op-node derived from L1 is no sign of another sequencer, so it does not delay an adoption. */
+    /* A rising unsafe head normally delays an adoption, because another sequencer may be producing the blocks. A head
+     * that op-node derived from L1 is no sign of another sequencer, so it causes no delay. */
     bool is_derived = report->facts.node_l1.head.number != 0 &&
                       (block_id_equal(&report->unsafe_head, &report->safe_head) ||
                        block_id_equal(&report->unsafe_head, &report->derivation.local_safe));
@@ -104,14 +107,16 @@ void move_head_assess(struct core *core, struct rewind *rewind, const struct lea
                            .members = &v->members,
                            .is_long_stall = now_ms >= core->head_changed_ms + LIMIT_READOPT_MS};
     const struct member_report *self = member_reports_self(&v->members);
-    /* stall_l1 is used only once the head is old. Before that, it may describe an earlier stall. */
+    /* The L1 head at the start of the stall is used only after the consensus head has stood still for
+     * LIMIT_EVIDENCE_MS. Before that, the stored value may belong to an earlier stall. */
     if (now_ms >= core->head_changed_ms + LIMIT_EVIDENCE_MS)
         c.stall_l1 = rewind->recovery.watch.stall_l1;
     if (rewind->rewound_ns != 0 && rewind->rebuilt_ns >= rewind->rewound_ns)
         c.rebuilt = rewind->rebuilt;
     validate_head_move(&c, &rewind->verdict);
-    /* For op-node's head position, the rejected block counts whenever it was built, provided that its parent is
-     * op-node's head. If it uses the committed L1 origin, it shows that L1 did not reorg. */
+    /* The verdict above used the last rejected block only if it arrived after op-node's rewind. To classify op-node's
+     * head, a rejected block of any age is used, provided that its parent is that head. If the block has the same L1
+     * origin as the committed one, it shows that L1 did not reorg. */
     if (self != NULL && block_id_equal(&rewind->rebuilt.parent, &self->head))
         c.rebuilt = rewind->rebuilt;
     else
@@ -140,10 +145,10 @@ static bool is_adoption_due(const struct core *core, const struct rewind *rewind
 {
     if (v->is_halted) /* A halted chain must not grow through gossip. */
         return false;
-    if (v->chain.count > 0) /* The adoption would replace a block that is not applied yet. */
+    if (v->chain.count > 0) /* The adoption would replace a block that is in the log but not applied yet. */
         return false;
-    /* This node's own sequencer built the block, and gossiped it although its commit was rejected. There is no other
-     * sequencer to wait for. */
+    /* This node's own sequencer built the block to adopt, and gossiped it although its commit was rejected. There is no
+     * other sequencer to wait for. */
     if (block_id_equal(&rewind->verdict.head, &rewind->rejected_block))
         return true;
     if (core->is_paused && !is_sequencing)
@@ -152,9 +157,10 @@ static bool is_adoption_due(const struct core *core, const struct rewind *rewind
            now_ms >= core->head_changed_ms + LIMIT_NO_BLOCK_MS;
 }
 
-/* Whether the leader should propose the verdict's head now. Orphaned blocks are discarded only after the leader's own
- * op-node has left them. Otherwise its next commit would be rejected, and it would retry that commit forever without
- * noticing the L1 reorg. If it never leaves them, the supervisor transfers leadership. */
+/* Whether the leader should now propose the move that `rewind->verdict` permits. Orphaned blocks are discarded only
+ * after the leader's own op-node has left them. Otherwise that op-node's next commit would be rejected, and it would
+ * retry the commit forever without noticing the L1 reorg. If it never leaves the orphaned blocks, the supervisor
+ * transfers leadership. */
 static bool is_due(const struct core *core, const struct rewind *rewind, const struct leader_view *v,
                    bool is_sequencing, uint64_t now_ms)
 {
@@ -162,7 +168,8 @@ static bool is_due(const struct core *core, const struct rewind *rewind, const s
     if (head_verdict_is_by_l1(verdict))
         return has_left_orphaned_blocks(rewind->head_position) && !verdict->must_wait;
     switch (verdict->evidence.kind) {
-    /* A safe block is not discarded: L1 has it, so the fault lies in the clients or the retained payload. */
+    /* A block with a bad hash is not discarded if it is safe. L1 has the block, so the fault lies in the clients or in
+     * the retained payload. */
     case EVIDENCE_BAD_HASH:
         return verdict->head.number >= block_index_marks(v->chain.block_index).safe;
     case EVIDENCE_REFUSED:
@@ -187,8 +194,9 @@ static bool must_store_chain_id(const struct core *core, const struct leader_vie
     return memcmp(&v->members.chain, block_index_chain_id(v->chain.block_index), sizeof v->members.chain) != 0;
 }
 
-/* Whether the safe and finalized marks need an entry of their own. Block entries normally carry them, but batches still
- * reach L1 during a halt or a stall. The first such entry also starts feature level 5. */
+/* Whether the safe and finalized marks need a log entry of their own. The entries of new blocks normally carry the
+ * marks, but the marks also rise during a halt or a stall, as batches reach L1. One such entry is also needed to raise
+ * the cluster to feature level 5. */
 static bool must_store_marks(const struct core *core, const struct leader_view *v, uint64_t now_ms)
 {
     const struct safe_marks stored = block_index_marks(v->chain.block_index);
@@ -211,7 +219,8 @@ static void propose_if_due(struct core *core, struct rewind *rewind, const struc
     if (core_check_leader(core) != 0 || !core_view(core).leader_ready || v->chain.has_pending_move)
         return;
     if (is_due(core, rewind, v, is_sequencing, now_ms)) {
-        /* A sole voter may apply the entry during the proposal, which overwrites the verdict. */
+        /* If this node is the only voter, it may apply the entry inside move_head_propose(), which overwrites
+         * `rewind->verdict`. */
         const struct head_verdict copy = *verdict;
         if (move_head_propose(core, rewind, v, &copy, &index, &term) == 0 && copy.evidence.kind == EVIDENCE_DESCENDS)
             report_move_adoption(core, &v->chain.head, &copy);

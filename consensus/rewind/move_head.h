@@ -14,18 +14,21 @@ struct core;
 
 /* Records op-node's head and rewinds from this node's own status report. */
 void move_head_on_status_report(struct rewind *rewind, const struct msg_status_report *report, uint64_t now_ms);
-/* Assesses the status reports, updates the prune mark and the evidence query, and on the leader proposes a move that is
- * due. Call it after each status report of this node. */
+/* Assesses the members' status reports, and updates which payloads may be pruned and what healthd should look up. The
+ * leader also proposes a move of the consensus head if one is due. Call this function after each status report of this
+ * node. */
 void move_head_review(struct core *core, struct rewind *rewind, const struct leader_view *v, uint64_t now_ms);
-/* Recomputes the verdict, op-node's head position and the recovery advice. Proposes nothing. */
+/* Recomputes which move of the consensus head the evidence permits (`rewind->verdict`), the position of op-node's head,
+ * and the recovery advice. Proposes nothing. */
 void move_head_assess(struct core *core, struct rewind *rewind, const struct leader_view *v, uint64_t now_ms);
-/* Call it when a commit is rejected because its block conflicts with the chain or leaves a gap. The block may complete
- * the evidence for a move, which is then proposed at once, so that op-node's retry succeeds. */
+/* Records a block whose commit was rejected because it conflicts with the chain or leaves a gap. The block may complete
+ * the evidence for moving the consensus head. That move is then proposed at once, so that op-node's retry of the commit
+ * succeeds. */
 void move_head_on_rejected_block(struct core *core, struct rewind *rewind, const struct leader_view *v,
                                  const struct block_id *rejected, const struct rebuilt_block *block,
                                  uint64_t received_ns);
-/* Proposes the verdict's head, in the newest kind of entry that the feature level allows. Returns 0 or a negative
- * code. */
+/* Proposes to move the consensus head to `verdict->head`, in the newest kind of entry that the feature level allows.
+ * Returns 0 or a negative error code. */
 int move_head_propose(struct core *core, struct rewind *rewind, const struct leader_view *v,
                       const struct head_verdict *verdict, uint64_t *ret_index, uint64_t *ret_term);
 

@@ -18,8 +18,8 @@ static void name_attesting_voters(const struct core *core, struct msg_head_event
     }
 }
 
-/* A move to a higher head discards blocks only if that head is on another branch, in which case its evidence names a
- * lost block. */
+/* Returns whether the proposal is a rewind or an adoption that discards blocks. Adopting a higher head does so only if
+ * that head is on another branch, in which case the evidence names a lost block. */
 static bool discards_blocks(const struct proposal *p, const struct block_id *head)
 {
     if (p->kind < PROPOSAL_ADOPT || p->kind == PROPOSAL_SET_CHAIN_ID)
@@ -27,8 +27,8 @@ static bool discards_blocks(const struct proposal *p, const struct block_id *hea
     return p->block.number <= head->number || hash_is_known(p->evidence.lost.hash);
 }
 
-/* Returns the lowest block that is certain to be discarded. If the new head is on another branch, blocks below that
- * one may differ too. */
+/* Returns the number of the lowest block that is certain to be discarded. If the new head is on another branch, the
+ * fork point is unknown, so lower blocks may be discarded too. */
 static uint64_t find_first_discarded(const struct block_index *index, const struct block_id *new_head,
                                      const struct block_id *old_head)
 {
@@ -92,7 +92,7 @@ void report_move_rewind(struct core *core, struct rewind *rewind, const struct m
     if (event->acknowledged_count > 0)
         rewind->rewinds_total++;
     rewind->rewound_blocks_total += event->acknowledged_count;
-    core_publish_page(core); /* The supervisor reads the status page when it receives the message. */
+    core_publish_page(core); /* The supervisor reads the status page on MSG_HEAD_EVENT, so update it first. */
     core_send_supervisor(core, MSG_HEAD_EVENT, 0, event, -1);
 }
 

@@ -11,7 +11,8 @@ struct rewind;
 /* Returns true and fills ret_event if applying this entry will discard blocks. Call it before the entry is applied,
  * while the block index still has those blocks. */
 bool report_move_prepare(const struct core *core, struct entry *e, struct msg_head_event *ret_event);
-/* Reports the event from report_move_prepare after its entry was applied. Every member does this. */
+/* Logs a rewind, counts it in the metrics, and tells the supervisor. `event` comes from report_move_prepare(). Every
+ * member calls this function after it has applied the rewind's entry. */
 void report_move_rewind(struct core *core, struct rewind *rewind, const struct msg_head_event *event);
 /* Reports that this leader has proposed to adopt a higher head. */
 void report_move_adoption(struct core *core, const struct block_id *before, const struct head_verdict *verdict);

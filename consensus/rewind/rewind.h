@@ -25,23 +25,24 @@
 #include "shared/proto/recovery.h"
 
 struct rewind {
-    const struct acknowledgements *acknowledgements; /* Owned by commit/. Shows which blocks were never published. */
+    const struct acknowledgements *acknowledgements; /* Owned by commit/. Shows which blocks were never gossiped. */
 
     /* From this node's own status reports. */
     struct block_id op_node_head;    /* op-node's unsafe head. */
     uint64_t op_node_highest_number; /* The highest unsafe head that op-node has had since startup. */
-    uint64_t op_node_advanced_ms; /* When that number last rose, or 0 if op-node has since derived its head from L1. */
-    uint64_t rewound_ns;          /* When op-node last rewound, or 0 if its L1 heads have had a gap or reorg since. */
+    /* When `op_node_highest_number` last rose, or 0 if op-node has since derived its head from L1. */
+    uint64_t op_node_advanced_ms;
+    uint64_t rewound_ns; /* When op-node last rewound, or 0 if its L1 heads have had a gap or reorg since. */
 
     /* The last block whose commit was rejected for a conflict or a gap. */
     struct block_id rejected_block;
     struct rebuilt_block rebuilt; /* The rejected block's parent and L1 origin. */
     uint64_t rebuilt_ns;          /* When the rejected block arrived. */
 
-    /* The results of the last assessment. */
+    /* The results of the last move_head_assess(). */
     struct head_verdict verdict;
     enum head_position head_position; /* Where op-node's head lies relative to the committed chain. */
-    struct block_id assessed_head;    /* The head of op-node that head_position describes. */
+    struct block_id assessed_head;    /* The unsafe head that `head_position` describes. */
     struct chain_id chain;            /* The chain that the cluster follows. */
     struct advice_state recovery;
     struct prune_mark prune;
@@ -52,7 +53,7 @@ struct rewind {
     uint64_t adopt_request_ns; /* When the request arrived. */
     struct log_wait adoption;  /* Waits for the proposed entry, or for the time of the next attempt. */
 
-    uint64_t rewinds_total, rewound_blocks_total; /* Metrics. They count only acknowledged blocks. */
+    uint64_t rewinds_total, rewound_blocks_total; /* Metrics, which count only rewinds of acknowledged blocks. */
 };
 
 #endif

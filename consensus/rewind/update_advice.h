@@ -12,14 +12,18 @@ struct advice_state {
     struct recovery_advice advice;
     uint64_t since_ms; /* When the advice's state or head last changed. */
     uint64_t logged_ms;
-    bool has_seen_commit_in_sync; /* Since startup, a new head was applied while this node's op-node was in sync. */
+    /* Since startup, a new consensus head was applied while this node's op-node was in sync. Below feature level 5, the
+     * safe mark is trusted only after that, because a restart loses it. */
+    bool has_seen_commit_in_sync;
 };
 
-/* Recomputes the advice from rewind->verdict. Call it whenever that verdict has been recomputed. */
+/* Recomputes the recovery advice, and logs it on the leader. Call this function whenever `rewind->verdict` has been
+ * recomputed. */
 void advice_update(struct core *core, struct rewind *rewind, const struct head_input *heads, uint64_t now_ms);
 /* Whether the current advice tells the operator to adopt this block. */
 bool advice_recommends_head(const struct rewind *rewind, const struct block_id *head);
-/* Call it when an entry that was appended after startup has changed the consensus head. */
+/* Updates `has_seen_commit_in_sync`. Call this function when an entry that was appended after startup has changed the
+ * consensus head. */
 void advice_note_new_head(struct rewind *rewind, uint64_t previous_head_number);
 
 #endif

@@ -1,7 +1,7 @@
 #include "consensus/rules/halt_by_pausing.h"
 
-/* How many more blocks prove that the sequencer still runs. One is not enough, because its commit may have been in
- * progress when the sequencer was stopped. */
+/* The number of further committed blocks that prove that the sequencer still runs. One block is not enough, because its
+ * commit may have been in progress when the sequencer was stopped. */
 #define PROOF_BLOCKS 2
 
 static const struct halt_decision NO_CHANGE = {.verb = ORDER_VERB_NOOP};
@@ -11,23 +11,23 @@ static struct seen_sequencer find_last_sequencer(const struct pause_input *in, c
     struct seen_sequencer seen = history->sequencer;
     if (in->is_sequencing)
         return (struct seen_sequencer){.id = in->leader_id, .term = in->term};
-    /* A paused leader starts no sequencer, so the last sequencer stays the same through consecutive terms of paused
-     * leaders. */
+    /* A paused leader starts no sequencer. If `seen` was valid through the previous term, it therefore stays valid
+     * through the current term. */
     if (in->is_paused && seen.term + 1 == in->term)
         seen.term = in->term;
     return seen;
 }
 
-/* Returns whether member `id` may be the last one that sequenced. If this member missed a term, any member may have led
- * it. */
+/* Returns whether member `id` may be the last one that sequenced. That is true of every member if no sequencer was
+ * seen, or if a whole term has passed in which this node does not know who sequenced. */
 static bool may_have_sequenced_last(const struct pause_input *in, const struct seen_sequencer *seen, uint64_t id)
 {
     return seen->id == 0 || seen->id == id || seen->term + 1 < in->term;
 }
 
-/* Returns the number of paused voters if the first step of a halt is complete, otherwise 0. An unreachable voter cannot
- * be paused, so it is ignored, unless it may have sequenced last: the chain may have stopped only because that voter is
- * restarting. */
+/* Returns the number of paused voters if the operator has paused everything that could sequence, otherwise 0. The
+ * leader and a quorum must be among the paused. An unreachable voter cannot be paused, so it is ignored. The exception
+ * is a voter that may have sequenced last, because the chain may have stopped only for that voter's restart. */
 static unsigned count_paused(const struct pause_input *in, const struct seen_sequencer *seen)
 {
     unsigned voters = 0, paused = 0;
@@ -45,8 +45,9 @@ static unsigned count_paused(const struct pause_input *in, const struct seen_seq
 }
 
 /* Returns the position of a voter that is known not to be paused, or the number of members if there is none. An
- * unreachable voter still counts if it reported after the last pause, because the operator could have paused it too.
- * Otherwise two paused members, a network fault at the third and a crash of op-node would add up to a halt. */
+ * unreachable voter counts as unpaused if it still reported after the most recent pause of any voter, because the
+ * operator could have paused it too. Otherwise a halt that nobody intended could arise: two of three voters are paused,
+ * the third loses its network, and the leader's op-node crashes. */
 static unsigned find_unpaused(const struct pause_input *in, const struct pause_history *history)
 {
     for (unsigned i = 0; i < in->count; i++) {
@@ -65,14 +66,15 @@ static struct halt_decision decide_without_halt(const struct pause_input *in, co
         return (struct halt_decision){.verb = ORDER_VERB_HALT_BY_PAUSING};
     if (find_unpaused(in, history) < in->count)
         return NO_CHANGE;
-    /* At least two voters must be paused, so that a single pause always ends at a restart, even in a cluster of one. */
+    /* At least two voters must be paused, even in a cluster of one. A single `pause` command must not become a halt,
+     * because operators expect a restart to end it. */
     if (paused > 1 && in->has_head)
         return (struct halt_decision){.verb = ORDER_VERB_PREPARE_HALT};
     return NO_CHANGE;
 }
 
-/* Completes the halt if the sequencer has stopped. Cancels the halt if PROOF_BLOCKS more blocks are committed while a
- * voter is not paused. */
+/* Decides what follows HALT_PREPARED. The halt is completed if the sequencer has stopped. It is cancelled if
+ * PROOF_BLOCKS more blocks are committed while a voter is not paused. */
 static struct halt_decision decide_while_prepared(const struct pause_input *in, struct pause_history *history)
 {
     if (!in->is_sequencing)
@@ -82,8 +84,8 @@ static struct halt_decision decide_while_prepared(const struct pause_input *in, 
         history->ends_at_number = 0;
         return NO_CHANGE;
     }
-    /* The cancellation waits for PROOF_BLOCKS more blocks. If a rewind has lowered the head meanwhile, the count
-     * restarts from the new head. */
+    /* A voter is not paused, so the prepared halt is cancelled after PROOF_BLOCKS more blocks. If a rewind lowers the
+     * head meanwhile, the count restarts from the new head. */
     const uint64_t proof_number = in->head_number + PROOF_BLOCKS;
     if (history->ends_at_number == 0 || history->ends_at_number > proof_number) {
         history->ends_at_number = proof_number;

@@ -12,10 +12,10 @@
  *   HALT_PREPARED   blocks are committed while a voter is not paused    no halt
  *   either kind     a member was resumed                                no halt
  *
- * A voter that has not reported since before the last pause counts as paused, so that a chain can be halted with one
- * member down. If that voter was only frozen or partitioned, its next report cancels HALT_PREPARED, but never
- * HALT_PAUSED. A voter that may have sequenced last never counts as paused without a report. HALT_PREPARED also
- * needs at least two voters, and a quorum, that really are paused.
+ * An unreachable voter that has not reported since the operator last paused a voter counts as paused, so that a chain
+ * can be halted with one member down. If that voter was only frozen or partitioned, its return cancels HALT_PREPARED,
+ * but never HALT_PAUSED. The exception is a voter that may have been the last to sequence, which counts as paused only
+ * if it has said so. HALT_PREPARED also needs at least two voters, and a quorum, that really are paused.
  */
 #ifndef OC_CONSENSUS_RULES_HALT_BY_PAUSING_H
 #define OC_CONSENSUS_RULES_HALT_BY_PAUSING_H
@@ -40,7 +40,9 @@ struct pause_input {
     unsigned count;
     struct pause_report members[CLUSTER_SERVERS_MAX];
     uint64_t now_ms, term, leader_id;
-    bool is_paused, is_sequencing, saw_both_steps; /* The leader's own state, from its status report. */
+    /* The leader's state, from its status report. `saw_both_steps` means that the leader's supervisor saw all voters
+     * paused, and then saw its sequencer stop. */
+    bool is_paused, is_sequencing, saw_both_steps;
     bool has_head;
     uint64_t head_number;
 };
@@ -55,20 +57,24 @@ struct pause_history {
     unsigned paused_count;  /* The number of paused voters. */
     uint64_t last_pause_ms; /* When `paused_count` last rose. */
     /* Only a leader sets the next two fields. */
-    bool are_all_paused;     /* Every voter is paused, inactive or unreachable. */
-    uint64_t ends_at_number; /* The block number at which an unpaused voter cancels HALT_PREPARED, or 0. */
+    bool are_all_paused; /* Every voter is paused, inactive or unreachable. */
+    /* If a voter is still unpaused when the head reaches this block number, HALT_PREPARED is cancelled. The value is 0
+     * while no voter is known to be unpaused. */
+    uint64_t ends_at_number;
 };
 
 struct halt_decision {
     enum order_verb verb; /* The command to write, or ORDER_VERB_NOOP. */
-    unsigned member;      /* For ORDER_VERB_END_HALT, the position of the member that ends the halt. */
-    bool was_resumed;     /* True if `member` was resumed, false if it has restarted or was never paused. */
+    /* For ORDER_VERB_END_HALT, the position in pause_input.members of the member that causes the halt to end. */
+    unsigned member;
+    bool was_resumed; /* True if `member` was resumed, false if it has restarted or was never paused. */
 };
 
-/* Updates the history on the leader, and returns the command to write. `halt` is the newest halt state in the log. */
+/* Returns the command that the leader should write to begin, complete or end a halt by pausing, and updates `history`.
+ * `halt` is the newest halt state in the log. */
 struct halt_decision halt_by_pausing_decide(const struct pause_input *in, const struct halt *halt,
                                             struct pause_history *history);
-/* Updates the history on a member that does not lead. The leader calls halt_by_pausing_decide() instead. */
+/* Keeps `history` up to date while this node does not lead. A leader calls halt_by_pausing_decide() instead. */
 void halt_by_pausing_observe(const struct pause_input *in, struct pause_history *history);
 
 #endif

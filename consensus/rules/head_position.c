@@ -2,9 +2,9 @@
 
 #include "consensus/rules/l1_evidence.h"
 
-/* Classifies an unsafe head at a height that the verdict discards. The head is orphaned only if the index contains it
- * or its ancestor. A member that is catching up has an outdated index, and its op-node may already be on the
- * replacement blocks. */
+/* Classifies an op-node whose unsafe head is at the height of an orphaned block, or above. The unsafe head counts as
+ * orphaned only if the block index contains that head or its reported ancestor. Height alone is not enough: if this
+ * node is still catching up on the log, the op-node may already be on the blocks that replaced the orphaned ones. */
 static enum head_position classify_discarded_height(const struct block_index *index, const struct member_report *m)
 {
     if (block_index_has(index, &m->head) || block_index_has(index, &m->facts.ancestor))
@@ -17,8 +17,9 @@ static bool contradicts_index(const struct block_index *index, const struct bloc
     return block_index_hash(index, block->number) != NULL && !block_index_has(index, block);
 }
 
-/* With EVIDENCE_DERIVED, the fork point is unknown. An op-node has left the orphaned blocks if it has derived a block
- * outside the index at or above the verdict's height, or if its unsafe head contradicts the index. */
+/* Classifies an op-node after a quorum has derived a safe block, `v->head`, that is not on the committed chain
+ * (EVIDENCE_DERIVED). The fork point is unknown. The op-node has left the orphaned blocks if it too has derived an
+ * unindexed block at that height or above, or if its unsafe head contradicts the block index. */
 static enum head_position classify_by_derived(const struct block_index *index, const struct head_verdict *v,
                                               const struct member_report *m)
 {

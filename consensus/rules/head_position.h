@@ -5,7 +5,8 @@
 
 #include "consensus/rules/validate_head_move.h"
 
-/* `v` is the result of validate_head_move() for the same input, and `member` is one of the input's reports. */
+/* Returns the position of the unsafe head in `member`, which is one of the reports in `in`. `v` must be the result of
+ * validate_head_move() for `in`. */
 enum head_position head_position_find(const struct head_input *in, const struct head_verdict *v,
                                       const struct member_report *member);
 

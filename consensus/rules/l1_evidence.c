@@ -9,29 +9,32 @@ static bool is_indexed_origin(const struct block_index *index, const struct bloc
     return block_index_epoch_by_origin(index, l1_block) != NULL;
 }
 
-/* Returns whether the view contains the epoch's L1 origin. Confirming a later indexed origin implies that it does. */
+/* Returns whether this view of L1 contains the L1 origin of epoch `e`. A view that contains a later origin of the
+ * committed chain also contains the earlier ones. */
 static bool view_confirms(const struct block_index *index, const struct l1_view *view, const struct epoch *e)
 {
     return view->confirmed.number >= e->origin.number && is_indexed_origin(index, &view->confirmed);
 }
 
-/* Returns whether the view is at least two blocks behind the highest known L1 head. One block is tolerated, because
- * members poll L1 at different moments. */
+/* Returns whether this view of L1 is at least two blocks behind the highest L1 block known to the cluster. One block is
+ * tolerated, because members poll L1 at different moments. */
 static bool is_stuck(const struct head_input *in, const struct l1_view *view)
 {
     return view->head.number + 1 < in->members->l1_number;
 }
 
-/* Returns whether the member's endpoint lags by no more than the time between two checks. On a fast L1, a healthy
- * endpoint looks stuck during that time. If its confirmation were ignored, and the op-nodes' L1 provider jumped to a
- * fork, the cluster would discard good blocks before the next check. */
+/* Returns whether the last known head of the member's --l1.rpc is no older than the interval between two queries
+ * explains. On a fast L1, several blocks pass in that interval, so a healthy endpoint looks stuck. Such an endpoint
+ * must still be able to confirm an origin. Otherwise, if the op-nodes' L1 provider switched to a wrong fork, the
+ * cluster would discard good blocks before the endpoint is queried again. */
 static bool is_between_checks(const struct head_input *in, const struct member_report *m)
 {
     return m->endpoint_timestamp != 0 && m->endpoint_timestamp + LIMIT_L1_CHECK_LAG_S >= in->members->l1_timestamp;
 }
 
-/* Chooses which of the member's two views of L1 decides about epoch `e`. The endpoint is preferred if it confirms the
- * origin or reports a replaced origin, because op-node may poll L1 only every 12 s. */
+/* Chooses which of the member's views of L1 decides about epoch `e`: that of its --l1.rpc endpoint, or that of its
+ * op-node. An up-to-date endpoint is preferred if it has the epoch's origin or reports a reorged origin, because
+ * op-node may poll L1 only every 12 s. */
 static const struct l1_view *view_of(const struct head_input *in, const struct member_report *m, const struct epoch *e)
 {
     const struct l1_view *endpoint = member_reports_endpoint(in->members, m);
@@ -63,8 +66,9 @@ static const struct epoch *epoch_above(const struct block_index *index, const st
     return e;
 }
 
-/* Returns whether the member's op-node rewound to `block` from a block that is indexed, or older than the index. A
- * rewind from discarded blocks does not count, because it only followed an earlier rewind of the consensus head. */
+/* Returns whether the member's op-node rewound to `block`, coming from a block that is in the block index or older than
+ * the index. A rewind from discarded blocks does not count, because it only followed an earlier rewind of the consensus
+ * head. */
 static bool has_rewound_to(const struct block_index *index, const struct member_report *m, const struct block_id *block)
 {
     if (!hash_is_known(block->hash) || !block_id_equal(&m->rewound_to, block))
@@ -73,7 +77,8 @@ static bool has_rewound_to(const struct block_index *index, const struct member_
 }
 
 /* Returns whether `m` is this node, and its op-node has rewound to just before epoch `e` and built a block with another
- * origin there. The node must not confirm the epoch's origin, and op-node's view of L1 must not be stuck. */
+ * L1 origin there. In addition, this node must not see the epoch's origin on L1, and op-node's L1 head must be up to
+ * date. */
 static bool has_rebuilt(const struct head_input *in, const struct member_report *m, const struct epoch *e)
 {
     const struct rebuilt_block *block = &in->rebuilt;
@@ -87,8 +92,8 @@ static bool has_rebuilt(const struct head_input *in, const struct member_report 
 
 /* ---- Rule 1: by hash ---- */
 
-/* Returns whether the view shows that an L1 reorg begins exactly at the epoch's origin, and has `replacement_hash`
- * there. */
+/* Returns whether the view shows an L1 reorg that begins exactly at the origin of epoch `e`, and has the block
+ * `replacement_hash` in place of that origin. */
 static bool view_attests(const struct head_input *in, const struct l1_view *view, const struct epoch *e,
                          const uint8_t replacement_hash[HASH_SIZE])
 {
@@ -99,8 +104,9 @@ static bool view_attests(const struct head_input *in, const struct l1_view *view
     return view->confirmed.number + 1 == e->origin.number && is_indexed_origin(in->block_index, &view->confirmed);
 }
 
-/* Fills in the verdict for the replaced origin that `claim` reports. The verdict is unchanged if `claim` reports none,
- * or if the last block before that origin's epoch is not indexed. */
+/* Fills in a verdict that rewinds to just before the reorged L1 origin that the view `claim` reports, and lists the
+ * members that see the same reorg. The verdict is unchanged if `claim` reports no reorged origin, or if the block to
+ * rewind to is not indexed. */
 static void find_by_hash(const struct head_input *in, const struct l1_view *claim, struct head_verdict *v)
 {
     const struct epoch *e = block_index_epoch_by_origin(in->block_index, &claim->replaced);
@@ -131,9 +137,9 @@ static void find_by_hash(const struct head_input *in, const struct l1_view *clai
     v->must_wait = !has_newest_l1_head;
 }
 
-/* Tries the claimant's evidence again without the claimant's own report. An endpoint that reports too high an L1 head
- * makes all other views look stuck. If the other voters form a quorum for the same evidence, that endpoint is not
- * needed. */
+/* Repeats find_by_hash() for the reorg that the --l1.rpc of `claimant` reports, but ignores that member's own report.
+ * An endpoint that reports too high an L1 head makes all other views of L1 look outdated, so that they cannot attest.
+ * If the other voters form a quorum for the same reorg, `claimant` is not needed. */
 static void find_without_claimant(const struct head_input *in, const struct member_report *claimant,
                                   struct head_verdict *v)
 {
@@ -161,8 +167,8 @@ void l1_evidence_by_hash(const struct head_input *in, const struct member_report
 
 /* ---- Rule 2: by the sequencer ---- */
 
-/* Returns whether the views share an L1 block at height `number` or above: their heads are equal, or parent and
- * child. */
+/* Returns whether two views of L1 are known to agree up to height `number`. Both heads must be at that height or above,
+ * and be either equal or parent and child. */
 static bool share_head(const struct l1_view *a, const struct l1_view *b, uint64_t number)
 {
     const bool is_a_lower = a->head.number < b->head.number;
@@ -195,8 +201,9 @@ void l1_evidence_by_sequencer(const struct head_input *in, const struct member_r
     if (!has_rebuilt(in, claimant, e))
         return;
     const bool names_other_hash = block->origin.number == e->origin.number;
-    /* A block that names another hash for the origin is not proof by itself. Without an observed L1 reorg or a repeated
-     * rewind, op-node may have its L1 head from the canonical branch, and the new origin from a wrong fork. */
+    /* Even if the sequencer's new block names another hash at the origin's height, that alone proves no L1 reorg:
+     * op-node may have its L1 head from the canonical branch, and the new origin from a wrong fork. op-node must also
+     * have seen a reorg, or have made the same rewind on two different L1 heads. */
     const bool is_block_proof = names_other_hash && (saw_l1_reorg(claimant, e->origin.number) || block->is_repeated);
     *v = (struct head_verdict){.evidence = {.kind = is_block_proof ? EVIDENCE_NEW_ORIGIN : EVIDENCE_REWOUND,
                                             .lost = e->origin,
@@ -207,16 +214,17 @@ void l1_evidence_by_sequencer(const struct head_input *in, const struct member_r
         const struct member_report *m = &in->members->of[i];
         const struct l1_view *view = view_of(in, m, e);
         if (view_confirms(in->block_index, view, e)) {
-            /* A voter that confirms the origin on a higher L1 head suggests that the sequencer is on a stale fork. */
+            /* This member still sees the origin on L1. If it also has a higher L1 head than the sequencer, the
+             * sequencer may be on an abandoned L1 fork. */
             if (m->counts_for_quorum && view->head.number > own_view->head.number)
                 v->must_wait = true;
             continue;
         }
         if (!either_view_shares_head(in, m, own_view, e->origin.number))
             continue;
-        /* If the sequencer's block is no proof, the member must have rewound to the same block. If that block does not
-         * even name another hash for the origin, the member must also have seen an L1 reorg (cases b and c in
-         * l1_evidence.h). */
+        /* Unless the sequencer's new block proves the reorg, a member attests only if its op-node rewound to the same
+         * parent block. If the new block does not name another hash at the origin's height, the member must also have
+         * seen an L1 reorg (cases b and c in l1_evidence.h). */
         const bool is_rewind_proof = has_rewound_to(in->block_index, m, &block->parent) &&
                                      (names_other_hash || saw_l1_reorg(m, e->origin.number));
         if (is_block_proof || is_rewind_proof)
@@ -241,7 +249,8 @@ static bool confirms_any_origin(const struct head_input *in, const struct member
            is_indexed_origin(in->block_index, &m->facts.node_l1.confirmed);
 }
 
-/* L1_ENDPOINT_OTHER_CHAIN together with the right chain ID means that the endpoint has none of the indexed origins. */
+/* Returns whether the member's --l1.rpc has the right chain ID, but none of the indexed L1 origins. That is the only
+ * other cause of L1_ENDPOINT_OTHER_CHAIN. */
 static bool endpoint_lacks_all_origins(const struct head_input *in, const struct member_report *m)
 {
     return m->facts.endpoint_state == L1_ENDPOINT_OTHER_CHAIN && m->facts.endpoint_id == in->members->chain.l1_id;
@@ -259,8 +268,8 @@ void l1_evidence_below_index(const struct head_input *in, const struct member_re
         .head = claimant->head};
     for (unsigned i = 0; i < in->members->count; i++) {
         const struct member_report *m = &in->members->of[i];
-        /* A member whose op-node is on an indexed block again does not attest. Its rewind may predate a restart of the
-         * index. */
+        /* A member attests only if its op-node rewound to the claimant's head, and has not returned to an indexed block
+         * since. If it has returned, its rewind is outdated, and may predate the blocks that the index now holds. */
         if (!has_rewound_to(in->block_index, m, &claimant->head) || block_index_has(in->block_index, &m->head))
             continue;
         if (!share_head(own_view, &m->facts.node_l1, next_origin) || confirms_any_origin(in, m))

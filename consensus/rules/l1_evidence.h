@@ -8,11 +8,11 @@
  *
  * 1. By hash, the normal rule with --l1.rpc. Each attesting voter has the same other hash in place of the origin,
  *    confirms the preceding origin, which fixes the depth, and is not stuck. op-node's view serves too, if it covers
- * both origins. The leader also attests if its op-node rewound and then built a block on that other hash.
+ *    both origins. The leader also attests if its op-node rewound and then built a block on that other hash.
  *
  * 2. By the sequencer, for members without --l1.rpc, which cannot look up an L1 block by number. The leader's op-node
- * has rewound to the end of an epoch, and built a block there that does not use the next origin. Each attesting voter
- *    shares that op-node's L1 head, and thus its L1 ancestors, and does not confirm the origin. In addition:
+ *    has rewound to the end of an epoch, and built a block there that does not use the next origin. Each attesting
+ *    voter shares that op-node's L1 head, and thus its L1 ancestors, and does not confirm the origin. In addition:
  *    a. If the new block names another hash for the origin, and the leader's op-node saw an L1 reorg or made the same
  *       rewind on two L1 heads, nothing more is needed (EVIDENCE_NEW_ORIGIN).
  *    b. Otherwise each attesting voter must have rewound to the same block (EVIDENCE_REWOUND), because the leader's
@@ -21,8 +21,8 @@
  *       attesting voter must have seen one L1 head contradict another. Skipped L1 heads are not enough.
  *
  * 3. Below the index, where no origin is known, as after an adoption. Each attesting voter has rewound to the same
- * block, shares one L1 head, and confirms no indexed origin. It has also seen an L1 reorg above that block's origin, or
- * its endpoint is on the right L1 chain but has none of the indexed origins.
+ *    block, shares one L1 head, and confirms no indexed origin. The voter has also seen an L1 reorg above that block's
+ *    origin, or its endpoint is on the right L1 chain but has none of the indexed origins.
  *
  * Rules 2 and 3 trust op-node about the blocks below its L1 head. They can be wrong if op-node gets its L1 head from
  * one fork and older blocks from another, or if unnoticed client crashes coincide with a harmless reorg.
@@ -39,15 +39,16 @@ void l1_evidence_below_index(const struct head_input *in, const struct member_re
 
 /* Returns whether `block` is below the consensus head, and the index lacks the L1 origin of the block after it. */
 bool l1_evidence_is_below_index(const struct block_index *index, const struct block_id *block);
-/* Returns whether the member's view of L1 confirms the L1 origin of the consensus head. */
+/* Returns whether the L1 chain that the member sees still contains the L1 origin of the consensus head. */
 bool l1_evidence_confirms_head(const struct head_input *in, const struct member_report *member);
-/* Returns whether the block after the member's unsafe head begins an epoch whose origin the member does not confirm. */
+/* Returns whether the committed block after the member's unsafe head begins a new epoch, and the member has not seen
+ * that epoch's origin on its L1 chain. */
 bool l1_evidence_lacks_next_origin(const struct head_input *in, const struct member_report *member);
 /* Returns whether the member's op-node is on the block that it rewound to, and an L1 reorg could explain that
  * rewind. */
 bool l1_evidence_may_explain_rewind(const struct head_input *in, const struct member_report *member);
-/* Returns whether the member's view of L1 is not stuck, and has replaced the origin of block `number` or an earlier
- * origin. */
+/* Returns whether the member sees that block `number` is orphaned: its view of L1 is up to date, and has another block
+ * in place of that block's L1 origin or of an earlier origin. */
 bool l1_evidence_shows_orphaned(const struct head_input *in, const struct member_report *member, uint64_t number);
 
 #endif

@@ -35,7 +35,7 @@ static bool quorum_reports_chain_id(const struct member_reports *m, const struct
     return agreeing > m->voters / 2;
 }
 
-/* Returns whether the chain ID in this member's report can be taken as the cluster's chain ID. */
+/* Returns whether the chain ID that `member` reports can be taken as the cluster's chain ID. */
 static bool identifies_chain(const struct member_reports *m, const struct block_index *index,
                              const struct member_report *member)
 {
@@ -46,8 +46,9 @@ static bool identifies_chain(const struct member_reports *m, const struct block_
     return quorum_reports_chain_id(m, &member->facts.chain);
 }
 
-/* Returns the cluster's chain ID. Until the block index stores one, it is the ID that the op-nodes on indexed blocks
- * report, or all zeros if they disagree. Before the first block, it is the ID that a quorum reports. */
+/* Returns the cluster's chain ID, which the block index normally stores. Until it does, the ID comes from the op-nodes
+ * whose unsafe heads are indexed blocks, and is all zeros if they disagree. Before the first committed block, a quorum
+ * must report the same ID. */
 static struct chain_id find_chain_id(const struct member_reports *m, const struct block_index *index)
 {
     struct chain_id found = {0};
@@ -63,8 +64,8 @@ static struct chain_id find_chain_id(const struct member_reports *m, const struc
     return found;
 }
 
-/* Returns whether another voter's report already represents the op-node of `a`. A shared op-node is represented by this
- * node if possible, and otherwise by the first voter that shares it. */
+/* Returns whether member `a` shares its op-node with another voter that is counted in its place. Of the voters that
+ * share an op-node, this node is counted if it is one of them, and otherwise the first in the list. */
 static bool is_duplicate_node(const struct member_reports *m, const struct member_report *a)
 {
     if (a->is_self || a->facts.node_id == 0)

@@ -27,8 +27,8 @@ struct member_report {
     uint64_t l1_timestamp;       /* The timestamp of op-node's L1 head. */
     uint64_t endpoint_timestamp; /* The timestamp of the head of --l1.rpc, or 0 if it is not reported. */
     struct derivation_report derivation;
-    /* The oldest block whose payload the member may retain. 0 means that its release reports neither this field nor
-     * `derivation`. */
+    /* The oldest block whose payload the member may still retain. The value is 0 if the member runs an older release
+     * that reports neither this field nor `derivation`. */
     uint64_t retained_from;
     uint64_t applied_index; /* The member's applied log index, or 0 if its release does not report it. */
     /* member_reports_evaluate() sets the remaining fields. */
@@ -68,7 +68,8 @@ static inline void member_set_remove(member_set *set, unsigned position)
     *set &= ~(1u << position);
 }
 
-/* Computes the derived fields. Call it after filling in all reports, and before any other function here. */
+/* Computes the summary fields of `m` and of each report in it, such as `counts_for_quorum`. Call this function after
+ * filling in all reports, and before any other function of this header. */
 void member_reports_evaluate(struct member_reports *m, const struct block_index *index);
 
 /* Returns whether `set` holds more than half of the configured voters. Members without `counts_for_quorum` are
@@ -81,8 +82,8 @@ const struct l1_view *member_reports_endpoint(const struct member_reports *m, co
 
 /* Returns whether a recent report shows that the member's op-node is up, has a head, and is not on another chain. */
 bool member_has_live_node(const struct member_report *member);
-/* Returns whether the member's op-node has the highest known L1 head, and its derivation has passed L1 block
- * `l1_number`. Returns false if `l1_number` is 0. */
+/* Returns whether the member's op-node has the highest L1 head that any voter knows, and its derivation has passed L1
+ * block `l1_number`. Returns false if `l1_number` is 0. */
 bool member_has_derived_past(const struct member_reports *all, const struct member_report *member, uint64_t l1_number);
 /* Returns whether the member's op-node is on blocks that the cluster has discarded. */
 bool member_is_on_discarded(const struct member_report *member, const struct block_index *index);

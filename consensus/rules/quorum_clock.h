@@ -9,13 +9,13 @@
 struct voter_clock {
     uint64_t wall_ms; /* The wall clock in the voter's last status report, or 0 if unknown. */
     uint64_t age_ms;  /* The time since that report arrived, which excludes its time in transit. */
-    /* The time since this node sent the newest request that the voter has answered. Status reports use the same
-     * connection as the answers, so this age bounds their time in transit. */
+    /* The time since this node sent the newest request that the voter has answered. Answers and status reports use the
+     * same connection, so the voter's last report cannot have been in transit for longer than this. */
     uint64_t round_trip_age_ms;
 };
 
-/* Returns the latest clock in any quorum whose clocks agree within LIMIT_CLOCK_SKEW_MS, or 0 if there is no such
- * quorum. `voters` must list all configured voters. */
+/* Returns the current wall-clock time according to a quorum. The quorum's clocks must agree within LIMIT_CLOCK_SKEW_MS,
+ * and the latest such clock is returned. Returns 0 if no quorum agrees. `voters` must list all configured voters. */
 uint64_t quorum_clock_find_ms(const struct voter_clock *voters, unsigned count);
 bool quorum_clock_is_future(uint64_t quorum_ms, uint64_t timestamp_s);
 

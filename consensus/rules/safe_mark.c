@@ -6,9 +6,9 @@
 
 typedef uint64_t (*number_fn)(const struct block_index *index, const struct member_report *m);
 
-/* Returns the number of `block` if it is on the committed chain, otherwise 0. The index lacks adopted blocks and those
- * from before the cluster's first commit. Such a block counts if the same op-node's unsafe head is indexed, because the
- * block is an ancestor of that head. */
+/* Returns the number of `block`, which member `m` reports, if that block is on the committed chain, and otherwise 0.
+ * The index has no hashes for adopted ranges, or for blocks before the cluster's first commit. A block at such a height
+ * counts if the member's unsafe head is indexed, because the block is an ancestor of that head. */
 static uint64_t number_on_chain(const struct block_index *index, const struct member_report *m,
                                 const struct block_id *block)
 {
@@ -69,8 +69,9 @@ void safe_marks_attach(const struct pending_chain *chain, const struct member_re
                        struct proposal *p)
 {
     p->has_marks = level >= LEVEL_SAFE_MARKS && block_index_level(chain->block_index) >= LEVEL_ORDERS;
-    /* The reports are compared with the applied chain. After a move or a replacement, the same heights may hold other
-     * blocks, so such a proposal, and any proposal behind a pending move, raises no mark. */
+    /* safe_marks_find() compares the members' safe heads with the applied chain only. A PROPOSAL_MOVE or
+     * PROPOSAL_REPLACE may put other blocks at those heights, which are not safe. Such a proposal therefore raises no
+     * mark, and neither does a proposal that follows an unapplied move. */
     const bool may_change_branch = chain->has_pending_move || p->kind == PROPOSAL_MOVE || p->kind == PROPOSAL_REPLACE;
     if (p->has_marks && !may_change_branch)
         p->marks = safe_marks_find(chain->block_index, members);
@@ -110,8 +111,8 @@ void prune_mark_update(struct prune_mark *mark, const struct block_index *index,
     /* An L1 reorg cannot undo a finalized block, so its payload may be pruned at once. */
     mark->number = max_u64(mark->number, stored.finalized);
     mark->claimed = max_u64(mark->claimed, stored.safe);
-    /* After a rewind, the discarded heights get new blocks that are not safe yet. No field of the mark may keep
-     * covering those heights. */
+    /* After a rewind, the discarded heights get new blocks that are not safe yet. The prune mark, its candidate and the
+     * highest reported safe block must therefore drop below those heights. */
     mark->number = min_u64(mark->number, stored.safe);
     mark->next = min_u64(mark->next, head->number);
     mark->claimed = min_u64(mark->claimed, head->number);

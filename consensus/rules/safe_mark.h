@@ -5,10 +5,11 @@
  *    op-node is not enough, because after execution-layer sync it declares blocks finalized without checking L1. A
  *    reported block counts only if it is on the committed chain. From feature level 5 on, the leader attaches the marks
  *    to its proposals, so they survive restarts. Only a rewind lowers them.
- * 2. The prune mark is local to each member, and trails the safe mark, because an L1 reorg can remove a batch and make
- *    its blocks unsafe again. A safe block becomes the candidate, and the prune mark reaches it once a quorum's L1
- * heads have advanced by both SAFE_MARGIN_L1_BLOCKS and LIMIT_SAFE_MARGIN_S. If the quorum's safe head falls meanwhile,
- * the candidate falls with it. Finalized blocks need no margin.
+ * 2. The prune mark is the highest block whose payload may be deleted. It is local to each member, and trails the safe
+ *    mark, because an L1 reorg can remove a batch and make its blocks unsafe again. A safe block becomes a candidate,
+ *    and the prune mark reaches it once a quorum's L1 heads have advanced by both SAFE_MARGIN_L1_BLOCKS and
+ *    LIMIT_SAFE_MARGIN_S. If the quorum's safe head falls meanwhile, the candidate falls with it. Finalized blocks need
+ *    no margin.
  */
 #ifndef OC_CONSENSUS_RULES_SAFE_MARK_H
 #define OC_CONSENSUS_RULES_SAFE_MARK_H
@@ -19,18 +20,18 @@
 /* The length of one Ethereum epoch. A block must stay safe for this many L1 blocks before its payload is pruned. */
 #define SAFE_MARGIN_L1_BLOCKS 32
 
-/* Returns the stored marks, raised to what a quorum reports now. */
+/* Returns the safe and finalized marks of the block index, raised to what a quorum reports now. */
 struct safe_marks safe_marks_find(const struct block_index *index, const struct member_reports *members);
-/* Adds the current marks to a proposal, if the cluster's feature level allows it. */
+/* Adds the current safe and finalized marks to a proposal, if the cluster's feature level allows it. */
 void safe_marks_attach(const struct pending_chain *chain, const struct member_reports *members, unsigned level,
                        struct proposal *p);
 
 struct prune_mark {
     uint64_t number; /* Payloads up to this block may be deleted. It never exceeds the stored safe mark. */
-    /* The safe block that becomes `number` once the safety margin has passed, and the L1 head from which that margin is
-     * counted. */
+    /* `next` is a safe block that becomes the new `number` once it has stayed safe for SAFE_MARGIN_L1_BLOCKS and
+     * LIMIT_SAFE_MARGIN_S. `next_l1` is the number of the L1 head at which that wait began. */
     uint64_t next, next_l1;
-    uint64_t next_l1_s; /* The timestamp of the L1 head from which the margin for `next` is counted. */
+    uint64_t next_l1_s; /* The timestamp of the L1 head at which the wait for `next` began. */
     /* The highest block that any single op-node has reported as safe. That report is no proof, so it never permits
      * pruning. It only suppresses the alert when the retention cap evicts such a block. */
     uint64_t claimed;

@@ -54,14 +54,15 @@ static bool is_any_on_chain(const struct head_input *in)
     return false;
 }
 
-/* Returns the members whose op-node has derived from an L1 block that appeared during the stall. Only those may attest
- * that a discarded block is safe, because their derivation would have noticed an L1 reorg.
+/* Returns the members whose op-node has derived from an L1 block that appeared during the current stall. Only those
+ * members may attest that a discarded block is safe, because their derivation would have noticed an L1 reorg.
  *
- * Without this check, the following sequence discards good blocks. L1 reorgs, the cluster rewinds, and one node builds
- * replacement blocks and restarts. The other op-nodes have not noticed the reorg, and still report a discarded block
- * as safe. In follow mode, the old safe head even stays until the replacements are batched, so the caller also
- * requires a long stall.
- */
+ * Without this check, the following sequence would discard good blocks. L1 reorgs, and the cluster rewinds. One node
+ * builds replacement blocks, and then restarts. The other op-nodes have not noticed the reorg yet, and form a quorum
+ * that reports a discarded block as safe. The cluster adopts that block, and so discards the replacements.
+ *
+ * In follow mode, an op-node even keeps its old safe head until the replacements are batched. The caller therefore also
+ * requires a long stall. */
 static member_set find_up_to_date(const struct head_input *in)
 {
     member_set set = 0;
@@ -71,22 +72,23 @@ static member_set find_up_to_date(const struct head_input *in)
     return set;
 }
 
-/* Returns whether the member's safe block was discarded after an L1 reorg, although the origin of its unsafe head is
- * indexed. This happens if L1 returned to its old branch before the replacement blocks were built. Both L2 branches
- * then have the same origins, neither is orphaned, and the branch that was batched wins. */
+/* Returns whether the member's safe block was discarded after an L1 reorg, although the committed chain uses the same
+ * L1 origin as the member's unsafe head. This happens if L1 returned to its old branch before the replacement blocks
+ * were built. The discarded blocks and their replacements then have the same origins, so neither are orphaned. The
+ * blocks that were batched to L1 win. */
 static bool is_safe_on_shared_origins(const struct head_input *in, const struct member_report *m)
 {
     return block_index_epoch_by_origin(in->block_index, &m->origin) != NULL &&
            block_index_discard_reason(in->block_index, &m->derived) == REWIND_L1_REORG;
 }
 
-/* Returns whether the replacement block at height `number` may be discarded in favour of a block that was discarded
- * earlier. `contradicting` holds the members that report the earlier block as safe.
+/* Returns whether the committed block at height `number` may be discarded in favour of an older branch that the cluster
+ * had discarded before. `contradicting` holds the members whose safe block is on that older branch.
  *
- * In follow mode, a long stall is not enough. While the only op-node with the replacement blocks is down, those blocks
- * are never batched, so the other op-nodes keep their orphaned safe head. A replacement is therefore discarded only if
- * a voter sees that it is orphaned, or if every op-node contradicts it, including the one that built it.
- */
+ * A quorum of such members is not enough in follow mode. If the only op-node with the committed blocks is down, those
+ * blocks are never batched, so the other op-nodes keep their orphaned safe head indefinitely. One of these must also
+ * hold: a voter sees that the committed block is orphaned, both branches have the same L1 origins, or every op-node is
+ * on the older branch, including the one that built the committed block. */
 static bool may_discard_replacement(const struct head_input *in, uint64_t number, member_set contradicting)
 {
     bool is_unanimous = true;
@@ -103,13 +105,15 @@ static bool may_discard_replacement(const struct head_input *in, uint64_t number
     return is_unanimous;
 }
 
-/* Returns which of the `reporters` may attest to `safe`, a block that the cluster has discarded. Adopting that block
- * would discard its replacements, including the one at height `number`. */
+/* Returns which of the `reporters` may attest to `safe`, a block that they report as safe although the cluster has
+ * discarded it. Adopting that block would discard the committed blocks that replaced it, including the one at height
+ * `number`. */
 static member_set filter_for_discarded(const struct head_input *in, const struct block_id *safe, uint64_t number,
                                        member_set reporters)
 {
-    /* may_discard_replacement() applies only if `safe` is known by hash. After a rewind below the index, newly derived
-     * blocks also match by height, and one unreachable member must not prevent their adoption. */
+    /* may_discard_replacement() can require a report from every member, so it applies only if `safe` is known by its
+     * hash to be discarded. After a rewind to below the block index, discarded blocks are known only by height, so
+     * newly derived blocks match too. One unreachable member must not prevent the adoption of those new blocks. */
     const bool is_known_by_hash = block_index_discard_reason(in->block_index, safe) != REWIND_NONE;
     if (is_known_by_hash && !may_discard_replacement(in, number, reporters))
         return 0;
@@ -124,7 +128,8 @@ static member_set filter_for_discarded(const struct head_input *in, const struct
 static void rule_derived(const struct head_input *in, const struct member_report *m, struct head_verdict *v)
 {
     const struct block_id *head = block_index_head(in->block_index), *safe = &m->derived;
-    /* A safe block above the consensus head is compared by op-node's ancestor at the head's height. */
+    /* The index has no block to compare with a safe block above the consensus head. In that case, the block that
+     * op-node has at the height of the consensus head (`facts.ancestor`) is compared instead. */
     const bool is_above_head = safe->number > head->number;
     const struct block_id *reported = is_above_head ? &m->facts.ancestor : safe;
     const struct block_id indexed = indexed_block(in->block_index, min_u64(safe->number, head->number));
@@ -166,9 +171,9 @@ static void rule_refused(const struct head_input *in, const struct member_report
 
 /* ---- Rules that adopt a descendant ---- */
 
-/* Returns whether a discarded descendant of the consensus head may be adopted again. That loses no block, but undoes a
- * rewind, so op-nodes first get a long stall in which to leave the discarded blocks. An operator's rewind to a head
- * that no op-node is on is undone at once. */
+/* Returns whether a discarded descendant of the consensus head may be adopted again, which loses no block but undoes a
+ * rewind. No voter's op-node may be on the committed chain. The op-nodes also get the time of a long stall to leave the
+ * discarded blocks, unless an operator ordered the rewind. */
 static bool may_readopt(const struct head_input *in, enum rewind_reason discard_reason)
 {
     if (is_any_on_chain(in))
@@ -176,8 +181,8 @@ static bool may_readopt(const struct head_input *in, enum rewind_reason discard_
     return discard_reason == REWIND_OPERATOR || in->is_long_stall;
 }
 
-/* Fills in a verdict that adopts `block`, if that block is above the consensus head. Of the `reporters`, which have the
- * block, only those attest whose op-node descends from the consensus head. */
+/* Fills in a verdict that adopts `block`, if that block is above the consensus head. `reporters` are the members that
+ * have the block. Such a member attests only if its op-node's chain also contains the consensus head. */
 static void find_descendant(const struct head_input *in, const struct block_id *block, member_set reporters,
                             struct head_verdict *v)
 {
@@ -233,7 +238,8 @@ static void validate_request(const struct head_input *in, struct head_verdict *v
         v->evidence.kind = EVIDENCE_DESCENDS;
     } else if (in->is_forced) {
         v->evidence.kind = EVIDENCE_OPERATOR;
-        /* The old head is recorded as lost only if it is known not to lie below the requested block. */
+        /* The evidence names the old consensus head as lost only if that head is known not to be an ancestor of the
+         * requested block. */
         if (ancestor != NULL || requested->number <= head->number)
             v->evidence.lost = *head;
     } else if (requested->number > head->number) {
@@ -271,9 +277,10 @@ static void apply_rules(const struct head_input *in, struct head_verdict *v)
     *v = (struct head_verdict){0};
 }
 
-/* Returns whether the new head is known to descend from the indexed blocks below it. The index has no hashes inside an
- * adopted range. For a new head there, the proof is its ancestor just below the range, or else that op-nodes reached
- * the new head by rewinding from the committed chain. */
+/* Returns whether the verdict's new head is known to descend from the indexed blocks below it. Normally only
+ * EVIDENCE_DESCENDS shows that. A new head inside an adopted range, where the index has no hashes, needs one of two
+ * other proofs. Either an op-node on the new head reports an indexed ancestor just below the range, or the op-nodes
+ * reached the new head by rewinding from the committed chain. */
 static bool keeps_history(const struct head_input *in, const struct head_verdict *v)
 {
     const struct block_range *adopted = block_index_adopted_range_of(in->block_index, v->head.number);

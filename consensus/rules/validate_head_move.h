@@ -42,8 +42,9 @@ struct head_input {
     const struct block_index *block_index;
     const struct member_reports *members;
     struct rebuilt_block rebuilt;
-    /* Whether the consensus head has been unchanged for longer than op-node needs to notice an L1 reorg. This is not
-     * evidence. It only shows that an op-node which is still on discarded blocks is not merely slow. */
+    /* Whether the consensus head has been unchanged for longer than op-node needs to notice an L1 reorg. A long stall
+     * never justifies a move by itself. It only shows that an op-node which is still on discarded blocks is not merely
+     * slow. */
     bool is_long_stall;
     uint64_t stall_l1; /* The highest L1 head of any op-node at the start of the stall, or 0 without a stall. */
     const struct block_id *requested_head; /* The head that an operator wants adopted, or NULL. */
@@ -56,9 +57,9 @@ struct head_verdict {
     struct block_id head; /* The new consensus head. */
     bool keeps_history;   /* The new head descends from the indexed blocks below it. */
     member_set attesting_voters;
-    /* The verdict is not ready to be acted on. For L1 evidence, another voter has a newer L1 head than the attesting
-     * voters, which may be on an abandoned L1 fork. For a rejected adopt-head, the block's ancestry is not known
-     * yet. */
+    /* The caller must not act on the verdict yet. With evidence of an L1 reorg, the attesting voters lack the newest L1
+     * head, so they may be on an abandoned L1 fork. With a rejected adopt-head, the requested block's ancestry is not
+     * known yet, so a retry may succeed. */
     bool must_wait;
     int rc; /* The error code if an operator's adopt-head is rejected, otherwise 0. `text` explains it. */
     char text[TEXT_SIZE];

@@ -34,8 +34,9 @@ static bool is_permitted(const struct payload_input *in)
     return in->permit.granted && in->permit.term == in->term;
 }
 
-/* Returns whether op-node was seen on the consensus head before it sent this payload. Only such a payload may replace
- * blocks, or restore a discarded block, which op-node may build again if L1 returns to its old branch. */
+/* Returns whether op-node was seen on the consensus head before it sent this payload, which shows that the payload is
+ * not a delayed old request. Only such a payload may replace blocks, or restore a discarded block. op-node may build a
+ * discarded block again if L1 returns to its old branch. */
 static bool may_replace(const struct payload_input *in)
 {
     return is_permitted(in) && in->received_ns > in->permit.granted_ns;
@@ -65,8 +66,8 @@ static bool was_discarded_by_evidence(const struct payload_input *in, const stru
 }
 
 /* Returns whether the payload is recent enough to be compared with the chain: it is at the head's height, or the chain
- * has a hash at its parent's height. The oldest known height is excluded, because that hash may come only from a
- * child's parent hash, and not from a commit. */
+ * has a hash at its parent's height. A payload at the chain's oldest height is thus too old. The hash stored there may
+ * only have been copied from the next block's parent hash, so that block may never have been committed. */
 static bool is_comparable(const struct payload_input *in, const struct block_id *head)
 {
     return in->block.number == head->number || pending_chain_hash(in->chain, in->block.number - 1) != NULL;
@@ -110,8 +111,9 @@ static void validate_replacement(const struct payload_input *in, struct payload_
     }
 }
 
-/* Only a leader whose op-node sequences may extend the head. The permit also proves that op-node sequences, earlier
- * than `is_idle` does and even while healthd is down. */
+/* Accepts a child of the head, unless this node's op-node is not known to be sequencing. A commit permit overrides
+ * `is_idle`: the permit also proves that op-node sequences, arrives sooner than a status report, and does not depend on
+ * healthd. */
 static void validate_extension(const struct payload_input *in, struct payload_verdict *v)
 {
     if (in->is_idle && !is_permitted(in))
@@ -121,9 +123,9 @@ static void validate_extension(const struct payload_input *in, struct payload_ve
         propose(in, v, PAYLOAD_EXTEND);
 }
 
-/* Handles the first block of a cluster, which must lie above every member's unsafe head. For an unreachable member, the
- * last report counts. An initial member that has never started is skipped only for block 1, which begins a new
- * chain. */
+/* Handles the first block of a cluster, which must lie above every member's unsafe head. For an unreachable member, its
+ * last report is used. An initial member that has never started has no report, and is ignored only for block 1, which
+ * begins a new chain. */
 static void validate_first_block(const struct payload_input *in, struct payload_verdict *v)
 {
     for (unsigned i = 0; i < in->members->count; i++) {
@@ -147,8 +149,9 @@ static void validate_first_block(const struct payload_input *in, struct payload_
     validate_extension(in, v);
 }
 
-/* Handles a payload that is more than one block above the head. After OC_EGAP, the block may be gossiped, so that the
- * cluster can adopt it. That would also restore a discarded parent, so such a payload gets OC_ECONFLICT instead. */
+/* Rejects a payload that is more than one block above the head. The error is normally OC_EGAP, after which op-node may
+ * still gossip the block, and the cluster may adopt it. If the block's parent was discarded, that adoption would bring
+ * the parent back, so the error is OC_ECONFLICT instead. */
 static void reject_gap(const struct payload_input *in, struct payload_verdict *v, const struct block_id *head)
 {
     struct block_id parent = {.number = in->block.number - 1};

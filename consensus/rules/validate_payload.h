@@ -7,19 +7,20 @@
  *   the payload                                          the action
  *   is a child of the head                               EXTEND
  *   is already in the chain (a retry)                    DUPLICATE
- *   competes with blocks that were never acknowledged    REPLACE, but only with the permit
+ *   competes with blocks that were never acknowledged    REPLACE, but only with a commit permit
  *   competes with a block whose commit is unanswered     RETRY
  *   competes with an acknowledged block                  CONFLICT
  *   has a parent that is not in the chain                CONFLICT, or GAP if it is more than one above the head
  *
  * A replacement is needed when a commit times out for op-node, but still reaches a quorum. op-node has not gossiped
- * that block, and may build another at the same height. The permit, which the supervisor grants once it has seen
- * op-node on the consensus head, must be older than the request. Otherwise a delayed request could displace a newer
- * block. The same condition guards the commit of a block that was discarded, unless an operator discarded it.
+ * that block, and may build another at the same height. The supervisor grants the commit permit once it has seen
+ * op-node on the consensus head. The permit must be older than the request, or else a delayed request could displace a
+ * newer block. Committing a discarded block again needs such a permit too, unless an operator discarded the block.
  *
- * Before these rules, a payload is rejected if this node is not a ready leader, if the chain is halted (except for a
- * duplicate), or if the cluster is new and there is no permit. The first block of a cluster must lie above every
- * member's unsafe head, so that it cannot displace blocks that were gossiped before the cluster existed.
+ * Before these rules, a payload is rejected if this node does not lead or has not yet applied an entry of its term, if
+ * the chain is halted (except for a duplicate), or if the cluster is new and there is no permit. The first block of a
+ * cluster must lie above every member's unsafe head, so that it cannot displace blocks that were gossiped before the
+ * cluster existed.
  */
 #ifndef OC_CONSENSUS_RULES_VALIDATE_PAYLOAD_H
 #define OC_CONSENSUS_RULES_VALIDATE_PAYLOAD_H
@@ -31,14 +32,14 @@
 struct replace_permit {
     bool granted;
     uint64_t term;
-    uint64_t granted_ns; /* When the permit arrived. Only payloads that were received later may replace blocks. */
+    uint64_t granted_ns; /* When the commit permit arrived. Only later payloads may replace blocks. */
 };
 
 struct payload_input {
     uint64_t term;
     bool leader_ready; /* This node leads, and has applied an entry of its own term. */
     bool transferring;
-    bool is_halted;      /* The log has an ordered halt. */
+    bool is_halted;      /* The log has an operator's `halt` (HALT_ORDERED). */
     bool is_new_cluster; /* The cluster is new, and no operator has resumed it or this node. */
     const struct pending_chain *chain;
     const struct acknowledgements *acknowledgements;

@@ -16,7 +16,8 @@ void acknowledgements_add(struct acknowledgements *a, uint64_t term, const uint8
     if (a->term != term)
         *a = (struct acknowledgements){.term = term};
     if (find(a, term, hash) == ACKNOWLEDGEMENTS_MAX) {
-        /* The oldest slot is reused. The block that it held counts as acknowledged from now on. */
+        /* The new block takes the oldest slot. The block that was in that slot is no longer tracked, and so counts as
+         * acknowledged. */
         a->blocks[a->next].waiting = 0;
         a->blocks[a->next].state = ACK_PENDING;
         memcpy(a->blocks[a->next].hash, hash, HASH_SIZE);
@@ -36,7 +37,8 @@ void acknowledgements_add_caller(struct acknowledgements *a, uint64_t term, cons
 
 void acknowledgements_answer(struct acknowledgements *a, uint64_t term, const uint8_t hash[HASH_SIZE], bool success)
 {
-    /* A success counts in any term, because op-node may retry the commit in a later term. */
+    /* A success applies even to a block that was tracked in an earlier term, because op-node may retry its commit call
+     * after the term has changed. */
     unsigned i = find(a, success ? a->term : term, hash);
     if (i == ACKNOWLEDGEMENTS_MAX)
         return;

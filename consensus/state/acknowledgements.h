@@ -24,12 +24,13 @@ struct acknowledgements {
     } blocks[ACKNOWLEDGEMENTS_MAX];
 };
 
-/* Tracks a block that was proposed in `term`, with one waiting caller. Blocks of other terms are dropped. */
+/* Starts to track a block that was proposed in `term`, with one unanswered commit call. Blocks that were tracked in
+ * another term are forgotten. */
 void acknowledgements_add(struct acknowledgements *a, uint64_t term, const uint8_t hash[HASH_SIZE]);
-/* Counts one more waiting caller for a block that is already tracked. */
+/* Counts one more unanswered commit call for a block that is already tracked. */
 void acknowledgements_add_caller(struct acknowledgements *a, uint64_t term, const uint8_t hash[HASH_SIZE]);
 /* Records the result of one commit call. A caller that has disconnected counts as a failure. Call this function before
- * sending the answer, so that a block never counts as unacknowledged once op-node may gossip it. */
+ * sending the answer to op-node, so that a block never counts as unacknowledged once op-node may gossip it. */
 void acknowledgements_answer(struct acknowledgements *a, uint64_t term, const uint8_t hash[HASH_SIZE], bool success);
 enum acknowledgement acknowledgements_get(const struct acknowledgements *a, uint64_t term,
                                           const uint8_t hash[HASH_SIZE]);

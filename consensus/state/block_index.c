@@ -194,8 +194,9 @@ const struct epoch *block_index_epoch_by_origin(const struct block_index *index,
     const struct epoch *e = block_index_recent_epoch(index, 0);
     if (e == NULL || !hash_is_known(origin->hash))
         return NULL;
-    /* L1 origins normally have consecutive numbers, which gives the epoch's position. Blocks without an origin break
-     * that sequence, so a linear search of the newest epochs follows. */
+    /* Consecutive epochs normally have consecutive L1 origin numbers, so the difference from the newest origin gives
+     * the epoch's position. Blocks without an origin break that sequence. If the direct lookup fails, the newest epochs
+     * are therefore searched one by one. */
     const uint64_t depth = e->origin.number - origin->number;
     if (depth < ORIGINS_DEPTH_MAX && (e = block_index_recent_epoch(index, depth)) != NULL &&
         block_id_equal(&e->origin, origin))
@@ -297,7 +298,8 @@ static void truncate_or_restart_at(struct block_index *index, const struct block
 }
 
 /* Makes `block` the head, and records the skipped heights as an adopted range. The block lies above the current head,
- * or inside an earlier adopted range. Returns false, and changes nothing, if the older blocks cannot be kept. */
+ * or inside an earlier adopted range. Returns false, and changes nothing, if the index cannot keep its older blocks
+ * together with `block`. */
 static bool adopt_descendant(struct block_index *index, const struct block_id *block)
 {
     static const uint8_t UNKNOWN[HASH_SIZE];
@@ -308,8 +310,9 @@ static bool adopt_descendant(struct block_index *index, const struct block_id *b
         return false;
     memcpy(base.hash, hash, HASH_SIZE);
     truncate_or_restart_at(index, &base);
-    /* If the list of adopted ranges is full, the oldest range is evicted. Its blocks must be dropped too, because their
-     * hashes are zero, and a zero hash is valid only inside an adopted range. */
+    /* If the list of adopted ranges is full, the oldest range is evicted, together with all blocks before that range's
+     * last block. The skipped blocks of a range have all-zero hashes, which are valid only while the range is
+     * listed. */
     if (series_reserve(&index->adopted_ranges, index->adopted_ranges.count + 1) != 0) {
         const struct block_range *oldest = series_at(&index->adopted_ranges, 0);
         drop_oldest_blocks(index, saturating_sub(oldest->last, block_index_history_first(index)));
@@ -321,8 +324,8 @@ static bool adopt_descendant(struct block_index *index, const struct block_id *b
     return true;
 }
 
-/* Records the heights that the proposal discards, so that their payloads stay on disk. If the new head is on an unknown
- * branch, the fork point is unknown, so every block above the oldest known one is quarantined. */
+/* Quarantines the heights that the proposal discards, so that their payloads stay on disk. If the new head is on an
+ * unknown branch, the fork point is unknown too. The quarantine then covers every block of the index but the oldest. */
 static void record_quarantine(struct block_index *index, uint64_t log_index, const struct proposal *p)
 {
     const bool is_on_chain = p->keeps_history || block_index_history_has(index, &p->block);
@@ -335,14 +338,16 @@ static void record_quarantine(struct block_index *index, uint64_t log_index, con
     memcpy(index->quarantines[0].last_hash, index->head.hash, HASH_SIZE);
 }
 
-/* Records the blocks that the proposal discards. If the new head is on another branch, the fork point is unknown, so
- * blocks below the new head's height are recorded only if the evidence names them. */
+/* Adds the blocks that the proposal discards to `index->discarded`. If the new head is on another branch, the fork
+ * point is unknown. A block below the new head's height is therefore added only if the proposal's evidence names that
+ * block as lost. */
 static void record_discarded(struct block_index *index, const struct proposal *p)
 {
     const size_t count = min_u64(index->hashes.count, BLOCK_INDEX_DISCARDED_MAX);
-    /* PROPOSAL_ADOPT, the only move at feature level 1, carries no reason. */
+    /* A PROPOSAL_ADOPT, which is how feature level 1 moves the head, has no reason. It counts as REWIND_MAJORITY. */
     struct discarded_block item = {.reason = p->reason != REWIND_NONE ? p->reason : REWIND_MAJORITY};
-    /* One item without a hash represents all discarded blocks below the index. */
+    /* The rewind also discards blocks that are older than the oldest indexed block. Their hashes are unknown, so one
+     * item with the highest of their numbers and no hash represents them all. */
     if (p->block.number + 1 < block_index_first(index)) {
         item.block.number = block_index_first(index) - 1;
         series_push(&index->discarded, &item);
@@ -359,13 +364,13 @@ static void record_discarded(struct block_index *index, const struct proposal *p
     }
 }
 
-/* Handles a new head that was discarded earlier, as when L1 returns to its old branch. That block and all lower ones no
- * longer count as discarded. Nor do the higher blocks that the same L1 reorg orphaned, because the evidence against
- * them no longer holds. */
+/* Updates the list of discarded blocks if the new `head` is itself on that list, as when L1 returns to its old branch.
+ * `head` and all lower blocks are removed from the list. So are the higher blocks that the same L1 reorg orphaned,
+ * because that reorg has been undone. */
 static void restore_discarded(struct block_index *index, const struct block_id *head)
 {
     size_t remaining = 0;
-    uint64_t next = 0; /* The next height in the run of blocks that were orphaned together with `head`, or 0. */
+    uint64_t next = 0; /* The next height that was orphaned by the same L1 reorg as `head`, or 0. */
     if (block_index_discard_reason(index, head) == REWIND_NONE)
         return;
     for (size_t i = 0; i < index->discarded.count; i++) {
@@ -407,7 +412,8 @@ void block_index_apply(struct block_index *index, uint64_t log_index, const stru
 {
     if (proposal_kind_level(p->kind) > index->level)
         index->level = proposal_kind_level(p->kind);
-    /* Level 5 is entered only from level 4, because a snapshot of level 5 must contain an orders entry. */
+    /* A proposal with safe marks raises the feature level to 5, but only from level 4. A snapshot of level 5 must
+     * contain an orders entry, and only level 4 guarantees that one exists. */
     if (p->has_marks && index->level == LEVEL_ORDERS)
         index->level = LEVEL_SAFE_MARKS;
     if (p->kind == PROPOSAL_SET_CHAIN_ID)
@@ -422,6 +428,7 @@ void block_index_prune_below(struct block_index *index, uint64_t number)
     const uint64_t unneeded = saturating_sub(number, block_index_history_first(index));
     const uint64_t above_minimum = saturating_sub(index->hashes.count, BLOCK_INDEX_BLOCKS_MIN);
     const uint64_t count = min_u64(unneeded, above_minimum);
-    if (count >= BLOCK_INDEX_BLOCKS_MIN / 8) /* Pruning moves all remaining hashes, so it waits for a batch. */
+    /* Dropping blocks moves all remaining hashes in memory, so blocks are dropped only in large batches. */
+    if (count >= BLOCK_INDEX_BLOCKS_MIN / 8)
         drop_oldest_blocks(index, count);
 }

@@ -25,8 +25,9 @@
 
 #include "consensus/state/proposal.h"
 
-/* Pruning always leaves the newest BLOCK_INDEX_BLOCKS_MIN blocks. The maximum bounds the index while nothing is
- * finalized. It covers the 12 hours in which a batch must reach L1, which are 216,000 blocks of 200 ms. */
+/* Pruning always leaves the newest BLOCK_INDEX_BLOCKS_MIN blocks in the index. BLOCK_INDEX_BLOCKS_MAX bounds the index
+ * while nothing is finalized. That size covers the 12 hours in which a batch must reach L1, which are 216,000 blocks of
+ * 200 ms. */
 #define BLOCK_INDEX_BLOCKS_MIN 1024
 #define BLOCK_INDEX_BLOCKS_MAX (1u << 18)
 #define BLOCK_INDEX_DISCARDED_MAX 8192
@@ -35,8 +36,8 @@
 /* An epoch: the consecutive L2 blocks that have the same L1 origin. */
 struct epoch {
     uint64_t first;          /* The number of the epoch's first block that was added to the index. */
-    uint64_t is_start_known; /* 1 if `first` is known to be the epoch's first block in the chain. */
-    struct block_id origin;  /* All zero if the blocks name no origin, or if only their hashes are known. */
+    uint64_t is_start_known; /* 1 if the epoch is known to begin at `first`, and not earlier. */
+    struct block_id origin;  /* The L1 origin. All zero if the payloads name none, or are unknown. */
 };
 
 struct block_index;
@@ -44,12 +45,13 @@ struct block_index;
 struct block_index *block_index_new(void);        /* Returns NULL if out of memory. */
 void block_index_free(struct block_index *index); /* Accepts NULL. */
 
-/* Applies a proposal that proposal_accept() has accepted on the head of the index. An orders proposal only raises the
- * feature level. This function cannot fail: if memory runs out, it drops the oldest blocks. */
+/* Applies a proposal to the index. proposal_accept() must have accepted the proposal for the index's current head. An
+ * orders proposal only raises the feature level. This function cannot fail: if memory runs out, it drops the oldest
+ * blocks. */
 void block_index_apply(struct block_index *index, uint64_t log_index, const struct proposal *p);
-/* Raises the safe and finalized marks, and caps them at the head, so only a rewind lowers them. From feature level 5
- * on, log entries carry the marks. Below that level, each member derives them from status reports, and loses them at a
- * restart. */
+/* Raises the safe and finalized marks to `marks`, and then caps them at the head. Only a rewind can therefore lower a
+ * mark. From feature level 5 on, log entries carry the marks. Below that level, each member derives the marks from
+ * status reports, and loses them at a restart. */
 void block_index_raise_marks(struct block_index *index, struct safe_marks marks);
 /* Allows the blocks below `number` to be dropped. They are dropped in batches, so some may remain. */
 void block_index_prune_below(struct block_index *index, uint64_t number);
@@ -68,14 +70,16 @@ const struct epoch *block_index_epoch_of(const struct block_index *index, uint64
 const struct epoch *block_index_recent_epoch(const struct block_index *index, size_t back);
 /* Returns the epoch with this L1 origin, or NULL if it is not among the newest ORIGINS_DEPTH_MAX epochs. */
 const struct epoch *block_index_epoch_by_origin(const struct block_index *index, const struct block_id *origin);
-/* Returns why the block was discarded, or REWIND_NONE if it never was or has been restored. */
+/* Returns why the block was discarded. Returns REWIND_NONE if the block is part of the chain, or if the index has no
+ * record that it was discarded. */
 enum rewind_reason block_index_discard_reason(const struct block_index *index, const struct block_id *block);
-/* Returns why the block may have been discarded by a rewind to below the index, or REWIND_NONE. Only the heights of
- * such blocks are known, so a new block that this member has not applied yet can match too. */
+/* Returns the reason of a rewind that may have discarded `block`, or REWIND_NONE. This covers rewinds that went below
+ * the oldest indexed block. The index never had the hashes of the discarded blocks down there, so it compares only the
+ * height. A new block at such a height also matches, until this node has applied it. */
 enum rewind_reason block_index_discard_reason_by_height(const struct block_index *index, const struct block_id *block);
 
 struct safe_marks block_index_marks(const struct block_index *index);
-/* Returns QUARANTINES_MAX slots, newest first. */
+/* Returns the quarantined block ranges, as an array of QUARANTINES_MAX slots with the newest first. */
 const struct quarantine *block_index_quarantines(const struct block_index *index);
 /* Returns the hash of the block that was last discarded at this height, or NULL if none is known. */
 const uint8_t *block_index_discarded_hash(const struct block_index *index, uint64_t number);

@@ -72,7 +72,8 @@ static uint16_t version_of(unsigned level)
     return level >= LEVEL_SAFE_MARKS ? PART_VERSION : PART_VERSION_WITHOUT_MARKS;
 }
 
-/* Returns the size of the fields that version 2 appends, or 0 for version 1. */
+/* Returns the size of the marks, quarantines and adopted ranges, which version 2 of the encoding appends. Returns 0 if
+ * the index is encoded in version 1. */
 static size_t tail_bytes(const struct block_index *index)
 {
     _Static_assert(sizeof index->marks + sizeof index->quarantines == 912, "layout of the part");
@@ -146,7 +147,8 @@ static bool is_consistent(const struct block_index *index)
 
 static int read_tail(struct block_index *index, const uint8_t *at, size_t len)
 {
-    /* The number of ranges is not stored. It follows from the bytes that remain after the fixed fields. */
+    /* The number of adopted ranges is not stored. It follows from the bytes that remain after the marks and the
+     * quarantines. */
     index->adopted_ranges.count = saturating_sub(len, tail_bytes(index)) / sizeof(struct block_range);
     if (len != tail_bytes(index) || index->adopted_ranges.count > index->adopted_ranges.max)
         return OC_ECORRUPT;

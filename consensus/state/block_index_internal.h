@@ -20,9 +20,10 @@ struct block_index {
     unsigned level;
     struct block_id head;
     struct series hashes;    /* One hash per height, ending at the head. */
-    struct series epochs;    /* Items of struct epoch. The first may begin below the oldest hash. */
+    struct series epochs;    /* Items of struct epoch. The first may begin before the oldest block. */
     struct series discarded; /* Items of struct discarded_block, in the order of discarding. */
-    /* Items of struct block_range, ascending. In each range, `hashes` is zero for all blocks but the last. */
+    /* Items of struct block_range, in ascending order. Within each range, `hashes` holds all zeros for every block but
+     * the last. */
     struct series adopted_ranges;
     struct safe_marks marks;
     struct quarantine quarantines[QUARANTINES_MAX];

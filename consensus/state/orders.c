@@ -19,8 +19,8 @@ bool orders_is_drained(const struct orders *o, const char *name)
     return name[0] != '\0' && find_drained_slot(o, name) < CLUSTER_SERVERS_MAX;
 }
 
-/* Only a stronger kind of halt replaces an existing halt, so that a repeated command cannot overwrite the original
- * author and reason. */
+/* Begins or strengthens a halt, or ends it if `kind` is HALT_NONE. Only a stronger kind (a higher enum halt_kind)
+ * replaces an existing halt, so that a repeated command cannot overwrite the original author and reason. */
 static enum order_effect set_halt(struct orders *o, enum halt_kind kind, const struct order_command *order,
                                   uint64_t wall_ms)
 {
@@ -28,8 +28,8 @@ static enum order_effect set_halt(struct orders *o, enum halt_kind kind, const s
         return ORDER_REDUNDANT;
     if (kind != HALT_NONE && o->halt.kind >= kind)
         return ORDER_REDUNDANT;
-    /* HALT_PAUSED keeps the serial of the preceding HALT_PREPARED, because a resume that names that serial may be in
-     * transit. */
+    /* When HALT_PAUSED follows HALT_PREPARED, the halt keeps its serial number. A resumed member reports the serial of
+     * the halt that it wants ended, and that report may still be on its way to the leader. */
     const bool completes_prepared = o->halt.kind == HALT_PREPARED && kind == HALT_PAUSED;
     if (!completes_prepared) {
         memset(&o->halt, 0, sizeof o->halt);

@@ -15,8 +15,8 @@ struct orders {
     struct halt halt;
     /* In a halt by pausing, the Raft IDs of the members that had not been resumed when the halt was written. */
     uint64_t unresumed_ids[CLUSTER_SERVERS_MAX];
-    /* The names of the drained members, with "" in unused slots. Unlike a Raft ID, a name survives the loss of a
-     * disk. */
+    /* The names of the drained members, with "" in unused slots. Names are used because a member that loses its disk
+     * gets a new Raft ID, but keeps its name. */
     char drained[CLUSTER_SERVERS_MAX][SERVER_ID_SIZE];
     struct order_command last; /* The command that produced this state. */
 };

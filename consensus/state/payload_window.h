@@ -16,16 +16,16 @@
 struct window_item {
     struct block_id block;
     uint64_t index;        /* The index of the block's log entry. */
-    struct entry *entry;   /* NULL if the item is released. */
-    const uint8_t *record; /* The payload record, or NULL if the item is released or was adopted without one. */
-    size_t record_len;     /* The length of the payload record, which a released item keeps. */
+    struct entry *entry;   /* The block's log entry, or NULL once released to save memory. */
+    const uint8_t *record; /* The payload record in `entry`. NULL if released, or if the block has none. */
+    size_t record_len;     /* The length of the payload record, which stays set after the release. */
 };
 
 struct payload_window {
     unsigned limit;
     size_t limit_bytes;
     unsigned first, count; /* The slots in use, as a ring buffer. */
-    unsigned released;     /* The number of released items, which are always the oldest. */
+    unsigned released;     /* How many of the oldest items have released their log entries. */
     size_t bytes;
     struct window_item *slots; /* An array of `limit` items. */
 };
@@ -35,20 +35,20 @@ struct payload_window {
 bool window_init(struct payload_window *w, unsigned payloads, size_t bytes);
 void window_destroy(struct payload_window *w);
 
-/* Appends a block, and evicts the oldest blocks if a limit is reached. The window takes its own reference to `e`. Pass
- * NULL to append a released item. */
+/* Appends a block, and evicts the oldest blocks if a limit of the window is reached. The window takes its own reference
+ * to the block's log entry `e`. If `e` is NULL, the item starts out as released: it holds no entry. */
 void window_push(struct payload_window *w, uint64_t index, const struct proposal *p, struct entry *e);
 /* Removes the newest item. The window must not be empty. */
 void window_drop_newest(struct payload_window *w);
-/* Releases the oldest item that still has its entry. The newest item is never released, so this function returns false
- * if no other item is left. */
+/* Frees memory by releasing the log entry of the oldest item that still has one. The item stays in the window. The
+ * newest item always keeps its entry. Returns false if there is nothing to release. */
 bool window_release_oldest(struct payload_window *w);
 
 unsigned window_count(const struct payload_window *w);
-size_t window_bytes(const struct payload_window *w); /* Includes released payloads. */
+size_t window_bytes(const struct payload_window *w); /* Also counts payloads whose entries were released. */
 /* Returns the i-th oldest item, or NULL past the end. The pointer is valid until the window changes. */
 const struct window_item *window_at(const struct payload_window *w, unsigned i);
-/* Returns the oldest item that is not released, or NULL if there is none. */
+/* Returns the oldest item that still holds its log entry, or NULL if there is none. */
 const struct window_item *window_oldest_held(const struct payload_window *w);
 
 #endif

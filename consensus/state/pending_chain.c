@@ -51,8 +51,8 @@ static void truncate_or_restart_at(struct pending_chain *c, uint64_t number, con
         c->index_end = 0;
         c->count = 0;
     } else if (c->head.number - number < c->count) {
-        c->count -=
-            (unsigned)(c->head.number - number) + 1; /* The block itself is dropped too, and pushed again below. */
+        /* This also drops the given block itself, which the push() below restores. */
+        c->count -= (unsigned)(c->head.number - number) + 1;
     } else {
         c->count = 0;
     }

@@ -10,10 +10,11 @@
 
 struct pending_chain {
     const struct block_index *block_index;
-    /* Pending entries override the indexed blocks from this number on. UINT64_MAX: none is overridden. */
+    /* The lowest block number at which unapplied log entries override the block index, or UINT64_MAX if they override
+     * nothing. */
     uint64_t index_end;
     bool has_head;
-    bool has_pending_move; /* A pending entry adopts or rewinds a head, or sets the chain ID. */
+    bool has_pending_move; /* An unapplied entry adopts or rewinds a head, or sets the chain ID. */
     struct block_id head;
     unsigned count; /* The number of hashes in `pending`, which ends at the head. */
     uint8_t pending[PENDING_CHAIN_BLOCKS_MAX][HASH_SIZE];
@@ -22,7 +23,8 @@ struct pending_chain {
 /* Starts from the applied state. Next, call pending_chain_apply() for each unapplied COMMAND entry, in log order. */
 void pending_chain_init(struct pending_chain *c, const struct block_index *block_index);
 enum proposal_result pending_chain_apply(struct pending_chain *c, struct entry *e);
-/* These two return NULL if the chain has no such block. The result is valid until the next pending_chain_apply(). */
+/* The next two functions return NULL if the chain has no such block. Their results are valid until the next
+ * pending_chain_apply(). */
 const struct block_id *pending_chain_head(const struct pending_chain *c);
 const uint8_t *pending_chain_hash(const struct pending_chain *c, uint64_t number);
 bool pending_chain_has(const struct pending_chain *c, uint64_t number, const uint8_t hash[HASH_SIZE]);

@@ -152,7 +152,7 @@ void proposal_entry_seal(struct entry *e, const struct proposal *p)
     memcpy(proposal_entry_record(e), body_of(&stored), body_len(p->kind));
 }
 
-/* Checks the fields that version 2 adds. In version 1, they must all be zero. */
+/* Checks the fields that version 2 of the proposal format adds. In version 1, they must all be zero. */
 static bool are_version_2_fields_valid(const struct proposal *p)
 {
     const uint64_t highest_mark = p->has_marks ? p->block.number : 0;
@@ -284,8 +284,8 @@ unsigned proposal_entry_level(struct entry *e)
     const struct header h = peek_header(e);
     if (h.kind == 0)
         return 1;
-    /* The payload record decides first, because a cluster's first block has a version 1 header at every feature
-     * level. */
+    /* The version of the payload record is checked first, because the proposal header may understate the level: a
+     * cluster's first block has a version 1 header at every feature level. */
     if (has_record_v2(e, &h))
         return LEVEL_RECORD_V2;
     return le16toh(h.version) == PROPOSAL_VERSION ? LEVEL_SAFE_MARKS : proposal_kind_level((enum proposal_kind)h.kind);
@@ -339,8 +339,9 @@ enum proposal_result proposal_accept(struct entry *e, const struct block_id *hea
         return PROPOSAL_ORDERS_ONLY;
     if (!expects_head(p, head))
         return PROPOSAL_REFUSED;
-    /* The parent of a PROPOSAL_REPLACE is checked only by the leader. Members hold different numbers of older blocks,
-     * so checking that parent here could give different results. */
+    /* Only a PROPOSAL_EXTEND has its parent hash checked here. The parent of a PROPOSAL_REPLACE is an older block,
+     * which some members may have pruned, so their results could differ. The leader checks that parent before
+     * proposing. */
     if (p->kind == PROPOSAL_EXTEND && head != NULL && memcmp(p->parent_hash, head->hash, HASH_SIZE) != 0)
         return PROPOSAL_REFUSED;
     return PROPOSAL_ACCEPTED;

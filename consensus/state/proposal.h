@@ -48,7 +48,8 @@ struct proposal {
     enum rewind_reason reason; /* Set only in PROPOSAL_REWIND and PROPOSAL_MOVE. */
     struct evidence evidence;  /* Set only in PROPOSAL_MOVE. */
     struct chain_id chain;     /* Set only in PROPOSAL_SET_CHAIN_ID, where it may be all zero. */
-    /* Version 2 adds the next four fields. They fit into the header, so the marks need no disk write of their own. */
+    /* Version 2 of the proposal format adds the next four fields. They fit into every proposal's header, so replicating
+     * the safe and finalized marks costs no extra log entry. */
     bool has_marks; /* Whether the entry is written in version 2. */
     struct safe_marks marks;
     bool keeps_history;     /* PROPOSAL_MOVE only: the new head descends from the indexed blocks below it. */
@@ -60,8 +61,8 @@ struct proposal {
     size_t record_len;     /* Never 0 in PROPOSAL_EXTEND and PROPOSAL_REPLACE. */
 };
 
-/* Allocates an entry for a payload record of this length. Returns NULL if out of memory, or if the record is too
- * large. */
+/* Allocates a log entry with room for a proposal header and a payload record of `record_len` bytes. Returns NULL if out
+ * of memory, or if the record is too large. */
 struct entry *proposal_entry_new(size_t record_len);
 /* Allocates an entry for a kind of proposal that has no payload record. Returns NULL if out of memory. */
 struct entry *proposal_entry_new_bare(enum proposal_kind kind);
@@ -73,8 +74,10 @@ size_t proposal_entry_record_len(const struct entry *e);
 void proposal_entry_seal(struct entry *e, const struct proposal *p);
 
 /* Decodes and validates a proposal, except for its transactions. `ret_proposal` points into `data`. Returns 0,
- * OC_EVERSION if a later release may understand the entry, or OC_ECORRUPT if no release does. Members skip corrupt
- * entries, so raise PROPOSAL_VERSION whenever the fields of a known kind change their meaning. */
+ * OC_EVERSION if a later release may understand the entry, or OC_ECORRUPT if no release does.
+ *
+ * Raise PROPOSAL_VERSION whenever the fields of a known kind change their meaning. Otherwise older releases would take
+ * the new entries for corrupt, and skip them. */
 int proposal_decode(const uint8_t *data, size_t len, struct proposal *ret_proposal);
 /* Validates an entry from another member, including its transactions. Returns the same codes as proposal_decode(). */
 int proposal_check(const uint8_t *data, size_t len);
@@ -97,8 +100,8 @@ enum proposal_result {
     PROPOSAL_TOO_NEW,     /* This release cannot apply the entry, but members of a later release may. */
 };
 
-/* Decides what an entry does to a chain that ends in `head`, which is NULL if there is no head yet. The result depends
- * only on these two arguments, so it is the same on all members. */
+/* Decides what the entry `e` does to a chain that ends in `head`, which is NULL if there is no head yet. The result
+ * depends only on `e` and `head`, so it is the same on all members. */
 enum proposal_result proposal_accept(struct entry *e, const struct block_id *head, struct proposal *ret_proposal);
 /* Returns whether an accepted proposal removes `newest`, the newest block of the window. */
 bool proposal_displaces(const struct proposal *p, const struct block_id *newest);

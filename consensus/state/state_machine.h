@@ -25,7 +25,7 @@ enum proposal_result state_apply(struct state_machine *sm, uint64_t index, struc
 /* Replaces the orders with those in `e`. Returns false if `e` is not a valid orders entry. */
 bool state_set_orders(struct state_machine *sm, struct entry *e);
 
-/* The block index is valid until the next state_snapshot_restore(). */
+/* Returns the block index. The pointer is valid until the next state_snapshot_restore(). */
 struct block_index *state_block_index(const struct state_machine *sm);
 /* Returns the orders, which are all zero before the first orders entry. The next apply or restore may change them. */
 const struct orders *state_orders(const struct state_machine *sm);
@@ -34,12 +34,13 @@ const struct block_id *state_head(const struct state_machine *sm);
 /* Returns whether the window and the block index have the same head. */
 bool state_is_consistent(const struct state_machine *sm);
 
-/* Calls window_release_oldest(). Below feature level 3, it returns false instead, because snapshots of those levels
- * contain all payloads of the window. */
+/* Frees the oldest payload that the window still holds in memory (window_release_oldest()), and returns whether there
+ * was one. Below feature level 3, nothing is freed, because snapshots of those levels contain all payloads of the
+ * window. */
 bool state_release_oldest(struct state_machine *sm);
 
-/* Reads the block's number and hash from the first `len` bytes of an entry, without validating them (storage_peek_fn).
- * Returns false if the entry holds no payload record. */
+/* Reads the block's number and hash from the first `len` bytes of a log entry, without validating them. Returns false
+ * if the entry holds no payload record. The storage layer calls this function as its storage_peek_fn. */
 bool state_peek_block(const uint8_t *start, size_t len, struct block_id *ret_block);
 
 #endif

@@ -1,9 +1,10 @@
-/* A snapshot consists of these parts, with little-endian integers:
+/* A snapshot of the state machine consists of these parts, with little-endian integers:
  *
  * 1. A header, followed by one item for each block of the window, oldest first.
  * 2. From version 3 on, the block index.
  * 3. From version 4 on, the newest orders entry.
- * 4. For each window item that is not released, the content of its log entry (proposal header and payload record).
+ * 4. For each window item that still holds its log entry, the content of that entry (proposal header and payload
+ *    record). The older items are "released": their payloads are retained on disk instead.
  */
 #include "consensus/state/state_snapshot.h"
 
@@ -21,7 +22,7 @@
 
 struct stored_item {
     uint64_t index;
-    uint32_t bytes, crc; /* The size and checksum of the log entry. The checksum is 0 for a released item. */
+    uint32_t bytes, crc; /* The size and checksum of the log entry. `crc` is 0 if the snapshot omits the entry. */
 };
 
 struct header {
@@ -38,7 +39,8 @@ _Static_assert(WINDOW_PAYLOADS_MAX + 2 < SNAPSHOT_PARTS_MAX && WINDOW_PAYLOADS_M
                "every window fits into a snapshot");
 
 /* Returns the position from which all window items are in the block index. Older items are left out of the snapshot.
- * They exist only if a faulty leader replaced a block with one that has another parent, which restarts the index. */
+ * Such items exist only if a faulty leader committed a replacement block with an unknown parent, which restarts the
+ * block index but not the window. */
 static unsigned first_indexed(const struct state_machine *sm)
 {
     unsigned first = sm->window.count;
@@ -152,8 +154,8 @@ static struct stored_item item_of(const struct snapshot *s, unsigned i)
     return (struct stored_item){.index = le64toh(item.index), .bytes = le32toh(item.bytes), .crc = le32toh(item.crc)};
 }
 
-/* Decodes the entry `e`, after checking that it matches `item`. The entry must also follow the window's newest
- * block. */
+/* Decodes the snapshot part `e` into `p`. Returns OC_ECORRUPT unless the part has the size and checksum in `item`, and
+ * its block follows the newest block that has been restored into `sm`. */
 static int decode_part(const struct state_machine *sm, const struct stored_item *item, struct entry *e,
                        struct proposal *p)
 {
@@ -205,8 +207,8 @@ static int restore_with_index(struct state_machine *sm, const struct snapshot *s
         return has_orders && count == 0 ? 0 : OC_ECORRUPT;
     if (count == 0 || head->number - block_index_first(index) < count - 1)
         return OC_ECORRUPT;
-    /* The oldest window items may be released, in which case the snapshot has no part for them. check_header() has
-     * ensured that there are no more parts than items. */
+    /* The snapshot has no parts for the oldest window items if their log entries were released from memory.
+     * check_header() has ensured that there are no more parts than items, so the subtraction cannot wrap. */
     const unsigned leading = count_leading_parts(s);
     const unsigned released = count - (s->part_count - leading);
     for (unsigned i = 0; i < count; i++) {
@@ -252,7 +254,8 @@ int state_snapshot_check(const struct state_machine *sm, const struct snapshot *
     if (scratch == NULL)
         return -ENOMEM;
     int rc = state_snapshot_restore(scratch, s);
-    /* A later snapshot cannot lack a head that this member already has, or hold older orders. */
+    /* A received snapshot is newer than this node's state. It must therefore have a head if this node has one, and its
+     * orders cannot be older. */
     const bool loses_head = sm->window.count > 0 && scratch->window.count == 0;
     if (rc == 0 && (loses_head || scratch->orders.serial < sm->orders.serial))
         rc = OC_ECORRUPT;

@@ -53,15 +53,15 @@ static inline bool chain_id_differs(const struct chain_id *a, const struct chain
 struct l1_view {
     struct block_id head;
     uint8_t parent_hash[HASH_SIZE];      /* The parent hash of `head`. */
-    struct block_id confirmed;           /* The newest origin that the source has on its L1 chain. */
-    struct block_id replaced;            /* The origin after `confirmed`, if the source has another block there. */
-    uint8_t replacement_hash[HASH_SIZE]; /* The hash that the source has in place of `replaced`. */
+    struct block_id confirmed;           /* The newest origin that is on this view's L1 chain. */
+    struct block_id replaced;            /* The origin after `confirmed`, if this view has another block there. */
+    uint8_t replacement_hash[HASH_SIZE]; /* The hash that this view has in place of `replaced`. */
 };
 
 enum l1_endpoint {
     L1_ENDPOINT_NONE,        /* The member has no --l1.rpc. */
-    L1_ENDPOINT_UNREACHABLE, /* The endpoint has not answered recently. */
-    L1_ENDPOINT_OTHER_CHAIN, /* The endpoint has the wrong chain ID, or none of the chain's origins. */
+    L1_ENDPOINT_UNREACHABLE, /* --l1.rpc has not answered recently. */
+    L1_ENDPOINT_OTHER_CHAIN, /* --l1.rpc has the wrong chain ID, or none of the chain's L1 origins. */
     L1_ENDPOINT_OK,
     L1_ENDPOINT_COUNT
 };
@@ -69,11 +69,11 @@ enum l1_endpoint {
 /* What healthd observes about op-node's chain and about L1. Status reports carry these facts to the other members. */
 struct chain_facts {
     struct chain_id chain;     /* The chain that op-node follows. */
-    uint64_t node_id;          /* A checksum of op-node's peer ID, which reveals a shared op-node. */
+    uint64_t node_id;          /* A checksum of op-node's peer ID, to detect members that share an op-node. */
     struct block_id finalized; /* op-node's finalized_l2. */
     struct block_id ancestor;  /* The ancestor of op-node's unsafe head at msg_evidence_query.ancestor_number. */
     struct block_id invalid;   /* A block whose hash, according to op-node, does not match its contents. */
-    struct l1_view node_l1;    /* The view from op-node's latest unbroken sequence of L1 heads. */
+    struct l1_view node_l1;    /* L1 as seen in op-node's L1 heads since their last gap or reorg. */
     uint64_t l1_reorg_number;  /* The number of the last L1 head of op-node that contradicted an earlier one. */
     uint64_t endpoint_state;   /* An enum l1_endpoint. */
     uint64_t endpoint_id;      /* The chain ID that --l1.rpc reports. */
@@ -82,8 +82,8 @@ struct chain_facts {
 
 /* How far an op-node has derived the chain from L1. */
 struct derivation_report {
-    /* op-node's local_safe_l2. With interop, safe_l2 also waits for other chains, but op-node reorgs according to this
-     * head. */
+    /* op-node's local_safe_l2, the newest block that it has derived from L1. With interop, safe_l2 lags behind because
+     * it also waits for other chains, but op-node reorgs its unsafe chain according to local_safe_l2. */
     struct block_id local_safe;
     uint64_t current_l1; /* The L1 block being derived, or 0 while op-node resets or its execution client syncs. */
 };
@@ -96,15 +96,15 @@ struct endpoint_report {
     int64_t quota_code;
 };
 
-/* Ethereum's block time. Margins are given in Ethereum blocks, and this constant converts them to time for a faster
- * L1. */
+/* Ethereum's block time. Safety margins are defined as numbers of Ethereum blocks, and this constant converts them to
+ * durations, which also apply to a faster L1. */
 #define L1_SLOT_S UINT64_C(12)
-/* The margin for L1 finality. An Ethereum block is normally final after at most 96 more blocks. */
+/* The number of L1 blocks after which an L1 block is assumed to be final. Ethereum normally needs at most 96. */
 #define L1_FINALITY_BLOCKS 128
 
-/* The deepest L1 reorg that can be proved, in L1 blocks: the duration of L1_FINALITY_BLOCKS on Ethereum, at four L1
- * blocks per second. So many origins do not fit into one message, which is why struct msg_evidence_query lists the
- * newest ones and samples the rest. */
+/* The deepest L1 reorg that the cluster can detect, in L1 blocks. It is the number of blocks that an L1 with four
+ * blocks per second produces while Ethereum produces L1_FINALITY_BLOCKS. So many origins do not fit into one message.
+ * struct msg_evidence_query therefore lists the ORIGINS_NEWEST_MAX newest ones, and samples the rest. */
 #define ORIGINS_DEPTH_MAX (L1_FINALITY_BLOCKS * L1_SLOT_S * 4)
 #define ORIGINS_NEWEST_MAX L1_FINALITY_BLOCKS
 #define ORIGINS_STRIDE 64
@@ -117,12 +117,13 @@ struct msg_evidence_query {
     uint64_t l1_number;       /* The highest L1 head that any member has. */
     /* A checksum that changes with each new sign of an L1 reorg, which makes healthd query --l1.rpc again. */
     uint64_t reorg_fingerprint;
-    uint64_t suspects_reorg; /* A rewind may be waiting for --l1.rpc, so the request budget does not apply. */
+    uint64_t suspects_reorg; /* If set, a rewind may depend on --l1.rpc, so healthd ignores its request limit. */
     uint64_t first_origin, origin_count;
     /* The hashes of the chain's newest origins, from `first_origin` on. */
     uint8_t origins[ORIGINS_NEWEST_MAX][HASH_SIZE];
-    /* A sample of older origins, in ascending order: one of every ORIGINS_STRIDE. Around the last origin that --l1.rpc
-     * confirmed, all ORIGINS_STRIDE origins are listed, because a deep reorg begins there. */
+    /* A sample of older origins, in ascending order: one from each group of ORIGINS_STRIDE consecutive origins. The
+     * group that holds the newest origin found on --l1.rpc is listed in full, because a deep reorg must begin just
+     * above that origin. */
     uint64_t older_count;
     struct block_id older[ORIGINS_OLDER_MAX];
 };

@@ -7,10 +7,11 @@
 /* A fault that stops op-node until it is restarted or an operator intervenes. JSON calls this `trouble`. */
 enum client_fault {
     CLIENT_FAULT_NONE,
-    CLIENT_FAULT_WEDGED,    /* Two stop calls went unanswered, because the sequencer is blocked on a block. */
+    CLIENT_FAULT_WEDGED,    /* The sequencer hangs on a block, and has left two stop calls unanswered. */
     CLIENT_FAULT_NO_HEAD,   /* op-node has no head, and consensus has no block that would give it one. */
     CLIENT_FAULT_TOO_LARGE, /* op-node lacks a block that is too large for a request. */
-    /* The execution client got such a block over the Engine API, but op-node has not noticed. */
+    /* A block that is too large for a request to op-node was sent to the execution client over the Engine API, but
+     * op-node has not noticed that block. */
     CLIENT_FAULT_BLOCK_UNSEEN,
     CLIENT_FAULT_STUCK, /* op-node accepted replayed blocks, but its head has not moved. */
     CLIENT_FAULT_GAP,   /* The execution client lacks blocks below op-node's head, and cannot be given them. */
@@ -28,7 +29,8 @@ struct hard_fork {
 struct client_report {
     uint32_t kind;  /* An enum client_kind, which is CLIENT_AUTO until the client is identified. */
     uint32_t fault; /* An enum client_fault. */
-    /* The first block to replay if op-node has no head, or a head that its execution client lacks. Otherwise 0. */
+    /* The number of the first block to replay, if op-node has no head or its execution client lacks that head.
+     * Otherwise 0. */
     uint64_t needs_from;
     struct block_id block; /* The block that `fault` refers to. */
     uint64_t block_bytes;  /* The size of that block, if it is too large. */

@@ -5,11 +5,12 @@
 
 #include "shared/proto/chain_facts.h"
 
-/* The inputs of the cluster's progress deadline. They are tied to blocks instead of times, so forwarding them between
- * members cannot extend their lifetime. */
+/* The inputs of the cluster's progress deadline, which members exchange. Each input names a block, and loses its effect
+ * as the chain grows past that block. If inputs expired by time instead, members could keep one alive by forwarding it
+ * to each other. */
 struct deadline_state {
     struct block_id head;          /* The consensus head that `timeouts` refers to. */
-    uint64_t timeouts;             /* How many leaders were replaced for being late with the next block. */
+    uint64_t timeouts;             /* How many leaders were replaced for being late with the block after `head`. */
     uint64_t slow_ms, slow_number; /* The duration and number of the slowest recent block. */
 };
 
@@ -21,8 +22,9 @@ struct failover_report {
     /* An enum gossip_state. A leader reports the combined result of all followers for its own blocks. */
     uint64_t gossip;
     uint64_t gossip_term;    /* The Raft term that `gossip` refers to. */
-    uint64_t suspected_term; /* The term in which this member is suspected of not gossiping its blocks, or 0. */
-    /* The possible sequencers that this member can reach, as one bit per position in the configuration. */
+    uint64_t suspected_term; /* The term in which the sender is suspected of not gossiping its blocks, or 0. */
+    /* The other voters that the sender can reach and that might be able to sequence, as one bit per position in the
+     * Raft configuration. */
     uint64_t sequencers;
     uint64_t empty_blocks; /* A copy of msg_health.empty_blocks. */
 };

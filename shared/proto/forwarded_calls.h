@@ -15,8 +15,8 @@ struct msg_call {
     uint8_t request[CALL_REQUEST_MAX_BYTES]; /* The encoded call, which only rpcd interprets. */
 };
 
-/* The outcome of a forwarded call. After CALL_LOST, the member may have executed the call. After any other failure, it
- * has not. */
+/* The outcome of a forwarded call. After CALL_LOST, the destination member may have executed the call. After any other
+ * failure, it has not. */
 enum call_outcome {
     CALL_ANSWERED,
     CALL_NO_MEMBER,

@@ -24,7 +24,8 @@ enum health_reason {
     HEALTH_REASON_COUNT
 };
 
-/* These bits are sent to peers, so the values of enum health_reason must not change. */
+/* Returns the bit for a reason in a mask of failed checks. Such masks are sent to peers, so the values of enum
+ * health_reason must not change. */
 #define HEALTH_BIT(reason) (UINT32_C(1) << (reason))
 #define HEALTH_BITS_BUILDER                                                                                            \
     (HEALTH_BIT(HEALTH_BOOST_UNREACHABLE) | HEALTH_BIT(HEALTH_BOOST_PARTIAL) | HEALTH_BIT(HEALTH_BOOST_UNHEALTHY))

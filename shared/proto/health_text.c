@@ -13,8 +13,8 @@ const char *health_reason_text(enum health_reason reason)
         [HEALTH_BOOST_PARTIAL] = ("rollup boost is partially healthy, meaning that rbuilder is not healthy but the "
                                   "execution client is healthy"),
         [HEALTH_BOOST_UNHEALTHY] = "rollup boost is not healthy",
-        /* The Go op-conductor uses the error's own text for this reason, which would create a metric label for every
-         * error. */
+        /* For HEALTH_EL_PEERS_ERROR, the Go op-conductor uses the text of the underlying error. A fixed text is used
+         * here, because every distinct text creates another metric label. */
         [HEALTH_EL_PEERS_ERROR] = "cannot read the execution client's peers",
     };
     const char *text = (unsigned)reason < HEALTH_REASON_COUNT ? texts[reason] : NULL;

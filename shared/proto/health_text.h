@@ -4,7 +4,7 @@
 
 #include "shared/proto/health_reason.h"
 
-/* Returns "" for HEALTH_OK. Several reasons share one text. */
+/* Returns the text for a failed health check, or "" for HEALTH_OK. Several reasons share one text. */
 const char *health_reason_text(enum health_reason reason);
 
 #endif

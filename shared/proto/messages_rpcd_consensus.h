@@ -68,8 +68,9 @@ struct msg_order {
     uint64_t deadline_mono_ns;
 };
 
-/* Identifies one payload. The time is needed because, after a rewind for a bad hash, another payload can have the same
- * number and hash. */
+/* Identifies one payload, for rpcd's cache. Number and hash are not enough: after a block was discarded because its
+ * hash did not match its contents, a correct payload with the same number and hash can follow. The time of the last
+ * change of the consensus head tells the two apart. */
 struct payload_identity {
     struct block_id block;
     uint64_t head_changed_ms;

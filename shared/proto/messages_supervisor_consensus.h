@@ -11,8 +11,9 @@
 
 enum raft_role { RAFT_ROLE_FOLLOWER, RAFT_ROLE_CANDIDATE, RAFT_ROLE_LEADER, RAFT_ROLE_STOPPED };
 
-/* Whether another cluster of the same servers exists. UNREACHABLE means that such a cluster may exist, but is not in
- * contact. OLDER and NEWER mean that it is running, and compare its configuration with that of this node's cluster. */
+/* Whether this node's peers belong to another cluster, as after a second bootstrap. UNREACHABLE means that such a
+ * cluster may exist, but is not in contact. OLDER and NEWER mean that it is running, and that its Raft configuration is
+ * older or newer than this node's. */
 enum other_cluster { OTHER_CLUSTER_NONE, OTHER_CLUSTER_UNREACHABLE, OTHER_CLUSTER_OLDER, OTHER_CLUSTER_NEWER };
 
 /* This node's leadership state. Consensus sends it to the supervisor whenever a field other than the head changes. */
@@ -45,8 +46,8 @@ struct msg_transfer {
     uint32_t reserved;
 };
 
-/* Announces a planned leadership transfer. The next committed block is this leader's last, and the relay stops
- * forwarding with it. */
+/* Announces a planned leadership transfer. The next committed block is this leader's last, so the relay stops
+ * forwarding flashblocks when that block is committed. */
 struct msg_last_block {
     uint64_t term;
     uint32_t is_wanted; /* 0 once the transfer has ended. If this node still leads, the relay forwards again. */
@@ -60,8 +61,8 @@ struct msg_transfer_result {
     char text[TEXT_SIZE];
 };
 
-/* Asks consensus for the head and every payload above `above_number`. Unless `is_local` is set, this node must lead,
- * and answers after a Raft barrier in its current term. */
+/* Asks consensus for the consensus head and every payload above `above_number`. Unless `is_local` is set, this node
+ * must be the leader, and consensus answers only after a Raft barrier has confirmed that. */
 struct msg_export {
     uint64_t above_number;
     /* The last block to export, which must be in the chain. Number 0 stands for the consensus head. */
@@ -85,8 +86,8 @@ struct msg_export_result {
     uint64_t is_partial;
 };
 
-/* Tells consensus whether op-node may replace unacknowledged blocks. The supervisor grants this permit once op-node is
- * on the consensus head in `term`. */
+/* Grants or withdraws the commit permit, which lets op-node replace unacknowledged blocks. The supervisor grants the
+ * permit once it has seen op-node on the consensus head in `term`. */
 struct msg_permit {
     uint64_t term;
     uint32_t is_granted;
@@ -100,10 +101,13 @@ enum head_event {
     HEAD_REWOUND,  /* Committed blocks were discarded. Every member reports this event. */
 };
 
-/* Reports that the consensus head does not match op-node's chain, or has moved for that reason. */
+/* Reports that a payload was rejected because it does not fit the committed chain, or that the consensus head was moved
+ * by an adoption or a rewind. */
 struct msg_head_event {
     uint64_t term;
-    uint64_t from_number;  /* The lowest height at which op-node's chain differs, or the payload's height. */
+    /* For HEAD_CONFLICT, the rejected payload's number. For HEAD_REWOUND, the lowest block that is certain to be
+     * discarded. Otherwise the number of `head`. */
+    uint64_t from_number;
     uint32_t kind;         /* An enum head_event. */
     uint32_t reason;       /* For HEAD_REWOUND, an enum rewind_reason. */
     struct block_id head;  /* The consensus head before the event. */

@@ -18,7 +18,7 @@ struct msg_health {
     uint32_t sequencer_active;  /* An enum node_tristate, from admin_sequencerActive. */
     uint32_t el_syncing;        /* An enum node_tristate. */
     uint32_t node_incarnation;  /* Counts the starts of the managed op-node. It is 0 for an unmanaged one. */
-    uint32_t is_full_check;     /* 0 if only the result of a command has changed since the last report. */
+    uint32_t is_full_check;     /* 1 if this report follows a full check, and not a lighter update. */
     uint32_t node_gone;         /* op-node refused or closed the connections of the last full check. */
     uint32_t failing;           /* Every failing check, as HEALTH_BIT() of each enum health_reason. */
     uint64_t sequence;
@@ -33,18 +33,20 @@ struct msg_health {
     uint64_t l1_timestamp;           /* The timestamp of `l1_head`, in seconds. */
     uint64_t l1_reorg_count;         /* How often an L1 head of op-node has contradicted an earlier one. */
     uint64_t l1_discontinuity_count; /* How often an L1 head has contradicted an earlier one or skipped blocks. */
-    uint64_t is_identified; /* op-node has been identified, and cannot have been replaced by another process since. */
+    /* healthd has read op-node's chain ID and peer ID, and no other process can have replaced that op-node since. */
+    uint64_t is_identified;
     uint64_t derived_l1;    /* The number of the L1 block up to which op-node has derived the chain. */
     uint64_t block_time_ms; /* The block time in the rollup config, which has whole seconds, or 0 if unknown. */
     struct block_id el_head;
-    /* With HEALTH_EL_GONE, the execution client's calls time out, so it may only be overloaded. */
+    /* Qualifies HEALTH_EL_GONE: calls to the execution client time out instead of being refused, so the client may only
+     * be overloaded. */
     uint64_t el_times_out;
     uint64_t peer_count;
-    /* The number of consecutive blocks without user transactions while the pool grew, or 0 if there is no cause to
-     * warn. */
+    /* The number of consecutive blocks without user transactions while the transaction pool kept growing. The value is
+     * 0 unless the pool has grown often enough to justify a warning. */
     uint64_t empty_blocks;
-    /* How often op-node has rewound although its execution client had lost no blocks, and its unsafe head before and
-     * after the last such rewind. */
+    /* `rewind_count` counts op-node's rewinds, except those caused by its execution client losing blocks.
+     * `rewound_from` and `rewound_to` are op-node's unsafe head before and after the last counted rewind. */
     uint64_t rewind_count;
     struct block_id rewound_from, rewound_to;
     struct chain_facts facts;
@@ -85,11 +87,12 @@ struct msg_node_cmd {
     struct block_id head;
     uint64_t deadline_mono_ns;
     uint64_t record_count; /* The number of payload records in the fd, which ascend by block number. */
-    /* The last known msg_health.rewind_count. If op-node has rewound since, nothing is replayed. */
+    /* The last msg_health.rewind_count that the supervisor has seen. If op-node has rewound again since, nothing is
+     * replayed. */
     uint64_t rewind_count;
     uint32_t client_kind; /* An enum client_kind. */
     uint32_t needs_blocks;
-    uint64_t may_rewind; /* op-node must leave its blocks, so the replay may start below its unsafe head. */
+    uint64_t may_rewind; /* op-node must abandon its newest blocks, so the replay may start below its head. */
 };
 
 enum node_rc {
@@ -107,7 +110,7 @@ enum node_rc {
     NODE_NO_HEAD,
     NODE_TOO_LARGE,
     NODE_BLOCK_UNSEEN,
-    NODE_STUCK, /* The deadline has passed too. */
+    NODE_STUCK, /* As with NODE_TIMEOUT, the command's deadline has passed. */
     NODE_RC_COUNT
 };
 
@@ -120,7 +123,8 @@ struct msg_node_result {
      * block. */
     struct block_id head;
     struct block_id
-        first_posted; /* For NODE_REWOUND, the first replayed block, if op-node reset directly after receiving it. */
+        /* For NODE_REWOUND, the first replayed block, if op-node reset before any sync status showed that block. */
+        first_posted;
     /* The oversized block for NODE_TOO_LARGE and NODE_BLOCK_UNSEEN, or op-node's head for NODE_STUCK. */
     struct block_id large;
     uint64_t large_bytes;

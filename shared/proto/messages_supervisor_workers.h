@@ -30,7 +30,8 @@ struct msg_drain {
 struct msg_peer {
     uint32_t role;
     uint32_t incarnation;
-    uint64_t serial; /* Numbers the channels, so that a report about an earlier channel is not applied to this one. */
+    /* The channel's serial number, with which a late report about an earlier channel can be recognized. */
+    uint64_t serial;
 };
 
 struct msg_peer_state {

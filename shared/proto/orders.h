@@ -21,7 +21,7 @@ enum halt_kind {
 
 struct halt {
     uint64_t kind;   /* An enum halt_kind. With HALT_NONE, the whole struct is zero. */
-    uint64_t serial; /* The serial of the orders entry that began the halt. */
+    uint64_t serial; /* The serial number of the orders entry that began the halt. */
     uint64_t wall_ms;
     char by[WHO_SIZE];
     char reason[HALT_REASON_SIZE];
@@ -50,14 +50,14 @@ enum pause_state {
     PAUSE_STATE_INITIAL,    /* The member was neither paused nor resumed since it started. */
     PAUSE_STATE_PAUSED,     /* The member was paused by conductor_pause. */
     PAUSE_STATE_RESUMED,    /* The member was resumed by conductor_resume. */
-    PAUSE_STATE_INACTIVE,   /* The member is kept from sequencing by a flag, a stop or a drain, or is a witness. */
+    PAUSE_STATE_INACTIVE,   /* The member is a witness, or a flag, stop or drain keeps it from sequencing. */
     PAUSE_STATE_COUNT
 };
 
 /* The halt and drain state of one member, as the orders define it. */
 struct halt_drain_state {
     uint32_t halt;          /* An enum halt_kind. */
-    uint32_t was_unresumed; /* In a halt by pausing, this member had not been resumed when the halt was written. */
+    uint32_t was_unresumed; /* In a halt by pausing, the member had not been resumed when the halt was written. */
     uint64_t halt_serial;
     uint64_t is_drained;
 };

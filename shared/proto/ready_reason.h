@@ -43,8 +43,9 @@ struct ready_reason_texts {
 /* Returns the texts of a reason, or those of READY_UNKNOWN if this release does not have that reason. */
 const struct ready_reason_texts *ready_reason_texts(uint32_t reason);
 
-/* Applies the rule of GET /ready and conductorctl wait-ready. `name` is the name of the node's readiness reason.
- * Returns the name of the reason why the node is not ready, or NULL if the node is ready. */
+/* Decides whether a node passes GET /ready and `conductorctl wait-ready`: it must be ready or a witness, and know a
+ * leader. `name` is the name of the node's readiness reason. Returns NULL if the node passes, and otherwise the name of
+ * the reason why it does not. */
 const char *ready_find_blocking_reason(const char *name, bool knows_leader);
 
 #endif

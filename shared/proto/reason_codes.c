@@ -13,8 +13,9 @@ static const char *const names[REASON_COUNT] = {
 #undef X
 };
 
-/* Maps parts of released messages to codes. The first match wins, so OUTSIDE_KEEPS_LOG and OUTSIDE_TOO_FEW come before
- * the peers' rejections, which those two messages can quote. */
+/* Maps phrases in the messages of published releases to codes. The first match wins. A message with OUTSIDE_KEEPS_LOG
+ * or OUTSIDE_TOO_FEW can also quote why a peer rejected the connection, so those two rows come before the last three,
+ * which match such rejections. */
 static const struct {
     enum reason_source source;
     enum reason_code code;

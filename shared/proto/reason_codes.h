@@ -42,7 +42,8 @@ enum reason_code {
         REASON_COUNT
 };
 
-/* The conductorctl of 0.2.0 matches these parts of the status field `outside`, so they must not be reworded. */
+/* Parts of the status field `outside`, which explains why a node is not a member. The conductorctl of release 0.2.0
+ * searches for these phrases, so they must not be reworded. */
 #define OUTSIDE_WAS_MEMBER "its storage is empty, but it was in a cluster"
 #define OUTSIDE_WANTED "a cluster expects it at this address"
 #define OUTSIDE_KEEPS_LOG "It keeps its log"
@@ -53,7 +54,8 @@ enum reason_code {
 #define OUTSIDE_NOT_ADDED "it waits until the leader of"
 #define OUTSIDE_CATCHES_UP "it is catching up with the log"
 #define OUTSIDE_REMOVED "it was removed"
-/* The conductorctl of 0.2.0 also matches "may still" in every error whose code is REASON_UNCONFIRMED. */
+/* The end of an error message with the code REASON_UNCONFIRMED. The conductorctl of release 0.2.0 recognizes such
+ * errors by the words "may still", so they must stay. */
 #define UNCONFIRMED_TEXT "It may still take effect: repeat it"
 
 struct reason {
@@ -68,8 +70,9 @@ enum reason_code reason_from_name(const char *name);
 /* Returns the code for `rc`, a negative error code of shared/base/err.h. */
 enum reason_code reason_from_rc(int rc);
 
-/* Some messages arrive without a code: those of releases up to 0.2.0, the errors of the Go op-conductor's methods, and
- * rejections in the peer protocol. reason_from_text() is the only function that may match their wording. */
+/* reason_from_text() infers the code of a message that arrived without one: a message from a release up to 0.2.0, an
+ * error of one of the Go op-conductor's methods, or a rejection in the peer protocol. No other function may match the
+ * wording of messages. `source` says whether the text is an error, or explains why a node is not a member. */
 enum reason_source { REASON_OF_ERROR, REASON_OF_MEMBERSHIP };
 enum reason_code reason_from_text(enum reason_source source, const char *text);
 

@@ -16,7 +16,7 @@ enum discard_operation {
 enum cost_bound {
     COST_EXACT,
     COST_AT_LEAST, /* The new head is on another branch, and the fork point is unknown. */
-    COST_AT_MOST,  /* Some lost entries may not be blocks, or an unreachable member may lack the blocks. */
+    COST_AT_MOST,  /* Lost log entries need not be blocks, or an unreachable member may lack the blocks. */
     COST_UNKNOWN,
 };
 
@@ -33,7 +33,7 @@ struct discard_cost {
 enum recovery_state {
     RECOVERY_NONE,
     RECOVERY_CATCHING_UP, /* No op-node has the consensus head, but the missing blocks may be recoverable. */
-    RECOVERY_STUCK,       /* No op-node has the consensus head, although derivation has exhausted L1. */
+    RECOVERY_STUCK,       /* No op-node has the consensus head, although derivation has read all of L1. */
     RECOVERY_LOST,        /* No block source has the next block. */
     RECOVERY_REFUSED,     /* A quorum's op-nodes reject a block. */
     RECOVERY_UNPROVEN,    /* L1 may have reorged, but no quorum can confirm the reorg. */
@@ -45,11 +45,13 @@ struct recovery_advice {
     uint64_t state;       /* An enum recovery_state. */
     struct block_id head; /* The block from which the op-nodes could continue. */
     uint64_t is_advised;  /* A rewind to `head` is advised, so adopt-head needs no --force. */
-    /* Derivation (`current_l1`) must pass `target_l1` before L1 is ruled out as a block source. */
+    /* `current_l1` is the L1 block that op-node is deriving from. It must pass `target_l1` before L1 is ruled out as a
+     * block source. */
     uint64_t current_l1, target_l1;
     uint64_t eta_s; /* The seconds until op-node passes `target_l1` or catches up, or 0 if unknown. */
-    /* The L1 origin of the first block that the rewind discards, or all zero if unknown. If that origin was reorged
-     * out, every discarded block is orphaned. The origin of a later block would not prove this. */
+    /* The L1 origin of the first block that the rewind discards, or all zero if unknown. An operator can look it up on
+     * L1: if this origin was reorged out, every discarded block is orphaned. A later block's origin would not prove
+     * that. */
     struct block_id origin;
     struct discard_cost cost; /* The block loss of a rewind to `head`. */
 };

@@ -17,7 +17,7 @@ enum eligibility {
     ELIGIBILITY_BACKOFF,         /* The node has failed as leader in this stall, and is backing off. */
     ELIGIBILITY_MAYBE,           /* The node may be able to sequence, but not at once. */
     ELIGIBILITY_RECENTLY_FAILED, /* Sent only by 0.2.0, for a healthy node that recently failed as leader. */
-    ELIGIBILITY_DEGRADED, /* The node leads and commits blocks, although its health checks suggest that it cannot. */
+    ELIGIBILITY_DEGRADED,        /* The node leads and commits blocks, although its health checks suggest it cannot. */
     ELIGIBILITY_FULL,
     ELIGIBILITY_COUNT
 };
@@ -27,8 +27,8 @@ struct rank_inputs {
     uint32_t eligibility; /* An enum eligibility. */
     uint32_t failures;    /* How many times in a row the node has failed as leader. */
     uint32_t failing;     /* The failing health checks, as HEALTH_BIT() of each enum health_reason. */
-    /* On a follower, op-node's unsafe head is stale and is not catching up. On the leader, block production is falling
-     * behind. */
+    /* A follower sets this flag if op-node's unsafe head is stale and also lags the consensus head. The leader sets it
+     * if its block production is falling behind. */
     uint32_t is_behind;
     uint64_t l1_timestamp; /* The timestamp of op-node's L1 head, in seconds. */
 };
@@ -43,33 +43,36 @@ struct msg_status_report {
     /* Each of the following fields is all zero if it is unknown, or if the member's release does not report it. */
     struct block_id unsafe_origin; /* The L1 origin of `unsafe_head`. */
     struct block_id safe_head;
-    /* op-node's unsafe head after and before its last rewind on the current branch of L1. A lower head is not
-     * reported as a rewind if the execution client may have lost blocks. */
+    /* op-node's unsafe head after and before its last rewind on the current branch of L1. If the execution client may
+     * have lost blocks, a drop of the unsafe head is not reported here. */
     struct block_id rewound_to, rewound_from;
     uint64_t priority;            /* The value of --raft.priority while the node can take over at once, otherwise 0. */
     struct block_id acknowledged; /* The newest acknowledged block. Consensus sets this field, on the leader only. */
     struct chain_facts facts;
     struct rank_inputs rank_inputs;
-    uint64_t disk_ms;             /* The recent duration of a durable write. Consensus sets this field. */
-    uint64_t pause_state;         /* An enum pause_state. */
-    uint64_t resumed_halt_serial; /* The serial of the halt by pausing that a resume of this node has ended, or 0. */
+    uint64_t disk_ms;     /* The recent duration of a durable write. Consensus sets this field. */
+    uint64_t pause_state; /* An enum pause_state. */
+    /* The serial of the halt by pausing that was in effect when this node was resumed, or 0. The leader ends the halt
+     * with that serial. */
+    uint64_t resumed_halt_serial;
     struct derivation_report derivation;
     /* The oldest block whose payload may be retained, and the applied log index. Consensus sets both fields. */
     uint64_t retained_from, applied_index;
-    /* The consensus head, if this member proposed but never acknowledged it. Consensus sets this field. */
+    /* The consensus head, if the sender proposed that block but never acknowledged it to op-node. Consensus sets this
+     * field. */
     struct block_id unacknowledged;
     struct failover_report failover;
     struct endpoint_report endpoint;
     /* The remaining fields are only for the local consensus worker, and are not sent to peers. */
-    uint64_t saw_halt_by_pausing; /* The supervisor has seen both steps of a halt by pausing. */
+    uint64_t saw_halt_by_pausing; /* The supervisor saw all voters paused, and then saw the sequencer stop. */
     uint64_t campaigns_later;     /* This node delays its campaign, so that healthier voters campaign first. */
     uint64_t late_ms;             /* The time without a block after which a leader is late. */
     uint64_t rewound_ns;          /* When op-node rewound, or 0 if its L1 heads have reorged or skipped since. */
     uint64_t is_rewind_repeated;  /* op-node made the same rewind while it had an earlier L1 head. */
 };
 
-/* Returns the member's pause state. Earlier releases send none, so it is inferred, and an active member counts as
- * resumed. */
+/* Returns the pause state of the report's sender. Earlier releases send none, so it is inferred from the other fields.
+ * A sender that is neither paused, stopped nor a witness counts as resumed. */
 static inline enum pause_state status_report_pause_state(const struct msg_status_report *r)
 {
     if (r->pause_state != PAUSE_STATE_UNREPORTED)
