@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#define REPORT_BYTES 16384
+#define RECORD_BYTES 16384
 
 void http_tls_flush(struct http_conn *c)
 {
@@ -17,7 +17,7 @@ void http_tls_flush(struct http_conn *c)
 
 void http_tls_decrypt(struct http_conn *c)
 {
-    char clear[REPORT_BYTES];
+    char clear[RECORD_BYTES];
     size_t output_len;
     int n;
     while ((n = tls_stream_read(c->tls, clear, sizeof clear)) > 0) {

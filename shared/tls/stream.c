@@ -10,7 +10,7 @@
 #include <string.h>
 
 /* A TLS 1.3 record holds up to 16 KiB of data, and adds a header, a content type and an authentication tag. */
-#define REPORT_BYTES 16384
+#define RECORD_BYTES 16384
 #define RECORD_EXTRA_BYTES 22
 #define OUTPUT_SPARE_BYTES 512 /* Spare capacity avoids a realloc for each small write of a handshake. */
 
@@ -196,7 +196,7 @@ int tls_stream_write(struct tls_stream *s, const void *at, size_t len)
     if (len == 0)
         return 0;
     if (!tls_stream_is_ready(s) || len > INT_MAX ||
-        !reserve_output(s, len + (len / REPORT_BYTES + 1) * RECORD_EXTRA_BYTES))
+        !reserve_output(s, len + (len / RECORD_BYTES + 1) * RECORD_EXTRA_BYTES))
         return OC_EPROTO;
     ERR_clear_error();
     if (SSL_write(s->ssl, at, (int)len) == (int)len)

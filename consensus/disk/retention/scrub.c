@@ -15,9 +15,9 @@
 
 #define ROUND_MS 1000
 /* Each round reads about ROUND_BYTES, so that verification does not slow down commits. A record counts as at least
- * REPORT_MIN_BYTES, which limits a round to eight small records. Verifying 8 GiB thus takes about five hours. */
+ * RECORD_MIN_BYTES, which limits a round to eight small records. Verifying 8 GiB thus takes about five hours. */
 #define ROUND_BYTES ((uint64_t)512 << 10)
-#define REPORT_MIN_BYTES ((uint64_t)64 << 10)
+#define RECORD_MIN_BYTES ((uint64_t)64 << 10)
 #define SUSPECT_SPEEDUP 16
 
 uint64_t retention_read_ctime(const struct retention *r, uint64_t serial)
@@ -93,7 +93,7 @@ static void verify_next(struct retention *r, struct retained_file *f)
     const struct retained_item item = f->items[--f->unverified];
     const struct retained_file file = *f;
     const uint64_t bytes = (uint64_t)item.len * DISK_BLOCK;
-    r->scrub_spent_bytes += max_u64(bytes, REPORT_MIN_BYTES) / (f->is_suspect ? SUSPECT_SPEEDUP : 1);
+    r->scrub_spent_bytes += max_u64(bytes, RECORD_MIN_BYTES) / (f->is_suspect ? SUSPECT_SPEEDUP : 1);
     pthread_mutex_unlock(&r->mutex);
     const int fd = retention_open_file(r, &file);
     const int rc = fd < 0 ? fd : retained_record_verify(fd, r->salt, (uint64_t)item.at * DISK_BLOCK, bytes);

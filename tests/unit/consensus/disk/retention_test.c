@@ -16,7 +16,7 @@
 #include <cmocka.h>
 
 #define TX_BYTES 5000
-#define REPORT_BYTES 8192
+#define RECORD_BYTES 8192
 #define FILE_BYTES (UINT64_C(64) << 10)
 #define PLENTY (UINT64_C(1) << 30)
 #define SECOND_FILE "00000000000000000002.kept" /* blocks 9 to 15 */
@@ -148,7 +148,7 @@ static void blocks_outlive_the_log_and_a_restart(void **state)
     assert_false(can_read_as(f, 20, 2, TX_BYTES));
     restart(f);
     assert_lacks(f, 0, 0);
-    assert_int_equal(retention_poll_status(f->storage).block_bytes, 39 * REPORT_BYTES);
+    assert_int_equal(retention_poll_status(f->storage).block_bytes, 39 * RECORD_BYTES);
     assert_true(storage_disk_bytes(f->storage) >= 6 * FILE_BYTES);
     append(f, 41, 50);
     save_snapshot(f, 50, false);
@@ -221,13 +221,13 @@ static void the_cap_leaves_free_space(void **state)
 static void damage_costs_only_the_blocks_that_it_hits(void **state)
 {
     struct fixture *f = fill(state);
-    file_change(f, SECOND_FILE, REPORT_BYTES + 6, "header", 6);
-    file_change(f, SECOND_FILE, 2 * REPORT_BYTES + 5000, "payload", 7);
+    file_change(f, SECOND_FILE, RECORD_BYTES + 6, "header", 6);
+    file_change(f, SECOND_FILE, 2 * RECORD_BYTES + 5000, "payload", 7);
     assert_lacks(f, 10, 11);
     assert_int_equal(retention_poll_status(f->storage).damaged_total, 2);
     restart(f);
     assert_lacks(f, 10, 11);
-    assert_int_equal(truncate(file_path(f, SECOND_FILE), REPORT_BYTES + 100), 0);
+    assert_int_equal(truncate(file_path(f, SECOND_FILE), RECORD_BYTES + 100), 0);
     assert_lacks(f, 10, 15);
     restart(f);
     assert_lacks(f, 10, 15);
@@ -296,8 +296,8 @@ static void a_start_reads_only_the_end_of_the_log(void **state)
         append_entry(f, i, make_entry(i, 1, 300000));
     append(f, 111, 130);
     save_snapshot(f, 115, false);
-    file_change(f, LOG, DISK_BLOCK + 18 * REPORT_BYTES + 5000, "payload", 7);
-    file_change(f, LOG, DISK_BLOCK + 19 * REPORT_BYTES + 6, "header", 6);
+    file_change(f, LOG, DISK_BLOCK + 18 * RECORD_BYTES + 5000, "payload", 7);
+    file_change(f, LOG, DISK_BLOCK + 19 * RECORD_BYTES + 6, "header", 6);
     assert_int_equal(open_with(f, file_bytes), 0);
     assert_int_equal(f->recovered.first_index, 107);
     assert_int_equal(f->recovered.entry_count, 24);
@@ -307,7 +307,7 @@ static void a_start_reads_only_the_end_of_the_log(void **state)
     assert_int_equal(open_with(f, file_bytes), 0);
     assert_int_equal(f->recovered.entry_count, 15);
     /* Entries that the snapshot does not replace are checked as before. */
-    file_change(f, LOG, DISK_BLOCK + 106 * REPORT_BYTES + 10 * segment_record_bytes(301000) + 5000, "payload", 7);
+    file_change(f, LOG, DISK_BLOCK + 106 * RECORD_BYTES + 10 * segment_record_bytes(301000) + 5000, "payload", 7);
     assert_int_equal(open_with(f, file_bytes), OC_ECORRUPT);
 }
 
@@ -342,7 +342,7 @@ static void damage_is_found_without_a_reader(void **state)
 {
     struct fixture *f = fill(state);
     append_entry(f, 41, make_entry(41, 1, 300000)); /* an intact one that is verified in several pieces */
-    file_change(f, SECOND_FILE, REPORT_BYTES + 4500, "rot", 3);
+    file_change(f, SECOND_FILE, RECORD_BYTES + 4500, "rot", 3);
     WAIT_FOR(!is_indexed(f, 10));
     assert_int_equal(unlink(file_path(f, "00000000000000000003.kept")), 0);
     WAIT_FOR(!is_indexed(f, 16));
