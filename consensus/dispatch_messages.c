@@ -237,7 +237,7 @@ static int on_supervisor_message(void *ctx, struct chan_msg *msg)
     case MSG_STATUS_REPORT:
         node_on_status_report(n, msg->body);
         return 0;
-    case MSG_RELEASE_HOLD:
+    case MSG_RESUMED:
         return store_resumed(n);
     case MSG_CERTIFICATES:
         return certificates_load_new(n, msg);

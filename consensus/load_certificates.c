@@ -134,11 +134,11 @@ int certificates_load_first(struct node *n)
         return -1;
     }
     load_parse(l);
-    const bool is_used = load_install(l);
-    if (!is_used)
+    const bool is_accepted = load_install(l);
+    if (!is_accepted)
         LOG_CRIT("Cannot use TLS between conductors", LOG_S("reason", l->error));
     load_free(l);
-    return is_used ? 0 : -1;
+    return is_accepted ? 0 : -1;
 }
 
 /* Parsing runs in a thread, because a large CA bundle could block the loop for longer than the election timeout. */
@@ -152,8 +152,8 @@ static void on_parsed(uv_work_t *work, int status)
 {
     struct load *l = work->data;
     if (status == 0 && !l->node->is_exiting) {
-        const struct msg_certificates_result result = {.is_used = load_install(l)};
-        if (result.is_used != 0)
+        const struct msg_certificates_result result = {.is_accepted = load_install(l)};
+        if (result.is_accepted != 0)
             LOG_INFO("Using the new certificates for TLS between conductors");
         else
             LOG_ERROR("Cannot load the changed certificates: the old ones stay in use", LOG_S("reason", l->error));

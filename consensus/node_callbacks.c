@@ -249,43 +249,43 @@ struct driver_io node_driver_io(struct node *n)
     };
 }
 
-static int peers_receive(void *ctx, uint64_t from_id, struct wire_msg *msg)
+static int on_peer_receive(void *ctx, uint64_t from_id, struct wire_msg *msg)
 {
     struct node *n = ctx;
     return driver_receive(n->core.driver, clock_mono_ms(), from_id, msg);
 }
 
-static void peers_connected(void *ctx, uint64_t id)
+static void on_peer_connected(void *ctx, uint64_t id)
 {
     struct node *n = ctx;
     core_mark_dirty(&n->core); /* The peer's hello may have supplied the cluster ID. */
     driver_peer_connected(n->core.driver, clock_mono_ms(), id);
 }
 
-static void peers_gone(void *ctx, uint64_t id)
+static void on_peer_gone(void *ctx, uint64_t id)
 {
     struct node *n = ctx;
     driver_peer_gone(n->core.driver, clock_mono_ms(), id);
 }
 
-static void peers_added_elsewhere(void *ctx)
+static void on_peer_added_elsewhere(void *ctx)
 {
     manual_bootstrap_discard_cluster(ctx);
 }
 
-static void peers_progress(void *ctx, uint64_t id)
+static void on_peer_progress(void *ctx, uint64_t id)
 {
     struct node *n = ctx;
     driver_peer_progress(n->core.driver, clock_mono_ms(), id);
 }
 
-static void peers_block_requested(void *ctx, uint64_t from_id, const struct block_id *block)
+static void on_peer_block_requested(void *ctx, uint64_t from_id, const struct block_id *block)
 {
     struct node *n = ctx;
     serve_on_request(&n->core, &n->backfill, from_id, block);
 }
 
-static int peers_block_received(void *ctx, uint64_t from_id, uint64_t number, struct entry *e)
+static int on_peer_block_received(void *ctx, uint64_t from_id, uint64_t number, struct entry *e)
 {
     struct node *n = ctx;
     int rc = fetch_on_payload(&n->core, &n->backfill, from_id, number, e);
@@ -298,12 +298,12 @@ struct peers_events node_peers_events(struct node *n)
 {
     return (struct peers_events){
         .ctx = n,
-        .receive = peers_receive,
-        .connected = peers_connected,
-        .gone = peers_gone,
-        .added_elsewhere = peers_added_elsewhere,
-        .progress = peers_progress,
-        .block_requested = peers_block_requested,
-        .block_received = peers_block_received,
+        .receive = on_peer_receive,
+        .connected = on_peer_connected,
+        .gone = on_peer_gone,
+        .added_elsewhere = on_peer_added_elsewhere,
+        .progress = on_peer_progress,
+        .block_requested = on_peer_block_requested,
+        .block_received = on_peer_block_received,
     };
 }

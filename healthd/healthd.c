@@ -74,7 +74,7 @@ static void on_result(void *ctx, uint64_t request_id, const struct msg_node_resu
     /* Update the shared memory page before sending the result, because the supervisor may read the page as soon as the
      * result arrives. */
     monitor_note_command(d->monitor, (enum node_tristate)r->sequencer_active,
-                         r->verb != NODE_CMD_ADOPT && commands_may_be_active(d->commands), clock_mono_ns());
+                         r->verb != NODE_CMD_ACCEPT_RUNNING && commands_may_be_active(d->commands), clock_mono_ns());
     d->output.send(d->output.ctx, MSG_NODE_RESULT, request_id, r);
 }
 

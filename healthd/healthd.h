@@ -39,7 +39,7 @@ uint64_t healthd_tick(struct healthd *d, uint64_t now_ns);
 /* Returns true if no command is running or queued. */
 bool healthd_is_idle(const struct healthd *d);
 /* Returns true if op-node may be sequencing, because this process has started the sequencer or has taken charge of one
- * that was already running (NODE_CMD_ADOPT). */
+ * that was already running (NODE_CMD_ACCEPT_RUNNING). */
 bool healthd_may_be_active(const struct healthd *d);
 
 #endif

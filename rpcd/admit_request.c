@@ -69,7 +69,8 @@ struct caller admit_request(struct rpcd *app, struct http_request *req)
     }
     /* Protect the status page from DNS rebinding (web_origins.h). This is needed only without authentication, because a
      * browser does not send the token to an attacker's host name. */
-    if (!app->credentials.is_required && app->config.status_page != 0 && page_is_wanted(req) && !is_own_host(app, req))
+    if (!app->credentials.is_required && app->config.status_page != 0 && status_page_is_wanted(req) &&
+        !is_own_host(app, req))
         return refuse(
             app, req, REFUSED_WEB_PAGE,
             "this name may belong to a foreign web page: open the status page by the machine's address, add the "

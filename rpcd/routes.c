@@ -90,8 +90,8 @@ static void serve(void *ctx)
         probes_serve_ready(&app->status, req);
     else if ((caller = admit_request(app, req)).access == 0)
         return;
-    else if (app->config.status_page != 0 && page_is_wanted(req))
-        page_serve(&app->status, &app->event_stream, req);
+    else if (app->config.status_page != 0 && status_page_is_wanted(req))
+        status_page_serve(&app->status, &app->event_stream, req);
     else if (strcmp(path, "/") == 0)
         serve_root(app, req, &caller);
     else if (strcmp(path, COMMIT_PATH) == 0)

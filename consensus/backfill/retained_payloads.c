@@ -169,7 +169,7 @@ bool retained_is_capped(const struct core *core, const struct backfill *backfill
 {
     uint64_t missing = retained_first(core, backfill) - 1;
     return !backfill->retained.is_scanning && !backfill->retained.disk.is_loading &&
-           missing > backfill->rewind->prune.claimed && retained_should_have(core, backfill, missing) &&
+           missing > backfill->rewind->prune.highest_reported && retained_should_have(core, backfill, missing) &&
            !retained_has_room(backfill, missing);
 }
 

@@ -88,7 +88,7 @@ void commit_on_status_report(struct commits *commits, const struct msg_status_re
 
 void commit_set_permit(struct commits *commits, const struct msg_permit *permit)
 {
-    commits->permit = (struct replace_permit){
+    commits->permit = (struct granted_permit){
         .granted = permit->is_granted != 0, .term = permit->term, .granted_ns = clock_mono_ns()};
 }
 

@@ -48,7 +48,7 @@ struct commits {
     struct last_blocks *last_blocks;
     struct commit in_flight[COMMITS_IN_FLIGHT_MAX];
     struct acknowledgements acknowledgements;
-    struct replace_permit permit;
+    struct granted_permit permit;
     bool is_idle; /* The last status report shows this node as neither paused nor sequencing. */
     uint64_t ok_total, failed_total;
     uint64_t future_total; /* Blocks that were rejected only because their timestamp is in the future. */

@@ -64,7 +64,7 @@ void core_note_logged_entry(struct core *core, struct entry *e)
 void core_note_membership(struct core *core, const struct membership *m)
 {
     if (!core_has_blocks(core) && identity_find_id(m, core->raft_id) != NULL)
-        core->is_initial_member = true;
+        core->was_member_before_first_block = true;
 }
 
 void core_note_status_report(struct core *core, const struct msg_status_report *report)

@@ -44,10 +44,11 @@ struct core {
     struct log_wait *waits; /* All requests that wait for a log entry, oldest first. */
 
     /* Written by core.c. */
-    uint64_t head_changed_ms; /* When the consensus head last changed, or the time of startup. */
-    uint64_t burst_began_ms;  /* When the latest burst of closely spaced consensus head changes began. */
-    bool has_logged_block;    /* The log has contained a block, applied or not. */
-    bool is_initial_member;   /* At some time since startup, this server was in the cluster and had no block. */
+    uint64_t head_changed_ms;           /* When the consensus head last changed, or the time of startup. */
+    uint64_t burst_began_ms;            /* When the latest burst of closely spaced consensus head changes began. */
+    bool has_logged_block;              /* The log has contained a block, applied or not. */
+    bool was_member_before_first_block; /* At some time since startup, this server was in the cluster and had no block.
+                                         */
     /* The conductor is paused. During a migration, its op-node may still sequence for the old cluster. */
     bool is_paused;
     bool is_stopped; /* The conductor is stopped, so it starts no membership changes. */
@@ -102,7 +103,8 @@ void core_note_head_changed(struct core *core, uint64_t now_ms);
 void core_reset_head_time(struct core *core, uint64_t now_ms);
 /* Updates `has_logged_block`. Call it for each entry that is recovered from the log or appended to it. */
 void core_note_logged_entry(struct core *core, struct entry *e);
-/* Updates `is_initial_member`. Call it with the newest Raft configuration whenever the worker publishes its state. */
+/* Updates `was_member_before_first_block`. Call it with the newest Raft configuration whenever the worker publishes its
+ * state. */
 void core_note_membership(struct core *core, const struct membership *m);
 /* Updates `is_paused` and `is_stopped`. Call it with each status report from this node's supervisor. */
 void core_note_status_report(struct core *core, const struct msg_status_report *report);

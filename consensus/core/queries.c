@@ -29,7 +29,7 @@ static unsigned find_announced_level(const struct core *core)
     unsigned level = peers_announced_level(core->peers, core->raft_id);
     for (const struct member *m = all->members; m < all->members + all->count; m++) {
         const unsigned announced = peers_announced_level(core->peers, m->id);
-        const bool is_ignored = announced == 0 && core->is_initial_member && identity_is_placeholder(m);
+        const bool is_ignored = announced == 0 && core->was_member_before_first_block && identity_is_placeholder(m);
         if (!is_ignored)
             level = level_with_member(level, announced);
     }

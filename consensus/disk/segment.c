@@ -139,13 +139,13 @@ static int make_spare(struct segments *s, uint64_t size)
     return 0;
 }
 
-static bool write_zeros(int fd, uint64_t size, uint64_t *ready)
+static bool write_zeros(int fd, uint64_t size, uint64_t *zeroed_end)
 {
     static uint8_t zeros[PIECE_BYTES] __attribute__((aligned(DISK_BLOCK)));
-    uint64_t n = size - *ready < PIECE_BYTES ? size - *ready : PIECE_BYTES;
-    if (disk_file_write_at(fd, zeros, n, *ready) != 0)
+    uint64_t n = size - *zeroed_end < PIECE_BYTES ? size - *zeroed_end : PIECE_BYTES;
+    if (disk_file_write_at(fd, zeros, n, *zeroed_end) != 0)
         return false;
-    *ready += n;
+    *zeroed_end += n;
     return true;
 }
 

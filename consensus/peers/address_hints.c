@@ -42,7 +42,7 @@ static void make_address(const struct frame_ip *ip, uint16_t port, struct sockad
 
 /* Records `ip` as an address at which host_port can probably be reached. It replaces the existing hint for host_port,
  * or else the oldest hint. */
-static void note(struct peers *p, const char *host_port, const struct frame_ip *ip, uint64_t now_ms)
+static void store_hint(struct peers *p, const char *host_port, const struct frame_ip *ip, uint64_t now_ms)
 {
     struct address_hint *place = p->hints;
     for (size_t i = 0; i < sizeof p->hints / sizeof *p->hints && strcmp(place->host_port, host_port) != 0; i++)
@@ -63,7 +63,7 @@ void hint_note_caller(const struct conn *c)
     const struct peer *peer = peers_find(p, c->hello.raft_id);
     bool knows_key = memcmp(p->cluster_id, c->hello.cluster_id, CLUSTER_ID_BYTES) == 0;
     if (!c->dialed && (c->tls != NULL || knows_key || !identity_has_cluster(p->cluster_id)))
-        note(p, peer != NULL ? peer->host_port : c->hello.address, &c->ip, c->received_ms);
+        store_hint(p, peer != NULL ? peer->host_port : c->hello.address, &c->ip, c->received_ms);
 }
 
 void hint_put_reached(const struct peers *p, struct frame_report *report)
@@ -87,7 +87,7 @@ void hint_note_reached(struct peers *p, const struct frame_report *report, uint6
     for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++) {
         const struct peer *peer = peers_find(p, report->reached[i].id);
         if (peer != NULL && !is_tried(&report->reached[i].ip, &peer->control.addr))
-            note(p, peer->host_port, &report->reached[i].ip, now_ms);
+            store_hint(p, peer->host_port, &report->reached[i].ip, now_ms);
     }
 }
 

@@ -107,7 +107,7 @@ static void on_down(struct conn *c, int rc, const char *refusal)
     struct dialer *d = c->owner;
     bool was_up = d->state == DIAL_UP;
     d->conn = NULL;
-    d->peer->is_plain = conn_lacks_tls(c);
+    d->peer->is_plain = conn_may_retry_in_plaintext(c);
     if (d->peer->is_plain) {
         note_refusal(d->peer, "Connecting to another conductor without TLS, because TLS failed",
                      refusal != NULL ? refusal : err_text(OC_ENOTLS));

@@ -92,7 +92,7 @@ int conn_process_encrypted(struct conn *c, size_t n)
     return 0;
 }
 
-bool conn_lacks_tls(const struct conn *c)
+bool conn_may_retry_in_plaintext(const struct conn *c)
 {
     return c->peers->allows_plain && c->tls != NULL && c->has_tcp && !c->is_connected;
 }

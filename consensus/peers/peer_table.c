@@ -119,7 +119,7 @@ static void add_new(struct peers *p)
     }
 }
 
-static bool has_other_members(const struct membership *a, const struct membership *b)
+static bool members_differ(const struct membership *a, const struct membership *b)
 {
     if (a->count != b->count)
         return true;
@@ -131,7 +131,7 @@ static bool has_other_members(const struct membership *a, const struct membershi
 
 void peers_sync(struct peers *p, const struct membership *m, bool is_uncommitted)
 {
-    const bool is_changed = has_other_members(&p->membership, m);
+    const bool is_changed = members_differ(&p->membership, m);
     p->membership = *m;
     p->is_uncommitted = is_uncommitted;
     p->self.membership_index = m->index;

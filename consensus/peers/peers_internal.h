@@ -189,7 +189,7 @@ int conn_choose_tls(struct conn *c, const uint8_t *at, size_t n);
 /* Decrypts and processes n new bytes in peers.tls_bytes. Returns the same codes as conn_process_bytes. */
 int conn_process_encrypted(struct conn *c, size_t n);
 /* Returns whether a dialed connection failed during the TLS handshake, and may be retried in plaintext. */
-bool conn_lacks_tls(const struct conn *c);
+bool conn_may_retry_in_plaintext(const struct conn *c);
 
 /* ---- certificate_checks.c ---- */
 /* Checks that the peer's certificate is for the server that its hello names. If not, returns false with the reason in

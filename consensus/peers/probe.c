@@ -57,7 +57,7 @@ static void answer(struct peer_probe *b, int rc, const struct frame_hello *hello
     done(ctx, rc, hello, text);
 }
 
-__attribute__((format(printf, 3, 4))) static void refuse(struct peer_probe *b, int rc, const char *format, ...)
+__attribute__((format(printf, 3, 4))) static void fail_probe(struct peer_probe *b, int rc, const char *format, ...)
 {
     char text[TEXT_SIZE];
     va_list args;
@@ -113,7 +113,7 @@ static void on_down(struct conn *c, int rc, const char *refusal)
 {
     struct peer_probe *b = c->owner;
     b->conn = NULL;
-    b->is_plain = conn_lacks_tls(c);
+    b->is_plain = conn_may_retry_in_plaintext(c);
     if (!c->has_tcp && try_next_address(b))
         return;
     if ((rc == UV_ECONNREFUSED || b->is_plain) && age_ms(b) < REFUSED_TIMEOUT_MS &&
@@ -122,20 +122,20 @@ static void on_down(struct conn *c, int rc, const char *refusal)
         return;
     }
     if (refusal != NULL)
-        refuse(b, rc, "%s", refusal);
+        fail_probe(b, rc, "%s", refusal);
     else if (rc == UV_EOF || rc == OC_EPROTO || rc == OC_ECORRUPT || rc == OC_EVERSION || rc == UV_ECONNRESET)
-        refuse(b, rc, "no conductor of this version answers at %.200s", b->host_port);
+        fail_probe(b, rc, "no conductor of this version answers at %.200s", b->host_port);
     else
-        refuse(b, rc, "dial tcp %.64s: connect: %s", c->address, uv_strerror(rc));
+        fail_probe(b, rc, "dial tcp %.64s: connect: %s", c->address, uv_strerror(rc));
 }
 
 static void on_deadline(uv_timer_t *timer)
 {
     struct peer_probe *b = timer->data;
     if (b->lookup != NULL)
-        refuse(b, OC_EDEADLINE, "dial tcp: lookup %.200s: i/o timeout", b->host);
+        fail_probe(b, OC_EDEADLINE, "dial tcp: lookup %.200s: i/o timeout", b->host);
     else
-        refuse(b, OC_EDEADLINE, "dial tcp %.200s: i/o timeout", b->host_port);
+        fail_probe(b, OC_EDEADLINE, "dial tcp %.200s: i/o timeout", b->host_port);
 }
 
 static uint64_t left_ms(const struct peer_probe *b)
@@ -158,7 +158,7 @@ static void dial(struct peer_probe *b)
     b->conn =
         conn_dial(b->peers, (const struct sockaddr *)&b->addr, b->is_plain, PURPOSE_PROBE, on_up, on_down, b, &rc);
     if (b->conn == NULL)
-        refuse(b, rc, "%s", err_text(rc));
+        fail_probe(b, rc, "%s", err_text(rc));
 }
 
 static void on_lookup(void *ctx, int rc, const struct sockaddr *addr, unsigned count)
@@ -168,7 +168,7 @@ static void on_lookup(void *ctx, int rc, const struct sockaddr *addr, unsigned c
     b->lookup = NULL;
     if (rc != 0) {
         if (!try_next_address(b))
-            refuse(b, rc, "dial tcp: lookup %.128s: no such host", b->host);
+            fail_probe(b, rc, "dial tcp: lookup %.128s: no such host", b->host);
         return;
     }
     memcpy(&b->addr, addr, addr->sa_family == AF_INET6 ? sizeof(struct sockaddr_in6) : sizeof(struct sockaddr_in));
@@ -182,7 +182,7 @@ static void on_start(uv_timer_t *timer)
     uv_timer_start(&b->timer, on_deadline, left_ms(b), 0);
     const char *reason = host_port_split(b->host_port, b->host, sizeof b->host, &port);
     if (reason != NULL) {
-        refuse(b, OC_ESYNTAX, "dial tcp: address %.150s: %s", b->host_port, reason);
+        fail_probe(b, OC_ESYNTAX, "dial tcp: address %.150s: %s", b->host_port, reason);
         return;
     }
     /* name_lookup_start may call on_lookup synchronously, which may end the probe. `b` stays valid until its timer's

@@ -38,7 +38,7 @@ struct in_flight {
     struct snapshot *snapshot;
 };
 
-static void pump(struct conn *c);
+static void write_queued(struct conn *c);
 
 static void on_sent(void *arg)
 {
@@ -49,7 +49,7 @@ static void on_sent(void *arg)
     if (w.snapshot != NULL)
         w.conn->chunks_in_flight--;
     if (!w.conn->is_closed && !w.conn->is_pumping)
-        pump(w.conn);
+        write_queued(w.conn);
 }
 
 /* Sends a frame whose payload belongs to the entry `e` or the snapshot `s`, and takes ownership of that reference. */
@@ -91,7 +91,7 @@ void conn_send_block(struct conn *c, uint64_t number, struct entry *e)
 }
 
 /* Queues the next chunks of the snapshot. on_sent calls this function again whenever a write completes. */
-static void pump(struct conn *c)
+static void write_queued(struct conn *c)
 {
     struct frame_out out = {.payload_len = 0};
     c->is_pumping = true;
@@ -124,7 +124,7 @@ static void send_snapshot(struct conn *c, const struct wire_msg *msg)
     conn_send_small(c, &out);
     c->snapshot = snapshot_ref(msg->install.snapshot);
     c->snapshot_at = (struct frame_cursor){.part = 0};
-    pump(c);
+    write_queued(c);
 }
 
 bool conn_is_log_msg(const struct wire_msg *msg)

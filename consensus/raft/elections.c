@@ -319,21 +319,21 @@ static void step_fast_election(struct driver *d)
  * second voter's request. */
 static void begin_fast_election(struct driver *d, uint64_t leader_id, uint64_t step_ms, bool is_silence)
 {
-    unsigned rank = 0;
+    unsigned position = 0;
     for (unsigned i = 0; i < d->latest.count; i++) {
         const struct member *m = &d->latest.members[i];
         if (m->role == MEMBER_VOTER && m->id != leader_id && m->id < d->options.self_id)
-            rank++;
+            position++;
     }
     /* A server that should not win (it has a campaign delay) takes its turn after all other voters. If the leader only
      * fell silent, the server keeps its normal turn. It grants no pre-vote before its own turn, so a late turn would
      * hold up the other voters. In both cases, the campaign delay suppresses the server's own pre-vote requests. */
     if (d->options.campaign_delay != CAMPAIGN_DELAY_NONE && !is_silence)
-        rank += d->latest.count;
+        position += d->latest.count;
     d->fast_election.leader_id = leader_id;
     d->fast_election.tries = 0;
     d->fast_election.is_silence = is_silence;
-    d->fast_election.next_ms = d->now_ms + 1 + step_ms * rank;
+    d->fast_election.next_ms = d->now_ms + 1 + step_ms * position;
     d->fast_election.head_start_end_ms = 0;
     /* Give the preferred voter (driver_set_preferred) a head start. This server times out immediately, which makes it
      * forget the old leader and grant that voter's pre-vote. It sends no pre-vote requests of its own during the head

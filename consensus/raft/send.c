@@ -9,7 +9,7 @@
 #define RESEND_LOST_ENTRIES_MAX 16
 #define RESEND_LOST_BYTES_MAX ((size_t)4 << 20)
 
-static void send(struct driver *d, uint64_t to, const struct wire_msg *m)
+static void send_message(struct driver *d, uint64_t to, const struct wire_msg *m)
 {
     d->io.send(d->io.ctx, to, m);
 }
@@ -48,7 +48,7 @@ static void send_heartbeat(struct driver *d, const struct driver_peer *p, struct
             m->append.prev_log_term = term;
         }
     }
-    send(d, p->id, m);
+    send_message(d, p->id, m);
 }
 
 static void send_append(struct driver *d, uint64_t to, const struct raft_append_entries *a)
@@ -70,7 +70,7 @@ static void send_append(struct driver *d, uint64_t to, const struct raft_append_
         m.append.prev_log_index = index - 1;
         m.append.prev_log_term = i == 0 ? a->prev_log_term : driver_term_of(d, index - 1);
         m.append.entry = e;
-        send(d, to, &m);
+        send_message(d, to, &m);
         has_sent = true;
     }
     if (!has_sent) {
@@ -101,7 +101,7 @@ static void send_snapshot(struct driver *d, uint64_t to, const struct raft_insta
     p->snapshot_ms = d->now_ms;
     m.install.snapshot = now;
     m.install.conf_index = now->membership.index;
-    send(d, to, &m);
+    send_message(d, to, &m);
     snapshot_unref(now);
 }
 
@@ -132,7 +132,7 @@ void driver_resend_lost(struct driver *d, struct driver_peer *p, uint64_t last_i
         m.append.prev_log_term = p->resent_index > 0 ? driver_term_of(d, p->resent_index) : 0;
         m.append.entry = logcache_get(&d->log, ++p->resent_index);
         bytes += entry_len(m.append.entry);
-        send(d, p->id, &m);
+        send_message(d, p->id, &m);
     }
 }
 
@@ -146,7 +146,7 @@ static void send_vote_request(struct driver *d, uint64_t to, const struct raft_r
     m.request_vote.last_log_term = v->last_log_term;
     m.request_vote.disrupt_leader = v->disrupt_leader;
     m.request_vote.pre_vote = v->pre_vote;
-    send(d, to, &m);
+    send_message(d, to, &m);
 }
 
 /* Records that this follower acknowledges `index`, and returns the highest index that it has acknowledged in this term.
@@ -178,7 +178,7 @@ static void send_append_result(struct driver *d, uint64_t to, const struct raft_
     }
     if (m.append_result.rejected == 0)
         m.append_result.last_log_index = acknowledge(d, m.term, m.append_result.last_log_index);
-    send(d, to, &m);
+    send_message(d, to, &m);
 }
 
 static void send_vote_result(struct driver *d, uint64_t to, const struct raft_request_vote_result *r)
@@ -196,7 +196,7 @@ static void send_vote_result(struct driver *d, uint64_t to, const struct raft_re
               "a vote is durable before it is sent", LOG_U("term", m.term), LOG_U("candidate", to));
     m.vote_result.features = r->features;
     m.vote_result.capacity = r->capacity;
-    send(d, to, &m);
+    send_message(d, to, &m);
 }
 
 static void send_timeout_now(struct driver *d, uint64_t to, const struct raft_timeout_now *t)
@@ -205,7 +205,7 @@ static void send_timeout_now(struct driver *d, uint64_t to, const struct raft_ti
     m.timeout_now.by_operator = d->transfer.is_by_operator;
     m.timeout_now.last_log_index = t->last_log_index;
     m.timeout_now.last_log_term = t->last_log_term;
-    send(d, to, &m);
+    send_message(d, to, &m);
 }
 
 void driver_send_messages(struct driver *d, const struct raft_message *messages, unsigned n)

@@ -79,7 +79,7 @@ void safe_marks_attach(const struct pending_chain *chain, const struct member_re
     p->marks.finalized = min_u64(p->marks.finalized, p->block.number);
 }
 
-/* Raises the prune mark to its candidate (`next`) once that block has stayed safe for SAFE_MARGIN_L1_BLOCKS and
+/* Raises the prune mark to its candidate (`candidate`) once that block has stayed safe for SAFE_MARGIN_L1_BLOCKS and
  * LIMIT_SAFE_MARGIN_S. The quorum's current safe head then becomes the next candidate. */
 static void advance_candidate(struct prune_mark *mark, const struct block_index *index,
                               const struct member_reports *members)
@@ -89,15 +89,15 @@ static void advance_candidate(struct prune_mark *mark, const struct block_index 
     if (safe == 0 || l1_number == 0)
         return;
     const uint64_t l1_s = find_quorum_number(index, members, l1_time_of);
-    const bool has_margin_passed =
-        l1_number >= mark->next_l1 + SAFE_MARGIN_L1_BLOCKS && l1_s >= mark->next_l1_s + LIMIT_SAFE_MARGIN_S;
-    mark->next = min_u64(mark->next, safe); /* An L1 reorg may have removed the candidate's batch. */
-    if (mark->next > mark->number && has_margin_passed)
-        mark->number = mark->next;
-    if (mark->next <= mark->number) {
-        mark->next = safe;
-        mark->next_l1 = l1_number;
-        mark->next_l1_s = l1_s;
+    const bool has_margin_passed = l1_number >= mark->candidate_since_l1 + SAFE_MARGIN_L1_BLOCKS &&
+                                   l1_s >= mark->candidate_since_l1_s + LIMIT_SAFE_MARGIN_S;
+    mark->candidate = min_u64(mark->candidate, safe); /* An L1 reorg may have removed the candidate's batch. */
+    if (mark->candidate > mark->number && has_margin_passed)
+        mark->number = mark->candidate;
+    if (mark->candidate <= mark->number) {
+        mark->candidate = safe;
+        mark->candidate_since_l1 = l1_number;
+        mark->candidate_since_l1_s = l1_s;
     }
 }
 
@@ -110,13 +110,13 @@ void prune_mark_update(struct prune_mark *mark, const struct block_index *index,
     advance_candidate(mark, index, members);
     /* An L1 reorg cannot undo a finalized block, so its payload may be pruned at once. */
     mark->number = max_u64(mark->number, stored.finalized);
-    mark->claimed = max_u64(mark->claimed, stored.safe);
+    mark->highest_reported = max_u64(mark->highest_reported, stored.safe);
     /* After a rewind, the discarded heights get new blocks that are not safe yet. The prune mark, its candidate and the
      * highest reported safe block must therefore drop below those heights. */
     mark->number = min_u64(mark->number, stored.safe);
-    mark->next = min_u64(mark->next, head->number);
-    mark->claimed = min_u64(mark->claimed, head->number);
+    mark->candidate = min_u64(mark->candidate, head->number);
+    mark->highest_reported = min_u64(mark->highest_reported, head->number);
     for (const struct member_report *m = members->of; m < members->of + members->count; m++)
         if (m->counts_for_quorum)
-            mark->claimed = max_u64(mark->claimed, safe_of(index, m));
+            mark->highest_reported = max_u64(mark->highest_reported, safe_of(index, m));
 }

@@ -28,13 +28,13 @@ void safe_marks_attach(const struct pending_chain *chain, const struct member_re
 
 struct prune_mark {
     uint64_t number; /* Payloads up to this block may be deleted. It never exceeds the stored safe mark. */
-    /* `next` is a safe block that becomes the new `number` once it has stayed safe for SAFE_MARGIN_L1_BLOCKS and
-     * LIMIT_SAFE_MARGIN_S. `next_l1` is the number of the L1 head at which that wait began. */
-    uint64_t next, next_l1;
-    uint64_t next_l1_s; /* The timestamp of the L1 head at which the wait for `next` began. */
+    /* `candidate` is a safe block that becomes the new `number` once it has stayed safe for SAFE_MARGIN_L1_BLOCKS and
+     * LIMIT_SAFE_MARGIN_S. `candidate_since_l1` is the number of the L1 head at which that wait began. */
+    uint64_t candidate, candidate_since_l1;
+    uint64_t candidate_since_l1_s; /* The timestamp of the L1 head at which the wait for `candidate` began. */
     /* The highest block that any single op-node has reported as safe. That report is no proof, so it never permits
      * pruning. It only suppresses the alert when the retention cap evicts such a block. */
-    uint64_t claimed;
+    uint64_t highest_reported;
 };
 
 void prune_mark_update(struct prune_mark *mark, const struct block_index *index, const struct member_reports *members);

@@ -29,7 +29,7 @@
 #include "consensus/state/acknowledgements.h"
 #include "consensus/state/pending_chain.h"
 
-struct replace_permit {
+struct granted_permit {
     bool granted;
     uint64_t term;
     uint64_t granted_ns; /* When the commit permit arrived. Only later payloads may replace blocks. */
@@ -44,7 +44,7 @@ struct payload_input {
     const struct pending_chain *chain;
     const struct acknowledgements *acknowledgements;
     const struct member_reports *members;
-    struct replace_permit permit;
+    struct granted_permit permit;
     struct block_id block;
     uint8_t parent_hash[HASH_SIZE];
     uint64_t received_ns; /* When the first byte of the commit request arrived. */

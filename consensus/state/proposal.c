@@ -88,7 +88,7 @@ size_t proposal_entry_record_len(const struct entry *e)
 }
 
 /* Converts between host order and little-endian, in either direction. */
-static struct block_id to_little_endian(struct block_id b)
+static struct block_id convert_byte_order(struct block_id b)
 {
     b.number = htole64(b.number);
     return b;
@@ -99,8 +99,8 @@ static void convert_body(struct proposal *p)
     struct evidence *e = &p->evidence;
     e->kind = htole32(e->kind);
     e->voters = htole32(e->voters);
-    e->lost = to_little_endian(e->lost);
-    e->found = to_little_endian(e->found);
+    e->lost = convert_byte_order(e->lost);
+    e->found = convert_byte_order(e->found);
     for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++)
         e->attesting_voters[i] = htole64(e->attesting_voters[i]);
     p->chain.l1_id = htole64(p->chain.l1_id);
@@ -131,13 +131,13 @@ void proposal_entry_seal(struct entry *e, const struct proposal *p)
                        .version = htole16(p->has_marks ? PROPOSAL_VERSION : PROPOSAL_VERSION_WITHOUT_MARKS),
                        .kind = (uint8_t)p->kind,
                        .truncate_height = htole64(p->kind == PROPOSAL_REPLACE ? p->block.number : 0),
-                       .block = to_little_endian(p->block),
+                       .block = convert_byte_order(p->block),
                        .proposer = htole64(p->proposer),
                        .record_len = htole64(proposal_entry_record_len(e)),
                        .reason = (uint8_t)p->reason};
     if (p->expected_valid) {
         h.flags = FLAG_EXPECTED_VALID;
-        h.expected = to_little_endian(p->expected);
+        h.expected = convert_byte_order(p->expected);
     }
     if (p->has_marks) {
         if (p->keeps_history)
@@ -217,8 +217,8 @@ int proposal_decode(const uint8_t *data, size_t len, struct proposal *ret_propos
         return OC_EVERSION;
     struct proposal p = {.kind = (enum proposal_kind)h.kind,
                          .expected_valid = (h.flags & FLAG_EXPECTED_VALID) != 0,
-                         .expected = to_little_endian(h.expected),
-                         .block = to_little_endian(h.block),
+                         .expected = convert_byte_order(h.expected),
+                         .block = convert_byte_order(h.block),
                          .proposer = le64toh(h.proposer),
                          .reason = (enum rewind_reason)h.reason,
                          .has_marks = h.version == PROPOSAL_VERSION,

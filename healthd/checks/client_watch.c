@@ -60,17 +60,17 @@ void client_watch_note_status(struct client_watch *w, const struct node_status *
         r->fault = CLIENT_FAULT_NONE;
 }
 
-/* Sets or clears CLIENT_FAULT_GAP. `is_open` means that the execution client lacks blocks that no replay can supply.
- * This gap becomes a fault once the execution client's head has not moved for LIMIT_NO_BLOCK_MS. */
-static void watch_gap(struct client_watch *w, uint64_t el_number, bool is_open, uint64_t now_ns,
+/* Sets or clears CLIENT_FAULT_GAP. `has_unfillable_gap` means that the execution client lacks blocks that no replay can
+ * supply. This gap becomes a fault once the execution client's head has not moved for LIMIT_NO_BLOCK_MS. */
+static void watch_gap(struct client_watch *w, uint64_t el_number, bool has_unfillable_gap, uint64_t now_ns,
                       struct client_report *r)
 {
-    if (!is_open)
+    if (!has_unfillable_gap)
         w->el_lacks_ns = 0;
     else if (el_number != w->el_number || w->el_lacks_ns == 0)
         w->el_lacks_ns = now_ns;
     w->el_number = el_number;
-    const bool has_lasted = is_open && now_ns >= w->el_lacks_ns + LIMIT_NO_BLOCK_MS * MS_NS;
+    const bool has_lasted = has_unfillable_gap && now_ns >= w->el_lacks_ns + LIMIT_NO_BLOCK_MS * MS_NS;
     if (has_lasted && r->fault == CLIENT_FAULT_NONE) {
         r->fault = CLIENT_FAULT_GAP;
         r->block = (struct block_id){.number = el_number};

@@ -78,7 +78,7 @@ bool commands_is_wedged(const struct commands *c);
 bool commands_is_idle(const struct commands *c);
 
 /* Returns true if op-node may be sequencing, because this process has started the sequencer or has taken charge of one
- * that was already running (NODE_CMD_ADOPT). */
+ * that was already running (NODE_CMD_ACCEPT_RUNNING). */
 bool commands_may_be_active(const struct commands *c);
 
 #endif

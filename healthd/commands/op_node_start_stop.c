@@ -99,7 +99,7 @@ void command_on_stop(struct commands *c, const struct rpc_answer *a, uint64_t no
     bool was_idle = rpc_read_error(a) == CLIENT_ERROR_STOPPED;
     if (a->rc == NODE_OK || was_idle)
         c->stop_state = STOP_ANSWERED;
-    if (c->job.cmd.verb == NODE_CMD_RESTART && (a->rc == NODE_OK || was_idle)) {
+    if (c->job.cmd.verb == NODE_CMD_START_ON_OWN_HEAD && (a->rc == NODE_OK || was_idle)) {
         continue_restart(c, was_idle, now_ns);
     } else if (a->rc == NODE_OK) {
         if (rpc_get_hash(a->result, stopped_at.hash) == 0 &&

@@ -118,7 +118,7 @@ static void on_at_head(struct commands *c, uint64_t now_ns)
         return;
     }
     /* ADOPT makes this process responsible for a sequencer that is already running. */
-    if (c->job.cmd.verb == NODE_CMD_ADOPT)
+    if (c->job.cmd.verb == NODE_CMD_ACCEPT_RUNNING)
         c->may_be_active = true;
     command_finish(c, NODE_OK, NODE_DONT_KNOW, "", now_ns);
 }
@@ -223,7 +223,7 @@ static void on_status(struct commands *c, const struct rpc_answer *a, uint64_t n
     c->lacks_safe_head = node_status_lacks_safe_head(&status);
     c->has_read = has_head && !command_has_quirk(c, QUIRK_ACCEPTS_ANY_BLOCK);
     const bool is_replay_outdated = c->job.records != NULL && c->rewind_count > c->job.cmd.rewind_count;
-    if (c->job.cmd.verb == NODE_CMD_RESET || c->job.cmd.verb == NODE_CMD_RESTART)
+    if (c->job.cmd.verb == NODE_CMD_RESET || c->job.cmd.verb == NODE_CMD_START_ON_OWN_HEAD)
         act_if_head_unchanged(c, &status, now_ns);
     else if (has_rewound || is_replay_outdated)
         /* op-node may have rewound because an L1 reorg orphaned the command's blocks, so do not post them. */
@@ -354,7 +354,7 @@ void command_begin(struct commands *c, const struct job *job, uint64_t now_ns)
     c->shown_head = c->reported_head;
     c->replay = (struct replay_input){
         .cmd = &c->job.cmd, .records = job->records, .own = c->head, .has_engine = c->config->engine_rpc[0] != '\0'};
-    if (job->cmd.verb == NODE_CMD_STOP || job->cmd.verb == NODE_CMD_RESTART)
+    if (job->cmd.verb == NODE_CMD_STOP || job->cmd.verb == NODE_CMD_START_ON_OWN_HEAD)
         c->stage = STAGE_STOP;
     else
         c->stage = command_can_start_directly(c) ? STAGE_START : STAGE_READ_STATUS;

@@ -162,9 +162,9 @@ static void plan_for_any_block_client(const struct replay_input *c, const struct
      * is no reason to rewind op-node. The next command will have a newer consensus head. */
     bool is_gossip_ahead = own->number > head->number && (at->number > head->number || block_id_equal(at, head));
     const bool must_keep_blocks = c->cmd->may_rewind == 0 && (!has_gap || is_gossip_ahead);
-    if (c->cmd->verb == NODE_CMD_ADOPT && own->number <= head->number)
+    if (c->cmd->verb == NODE_CMD_ACCEPT_RUNNING && own->number <= head->number)
         fail(s, NODE_MISMATCH, "op-node sequences, but not on the consensus head %" PRIu64, head->number);
-    else if (c->cmd->verb == NODE_CMD_ADOPT || must_keep_blocks)
+    else if (c->cmd->verb == NODE_CMD_ACCEPT_RUNNING || must_keep_blocks)
         replay_forwards(c, REPLAY_POST, own, s);
     else if (at->number > head->number)
         *s = (struct replay_step){.action = REPLAY_QUERY_EL, .number = head->number};

@@ -49,7 +49,7 @@ uint64_t field_number(const cJSON *object, const char *key)
     return item->valuedouble < 0x1p64 ? (uint64_t)item->valuedouble : UINT64_MAX;
 }
 
-bool field_is(const cJSON *object, const char *key)
+bool field_is_true(const cJSON *object, const char *key)
 {
     return cJSON_IsTrue(field_get(object, key)) != 0;
 }

@@ -16,7 +16,7 @@ const char *field_text(const cJSON *object, const char *key);
 const char *field_lines(const cJSON *object, const char *key);
 /* Returns a number field, or 0 if the field is missing or negative. */
 uint64_t field_number(const cJSON *object, const char *key);
-bool field_is(const cJSON *object, const char *key);
+bool field_is_true(const cJSON *object, const char *key);
 
 /* Replaces control characters other than tabs by "?" in place. With `has_lines`, line breaks are preserved too. */
 void field_sanitize(char *text, bool has_lines);

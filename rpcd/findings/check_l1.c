@@ -10,7 +10,7 @@
 
 static void check_safe_head(struct doctor_report *r, const struct conductor_status *s)
 {
-    if (!s->safe_head.is_known || expected_stale_heads(s->self))
+    if (!s->safe_head.is_known || expected_outdated_heads(s->self))
         return;
     if (s->safe_lag_s > s->safe_interval_s)
         doctor_add(
@@ -28,13 +28,13 @@ static void check_safe_head(struct doctor_report *r, const struct conductor_stat
  * chain. */
 static uint64_t l1_time_s(const struct member_status *m)
 {
-    return m->is_current && m->readiness != READY_OTHER_CHAIN && !expected_stale_heads(m) ? m->l1_timestamp : 0;
+    return m->is_current && m->readiness != READY_OTHER_CHAIN && !expected_outdated_heads(m) ? m->l1_timestamp : 0;
 }
 
 static void check_l1_heads(struct doctor_report *r, const struct conductor_status *s)
 {
     const struct member_status *best = &s->no_member;
-    if (s->l1_lag_s > L1_LAG_MAX_S && !expected_stale_heads(s->self))
+    if (s->l1_lag_s > L1_LAG_MAX_S && !expected_outdated_heads(s->self))
         doctor_add(r, DOCTOR_WARNING, FINDING_L1_STALE, "check or replace the L1 endpoint of op-node (--l1)",
                    "the newest L1 block that op-node knows is %" PRIu64 " s old", s->l1_lag_s);
     FOR_EACH_MEMBER (m, s)

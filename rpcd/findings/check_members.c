@@ -113,7 +113,7 @@ static void check_member(struct doctor_report *r, const struct conductor_status 
     if (m->readiness == READY_WITNESS)
         return;
     check_readiness(r, s, m);
-    if (!expected_stale_heads(m))
+    if (!expected_outdated_heads(m))
         check_lag(r, s, m);
 }
 

@@ -93,7 +93,7 @@ bool expected_ready(const struct conductor_status *s, const struct member_status
     return m->readiness == READY_OK || m->readiness == READY_DRAINED;
 }
 
-bool expected_stale_heads(const struct member_status *m)
+bool expected_outdated_heads(const struct member_status *m)
 {
     return m->readiness == READY_NODE_DOWN || member_op_node_hangs(m);
 }

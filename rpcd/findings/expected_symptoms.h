@@ -31,7 +31,7 @@ bool expected_block_is_overdue(const struct conductor_status *s);
  * or stall. */
 bool expected_catch_up(const struct conductor_status *s, const struct member_status *m);
 /* Returns whether the member's op-node is down or hangs, so that its reported heads are outdated. */
-bool expected_stale_heads(const struct member_status *m);
+bool expected_outdated_heads(const struct member_status *m);
 /* Returns whether the member is ready, or would be ready without a halt, a drain or the chain's catching up. */
 bool expected_ready(const struct conductor_status *s, const struct member_status *m);
 

@@ -195,7 +195,7 @@ static bool send_commit(struct commit *c, uint64_t now_ns)
 
 /* Handles a commit that is not yet sent: sends it to consensus, refuses it, or keeps it waiting for a leader. A refusal
  * frees `c`. */
-static void step(struct commit *c, uint64_t now_ns)
+static void advance_commit(struct commit *c, uint64_t now_ns)
 {
     struct commits *cs = c->all;
     struct page_consensus consensus;
@@ -254,7 +254,7 @@ void commits_wake(struct commits *cs)
     for (struct commit *c = cs->list, *next; c != NULL; c = next) {
         next = c->next;
         if (!c->is_sent)
-            step(c, now_ns);
+            advance_commit(c, now_ns);
         else if (now_ns >= c->deadline_ns)
             answer(c, OC_EDEADLINE, "the payload was not committed before its deadline");
     }
@@ -349,7 +349,7 @@ static void start(struct commit *c)
         cs->repeats++;
     if (cs->repeats == REPEATS_BEFORE_DELAY)
         c->retry_ns = min_u64(c->stamps.parsed + REPEAT_DELAY_NS, c->hold_until_ns);
-    step(c, clock_mono_ns());
+    advance_commit(c, clock_mono_ns());
     set_timer(cs);
 }
 
@@ -398,7 +398,7 @@ static void on_decoded_in_thread(void *ctx)
     free(j);
 }
 
-static void read_call(struct rpc_call *call, struct json_span payload, bool is_guess)
+static void decode_and_start(struct rpc_call *call, struct json_span payload, bool is_guess)
 {
     struct rpcd *app = call->app;
     uint64_t *memfd_bytes = &app->commits->memfd_bytes;
@@ -421,12 +421,12 @@ static void read_call(struct rpc_call *call, struct json_span payload, bool is_g
 
 void commit_try_fast_path(struct rpc_call *call, struct json_span payload)
 {
-    read_call(call, payload, true);
+    decode_and_start(call, payload, true);
 }
 
 void commit_payload(struct rpc_call *call)
 {
-    read_call(call, call->args.value[0], false);
+    decode_and_start(call, call->args.value[0], false);
 }
 
 /* Returns whether `type` is the content type with which op-node sends SSZ commits. Requiring this type keeps foreign

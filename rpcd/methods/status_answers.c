@@ -35,7 +35,7 @@ void answer_leader_with_id(struct rpc_call *call)
     rpc_reply_text(call, &json);
 }
 
-void answer_switch(struct rpc_call *call)
+void answer_mode_query(struct rpc_call *call)
 {
     struct page_supervisor s;
     bool is_known = status_read_supervisor(&call->app->status, &s);

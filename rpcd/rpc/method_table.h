@@ -19,10 +19,10 @@ enum method_kind {
 #define METHOD_LIST(X)                                                                                                 \
     X(LEADER, "conductor_leader", "", KIND_OWN, READ, answer_leader)                                                   \
     X(LEADER_WITH_ID, "conductor_leaderWithID", "", KIND_OWN, READ, answer_leader_with_id)                             \
-    X(LEADER_OVERRIDDEN, "conductor_leaderOverridden", "", KIND_OWN, READ, answer_switch)                              \
-    X(ACTIVE, "conductor_active", "", KIND_OWN, READ, answer_switch)                                                   \
-    X(PAUSED, "conductor_paused", "", KIND_OWN, READ, answer_switch)                                                   \
-    X(STOPPED, "conductor_stopped", "", KIND_OWN, READ, answer_switch)                                                 \
+    X(LEADER_OVERRIDDEN, "conductor_leaderOverridden", "", KIND_OWN, READ, answer_mode_query)                          \
+    X(ACTIVE, "conductor_active", "", KIND_OWN, READ, answer_mode_query)                                               \
+    X(PAUSED, "conductor_paused", "", KIND_OWN, READ, answer_mode_query)                                               \
+    X(STOPPED, "conductor_stopped", "", KIND_OWN, READ, answer_mode_query)                                             \
     X(SEQUENCER_HEALTHY, "conductor_sequencerHealthy", "", KIND_OWN, READ, answer_healthy)                             \
     X(CLUSTER_MEMBERSHIP, "conductor_clusterMembership", "", KIND_OWN, READ, answer_membership)                        \
     X(STATUS, "conductor_status", "", KIND_OWN, READ, answer_status)                                                   \

@@ -58,7 +58,7 @@ static uint64_t newest_event(const struct event_stream *s)
 static void put_status(const struct event_stream *s, struct text *o)
 {
     text_put(o, "event: status\ndata: ");
-    page_put_summary(s->status, o);
+    status_page_put_summary(s->status, o);
     text_put(o, ",\"viewers\":%u}\n\n", s->viewer_count);
 }
 

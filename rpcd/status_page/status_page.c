@@ -60,7 +60,7 @@ static void put_verdict(const struct conductor_status *s, const struct doctor_re
 
 /* Writes the status together with its one-sentence verdict. The status is encoded and then decoded again, so that the
  * verdict is derived from exactly the JSON that conductorctl would get. */
-void page_put_summary(const struct status *s, struct text *o)
+void status_page_put_summary(const struct status *s, struct text *o)
 {
     struct conductor_status decoded;
     text_put(o, "{\"time_ms\":%" PRIu64 ",\"status\":", clock_wall_ms());
@@ -82,7 +82,7 @@ void page_put_summary(const struct status *s, struct text *o)
 static void serve_status(const struct status *s, struct http_request *req)
 {
     struct text o = {0};
-    page_put_summary(s, &o);
+    status_page_put_summary(s, &o);
     text_put(&o, ",\"commits\":");
     commit_history_put_json(&s->commits, NULL, &o);
     text_put(&o, ",\"events\":");
@@ -99,7 +99,7 @@ static const struct file *find_file(const struct http_request *req)
     return NULL;
 }
 
-bool page_is_wanted(const struct http_request *req)
+bool status_page_is_wanted(const struct http_request *req)
 {
     const char *accept = http_request_header(req, "accept");
     const struct file *file = find_file(req);
@@ -113,7 +113,7 @@ bool page_is_wanted(const struct http_request *req)
     return file != NULL || strcmp(http_request_path(req), "/status.json") == 0;
 }
 
-void page_serve(const struct status *s, struct event_stream *stream, struct http_request *req)
+void status_page_serve(const struct status *s, struct event_stream *stream, struct http_request *req)
 {
     const struct file *file = find_file(req);
     http_request_add_header(req, "Cache-Control: no-store\r\n");

@@ -8,14 +8,14 @@
 #include "shared/http/server.h"
 
 /* Returns whether the request is for the status page, one of its files, /status.json or the event stream. */
-bool page_is_wanted(const struct http_request *req);
-/* Answers a request for which page_is_wanted is true. */
-void page_serve(const struct status *s, struct event_stream *stream, struct http_request *req);
+bool status_page_is_wanted(const struct http_request *req);
+/* Answers a request for which status_page_is_wanted is true. */
+void status_page_serve(const struct status *s, struct event_stream *stream, struct http_request *req);
 
 #define PAGE_EVENTS_SHOWN 60
 /* Opens a JSON object, which the caller closes, and writes these fields: time_ms, status (as conductor_status), level
  * ("good", "warn" or "bad"), verdict (a sentence), states and state_codes (one for each of status.servers), and
  * next_step (doctor's most important finding, or null). */
-void page_put_summary(const struct status *s, struct text *out);
+void status_page_put_summary(const struct status *s, struct text *out);
 
 #endif

@@ -8,7 +8,7 @@
 
 /* Returns whether `rest`, the part of an entry after the service's name, has one of the forms that Kubernetes
  * generates. */
-static bool is_form(const char *rest)
+static bool matches_form(const char *rest)
 {
     static const char *const forms[] = {
         "_SERVICE_HOST=*", "_SERVICE_PORT=[0-9]*",  "_SERVICE_PORT_*=[0-9]*", "_PORT=tcp://*",          "_PORT=udp://*",
@@ -36,7 +36,7 @@ bool kubernetes_variable_is_injected(const char *entry, char *const envp[])
     if (strncmp(entry, OURS, strlen(OURS)) != 0)
         return false;
     for (size_t len = strlen(OURS); entry[len] != '=' && entry[len] != '\0'; len++)
-        if (entry[len] == '_' && is_form(entry + len) && has_service(envp, entry, len))
+        if (entry[len] == '_' && matches_form(entry + len) && has_service(envp, entry, len))
             return true;
     return false;
 }

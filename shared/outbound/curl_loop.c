@@ -45,7 +45,7 @@ static void wake_transfers(struct outbound *o)
     o->to_wake = NULL;
 }
 
-static void drive(struct outbound *o, curl_socket_t fd, int flags)
+static void run_curl(struct outbound *o, curl_socket_t fd, int flags)
 {
     int left;
     o->is_driving = true;
@@ -61,7 +61,7 @@ static void drive(struct outbound *o, curl_socket_t fd, int flags)
 
 static void on_timer(uv_timer_t *timer)
 {
-    drive(timer->data, CURL_SOCKET_TIMEOUT, 0);
+    run_curl(timer->data, CURL_SOCKET_TIMEOUT, 0);
 }
 
 static int set_timer(CURLM *multi, long timeout_ms, void *ctx)
@@ -133,7 +133,7 @@ static void on_event(uv_poll_t *poll, int status, int events)
     if (s->is_idle)
         read_idle(s);
     else
-        drive(s->client, s->fd, to_curl_flags(events));
+        run_curl(s->client, s->fd, to_curl_flags(events));
 }
 
 static struct polled_socket **find_socket(struct outbound *o, int fd)

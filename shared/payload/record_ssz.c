@@ -27,7 +27,7 @@ unsigned ssz_version_of_fixed(uint32_t fixed_bytes)
     return 0;
 }
 
-static int check_transactions(const uint8_t *list, uint32_t len, bool walk, uint32_t *ret_count)
+static int check_transactions(const uint8_t *list, uint32_t len, bool check_offsets, uint32_t *ret_count)
 {
     *ret_count = 0;
     if (len == 0)
@@ -40,7 +40,7 @@ static int check_transactions(const uint8_t *list, uint32_t len, bool walk, uint
     uint32_t count = first / 4;
     if (count > PAYLOAD_TRANSACTIONS_MAX)
         return OC_ERANGE;
-    if (walk) {
+    if (check_offsets) {
         uint32_t before = first;
         for (uint32_t i = 1; i < count; i++) {
             uint32_t offset = ssz_get_u32(list + (size_t)i * 4);
@@ -53,7 +53,7 @@ static int check_transactions(const uint8_t *list, uint32_t len, bool walk, uint
     return 0;
 }
 
-int ssz_check(const uint8_t *ssz, size_t len, unsigned version, bool walk, struct ssz_parts *ret_parts)
+int ssz_check(const uint8_t *ssz, size_t len, unsigned version, bool check_offsets, struct ssz_parts *ret_parts)
 {
     uint32_t fixed = ssz_fixed_bytes(version);
     if (fixed == 0)
@@ -75,7 +75,7 @@ int ssz_check(const uint8_t *ssz, size_t len, unsigned version, bool walk, struc
     if ((end - withdrawals) / SSZ_WITHDRAWAL_BYTES > PAYLOAD_WITHDRAWALS_MAX)
         return OC_ERANGE;
     uint32_t count = 0;
-    int rc = check_transactions(ssz + txs, withdrawals - txs, walk, &count);
+    int rc = check_transactions(ssz + txs, withdrawals - txs, check_offsets, &count);
     if (rc != 0)
         return rc;
     *ret_parts = (struct ssz_parts){

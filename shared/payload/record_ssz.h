@@ -77,9 +77,9 @@ uint32_t ssz_fixed_bytes(unsigned version);
 /* Returns the enum payload_version whose fixed part has this size, or 0 if there is none. */
 unsigned ssz_version_of_fixed(uint32_t fixed_bytes);
 
-/* Validates an SSZ payload of exactly `len` bytes. The offset of each transaction is checked only if `walk` is true.
- * Returns 0, OC_ECORRUPT, OC_EVERSION or OC_ERANGE. */
-int ssz_check(const uint8_t *ssz, size_t len, unsigned version, bool walk, struct ssz_parts *ret_parts);
+/* Validates an SSZ payload of exactly `len` bytes. The offset of each transaction is checked only if `check_offsets` is
+ * true. Returns 0, OC_ECORRUPT, OC_EVERSION or OC_ERANGE. */
+int ssz_check(const uint8_t *ssz, size_t len, unsigned version, bool check_offsets, struct ssz_parts *ret_parts);
 
 /* Returns transaction `i` of a payload that ssz_check has validated, and stores its length in *ret_len. */
 const uint8_t *ssz_transaction(const uint8_t *ssz, const struct ssz_parts *parts, uint32_t i, uint32_t *ret_len);

@@ -121,7 +121,7 @@ struct msg_head_event {
 };
 
 struct msg_certificates_result {
-    uint32_t is_used; /* 0 if the new certificates were rejected, and the old ones stay in use. */
+    uint32_t is_accepted; /* 0 if the new certificates were rejected, and the old ones stay in use. */
     uint32_t reserved;
 };
 

@@ -70,15 +70,15 @@ struct msg_node_event {
 
 /* The commands that the supervisor sends to op-node through healthd. */
 enum node_verb {
-    NODE_CMD_START = 1, /* Call admin_startSequencer on `head`. */
-    NODE_CMD_STOP,      /* Call admin_stopSequencer. */
-    NODE_CMD_TAKEOVER,  /* Replay the missing payloads, wait until op-node has them, and start the sequencer. */
-    NODE_CMD_ADOPT,     /* Replay and wait like NODE_CMD_TAKEOVER, but do not start the sequencer. */
-    NODE_CMD_RESET,     /* Reset the derivation pipeline, if `head` is still the L1 origin of op-node's head. */
-    NODE_CMD_RESTART,   /* Stop the sequencer, and start it on op-node's own head if that is still `head`. */
-    NODE_CMD_FOLLOW,    /* Replay the missing payloads to an op-node that does not sequence. */
-    NODE_CMD_CANCEL,    /* Abort the current replay. This command has no answer. */
-    NODE_CMD_CHECK      /* Run a full health check now. The answer is MSG_HEALTH. */
+    NODE_CMD_START = 1,         /* Call admin_startSequencer on `head`. */
+    NODE_CMD_STOP,              /* Call admin_stopSequencer. */
+    NODE_CMD_TAKEOVER,          /* Replay the missing payloads, wait until op-node has them, and start the sequencer. */
+    NODE_CMD_ACCEPT_RUNNING,    /* Replay and wait like NODE_CMD_TAKEOVER, but do not start the sequencer. */
+    NODE_CMD_RESET,             /* Reset the derivation pipeline, if `head` is still the L1 origin of op-node's head. */
+    NODE_CMD_START_ON_OWN_HEAD, /* Stop the sequencer, and start it on op-node's own head if that is still `head`. */
+    NODE_CMD_FOLLOW,            /* Replay the missing payloads to an op-node that does not sequence. */
+    NODE_CMD_CANCEL,            /* Abort the current replay. This command has no answer. */
+    NODE_CMD_CHECK              /* Run a full health check now. The answer is MSG_HEALTH. */
 };
 
 struct msg_node_cmd {

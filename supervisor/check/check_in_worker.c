@@ -19,7 +19,7 @@
 
 /* Waits for the worker to exit, and returns 0 if it succeeded. `end_fd` is the read end of a pipe whose only writer is
  * the worker, so it becomes readable when the worker exits. */
-static int await(const struct spawned *worker, const char *path, int end_fd, char *error, size_t error_size)
+static int await_message(const struct spawned *worker, const char *path, int end_fd, char *error, size_t error_size)
 {
     struct spawn_failure failure;
     int status = 0;
@@ -54,7 +54,7 @@ int check_in_worker(struct workers *workers, enum proc_role role, char *error, s
         rc = spawn_process(&spec, &worker);
     fd_close(&end[1]);
     if (rc == 0)
-        rc = await(&worker, workers->path, end[0], error, error_size);
+        rc = await_message(&worker, workers->path, end[0], error, error_size);
     fd_close(&end[0]);
     fd_close(&config_fd);
     fd_close(&worker.pidfd);

@@ -105,7 +105,7 @@ static void on_leadership(struct conductor *c, const struct msg_leadership *m)
     operator_on_orders(c, &m->halt_drain);
     conductor_apply_leadership(c, cluster_on_leadership(&c->facts.cluster, m, c->facts.now_ns));
     if (m->fresh_bootstrap != 0 && c->facts.controls.resumed_ns != 0)
-        (void)conductor_send(c, ROLE_CONSENSUS, MSG_RELEASE_HOLD, 0, &(struct msg_empty){0}, -1);
+        (void)conductor_send(c, ROLE_CONSENSUS, MSG_RESUMED, 0, &(struct msg_empty){0}, -1);
 }
 
 static void on_head_event(struct conductor *c, const struct msg_head_event *m)

@@ -26,8 +26,8 @@ struct conductor_io {
     int (*node_stop)(void *ctx);
     int (*node_restart)(void *ctx);
     /* Kills the managed op-node, which the supervisor then restarts as after a crash. `why` is the reason for the log.
-     * struct restart_decision explains `finds_own_head`. With `wants_dump`, op-node first writes a goroutine dump. */
-    void (*node_kill)(void *ctx, const char *why, bool finds_own_head, bool wants_dump);
+     * struct restart_decision explains `disables_el_sync`. With `wants_dump`, op-node first writes a goroutine dump. */
+    void (*node_kill)(void *ctx, const char *why, bool disables_el_sync, bool wants_dump);
     /* Restarts a worker. Returns 0 or a negative error code. */
     int (*worker_restart)(void *ctx, enum proc_role role);
     /* Publishes the supervisor's shared memory page. The event loop fills in children[] and log_dropped_total, which

@@ -72,11 +72,11 @@ static bool act(struct conductor *c, const struct decide_input *in, const struct
     case DECIDE_START:
         sequencer_start(&c->sequencer, NODE_CMD_TAKEOVER);
         return true;
-    case DECIDE_ADOPT:
-        sequencer_start(&c->sequencer, NODE_CMD_ADOPT);
+    case DECIDE_ACCEPT_RUNNING:
+        sequencer_start(&c->sequencer, NODE_CMD_ACCEPT_RUNNING);
         return true;
     case DECIDE_START_ON_OWN_HEAD:
-        sequencer_start(&c->sequencer, NODE_CMD_RESTART);
+        sequencer_start(&c->sequencer, NODE_CMD_START_ON_OWN_HEAD);
         return true;
     case DECIDE_STOP:
         sequencer_stop(&c->sequencer);

@@ -86,7 +86,7 @@ static void resume_conductor(struct conductor *c)
     f->controls.pause = PAUSE_NONE;
     f->controls.resumed_ns = f->now_ns;
     if (f->cluster.last.fresh_bootstrap)
-        (void)conductor_send(c, ROLE_CONSENSUS, MSG_RELEASE_HOLD, 0, &(struct msg_empty){0}, -1);
+        (void)conductor_send(c, ROLE_CONSENSUS, MSG_RESUMED, 0, &(struct msg_empty){0}, -1);
     sequencer_on_resume(&c->sequencer);
 }
 
@@ -118,11 +118,11 @@ static void answer_resumes(struct conductor *c)
     if (answer.is_pending)
         return;
     if (answer.refusal == NULL) {
-        struct controls *o = &c->facts.controls;
+        struct controls *controls = &c->facts.controls;
         resume_conductor(c);
-        o->pause_state = PAUSE_STATE_RESUMED;
-        if (halt_is_by_pausing(o->orders.halt))
-            o->resumed_halt_serial = o->orders.halt_serial;
+        controls->pause_state = PAUSE_STATE_RESUMED;
+        if (halt_is_by_pausing(controls->orders.halt))
+            controls->resumed_halt_serial = controls->orders.halt_serial;
     }
     end_resumes(c, answer.refusal);
 }

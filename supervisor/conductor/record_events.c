@@ -231,7 +231,7 @@ void events_note_decision(struct conductor *c, const struct decide_input *in, co
     static const char *const names[DECIDE_ACTION_COUNT] = {
         [DECIDE_NOTHING] = "none",
         [DECIDE_START] = "start",
-        [DECIDE_ADOPT] = "adopt",
+        [DECIDE_ACCEPT_RUNNING] = "adopt",
         [DECIDE_STOP] = "stop",
         [DECIDE_TRANSFER] = "hand over",
         [DECIDE_PERMIT] = "permit",

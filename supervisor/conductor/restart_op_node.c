@@ -9,7 +9,7 @@
 static void kill_node(struct conductor *c, const struct restart_decision *restart)
 {
     LOG_WARN("Killing op-node to restart it", LOG_S("reason", restart->why));
-    c->io.node_kill(c->io.ctx, restart->why, restart->finds_own_head, restart->kind == RESTART_BY_DUMP_AND_KILL);
+    c->io.node_kill(c->io.ctx, restart->why, restart->disables_el_sync, restart->kind == RESTART_BY_DUMP_AND_KILL);
     /* No further command may go to this process, although conductor_on_node() reports its exit only later. */
     conductor_observe_sequencer(c, OBSERVED_NODE_DOWN);
 }

@@ -27,11 +27,12 @@ static void count_start(struct conductor *c, const struct msg_node_result *res)
 
 static void on_start_outcome(struct conductor *c, const struct outcome *o)
 {
-    events_note_sequencer(c, o->operation->verb == NODE_CMD_ADOPT ? RECORDED_SEQ_ADOPT : RECORDED_SEQ_START, o);
+    events_note_sequencer(c, o->operation->verb == NODE_CMD_ACCEPT_RUNNING ? RECORDED_SEQ_ADOPT : RECORDED_SEQ_START,
+                          o);
     if (o->has_failed)
         return;
     conductor_observe_sequencer(c, OBSERVED_RUNNING);
-    if (o->operation->verb != NODE_CMD_ADOPT)
+    if (o->operation->verb != NODE_CMD_ACCEPT_RUNNING)
         count_start(c, o->node);
 }
 

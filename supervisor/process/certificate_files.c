@@ -145,13 +145,13 @@ void certificate_files_on_result(struct certificate_files *f, const void *result
 {
     struct msg_certificates_result r;
     memcpy(&r, result, sizeof r);
-    if (r.is_used != 0 && f->is_awaiting_result) {
+    if (r.is_accepted != 0 && f->is_awaiting_result) {
         fd_close(&f->in_use.fd);
         f->in_use = f->pending;
         f->pending.fd = -1;
     }
     fd_close(&f->pending.fd);
-    f->is_rejected = r.is_used == 0;
+    f->is_rejected = r.is_accepted == 0;
     f->is_awaiting_result = false;
 }
 

@@ -187,16 +187,16 @@ void process_tree_begin_stop(struct process_tree *t, int signal, uint64_t now_ns
 }
 
 /* Signals or resumes one descendant if its turn has come. An orphan that has become a child of this process is
- * signalled now. A suspended process first waits until its parent has had FORWARD_NS to forward the signal. `now` is
- * the process's entry in `all`, the current list of descendants. */
-static void advance(struct process_tree *t, const struct tree_process *now, const struct process_list *all,
+ * signalled now. A suspended process first waits until its parent has had FORWARD_NS to forward the signal. `current`
+ * is the process's entry in `all`, the current list of descendants. */
+static void advance(struct process_tree *t, const struct tree_process *current, const struct process_list *all,
                     uint64_t now_ns)
 {
-    const bool is_adopted = now->parent == getpid();
-    struct tree_process *p = find(&t->known, now->pid);
+    const bool is_adopted = current->parent == getpid();
+    struct tree_process *p = find(&t->known, current->pid);
     if (p == NULL && is_adopted && t->known.count < PROCESS_LIST_MAX) {
         p = &t->known.processes[t->known.count++];
-        *p = *now;
+        *p = *current;
     }
     if (p == NULL || p->state == PROCESS_SIGNALLED)
         return;
@@ -205,13 +205,13 @@ static void advance(struct process_tree *t, const struct tree_process *now, cons
             signal_process(t, p, now_ns);
         return;
     }
-    const struct tree_process *parent = find(&t->known, now->parent);
+    const struct tree_process *parent = find(&t->known, current->parent);
     if (p->state != PROCESS_SUSPENDED || (parent != NULL && parent->state == PROCESS_SUSPENDED))
         return;
     const bool is_parent_signalled = parent != NULL && parent->state == PROCESS_SIGNALLED;
     if (is_parent_signalled && now_ns < parent->signalled_ns + FORWARD_NS)
         return;
-    if (is_parent_signalled && !is_handled_by_parent(t, now, all))
+    if (is_parent_signalled && !is_handled_by_parent(t, current, all))
         signal_process(t, p, now_ns);
     else
         resume(p);

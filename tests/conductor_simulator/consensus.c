@@ -293,7 +293,7 @@ static void take_supervisor_letter(struct node *n, const struct chan_msg *msg)
     case MSG_STATUS_REPORT:
         node_on_status_report(n, msg->body);
         break;
-    case MSG_RELEASE_HOLD:
+    case MSG_RESUMED:
         n->core.storage->identity.fresh_bootstrap = false;
         core_mark_dirty(&n->core);
         break;

@@ -27,7 +27,7 @@ void operator_restart_clients(struct world *w)
             h->trouble_ms = w->now_ms;
         } else if (w->now_ms >= h->trouble_ms + REACT_MS) {
             world_log(w, h, "operator restarts op-node, as doctor says");
-            h->opnode.finds_own_head = h->trouble == CLIENT_FAULT_NO_HEAD || h->trouble == CLIENT_FAULT_GAP;
+            h->opnode.disables_el_sync = h->trouble == CLIENT_FAULT_NO_HEAD || h->trouble == CLIENT_FAULT_GAP;
             h->trouble_ms = 0;
             opnode_kill(&h->opnode, RESTART_MS, 0);
         }

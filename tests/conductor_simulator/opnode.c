@@ -121,10 +121,10 @@ void opnode_start(struct opnode *o)
     o->committed = o->heavy.importing = 0;
     o->pending_count = o->heard_count = o->told_count = 0;
     o->status_free_ms = 0;
-    o->sight = w->like->first_head == FIRST_HEAD_AFTER_WORK                           ? SIGHT_HIDDEN
-               : w->like->first_head == FIRST_HEAD_FROM_PAYLOAD && !o->finds_own_head ? SIGHT_AWAITS_BLOCK
-                                                                                      : SIGHT_SHOWN;
-    o->finds_own_head = false;
+    o->sight = w->like->first_head == FIRST_HEAD_AFTER_WORK                             ? SIGHT_HIDDEN
+               : w->like->first_head == FIRST_HEAD_FROM_PAYLOAD && !o->disables_el_sync ? SIGHT_AWAITS_BLOCK
+                                                                                        : SIGHT_SHOWN;
+    o->disables_el_sync = false;
     opnode_reset_at_start(o);
     world_log(w, o->host, "op-node starts on block %u", (unsigned)opnode_head(o)->id.number);
     supervisor_tell_node(o->host, true);

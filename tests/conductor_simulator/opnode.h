@@ -68,8 +68,8 @@ struct opnode {
     bool up;
     uint32_t incarnation;
     uint64_t up_at_ms;
-    uint64_t kill_ms;    /* when its supervisor learns that a kill has ended it; 0: there is none */
-    bool finds_own_head; /* its next start is without execution-layer sync */
+    uint64_t kill_ms;      /* when its supervisor learns that a kill has ended it; 0: there is none */
+    bool disables_el_sync; /* its next start is without execution-layer sync */
     enum opnode_sight sight;
     uint64_t status_free_ms; /* until then, earlier callers wait for their status */
     uint64_t blank_until_ms, hang_until_ms, refuse_until_ms, stop_hangs_until_ms, syncing_until_ms, deaf_until_ms;

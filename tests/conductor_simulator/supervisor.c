@@ -80,14 +80,14 @@ static int on_node_restart(void *ctx)
     return 0;
 }
 
-static void on_node_kill(void *ctx, const char *why, bool finds_own_head, bool wants_dump)
+static void on_node_kill(void *ctx, const char *why, bool disables_el_sync, bool wants_dump)
 {
     struct host *h = ctx;
     struct opnode *o = &h->opnode;
     world_log(h->world, h, "kills op-node%s: %s", wants_dump ? " after a dump" : "", why);
     if (h->refusal.caller != 0) /* any other kill needs a flaw that was there before */
         truth_note_flaw(h, FLAW_GONE);
-    o->finds_own_head |= finds_own_head;
+    o->disables_el_sync |= disables_el_sync;
     if (o->up && o->kill_ms == 0)
         o->kill_ms = h->world->now_ms + 1 + dice_below(&h->world->dice, 20);
     opnode_wake(o);
@@ -170,7 +170,7 @@ void supervisor_kill(struct host *h)
         opnode_kill(&h->opnode, 0, 0);
     if (h->managed) {
         h->opnode.up_at_ms = NEVER;
-        h->opnode.finds_own_head = false;
+        h->opnode.disables_el_sync = false;
     }
     for (unsigned e = 0; e < EDGE_COUNT; e++)
         channel_clear(&h->channels[e]);

@@ -46,11 +46,11 @@ static int on_node(void *ctx)
     return 0;
 }
 
-static void on_kill(void *ctx, const char *why, bool finds_own_head, bool wants_dump)
+static void on_kill(void *ctx, const char *why, bool disables_el_sync, bool wants_dump)
 {
     (void)ctx;
     (void)wants_dump;
-    (void)finds_own_head;
+    (void)disables_el_sync;
     if (why == NULL)
         fail("op-node is killed without a reason", 0, 0);
 }

@@ -98,7 +98,7 @@ enum rolling_result rolling_check_restarted(const struct conductor_status *own, 
 /* Returns a number that orders the restarts, highest first. The current leader goes last, and the member that led when
  * the command began goes just before it. An op-node that is known to build blocks thus remains until a restarted one
  * has built some. */
-static unsigned restart_rank(const struct rolling_plan *plan, const char *name, const char *leader)
+static unsigned restart_priority(const struct rolling_plan *plan, const char *name, const char *leader)
 {
     if (strcmp(name, leader) == 0)
         return 1;
@@ -112,7 +112,7 @@ static unsigned find_pending(const struct rolling_plan *plan, const char *leader
 {
     unsigned best = plan->count, best_rank = 0;
     for (unsigned i = 0; i < plan->count; i++) {
-        const unsigned rank = restart_rank(plan, plan->members[i].name, leader);
+        const unsigned rank = restart_priority(plan, plan->members[i].name, leader);
         if (plan->members[i].state != ROLLING_PENDING)
             continue;
         ++*ret_count;

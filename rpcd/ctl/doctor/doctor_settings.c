@@ -183,7 +183,7 @@ void doctor_check_settings(struct doctor_report *r, const struct doctor_settings
         cJSON_ArrayForEach(setting, field_get(members[i].answer, "settings"))
         {
             const char *name = field_text(setting, "name");
-            if (!field_is(setting, "should_match") || find_first(members, count, name, NULL) != i)
+            if (!field_is_true(setting, "should_match") || find_first(members, count, name, NULL) != i)
                 continue;
             if (check_setting(r, members, count, name))
                 differing++;

@@ -54,7 +54,7 @@ int ctl_confirm_request(const struct ctl_request *req)
         return code;
     ask_cost(req, &cost);
     if (!req->is_yes && impact[0] == '\0' && field_number(cost.result, "blocks") > 0 &&
-        !field_is(cost.result, "needs_force"))
+        !field_is_true(cost.result, "needs_force"))
         snprintf(impact, sizeof impact, "The cluster may then be unable to recover these blocks.");
     /* With --yes, a command that discards no blocks prints nothing here, because existing scripts expect no output. */
     if (cost.result != NULL && (impact[0] != '\0' || field_number(cost.result, "blocks") > 0))
@@ -80,7 +80,7 @@ int ctl_dry_run(const struct ctl_request *req)
     else
         printf("%s\n%s%s%sThis was a dry run: nothing was changed.\n", field_text(cost.result, "text"), impact,
                impact[0] != '\0' ? "\n" : "",
-               field_is(cost.result, "needs_force") && !req->is_forced
+               field_is_true(cost.result, "needs_force") && !req->is_forced
                    ? "The leader would refuse this without --force.\n"
                    : "");
     cJSON_Delete(cost.result);

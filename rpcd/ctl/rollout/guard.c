@@ -73,7 +73,7 @@ static int patch(struct guard *g, const struct rollout_observation *o, const cha
 /* Holds back the rolling update. Kubernetes updates only the pods whose ordinal is at least the StatefulSet's
  * partition, so this raises the partition above all ordinals. That never stops a pod, so the patch need not fail if the
  * StatefulSet has changed since it was read. */
-static int hold(struct guard *g, const struct rollout_observation *o)
+static int hold_rollout(struct guard *g, const struct rollout_observation *o)
 {
     char body[128];
     snprintf(body, sizeof body, "{\"spec\":{\"updateStrategy\":{\"rollingUpdate\":{\"partition\":%d}}}}",
@@ -131,7 +131,7 @@ static int guard_once(struct guard *g, const struct rollout_observation *o, int6
     report(g, r, &plan);
     const int rc = changes_revision ? set_current_revision(g, o, plan.current_revision) : 0;
     if (plan.is_held && !r->is_held)
-        return hold(g, o);
+        return hold_rollout(g, o);
     if (changes_revision || o->is_stale)
         return rc;
     if (plan.replace != NULL)
@@ -152,10 +152,10 @@ static int prepare_once(struct guard *g, const struct rollout_observation *o, in
     report(g, &o->rollout, &plan);
     if (needs_lock)
         return lock(g, o, now_s + UPDATE_LOCK_S);
-    return plan.is_held ? hold(g, o) : 0;
+    return plan.is_held ? hold_rollout(g, o) : 0;
 }
 
-static int step(struct guard *g, const char *name)
+static int run_once(struct guard *g, const char *name)
 {
     struct rollout_observation o;
     int rc = rollout_observe(&g->client, name, &o);
@@ -178,7 +178,7 @@ static int repeat(struct guard *g, const char *name)
 {
     uint64_t worked_ms = clock_mono_ms();
     for (;;) {
-        const int rc = step(g, name);
+        const int rc = run_once(g, name);
         const bool is_prepare = g->next_replicas != 0;
         if (rc == 0) {
             worked_ms = clock_mono_ms();

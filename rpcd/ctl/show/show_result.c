@@ -44,7 +44,7 @@ static void print_settings(const cJSON *result)
     }
     printf("%-*s %-8s %s\n", width, "SETTING", "NEEDS", "VALUE");
     cJSON_ArrayForEach(item, field_get(result, "settings"))
-        printf("%-*s %-8s %s\n", width, text(item, "name"), field_is(item, "reloads") ? "reload" : "restart",
+        printf("%-*s %-8s %s\n", width, text(item, "name"), field_is_true(item, "reloads") ? "reload" : "restart",
                text(item, "value"));
     cJSON_ArrayForEach(item, field_get(result, "secret_fingerprints"))
     {

@@ -53,10 +53,11 @@ static struct decide_output keep_stopped(const struct decide_input *in, enum wai
 
 /* ---- decisions of a leader ---- */
 
-/* Decides whether to start the sequencer, or to accept one that is already running (DECIDE_ADOPT). Both actions replay
- * committed blocks to op-node. If an L1 reorg may have orphaned those blocks, in->recovery delays or replaces
- * `action`. */
-static struct decide_output start_or_adopt(const struct decide_input *in, enum decide_action action, const char *why)
+/* Decides whether to start the sequencer, or to accept one that is already running (DECIDE_ACCEPT_RUNNING). Both
+ * actions replay committed blocks to op-node. If an L1 reorg may have orphaned those blocks, in->recovery delays or
+ * replaces `action`. */
+static struct decide_output start_or_accept_running(const struct decide_input *in, enum decide_action action,
+                                                    const char *why)
 {
     if (!in->may_command)
         return wait_for(WAIT_OP_NODE, DECIDE_NEVER);
@@ -85,8 +86,8 @@ static struct decide_output decide_without_transfer(const struct decide_input *i
     if (in->mode == MODE_MANUAL || (in->mode == MODE_DRAIN && !runs))
         return wait_for(WAIT_OPERATOR, DECIDE_NEVER);
     if (runs)
-        return start_or_adopt(in, DECIDE_ADOPT, "the sequencer is already running");
-    return start_or_adopt(in, DECIDE_START, "leading");
+        return start_or_accept_running(in, DECIDE_ACCEPT_RUNNING, "the sequencer is already running");
+    return start_or_accept_running(in, DECIDE_START, "leading");
 }
 
 /* Shortens `wait` so that the next decision is made no later than the end of `other`. */

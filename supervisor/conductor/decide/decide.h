@@ -33,11 +33,11 @@ enum permit_status {
 
 enum decide_action {
     DECIDE_NOTHING,
-    DECIDE_START,    /* Replay blocks until op-node is on the consensus head, then start its sequencer. */
-    DECIDE_ADOPT,    /* Accept a sequencer that is already running, after replaying any blocks that it lacks. */
-    DECIDE_STOP,     /* Stop the sequencer, and cancel a start that is in progress. */
-    DECIDE_TRANSFER, /* Stop the sequencer if it runs, then transfer leadership to the failover target. */
-    DECIDE_PERMIT,   /* Grant the commit permit (see sequencer/commit_permit.h). */
+    DECIDE_START,          /* Replay blocks until op-node is on the consensus head, then start its sequencer. */
+    DECIDE_ACCEPT_RUNNING, /* Accept a sequencer that is already running, after replaying any blocks that it lacks. */
+    DECIDE_STOP,           /* Stop the sequencer, and cancel a start that is in progress. */
+    DECIDE_TRANSFER,       /* Stop the sequencer if it runs, then transfer leadership to the failover target. */
+    DECIDE_PERMIT,         /* Grant the commit permit (see sequencer/commit_permit.h). */
     DECIDE_START_ON_OWN_HEAD, /* Start the sequencer without a replay (see RECOVER_BY_OWN_HEAD_START). */
     DECIDE_ACTION_COUNT
 };

@@ -107,9 +107,9 @@ static enum permit_status find_permit(const struct situation *s, const struct as
 static struct wait find_start_wait(const struct situation *s, const struct assessment *a)
 {
     const struct facts *f = s->facts;
-    /* If the execution client has lost blocks, a sequencer that is already running is accepted (DECIDE_ADOPT) only once
-     * those blocks are back. A start of the sequencer need not wait, because it replays the lost blocks. The same holds
-     * for the replay that follows a rejected commit. */
+    /* If the execution client has lost blocks, a sequencer that is already running is accepted (DECIDE_ACCEPT_RUNNING)
+     * only once those blocks are back. A start of the sequencer need not wait, because it replays the lost blocks. The
+     * same holds for the replay that follows a rejected commit. */
     const bool needs_el_head = f->node.sequencer == SEQUENCER_RUNS && !s->sequencer.is_restoring_blocks;
     const struct wait waits[] = {
         {WAIT_OP_NODE, assessment_has(a, COND(NODE_EXITED) | COND(CONDUCTOR_DISABLED)) ? DECIDE_NEVER : 0},

@@ -163,9 +163,9 @@ static int compare(uint64_t a, uint64_t b)
 
 static int compare_faults(const struct rank *a, const struct rank *b)
 {
-    for (unsigned g = 0; g < CRITERION_COUNT; g++)
-        if (a->faults[g] != b->faults[g])
-            return compare(a->faults[g], b->faults[g]);
+    for (unsigned criterion = 0; criterion < CRITERION_COUNT; criterion++)
+        if (a->faults[criterion] != b->faults[criterion])
+            return compare(a->faults[criterion], b->faults[criterion]);
     return 0;
 }
 
@@ -176,9 +176,9 @@ unsigned rank_outranks(const struct rank *a, const struct rank *b)
         return a->eligibility > b->eligibility ? CRITERION_BIT(CRITERION_ELIGIBILITY) : 0;
     if (a->eligibility != ELIGIBILITY_FULL || compare_faults(a, b) >= 0)
         return 0;
-    for (unsigned g = 0; g < CRITERION_COUNT; g++)
-        if (a->faults[g] < b->faults[g])
-            criteria |= CRITERION_BIT(g);
+    for (unsigned criterion = 0; criterion < CRITERION_COUNT; criterion++)
+        if (a->faults[criterion] < b->faults[criterion])
+            criteria |= CRITERION_BIT(criterion);
     return criteria;
 }
 

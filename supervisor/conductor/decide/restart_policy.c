@@ -32,7 +32,7 @@ static struct restart_decision decide_for_gap(const struct facts *f)
     if (n->health.client.block.number + f->cluster.view.replay_depth < f->cluster.view.head.number)
         return (struct restart_decision){0};
     if (n->is_managed)
-        return (struct restart_decision){.why = why, .finds_own_head = f->opts->node_uses_el_sync};
+        return (struct restart_decision){.why = why, .disables_el_sync = f->opts->node_uses_el_sync};
     if (n->health.client.kind == CLIENT_AUTO || op_node_has_quirk(n, QUIRK_RESET_HARMS) || !facts_may_command(f))
         return (struct restart_decision){0};
     return (struct restart_decision){.why = why, .kind = RESTART_DERIVATION_ONLY};
@@ -55,11 +55,11 @@ struct restart_decision restart_policy_for_fault(const struct facts *f, const st
     case CLIENT_FAULT_BLOCK_UNSEEN:
         return (struct restart_decision){
             .why = "op-node needs a restart to see the large block that its execution client imported",
-            .finds_own_head = f->opts->node_uses_el_sync};
+            .disables_el_sync = f->opts->node_uses_el_sync};
     case CLIENT_FAULT_NO_HEAD:
         if (f->opts->node_uses_el_sync && is_head_awaited(f))
             return (struct restart_decision){
-                .why = "op-node needs a block to find its head, and there is none to replay", .finds_own_head = true};
+                .why = "op-node needs a block to find its head, and there is none to replay", .disables_el_sync = true};
         return (struct restart_decision){0};
     case CLIENT_FAULT_GAP:
         return decide_for_gap(f);

@@ -223,9 +223,9 @@ bool facts_may_command(const struct facts *f)
     return f->healthd_up && facts_ownership(f).may_command;
 }
 
-static bool is_cluster_paused(const struct controls *o)
+static bool is_cluster_paused(const struct controls *controls)
 {
-    return halt_is_by_pausing(o->orders.halt) && o->orders.halt_serial != o->resumed_halt_serial;
+    return halt_is_by_pausing(controls->orders.halt) && controls->orders.halt_serial != controls->resumed_halt_serial;
 }
 
 bool facts_is_paused(const struct facts *f)

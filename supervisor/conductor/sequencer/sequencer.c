@@ -38,7 +38,7 @@ bool sequencer_follow_plan(struct sequencer *q)
 
 void sequencer_start(struct sequencer *q, enum node_verb verb)
 {
-    operation_begin(q, verb == NODE_CMD_RESTART ? EVENT_WANT_RESTART : EVENT_WANT_START,
+    operation_begin(q, verb == NODE_CMD_START_ON_OWN_HEAD ? EVENT_WANT_RESTART : EVENT_WANT_START,
                     &(struct operation){.verb = verb});
 }
 
@@ -101,9 +101,9 @@ static void on_rewind(struct sequencer *q)
     replay_cancel(q);
     permit_on_event(q, PERMIT_HEAD_REWOUND, "consensus discarded blocks");
     q->start = (struct retry){0};
-    if (!sequencer_is_starting(q->step) || q->operation.verb == NODE_CMD_RESTART)
+    if (!sequencer_is_starting(q->step) || q->operation.verb == NODE_CMD_START_ON_OWN_HEAD)
         return;
-    if (q->operation.verb == NODE_CMD_ADOPT)
+    if (q->operation.verb == NODE_CMD_ACCEPT_RUNNING)
         sequencer_on_event(q, EVENT_CANCEL);
     else /* The start in progress could still take effect on the discarded head, so a stop must follow it. */
         sequencer_stop(q);

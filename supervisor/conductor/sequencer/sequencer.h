@@ -25,8 +25,8 @@ struct leadership_transfer {
 };
 
 struct operation {
-    /* The kind of a start: NODE_CMD_TAKEOVER for a normal one, NODE_CMD_ADOPT if the sequencer is already running, or
-     * NODE_CMD_RESTART for a start on op-node's own head. */
+    /* The kind of a start: NODE_CMD_TAKEOVER for a normal one, NODE_CMD_ACCEPT_RUNNING if the sequencer is already
+     * running, or NODE_CMD_START_ON_OWN_HEAD for a start on op-node's own head. */
     enum node_verb verb;
     bool is_partial;     /* op-node lacks more blocks than one export holds, so this start only replays blocks. */
     uint64_t request_id; /* The ID of the request whose answer the current step awaits. */

@@ -24,7 +24,7 @@ void start_request_export(struct sequencer *q)
      * is above them. */
     if (q->permit.state == PERMIT_RESTORING)
         body.above_number = min_u64(body.above_number, saturating_sub(q->permit.first_missing, 1));
-    if (q->operation.verb != NODE_CMD_ADOPT)
+    if (q->operation.verb != NODE_CMD_ACCEPT_RUNNING)
         operation_log_begin(q, "starting sequencer");
     operation_request(q, ROLE_CONSENSUS, MSG_EXPORT, &body, -1, body.deadline_mono_ns);
 }
@@ -32,7 +32,7 @@ void start_request_export(struct sequencer *q)
 void start_request_own_head(struct sequencer *q)
 {
     const struct facts *f = q->facts;
-    struct msg_node_cmd cmd = sequencer_make_command(q, NODE_CMD_RESTART, LIMIT_START_MS);
+    struct msg_node_cmd cmd = sequencer_make_command(q, NODE_CMD_START_ON_OWN_HEAD, LIMIT_START_MS);
     cmd.head_valid = 1;
     cmd.head = f->node.health.unsafe_head;
     q->operation.l1_head = f->node.health.facts.node_l1.head;
@@ -52,7 +52,8 @@ void start_fail(struct sequencer *q, const struct step_result *r)
     else
         q->start.rejections = 0;
     q->start.not_before_ns = sequencer_after(q, limit_backoff_ms(q->start.failures, LIMIT_RETRY_MS, LIMIT_RESPONSE_MS));
-    operation_log_failure(q, q->operation.verb == NODE_CMD_ADOPT ? "adopt sequencer" : "start sequencer", r->text);
+    operation_log_failure(q, q->operation.verb == NODE_CMD_ACCEPT_RUNNING ? "adopt sequencer" : "start sequencer",
+                          r->text);
 }
 
 void start_on_export_result(struct sequencer *q, const struct chan_msg *msg)
@@ -78,7 +79,7 @@ void start_on_export_result(struct sequencer *q, const struct chan_msg *msg)
     if (rc != 0)
         operation_handle(q, EVENT_FAILED, &r);
     else if (method == RECOVER_BY_REPLAY ||
-             (method == RECOVER_BY_STOP_AND_REPLAY && q->operation.verb != NODE_CMD_ADOPT))
+             (method == RECOVER_BY_STOP_AND_REPLAY && q->operation.verb != NODE_CMD_ACCEPT_RUNNING))
         operation_handle(q, EVENT_DONE, &r);
     else /* op-node has rewound since the export was requested, so the blocks must not be replayed now. */
         sequencer_on_event(q, EVENT_CANCEL);
@@ -98,7 +99,7 @@ static void note_ahead(struct sequencer *q, const struct msg_node_result *res)
 
 static const char *describe_start(const struct sequencer *q, const struct msg_node_result *res)
 {
-    if (q->operation.verb == NODE_CMD_ADOPT)
+    if (q->operation.verb == NODE_CMD_ACCEPT_RUNNING)
         return "sequencer is already running on the consensus head";
     return res->rc == NODE_OK ? "started sequencer" : "sequencer was already running";
 }
@@ -121,13 +122,13 @@ static bool has_succeeded(const struct sequencer *q, const struct msg_node_resul
     case NODE_OK:
         return true;
     case NODE_ALREADY:
-        return q->operation.verb != NODE_CMD_RESTART;
+        return q->operation.verb != NODE_CMD_START_ON_OWN_HEAD;
     case NODE_AHEAD:
-        /* An already running sequencer (NODE_CMD_ADOPT) keeps committing blocks while its head is verified. That head
-         * may therefore be above the last exported block, and still be the current consensus head. If the export held
-         * only part of the missing blocks, a higher head is merely progress. */
-        return q->operation.is_partial ||
-               (q->operation.verb == NODE_CMD_ADOPT && block_id_equal(&q->facts->cluster.last.head, &res->head));
+        /* An already running sequencer (NODE_CMD_ACCEPT_RUNNING) keeps committing blocks while its head is verified.
+         * That head may therefore be above the last exported block, and still be the current consensus head. If the
+         * export held only part of the missing blocks, a higher head is merely progress. */
+        return q->operation.is_partial || (q->operation.verb == NODE_CMD_ACCEPT_RUNNING &&
+                                           block_id_equal(&q->facts->cluster.last.head, &res->head));
     default:
         return false;
     }
@@ -142,7 +143,7 @@ void start_on_result(struct sequencer *q, const struct step_result *r)
         operation_handle(q, EVENT_FAILED, r);
         return;
     }
-    if (q->operation.verb == NODE_CMD_RESTART) {
+    if (q->operation.verb == NODE_CMD_START_ON_OWN_HEAD) {
         operation_report(q, OUTCOME_OWN_HEAD, res);
     } else if (q->operation.is_partial) {
         /* op-node has received only part of the blocks that it lacks. The next decision begins another start, which

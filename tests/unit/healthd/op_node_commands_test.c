@@ -132,7 +132,7 @@ static void test_takeover_stops_at_the_head_though_more_is_exported(void **state
 static void test_adopt_does_not_start(void **state)
 {
     struct bench *b = *state;
-    assert_int_equal(adopt(b, NODE_CMD_ADOPT, 102, 101, 102, 5000), NODE_OK);
+    assert_int_equal(adopt(b, NODE_CMD_ACCEPT_RUNNING, 102, 101, 102, 5000), NODE_OK);
     assert_int_equal(last(b)->sequencer_active, NODE_DONT_KNOW);
     assert_int_equal(fake_node_head(b->node).number, 102);
     assert_false(fake_node_is_active(b->node));
@@ -301,7 +301,7 @@ static void test_a_stop_ends_a_takeover(void **state)
     int fd = fake_export(101, 101);
     fake_node_set_mode(b->node, FAKE_POST, FAKE_IGNORES, NULL);
     submit(b, 1, NODE_CMD_TAKEOVER, &head, fd, 1, 30000);
-    submit(b, 2, NODE_CMD_ADOPT, &head, fd, 1, 30000);
+    submit(b, 2, NODE_CMD_ACCEPT_RUNNING, &head, fd, 1, 30000);
     fd_close(&fd);
     while (fake_node_calls(b->node, FAKE_POST) == 0)
         turn(b);
@@ -354,7 +354,7 @@ static void test_node_down_ends_everything(void **state)
     struct block_id head = fake_block(100);
     fake_node_set_mode(b->node, FAKE_START, FAKE_HANGS, NULL);
     submit(b, 1, NODE_CMD_START, &head, -1, 0, 30000);
-    submit(b, 2, NODE_CMD_ADOPT, &head, -1, 0, 30000);
+    submit(b, 2, NODE_CMD_ACCEPT_RUNNING, &head, -1, 0, 30000);
     while (fake_node_calls(b->node, FAKE_START) == 0)
         turn(b);
     assert_true(commands_may_be_active(b->commands));

@@ -100,7 +100,7 @@ static void check_rows(enum client_kind kind, const struct row *rows, size_t cou
     assert_int_equal(payloads_open(fd, HEAD - FIRST + 1, &records, text, sizeof text), 0);
     for (const struct row *r = rows; r < rows + count; r++) {
         const enum node_verb idle = (r->options & STARTS) != 0 ? NODE_CMD_TAKEOVER : NODE_CMD_FOLLOW;
-        const struct msg_node_cmd cmd = {.verb = (r->options & RUNS) != 0 ? NODE_CMD_ADOPT : idle,
+        const struct msg_node_cmd cmd = {.verb = (r->options & RUNS) != 0 ? NODE_CMD_ACCEPT_RUNNING : idle,
                                          .head_valid = (r->options & NEW_CHAIN) == 0,
                                          .head = name((r->options & NEW_CHAIN) == 0 ? HEAD : 0),
                                          .client_kind = kind,

@@ -50,11 +50,11 @@ static void test_nothing_is_done_to_an_op_node_that_has_moved(void **state)
 {
     struct bench *b = *state;
     assert_int_equal(command(b, NODE_CMD_RESET, 101), NODE_REWOUND);
-    assert_int_equal(command(b, NODE_CMD_RESTART, 101), NODE_REWOUND);
+    assert_int_equal(command(b, NODE_CMD_START_ON_OWN_HEAD, 101), NODE_REWOUND);
     assert_int_equal(last(b)->head.number, 100);
     fake_node_set_blank(b->node, true); /* it resets already */
     assert_int_equal(command(b, NODE_CMD_RESET, 100), NODE_REWOUND);
-    assert_int_equal(command(b, NODE_CMD_RESTART, 100), NODE_REWOUND);
+    assert_int_equal(command(b, NODE_CMD_START_ON_OWN_HEAD, 100), NODE_REWOUND);
     assert_int_equal(fake_node_calls(b->node, FAKE_RESET) + fake_node_calls(b->node, FAKE_START), 0);
 }
 
@@ -63,7 +63,7 @@ static void test_a_restart(void **state)
     struct bench *b = *state;
     for (unsigned starts = 1; starts <= 3; starts++) {           /* first it is idle, then it runs */
         b->kind = starts == 3 ? CLIENT_UNKNOWN : CLIENT_OP_NODE; /* which must also refuse a second stop */
-        assert_int_equal(command(b, NODE_CMD_RESTART, 100), NODE_OK);
+        assert_int_equal(command(b, NODE_CMD_START_ON_OWN_HEAD, 100), NODE_OK);
         assert_int_equal(last(b)->sequencer_active, NODE_YES);
         assert_true(fake_node_is_active(b->node) && commands_may_be_active(b->commands));
         assert_int_equal(fake_node_calls(b->node, FAKE_START), starts);
@@ -78,11 +78,11 @@ static void test_no_restart_of_a_client_that_stops_twice(void **state)
     struct bench *b = *state;
     b->kind = CLIENT_UNKNOWN;
     fake_node_set_mode(b->node, FAKE_STOP, FAKE_RESULT, "null");
-    assert_int_equal(command(b, NODE_CMD_RESTART, 100), NODE_REFUSED);
+    assert_int_equal(command(b, NODE_CMD_START_ON_OWN_HEAD, 100), NODE_REFUSED);
     assert_int_equal(last(b)->sequencer_active, NODE_NO);
     assert_int_equal(fake_node_calls(b->node, FAKE_STOP), 2);
     fake_node_set_mode(b->node, FAKE_STOP, FAKE_ERROR, "out of order");
-    assert_int_equal(command(b, NODE_CMD_RESTART, 100), NODE_REFUSED);
+    assert_int_equal(command(b, NODE_CMD_START_ON_OWN_HEAD, 100), NODE_REFUSED);
     assert_int_equal(fake_node_calls(b->node, FAKE_START), 0);
 }
 
@@ -91,7 +91,7 @@ static void test_a_stop_ends_a_restart(void **state)
     struct bench *b = *state;
     const struct block_id head = fake_block(100);
     fake_node_set_mode(b->node, FAKE_SYNC, FAKE_HANGS, NULL);
-    submit(b, 1, NODE_CMD_RESTART, &head, -1, 0, 20000);
+    submit(b, 1, NODE_CMD_START_ON_OWN_HEAD, &head, -1, 0, 20000);
     run_until_called(b, FAKE_SYNC);
     submit(b, 2, NODE_CMD_STOP, NULL, -1, 0, 20000);
     run_until(b, 2);

@@ -134,7 +134,7 @@ static void one_op_node_silences_the_alarm_and_prunes_nothing(void **state)
     (void)update(L1_HEAD);
     assert_int_equal(update(LATER), 0);
     assert_int_equal(block_index_marks(block_index).safe, 0);
-    assert_int_equal(mark.claimed, 115);
+    assert_int_equal(mark.highest_reported, 115);
 }
 
 static void nothing_is_pruned_before_its_mark_is_replicated(void **state)
@@ -203,7 +203,7 @@ static void the_margin_starts_only_when_a_quorum_reports_l1(void **state)
     }
     prune_mark_update(&m, block_index, &members);
     assert_int_equal(m.number, 0);
-    assert_int_equal(m.next, 110);
+    assert_int_equal(m.candidate, 110);
 }
 
 static void nothing_is_pruned_without_a_head(void **state)

@@ -42,7 +42,7 @@ static struct payload_verdict ask(const struct payload_input *in)
 
 static void grant_permit(struct payload_input *in)
 {
-    in->permit = (struct replace_permit){.granted = true, .term = TERM, .granted_ns = NOW - 100};
+    in->permit = (struct granted_permit){.granted = true, .term = TERM, .granted_ns = NOW - 100};
 }
 
 /* has_discarded: the chain had the blocks 98 to 106 of both forks before. */

@@ -22,7 +22,7 @@ static bool is_resumed(struct cluster *c, void *ctx)
 void resume(unsigned i)
 {
     const struct msg_empty empty = {0};
-    assert_int_equal(chan_send(cluster.nodes[i].sup, MSG_RELEASE_HOLD, 0, &empty, -1), 0);
+    assert_int_equal(chan_send(cluster.nodes[i].sup, MSG_RESUMED, 0, &empty, -1), 0);
     assert_true(cluster_run(&cluster, LEADER_MS, is_resumed, &cluster.nodes[i]));
 }
 

@@ -128,7 +128,7 @@ static void test_which_fault_gets_a_restart(void **state)
     static const struct {
         enum client_fault fault;
         enum twist twist;
-        bool is_killed, finds_own_head;
+        bool is_killed, disables_el_sync;
     } rows[] = {
         {CLIENT_FAULT_NONE, PLAIN, false, false},       {CLIENT_FAULT_TOO_LARGE, PLAIN, false, false},
         {CLIENT_FAULT_WEDGED, PLAIN, true, false},      {CLIENT_FAULT_WEDGED, FOLLOWS, true, false},
@@ -156,7 +156,7 @@ static void test_which_fault_gets_a_restart(void **state)
         f->more.client.fault = rows[i].fault;
         fake_heads(f, 10, 10, NODE_NO);
         fake_run_ms(f, 1000);
-        if (f->node_kills != rows[i].is_killed || f->finds_own_head != rows[i].finds_own_head)
+        if (f->node_kills != rows[i].is_killed || f->disables_el_sync != rows[i].disables_el_sync)
             fail_msg("row %zu: %u kills", i, f->node_kills);
     }
 }
@@ -289,7 +289,7 @@ static void test_who_is_stopped_at_a_gap(void **state)
             if (fake_count(f, MSG_EXPORT) == 0)
                 continue;
             fake_export_result(f, fake_take(f, MSG_EXPORT).request_id, 0);
-            struct fake_sent adopt = expect_command(NODE_CMD_ADOPT);
+            struct fake_sent adopt = expect_command(NODE_CMD_ACCEPT_RUNNING);
             adopt.body.node_cmd.head = fake_block(head);
             fake_node_result(f, &adopt, NODE_AHEAD, NODE_YES);
         }

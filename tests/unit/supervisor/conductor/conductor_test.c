@@ -222,7 +222,7 @@ static void test_beside_a_live_sequencer(void **state)
     struct fake_sent s = fake_take(f, MSG_EXPORT);
     fake_export_result(f, s.request_id, 0);
     s = fake_take(f, MSG_NODE_CMD);
-    assert_int_equal(s.body.node_cmd.verb, NODE_CMD_ADOPT);
+    assert_int_equal(s.body.node_cmd.verb, NODE_CMD_ACCEPT_RUNNING);
     fake_node_result(f, &s, NODE_OK, NODE_YES);
     (void)fake_take(f, MSG_PERMIT);
     fake_expect_none(f, MSG_NODE_CMD);
@@ -371,7 +371,7 @@ static void test_consensus_restarts_under_a_sequencing_leader(void **state)
     fake_leadership(f, 2, true, "a");
     fake_export_result(f, fake_take(f, MSG_EXPORT).request_id, 0);
     struct fake_sent s = fake_take(f, MSG_NODE_CMD);
-    assert_int_equal(s.body.node_cmd.verb, NODE_CMD_ADOPT);
+    assert_int_equal(s.body.node_cmd.verb, NODE_CMD_ACCEPT_RUNNING);
     fake_node_result(f, &s, NODE_OK, NODE_YES);
     assert_int_equal(fake_take(f, MSG_PERMIT).body.permit.term, 2);
     /* If another node won the election, the sequencer is stopped. */

@@ -54,7 +54,7 @@ static bool is_allowed(const struct decide_input *in, enum decide_action action)
     case DECIDE_START:
         return may_start && in->mode == MODE_SEQUENCE && in->sequencer != SEQUENCER_RUNS &&
                recovery_method_replays(in->recovery);
-    case DECIDE_ADOPT:
+    case DECIDE_ACCEPT_RUNNING:
         return may_start && in->sequencer == SEQUENCER_RUNS && in->recovery == RECOVER_BY_REPLAY &&
                in->permit == PERMIT_STATUS_NONE;
     case DECIDE_START_ON_OWN_HEAD:

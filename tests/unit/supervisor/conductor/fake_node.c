@@ -57,13 +57,13 @@ static int on_node_restart(void *ctx)
     return 0;
 }
 
-static void on_node_kill(void *ctx, const char *why, bool finds_own_head, bool wants_dump)
+static void on_node_kill(void *ctx, const char *why, bool disables_el_sync, bool wants_dump)
 {
     struct fake_node *f = ctx;
     assert_non_null(why);
     f->node_kills++;
     f->node_dumps += wants_dump;
-    f->finds_own_head = finds_own_head;
+    f->disables_el_sync = disables_el_sync;
 }
 
 static int on_worker_restart(void *ctx, enum proc_role role)

@@ -45,7 +45,7 @@ struct fake_node {
     struct msg_health more;          /* what fake_heads reports besides the heads */
     unsigned records, publishes, stop_finished, node_starts, node_stops, node_restarts, node_kills, node_dumps,
         worker_restarts;
-    bool finds_own_head; /* of the last kill */
+    bool disables_el_sync; /* of the last kill */
     struct page_supervisor page;
     /* consensus's page */
     struct page_writer *writer;

@@ -29,7 +29,7 @@ static void answer_adopt(uint64_t above, enum node_rc rc)
     assert_int_equal(s.body.export.above_number, above);
     fake_export_result(f, s.request_id, 0);
     s = fake_take(f, MSG_NODE_CMD);
-    assert_int_equal(s.body.node_cmd.verb, NODE_CMD_ADOPT);
+    assert_int_equal(s.body.node_cmd.verb, NODE_CMD_ACCEPT_RUNNING);
     if (rc == NODE_AHEAD)
         s.body.node_cmd.head.number += 5; /* op-node's own head */
     fake_node_result(f, &s, rc, NODE_YES);

@@ -53,7 +53,7 @@ static void test_an_adoption_is_no_progress(void **state)
         (void)expect_command(NODE_CMD_CHECK);
         fake_heads(f, 13, 13, NODE_YES);
         fake_export_result(f, fake_take(f, MSG_EXPORT).request_id, 0);
-        const struct fake_sent adopt = expect_command(NODE_CMD_ADOPT);
+        const struct fake_sent adopt = expect_command(NODE_CMD_ACCEPT_RUNNING);
         fake_node_result(f, &adopt, NODE_OK, NODE_YES);
     }
     fake_run_ms(f, LATE_MS - 2000);

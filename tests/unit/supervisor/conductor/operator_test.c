@@ -390,7 +390,7 @@ static void test_fresh_bootstrap_waits_for_resume(void **state)
     struct fake_sent s = fake_take(f, MSG_ADMIN_RESULT);
     assert_int_equal(s.body.admin_result.rc, 0);
     assert_int_equal(f->page.paused, 0);
-    (void)fake_take(f, MSG_RELEASE_HOLD);
+    (void)fake_take(f, MSG_RESUMED);
     wait_for_turn();
     s = fake_take(f, MSG_EXPORT);
     assert_int_equal(s.body.export.above_number, 0);
@@ -404,7 +404,7 @@ static void test_fresh_bootstrap_waits_for_resume(void **state)
      */
     fake_deliver(f, MSG_LEADERSHIP, &m);
     assert_int_equal(f->page.paused, 0);
-    (void)fake_take(f, MSG_RELEASE_HOLD);
+    (void)fake_take(f, MSG_RESUMED);
 }
 
 /* healthd refuses some of many checks at a time. That says nothing about the sequencer. */
@@ -447,7 +447,7 @@ static void test_no_resume_beside_another_sequencer(void **state)
     assert_int_equal(s.body.admin_result.rc, OC_ECONFLICT);
     assert_int_equal(f->page.paused, 1);
     assert_int_equal(f->record.reason, READY_SPLIT_BRAIN);
-    fake_expect_none(f, MSG_RELEASE_HOLD);
+    fake_expect_none(f, MSG_RESUMED);
     fake_expect_none(f, MSG_EXPORT);
     /* When the other sequencer is gone, an operator can resume this cluster. */
     fake_run_ms(f, 11000);

@@ -181,11 +181,11 @@ static void test_a_leader_on_discarded_blocks_is_restarted_once_for_each_l1_head
         assert_true(f->page.denies_leadership); /* or op-node would seal the refused block for ever, and not stop */
         fake_node_result(f, &s, NODE_OK, NODE_NO);
         assert_false(f->page.denies_leadership);
-        s = expect_command(NODE_CMD_RESTART);
+        s = expect_command(NODE_CMD_START_ON_OWN_HEAD);
         assert_int_equal(s.body.node_cmd.head.number, 10);
         fake_node_result(f, &s, NODE_OK, NODE_YES);
         stay(3000, 10, NODE_YES);
-        assert_int_equal(count_commands(NODE_CMD_STOP) + count_commands(NODE_CMD_RESTART), 0);
+        assert_int_equal(count_commands(NODE_CMD_STOP) + count_commands(NODE_CMD_START_ON_OWN_HEAD), 0);
         set_l1_head(l1);
         stay(250, 10, NODE_YES);
     }

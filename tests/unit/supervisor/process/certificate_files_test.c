@@ -43,9 +43,9 @@ static bool is_sent(void)
     return false;
 }
 
-static void answer(bool is_used)
+static void answer(bool is_accepted)
 {
-    const struct msg_certificates_result result = {.is_used = is_used};
+    const struct msg_certificates_result result = {.is_accepted = is_accepted};
     certificate_files_on_result(&files, &result);
 }
 
