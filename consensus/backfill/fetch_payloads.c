@@ -27,8 +27,8 @@ static uint64_t find_missing(const struct core *core, const struct backfill *bac
 {
     const uint64_t newest = retained_first(core, backfill) - 1,
                    next = backfill->rewind->recovery.watch.highest.number + 1;
-    const bool is_stuck = backfill->rewind->recovery.watch.is_l1_exhausted;
-    for (uint64_t number = next; is_stuck && number < newest && number - next < LOOK_AHEAD_BLOCKS; number++)
+    const bool is_l1_exhausted = backfill->rewind->recovery.watch.is_l1_exhausted;
+    for (uint64_t number = next; is_l1_exhausted && number < newest && number - next < LOOK_AHEAD_BLOCKS; number++)
         if (!retained_has_number(core, number))
             return should_fetch(core, backfill, number) ? number : newest;
     return newest;
@@ -130,8 +130,11 @@ void fetch_tick(struct core *core, struct backfill *backfill, uint64_t now_ms)
     if (f->state != FETCH_IDLE || !is_due(core, backfill))
         return;
     /* A different block is missing now, so the backoff for the previous one is cleared. */
-    if (f->backoff_ms != 0 && f->number != find_missing(core, backfill))
-        f->backoff_ms = f->until_ms = f->failed_members = 0;
+    if (f->backoff_ms != 0 && f->number != find_missing(core, backfill)) {
+        f->backoff_ms = 0;
+        f->until_ms = 0;
+        f->failed_members = 0;
+    }
     if (now_ms >= f->until_ms)
         begin_round(core, backfill, now_ms);
 }
@@ -179,7 +182,7 @@ bool fetch_is_expected(const struct core *core, const struct backfill *backfill,
 {
     if (!retained_is_on_disk(core) || number < block_index_history_first(state_block_index(core->state)))
         return false;
-    bool is_stuck = backfill->fetch.backoff_ms != 0 && backfill->fetch.number == find_missing(core, backfill);
+    bool is_backing_off = backfill->fetch.backoff_ms != 0 && backfill->fetch.number == find_missing(core, backfill);
     return backfill->retained.is_scanning || backfill->retained.disk.is_loading ||
-           (should_fetch(core, backfill, number) && !is_stuck);
+           (should_fetch(core, backfill, number) && !is_backing_off);
 }

@@ -85,7 +85,7 @@ void core_send_rpcd(struct core *core, enum msg_type type, uint64_t request_id, 
 /* Replies to an operator's request with MSG_MEMBER_RESULT. If `text` is NULL or empty, a failure gets the error code's
  * standard text. */
 void core_reply(struct core *core, uint64_t request_id, int rc, const char *text);
-/* Rewrites this worker's shared status page now, for a change that must be visible before the next message is sent. */
+/* Rewrites this worker's shared page now, for a change that must be visible before the next message is sent. */
 void core_publish_page(struct core *core);
 /* Makes the worker exit after the current loop iteration. */
 void core_exit(struct core *core, int code);

@@ -79,6 +79,9 @@ static int choose_first_block(struct core *core, struct exports *exports, struct
     return job->fd < 0 ? job->fd : 0;
 }
 
+/* The copying functions return this when the export is complete, 0 when it must continue, or a negative error code. */
+#define COPY_FINISHED 1
+
 /* Handles a payload that cannot be read. If the export has already copied some payloads, it ends with those. Otherwise
  * it chooses its first block again. */
 static int on_missing_payload(struct exports *exports, struct payload_export *job, uint64_t now_ns)
@@ -86,7 +89,7 @@ static int on_missing_payload(struct exports *exports, struct payload_export *jo
     retained_note_missing(&exports->backfill->retained, job->block.number);
     job->state = EXPORT_CHOOSING;
     job->next_step_ns = now_ns + RETRY_NS;
-    return job->result.record_count > 0;
+    return job->result.record_count > 0 ? COPY_FINISHED : 0;
 }
 
 /* Appends up to *left bytes of the current payload record to the memfd. Each record is preceded by its length. */
@@ -110,7 +113,9 @@ static int copy_part(struct payload_export *job, size_t *left, uint64_t now_ns)
     job->result.total_bytes += sizeof len + len;
     bool is_full = job->result.record_count >= EXPORT_BLOCKS_MAX || job->result.total_bytes >= EXPORT_BYTES_MAX ||
                    now_ns >= job->soft_deadline_ns;
-    return job->last.number == job->result.head.number || (is_full && !job->has_gap);
+    if (job->last.number == job->result.head.number || (is_full && !job->has_gap))
+        return COPY_FINISHED;
+    return 0;
 }
 
 static int copy_payloads(struct core *core, struct exports *exports, struct payload_export *job, uint64_t now_ns)

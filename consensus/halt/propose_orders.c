@@ -279,7 +279,7 @@ void orders_report_applied(struct core *core, enum halt_kind before)
     const struct order_command *command = &state_orders(core->state)->last;
     if (texts[command->verb] == NULL || (command->verb == ORDER_VERB_END_HALT && before == HALT_PREPARED))
         return;
-    LOG_WARN(texts[command->verb], LOG_S(command->verb >= ORDER_VERB_DRAIN ? "member" : "reason", command->text),
-             LOG_S("by", command->by));
+    const bool names_member = command->verb == ORDER_VERB_DRAIN || command->verb == ORDER_VERB_UNDRAIN;
+    LOG_WARN(texts[command->verb], LOG_S(names_member ? "member" : "reason", command->text), LOG_S("by", command->by));
     core_send_supervisor(core, MSG_ORDER_APPLIED, 0, command, -1);
 }

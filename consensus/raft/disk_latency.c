@@ -10,7 +10,9 @@
 static int compare_shortest_first(const void *a, const void *b)
 {
     const uint64_t *x = a, *y = b;
-    return (*x > *y) - (*x < *y);
+    if (*x == *y)
+        return 0;
+    return *x < *y ? -1 : 1;
 }
 
 static void add_write(struct driver *d, uint64_t took_ms)

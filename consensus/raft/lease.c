@@ -201,7 +201,9 @@ void driver_check_earlier_leases(struct driver *d)
 static int compare_latest_first(const void *a, const void *b)
 {
     const uint64_t *x = a, *y = b;
-    return (*x < *y) - (*x > *y);
+    if (*x == *y)
+        return 0;
+    return *x > *y ? -1 : 1;
 }
 
 uint64_t driver_lease_end_ms(const struct driver *d)

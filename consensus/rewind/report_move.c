@@ -92,7 +92,7 @@ void report_move_rewind(struct core *core, struct rewind *rewind, const struct m
     if (event->acknowledged_count > 0)
         rewind->rewinds_total++;
     rewind->rewound_blocks_total += event->acknowledged_count;
-    core_publish_page(core); /* The supervisor reads the status page on MSG_HEAD_EVENT, so update it first. */
+    core_publish_page(core); /* The supervisor reads the shared page on MSG_HEAD_EVENT, so update it first. */
     core_send_supervisor(core, MSG_HEAD_EVENT, 0, event, -1);
 }
 

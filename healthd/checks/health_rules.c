@@ -135,13 +135,13 @@ bool check_lost_blocks(struct check_el_head *head, uint64_t node_number, uint64_
     bool stays_behind = is_behind && head->is_behind && el_number + slack < head->node_number;
     if (el_number != UINT64_MAX && !is_lower)
         head->number = el_number;
-    const bool stays_lower = is_lower && head->lost_count > 0;
+    const bool stays_lower = is_lower && head->loss != LOSS_NONE;
     if (stays_behind || stays_lower)
-        head->lost_count = 2;
+        head->loss = LOSS_CONFIRMED;
     else if (is_lower || is_behind)
-        head->lost_count = 1;
+        head->loss = LOSS_SUSPECTED;
     else
-        head->lost_count = 0;
+        head->loss = LOSS_NONE;
     head->is_behind = is_behind;
     head->node_number = node_number;
     head->last_number = el_number;
@@ -150,7 +150,7 @@ bool check_lost_blocks(struct check_el_head *head, uint64_t node_number, uint64_
 
 bool check_is_loss_confirmed(const struct check_el_head *head)
 {
-    return head->lost_count >= 2;
+    return head->loss == LOSS_CONFIRMED;
 }
 
 void check_evaluate(const struct config_healthd *config, const struct check_facts *f, struct boost_tolerance *tolerance,

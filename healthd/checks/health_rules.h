@@ -50,6 +50,13 @@ struct check_result {
     uint32_t failing;          /* A HEALTH_BIT for each rule that failed. */
 };
 
+/* Whether the execution client has lost blocks that it had before. */
+enum block_loss {
+    LOSS_NONE,
+    LOSS_SUSPECTED, /* One sample of its head suggests a loss. */
+    LOSS_CONFIRMED, /* A second sample has confirmed the loss. */
+};
+
 /* The state of check_lost_blocks, which compares samples of the execution client's head with op-node's head. Initialize
  * it to zero. */
 struct check_el_head {
@@ -60,9 +67,7 @@ struct check_el_head {
     /* In the last sample, the execution client was further behind op-node than a block that is being imported can
      * explain. */
     bool is_behind;
-    /* 0 if the heads agree, 1 if the execution client may have lost blocks, and 2 if a second sample has confirmed
-     * that. */
-    unsigned lost_count;
+    enum block_loss loss;
     uint64_t unchanged_since_ns; /* When either of the two heads last changed. */
 };
 

@@ -91,7 +91,7 @@ static bool el_has_lost_blocks(struct monitor *m, const struct round_facts *f, u
     } else {
         (void)check_lost_blocks(&m->el_head, 0, f->el_number, now_ns);
     }
-    if (m->el_head.lost_count > 0 || el_missed_round(m, f))
+    if (m->el_head.loss != LOSS_NONE || el_missed_round(m, f))
         m->facts.may_have_lost_blocks = true;
     return check_is_loss_confirmed(&m->el_head);
 }
@@ -118,7 +118,7 @@ static void apply_identity(struct monitor *m, const struct round_facts *f, uint6
 
 static void apply_full_round(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
 {
-    const bool was_suspect = m->el_head.lost_count > 0;
+    const bool was_suspect = m->el_head.loss != LOSS_NONE;
     const bool el_lacks = el_has_lost_blocks(m, f, now_ns);
     struct msg_health *h = &m->page.last;
     struct check_facts facts = f->check;
@@ -137,7 +137,7 @@ static void apply_full_round(struct monitor *m, const struct round_facts *f, uin
     }
     /* If the execution client is newly suspected of having lost blocks, check again at once to confirm or refute
      * that. */
-    if (m->el_head.lost_count == 1 && !was_suspect)
+    if (m->el_head.loss == LOSS_SUSPECTED && !was_suspect)
         m->full_wanted = true;
     facts.head_unchanged_s = (now_ns - m->head_moved_ns) / (1000 * MS_NS);
     check_evaluate(m->config, &facts, &m->tolerance, &v);
@@ -310,7 +310,7 @@ void monitor_on_liveness_round(void *ctx, enum round_kind kind, const struct rou
      * Request a light round, which reads the status again and publishes it. */
     if (f->check.sync.ok && may_show_reorg(m, &f->status))
         m->light_wanted = true;
-    if (m->el_head.lost_count == 1)
+    if (m->el_head.loss == LOSS_SUSPECTED)
         m->next_liveness_ns = 0; /* Confirm the suspected loss of blocks with another round at once. */
     const bool is_new_el_fault = is_el_faulty && !m->was_el_faulty;
     if (has_stopped_answering || is_new_el_fault)

@@ -47,7 +47,9 @@ bool command_can_start_directly(const struct commands *c)
  * unless the consensus client itself refuses to start on the wrong head. */
 static void retry_start(struct commands *c, const char *text, uint64_t now_ns)
 {
-    c->failures = c->start_failures++;
+    /* A successful status read resets c->failures, so the rejected starts are counted separately. */
+    c->failures = c->start_failures;
+    c->start_failures++;
     command_retry_or_fail(c, NODE_REFUSED, text,
                           command_has_quirk(c, QUIRK_CHECKS_START) ? STAGE_START : STAGE_READ_STATUS, now_ns);
 }

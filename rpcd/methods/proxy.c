@@ -22,9 +22,9 @@ static const char not_leader[] = "refusing to proxy request to non-leader sequen
 /* Returns the bit length of a hex number that has `digits` digits and begins with the digit `first`. */
 static size_t count_bits(char first, size_t digits)
 {
-    static const char bits[] = "0122333344444444";
+    static const uint8_t bits_of_digit[16] = {0, 1, 2, 2, 3, 3, 3, 3, 4, 4, 4, 4, 4, 4, 4, 4};
     unsigned value = first <= '9' ? (unsigned)(first - '0') : (unsigned)((first | 0x20) - 'a') + 10;
-    return 4 * (digits - 1) + (size_t)(bits[value] - '0');
+    return 4 * (digits - 1) + bits_of_digit[value];
 }
 
 /* Returns NULL if `value` is a valid Ethereum quantity ("0x", no leading zeros) of at most `max_bits` bits, and

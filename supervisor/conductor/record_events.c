@@ -63,7 +63,9 @@ static void record_health(struct conductor *c)
         c->events.last_state[RECORDED_HEALTH] = 0;
         return;
     }
-    if (!has_changed(c, RECORDED_HEALTH, is_healthy ? 1 : 2 + h->reason))
+    /* Each failing check is a state of its own, so that a change of the reason causes an event. 0 means unchecked. */
+    enum { STATE_HEALTHY = 1, STATE_FIRST_REASON };
+    if (!has_changed(c, RECORDED_HEALTH, is_healthy ? STATE_HEALTHY : STATE_FIRST_REASON + h->reason))
         return;
     struct event_record r = is_healthy ? event_record_make(RECORDED_HEALTH, "healthy", "")
                                        : event_record_make(RECORDED_HEALTH, "unhealthy", h->text);

@@ -392,7 +392,9 @@ static int store_port(const char *text, uint32_t *ret_port)
     bool is_negative = *text == '-';
     uint64_t value;
     int rc = go_parse_u64(is_negative || *text == '+' ? text + 1 : text, &value);
-    if (rc == 0 && value > (is_negative ? 0 : 65535))
+    if (rc == 0 && is_negative && value != 0) /* "-0" is the only valid port with a minus sign. */
+        return OC_ERANGE;
+    if (rc == 0 && value > UINT16_MAX)
         return OC_ERANGE;
     if (rc == 0)
         *ret_port = (uint32_t)value;

@@ -70,7 +70,9 @@ void progress_on_leader_change(struct progress *p, uint64_t block_time_ns, uint6
      * are suspended for a while. */
     if (p->slow_blocks > 0 || p->interval_ns > block_time_ns + block_time_ns / 8)
         p->shared_until_ns = now_ns + LIMIT_SHARED_SLOWDOWN_MS * MS_NS;
-    p->age_s = p->slow_blocks = p->on_time_blocks = 0;
+    p->age_s = 0;
+    p->slow_blocks = 0;
+    p->on_time_blocks = 0;
 }
 
 bool progress_falls_behind(const struct progress *p, uint64_t now_ns)
