@@ -94,7 +94,7 @@ static void on_drain(uv_timer_t *timer)
 {
     /* The number of consecutive timer ticks without a pending request. rpcd waits for several such ticks while
      * connections are open, because answers may still be in transit. */
-    static unsigned quiet_periods;
+    static unsigned quiet_periods = 0;
     struct rpcd *app = timer->data;
     quiet_periods = http_server_pending_count(app->rpc_server) == 0 ? quiet_periods + 1 : 0;
     bool is_done = quiet_periods > 0 && http_server_connection_count(app->rpc_server) == 0;

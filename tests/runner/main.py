@@ -70,7 +70,7 @@ def check_skips(junit_path):
         if skip in allowed:
             write(f"   This skip is allowed. {allowed[skip]}")
         elif os.environ.get("CI"):
-            write(f"   FAILED: CI must run this. Provide what the test needs, or list the skip in {skips.ALLOWED_FILE}.")
+            write(f"   FAILED: CI must run this. Provide what it needs, or list the skip in {skips.ALLOWED_FILE}.")
             passed = False
     return passed
 
