@@ -255,8 +255,8 @@ static void poll_disk_status(struct core *core, struct backfill *backfill, uint6
     range->disk = status;
 }
 
-/* Frees the window's in-memory payloads once the storage has them. A payload that arrived in a snapshot is not in the
- * log, so it is first passed to the storage. */
+/* Frees the window's in-memory payloads once they are on disk. A committed payload is on disk as part of the log. A
+ * payload that arrived in a snapshot is not in the log, so it is first written to a file of retained payloads. */
 static void release_window(struct core *core, struct backfill *backfill, uint64_t now_ms)
 {
     struct retained_range *range = &backfill->retained;

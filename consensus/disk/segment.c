@@ -322,7 +322,7 @@ int segments_append_batch(struct segments *s, uint64_t index, struct entry *cons
     if (s->count > 0 && index != s->next)
         return -EINVAL;
     if (s->count == 0 || s->list[s->count - 1].size - s->list[s->count - 1].end < bytes + DISK_BLOCK) {
-        rc = rotate(s, index, bytes + DISK_BLOCK); /* The extra block is for the record that ends the segment. */
+        rc = rotate(s, index, bytes + DISK_BLOCK); /* One more disk block is needed for the segment's end mark. */
         if (rc != 0)
             return rc;
     }

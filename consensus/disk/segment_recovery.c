@@ -16,8 +16,10 @@
  * A gap between two segments, and an end mark in the last segment, are damage too: a file is missing.
  *
  * The segments alone cannot distinguish a torn write from later damage to the last batch, or the normal end from
- * entries that were overwritten with zeros. This file therefore only reports what it dropped (struct segments_loaded).
- * storage_recover.c compares that with the `end` file, and decides whether the log has lost its tail. */
+ * entries that were overwritten with zeros. This file erases the torn remains and reports what it dropped (struct
+ * segments_loaded). storage_recover.c compares that with the `end` file, which records a recent durable index, and
+ * decides whether the log has lost its tail. A real torn write loses nothing that counts, because this server
+ * acknowledges an entry only after its write is durable. */
 #include "consensus/disk/segment.h"
 #include "consensus/disk/segment_reader.h"
 #include "consensus/disk/segment_scan.h"
@@ -40,7 +42,7 @@ struct loader {
     struct segments_loaded *loaded;
     char *text;
     size_t text_size;
-    bool has_chain;    /* The previous record was read, so the next header's checksum of it can be verified. */
+    bool has_chain; /* The previous record was read, so its checksum, which the next header repeats, can be verified. */
     bool is_end_clear; /* The last segment read is fully allocated, with only zeros after its records. */
 };
 

@@ -18,7 +18,7 @@ struct payload_export {
     /* Waits for a barrier, an empty log entry whose commit proves that this node still leads. Must be the first field,
      * because on_barrier casts its address. */
     struct log_wait wait;
-    /* The progress after `wait` has ended. Copying may take many loop iterations. */
+    /* How far the export has got since `wait` ended. Copying may take many loop iterations. */
     enum { EXPORT_FREE, EXPORT_CHOOSING, EXPORT_COPYING, EXPORT_READING } state;
     struct msg_export request;
     struct msg_export_result result;

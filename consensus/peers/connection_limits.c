@@ -19,9 +19,11 @@
 #define HANDSHAKES_PER_PERIOD 10
 
 enum conn_class {
-    CLASS_HANDSHAKE,  /* The TLS handshake is not complete. */
-    CLASS_NON_MEMBER, /* A non-member, a probe (PURPOSE_PROBE), or a connection without a hello yet. */
-    CLASS_CLAIMED,    /* The hello claims a member's ID, but the address challenge is unanswered. */
+    CLASS_HANDSHAKE, /* The TLS handshake is not complete. */
+    /* A non-member, a caller that only asks for this server's identity (PURPOSE_PROBE), or a connection without a hello
+     * yet. */
+    CLASS_NON_MEMBER,
+    CLASS_CLAIMED, /* The hello claims a member's ID, but the address challenge is unanswered. */
     CLASS_MEMBER,
 };
 

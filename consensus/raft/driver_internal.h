@@ -260,7 +260,8 @@ void driver_step_or_fail(struct driver *d, struct raft_event *event, const char 
 
 /* ---- proposals.c ---- */
 
-/* Calls driver_enter for a request that needs a leader. Returns 0, OC_ESHUTDOWN, OC_ENOTLEADER or OC_ETRANSFER. */
+/* Advances the driver's time, and checks that this server can take a request that only a leader may serve. Returns 0,
+ * OC_ESHUTDOWN if the driver is not running, OC_ENOTLEADER, or OC_ETRANSFER during a leadership transfer. */
 int driver_enter_as_leader(struct driver *d, uint64_t now_ms);
 /* Appends an entry to the log as leader. Takes ownership of the caller's reference if it returns 0. */
 int driver_submit(struct driver *d, struct entry *e, uint64_t *ret_index, uint64_t *ret_term);

@@ -11,6 +11,7 @@
  *    its log ends exactly there, so the message is repeated if the target acknowledges another entry.
  * 3. It delays its own campaign longer than any other voter (elections.c), because its longer log would win again.
  * 4. It votes as if it lacked the uncommitted entries of its own term, because the target may need that vote (votes.c).
+ *    This does not apply while a configuration is uncommitted.
  *
  * Steps 1 to 3 are safe because they only start an ordinary election. votes.c has the argument for step 4. The entries
  * that may be lost were never committed, so op-node never got an acknowledgement for their blocks.

@@ -127,8 +127,8 @@ static uint64_t needed_index(const struct driver *d)
 /* Returns whether to grant a relaxed vote, which is a vote that libraft would refuse because this server is a non-voter
  * or has a longer log than the candidate. Since the result overrides libraft, this function repeats libraft's other
  * conditions: a current term, no known leader unless the request is part of a transfer, and no vote for another
- * candidate in the same term. No such vote is granted while a snapshot is being installed, because the log is then
- * empty and cannot be compared. */
+ * candidate in the same term. After a relaxed vote, receive.c drops the requests of other candidates in that term. No
+ * relaxed vote is granted while a snapshot is being installed, because the log is then empty and cannot be compared. */
 static bool grants_relaxed_vote(const struct driver *d, const struct wire_msg *m)
 {
     const uint64_t term = raft_current_term(&d->raft), needed = needed_index(d);

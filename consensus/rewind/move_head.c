@@ -80,9 +80,10 @@ int move_head_propose(struct core *core, struct rewind *rewind, const struct lea
 
 void move_head_on_status_report(struct rewind *rewind, const struct msg_status_report *report, uint64_t now_ms)
 {
-    /* `rebuilt` describes the last block whose commit was rejected. It is forgotten once op-node advances past that
-     * block's parent. If op-node rewinds to the same parent later, L1 may have changed again, so only a newly built
-     * block is evidence. */
+    /* `rebuilt` is the block that the sequencer built after op-node had rewound. Its commit was rejected, but its L1
+     * origin can prove an L1 reorg. The block is forgotten once op-node advances past the block's parent. Otherwise a
+     * later rewind to the same parent would reuse the block as proof, although L1 may have changed since the block was
+     * built. */
     if (block_id_equal(&rewind->op_node_head, &rewind->rebuilt.parent) &&
         report->unsafe_head.number > rewind->op_node_head.number)
         rewind->rebuilt = (struct rebuilt_block){0};

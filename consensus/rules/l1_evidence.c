@@ -249,8 +249,8 @@ static bool confirms_any_origin(const struct head_input *in, const struct member
            is_indexed_origin(in->block_index, &m->facts.node_l1.confirmed);
 }
 
-/* Returns whether the member's --l1.rpc has the right chain ID, but none of the indexed L1 origins. That is the only
- * other cause of L1_ENDPOINT_OTHER_CHAIN. */
+/* Returns whether the member's --l1.rpc has the right chain ID, but none of the indexed L1 origins. The state
+ * L1_ENDPOINT_OTHER_CHAIN has two causes, and this function excludes the other one, a wrong chain ID. */
 static bool endpoint_lacks_all_origins(const struct head_input *in, const struct member_report *m)
 {
     return m->facts.endpoint_state == L1_ENDPOINT_OTHER_CHAIN && m->facts.endpoint_id == in->members->chain.l1_id;

@@ -2,6 +2,9 @@
  * epoch and all later epochs are orphaned. The head must return to the last block before the first orphaned epoch, and
  * no further. Each rule needs a quorum of attesting voters. tests/model/l1_evidence.pml checks the first two rules.
  *
+ * A quorum of rewinds alone proves nothing, because a rewind does not show its cause. Client crashes, a slow L1 node or
+ * a provider on a wrong fork can rewind several op-nodes at once, and valid blocks would then be discarded.
+ *
  * A member has up to two views of L1 (struct l1_view): one from its --l1.rpc, called its endpoint, and one from the L1
  * heads that its op-node has reported. A view "confirms" an origin if it contains that origin or a later one. A view is
  * "stuck" if it is more than one block behind the highest known L1 head. Stuck views may predate another reorg.
@@ -10,9 +13,10 @@
  *    confirms the preceding origin, which fixes the depth, and is not stuck. op-node's view serves too, if it covers
  *    both origins. The leader also attests if its op-node rewound and then built a block on that other hash.
  *
- * 2. By the sequencer, for members without --l1.rpc, which cannot look up an L1 block by number. The leader's op-node
- *    has rewound to the end of an epoch, and built a block there that does not use the next origin. Each attesting
- *    voter shares that op-node's L1 head, and thus its L1 ancestors, and does not confirm the origin. In addition:
+ * 2. By the sequencer, which also works without --l1.rpc, when no member can look up an L1 block by number. The
+ *    leader's op-node has rewound to the end of an epoch, and built a block there that does not use the next origin.
+ *    Each attesting voter shares that op-node's L1 head, and thus its L1 ancestors, and does not confirm the origin.
+ *    What else is needed depends on how much the new block proves:
  *    a. If the new block names another hash for the origin, and the leader's op-node saw an L1 reorg or made the same
  *       rewind on two L1 heads, nothing more is needed (EVIDENCE_NEW_ORIGIN).
  *    b. Otherwise each attesting voter must have rewound to the same block (EVIDENCE_REWOUND), because the leader's
@@ -20,9 +24,10 @@
  *    c. If the new block stays on the preceding origin, the leader's L1 node may only be slow. In addition to (b), each
  *       attesting voter must have seen one L1 head contradict another. Skipped L1 heads are not enough.
  *
- * 3. Below the index, where no origin is known, as after an adoption. Each attesting voter has rewound to the same
- *    block, shares one L1 head, and confirms no indexed origin. The voter has also seen an L1 reorg above that block's
- *    origin, or its endpoint is on the right L1 chain but has none of the indexed origins.
+ * 3. Below the block index, which has no L1 origins for older blocks or for an adopted range. Each
+ *    attesting voter has rewound to the same block, shares one L1 head, and confirms no indexed origin. The voter has
+ *    also seen an L1 reorg above that block's origin, or its endpoint is on the right L1 chain but has none of the
+ *    indexed origins.
  *
  * Rules 2 and 3 trust op-node about the blocks below its L1 head. They can be wrong if op-node gets its L1 head from
  * one fork and older blocks from another, or if unnoticed client crashes coincide with a harmless reorg.

@@ -45,9 +45,9 @@ struct block_index;
 struct block_index *block_index_new(void);        /* Returns NULL if out of memory. */
 void block_index_free(struct block_index *index); /* Accepts NULL. */
 
-/* Applies a proposal to the index. proposal_accept() must have accepted the proposal for the index's current head. An
- * orders proposal only raises the feature level. This function cannot fail: if memory runs out, it drops the oldest
- * blocks. */
+/* Applies a proposal to the index. proposal_accept() must have accepted the proposal for the index's current head. A
+ * halt or drain (PROPOSAL_ORDERS) changes nothing in the index but its feature level. This function cannot fail: if
+ * memory runs out, it drops the oldest blocks. */
 void block_index_apply(struct block_index *index, uint64_t log_index, const struct proposal *p);
 /* Raises the safe and finalized marks to `marks`, and then caps them at the head. Only a rewind can therefore lower a
  * mark. From feature level 5 on, log entries carry the marks. Below that level, each member derives the marks from

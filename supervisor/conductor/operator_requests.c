@@ -68,8 +68,8 @@ static int pause_conductor(struct conductor *c)
         LOG_INFO("OpConductor has been paused", LOG_S("server", f->opts->server_id));
     f->controls.pause = PAUSE_BY_OPERATOR;
     f->controls.pause_state = PAUSE_STATE_PAUSED;
-    /* If this node was resumed during a halt by pausing and that halt has not ended yet, the new pause withdraws the
-     * resume. */
+    /* An operator may have resumed this node in order to end a halt by pausing. If that halt has not ended yet, the new
+     * pause withdraws the resume. */
     f->controls.resumed_halt_serial = 0;
     sequencer_on_event(&c->sequencer, EVENT_FORBIDDEN);
     return 0;

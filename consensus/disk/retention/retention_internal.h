@@ -33,9 +33,11 @@ struct retention {
     uint64_t write_serial;         /* The file that retention_store_block appends to, or 0 if there is none. */
     int old_fd;                    /* An unlinked file whose space is being freed in pieces, or -1. */
     uint64_t old_bytes;
-    uint64_t measured_ms;       /* When free_bytes was last measured. */
-    uint64_t scrubbed_ms;       /* When the last one-second round of checksum verification (scrub.c) began. */
-    uint64_t scrub_spent_bytes; /* Bytes verified in that round. Any excess over its limit counts for the next. */
+    uint64_t measured_ms; /* When free_bytes was last measured. */
+    uint64_t scrubbed_ms; /* When the last one-second round of checksum verification (scrub.c) began. */
+    /* The bytes verified in the current one-second round. Bytes above the round's limit count against the next
+     * round. */
+    uint64_t scrub_spent_bytes;
 };
 
 void *retention_run(void *retention);

@@ -51,7 +51,7 @@ static bool is_witness(const struct conductor_status *own)
     if (own->readiness == READY_WITNESS)
         return true;
     /* A paused witness reports "paused" instead of "witness" as its readiness reason, so it is recognized by having no
-     * client. */
+     * op-node. */
     const bool has_client = own->op_node != NULL || own->node_head.is_known || own->client.kind != CLIENT_AUTO;
     return is_disabled_by_operator(own) && !has_client;
 }

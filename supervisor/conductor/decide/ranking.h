@@ -2,20 +2,24 @@
  * same status reports. A leader uses the ranks to find a transfer target (failover.h), and a follower to decide whether
  * it campaigns early or late (status_report.c). The functions have no side effects.
  *
+ * A rank has two parts. The first is the node's degree of eligibility (enum eligibility), from "cannot sequence" over
+ * "may be able to sequence after a delay" to "full". The table in conditions.c determines it. The second is a list of
+ * lesser faults in order of importance (enum criterion), such as failing health checks, a lagging L1 or a slow disk.
+ *
  * rank_outranks() decides whether a transfer is justified:
- *   1. The node with the higher eligibility wins. The table in conditions.c determines a node's eligibility.
- *   2. Between two fully eligible nodes, the first criterion (enum criterion) on which they differ decides.
+ *   1. The node with the higher degree of eligibility wins.
+ *   2. Between two nodes with full eligibility, the most important criterion on which they differ decides.
  *   3. Otherwise neither outranks the other.
  *
  * rank_find_best() chooses the target. It considers the reachable voters that are neither paused, drained nor
  * ineligible, and sorts them by:
- *   1. eligibility;
+ *   1. the degree of eligibility;
  *   2. whether a transfer to the voter has just failed;
  *   3. the highest unsafe head, only while the cluster has no consensus head;
- *   4. fewer failures as leader, only among voters that cannot build at once;
- *   5. the criteria;
- *   6. a correct clock, derivation that has caught up, fewer failures as leader, --raft.priority, the distance of
- *      the unsafe head from the consensus head, and finally the name.
+ *   4. fewer failures as leader, only among voters that cannot start sequencing immediately;
+ *   5. the lesser faults;
+ *   6. as tie-breakers: a correct clock, derivation that has caught up, fewer failures as leader, --raft.priority,
+ *      the distance of the unsafe head from the consensus head, and finally the name.
  *
  * Ranks are only ever compared with each other, so a fault that all nodes share changes nothing. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_RANKING_H

@@ -3,7 +3,8 @@
  * If op-node lacks committed blocks, replay is normally the cure. After an L1 reorg, however, op-node rewinds on
  * purpose, and a replay would put it back on orphaned blocks. A reset makes op-node rewind from orphaned blocks, but it
  * restarts derivation, so it is used only once consensus has evidence of the reorg, and never to find out. The timeouts
- * below decide only which node tries next. Only evidence from a quorum makes consensus discard a block.
+ * below decide only when blocks are replayed and which node tries next. Only evidence from a quorum makes consensus
+ * discard a block.
  *
  * Consensus reports the position of op-node's unsafe head (enum head_position). These are the cases:
  *
@@ -16,17 +17,18 @@
  *    - A follower waits.
  *    - A leader starts its sequencer on op-node's own head. Consensus rejects the resulting block, but the block's L1
  *      origin can be evidence. Below the block index, there is no origin to compare it with, so the leader only waits.
- *    - After LIMIT_AWAIT_REORG_MS, the leader reports that it has diverged, so that a ready voter takes over. If none
- *      does and op-node's view of L1 has changed, the leader replays the committed blocks as a test. If they are
- *      orphaned, op-node rewinds again, which is evidence.
+ *    - After LIMIT_AWAIT_REORG_MS, the leader reports that it has diverged, so that a ready voter takes over. While it
+ *      still leads, it replays the committed blocks as a test if a second rewind would be better evidence than the
+ *      first, as after a change of op-node's L1 head. If the blocks are orphaned, op-node rewinds again.
  *    - After LIMIT_L1_NOTICE_MS, every other op-node would have noticed a real reorg, so case 1 applies.
  *
  * 3. Below orphaned blocks. The reorg is confirmed, and op-node has already rewound. The node waits for consensus to
  *    commit the rewind, because the only blocks that it could replay are orphaned.
  *
  * 4. On orphaned blocks. The reorg is confirmed, but op-node has not noticed it, so op-node is reset. A follower
- *    replays nothing meanwhile. A leader keeps sequencing, because its sequencer notices the reorg when it begins a
- *    block. A leader that is still on these blocks after LIMIT_L1_NOTICE_MS reports that it has diverged.
+ *    replays nothing meanwhile. A leader proceeds as in case 1 and sequences, because its sequencer notices the reorg
+ *    when it begins a block. A leader that is still on these blocks after LIMIT_L1_NOTICE_MS reports that it has
+ *    diverged.
  *
  * 5. On discarded blocks. Consensus has rewound, but op-node has not, so op-node is reset and the node is not ready. A
  *    leader also starts its sequencer on op-node's own head, which makes op-node check L1 even in follow mode, where a

@@ -10,7 +10,9 @@ enum recovery_method {
     /* Stop the sequencer, then replay. The replayed blocks may be orphaned. A running sequencer would rewind from them
      * so quickly that no health check would see the rewind, which is needed as evidence of the L1 reorg. */
     RECOVER_BY_STOP_AND_REPLAY,
-    RECOVER_BY_WAITING, /* Replay nothing, and start no sequencer. */
+    /* Start no sequencer, and replay no blocks to catch up. `may_rewind` can still allow the replay of one older
+     * block. */
+    RECOVER_BY_WAITING,
     /* Start the sequencer on op-node's current head, without a replay. Consensus rejects the resulting block, but the
      * block's L1 origin can be evidence of an L1 reorg, and the start makes op-node check L1 again. */
     RECOVER_BY_OWN_HEAD_START,

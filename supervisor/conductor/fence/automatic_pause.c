@@ -87,8 +87,9 @@ struct required_pause fence_required_pause(const struct fence *fence, const stru
             return (struct required_pause){PAUSE_UNTIL_CLUSTER_STARTS, "not in a running cluster yet"};
         if (is_new && !was_resumed)
             return (struct required_pause){PAUSE_BY_FENCE, "new cluster"};
-        /* A leader pauses when any member sees a sequencer outside the cluster. The pause lasts until an operator
-         * decides which cluster is right, because that sequencer may come back after falling silent. */
+        /* In a cluster at risk (see fence.h), a leader pauses when any member sees a sequencer outside the cluster. The
+         * pause does not end when that sequencer falls silent, because the sequencer may come back. An operator must
+         * decide which cluster is right, or another member must become the leader. */
         if (cluster_is_led_here(k) && fence_any_member_sees_split_brain(fence, f))
             return (struct required_pause){PAUSE_BY_FENCE, NULL};
         break;

@@ -132,8 +132,8 @@ uint64_t fence_quiet_period_end_ns(const struct fence *fence, const struct facts
     const uint64_t quiet_ns = LIMIT_QUIET_MS * MS_NS, last_ns = fence->foreign.last_ns;
     if (!may_have_split_brain(f) || f->opts->raft_witness)
         return 0;
-    /* If two clusters of one chain are in contact, the newer one starts its sequencer first. The older one waits twice
-     * as long, so it sees the newer one's blocks and does not start. */
+    /* If two clusters of one chain are in contact, the cluster with the newer Raft configuration starts its sequencer
+     * first. The other cluster waits twice as long, so it sees the first cluster's blocks and does not start. */
     if (k->last.other_cluster == OTHER_CLUSTER_NEWER)
         return max_u64(last_ns, k->since_ns) + 2 * quiet_ns;
     if (k->last.other_cluster != OTHER_CLUSTER_NONE)

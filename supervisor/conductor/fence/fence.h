@@ -1,23 +1,24 @@
 /* The split-brain fence keeps two clusters from sequencing one chain. Raft coordinates only the members of one cluster.
  * A second cluster can result from a lost disk, a stray --raft.bootstrap or force-new-cluster, and may have no contact
- * with the first. The fence has three rules, whose functions change only struct fence:
+ * with the first. A cluster is at risk if it is new, has no blocks yet, or shares servers with another cluster. The
+ * fence has three rules, whose functions change only struct fence:
  *
  * 1. Pause (automatic_pause.c). A new cluster stays paused until an operator resumes it, or until its initial members
- *    start together. A leader also pauses when its cluster sees a split brain, and a resume is refused while that
- *    lasts. Example: a node loses its disk and restarts with --raft.bootstrap. It elects itself at once, and would
- *    otherwise sequence beside its old cluster.
+ *    start together. In a cluster at risk, a leader that is not yet sequencing also pauses when a member sees a split
+ *    brain, and a resume is refused while that lasts. Example: a node loses its disk and restarts with
+ *    --raft.bootstrap. It elects itself at once, and would otherwise sequence beside its old cluster.
  * 2. Quiet period (fence.c, foreign_blocks.c). A block is foreign if it reaches op-node although no member can have
- *    built it and op-node did not derive it from L1. A cluster that is new, has no blocks yet or shares servers with
- *    another cluster starts no sequencer until op-node has received no foreign block for LIMIT_QUIET_MS. Example: an
- *    operator resumes the new cluster by mistake, while the old one is gossiping blocks.
+ *    built it and op-node did not derive it from L1. A cluster at risk starts no sequencer until op-node has received
+ *    no foreign block for LIMIT_QUIET_MS. Example: an operator resumes the new cluster by mistake, while the old one is
+ *    gossiping blocks.
  * 3. Staggered starts (fence.c). Two clusters that end their quiet periods together would both start, so they must
- *    start at different times, and rule 2 then stops the later one. If their conductors are in contact, the older
- *    cluster waits twice as long. Single-node clusters take turns by the wall clock. Example: three nodes all have
- *    --raft.bootstrap, and a script resumes them at once.
+ *    start at different times, and rule 2 then stops the later one. If their conductors are in contact, the cluster
+ *    with the older Raft configuration waits twice as long. Single-node clusters take turns by the wall clock. Example:
+ *    three nodes all have --raft.bootstrap, and a script resumes them at once.
  *
- * An established cluster, to which rule 2 does not apply, normally fails over without delay. Its leader waits only
- * while foreign blocks raise op-node's head above the consensus head. In every cluster, a start also waits while a
- * paused member sequences by hand above the consensus head.
+ * A cluster that is not at risk normally fails over without delay. Its leader waits only while foreign blocks raise
+ * op-node's head above the consensus head. In every cluster, a start also waits while a paused member sequences by hand
+ * above the consensus head.
  *
  * The fence catches mistakes, but cannot exclude a split brain: without gossip, clusters do not see each other's
  * blocks. A block signer would not close that gap, because a second cluster has the same credentials, and op-batcher
@@ -44,7 +45,8 @@ void fence_observe_node(struct fence *fence, const struct facts *f, bool is_repl
 /* Checks for a paused member whose sequencer an operator runs by hand, above the consensus head. Call this after each
  * read of the consensus worker's page. */
 void fence_observe_members(struct fence *fence, const struct facts *f);
-/* Returns whether this node's op-node is receiving the blocks of a sequencer outside the cluster. */
+/* Returns whether this node's op-node is receiving the blocks of a sequencer outside the cluster. The result is false
+ * if the cluster is not at risk (see above), or if this node already sequences for its own cluster. */
 bool fence_sees_split_brain(const struct fence *fence, const struct facts *f);
 /* Like fence_sees_split_brain(), but also true if another member reports a split brain. */
 bool fence_any_member_sees_split_brain(const struct fence *fence, const struct facts *f);
@@ -61,7 +63,8 @@ struct wait fence_start_wait(const struct fence *fence, const struct facts *f, b
 
 /* Returns how long the single-node cluster `server_id` must wait for its turn to start sequencing, or 0 if it may start
  * now. Turns keep several such clusters of one chain from starting at once. The clusters cannot communicate, so the
- * turn follows from the wall clock and the name. Consecutive names, such as node-1 and node-2, have different turns. */
+ * turn follows from the wall clock and the name. The names node-1 to node-5 have five different turns, but other names
+ * may share a turn. */
 uint64_t fence_turn_wait_ms(const char *server_id, uint64_t wall_ms);
 
 /* ---- automatic pause ---- */
@@ -69,8 +72,9 @@ uint64_t fence_turn_wait_ms(const char *server_id, uint64_t wall_ms);
 /* Returns whether this node's sequencer may belong to another cluster: this cluster is new, and op-node has not been
  * seen idle since this conductor started. Such a sequencer gets no commit permit. */
 bool fence_sequencer_may_be_foreign(const struct facts *f);
-/* Returns whether this node has bootstrapped a new cluster, as after a lost disk, while its old cluster is still
- * running. This node's sequencer must then be stopped. */
+/* Returns whether this node has bootstrapped a new cluster, as after a lost disk, while its original cluster is still
+ * running. The original cluster is recognized by its newer Raft configuration. This node's sequencer must then be
+ * stopped. */
 bool fence_is_stray_bootstrap(const struct facts *f);
 
 struct required_pause {
