@@ -11,8 +11,8 @@ static enum campaign_delay choose_campaign_delay(const struct msg_status_report 
     return report->campaigns_later != 0 ? CAMPAIGN_DELAY_SHORT : CAMPAIGN_DELAY_NONE;
 }
 
-/* Returns the voter with the highest priority above `priority`, apart from the current leader, or 0 if there is
- * none. */
+/* Returns the Raft ID of the voter that reports the highest --raft.priority, or 0 if no voter's exceeds `priority`. The
+ * current leader is left out. */
 static uint64_t find_preferred(const struct core *core, uint64_t priority, uint64_t now_ms)
 {
     struct driver_view view = core_view(core);

@@ -8,7 +8,8 @@
 
 struct core;
 
-/* Passes the preferences that follow from this node's own status report to the Raft driver. */
+/* Tells the Raft driver how long to delay its campaigns, and which voter with a higher --raft.priority to let campaign
+ * first. `report` is this node's own status report. */
 void election_preference_update(struct core *core, const struct msg_status_report *report);
 
 #endif

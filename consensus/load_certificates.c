@@ -105,8 +105,8 @@ static bool load_install(struct load *l)
         return false;
     }
     int64_t days = (certificates_expire_s(l->certificates) - now_s) / TLS_DAY_S;
-    /* An expired or not yet valid certificate gets here only if no valid one is in use. The worker then runs with it
-     * until it is renewed. */
+    /* An expired or not yet valid certificate is accepted only if the worker has no unexpired one. The worker then uses
+     * it until it is renewed. */
     if (problem != NULL)
         LOG_ERROR("Other conductors will reject this node's mTLS certificate", LOG_S("reason", problem));
     else if (tls_needs_renewal(certificates_expire_s(l->certificates), now_s))

@@ -63,8 +63,9 @@ void manual_bootstrap_discard_cluster(struct node *n)
     node_exit(n, WORKER_EXIT_TRY_LATER);
 }
 
-/* Ends the wait that begins when this server discards its cluster because a peer claims to be adding it to another one.
- * If no cluster has added this server by then, the worker restarts and bootstraps again. */
+/* A newly bootstrapped server discards its cluster when a peer claims to be adding it to another one, and then waits to
+ * be added. If the wait expires while no cluster has added or is dialing this server, this function restarts the worker
+ * so that it bootstraps again. */
 void manual_bootstrap_tick(struct node *n)
 {
     uint64_t now = clock_mono_ms();

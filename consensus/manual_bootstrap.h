@@ -15,8 +15,8 @@ struct node;
  * if the bootstrap is skipped, or an exit code. */
 int manual_bootstrap_start(struct node *n, const char *address);
 void manual_bootstrap_mark_member(struct node *n);
-/* Discards this server's cluster, which must not be established (core_cluster_is_established), and restarts the worker.
- * Call it when a peer claims to be adding this server to another cluster. */
+/* Discards this server's cluster, which must have neither a block nor a second member, and restarts the worker. Call it
+ * when a peer claims to be adding this server to another cluster. */
 void manual_bootstrap_discard_cluster(struct node *n);
 /* Restarts the worker to bootstrap again, if this server discarded its cluster and no other cluster has added it. Call
  * it at n->bootstrap_again_ms. An earlier call does nothing. */

@@ -55,8 +55,10 @@ struct node {
     bool is_started;
 
     /* Written by manual_bootstrap.c. */
-    uint64_t bootstrap_again_ms; /* When to bootstrap again after discarding this server's cluster, or 0 for never. */
-    bool has_member_mark;        /* This process has tried to create the NAME.joined file (was_member_file.h). */
+    /* A server discards its newly bootstrapped cluster if another cluster starts to add it. This is when it stops
+     * waiting to be added, and bootstraps again. It is 0 if the server is not waiting. */
+    uint64_t bootstrap_again_ms;
+    bool has_member_mark; /* This process has tried to create the NAME.joined file (was_member_file.h). */
 
     /* Written by load_certificates.c. */
     int64_t certificate_expires_s;   /* The expiry of the mTLS certificate in Unix time, or 0 without TLS. */
@@ -67,7 +69,7 @@ struct node {
     uint64_t mismatches_total;    /* Applied entries that were invalid or left the state machine inconsistent. */
 
     /* Written by node_schedule.c. */
-    enum other_cluster other_cluster; /* What the peer layer last reported about a second cluster. */
+    enum other_cluster other_cluster; /* Whether this node's peers belonged to another cluster at the last check. */
 
     /* Written by publish_status.c. */
     struct publisher publisher;
@@ -83,8 +85,8 @@ void node_exit(struct node *n, int code);
 
 /* ---- opening and closing the log (node_start.c) ---- */
 
-/* Handles MSG_START: opens the storage, listens for peers, starts Raft from the recovered log, and reports readiness to
- * the supervisor. On failure the worker exits. */
+/* Handles MSG_START: opens the storage, listens for peers, starts Raft from the recovered log, and tells the supervisor
+ * that the worker has started. On failure the worker exits. */
 void node_start(struct node *n);
 /* Restarts Raft on a server without a log, with `m` as the first configuration. On failure the worker exits. */
 void node_form_cluster(struct node *n, const struct membership *m);

@@ -119,10 +119,10 @@ static enum proposal_result apply_proposal(struct node *n, uint64_t index, struc
     core_note_head_changed(&n->core, now_ms);
     if (is_live_entry(n, index))
         advice_note_new_head(&n->rewind, before.number);
-    /* op-node's head is compared with the new consensus head at once, so that the shared page never pairs the new head
-     * with an outdated head_position. For example, op-node can receive a replacement block by gossip before this node
-     * applies it, and then counts as diverged. If this node were elected next, that outdated result would still
-     * apply. */
+    /* The shared page shows where op-node's head lies relative to the committed chain (head_position). That position is
+     * recomputed now, so that the page never pairs the new consensus head with an outdated position. For example,
+     * op-node can receive a replacement block by gossip before this node applies it, and then counts as diverged. If
+     * this node were elected next, it would still treat its op-node as diverged. */
     if ((is_rewind || n->rewind.head_position == POSITION_DIVERGED) && is_live_entry(n, index)) {
         leader_view_build(&n->core, &view);
         move_head_assess(&n->core, &n->rewind, &view, now_ms);
@@ -212,8 +212,8 @@ static void io_changed(void *ctx)
 {
     struct node *n = ctx;
     core_mark_dirty(&n->core);
-    /* When a leader gives up its lease, its shared page must show the earlier end before the peers are told. Otherwise
-     * this node could still act as leader while another node is elected. */
+    /* When a leader gives up its lease, its shared page must show that the lease has ended before the peers are told.
+     * Otherwise this node could still act as leader while another node is elected. */
     if (driver_lease_end_ms(n->core.driver) < n->publisher.lease_end_ms)
         publish_page(n);
 }
@@ -221,7 +221,7 @@ static void io_changed(void *ctx)
 static void io_failed(void *ctx, int rc, const char *why)
 {
     struct node *n = ctx;
-    if (rc == OC_EVERSION) { /* Restarting the same release would fail on the same entry. */
+    if (rc == OC_EVERSION) { /* A log entry needs a newer release, so a restart would not help. */
         LOG_CRIT("Consensus stops", LOG_S("reason", why), LOG_E(rc));
         node_exit(n, WORKER_EXIT_CONFIG);
         return;

@@ -9,7 +9,8 @@
 #include "shared/base/time_limits.h"
 #include "shared/shm/page_contents.h"
 
-/* The shared page is rewritten when it is this old and the loop is awake anyway. No timer is set for that. */
+/* Even without a change, the shared page is rewritten when it is this old. No timer is set for that, so it happens only
+ * when something else wakes the event loop. */
 #define PAGE_OLD_MS 50
 /* A follower rewrites an unchanged shared page only when it is this old. In between, it updates just the page's
  * heartbeat. */
@@ -82,9 +83,10 @@ static void publish_changes(struct node *n)
     transfer_on_view(&n->core, &n->transfer, &view);
 }
 
-/* Runs backfill, which fetches missing retained payloads from peers, and passes on a payload that was read from disk.
- * Only one such read is handled in each loop iteration, because a commit may be waiting. The storage wakes the loop
- * again for each further read. */
+/* Runs backfill, which fetches missing retained payloads from peers. If the storage has finished reading a payload from
+ * disk, this also gives the payload to the peers' requests and the exports that wait for it. Only one such read is
+ * handled in each loop iteration, because a commit may be waiting. The storage wakes the loop again for each further
+ * read. */
 static void run_backfill(struct node *n, uint64_t now_ms)
 {
     struct retention_read read;
@@ -119,7 +121,8 @@ void node_publish_changes(struct node *n)
     /* The check for a hung supervisor runs here and not in node_tick, whose next call may be far away. */
     silent_supervisor_tick(&n->core, now_ms);
     /* While this node is paused, every iteration checks whether all members are paused (a halt by pausing). The halt
-     * must reach the log as soon as the last member is paused, because a restart may follow at once. */
+     * must reach the log as soon as the last member is paused, because a member may be restarted right afterwards,
+     * which would end its pause. */
     if (n->core.is_paused)
         orders_review_reports(&n->core, &n->halts);
     enum other_cluster other_cluster = peers_other_cluster(n->core.peers, now_ms);

@@ -18,8 +18,9 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-/* Byte limits for the log on disk and in memory, in addition to the configured entry counts. From feature level 3 on,
- * node_callbacks.c lowers them. */
+/* These limit the size of the Raft log in bytes, in addition to the configured entry counts. The first is the size of
+ * the applied entries that triggers a snapshot, and the second that of the entries which stay in the log afterwards.
+ * From feature level 3 on, node_callbacks.c lowers both. */
 #define SNAPSHOT_THRESHOLD_BYTES ((uint64_t)64 << 20)
 #define TRAILING_BYTES ((uint64_t)32 << 20)
 
@@ -126,7 +127,8 @@ static int start_driver(struct node *n, const char *address)
         .snapshot_interval_ms = n->core.config.snapshot_interval_ms,
         .trailing_entries = n->core.config.trailing_logs,
         .trailing_bytes = TRAILING_BYTES,
-        /* Campaign last until the first status report shows whether this node is paused. */
+        /* Use the longest campaign delay until the supervisor's first status report shows whether this node is
+         * paused. */
         .campaign_delay = CAMPAIGN_DELAY_LONG,
     };
     const struct driver_io io = node_driver_io(n);
@@ -230,8 +232,8 @@ void node_start(struct node *n)
         node_exit(n, WORKER_EXIT_INTERNAL);
 }
 
-/* Reopens the storage with `m` as the first configuration, because libraft accepts one only at startup. Returns 0 or an
- * exit code. */
+/* Reopens the storage and restarts the Raft driver with `m` as the first configuration, because libraft accepts a first
+ * configuration only at startup. Returns 0 or an exit code. */
 static int restart_raft_with(struct node *n, const struct membership *m)
 {
     const char *address = identity_find_id(m, n->core.raft_id)->address;
@@ -254,7 +256,8 @@ void node_form_cluster(struct node *n, const struct membership *m)
 {
     int code = restart_raft_with(n, m);
     if (code != 0)
-        /* The rest of this loop iteration would use the closed log, so the process cannot exit normally. */
+        /* Exit immediately. A normal exit would first finish this iteration of the event loop, which would use the
+         * closed log. */
         _exit(code);
     core_mark_dirty(&n->core);
 }

@@ -1,5 +1,5 @@
-/* Sets the callbacks through which struct core reaches the channels and the event loop, and gives each feature of the
- * consensus worker its pointers to the other features that it uses. */
+/* Sets the callbacks through which struct core reaches the channels and the event loop. It also gives each part of the
+ * consensus worker (commits, rewinds, membership changes and so on) its pointers to the other parts that it uses. */
 #include "consensus/dispatch_messages.h"
 #include "consensus/node.h"
 

@@ -77,7 +77,7 @@ void publish_page(struct node *n)
     const struct block_id *head = state_head(n->core.state);
     const struct rewind *rewind = &n->rewind;
     const struct chain_id *stored_chain =
-        /* The chain ID in the block index is preferred, because it is known even before the first status report. */
+        /* The page prefers this chain ID to the one in the status reports, which is unknown until they arrive. */
         block_index_chain_id(state_block_index(n->core.state));
     const size_t used_bytes = page_consensus_bytes(view.membership->count);
     struct page_consensus page; /* No initializer, which would also clear the unused server slots. */
@@ -153,9 +153,9 @@ void publish_leadership(struct node *n)
     struct driver_view view = core_view(&n->core);
     const struct storage_identity *identity = storage_identity(n->core.storage);
     const struct block_id *head = state_head(n->core.state);
-    /* After force-new-cluster, this node is the only member and dials no peers. If the former members came back and ran
-     * their old cluster, this node would notice too late. So until a member is added, the supervisor is told that the
-     * old cluster may still exist. */
+    /* After force-new-cluster, this node is the only member and dials no peers, so it cannot tell in time whether the
+     * former members have come back and run their old cluster. Until a member is added, the supervisor is therefore
+     * told that the old cluster may still exist. */
     bool is_forced_and_alone = identity->is_forced && view.membership->count == 1;
     struct msg_leadership now = {
         .state = view.state,

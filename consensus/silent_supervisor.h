@@ -6,8 +6,9 @@
 
 struct core;
 
-/* While the supervisor's last status report is older than LIMIT_REPORT_AGE_MS, this node campaigns last. If it leads
- * and no blocks are being committed, it also transfers leadership to a ready voter. */
+/* While the supervisor's last status report is older than LIMIT_REPORT_AGE_MS, this node uses the longest campaign
+ * delay, so that another voter wins an election. If this node leads and no blocks are being committed, it also
+ * transfers leadership to a ready voter. */
 void silent_supervisor_tick(struct core *core, uint64_t now_ms);
 
 #endif

@@ -140,8 +140,9 @@ static void handle_command(struct healthd *d, uint64_t request_id, const struct 
     if (cmd->verb == NODE_CMD_CHECK) {
         monitor_request_check(d->monitor);
     } else if (cmd->verb == NODE_CMD_CANCEL) {
-        /* The supervisor cancels replays when the cluster has discarded blocks. Also stop reporting the block whose
-         * payload did not match its hash, because a valid payload may now be committed under that hash. */
+        /* The supervisor cancels replays when the cluster has discarded blocks. If healthd has been reporting a block
+         * whose payload did not match its hash, that report ends too, because a valid payload may now be committed
+         * under that hash. */
         monitor_note_invalid(d->monitor, &(struct block_id){0});
         commands_cancel_posts(d->commands, now_ns);
     } else {

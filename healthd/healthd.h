@@ -29,7 +29,8 @@ void healthd_free(struct healthd *d); /* Accepts NULL. */
 /* Handles a message from the supervisor. `fd` is the attached file descriptor, or -1. The caller still owns `fd`. */
 void healthd_handle_message(struct healthd *d, enum msg_type type, uint64_t request_id, const void *body, int fd);
 
-/* Call this after the health thresholds in the configuration have been reloaded. */
+/* Applies new health thresholds, and requests a full health check. Call this after the thresholds in the configuration
+ * have been reloaded. */
 void healthd_note_settings(struct healthd *d);
 
 /* Starts the commands and checks that are due. Returns the monotonic time by which healthd_tick must be called

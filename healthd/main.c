@@ -111,8 +111,8 @@ static uint64_t tick(struct loop *l, uint64_t now_ns)
     return next_ns < beat_ns ? next_ns : beat_ns;
 }
 
-/* Returns true once the process may exit. During a shutdown, it first waits for its running commands, but only until
- * the deadline that the supervisor has set. */
+/* Returns true once healthd may exit. During a shutdown, healthd first finishes the supervisor's commands that are
+ * still running, but waits only until the deadline that the supervisor has set. */
 static bool is_finished(const struct loop *l, uint64_t now_ns)
 {
     const bool is_idle = l->healthd == NULL || healthd_is_idle(l->healthd);

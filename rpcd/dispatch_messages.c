@@ -44,7 +44,7 @@ static int handle_peer_down(struct rpcd *app, const struct chan_msg *msg)
     memcpy(&peer, msg->body, sizeof peer);
     if (peer.role == ROLE_CONSENSUS) {
         channels_close_consensus(app->channels);
-        /* channels_close_consensus sets this flag only if a channel was open. */
+        /* Set the flag here too, because channels_close_consensus sets it only if a channel was open. */
         app->status.is_consensus_down = true;
     }
     return 0;

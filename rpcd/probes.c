@@ -14,8 +14,9 @@ static void answer(struct http_request *req, bool is_yes, const char *line)
 
 void probes_serve_leader(const struct status *s, struct http_request *req)
 {
-    /* The second argument is the term that status_leading_term falls back to if it cannot read the shared page of
-     * consensus. GET /leader passes none, because the result of the previous request may be arbitrarily old. */
+    /* If status_leading_term cannot read the shared page of consensus, it returns its second argument, which is meant
+     * to be the caller's previous result. GET /leader passes 0 (not the leader) instead, because the result of the
+     * previous request may be arbitrarily old. */
     uint64_t term = status_leading_term(s, 0);
     if (term != 0)
         answer(req, true, term == STATUS_OVERRIDDEN ? "leader by override\n" : "leader\n");

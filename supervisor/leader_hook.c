@@ -155,7 +155,7 @@ static bool names_leader(const struct leader_hook *h, const struct msg_leadershi
 
 static void update_leadership(struct leader_hook *h, const struct msg_leadership *m, bool is_stopping, uint64_t now_ns)
 {
-    if (is_stopping) { /* While this node stops, the hook learns only that this node no longer leads. */
+    if (is_stopping) { /* During a shutdown, the only change reported is that this node no longer leads. */
         if (is_self(h, h->newest.leader))
             h->newest.leader[0] = '\0';
     } else if (names_leader(h, m)) {

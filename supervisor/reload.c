@@ -1,7 +1,8 @@
 /* Reloads settings without a restart, on SIGHUP, on a conductor_reload call, or when the RPC port's certificate files
  * change. One reload runs at a time:
  *
- * 1. The supervisor reads the files again, and computes the settings that can change now.
+ * 1. The supervisor rereads the --config file, the secret files and the RPC certificate files, and computes the
+ *    settings that can change without a restart.
  * 2. It sends those settings to rpcd first, because only rpcd can check that the RPC port's key matches its
  *    certificate.
  * 3. If rpcd accepts them, they take effect in the supervisor and are sent to the other workers. Otherwise nothing

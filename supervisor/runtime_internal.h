@@ -95,7 +95,7 @@ void children_apply_options(struct runtime *rt);
 void children_start_workers(struct runtime *rt);
 /* Requests the first start of the managed op-node once healthd and rpcd are running. */
 void children_start_node_when_due(struct runtime *rt);
-/* Reaps each worker or guardian that has exited, and then calls children_sweep_orphans. */
+/* Reaps each worker or guardian that has exited, and then any orphaned descendants (see children_sweep_orphans). */
 void children_check_exits(struct runtime *rt, uint64_t now_ns);
 /* Reaps the orphans that have exited. Orphans are descendants that were reparented to the supervisor when their parent
  * died. If op-node's guardian was killed, also kills the orphans that still run. */

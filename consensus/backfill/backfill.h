@@ -22,8 +22,8 @@
 struct rewind;
 
 struct backfill {
-    /* Supplies the block up to which payloads may be deleted, and the op-nodes' heads. Both show which payloads are
-     * still needed. */
+    /* Backfill reads two things from this state to tell which payloads are still needed: the block up to which payloads
+     * may be deleted, and the op-nodes' heads. */
     const struct rewind *rewind;
     struct retained_range retained;
     struct payload_fetch fetch;

@@ -20,9 +20,9 @@ static bool should_fetch(const struct core *core, const struct backfill *backfil
 }
 
 /* Returns the number of the next payload to fetch. Normally that is the newest missing one, so fetching proceeds
- * downwards, and cannot get past a payload that every member has lost. If the op-nodes are stuck and L1 has no more
- * blocks for them, the payloads just above the highest op-node head are therefore fetched first. Each of those is one
- * block fewer that a rewind would discard. */
+ * downwards, and cannot get past a payload that every member has lost. If the op-nodes are stuck below the consensus
+ * head and can derive no more blocks from L1, the payloads just above the highest op-node head are therefore fetched
+ * first. Each one that is fetched lets the op-nodes advance, so that a rewind would discard one block fewer. */
 static uint64_t find_missing(const struct core *core, const struct backfill *backfill)
 {
     const uint64_t newest = retained_first(core, backfill) - 1,
@@ -72,7 +72,8 @@ static void back_off(struct payload_fetch *f, uint64_t now_ms)
     f->failed_members = 0;
 }
 
-/* Returns how many payloads to request at once: about ROUND_BYTES, estimated from the last payload received. */
+/* Returns how many payloads to request together. They should total about ROUND_BYTES, as estimated from the size of the
+ * last payload received. */
 static size_t find_round_size(const struct payload_fetch *f)
 {
     if (f->block_bytes == 0 || f->block_bytes > ROUND_BYTES)
@@ -129,7 +130,8 @@ void fetch_tick(struct core *core, struct backfill *backfill, uint64_t now_ms)
         end_round(core, backfill, now_ms);
     if (f->state != FETCH_IDLE || !is_due(core, backfill))
         return;
-    /* A different block is missing now, so the backoff for the previous one is cleared. */
+    /* The backoff applies to the block that could not be fetched. Clear it if the next block to fetch is now a
+     * different one. */
     if (f->backoff_ms != 0 && f->number != find_missing(core, backfill)) {
         f->backoff_ms = 0;
         f->until_ms = 0;

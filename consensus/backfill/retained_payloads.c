@@ -138,8 +138,9 @@ uint64_t retained_first_to_report(const struct core *core, const struct backfill
 {
     if (retained_is_on_disk(core) && (backfill->retained.is_scanning || backfill->retained.disk.is_loading))
         return block_index_history_first(state_block_index(core->state)) + 1;
-    /* A damaged file can leave a gap in the retained payloads. If the block that the op-nodes need next is retained
-     * below such a gap, report that block, so that the leader knows that it has a source. */
+    /* A damaged file can leave a gap in the retained payloads, and normally only those above the gap are reported. If
+     * the block that the op-nodes need next is retained below the gap, report it as the oldest payload instead, so that
+     * the leader knows that this block has a source. */
     const uint64_t needed = backfill->rewind->recovery.watch.highest.number + 1;
     if (hash_is_known(backfill->rewind->recovery.watch.highest.hash) && needed < retained_first(core, backfill) &&
         retained_has_number(core, needed))
@@ -147,7 +148,8 @@ uint64_t retained_first_to_report(const struct core *core, const struct backfill
     return max_u64(retained_first(core, backfill), 1);
 }
 
-/* The oldest block in the block index is never fetched, because usually no member ever had its payload. */
+/* The oldest block in the block index is excluded, so that its payload is never fetched from other members. Usually
+ * none of them ever had that payload. */
 bool retained_should_have(const struct core *core, const struct backfill *backfill, uint64_t number)
 {
     return retained_is_on_disk(core) && number >= backfill->retained.policy.from &&
@@ -158,8 +160,9 @@ bool retained_should_have(const struct core *core, const struct backfill *backfi
 bool retained_has_room(const struct backfill *backfill, uint64_t number)
 {
     const struct retention_status *disk = &backfill->retained.disk;
-    /* Payloads are evicted a whole file at a time. One that the retention cap has evicted is fetched again only when a
-     * whole file fits under the cap. Otherwise it would be fetched and evicted forever. */
+    /* Payloads are evicted a whole file at a time. A payload that the retention cap has evicted is therefore fetched
+     * from other members again only when a whole file fits under the cap. Otherwise it would be fetched and evicted
+     * forever. */
     uint64_t needed = number <= disk->evicted_number ? disk->step_bytes : 0;
     return number >= backfill->retained.policy.window_from ||
            disk->file_bytes - disk->quarantine_bytes + needed < disk->cap_bytes;

@@ -21,10 +21,12 @@ struct retained_range {
      * missing. It skips the blocks from known_first up to, but not including, known_end, whose payloads were present
      * before the head change. known_end is 0 if there are none. */
     uint64_t known_first, known_end;
-    bool is_scanning; /* The scan is unfinished, so the payload below `first` may be retained too. */
+    /* The downward scan for payloads is unfinished, so the payload below `first` may be retained too. */
+    bool is_scanning;
     struct retention_status disk;
     struct retention_policy policy;
-    /* The log index of the last payload that release_window passed to the storage, and when it did so. */
+    /* The log index of the last payload that was passed from the window to the storage for retention, and when that
+     * happened. */
     uint64_t stored_index, stored_ms;
     uint64_t damage_logged_ms;
 };
@@ -45,8 +47,8 @@ uint64_t retained_first(const struct core *core, const struct backfill *backfill
 uint64_t retained_count(const struct core *core, const struct backfill *backfill);
 /* Returns how many blocks this node's op-node may be behind the consensus head and still be helped by a replay. */
 uint64_t retained_replay_depth(const struct core *core, const struct backfill *backfill);
-/* Returns the number of the oldest retained payload, for this node's status report. While the files are still being
- * loaded or scanned, this is the oldest payload that they might contain. */
+/* Returns the number of the oldest retained payload, for this node's status report. While the storage is still loading
+ * its payload files, or the scan for payloads is unfinished, this is the oldest payload that might be found. */
 uint64_t retained_first_to_report(const struct core *core, const struct backfill *backfill);
 /* For a block below retained_first: whether its payload should be retained, and whether the retention cap leaves room
  * for it. */

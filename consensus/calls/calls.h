@@ -12,9 +12,10 @@
  *                           <-   PIECE   up to CALLS_WINDOW_PIECES further pieces
  *   CLOSE                   ->
  *
- * The called member may send FAILED at any time. The request is sent only after READY, so that a member that was
- * suspended does not execute stale commands when it resumes. These frames share a connection with votes and heartbeats,
- * so a caller fetches only one response at a time from each member, a few pieces at a time. */
+ * The called member may send FAILED at any time. The request is sent only after READY. Otherwise it could wait in the
+ * socket of a suspended member, which would execute it on resuming, long after the caller had given up. These frames
+ * share a connection with votes and heartbeats, so a caller fetches only one response at a time from each member, a few
+ * pieces at a time. */
 #ifndef OC_CONSENSUS_CALLS_CALLS_H
 #define OC_CONSENSUS_CALLS_CALLS_H
 
@@ -75,7 +76,8 @@ void calls_init(struct calls *c, const struct calls_io *io, uint64_t last_id);
 /* Handles a frame that the peer layer has validated. Returns 0, or OC_EPROTO if it contradicts an earlier frame of the
  * call. */
 int calls_on_frame(struct calls *c, uint64_t member, const struct frame_call *f, uint64_t now_ms);
-/* Sends polls and expires calls. Returns the time at which to call it again, or UINT64_MAX if there are no calls. */
+/* Sends the POLL frames that are due, and ends the calls that have timed out. Returns the time at which to call this
+ * function again, or UINT64_MAX if there are no calls. */
 uint64_t calls_tick(struct calls *c, uint64_t now_ms);
 /* Ends and frees all calls, and notifies the other members. Call it when rpcd disconnects or this process exits. */
 void calls_drop_all(struct calls *c);

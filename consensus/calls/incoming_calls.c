@@ -1,4 +1,4 @@
-/* The called side of a forwarded call. calls.h describes the protocol. */
+/* Serves the RPC calls that other members forward to this one. calls.h describes the protocol. */
 #include "consensus/calls/calls.h"
 
 #include "shared/base/err.h"

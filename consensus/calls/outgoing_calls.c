@@ -119,7 +119,8 @@ int outgoing_calls_on_frame(struct calls *c, uint64_t member, const struct frame
     if (f->step == CALL_STEP_READY) {
         if (a->is_sent)
             return 0;
-        /* If the call should already have timed out, this process was suspended, and the request is too old to send. */
+        /* A call normally fails after CALLS_SILENCE_MS without a frame. If it is still open after that time, this
+         * process must have been suspended, and the request is now too old to send. */
         if (now_ms >= a->contact_ms + CALLS_SILENCE_MS) {
             fail_call(c, a);
             return 0;

@@ -39,7 +39,8 @@ static void send_result(struct core *core, struct commits *commits, const struct
     core_send_rpcd(core, MSG_COMMIT_RESULT, p->wait.request_id, &result, -1);
 }
 
-/* Whether the chain has the commit's block, now that its entry or barrier has been applied. */
+/* Returns whether the commit's block is on the committed chain, now that the commit's log entry has been applied. For a
+ * block that the chain already had, that entry is only a Raft barrier, so the block index decides. */
 static bool is_block_committed(const struct core *core, const struct commit *p)
 {
     if (p->is_duplicate)
@@ -111,9 +112,10 @@ static int copy_record(struct chan_msg *msg, const struct msg_commit *req, const
     return rc ? rc : fd_pread_all(msg->fd, proposal_entry_record(e), req->len, 0);
 }
 
-/* Converts a payload record of version 2 to version 1 if the cluster is below LEVEL_RECORD_V2, where some member may be
- * unable to read it. As in older releases, unknown fields of the payload's envelope are dropped, and a payload whose
- * own unknown fields are too large is rejected. The function may replace `*e` and reopen `*view`. */
+/* Converts a payload record from version 2 to version 1 if the cluster's feature level is below LEVEL_RECORD_V2,
+ * because some member may then be unable to read version 2. Version 1 cannot hold unknown JSON fields of the envelope,
+ * so they are dropped. It limits the size of unknown fields in the execution payload, so a block that exceeds that
+ * limit is rejected. The function may replace `*e` and reopen `*view`. */
 static int fit_record_to_level(struct core *core, struct commits *commits, struct entry **e, struct payload_view *view,
                                struct payload_verdict *verdict)
 {
@@ -183,9 +185,9 @@ static struct voter_clock read_clock(const struct core *core, uint64_t id, uint6
     return (struct voter_clock){report.wall_ms, age_ms, driver_round_trip_age_ms(core->driver, now_ms, id)};
 }
 
-/* Rejects a block whose timestamp is ahead of the clocks of a quorum. This check runs last, because its rejection
- * causes a failover. A block that also conflicts with the chain must be rejected for the conflict, which causes
- * none. */
+/* Rejects a block whose timestamp is ahead of the clocks of a quorum. This check runs last, because a rejection for the
+ * timestamp causes a failover, and a rejection for a conflict with the chain does not. A block with both faults must be
+ * rejected for the conflict. */
 static void check_timestamp(struct core *core, struct commits *commits, const struct member_reports *members,
                             const struct payload_view *payload, struct payload_verdict *verdict)
 {
@@ -284,7 +286,7 @@ void commit_request(struct core *core, struct commits *commits, struct chan_msg 
     uint64_t now = clock_mono_ns(), first_byte = req->stamps.first_byte;
     int rc = core_check_leader(core);
     if (rc == 0 && !core_view(core).leader_ready)
-        rc = OC_ETRANSFER; /* A new leader can commit within moments. OC_ETRANSFER makes rpcd wait and retry. */
+        rc = OC_ETRANSFER; /* This leader is new, and can commit shortly. OC_ETRANSFER makes rpcd wait and retry. */
     if (rc == 0 && slot == NULL)
         rc = OC_EFULL;
     if (rc == 0 && now >= req->deadline_mono_ns)

@@ -42,9 +42,10 @@ struct commit {
 };
 
 struct commits {
-    struct rewind *rewind; /* Is told about rejected blocks that conflict with the chain or leave a gap. */
-    /* Requests to close the flashblocks relay just before the next commit is acknowledged, because that block is the
-     * last before a planned change of leader. */
+    /* Rejected blocks that conflict with the chain or leave a gap are reported to this module. */
+    struct rewind *rewind;
+    /* The pending requests to close the flashblocks relay just before the next commit is acknowledged, because that
+     * block is the last before a planned change of leader. */
     struct last_blocks *last_blocks;
     struct commit in_flight[COMMITS_IN_FLIGHT_MAX];
     struct acknowledgements acknowledgements;
@@ -53,7 +54,7 @@ struct commits {
     uint64_t ok_total, failed_total;
     uint64_t future_total; /* Blocks that were rejected only because their timestamp is in the future. */
     uint64_t next_clock_warning_ms, next_level_warning_ms;
-    uint64_t last_us; /* The duration of the last successful commit, from stamps.copied to stamps.applied. */
+    uint64_t last_us; /* The time from copying the payload to applying its entry, for the last successful commit. */
 };
 
 /* Handles MSG_COMMIT, replies now or later, and closes msg->fd. `ring` is NULL until rpcd has sent MSG_RING. */

@@ -49,7 +49,8 @@ struct core {
     bool has_logged_block;              /* The log has contained a block, applied or not. */
     bool was_member_before_first_block; /* At some time since startup, this server was in the cluster and had no block.
                                          */
-    /* The conductor is paused. During a migration, its op-node may still sequence for the old cluster. */
+    /* The conductor is paused. Its op-node may still sequence, for example for an old cluster that this one is
+     * replacing. */
     bool is_paused;
     bool is_stopped; /* The conductor is stopped, so it starts no membership changes. */
     bool is_dirty;   /* The state that this worker publishes for other processes is out of date. */
@@ -99,14 +100,16 @@ void core_clear_dirty(struct core *core);
 void core_apply_settings(struct core *core, const struct config_consensus *config);
 /* Records the time at which an applied entry has changed the consensus head. */
 void core_note_head_changed(struct core *core, uint64_t now_ms);
-/* Sets `head_changed_ms` to now. It is called at startup, and when a snapshot is installed. */
+/* Makes the consensus head count as having changed at `now_ms`. It is called at startup, and when a snapshot is
+ * installed. */
 void core_reset_head_time(struct core *core, uint64_t now_ms);
-/* Updates `has_logged_block`. Call it for each entry that is recovered from the log or appended to it. */
+/* Records whether the log has ever contained a block. Call it for each entry that is recovered from the log or appended
+ * to it. */
 void core_note_logged_entry(struct core *core, struct entry *e);
-/* Updates `was_member_before_first_block`. Call it with the newest Raft configuration whenever the worker publishes its
- * state. */
+/* Records whether this server is a member while it has no block yet. Call it with the newest Raft configuration
+ * whenever the worker publishes its state. */
 void core_note_membership(struct core *core, const struct membership *m);
-/* Updates `is_paused` and `is_stopped`. Call it with each status report from this node's supervisor. */
+/* Records whether the conductor is paused or stopped. Call it with each status report from this node's supervisor. */
 void core_note_status_report(struct core *core, const struct msg_status_report *report);
 
 #endif

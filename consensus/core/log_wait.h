@@ -21,7 +21,7 @@ struct log_wait {
 };
 
 void log_wait_start(struct core *core, struct log_wait *w);
-/* Removes the wait from the list, if it is there, without calling its `done` callback. */
+/* Ends the wait without calling its `done` callback. Does nothing if the wait is not in progress. */
 void log_wait_cancel(struct core *core, struct log_wait *w);
 
 void log_wait_on_applied(struct core *core, uint64_t index, uint64_t term, enum proposal_result result,

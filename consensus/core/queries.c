@@ -1,4 +1,4 @@
-/* The queries of core.h that depend on the Raft driver's view. */
+/* Implements the queries in core.h about this server's Raft role, the membership and the cluster's feature level. */
 #include "consensus/core/core.h"
 #include "consensus/entries/identity.h"
 #include "consensus/entries/level.h"

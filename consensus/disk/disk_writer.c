@@ -78,7 +78,7 @@ struct disk {
     struct segments *segments;
     struct meta *end;
     uint64_t end_ns;         /* When the `end` file was last saved. */
-    uint64_t backoff_end_ns; /* When use_idle_time may write again on a slow disk, or 0 if the disk is not slow. */
+    uint64_t backoff_end_ns; /* On a slow disk, background writes are suspended until this time. Otherwise it is 0. */
     int dir_fd;
     uint64_t snapshot_bytes;
     uint64_t piece_ns; /* When the write of the current snapshot piece began. */
@@ -127,8 +127,8 @@ static int save_end(struct disk *d, uint64_t term, uint64_t index, bool is_in_lo
     return rc;
 }
 
-/* Saves the position of the last entry in the `end` file. This costs a disk write, so calling it between writing a
- * single entry and reporting that entry would delay the commit. */
+/* Saves the position of the last log entry in the `end` file. This costs a disk write, so do not call it between
+ * writing a single entry and reporting that entry as durable, where it would delay the commit. */
 static int save_log_end(struct disk *d)
 {
     uint64_t index = d->segments->next - 1, term = segments_term_of(d->segments, index);
@@ -180,8 +180,9 @@ static unsigned write_log(struct disk *d, const struct job *j, struct entry *con
             if (entry_type(entries[i]) == ENTRY_CHANGE)
                 d->end->configuration_index = j->index + (unsigned)i;
         /* Several entries that share one write (a batch) are reported as durable only after the `end` file has recorded
-         * the new end of the log. Recovery relies on that if it finds a gap inside a batch. A gap beyond the recorded
-         * end is a write torn by a power failure, and a gap before it is damage to entries that were reported. */
+         * the new end of the log. Recovery relies on that if it finds an invalid record inside a batch. Beyond the
+         * recorded end, such a record is a write torn by a power failure. Before that end, it is damage to entries that
+         * may have been reported as durable. */
         const int end_rc = rc > 1 ? save_end_and_back_off(d) : 0;
         if (end_rc != 0)
             rc = end_rc;

@@ -211,7 +211,8 @@ void event_file_stop(struct event_file *f)
     LOG_WARN("The last events could not be written in time", LOG_S("file", f->path));
 }
 
-/* Loads the file into a temporary ring, adds the record, and lets a short-lived thread write the ring back. */
+/* Appends an event to the event file of a stopped conductor: loads the file into a temporary ring buffer, adds the
+ * record, and lets a short-lived thread write the ring back. */
 void event_file_append(const char *storage_dir, struct event_record *r)
 {
     struct event_ring *ring = event_ring_new();

@@ -5,9 +5,10 @@
 #include "consensus/entries/level.h"
 #include "shared/base/err.h"
 
-/* Migrates format 1 to format 2 by adding the `end` file, which records where the log ends. Format 1 does not have that
- * position, so it stays unknown until the disk thread saves it. If the log has had entries, file_term is set to a
- * nonzero value. That tells recovery that a segment must exist, so that it detects the loss of all segments. */
+/* Migrates format 1 to format 2 by adding the `end` file, which records where the log ends. Format 1 does not store
+ * that position, so it stays unknown until the disk thread saves it. If the log has ever had entries, the `end` file's
+ * field file_term is set to a nonzero value. That tells the next start that a segment must exist, so that the loss of
+ * all segments is detected. */
 static int add_end_file(struct storage *s)
 {
     struct meta end = {.fd = -1};
@@ -27,9 +28,9 @@ static int add_end_file(struct storage *s)
 _Static_assert(IDENTITY_VERSION_RETENTION == LEVEL_RETAINED_PAYLOADS && IDENTITY_VERSION == LEVEL_HIGHEST,
                "formats 3 and later have the number of their level");
 
-/* Migrates format 2, 3 or 4 to a later format. Only the version in the identity file changes. Earlier releases refuse
- * the higher version, so the migration waits until the cluster uses the feature level, instead of running at
- * startup. */
+/* Migrates format 2, 3 or 4 to the format that feature level `level` needs. Only the version in the identity file
+ * changes. Earlier releases refuse the higher version, which rules out a downgrade. The migration therefore runs when
+ * the cluster enters that level, and not at startup. */
 int storage_enter_level(struct storage *s, unsigned level)
 {
     struct identity_file raised = s->identity;

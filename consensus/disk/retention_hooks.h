@@ -1,8 +1,8 @@
 /* The callbacks through which the Raft log calls retention (retention/), the module that stores retained payloads.
  * Direct calls would create a cycle, because retention reads log segments and so depends on this folder.
  *
- * The struct is all zero during recovery, and in a storage that was opened without retention. The functions below then
- * do nothing. A segment is identified by its first log index.
+ * The struct is all zero during storage recovery at startup, and in a storage that was opened without retention. The
+ * functions below then do nothing. A segment is identified by its first log index.
  */
 #ifndef OC_CONSENSUS_DISK_RETENTION_HOOKS_H
 #define OC_CONSENSUS_DISK_RETENTION_HOOKS_H
@@ -70,9 +70,9 @@ static inline void hooks_note_truncation(const struct retention_hooks *h, uint64
         h->note_truncation(h->ctx, segment, offset);
 }
 
-/* Offers a segment of size `bytes` that leaves the log to retention, which may keep the file for its payloads. Returns
- * true if retention has renamed the file, in which case the caller must sync the directory. After false, the caller
- * deletes the file. */
+/* Call this when a segment, of size `bytes`, is removed from the log. Retention may keep the file for the payloads in
+ * it. Returns true if retention has renamed the file, in which case the caller must sync the directory. After false,
+ * the caller deletes the file. */
 static inline bool hooks_retain_segment(const struct retention_hooks *h, uint64_t segment, uint64_t bytes)
 {
     return h->ctx != NULL && h->retain_segment(h->ctx, segment, bytes);

@@ -306,7 +306,8 @@ static int write_batch(struct segments *s, const struct segment *g, struct entry
         filled += bytes;
     }
     int rc = disk_file_write_at(s->fd, data, filled, g->end);
-    /* The disk can be full even here, because not every file system preallocates. */
+    /* Although the segment was created with its full size, the write can find the disk full, because not every file
+     * system preallocates space. */
     while (hooks_free_space(&s->retention, rc))
         rc = disk_file_write_at(s->fd, data, filled, g->end);
     return rc < 0 ? rc : (int)count;
@@ -429,15 +430,16 @@ int segments_drop_all(struct segments *s)
 {
     if (s->count == 0)
         return 0;
-    /* An empty segment must be removed too, because its name would not match the next entry's index. */
+    /* Even if the log has no entries, its empty segment must be removed. A segment is named after its first index,
+     * which would not match the index of the next entry. */
     if (s->next == s->list[0].first)
         return segments_truncate_now(s, s->next);
     return hooks_is_enabled(&s->retention) ? retain_all(s) : segments_truncate(s, s->list[0].first);
 }
 
-/* Removes the oldest segment from the log. The file is kept for its payloads if retention wants it. Otherwise
- * segments_prepare frees its space later, in pieces. If an earlier segment is still being freed that way, the file is
- * deleted at once. */
+/* Removes the oldest segment from the log. The file is kept if the store of retained payloads needs it. Otherwise
+ * segments_prepare frees its space later, in pieces. If an earlier segment is still being freed that way, this
+ * segment's file is deleted immediately. */
 static int retire_oldest(struct segments *s)
 {
     char name[NUMBERED_NAME_SIZE];

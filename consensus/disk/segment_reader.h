@@ -10,13 +10,14 @@ struct segment_reader {
     int fd;
     uint64_t size;               /* The file's size in bytes, rounded down to a multiple of DISK_BLOCK. */
     uint64_t allocated;          /* The disk space that the file occupies, in bytes. */
-    uint64_t data_from, data_to; /* The last byte range that the file system reported as data. */
+    uint64_t data_from, data_to; /* The last byte range that lseek reported as data and not as a hole. */
     uint8_t *buffer;             /* Aligned to DISK_BLOCK. */
     size_t capacity, filled;
     uint64_t from; /* The file offset of the buffer's first byte. */
 };
 
-/* Returns 0, -EFBIG if the file is larger than max_bytes, or -errno. Call segment_reader_close even after an error. */
+/* Opens the segment file `name`. Returns 0, -EFBIG if the file is larger than max_bytes, or -errno. Call
+ * segment_reader_close even after an error. */
 int segment_reader_open(struct segment_reader *r, int dir_fd, const char *name, uint64_t max_bytes);
 void segment_reader_close(struct segment_reader *r);
 

@@ -38,7 +38,9 @@ struct loader {
     struct segments *s;
     int (*on_entry)(void *ctx, uint64_t index, struct entry *e);
     void *ctx;
-    uint64_t truncate_from; /* The first index that an interrupted truncation removes, or 0. */
+    /* If the previous run ended in the middle of a truncation of the log, the first index that was to be removed.
+     * Otherwise 0. */
+    uint64_t truncate_from;
     struct segments_loaded *loaded;
     char *text;
     size_t text_size;
@@ -55,7 +57,7 @@ __attribute__((format(printf, 3, 4))) static int fail(struct loader *l, int rc, 
     return rc;
 }
 
-/* Passes an entry to the on_entry callback, unless an interrupted truncation removes the entry. */
+/* Passes an entry to the on_entry callback, unless it is one that an interrupted truncation was to remove. */
 static int deliver(struct loader *l, uint64_t index, struct entry *e)
 {
     if (l->truncate_from != 0 && index >= l->truncate_from) {
@@ -148,8 +150,8 @@ static int check_tail(const struct loader *l, const struct segment *g, struct se
         if (!segment_read_header(l->s->salt, block, &h))
             continue;
         const uint64_t index = le64toh(h.index);
-        /* bad_index is the entry whose record failed its checks. Only that record's own header and the headers of later
-         * entries say anything about the last write. */
+        /* bad_index is the index of the first entry whose record failed its checks. Only that record's own header and
+         * the headers of later entries show which write the record belonged to, so any other header is skipped. */
         const bool is_relevant = at == g->end ? index == bad_index : index > bad_index;
         if (!is_relevant)
             continue;
@@ -196,8 +198,9 @@ static int handle_tail(struct loader *l, struct segment *g, struct segment_reade
     return 0;
 }
 
-/* Skips to the first record that Raft needs, so that the startup time does not grow with the segment. A snapshot covers
- * the skipped records. They matter only as retained payloads, so damage to them is no reason to refuse the log. */
+/* Skips to the first record that Raft needs, so that the startup time does not grow with the number of records in the
+ * segment. A snapshot covers the skipped records. They matter only as retained payloads, so damage to them is no reason
+ * to refuse to start. */
 static int skip_records(struct loader *l, struct segment *g, const struct segment_reader *r)
 {
     uint64_t index = 0;
@@ -318,7 +321,8 @@ int segments_load(struct segments *s, int (*on_entry)(void *ctx, uint64_t index,
         } else if (has_next && from == 0) {
             rc = fail(&l, OC_ECORRUPT, "entries from %" PRIu64 " on are missing: a log file is gone", s->next);
         } else {
-            /* Restore the file's size, and erase the remains of a torn record. */
+            /* The last segment may be shorter than it should be, or end in a torn record. Restore its full size, and
+             * erase such remains. */
             rc = l.is_end_clear ? 0 : segments_clear_end(s);
         }
         if (rc != 0 && rc != OC_ECORRUPT)

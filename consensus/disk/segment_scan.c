@@ -19,7 +19,7 @@ uint64_t segment_scan(int fd, uint64_t salt, uint64_t from, uint64_t to, segment
             piece_from = at;
             piece_to = to - at < bytes ? to : at + bytes;
             if (fd_pread_all(fd, piece, piece_to - at, at) != 0)
-                /* Treat an unreadable piece as empty, so that the scan continues after it. */
+                /* Treat a range that cannot be read as all zeros, so that the scan continues after it. */
                 memset(piece, 0, piece_to - at);
         }
         const uint8_t *start = piece + (at - piece_from);

@@ -72,7 +72,8 @@ static int put(struct writer *w, const void *data, size_t len)
     return 0;
 }
 
-/* Writes the last piece, padded to whole disk blocks for O_DIRECT, and then truncates the file to its exact size. */
+/* Writes the bytes that remain in w->piece, padded to whole disk blocks for O_DIRECT. Then truncates the file to its
+ * exact size, and syncs it. */
 static int put_end(struct writer *w)
 {
     size_t padded = (w->have + DISK_BLOCK - 1) & ~(size_t)(DISK_BLOCK - 1);
@@ -112,7 +113,8 @@ static int put_all(struct writer *w, const struct snapshot *s, const uint8_t *co
     return rc == 0 ? put_end(w) : rc;
 }
 
-/* Opens the temporary file. If there is a second-newest snapshot, which is no longer needed, its file is reused. */
+/* Opens the temporary file to which the snapshot `s` is written before it gets its final name. If there is a
+ * second-newest snapshot, which is no longer needed, its file is reused for this. */
 static int open_temporary(int dir_fd, const struct snapshot *s)
 {
     char name[NUMBERED_NAME_SIZE];

@@ -64,7 +64,7 @@ static int write_first_entry(struct storage *s, const struct membership *m, bool
         rc = append_configuration(s, 1, m);
     if (rc != 0)
         return rc;
-    /* Close the log again, because storage_recover expects to load it from disk. */
+    /* Appending the entry has opened the log. Close it, because storage_recover expects to load it from disk. */
     segments_close(&s->segments);
     segments_init(&s->segments, s->dir_fd, s->identity.salt, s->segments.segment_bytes);
     rc = meta_save(&s->meta);

@@ -48,9 +48,11 @@ struct storage_identity {
     uint8_t uuid[STORAGE_UUID_BYTES];     /* The storage ID, chosen at random when the directory is created. */
     uint8_t cluster_id[CLUSTER_ID_BYTES]; /* All zero until the server has joined or formed a cluster. */
     char name[SERVER_ID_SIZE];
-    bool fresh_bootstrap;   /* This server formed the cluster, and no operator has resumed the cluster yet. */
-    bool is_forced;         /* force-new-cluster made this server the only member. The former members may return. */
-    bool discarded_cluster; /* This server discarded its new cluster, because another cluster was adding the server. */
+    bool fresh_bootstrap; /* This server formed the cluster, and no operator has resumed the cluster yet. */
+    bool is_forced;       /* force-new-cluster made this server the only member. The former members may return. */
+    /* This server has discarded its empty cluster, normally because another cluster was adding the server. While this
+     * is set, --raft.bootstrap waits before it forms a cluster again. */
+    bool discarded_cluster;
 };
 
 /* Creates the directory and its parents, as the Go op-conductor does. storage_open calls this too. Returns 0 or
@@ -66,8 +68,8 @@ void storage_close(struct storage *s);
 /* Returns true if the open storage files have been deleted. Writes to deleted files still succeed, but are lost at the
  * next start. */
 bool storage_is_deleted(const struct storage *s);
-/* Renames the directory to NAME.former, so that the next storage_open creates a new one. If that name exists, uses
- * NAME.2.former, and so on. Returns 0 or -errno. */
+/* Renames the storage directory DIR to DIR.former, so that the next storage_open creates a new one. If DIR.former is
+ * taken, uses DIR.2.former, and so on. Returns 0 or -errno. */
 #define STORAGE_ASIDE_SUFFIX ".former"
 int storage_set_aside(const struct storage *s);
 
@@ -84,15 +86,18 @@ bool storage_is_pristine(const struct storage *s);
  * the configuration as entry 1 of term 1. After an interruption, the next storage_open finds the directory pristine
  * again. Returns -EEXIST if the directory is not pristine. Call this between storage_open and storage_recover. */
 int storage_bootstrap(struct storage *s, uint64_t self_id, const char *self_address);
-/* Like storage_bootstrap, but with the members `m`, and without setting fresh_bootstrap. */
+/* Forms a new cluster with the members `m`. It writes the same files as storage_bootstrap and has the same
+ * preconditions, but does not set fresh_bootstrap. */
 int storage_form_cluster(struct storage *s, const struct membership *m);
 /* Makes this server the only voter of a new cluster that continues the existing log. The new cluster ID is written
  * first. If the call is interrupted after that, the old members already reject this server, and the call can be
  * repeated. Call this between storage_recover and storage_start. */
 int storage_force_new_cluster(struct storage *s, uint64_t self_id, const char *self_address, uint64_t last_index);
-/* Discards the cluster durably. The next storage_open finds a pristine directory with the same storage ID. */
+/* Durably marks this server's log, snapshots and cluster membership as discarded. The next storage_open removes them,
+ * which leaves a pristine directory (storage_is_pristine) with the same storage ID. */
 int storage_discard_cluster(struct storage *s);
-int storage_allow_bootstrap(struct storage *s); /* Clears storage_identity.discarded_cluster. */
+/* Clears storage_identity.discarded_cluster, so that --raft.bootstrap forms a cluster at the next start. */
+int storage_allow_bootstrap(struct storage *s);
 
 /* Reads and checks the log and the newest snapshot. The caller owns the references to the entries and the snapshot, but
  * the array of entries belongs to `s`. Returns 0, possibly with a warning in ret_text. After a negative code, ret_text
@@ -134,7 +139,7 @@ enum storage_event_kind {
 struct storage_event {
     enum storage_event_kind kind;
     uint64_t index;            /* For STORAGE_ENTRIES_DURABLE, the index of the last durable entry. */
-    struct snapshot *snapshot; /* For the two snapshot kinds. The receiver owns the reference. */
+    struct snapshot *snapshot; /* Set for STORAGE_SNAPSHOT_*. The receiver owns the reference. */
     int rc;                    /* The error code for STORAGE_SNAPSHOT_FAILED and STORAGE_DISK_FAILED. */
     char text[STORAGE_TEXT_SIZE];
 };

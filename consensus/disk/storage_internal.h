@@ -33,7 +33,8 @@ struct storage {
 
 /* Formats a message for the operator into s->text. Returns rc. */
 int storage_report(const struct storage *s, int rc, const char *format, ...) __attribute__((format(printf, 3, 4)));
-/* Like storage_report, for data that only a later release understands. Returns OC_EVERSION. */
+/* Writes a message into s->text that a later release has written this storage. `where` names the place, and `format`
+ * describes the data that this release does not understand. Returns OC_EVERSION. */
 int storage_report_too_new(const struct storage *s, const char *where, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 /* Records in the identity file that this server has a log, so that an empty log means data loss from now on. Call this

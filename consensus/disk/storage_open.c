@@ -107,7 +107,7 @@ static int create_meta_files(struct storage *s)
     return rc != 0 ? rc : meta_create(s->dir_fd, END_FILE);
 }
 
-/* Reads the identity, or creates one in an empty directory. */
+/* Reads the identity file (storage ID, cluster ID and server name), or creates it if the directory is empty. */
 static int open_identity(struct storage *s, const char *name, bool has_data, const char *foreign)
 {
     int rc = identity_file_read(&s->identity, s->dir_fd);

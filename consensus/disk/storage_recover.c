@@ -9,8 +9,8 @@
  * 2. segment_recovery.c drops bad records at the end of the log. If they lie beyond `end` and the file has its full
  *    size, they are a torn write. Such a write was never acknowledged, so nothing is lost.
  * 3. If the log ends before `end`, or a segment was cut short, the log has lost its tail. The former last term and
- *    index are saved in the `meta` file, because `end` will follow the shortened log. They survive restarts until
- *    the log has reached that position again, or until storage_accept_lost_tail.
+ *    index are saved in the `meta` file, because later writes overwrite `end` with the shortened log's position.
+ *    They survive restarts until the log has regained its former end, or until storage_accept_lost_tail.
  * 4. The Raft driver gets that position. The server then does not lead, and votes only for candidates that have the
  *    lost entries (raft/lost_log_tail.c). Normally the leader simply sends the entries again.
  *
@@ -34,9 +34,10 @@
 
 /* How many entries before the snapshot are loaded into memory at startup, for followers that lag slightly. */
 enum { RECOVER_TRAILING = 64 };
-/* Replaces RECOVER_TRAILING from storage format 3 on. In earlier formats the snapshot contains the window's blocks, so
- * the entries before it share that memory. From format 3 on it does not, so each entry needs its own memory. The
- * snapshot is also small, so a lagging follower can cheaply be sent the snapshot instead. */
+/* The lower number of entries before the snapshot that are loaded from storage format 3 on. In earlier formats, the
+ * snapshot contains the window's payloads, and the loaded entries share that memory. From format 3 on, the snapshot has
+ * no payloads, so each entry needs its own memory. Such a snapshot is also small, so it is cheap to send to a lagging
+ * follower instead of the entries. */
 enum { RECOVER_TRAILING_WITH_RETENTION = 8 };
 
 static bool has_same_data(struct entry *a, struct entry *b)
@@ -45,8 +46,9 @@ static bool has_same_data(struct entry *a, struct entry *b)
            memcmp(entry_payload(a), entry_payload(b), entry_len(b)) == 0;
 }
 
-/* Saves memory if the log entry `e` is also a part of the snapshot, by returning that part instead of `e`. A part
- * without a term gets the entry's term. Consumes the reference to `e`, and returns a reference. */
+/* A snapshot consists of parts, which can be copies of log entries. If one of them equals the log entry `e`, this
+ * returns that part instead of `e`, so that the data is in memory only once. A part without a term gets the entry's
+ * term. Consumes the reference to `e`, and returns a reference. */
 static struct entry *share_with_snapshot(const struct snapshot *snapshot, struct entry *e)
 {
     for (unsigned i = 0; entry_type(e) == ENTRY_COMMAND && i < snapshot->part_count; i++) {
@@ -142,8 +144,8 @@ static int record_lost_tail(struct storage *s, const struct segments_loaded *loa
 {
     struct meta *m = &s->meta;
     uint64_t term = m->end_term, index = m->end_index;
-    /* The `end` file records the last log position soon after each write. An invalid record beyond that position is
-     * therefore taken for a write that never completed, and that was never reported to Raft. */
+    /* The `end` file records the log's last position soon after each completed write. An invalid record beyond that
+     * position is therefore assumed to come from a write that never completed, and that Raft never took for durable. */
     bool is_unfinished = !loaded->is_cut_short && s->end.end_index > 0 && loaded->lost_tail_index > s->end.end_index;
 
     /* Storage format 1 did not record where the log ended (migrate.c). If a segment from that format was cut short, any
@@ -234,8 +236,8 @@ static int read_snapshot(struct storage *s, struct snapshot **ret_snapshot)
     return 0;
 }
 
-/* Loads the log's entries. Temporary files are removed only after everything has been read, so that a later release's
- * storage stays untouched. */
+/* Loads the log's entries, and then removes leftover temporary files. They are removed last, so that the storage stays
+ * untouched if reading shows that a later release wrote it. */
 static int read_log(struct storage *s, const struct snapshot *snapshot, struct segments_loaded *ret_loaded)
 {
     char why[STORAGE_TEXT_SIZE] = "";

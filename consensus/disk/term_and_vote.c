@@ -17,7 +17,7 @@ enum { BLOCKS = 4, COPIES = 3 };
 #define WRITE_BYTES ((size_t)COPIES * DISK_BLOCK)
 #define FILE_BYTES ((size_t)BLOCKS * DISK_BLOCK)
 
-/* One copy of the numbers of struct meta, at the start of a disk block. Numbers are little-endian. */
+/* The on-disk form of struct meta. Each disk block of the file begins with one copy. Integers are little-endian. */
 struct block {
     uint64_t magic;
     uint64_t sequence;
@@ -28,7 +28,8 @@ struct block {
     uint64_t crc; /* The CRC-32C of all preceding fields. */
 };
 
-/* The two files have different magic numbers. If END_FILE were read as META_FILE, a log index would become a vote. */
+/* META_FILE and END_FILE have the same layout but different magic numbers. If END_FILE were read as META_FILE, a log
+ * index would become a vote. */
 static uint64_t magic_of(const char *name)
 {
     return strcmp(name, END_FILE) == 0 ? END_MAGIC : META_MAGIC;
@@ -54,8 +55,8 @@ static uint64_t offset_of_copies(uint64_t sequence)
     return (sequence & 1) * DISK_BLOCK;
 }
 
-/* Returns the block's sequence number, or 0 if the block is invalid. Copies the block into `m` if it is newer than
- * `m`. */
+/* Returns the sequence number of the copy in the disk block `data`, or 0 if that copy is invalid. If the copy is newer
+ * than `m`, stores its values in `m`. */
 static uint64_t decode(const uint8_t *data, struct meta *m)
 {
     struct block b;
@@ -72,10 +73,10 @@ static uint64_t decode(const uint8_t *data, struct meta *m)
     return le64toh(b.sequence);
 }
 
-/* Reads the newest copy of the stored numbers into `m`. The file has four blocks with one copy each, and a write covers
- * either the first three or the last three. A valid middle block therefore has the newest numbers. If both middle
- * blocks are invalid, the newest numbers may be in the first or the last block, so both of those must be valid.
- * *ret_is_whole is false if fewer than three blocks have the newest numbers. */
+/* Reads the file's newest values into `m`. The file has four disk blocks with one copy of the values each, and a write
+ * covers either the first three or the last three. A valid middle block therefore has the newest values. If both middle
+ * blocks are invalid, the newest values may be in the first or the last block, so both of those must be valid.
+ * *ret_is_whole is false if fewer than three blocks have the newest values. */
 static int read_newest(struct meta *m, int dir_fd, const char *name, bool *ret_is_whole)
 {
     uint64_t sequences[BLOCKS];
@@ -116,7 +117,7 @@ int meta_open(struct meta *m, int dir_fd, const char *name)
     m->buffer = buffer;
     m->fd = disk_file_open_direct(dir_fd, name, O_RDWR);
     rc = m->fd < 0 ? m->fd : 0;
-    /* If a torn write or damage has left fewer than three copies of the newest numbers, write them again. */
+    /* If a torn write or damage has left fewer than three copies of the newest values in the file, write them again. */
     if (rc == 0 && !is_whole)
         rc = meta_save(m);
     if (rc != 0)

@@ -14,12 +14,14 @@
 
 struct meta {
     int fd;
-    uint8_t *buffer; /* An aligned buffer for the three blocks of one write. */
+    uint8_t *buffer; /* An aligned buffer for the three disk blocks that each save writes. */
     uint64_t magic;  /* Differs between META_FILE and END_FILE. */
     uint64_t sequence;
     union {
         uint64_t term;
-        uint64_t file_term; /* In END_FILE, the term of the last entry in a segment, or 0 if there is no segment. */
+        /* In END_FILE, the term of the last log entry if a segment holds that entry, and otherwise 0. A nonzero value
+         * tells storage recovery that a segment must exist. */
+        uint64_t file_term;
     };
     union {
         uint64_t voted_for;

@@ -32,14 +32,17 @@ enum { SPARE_MIN_BYTES = 64 << 10, SPARES_MAX = 512 };
 /* The largest buffer that is allocated in advance. A larger one would block the event loop for too long. */
 #define PREALLOCATE_MAX_BYTES ((size_t)4 << 20)
 
-/* While a payload is arriving from a peer, it gets at most this much physical memory beyond the bytes received. */
+/* While a payload is arriving from a peer, its buffer is backed by at most this much physical memory beyond the bytes
+ * received so far. */
 #define ANNOUNCED_STEP_BYTES ((size_t)256 << 10)
 
 static struct {
     pthread_mutex_t mutex;
     unsigned count;
     size_t bytes, max_bytes;
-    size_t missing_bytes; /* The size of the last requested buffer if no spare of that size is left, otherwise 0. */
+    /* The size of the spare buffer to allocate in advance, on the assumption that the next large entry resembles the
+     * last one. It is 0 if such a spare exists, or would be too large. */
+    size_t missing_bytes;
     struct {
         uint8_t *buffer;
         size_t capacity;

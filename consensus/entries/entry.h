@@ -20,8 +20,8 @@ struct entry;
 /* Allocates an entry with an uninitialized payload of `len` bytes. Returns NULL if out of memory, or if `len` exceeds
  * ENTRY_PAYLOAD_MAX_BYTES. */
 struct entry *entry_new(enum entry_type type, uint64_t term, size_t len);
-/* Like entry_new(), for a payload whose length a peer has announced but whose bytes have not arrived. Physical memory
- * is only allocated step by step, in entry_writable_bytes(). */
+/* Allocates an entry for a payload whose length a peer has announced, but whose bytes have not arrived. Unlike
+ * entry_new(), it leaves the physical memory to be allocated step by step, in entry_writable_bytes(). */
 struct entry *entry_new_announced(enum entry_type type, uint64_t term, size_t len);
 /* For a payload of which `have` bytes have arrived, returns how many more may be written now, at least 1. Physical
  * memory is allocated for them if needed. `have` must be less than the payload's length. */

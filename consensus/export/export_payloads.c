@@ -45,11 +45,10 @@ static void reply(struct core *core, struct payload_export *job, int rc)
     free_job(job);
 }
 
-/* The next four functions return 1 when the export is complete, 0 if work remains, or a negative code on failure. */
-
 /* Chooses the first block to export, which is normally the one after op-node's head. If this node lacks that payload
  * and cannot fetch it from a peer in time, the export starts at the window instead. op-node's execution client may be
- * able to sync the blocks in between. */
+ * able to sync the blocks in between. Returns 1 if there is nothing to export, 0 if work remains, or a negative error
+ * code. */
 static int choose_first_block(struct core *core, struct exports *exports, struct payload_export *job, uint64_t now_ns)
 {
     const struct block_id *head = &job->result.head;
@@ -79,7 +78,7 @@ static int choose_first_block(struct core *core, struct exports *exports, struct
     return job->fd < 0 ? job->fd : 0;
 }
 
-/* The copying functions return this when the export is complete, 0 when it must continue, or a negative error code. */
+/* The next three functions return this when the export is complete, 0 if work remains, or a negative error code. */
 #define COPY_FINISHED 1
 
 /* Handles a payload that cannot be read. If the export has already copied some payloads, it ends with those. Otherwise

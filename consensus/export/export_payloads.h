@@ -23,8 +23,8 @@ struct payload_export {
     struct msg_export request;
     struct msg_export_result result;
     uint64_t next_step_ns;
-    /* After this time, the export stops waiting for payloads from peers. Unless has_gap is set, it also ends after the
-     * payload that it is copying. */
+    /* After this time, the export stops waiting for payloads from peers. It also ends after the payload that it is
+     * copying, unless this node lacks the payload that op-node needs next (has_gap). */
     uint64_t soft_deadline_ns;
     bool has_gap; /* This node lacks the next payload that op-node needs. */
     int fd;
@@ -55,7 +55,8 @@ void export_tick(struct core *core, struct exports *exports, uint64_t now_ns);
 uint64_t export_deadline_ns(const struct exports *exports);
 /* Handles MSG_PAYLOAD_GET from rpcd, and replies now or after a disk read. */
 void export_get_payload(struct core *core, struct exports *exports, const struct chan_msg *msg);
-/* Continues the requests that wait for this block. `e` is borrowed, and NULL if the read failed. */
+/* Continues the exports and MSG_PAYLOAD_GET requests that wait for the payload of `block` to be read from disk. `e` is
+ * the entry that was read, which is borrowed, or NULL if the read failed. */
 void export_on_disk_read(struct core *core, struct exports *exports, const struct block_id *block, struct entry *e);
 void export_drop_callers(struct exports *exports); /* Forgets rpcd's requests when it disconnects. */
 void export_close(struct exports *exports);

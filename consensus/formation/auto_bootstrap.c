@@ -50,9 +50,10 @@ static bool may_have_cluster(const struct bootstrap_view *v, struct reason *ret_
     return has_unprobed;
 }
 
-/* Chooses the first initial member that sees a majority of the initial members with empty storage. Another server shows
- * that it sees such a majority by announcing a choice of its own (bootstrap_node_id). The loop runs backwards, so that
- * the first such member is assigned last. */
+/* Returns the Raft ID of the server that should bootstrap the cluster, or 0 if there is none yet. That server is the
+ * first initial member that sees a majority of the initial members with empty storage. Another server shows that it
+ * sees such a majority by announcing a choice of its own (bootstrap_node_id). The loop runs backwards, so that the
+ * first such member is assigned last. */
 uint64_t bootstrap_choose_node(const struct bootstrap_view *v, struct reason *ret_why)
 {
     unsigned participants = 0;

@@ -9,8 +9,8 @@
  *    probed yet.
  * 2. If it sees that a majority of the initial members are empty and have the same list, it supports the first of them
  *    that also sees such a majority.
- * 3. A server that all initial members support forms the cluster at once. With only a majority, it first waits a few
- *    seconds, because a missing server may be about to start and may belong to an existing cluster.
+ * 3. A server that all initial members support forms the cluster immediately. With only a majority, it first waits a
+ *    few seconds, because a missing server may be about to start and may belong to an existing cluster.
  *
  * The agreement is not needed for safety. The first configuration has every initial member as a voter, with a
  * placeholder ID for those that were not seen, and a server joins only one cluster. If two clusters form, at most one
@@ -36,11 +36,11 @@ struct bootstrap_view {
 /* Returns a checksum that is equal on servers with the same initial members, and 0 only for an empty list. */
 uint64_t bootstrap_list_id(const struct member_list *list);
 
-/* For a server with empty storage, returns the Raft ID of the initial member that it wants to form the cluster, or 0 if
- * no cluster may be formed yet. ret_why receives what the server is waiting for. */
+/* For a server with empty storage, chooses the initial member that should form the cluster. Returns that member's Raft
+ * ID, or 0 if no cluster may be formed yet. ret_why receives what the server is waiting for. */
 uint64_t bootstrap_choose_node(const struct bootstrap_view *v, struct reason *ret_why);
 /* Whether this server should form the cluster now, because enough initial members have chosen it to do so. `chosen_ms`
- * is the time at which its own bootstrap_choose_node began to return this server. */
+ * is the time since which this server has been choosing itself in bootstrap_choose_node. */
 bool bootstrap_is_due(const struct bootstrap_view *v, uint64_t chosen_ms, uint64_t now_ms);
 void bootstrap_make_membership(const struct bootstrap_view *v, struct membership *ret);
 

@@ -73,9 +73,9 @@ static void explain_member_mark(const struct core *core, struct reason *ret_why)
                PATH_SHOWN_BYTES, dir + skipped, MEMBER_MARK_SUFFIX);
 }
 
-/* Returns the Raft ID of the server that this server wants to form the cluster, or 0 for none. Unlike
- * bootstrap_choose_node, this also returns 0 if this server must not take part: its settings do not list it with its
- * advertised address, it was in a cluster with blocks, or an existing cluster is trying to reach it. */
+/* Chooses the initial member that should form the cluster, and returns its Raft ID. Returns 0 if no cluster may be
+ * formed yet, or if this server must not take part: its settings do not list it with its advertised address, it was in
+ * a cluster with blocks, or an existing cluster is trying to reach it. */
 static uint64_t choose_bootstrap_node(const struct core *core, const struct formation *formation,
                                       const struct bootstrap_view *v, uint64_t now_ms, struct reason *ret_why)
 {
@@ -110,8 +110,8 @@ static void seek_cluster(struct core *core, struct formation *formation, uint64_
     }
     if (!is_empty) {
         const bool is_leaderless = now_ms >= formation->leader_seen_ms + LEADERLESS_AFTER_MS;
-        /* formation->announced dates from the previous tick, and may miss a new block. Check again, because a log with
-         * blocks must not be discarded. */
+        /* The height in formation->announced dates from the previous tick, and a first block may have arrived since.
+         * Check the log itself, because a log with blocks must not be discarded. */
         self.announced.height = core_has_blocks(core) ? 1 : 0;
         if ((is_leaderless && bootstrap_must_discard_cluster(&v, core_membership(core))) || bootstrap_was_redundant(&v))
             restart_with_empty_storage(core);
@@ -179,7 +179,8 @@ void formation_start(struct core *core, struct formation *formation, uint64_t no
 
 void formation_tick(struct core *core, struct formation *formation, uint64_t now_ms)
 {
-    /* A non-member checks again after every change, so that its status shows at once when it has been added. */
+    /* The checks below normally run every PERIOD_MS. On a non-member they also run whenever the worker's state has
+     * changed, so that its status shows without delay that it has been added to a cluster. */
     const bool may_have_joined = core->is_dirty && formation->non_member_reason.code != REASON_NONE;
     if (now_ms < formation->next_ms && !may_have_joined)
         return;

@@ -1,8 +1,8 @@
 /* Forms a cluster and repairs its membership without an operator. formation_tick does three jobs:
  *
  * - Bootstrap (auto_bootstrap.h). A server that has no blocks, or has had no leader for a while, probes the servers in
- *   --raft.initial-members and --raft.optional-members. If a majority of the initial members is empty and none of the
- *   probed servers has a cluster, one of them forms it.
+ *   --raft.initial-members and --raft.optional-members. If a majority of the initial members has empty storage and
+ *   none of the probed servers has a cluster, one of them forms it.
  * - Repair (repair.h). The leader adds those servers, readmits members that have lost their storage, finishes
  *   interrupted promotions, and removes optional members that are gone.
  * - Replacement (replacement.h). The leader replaces a voter that stays unreachable or lagging with a non-voter.
@@ -28,7 +28,8 @@ struct member_sync {
 };
 
 struct formation {
-    /* Restarts Raft on this empty server, with `m` as its first configuration. The worker exits if that fails. */
+    /* Restarts Raft on this server, whose storage is empty, with `m` as its first configuration. The worker exits if
+     * that fails. */
     void (*restart_raft)(void *ctx, const struct membership *m);
     void *ctx;
     struct member_changes *changes; /* Executes the automatic membership changes (repairs). */
@@ -37,9 +38,10 @@ struct formation {
     struct frame_formation announced; /* What this server's hello frames say about forming a cluster. */
     bool was_member; /* This server was once in a cluster with blocks, so it never helps to form another one. */
     uint64_t next_ms;
-    uint64_t leader_seen_ms;     /* When a leader was last known, or the time of startup. */
-    uint64_t last_not_leader_ms; /* The last time at which this server was not a ready leader. */
-    uint64_t chosen_ms;          /* When this server last changed its choice of who should form the cluster. */
+    uint64_t leader_seen_ms; /* When a leader was last known, or the time of startup. */
+    /* The last time at which this server did not lead, or led but could not commit yet (driver_view.leader_ready). */
+    uint64_t last_not_leader_ms;
+    uint64_t chosen_ms; /* When this server last changed its choice of who should form the cluster. */
     /* When each server in config.listed last probed this server, or 0 if it has not. */
     uint64_t probed_ms[CLUSTER_SERVERS_MAX];
     /* When the last automatic membership change began, and the configuration index at that time. */
@@ -52,9 +54,9 @@ struct formation {
 };
 
 void formation_start(struct core *core, struct formation *formation, uint64_t now_ms);
-/* Forms the cluster, or starts an automatic membership change, if either is due. Call it in every loop iteration,
- * before changes are published. It needs no timer of its own, because the heartbeat of the shared page wakes the loop
- * often enough. */
+/* Forms the cluster, or starts an automatic membership change, if either is due. Call it in every iteration of the
+ * event loop, before node_publish_changes. It needs no timer of its own, because the heartbeat of the shared page wakes
+ * the loop often enough. */
 void formation_tick(struct core *core, struct formation *formation, uint64_t now_ms);
 /* Cancels the probes in flight. Call it when the worker exits. */
 void formation_close(struct formation *formation);

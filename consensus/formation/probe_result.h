@@ -8,7 +8,7 @@ enum probe_result_kind {
     PROBED_UNKNOWN, /* No probe has finished yet, or the last result has expired. */
     PROBED_ABSENT,  /* The probe failed, or a different server answered. */
     PROBED_EMPTY,   /* The server has no Raft log. */
-    PROBED_ALONE,   /* The server is alone in a cluster without blocks, which it discards when added. */
+    PROBED_ALONE,   /* The server is alone in a cluster without blocks, and discards that cluster to join another. */
     PROBED_MEMBER,  /* The server belongs to a cluster that has blocks or several members. */
 };
 

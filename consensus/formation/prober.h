@@ -19,8 +19,8 @@ struct prober {
     struct prober_slot slots[2 * CLUSTER_SERVERS_MAX];
 };
 
-/* Returns the latest result for this server, and starts another probe if one is due. The result points into the
- * prober. */
+/* Returns the result of the latest probe of `server`, and starts another probe if one is due. The result points into
+ * the prober. */
 const struct probe_result *prober_poll(struct prober *s, struct peers *p, const struct listed_member *server,
                                        uint64_t now_ms);
 void prober_close(struct prober *s);

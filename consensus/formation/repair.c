@@ -1,8 +1,8 @@
 #include "consensus/formation/repair.h"
 
-/* Only optional members are removed. The exception is an optional member that --raft.replace-voter-after may have
- * promoted in place of a failed initial member. That initial member stays a non-voter even when it returns, so removing
- * its replacement would leave the cluster a voter short. */
+/* Only optional members are removed automatically. Even an optional member stays if --raft.replace-voter-after may have
+ * promoted it in place of a failed initial member. That initial member stays a non-voter even when it returns, so
+ * removing its replacement would leave the cluster a voter short. */
 bool repair_may_remove(const struct repair_input *in)
 {
     unsigned non_voters = 0;
@@ -22,9 +22,9 @@ enum repair repair_choose(const struct repair_input *in, uint64_t now_ms)
     const bool is_new = s != NULL && (s->kind == PROBED_EMPTY || s->kind == PROBED_ALONE);
     const bool is_of_this_cluster =
         s != NULL && s->kind == PROBED_MEMBER && identity_is_same_cluster(s->cluster_id, in->cluster_id);
-    /* A non-member is added if it is new, or if it is an optional member that was in this cluster before. An initial
-     * member that still has its log was removed by an operator, and stays out. A server without --raft.initial-members
-     * has not asked to join. */
+    /* A server outside the configuration is added if it has no Raft log, if it is alone in a cluster without blocks, or
+     * if it is an optional member that was in this cluster before. An initial member that still has its log was removed
+     * by an operator, and stays out. A server without --raft.initial-members has not asked to join. */
     if (m == NULL) {
         const bool may_join = is_new || (is_of_this_cluster && is_optional);
         return may_join && s->announced.list_id != 0 ? REPAIR_JOIN : REPAIR_NONE;

@@ -22,7 +22,7 @@ enum repair {
     REPAIR_NONE,
     REPAIR_JOIN,    /* Add an initial or optional member that the configuration lacks, or that has never joined. */
     REPAIR_REJOIN,  /* Replace a member's old Raft ID with that of its new storage. */
-    REPAIR_PROMOTE, /* Promote a MEMBER_SPARE, whose addition as a voter was interrupted. */
+    REPAIR_PROMOTE, /* Finish an interrupted addition of a voter, which left the server as a MEMBER_SPARE. */
     REPAIR_LEAVE,   /* Remove an optional member that has stopped or is unreachable. */
 };
 
@@ -39,7 +39,8 @@ struct repair_input {
     const struct probe_result *probed; /* The result of probing the server's address, or NULL if it was not probed. */
 };
 
-/* Whether the member in->name should be removed when it is unreachable. If not, a non-voter may replace it instead. */
+/* Whether the member in->name should be removed when it is unreachable. That applies to an optional member, unless the
+ * cluster needs it to keep its initial size and --raft.replace-voter-after could promote a non-voter in its place. */
 bool repair_may_remove(const struct repair_input *in);
 enum repair repair_choose(const struct repair_input *in, uint64_t now_ms);
 

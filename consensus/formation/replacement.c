@@ -28,7 +28,7 @@ static bool can_replace(const struct replacement_input *in, const struct member_
         if (can_sequence(&m->report))
             sequencers++;
     }
-    /* Optional members must stay a minority of the voters, because they may all be stopped at once, as when a
+    /* Optional members must stay a minority of the voters, because they may all be stopped at the same time, as when a
      * StatefulSet is scaled down. */
     if (candidate->is_optional && 2 * optional >= voters)
         return false;

@@ -12,9 +12,9 @@
 #define RETRY_MS 5000
 
 /* Gets the server at `position`, which counts the current members first and then the initial and optional members in
- * config.listed. Returns false if that server needs no examination. *ret_may_answer is set if the server is worth
- * probing, because it seems to be running: a connection with it was refused during the handshake, or it has recently
- * probed this node. */
+ * config.listed. Returns false if the server is to be skipped: a current member with an invalid address, or a listed
+ * server that has not recently asked to join. *ret_may_answer is set if the server is worth probing, because it seems
+ * to be running: a connection with it was refused during the handshake, or it has recently probed this node. */
 static bool find_server(const struct core *core, const struct formation *formation, unsigned position, uint64_t now_ms,
                         struct listed_member *ret_server, bool *ret_may_answer)
 {
@@ -40,8 +40,9 @@ static enum member_verb choose_verb(enum repair repair, const struct member *m)
 }
 
 /* Starts the automatic membership change that `server` needs, and returns whether one was started. `server` is probed
- * even while another change is running, so that the result is ready when that change ends. Otherwise a different server
- * that never catches up would be retried again and again before this probe could finish. */
+ * even while another change is running, so that the probe's result is available when that change ends. Otherwise a
+ * different server that never catches up could starve this one, because each retry of its change would begin before the
+ * probe had finished. */
 static bool repair_server(struct core *core, struct formation *formation, const struct listed_member *server,
                           bool may_answer, uint64_t now_ms)
 {
@@ -78,11 +79,12 @@ static bool repair_server(struct core *core, struct formation *formation, const 
                                .deadline_mono_ns = (now_ms + REPAIR_TIMEOUT_MS) * 1000000};
     memcpy(op.id, server->name, sizeof op.id);
     memcpy(op.addr, server->address, sizeof op.addr);
-    /* A connected member's configured address works, so it overrides the listed one. */
+    /* If the member is connected, its address in the Raft configuration works, so that address overrides the one in
+     * --raft.initial-members or --raft.optional-members. */
     if (m != NULL && in.is_connected)
         (void)identity_parse_address(m->address, NULL, op.addr);
     const struct listed_member *listed = member_list_find(in.list, server->name);
-    /* Consume the server's request to join. It may stop meanwhile, so a retry needs a new request. */
+    /* Forget the server's request to join, so that a retry needs a new request. The server may have stopped by then. */
     if (listed != NULL)
         formation->probed_ms[listed - in.list->members] = 0;
     formation_report(core, server->name, texts[repair]);
@@ -96,8 +98,8 @@ void formation_start_repair(struct core *core, struct formation *formation, uint
     const unsigned count = core_membership(core)->count + core->config.listed.count;
     const bool has_just_failed = version == formation->repaired_version && now_ms < formation->repaired_ms + RETRY_MS;
     /* A paused cluster makes no automatic membership changes. It may have been created by force-new-cluster, or paused
-     * because a split brain was detected. Another cluster may then be sequencing, and this one must not take its
-     * servers. */
+     * because a split brain was detected. Another cluster may then be sequencing, and this one must not add that
+     * cluster's servers as its own members. */
     const bool is_paused_cluster =
         storage_identity(core->storage)->fresh_bootstrap || (core->is_paused && core_has_blocks(core));
     if (core->is_stopped || is_paused_cluster || core_check_leader(core) != 0 || has_just_failed)

@@ -94,9 +94,9 @@ static void free_drain_slot(const struct core *core, struct orders *orders)
         memset(former, 0, SERVER_ID_SIZE);
 }
 
-/* Applies an operator's command to `orders`, and proposes the result. If the command changes nothing, a Raft barrier is
- * proposed instead of replying at once. The entry that already made the change may be uncommitted, and this node may no
- * longer be the leader. */
+/* Applies an operator's command to `orders`, and proposes the result. Even a command that changes nothing cannot be
+ * answered immediately: the entry that already made the change may be uncommitted, and this node may no longer be the
+ * leader. For such a command, a Raft barrier is proposed, and the reply waits for it. */
 static int apply_command(struct core *core, const struct msg_order *m, struct orders *orders, struct log_wait *w,
                          char ret_text[TEXT_SIZE])
 {
@@ -224,8 +224,9 @@ static bool apply_halt_decision(const struct core *core, const struct pause_inpu
 }
 
 /* Prepares the cluster's first orders entry, which is empty, and returns whether that entry is needed. Once it is
- * applied, the cluster stays at LEVEL_ORDERS or above. Otherwise the level would depend on what each member has
- * announced, and an unreachable member could prevent a halt just when an operator needs one. */
+ * applied, the cluster's feature level cannot fall below LEVEL_ORDERS, which a halt requires. Without the entry, the
+ * feature level would depend on what each member has announced, and an unreachable member could prevent a halt just
+ * when an operator needs one. */
 static bool prepare_first_orders(const struct core *core, struct orders *orders)
 {
     return block_index_level(state_block_index(core->state)) >= LEVEL_RETAINED_PAYLOADS &&

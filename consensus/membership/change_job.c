@@ -1,4 +1,4 @@
-/* Ends the jobs of membership changes, and replies to their callers. */
+/* Ends queued or running membership changes (jobs), and replies to the callers that requested them. */
 #include "consensus/membership/change_job.h"
 #include "consensus/core/core.h"
 #include "shared/base/err.h"

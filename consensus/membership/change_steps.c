@@ -15,8 +15,8 @@
 /* A membership change is refused if too few voters answer to form a quorum afterwards. This is how long to wait for
  * their answers first, because they may just have been restarted. */
 #define QUORUM_WAIT_MS 2000
-/* An automatic membership change fails if the server that it adds is disconnected for this long, because it blocks all
- * other automatic changes meanwhile. */
+/* An automatic membership change fails if the server that it adds is disconnected for this long, because no other
+ * automatic change can run while this one waits. */
 #define REPAIR_CONNECT_MS 3000
 
 /* ---- probing the new server ---- */
@@ -71,8 +71,8 @@ static int probe(struct core *core, struct member_changes *changes)
 
 /* ---- changing the configuration ---- */
 
-/* Returns this server and the connected members that have been in contact since `since_ms`. Bit i stands for
- * conf->members[i]. */
+/* Returns a bit mask of the live members: this server, and the connected members that have been in contact since
+ * `since_ms`. Bit i stands for conf->members[i]. */
 static uint32_t find_alive(const struct core *core, const struct membership *conf, uint64_t since_ms)
 {
     uint32_t alive = 0;
@@ -129,10 +129,10 @@ static uint64_t find_block_wait_ms(const struct core *core, const struct member_
     return min_u64(self.late_ms, LIMIT_RECOVERY_MS);
 }
 
-/* Lets a leader that is removing or demoting itself finish its current block first. The flashblocks relay closes when
- * that block is committed (last_block.h). The quorum is checked before the wait, so that a request that will be
- * rejected does not close the relay. submit_change checks the quorum again, because a voter may fail during the
- * wait. */
+/* Lets a leader that is removing or demoting itself finish its current block first. The flashblocks relay stops
+ * forwarding when that block is committed (last_block.h). Whether the change leaves a live quorum is checked before the
+ * wait, so that a change that will be refused does not interrupt the flashblocks. submit_change repeats the check,
+ * because a voter may fail during the wait. */
 static int await_last_block(struct core *core, struct member_changes *changes)
 {
     struct member_job *job = changes->jobs;
@@ -185,7 +185,7 @@ static int submit_change(struct core *core, struct member_changes *changes)
     if (rc == OC_ECHANGING)
         return 0; /* Another change is still uncommitted. Retry until the deadline. */
     if (rc == -EEXIST && job->step == STEP_PROMOTE)
-        return JOB_DONE; /* A non-voter was added with its final role, so there is nothing to promote. */
+        return JOB_DONE; /* The server already has the requested role, as when it was added as a non-voter. */
     if (rc == OC_ERANGE && job->target_id == core->raft_id && configuration_count_voters(core_membership(core)) > 1)
         return change_job_fail(changes, rc,
                                "a leader can leave only if two other voters stay: transfer leadership first");
@@ -211,7 +211,8 @@ static int catch_up(struct core *core, struct member_changes *changes)
         job->step = STEP_PROMOTE;
     if (state == CATCH_UP_FINISHED || state == CATCH_UP_RUNNING)
         return 0;
-    /* The catch-up has not started, or the server was too slow. Start it again, until the job's deadline. */
+    /* The new server must catch up with the log before its promotion. That catch-up has not started yet, or has failed
+     * because the server was too slow. It is retried until the job's deadline. */
     int rc = driver_catch_up_start(core->driver, clock_mono_ms(), job->target_id);
     return rc == OC_ECHANGING ? 0 : rc;
 }

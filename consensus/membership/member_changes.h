@@ -11,7 +11,7 @@
  *
  * A future voter first joins as a spare, which has no vote, and is promoted when it has caught up (section 4.2.1).
  * Unlike in the dissertation, the spare role is in the log and always means "promote this member". If the leader fails
- * in between, the next leader finishes the job (formation/repair.h).
+ * before the promotion, the next leader finishes the job (formation/repair.h).
  *
  * Unless it is forced, a change is refused if the reachable voters would not be a quorum afterwards (quorum_check.h).
  * A leader that removes or demotes itself (section 4.2.2) first finishes its current block (transfer/last_block.h).
@@ -53,8 +53,9 @@ struct member_job {
     struct member added;
     /* When the target was last connected, or the job was last in a step that needs no connection. */
     uint64_t connected_ms;
-    uint64_t quorum_check_ms; /* When check_quorum began to wait for the voters' answers, or 0 if it is not waiting. */
-    uint64_t block_due_ms;    /* When STEP_LAST_BLOCK stops waiting, or 0 if its wait has not begun. */
+    /* When the job began to wait for messages that show which voters are alive, or 0 if it is not waiting. */
+    uint64_t quorum_check_ms;
+    uint64_t block_due_ms; /* When STEP_LAST_BLOCK stops waiting, or 0 if its wait has not begun. */
 };
 
 struct member_changes {
@@ -70,13 +71,14 @@ struct member_changes {
     char text[TEXT_SIZE];    /* The reason for the job's failure, or empty. */
 };
 
-/* Handles MSG_MEMBER_OP from rpcd. An invalid request gets its reply at once, and any other when its job ends. */
+/* Handles MSG_MEMBER_OP from rpcd. An invalid request is answered immediately, and any other when its job ends. */
 void member_changes_request(struct core *core, struct member_changes *changes, const struct chan_msg *msg);
 /* Starts a change that the leader has chosen itself. No other job may be queued or running. `raft_id` is the ID of the
- * server to add. `replaced_id` is the voter that this server replaces, or 0. */
+ * server that the change concerns. If that server replaces a voter, `replaced_id` is the voter's ID, and otherwise
+ * 0. */
 void member_changes_start_repair(struct member_changes *changes, const struct msg_member_op *op, uint64_t raft_id,
                                  uint64_t replaced_id);
-/* Call it when rpcd disconnects. The running job continues without a reply, and the queued jobs are dropped. */
+/* Drops the queued jobs, and lets the running job continue without a reply. Call this when rpcd disconnects. */
 void member_changes_drop_callers(struct member_changes *changes);
 void member_changes_on_view(struct core *core, struct member_changes *changes);
 void member_changes_tick(struct core *core, struct member_changes *changes, uint64_t now_ns);

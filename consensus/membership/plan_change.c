@@ -1,4 +1,5 @@
-/* STEP_DECIDE: compares a requested membership change with the configuration, and rejects it or chooses its steps. */
+/* Compares a requested membership change with the Raft configuration, and rejects the change or chooses its next step.
+ * This is the change's STEP_DECIDE. */
 #include "consensus/core/core.h"
 #include "consensus/entries/identity.h"
 #include "consensus/membership/change_job.h"
@@ -15,7 +16,8 @@ static bool is_alive(const struct core *core, uint64_t id)
     return peers_is_connected(core->peers, id) || (contact_ms && clock_mono_ms() - contact_ms < LIMIT_EVIDENCE_MS);
 }
 
-/* Plans an addition of a server that the configuration already has with the same Raft ID. */
+/* Plans a request to add a server whose Raft ID is already in the configuration. Only the server's address or role can
+ * change. */
 static int plan_known(struct core *core, struct member_changes *changes, const struct member *known)
 {
     struct member_job *job = changes->jobs;
@@ -84,7 +86,8 @@ int change_job_plan(struct core *core, struct member_changes *changes)
     if (rc != 0)
         return rc;
     if (view.membership->index != view.committed_membership->index)
-        /* Wait for the newest configuration to commit. It may already contain the requested change, and yet be lost. */
+        /* Wait for the newest configuration to commit. Even if it already contains the requested change, a new leader
+         * could still overwrite it. */
         return 0;
     if (job->op.version && job->op.version != view.membership->index)
         return change_job_fail(changes, OC_ECONFVERSION,

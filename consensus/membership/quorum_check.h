@@ -9,9 +9,10 @@
 
 struct membership;
 
-/* Checks a change after which the member `id` does or does not vote. Bit i of `alive` stands for m->members[i]. Returns
- * 0 if the live voters will be a quorum, or if the member's vote does not change. Otherwise it returns OC_ERANGE and
- * names the silent voters in ret_text: after such a change nothing could be committed, not even its reversal. */
+/* Checks a membership change of the member `id`. `votes_after` says whether that member is a voter afterwards, and bit
+ * i of `alive` is set if m->members[i] is alive. Returns 0 if the live voters will be a quorum, or if the set of voters
+ * does not change. Otherwise it returns OC_ERANGE and names the voters that are not alive in ret_text: after such a
+ * change nothing could be committed, not even its reversal. */
 int quorum_check_change(const struct membership *m, uint32_t alive, uint64_t id, bool votes_after,
                         char ret_text[TEXT_SIZE]);
 

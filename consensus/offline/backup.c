@@ -148,9 +148,9 @@ static int check_target(const struct copy *c)
     return EXIT_USAGE;
 }
 
-/* Creates the directory of the copy, or returns false and sets errno. An existing directory is an error, except for
- * backup_inspect. That function's copy lies inside the locked source directory, so an existing one can only be left
- * over from an interrupted run. */
+/* Creates the temporary directory for the copy, or returns false and sets errno. An existing directory is an error,
+ * unless the copy is for backup_inspect. Such a copy lies inside the locked source directory, so an existing one can
+ * only be left over from an interrupted run, and is reused. */
 static bool create_partial(const struct copy *c)
 {
     if (mkdir(c->partial, 0700) == 0)
@@ -199,7 +199,8 @@ static int check_copy(const struct copy *c)
     return code;
 }
 
-/* Makes the verified copy final. The owner is set only now, because the verification may have created files. */
+/* Renames the verified copy to its final path. If root runs a restore, this also sets the owner of the files. That is
+ * not done earlier, because the verification may create files. */
 static int finish_copy(const struct copy *c)
 {
     bool has_new_owner = c->is_restore && geteuid() == 0;

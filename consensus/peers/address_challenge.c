@@ -91,7 +91,7 @@ void peers_close_unproven(struct peers *p)
         struct peer *peer = peers_find(p, c->hello.raft_id);
         if (peer != NULL)
             peer->their_challenge =
-                /* Keep the challenge, which is probably genuine, so that the next dial can echo it at once. */
+                /* Keep the unproven peer's challenge, which is probably genuine, to echo it on the next dial. */
                 c->hello.challenge;
         conn_close(c);
     }

@@ -11,8 +11,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* How long an address hint stays valid. A running server reconnects or reports within this time, which renews its
- * hint. */
+/* How long an address hint stays valid. The hint for a running server is renewed within this time, because that server
+ * connects again or another member reports its address. */
 #define HINT_LIFETIME_MS 5000
 #define IPV4_AT 12
 

@@ -26,9 +26,9 @@ static void note_cluster(const struct conn *c)
     if (!c->dialed && c->purpose == PURPOSE_LOG && identity_has_cluster(h->cluster_id) &&
         !identity_is_same_cluster(p->cluster_id, h->cluster_id))
         p->dialed_by_other_cluster_ms = c->received_ms;
-    /* A hello from another cluster is normally believed only on a connection that this server dialed, because anyone
-     * can connect and claim a cluster ID. If this server is its cluster's only member, it dials nobody, and so must
-     * also believe accepted connections. */
+    /* A hello with another cluster's ID shows that a second cluster exists. Anyone can connect and claim a cluster ID,
+     * so such a hello normally counts only on a connection that this server dialed. If this server is its cluster's
+     * only member, it dials nobody, so the hello must then count on an accepted connection too. */
     if (!identity_has_cluster(p->cluster_id) || !identity_has_cluster(h->cluster_id) ||
         identity_is_same_cluster(p->cluster_id, h->cluster_id) || (!c->dialed && p->membership.count != 1))
         return;

@@ -72,7 +72,7 @@ static void schedule_redial(struct dialer *d, uint64_t delay_ms)
 static void dial_failed(struct dialer *d, int rc)
 {
     if (d->hint.ss_family != AF_UNSPEC)
-        rc = d->last_rc; /* A failure at a hinted address is not logged. */
+        rc = d->last_rc; /* A failure at an alternative address (address_hints.c) is not logged. */
     if (rc != d->last_rc && d->purpose == PURPOSE_CONTROL)
         LOG_INFO("Cannot reach another conductor", LOG_S("peer", d->peer->name), LOG_S("address", d->peer->host_port),
                  LOG_S("err", rc > OC_ERR_BASE && rc < OC_ERR_LAST ? err_text(rc) : uv_strerror(rc)));
@@ -99,7 +99,8 @@ static void refused(struct dialer *d, const char *text)
     /* Look up the host name again, because the member may have moved and another server may now have its old
      * address. */
     schedule_redial(d, RETRY_REFUSED_MS);
-    report_gone(d); /* A refusal after a broken connection also means that the previous process has exited. */
+    /* If the control connection has just broken, this refusal shows that the peer's previous process has exited. */
+    report_gone(d);
 }
 
 static void on_down(struct conn *c, int rc, const char *refusal)
@@ -240,7 +241,8 @@ void dialer_retry_now(struct dialer *d, bool is_suspect)
         return;
     if (is_suspect)
         d->is_suspect = true;
-    d->deadline_ms = now_ms; /* The next peers_tick dials, because the caller may be inside a connection callback. */
+    /* Leave the dial to the next peers_tick, because the caller may be inside a connection callback. */
+    d->deadline_ms = now_ms;
 }
 
 void dialer_renew(struct dialer *d)

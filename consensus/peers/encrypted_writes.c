@@ -50,7 +50,8 @@ static void on_written(uv_write_t *req, int status)
 }
 
 /* Writes the pending TLS output to the socket. Returns true if everything was written immediately. Otherwise, the rest
- * is queued and on_written resumes the encryption. */
+ * is queued and on_written resumes the encryption. With `must_yield`, all output is queued, so that the event loop can
+ * serve other connections first. */
 static bool send_output(struct conn *c, bool must_yield)
 {
     size_t len;

@@ -103,8 +103,8 @@ void peers_set_certificates(struct peers *p, struct certificates *certificates, 
     certificates_free(p->certificates);
     p->certificates = certificates;
     p->allows_plain = allows_plain;
-    /* Redial all members, so that both sides check each other's current certificates now. No connection in use then
-     * depends on the old CA when the members later stop trusting it. */
+    /* Redial all members, so that both sides check each other's current certificates now. During a CA rotation, no
+     * connection in use then depends on the old CA when the members later stop trusting it. */
     for (struct peer *peer = p->list; peer != NULL; peer = peer->next) {
         dialer_renew(&peer->control);
         dialer_renew(&peer->log);
@@ -113,8 +113,8 @@ void peers_set_certificates(struct peers *p, struct certificates *certificates, 
         next = c->next;
         if (c->dialed || c->tls == NULL || tls_stream_is_trusted(c->tls, certificates))
             continue;
-        /* Warn only if the TLS handshake had finished. An unfinished one is closed silently, because it would complete
-         * with the old certificates. */
+        /* A connection whose TLS handshake is unfinished is closed too, because the handshake would complete with the
+         * old certificates. That needs no warning. */
         if (tls_stream_is_ready(c->tls))
             LOG_WARN("Closed a connection to another conductor, because its certificate is no longer trusted",
                      LOG_S("server", c->hello.name), LOG_S("address", c->address));

@@ -138,7 +138,8 @@ static void report_fields(struct layout *l, uint32_t *valid, struct frame_report
     u64(l, &r->report.wall_ms);
 }
 
-/* Encodes or decodes the second group of fields in a status report. The report of an older release ends before them. */
+/* Encodes or decodes a status report's L1 origin, safe head and last rewind. The report of an older release may end
+ * before these fields. */
 static void report_origin_fields(struct layout *l, struct msg_status_report *r)
 {
     block_fields(l, &r->unsafe_origin);
@@ -227,7 +228,8 @@ static void member_fields(struct layout *l, struct member *m)
     m->role = (enum member_role)role;
 }
 
-/* Maps the fields of a Raft message to or from the frame header. Only entries and snapshots also need a payload. */
+/* Maps the fields of a Raft message to or from the frame header. The header holds the whole message, except for a log
+ * entry or a snapshot, which travels as payload. */
 static void msg_fields(bool is_writing, struct frame_fields *f, struct wire_msg *m)
 {
 #define FIELD(field, member) (is_writing ? (void)(f->field = m->member) : (void)(m->member = f->field))

@@ -30,7 +30,7 @@
 #define FRAME_MAGIC 0x3157434fu /* "OCW1" in ASCII. */
 #define FRAME_VERSION 1
 #define FRAME_CHUNK_BYTES ((size_t)256 << 10) /* The maximum size of a snapshot chunk. */
-/* The maximum size of a payload that is neither an entry nor a snapshot chunk. */
+/* The maximum size of a frame's payload, unless that payload is a log entry or a snapshot chunk. */
 #define FRAME_SMALL_MAX_BYTES ((size_t)8 << 10)
 
 /* The kinds of frame. The values 1 to 6 are the Raft messages of enum wire_kind. */
@@ -40,7 +40,7 @@ enum frame_kind {
     FRAME_HELLO,
     FRAME_REFUSE,
     FRAME_STATUS_REPORT,
-    FRAME_PROGRESS, /* The sender is still receiving a large payload from the peer. */
+    FRAME_PROGRESS, /* Tells the peer that a large frame from it is still arriving. */
     FRAME_PROOF,    /* Echoes an address challenge (see address_challenge.c). */
     /* Requests a retained payload. Header field `a` is the block number, and the frame's payload is the block hash. It
      * requires feature level 3. */
@@ -101,7 +101,9 @@ struct frame_formation {
     uint64_t list_id; /* A checksum of the sender's --raft.initial-members, or 0 if that flag is unset. */
     /* The Raft ID of the server that the sender has chosen to bootstrap the cluster, or 0 for none. */
     uint64_t bootstrap_node_id;
-    uint64_t height; /* A number that increases with the sender's unsafe head, or 0 if the sender has no block. */
+    /* The number of the sender's consensus head plus 1. Without such a head, it is 1 if the sender's log holds a
+     * block, and otherwise 0. */
+    uint64_t height;
 };
 
 /* An IPv6 address. An IPv4 address is stored in its mapped form, such as ::ffff:10.0.0.1. */
@@ -125,7 +127,9 @@ struct frame_hello {
     struct frame_challenge challenge; /* The challenge that the dialed server must echo (see address_challenge.c). */
     struct frame_formation formation;
     uint32_t features; /* Bits of enum frame_feature, or 0 from an older release. */
-    bool lacks_proof;  /* Not sent on the wire. The decoder sets it if the hello ends before the challenge. */
+    /* Not sent on the wire. The decoder sets it if the hello has no challenge, because the sender's release predates
+     * address challenges. */
+    bool lacks_proof;
 };
 
 #define FRAME_LACKS_PROOF_TEXT                                                                                         \

@@ -31,8 +31,8 @@ static void send_reports(struct peers *p, uint64_t now_ms)
     struct frame_report report = p->report;
     report.age_ms = report.valid ? (uint32_t)(now_ms - p->report_ms) : 0;
     /* The receiver compares wall_ms + age_ms with its own clock to detect clock skew. But age_ms omits any time that
-     * the supervisor's report waited in the channel while this process was frozen. The supervisor's timestamp would
-     * then look like skew, so derive it from the current time instead. */
+     * the supervisor's report waited in the channel while this process was frozen. With the supervisor's own wall_ms,
+     * that wait would look like skew, so wall_ms is derived from the current time instead. */
     report.report.wall_ms = clock_wall_ms() - report.age_ms;
     hint_put_reached(p, &report);
     frame_put_report(&out, &report);
@@ -208,7 +208,8 @@ void peers_send(struct peers *p, uint64_t id, const struct wire_msg *msg)
     struct dialer *d = NULL;
     if (peer != NULL)
         d = is_log ? &peer->log : &peer->control;
-    /* Send no heartbeat while the log connection is down. The member could receive no entries, and heartbeats would
+    /* Each member has two connections: one for entries and snapshots (`log`), and one for heartbeats and other messages
+     * (`control`). Send no heartbeat while the first is down. The member could receive no entries, and heartbeats would
      * keep it from electing a leader that can reach it. */
     if (peer != NULL && msg->kind == WIRE_APPEND && peer->log.state != DIAL_UP)
         return;
@@ -218,8 +219,8 @@ void peers_send(struct peers *p, uint64_t id, const struct wire_msg *msg)
     }
     if (is_log)
         return;
-    /* There is no dialed connection to the recipient, because it is not in this server's configuration yet or is still
-     * being dialed. Use the control connection that the recipient opened instead. */
+    /* This server has no outgoing connection to the recipient, which is not in this server's configuration yet or is
+     * still being dialed. Use the control connection that the recipient opened instead. */
     for (struct conn *c = p->conns; c != NULL; c = c->next)
         if (!c->dialed && c->is_up && c->purpose == PURPOSE_CONTROL && c->hello.raft_id == id) {
             conn_send_msg(c, msg);

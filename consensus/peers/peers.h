@@ -31,10 +31,10 @@ struct peers_events {
     /* Reports that a member's process has exited: the control connection broke, and the redial failed or reached a
      * different process. */
     void (*gone)(void *ctx, uint64_t id);
-    /* Reports that the leader of another cluster has this server as a member. It is called only while this server
-     * announces no cluster ID of its own. */
+    /* Reports that the leader of another cluster lists this server as a member. The callback runs only while this
+     * server's hellos contain no cluster ID. */
     void (*added_elsewhere)(void *ctx);
-    /* Reports that the member is in the middle of sending or receiving a large payload. */
+    /* Reports that a member is alive, because it is making progress in sending or receiving a large payload. */
     void (*progress)(void *ctx, uint64_t id);
     void (*block_requested)(void *ctx, uint64_t from_id,
                             const struct block_id *block); /* Reports that a member requests a retained payload. */
@@ -54,8 +54,8 @@ struct peers_events {
  * Returns NULL if out of memory. */
 struct peers *peers_new(uv_loop_t *loop, const struct frame_hello *self, uint64_t window_bytes,
                         const struct peers_events *events);
-/* Closes all connections and frees the table, which may be NULL. Cancel all probes first, and run the event loop once
- * more afterwards to release the handles. */
+/* Closes all connections and frees `p`, which may be NULL. Cancel all probes first, and run the event loop once more
+ * afterwards to release the handles. */
 void peers_free(struct peers *p);
 
 /* Listens on the consensus port. Returns 0 or a negative errno. ret_text receives the listen address for use in log and
@@ -80,13 +80,14 @@ bool peers_check_renewal(const struct peers *p, const struct certificates *certi
 uint64_t peers_tls_refused_total(const struct peers *p);
 /* Sets the cluster ID. This server's hellos contain it only if is_announced is true. */
 void peers_set_cluster_id(struct peers *p, const uint8_t cluster_id[CLUSTER_ID_BYTES], bool is_announced);
-/* Updates the table to the configuration `m`, dialing new members and dropping removed ones. If is_uncommitted is true,
- * `m` may still be rolled back, so no server is refused because of it. */
+/* Updates the set of peers to the Raft configuration `m`, dialing new members and dropping removed ones. If
+ * is_uncommitted is true, `m` may still be rolled back, so no server is refused for conflicting with `m`, such as by
+ * having a member's name but another storage ID. */
 void peers_sync(struct peers *p, const struct membership *m, bool is_uncommitted);
 void peers_send(struct peers *p, uint64_t id, const struct wire_msg *msg);
 /* These functions request a retained payload from a member, and answer such a request. `e` is NULL if this server lacks
- * the block. The frame is dropped if the member is not connected. A request is also dropped if the member is below
- * feature level 3, and an answer if the log connection is busy. */
+ * the block. Nothing is sent if the member is not connected. A request is also dropped if the member is below feature
+ * level 3. An answer is also dropped if the log connection is busy. */
 void peers_request_block(struct peers *p, uint64_t id, const struct block_id *block);
 void peers_send_block(struct peers *p, uint64_t id, uint64_t number, struct entry *e);
 /* Checks whether RPC calls can be forwarded to a member. Returns 0, OC_ECLOSED if the member is not connected, or

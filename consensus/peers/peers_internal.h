@@ -57,10 +57,12 @@ struct dialer {
     enum frame_purpose purpose;
     enum dial_state state;
     uint64_t deadline_ms; /* When to dial in DIAL_WAIT, or when to time out in DIAL_HELLO. */
-    bool is_suspect;      /* A control connection broke, so a failure of this dial means that the peer has exited. */
+    /* The control connection to the member has just broken. If the next dial fails too, the member's process is
+     * reported as exited. */
+    bool is_suspect;
     uint64_t backoff_ms;
     unsigned attempt;
-    uint64_t nonce; /* The process_nonce in the last hello from the member. */
+    uint64_t nonce; /* The process_nonce in the member's last hello. A new value shows that the member restarted. */
     struct name_lookup *lookup;
     struct conn *conn;
     struct sockaddr_storage addr; /* The member's last resolved or working address. */
@@ -134,7 +136,8 @@ struct peers {
     bool is_other_cluster_newer;
     /* When a server of another cluster last opened a log connection to this one, or 0 if none has. */
     uint64_t dialed_by_other_cluster_ms;
-    const struct conn *sender; /* The connection whose message events.receive is handling, or NULL. */
+    /* While the callback events.receive runs, the connection on which its message arrived. Otherwise NULL. */
+    const struct conn *sender;
     struct address_hint hints[2 * CLUSTER_SERVERS_MAX];
 };
 
@@ -162,7 +165,8 @@ bool conn_may_log_refusal(const struct conn *c);
 /* ---- address_challenge.c ---- */
 /* Generates the address challenge for a member. Returns false if no random numbers are available. */
 bool peer_make_challenge(struct peer *peer);
-/* On a dialed connection, echoes every address challenge that has arrived under the dialed member's name. */
+/* On a dialed connection, echoes every address challenge that has arrived from a peer claiming to be the dialed member.
+ * This server cannot always tell which of them is genuine, and the member ignores the wrong ones. */
 void conn_echo_challenges(struct conn *c);
 /* Echoes a newly received address challenge on each connection that this server has dialed to the member, and that is
  * still waiting for the member's hello. */
@@ -199,7 +203,8 @@ bool conn_check_certificate(const struct conn *c, char *text, size_t text_size);
 void peers_close_misnamed(struct peers *p);
 
 /* ---- encrypted_writes.c ---- */
-/* The implementation of conn_write for a TLS connection. */
+/* Queues `head` and `payload` on a TLS connection, to be encrypted and sent. conn_write calls it, and describes the
+ * parameters. */
 void conn_write_encrypted(struct conn *c, const void *head, size_t head_len, const void *payload, size_t payload_len,
                           void (*release)(void *arg), void *arg);
 /* Sends pending TLS protocol messages, such as those of the handshake. */
@@ -256,8 +261,9 @@ void name_lookup_cancel(struct name_lookup *l); /* Cancels a lookup, which may b
 /* How long a dial waits for the TCP connect if there is another address to try. */
 #define HINT_CONNECT_TIMEOUT_MS 500
 struct frame_ip hint_ip_of(const struct sockaddr *addr);
-/* Remembers the source IP address of an accepted connection as a hint, which is an address to dial if the caller's host
- * name fails. Does nothing unless the caller's hello is trustworthy. */
+/* Remembers the source IP address of an accepted connection as a hint, which is an address to dial if the caller cannot
+ * be reached by its host name. Does nothing unless the caller uses TLS or knows the cluster key, or this server has no
+ * cluster yet. */
 void hint_note_caller(const struct conn *c);
 void hint_put_reached(const struct peers *p, struct frame_report *report);
 void hint_note_reached(struct peers *p, const struct frame_report *report, uint64_t now_ms);

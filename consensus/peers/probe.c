@@ -31,7 +31,7 @@ struct peer_probe {
     struct name_lookup *lookup;
     struct conn *conn;
     bool is_plain;  /* The next dial uses plaintext. */
-    bool is_hinted; /* `addr` came from an address hint instead of DNS. */
+    bool is_hinted; /* `addr` is not from DNS, but is an address at which the host was recently seen. */
 };
 
 static void on_timer_closed(uv_handle_t *handle)

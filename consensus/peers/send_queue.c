@@ -12,7 +12,8 @@
  * entries. */
 #define BLOCK_QUEUE_MAX_BYTES ((size_t)8 << 20)
 #define CONTROL_QUEUE_MAX_BYTES ((size_t)1 << 20)
-/* The send queue limit of an accepted control connection. It is small, because the peer may never read. */
+/* The send queue limit of a control connection that the peer has dialed. It is small, because such a peer may never
+ * read what this server sends. */
 #define ANSWER_QUEUE_MAX_BYTES ((size_t)64 << 10)
 
 /* The maximum number of snapshot chunks in flight. Sending more in one iteration of the event loop would delay

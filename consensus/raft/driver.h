@@ -51,7 +51,7 @@ struct wire_msg {
             };
             /* The log entry, or NULL in a heartbeat. driver_io.send borrows it, and driver_receive takes ownership. */
             struct entry *entry;
-            /* In a lease request: whether the sender is a ready leader (driver_view.leader_ready). */
+            /* In a lease request: the sender's driver_view.leader_ready. */
             uint32_t is_leader_ready;
         } append;
         struct {
@@ -108,10 +108,10 @@ struct driver_io {
     int (*restore)(void *ctx, const struct snapshot *s);
     /* Adds the state machine's current state to an empty snapshot. A negative code postpones the snapshot. */
     int (*take_snapshot)(void *ctx, struct snapshot *s);
-    /* Reports a change of the term, role, leader, membership or readiness in driver_view. It is also called when this
-     * server releases its lease, before the release is sent to any peer. */
+    /* Reports a change of the term, role, leader, membership, `leader_ready` or `transferring` in driver_view. It is
+     * also called when this server releases its lease, before the release is sent to any peer. */
     void (*changed)(void *ctx);
-    /* Reports, once, that the driver has stopped permanently. `why` is a message for the log. */
+    /* Reports, once, that the driver has stopped permanently. `why` is the error message to log. */
     void (*failed)(void *ctx, int rc, const char *why);
     /* Both callbacks check whether the state machine can decode a command or snapshot from another member, before
      * anything is stored. A negative code makes the driver drop the message. */
@@ -285,9 +285,9 @@ uint64_t driver_lease_end_ms(const struct driver *d);
 /* Returns the time since this server sent the newest lease request that the peer has answered, or UINT64_MAX if the
  * peer has answered none. */
 uint64_t driver_round_trip_age_ms(const struct driver *d, uint64_t now_ms, uint64_t id);
-/* Returns whether this server has a lost log tail and needs the given voter before it can lead again. At first, it
- * needs every voter that has not reported where its log ends. Once all have reported, it needs those whose log is more
- * up to date than its own. */
+/* Returns whether this server has a lost log tail, and must wait for the given voter before it can lead again. At
+ * first, it waits for every voter that has not reported where its log ends. Once all have reported, it waits for those
+ * whose log is more up to date than its own. */
 bool driver_awaits_log_end_of(const struct driver *d, uint64_t peer_id);
 /* Returns a borrowed reference to the log entry at `index`, or NULL if that entry is not in memory. */
 struct entry *driver_entry_at(const struct driver *d, uint64_t index);

@@ -108,7 +108,9 @@ struct driver {
 
     struct entry *step_entry;
     struct snapshot *step_snapshot;
-    void *step_batch; /* A dummy allocation that libraft owns and frees in place of step_entry's memory. */
+    /* libraft frees the `batch` pointer of each entry that it is given. It gets this dummy allocation as the batch, so
+     * that it does not free step_entry's memory. */
+    void *step_batch;
     /* If this server's snapshot already covers the AppendEntries being handled, the snapshot's index, which the answer
      * acknowledges. Otherwise 0. */
     uint64_t covered_index;
@@ -178,7 +180,7 @@ struct driver {
          * an entry. */
         unsigned terms_in_a_row;
     } vote;
-    /* The term and vote on disk, including those found at startup. Only the invariants read them. */
+    /* The term and vote on disk, including those found at startup. Only INVARIANT() checks read them. */
     struct {
         uint64_t term, voted_for;
     } saved;
@@ -211,10 +213,11 @@ struct driver {
 
 /* ---- driver.c ---- */
 
-/* Advances the driver's time. Call it at the start of each input and request. Returns false if the driver has not
- * started or has stopped. */
+/* Advances the driver's time. Call it at the start of each driver.h function that handles an input (such as a message
+ * or a tick) or a request. Returns false if the driver has not started or has stopped. */
 bool driver_enter(struct driver *d, uint64_t now_ms);
-/* Takes a snapshot if one is due, and reports state changes. Call it at the end of each input and request. */
+/* Takes a snapshot if one is due, and reports state changes. Call it at the end of each driver.h function that handles
+ * an input (such as a message or a tick) or a request. */
 void driver_leave(struct driver *d);
 uint64_t driver_leader_id(const struct driver *d);
 bool driver_is_leader(const struct driver *d);
@@ -311,9 +314,11 @@ bool driver_describe_snapshot(struct driver *d, const struct snapshot *s, struct
 
 /* ---- votes.c ---- */
 
-/* Returns whether this server accepts the message `m` from the sender `from`, given the sender's role. */
+/* Returns whether the role of server `from` in this server's configuration allows it to send `m`. For example, only a
+ * voter may send a vote, and only a member may send an AppendEntries result. */
 bool driver_accepts_sender(const struct driver *d, uint64_t from, const struct wire_msg *m);
-/* Returns whether this candidate's vote request may be granted although a leader is known. */
+/* A vote request after a TimeoutNow asks to be granted even though a leader is known. Returns whether `candidate` may
+ * ask for that. The leader allows only its transfer target, and any other server allows every voter. */
 bool driver_may_disrupt(const struct driver *d, uint64_t candidate);
 /* Returns whether the request gets a relaxed vote, which the driver grants even if libraft rejects the request (see
  * votes.c). If so, the next step saves and sends that vote. Call driver_end_relaxed_vote after that step. */
@@ -321,8 +326,8 @@ bool driver_begin_relaxed_vote(struct driver *d, const struct wire_msg *request)
 void driver_end_relaxed_vote(struct driver *d);
 /* Records the term and vote that are on disk at startup. */
 void driver_start_votes(struct driver *d, uint64_t term, uint64_t voted_for);
-/* Writes the current term and vote to disk, even if the driver granted that vote against libraft's decision. Returns 0
- * or the code of driver_io.save_term_vote. */
+/* Writes the current term and vote to disk. If libraft has not voted in this term, the vote is the one that the driver
+ * itself has granted (d->relaxed_vote), if any. Returns 0 or the code of driver_io.save_term_vote. */
 int driver_save_term_vote(struct driver *d);
 /* Resets the count of failed elections. Call it when an entry of the current term has been applied. */
 void driver_note_term_committed(struct driver *d);
@@ -332,7 +337,8 @@ void driver_note_term_committed(struct driver *d);
 /* Reports the new end of the durable log. If this server had a lost log tail and the log has now caught up with its old
  * end, the server may vote and lead normally again. */
 void driver_note_durable(struct driver *d, uint64_t term, uint64_t index);
-/* Records where a peer's log ends, from its vote request. A non-voter also replies with its own log end. */
+/* Records where a peer's log ends, from its vote or pre-vote request. If this server is a non-voter and knows no
+ * leader, it answers a pre-vote request by telling the peer where its own log ends. */
 void driver_note_log_end(struct driver *d, struct driver_peer *p, const struct wire_msg *m);
 /* Returns whether a log that ends at this term and index can be assumed to contain every committed entry that this
  * server has lost. If not, this server must not vote for a candidate with that log. */
@@ -355,14 +361,14 @@ void driver_note_leader_lost(struct driver *d, uint64_t id);
 void driver_cancel_fast_election(struct driver *d, uint64_t leader_id);
 /* Delays this server's campaign until all other voters have had their chance. The delay ends when a leader is known. */
 void driver_campaign_last(struct driver *d);
-/* Returns whether an outgoing pre-vote request must be dropped because this server's campaign is delayed, and records
- * that it was. */
+/* Returns whether an outgoing pre-vote request must be dropped because this server's campaign is delayed. If so, it
+ * sets election.has_suppressed_pre_votes. */
 bool driver_suppress_pre_vote(struct driver *d);
 /* Reports that this server has granted a pre-vote to candidate_id. If that server would be the better leader, this
  * server holds back its own campaign for the length of one election. */
 void driver_note_pre_vote(struct driver *d, uint64_t candidate_id);
-/* Repeats this candidate's vote request to a peer that asks for a pre-vote for the same term. Such a peer has not voted
- * in that term, probably because it still followed the old leader when the first request arrived. */
+/* If this server is a candidate, repeats its vote request to a peer that asks for a pre-vote for the same term. Such a
+ * peer has not voted in that term, probably because it still followed the old leader when the first request arrived. */
 void driver_repeat_vote_request(struct driver *d, uint64_t peer_id, const struct wire_msg *request);
 /* Returns whether a pre-vote request or result must be dropped, because it would disturb an election in progress. */
 bool driver_disturbs_election(const struct driver *d, const struct wire_msg *m);

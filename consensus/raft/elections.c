@@ -9,8 +9,9 @@
  *    expires (lease.c). The voters then campaign staggered, in the order of their IDs. After a few unsuccessful tries,
  *    libraft's random timer takes over.
  * 2. Campaign delay. A node that is not ready or is paused, and a leader that has just stepped down, suppress their
- *    pre-vote requests for a while, so that a better node wins. A server also waits briefly for the preferred voter. It
- *    still becomes a candidate within libraft, which makes it forget the old leader and grant other pre-votes.
+ *    pre-vote requests for a while, so that a better node wins. A server also does so briefly if another voter is
+ *    preferred as leader (driver_set_preferred). A delayed server still becomes a candidate within libraft, which makes
+ *    it forget the old leader and grant the pre-vote requests of others.
  * 3. Yielding. If two candidates grant each other's pre-vote, both would vote for themselves in the same term. The
  *    worse candidate therefore ignores its own granted pre-votes for the length of one election.
  * 4. Slow disks. A vote is written to disk before it is sent, which can take longer than an election timeout. Every new
@@ -36,7 +37,8 @@
 #define FAST_STAGGER_MS 6
 #define FAST_RETRY_MS 18
 #define FAST_TRIES_MAX 8
-/* With an election timeout of 1 ms, libraft's random timer expires within this time. */
+/* To campaign early, step_fast_election sets libraft's election timeout to 1 ms. libraft's random timer then expires
+ * within this time. */
 #define TIMER_EXPIRY_MS 2
 
 static uint64_t at_least_1(uint64_t ms)
@@ -132,9 +134,10 @@ static bool awaits_result(const struct driver *d)
     return d->raft.state == RAFT_FOLLOWER && d->vote.term == term && d->election.leader_contact_term != term;
 }
 
-/* Returns when this server stops waiting for the result of the current election. libraft has drawn a random timeout of
- * one to two election timeouts. This server waits for the same multiple of driver_election_ms, which is longer with
- * slow disks and after failed elections. The scaling also spreads the servers' next attempts further apart. */
+/* Returns when this server stops waiting for the result of the current election. libraft has drawn a random timeout,
+ * which is the election timeout times a factor between one and two. This server applies the same factor to
+ * driver_election_ms, which is longer with slow disks and after failed elections. The scaling also spreads the servers'
+ * next attempts further apart. */
 static uint64_t election_end_ms(const struct driver *d)
 {
     const uint64_t drawn_ms = raft_timeout(&d->raft) - d->raft.election_timer_start;
@@ -156,9 +159,10 @@ static bool is_better_candidate(const struct driver *d, const struct driver_peer
     return p->id < d->options.self_id;
 }
 
-/* Voters start their campaigns only a short time apart. If a round trip or a write takes longer than that, two
- * candidates grant each other's pre-vote and then split the vote. The worse candidate therefore yields: it ignores the
- * pre-votes that it receives. It yields only once per term, because the better candidate may be unable to win. */
+/* Makes this server yield if `candidate_id` is the better candidate. Voters start their campaigns only a short time
+ * apart. If a round trip or a disk write takes longer than that, two candidates grant each other's pre-vote and then
+ * split the vote. The worse candidate therefore yields: it ignores the pre-votes that are granted to it. It yields only
+ * once per term, because the better candidate may be unable to win. */
 void driver_note_pre_vote(struct driver *d, uint64_t candidate_id)
 {
     const struct driver_peer *p = driver_find_peer(d, candidate_id);
@@ -325,9 +329,10 @@ static void begin_fast_election(struct driver *d, uint64_t leader_id, uint64_t s
         if (m->role == MEMBER_VOTER && m->id != leader_id && m->id < d->options.self_id)
             position++;
     }
-    /* A server that should not win (it has a campaign delay) takes its turn after all other voters. If the leader only
-     * fell silent, the server keeps its normal turn. It grants no pre-vote before its own turn, so a late turn would
-     * hold up the other voters. In both cases, the campaign delay suppresses the server's own pre-vote requests. */
+    /* A server that should not win has a campaign delay, which suppresses its pre-vote requests. Such a server takes
+     * its turn after all other voters, unless the leader has only fallen silent. In that case it keeps its normal turn:
+     * until its turn it follows the old leader and grants no pre-vote, so a late turn would hold up the other
+     * voters. */
     if (d->options.campaign_delay != CAMPAIGN_DELAY_NONE && !is_silence)
         position += d->latest.count;
     d->fast_election.leader_id = leader_id;
@@ -359,8 +364,9 @@ void driver_set_campaign_delay(struct driver *d, uint64_t now_ms, enum campaign_
     const bool is_campaign_due = is_shorter && d->election.has_suppressed_pre_votes && !is_campaign_delayed(d);
     if (!is_campaign_due || d->fast_election.leader_id != 0)
         return;
-    /* Start the campaign that was being delayed, as a fast election with two tries. This server's own ID is passed in
-     * place of a lost leader's, so the fast election ends as soon as any other server is known to lead. */
+    /* The campaign delay was shortened and has already elapsed. Start the campaign that it had suppressed, as a fast
+     * election with two tries. This server's own ID is passed in place of a lost leader's, so the fast election ends as
+     * soon as any other server is known to lead. */
     begin_fast_election(d, d->options.self_id, FAST_STAGGER_MS, false);
     d->fast_election.tries = FAST_TRIES_MAX - 2;
 }
@@ -400,14 +406,15 @@ uint64_t driver_deadline_ms(const struct driver *d)
         return d->next_tick_ms;
     if (d->fast_election.leader_id == 0)
         return timeout_end_ms(d);
-    /* If the leader fell silent, the election timeout has already expired, so only the fast election's timer counts. */
+    /* A fast election is in progress. If the leader's silence caused it, the election timeout has already expired, so
+     * only the fast election's timer counts. */
     if (d->fast_election.is_silence)
         return d->fast_election.next_ms;
     return min_u64(d->fast_election.next_ms, timeout_end_ms(d));
 }
 
-/* Sends heartbeats and checks the leader's deadlines. libraft allows one election timeout both for a transfer and for a
- * quorum's first answers to a new leader. Both deadlines are extended here for slow disks. */
+/* Sends heartbeats and checks the leader's two deadlines: one for a leadership transfer, and one for a quorum's first
+ * answers to a new leader. libraft allows one election timeout for each, which this function extends for slow disks. */
 static void tick_as_leader(struct driver *d)
 {
     d->next_tick_ms = d->now_ms + tick_interval_ms(d);

@@ -2,9 +2,11 @@
  *
  * 1. With each round of heartbeats, the leader sends a lease request that carries its own clock. A follower echoes that
  *    timestamp and grants a duration. The follower counts it from the arrival of the request and the leader from the
- *    timestamp, so no delay can make the leader's end the later one. The lease lasts while a quorum's grants do.
- * 2. A new leader is not ready until a quorum has confirmed that it has no unexpired grant to another server. That
- *    quorum intersects every earlier leader's, so all earlier leases have ended.
+ *    timestamp, so a grant never expires later for the leader than for the follower, however long the messages take.
+ *    The lease lasts while a quorum's grants do.
+ * 2. A new leader does not act as leader (driver_is_ready) until each voter of a quorum has confirmed that it has no
+ *    unexpired grant to another server. That quorum intersects the quorum of every earlier lease, so all earlier leases
+ *    have ended.
  * 3. A leader releases its grants when it steps down or sends TimeoutNow, so that its successor need not wait.
  *
  * Rule 1 is the lease of section 6.4.1 of the Raft dissertation, with explicit grants. Like that lease, it assumes a
@@ -13,7 +15,7 @@
  *
  * A follower does not time out while its grant lasts, so rule 2 normally costs nothing. It covers the elections that
  * bypass that timeout. For example, a transfer is aborted, the leader renews its lease, and then the delayed TimeoutNow
- * arrives. Or a follower grants a lease, restarts, and votes at once because it has forgotten its leader.
+ * arrives. Or a follower grants a lease, restarts, and votes immediately because it has forgotten its leader.
  *
  * The messages are Raft messages whose log index is LEASE_INDEX_BASE plus the timestamp. Earlier releases therefore
  * take part in rule 1 without knowing it:
@@ -80,17 +82,17 @@ void driver_grant_lease(struct driver *d, struct driver_peer *p, const struct wi
     struct wire_msg m = {.kind = WIRE_APPEND_RESULT, .term = request->term};
     const uint64_t index = request->append.prev_log_index;
     const uint64_t duration_ms = grant_duration_ms(d->options.election_timeout_ms, request->append.round_trip_ms);
-    /* A buffered request can be read after its sender has exited or stepped down. Granting it would only make the next
-     * leader wait. */
+    /* A lease request may wait in a socket buffer until its sender has exited or stepped down. Granting it then would
+     * only make the next leader wait. */
     const bool is_sender_gone = d->fast_election.leader_id == p->id && !d->fast_election.is_silence;
     if (d->failed || m.term != raft_current_term(&d->raft) || is_sender_gone)
         return;
     p->grant_to.index = p->grant_to.term == m.term ? max_u64(p->grant_to.index, index) : index;
     p->grant_to.term = m.term;
     p->grant_to.end_ms = max_u64(p->grant_to.end_ms, d->now_ms + duration_ms);
-    /* This server may have given a grant before its restart, and no longer knows to whom. If the sender is a ready
-     * leader, all earlier leaders' leases have ended. Only the sender can then still be using that grant, and the new
-     * grant replaces it. */
+    /* This server may have given a grant before its restart, and no longer knows to whom. A leader sets is_leader_ready
+     * only after all earlier leaders' leases have ended. If the request has that flag, only its sender can still be
+     * using the forgotten grant, and the new grant replaces that one. */
     if (request->append.is_leader_ready != 0)
         d->lease.forgotten_end_ms = 0;
     m.append_result.rejected = index;
@@ -179,7 +181,7 @@ void driver_update_lease(struct driver *d)
     }
 }
 
-/* Returns whether a quorum has confirmed to this leader that it has no unexpired grant to another server. */
+/* Returns whether this leader knows of a quorum in which no voter has an unexpired grant to another server. */
 static bool has_exclusive_quorum(const struct driver *d)
 {
     const uint64_t self_id = d->options.self_id;

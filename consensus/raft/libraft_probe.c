@@ -1,4 +1,4 @@
-/* A program that libraft_check.cmake runs at configure time. It checks that the library manages memory as the driver
+/* A program that libraft_check.cmake runs at configure time. It checks that libraft manages memory as the driver
  * expects, and prints what differs. */
 #include <raft.h>
 

@@ -29,9 +29,9 @@ void libraft_retry_with_pre_vote(struct raft *r, raft_time now)
     r->candidate_state.in_pre_vote = true;
 }
 
-/* libraft aborts a transfer one election timeout after curl_transfer_start, but a target with a slow disk needs longer
- * to persist the last entry and its own vote. Setting curl_transfer_start to `now` keeps the transfer alive, and
- * setting it to 0 aborts the transfer. */
+/* libraft aborts a leadership transfer one election timeout after its field transfer_start, but a target with a slow
+ * disk needs longer to persist the last entry and its own vote. Setting that field to `now` keeps the transfer alive,
+ * and setting it to 0 aborts the transfer. */
 void libraft_apply_transfer_deadline(struct raft *r, raft_time now, raft_time deadline)
 {
     if (raft_transferee(r) != 0)

@@ -12,8 +12,8 @@
  *
  * The restriction is lifted when the durable log reaches the former end again, normally because a leader has resent the
  * entries (driver_resend_lost). But the entries may exist nowhere, for example if they were never committed. Once all
- * other voters have reported their log ends in vote requests, a log that is behind none of them is therefore accepted
- * as well. Such a log contains every committed entry, unless all servers that stored the entry have lost it.
+ * other voters have reported their log ends in vote requests, both rules therefore also accept a log that is behind
+ * none of those ends. Such a log contains every committed entry, unless all servers that stored the entry have lost it.
  *
  * There is no timeout, because an absent voter may hold the only copy of a committed entry. If a voter does not return,
  * an operator must decide (driver_accept_lost_tail).
@@ -21,10 +21,10 @@
 #include "consensus/raft/driver_internal.h"
 #include "shared/base/err.h"
 
-/* If this server is a non-voter without a leader, tells a peer where its log ends. A peer with a lost log tail waits
- * until every voter has reported its log end in a vote request. The peer's configuration may already list this server
- * as a voter, while this server still considers itself a non-voter and never campaigns. It therefore sends a pre-vote
- * request only as a report, and ignores the result. */
+/* If this server is a non-voter without a leader, tells a peer where this server's log ends. A peer with a lost log
+ * tail waits until every voter has reported its log end in a vote request. The peer's configuration may already list
+ * this server as a voter, while this server still considers itself a non-voter and never campaigns. This server
+ * therefore sends a pre-vote request only as a report, and ignores the result. */
 static void send_log_end(struct driver *d, struct driver_peer *p)
 {
     struct wire_msg m = {.kind = WIRE_REQUEST_VOTE, .term = raft_current_term(&d->raft) + 1, .version = 2};

@@ -13,7 +13,7 @@
  *
  * A leader may demote or remove itself, and steps down once that change is committed (section 4.2.2). That section
  * expects the server to keep campaigning until then, but libraft never lets a non-voter campaign. Instead, the server
- * votes for a candidate that lacks the change (votes.c), and a leader may not leave a single other voter behind.
+ * votes for a candidate that lacks the change (votes.c), and the change must leave at least two voters.
  */
 #include "consensus/entries/identity.h"
 #include "consensus/raft/driver_internal.h"
@@ -78,8 +78,8 @@ void driver_confirm_membership(struct driver *d, const struct membership *m)
 /* ---- changes ---- */
 
 /* Starts a membership change by copying the latest configuration to *ret_next. *ret_member points to the member `id` in
- * that copy, or to the first unused slot if `id` is 0. Returns OC_ECHANGING if this leader is not ready, or if another
- * change or a catch-up is in progress. */
+ * that copy, or to the first unused slot if `id` is 0. Returns OC_ECHANGING if this leader has not yet applied an entry
+ * of its own term or outlasted the earlier leaders' leases, or if another change or a catch-up is in progress. */
 static int begin(struct driver *d, uint64_t now_ms, uint64_t id, struct membership *ret_next,
                  struct member **ret_member)
 {
@@ -190,7 +190,8 @@ int driver_renew_address(struct driver *d, uint64_t now_ms)
 
 /* ---- catch-up of non-voters ---- */
 
-/* The ID is validated here, because an unknown ID would make libraft corrupt its memory. */
+/* Checks that `id` is another member without a vote before passing it to libraft, which would corrupt its memory on an
+ * unknown ID. */
 int driver_catch_up_start(struct driver *d, uint64_t now_ms, uint64_t id)
 {
     struct raft_event event = {.type = RAFT_CATCH_UP};

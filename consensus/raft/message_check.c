@@ -45,7 +45,8 @@ static unsigned count_missing(const struct membership *a, const struct membershi
     return n;
 }
 
-/* Returns whether driver_member_swap could have turned the configuration `last` into `next`. */
+/* Returns whether `next` differs from `last` by exactly the two role changes of driver_member_swap: one member is
+ * demoted to non-voter, and one non-voter is marked for promotion (MEMBER_SPARE). */
 static bool is_swap(const struct membership *next, const struct membership *last)
 {
     unsigned demoted = 0, chosen = 0;
@@ -134,7 +135,7 @@ static bool check_entry(const struct driver *d, const struct wire_msg *m)
         return check_change(d, m);
     if (entry_type(e) == ENTRY_BARRIER)
         return entry_len(e) == BARRIER_BYTES;
-    return true; /* driver_is_unreadable checks the contents of commands. */
+    return true; /* The contents of a command are checked separately, in driver_is_unreadable. */
 }
 
 static bool check_append(const struct driver *d, const struct wire_msg *m)

@@ -10,8 +10,8 @@ const struct driver_peer *driver_find_peer(const struct driver *d, uint64_t id)
     return NULL;
 }
 
-/* If the table is full, the non-member that has been silent longest is evicted. Members are never evicted, because the
- * table is larger than any configuration. */
+/* If a new peer needs a record and the table is full, the non-member that has been silent longest is evicted. Members
+ * are never evicted, because the table is larger than any configuration. */
 struct driver_peer *driver_peer(struct driver *d, uint64_t id)
 {
     struct driver_peer *oldest = NULL;

@@ -25,7 +25,8 @@ static bool is_ignored(const struct driver *d, uint64_t from, const struct wire_
 {
     switch (m->kind) {
     case WIRE_VOTE_RESULT:
-        /* For a vote result, libraft reads its candidate state even if it is not a candidate. */
+        /* A vote result is dropped unless this server is a candidate, because libraft would read its candidate state in
+         * any role. */
         return d->raft.state != RAFT_CANDIDATE || driver_lacks_log_tail(d) || driver_disturbs_election(d, m);
     case WIRE_REQUEST_VOTE:
         if (!driver_trusts_log(d, m->request_vote.last_log_term, m->request_vote.last_log_index) ||
@@ -151,8 +152,9 @@ static bool is_covered_by_snapshot(const struct driver *d, const struct wire_msg
     return prev <= d->raft.trail.offset && driver_term_of(d, prev) == 0 && prev < d->snapshot.index;
 }
 
-/* Passes an AppendEntries message to libraft. libraft expects to own an entry's memory, so it is given a dummy
- * allocation (`batch`). It frees that allocation itself if it does not append the entry. */
+/* Passes an AppendEntries message to libraft. libraft expects to own an entry's memory, but the entry stays with the
+ * driver, so libraft is given a dummy allocation (`batch`) to own instead. libraft frees that allocation itself if it
+ * does not append the entry. */
 static void receive_append(struct driver *d, struct wire_msg *m, struct raft_message *rm, struct raft_event *event)
 {
     struct raft_append_entries *a = &rm->append_entries;
@@ -164,9 +166,9 @@ static void receive_append(struct driver *d, struct wire_msg *m, struct raft_mes
                                       .prev_log_index = m->append.prev_log_index,
                                       .prev_log_term = m->append.prev_log_term,
                                       .leader_commit = m->append.leader_commit};
-    /* An entry that precedes this server's log is part of its snapshot. The snapshot is committed, so the current
-     * leader has all of it, and the answer can acknowledge the whole snapshot. libraft would instead append the entry
-     * at the wrong index, or make the leader go back one entry at a time. */
+    /* The message continues from an entry that this server has already compacted into its snapshot. The snapshot is
+     * committed, so the current leader has all of it, and the answer can acknowledge the whole snapshot. libraft would
+     * instead append the message's entry at the wrong index, or make the leader go back one entry at a time. */
     if (is_covered_by_snapshot(d, m)) {
         d->covered_index = d->snapshot.index;
         a->prev_log_index = 0;
@@ -174,7 +176,8 @@ static void receive_append(struct driver *d, struct wire_msg *m, struct raft_mes
         entry_unref(e);
         e = NULL;
     }
-    /* If the message ends below this server's commit index, libraft would lower the commit index to that end. */
+    /* If the message's last log index is below this server's commit index, libraft would lower its commit index to that
+     * log index. A leader_commit of 0 prevents that. */
     const uint64_t end_index = e != NULL ? a->prev_log_index + 1 : a->prev_log_index;
     if (end_index < raft_commit_index(&d->raft))
         a->leader_commit = 0;

@@ -112,14 +112,15 @@ void driver_resend_lost(struct driver *d, struct driver_peer *p, uint64_t last_i
     struct raft_install_snapshot snapshot = {.term = raft_current_term(&d->raft)};
     struct wire_msg m = {.kind = WIRE_APPEND, .term = snapshot.term};
     size_t bytes = 0;
-    /* Do not repeat a batch that is still in flight. Any large message to or from the peer updates progress_ms, even
-     * one that is not part of the batch. The batch is therefore repeated after RESEND_LOST_TIMEOUT_MS regardless of
-     * progress. */
+    /* Do not repeat a batch of resent entries that is still in flight. A batch counts as in flight while progress_ms is
+     * recent, but any large message to or from the peer updates progress_ms, even one that is not part of the batch. A
+     * batch is therefore repeated after RESEND_LOST_TIMEOUT_MS in any case. */
     if (p->resent_index > last_index && is_recent(d, p->resent_ms, p->progress_ms, ENTRY_RESEND_MS) &&
         d->now_ms - p->resent_ms < RESEND_LOST_TIMEOUT_MS)
         return;
     if (logcache_get(&d->log, last_index + 1) == NULL || (last_index > 0 && driver_term_of(d, last_index) == 0)) {
-        /* With a snapshot in flight, send_snapshot would send a needless heartbeat. */
+        /* The lost entries are no longer in the log, so the member needs a snapshot. If one is already in flight,
+         * send_snapshot is skipped, because it would only send a needless heartbeat. */
         if (!is_snapshot_in_flight(d, p, snapshot.term))
             send_snapshot(d, p->id, &snapshot);
         return;
@@ -149,9 +150,10 @@ static void send_vote_request(struct driver *d, uint64_t to, const struct raft_r
     send_message(d, to, &m);
 }
 
-/* Records that this follower acknowledges `index`, and returns the highest index that it has acknowledged in this term.
- * The caller sends that highest index, because an earlier acknowledgement may have been lost with its connection. The
- * leader's heartbeats then refer to an older entry, and libraft alone would acknowledge only that older entry. */
+/* Records that this follower acknowledges the log up to `index`, and returns the highest index that it has acknowledged
+ * in this term. The caller sends that highest index, because an earlier acknowledgement may have been lost when a
+ * connection broke. The leader's heartbeats then refer to an older entry, and libraft alone would acknowledge only that
+ * older entry. */
 static uint64_t acknowledge(struct driver *d, uint64_t term, uint64_t index)
 {
     if (d->acknowledged.term != term || d->acknowledged.index < index) {
@@ -165,7 +167,8 @@ static void send_append_result(struct driver *d, uint64_t to, const struct raft_
 {
     struct wire_msg m = {.kind = WIRE_APPEND_RESULT, .term = r->term, .version = r->version};
     m.append_result.rejected = r->rejected;
-    /* This is libraft's rejection of a lease request. driver_grant_lease sends the real answer. */
+    /* A lease request is an AppendEntries with an impossible log index, so libraft rejects it. Drop that rejection,
+     * because driver_grant_lease sends the real answer. */
     if (wire_msg_is_lease(&m))
         return;
     /* libraft leaves last_log_index unset when it rejects a message from an old term. */

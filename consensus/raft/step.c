@@ -124,8 +124,9 @@ static void handle_update(struct driver *d, struct raft_update *u)
         driver_send_messages(d, u->messages.batch, u->messages.n);
     if ((flags & (RAFT_UPDATE_COMMIT_INDEX)) != 0)
         apply_committed(d);
-    /* A new leader needs an entry of its own term to commit earlier entries and become ready (sections 3.6.2 and 6.4 of
-     * the Raft dissertation). libraft adds that entry only if the log has uncommitted entries. */
+    /* A new leader must commit an entry of its own term before it can commit earlier entries or know the commit index
+     * (sections 3.6.2 and 6.4 of the Raft dissertation). libraft adds such an entry only if the log has uncommitted
+     * entries, so otherwise add a barrier (a no-op entry) here. */
     if (became_leader && !has_entries && driver_is_leader(d) && !d->failed && driver_submit_barrier(d) == -ENOMEM)
         driver_fail(d, -ENOMEM, "out of memory for a barrier");
 }

@@ -17,8 +17,8 @@
  * that may be lost were never committed, so op-node never got an acknowledgement for their blocks.
  *
  * There are two triggers: a call of driver_step_down, which the consensus worker makes when a transfer is overdue, and
- * a new leader whose first entry makes no replication progress. A leader that loses its quorum or its vote is made a
- * follower by libraft instead, and only announces that to the voters (driver_announce_step_down).
+ * a new leader whose first entry makes no replication progress. A leader that loses its quorum, or is demoted or
+ * removed, is made a follower by libraft instead, and only announces that to the voters (driver_announce_step_down).
  */
 #include "consensus/raft/driver_internal.h"
 #include "shared/base/err.h"

@@ -31,9 +31,9 @@
 
 /* ---- disruptive servers ---- */
 
-/* Returns whether a message is accepted, given its sender's role. While a leader is known, vote requests and claims to
- * lead are ignored if they come from any other server that is not a voter here. Such a sender may really be a new voter
- * that has been elected. In that case the old leader falls silent, and this server then accepts the sender's
+/* Returns whether a message is accepted, given its sender's role. While a leader is known, requests are ignored unless
+ * they come from that leader or from a voter of this server's configuration. An ignored sender may really be a new
+ * voter that has been elected. In that case the old leader falls silent, and this server then accepts the sender's
  * messages. */
 bool driver_accepts_sender(const struct driver *d, uint64_t from, const struct wire_msg *m)
 {
@@ -108,9 +108,10 @@ static bool may_ignore_own_tail(const struct driver *d)
  * majority, and that voter rejects a candidate that lacks committed entries. Earlier entries may have been committed
  * with this server's acknowledgement, so the candidate must have them.
  *
- * If the previous configuration has an even number of voters, any two of its quorums share at least two servers. One of
- * them is not this server, and its vote protects the earlier entries. The candidate then needs only what is known to be
- * committed. That includes the previous configuration, because the argument holds only for candidates that use it. */
+ * The candidate needs even less if the previous configuration has an even number of voters. Any two of its quorums then
+ * share at least two servers, so one shared server is not this one. That server rejects a candidate that lacks
+ * committed earlier entries. This server then demands only the entries that it knows to be committed. They include the
+ * previous configuration, because the argument holds only for candidates that use that configuration. */
 static uint64_t needed_index(const struct driver *d)
 {
     unsigned voters = count_voters_before(d);

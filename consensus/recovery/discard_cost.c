@@ -124,7 +124,8 @@ static uint64_t find_highest_recoverable(const struct discard_input *in, const s
     return min_u64(replay_from(in, s, without_replay), head_number(in));
 }
 
-/* Finds the blocks that the cluster can recover with the member to be removed, but not without that member. */
+/* Finds the blocks that the removal of a member would make unrecoverable. `others` holds the block sources that remain
+ * after the removal. */
 static void find_removal_loss(const struct discard_input *in, const struct sources *others, struct discard_cost *cost)
 {
     const struct sources all = find_sources(in, 0);
@@ -162,7 +163,8 @@ static enum node_tristate check_l1(const struct discard_input *in, const struct 
     if (cost->safe_count > 0)
         return NODE_YES;
     /* The safe mark needs a quorum, so it cannot rise while most op-nodes are stuck. The safe head of a single op-node
-     * therefore suffices to count L1 as a block source. This keeps the recovery advice from recommending a rewind. */
+     * therefore suffices to count L1 as a block source. Otherwise the recovery advice could recommend discarding blocks
+     * that are already on L1. */
     if (s->best_safe != NULL && count_up_to(cost, s->best_safe->derived.number) > 0)
         return NODE_YES;
     return in->is_l1_exhausted ? NODE_NO : NODE_DONT_KNOW;

@@ -1,6 +1,6 @@
-/* Computes the block loss of a destructive operation: which blocks it discards, how many of them are safe or finalized,
- * and whether they could be recovered without the operation. Prompts, --dry-run, doctor and the log all show this one
- * result. */
+/* Computes the cost of a destructive operation: which blocks it discards, how many of them are safe or finalized, and
+ * whether they could be recovered without the operation. Confirmation prompts, --dry-run, doctor and the log all show
+ * this one result. */
 #ifndef OC_CONSENSUS_RECOVERY_DISCARD_COST_H
 #define OC_CONSENSUS_RECOVERY_DISCARD_COST_H
 

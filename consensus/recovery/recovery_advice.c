@@ -4,8 +4,8 @@
 #include "shared/base/min_max.h"
 #include "shared/base/time_limits.h"
 
-/* Returns the highest unsafe head of any voter on the committed chain. A non-voter cannot sequence, so its blocks do
- * not end a stall. */
+/* Returns the highest of the voters' unsafe heads that lie on the committed chain. A non-voter cannot sequence, so its
+ * blocks do not end a stall. */
 static struct block_id find_highest(const struct head_input *in)
 {
     struct block_id highest = {0};
@@ -41,8 +41,9 @@ static uint64_t find_l1_head(const struct member_reports *members, uint64_t *ret
     return number;
 }
 
-/* Returns how many L1 blocks span the time that L1_FINALITY_BLOCKS take on Ethereum. The block rate of this L1 is
- * measured since the stall began. The result is at least L1_FINALITY_BLOCKS, and at most ORIGINS_DEPTH_MAX. */
+/* Returns how many blocks this L1 produces in the time that Ethereum needs for L1_FINALITY_BLOCKS. The block rate of
+ * this L1 is measured since the stall began. The result is at least L1_FINALITY_BLOCKS, and at most
+ * ORIGINS_DEPTH_MAX. */
 static uint64_t find_l1_margin(const struct member_reports *members, const struct stall_watch *w)
 {
     uint64_t timestamp;
@@ -130,9 +131,10 @@ static void set_advice(const struct recovery_input *in, const struct stall_watch
 }
 
 /* Returns whether this node has recent reports from a quorum, and no other member has applied more of the log. Without
- * this check, a node that is partitioned, or whose disk hangs, could give wrong advice. It can miss a rewind, while its
- * op-node follows the new branch by gossip. That op-node then contradicts the node's outdated block index, which looks
- * like a reason for a forced rewind. The leader does not veto a forced rewind. */
+ * this check, a node that is partitioned, or whose disk hangs, could give wrong advice. Such a node can miss a rewind,
+ * while its op-node follows the new branch by gossip. That op-node then contradicts the node's outdated block index,
+ * which looks like a reason to rewind. An operator might follow that advice with adopt-head --force, and the leader
+ * would not refuse the request. */
 static bool is_up_to_date(const struct recovery_input *in)
 {
     const struct member_reports *members = in->head_input->members;
@@ -159,9 +161,10 @@ static void advise_in_stall(const struct recovery_input *in, struct stall_watch 
     if (a->is_advised) {
         a->state = RECOVERY_LOST;
     } else if (in->now_ms >= in->head_changed_ms + LIMIT_NO_BLOCK_MS && is_up_to_date(in)) {
-        /* An op-node that is catching up passes the end of every epoch, where it looks as if it had rewound after an L1
-         * reorg. While the highest unsafe head still advances, being behind therefore raises no suspicion. Passing 0 as
-         * the stall's L1 head limits the search to op-nodes that have seen L1 contradict the chain. */
+        /* After an L1 reorg, op-node rewinds to the last block of an epoch. An op-node that is catching up passes the
+         * last block of every epoch, and looks the same there. While the highest unsafe head still advances, being
+         * behind therefore raises no suspicion of a reorg. Passing 0 as the stall's L1 head limits the search to
+         * op-nodes that have seen L1 contradict the committed chain. */
         const bool is_advancing = in->now_ms < w->peak.at_ms + LIMIT_EVIDENCE_MS;
         const struct block_id suspect =
             unproven_reorg_find(in->head_input, in->verdict, is_advancing ? 0 : w->stall_l1);

@@ -29,7 +29,7 @@ struct progress_sample {
 
 /* The observations of the current stall. All fields are zero while blocks are being committed. */
 struct stall_watch {
-    struct block_id highest;        /* The highest unsafe head of any voter on the committed chain. */
+    struct block_id highest;        /* The highest of the voters' unsafe heads that lie on the committed chain. */
     uint64_t highest_ms, target_l1; /* When `highest` was reached, and the L1 head at that time. */
     uint64_t stall_l1;              /* The highest L1 head of any op-node when the stall began. */
     uint64_t stall_l1_s;            /* The timestamp of L1 block `stall_l1`. */

@@ -10,7 +10,7 @@ struct support {
     member_set on_head;
     bool is_confirmed;     /* Some member still sees the consensus head's L1 origin on L1. */
     uint64_t confirmed_l1; /* The highest L1 head among the members that still see that origin. */
-    bool is_origin_lost;   /* Some member has another L1 block in place of an indexed origin. */
+    bool is_origin_lost;   /* Some member reports that an L1 origin in the block index was reorged out. */
     uint64_t stall_l1;
 };
 
@@ -56,11 +56,11 @@ static bool has_derived_past_stall(const struct support *s, const struct member_
     return s->stall_l1 != 0 && m->derivation.current_l1 > s->stall_l1;
 }
 
-/* For a member whose op-node is on discarded blocks, returns whether L1 may have returned to the branch of those
- * blocks. Normally such an op-node is only slow to follow a rewind, and adopting its head would discard good blocks. A
- * return of L1 is therefore suspected only in a long stall, and only with one of these signs: the op-node derives the
- * discarded blocks from the current L1, a committed block's origin was reorged out, or no block was committed since the
- * rewind. */
+/* For a member whose op-node is on discarded blocks, returns whether L1 may have reorged back to the branch that those
+ * blocks were built on. Normally such an op-node is only slow to follow a rewind, and adopting its head would discard
+ * good blocks. Such a second reorg is therefore suspected only in a long stall, and only with one of these signs: the
+ * op-node derives the discarded blocks from the current L1, a committed block's origin was reorged out, or no block was
+ * committed since the rewind. */
 static bool l1_may_have_returned(const struct head_input *in, const struct support *s, const struct member_report *m,
                                  enum head_position position)
 {
@@ -137,9 +137,9 @@ struct block_id unproven_reorg_find(const struct head_input *in, const struct he
         const enum suspicion suspicion = assess_member(in, &s, m, head_position_find(in, verdict, m));
         if (suspicion == SUSPICION_STRONG)
             return m->head;
-        /* An op-node below the safe mark has far more likely lost data than followed a reorg. A weak suspicion counts
-         * there in only two cases: some member has seen an L1 origin reorged out, or some op-node has the consensus
-         * head, so that lost data would not explain the stall. */
+        /* An op-node whose head is below the safe mark has far more likely lost data than followed a reorg. A weak
+         * suspicion about such an op-node counts in only two cases: some member has seen an L1 origin reorged out, or
+         * some op-node has the consensus head, so that lost data would not explain the stall. */
         const bool is_plausible = m->head.number >= marks.safe || s.is_origin_lost || s.on_head != 0;
         if (suspicion == SUSPICION_WEAK && is_plausible && m->head.number >= weak.number)
             weak = m->head;

@@ -39,8 +39,9 @@ static void try_again(struct core *core, struct log_wait *w, int rc)
         core_reply(core, w->request_id, rc, NULL);
 }
 
-/* Schedules another attempt at the adopt-head request. The timer is a struct log_wait that names no log entry, and so
- * ends at its deadline. Returns false if the request has waited long enough. */
+/* Schedules another attempt at the adopt-head request, because no member has reported yet whether the requested block
+ * descends from the consensus head. The timer is a struct log_wait that names no log entry, and so ends at its
+ * deadline. Returns false if the request has waited long enough. */
 static bool wait_for_ancestry(struct core *core, struct rewind *rewind, uint64_t request_id)
 {
     uint64_t again_ns = clock_mono_ns() + ANCESTRY_RETRY_NS;
@@ -61,7 +62,7 @@ static void validate_request(struct core *core, struct rewind *rewind, const str
     const struct msg_adopt_head *req = &rewind->adopt_request;
     const struct recovery_advice *advice = &rewind->recovery.advice;
     const struct discard_cost *cost = &estimate->cost;
-    /* Refreshes the recovery advice, which a newer status report may have changed. */
+    /* Recompute the recovery advice, because a status report may have arrived since it was last computed. */
     move_head_assess(core, rewind, leader, clock_mono_ms());
     cost_find(core, rewind, &(struct msg_cost){.operation = DISCARD_ADOPT_HEAD, .head = req->head}, estimate);
     validate_head_move(
@@ -73,8 +74,9 @@ static void validate_request(struct core *core, struct rewind *rewind, const str
     const uint64_t state = block_id_equal(&advice->head, &req->head) ? advice->state : RECOVERY_NONE;
     if (state == RECOVERY_REFUSED)
         verdict->reason = REWIND_INVALID;
-    /* By adopting this head, the operator confirms the suspected L1 reorg. With REWIND_L1_REORG as the reason, the
-     * other members reset their op-nodes, so that those leave the discarded blocks too. */
+    /* The recovery advice suspects an L1 reorg, which the operator confirms by adopting this head. With REWIND_L1_REORG
+     * as the reason, the other members reset their op-nodes, so that those op-nodes also rewind from the discarded
+     * blocks. */
     if (state == RECOVERY_UNPROVEN)
         verdict->reason = REWIND_L1_REORG;
     const size_t len = strlen(verdict->text);

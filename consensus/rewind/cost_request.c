@@ -35,8 +35,9 @@ void cost_find(const struct core *core, const struct rewind *rewind, const struc
     const struct member *member = identity_find_name(view.membership, req->member);
     struct leader_view v;
     leader_view_build(core, &v);
-    /* The size of a lost log tail is known only if that tail ended above the log's current last index. A lost tail from
-     * a later term may have ended at or below that index. */
+    /* The number of lost entries is computed from the index at which the log used to end. That works only if this index
+     * is above the log's current last index. It can be at or below that index if the lost entries were from a later
+     * term than the current last entry. */
     const bool is_counted = view.lost_index > view.last_index && view.lost_index - view.last_index < UINT32_MAX;
     const struct discard_input c = {.operation = (enum discard_operation)req->operation,
                                     .block_index = v.chain.block_index,

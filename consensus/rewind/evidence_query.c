@@ -20,9 +20,9 @@ static void list_origins(const struct block_index *index, struct msg_evidence_qu
         memcpy(q->origins[q->origin_count - 1 - i], e->origin.hash, HASH_SIZE);
 }
 
-/* Adds a sample of the L1 origins that are older than those of list_origins(): one from each group of ORIGINS_STRIDE
- * consecutive L1 blocks. `confirmed` is the newest origin that healthd has found on L1. Its group is listed in full,
- * because a deep reorg must begin just above that origin. */
+/* Adds a sample of the chain's older L1 origins, below the newest ones that `q` already lists: one from each group of
+ * ORIGINS_STRIDE consecutive L1 blocks. `confirmed` is the number of the newest listed origin that healthd has found on
+ * L1. Its group is listed in full, so that healthd can find exactly where above that origin a deep reorg begins. */
 static void list_older_origins(const struct block_index *index, uint64_t confirmed, struct msg_evidence_query *q)
 {
     const uint64_t newest = q->first_origin + q->origin_count - 1;
@@ -58,17 +58,19 @@ static uint64_t compute_reorg_fingerprint(const struct member_reports *members, 
     return sum;
 }
 
-/* Whether this view of L1 has another block in place of an origin of the committed chain. A view far behind the highest
- * L1 head is ignored. A suspected reorg lifts every member's limit on requests to --l1.rpc, and one endpoint that is
- * stuck on an abandoned fork must not lift it forever. */
+/* Whether `view`, which is L1 as a member's --l1.rpc or op-node sees it, has another block in place of an L1 origin of
+ * the committed chain. A view far behind the members' highest L1 head is ignored. Otherwise one endpoint that is stuck
+ * on an abandoned fork would keep a reorg suspected forever, and all members would keep polling --l1.rpc without their
+ * limit on requests. */
 static bool shows_reorg(const struct leader_view *v, const struct l1_view *view)
 {
     return view->head.number + L1_FINALITY_BLOCKS >= v->members.l1_number &&
            block_index_epoch_by_origin(v->chain.block_index, &view->replaced) != NULL;
 }
 
-/* Whether the member's op-node rewound recently and has not advanced since. A rewind is no longer recent once the chain
- * has gained L1_FINALITY_BLOCKS more epochs. Such an op-node is merely behind, and may stay so for days. */
+/* Whether the member's op-node rewound recently and has not advanced since. A rewind is no longer recent once the
+ * committed chain is L1_FINALITY_BLOCKS epochs past the head from which op-node rewound. An op-node whose rewind is
+ * that old is merely behind, and may stay so for days. */
 static bool has_just_rewound(const struct block_index *index, const struct member_report *m)
 {
     const struct epoch *old = block_index_recent_epoch(index, L1_FINALITY_BLOCKS);
@@ -77,11 +79,12 @@ static bool has_just_rewound(const struct block_index *index, const struct membe
 }
 
 /* Whether an L1 reorg is suspected, in which case healthd polls --l1.rpc without its usual limit on requests. On a fast
- * L1, that limit can leave the endpoint's view two blocks behind, and such a view is not accepted as evidence.
+ * L1, that limit can leave the L1 head that healthd knows two blocks behind, which is too old to be accepted as
+ * evidence.
  *
- * A reorg is suspected if a view of L1 lacks an origin of the chain, if an op-node has just rewound, or if the chain
- * has stalled and no quorum of op-nodes is on the consensus head. During a halt, no block production waits for a
- * rewind, so only the first case counts. */
+ * A reorg is suspected if a member's --l1.rpc or op-node has another block in place of an L1 origin of the chain, if an
+ * op-node has just rewound, or if the chain has stalled and no quorum of op-nodes is on the consensus head. During a
+ * halt, only the first case counts, because no sequencer is then waiting for the cluster to rewind. */
 static bool suspects_reorg(const struct leader_view *v, bool is_stalled)
 {
     const struct block_id *head = block_index_head(v->chain.block_index);

@@ -108,16 +108,18 @@ void move_head_assess(struct core *core, struct rewind *rewind, const struct lea
                            .members = &v->members,
                            .is_long_stall = now_ms >= core->head_changed_ms + LIMIT_READOPT_MS};
     const struct member_report *self = member_reports_self(&v->members);
-    /* The L1 head at the start of the stall is used only after the consensus head has stood still for
-     * LIMIT_EVIDENCE_MS. Before that, the stored value may belong to an earlier stall. */
+    /* watch.stall_l1 is the L1 head at the time when blocks stopped being committed. It is used only after the
+     * consensus head has stood still for LIMIT_EVIDENCE_MS. Before that, the stored value may belong to an earlier
+     * stall. */
     if (now_ms >= core->head_changed_ms + LIMIT_EVIDENCE_MS)
         c.stall_l1 = rewind->recovery.watch.stall_l1;
     if (rewind->rewound_ns != 0 && rewind->rebuilt_ns >= rewind->rewound_ns)
         c.rebuilt = rewind->rebuilt;
     validate_head_move(&c, &rewind->verdict);
-    /* The verdict above used the last rejected block only if it arrived after op-node's rewind. To classify op-node's
-     * head, a rejected block of any age is used, provided that its parent is that head. If the block has the same L1
-     * origin as the committed one, it shows that L1 did not reorg. */
+    /* `rebuilt` is the last block whose commit was rejected. It counts as evidence for moving the consensus head only
+     * if it arrived after op-node's rewind. To find the position of op-node's head, it is used whatever its age,
+     * provided that its parent is that head. If the block has the same L1 origin as the committed block at its height,
+     * it shows that L1 did not reorg. */
     if (self != NULL && block_id_equal(&rewind->rebuilt.parent, &self->head))
         c.rebuilt = rewind->rebuilt;
     else
@@ -144,12 +146,13 @@ static bool has_left_orphaned_blocks(enum head_position position)
 static bool is_adoption_due(const struct core *core, const struct rewind *rewind, const struct leader_view *v,
                             bool is_sequencing, uint64_t now_ms)
 {
-    if (v->is_halted) /* A halted chain must not grow through gossip. */
+    /* During a halt, the consensus head must not advance, even to blocks that the op-nodes have received by gossip. */
+    if (v->is_halted)
         return false;
     if (v->chain.count > 0) /* The adoption would replace a block that is in the log but not applied yet. */
         return false;
-    /* This node's own sequencer built the block to adopt, and gossiped it although its commit was rejected. There is no
-     * other sequencer to wait for. */
+    /* Adopt without delay if this node's own sequencer built the block, and gossiped it although its commit was
+     * rejected. The usual delay only guards against another sequencer that is still producing blocks. */
     if (block_id_equal(&rewind->verdict.head, &rewind->rejected_block))
         return true;
     if (core->is_paused && !is_sequencing)
@@ -169,8 +172,8 @@ static bool is_due(const struct core *core, const struct rewind *rewind, const s
     if (head_verdict_is_by_l1(verdict))
         return has_left_orphaned_blocks(rewind->head_position) && !verdict->must_wait;
     switch (verdict->evidence.kind) {
-    /* A block with a bad hash is not discarded if it is safe. L1 has the block, so the fault lies in the clients or in
-     * the retained payload. */
+    /* A block whose hash the op-nodes reject is not discarded if it is safe. L1 has the block, so the fault lies in the
+     * clients or in the retained payload. */
     case EVIDENCE_BAD_HASH:
         return verdict->head.number >= block_index_marks(v->chain.block_index).safe;
     case EVIDENCE_REFUSED:
@@ -183,8 +186,8 @@ static bool is_due(const struct core *core, const struct rewind *rewind, const s
     }
 }
 
-/* Whether the chain ID must be written to the log. That entry also starts feature level 3, so it is written once even
- * if no op-node has reported a chain ID. */
+/* Whether the chain ID must be written to the log. Applying a PROPOSAL_SET_CHAIN_ID entry also raises the cluster to
+ * feature level 3, so one is written even if no op-node has reported a chain ID. */
 static bool must_store_chain_id(const struct core *core, const struct leader_view *v)
 {
     unsigned level = proposal_kind_level(PROPOSAL_SET_CHAIN_ID);

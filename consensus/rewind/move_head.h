@@ -1,5 +1,5 @@
-/* Assesses the members' status reports, and proposes the resulting move of the consensus head at the right moment.
- * rewind.h describes the whole flow. */
+/* Decides from the members' status reports whether the consensus head must move without a commit, by a rewind or an
+ * adoption, and proposes that move when it is due. rewind.h describes the whole flow. */
 #ifndef OC_CONSENSUS_REWIND_MOVE_HEAD_H
 #define OC_CONSENSUS_REWIND_MOVE_HEAD_H
 
@@ -12,7 +12,7 @@ struct leader_view;
 struct rewind;
 struct core;
 
-/* Records op-node's head and rewinds from this node's own status report. */
+/* Records what this node's own status report says about op-node: its unsafe head, and when it last rewound. */
 void move_head_on_status_report(struct rewind *rewind, const struct msg_status_report *report, uint64_t now_ms);
 /* Assesses the members' status reports, and updates which payloads may be pruned and what healthd should look up. The
  * leader also proposes a move of the consensus head if one is due. Call this function after each status report of this
@@ -22,8 +22,8 @@ void move_head_review(struct core *core, struct rewind *rewind, const struct lea
  * and the recovery advice. Proposes nothing. */
 void move_head_assess(struct core *core, struct rewind *rewind, const struct leader_view *v, uint64_t now_ms);
 /* Records a block whose commit was rejected because it conflicts with the chain or leaves a gap. The block may complete
- * the evidence for moving the consensus head. That move is then proposed at once, so that op-node's retry of the commit
- * succeeds. */
+ * the evidence for moving the consensus head. That move is then proposed immediately, so that op-node's retry of the
+ * commit succeeds. */
 void move_head_on_rejected_block(struct core *core, struct rewind *rewind, const struct leader_view *v,
                                  const struct block_id *rejected, const struct rebuilt_block *block,
                                  uint64_t received_ns);

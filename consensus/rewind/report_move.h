@@ -14,7 +14,7 @@ bool report_move_prepare(const struct core *core, struct entry *e, struct msg_he
 /* Logs a rewind, counts it in the metrics, and tells the supervisor. `event` comes from report_move_prepare(). Every
  * member calls this function after it has applied the rewind's entry. */
 void report_move_rewind(struct core *core, struct rewind *rewind, const struct msg_head_event *event);
-/* Reports that this leader has proposed to adopt a higher head. */
+/* Logs that this leader has proposed to adopt a higher head, and tells the supervisor. */
 void report_move_adoption(struct core *core, const struct block_id *before, const struct head_verdict *verdict);
 
 #endif

@@ -3,14 +3,15 @@
  *
  * 1. Every member tells its healthd which L1 origins and ancestors to look up (evidence_query.c). The answers reach all
  *    members in the status reports.
- * 2. After each report of its own supervisor, a member evaluates all reports (move_head.c). The result is a verdict,
- *    which permits a move only if a quorum reports the same evidence, and the position of its own op-node, from which
- *    the supervisor chooses a replay or a reset. Without a verdict, a stall leads to recovery advice (update_advice.c).
+ * 2. After each status report of its own supervisor, a member evaluates all reports (move_head.c). The first result is
+ *    a verdict, which permits a move only if a quorum reports the same evidence. The second is where the member's own
+ *    op-node stands relative to the committed chain, from which the supervisor chooses a replay or a reset. If no move
+ *    is permitted, a stall leads to recovery advice (update_advice.c).
  * 3. The leader proposes the move when it is due. After an L1 reorg, that is only when its own op-node has left the
  *    orphaned blocks. An earlier rewind would get op-node's next commit rejected, and op-node would retry that commit
  *    forever without noticing the reorg. A rejected commit also triggers steps 2 and 3, since its block is evidence.
- * 4. The entry names the head that it replaces, so it has no effect on any other head. Every member that applies
- *    it logs the discarded blocks and tells its supervisor (report_move.c).
+ * 4. The move's log entry names the head that it replaces, and has no effect if the head has changed meanwhile. Every
+ *    member that applies the entry logs the discarded blocks and tells its supervisor (report_move.c).
  *
  * An operator's adopt-head (adopt_head.c) goes through the same rules and the same entry, and cost_request.c computes
  * what it would discard. Only the files of this folder write struct rewind. */
@@ -27,12 +28,12 @@
 struct rewind {
     const struct acknowledgements *acknowledgements; /* Owned by commit/. Shows which blocks were never gossiped. */
 
-    /* From this node's own status reports. */
+    /* The next four fields come from this node's own status reports. */
     struct block_id op_node_head;    /* op-node's unsafe head. */
     uint64_t op_node_highest_number; /* The highest unsafe head that op-node has had since startup. */
     /* When `op_node_highest_number` last rose, or 0 if op-node has since derived its head from L1. */
     uint64_t op_node_advanced_ms;
-    uint64_t rewound_ns; /* When op-node last rewound, or 0 if its L1 heads have had a gap or reorg since. */
+    uint64_t rewound_ns; /* When op-node last rewound, or 0 if its L1 head has since reorged or skipped blocks. */
 
     /* The last block whose commit was rejected for a conflict or a gap. */
     struct block_id rejected_block;
@@ -43,7 +44,7 @@ struct rewind {
     struct head_verdict verdict;
     enum head_position head_position; /* Where op-node's head lies relative to the committed chain. */
     struct block_id assessed_head;    /* The unsafe head that `head_position` describes. */
-    struct chain_id chain;            /* The chain that the cluster follows. */
+    struct chain_id chain;            /* The chain IDs and the genesis hash of the cluster's chain. */
     struct advice_state recovery;
     struct prune_mark prune;
     struct msg_evidence_query query; /* The last query sent to healthd. */
@@ -51,7 +52,7 @@ struct rewind {
     /* An operator's adopt-head, while it is in progress. */
     struct msg_adopt_head adopt_request;
     uint64_t adopt_request_ns; /* When the request arrived. */
-    struct log_wait adoption;  /* Waits for the proposed entry, or for the time of the next attempt. */
+    struct log_wait adoption;  /* Waits for the request's log entry, or for the time to retry the request. */
 
     uint64_t rewinds_total, rewound_blocks_total; /* Metrics, which count only rewinds of acknowledged blocks. */
 };

@@ -10,10 +10,10 @@ struct rewind;
 struct advice_state {
     struct stall_watch watch;
     struct recovery_advice advice;
-    uint64_t since_ms; /* When the advice's state or head last changed. */
+    uint64_t since_ms; /* When advice.state or advice.head last changed. */
     uint64_t logged_ms;
-    /* Since startup, a new consensus head was applied while this node's op-node was in sync. Below feature level 5, the
-     * safe mark is trusted only after that, because a restart loses it. */
+    /* True if, since startup, a new consensus head was applied while this node's op-node was in sync. Below feature
+     * level 5, a restart loses the safe mark, so the recovery advice trusts that mark only once this flag is set. */
     bool has_seen_commit_in_sync;
 };
 
@@ -22,8 +22,8 @@ struct advice_state {
 void advice_update(struct core *core, struct rewind *rewind, const struct head_input *heads, uint64_t now_ms);
 /* Whether the current advice tells the operator to adopt this block. */
 bool advice_recommends_head(const struct rewind *rewind, const struct block_id *head);
-/* Updates `has_seen_commit_in_sync`. Call this function when an entry that was appended after startup has changed the
- * consensus head. */
+/* Notes whether this node's op-node was in sync when the consensus head changed (`has_seen_commit_in_sync`). Call this
+ * function when an entry that was appended after startup has changed the consensus head. */
 void advice_note_new_head(struct rewind *rewind, uint64_t previous_head_number);
 
 #endif

@@ -11,8 +11,8 @@ static struct seen_sequencer find_last_sequencer(const struct pause_input *in, c
     struct seen_sequencer seen = history->sequencer;
     if (in->is_sequencing)
         return (struct seen_sequencer){.id = in->leader_id, .term = in->term};
-    /* A paused leader starts no sequencer. If `seen` was valid through the previous term, it therefore stays valid
-     * through the current term. */
+    /* A paused leader starts no sequencer. If no member other than `seen.id` can have sequenced up to the previous
+     * term, the same therefore holds for the current term. */
     if (in->is_paused && seen.term + 1 == in->term)
         seen.term = in->term;
     return seen;
@@ -25,9 +25,10 @@ static bool may_have_sequenced_last(const struct pause_input *in, const struct s
     return seen->id == 0 || seen->id == id || seen->term + 1 < in->term;
 }
 
-/* Returns the number of paused voters if the operator has paused everything that could sequence, otherwise 0. The
- * leader and a quorum must be among the paused. An unreachable voter cannot be paused, so it is ignored. The exception
- * is a voter that may have sequenced last, because the chain may have stopped only for that voter's restart. */
+/* Returns the number of paused voters if the operator has paused every voter that could sequence, otherwise 0. The
+ * leader and a quorum must be among the paused. An unreachable voter cannot be paused, so it is ignored, unless it may
+ * have been the last to sequence. In that case the chain may have stopped merely because that voter is restarting, and
+ * not because the operator wants a halt. */
 static unsigned count_paused(const struct pause_input *in, const struct seen_sequencer *seen)
 {
     unsigned voters = 0, paused = 0;
@@ -45,9 +46,9 @@ static unsigned count_paused(const struct pause_input *in, const struct seen_seq
 }
 
 /* Returns the position of a voter that is known not to be paused, or the number of members if there is none. An
- * unreachable voter counts as unpaused if it still reported after the most recent pause of any voter, because the
- * operator could have paused it too. Otherwise a halt that nobody intended could arise: two of three voters are paused,
- * the third loses its network, and the leader's op-node crashes. */
+ * unreachable voter counts as unpaused if its last report arrived after the most recent pause of any voter, because the
+ * operator then had the chance to pause it and did not. Otherwise a halt that nobody intended could arise: two of three
+ * voters are paused, the third loses its network, and the leader's op-node crashes. */
 static unsigned find_unpaused(const struct pause_input *in, const struct pause_history *history)
 {
     for (unsigned i = 0; i < in->count; i++) {
@@ -66,15 +67,15 @@ static struct halt_decision decide_without_halt(const struct pause_input *in, co
         return (struct halt_decision){.verb = ORDER_VERB_HALT_BY_PAUSING};
     if (find_unpaused(in, history) < in->count)
         return NO_CHANGE;
-    /* At least two voters must be paused, even in a cluster of one. A single `pause` command must not become a halt,
-     * because operators expect a restart to end it. */
+    /* At least two voters must be paused, so a cluster with one voter never prepares a halt. A single `pause` command
+     * must not become a halt, because operators expect a restart to end a pause, whereas a halt survives restarts. */
     if (paused > 1 && in->has_head)
         return (struct halt_decision){.verb = ORDER_VERB_PREPARE_HALT};
     return NO_CHANGE;
 }
 
-/* Decides what follows HALT_PREPARED. The halt is completed if the sequencer has stopped. It is cancelled if
- * PROOF_BLOCKS more blocks are committed while a voter is not paused. */
+/* Decides the next step once the log records that all voters are paused (HALT_PREPARED). The halt is completed if the
+ * sequencer has stopped. It is cancelled if PROOF_BLOCKS more blocks are committed while a voter is not paused. */
 static struct halt_decision decide_while_prepared(const struct pause_input *in, struct pause_history *history)
 {
     if (!in->is_sequencing)

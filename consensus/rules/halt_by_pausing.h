@@ -3,7 +3,8 @@
  * With the Go op-conductor, operators halt a chain in two steps: they pause every member, and then stop the leader's
  * sequencer. A pause is held in memory, so a member that restarts would be unpaused and would restart the chain. The
  * halt is therefore replicated. Because the leader itself may restart between the two steps, the first step already
- * goes into the log, as HALT_PREPARED. Under either kind of halt, every member counts as paused.
+ * goes into the log, as HALT_PREPARED. The second step makes it HALT_PAUSED. Under either kind of halt, every member
+ * counts as paused.
  *
  *   the log has     the leader observes                                 the leader writes
  *   no halt         all voters are paused                               HALT_PREPARED
@@ -14,8 +15,8 @@
  *
  * An unreachable voter that has not reported since the operator last paused a voter counts as paused, so that a chain
  * can be halted with one member down. If that voter was only frozen or partitioned, its return cancels HALT_PREPARED,
- * but never HALT_PAUSED. The exception is a voter that may have been the last to sequence, which counts as paused only
- * if it has said so. HALT_PREPARED also needs at least two voters, and a quorum, that really are paused.
+ * but never HALT_PAUSED. An unreachable voter that may have been the last to sequence, however, counts as paused only
+ * if it has reported its pause. HALT_PREPARED also needs at least two voters, and a quorum, that really are paused.
  */
 #ifndef OC_CONSENSUS_RULES_HALT_BY_PAUSING_H
 #define OC_CONSENSUS_RULES_HALT_BY_PAUSING_H
@@ -57,7 +58,7 @@ struct pause_history {
     unsigned paused_count;  /* The number of paused voters. */
     uint64_t last_pause_ms; /* When `paused_count` last rose. */
     /* Only a leader sets the next two fields. */
-    bool are_all_paused; /* Every voter is paused, inactive or unreachable. */
+    bool are_all_paused; /* Every voter is paused, unable to sequence (PAUSE_STATE_INACTIVE) or unreachable. */
     /* If a voter is still unpaused when the head reaches this block number, HALT_PREPARED is cancelled. The value is 0
      * while no voter is known to be unpaused. */
     uint64_t ends_at_number;

@@ -2,9 +2,10 @@
 
 #include "consensus/rules/l1_evidence.h"
 
-/* Classifies an op-node whose unsafe head is at the height of an orphaned block, or above. The unsafe head counts as
- * orphaned only if the block index contains that head or its reported ancestor. Height alone is not enough: if this
- * node is still catching up on the log, the op-node may already be on the blocks that replaced the orphaned ones. */
+/* Classifies an op-node whose unsafe head is at or above the height of an orphaned block that consensus has not
+ * discarded yet. The orphaned blocks are thus still in the block index, and the op-node counts as being on them only if
+ * the index contains its unsafe head or that head's reported ancestor. Height alone is not enough: if this node is
+ * still catching up on the log, the op-node may already be on the blocks that replaced the orphaned ones. */
 static enum head_position classify_discarded_height(const struct block_index *index, const struct member_report *m)
 {
     if (block_index_has(index, &m->head) || block_index_has(index, &m->facts.ancestor))

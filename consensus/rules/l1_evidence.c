@@ -23,18 +23,18 @@ static bool is_stuck(const struct head_input *in, const struct l1_view *view)
     return view->head.number + 1 < in->members->l1_number;
 }
 
-/* Returns whether the last known head of the member's --l1.rpc is no older than the interval between two queries
- * explains. On a fast L1, several blocks pass in that interval, so a healthy endpoint looks stuck. Such an endpoint
- * must still be able to confirm an origin. Otherwise, if the op-nodes' L1 provider switched to a wrong fork, the
- * cluster would discard good blocks before the endpoint is queried again. */
+/* Returns whether the last known head of the member's --l1.rpc is so recent that the pause between healthd's queries
+ * explains its lag. A fast L1 produces several blocks during that pause, so even a healthy endpoint seems to be behind
+ * (is_stuck). If such an endpoint has an L1 origin, that must still count. Otherwise, if the op-nodes' L1 provider
+ * switched to a wrong fork, the cluster would discard good blocks before the endpoint is queried again. */
 static bool is_between_checks(const struct head_input *in, const struct member_report *m)
 {
     return m->endpoint_timestamp != 0 && m->endpoint_timestamp + LIMIT_L1_CHECK_LAG_S >= in->members->l1_timestamp;
 }
 
-/* Chooses which of the member's views of L1 decides about epoch `e`: that of its --l1.rpc endpoint, or that of its
- * op-node. An up-to-date endpoint is preferred if it has the epoch's origin or reports a reorged origin, because
- * op-node may poll L1 only every 12 s. */
+/* Chooses which of the member's views of L1 is used to judge whether the L1 origin of epoch `e` was reorged out: that
+ * of its --l1.rpc endpoint, or that of its op-node. An up-to-date endpoint is preferred if it has that origin or
+ * reports a reorged origin, because op-node may poll L1 only every 12 s. */
 static const struct l1_view *view_of(const struct head_input *in, const struct member_report *m, const struct epoch *e)
 {
     const struct l1_view *endpoint = member_reports_endpoint(in->members, m);
@@ -67,8 +67,8 @@ static const struct epoch *epoch_above(const struct block_index *index, const st
 }
 
 /* Returns whether the member's op-node rewound to `block`, coming from a block that is in the block index or older than
- * the index. A rewind from discarded blocks does not count, because it only followed an earlier rewind of the consensus
- * head. */
+ * the index. A rewind from discarded blocks does not count, because op-node then merely followed an earlier rewind of
+ * the consensus head. */
 static bool has_rewound_to(const struct block_index *index, const struct member_report *m, const struct block_id *block)
 {
     if (!hash_is_known(block->hash) || !block_id_equal(&m->rewound_to, block))
@@ -76,9 +76,9 @@ static bool has_rewound_to(const struct block_index *index, const struct member_
     return block_index_has(index, &m->rewound_from) || m->rewound_from.number < block_index_first(index);
 }
 
-/* Returns whether `m` is this node, and its op-node has rewound to just before epoch `e` and built a block with another
- * L1 origin there. In addition, this node must not see the epoch's origin on L1, and op-node's L1 head must be up to
- * date. */
+/* Returns whether `m` is this node, and its op-node has rewound to just before epoch `e` and then replaced the first
+ * block of `e` with a block that has another L1 origin. In addition, this node must not see the origin of `e` on L1,
+ * and op-node's L1 head must be up to date. */
 static bool has_rebuilt(const struct head_input *in, const struct member_report *m, const struct epoch *e)
 {
     const struct rebuilt_block *block = &in->rebuilt;
@@ -137,9 +137,9 @@ static void find_by_hash(const struct head_input *in, const struct l1_view *clai
     v->must_wait = !has_newest_l1_head;
 }
 
-/* Repeats find_by_hash() for the reorg that the --l1.rpc of `claimant` reports, but ignores that member's own report.
- * An endpoint that reports too high an L1 head makes all other views of L1 look outdated, so that they cannot attest.
- * If the other voters form a quorum for the same reorg, `claimant` is not needed. */
+/* Fills in a verdict for the L1 reorg that the --l1.rpc of the member `claimant` reports, using only the other members'
+ * reports. An endpoint that reports too high an L1 head makes all other views of L1 look outdated, so that no other
+ * member can attest. Without that endpoint's report, the other voters may form a quorum for the same reorg. */
 static void find_without_claimant(const struct head_input *in, const struct member_report *claimant,
                                   struct head_verdict *v)
 {
@@ -201,9 +201,10 @@ void l1_evidence_by_sequencer(const struct head_input *in, const struct member_r
     if (!has_rebuilt(in, claimant, e))
         return;
     const bool names_other_hash = block->origin.number == e->origin.number;
-    /* Even if the sequencer's new block names another hash at the origin's height, that alone proves no L1 reorg:
-     * op-node may have its L1 head from the canonical branch, and the new origin from a wrong fork. op-node must also
-     * have seen a reorg, or have made the same rewind on two different L1 heads. */
+    /* The sequencer has built a block in place of the first block of epoch `e`. Even if the new block's L1 origin has
+     * the same height as the old origin but another hash, that alone proves no L1 reorg: op-node may have its L1 head
+     * from the canonical branch, and the new origin from a wrong fork. op-node must also have seen a reorg, or have
+     * made the same rewind on two different L1 heads. */
     const bool is_block_proof = names_other_hash && (saw_l1_reorg(claimant, e->origin.number) || block->is_repeated);
     *v = (struct head_verdict){.evidence = {.kind = is_block_proof ? EVIDENCE_NEW_ORIGIN : EVIDENCE_REWOUND,
                                             .lost = e->origin,
@@ -214,17 +215,17 @@ void l1_evidence_by_sequencer(const struct head_input *in, const struct member_r
         const struct member_report *m = &in->members->of[i];
         const struct l1_view *view = view_of(in, m, e);
         if (view_confirms(in->block_index, view, e)) {
-            /* This member still sees the origin on L1. If it also has a higher L1 head than the sequencer, the
-             * sequencer may be on an abandoned L1 fork. */
+            /* This member's view of L1 contains the origin that the sequencer has abandoned. If the member also has a
+             * higher L1 head than the sequencer, the sequencer may be on an outdated L1 fork. */
             if (m->counts_for_quorum && view->head.number > own_view->head.number)
                 v->must_wait = true;
             continue;
         }
         if (!either_view_shares_head(in, m, own_view, e->origin.number))
             continue;
-        /* Unless the sequencer's new block proves the reorg, a member attests only if its op-node rewound to the same
-         * parent block. If the new block does not name another hash at the origin's height, the member must also have
-         * seen an L1 reorg (cases b and c in l1_evidence.h). */
+        /* Unless the block that the sequencer built after its rewind proves the reorg, a member attests only if its
+         * op-node also rewound to that block's parent. If that block's L1 origin is not at the height of the old
+         * origin, the member must also have seen an L1 reorg (cases b and c in l1_evidence.h). */
         const bool is_rewind_proof = has_rewound_to(in->block_index, m, &block->parent) &&
                                      (names_other_hash || saw_l1_reorg(m, e->origin.number));
         if (is_block_proof || is_rewind_proof)
@@ -268,8 +269,9 @@ void l1_evidence_below_index(const struct head_input *in, const struct member_re
         .head = claimant->head};
     for (unsigned i = 0; i < in->members->count; i++) {
         const struct member_report *m = &in->members->of[i];
-        /* A member attests only if its op-node rewound to the claimant's head, and has not returned to an indexed block
-         * since. If it has returned, its rewind is outdated, and may predate the blocks that the index now holds. */
+        /* The candidate for the new consensus head is the unsafe head of the member `claimant`. A member attests only
+         * if its op-node rewound to that block, and has not advanced to an indexed block since. If it has, its rewind
+         * is outdated, and may predate the blocks that the index now holds. */
         if (!has_rewound_to(in->block_index, m, &claimant->head) || block_index_has(in->block_index, &m->head))
             continue;
         if (!share_head(own_view, &m->facts.node_l1, next_origin) || confirms_any_origin(in, m))

@@ -3,15 +3,18 @@
  * no further. Each rule needs a quorum of attesting voters. tests/model/l1_evidence.pml checks the first two rules.
  *
  * A quorum of rewinds alone proves nothing, because a rewind does not show its cause. Client crashes, a slow L1 node or
- * a provider on a wrong fork can rewind several op-nodes at once, and valid blocks would then be discarded.
+ * a provider on a wrong fork can rewind several op-nodes together, and valid blocks would then be discarded.
  *
  * A member has up to two views of L1 (struct l1_view): one from its --l1.rpc, called its endpoint, and one from the L1
  * heads that its op-node has reported. A view "confirms" an origin if it contains that origin or a later one. A view is
  * "stuck" if it is more than one block behind the highest known L1 head. Stuck views may predate another reorg.
  *
- * 1. By hash, the normal rule with --l1.rpc. Each attesting voter has the same other hash in place of the origin,
- *    confirms the preceding origin, which fixes the depth, and is not stuck. op-node's view serves too, if it covers
- *    both origins. The leader also attests if its op-node rewound and then built a block on that other hash.
+ * In the rules, "the origin" is the L1 origin of the first orphaned epoch.
+ *
+ * 1. By hash, the normal rule with --l1.rpc. All attesting voters see the same different hash at the origin's height.
+ *    Each also confirms the preceding origin, which fixes the depth of the rewind, and its view is not stuck. op-node's
+ *    view can replace the endpoint's if it covers both origins. The leader also attests if its op-node rewound and then
+ *    built a block whose L1 origin has that different hash.
  *
  * 2. By the sequencer, which also works without --l1.rpc, when no member can look up an L1 block by number. The
  *    leader's op-node has rewound to the end of an epoch, and built a block there that does not use the next origin.
@@ -49,8 +52,8 @@ bool l1_evidence_confirms_head(const struct head_input *in, const struct member_
 /* Returns whether the committed block after the member's unsafe head begins a new epoch, and the member has not seen
  * that epoch's origin on its L1 chain. */
 bool l1_evidence_lacks_next_origin(const struct head_input *in, const struct member_report *member);
-/* Returns whether the member's op-node is on the block that it rewound to, and an L1 reorg could explain that
- * rewind. */
+/* Returns whether the member's op-node has rewound, still has the target of that rewind as its head, and an L1 reorg
+ * could explain the rewind. */
 bool l1_evidence_may_explain_rewind(const struct head_input *in, const struct member_report *member);
 /* Returns whether the member sees that block `number` is orphaned: its view of L1 is up to date, and has another block
  * in place of that block's L1 origin or of an earlier origin. */

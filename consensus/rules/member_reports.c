@@ -79,7 +79,8 @@ static bool is_duplicate_node(const struct member_reports *m, const struct membe
     return false;
 }
 
-/* Raises the highest known L1 number and timestamp to those in both of the member's views of L1. */
+/* Raises the highest known L1 block number and timestamp to those that the member has seen, either through its op-node
+ * or through its --l1.rpc. */
 static void raise_l1_head(struct member_reports *m, const struct member_report *member)
 {
     const struct l1_view *endpoint = member_reports_endpoint(m, member);

@@ -21,11 +21,14 @@ struct member_report {
     bool is_witness;         /* The member is a witness, which has no op-node. */
     bool rejects_next_block; /* The member's op-node rejects the next committed block. */
     struct block_id head, safe_head;
-    struct block_id origin;                                   /* The L1 origin of `head`. */
-    struct block_id rewound_to, rewound_from, unacknowledged; /* Copies of these fields of struct msg_status_report. */
+    struct block_id origin; /* The L1 origin of `head`. */
+    /* From the status report: op-node's unsafe head after and before its last rewind, and the consensus head if the
+     * member proposed that block but never acknowledged it to op-node. */
+    struct block_id rewound_to, rewound_from, unacknowledged;
     struct chain_facts facts;
-    uint64_t l1_timestamp;       /* The timestamp of op-node's L1 head. */
-    uint64_t endpoint_timestamp; /* The timestamp of the head of --l1.rpc, or 0 if it is not reported. */
+    uint64_t l1_timestamp; /* The timestamp of op-node's L1 head. */
+    /* The timestamp of the newest L1 block at the member's --l1.rpc, or 0 if it is not reported. */
+    uint64_t endpoint_timestamp;
     struct derivation_report derivation;
     /* The oldest block whose payload the member may still retain. The value is 0 if the member runs an older release
      * that reports neither this field nor `derivation`. */
@@ -45,7 +48,8 @@ struct member_reports {
     /* member_reports_evaluate() sets the remaining fields. */
     unsigned voters;
     struct chain_id chain; /* The cluster's chain, from the block index or else from the op-nodes. */
-    /* The highest known L1 block: the newest indexed origin, or the L1 head of a voter that counts towards a quorum. */
+    /* The highest known L1 block: the newest L1 origin in the block index, or the L1 head of a voter that counts
+     * towards a quorum. */
     uint64_t l1_number;
     uint64_t l1_timestamp; /* The newest L1 head timestamp of any voter that counts towards a quorum. */
 };
@@ -77,7 +81,8 @@ void member_reports_evaluate(struct member_reports *m, const struct block_index 
 bool member_reports_have_quorum(const struct member_reports *m, member_set set);
 /* Returns this node's report, or NULL if this node is not a member. */
 const struct member_report *member_reports_self(const struct member_reports *m);
-/* Returns the view of the member's --l1.rpc, or NULL if that endpoint is unset, unreachable or on another chain. */
+/* Returns the L1 blocks that the member's --l1.rpc has reported, or NULL if that endpoint is unset, unreachable or on
+ * another chain. */
 const struct l1_view *member_reports_endpoint(const struct member_reports *m, const struct member_report *member);
 
 /* Returns whether a recent report shows that the member's op-node is up, has a head, and is not on another chain. */

@@ -5,7 +5,7 @@
 
 /* Returns an estimate of the voter's current wall clock, or 0 if it is unknown. The voter must have answered a recent
  * request, because a recently received report may still be old. After a freeze or a partition, delayed reports arrive
- * from all voters at once, and would agree on a time in the past. */
+ * from all voters together, and would agree on a time in the past. */
 static uint64_t estimate_ms(const struct voter_clock *v)
 {
     const bool is_current = v->age_ms <= LIMIT_UNREACHABLE_MS && v->round_trip_age_ms <= LIMIT_UNREACHABLE_MS;

@@ -1,5 +1,6 @@
-/* Compares a block's timestamp with the voters' wall clocks. A sequencer with a fast clock builds all blocks up to its
- * own time at once. If those blocks were committed, the chain would stall until the real time has caught up. */
+/* Compares a block's timestamp with the voters' wall clocks. A sequencer whose clock is ahead immediately builds all
+ * blocks up to the time on that clock. If those blocks were committed, the chain would stall until the real time has
+ * caught up. */
 #ifndef OC_CONSENSUS_RULES_QUORUM_CLOCK_H
 #define OC_CONSENSUS_RULES_QUORUM_CLOCK_H
 

@@ -7,8 +7,9 @@
 typedef uint64_t (*number_fn)(const struct block_index *index, const struct member_report *m);
 
 /* Returns the number of `block`, which member `m` reports, if that block is on the committed chain, and otherwise 0.
- * The index has no hashes for adopted ranges, or for blocks before the cluster's first commit. A block at such a height
- * counts if the member's unsafe head is indexed, because the block is an ancestor of that head. */
+ * The block index has no hashes for adopted ranges, or for blocks before the cluster's first commit. A block at such a
+ * height counts as on the chain if the member's unsafe head is in the index, because the block is an ancestor of that
+ * head. */
 static uint64_t number_on_chain(const struct block_index *index, const struct member_report *m,
                                 const struct block_id *block)
 {
@@ -38,7 +39,8 @@ static uint64_t l1_time_of(const struct block_index *index, const struct member_
     return l1_head_of(index, m) != 0 ? m->l1_timestamp : 0;
 }
 
-/* Returns the highest value of `number_of` that a quorum has reached, or 0 if there is none. */
+/* Calls `number_of` for each member's report, and returns the highest number that a quorum of the members has reached
+ * or exceeded. Returns 0 if there is none. */
 static uint64_t find_quorum_number(const struct block_index *index, const struct member_reports *members,
                                    number_fn number_of)
 {
@@ -69,9 +71,10 @@ void safe_marks_attach(const struct pending_chain *chain, const struct member_re
                        struct proposal *p)
 {
     p->has_marks = level >= LEVEL_SAFE_MARKS && block_index_level(chain->block_index) >= LEVEL_ORDERS;
-    /* safe_marks_find() compares the members' safe heads with the applied chain only. A PROPOSAL_MOVE or
-     * PROPOSAL_REPLACE may put other blocks at those heights, which are not safe. Such a proposal therefore raises no
-     * mark, and neither does a proposal that follows an unapplied move. */
+    /* safe_marks_find() compares the members' safe heads only with the blocks of applied log entries. A PROPOSAL_MOVE
+     * or PROPOSAL_REPLACE may put other blocks at the heights of those safe heads, and the new blocks are not safe.
+     * Such a proposal therefore raises no mark, and neither does a proposal that follows an unapplied move of the
+     * head. */
     const bool may_change_branch = chain->has_pending_move || p->kind == PROPOSAL_MOVE || p->kind == PROPOSAL_REPLACE;
     if (p->has_marks && !may_change_branch)
         p->marks = safe_marks_find(chain->block_index, members);
@@ -79,8 +82,9 @@ void safe_marks_attach(const struct pending_chain *chain, const struct member_re
     p->marks.finalized = min_u64(p->marks.finalized, p->block.number);
 }
 
-/* Raises the prune mark to its candidate (`candidate`) once that block has stayed safe for SAFE_MARGIN_L1_BLOCKS and
- * LIMIT_SAFE_MARGIN_S. The quorum's current safe head then becomes the next candidate. */
+/* Raises the prune mark, the block up to which payloads may be deleted, to mark->candidate once that block has stayed
+ * safe for SAFE_MARGIN_L1_BLOCKS and LIMIT_SAFE_MARGIN_S. The quorum's current safe head then becomes the next
+ * candidate. */
 static void advance_candidate(struct prune_mark *mark, const struct block_index *index,
                               const struct member_reports *members)
 {
@@ -91,7 +95,8 @@ static void advance_candidate(struct prune_mark *mark, const struct block_index 
     const uint64_t l1_s = find_quorum_number(index, members, l1_time_of);
     const bool has_margin_passed = l1_number >= mark->candidate_since_l1 + SAFE_MARGIN_L1_BLOCKS &&
                                    l1_s >= mark->candidate_since_l1_s + LIMIT_SAFE_MARGIN_S;
-    mark->candidate = min_u64(mark->candidate, safe); /* An L1 reorg may have removed the candidate's batch. */
+    /* An L1 reorg may have removed the candidate's batch. The safe head then drops, and the candidate must drop too. */
+    mark->candidate = min_u64(mark->candidate, safe);
     if (mark->candidate > mark->number && has_margin_passed)
         mark->number = mark->candidate;
     if (mark->candidate <= mark->number) {
@@ -108,7 +113,7 @@ void prune_mark_update(struct prune_mark *mark, const struct block_index *index,
     if (head == NULL)
         return;
     advance_candidate(mark, index, members);
-    /* An L1 reorg cannot undo a finalized block, so its payload may be pruned at once. */
+    /* An L1 reorg cannot undo a finalized block, so its payload may be pruned without a waiting period. */
     mark->number = max_u64(mark->number, stored.finalized);
     mark->highest_reported = max_u64(mark->highest_reported, stored.safe);
     /* After a rewind, the discarded heights get new blocks that are not safe yet. The prune mark, its candidate and the

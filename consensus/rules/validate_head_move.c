@@ -8,8 +8,9 @@
 #include <stddef.h>
 #include <stdio.h>
 
-/* A rule takes the head move that one member's report suggests, and fills in the verdict with every member that attests
- * to the same move. If the report suggests no move, the rule leaves the verdict unchanged. */
+/* A rule looks in the report of one member, `claimant`, for a reason to move the consensus head. It fills in the
+ * verdict with that move and with every member that attests to the same move. If the report suggests no move, the rule
+ * leaves the verdict unchanged. */
 typedef void (*rule_fn)(const struct head_input *in, const struct member_report *claimant, struct head_verdict *v);
 
 /* Returns the members whose op-node is up, and whose report has `block` in the field at `offset`. A block with an
@@ -72,10 +73,10 @@ static member_set find_up_to_date(const struct head_input *in)
     return set;
 }
 
-/* Returns whether the member's safe block was discarded after an L1 reorg, although the committed chain uses the same
- * L1 origin as the member's unsafe head. This happens if L1 returned to its old branch before the replacement blocks
- * were built. The discarded blocks and their replacements then have the same origins, so neither are orphaned. The
- * blocks that were batched to L1 win. */
+/* Returns whether the member's safe block was discarded after an L1 reorg, although the L1 origin of the member's
+ * unsafe head is also an origin of the committed chain. This happens if L1 returned to its old branch before the
+ * replacement blocks were built. The discarded blocks and their replacements then have the same origins, so neither are
+ * orphaned. The discarded blocks are already safe, so the cluster may return to them. */
 static bool is_safe_on_shared_origins(const struct head_input *in, const struct member_report *m)
 {
     return block_index_epoch_by_origin(in->block_index, &m->origin) != NULL &&
@@ -111,9 +112,10 @@ static bool may_discard_replacement(const struct head_input *in, uint64_t number
 static member_set filter_for_discarded(const struct head_input *in, const struct block_id *safe, uint64_t number,
                                        member_set reporters)
 {
-    /* may_discard_replacement() can require a report from every member, so it applies only if `safe` is known by its
-     * hash to be discarded. After a rewind to below the block index, discarded blocks are known only by height, so
-     * newly derived blocks match too. One unreachable member must not prevent the adoption of those new blocks. */
+    /* After a rewind to below the block index, discarded blocks are known only by height, so a block that was newly
+     * derived from L1 can look discarded too. may_discard_replacement() can require that all op-nodes agree, and one
+     * unreachable member must not prevent the adoption of such a new block. That check therefore applies only if `safe`
+     * is known by its hash to be discarded. */
     const bool is_known_by_hash = block_index_discard_reason(in->block_index, safe) != REWIND_NONE;
     if (is_known_by_hash && !may_discard_replacement(in, number, reporters))
         return 0;
@@ -172,8 +174,9 @@ static void rule_refused(const struct head_input *in, const struct member_report
 /* ---- Rules that adopt a descendant ---- */
 
 /* Returns whether a discarded descendant of the consensus head may be adopted again, which loses no block but undoes a
- * rewind. No voter's op-node may be on the committed chain. The op-nodes also get the time of a long stall to leave the
- * discarded blocks, unless an operator ordered the rewind. */
+ * rewind. This is refused while any voter's op-node is on the committed chain. Unless an operator ordered the rewind,
+ * the chain must also have been stalled for LIMIT_READOPT_MS, which gives the op-nodes time to leave the discarded
+ * blocks. */
 static bool may_readopt(const struct head_input *in, enum rewind_reason discard_reason)
 {
     if (is_any_on_chain(in))
@@ -261,7 +264,7 @@ static void validate_request(const struct head_input *in, struct head_verdict *v
 
 static void apply_rules(const struct head_input *in, struct head_verdict *v)
 {
-    /* The first rule that a quorum supports decides. */
+    /* The rules are tried in this order, and the first verdict that a quorum attests to is the result. */
     static const rule_fn RULES[] = {
         l1_evidence_by_hash, l1_evidence_by_sequencer, l1_evidence_below_index, rule_derived, rule_bad_hash,
         rule_refused,        rule_higher_head,         rule_higher_safe_head};
@@ -279,8 +282,8 @@ static void apply_rules(const struct head_input *in, struct head_verdict *v)
 
 /* Returns whether the verdict's new head is known to descend from the indexed blocks below it. Normally only
  * EVIDENCE_DESCENDS shows that. A new head inside an adopted range, where the index has no hashes, needs one of two
- * other proofs. Either an op-node on the new head reports an indexed ancestor just below the range, or the op-nodes
- * reached the new head by rewinding from the committed chain. */
+ * other proofs. Either an op-node on the new head reports that its block just below the range is the indexed one, or
+ * the op-nodes reached the new head by rewinding from the committed chain. */
 static bool keeps_history(const struct head_input *in, const struct head_verdict *v)
 {
     const struct block_range *adopted = block_index_adopted_range_of(in->block_index, v->head.number);

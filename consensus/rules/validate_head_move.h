@@ -17,8 +17,8 @@
  *
  * After a rewind, slow op-nodes still report the discarded blocks, which look like DERIVED or DESCENDS evidence.
  * Following them would undo the rewind and discard the replacement blocks. Yet L1 can really return to its old branch.
- * The two rules therefore accept a discarded block only if no voter's op-node is on the committed chain, and only under
- * the further conditions that validate_head_move.c gives for each.
+ * The DERIVED and DESCENDS rules therefore accept a discarded block only if no voter's op-node is on the committed
+ * chain, and only under the further conditions that validate_head_move.c gives for each.
  *
  * An operator's adopt-head bypasses the quorum, but some member must report the block as its unsafe head. Without
  * --force, the block must descend from the consensus head.
@@ -35,7 +35,7 @@
  * rejected, but its L1 origin reveals which L1 branch op-node follows. */
 struct rebuilt_block {
     struct block_id parent, origin; /* The block's parent and L1 origin, or all zero if there is no such block. */
-    bool is_repeated;               /* op-node also rewound to `parent` while it had an earlier L1 head. */
+    bool is_repeated;               /* op-node has rewound to `parent` more than once, with different L1 heads. */
 };
 
 struct head_input {
@@ -55,11 +55,12 @@ struct head_verdict {
     struct evidence evidence; /* The kind is EVIDENCE_NONE if the head must not move. */
     enum rewind_reason reason;
     struct block_id head; /* The new consensus head. */
-    bool keeps_history;   /* The new head descends from the indexed blocks below it. */
+    /* The new head descends from the lower blocks in the block index, so the index can keep those blocks. */
+    bool keeps_history;
     member_set attesting_voters;
-    /* The caller must not act on the verdict yet. With evidence of an L1 reorg, the attesting voters lack the newest L1
-     * head, so they may be on an abandoned L1 fork. With a rejected adopt-head, the requested block's ancestry is not
-     * known yet, so a retry may succeed. */
+    /* The caller must not act on the verdict yet. For evidence of an L1 reorg, this means that the attesting voters
+     * lack the newest L1 head, so they may be on an abandoned L1 fork. For a rejected adopt-head, it means that the
+     * requested block's ancestry is not known yet, so a retry may succeed. */
     bool must_wait;
     int rc; /* The error code if an operator's adopt-head is rejected, otherwise 0. `text` explains it. */
     char text[TEXT_SIZE];

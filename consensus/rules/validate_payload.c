@@ -34,16 +34,16 @@ static bool is_permitted(const struct payload_input *in)
     return in->permit.granted && in->permit.term == in->term;
 }
 
-/* Returns whether op-node was seen on the consensus head before it sent this payload, which shows that the payload is
- * not a delayed old request. Only such a payload may replace blocks, or restore a discarded block. op-node may build a
- * discarded block again if L1 returns to its old branch. */
+/* Returns whether the supervisor saw op-node on the consensus head before this payload arrived, which shows that the
+ * payload is not a delayed old request. Only such a payload may replace blocks, or restore a discarded block. The
+ * latter is needed because op-node may build the same block again if L1 returns to its old branch. */
 static bool may_replace(const struct payload_input *in)
 {
     return is_permitted(in) && in->received_ns > in->permit.granted_ns;
 }
 
-/* Summarizes the blocks from height `number` on: ACK_YES if any was acknowledged, otherwise ACK_PENDING if any commit
- * call is unanswered, otherwise ACK_NEVER. */
+/* Returns whether the blocks that a payload at height `number` would replace were acknowledged to op-node: ACK_YES if
+ * any was, otherwise ACK_PENDING if the commit call of any is unanswered, otherwise ACK_NEVER. */
 static enum acknowledgement summarize_displaced(const struct payload_input *in, uint64_t number)
 {
     enum acknowledgement summary = ACK_NEVER;
@@ -66,8 +66,8 @@ static bool was_discarded_by_evidence(const struct payload_input *in, const stru
 }
 
 /* Returns whether the payload is recent enough to be compared with the chain: it is at the head's height, or the chain
- * has a hash at its parent's height. A payload at the chain's oldest height is thus too old. The hash stored there may
- * only have been copied from the next block's parent hash, so that block may never have been committed. */
+ * has a hash at its parent's height. A payload at the chain's oldest height is thus too old. The hash stored for that
+ * height may merely be the next block's parent hash, so a match would not prove that the payload was ever committed. */
 static bool is_comparable(const struct payload_input *in, const struct block_id *head)
 {
     return in->block.number == head->number || pending_chain_hash(in->chain, in->block.number - 1) != NULL;
@@ -111,9 +111,9 @@ static void validate_replacement(const struct payload_input *in, struct payload_
     }
 }
 
-/* Accepts a child of the head, unless this node's op-node is not known to be sequencing. A commit permit overrides
- * `is_idle`: the permit also proves that op-node sequences, arrives sooner than a status report, and does not depend on
- * healthd. */
+/* Accepts a child of the head, unless this node's last status report shows it as neither sequencing nor paused
+ * (`is_idle`). With a commit permit, the block is accepted even then, because the permit proves that op-node sequences,
+ * arrives sooner than a status report, and does not depend on healthd. */
 static void validate_extension(const struct payload_input *in, struct payload_verdict *v)
 {
     if (in->is_idle && !is_permitted(in))
@@ -150,8 +150,8 @@ static void validate_first_block(const struct payload_input *in, struct payload_
 }
 
 /* Rejects a payload that is more than one block above the head. The error is normally OC_EGAP, after which op-node may
- * still gossip the block, and the cluster may adopt it. If the block's parent was discarded, that adoption would bring
- * the parent back, so the error is OC_ECONFLICT instead. */
+ * still gossip the block, and the cluster may adopt it. If the block's parent was discarded, adopting the block would
+ * restore that parent too, so the error is OC_ECONFLICT instead. */
 static void reject_gap(const struct payload_input *in, struct payload_verdict *v, const struct block_id *head)
 {
     struct block_id parent = {.number = in->block.number - 1};

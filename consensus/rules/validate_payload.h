@@ -32,7 +32,8 @@
 struct granted_permit {
     bool granted;
     uint64_t term;
-    uint64_t granted_ns; /* When the commit permit arrived. Only later payloads may replace blocks. */
+    /* When the commit permit arrived. Only a commit request that arrives after that may replace blocks. */
+    uint64_t granted_ns;
 };
 
 struct payload_input {
@@ -53,10 +54,10 @@ struct payload_input {
 
 enum payload_action {
     PAYLOAD_EXTEND,    /* Propose the block as a child of the head. */
-    PAYLOAD_DUPLICATE, /* Succeed if the chain still contains the block after a Raft barrier. */
+    PAYLOAD_DUPLICATE, /* Succeed if the chain still contains the block once an empty log entry has been committed. */
     PAYLOAD_REPLACE,   /* Propose the block in place of blocks that were never acknowledged. */
     PAYLOAD_CONFLICT,  /* Reject the block: op-node has left the committed chain, and needs a replay or a rewind. */
-    PAYLOAD_GAP,       /* Reject the block: op-node is ahead of the consensus head, which must catch up. */
+    PAYLOAD_GAP,       /* Reject the block: it is more than one block above the consensus head. */
     PAYLOAD_RETRY,     /* Reject the block for a temporary reason, which `text` gives. */
     PAYLOAD_REJECT,    /* Reject the block for a reason that a retry does not remove. */
 };

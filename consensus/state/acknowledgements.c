@@ -37,8 +37,8 @@ void acknowledgements_add_caller(struct acknowledgements *a, uint64_t term, cons
 
 void acknowledgements_answer(struct acknowledgements *a, uint64_t term, const uint8_t hash[HASH_SIZE], bool success)
 {
-    /* A success applies even to a block that was tracked in an earlier term, because op-node may retry its commit call
-     * after the term has changed. */
+    /* A failed commit call is recorded only in the term in which the block was proposed. A successful one is recorded
+     * in any term, because op-node may retry its call after the term has changed. */
     unsigned i = find(a, success ? a->term : term, hash);
     if (i == ACKNOWLEDGEMENTS_MAX)
         return;

@@ -40,7 +40,7 @@ static void series_drop_oldest(struct series *s, size_t count)
 
 static void series_push(struct series *s, const void *item)
 {
-    /* A full array drops an eighth of its items at once, so that not every push has to move all items. */
+    /* A full array drops the oldest eighth of its items in one step, so that not every push has to move all items. */
     if (series_reserve(s, s->count + 1) != 0)
         series_drop_oldest(s, s->count / 8);
     memcpy(series_at(s, s->count++), item, s->item_bytes);
@@ -247,7 +247,7 @@ void block_index_raise_marks(struct block_index *index, struct safe_marks marks)
 {
     const uint64_t safe = max_u64(index->marks.safe, marks.safe);
     const uint64_t finalized = max_u64(index->marks.finalized, marks.finalized);
-    /* Capping the marks at the head is what lowers them after a rewind. */
+    /* The marks are capped at the head. After a rewind, this cap lowers them. */
     index->marks.safe = min_u64(safe, index->head.number);
     index->marks.finalized = min_u64(finalized, index->marks.safe);
 }
@@ -257,7 +257,8 @@ static void drop_oldest_blocks(struct block_index *index, size_t count)
 {
     series_drop_oldest(&index->hashes, count);
     const uint64_t first = block_index_history_first(index);
-    /* The last epoch that begins at or below `first` contains that block, so it stays. */
+    /* The last epoch that begins at or below block `first` contains that block, so only the epochs before it are
+     * dropped. */
     series_drop_oldest(&index->epochs, saturating_sub(count_epochs_up_to(index, first), 1));
     const struct block_range *ranges = series_at(&index->adopted_ranges, 0);
     size_t obsolete = 0;
@@ -298,8 +299,8 @@ static void truncate_or_restart_at(struct block_index *index, const struct block
 }
 
 /* Makes `block` the head, and records the skipped heights as an adopted range. The block lies above the current head,
- * or inside an earlier adopted range. Returns false, and changes nothing, if the index cannot keep its older blocks
- * together with `block`. */
+ * or inside an earlier adopted range. Returns false, and changes nothing, if the index lacks the block below the new
+ * range, or if the range is too long for the index. */
 static bool adopt_descendant(struct block_index *index, const struct block_id *block)
 {
     static const uint8_t UNKNOWN[HASH_SIZE];
@@ -344,7 +345,8 @@ static void record_quarantine(struct block_index *index, uint64_t log_index, con
 static void record_discarded(struct block_index *index, const struct proposal *p)
 {
     const size_t count = min_u64(index->hashes.count, BLOCK_INDEX_DISCARDED_MAX);
-    /* A PROPOSAL_ADOPT, which is how feature level 1 moves the head, has no reason. It counts as REWIND_MAJORITY. */
+    /* Feature level 1 moves the head with PROPOSAL_ADOPT, which records no rewind reason. Its discarded blocks get the
+     * reason REWIND_MAJORITY. */
     struct discarded_block item = {.reason = p->reason != REWIND_NONE ? p->reason : REWIND_MAJORITY};
     /* The rewind also discards blocks that are older than the oldest indexed block. Their hashes are unknown, so one
      * item with the highest of their numbers and no hash represents them all. */

@@ -73,9 +73,9 @@ const struct epoch *block_index_epoch_by_origin(const struct block_index *index,
 /* Returns why the block was discarded. Returns REWIND_NONE if the block is part of the chain, or if the index has no
  * record that it was discarded. */
 enum rewind_reason block_index_discard_reason(const struct block_index *index, const struct block_id *block);
-/* Returns the reason of a rewind that may have discarded `block`, or REWIND_NONE. This covers rewinds that went below
- * the oldest indexed block. The index never had the hashes of the discarded blocks down there, so it compares only the
- * height. A new block at such a height also matches, until this node has applied it. */
+/* Returns the reason of a rewind that may have discarded `block`, or REWIND_NONE. A rewind to below the oldest indexed
+ * block discards some blocks whose hashes the index does not have. This function covers those blocks, by comparing only
+ * the height. A new block at such a height therefore matches too, until this node has applied it. */
 enum rewind_reason block_index_discard_reason_by_height(const struct block_index *index, const struct block_id *block);
 
 struct safe_marks block_index_marks(const struct block_index *index);

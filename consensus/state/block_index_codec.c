@@ -1,6 +1,6 @@
 /* Encodes and decodes the block index as one part of a snapshot. The part holds a header, the hashes, the epochs and
- * the discarded blocks, each oldest first. Version 2 appends the marks, the quarantines and the adopted ranges. All
- * integers are little-endian. The part has no checksum of its own, because the snapshot has one. */
+ * the discarded blocks, each oldest first. Version 2 appends the safe and finalized marks, the quarantines and the
+ * adopted ranges. All integers are little-endian. The part has no checksum of its own, because the snapshot has one. */
 #include "consensus/state/block_index_internal.h"
 
 #include "consensus/entries/level.h"
@@ -43,7 +43,7 @@ static void copy_discarded(void *to, const void *from)
     memcpy(to, &item, sizeof item);
 }
 
-/* Copies a struct that consists only of 64-bit integers. Returns `bytes`. */
+/* Copies a struct that consists only of 64-bit integers, and converts their byte order. Returns `bytes`. */
 static size_t copy_words(void *to, const void *from, size_t bytes)
 {
     for (size_t at = 0; at < bytes; at += sizeof(uint64_t)) {

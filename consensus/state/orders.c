@@ -28,8 +28,9 @@ static enum order_effect set_halt(struct orders *o, enum halt_kind kind, const s
         return ORDER_REDUNDANT;
     if (kind != HALT_NONE && o->halt.kind >= kind)
         return ORDER_REDUNDANT;
-    /* When HALT_PAUSED follows HALT_PREPARED, the halt keeps its serial number. A resumed member reports the serial of
-     * the halt that it wants ended, and that report may still be on its way to the leader. */
+    /* A halt by pausing begins as HALT_PREPARED, and becomes HALT_PAUSED once the sequencer has stopped. It keeps its
+     * serial number in that step. A member that an operator has resumed names the halt to end by that number, and its
+     * status report may still be on its way to the leader. */
     const bool completes_prepared = o->halt.kind == HALT_PREPARED && kind == HALT_PAUSED;
     if (!completes_prepared) {
         memset(&o->halt, 0, sizeof o->halt);

@@ -20,7 +20,8 @@ struct pending_chain {
     uint8_t pending[PENDING_CHAIN_BLOCKS_MAX][HASH_SIZE];
 };
 
-/* Starts from the applied state. Next, call pending_chain_apply() for each unapplied COMMAND entry, in log order. */
+/* Initializes the chain to the block index, which reflects the applied log entries. Next, call pending_chain_apply()
+ * for each unapplied COMMAND entry, in log order. */
 void pending_chain_init(struct pending_chain *c, const struct block_index *block_index);
 enum proposal_result pending_chain_apply(struct pending_chain *c, struct entry *e);
 /* The next two functions return NULL if the chain has no such block. Their results are valid until the next

@@ -191,7 +191,8 @@ static bool is_consistent(const struct proposal *p)
     }
 }
 
-/* Checks the header fields that are reserved, or that repeat what `p` already says. */
+/* Returns whether the header's unused flags and fields are zero, and its redundant fields agree with the decoded
+ * proposal `p`. */
 static bool is_header_canonical(const struct header *h, const struct proposal *p)
 {
     static const struct block_id NO_BLOCK;
@@ -354,7 +355,7 @@ bool proposal_displaces(const struct proposal *p, const struct block_id *newest)
         return newest->number >= p->block.number;
     case PROPOSAL_ADOPT:
         return true;
-    case PROPOSAL_REWIND: /* A member whose window lacks the new head drops its whole window. */
+    case PROPOSAL_REWIND: /* Blocks are removed down to the new head. If the window lacks that head, all are removed. */
     case PROPOSAL_MOVE:
         return !block_id_equal(newest, &p->block);
     default:

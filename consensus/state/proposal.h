@@ -32,7 +32,7 @@ enum proposal_kind {
     PROPOSAL_ADOPT,        /* Drops all blocks, and makes the new block the head. The payload is optional. */
     PROPOSAL_REWIND,       /* Drops all blocks above the new head. The entry has a reason, but no payload. */
     PROPOSAL_MOVE,         /* Rewinds the head or adopts a higher one, and stores the evidence. */
-    PROPOSAL_SET_CHAIN_ID, /* Stores the chain ID and the marks. The head does not change. */
+    PROPOSAL_SET_CHAIN_ID, /* Stores the chain ID and the safe and finalized marks. The head stays the same. */
     PROPOSAL_ORDERS,       /* Stores the halt and drain state, whatever the head is. */
 };
 
@@ -105,8 +105,8 @@ enum proposal_result {
 enum proposal_result proposal_accept(struct entry *e, const struct block_id *head, struct proposal *ret_proposal);
 /* Returns whether an accepted proposal removes `newest`, the newest block of the window. */
 bool proposal_displaces(const struct proposal *p, const struct block_id *newest);
-/* Returns whether an accepted proposal appends its block to the window, once the displaced blocks are removed.
- * `is_empty` says whether the window is empty at that point. */
+/* Returns whether the block of an accepted proposal is appended to the window. Call this after removing the blocks for
+ * which proposal_displaces() is true. `is_empty` says whether the window is empty at that point. */
 bool proposal_adds_block(const struct proposal *p, bool is_empty);
 
 #endif

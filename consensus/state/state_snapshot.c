@@ -38,9 +38,9 @@ _Static_assert(WINDOW_PAYLOADS_MAX + 2 < SNAPSHOT_PARTS_MAX && WINDOW_PAYLOADS_M
                        SNAPSHOT_MAX_BYTES,
                "every window fits into a snapshot");
 
-/* Returns the position from which all window items are in the block index. Older items are left out of the snapshot.
- * Such items exist only if a faulty leader committed a replacement block with an unknown parent, which restarts the
- * block index but not the window. */
+/* Returns the position in the window from which on all blocks are also in the block index. Older blocks are left out of
+ * the snapshot. They exist only if a faulty leader committed a replacement block with an unknown parent, which clears
+ * the older blocks from the block index but not from the window. */
 static unsigned first_indexed(const struct state_machine *sm)
 {
     unsigned first = sm->window.count;
@@ -112,7 +112,8 @@ unsigned state_snapshot_level(const struct snapshot *s)
     return version < LEVEL_RETAINED_PAYLOADS ? LEVEL_COMMON : (unsigned)min_u64(version, STATE_SNAPSHOT_VERSION);
 }
 
-/* Returns how many parts precede the window's entries: the header and, by level, the block index and the orders. */
+/* Returns how many parts precede the window's entries: the header and, if the snapshot's feature level includes them,
+ * the block index and the orders. */
 static unsigned count_leading_parts(const struct snapshot *s)
 {
     const unsigned level = state_snapshot_level(s);

@@ -9,7 +9,8 @@
 /* The snapshot version that is written below feature level 3. Such a snapshot holds all payloads of the window. */
 #define STATE_SNAPSHOT_VERSION_WITHOUT_INDEX 2
 
-/* Adds the whole state to an empty snapshot, with references to the entries. Returns 0, OC_ERANGE or -ENOMEM. */
+/* Adds the whole state to an empty snapshot. The snapshot takes references to the state's log entries instead of
+ * copying them. Returns 0, OC_ERANGE or -ENOMEM. */
 int state_snapshot_save(const struct state_machine *sm, struct snapshot *s);
 /* Returns the feature level that the snapshot requires, but at least LEVEL_COMMON. */
 unsigned state_snapshot_level(const struct snapshot *s);

@@ -78,8 +78,9 @@ out:
     return code;
 }
 
-/* Verifies a certificate without failing on validity periods. The first attempt does check them, so that it selects the
- * currently valid certificate if the CA file contains both an old and a renewed one. */
+/* Verifies a certificate, but accepts a chain that has expired or is not valid yet. The first attempt does check the
+ * validity periods, so that it selects the currently valid CA certificate if the CA file contains both an old and a
+ * renewed one. */
 static int verify(const struct certificates *c, X509 *certificate, STACK_OF(X509) * chain, const char *purpose,
                   struct certificates *ret_own)
 {

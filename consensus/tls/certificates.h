@@ -41,7 +41,8 @@ SSL_CTX *certificates_context(const struct certificates *c);
  * completes "the certificate is ...". */
 bool certificates_check_name(const struct certificates *c, const X509 *certificate, const char *name,
                              const struct member_names *members, char reason[NAMES_REASON_SIZE]);
-/* Applies certificates_check_name to this server's own certificate and name. */
+/* Returns whether this server's own certificate is for its own name. If not, `reason` receives a phrase that completes
+ * "the certificate is ...". */
 bool certificates_check_own_name(const struct certificates *c, const struct member_names *members,
                                  char reason[NAMES_REASON_SIZE]);
 /* Checks the names in both directions between this server and the member `name`, whose certificate is `certificate`.

@@ -17,7 +17,8 @@ void last_block_request_for_membership(struct last_blocks *last_blocks, uint64_t
 
 void last_block_cancel_for_membership(struct core *core, struct last_blocks *last_blocks)
 {
-    if (last_blocks->for_membership.committed_ms != 0) /* Republish the shared page to reopen the relay. */
+    /* The shared page is telling the flashblocks relay not to forward, so it must be published again. */
+    if (last_blocks->for_membership.committed_ms != 0)
         core_mark_dirty(core);
     last_blocks->for_membership = (struct last_block){0};
 }

@@ -3,8 +3,8 @@
  * op-node begins the next block as soon as its commit is acknowledged, and the builder's first flashblock follows
  * within milliseconds. The sequencer cannot be stopped that fast, and clients must not receive flashblocks of a block
  * that will never be committed. Before the last commit is acknowledged, consensus therefore tells the relay through
- * its shared page to stop forwarding. The supervisor requests this before a leadership transfer, and membership/
- * before the leader is removed or demoted.
+ * its shared page to stop forwarding. The supervisor requests this before a leadership transfer. Consensus itself
+ * requests it before a membership change removes or demotes the leader.
  */
 #ifndef OC_CONSENSUS_TRANSFER_LAST_BLOCK_H
 #define OC_CONSENSUS_TRANSFER_LAST_BLOCK_H
@@ -31,11 +31,11 @@ void last_block_request(struct core *core, struct last_blocks *last_blocks, cons
  * withdraws that request. */
 void last_block_request_for_membership(struct last_blocks *last_blocks, uint64_t term);
 void last_block_cancel_for_membership(struct core *core, struct last_blocks *last_blocks);
-/* Closes the flashblocks relay if that was requested for `term`. Call it before a commit of that term is
- * acknowledged. */
+/* Closes the flashblocks relay if that was requested for `term`. Call it for each block that is committed in that term,
+ * before the commit is acknowledged to op-node. */
 void last_block_on_commit(struct core *core, struct last_blocks *last_blocks, uint64_t term);
-/* Returns when the relay may forward again, or 0 if it is not closed in `term`. The closure expires so that a
- * supervisor that hangs cannot keep the relay closed. */
+/* Returns when the flashblocks relay may forward again, or 0 if `b` has not closed it in `term`. The relay reopens
+ * after a time limit, so that a supervisor that hangs cannot keep it closed. */
 uint64_t last_block_relay_opens_ms(const struct last_block *b, uint64_t term);
 
 #endif

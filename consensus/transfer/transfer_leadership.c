@@ -82,7 +82,7 @@ static bool must_step_down_early(const struct core *core, const struct transfer 
 }
 
 /* Starts the transfer once the target follows this leader. A target that has just restarted ignores TimeoutNow until a
- * heartbeat has reached it, so an earlier transfer would only time out. */
+ * heartbeat has reached it, so a transfer that started before then would only time out. */
 static void try_start(struct core *core, struct transfer *transfer, uint64_t now_ns)
 {
     if (transfer->target_id && core_check_leader(core) == 0 &&

@@ -118,9 +118,9 @@ void client_watch_note_answer(struct client_watch *w, uint64_t now_ns, struct cl
     r->silent_ms = 0;
 }
 
-/* Adds the duration of an unanswered health check, and of the pause before it, to the time for which op-node has been
- * silent. Each duration is capped at its normal maximum. Without the caps, a machine that was suspended for a minute
- * would count that minute as silence, and report that op-node hangs. */
+/* Adds the duration of an unanswered health check, and of the idle time before it, to the time for which op-node has
+ * been silent. Each duration is capped at its normal maximum. Without the caps, a machine that was suspended for a
+ * minute would count that minute as silence, and report that op-node hangs. */
 void client_watch_note_silence(struct client_watch *w, const struct unanswered_check *check, uint64_t now_ns,
                                struct client_report *r)
 {

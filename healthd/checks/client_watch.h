@@ -15,10 +15,10 @@
 #define CLIENT_SLOW_STATUS_MS 100
 
 struct client_watch {
-    bool has_had_head; /* This op-node process has reported a head, so a status without one means a reset. */
+    bool has_had_head; /* This op-node process has reported a head, so a sync status without one means a reset. */
     uint64_t blank_ns; /* When op-node began to respond without a head. 0 once it has had one. */
-    /* el_number is the execution client's head. el_lacks_ns is the time since which that head has been stuck below
-     * op-node's head, or 0 if it is not stuck. */
+    /* el_number is the execution client's head. el_lacks_ns is the time since which that head has not moved although
+     * the execution client lacks blocks that no replay can supply. It is 0 if there is no such gap. */
     uint64_t el_number, el_lacks_ns;
     uint64_t status_ms;  /* The duration of the last optimism_syncStatus call. */
     uint64_t contact_ns; /* The time of op-node's last response, or the end of the last unanswered full check. */
@@ -30,12 +30,13 @@ struct unanswered_check {
     bool is_evidence; /* All calls timed out or were refused, so the fault is op-node's and not healthd's. */
 };
 
-/* Call this when op-node may have restarted, so that a status without a head is not mistaken for a reset. */
+/* Call this when op-node may have restarted. Its sync status may have no head both after a start and during a reset,
+ * and the first case must not be mistaken for the second. */
 void client_watch_note_possible_restart(struct client_watch *w);
 
-/* If op-node's status has no head, copies the execution client's head into the status, provided that the two heads must
- * be the same. They are for a client with QUIRK_OMITS_HEAD, and for any client that is still at the genesis block and
- * waits to receive a block. */
+/* If op-node's sync status has no head, fills in the execution client's head, provided that op-node is known to be on
+ * that block. That is known for a client with QUIRK_OMITS_HEAD, and for any client that is still at the genesis block
+ * and waits to receive a block. */
 void client_watch_fill_status(const struct client_report *r, const struct block_id *el_head, uint64_t el_timestamp,
                               struct node_status *status);
 /* Records whether op-node's status has a head, and clears r->fault if the status shows that the fault is over. Pass the

@@ -10,13 +10,13 @@ void empty_blocks_reset(struct empty_blocks *e)
 bool empty_blocks_note_block(struct empty_blocks *e, const struct block_sample *block, uint64_t now_ns)
 {
     struct empty_run *run = &e->run;
-    /* Ignore a block whose transaction count is unknown. Also ignore a block that was already sampled, because a pool
-     * that grows during a stall says nothing about empty blocks. */
+    /* Ignore a block whose transaction count is unknown. Also ignore the block of the previous call: the chain has not
+     * advanced, and a transaction pool that grows during a stall says nothing about empty blocks. */
     if (block->transactions == 0 || block->number == run->last)
         return false;
-    /* A block counts as empty if it holds only deposits, but the sample does not tell deposits from other transactions.
-     * User deposits are always in the first block of an epoch. Such a block is therefore assumed to be empty, provided
-     * that the previous sample was certainly empty. */
+    /* A block counts as empty if it holds only deposits, but its transaction count does not tell deposits from other
+     * transactions. User deposits are always in the first block of an epoch. Such a block is therefore assumed to be
+     * empty, provided that the previously sampled block was certainly empty. */
     const bool may_be_deposits = block->starts_epoch && run->first != 0 && !run->is_last_assumed;
     if (block->number < run->last || (block->transactions > 1 && !may_be_deposits)) {
         empty_blocks_reset(e);

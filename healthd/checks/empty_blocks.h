@@ -25,7 +25,9 @@ struct empty_blocks {
     uint64_t next_poll_ns;
     struct empty_run {
         uint64_t first, last; /* The range of consecutive empty blocks, or zeros if the last sample was not empty. */
-        bool is_last_assumed; /* Block `last` had several transactions, which were assumed to be deposits. */
+        /* Block `last` had several transactions. It counts as empty because it starts an epoch, so they may all be
+         * deposits. */
+        bool is_last_assumed;
         bool has_pool;
         uint64_t pool_min, pool_max, rises;
     } run;

@@ -1,5 +1,5 @@
-/* The health rules, which decide from the responses of one full round (monitor_round.h) whether this node is healthy.
- * This module does no I/O. "el" stands for the execution client, and "boost" for rollup-boost. */
+/* The health rules, which decide from the responses of one full check (ROUND_FULL in monitor_round.h) whether this node
+ * is healthy. This module does no I/O. "el" stands for the execution client, and "boost" for rollup-boost. */
 #ifndef OC_HEALTHD_CHECKS_HEALTH_RULES_H
 #define OC_HEALTHD_CHECKS_HEALTH_RULES_H
 
@@ -22,7 +22,7 @@ struct check_facts {
     bool wall_distrusted;      /* This machine's clock is wrong, so the age of blocks cannot be computed. */
     uint64_t head_unchanged_s; /* Seconds since op-node's unsafe head last changed. */
     struct check_call sync;
-    /* How long op-node has been unresponsive, or 0 unless every call to it in this check timed out. */
+    /* If every call to op-node in this check timed out, how long op-node has been unresponsive. Otherwise 0. */
     uint64_t hang_ms;
     bool el_gone; /* The execution client has stopped responding. el_text has the error. */
     char el_text[128];
@@ -53,7 +53,7 @@ struct check_result {
 /* Whether the execution client has lost blocks that it had before. */
 enum block_loss {
     LOSS_NONE,
-    LOSS_SUSPECTED, /* One sample of its head suggests a loss. */
+    LOSS_SUSPECTED, /* One sample of the execution client's head suggests a loss. */
     LOSS_CONFIRMED, /* A second sample has confirmed the loss. */
 };
 

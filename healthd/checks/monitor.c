@@ -1,4 +1,5 @@
-/* Schedules the rounds, and receives the monitor's inputs. monitor_results.c evaluates the finished rounds. */
+/* Schedules the rounds of calls that make up the health checks (monitor.h), and applies the updates that the rest of
+ * healthd passes to the monitor. monitor_results.c evaluates the finished rounds. */
 #include "healthd/checks/monitor_internal.h"
 
 #include "shared/base/log.h"
@@ -33,7 +34,8 @@ void monitor_emit(struct monitor *m, bool full, uint64_t now_ns)
     m->health(m->ctx, &m->page);
 }
 
-/* Publishes new facts about L1. No health check has run, so checked_mono_ns stays as it is. */
+/* Publishes the last health result again, with new observations of L1. No health check has run, so checked_mono_ns
+ * stays as it is. */
 static void emit_facts(struct monitor *m)
 {
     m->page.last.is_full_check = 0;

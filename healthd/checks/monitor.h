@@ -2,11 +2,11 @@
  * (monitor_round.h). The first three kinds of round never overlap each other:
  *
  *   full      Collects everything that the health rules need, and is the only kind that decides whether the node is
- *             healthy. It runs every --healthcheck.interval, and at once when op-node starts or stops responding, or
- *             when another round sees a sign of a fault. That interval may be minutes, so a full round that leaves
- *             the node not ready is repeated within seconds.
- *   light     Reads op-node's heads and whether it sequences. It runs every second and after each command, while
- *             op-node responds.
+ *             healthy. It runs every --healthcheck.interval, and immediately when op-node starts or stops responding,
+ *             or when another round sees a sign of a fault. That interval may be minutes, so a full round that
+ *             leaves the node not ready is repeated within seconds.
+ *   light     Reads op-node's heads and whether it sequences. While op-node responds, it runs every second, and after
+ *             each of the supervisor's commands to op-node, such as a replay or a sequencer start.
  *   probe     Replaces the light rounds while op-node does not respond, and runs more often to notice its return.
  *   liveness  Runs twice a second while op-node sequences, and compares its head with the execution client's. It runs
  *             beside the other rounds, so that it detects a hang within 1.5 s even while a full round waits for its
@@ -69,25 +69,27 @@ void monitor_note_settings(struct monitor *m);
 /* Requests a full check. If a round is in progress, the check starts after it. */
 void monitor_request_check(struct monitor *m);
 
-/* Call this when a command has finished. Publishes `active`, which says whether op-node sequences, and requests a light
- * round to read op-node's status again. If `active` is NODE_DONT_KNOW, the last known value remains, unless
- * may_have_changed is set. */
+/* Call this when one of the supervisor's commands to op-node, such as a sequencer start, has finished. Publishes
+ * `active`, which says whether op-node sequences, and requests a light round to read op-node's status again. If
+ * `active` is NODE_DONT_KNOW, the last known value remains, unless may_have_changed is set. */
 void monitor_note_command(struct monitor *m, enum node_tristate active, bool may_have_changed, uint64_t now_ns);
-/* Sets or clears op-node's fault (enum client_fault) according to a command's result. The next monitor_note_command
- * publishes the change. */
+/* Sets or clears op-node's fault (enum client_fault) according to the result of one of the supervisor's commands. The
+ * next monitor_note_command publishes the change. */
 void monitor_note_result(struct monitor *m, const struct msg_node_result *result);
 void monitor_set_wedged(struct monitor *m, bool is_wedged);
-/* Stores a status that a command has read from op-node. The next health report includes it. */
+/* Stores a status that was read from op-node during one of the supervisor's commands, outside any round. The next
+ * health report includes it. */
 void monitor_note_status(struct monitor *m, const struct node_status *status, uint64_t now_ns);
 
-/* Stores what the consensus worker needs as evidence: whether certain L1 origins are still canonical, and the hash of
- * this node's block at a certain height. Publishes a health report if the result for the L1 origins has changed. */
+/* Stores the questions that the consensus worker asks in order to collect evidence: whether certain L1 origins are
+ * still canonical, and which block this node has at a certain height. Publishes a health report if the answer for the
+ * L1 origins has changed. */
 void monitor_set_query(struct monitor *m, const struct msg_evidence_query *query);
 /* Publishes the state of the --l1.rpc endpoint, and the L1 blocks that it has reported. */
 void monitor_note_endpoint(struct monitor *m, enum l1_endpoint state, uint64_t chain_id, const struct l1_view *view,
                            const struct endpoint_report *report);
-/* Records that op-node received this block in a replay, but reset before any status showed the block. See
- * node_facts_note_posted. */
+/* Call this if a replay has sent `block` to op-node, and op-node has reset before any status showed `block` as its
+ * head. The lower head in the next status then counts as a rewind from `block`. */
 void monitor_note_posted(struct monitor *m, const struct block_id *block);
 /* Records a block whose hash op-node has rejected, for the next health report. An all-zero block clears the record. */
 void monitor_note_invalid(struct monitor *m, const struct block_id *block);

@@ -25,7 +25,7 @@ struct monitor {
     struct round *round;          /* The full, light or probe round in progress, or NULL. */
     struct round *liveness_round; /* The liveness or ping round in progress, or NULL. */
     bool node_down;               /* The managed op-node has exited. */
-    bool has_answered;            /* A command has read op-node's status since `round` began. */
+    bool has_answered;            /* A command, such as a replay, has read op-node's status since `round` began. */
     bool clock_distrusted;
     bool el_seen;              /* The execution client has responded at least once. */
     unsigned el_silent_checks; /* Consecutive full checks that the execution client did not answer. */
@@ -38,9 +38,9 @@ struct monitor {
     uint64_t el_timestamp;
     uint64_t next_full_ns, next_light_ns, next_probe_ns, next_liveness_ns, next_identity_ns;
     uint64_t round_begun_ns, round_timeout_ms;
-    unsigned rechecks;          /* Consecutive full checks that found this node not ready. */
+    unsigned rechecks;          /* The number of consecutive full checks that found a fault. */
     uint64_t fast_until_ns;     /* Until this time, a silent op-node is polled every MONITOR_PROBE_FAST_MS. */
-    uint64_t next_loss_ns;      /* Until this time, lost connections trigger no check. */
+    uint64_t next_loss_ns;      /* Until this time, another closed connection triggers no full check. */
     uint64_t head_moved_ns;     /* When op-node's unsafe head last changed. */
     unsigned active_generation; /* Incremented whenever the sequencer's state may have changed. */
     unsigned round_generation;  /* The value of active_generation when `round` began. */
@@ -60,7 +60,7 @@ void monitor_apply_status(struct monitor *m, const struct node_status *given, ui
 /* Handles the end of a full, light or probe round. */
 void monitor_on_round(void *ctx, enum round_kind kind, const struct round_facts *f);
 /* Handles the end of a liveness or ping round, which looks for a hang while op-node sequences. If op-node has stopped
- * responding, publishes that at once. For any other change, only requests a light or full round. */
+ * responding, the function publishes that immediately. For any other change, it only requests a light or full round. */
 void monitor_on_liveness_round(void *ctx, enum round_kind kind, const struct round_facts *f);
 
 #endif

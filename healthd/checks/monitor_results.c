@@ -43,8 +43,9 @@ void monitor_apply_status(struct monitor *m, const struct node_status *given, ui
 
 static void apply_sequencer_state(struct monitor *m, enum node_tristate active)
 {
-    /* If a command has finished during the round, it may have started or stopped the sequencer after `active` was read.
-     * In that case, discard `active` and read it again. */
+    /* The supervisor's commands to op-node run concurrently with the rounds. If one has finished during this round, it
+     * may have started or stopped the sequencer after `active` was read. In that case, discard `active` and read it
+     * again. */
     if (m->round_generation == m->active_generation)
         m->page.last.sequencer_active = active;
     else
@@ -76,7 +77,8 @@ static bool el_missed_round(const struct monitor *m, const struct round_facts *f
     return m->el_seen && !f->el_answered;
 }
 
-/* Adds the round's heads as a sample for check_lost_blocks, and returns true if a loss of blocks is confirmed. */
+/* Compares the execution client's head in this round with op-node's head and with earlier rounds. Returns true if more
+ * than one round shows that the execution client has lost blocks. */
 static bool el_has_lost_blocks(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
 {
     m->el_head.is_exact = client_has(m->page.last.client.kind, QUIRK_ACCEPTS_ANY_BLOCK);
@@ -135,8 +137,8 @@ static void apply_full_round(struct monitor *m, const struct round_facts *f, uin
         facts.unsafe_timestamp = h->unsafe_timestamp;
         facts.safe_timestamp = h->safe_timestamp;
     }
-    /* If the execution client is newly suspected of having lost blocks, check again at once to confirm or refute
-     * that. */
+    /* If the execution client is newly suspected of having lost blocks, run another full check immediately to confirm
+     * or refute that. */
     if (m->el_head.loss == LOSS_SUSPECTED && !was_suspect)
         m->full_wanted = true;
     facts.head_unchanged_s = (now_ns - m->head_moved_ns) / (1000 * MS_NS);
@@ -150,7 +152,8 @@ static void apply_full_round(struct monitor *m, const struct round_facts *f, uin
     h->failing = v.failing;
     memcpy(h->text, v.text, sizeof h->text);
     h->node_reachable = f->check.sync.ok;
-    /* op-node is not gone if it has answered a command since the round began. */
+    /* op-node counts as gone if every call of the round found its connection refused or broken, unless op-node has
+     * meanwhile answered a status call for one of the supervisor's commands. */
     h->node_gone = f->node_gone == ROUND_NODE_CALLS && !m->has_answered;
     if (m->has_answered && !f->check.sync.ok)
         m->full_wanted = true;
@@ -256,13 +259,14 @@ void monitor_on_round(void *ctx, enum round_kind kind, const struct round_facts 
     m->el_timestamp = f->el_timestamp;
     track_responsiveness(m, kind, f, now_ns);
     apply_identity(m, f, now_ns);
-    if (f->check.sync.ok && !m->has_answered) /* Skip the round's status if a command has read a newer one. */
+    /* Skip the round's status if a newer one was read for one of the supervisor's commands. */
+    if (f->check.sync.ok && !m->has_answered)
         monitor_apply_status(m, &f->status, now_ns);
     if (f->check.sync.ok) {
         h->status_ns = m->round_begun_ns;
         if (block_id_equal(&h->unsafe_head, &f->status.unsafe_head))
             h->facts.ancestor = f->ancestor;
-    } else { /* op-node may be restarting, and its execution client may have lost blocks meanwhile. */
+    } else { /* op-node gave no status, so it may be restarting. Its execution client may lose blocks meanwhile. */
         m->facts.may_have_lost_blocks = true;
         monitor_invalidate_identity(m);
     }
@@ -311,7 +315,7 @@ void monitor_on_liveness_round(void *ctx, enum round_kind kind, const struct rou
     if (f->check.sync.ok && may_show_reorg(m, &f->status))
         m->light_wanted = true;
     if (m->el_head.loss == LOSS_SUSPECTED)
-        m->next_liveness_ns = 0; /* Confirm the suspected loss of blocks with another round at once. */
+        m->next_liveness_ns = 0; /* Start the next round immediately, to confirm the suspected loss of blocks. */
     const bool is_new_el_fault = is_el_faulty && !m->was_el_faulty;
     if (has_stopped_answering || is_new_el_fault)
         m->full_wanted = true;

@@ -7,7 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* How long a STOP waits for the response to an admin_startSequencer call that is in flight. */
+/* A STOP command cancels the running command. If that command has an admin_startSequencer call in flight, the STOP
+ * first waits up to this long for the response. */
 #define START_GRACE_NS (300 * MS_NS)
 #define SECOND_STOP_TIMEOUT_MS 1000
 
@@ -139,8 +140,8 @@ void command_finish(struct commands *c, enum node_rc rc, enum node_tristate acti
 
 /* ---- the queue ---- */
 
-/* Counts the queued commands, or only the queued STOPs. A new STOP cancels all other kinds of command, so only other
- * STOPs can fill the queue for it. */
+/* Counts the queued commands, or only the queued STOPs. A new STOP cancels all other kinds of queued command, so it
+ * finds the queue full only if the queue is full of STOPs. */
 static size_t waiting_count(const struct commands *c, bool stops_only)
 {
     size_t count = 0;
@@ -181,7 +182,7 @@ void commands_submit(struct commands *c, uint64_t request_id, const struct msg_n
         put_stop_first(c, &job, now_ns);
     } else {
         c->queue[c->queued++] = job;
-        /* A follower's replay must not delay a new command, which may be a takeover. */
+        /* A follower's replay must not delay a new command, which may have to start the sequencer. */
         if (c->busy && c->job.cmd.verb == NODE_CMD_FOLLOW)
             command_finish(c, NODE_REFUSED, NODE_DONT_KNOW, "superseded by another command", now_ns);
     }

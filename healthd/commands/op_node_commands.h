@@ -1,16 +1,17 @@
 /* Runs the supervisor's commands on op-node, one at a time. The supervisor chooses the command and its deadline.
  *
- *   START     Starts the sequencer on the given head.
- *   TAKEOVER  Replays the payloads that op-node lacks, waits until op-node is at the consensus head, and then starts
- *             the sequencer on exactly that block.
- *   ADOPT     Replays like TAKEOVER, but for a sequencer that is already running, so it starts nothing.
- *   FOLLOW    Replays to an op-node that does not sequence. Any later command supersedes it.
- *   RESET     Resets op-node's derivation pipeline, so that op-node abandons orphaned blocks.
- *   RESTART   Stops the sequencer and starts it on op-node's own head, where its commits will be rejected. This is
- *             safe only with QUIRK_DROPS_REFUSED. A client of unknown kind qualifies if it answers a stop with "not
- *             running", which only clients with that quirk do.
- *   STOP      Stops the sequencer, and cancels all other commands. If a start is in flight, STOP first waits briefly
- *             for its response, so that the start cannot overtake the stop.
+ *   START              Starts the sequencer on the given head.
+ *   TAKEOVER           Replays the payloads that op-node lacks, waits until op-node is at the consensus head, and then
+ *                      starts the sequencer on exactly that block.
+ *   ACCEPT_RUNNING     Replays like TAKEOVER, but for a sequencer that is already running, so it starts nothing.
+ *   FOLLOW             Replays to an op-node that does not sequence. Any later command supersedes it.
+ *   RESET              Resets op-node's derivation pipeline, so that op-node abandons orphaned blocks.
+ *   START_ON_OWN_HEAD  Stops the sequencer and starts it on op-node's own head, where its commits will be rejected.
+ *                      This is safe only if a stop makes the client drop a rejected block (QUIRK_DROPS_REFUSED). A
+ *                      client of unknown kind qualifies if it answers a stop with "not running", which only clients
+ *                      with that quirk do.
+ *   STOP               Stops the sequencer, and cancels all other commands. If a start is in flight, STOP first waits
+ *                      briefly for its response, so that the start cannot overtake the stop.
  *
  * A replay is a loop: read op-node's status, choose a step (replay_step.h), and post the missing payloads. A successful
  * post means only that op-node has queued the payload, so the loop polls until op-node's head arrives, and posts again
@@ -18,8 +19,8 @@
  *
  * The supervisor's view can be out of date when a command runs. If op-node has rewound since the supervisor chose a
  * replay, L1 may have reorged, and posting would put op-node back on orphaned blocks. The replay then ends with
- * NODE_REWOUND. Likewise, RESET proceeds only if op-node's L1 origin is still the one in the command, and RESTART
- * starts the sequencer only if op-node's head is unchanged. */
+ * NODE_REWOUND. Likewise, RESET proceeds only if op-node's L1 origin is still the one in the command, and
+ * START_ON_OWN_HEAD starts the sequencer only if op-node's head is unchanged. */
 #ifndef OC_HEALTHD_COMMANDS_OP_NODE_COMMANDS_H
 #define OC_HEALTHD_COMMANDS_OP_NODE_COMMANDS_H
 

@@ -48,11 +48,12 @@ struct commands {
     struct job job;
     enum stage stage;      /* The stage of the call in flight, or of the next call if `call` is NULL. */
     struct rpc_call *call; /* The call in flight, or NULL while waiting for next_call_ns. */
-    /* The call that makes a newly started sequencer build at once (wake_sequencer), or NULL. It runs independently of
-     * `job`. */
+    /* The call that wakes op-node's event loop, so that a newly started sequencer builds immediately, or NULL. It runs
+     * independently of `job`. */
     struct rpc_call *wake_call;
     uint64_t next_call_ns;
-    uint64_t cancel_ns;         /* When to cancel the job for a waiting STOP, or 0 if no STOP waits. */
+    /* If a stop command is queued, the latest time at which `job` is cancelled to make way for it. Otherwise 0. */
+    uint64_t cancel_ns;
     struct block_id head;       /* op-node's last known unsafe head, which may have come from the execution client. */
     struct block_id shown_head; /* The unsafe head exactly as op-node's last status reported it. */
     struct block_id first_posted;
@@ -63,14 +64,16 @@ struct commands {
     enum stage refused_stage;        /* In STAGE_ASK_ACTIVE, the stage that failed: STAGE_START or STAGE_STOP. */
     enum client_error refused_error; /* In STAGE_ASK_ACTIVE, the error of the failed start or stop. */
     size_t next_post, post_end;      /* The range of payloads that remain to be sent. */
-    bool has_read;     /* `head` was read from op-node during this job, so a lower head now means a rewind. */
-    bool skips_status; /* The job has read no status, and uses reported_head as op-node's head. */
+    bool has_read; /* `head` was read from op-node during this job, so a lower head now means a rewind. */
+    /* The job has skipped reading op-node's sync status, and uses the head from the last health report (reported_head)
+     * instead. */
+    bool skips_status;
     bool lacks_safe_head;
-    bool has_moved;     /* op-node's head has changed since the first post. */
-    bool is_head_stuck; /* op-node's head was still unchanged STUCK_NS after the first post. */
+    bool has_moved;     /* op-node's head has changed since the job sent it the first payload. */
+    bool is_head_stuck; /* op-node's head was still unchanged STUCK_NS after the first payload was sent. */
     uint64_t first_post_ns, asked_ns;
-    bool has_stopped;     /* During a RESTART, op-node has answered admin_stopSequencer once. */
-    uint64_t progress_ns; /* The time of the last post, or of the last change of op-node's head. */
+    bool has_stopped;     /* In a NODE_CMD_START_ON_OWN_HEAD, op-node has answered the first admin_stopSequencer. */
+    uint64_t progress_ns; /* When the last payload was sent, or when op-node's head last changed. */
     unsigned failures;    /* The number of consecutive failed calls. */
     unsigned start_failures;
     uint32_t posted_count;

@@ -47,7 +47,8 @@ bool command_can_start_directly(const struct commands *c)
  * unless the consensus client itself refuses to start on the wrong head. */
 static void retry_start(struct commands *c, const char *text, uint64_t now_ns)
 {
-    /* A successful status read resets c->failures, so the rejected starts are counted separately. */
+    /* c->failures counts the failed attempts, but each successful read of op-node's status resets it. The rejected
+     * starts are therefore counted in c->start_failures, and copied from there. */
     c->failures = c->start_failures;
     c->start_failures++;
     command_retry_or_fail(c, NODE_REFUSED, text,
@@ -69,8 +70,8 @@ void command_on_start(struct commands *c, const struct rpc_answer *a, uint64_t n
     } else if (error == CLIENT_ERROR_OTHER_HEAD && c->lacks_safe_head && !command_can_start_directly(c)) {
         command_finish(c, NODE_NO_HEAD, NODE_NO, "op-node needs a newer block to finish execution-layer sync", now_ns);
     } else if (error == CLIENT_ERROR_OTHER_HEAD) {
-        /* op-node says that it is on another head. Its sequencer can lag behind its status, so retry until the
-         * deadline. */
+        /* op-node says that it is not on the requested head. Its sequencer may learn of a new head later than
+         * optimism_syncStatus reports it, so retry until the command's deadline. */
         snprintf(c->text, sizeof c->text, "%s", a->text);
         command_call_later(c, command_can_start_directly(c) ? STAGE_START : STAGE_READ_STATUS, now_ns + START_AGAIN_NS);
     } else if (error == CLIENT_ERROR_NOT_LEADER) {
@@ -80,9 +81,10 @@ void command_on_start(struct commands *c, const struct rpc_answer *a, uint64_t n
     }
 }
 
-/* Continues a RESTART command after admin_stopSequencer. The next step starts the sequencer on op-node's own head,
- * which is safe only if the consensus client drops a block whose commit was rejected. If that is not known, a second
- * stop tests it: only clients that drop such blocks answer it with "not running" (was_idle). */
+/* Continues NODE_CMD_START_ON_OWN_HEAD after admin_stopSequencer. The next step starts the sequencer on op-node's own
+ * head, where consensus will reject its block. That is safe only if the consensus client drops such a block. If that is
+ * not known, the sequencer is stopped a second time as a test: only the clients that drop such blocks answer a
+ * redundant stop with "not running", which sets `was_idle`. */
 static void continue_restart(struct commands *c, bool was_idle, uint64_t now_ns)
 {
     const bool is_first_stop = !c->has_stopped;

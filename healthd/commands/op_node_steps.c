@@ -117,14 +117,15 @@ static void on_at_head(struct commands *c, uint64_t now_ns)
         command_call_now(c, STAGE_START, now_ns);
         return;
     }
-    /* ADOPT makes this process responsible for a sequencer that is already running. */
+    /* With this command, healthd takes charge of a sequencer that is already running. */
     if (c->job.cmd.verb == NODE_CMD_ACCEPT_RUNNING)
         c->may_be_active = true;
     command_finish(c, NODE_OK, NODE_DONT_KNOW, "", now_ns);
 }
 
-/* Continues a RESET or RESTART command, which the supervisor chose from an earlier status of op-node. The command fails
- * unless op-node still has the same L1 origin (for RESET) or the same unsafe head (for RESTART). */
+/* Continues a RESET or START_ON_OWN_HEAD command, which the supervisor chose from an earlier status of op-node. The
+ * command fails unless op-node still has the same L1 origin (for RESET) or the same unsafe head (for
+ * START_ON_OWN_HEAD). */
 static void act_if_head_unchanged(struct commands *c, const struct node_status *status, uint64_t now_ns)
 {
     bool is_reset = c->job.cmd.verb == NODE_CMD_RESET;
@@ -244,7 +245,8 @@ static void on_el_block(struct commands *c, const struct rpc_answer *a, uint64_t
              * reports. */
             c->replay.own = el->latest;
         } else if (el->latest.number >= c->replay.own.number) {
-            /* op-node's last reported head may be out of date, so read its status after all. */
+            /* This command has skipped reading op-node's status, and uses the head from the last health report. That
+             * head may be out of date, so read the status now. */
             command_call_now(c, STAGE_READ_STATUS, now_ns);
             return;
         }
@@ -360,9 +362,9 @@ void command_begin(struct commands *c, const struct job *job, uint64_t now_ns)
         c->stage = command_can_start_directly(c) ? STAGE_START : STAGE_READ_STATUS;
     if (c->stage == STAGE_START)
         c->head = job->cmd.head;
-    /* A client with this quirk accepts a gossiped block even if its execution client lacks the parent. A replay can
-     * close the resulting gap only before the next block arrives. Reading op-node's status may take longer than that,
-     * so skip it and use the head from the last health report. */
+    /* A consensus client with QUIRK_ACCEPTS_ANY_BLOCK accepts a gossiped block even if its execution client lacks the
+     * parent. A replay can close the resulting gap only before the next block arrives. Reading op-node's status may
+     * take longer than that, so skip it and use the head from the last health report. */
     c->skips_status = job->cmd.verb == NODE_CMD_FOLLOW && command_has_quirk(c, QUIRK_ACCEPTS_ANY_BLOCK);
     if (c->skips_status) {
         c->replay.own = c->reported_head;

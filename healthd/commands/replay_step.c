@@ -118,9 +118,10 @@ static bool must_query_el(const struct replay_input *c)
     return starts && hash_is_known(c->own.hash) && is_at_consensus_head(c, &c->own);
 }
 
-/* Plans the replay for an op-node without a head. Such an op-node may be waiting for any block that its execution
- * client can execute, so the step sends it those blocks. The step remains REPLAY_WAIT if op-node is not known to need a
- * block, or if the execution client's head is unknown. */
+/* Plans the replay for an op-node that reports no unsafe head. Such an op-node may be waiting for any block that its
+ * execution client can execute. The step therefore sends it the blocks after the execution client's head, or the
+ * consensus head itself if the execution client is already there. The step remains REPLAY_WAIT if op-node is not known
+ * to need a block, or if the execution client's head is unknown. */
 static void plan_first_head(const struct replay_input *c, struct replay_step *s)
 {
     const struct block_id *latest = &c->el.latest;
@@ -142,7 +143,8 @@ static const struct block_id *ancestor_candidate(const struct replay_input *c, c
     return el_lacks_blocks(c) ? &c->el.latest : own;
 }
 
-/* Returns true if block `at` is on another branch, and the command has a payload that could replace it. */
+/* Returns true if the search for the last block that the execution client shares with the committed chain must continue
+ * below block `at`. That is so if `at` is on another branch, and the command has a payload that could replace it. */
 static bool must_search_lower(const struct replay_input *c, const struct block_id *at)
 {
     size_t index;
@@ -221,7 +223,8 @@ void replay_decide(const struct replay_input *c, struct replay_step *s)
     if (s->action == REPLAY_POST && payloads_get(c->records, s->first_needed)->header.block_number == c->too_large)
         plan_large_block(c, s);
     /* The execution client may lack blocks whose payloads are no longer retained, so that they must be derived from L1.
-     * A consensus client with QUIRK_RETRIES_FOREVER does that only after a restart, so report it as stuck. */
+     * A consensus client with QUIRK_RETRIES_FOREVER keeps retrying a failing block, and derives the missing ones only
+     * after a restart, so report it as stuck. */
     const bool lacks_payloads = s->action == REPLAY_FAIL && s->rc == NODE_GAP;
     if (lacks_payloads && c->cmd->needs_blocks != 0 && el_lacks_blocks(c) && has_quirk(c, QUIRK_RETRIES_FOREVER))
         s->rc = NODE_STUCK;

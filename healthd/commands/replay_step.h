@@ -23,7 +23,8 @@
 
 #define REPLAY_LATEST_BLOCK UINT64_MAX
 
-/* The blocks that were read from the execution client since op-node's last status. An unknown block is all zero. */
+/* The blocks that were read from the execution client since op-node's sync status was last read. An unknown block is
+ * all zero. */
 struct el_blocks {
     bool is_asked;
     struct block_id latest;

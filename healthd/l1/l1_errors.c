@@ -9,8 +9,8 @@
 enum { PAYMENT_REQUIRED = 402, TOO_MANY_REQUESTS = 429, LIMIT_EXCEEDED = -32005 };
 
 /* Over HTTP, the status reveals a quota error. Over WebSocket there is no status, but Alchemy uses the JSON-RPC code
- * 429, and Infura -32005. Other providers' codes, such as QuickNode's -32007 and -32012, mean something else elsewhere,
- * so those errors are recognized by their message. */
+ * 429, and Infura -32005. The quota codes of other providers, such as QuickNode's -32007 and -32012, have different
+ * meanings on other servers, so those errors are recognized by their message. */
 int64_t l1_error_quota_code(const struct rpc_answer *a)
 {
     static const char *const PHRASES[] = {"rate limit", "rate exceeded", "request limit",  "too many requests",

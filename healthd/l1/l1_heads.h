@@ -6,8 +6,8 @@
 
 #include "shared/proto/chain_facts.h"
 
-/* The number of L1 heads that are remembered, which covers half an hour of 2 s blocks. A faster L1 needs no more,
- * because polling would skip some of its heads, and each skipped head restarts the list. */
+/* The number of L1 heads that are remembered, which covers half an hour of 2 s blocks. A larger list would not help
+ * with faster blocks: polling would miss some of those heads, and the list starts afresh after each gap. */
 #define L1_HEADS_MAX 1024
 
 struct l1_heads {
@@ -19,9 +19,9 @@ struct l1_heads {
  * the list changes nothing. */
 bool l1_heads_note(struct l1_heads *h, const struct block_id *head, const uint8_t parent_hash[HASH_SIZE]);
 bool l1_heads_has(const struct l1_heads *h, const struct block_id *block);
-/* Compares the remembered L1 heads with the chain's L1 origins, which the query lists. In the result, `confirmed` is
- * the newest origin that is among the heads. `replaced` is the next origin, if the heads have another block at its
- * height. */
+/* Compares the remembered L1 heads with the L1 origins of the committed chain, which consensus lists in `q`. In the
+ * result, `confirmed` is the newest origin that is among the heads. `replaced` is the origin after it, if the heads
+ * have another block at that height. */
 struct l1_view l1_heads_view(const struct l1_heads *h, const struct msg_evidence_query *q);
 
 /* Returns the hash of the L1 origin at height `number`, or NULL if the query does not include that origin. */

@@ -6,8 +6,8 @@
  * quarters of an L1 block time. These bounds on that cost keep the budget between 9,600 and 44,300 requests a day. */
 #define COST_MIN_MS 1950
 #define COST_MAX_MS 9000
-/* Checks that a new L1 block triggers may overdraw the request budget by this much. The extra requests after a restart
- * or a slow response then do not delay the following checks. */
+/* A check of --l1.rpc that is triggered by a new L1 block may overdraw the request budget by this much. The extra
+ * requests after a restart or a slow response then do not delay the following checks. */
 #define BURST_MS 120000
 
 #define DOUBLINGS_MAX 8
@@ -29,8 +29,8 @@ void l1_schedule_note_request(struct l1_schedule *s, uint64_t now_ms)
 }
 
 /* The backoff doubles with each failure. Its maximum is lower while a reorg is suspected, because the chain may be
- * stalled until --l1.rpc responds. A provider's Retry-After delay is capped too: it may last until a monthly quota
- * renews, although the operator can buy a larger quota at once. */
+ * stalled until --l1.rpc responds. A provider's Retry-After delay is capped too. That delay may extend until a monthly
+ * quota renews, but the operator can buy a larger quota long before then. */
 uint64_t l1_schedule_backoff_ms(const struct l1_schedule *s)
 {
     static const struct backoff {
@@ -50,8 +50,8 @@ uint64_t l1_schedule_due_ms(const struct l1_schedule *s, enum l1_trigger trigger
 {
     const uint64_t refilled_ms = s->is_urgent ? 0 : s->refilled_ms;
     const uint64_t latest_ms = s->begun_ms + (s->is_ignored ? L1_PERIOD_IGNORED_MS : L1_PERIOD_MAX_MS);
-    /* A reorg has been suspected since the last failure, so the chain may be stalled until --l1.rpc responds. Try once
-     * without the backoff, because the provider may have recovered meanwhile. */
+    /* The suspicion of a reorg arose only after the last failed request, and the chain may now be stalled until
+     * --l1.rpc responds. Try once without the backoff, because the provider may have recovered meanwhile. */
     if (s->failures > 0 && s->is_urgent && !s->was_urgent)
         return s->failed_ms + L1_PAUSE_MS;
     if (s->failures > 0)

@@ -10,22 +10,25 @@
 /* A new L1 block or a sign of a reorg triggers a check of --l1.rpc, but no sooner than this after the last one
  * began. */
 #define L1_PAUSE_MS 200
-/* The minimum time between checks while the endpoint shows a reorg but lacks the newest L1 block. */
+/* The minimum time between checks while --l1.rpc shows a reorg but lacks the newest L1 block that a member has seen.
+ * Until the endpoint has that block, the reorg does not count as evidence. */
 #define L1_AGAIN_MS 500
 /* The time between routine checks of --l1.rpc, unless they would exceed the budget for requests to that endpoint. */
 #define L1_PERIOD_MS 6000
 /* The longest time between checks of --l1.rpc, even if the budget for requests is exhausted. It exceeds an Ethereum
  * slot, so that the next L1 block normally triggers the check first. */
 #define L1_PERIOD_MAX_MS 13000
-/* The longest time between checks of an endpoint that is on another network. It is long because each such check may
- * search all listed L1 origins for a match, which takes many requests. */
+/* The longest time between checks of an endpoint that is on another network than the chain's L1. It is long because
+ * each such check may look for every one of the chain's L1 origins that consensus has listed, which takes many
+ * requests. */
 #define L1_PERIOD_IGNORED_MS 90000
 
 /* The reason for the next check. */
 enum l1_trigger {
     L1_TRIGGER_PERIOD,
     L1_TRIGGER_BLOCK, /* A member has reported a newer L1 block. */
-    /* The endpoint shows a reorg, which counts as evidence only once it also has the newest L1 block. */
+    /* --l1.rpc shows a reorg, but is one block behind the newest L1 block that a member has seen. The reorg counts as
+     * evidence only once the endpoint has that block too. */
     L1_TRIGGER_EVIDENCE,
     L1_TRIGGER_REORG_SIGN, /* Consensus has seen a new sign of an L1 reorg. */
 };

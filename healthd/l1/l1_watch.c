@@ -84,7 +84,8 @@ static void finish(struct l1_watch *w, enum l1_endpoint state)
         report(w, state, &(struct l1_view){0}, 0);
     else
         report(w, state, &w->found, w->head_timestamp);
-    /* Read the chain ID again in the next check, because the URL may lead to another network by now. */
+    /* The endpoint was on another chain, or lacked one of this chain's L1 origins. The URL may have been pointed at
+     * another network, so read the chain ID again in the next check. */
     if (s->is_ignored || w->is_any_replaced)
         w->chain_id = 0;
 }
@@ -142,9 +143,9 @@ static void ask_origin(struct l1_watch *w, size_t position)
 }
 
 /* Handles one step of the binary search for the first L1 origin that was reorged out. The response is the endpoint's
- * block at the height of one origin. That origin is reported only if this block differs from it and has the preceding
- * origin as its parent. Both facts must come from one block, because a load balancer may answer each request from
- * another branch. */
+ * block at the height of one origin. That origin is reported as reorged out only if this block differs from it and has
+ * the preceding origin as its parent. Both must be seen in one response, because a load balancer may send each request
+ * to a server on a different branch of L1. */
 static void on_origin(void *ctx, const struct rpc_answer *a)
 {
     struct l1_watch *w = ctx;
@@ -153,7 +154,8 @@ static void on_origin(void *ctx, const struct rpc_answer *a)
     struct block_id block;
     uint8_t parent_hash[HASH_SIZE];
     w->call = NULL;
-    /* The request reached a lagging server that lacks this block. Report what is known so far. */
+    /* A null result means that a load balancer sent the request to a lagging server, which lacks this block. Report
+     * what is known so far. */
     if (a->rc == NODE_OK && cJSON_IsNull(a->result)) {
         finish(w, L1_ENDPOINT_OK);
         return;
@@ -240,9 +242,9 @@ static void on_head(void *ctx, const struct rpc_answer *a)
     (void)rpc_get_quantity(cJSON_GetObjectItemCaseSensitive(a->result, "timestamp"), &w->head_timestamp);
     if (last_timestamp != 0 && w->head_timestamp >= last_timestamp && w->found.head.number > last_number)
         w->schedule.block_ms = (w->head_timestamp - last_timestamp) * 1000 / (w->found.head.number - last_number);
-    /* If exactly one L1 block was missed since the last check, fetch it, so that the remembered heads stay linked by
-     * their parent hashes. Without that link, every check would need an extra request to confirm an origin below the
-     * missed block. */
+    /* If exactly one L1 block was missed since the last check, fetch it, so that the endpoint's recent heads (w->heads)
+     * stay linked by their parent hashes. Without that link, every check would need an extra request to confirm an
+     * origin below the missed block. */
     if (w->heads.end != 0 && w->found.head.number - 1 == w->heads.end && !w->schedule.is_urgent)
         ask_block(w, w->heads.end, on_parent);
     else

@@ -6,8 +6,8 @@
  *    URL never looks like a reorg. An endpoint that has none of the listed origins is ignored too.
  * 2. It reads the newest L1 block. Usually this is the only request, because the parent hashes of the heads seen so far
  *    lead to the newest origin (l1_heads.h). Origins above the endpoint's head are not checked.
- * 3. Otherwise it reads the block at the height of the newest origin. If that block differs, a bisection finds the
- *    first origin that was reorged out. The next check starts at that origin.
+ * 3. If those parent hashes do not lead to the newest origin, it reads the block at that origin's height. If that block
+ *    differs, a bisection finds the first origin that was reorged out. The next check starts at that origin.
  *
  * A load balancer may answer each request from a different branch of L1. An origin is therefore reported as reorged out
  * only if a single header both replaces that origin and names the preceding origin as its parent.
@@ -27,7 +27,8 @@
 
 struct l1_watch;
 
-/* Called when the endpoint's state, its view of L1 or its quota error changes. */
+/* Called when the L1 endpoint's state or its view of L1 changes, or when the error with which it reports an exceeded
+ * rate limit or quota changes. */
 typedef void (*l1_watch_fn)(void *ctx, enum l1_endpoint state, uint64_t chain_id, const struct l1_view *view,
                             const struct endpoint_report *report);
 

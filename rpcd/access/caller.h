@@ -18,7 +18,8 @@ struct caller {
     /* The credential's name for events, such as "operate token", or NULL for the admin socket. */
     const char *token_label;
     bool is_managed_node; /* The caller has the managed op-node's token, which is valid on this node only. */
-    /* The keys with which rpcd signs this caller's forwarded calls. A token gets only the key of its own JWT secret. */
+    /* The keys with which rpcd signs this caller's forwarded calls. If the caller used a token that derives from a JWT
+     * secret, this holds only the key of that secret. */
     struct call_keys keys;
 };
 

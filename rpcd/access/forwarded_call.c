@@ -113,8 +113,9 @@ bool forwarded_call_is_new(struct forwarded_history *h, const uint8_t *data, siz
     uint8_t digest[JWT_MAC_BYTES];
     if (keys->count == 0)
         return true;
-    /* The digest covers only the JSON text, and not the two signatures. One valid signature suffices, so an attacker
-     * could alter the other to make a recorded call look new. */
+    /* A call is remembered by a digest of its JSON text, without the two signatures that precede the text. One valid
+     * signature suffices, so if the digest covered them, an attacker could alter the other one to make a recorded call
+     * look new. */
     sign(NO_KEY, data, len, digest);
     for (size_t i = 0; i < FORWARDED_CALLS_REMEMBERED; i++)
         if (memcmp(h->digests[i], digest, sizeof h->digests[i]) == 0)

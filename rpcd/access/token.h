@@ -25,7 +25,7 @@ enum access {
     ACCESS_ALL = 15
 };
 
-/* A role for which there is a static token. */
+/* A role, such as read or operate. Each role has a static token, which is an HMAC of the role's name. */
 struct token_kind {
     const char *name;
     unsigned access; /* The permissions of the token's holder, as bits of enum access. */

@@ -1,8 +1,9 @@
 /* Owns rpcd's channels to the supervisor and to consensus, and sends messages on them. Incoming messages go to the
- * handlers that the creator passes in (rpcd/dispatch_messages.c).
+ * handlers that are passed to channels_new (rpcd/dispatch_messages.c).
  *
- * The channel to consensus comes and goes with that process. When the channel closes, its pending requests fail at once
- * and rpcd notifies the supervisor, which sends a new one. */
+ * The channel to consensus closes whenever the consensus worker exits. Its pending requests then fail immediately, and
+ * rpcd notifies the supervisor, which sends rpcd a new channel.
+ */
 #ifndef OC_RPCD_CORE_CHANNELS_H
 #define OC_RPCD_CORE_CHANNELS_H
 
@@ -55,7 +56,8 @@ void channels_confirm_consensus(struct channels *l);
 /* Closes the channel to consensus if it is open, fails its pending requests, and notifies the supervisor. */
 void channels_close_consensus(struct channels *l);
 
-/* If the channel to consensus is closed, tells the supervisor so again, in case the first notification was lost. */
+/* If the channel to consensus is closed, notifies the supervisor of that. The supervisor was already notified when the
+ * channel closed, but a full send queue may have dropped that message. */
 void channels_report_if_closed(struct channels *l);
 
 #endif

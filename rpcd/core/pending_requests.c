@@ -23,9 +23,9 @@ struct pending_request {
     unsigned char body[];
 };
 
-/* Returns whether requests of this type are reads. Only READ_SLOTS reads of a type are in flight at once, and further
- * ones wait. Forwarded calls (MSG_CALL) are not treated as reads, because they can take 28 s and have a limit of their
- * own. */
+/* Returns whether requests of this type only read state. At most READ_SLOTS such requests per type are in flight at the
+ * same time, and further ones wait. Forwarded calls (MSG_CALL) are not treated as reads, because they can take 28 s and
+ * have a limit of their own. */
 static bool is_read(enum msg_type type)
 {
     return type == MSG_PAYLOAD_GET || type == MSG_COST || type == MSG_ASK_SETTINGS || type == MSG_NODE_LOG;

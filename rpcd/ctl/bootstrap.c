@@ -24,7 +24,7 @@ struct member {
 struct bootstrap {
     const struct ctl_request *req;
     struct member members[CTL_WORDS_MAX];
-    unsigned count, unlisted; /* The numbers of listed members, and of cluster members that the list omits. */
+    unsigned count, unlisted; /* How many members the command line lists, and how many cluster members it omits. */
     char self[128];           /* The name of the conductor to which conductorctl is connected. */
     const char *leader_rpc;
     uint64_t end_ms;
@@ -90,8 +90,8 @@ static bool is_past_deadline(const struct bootstrap *b)
     return clock_mono_ms() >= b->end_ms;
 }
 
-/* Polls a conductor until it answers, and returns its status. After a timeout or a refusal, it prints the reason on
- * stderr and returns a status without has_answered. */
+/* Polls a conductor until it answers, and returns its status. After a timeout or a refusal, this function prints the
+ * reason on stderr and returns a status in which has_answered is false. */
 static struct conductor_status *wait_status(const struct bootstrap *b, const char *who, const char *rpc)
 {
     uint64_t end_ms = b->req->timeout != NULL ? b->end_ms : clock_mono_ms() + UNREACHABLE_MAX_MS;
@@ -130,7 +130,7 @@ static const char *find_fix(const struct conductor_status *status)
     return "start exactly one node of the list with --raft.bootstrap, and run this there";
 }
 
-/* Returns the RPC address that the list gives for a member, or "" if it gives none. */
+/* Returns the RPC address that the command line gives for a member, or "" if it gives none. */
 static const char *find_listed_rpc(const struct bootstrap *b, const char *name)
 {
     const struct member *listed = find_listed(b, name);
@@ -204,9 +204,9 @@ static void explain_other_cluster(const struct conductor_status *leader, const s
 }
 
 /* Checks that a node on the command line has the given name and can join the cluster. Does nothing if its RPC address
- * is unknown. A member of another cluster is refused at once, because every attempt to add it would fail until the
- * timeout. A node that is alone in a cluster without blocks passes, because it abandons that cluster when it is
- * added. */
+ * is unknown. A member of another cluster is refused immediately, because every attempt to add it would fail until the
+ * timeout. A node that is the only member of a cluster without blocks passes the check, because it abandons that
+ * cluster when it is added. */
 static int check_member(const struct bootstrap *b, const struct member *m, const struct conductor_status *leader)
 {
     if (m->rpc[0] == '\0')
@@ -254,7 +254,7 @@ static int add_member(const struct bootstrap *b, const struct member *m)
 }
 
 /* Adds a node to the cluster as a voter. The request is sent even if the cluster already has that voter, because the
- * node may have lost its storage. If it has not, the leader changes nothing. */
+ * node may have lost its storage and need to be added again. If its storage is intact, the leader changes nothing. */
 static int make_voter(const struct bootstrap *b, const struct member *m, const struct conductor_status *leader)
 {
     int code = check_member(b, m, leader);

@@ -39,8 +39,9 @@ __attribute__((format(printf, 3, 4))) static void fail(struct call *c, enum call
     c->failure = failure;
 }
 
-/* Connects to a Unix socket again to find out why curl failed. Returns an errno, or 0 if the connection works now.
- * curl's own message names a host and a port, and some versions of curl lose the errno. */
+/* Finds out why curl could not connect to a Unix socket, by connecting to it directly. Returns an errno, or 0 if the
+ * connection works now. curl's own message misleadingly names a host and a port, and some versions of curl lose the
+ * errno. */
 static int find_socket_problem(const char *path)
 {
     struct sockaddr_un addr = {.sun_family = AF_UNIX};
@@ -130,8 +131,8 @@ static const char *hint_at_tls(const struct pending_call *t, const struct outbou
         return t->trust_problem;
     if (reply->is_untrusted)
         return "Use a name that its certificate has, and give the certificate of its CA with --ca FILE";
-    /* OpenSSL reports these errors when a server answers in plaintext. After any other TLS failure, suggesting http://
-     * would only get a token sent unencrypted. */
+    /* OpenSSL reports these errors when a server answers in plaintext. After any other TLS failure, http:// is not
+     * suggested, because it would not help, and the operator's token would be sent unencrypted. */
     if (!reply->was_sent &&
         (strstr(reply->text, "wrong version number") != NULL || strstr(reply->text, "packet length too long") != NULL))
         return "If that port has no TLS, use http://";

@@ -4,10 +4,10 @@
 
 #include "rpcd/ctl/command_table.h"
 
-/* Returns the first row of the command with which `words` begin, or NULL. A two-word command takes precedence over a
- * one-word command. */
+/* Finds the command that the first one or two of `words` name, and returns its first row in the command table, or NULL.
+ * A two-word command takes precedence over a one-word command. */
 const struct command *command_find(char *const *words, unsigned count);
-/* Returns the next row of the same command, which takes other arguments, or NULL. */
+/* A command has one row for each number of arguments that it accepts. Returns the command's next row, or NULL. */
 const struct command *command_next_form(const struct command *c);
 
 /* A group is the first word of two-word commands, such as "node". */

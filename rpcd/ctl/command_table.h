@@ -7,7 +7,7 @@
 
 enum command_trait {
     COMMAND_CONFIRMS = 1,        /* conductorctl asks for confirmation before it runs the command. */
-    COMMAND_CONFIRMS_TWICE = 2,  /* Added to COMMAND_CONFIRMS if the command can discard committed blocks. */
+    COMMAND_CONFIRMS_TWICE = 2,  /* With COMMAND_CONFIRMS, conductorctl asks twice: the command can discard blocks. */
     COMMAND_CONFIRMS_ITSELF = 4, /* The command's `run` function asks for confirmation. */
     COMMAND_FOR_LEADER = 8,      /* The command is forwarded to the leader. */
     COMMAND_LOCAL = 16,          /* The command contacts no conductor. */
@@ -25,7 +25,7 @@ struct command {
     ctl_run_fn run;        /* The command's implementation, or NULL if the command is a single RPC call. */
     const char *summary;
     const char *description;
-    const char *risks;    /* The risks for the help, or NULL if the command is read-only. */
+    const char *risks;    /* The text of the help's "Risks" section, or NULL if the command is read-only. */
     const char *examples; /* Example command lines, separated by newlines. */
     const char *manual;   /* A page in docs/, with an optional anchor. */
 };

@@ -55,7 +55,8 @@ int main(int argc, char **argv)
 {
     struct ctl_request req;
     char rpc_default[CTL_RPC_SIZE];
-    /* Closed standard descriptors are filled with read-only ones, so that writing to a closed stdout still fails. */
+    /* Open /dev/null in place of any closed standard descriptor, so that no socket gets its number. It is opened
+     * read-only, so that writing to a closed stdout still fails. */
     (void)fd_fill_standard(O_RDONLY);
     ctl_default_rpc(rpc_default, sizeof rpc_default);
     int code = ctl_parse(argc, argv, rpc_default, &req);

@@ -42,7 +42,7 @@ struct ctl_request {
     const char *node;                    /* The member to forward calls to, or NULL for the conductor at `rpc`. */
     bool is_for_leader;                  /* Whether ctl_resolve_target must set `node` to the leader. */
     char leader[CTL_NAME_SIZE];          /* Storage for `node` when it names the leader. */
-    char head_number[24], head_hash[72]; /* Storage for the block that adopt-head majority resolves to. */
+    char head_number[24], head_hash[72]; /* The block that ctl_resolve_head picks for `adopt-head majority`. */
     const char *version;                 /* The version of conductorctl. */
     const char *reason;                  /* The halt's --reason, or NULL. */
     const char *command;                 /* The command's name, such as "status" or "node stop". */
@@ -91,22 +91,25 @@ int ctl_call(FILE *err, const char *rpc, const char *method, const char *params,
 int ctl_call_within(FILE *err, const char *rpc, const char *method, const char *params, long timeout_ms,
                     cJSON **ret_result);
 
-/* Like ctl_call and ctl_call_within, but the call is forwarded to req->node if that is set. */
+/* These functions make one JSON-RPC call to the conductor at req->rpc, which forwards it to req->node if that is set.
+ * They report their results as ctl_call does. */
 int ctl_ask(FILE *err, const struct ctl_request *req, const char *method, const char *params, cJSON **ret_result);
 int ctl_ask_within(FILE *err, const struct ctl_request *req, const char *method, const char *params, long timeout_ms,
                    cJSON **ret_result);
-/* Like ctl_call_within and ctl_ask_within, for conductor_status. *ret is never NULL: after a failure, it is a status
- * without has_answered, which need not be freed. Otherwise the caller frees it with ctl_status_free. */
+/* These functions call conductor_status and decode the answer. ctl_ask_status has the call forwarded to req->node if
+ * that is set. Both return an exit code. *ret is never NULL: after a failure, it is a status whose has_answered is
+ * false, which need not be freed. Otherwise the caller frees it with ctl_status_free. */
 int ctl_call_status(FILE *err, const char *rpc, long timeout_ms, struct conductor_status **ret);
 int ctl_ask_status(FILE *err, const struct ctl_request *req, long timeout_ms, struct conductor_status **ret);
-/* Like ctl_ask_status, but calls conductor_clusterMembership, so only the membership fields are set. */
+/* Calls conductor_clusterMembership, and decodes the answer into a status in which only the membership fields are set.
+ * Forwarding, failures and freeing work as for ctl_ask_status. */
 int ctl_ask_membership(FILE *err, const struct ctl_request *req, long timeout_ms, struct conductor_status **ret);
 /* Decodes a result of conductor_status, which may be NULL, and takes ownership of it. The program exits when out of
  * memory. */
 struct conductor_status *ctl_status_from_json(cJSON *json);
 void ctl_status_free(struct conductor_status *status);
-/* Checks that the member of --node is reachable, or sets req->node to the leader for a command that only the leader
- * accepts. Returns an exit code. */
+/* Checks that the member named by --node is reachable. For a command that only the leader accepts, sets req->node to
+ * the leader instead. Returns an exit code. */
 int ctl_resolve_target(struct ctl_request *req);
 
 /* Calls the request's method once for a command that polls, as with --follow. If the conductor is unreachable and
@@ -144,8 +147,9 @@ bool ctl_describe_impact(const struct ctl_request *req, const struct conductor_s
  * Returns an exit code. */
 int ctl_confirm_request(const struct ctl_request *req);
 int ctl_dry_run(const struct ctl_request *req);
-/* Resolves adopt-head majority to a specific block before the confirmation, so that the block that the operator
- * confirms is the one adopted. Returns an exit code, which is CTL_OK for all other commands. */
+/* For the command `adopt-head majority`, looks up the block to adopt and stores it in `req`. This precedes the
+ * confirmation, so that the block that the operator confirms is the one adopted. Returns an exit code, which is CTL_OK
+ * for all other commands. */
 int ctl_resolve_head(struct ctl_request *req);
 
 /* Refuses adopt-head without --force if the block is above the consensus head but is not known to descend from it.
@@ -192,7 +196,7 @@ int ctl_run_offline_tool(const struct ctl_request *req);
 void ctl_print(const struct ctl_request *req, const cJSON *result);
 /* Flushes stdout. If output was lost, prints the reason (except for a closed pipe) and returns CTL_REFUSED. */
 int ctl_flush(void);
-/* Prints one line of compact JSON. `value` may be NULL after an allocation failure. */
+/* Prints one line of compact JSON, or "out of memory" if `value` is NULL. */
 void ctl_print_json_line(const cJSON *value);
 void ctl_print_json_text(const char *json);
 void ctl_print_event(FILE *out, const cJSON *event);

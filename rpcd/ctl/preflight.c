@@ -93,8 +93,8 @@ bool confirmed_removed(const struct conductor_status *status, const char *name)
     return status->is_leader && !member_find(status, name)->exists;
 }
 
-/* Only a leader that holds the leader lease can confirm a change. A new leader may show a membership change that no
- * quorum has stored yet. */
+/* The leader lease is required, because a new leader that has no lease yet may show a membership change that no quorum
+ * has stored. */
 bool confirmed_voter(const struct conductor_status *status, const char *name)
 {
     return status->is_leader && status->has_lease && member_find(status, name)->is_voter;

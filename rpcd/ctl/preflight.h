@@ -1,5 +1,5 @@
-/* Checks on a status that conductorctl makes before it changes the cluster, and afterwards to confirm the change. They
- * have no side effects. */
+/* The checks that conductorctl applies to a conductor's status before it changes the cluster, and afterwards to confirm
+ * the change. They have no side effects. */
 #ifndef OC_RPCD_CTL_PREFLIGHT_H
 #define OC_RPCD_CTL_PREFLIGHT_H
 

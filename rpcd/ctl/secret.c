@@ -46,8 +46,8 @@ void ctl_hint_secret(FILE *err)
         fprintf(err, "conductorctl: %s. Use sudo, or set $OP_CONDUCTOR_RPC_JWT_SECRET to a copy of the file\n", error);
 }
 
-/* Returns whether stdout and stderr go to the same pipe or file. A script that captures both would mistake a warning
- * for part of the token. */
+/* Returns whether stdout and stderr go to the same pipe or file. `conductorctl token` then omits its warning, because a
+ * script that captures both would mistake the warning for part of the token. */
 static bool are_outputs_joined(void)
 {
     struct stat out, err;

@@ -12,7 +12,8 @@ const cJSON *field_get(const cJSON *object, const char *key);
 /* Returns a string field, or "" if there is none. Control characters in the string are replaced by "?", which modifies
  * `object`. Text from other machines must not control the terminal or fake a line of output. */
 const char *field_text(const cJSON *object, const char *key);
-/* Like field_text, but keeps line breaks. */
+/* Returns a string field, or "" if there is none. Control characters other than tabs and line breaks are replaced by
+ * "?", which modifies `object`. */
 const char *field_lines(const cJSON *object, const char *key);
 /* Returns a number field, or 0 if the field is missing or negative. */
 uint64_t field_number(const cJSON *object, const char *key);

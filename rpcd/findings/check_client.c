@@ -63,8 +63,8 @@ static void check_engine(struct doctor_report *r, const struct conductor_status 
         doctor_pass(r, FINDING_ENGINE_UNUSABLE, "the Engine API accepts this conductor's JWT");
 }
 
-/* Reports a hard fork that this release does not know. Once the fork is active, the finding is only advice, because a
- * chain with custom forks would otherwise never pass doctor. */
+/* Reports a hard fork that this release does not know. The finding is a warning until the fork activates. Afterwards it
+ * is only advice, because a chain with custom forks would otherwise never pass doctor. */
 static void check_forks(struct doctor_report *r, const struct conductor_status *s)
 {
     const time_t activation = (time_t)s->unknown_fork.time_s;
@@ -86,9 +86,9 @@ static void check_forks(struct doctor_report *r, const struct conductor_status *
             s->unknown_fork.name, when);
 }
 
-/* Reports a block that is too large to replay through op-node's RPC. The block's payload is retained, so the fix
- * mentions discarding the block only as a last resort. It omits that option if consensus gives no recovery advice,
- * which means that another op-node has the block. */
+/* Reports a block that is too large to replay through op-node's RPC. The block's payload is retained, so the suggested
+ * fix is to replay it through --engine.rpc, and discarding the block is only a last resort. That last resort is not
+ * mentioned if consensus gives no recovery advice, which means that another op-node has the block. */
 static void report_too_large(struct doctor_report *r, const struct conductor_status *s)
 {
     char fix[DOCTOR_FIX_SIZE];
@@ -145,8 +145,8 @@ static void check_fault(struct doctor_report *r, const struct conductor_status *
     }
 }
 
-/* Checks a consensus client that does not notice when an L1 reorg orphans its blocks. Reports if the conductor has no
- * L1 endpoint to detect the reorg with, and if the client is on orphaned blocks now. */
+/* Checks a consensus client that does not notice when an L1 reorg orphans its blocks. Adds one finding if the conductor
+ * has no L1 endpoint to detect the reorg with, and another if the client is on orphaned blocks now. */
 static void check_orphaned_blocks(struct doctor_report *r, const struct conductor_status *s)
 {
     const char *name = client_of(s->client.kind)->name;

@@ -90,8 +90,8 @@ static void check_commits(struct doctor_report *r, const struct conductor_status
                    leader->id, leader->unsafe_head.number, s->consensus_head.number);
 }
 
-/* Reports a stall that no finding already in `r` explains. Only the leader knows its own wait reason, so without this
- * check a follower would describe a stalled chain as running. */
+/* Reports a stall that no finding already in `r` explains. The leader's wait reason would show the stall, but only the
+ * leader knows that reason. Without this check, a follower would describe a stalled chain as running. */
 static void check_progress(struct doctor_report *r, const struct conductor_status *s)
 {
     const struct member_status *leader = s->leader;
@@ -141,8 +141,9 @@ static void check_feature_level(struct doctor_report *r, const struct conductor_
                    "when you no longer need to be able to downgrade, upgrade that node or remove its --raft.max-level",
                    "%s keeps the cluster at feature level %" PRIu64 ", and this release supports level %" PRIu64, m->id,
                    m->level, s->highest_level);
-    /* A member that has announced no level is reported only if there is a leader. A restarted node learns the cluster's
-     * feature level only once a leader has committed the log, so s->level may be too low until then. */
+    /* A member that has announced no feature level is reported only if there is a leader. A restarted node learns the
+     * cluster's feature level only once a leader has told it which log entries are committed, so s->level may be too
+     * low until then. */
     else if (m->level == 0 && s->level < s->highest_level && s->has_leader)
         doctor_add(r, DOCTOR_WARNING, FINDING_FEATURE_LEVEL, "start that node. formats.md lists what each level adds",
                    "%s has not announced its feature level, so the cluster stays at level %" PRIu64 " of %" PRIu64,

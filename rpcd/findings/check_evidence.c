@@ -1,12 +1,13 @@
-/* Checks which members' op-nodes and L1 endpoints count as evidence, and whether a quorum could confirm an L1 reorg. */
+/* Checks that the reports of the members' op-nodes and L1 endpoints can be used as evidence, and that a quorum could
+ * confirm an L1 reorg. */
 #include "rpcd/findings/findings.h"
 #include "rpcd/report/phrase.h"
 
 #include <inttypes.h>
 #include <string.h>
 
-/* An L1 endpoint counts as stuck only if it exceeds both of these lags. Providers often differ by a block or two, and a
- * fast L1 adds many blocks between two checks. */
+/* An L1 endpoint counts as stuck only if it is behind the newest known L1 head by more than both of these limits.
+ * Providers often differ by a block or two, and a fast L1 adds many blocks between two checks. */
 #define ENDPOINT_LAG_MAX_BLOCKS 5
 #define ENDPOINT_LAG_MAX_S 30
 #define NAMES_SIZE 160

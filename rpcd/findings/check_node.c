@@ -51,8 +51,9 @@ static void check_processes(struct doctor_report *r, const struct conductor_stat
         doctor_pass(r, FINDING_PROCESS_DOWN, "all processes are running");
 }
 
-/* Checks the health of a node whose head is stale for an expected reason, such as a halt. Examines all failing health
- * checks, because s->health names only the first, so that the stale head could mask a real fault. */
+/* Checks the health of a node whose head is stale for an expected reason, such as a halt. s->health names only the
+ * first failing health check, which may be the stale head and would then mask a real fault. This function therefore
+ * examines all failing checks. */
 static void check_health_with_old_head(struct doctor_report *r, const struct conductor_status *s)
 {
     const uint32_t others = s->self->failing & ~HEALTH_BITS_OF_AGE;

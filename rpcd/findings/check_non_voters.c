@@ -63,7 +63,7 @@ void doctor_check_non_voters(struct doctor_report *r, const struct conductor_sta
             unready = m;
     }
     const struct member_status *non_voter = find_non_voter(s, ready >= 2);
-    /* Suggest nothing unless there is a leader and a quorum, because no membership change could be committed. */
+    /* Without a leader and a quorum, no membership change could be committed, so suggest none. */
     if (non_voter == NULL || !s->has_leader || s->reachable_voters < s->quorum)
         return;
     if (s->voters % 2 == 0) {

@@ -74,7 +74,8 @@ static void check_missing_blocks(struct doctor_report *r, const struct conductor
                    "the chain is stalled: no op-node has the blocks from %" PRIu64 " to %" PRIu64
                    ", and waiting will not bring them back. %s",
                    highest + 1, head, cost_of(s));
-    /* Releases up to 0.2.0 give no recovery advice, and set majority_head after any stall of 5 s. */
+    /* Releases up to 0.2.0 give no recovery advice. They report a head to rewind to (majority_head) after any stall of
+     * 5 s, which does not prove that blocks are lost. */
     else if (s->majority_head.is_known)
         doctor_add(r, DOCTOR_ERROR, FINDING_BLOCKS_LOST,
                    "wait until op-node has derived all batches from L1: this node's release cannot tell whether it "

@@ -58,9 +58,9 @@ static bool can_build(const struct member_status *leader)
 }
 
 /* Returns whether the consensus head has been unchanged for LIMIT_RECOVERY_MS and for two block times. The progress
- * deadline is not used, because it can grow to minutes. Just after a halt, the consensus head is as old as the halt, so
- * the result is false while a leader is still starting its sequencer. That exception does not apply if the leader
- * replaces one that missed its progress deadline. */
+ * deadline is not used, because it can grow to minutes. The result is false while the leader is still starting its
+ * sequencer, because when a halt ends, the head has been unchanged for the whole halt without any fault. That exception
+ * does not apply if the leader replaces one that missed its progress deadline. */
 bool expected_block_is_overdue(const struct conductor_status *s)
 {
     const bool is_starting = can_build(s->leader) && !s->leader->is_sequencing && s->leader->timeouts == 0;
@@ -72,9 +72,9 @@ static bool has_stale_unsafe_head(const struct member_status *m)
     return (m->failing & HEALTH_BIT(HEALTH_UNSAFE_LAG)) != 0;
 }
 
-/* Returns whether the member's unsafe head is stale only because the chain is catching up with the clock. If the member
- * reports that its own head is not catching up (is_behind), the result is true only while the leader's head is stale
- * too. The leader then builds at full speed, and a follower may be unable to keep pace. */
+/* Returns whether the member's unsafe head is stale only because the chain is catching up with the clock. A follower
+ * whose op-node also lags the consensus head (is_behind) is excused only while the leader's head is stale too. The
+ * leader then builds at full speed, and a follower may be unable to keep pace. */
 bool expected_catch_up(const struct conductor_status *s, const struct member_status *m)
 {
     const struct member_status *leader = s->leader;

@@ -32,7 +32,8 @@ bool expected_block_is_overdue(const struct conductor_status *s);
 bool expected_catch_up(const struct conductor_status *s, const struct member_status *m);
 /* Returns whether the member's op-node is down or hangs, so that its reported heads are outdated. */
 bool expected_outdated_heads(const struct member_status *m);
-/* Returns whether the member is ready, or would be ready without a halt, a drain or the chain's catching up. */
+/* Returns whether the member is ready, or is unready only for an expected reason: a halt, a drain, or a head that is
+ * stale while the leader builds the blocks missed during a halt or stall. */
 bool expected_ready(const struct conductor_status *s, const struct member_status *m);
 
 #endif

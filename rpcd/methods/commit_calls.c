@@ -17,8 +17,8 @@
 #include <strings.h>
 
 #define COMMITS_MAX 64
-/* rpcd holds a commit back while no leader is ready. It checks at this interval whether held commits can be sent to
- * consensus. */
+/* rpcd holds a commit back while no leader is known, or while this node leads but cannot commit, as during a leadership
+ * transfer. It checks at this interval whether held commits can be sent to consensus. */
 #define HOLD_PERIOD_MS 2
 /* The delay before a commit is sent again after a transient error from consensus. */
 #define RETRY_NS UINT64_C(5000000)

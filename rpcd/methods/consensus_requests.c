@@ -1,5 +1,5 @@
-/* The methods that consensus executes: membership changes, adopting a head, accepting a lost log tail, and computing
- * how many blocks such a command would discard. */
+/* The RPC methods that consensus executes: membership changes, adopting a head, accepting a lost log tail, and
+ * computing how many blocks an operator's command would discard. */
 #include "rpcd/core/channels.h"
 #include "rpcd/core/rpcd.h"
 #include "rpcd/methods/methods.h"
@@ -88,7 +88,8 @@ void change_member(struct rpc_call *call)
         rpc_reply_error(call, JSONRPC_INVALID_PARAMS, "invalid argument 1: want HOST:PORT of consensus, not a URL");
         return;
     }
-    (void)rpc_arg_u64(call, next, &op.version); /* A null argument leaves the version 0. */
+    /* A null argument leaves the expected membership version at 0, which matches any version. */
+    (void)rpc_arg_u64(call, next, &op.version);
     op.is_forced = rpc_arg_flag(call, next + 1);
     op.deadline_mono_ns = clock_mono_ns() + (MEMBER_TIMEOUT_MS - MARGIN_MS) * UINT64_C(1000000);
     ask_consensus(call, MSG_MEMBER_OP, &op, MEMBER_TIMEOUT_MS, on_answer);

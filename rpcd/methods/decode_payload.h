@@ -27,8 +27,9 @@ struct commit_record {
  * OC_ERANGE (too large) or OC_EFULL with an error message in `text`. */
 int commit_body_read(struct commit_record *ret, const void *data, size_t len, bool is_ssz, struct ring *ring,
                      uint64_t *memfd_bytes, char *text, size_t text_size);
-/* These three functions, called in order, do the work of commit_body_read for a very large JSON body, always with a
- * memfd. Only the second is slow. It touches no shared state, so it may run in a thread. */
+/* These three functions, called in order, decode a very large JSON body into a payload record in a new memfd. The first
+ * charges the record's largest possible size to *memfd_bytes, and the third gives back the unused part. Only the
+ * second, which parses the body, is slow. It touches no shared state, so it may run in a thread. */
 int commit_body_reserve(size_t len, uint64_t *memfd_bytes, char *text, size_t text_size);
 int commit_body_read_reserved(struct commit_record *ret, const void *data, size_t len, char *text, size_t text_size);
 void commit_body_trim_reservation(const struct commit_record *record, size_t len, uint64_t *memfd_bytes);

@@ -1,5 +1,5 @@
-/* Declares the handlers of the methods in rpc/method_table.h. Each handler answers its call, either at once or
- * later. */
+/* Declares the handlers of the methods in rpc/method_table.h. Each handler answers its call, either before it returns
+ * or later. */
 #ifndef OC_RPCD_METHODS_METHODS_H
 #define OC_RPCD_METHODS_METHODS_H
 

@@ -90,8 +90,9 @@ static void finish_round(struct payload_readers *all, int rc, const char *text)
         next = r->next;
         client_queue_add(&all->app->client_queue, CLIENT_QUEUE_OTHERS, answer, r);
     }
-    /* all->round is cleared only after the answers, because an answered client may call again at once. While all->round
-     * is set, that new call cannot start a request to consensus ahead of the calls that are already waiting. */
+    /* all->round is cleared only after all its calls are answered, because an answered client may immediately call
+     * again. While all->round is set, that new call cannot start a request to consensus ahead of the calls that are
+     * already waiting. */
     all->round = NULL;
     uv_timer_start(&all->expiry, on_expiry, KEEP_MS, 0);
     start_round(all);

@@ -9,9 +9,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* How long rpcd withholds a commit's error while it waits for the supervisor to kill the managed client. The timeout is
- * very long, because the supervisor may be hung, and the client would gossip the uncommitted block on receiving the
- * error. The client itself waits without a limit. */
+/* Some consensus clients gossip a block when its commit fails. This is how long rpcd withholds a commit's error while
+ * it waits for the supervisor to kill such a managed client. The timeout is very long, because the supervisor may be
+ * hung. The client itself waits for the answer without a limit. */
 #define KILL_TIMEOUT_MS UINT64_C(3600000)
 /* How long the managed client has to answer the admin call of probe_node before it is killed. A client that is merely
  * busy for longer is killed needlessly, which is safer than letting it gossip a refused block. */
@@ -62,14 +62,14 @@ static void on_probe(void *ctx, struct outbound_reply *result)
         kill_node(r);
 }
 
-/* Sends the managed client an admin call, to find out whether it is the sender of the refused commit. Returns whether
- * the admin call was sent. kona-node commits and serves admin calls in the same task, so it answers none while it waits
- * for a commit (see "commit hangs" in tests/contract). If it does answer, the commit came from another caller, and the
- * client need not be killed.
+/* Sends the managed consensus client an admin call, to find out whether it is the sender of the refused commit. Returns
+ * whether the admin call was sent. kona-node commits and serves admin calls in the same task, so it answers none while
+ * it waits for a commit (see "commit hangs" in tests/contract). If it does answer, the commit came from another caller,
+ * and the client need not be killed.
  *
  * Asking the execution client whether it has the block would not identify the sender, because gossip from a new leader
- * may already have replaced the block. Nor does the absence of the managed client's token, because the operator may
- * have given that client another conductor URL. */
+ * may already have replaced the block. A commit without the managed client's token may still come from that client,
+ * because the operator may have given the client a conductor URL without the token. */
 static bool probe_node(struct held_refusal *r)
 {
     static const char body[] = "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"admin_sequencerActive\",\"params\":[]}";
@@ -89,9 +89,9 @@ static bool must_hold(struct rpc_call *call, int rc)
      * is building, so consensus can adopt both blocks, and the client need not be killed. */
     if (rc == OC_EGAP || !is_caller_waiting(call))
         return false;
-    /* A malformed payload gets the managed client killed only if the commit has that client's token. The client sends
-     * such a payload only after a hard fork that this release does not know, whereas any other caller can send one at
-     * any time. */
+    /* For a malformed payload, the managed client is killed only if the commit carries that client's token. The client
+     * itself sends such a payload only after a hard fork that this release does not know, whereas any other caller can
+     * send one at any time. */
     if (rc == OC_ESYNTAX && !rpc_call_caller(call)->is_managed_node)
         return false;
     return !status_read_supervisor(&call->app->status, &supervisor) || supervisor.kills_node_on_refusal != 0;

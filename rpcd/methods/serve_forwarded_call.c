@@ -15,8 +15,8 @@ struct served {
     struct msg_call msg;
 };
 
-/* Sends the answer to a forwarded call to consensus, in a sealed memfd. If `answer` is NULL, the forwarding member
- * reports that the call was lost. */
+/* Answers a call that another member has forwarded, by passing `answer` to consensus in a sealed memfd. If `answer` is
+ * NULL, the forwarding member reports that the call was lost. */
 static void send_answer(struct rpcd *app, uint64_t ticket, const char *answer, size_t len)
 {
     int fd = answer != NULL ? fd_make_memfd("answer", 0) : -1;

@@ -7,7 +7,8 @@
 
 struct rpcd;
 
-/* Queues the forwarded call in a MSG_SERVE from consensus. Returns 0, or OC_EPROTO if the message is malformed. */
+/* Handles MSG_SERVE, in which consensus delivers a call that another member has forwarded, by queueing the call to be
+ * run. Returns 0, or OC_EPROTO if the message is malformed. */
 int serve_forwarded_call(struct rpcd *app, const struct chan_msg *msg);
 
 #endif

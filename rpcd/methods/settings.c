@@ -1,4 +1,5 @@
-/* conductor_settings and conductor_reload. The supervisor owns the settings, and returns the JSON result in a memfd. */
+/* Implements conductor_settings and conductor_reload. The supervisor owns the settings, so rpcd passes both calls to
+ * it, and receives the JSON result in a memfd. */
 #include "rpcd/core/channels.h"
 #include "rpcd/core/rpcd.h"
 #include "rpcd/methods/methods.h"

@@ -24,7 +24,8 @@ struct histogram {
 };
 
 void histogram_add(struct histogram *h, const struct histogram_buckets *buckets, double value);
-/* Converts a histogram of durations from the supervisor's shared page. The result uses buckets_of_calls. */
+/* Converts a histogram of durations from the supervisor's shared page. The bucket bounds of the result are
+ * buckets_of_calls. */
 struct histogram histogram_from_page(const struct page_histogram *page);
 /* Writes the bucket, sum and count series of a histogram. `labels` is empty or has the form `a="b",c="d"`. */
 void histogram_put(const struct histogram *h, const struct histogram_buckets *buckets, struct text *out,

@@ -1,4 +1,5 @@
-/* Log messages that the Go op-conductor also has use its exact text, because operators search their logs for it. */
+/* The flashblocks relay. Where the Go op-conductor has an equivalent log message, this file uses exactly the same text,
+ * because operators search their logs for it. */
 #include "rpcd/relay/relay.h"
 
 #include "shared/base/clock.h"

@@ -160,11 +160,12 @@ struct conductor_status {
 
     struct {
         uint64_t age_ms;
-        const char *from, *reason; /* `reason` is "" if no commit has been unreadable. */
+        /* `reason` is "" if no commit was rejected for its encoding, size or feature level. */
+        const char *from, *reason;
     } unreadable_commit;
 
-    /* Why a call of conductorctl did not reach the leader when the node that sent the status was asked to forward it.
-     * route_note_failure sets these fields, which are not part of the JSON. */
+    /* If conductorctl asked this node to forward a call to the leader and the call failed, the cause of the failure.
+     * These fields are not part of the JSON: conductorctl sets them with route_note_failure. */
     struct {
         bool is_rejected;
         enum reason_code reason;
@@ -178,8 +179,8 @@ struct conductor_status {
 /* Decodes a result of conductor_status. *ret borrows `json`, and this function replaces the control characters in the
  * strings of `json`. If `json` is NULL, ret->has_answered is false. */
 void conductor_status_decode(const cJSON *json, struct conductor_status *ret);
-/* Like conductor_status_decode, but for a result of conductor_clusterMembership, which has only the membership version
- * and the members' names, addresses and suffrage. */
+/* Decodes a result of conductor_clusterMembership, which has only the membership version and the members' names,
+ * addresses and suffrage. *ret borrows `json`, as with conductor_status_decode. */
 void conductor_status_decode_membership(const cJSON *json, struct conductor_status *ret);
 
 /* Explains why no leader is known, as a phrase that follows the node's name. Returns NULL if one is known. */

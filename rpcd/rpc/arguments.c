@@ -5,7 +5,8 @@
 
 bool rpc_arg_u64(const struct rpc_call *call, unsigned index, uint64_t *ret)
 {
-    /* A JSON null fails to decode. */
+    /* The type check accepts null for every argument. Here null fails to decode, and so counts as a missing
+     * argument. */
     return index < call->args.count && json_u64_decode(call->args.value[index], ret) == 0;
 }
 

@@ -28,7 +28,7 @@ struct rpc_exchange {
     struct json_walk batch;
     bool is_batch, is_running, is_answered;
     bool is_over_budget; /* The batch ends early, because its answers exceed the memory budget. */
-    /* Whether the batch's next call has been parsed, or does not exist. */
+    /* The state of the batch's next call: it is not parsed yet, it is parsed, or no call is left. */
     enum { NEXT_UNREAD, NEXT_READ, NEXT_NONE } next;
     struct rpc_call call; /* The current call. Calls are executed one at a time. */
     struct text out;
@@ -126,8 +126,8 @@ static void finish_call(struct rpc_call *call, int code, size_t result_bytes)
     if (!x->is_running && x->is_batch)
         client_queue_add(service->client_queue, CLIENT_QUEUE_OTHERS, exchange_run, x);
     else if (!x->is_running)
-        /* A call outside a batch bypasses the client queue, because only its answer remains to be sent, and op-node may
-         * be waiting for that answer. */
+        /* A call outside a batch is finished immediately instead of being queued, because only its answer remains to be
+         * sent, and op-node may be waiting for that answer. */
         exchange_run(x);
 }
 
@@ -340,8 +340,8 @@ static void read_next(void *ctx)
         read_call(&x->call, x->batch.value, &x->error);
 }
 
-/* Executes the calls of a request until one must wait for its answer, the client queue's time slice is used up, or all
- * calls are done. */
+/* Executes the calls of a request until one must wait for its answer, or all calls are done. A batch that uses up its
+ * time budget for this loop iteration is queued, and continues later (client_queue.h). */
 static void exchange_run(void *ctx)
 {
     struct rpc_exchange *x = ctx;
@@ -351,9 +351,9 @@ static void exchange_run(void *ctx)
             exchange_finish(x);
             return;
         }
-        /* In a large batch, each call is parsed in a thread, because a single call may make up most of the batch. A
-         * batch that begins with a commit is parsed on the event loop instead. That is fast enough, because batches are
-         * limited to JSONRPC_TEXT_MAX_BYTES. */
+        /* In a large batch, each call is parsed in a thread, because a single call may be large enough to hold up the
+         * event loop. A batch that begins with a commit has priority, and is parsed on the event loop instead. That is
+         * fast enough, because batches are limited to JSONRPC_TEXT_MAX_BYTES. */
         if (x->next == NEXT_UNREAD && x->body.len > CLIENT_QUEUE_LOOP_MAX_BYTES && !http_request_has_priority(x->req)) {
             client_queue_work(x->service->client_queue, CLIENT_QUEUE_OTHERS, x->body.len, read_next, exchange_run, x);
             return;

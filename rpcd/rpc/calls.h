@@ -1,6 +1,6 @@
 /* Serves JSON-RPC over HTTP. An exchange is one request, with a single call or a batch, whose calls are executed in
- * order. A handler must answer its call with exactly one of the functions named rpc_reply_…, either at once or
- * later. */
+ * order. A handler must answer its call with exactly one of the functions named rpc_reply_…, either before it returns
+ * or later. */
 #ifndef OC_RPCD_RPC_CALLS_H
 #define OC_RPCD_RPC_CALLS_H
 
@@ -22,7 +22,8 @@ struct rpc_call {
     struct jsonrpc_message msg;
     struct jsonrpc_args args;
     uint64_t start_ns; /* When parsing of the call began, on the monotonic clock. */
-    /* The caller's description for the event history. It is left empty for local calls that cannot cause an event. */
+    /* Who made the call, as text for the event history. It is empty if the call cannot cause an event, unless another
+     * member forwarded the call. */
     char who[WHO_SIZE];
 };
 typedef void (*rpc_handler_fn)(struct rpc_call *call);
@@ -38,7 +39,8 @@ struct rpc_service {
     void (*try_commit)(struct rpc_call *call, struct json_span payload);
     /* Counts and logs a commit that is refused before it reaches its handler. */
     void (*note_unreadable_commit)(struct rpcd *app, const struct http_request *req, const char *reason);
-    /* Counts an answered call in the metrics. See metrics_count_call for the parameters. */
+    /* Counts an answered call in the metrics. `method` is NULL if it is unknown, and `code` is the JSON-RPC error code
+     * or 0. */
     void (*count)(struct metrics *metrics, const struct method *method, int code, uint64_t took_ns,
                   uint64_t params_bytes, uint64_t result_bytes);
     struct metrics *metrics;
@@ -53,8 +55,8 @@ void rpc_serve_with_full_parse(struct rpc_call *call);
 /* Receives the JSON-RPC response to a forwarded call, and must free it. `answer` is NULL if memory ran out or the call
  * had no id. */
 typedef void (*rpc_done_fn)(void *ctx, char *answer, size_t len);
-/* Serves the call that a conductor_onMember request carries, with the permissions `access`. `text` must be well-formed
- * JSON, and must stay valid until `done` is called. */
+/* Serves a call that was forwarded to this member with conductor_onMember, with the permissions `access`. `text` must
+ * be well-formed JSON, and must stay valid until `done` is called. */
 void rpc_serve_forwarded(const struct rpc_service *service, struct json_span text, unsigned access, const char *who,
                          rpc_done_fn done, void *ctx);
 /* Returns whether conductor_onMember may run the method. If not, sets ret_error. */

@@ -19,7 +19,8 @@ struct client_queue_waiting {
 
 static void run(struct client_queue *t, enum client_queue_lane lane, client_work_fn fn, void *ctx)
 {
-    uint64_t outer_ns = t->started_ns; /* This is 0 unless nested work could not be queued for lack of memory. */
+    /* This is nonzero only inside other work, which happens if there was no memory to queue `fn`. */
+    uint64_t outer_ns = t->started_ns;
     uint64_t started_ns = clock_mono_ns();
     t->started_ns = started_ns;
     fn(ctx);
@@ -159,8 +160,8 @@ static void on_own_thread_done(uv_async_t *finished)
 }
 
 /* Starts a dedicated thread for a commit, and returns whether that worked. Takes ownership of `w` in either case.
- * libuv's pool is unsuitable, because run_in_background lowers the priority of the pool's threads, and they may not
- * raise it again. */
+ * libuv's pool is unsuitable, because run_in_background lowers the priority of the pool's threads, and an unprivileged
+ * thread cannot raise its priority again. */
 static bool start_own_thread(struct client_thread_work *w)
 {
     if (uv_async_init(w->queue->check.loop, &w->finished, on_own_thread_done) != 0) {

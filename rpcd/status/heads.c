@@ -31,8 +31,8 @@ static bool are_conflicting(const struct block_id *a, const struct block_id *b)
     return heads_is_known(a) && heads_is_known(b) && a->number == b->number && !block_id_equal(a, b);
 }
 
-/* Returns whether the member's op-node is on another branch than the leader's. The result is false if either status
- * report is stale, because that report may predate a reorg. */
+/* Returns whether the member's op-node is on another branch than the leader's. The result is false if the status report
+ * of either node is older than LIMIT_UNREACHABLE_MS, because that report may predate a reorg. */
 bool heads_are_forked(const struct page_consensus *c, const struct page_server *member)
 {
     const struct page_server *leader = NULL;
@@ -89,6 +89,6 @@ uint64_t heads_block_age_ms(const struct page_consensus *p, const struct msg_hea
     const uint64_t age_ms = mono_ms - min_u64(p->head_changed_ms, mono_ms);
     if (!block_id_equal(&h->unsafe_head, &p->head) || h->unsafe_timestamp == 0 || h->unsafe_timestamp >= wall_ms / 1000)
         return age_ms;
-    /* Block timestamps are whole seconds, so the age counts from the end of that second. */
+    /* Block timestamps are whole seconds, so the age counts from the end of the second that the timestamp names. */
     return max_u64(age_ms, wall_ms - (h->unsafe_timestamp + 1) * 1000);
 }

@@ -21,8 +21,8 @@ int status_set_page(struct status *s, const struct msg_page *page, int fd)
     struct page_reader *reader = page_open(fd, (enum proc_role)owner, bytes[owner]);
     if (reader == NULL)
         return -errno;
-    /* Let status_read_halt cache the halt state from the old page, because the new page stays empty until the restarted
-     * consensus process has read its log. */
+    /* Before the old consensus page is closed, let status_read_halt cache the halt state from it, because the new page
+     * stays empty until the restarted consensus process has read its log. */
     if (owner == ROLE_CONSENSUS)
         (void)status_read_halt(s);
     page_close(s->pages[owner]);

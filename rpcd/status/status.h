@@ -68,8 +68,8 @@ uint64_t status_leading_term(const struct status *s, uint64_t previous);
  * An op-node that is stopped before it has built its first block calls conductor_leader once. If the result is true, it
  * waits for that block without a deadline, even after SIGTERM. The result is therefore always false in two cases:
  *
- * - op-conductor has begun to shut down, so that no process may be left to commit the block.
- * - The conductor is stopping a sequencer that is not on the consensus head, whose commit would be refused.
+ * - op-conductor has begun to shut down. The processes that would commit the block may soon be gone.
+ * - This node leads and is stopping its sequencer. The stop would wait for a block whose commit may be rejected.
  *
  * Without an override, the result is also false whenever another node may already lead: after this node was suspended,
  * and once a transfer target has been told to campaign. */

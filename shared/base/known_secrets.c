@@ -12,7 +12,8 @@
  * addresses (40 digits) and the public keys of peers (128 digits). */
 #define KEY_DIGITS_MIN 56
 #define KEY_DIGITS_MAX 72
-/* Shorter strings are not treated as secrets, because redacting them would also overwrite harmless words. */
+/* The minimum lengths of an API key in a URL, and of a password or another value that is named as a secret. Shorter
+ * strings are not treated as secrets, because redacting them would also overwrite harmless words. */
 #define URL_KEY_MIN_CHARS 20
 #define NAMED_MIN_CHARS 12
 

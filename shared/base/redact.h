@@ -32,9 +32,9 @@ const char *redact_value(enum secrecy secrecy, const char *value, char *ret, siz
 bool redact_looks_like_path(const char *value);
 
 #define REDACT_TEXT_SIZE(len) (3 * (size_t)(len) + 1)
-/* Copies `len` bytes of text to `ret`, and redacts each URL in the text as for SECRET_IN_URL. Valid JSON stays valid.
- * Appends a NUL, and returns the length without the NUL. The output is never truncated if `size` is at least
- * REDACT_TEXT_SIZE(len). */
+/* Copies `len` bytes of text to `ret`, and redacts all but the scheme, host and port of each URL in the text. Valid
+ * JSON stays valid. Appends a NUL, and returns the length without the NUL. The output is never truncated if `size` is
+ * at least REDACT_TEXT_SIZE(len). */
 size_t redact_text(const char *text, size_t len, char *ret, size_t size);
 
 #endif

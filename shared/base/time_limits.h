@@ -21,8 +21,8 @@ struct base_intervals {
     uint64_t check_ms;    /* The time between health checks (--healthcheck.interval). */
 };
 
-/* op-node's timeout for a commit, which is also its pause after a failed commit. The conductor expects op-node to
- * respond within the same time. */
+/* op-node's timeout for a commit call, which is also how long op-node waits after a failed commit. The conductor
+ * expects op-node to respond within the same time. */
 #define LIMIT_RESPONSE_MS UINT64_C(1000)
 /* The block time of most chains. It is assumed until op-node reports its block time or the conductor has measured
  * it. */
@@ -38,9 +38,9 @@ struct base_intervals {
 #define LIMIT_REPORT_AGE_MS (LIMIT_RESPONSE_MS + 5 * LIMIT_REPORT_INTERVAL_MS / 2)
 /* A member from which no message has arrived for this long is shown and logged as unreachable. */
 #define LIMIT_UNREACHABLE_MS UINT64_C(2000)
-/* Another server's report counts for this long, as evidence about the chain and as a sign that the server and its
- * cluster are alive. A rejected block or a higher head must therefore persist for this long before consensus acts on
- * it. */
+/* A server's status report counts as evidence about the chain for this long after it arrived. Likewise, any contact
+ * with a server or with another cluster shows for this long that it is alive. Consensus waits equally long before it
+ * discards a block that op-nodes reject, or adopts a higher head, so that older reports have expired by then. */
 #define LIMIT_EVIDENCE_MS UINT64_C(5000)
 /* A candidate defers to a voter with a higher --raft.priority only if that voter's status report is younger than
  * this. */
@@ -79,7 +79,7 @@ static inline uint64_t limit_health_age_ms(const struct base_intervals *p)
 }
 
 /* While a health check keeps a node from being ready, healthd repeats the check sooner than --healthcheck.interval. The
- * pause doubles from LIMIT_RECHECK_FIRST_MS up to LIMIT_RECHECK_MAX_MS. */
+ * time between those checks doubles from LIMIT_RECHECK_FIRST_MS up to LIMIT_RECHECK_MAX_MS. */
 #define LIMIT_RECHECK_FIRST_MS UINT64_C(1000)
 #define LIMIT_RECHECK_MAX_MS UINT64_C(5000)
 /* The minimum time between two restarts of a hanging op-node doubles up to this value. */
@@ -89,7 +89,8 @@ static inline uint64_t limit_health_age_ms(const struct base_intervals *p)
 
 /* Slow blocks, failures as leader, and hangs of op-node or rpcd influence decisions for this long. */
 #define LIMIT_HISTORY_MS UINT64_C(600000)
-/* A leader that is as slow as its predecessor is not replaced for a stale head for this long. */
+/* If the previous leader's blocks were slow, the cause may affect all nodes. A stale unsafe head then causes no
+ * leadership transfer for this long. */
 #define LIMIT_SHARED_SLOWDOWN_MS UINT64_C(300000)
 /* A leader whose op-node is resetting or catching up has this long to recover. Within this time, L1 produces a block
  * and op-node polls L1 again. */
@@ -99,18 +100,20 @@ static inline uint64_t limit_health_age_ms(const struct base_intervals *p)
 #define LIMIT_AWAIT_REORG_MS UINT64_C(3000)
 /* Every op-node with a working L1 endpoint notices a change on L1, such as a reorg, and acts on it within this time. */
 #define LIMIT_L1_NOTICE_MS UINT64_C(30000)
-/* An op-node's rewind counts as evidence of an L1 reorg for this long. That is enough for two other nodes in turn to
- * lead, notice the reorg and reset. */
+/* An op-node's rewind counts as evidence of an L1 reorg for this long. That leaves time for two other nodes, one after
+ * the other, to become the leader, notice the reorg and rewind too. */
 #define LIMIT_REWIND_EVIDENCE_MS (4 * LIMIT_L1_NOTICE_MS)
 /* Blocks that a rewind has discarded can be adopted again only after a stall of this length. During a shorter stall, an
  * op-node that is still on those blocks may simply not have noticed the L1 reorg yet. */
 #define LIMIT_READOPT_MS (2 * LIMIT_L1_NOTICE_MS)
-/* After a stall of this length, consensus looks for the cause among the op-nodes' heads. A leader then also accepts a
- * transfer target whose op-node has diverged. */
+/* Once a stall has lasted this long, consensus examines the op-nodes' heads for its cause, and may adopt a higher head
+ * that a quorum reports. A leader then also accepts a transfer target whose op-node has diverged from the committed
+ * chain. */
 #define LIMIT_NO_BLOCK_MS UINT64_C(10000)
 /* The next two limits are measured by L1 timestamps, because a number of blocks means little on a fast L1. A block's
  * payload is retained for LIMIT_SAFE_MARGIN_S (one Ethereum epoch) after the block has become safe. LIMIT_RESET_AGAIN_S
- * is the first pause between two resets of op-node, which doubles nine times, to four epochs. */
+ * is the minimum time between the first two resets of op-node. That time doubles with each further reset, up to four
+ * Ethereum epochs. */
 #define LIMIT_SAFE_MARGIN_S UINT64_C(384)
 #define LIMIT_RESET_AGAIN_S UINT64_C(3)
 /* On a fast L1, the last known head of --l1.rpc can be this old without any fault, because healthd limits its L1
@@ -137,15 +140,15 @@ static inline uint64_t limit_failover_delay_ms(const struct base_intervals *p)
  * further failure, up to LIMIT_BACKOFF_MAX_MS. */
 #define LIMIT_BACKOFF_FIRST_MS UINT64_C(5000)
 #define LIMIT_BACKOFF_MAX_MS UINT64_C(60000)
-/* Returns the write time above which a disk is slow: the two writes that a vote needs no longer fit into the election
- * timeout. */
+/* Returns the write time above which a disk counts as slow. An election needs two consecutive writes, of the
+ * candidate's own vote and then of another voter's, and on a slow disk they no longer fit into the election timeout. */
 static inline uint64_t limit_slow_disk_ms(const struct base_intervals *p)
 {
     return p->election_ms / 2;
 }
 
-/* A fault that builds up slowly, such as a lagging L1 head, must last this long to cause a transfer. A leader must also
- * run this long without a fault before that fault counts as cured. */
+/* A fault that builds up slowly, such as a lagging L1 head, must last this long to cause a leadership transfer. After a
+ * transfer for any fault, that fault counts as cured only once a leader has been free of it for this long. */
 #define LIMIT_LASTING_FAULT_MS LIMIT_L1_NOTICE_MS
 
 /* ---- starting and stopping the sequencer ---- */
@@ -153,18 +156,18 @@ static inline uint64_t limit_slow_disk_ms(const struct base_intervals *p)
 /* The first backoff after a failed sequencer start, sequencer stop, replay or leadership transfer. It doubles with each
  * failure, up to a maximum that differs for each of the four. */
 #define LIMIT_RETRY_MS UINT64_C(100)
-/* Each step of a sequencer start has LIMIT_START_MS, plus LIMIT_POST_MS for each block that is replayed before the
- * start. */
+/* The timeout of each step of a sequencer start is LIMIT_START_MS, plus LIMIT_POST_MS for each block that is replayed
+ * before the start. */
 #define LIMIT_START_MS UINT64_C(2000)
 #define LIMIT_POST_MS UINT64_C(100)
 /* Returns the time that a command to op-node needs for sync status calls, if one call takes `status_ms`. The command
- * makes one call before and one after it posts blocks, and each may be queued behind a call of the health check. */
+ * makes one call before and one after it replays blocks, and each may be queued behind a call of the health check. */
 static inline uint64_t limit_status_calls_ms(uint64_t status_ms)
 {
     return 4 * min_u64(status_ms, LIMIT_START_MS);
 }
-/* The timeout for stopping the sequencer before an urgent transfer. op-node answers a stop only when its current commit
- * has ended, and an urgent transfer does not wait for that. */
+/* The timeout for stopping the sequencer before an urgent leadership transfer. It is short, because op-node answers a
+ * stop request only after its current commit call has ended, and an urgent transfer must not wait that long. */
 #define LIMIT_URGENT_STOP_MS UINT64_C(100)
 /* The timeout of a leadership transfer, before any allowance for the target's disk. */
 #define LIMIT_TRANSFER_MS LIMIT_RESPONSE_MS
@@ -175,7 +178,8 @@ static inline uint64_t limit_status_calls_ms(uint64_t status_ms)
 #define LIMIT_SUCCESSOR_POLL_MS UINT64_C(5)
 /* After transferring leadership, a stopping conductor waits at most this long for another node to sequence. */
 #define LIMIT_SUCCESSOR_WAIT_MS LIMIT_REPORT_AGE_MS
-/* After its execution client has rewound, a running sequencer gets no commit permit for at most this long. */
+/* If the execution client rewinds while the sequencer is running, the commit permit is withheld until that client has
+ * reached the consensus head again, but at most for this long. */
 #define LIMIT_EL_REWIND_MS LIMIT_NO_BLOCK_MS
 /* In a planned leadership transfer, the leader's relay stops forwarding flashblocks after the leader's last block. It
  * resumes after this time at the latest. */
@@ -189,10 +193,11 @@ static inline uint64_t limit_status_calls_ms(uint64_t status_ms)
 /* The time allowed for gossip to deliver a block and for op-node to execute it. Afterwards, the conductor replays the
  * block. */
 #define LIMIT_GOSSIP_MS UINT64_C(700)
-/* A block received by gossip shows for this long that gossip works. */
+/* After op-node has received a block by gossip, gossip is assumed to work for this long. */
 #define LIMIT_GOSSIP_WORKS_MS LIMIT_NO_BLOCK_MS
-/* A follower that has found gossip missing replays blocks at once for LIMIT_GOSSIP_RETEST_MS, and then tests gossip
- * again. A follower that is catching up does the same for LIMIT_GOSSIP_CATCH_UP_MS. */
+/* A follower that has found that gossip does not deliver blocks replays them without waiting for gossip. It does so for
+ * LIMIT_GOSSIP_RETEST_MS, and then waits for gossip again to see whether it has recovered. A follower that is catching
+ * up skips the wait for LIMIT_GOSSIP_CATCH_UP_MS. */
 #define LIMIT_GOSSIP_RETEST_MS LIMIT_L1_NOTICE_MS
 #define LIMIT_GOSSIP_CATCH_UP_MS LIMIT_NO_BLOCK_MS
 /* op-node's gossip validation drops blocks that are over 60 s old, or over 5 s ahead of its clock. The conductor

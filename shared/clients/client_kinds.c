@@ -68,8 +68,8 @@ enum client_kind client_kind_detect(const char *user_agent, const char *version)
             (user_agent[len] == '\0' || strchr("/- ", user_agent[len]) != NULL))
             return (enum client_kind)kind;
     }
-    /* op-node reports no user agent for itself. Its version begins with "v", while the other clients' versions begin
-     * with a digit. */
+    /* op-node leaves userAgent empty in its answer to opp2p_self, so it is recognized by its version. That begins with
+     * "v", while the other clients' versions begin with a digit. */
     bool has_agent = user_agent != NULL && *user_agent != '\0';
     return !has_agent && version != NULL && *version == 'v' ? CLIENT_OP_NODE : CLIENT_UNKNOWN;
 }

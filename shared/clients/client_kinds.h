@@ -84,7 +84,8 @@ enum client_error {
     CLIENT_ERROR_UNRECOGNIZED, /* The error is not a known one, so only the client's state shows what happened. */
     CLIENT_ERROR_RUNNING,
     CLIENT_ERROR_STOPPED,
-    /* The sequencer is not on the requested head. It may just lag behind the head that optimism_syncStatus reports. */
+    /* The sequencer is not on the requested head. This can be temporary, because the sequencer may learn of a new head
+     * later than optimism_syncStatus reports it. */
     CLIENT_ERROR_OTHER_HEAD,
     CLIENT_ERROR_NOT_LEADER,
     CLIENT_ERROR_KNOWN_BLOCK,

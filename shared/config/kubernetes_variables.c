@@ -6,8 +6,8 @@
 #define OURS "OP_CONDUCTOR"
 #define HOST "_SERVICE_HOST="
 
-/* Returns whether `rest`, the part of an entry after the service's name, has one of the forms that Kubernetes
- * generates. */
+/* Returns whether `rest`, the part of an environment entry "NAME=VALUE" after the service's name, has one of the forms
+ * that Kubernetes generates for a service. */
 static bool matches_form(const char *rest)
 {
     static const char *const forms[] = {
@@ -28,9 +28,9 @@ static bool has_service(char *const envp[], const char *name, size_t len)
     return false;
 }
 
-/* An entry counts as injected by Kubernetes only if it has one of the generated forms and the environment also has the
- * variable <service>_SERVICE_HOST for the same service. Without the second check, an operator's mistaken
- * OP_CONDUCTOR_RPC_PORT=tcp://… would be ignored instead of rejected. */
+/* An environment variable counts as injected only if it has one of the forms that Kubernetes generates for a service,
+ * and the environment also has the variable <service>_SERVICE_HOST for the same service. Without the second check, an
+ * operator's mistaken OP_CONDUCTOR_RPC_PORT=tcp://… would be ignored instead of rejected. */
 bool kubernetes_variable_is_injected(const char *entry, char *const envp[])
 {
     if (strncmp(entry, OURS, strlen(OURS)) != 0)

@@ -115,7 +115,8 @@ struct config_rpcd {
     char execution_rpc[CONFIG_URL_SIZE];
     uint64_t max_body_bytes;
     uint64_t commit_timeout_ms; /* The time limit for a commit, measured from the first byte of its request. */
-    uint64_t commit_hold_ms;    /* How long a commit may wait for a leader. */
+    /* How long rpcd holds a commit during an election, a leadership transfer or a restart of consensus. */
+    uint64_t commit_hold_ms;
     uint32_t enable_proxy;
     uint32_t status_page;
     /* The number of entries in jwt_secrets, or 0 if authentication is off. New tokens are derived from the first

@@ -12,14 +12,14 @@
 #include <stdatomic.h>
 #include <string.h>
 
-/* The number of host names whose lookups are counted separately. It exceeds the number of names in a worker's
- * configuration. Any further names share the last name's counter. */
+/* The maximum number of host names that each have their own count of DNS lookups. It exceeds the number of names in a
+ * worker's configuration. Any further names share the last name's counter. */
 #define NAMES_MAX 16
 
 struct name {
     struct url_server server;
     unsigned started_count; /* The lookups of this name in the current batch, up to NAME_LOOKUPS_BATCH. */
-    atomic_bool is_probing; /* The test lookup that was started after the previous batch has not returned. */
+    atomic_bool is_probing; /* This module's own lookup of the name (probe()) is still running. */
 };
 
 static struct name *find_name(const struct url_server *server)

@@ -5,8 +5,8 @@
 
 #include <curl/curl.h>
 
-/* The lookups of each host name are counted in batches of this size. libcurl starts a thread for each lookup, and at
- * most about two batches of those threads can be pending for one name (see name_lookups.c). */
+/* libcurl starts a thread for each DNS lookup. To limit those threads, the lookups of each host name are counted in
+ * batches of this size, and at most about two batches may be pending for one name (see name_lookups.c). */
 #define NAME_LOOKUPS_BATCH 32
 
 /* Configures a libcurl handle so that a request to `url` can end without waiting for its pending DNS lookup. If too

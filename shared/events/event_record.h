@@ -27,7 +27,7 @@
  *   LEADERSHIP    `subject` became the leader, or is "" if none is known. `code` is 1 if this node leads.
  *   DECISION      The conductor decided on the action `subject`. `text` is the reason, and `detail` the inputs.
  *   SEQ_START     The conductor started the sequencer after replaying `count` payloads. `code` is 0 or the error.
- *   SEQ_ADOPT     The same as SEQ_START, for a sequencer that was already running.
+ *   SEQ_ADOPT     The conductor accepted a sequencer that was already running. The fields are those of SEQ_START.
  *   SEQ_STOP      The conductor stopped the sequencer.
  *   SEQ_SEEN      op-node reported that it is sequencing (`code` 1) or is not (`code` 0).
  *   TRANSFER      This node transferred leadership to `subject`.
@@ -37,8 +37,9 @@
  *   READY         The node's readiness changed. `code` is an enum ready_reason, and `text` describes it.
  *   MEMBERSHIP    The membership changed. `count` is its version, and `detail` lists the members.
  *   OPERATOR      An operator made the request `subject`. `text` has its arguments, or the error if `code` is not 0.
- *   HEAD          An unsafe head moved. `subject` is left, ahead, rewound, withdrawn or adopted. `code` is an enum
- *                 evidence_kind.
+ *   HEAD          `subject` is "left" or "ahead" if a block was rejected, because op-node had left the committed chain
+ *                 or was ahead of it. It is "adopted" or "rewound" if the consensus head moved without a commit, and
+ *                 "withdrawn" for a rewind of unacknowledged blocks only. `code` is an enum evidence_kind.
  *   CONTACT       Contact with the member `subject` was lost (`code` 0), or regained (`code` 1) after `duration_us`.
  *   REPAIR        The cluster automatically repairs the membership of `subject`. `text` describes the action.
  *   ORDER         `subject` is halt, pause, resume, drain or undrain. `text` is the reason or the member, and `detail`
@@ -80,7 +81,8 @@ enum event_kind {
 struct event_evidence {
     char attesting_voters[TEXT_SIZE]; /* The attesting voters' names, separated by ", ". JSON calls them `witnesses`. */
     uint32_t attesting_count, voters;
-    /* The two blocks that the evidence is about. Enum evidence_kind explains them for each kind. */
+    /* The block or L1 origin that the evidence speaks against, and the block that was found instead. The comments of
+     * enum evidence_kind give the exact meaning for each kind. */
     struct block_id lost, found;
 };
 
@@ -94,7 +96,7 @@ struct event_request {
 
 struct event_record {
     uint64_t sequence; /* The event's number, from 1 and without gaps. 0 marks an empty slot. */
-    uint64_t mono_ns;  /* The monotonic time, which is comparable only within one run. */
+    uint64_t mono_ns;  /* The monotonic time, which is comparable only between events with the same `run`. */
     uint64_t wall_ms;
     uint32_t run;  /* The number of the run, which increases with each start of op-conductor. */
     uint32_t kind; /* The event's enum event_kind. */
@@ -103,7 +105,9 @@ struct event_record {
     uint64_t duration_us; /* How long the event took, or 0 if it has no duration. */
     uint64_t count;
     int32_t code;
-    uint32_t repeats; /* How often this event has recently occurred, including the repeats that were not stored. */
+    /* How often the same event has recently occurred. This includes occurrences that were not stored, because only a
+     * few of an event's frequent repeats are. */
+    uint32_t repeats;
     uint64_t reserved;
     char subject[SERVER_ID_SIZE];
     char text[TEXT_SIZE];

@@ -3,7 +3,8 @@
  * functions from the loop's thread.
  *
  * The application can give requests priority, as rpcd does for commits. Priority requests have their own memory budget,
- * connection slots and read allowance, so that other clients can neither delay them much nor get them rejected. */
+ * connection slots and limit on the bytes read in each loop iteration, so that other clients can neither delay them
+ * much nor get them rejected. */
 #ifndef OC_SHARED_HTTP_SERVER_H
 #define OC_SHARED_HTTP_SERVER_H
 
@@ -49,9 +50,9 @@ struct http_server_options {
     uint32_t max_handshakes;
     bool keep_alive; /* If false, each connection serves only one request. */
     http_handler_fn handler;
-    /* Decides whether a request has priority, which gives it a memory budget and a read allowance separate from those
-     * of ordinary requests. It is called once per request, when the head and up to HTTP_PEEK_BYTES of the body have
-     * arrived. May be NULL. */
+    /* Decides whether a request has priority. Priority requests have their own memory budget, and their own limit on
+     * the bytes read in each loop iteration. The callback is called once per request, when the head and up to
+     * HTTP_PEEK_BYTES of the body have arrived. May be NULL. */
     bool (*has_priority)(void *ctx, struct http_request *req);
     /* While TLS is enabled, this is called after the head of each plaintext request from another machine. It returns
      * NULL to serve the request, or the text of a 403 response. If the callback is NULL, all plaintext requests are
@@ -96,8 +97,8 @@ void http_server_close(struct http_server *s);
 
 /* Returns the memory budget for unsent responses. The application also charges this budget for responses that it is
  * still building. If a large response does not fit the budget, http_respond_owned sends status 503 instead, and the
- * functions that copy the body close the connection. While responses are being refused, a shorter write timeout
- * disconnects the clients that do not read theirs. */
+ * http_respond functions that copy the body close the connection. While responses do not fit, the server shortens its
+ * write timeout, to free the memory held for clients that do not read their responses. */
 struct memory_budget *http_server_answer_budget(struct http_server *s);
 #define HTTP_TOO_MANY_ANSWERS "too many large answers at once: try again"
 

@@ -22,9 +22,10 @@ bool http_fairness_allow_read(struct http_conn *c)
     const uint64_t turn = c->server->turn;
     struct http_read_group *group = group_of(c);
     const bool was_served = c->read_turn >= group->round_start;
-    /* Only a priority connection may read repeatedly within one turn (loop iteration). Any other connection reads once,
-     * and then waits until every readable connection of its group has read too. That keeps the wait short for a new
-     * connection, whose first request may turn out to be a priority request. */
+    /* Only a priority connection, whose latest request had priority as a commit does, may read repeatedly within one
+     * turn (loop iteration). Any other connection reads once, and then waits until every readable connection of its
+     * group (enum http_read_class) has read too. That keeps the wait short for a new connection, whose first request
+     * may turn out to be a priority request. */
     const bool may_continue = c->has_priority && c->read_turn == turn;
     if (was_served && !may_continue)
         return false;

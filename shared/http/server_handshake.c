@@ -100,7 +100,8 @@ static void compute(uv_work_t *work)
 
 static void apply_step_result(struct http_conn *c, int result)
 {
-    http_tls_flush(c); /* After a failed handshake, the output is a TLS alert. */
+    /* Send the output even if the handshake has failed, because it is then a TLS alert for the client. */
+    http_tls_flush(c);
     if (result < 0)
         http_handshake_fail(c, tls_stream_error(c->tls));
     http_conn_set_reading(c, true);
@@ -181,7 +182,9 @@ void http_handshake_receive(struct http_conn *c, const char *data, size_t len)
     *step = (struct http_handshake_step){.work.data = step, .server = c->server, .conn = c, .tls = c->tls};
     memcpy(step->input, data, len);
     tls_stream_set_input(step->tls, step->input, len);
-    c->tls = NULL; /* The step owns the stream until it is done, so that two threads never use it at once. */
+    /* The handshake step owns the TLS stream until it is done, so that two threads never use the stream
+     * concurrently. */
+    c->tls = NULL;
     c->step = step;
     http_conn_set_reading(c, false);
     start_next_step(c->server);

@@ -38,7 +38,7 @@ struct http_read_group {
      * read once. */
     uint64_t round_start;
     size_t read_bytes; /* The bytes that the group has read in the current loop iteration. */
-    bool has_waiting;  /* The group's read limit blocked a connection that has not yet read in this round. */
+    bool has_waiting;  /* A connection still awaits its read in this round, because the group hit its read limit. */
 };
 
 #define HTTP_SOURCE_COUNT 251 /* Client addresses are hashed into this many buckets, called sources. */
@@ -132,7 +132,7 @@ struct http_conn {
     bool has_read_first_byte; /* The first byte, which distinguishes TLS from plaintext, has arrived. */
     bool is_send_shut_down;   /* The server has begun to shut down its sending side. */
     enum http_peer_location peer_location;
-    struct tls_stream *tls; /* NULL for plaintext, and while `step` owns the stream. */
+    struct tls_stream *tls; /* NULL for plaintext, and while a handshake step (`step`) owns the TLS stream. */
     unsigned source;        /* The hash bucket of the client's address, for scheduling handshakes. */
     bool has_had_step;
     struct http_handshake_step *step;         /* The queued or running TLS handshake step, or NULL. */
@@ -201,7 +201,8 @@ bool http_conn_is_established(const struct http_conn *c);
 
 /* ---- server_body.c ---- */
 #define HTTP_TOO_MANY_BODIES "too many large requests at once: try again"
-/* Calls options.has_priority for the connection's current request, unless the request is already classified. */
+/* Asks the callback options.has_priority whether the connection's current request has priority, and records the answer.
+ * Only the first call for each request has an effect. */
 void http_body_classify(struct http_conn *c);
 /* Appends bytes to the body of the connection's current request. Returns 0, or -1 if the request was rejected with
  * http_parse_refuse. */
@@ -215,13 +216,16 @@ void http_fairness_count_read(struct http_conn *c, size_t read_bytes);
 void http_fairness_end_turn(struct http_server *s);
 
 /* ---- server_handshake.c ---- */
-/* Switches the connection to TLS, or closes it if out of memory. May evict another handshake. */
+/* Switches the connection to TLS, or closes it if out of memory. If options.max_handshakes handshakes are already in
+ * progress, closes the connection of one of them. */
 void http_handshake_begin(struct http_conn *c);
-/* Queues a handshake step with a copy of the received bytes. The connection stops reading until that step has run. */
+/* Queues a handshake step, which processes a copy of the received TLS bytes in libuv's thread pool. The connection
+ * stops reading until that step has run. */
 void http_handshake_receive(struct http_conn *c, const char *data, size_t len);
 /* Reports the failed handshake to options.on_tls_failure, and closes the connection. */
 void http_handshake_fail(struct http_conn *c, const char *reason);
-/* Frees or detaches the connection's pending handshake step. Call this when the connection closes. */
+/* Frees the connection's queued TLS handshake step. A step that is already running in a thread is detached from the
+ * connection, and freed when it finishes. Call this when the connection closes. */
 void http_handshake_abandon(struct http_conn *c);
 
 /* ---- server_peer.c ---- */

@@ -51,8 +51,8 @@ short chan_want(const struct chan *c);
 void chan_set_phase(struct chan *c, enum msg_phase phase);
 
 /* Sends or queues a message. `body` is copied, and `fd` is borrowed, or -1 for none. Returns 0, OC_EFULL (the peer is
- * not reading), OC_ECLOSED, or OC_EPROTO (the message is not legal here, which is a bug). A rejected message is
- * logged. */
+ * not reading), OC_ECLOSED, or OC_EPROTO (messages.def does not allow this message on this channel now, which is a
+ * bug). A rejected message is logged. */
 int chan_send(struct chan *c, enum msg_type type, uint64_t request_id, const void *body, int fd);
 
 /* chan_step sends the queued messages, then receives at most CHAN_BATCH messages and calls the handler for each. More

@@ -21,8 +21,8 @@ struct polled_socket {
 
 static void schedule_wake(struct curl_transfer *t)
 {
-    /* `t` is NULL for libcurl's internal handles. Outside drive(), libcurl gets here only for a request that is being
-     * closed. Neither needs to be woken. */
+    /* Two kinds of request need no wake-up. `t` is NULL for libcurl's internal handles. Outside
+     * curl_multi_socket_action, libcurl's callbacks call this function only for a request that is being closed. */
     if (t == NULL || !t->client->is_driving)
         return;
     for (const struct curl_transfer *noted = t->client->to_wake; noted != NULL; noted = noted->next_to_wake)

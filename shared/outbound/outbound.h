@@ -29,7 +29,7 @@ struct uv_loop_s;
 /* Settings for all requests to one URL. A URL that uses only the defaults needs no entry. */
 struct outbound_endpoint {
     const char *url;
-    const uint8_t *jwt_secret; /* If not NULL, each HTTP request carries a new Engine API token. */
+    const uint8_t *jwt_secret; /* If not NULL, each HTTP request carries a new JWT signed with this secret. */
     const char *proxy;         /* The URL of a proxy to tunnel through, or NULL or "" for none. */
     const char *no_proxy;      /* Hosts that bypass the proxy, as in NO_PROXY. Loopback always bypasses it. */
     /* The server is a third-party RPC provider. Requests to it accept gzip and follow redirects. If it closes an idle

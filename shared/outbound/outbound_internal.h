@@ -15,8 +15,10 @@ struct outbound {
     struct outbound_call *calls; /* The unfinished calls, oldest first. */
     struct pooled_stream *pool;  /* The WebSocket and IPC connections, newest first. */
     struct polled_socket *sockets;
-    struct curl_transfer *to_wake; /* The requests that libcurl must process once more (see wake_transfers). */
-    bool is_driving;               /* True during a call of curl_multi_socket_action. */
+    /* The requests that have just begun or ended a connection attempt. libcurl 7.88 may leave such a request asleep, so
+     * wake_transfers makes libcurl process it again. */
+    struct curl_transfer *to_wake;
+    bool is_driving; /* True during a call of curl_multi_socket_action. */
     CURLM *multi;
     uv_timer_t curl_timer, deadline_timer;
     uv_idle_t dispatcher;

@@ -1,4 +1,5 @@
-/* Decodes the bytes that a stream receives: first the WebSocket handshake response, then messages. */
+/* Splits the bytes that arrive on a WebSocket or IPC client connection (struct stream) into messages. On a WebSocket,
+ * the handshake response comes first. */
 #include "shared/outbound/stream.h"
 
 #include "shared/base/clock.h"
@@ -46,8 +47,8 @@ static void check_handshake(struct stream *s, const char *head)
         return;
     }
     s->state = STREAM_ENDED;
-    /* A status for an authentication failure, a rate limit or a server error is reported as a reply with that status,
-     * as it would be for an HTTP call. */
+    /* If the server rejects the handshake with an HTTP status for an authentication failure, a rate limit or a server
+     * error, that status is reported in the reply, as it would be for an HTTP call. */
     if ((status >= 401 && status <= 403) || status >= 429) {
         s->end.status = status;
         s->end.retry_after_ms = reply_parse_retry_after(handshake_find_header(head, "Retry-After"), clock_wall_ms());

@@ -60,8 +60,8 @@ __attribute__((target("avx2"))) static void decode_block(const char *hex, uint8_
     _mm256_storeu_si256((__m256i *)(void *)dst, packed);
 }
 
-/* Decodes in blocks of 32 output bytes, so `bytes` must be at least 32. If `bytes` is not a multiple of 32, the last
- * block overlaps the previous one. */
+/* Decodes in chunks of 32 output bytes, so `bytes` must be at least 32. If `bytes` is not a multiple of 32, the last
+ * chunk overlaps the previous one. */
 __attribute__((target("avx2"))) static int decode_avx2(const char *hex, size_t bytes, uint8_t *dst)
 {
     __m256i bad = _mm256_setzero_si256();

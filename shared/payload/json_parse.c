@@ -158,8 +158,9 @@ static bool is_unknown_payload_field(struct json_span name)
     return find_field(name) == FIELD_COUNT;
 }
 
-/* Returns whether this is an unknown envelope field that the record must preserve. A field whose name fails
- * is_plain_name is dropped instead of rejected, because earlier releases accept such envelopes. */
+/* Returns whether this is an unknown envelope field that the payload record must preserve. A field whose name has
+ * escapes or is not printable ASCII (see is_plain_name) is dropped. The envelope is not rejected for such a field,
+ * because earlier releases accept it. */
 static bool is_unknown_envelope_field(struct json_span name)
 {
     return !json_name_is(name, root_spec.name) && !json_name_is(name, "executionPayload") && is_plain_name(name);

@@ -39,8 +39,9 @@ static bool consume_rlp_item(struct bytes *from, struct bytes *ret_content)
     if (from->len == 0)
         return false;
     uint8_t tag = *from->at;
-    /* A tag below 0x80 is itself a one-byte string. Any other tag is the content's length plus 0x80 for a string, or
-     * plus 0xc0 for a list. A length of 55 + n means that the real length follows the tag, in n bytes. */
+    /* In RLP, a tag below 0x80 is itself a one-byte string. Any other tag is a number plus 0x80 for a string, or plus
+     * 0xc0 for a list. Up to 55, that number is the content's length. The number 55 + n means that the length follows
+     * the tag, in n bytes. */
     size_t skip = 0, len = 1;
     if (tag >= 0x80) {
         const bool is_list = tag >= 0xc0;

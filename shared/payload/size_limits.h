@@ -1,5 +1,5 @@
-/* The size limits of a payload. Anything larger is rejected. If you raise a limit, make sure that the largest record
- * still fits into ENTRY_PAYLOAD_MAX_BYTES (consensus/entries/entry.h). */
+/* The size limits of a payload. Anything larger is rejected. If you raise a limit, make sure that the largest payload
+ * record still fits into a Raft log entry (ENTRY_PAYLOAD_MAX_BYTES in consensus/entries/entry.h). */
 #ifndef OC_SHARED_PAYLOAD_SIZE_LIMITS_H
 #define OC_SHARED_PAYLOAD_SIZE_LIMITS_H
 

@@ -53,15 +53,15 @@ static inline bool chain_id_differs(const struct chain_id *a, const struct chain
 struct l1_view {
     struct block_id head;
     uint8_t parent_hash[HASH_SIZE];      /* The parent hash of `head`. */
-    struct block_id confirmed;           /* The newest origin that is on this view's L1 chain. */
-    struct block_id replaced;            /* The origin after `confirmed`, if this view has another block there. */
+    struct block_id confirmed;           /* The newest L1 origin of the committed chain that this view contains. */
+    struct block_id replaced;            /* The L1 origin after `confirmed`, if this view has another block there. */
     uint8_t replacement_hash[HASH_SIZE]; /* The hash that this view has in place of `replaced`. */
 };
 
 enum l1_endpoint {
     L1_ENDPOINT_NONE,        /* The member has no --l1.rpc. */
     L1_ENDPOINT_UNREACHABLE, /* --l1.rpc has not answered recently. */
-    L1_ENDPOINT_OTHER_CHAIN, /* --l1.rpc has the wrong chain ID, or none of the chain's L1 origins. */
+    L1_ENDPOINT_OTHER_CHAIN, /* --l1.rpc has the wrong chain ID, or none of the committed chain's L1 origins. */
     L1_ENDPOINT_OK,
     L1_ENDPOINT_COUNT
 };
@@ -73,11 +73,13 @@ struct chain_facts {
     struct block_id finalized; /* op-node's finalized_l2. */
     struct block_id ancestor;  /* The ancestor of op-node's unsafe head at msg_evidence_query.ancestor_number. */
     struct block_id invalid;   /* A block whose hash, according to op-node, does not match its contents. */
-    struct l1_view node_l1;    /* L1 as seen in op-node's L1 heads since their last gap or reorg. */
-    uint64_t l1_reorg_number;  /* The number of the last L1 head of op-node that contradicted an earlier one. */
-    uint64_t endpoint_state;   /* An enum l1_endpoint. */
-    uint64_t endpoint_id;      /* The chain ID that --l1.rpc reports. */
-    struct l1_view endpoint;   /* The view from --l1.rpc, which is valid only with L1_ENDPOINT_OK. */
+    /* The view of L1 that follows from the L1 heads which op-node has reported. It reaches back only to the last
+     * skipped head or L1 reorg. */
+    struct l1_view node_l1;
+    uint64_t l1_reorg_number; /* The height of op-node's last L1 head that contradicted an earlier one. */
+    uint64_t endpoint_state;  /* An enum l1_endpoint. */
+    uint64_t endpoint_id;     /* The chain ID that --l1.rpc reports. */
+    struct l1_view endpoint;  /* The view from --l1.rpc, which is valid only with L1_ENDPOINT_OK. */
 };
 
 /* How far an op-node has derived the chain from L1. */
@@ -91,8 +93,8 @@ struct derivation_report {
 /* Further details about --l1.rpc: the timestamp of its head, and whether it is rate-limited. */
 struct endpoint_report {
     uint64_t head_timestamp;
-    /* If the last request exceeded a rate limit or quota, this is its JSON-RPC error code or, failing that, its HTTP
-     * status. */
+    /* If the last request exceeded the provider's rate limit or quota, this is the response's JSON-RPC error code or,
+     * failing that, its HTTP status. Otherwise it is 0. */
     int64_t quota_code;
 };
 
@@ -103,8 +105,8 @@ struct endpoint_report {
 #define L1_FINALITY_BLOCKS 128
 
 /* The deepest L1 reorg that the cluster can detect, in L1 blocks. It is the number of blocks that an L1 with four
- * blocks per second produces while Ethereum produces L1_FINALITY_BLOCKS. So many origins do not fit into one message.
- * struct msg_evidence_query therefore lists the ORIGINS_NEWEST_MAX newest ones, and samples the rest. */
+ * blocks per second produces while Ethereum produces L1_FINALITY_BLOCKS. One message cannot hold that many L1 origins,
+ * so struct msg_evidence_query lists the ORIGINS_NEWEST_MAX newest ones and only a sample of the rest. */
 #define ORIGINS_DEPTH_MAX (L1_FINALITY_BLOCKS * L1_SLOT_S * 4)
 #define ORIGINS_NEWEST_MAX L1_FINALITY_BLOCKS
 #define ORIGINS_STRIDE 64
@@ -113,17 +115,19 @@ struct endpoint_report {
 /* What consensus asks healthd to look up. healthd answers in the struct chain_facts of its health reports. */
 struct msg_evidence_query {
     uint64_t ancestor_number; /* The height for chain_facts.ancestor, or 0 if none is needed. */
-    uint64_t l1_id;           /* The L1 chain ID of the cluster's chain. */
-    uint64_t l1_number;       /* The highest L1 head that any member has. */
+    uint64_t l1_id;           /* The chain ID of the L1 on which the cluster's L2 chain builds. */
+    uint64_t l1_number;       /* The number of the highest L1 head that any member has reported. */
     /* A checksum that changes with each new sign of an L1 reorg, which makes healthd query --l1.rpc again. */
     uint64_t reorg_fingerprint;
-    uint64_t suspects_reorg; /* If set, a rewind may depend on --l1.rpc, so healthd ignores its request limit. */
+    /* Consensus suspects an L1 reorg, and may need --l1.rpc to prove it. healthd then lifts its own limit on the rate
+     * of requests to that endpoint. */
+    uint64_t suspects_reorg;
     uint64_t first_origin, origin_count;
-    /* The hashes of the chain's newest origins, from `first_origin` on. */
+    /* The hashes of the committed chain's newest L1 origins, starting at the L1 block number `first_origin`. */
     uint8_t origins[ORIGINS_NEWEST_MAX][HASH_SIZE];
-    /* A sample of older origins, in ascending order: one from each group of ORIGINS_STRIDE consecutive origins. The
-     * group that holds the newest origin found on --l1.rpc is listed in full, because a deep reorg must begin just
-     * above that origin. */
+    /* A sample of older L1 origins, in ascending order: one from each group of ORIGINS_STRIDE consecutive origins. One
+     * group is listed in full: the one with the newest origin that healthd has found on --l1.rpc. If a deep L1 reorg
+     * has happened, it began just above that origin. */
     uint64_t older_count;
     struct block_id older[ORIGINS_OLDER_MAX];
 };
@@ -151,7 +155,7 @@ enum rewind_reason {
     REWIND_L1_REORG, /* The blocks' L1 origins were reorged out. */
     REWIND_BAD_HASH, /* The hash of the first discarded block does not match its contents. */
     REWIND_INVALID,  /* A quorum's clients reject the first discarded block. */
-    REWIND_MAJORITY, /* A quorum's op-nodes have other blocks instead. */
+    REWIND_MAJORITY, /* A quorum's op-nodes have other blocks in place of the discarded ones. */
     REWIND_OPERATOR, /* An operator ran adopt-head. */
     REWIND_REASON_COUNT
 };
@@ -184,15 +188,19 @@ struct evidence {
 
 /* The position of an op-node's unsafe head relative to the committed chain (consensus/rules/head_position.h). */
 enum head_position {
-    POSITION_ON_CHAIN, /* op-node is on the committed chain or ahead of it, or nothing shows otherwise. */
-    /* op-node rewound to the end of an epoch, and no evidence shows yet whether L1 still has the next origin. */
+    POSITION_ON_CHAIN, /* op-node is on the committed chain or ahead of it, or its position is unknown. */
+    /* op-node rewound to the last block of an epoch, and it is not yet known whether the L1 origin of the next
+     * committed block was reorged out. */
     POSITION_REWOUND,
     /* op-node rewound, and the block index lacks the L1 origin of the next block, so that origin cannot be checked. */
     POSITION_REWOUND_BELOW_INDEX,
     POSITION_BELOW_ORPHANED, /* op-node has left the orphaned blocks, but consensus has not discarded them yet. */
     POSITION_ON_ORPHANED,    /* op-node is on an orphaned block that consensus has not discarded yet. */
-    POSITION_ON_DISCARDED,   /* op-node is on a block that was discarded because L1 contradicted it. */
-    POSITION_DIVERGED, /* op-node is on another branch, or on a block that was discarded for a reason other than L1. */
+    /* op-node is on a block that was discarded because of an L1 reorg, or because a quorum's op-nodes have other blocks
+     * in its place (REWIND_L1_REORG or REWIND_MAJORITY). */
+    POSITION_ON_DISCARDED,
+    /* op-node is on another branch, or on a block that was discarded as invalid or by an operator. */
+    POSITION_DIVERGED,
 };
 
 #endif

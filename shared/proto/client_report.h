@@ -8,13 +8,13 @@
 enum client_fault {
     CLIENT_FAULT_NONE,
     CLIENT_FAULT_WEDGED,    /* The sequencer hangs on a block, and has left two stop calls unanswered. */
-    CLIENT_FAULT_NO_HEAD,   /* op-node has no head, and consensus has no block that would give it one. */
-    CLIENT_FAULT_TOO_LARGE, /* op-node lacks a block that is too large for a request. */
+    CLIENT_FAULT_NO_HEAD,   /* op-node has no head, and consensus has no payload whose replay would give it one. */
+    CLIENT_FAULT_TOO_LARGE, /* op-node lacks a block that is too large to replay in an RPC request. */
     /* A block that is too large for a request to op-node was sent to the execution client over the Engine API, but
      * op-node has not noticed that block. */
     CLIENT_FAULT_BLOCK_UNSEEN,
     CLIENT_FAULT_STUCK, /* op-node accepted replayed blocks, but its head has not moved. */
-    CLIENT_FAULT_GAP,   /* The execution client lacks blocks below op-node's head, and cannot be given them. */
+    CLIENT_FAULT_GAP,   /* The execution client lacks blocks below op-node's head that no replay can supply. */
     CLIENT_FAULT_COUNT
 };
 
@@ -35,7 +35,7 @@ struct client_report {
     struct block_id block; /* The block that `fault` refers to. */
     uint64_t block_bytes;  /* The size of that block, if it is too large. */
     uint64_t gas_limit;    /* The gas limit of the newest block, or 0 if unknown. */
-    uint64_t status_ms;    /* How long a sync status call takes, or 0 if the client answers from memory. */
+    uint64_t status_ms;    /* How long a sync status call takes, or 0 if op-node answers it quickly. */
     uint64_t silent_ms;    /* How long op-node has answered no call at all. */
     uint32_t has_engine;
     uint32_t engine; /* An enum engine_state. */

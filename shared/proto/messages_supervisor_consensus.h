@@ -25,7 +25,7 @@ struct msg_leadership {
     uint32_t head_valid;
     uint32_t fresh_bootstrap;    /* This node created the cluster, and no operator has resumed it yet. */
     uint32_t is_operator_choice; /* This node leads because an operator transferred leadership to it. */
-    uint32_t other_cluster;      /* An enum other_cluster. */
+    uint32_t other_cluster;      /* Whether this node's peers belong to another cluster (enum other_cluster). */
     uint64_t is_unstarted;       /* This node has --raft.initial-members, and no block in its log. */
     struct halt_drain_state halt_drain;
     struct block_id head;

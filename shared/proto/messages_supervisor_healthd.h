@@ -12,11 +12,11 @@
 /* The result of healthd's latest checks of op-node, the execution client and L1. */
 struct msg_health {
     uint32_t healthy;
-    uint32_t reason;            /* An enum health_reason. */
+    uint32_t reason;            /* The first failing check (enum health_reason), or HEALTH_OK. */
     uint32_t node_reachable;    /* op-node answered optimism_syncStatus. */
-    uint32_t conductor_enabled; /* An enum node_tristate. */
+    uint32_t conductor_enabled; /* An enum node_tristate, from admin_conductorEnabled. */
     uint32_t sequencer_active;  /* An enum node_tristate, from admin_sequencerActive. */
-    uint32_t el_syncing;        /* An enum node_tristate. */
+    uint32_t el_syncing;        /* An enum node_tristate: whether execution-layer sync is in progress. */
     uint32_t node_incarnation;  /* Counts the starts of the managed op-node. It is 0 for an unmanaged one. */
     uint32_t is_full_check;     /* 1 if this report follows a full check, and not a lighter update. */
     uint32_t node_gone;         /* op-node refused or closed the connections of the last full check. */
@@ -33,13 +33,14 @@ struct msg_health {
     uint64_t l1_timestamp;           /* The timestamp of `l1_head`, in seconds. */
     uint64_t l1_reorg_count;         /* How often an L1 head of op-node has contradicted an earlier one. */
     uint64_t l1_discontinuity_count; /* How often an L1 head has contradicted an earlier one or skipped blocks. */
-    /* healthd has read op-node's chain ID and peer ID, and no other process can have replaced that op-node since. */
+    /* healthd has read op-node's chain ID and peer ID, and has seen no sign since then that op-node was restarted or
+     * replaced. */
     uint64_t is_identified;
     uint64_t derived_l1;    /* The number of the L1 block up to which op-node has derived the chain. */
     uint64_t block_time_ms; /* The block time in the rollup config, which has whole seconds, or 0 if unknown. */
     struct block_id el_head;
-    /* Qualifies HEALTH_EL_GONE: calls to the execution client time out instead of being refused, so the client may only
-     * be overloaded. */
+    /* Calls to the execution client have timed out, as opposed to being refused. If HEALTH_EL_GONE is reported, the
+     * client may then be merely overloaded. */
     uint64_t el_times_out;
     uint64_t peer_count;
     /* The number of consecutive blocks without user transactions while the transaction pool kept growing. The value is
@@ -60,7 +61,7 @@ struct msg_health {
 struct msg_clock {
     uint32_t is_trusted;
     uint32_t reserved;
-    int64_t offset_ms; /* The median of this machine's time minus each peer's time. */
+    int64_t offset_ms; /* How far this machine's clock is ahead of the median of the members' clocks. */
 };
 
 struct msg_node_event {
@@ -73,7 +74,7 @@ enum node_verb {
     NODE_CMD_START = 1,         /* Call admin_startSequencer on `head`. */
     NODE_CMD_STOP,              /* Call admin_stopSequencer. */
     NODE_CMD_TAKEOVER,          /* Replay the missing payloads, wait until op-node has them, and start the sequencer. */
-    NODE_CMD_ACCEPT_RUNNING,    /* Replay and wait like NODE_CMD_TAKEOVER, but do not start the sequencer. */
+    NODE_CMD_ACCEPT_RUNNING,    /* Replay the missing payloads to a running sequencer, and wait until it has them. */
     NODE_CMD_RESET,             /* Reset the derivation pipeline, if `head` is still the L1 origin of op-node's head. */
     NODE_CMD_START_ON_OWN_HEAD, /* Stop the sequencer, and start it on op-node's own head if that is still `head`. */
     NODE_CMD_FOLLOW,            /* Replay the missing payloads to an op-node that does not sequence. */
@@ -102,15 +103,15 @@ enum node_rc {
     NODE_REFUSED,     /* op-node answered with an error. */
     NODE_MISMATCH,    /* op-node has another block at the height of the consensus head, or cannot reach that head. */
     NODE_AHEAD,       /* op-node's head is above the consensus head. */
-    NODE_GAP,         /* op-node lacks blocks below the exported payloads. */
+    NODE_GAP,         /* op-node lacks blocks whose payloads are not among those sent with the command. */
     NODE_TIMEOUT,     /* The deadline passed. */
     NODE_BAD_HASH,    /* The hash of a replayed block does not match its contents. */
     NODE_REWOUND,     /* op-node rewound to msg_node_result.head during the command. */
-    /* The next four results correspond to values of enum client_fault. */
+    /* healthd also reports each of the next four results as the enum client_fault of the same name. */
     NODE_NO_HEAD,
     NODE_TOO_LARGE,
     NODE_BLOCK_UNSEEN,
-    NODE_STUCK, /* As with NODE_TIMEOUT, the command's deadline has passed. */
+    NODE_STUCK, /* A replay cannot move op-node's head, and the client needs a restart to recover. */
     NODE_RC_COUNT
 };
 
@@ -119,12 +120,11 @@ struct msg_node_result {
     uint32_t rc;               /* An enum node_rc. */
     uint32_t sequencer_active; /* An enum node_tristate, for the state after the command. */
     uint32_t posted_count;
-    /* op-node's unsafe head after the command. For NODE_CMD_STOP it is op-node's answer, and for NODE_BAD_HASH the bad
-     * block. */
+    /* op-node's unsafe head after the command. For NODE_CMD_STOP it is the block that admin_stopSequencer returned. For
+     * NODE_BAD_HASH it is instead the replayed block whose hash is wrong. */
     struct block_id head;
-    struct block_id
-        /* For NODE_REWOUND, the first replayed block, if op-node reset before any sync status showed that block. */
-        first_posted;
+    /* For NODE_REWOUND, the first replayed block, if op-node reset before any sync status showed that block. */
+    struct block_id first_posted;
     /* The oversized block for NODE_TOO_LARGE and NODE_BLOCK_UNSEEN, or op-node's head for NODE_STUCK. */
     struct block_id large;
     uint64_t large_bytes;

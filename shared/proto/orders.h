@@ -39,7 +39,9 @@ enum order_verb {
 };
 
 struct order_command {
-    uint64_t verb; /* An enum order_verb. ORDER_VERB_NOOP only raises the cluster to LEVEL_ORDERS. */
+    /* An enum order_verb. ORDER_VERB_NOOP changes no orders, but its entry raises the cluster's feature level to
+     * LEVEL_ORDERS. */
+    uint64_t verb;
     char by[WHO_SIZE];
     char text[HALT_REASON_SIZE]; /* The reason for a halt, or the name of the member to drain or undrain. */
 };
@@ -50,14 +52,16 @@ enum pause_state {
     PAUSE_STATE_INITIAL,    /* The member was neither paused nor resumed since it started. */
     PAUSE_STATE_PAUSED,     /* The member was paused by conductor_pause. */
     PAUSE_STATE_RESUMED,    /* The member was resumed by conductor_resume. */
-    PAUSE_STATE_INACTIVE,   /* The member is a witness, or a flag, stop or drain keeps it from sequencing. */
+    PAUSE_STATE_INACTIVE,   /* The member is a witness, stopped, drained, or paused other than by conductor_pause. */
     PAUSE_STATE_COUNT
 };
 
 /* The halt and drain state of one member, as the orders define it. */
 struct halt_drain_state {
-    uint32_t halt;          /* An enum halt_kind. */
-    uint32_t was_unresumed; /* In a halt by pausing, the member had not been resumed when the halt was written. */
+    uint32_t halt; /* An enum halt_kind. */
+    /* In a halt by pausing, this is 1 if the member had not been resumed when the leader wrote the halt to the log. A
+     * resume of this member must then have come after the halt, and ends it. */
+    uint32_t was_unresumed;
     uint64_t halt_serial;
     uint64_t is_drained;
 };

@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* The readiness reason: why a node cannot sequence at once. */
+/* The readiness reason: why a node could not start to sequence immediately. */
 enum ready_reason {
     READY_OK,
     READY_UNKNOWN,
@@ -22,7 +22,7 @@ enum ready_reason {
     READY_NO_CONSENSUS, /* The consensus worker is down. */
     READY_NOT_MEMBER,   /* The node is not in its own Raft configuration. */
     READY_NO_LEADER,    /* The node has had no contact with a leader for a while. */
-    /* The remaining reasons are sent to peers. Releases that do not have them read them as READY_UNKNOWN. */
+    /* The reasons from here on are sent to peers. An earlier release that lacks one reads it as READY_UNKNOWN. */
     READY_SPLIT_BRAIN,     /* The cluster is new, and a sequencer outside the cluster builds the same chain. */
     READY_NO_RPC,          /* rpcd is down, unstable or cut off from consensus, so op-node cannot commit. */
     READY_AWAITS_EVIDENCE, /* op-node has rewound, and consensus waits for evidence of an L1 reorg. */

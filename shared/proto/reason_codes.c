@@ -13,9 +13,9 @@ static const char *const names[REASON_COUNT] = {
 #undef X
 };
 
-/* Maps phrases in the messages of published releases to codes. The first match wins. A message with OUTSIDE_KEEPS_LOG
- * or OUTSIDE_TOO_FEW can also quote why a peer rejected the connection, so those two rows come before the last three,
- * which match such rejections. */
+/* Gives the reason code for a message that arrived without one, such as a message from an earlier release, by a phrase
+ * in its text. The first match wins. A message that contains OUTSIDE_KEEPS_LOG or OUTSIDE_TOO_FEW can also quote why a
+ * peer rejected the connection, so those two rows come before the last three, which match such rejections. */
 static const struct {
     enum reason_source source;
     enum reason_code code;

@@ -1,4 +1,5 @@
-/* Operations that can discard blocks: their block loss, the recovery advice, and the messages that request them. */
+/* The operations that can discard blocks, the cost of such an operation (the blocks that it would discard), the
+ * recovery advice, and the messages that request an operation or its cost. */
 #ifndef OC_SHARED_PROTO_RECOVERY_H
 #define OC_SHARED_PROTO_RECOVERY_H
 
@@ -16,15 +17,17 @@ enum discard_operation {
 enum cost_bound {
     COST_EXACT,
     COST_AT_LEAST, /* The new head is on another branch, and the fork point is unknown. */
-    COST_AT_MOST,  /* Lost log entries need not be blocks, or an unreachable member may lack the blocks. */
+    /* The count is an upper bound. Either it counts lost log entries, which need not all be blocks, or it assumes that
+     * a member to be removed has the blocks, although that member has not reported its head. */
+    COST_AT_MOST,
     COST_UNKNOWN,
 };
 
 struct discard_cost {
-    uint64_t bound; /* An enum cost_bound, which qualifies `count`. */
+    uint64_t bound; /* An enum cost_bound, which says whether `count` is exact or a bound. */
     uint64_t first, count;
     uint64_t safe_count, finalized_count;
-    uint64_t recoverable_count; /* How many of the blocks are known to be recoverable without the operation. */
+    uint64_t recoverable_count; /* How many of the blocks are known to be recoverable if the operation is not run. */
     /* For each block source, an enum node_tristate that says whether it has some of the blocks. */
     uint64_t from_l1, from_member, from_retention;
     char text[COST_TEXT_SIZE]; /* The same information in sentences, for operators. */
@@ -45,15 +48,16 @@ struct recovery_advice {
     uint64_t state;       /* An enum recovery_state. */
     struct block_id head; /* The block from which the op-nodes could continue. */
     uint64_t is_advised;  /* A rewind to `head` is advised, so adopt-head needs no --force. */
-    /* `current_l1` is the L1 block that op-node is deriving from. It must pass `target_l1` before L1 is ruled out as a
-     * block source. */
+    /* `current_l1` is the L1 block that op-node is deriving from. `target_l1` is the L1 head at the time when the
+     * op-nodes' highest unsafe head stopped moving. Derivation must pass it before L1 is ruled out as a block
+     * source. */
     uint64_t current_l1, target_l1;
     uint64_t eta_s; /* The seconds until op-node passes `target_l1` or catches up, or 0 if unknown. */
-    /* The L1 origin of the first block that the rewind discards, or all zero if unknown. An operator can look it up on
-     * L1: if this origin was reorged out, every discarded block is orphaned. A later block's origin would not prove
-     * that. */
+    /* The L1 origin of the first block that a rewind to `head` would discard, or all zero if unknown. An operator can
+     * look it up on L1: if this origin was reorged out, every discarded block is orphaned. A later block's origin would
+     * not prove that. */
     struct block_id origin;
-    struct discard_cost cost; /* The block loss of a rewind to `head`. */
+    struct discard_cost cost; /* The blocks that a rewind to `head` would discard. */
 };
 
 /* An operator's adopt-head. At least one member must report `head` as its unsafe head. */

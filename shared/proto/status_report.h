@@ -14,8 +14,8 @@
 enum eligibility {
     ELIGIBILITY_UNREPORTED,      /* The node runs a release that does not report its eligibility. */
     ELIGIBILITY_NONE,            /* The node cannot sequence, or is not allowed to. */
-    ELIGIBILITY_BACKOFF,         /* The node has failed as leader in this stall, and is backing off. */
-    ELIGIBILITY_MAYBE,           /* The node may be able to sequence, but not at once. */
+    ELIGIBILITY_BACKOFF,         /* The node is failing or has just failed as leader, so others try first. */
+    ELIGIBILITY_MAYBE,           /* The node may be able to sequence, but not immediately. */
     ELIGIBILITY_RECENTLY_FAILED, /* Sent only by 0.2.0, for a healthy node that recently failed as leader. */
     ELIGIBILITY_DEGRADED,        /* The node leads and commits blocks, although its health checks suggest it cannot. */
     ELIGIBILITY_FULL,
@@ -43,20 +43,24 @@ struct msg_status_report {
     /* Each of the following fields is all zero if it is unknown, or if the member's release does not report it. */
     struct block_id unsafe_origin; /* The L1 origin of `unsafe_head`. */
     struct block_id safe_head;
-    /* op-node's unsafe head after and before its last rewind on the current branch of L1. If the execution client may
-     * have lost blocks, a drop of the unsafe head is not reported here. */
+    /* op-node's unsafe head after and before its last rewind, for as long as that rewind is evidence of an L1 reorg. A
+     * drop of the unsafe head does not count as a rewind if the execution client may have lost blocks. */
     struct block_id rewound_to, rewound_from;
-    uint64_t priority;            /* The value of --raft.priority while the node can take over at once, otherwise 0. */
+    /* The value of --raft.priority, or 0 if another voter outranks this node or this node could not take over
+     * immediately. */
+    uint64_t priority;
     struct block_id acknowledged; /* The newest acknowledged block. Consensus sets this field, on the leader only. */
     struct chain_facts facts;
     struct rank_inputs rank_inputs;
     uint64_t disk_ms;     /* The recent duration of a durable write. Consensus sets this field. */
     uint64_t pause_state; /* An enum pause_state. */
-    /* The serial of the halt by pausing that was in effect when this node was resumed, or 0. The leader ends the halt
-     * with that serial. */
+    /* If an operator resumed this node during a halt by pausing, the serial number of that halt, otherwise 0. When the
+     * leader sees the number of the current halt here, it ends that halt for the whole cluster. */
     uint64_t resumed_halt_serial;
     struct derivation_report derivation;
-    /* The oldest block whose payload may be retained, and the applied log index. Consensus sets both fields. */
+    /* The number of the oldest block whose payload this node retains, and the node's applied log index. While the
+     * retained files are still being read, the first is the oldest block that they might hold. Consensus sets both
+     * fields. */
     uint64_t retained_from, applied_index;
     /* The consensus head, if the sender proposed that block but never acknowledged it to op-node. Consensus sets this
      * field. */
@@ -66,9 +70,13 @@ struct msg_status_report {
     /* The remaining fields are only for the local consensus worker, and are not sent to peers. */
     uint64_t saw_halt_by_pausing; /* The supervisor saw all voters paused, and then saw the sequencer stop. */
     uint64_t campaigns_later;     /* This node delays its campaign, so that healthier voters campaign first. */
-    uint64_t late_ms;             /* The time without a block after which a leader is late. */
-    uint64_t rewound_ns;          /* When op-node rewound, or 0 if its L1 heads have reorged or skipped since. */
-    uint64_t is_rewind_repeated;  /* op-node made the same rewind while it had an earlier L1 head. */
+    uint64_t late_ms;             /* The progress deadline: how long a leader may go without a block. */
+    /* The monotonic time of op-node's last rewind. It is 0 if there was none, or if op-node's L1 head has since reorged
+     * or skipped blocks. */
+    uint64_t rewound_ns;
+    /* op-node has rewound to `rewound_to` under two different L1 heads, which is stronger evidence of an L1 reorg than
+     * a single rewind. */
+    uint64_t is_rewind_repeated;
 };
 
 /* Returns the pause state of the report's sender. Earlier releases send none, so it is inferred from the other fields.

@@ -39,7 +39,7 @@ struct wait {
 
 struct wait_reason_texts {
     const char *name;   /* The name in JSON, such as "safe_head". */
-    const char *phrase; /* The text that follows "waits for". */
+    const char *phrase; /* The reason in words, phrased to follow "waits for" in a sentence. */
 };
 
 /* Returns the texts of a reason, or those of WAIT_NONE if this release does not have that reason. */

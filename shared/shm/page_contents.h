@@ -33,8 +33,8 @@ struct page_server {
     uint64_t is_drained;
     uint64_t queued_bytes;   /* The bytes that are queued for sending to the member. */
     uint64_t is_placeholder; /* The member is an initial member that has never started. */
-    /* This node has a lost log tail (see lost_tail_index), and waits for the member, which may still have those
-     * entries. */
+    /* This node has a lost log tail (see lost_tail_index) and waits for this member, because the member may have the
+     * entries that this node lost. */
     uint64_t may_have_lost_tail;
     /* This node leads, and the member has not answered it in this term on the current connection. */
     uint64_t is_absent;
@@ -49,8 +49,9 @@ struct page_server {
 };
 
 struct page_consensus {
-    uint32_t state;        /* This node's enum raft_role. */
-    uint32_t leader_ready; /* This node leads, and has committed an entry in its term. */
+    uint32_t state; /* This node's enum raft_role. */
+    /* This node leads, has committed an entry in its term, and all earlier leaders' leases have ended. */
+    uint32_t leader_ready;
     uint64_t term;
     char leader_id[SERVER_ID_SIZE];
     char leader_addr[SERVER_ADDR_SIZE];
@@ -60,8 +61,9 @@ struct page_consensus {
     uint64_t lease_end_ms;
     uint64_t election_timeout_ms;
     uint64_t transferring;
-    /* After the last block before a planned change of leader, the relay forwards no flashblocks until this monotonic
-     * time, because they would belong to a block that is never committed. 0 if there is no such last block. */
+    /* Before a planned change of leader, this leader commits one last block. The relay then forwards no flashblocks
+     * until this monotonic time, because they would belong to a block that is never committed. The value is 0 if no
+     * such last block was committed in this term. */
     uint64_t relay_opens_ms;
     /* ---- fields that are read less often ---- */
     uint64_t commit_index;
@@ -91,7 +93,7 @@ struct page_consensus {
     struct chain_id chain;         /* The chain that this cluster sequences. */
     uint64_t head_position;        /* `assessed_head` relative to the committed chain (enum head_position). */
     struct block_id assessed_head; /* The head of this node's op-node that `head_position` describes. */
-    /* If op-node is on orphaned blocks, the newest block that the rewind keeps. All zero if unknown. */
+    /* If op-node is on orphaned blocks, the newest committed block that is not orphaned. All zero if unknown. */
     struct block_id last_good;
     struct recovery_advice recovery;
     struct safe_marks marks;
@@ -210,12 +212,13 @@ struct page_supervisor {
     uint64_t transfers_ok_total, transfers_failed_total;
     /* Leadership transfers for an operator's request or a shutdown. */
     uint64_t requested_transfers_ok_total, requested_transfers_failed_total;
-    /* The number of failovers. Only one member counts each, so the members' counters can be summed. */
+    /* The number of failovers. Each is counted by only one member, so the members' counters can be summed. */
     uint64_t failovers_total;
     /* Counts the changes into each state. The index is leader * 4 + healthy * 2 + active. */
     uint64_t state_changes_total[8];
-    /* The duration of this node's last takeover, or 0 if there was none. A takeover lasts from gaining leadership, or
-     * from being resumed as leader, until the sequencer has started. JSON and the metrics call it the "handover". */
+    /* The duration of this node's last takeover, or 0 if there was none. A takeover lasts from gaining leadership until
+     * the sequencer has started. If the leader was paused, halted or drained, it counts from the end of that state.
+     * JSON and the metrics call it the "handover". */
     uint64_t last_takeover_us;
     uint64_t last_takeover_wall_ms;
     uint64_t progress_deadline_ms;  /* The current progress deadline: the time that a leader has for its next block. */

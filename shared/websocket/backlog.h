@@ -42,7 +42,8 @@ void backlog_cursor_close(struct backlog_cursor *p);
 /* Points *ret_data at the next bytes to send, up to the end of one message, and returns their number, or 0 if nothing
  * is waiting. The caller adds the number that it has actually sent to p->sent_bytes. */
 size_t backlog_peek(struct backlog_cursor *p, const uint8_t **ret_data);
-/* Returns whether a message has been sent only in part. No other frame may be sent until that message is complete. */
+/* Returns whether a message has been sent only in part. No other WebSocket frame may be sent to the client until that
+ * message is complete. */
 bool backlog_is_inside_message(const struct backlog_cursor *p);
 bool backlog_is_too_slow(const struct backlog_cursor *p, uint64_t now_ms);
 

@@ -34,8 +34,9 @@ __attribute__((format(printf, 3, 4))) static int fail(enum proc_role role, enum 
     return (int)code;
 }
 
-/* Workers ignore stop signals, because Ctrl-C and service managers send them to all processes at once. Only the
- * supervisor may stop a worker, with DRAIN or SIGKILL, so that the shutdown keeps its order. */
+/* Workers ignore stop signals, because Ctrl-C and service managers send them to all of a conductor's processes
+ * simultaneously. Only the supervisor may stop a worker, with MSG_DRAIN or SIGKILL, so that the processes stop in the
+ * right order. */
 static void ignore_signals(void)
 {
     static const int ignored[] = {SIGPIPE, SIGINT, SIGTERM, SIGHUP};

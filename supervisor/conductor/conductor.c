@@ -15,8 +15,9 @@ static int send_for_sequencer(void *ctx, enum proc_role to, enum msg_type type, 
                               int fd)
 {
     struct conductor *c = ctx;
-    /* A stopping op-node calls conductor_leader, and must get the answer false. rpcd takes that answer from the
-     * supervisor's shared page, so the page is published before the stop command is sent. */
+    /* An op-node that is stopped before its first block calls conductor_leader, and waits for that block without a
+     * deadline if the answer is true. rpcd takes the answer from the supervisor's shared page, so the page is published
+     * before the stop command is sent. */
     if (sequencer_is_stopping_as_leader(&c->sequencer))
         conductor_publish_page(c);
     return conductor_send(c, to, type, request_id, body, fd);
@@ -113,8 +114,8 @@ static void on_head_event(struct conductor *c, const struct msg_head_event *m)
     events_note_head(c, m);
     if (m->kind >= HEAD_ADOPTED) { /* Consensus has adopted a head or has rewound. */
         tenure_note(&c->tenure, TENURE_HEAD_REPLACED, c->facts.now_ns);
-        /* If op-node was restarted because it was stuck on a block, the new consensus head may have discarded that
-         * block. The last restart is therefore forgotten, so that it does not delay another one. */
+        /* A second restart of op-node for the same fault and block is normally delayed. The last restart is forgotten
+         * here, because the new consensus head may have discarded the block on which op-node was stuck. */
         c->last_restart.fault = CLIENT_FAULT_NONE;
     }
     sequencer_on_head_event(&c->sequencer, m);
@@ -130,8 +131,8 @@ int conductor_on_message(struct conductor *c, uint64_t now_ns, struct chan_msg *
         on_leadership(c, msg->body);
         break;
     case MSG_EXPORT_RESULT:
-        /* op-node may have rewound since the export was requested. Reassessing first updates which blocks the sequencer
-         * module will replay. */
+        /* op-node may have rewound since the export was requested, and must then not be sent the exported blocks. The
+         * node's situation is therefore assessed again first, which updates the newest block that may be replayed. */
         (void)conductor_reassess(c);
         sequencer_on_export_result(&c->sequencer, msg);
         break;
@@ -207,7 +208,8 @@ static void on_healthd_worker(struct conductor *c, bool up)
 static void on_rpcd_worker(struct conductor *c, bool up)
 {
     rpcd_health_note(&c->facts.rpcd, up, c->facts.now_ns);
-    if (!up) /* The next rpcd process reuses request IDs, so the old requests must not be answered. */
+    /* The next rpcd process reuses request IDs, so the old process's requests to kill op-node must not be answered. */
+    if (!up)
         c->exit_waiters.count = 0;
 }
 
@@ -284,7 +286,8 @@ void conductor_begin_shutdown(struct conductor *c, uint64_t now_ns)
              LOG_B("leader", cluster_is_led_here(&f->cluster)));
     f->controls.is_shutting_down = true;
     (void)conductor_reassess(c);
-    /* rpcd must answer conductor_leader with false before op-node is told to stop: see status_answers_leader(). */
+    /* rpcd must answer conductor_leader with false before op-node is told to stop, so publish the page that rpcd reads.
+     * With the answer true, an op-node that has not built its first block would wait for it without a deadline. */
     conductor_publish_page(c);
     /* The shutdown does not stop the sequencer while an operator controls it manually. Nor does it before the first
      * message from consensus: until then, op-node might belong to another chain, or might be the leader's sequencer. */

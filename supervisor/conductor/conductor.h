@@ -26,7 +26,8 @@ struct conductor_io {
     int (*node_stop)(void *ctx);
     int (*node_restart)(void *ctx);
     /* Kills the managed op-node, which the supervisor then restarts as after a crash. `why` is the reason for the log.
-     * struct restart_decision explains `disables_el_sync`. With `wants_dump`, op-node first writes a goroutine dump. */
+     * With `disables_el_sync`, the next op-node process starts from its execution client's head instead of waiting for
+     * a block. With `wants_dump`, op-node first writes a goroutine dump. */
     void (*node_kill)(void *ctx, const char *why, bool disables_el_sync, bool wants_dump);
     /* Restarts a worker. Returns 0 or a negative error code. */
     int (*worker_restart)(void *ctx, enum proc_role role);
@@ -71,7 +72,8 @@ void conductor_on_node(struct conductor *c, uint64_t now_ns, bool up, uint32_t i
  * it is replaced. The conductor uses only the page of ROLE_CONSENSUS. */
 void conductor_set_page(struct conductor *c, enum proc_role role, const struct page_reader *reader);
 
-/* Transfers leadership to another voter, then calls io.stop_finished. A second call abandons the transfer at once. */
+/* Begins this conductor's shutdown: transfers leadership to another voter if that is needed, then calls
+ * io.stop_finished. A second call stops waiting for the transfer. */
 void conductor_begin_shutdown(struct conductor *c, uint64_t now_ns);
 
 /* Handles expired timers. Call this once per iteration of the event loop, after passing in the inputs. Returns the

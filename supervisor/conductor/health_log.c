@@ -66,8 +66,8 @@ static void log_check(enum health_reason reason, const char *text)
         LOG_ERROR("health check failed", role, LOG_S("err", health_reason_text(reason)), why);
 }
 
-/* Writes a description of the failed check `reason` to `ret`. healthd describes only the first check that fails. When a
- * halt explains that first failure, the log reports the later failed checks instead, which need their own
+/* Writes a description of the failed check `reason` to `ret`. A health report has a text only for the first check that
+ * failed. If that failure is expected because of a halt, the other failed checks are logged instead, with these
  * descriptions. */
 static void describe_later_check(enum health_reason reason, char *ret, size_t size)
 {
@@ -104,7 +104,8 @@ void health_log_check(struct health_log *state, const struct facts *f)
     const uint32_t faults = f->node.failing & ~find_expected(state, f, effect);
     const bool is_expected = !op_node_is_healthy(&f->node) && faults == 0;
     state->faults = faults;
-    /* Faults are logged at every check, as in the Go op-conductor, because alerts count these lines. */
+    /* Failed checks that no halt explains are logged every time, as in the Go op-conductor, because alerts count these
+     * lines. */
     if (faults != 0)
         log_faults(f, faults);
     if (is_expected && effect != state->logged_effect)

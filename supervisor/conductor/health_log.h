@@ -11,11 +11,11 @@ enum halt_effect { HALT_EFFECT_NONE, HALT_EFFECT_STALE, HALT_EFFECT_CATCHING_UP 
 struct health_log {
     uint32_t faults; /* The HEALTH_BIT()s that failed in the previous check and that no halt explained. */
     enum halt_effect logged_effect;
-    /* The lowest age of op-node's unsafe head since the halt. After a halt, the head stays stale until the sequencer
-     * has built the missed blocks. */
+    /* After a halt, op-node's unsafe head stays stale until the sequencer has built the missed blocks, and its age
+     * falls meanwhile. This is the lowest age seen since the halt. */
     uint64_t lowest_age_s;
-    /* After a halt, a stale unsafe head counts as a fault again unless its age falls below `lowest_age_s` by this
-     * time. */
+    /* If the unsafe head's age has not fallen below `lowest_age_s` by this time, the chain no longer counts as catching
+     * up after a halt, and a stale head is logged as a fault. */
     uint64_t catch_up_until_ns;
 };
 

@@ -39,8 +39,8 @@ void operator_finish(struct conductor *c, uint32_t verb, uint64_t request_id, in
     case ADMIN_NODE_STOP:
     case ADMIN_NODE_RESTART:
         rc = verb == ADMIN_NODE_STOP ? c->io.node_stop(c->io.ctx) : c->io.node_restart(c->io.ctx);
-        /* Marking op-node as down at once prevents a new start of its sequencer. conductor_on_node() reports the actual
-         * exit later. */
+        /* op-node takes time to exit, and conductor_on_node() reports the exit only then. op-node is marked as down
+         * already now, so that its sequencer is not started again in the meantime. */
         if (rc == 0)
             conductor_observe_sequencer(c, OBSERVED_NODE_DOWN);
         reply(c, request_id, rc, "");
@@ -152,8 +152,8 @@ void operator_on_orders(struct conductor *c, const struct halt_drain_state *orde
 void operator_on_time(struct conductor *c)
 {
     apply_fence_pause(c);
-    /* apply_fence_pause() makes at most one change per call. This second call covers an automatic pause that ends just
-     * as another one begins. */
+    /* apply_fence_pause() changes the pause at most once per call. If the call above has ended one automatic pause, the
+     * split-brain fence may require another one immediately, which this call applies. */
     apply_fence_pause(c);
     if (c->pending_resumes.count > 0)
         answer_resumes(c);

@@ -75,7 +75,8 @@ void conductor_send_status_report(struct conductor *c)
         .sequencing = f->node.sequencer == SEQUENCER_RUNS || facts_is_building(f),
         .health_unknown = f->now_ns >= facts_health_expires_ns(f),
         .unsafe_head = f->node.health.unsafe_head,
-        /* The time is updated only when the report is sent, so that the time alone does not count as a change. */
+        /* Keep the timestamp of the previous report, so that a new time alone does not count as a change. The current
+         * time is filled in when the report is sent. */
         .wall_ms = c->published.status_report.wall_ms,
         .unsafe_origin = f->node.health.unsafe_origin,
         .derivation = {.local_safe = f->node.health.local_safe_head,

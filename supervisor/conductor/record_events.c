@@ -34,8 +34,8 @@ static void record_leadership(struct conductor *c)
     const char *id = is_ours ? f->opts->server_id : f->cluster.last.leader_id;
     const bool is_other_leader = strcmp(c->events.leader_id, id) != 0;
 
-    /* `state` changes with the term and with this node's leadership. It stays 0 while no leader is known, so that a
-     * series of failed elections causes only one event. */
+    /* An event is recorded when `state` or the leader's name changes. `state` combines the term with whether this node
+     * leads. It stays 0 while no leader is known, so that a series of failed elections causes only one event. */
     uint64_t state = 0;
     if (*id != '\0')
         state = f->cluster.last.term * 2 + (is_ours ? 1 : 0);
@@ -63,7 +63,8 @@ static void record_health(struct conductor *c)
         c->events.last_state[RECORDED_HEALTH] = 0;
         return;
     }
-    /* Each failing check is a state of its own, so that a change of the reason causes an event. 0 means unchecked. */
+    /* The number that has_changed compares differs for each health check that can fail, so that a change of the
+     * failure's reason causes an event. 0 means that op-node has not been checked. */
     enum { STATE_HEALTHY = 1, STATE_FIRST_REASON };
     if (!has_changed(c, RECORDED_HEALTH, is_healthy ? STATE_HEALTHY : STATE_FIRST_REASON + h->reason))
         return;
@@ -88,8 +89,8 @@ static void record_node(struct conductor *c)
         r.code = (int32_t)ready;
         events_put(c, &r);
     }
-    /* Two cases are not worth an event: the sequencer's state is temporarily unknown, or its first known state is
-     * idle. */
+    /* Record each change of the sequencer's state, except when that state is temporarily unknown, or when the first
+     * known state is idle. */
     if (active != NODE_DONT_KNOW && has_changed(c, RECORDED_SEQ_SEEN, (uint64_t)active + 1) &&
         (is_known || active == NODE_YES)) {
         r = event_record_make(RECORDED_SEQ_SEEN, "", "");
@@ -157,8 +158,9 @@ static void log_clock(struct conductor *c)
                  LOG_I("ahead_ms", clock->offset_ms));
 }
 
-/* Logs when this node begins to delay its sequencer start in a new cluster (WAIT_TURN). An operator who has just
- * resumed the node would otherwise expect blocks at once. */
+/* Logs when a new single-node cluster begins to wait for its turn to start the sequencer (WAIT_TURN). Turns keep
+ * several such clusters from starting simultaneously. Without this message, an operator who has just resumed the node
+ * would expect blocks immediately. */
 static void log_turn(struct conductor *c)
 {
     bool waits = c->wait.reason == WAIT_TURN;
@@ -208,7 +210,8 @@ void events_record_changes(struct conductor *c)
 /* ---- decisions ---- */
 
 /* Writes the inputs of a decision to `buf`. The text is stored in events, so its keys and values keep the wording of
- * earlier releases: for example, `order` is the mode, and `work` is the sequencer's step. */
+ * earlier releases. For example, the key `order` shows the enum decide_mode, and the key `work` shows the step of the
+ * sequencer operation in progress. */
 static void describe_inputs(const struct conductor *c, const struct decide_input *in, char *buf, size_t size)
 {
     static const char *const leaderships[LEADERSHIP_COUNT] = {"outsider", "follower", "deposed", "cut-off", "leader"};

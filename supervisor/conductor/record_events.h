@@ -17,7 +17,8 @@ struct event_history {
     /* The last recorded state for each kind of event, encoded as a number for comparison, or 0 if there is none. */
     uint64_t last_state[EVENT_KIND_COUNT];
     char leader_id[SERVER_ID_SIZE]; /* The leader named in the last leadership event. */
-    /* Whether the last log messages reported a wrong clock, and a delayed first start in a new cluster (WAIT_TURN). */
+    /* Whether the log has already reported that this machine's clock is wrong, and that the sequencer start in a new
+     * cluster is delayed (WAIT_TURN). Each is cleared when that state ends. */
     bool is_clock_wrong, waits_for_turn;
 };
 
@@ -26,7 +27,7 @@ struct event_history {
 void events_record_changes(struct conductor *c);
 /* Records a decision and its inputs. */
 void events_note_decision(struct conductor *c, const struct decide_input *in, const struct decide_output *out);
-/* Records the result of starting, adopting or stopping the sequencer. */
+/* Records the result of starting or stopping the sequencer, or of accepting one that was already running. */
 void events_note_sequencer(struct conductor *c, enum event_kind kind, const struct outcome *o);
 void events_note_transfer(struct conductor *c, const struct outcome *o);
 /* Records whether another node began to sequence in time after a stopping conductor transferred leadership. */

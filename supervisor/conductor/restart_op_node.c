@@ -18,7 +18,8 @@ static void restart_for_fault(struct conductor *c)
 {
     const struct restart_decision restart = restart_policy_for_fault(&c->facts, &c->last_restart);
     const struct client_report *client = &c->facts.node.health.client;
-    /* Once op-node has found its head, the last restart has worked and need not delay another one. */
+    /* If op-node was last restarted because it had no head, and it has one now, that restart has worked. It is
+     * forgotten, so that it does not delay a later restart. */
     if (c->last_restart.fault == CLIENT_FAULT_NO_HEAD && op_node_is_healthy(&c->facts.node) &&
         !op_node_needs_blocks(&c->facts.node))
         c->last_restart.fault = CLIENT_FAULT_NONE;

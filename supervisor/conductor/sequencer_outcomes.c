@@ -17,7 +17,8 @@ static void count_start(struct conductor *c, const struct msg_node_result *res)
         c->status.starts_ok_total++;
     else
         c->status.starts_already_total++;
-    /* If the sequencer has already held the commit permit since `since_ns`, this start is a restart, not a takeover. */
+    /* If this node has held the commit permit at any time since `since_ns`, the takeover is already over, and this
+     * start is merely a restart of the sequencer. */
     if (c->sequencer.permit.held_ns >= since_ns)
         return;
     c->status.last_takeover_us = (f->now_ns - since_ns) / 1000;
@@ -85,8 +86,8 @@ static void on_transfer_outcome(struct conductor *c, const struct outcome *o)
     else if (is_automatic && is_meant_to_sequence)
         c->status.failovers_total++;
 
-    /* This node stops counting as the leader at once. Otherwise it would start its sequencer again before consensus
-     * reports the new leader. */
+    /* The supervisor immediately stops treating this node as the leader. Otherwise it would start the sequencer again
+     * before consensus reports the new leader. */
     conductor_apply_leadership(c, cluster_on_transfer(k, c->facts.now_ns));
 }
 

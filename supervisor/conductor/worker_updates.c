@@ -72,8 +72,8 @@ void conductor_on_node_result(struct conductor *c, const struct chan_msg *msg)
     case NODE_CMD_RESET:
     case NODE_CMD_FOLLOW:
         /* The next health check shows the effect of these commands, so their results are normally not stored. The
-         * exception is a result that a sequencer start is waiting for, because the start needs op-node's new head at
-         * once. */
+         * exception is a result that a sequencer start is waiting for, because the start needs op-node's new head
+         * before that health check. */
         if (is_awaited)
             op_node_on_result(&c->facts.node, &result);
         break;

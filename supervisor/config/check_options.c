@@ -245,9 +245,10 @@ static int check_raft(const struct check *c)
         return FAIL_CONFIG(c, "failed to create raft: --raft.heartbeat-timeout is %llums; want %dms to %dms",
                            (unsigned long long)o->election_timeout_ms, RAFT_TIMEOUT_MIN_MS, RAFT_TIMEOUT_MAX_MS);
     if (lease_text != NULL && go_parse_duration(lease_text, &lease_ns) == 0) {
-        /* The lease timeout must not exceed the heartbeat timeout. However, the Go op-conductor's default lease timeout
-         * (500ms) must stay valid, although our default heartbeat timeout is shorter. Unless --raft.heartbeat-timeout
-         * is set, compare with the Go op-conductor's default heartbeat timeout of 1s. */
+        /* --raft.lease-timeout must not exceed --raft.heartbeat-timeout. However, the Go op-conductor's default lease
+         * timeout (500ms) must stay valid, although our default heartbeat timeout is shorter. Unless
+         * --raft.heartbeat-timeout is set, the limit is therefore the Go op-conductor's default heartbeat timeout of
+         * 1s. */
         if (given_text(c->given, "raft.heartbeat-timeout") == NULL)
             limit_ms = UPSTREAM_HEARTBEAT_MS;
         if (lease_ns < RAFT_TIMEOUT_MIN_MS * UINT64_C(1000000) || lease_ns / 1000000 > limit_ms)
@@ -536,8 +537,8 @@ static int check_relay(const struct check *c)
 }
 
 /* Chooses the HTTP proxy through which L1 is reached. An L1 endpoint without TLS is assumed to be on a private network,
- * and is reached directly. Overlong proxy variables cause only a warning, so that an installation that has them still
- * starts after an upgrade. */
+ * and is reached directly. If HTTPS_PROXY or NO_PROXY is too long, no proxy is used. That is only a warning, so that an
+ * installation with such a value still starts after an upgrade. */
 static void find_l1_proxy(const struct check *c)
 {
     struct options *o = c->opts;

@@ -120,7 +120,7 @@ enum options_outcome config_file_start(struct config_file *c, int argc, char *co
         snprintf(cause, sizeof cause, "cannot read %.200s of --config: %s",
                  c->path != NULL ? FLAG_SHOWN("config", c->path) : "the file",
                  why_unreadable(is_joined ? c->start_rc : -ENOMEM));
-        /* An unreadable --config file is an error, with one exception at a real startup: the variable
+        /* An unreadable --config file is an error, with one exception that does not apply to --check: the variable
          * OP_CONDUCTOR_CONFIG names the file, and the options are valid without it. This happens under the packaged
          * systemd unit, where systemd has already loaded the file's values into the environment. */
         if (!is_joined || is_flag || has_failed || ret_report->is_check)
@@ -160,8 +160,9 @@ static int read_strictly(const struct config_file *c, struct env_file *ret, char
         snprintf(error, error_size, "cannot read %s: %s", FLAG_SHOWN("config", c->path), why_unreadable(rc));
         return rc;
     }
-    /* The environment may hold copies of the --config file's variables, which would override the file. They can be
-     * recognized only by comparing them with the file as it was at startup. */
+    /* A reload is refused if the --config file was unreadable at startup. The service manager may have copied the
+     * file's variables into the environment, where they would override the edited file. Such copies can be recognized
+     * only by comparing them with the file as it was at startup. */
     if (c->start_rc < 0) {
         snprintf(error, error_size, "%s could not be read at startup: restart once to enable reloads", c->path);
         return c->start_rc;

@@ -40,7 +40,7 @@ enum flag_group {
 enum flag_need { NEED_NO, NEED_YES, NEED_UNLESS_WITNESS };
 
 enum flag_trait {
-    FLAG_RELOADS = 1, /* A reload can change the flag. can_change_now lists the exceptions. */
+    FLAG_RELOADS = 1, /* A reload can change the flag, unless can_change_now (reload_changes.c) forbids the change. */
     FLAG_MATCHES = 2, /* All members should have the same value. */
     FLAG_UNUSED = 4,  /* The flag is accepted, but its value has no effect. */
     /* The next three traits say which part of the flag's value must be redacted (see enum secrecy). */

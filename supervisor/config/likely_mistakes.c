@@ -32,8 +32,8 @@ static const char *find_mistake_in_word(const char *word)
 static const char *find_mistake_in_value(const struct flag *flag, const char *text)
 {
     const enum secrecy secrecy = flag_secrecy(flag);
-    /* The SECRET_ALWAYS flags are shell commands, which may contain any text, and --l1.rpc, which options_read_l1
-     * validates. */
+    /* The flags with SECRET_ALWAYS are not checked here. One is --l1.rpc, which options_read_l1 validates. The others
+     * hold shell commands, which may contain any text. */
     if (secrecy == SECRET_ALWAYS || (flag->traits & FLAG_UNUSED) != 0)
         return NULL;
     if (strstr(text, " #") != NULL || strstr(text, "\t#") != NULL)

@@ -8,8 +8,9 @@
 #include <string.h>
 #include <strings.h>
 
-/* Implements options_find_node_setting. `is_switch` marks a boolean flag, which means true without a value and does not
- * consume the next argument. */
+/* Returns the value that the managed op-node gets from the last occurrence of its flag `flag_name`, or else from its
+ * variable `env_name`. Returns NULL if the value is absent or empty, or op-node is unmanaged. `is_switch` marks a
+ * boolean flag, which means true without a value and does not consume the next argument. */
 static const char *find_setting(const struct options *opts, char *const envp[], const char *flag_name,
                                 const char *env_name, bool is_switch)
 {

@@ -30,8 +30,8 @@ void options_warn(struct options *opts, const char *env_var, const char *format,
  * Returns 0, or OC_ESYNTAX with the reason in `err`. */
 int options_check(struct options *opts, const struct given *given, char *err, size_t err_size);
 
-/* Parses --raft.initial-members and --raft.optional-members. Unless --consensus.advertised is set, this node's entry
- * becomes its advertised address. Returns 0, or OC_ESYNTAX with the reason in `err`. */
+/* Parses --raft.initial-members and --raft.optional-members. Unless --consensus.advertised is set, this node advertises
+ * the address that these lists give for it. Returns 0, or OC_ESYNTAX with the reason in `err`. */
 int options_read_members(struct options *opts, const struct given *given, char *err, size_t err_size);
 
 /* Looks for a valid setting that is probably a mistake, and describes the first one in opts->mistaken_flag and

@@ -63,9 +63,10 @@ static bool can_change_now(const struct flag *flag, const struct options *in_eff
         return wanted->jwt_secret_count > 0 && (in_effect->jwt_secret_count > 0 || in_effect->node_argv == NULL);
     if (has_name_prefix(flag, "rpc.tls."))
         return wanted->rpc_tls_cert[0] != '\0' || in_effect->rpc_tls_cert[0] == '\0';
-    /* Health check thresholds that options_check has not validated may be 0, and must not take effect. It skips the
-     * peer count of the execution client if the new settings disable that check, and all thresholds if they make this
-     * node a witness. Those two changes need a restart, so the running checks would use the unvalidated values. */
+    /* Health check thresholds that options_check has not validated may be 0, and must not take effect. options_check
+     * skips the execution client's peer count if the new settings disable that check, and skips all thresholds if the
+     * new settings make this node a witness. Both of those changes take effect only after a restart, so the checks keep
+     * running until then and would use the unvalidated values. */
     if (has_name_prefix(flag, "healthcheck.execution-p2p-") && in_effect->el_p2p_enabled && !wanted->el_p2p_enabled)
         return false;
     return flag->group != GROUP_HEALTH || in_effect->raft_witness == wanted->raft_witness;

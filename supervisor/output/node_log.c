@@ -28,7 +28,8 @@ void node_log_add(struct node_log *l, uint64_t wall_ms, enum node_log_kind kind,
     l->added_bytes += len;
 }
 
-/* Returns how many lines, including evicted ones, precede the first line of the answer to `ask`. */
+/* Returns the position of the first line to return for the request `ask`, as the number of lines that were logged
+ * before it, including evicted ones. */
 static uint64_t count_skipped(const struct node_log *l, const struct msg_node_log *ask)
 {
     if (ask->is_newest != 0)

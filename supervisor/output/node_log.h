@@ -23,8 +23,8 @@ struct node_log {
     char text[NODE_LOG_BYTES];
 };
 
-/* Appends a line without its trailing newline. A line that would not fit into a struct msg_node_log_result is
- * truncated. */
+/* Appends a line, and drops its trailing newline if it has one. A line that would not fit into a struct
+ * msg_node_log_result is truncated. */
 void node_log_add(struct node_log *l, uint64_t wall_ms, enum node_log_kind kind, const char *text, size_t len);
 void node_log_answer(const struct node_log *l, const struct msg_node_log *ask, struct msg_node_log_result *ret);
 

@@ -18,7 +18,8 @@ void output_free(struct output *o); /* Accepts NULL. */
 
 /* Appends a line, including its newline, to the buffer. A line that does not fit is dropped and counted. */
 void output_write(struct output *o, const char *line, size_t len);
-/* Calls output_write, and has the signature that log_set_sink requires. `ctx` is a struct output *. */
+/* Appends a line to the buffer. This is output_write with the signature that log_set_sink requires, and `ctx` is a
+ * struct output *. */
 void output_sink(void *ctx, const char *line, size_t len);
 /* Appends `before`, `line` and `after` as one line, which is buffered or dropped as a whole. */
 void output_write_pieces(struct output *o, const char *before, const char *line, size_t len, const char *after);

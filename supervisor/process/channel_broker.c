@@ -74,8 +74,8 @@ void broker_on_peer_state(struct broker *b, const struct msg_peer_state *state, 
         p->is_reopened = true;
         return;
     }
-    /* Log a broken channel only now that it has been reopened. When a channel ends, the usual cause is that consensus
-     * is exiting, which needs no warning of its own. */
+    /* If an earlier channel had ended, warn about that only now, when the new one works. The usual reason for a channel
+     * to end is that consensus is exiting, which needs no warning of its own. */
     if (p->is_reopened && log_repeat_should_log(&p->reopen_log, 0, now_ns))
         LOG_WARN("The channel between rpcd and consensus had ended, and was reopened");
     p->state = PEER_CHANNEL_OPEN;

@@ -356,7 +356,7 @@ void child_check_exit(struct child *c, uint64_t now_ns)
         return;
     if (info.si_pid == 0) {
         /* The child is alive, but the SIGCHLD may mean that it was suspended. A suspended worker misses its pings and
-         * is killed. A guardian receives no pings, so resume it here. */
+         * is killed. op-node's guardian receives no pings and would stay suspended, so resume it here. */
         if (c->kind == LIFE_KIND_NODE)
             send_signal(c, SIGCONT);
         return;

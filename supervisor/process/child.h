@@ -40,7 +40,8 @@ struct child {
     struct child_line_style log_style;
     uint64_t limits_ms[LIFE_STATE_COUNT]; /* The time limit of each state, or 0 for no limit. */
     uint64_t backoff_cap_ms;
-    /* For op-node, the key that identifies this conductor's guardians (see struct guardian_options). */
+    /* For op-node, a key that marks a guardian as belonging to this conductor. It stays the same across restarts of the
+     * conductor, and differs from the keys of other conductors on the machine. */
     uint64_t node_key;
     /* Whether the conductor can work without this child, as it can without the relay. Startup does not wait for an
      * optional child, and no failure of it stops the supervisor: it is always restarted. */
@@ -98,7 +99,8 @@ void child_request_restart(struct child *c);
 /* Requests that a misbehaving process be killed. `why` must be a string literal. Only the first reason is recorded. */
 void child_request_kill(struct child *c, const char *why);
 
-/* Works like child_request_kill, but a running op-node is first given time to write a goroutine dump. */
+/* Requests that a hung process be killed. Unlike with child_request_kill, a running op-node is first given time to
+ * write a goroutine dump. */
 void child_request_dump(struct child *c, const char *why);
 /* Sets how long op-node may take to stop. The new timeout also applies to an op-node that is already running. */
 void child_set_stop_timeout(struct child *c, uint64_t timeout_ms);

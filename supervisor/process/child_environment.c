@@ -90,9 +90,9 @@ static char *add_entry(char **env, char *text, const char *key, const char *valu
     return text + sprintf(text, "%s=%s", key, value) + 1;
 }
 
-/* The added variables have different names for each supported consensus client. Those of all clients are set, because
- * the kind of client is detected only once it runs. A client that had started without its variables could by then be
- * sequencing without the conductor. */
+/* Each supported consensus client has its own names for the variables that make it start stopped and use the conductor.
+ * The variables of all clients are set, because the kind of client is detected only once it runs. A client that had
+ * started without its variables could by then be sequencing without the conductor. */
 char **child_environment_build_node(char *const envp[], const char *rpc_url, bool json_log)
 {
     static const char *const unwanted[] = {

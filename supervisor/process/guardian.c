@@ -25,7 +25,7 @@
 #define POLL_MS 20
 #define ARGUMENTS_MAX_BYTES (128 << 10)
 
-/* The guardian's file descriptors. Numbers 0 to 2 are the command's standard input, output and error. */
+/* The guardian's file descriptors. Numbers 0 to 2 are the standard input, output and error of op-node's command. */
 enum { FD_CONTROL = 3, FD_LOG, FD_COUNT };
 
 struct request {
@@ -107,7 +107,8 @@ static int detach(struct guardian *g)
     const int open_fds[FD_COUNT] = {g->spec.fds[0], g->spec.fds[1], g->spec.fds[2], g->control_fd, g->options.log_fd};
     sigset_t exits;
     (void)prctl(PR_SET_NAME, PROCESS_NAME, 0, 0, 0);
-    /* On a system without subreapers, orphans_adopt has already logged a warning. */
+    /* This call fails on a system without subreapers. The failure is ignored, because the supervisor made the same call
+     * at startup (orphans_adopt) and logged a warning. */
     (void)prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
     if (setpgid(0, 0) < 0 || spawn_keep_only(open_fds, FD_COUNT) < 0)
         return -errno;
@@ -244,7 +245,7 @@ static _Noreturn void run_guardian(void *ctx)
         advance_stop(g, now_ns);
     }
     /* On a system without subreapers, orphaned descendants do not become the guardian's children, and may still be
-     * running. Kill those that remain in the command's process group. */
+     * running. Kill those that remain in the process group of op-node's command. */
     process_tree_kill(&g->tree);
     _exit(0);
 }

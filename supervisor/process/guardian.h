@@ -42,14 +42,14 @@ struct guardian_options {
     uint64_t stop_timeout_ms;
     /* Identifies this conductor: equal across its restarts, and different for other conductors on the machine. */
     uint64_t node_key;
-    uint64_t wait_ms; /* How long the command's start may wait for the guardian of an earlier run to exit. */
-    int log_fd;       /* The read end of the command's output pipe, which the guardian drains if the supervisor dies. */
+    uint64_t wait_ms; /* How long to wait for an earlier run's guardian to exit before starting op-node. */
+    int log_fd;       /* The read end of op-node's output pipe, which the guardian drains if the supervisor dies. */
 };
 
 /* The state of the managed command, which the guardian sends to the supervisor after each change. */
 struct guardian_report {
     pid_t pid;
-    bool is_waiting; /* Whether the command's start had to wait for the guardian of an earlier run to exit. */
+    bool is_waiting; /* Whether op-node's start had to wait for the guardian of an earlier run to exit. */
     bool has_started, has_ended;
     struct spawn_failure failure;
     int exit_code, exit_signal;

@@ -13,8 +13,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* How long a signalled process has to forward the signal to its children. The reader of a pipe has the same time to
- * process its last input. */
+/* How long a signalled process is given to forward the signal to its children. A process that reads op-node's output
+ * from a pipe, such as tee, is given the same time to finish after the writer has exited. */
 #define FORWARD_NS (500 * MS_NS)
 
 /* ---- finding processes ---- */
@@ -180,15 +180,16 @@ void process_tree_begin_stop(struct process_tree *t, int signal, uint64_t now_ns
     struct tree_process *root = t->has_root ? find(&t->known, t->root) : NULL;
     if (root != NULL)
         signal_process(t, root, now_ns);
-    /* A bash start script ignores SIGQUIT. If /proc also hides the script's children, only a signal to the whole
-     * process group can reach op-node. */
+    /* If the root is a bash start script, it ignores SIGQUIT instead of forwarding it. If /proc also hides the script's
+     * children, only a signal to the whole process group can reach op-node. */
     const bool needs_group_signal = signal == SIGQUIT && root != NULL && !may_inspect(t->root);
     t->group_signal_ns = needs_group_signal ? now_ns + FORWARD_NS : 0;
 }
 
-/* Signals or resumes one descendant if its turn has come. An orphan that has become a child of this process is
- * signalled now. A suspended process first waits until its parent has had FORWARD_NS to forward the signal. `current`
- * is the process's entry in `all`, the current list of descendants. */
+/* Advances the stop of one descendant. An orphan that has become a child of this process is signalled now, unless it is
+ * still reading from a pipe. A suspended process waits until its parent has had FORWARD_NS to forward the signal. It is
+ * then signalled, or merely resumed if the parent was not signalled or handles the stop itself. `current` is the
+ * process's entry in `all`, the current list of descendants. */
 static void advance(struct process_tree *t, const struct tree_process *current, const struct process_list *all,
                     uint64_t now_ns)
 {

@@ -31,8 +31,10 @@
 struct tree_process {
     pid_t pid, parent;
     enum {
-        PROCESS_RUNNING,   /* The process runs, and is signalled only after its parent has exited. */
-        PROCESS_SUSPENDED, /* The process got SIGSTOP. It is signalled later, unless its parent stops it itself. */
+        PROCESS_RUNNING, /* The process runs, and is signalled only after its parent has exited. */
+        /* The process got SIGSTOP. It is later signalled and resumed, or only resumed if its parent is handling the
+         * shutdown. */
+        PROCESS_SUSPENDED,
         PROCESS_SIGNALLED,
     } state;
     uint64_t signalled_ns;

@@ -21,7 +21,8 @@
 #define WORKER_CHANNEL_PONG_LIMIT_MS 1000
 #define WORKER_CHANNEL_PONG_LIMIT_CONSENSUS_MS 2000
 
-/* Handles a message from the worker with role `from`, under the same rules as chan_handler_fn. */
+/* Handles a message from the worker with role `from`. A negative result ends the channel. The handler may send
+ * messages, but must not close the channel. */
 typedef int (*worker_handler_fn)(void *ctx, enum proc_role from, struct chan_msg *msg);
 
 struct worker_channel {
@@ -56,7 +57,8 @@ void worker_channel_close(struct worker_channel *w);
 void worker_channel_send_start(struct worker_channel *w);
 void worker_channel_send_drain(struct worker_channel *w, uint64_t deadline_ns);
 
-/* Sends a message like chan_send. If the queue is full, the worker is not reading its messages, and is killed. */
+/* Sends or queues a message to the worker, with the arguments and results of chan_send. If the queue is full, the
+ * worker is not reading its messages, and is killed. */
 int worker_channel_send(struct worker_channel *w, enum msg_type type, uint64_t request_id, const void *body, int fd);
 
 /* Sends a PING if one is due. `leads` tells whether this node is the leader, whose workers are pinged more often. Call

@@ -31,7 +31,7 @@ struct workers {
      * reuse. It is 0 until a consensus process has exited. */
     uint32_t consensus_port;
     bool had_blocks;  /* An earlier consensus process of this run had a consensus head. */
-    bool had_cluster; /* Like had_blocks, but also true if that process was in a cluster of several members. */
+    bool had_cluster; /* An earlier consensus process of this run had a consensus head or other members. */
 };
 
 /* Initializes *w. The workers' executables must be beside op-conductor or in ../libexec/op-conductor. Returns 0, or a

@@ -10,7 +10,7 @@
  *   shared/base/clock.h, shared/shm/page.h                        stubs.c
  *   consensus/node{,_start}.c, consensus/dispatch_messages.h      consensus.c
  *   consensus/disk/storage.h, consensus/disk/was_member_file.h    storage.c
- *   consensus/disk/retention/retention.h                                       kept_blocks.c
+ *   consensus/disk/retention/retention.h                                       retained_payloads.c
  *   consensus/peers/peers.h                                       peers.c, peer_probe.c
  *   shared/outbound/outbound.h, healthd/main.c                                health.c
  */

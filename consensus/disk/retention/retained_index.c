@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-/* The retention cap always leaves the log room for this many segments. */
+/* The retention cap is computed so that the disk keeps room for this many segments of the Raft log. */
 #define RESERVED_SEGMENTS 4
 
 void retained_index_close(struct retained_index *x)
@@ -168,10 +168,10 @@ static bool is_quarantined(const struct retained_file *f, const struct retention
     return false;
 }
 
-/* Blocks above the consensus head are not needed, and neither are blocks that an operator has discarded. Each
- * quarantine `q` describes one such rewind, whose log entry is q->index. New blocks reuse the discarded heights, so
- * only the log index tells them apart. If all of a file's entries precede q->index, its blocks at those heights are the
- * discarded ones. */
+/* Blocks above the consensus head are not needed, and neither are blocks that an operator has discarded by a rewind.
+ * Each quarantine `q` describes one such rewind, whose log entry has the index q->index. New blocks reuse the discarded
+ * heights, so only the log index tells new blocks from discarded ones. If all of a file's entries precede q->index, its
+ * blocks at those heights are the discarded ones. */
 uint64_t retained_file_highest_needed(const struct retained_file *f, const struct retention_policy *policy)
 {
     uint64_t high = f->is_policy_current ? min_u64(f->high, policy->head) : f->high;

@@ -20,12 +20,13 @@ struct retained_file {
     uint64_t unscanned; /* The file must still be scanned for blocks up to this offset. 0 after the scan. */
     uint64_t low, high; /* The lowest and highest block number in the file. */
     uint64_t first_index, last_index; /* The range of the blocks' log indexes, or 0 if is_fetched is set. */
-    uint64_t changed_ns;              /* The file's ctime at the last check, or 0 if unchecked since the start. */
+    uint64_t changed_ns;              /* The file's last known ctime, or 0 if it is unknown, as after startup. */
     size_t unverified; /* How many items the background checksum verification (scrub.c) has yet to read. */
     bool is_suspect;   /* Another program may have changed the file, so it is verified first. */
     bool is_fetched;   /* The blocks came from a peer or a snapshot, and not through the log. */
-    /* True if the retention policy was set after this file got its last block and left the log. If false, the policy's
-     * head may be older than the file's newest blocks, so blocks above that head must not be deleted yet. */
+    /* True if the retention policy was set after this file had received its last block and had stopped being a log
+     * segment. If false, the policy's head may be older than the file's newest blocks, so blocks above that head must
+     * not be deleted yet. */
     bool is_policy_current;
     struct retained_item *items;
     size_t count;

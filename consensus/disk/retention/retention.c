@@ -167,7 +167,8 @@ static bool retain_segment(void *ctx, uint64_t first, uint64_t bytes)
         return false;
     uint64_t free_bytes = disk_file_free_bytes(r->dir_fd), changed_ns = retention_read_ctime(r, serial);
     pthread_mutex_lock(&r->mutex);
-    /* The file is still indexed, because only the disk thread removes the log's segments. */
+    /* The lookup cannot fail although the mutex was released, because only this thread, the disk thread, removes log
+     * segments from the index. */
     f = retained_index_file(&r->index, serial);
     f->log_first = 0;
     f->bytes = bytes;

@@ -1,6 +1,6 @@
 /* Retention stores committed blocks after the Raft log has been compacted, so that they can be replayed to an op-node
- * whose execution client has lost them. Raft itself never needs these files. In dissertation chapter 5, compaction
- * simply discards the entries that a snapshot covers.
+ * whose execution client has lost them. Raft itself never needs these files. In chapter 5 of the Raft dissertation,
+ * compaction simply discards the entries that a snapshot covers.
  *
  * What is retained. From storage format 3 on, a segment that leaves the log is renamed to <serial>.kept, so no block is
  * written twice. Blocks that did not come through this server's log (fetched from a peer, or received in a snapshot)
@@ -49,8 +49,10 @@ struct retention_policy {
 void retention_set_policy(struct storage *s, const struct retention_policy *policy);
 
 struct retention_status {
-    uint64_t changes;          /* A counter that increases when blocks are added or lost. */
-    uint64_t lost_number;      /* The highest block number lost since the last poll, or 0. */
+    uint64_t changes; /* A counter that increases when blocks are added or lost. */
+    /* The highest block number that was lost since the last poll, through deletion, truncation or a failed read. It is
+     * 0 if none was. */
+    uint64_t lost_number;
     uint64_t evicted_number;   /* The highest needed block evicted for lack of space since the start, or 0. */
     uint64_t damaged_total;    /* The number of reads and verifications that found damage. */
     uint64_t block_bytes;      /* The size of all indexed blocks, including those in the log. */

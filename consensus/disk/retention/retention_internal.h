@@ -52,7 +52,7 @@ uint64_t retention_current_cap(const struct retention *r);
 struct retained_file *retention_next_to_delete(const struct retention *r);
 /* Removes a retained file from the index, and gets the name under which the caller must delete it. */
 void retention_forget_file(struct retention *r, struct retained_file *f, char ret_name[NUMBERED_NAME_SIZE]);
-/* Records for retention_poll_status that blocks up to this number may have been lost. */
+/* Records that payloads up to block `number` may have been lost. The next retention_poll_status reports the loss. */
 void retention_note_loss(struct retention *r, uint64_t number);
 /* Removes an item from the index if `rc`, the result of reading it, shows damage. If the file is missing, all of its
  * items are removed. Returns true if the index has changed. */

@@ -29,8 +29,9 @@ static void wake_loop(const struct retention *r)
     (void)eventfd_write(r->wake_fd, 1);
 }
 
-/* The disk thread may rename a log segment to a retained file at any time. The segment's name is therefore tried first,
- * and the retained file's name second. */
+/* Opens the file for reading. If it is a log segment, the disk thread may rename it to a retained file at any time. The
+ * segment's name is tried first and the retained file's name second, because a rename between the two attempts then
+ * cannot make both fail. */
 int retention_open_file(const struct retention *r, const struct retained_file *f)
 {
     char name[NUMBERED_NAME_SIZE];
@@ -76,7 +77,7 @@ bool retention_note_damage(struct retention *r, uint64_t serial, const struct re
         return false;
     while (i < f->count && memcmp(&f->items[i], item, sizeof *item) != 0)
         i++;
-    if (i == f->count) /* The log was truncated during the read, so the error shows no damage. */
+    if (i == f->count) /* A log truncation removed the item during the read, so the error does not mean damage. */
         return false;
     if (is_gone) {
         retained_index_forget(&r->index, f, 0, UINT64_MAX);

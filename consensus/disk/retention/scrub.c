@@ -1,9 +1,10 @@
 /* Verifies retained payloads in the background. They are normally read only after all execution clients have lost
- * blocks, which is too late to discover damage. A damaged payload is removed from the index, so that the event loop
- * fetches it again from a peer.
+ * blocks, which is too late to discover damage. A damaged payload is removed from the index of retained payloads, so
+ * that the event loop fetches it again from a peer.
  *
- * A pass verifies every payload once, in rounds of one second with a fixed read budget. A file is suspect after a
- * start, or when its ctime has changed. Suspect files are verified first, and SUSPECT_SPEEDUP times faster. */
+ * A pass verifies every payload once, and reads a limited number of bytes per second. A file is suspect after the
+ * worker has started, or when the file's ctime has changed. Suspect files are verified first, and SUSPECT_SPEEDUP times
+ * faster. */
 #include "consensus/disk/retention/retained_record.h"
 #include "consensus/disk/retention/retention_internal.h"
 #include "shared/base/clock.h"
@@ -14,8 +15,9 @@
 #include <unistd.h>
 
 #define ROUND_MS 1000
-/* Each round reads about ROUND_BYTES, so that verification does not slow down commits. A record counts as at least
- * RECORD_MIN_BYTES, which limits a round to eight small records. Verifying 8 GiB thus takes about five hours. */
+/* Verification reads only about ROUND_BYTES every ROUND_MS, so that it does not slow down commits. A record counts as
+ * at least REPORT_MIN_BYTES, so at most eight small records are read in that time. Verifying 8 GiB thus takes about
+ * five hours. */
 #define ROUND_BYTES ((uint64_t)512 << 10)
 #define RECORD_MIN_BYTES ((uint64_t)64 << 10)
 #define SUSPECT_SPEEDUP 16
@@ -58,8 +60,8 @@ static bool is_more_urgent(const struct retained_file *f, const struct retained_
 }
 
 /* Returns the next file to verify. Files that another program may have changed (is_suspect) come first, starting with
- * the one that changed last. Then comes the newest file with unverified items. Returns NULL if all items are
- * verified. */
+ * the one that changed last. Then comes the newest file with unverified payloads. Returns NULL if the current pass has
+ * verified all payloads. */
 static struct retained_file *choose_file(const struct retained_index *x)
 {
     struct retained_file *next = NULL;

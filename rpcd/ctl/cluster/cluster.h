@@ -17,15 +17,15 @@
 #define CLUSTER_SETTLE_MS 2000
 
 /* Returns the leader's status if it can be fetched. Otherwise returns the status of the node at --rpc, in which
- * has_answered is false if that node is unreachable too. route_check tells these cases apart. The caller frees the
- * status. */
+ * has_answered is false if that node is unreachable too. Pass the result to route_check to find out whether it is the
+ * leader's. The caller frees the status. */
 struct conductor_status *cluster_fetch_status(const struct ctl_request *req);
 /* cluster_wait polls cluster_fetch_status until is_reached(status, name) returns true or the timeout expires. It
  * returns the last status, which the caller frees. */
 typedef bool (*cluster_goal_fn)(const struct conductor_status *status, const char *name);
 struct conductor_status *cluster_wait(const struct ctl_request *req, cluster_goal_fn is_reached, const char *name,
                                       uint64_t timeout_ms);
-/* A predicate for cluster_wait. Returns true if a leader is ready for commands, or if waiting for one would not
+/* A predicate for cluster_wait. Returns true if a reachable leader holds a lease, or if waiting for one would not
  * help. */
 bool cluster_is_settled(const struct conductor_status *status, const char *unused);
 /* Prints on stderr "conductorctl: ", then `lead_in`, the reason why the leader cannot be reached, and the operator's

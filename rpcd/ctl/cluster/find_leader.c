@@ -129,7 +129,8 @@ int ctl_resolve_target(struct ctl_request *req)
     req->is_reached = code == CTL_OK;
     if (code == CTL_OK && req->is_for_leader)
         code = resolve_leader(req, own);
-    /* The conductor may still be starting, and wait-ready retries by itself. */
+    /* For `conductorctl wait-ready`, a missing member list is no error. The conductor may still be starting, and that
+     * command retries by itself. */
     else if (can_wait && own->member_count == 0)
         code = CTL_OK;
     else if (code == CTL_OK)

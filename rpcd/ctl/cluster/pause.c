@@ -119,7 +119,7 @@ static int check_sequencers(const struct ctl_request *req)
 
 /* Calls conductor_endHalt on the leader. A failed call is retried on whichever node leads by then, which is safe
  * because ending a halt twice is harmless. Leadership may well move now: the command has just resumed a node, and a
- * resumed leader whose op-node is down transfers leadership at once. */
+ * resumed leader whose op-node is down immediately transfers leadership. */
 static int ask_leader_to_end_halt(const struct ctl_request *req)
 {
     const uint64_t begin_ms = clock_mono_ms();
@@ -144,8 +144,8 @@ static int end_halt(const struct ctl_request *req, const struct conductor_status
     const bool is_halt_by_pausing = before->halt.kind == HALT_PAUSED;
     char text[CTL_HALT_SIZE];
     int code;
-    /* The leader cannot be called. It ends a halt by pausing on its own when a status report shows that a member was
-     * resumed, so wait for that. */
+    /* If `before` is not the leader's status, this command has no way to call the leader. The leader ends a "halt by
+     * pausing" without being asked, as soon as a status report shows that a member was resumed, so wait for that. */
     if (is_halt_by_pausing && !before->is_leader) {
         struct conductor_status *after = cluster_wait(req, has_no_halt, NULL, CLUSTER_SETTLE_MS);
         code = has_no_halt(after, NULL) ? CTL_OK : CTL_REFUSED;
@@ -171,8 +171,8 @@ static int resume(const struct ctl_request *req, const struct conductor_status *
     const enum route route = route_check(status, why);
     const bool is_halted = status->halt.kind != HALT_NONE;
     const bool is_cut_off = route == ROUTE_NO_LEADER || route == ROUTE_NOT_MEMBER;
-    /* During a halt, refuse to resume a node that has no contact with a leader. The resumed node would end a halt by
-     * pausing whenever contact returns, at a time when no operator expects it. */
+    /* During a halt, refuse to resume a node that has no contact with a leader. In a "halt by pausing", one resumed
+     * member ends the halt. That would happen whenever contact returns, at a time when no operator expects it. */
     if (is_halted && is_cut_off) {
         cluster_explain_route("the chain stays halted, and nothing was changed: ", status);
         return CTL_REFUSED;

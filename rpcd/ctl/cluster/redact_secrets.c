@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The limit for the nesting of a report. No answer of a conductor is nested this deeply. */
+/* The deepest JSON nesting that redact_secrets accepts. No answer of a conductor is nested this deeply. */
 #define DEPTH_MAX 32
 
 static bool redact_item(const cJSON *parent, cJSON *item)

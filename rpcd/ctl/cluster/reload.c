@@ -43,8 +43,8 @@ static int reload_all(const struct ctl_request *req)
     int code = survey_begin(stderr, req, &s);
     if (code != CTL_OK)
         return code;
-    /* First make a harmless call with a short timeout. A hung node fails it, and is skipped by the calls below, whose
-     * timeout is long. */
+    /* Find hung nodes first, with a harmless call that has a short timeout. The reload calls below have a long timeout,
+     * and skip the nodes that did not answer this call. */
     survey_ask_all(&s, "conductor_paused", "[]", CALL_TIMEOUT_SHORT_MS);
     /* All calls pass through the node at --rpc, so it reloads last. After its reload, it may require another JWT secret
      * or present another certificate. */

@@ -96,8 +96,8 @@ enum rolling_result rolling_check_restarted(const struct conductor_status *own, 
 /* ---- the next step ---- */
 
 /* Returns a number that orders the restarts, highest first. The current leader goes last, and the member that led when
- * the command began goes just before it. An op-node that is known to build blocks thus remains until a restarted one
- * has built some. */
+ * the command began goes just before it. An op-node that is known to build blocks is thus not restarted until a
+ * restarted op-node has built some. */
 static unsigned restart_priority(const struct rolling_plan *plan, const char *name, const char *leader)
 {
     if (strcmp(name, leader) == 0)
@@ -234,8 +234,8 @@ struct rolling_step rolling_choose(const struct rolling_plan *plan, const struct
 
 /* ---- the grace period ---- */
 
-/* Checks that the member whose op-node has not been restarted yet accepts the new leader's blocks. A faulty new op-node
- * version could build invalid blocks that only op-nodes of the same version accept. */
+/* A rolling restart leaves one member's op-node for last. Checks that this op-node accepts the new leader's blocks,
+ * because a faulty new op-node version could build invalid blocks that only op-nodes of the same version accept. */
 static enum rolling_result check_not_restarted(const struct rolling_grace *p, const struct conductor_status *status,
                                                uint64_t now_ms, char why[PREFLIGHT_WHY_SIZE])
 {

@@ -38,7 +38,7 @@ enum rolling_state {
 struct rolling_member {
     const char *name;
     enum rolling_state state;
-    bool is_ready; /* Whether the member's own status was ready or in hold-down when the command began. */
+    bool is_ready; /* Whether the member reported itself as ready or in hold-down when the rolling restart began. */
     char why[PREFLIGHT_WHY_SIZE]; /* The explanation for ROLLING_SKIPPED and ROLLING_UNMANAGED. */
 };
 

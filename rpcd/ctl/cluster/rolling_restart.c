@@ -163,7 +163,8 @@ static bool transfer(FILE *err, const struct rolling *r, const struct conductor_
 static void transfer_back(const struct rolling *r, const char *name)
 {
     bool is_back = false;
-    /* Retry the transfer, because it can collide with one that the faulty new leader has started by itself. */
+    /* The current leader has failed in its grace period, and may have started a transfer by itself. This transfer can
+     * collide with that one, so it is retried. */
     for (unsigned tries = 0; tries < TRANSFERS_MAX && !is_back && is_interrupted == 0; tries++) {
         ctl_sleep_ms(tries * CLUSTER_SETTLE_MS / 4);
         struct conductor_status *status = cluster_wait(r->req, can_lead, name, TRANSFER_BACK_MS);

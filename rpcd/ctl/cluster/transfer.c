@@ -39,8 +39,8 @@ static int check_state(const struct ctl_request *req)
     return is_suitable ? CTL_OK : CTL_REFUSED;
 }
 
-/* After a forwarded transfer, waits until the node at --rpc knows the new leader, so that the operator's next command
- * reaches that leader. */
+/* If the node at --rpc has forwarded the transfer request to the old leader (req->node), waits until the node at --rpc
+ * knows the new leader, so that the operator's next command reaches that leader. */
 static void wait_for_new_leader(const struct ctl_request *req)
 {
     const uint64_t begin_ms = clock_mono_ms();

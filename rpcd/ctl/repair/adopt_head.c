@@ -1,6 +1,7 @@
-/* Prepares `conductorctl adopt-head`, and checks whether it would discard acknowledged blocks. It would unless the
- * block to adopt descends from the consensus head. The consensus worker does not know the ancestors of a block that was
- * never committed, so the check asks the leader's execution client, through rpcd's proxy. */
+/* Prepares `conductorctl adopt-head`, and checks whether the command would discard acknowledged blocks. Adopting a
+ * block discards such blocks unless it descends from the consensus head. The consensus worker does not know the
+ * ancestors of a block that was never committed, so the check asks the leader's execution client, through rpcd's
+ * proxy. */
 #include "rpcd/ctl/call.h"
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/fields/json_field.h"
@@ -87,9 +88,9 @@ int ctl_resolve_head(struct ctl_request *req)
     int code = ctl_ask_status(stderr, req, CALL_TIMEOUT_LONG_MS, &status);
     if (code != CTL_OK)
         return code;
-    /* Take the block from the recovery advice even if that advice does not recommend a rewind. The leader decides
-     * whether adopting the block needs --force. Earlier releases have no recovery advice, and report the block as
-     * majority_head. */
+    /* `adopt-head majority` names no block, so the block to adopt is taken from the recovery advice, even if that
+     * advice does not recommend a rewind. The leader decides whether adopting the block needs --force. Earlier releases
+     * have no recovery advice, and report the block as majority_head. */
     const struct status_block *head = status->recovery.is_reported ? &status->recovery.head : &status->majority_head;
     snprintf(req->head_number, sizeof req->head_number, "%" PRIu64, head->number);
     snprintf(req->head_hash, sizeof req->head_hash, "%s", head->hash);

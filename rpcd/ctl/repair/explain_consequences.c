@@ -80,8 +80,9 @@ static bool describe_member_change(struct impact *o, const struct conductor_stat
     return true;
 }
 
-/* Describes the effect of adopt-head, and returns whether the operator must confirm it. A rewind needs no confirmation
- * if it lacks --force and the leader recommends no rewind, because the leader will reject it. */
+/* Describes the effect of adopt-head, and returns whether the operator must confirm it. The only case without a
+ * confirmation is a rewind that the leader will reject anyway, because the leader recommends no rewind and --force is
+ * not given. */
 static bool describe_head(struct impact *o, const struct ctl_request *req, const struct conductor_status *status)
 {
     const struct status_block *present = &status->consensus_head;
@@ -124,7 +125,8 @@ bool ctl_describe_impact(const struct ctl_request *req, const struct conductor_s
         APPEND(&o, "%s will not sequence until op-conductor is restarted. It keeps its vote.", status->node);
         describe_node_stop(&o, status);
     } else if (status->op_node != NULL) {
-        /* Without a managed op-node, the conductor rejects `node stop` and `node restart`. */
+        /* The command is `node stop` or `node restart`. Without a managed op-node, the conductor rejects both, so there
+         * is nothing to describe. */
         APPEND(&o,
                is_restart ? "This restarts op-node of %s."
                           : "This stops op-node of %s until you run conductorctl node start.",

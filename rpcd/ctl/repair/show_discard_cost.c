@@ -31,8 +31,8 @@ static void ask_cost(const struct ctl_request *req, struct call *call)
     cJSON_Delete(params);
 }
 
-/* Fetches the status, and writes how the command would affect sequencing, or "" if the command needs no confirmation.
- * Returns an exit code. */
+/* Fetches the conductor's status, and describes in `ret_impact` how the command would affect sequencing. The text is ""
+ * if the command has no such effect. Returns an exit code. */
 static int ask_impact(const struct ctl_request *req, char ret_impact[IMPACT_SIZE])
 {
     struct conductor_status *status = NULL;

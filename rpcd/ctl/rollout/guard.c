@@ -2,8 +2,9 @@
  * from costing the quorum. Both apply the decisions of plan.c to the conductors' StatefulSet. `rollout guard` runs
  * continuously, and `rollout prepare` runs once before Helm applies an update.
  *
- * All state is stored in the StatefulSet, so several instances may run at once. Each write that can lead to a stopped
- * pod is conditional on the StatefulSet's resource version, and therefore fails if another instance has acted first.
+ * All state is stored in the StatefulSet, so several instances may run concurrently. Each write that can lead to a
+ * stopped pod is conditional on the StatefulSet's resource version, and therefore fails if another instance has acted
+ * first.
  */
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/ctl/rollout/observe.h"
@@ -28,7 +29,8 @@
 
 struct guard {
     struct kube_client client;
-    unsigned next_replicas; /* The upcoming number of replicas for `rollout prepare`, or 0 for `rollout guard`. */
+    /* For `rollout prepare`, the number of pods after the Helm update. 0 for `rollout guard`. */
+    unsigned next_replicas;
     char last_line[LINE_SIZE];
 };
 

@@ -204,8 +204,9 @@ static bool can_spare(const struct rollout *r, const struct rollout_pod *pod, in
     return are_others_as_healthy && (has_successor || !needs_successor);
 }
 
-/* Returns whether stopping pod `a` does more harm than stopping pod `b`. A healthier pod is the greater loss. Among
- * equally healthy pods, the one that may be sequencing is, because no other takes over if all members are paused. */
+/* Returns whether stopping pod `a` does more harm than stopping pod `b`. A healthier pod is the greater loss. If both
+ * are equally healthy, a pod that may be sequencing is the greater loss, because no other pod takes over if all members
+ * are paused. */
 static bool is_costlier_to_stop(const struct rollout_pod *a, const struct rollout_pod *b)
 {
     if (a->state != b->state)
@@ -228,8 +229,8 @@ static const struct rollout_pod *choose_pod(const struct rollout *r, int64_t now
 }
 
 /* Returns the revision, old or new, with which Kubernetes should create the next pod. If several pods are terminating,
- * the one that went down last is assumed to be recreated next, because a pod on a failed machine stays terminating
- * forever. */
+ * the one that went down last is assumed to be recreated next. An earlier one may be on a failed machine, where it
+ * stays terminating forever. */
 static const char *choose_revision(const struct rollout *r)
 {
     const struct rollout_pod *latest = NULL;
@@ -258,8 +259,9 @@ struct rollout_plan rollout_decide(const struct rollout *r, int64_t now_s)
     if (plan.replace != NULL)
         plan.is_held = true;
     /* If an updated pod is failing, `fallback` is a healthy pod with an old revision, and any recreated pod should get
-     * that revision. Kubernetes uses it only while the update is held back, so hold it back. The exception is a
-     * revision without a rollout guard: after a rollback to it, nothing would ever let updates continue. */
+     * that revision. Kubernetes creates pods with an old revision only while the update is held back, so hold the
+     * update back. The exception is an old revision that has no rollout guard: if the operator rolled back to it, no
+     * guard would be left to release the hold. */
     const struct rollout_pod *fallback = is_busy ? NULL : find_fallback(r);
     if (fallback != NULL && !fallback->predates_guard)
         plan.is_held = true;

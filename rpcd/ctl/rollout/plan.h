@@ -43,7 +43,8 @@ struct rollout_pod {
     bool has_ready_condition; /* The pod's Ready condition in Kubernetes, which lags behind `state`. */
     bool predates_guard;      /* The pod was created by Helm chart 0.2.0 or earlier, which has no rollout guard. */
     int64_t created_s;
-    /* When the Ready condition last changed, or when the pod was deleted if it was ready until then. */
+    /* When the pod's Ready condition last changed. For a pod that was still ready when it was deleted, this is the time
+     * of the deletion. */
     int64_t changed_s;
 };
 
@@ -54,7 +55,9 @@ struct rollout {
     const char *current_revision; /* The revision with which Kubernetes recreates pods while the update is held back. */
     bool is_held;
     int64_t min_ready_s;
-    int64_t locked_until_s; /* Until this time, a pod deletion or Helm update may be under way but not yet visible. */
+    /* Until this time, the update stays held back, because a pod deletion or Helm update may have begun that the pods
+     * do not show yet. The value comes from an annotation of the StatefulSet. */
+    int64_t locked_until_s;
 };
 
 struct rollout_plan {

@@ -11,8 +11,8 @@
 
 #define FOLLOW_PERIOD_MS 300
 #define RECONNECT_PERIOD_MS 1000
-/* A conductor records every occurrence of a repeated event only up to this many in a row. Beyond that it skips some, so
- * the repeat count is printed. */
+/* If an event repeats, a conductor records each of its first occurrences up to this number, and then only the 16th,
+ * 32nd and so on. Those later events are therefore printed with their repeat count. */
 #define REPEATS_RECORDED 8
 
 static void format_duration(uint64_t us, char *ret, size_t size)

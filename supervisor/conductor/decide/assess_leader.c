@@ -4,15 +4,16 @@
  * counts: from the last commit, the start of the term or the first start of the sequencer, whichever is latest. There
  * are two resulting times, which are equal for a leader without a known fault:
  *
- *   soft deadline  The leader is late (COND_LATE), and yields to a voter that can build at once.
+ *   soft deadline  The leader is late (COND_LATE), and yields to a voter that can build immediately.
  *   hard deadline  The leader has failed (COND_TIMED_OUT), and yields to any voter that might be able to build.
  *
  * What the leader is doing (enum activity) modifies both:
  *
  *   building      Both are the progress deadline, with its allowance for slow blocks.
  *   unresponsive  The allowance is omitted, because a slow block does not explain a hung client.
- *   recovering    The soft deadline is the base deadline, and the hard one is at least LIMIT_RECOVERY_MS. A ready
- *                 voter thus takes over early, but voters that are no better do not interrupt the recovery.
+ *   recovering    The soft deadline is the shortest progress deadline, without allowance or doubling, and the hard
+ *                 one is at least LIMIT_RECOVERY_MS. A ready voter thus takes over early, but voters that are no
+ *                 better do not interrupt the recovery.
  *   exempt        The deadlines do not run, because any other leader would have to wait as well.
  */
 #include "supervisor/conductor/decide/assessment.h"
@@ -148,7 +149,8 @@ static bool is_rejected(const struct situation *s, const struct assessment *a)
     const struct facts *f = s->facts;
     const uint64_t future_ns = f->progress.future_ns;
 
-    /* op-node also rejects starts while it resets, which is not a failure. */
+    /* Repeatedly rejected starts of the sequencer count as a failure, except during a reset, in which op-node is
+     * expected to reject them. */
     if (s->sequencer.rejected_starts >= LIMIT_REJECTED_STARTS && !assessment_has(a, COND(RESETTING)))
         return true;
     /* Consensus has recently rejected a block of this term because its timestamp was in the future. */

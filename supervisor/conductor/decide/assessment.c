@@ -10,9 +10,9 @@
     (COND(UNCHECKED) | COND(NODE_UNRESPONSIVE) | COND(CHECK_FAILS) | COND(EL_SYNCING) | COND(EL_AWAITS_REPLAY) |       \
      COND(REWOUND) | COND(DIVERGED))
 
-/* Returns whether op-node's head is stale only because the whole chain is behind. On a leader, that means that it is
- * building blocks and catching up. Otherwise it means that op-node has all committed blocks, except perhaps the last
- * one, which a failed leader may never have gossiped. */
+/* Returns whether op-node's head, if stale, is so only because the whole chain is behind. On a leader, that is the case
+ * if op-node is building blocks and catching up. On a follower or during an ordered halt, op-node must have all
+ * committed blocks, except perhaps the last one, which a failed leader may never have gossiped. */
 static bool is_as_old_as_the_chain(const struct facts *f)
 {
     if (cluster_is_led_here(&f->cluster) && !facts_is_halted_by_order(f))
@@ -92,9 +92,9 @@ static uint64_t check_health(const struct situation *s, const struct recovery_ac
 static uint64_t check_controls(const struct situation *s)
 {
     const struct facts *f = s->facts;
-    /* Before a cluster commits its first block, it waits for the head of each member's op-node. A witness has no
-     * op-node. During its initial pause, it therefore reports itself as a witness instead of as paused, so that nobody
-     * waits for it. */
+    /* A cluster commits its first block only after each member has reported the head of its op-node, or has reported
+     * that it is a witness. An initial member is paused until its cluster starts the chain. If it is a witness, it must
+     * not report that pause, which would hide that it is a witness and make the cluster wait for its head. */
     const bool is_new_witness = f->opts->raft_witness && f->controls.pause == PAUSE_UNTIL_CLUSTER_STARTS;
     uint64_t found = COND_IF(STOPPED, f->controls.stopped || f->controls.is_shutting_down);
     found |= COND_IF(PAUSED, facts_is_paused(f) && !is_new_witness);
@@ -121,9 +121,9 @@ static uint64_t check_cluster(const struct situation *s)
      * node reports itself as ineligible (COND_LEAVING), because its op-node may be about to stop. */
     if (s->sequencer.step == WAIT_TRANSFER)
         found |= s->tenure->term.transfer_criteria != 0 ? COND(FAILING_OVER) : COND(LEAVING);
-    /* This node stays ineligible for a moment after a step-down or an indirect transfer, in which an intermediate voter
-     * passes leadership on to a third node. That voter may receive this node's status report before the third node's,
-     * and must not transfer leadership back. */
+    /* This node stays ineligible for a moment after it steps down, or begins an indirect transfer. In an indirect
+     * transfer, it passes leadership to an intermediate voter, which passes it on to a third node. The intermediate
+     * voter may receive this node's status report before the third node's, and must not transfer leadership back. */
     found |= COND_IF(LEAVING, f->now_ns < s->tenure->leaving_until_ns);
     return found;
 }
@@ -144,8 +144,8 @@ struct assessment assess(const struct situation *s)
         a.gossip = gossip_of_leader(&f->cluster);
         assess_leader(s, &a);
     }
-    /* While the leader's next block is not yet due, failed health checks lower its eligibility only to
-     * ELIGIBILITY_DEGRADED, so that only a fully eligible voter outranks it. */
+    /* While the leader's next block is not yet due, failed health checks lower the leader's eligibility no further than
+     * ELIGIBILITY_DEGRADED. Only a voter with ELIGIBILITY_FULL then has a higher eligibility. */
     const enum eligibility floor = f->now_ns < a.block_due_ns ? ELIGIBILITY_DEGRADED : ELIGIBILITY_NONE;
     a.rank = conditions_evaluate(a.conditions, SCOPE_RANK, floor);
     a.peers = conditions_evaluate(a.conditions, SCOPE_PEERS, floor);

@@ -12,7 +12,7 @@
 /* What a leader is currently doing, which selects its deadlines (see assess_leader.c). */
 enum activity {
     ACTIVITY_BUILDING,     /* No fault is known. */
-    ACTIVITY_UNRESPONSIVE, /* op-node or its execution client hangs, which a slow block does not explain. */
+    ACTIVITY_UNRESPONSIVE, /* op-node or its execution client hangs, and is not merely busy with a slow block. */
     ACTIVITY_RECOVERING,   /* op-node must first reset, catch up, or be started by an operator. */
     ACTIVITY_EXEMPT,       /* The leader must wait, as during a halt, and so would any other leader. */
     ACTIVITY_AT_SAFE_LAG,  /* Every voter is at --sequencer.max-safe-lag, so no other leader could build. */
@@ -21,7 +21,8 @@ enum activity {
 struct assessment {
     uint64_t conditions;
     struct recovery_action recovery;
-    /* What `conditions` cause in SCOPE_HEALTH, SCOPE_RANK and SCOPE_PEERS. */
+    /* The readiness and eligibility that follow from `conditions`, in three scopes: the health of this node's
+     * processes, the rank that this node gives itself, and the status report that the other members receive. */
     struct consequences health, rank, peers;
     enum ready_reason readiness; /* The readiness reason that operators see (SCOPE_OPERATOR). */
     enum gossip_state gossip;
@@ -29,9 +30,9 @@ struct assessment {
     /* The remaining fields are set only on a leader. */
     enum activity activity;
     struct wait fence_wait;    /* What the split-brain fence requires a sequencer start to wait for. */
-    uint64_t deadline_from_ns; /* The time from which the soft and the hard deadline count. */
-    uint64_t soft_deadline_ns; /* From this time, the leader yields to a voter that can build at once. */
-    uint64_t hard_deadline_ns; /* From this time, the leader yields to any voter that might be able to build. */
+    uint64_t deadline_from_ns; /* The time from which the two deadlines below are counted. */
+    uint64_t soft_deadline_ns; /* Without a block by then, the leader yields to a voter that can build immediately. */
+    uint64_t hard_deadline_ns; /* Without a block by then, the leader yields to any voter that might build one. */
     uint64_t block_due_ns;     /* When the block being built is due, or 0 if the sequencer is not building one. */
 };
 
@@ -54,7 +55,8 @@ static inline bool assessment_is_exempt(const struct assessment *a)
     return a->activity == ACTIVITY_EXEMPT || a->activity == ACTIVITY_AT_SAFE_LAG;
 }
 
-/* Sets the leader's fields of `a`, and adds the conditions that follow from them. assess() calls this on a leader. */
+/* Sets the fields of `a` that apply only to a leader, and adds the conditions that follow from them. assess() calls
+ * this on a leader. */
 void assess_leader(const struct situation *s, struct assessment *a);
 
 #endif

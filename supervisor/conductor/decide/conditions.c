@@ -1,7 +1,7 @@
 #include "supervisor/conductor/decide/conditions.h"
 
-/* The consequences of each condition. The readiness OK and the eligibility FULL mean that the condition has no effect
- * on that column. */
+/* The consequences of each condition. OK in the readiness column means that the condition does not affect readiness,
+ * and FULL in the eligibility column that it does not limit eligibility. */
 /* clang-format off */
 #define ROW(name, scope, readiness, cap, urgent) \
     [COND_##name] = {SCOPE_##scope, {READY_##readiness, ELIGIBILITY_##cap, urgent}}

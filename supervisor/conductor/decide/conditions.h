@@ -12,7 +12,7 @@
 enum condition {
     COND_STOPPED,
     COND_SPLIT_BRAIN,
-    COND_REMOVED, /* This node was or should be a member, and consensus reports why it is not. */
+    COND_REMOVED, /* Consensus reports why this node is not a member, such as a removal or lost storage. */
     COND_PAUSED,
     COND_WITNESS,
     COND_NODE_EXITED,
@@ -36,7 +36,7 @@ enum condition {
     COND_EL_AWAITS_REPLAY,
     COND_LAGGING,
     COND_RESETTING,
-    COND_NO_HEAD, /* op-node needs replayed blocks to find a head that its execution client has. */
+    COND_NO_HEAD, /* op-node needs a replay, because it has no head, or a head that its execution client lacks. */
     COND_ORPHANED,
     COND_DISK_HANGS,
     COND_AHEAD,     /* op-node's unsafe head is above the consensus head. */
@@ -47,9 +47,9 @@ enum condition {
     COND_MANUAL,         /* The conductor is paused or stopped, so an operator controls the sequencer. */
     COND_BACKOFF,        /* This node has just failed as leader, and lets the other voters try first. */
     COND_HELD_DOWN,      /* This node has failed as leader in the current stall. */
-    COND_LATE,           /* The leader's next block is overdue, so it yields to a voter that can build at once. */
-    COND_TIMED_OUT,      /* The leader's block is so overdue that it yields to any voter that might build. */
-    COND_REJECTED,       /* op-node rejects starts, or consensus rejects the timestamps of op-node's blocks. */
+    COND_LATE,           /* This leader is late with a block, and yields to a voter that can build immediately. */
+    COND_TIMED_OUT,      /* This leader is so late with a block that it yields to any voter that might build one. */
+    COND_REJECTED,       /* op-node rejects sequencer starts, or consensus rejects op-node's block timestamps. */
     COND_WITHDRAWING,    /* This leader is paused or drained, but may still be sequencing. */
     COND_WITHDRAWN,      /* This leader is paused or drained, and has stopped committing blocks. */
     COND_FAILING_OVER,   /* This leader is in the middle of an automatic transfer. */

@@ -18,8 +18,8 @@ static struct decide_output act_after(const struct decide_input *in, const struc
     return in->now_ns >= wait->until_ns ? act(action, why) : wait_for(wait->reason, wait->until_ns);
 }
 
-/* Returns until when a node that does not lead lets its sequencer run, or 0 if the sequencer must be stopped at
- * once. */
+/* Returns until when a node that does not lead lets its sequencer run, or 0 if the sequencer must be stopped
+ * immediately. */
 static uint64_t sequencer_tolerated_until_ns(const struct decide_input *in)
 {
     /* The conductor may have just been started beside a live sequencer, and may be about to win the election. */
@@ -32,8 +32,8 @@ static uint64_t sequencer_tolerated_until_ns(const struct decide_input *in)
     return 0;
 }
 
-/* Decides for a node that must not sequence: stops a sequencer that may be running, and cancels a start. `idle` is the
- * wait reason once the sequencer is stopped. */
+/* Chooses the action of a node that must not sequence: a stop, if the sequencer may be running or is being started.
+ * Once the sequencer is stopped, the node waits with the reason `idle`. */
 static struct decide_output keep_stopped(const struct decide_input *in, enum wait_reason idle, const char *why)
 {
     const uint64_t tolerated_until_ns = sequencer_tolerated_until_ns(in);

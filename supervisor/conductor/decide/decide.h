@@ -5,8 +5,8 @@
  * stopped, a leader's sequencer is started, and an unhealthy leader transfers leadership. Unlike in the Go
  * op-conductor, a leader transfers only to a voter that ranks higher (see failover.h).
  *
- * A leader "adopts" a sequencer that is already running: it checks that op-node is on the consensus head, and grants
- * the commit permit without a restart. This is unrelated to the adoption of a head by consensus. */
+ * A leader can also accept a sequencer that is already running: it checks that op-node is on the consensus head, and
+ * grants the commit permit without restarting the sequencer. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_DECIDE_H
 #define OC_SUPERVISOR_CONDUCTOR_DECIDE_DECIDE_H
 
@@ -38,7 +38,7 @@ enum decide_action {
     DECIDE_STOP,           /* Stop the sequencer, and cancel a start that is in progress. */
     DECIDE_TRANSFER,       /* Stop the sequencer if it runs, then transfer leadership to the failover target. */
     DECIDE_PERMIT,         /* Grant the commit permit (see sequencer/commit_permit.h). */
-    DECIDE_START_ON_OWN_HEAD, /* Start the sequencer without a replay (see RECOVER_BY_OWN_HEAD_START). */
+    DECIDE_START_ON_OWN_HEAD, /* Start the sequencer on op-node's own head, to make op-node check L1 again. */
     DECIDE_ACTION_COUNT
 };
 
@@ -53,9 +53,10 @@ struct decide_input {
     enum recovery_method recovery;
     bool must_stop; /* This leader's sequencer must be stopped, because each further block would do harm. */
     enum permit_status permit;
-    /* The waits before the sequencer may be started or a running one accepted (`start`), and before a stop (`stop`). */
+    /* `start` says what to wait for before starting the sequencer or accepting one that already runs. `stop` says what
+     * to wait for before stopping it. */
     struct wait start, stop;
-    struct wait block;        /* A running sequencer's wait reason, and when its next block is overdue. */
+    struct wait block;        /* The wait reason while the sequencer runs, and the deadline for its next block. */
     struct failover failover; /* Whether and when to transfer leadership. It is set only on a leader. */
 };
 

@@ -3,10 +3,10 @@
 
 #include "supervisor/conductor/decide/wait.h"
 
-/* Returns whether another node has taken over from this paused node. An operator pauses the leader, and leadership then
- * moves to an unpaused voter. Once that voter sequences, a sequencer that still runs here can only build blocks that
- * consensus rejects, so it is stopped despite the pause. A sequencer that is overridden or ahead of the consensus head
- * is exempt, because it bypasses consensus on purpose. */
+/* Returns whether another node has taken over from this paused node. That happens if an operator pauses the leader, and
+ * leadership then moves to an unpaused voter. Once that voter sequences, a sequencer that still runs here can only
+ * build blocks that consensus rejects, so it is stopped despite the pause. A sequencer that is overridden or ahead of
+ * the consensus head is exempt, because it bypasses consensus on purpose. */
 static bool is_superseded(const struct facts *f)
 {
     const struct page_server *leader = cluster_member_or_blank(&f->cluster, f->cluster.last.leader_id);
@@ -32,12 +32,14 @@ static enum decide_mode find_mode(const struct facts *f, const struct assessment
  * a running sequencer must be stopped sooner than usual. */
 static enum leadership find_leadership(const struct facts *f)
 {
-    /* A node that has bootstrapped beside its running old cluster must stop its sequencer, as a follower would. */
+    /* This node has bootstrapped a new cluster, for example after losing its disk, while its original cluster still
+     * runs. Even if it leads the new cluster, it must stop its sequencer as a follower would. */
     if (fence_is_stray_bootstrap(f))
         return LEADERSHIP_ELSEWHERE;
 
-    /* While no leader is known, a running sequencer is normally left alone. A client that gossips rejected blocks must
-     * not run for that long, whoever started it. LEADERSHIP_ENDED_WITH_WORKER gives it at most a short grace period. */
+    /* While no leader is known, a running sequencer is normally left alone indefinitely. That is unsafe for a client
+     * that gossips blocks whose commit was rejected, whoever started it. Such a node is treated as
+     * LEADERSHIP_ENDED_WITH_WORKER, in which a sequencer is stopped after a short grace period. */
     const bool is_harmful =
         op_node_has_quirk(&f->node, QUIRK_GOSSIPS_REFUSED) && f->cluster.has_had_head && !f->controls.overridden;
     if (f->cluster.leadership == LEADERSHIP_UNKNOWN && is_harmful)
@@ -54,8 +56,9 @@ static enum recovery_method find_recovery_method(const struct situation *s, enum
      * the rejection can show whether an L1 reorg was the cause, so the recovery waits for one. */
     if (h->status_ns < s->sequencer.first_rejection_ns)
         return RECOVER_BY_WAITING;
-    /* A start on op-node's own head is chosen from how that head relates to the committed chain, which consensus
-     * computes. The start waits while that result (for `assessed_head`) still describes an earlier head of op-node. */
+    /* Whether to start the sequencer on op-node's current head, without a replay, depends on where that head lies
+     * relative to the committed chain. Consensus computes that position, so the start waits while consensus has
+     * assessed only an earlier head of op-node. */
     if (method == RECOVER_BY_OWN_HEAD_START && !block_id_equal(&f->cluster.view.assessed_head, &h->unsafe_head))
         return RECOVER_BY_WAITING;
     return method;
@@ -69,13 +72,13 @@ static bool must_stop(const struct situation *s, const struct assessment *a)
     if (s->sequencer.is_restoring_blocks) {
         if (op_node_has_quirk(n, QUIRK_GOSSIPS_REFUSED | QUIRK_REPEATS_REFUSED))
             return true;
-        /* A client that is not known to commit before it publishes may be publishing its blocks above the consensus
-         * head. */
+        /* Consensus has rejected a commit. If op-node is ahead of the consensus head, and its client is not known to
+         * commit each block before gossiping it, then op-node may be gossiping uncommitted blocks. */
         return !op_node_has_quirk(n, QUIRK_COMMITS_FIRST) && assessment_may_be_adopted(a);
     }
-    /* A client that gossips uncommitted blocks is also stopped once it is over two blocks above the consensus head.
-     * After a single failed commit, consensus rejects the next block, which the branch above handles. A client gets
-     * further ahead only if all its commits are failing. */
+    /* Even if consensus has rejected no block, a client that gossips uncommitted blocks is stopped once it is over two
+     * blocks above the consensus head. After a single failed commit, consensus would have rejected the next block, so a
+     * client gets that far ahead only if all its commits are failing. */
     return op_node_has_quirk(n, QUIRK_GOSSIPS_REFUSED) && assessment_has(a, COND(AHEAD)) &&
            n->health.unsafe_head.number > s->facts->cluster.last.head.number + 2;
 }
@@ -96,7 +99,8 @@ static enum permit_status find_permit(const struct situation *s, const struct as
     const bool may_lack_blocks = s->sequencer.is_restoring_blocks || f->now_ns < f->node.el_rewound_until_ns;
     if (!is_seen_sequencing_in_term || may_be_foreign || may_lack_blocks)
         return PERMIT_STATUS_NONE;
-    /* An op-node that bypasses its conductor gets the commit permit only while this conductor is paused or stopped. */
+    /* An op-node that reports its conductor as disabled gets the commit permit only while this conductor is paused or
+     * stopped, which means that an operator controls the sequencer. */
     if (assessment_has(a, COND(CONDUCTOR_DISABLED)) && !assessment_has(a, COND(MANUAL)))
         return PERMIT_STATUS_NONE;
     if (consensus_head != NULL && !block_id_equal(&h->unsafe_head, consensus_head))

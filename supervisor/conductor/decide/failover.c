@@ -10,7 +10,7 @@
 static const struct {
     unsigned checks;    /* The failover delay is at least this multiple of limit_failover_delay_ms(). */
     uint64_t delay_ms;  /* The minimum failover delay, regardless of the health check interval. */
-    uint64_t repeat_ms; /* The minimum delay after a transfer that did not help. Each such transfer doubles it. */
+    uint64_t repeat_ms; /* The minimum delay after a transfer that failed to cure the fault. It doubles each time. */
     const char *why;
 } criteria[CRITERION_COUNT] = {
     [CRITERION_ELIGIBILITY] = {
@@ -104,7 +104,8 @@ static const struct page_server *find_intermediary(const struct known_cluster *k
 /* Returns whether this node must remain the leader because of an operator's action. There are three cases:
  * - The chain is halted, and this node is not drained.
  * - This node is paused, and has created a cluster that no other node has led yet, so setup is still in progress.
- * - This node is paused, an operator may be running its sequencer, and it has not timed out yet.
+ * - This node is paused, an operator may be running its sequencer by hand, and the leader's hard deadline
+ *   (assess_leader.c) has not passed yet.
  */
 static bool is_under_operator_control(const struct facts *f, const struct assessment *a)
 {
@@ -159,8 +160,8 @@ static struct wait find_grace_period(const struct situation *s, const struct ass
         operator_choice,
         {WAIT_HEALTH_CHECK, facts_first_check_due_ns(f)},
         {WAIT_EVIDENCE, assessment_has(a, COND(REWOUND)) ? a->soft_deadline_ns : 0},
-        /* No transfer happens while all voters are at the maximum safe lag, because each start of a sequencer builds
-         * one more block beyond that limit. */
+        /* No transfer happens while all voters have reached --sequencer.max-safe-lag. A newly started sequencer builds
+         * one block even beyond that limit, so each transfer would increase the lag. */
         {WAIT_SAFE_HEAD, a->activity == ACTIVITY_AT_SAFE_LAG ? UINT64_MAX : 0},
         /* op-node is above the consensus head, and consensus may be about to adopt op-node's head. Another leader would
          * build on the old consensus head instead, and so fork off blocks that a quorum's op-nodes may already have. */
@@ -209,8 +210,8 @@ static bool needs_failover_delay(const struct situation *s, const struct assessm
         return false;
     if (s->tenure->term.has_started || assessment_is_exempt(a))
         return true;
-    /* Before the sequencer has started, a transfer interrupts nothing. It is then delayed only if it rests entirely on
-     * criteria whose measurements fluctuate (CRITERIA_NOISY). */
+    /* Before the sequencer has started, a transfer interrupts nothing. The failover delay then applies only if the
+     * other voter ranks higher solely on criteria whose measurements fluctuate (CRITERIA_NOISY). */
     return (out->outranked & ~CRITERIA_NOISY) == 0;
 }
 
@@ -229,7 +230,8 @@ static struct failover decide_indirect(const struct situation *s, const struct a
 {
     const struct facts *f = s->facts;
     const struct page_server *target = find_intermediary(&f->cluster);
-    /* A new leader waits one election timeout, because it has not yet been in contact with every voter. */
+    /* A new leader makes no indirect transfer for one election timeout, because voters with which it has not yet been
+     * in contact would wrongly seem unreachable. */
     const uint64_t earliest_ns =
         max_u64(s->tenure->step_down_ns, f->cluster.since_ns + f->timing.intervals.election_ms * MS_NS);
     if (target == NULL || a->rank.eligibility > ELIGIBILITY_BACKOFF || assessment_has(a, COND(HALTED)) ||

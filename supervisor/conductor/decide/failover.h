@@ -5,13 +5,15 @@
  * Whether  The leader transfers only if the best other voter outranks it (ranking.h). A fault that all nodes share
  *          therefore causes no transfer. A missed progress deadline acts through the same rule: it lowers the
  *          leader's own eligibility (assess_leader.c). During a halt the leader stays unless it is drained. A paused
- *          leader stays while its sequencer may be running, until its hard deadline.
- * To whom  The target is the best voter by rank_find_best(). A voter whose op-node is on other blocks qualifies only
- *          after the chain has stalled for LIMIT_NO_BLOCK_MS. If the leader cannot sequence and reaches no better
- *          voter, it transfers to a voter that does reach a possible sequencer, and that voter passes leadership on.
+ *          leader stays while its sequencer may be running, until its next block is long overdue (hard_deadline_ns).
+ * To whom  The target is the best voter by rank_find_best(). A voter whose op-node is on blocks outside the committed
+ *          chain qualifies only after the chain has stalled for LIMIT_NO_BLOCK_MS. If the leader cannot sequence and
+ *          reaches no better voter, it transfers to a voter that does reach a possible sequencer, and that voter passes
+ *          leadership on.
  * When     If no further block is expected, the transfer is immediate. Otherwise it is planned for the end of a
- *          block, and a leader that can build first waits for the failover delay of the criterion (the table in
- *          failover.c). The delay gives a shared fault time to show on the other voters as well.
+ *          block. A leader that is able to build blocks also waits for the failover delay, which depends on the
+ *          criterion on which it is outranked (the table in failover.c). If the other voters share the fault, the delay
+ *          lets it show on them as well.
  *
  * Some faults appear only on the node that leads, so every transfer would cause another one. If an earlier transfer for
  * the same criterion did not help and the target has also failed as leader, the delay therefore doubles with each
@@ -33,10 +35,12 @@ enum transfer_kind {
 };
 
 struct failover {
-    unsigned outranked; /* The CRITERION_BIT()s on which `target` ranks higher, or 0 if this leader stays. */
+    /* The criteria on which `target` ranks higher than this leader, as CRITERION_BIT()s, or 0 if no transfer is
+     * needed. */
+    unsigned outranked;
     const struct page_server *target;
     enum transfer_kind kind;
-    const char *why;  /* The reason for the log. */
+    const char *why;  /* The reason for the transfer, as text for the log message. */
     struct wait wait; /* What the transfer must wait for. It is all zero if the transfer is due. */
 };
 

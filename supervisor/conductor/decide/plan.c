@@ -24,18 +24,19 @@ static struct block_id find_replay_target(const struct facts *f, const struct as
 
     if (!may_replay(f, a))
         return (struct block_id){0};
-    /* A leader's client that does not rewind from orphaned blocks by itself is rewound by replaying the last valid
-     * block. */
+    /* Some consensus clients do not leave orphaned blocks by themselves. On the leader, such a client is rewound by
+     * sending it the newest block that is not orphaned. */
     if (cluster_is_led_here(&f->cluster) && a->recovery.may_rewind)
         return f->cluster.view.last_good;
     if (f->cluster.leadership != LEADERSHIP_ELSEWHERE || leader->report_age_ms > LIMIT_REPORT_AGE_MS)
         return (struct block_id){0};
-    /* If this op-node or the leader's has rewound, an L1 reorg may have orphaned the committed blocks. */
+    /* Replay nothing if this node's op-node or the leader's has rewound, because an L1 reorg may have orphaned the
+     * committed blocks. */
     if (!recovery_method_replays(a->recovery.method) || leader->report.reason == READY_AWAITS_EVIDENCE)
         return (struct block_id){0};
     /* The acknowledged block in the leader's status report can be older than the blocks that gossip delivers. A client
-     * that makes any posted block its head would rewind to that older block, and then miss the next gossiped block
-     * again. Such a client is therefore sent the blocks up to the consensus head. */
+     * that makes any posted block its head would rewind to that older block, and would then lack the parent of the next
+     * gossiped block. Such a client is therefore sent the blocks up to the consensus head. */
     if (op_node_has_quirk(&f->node, QUIRK_ACCEPTS_ANY_BLOCK))
         return f->cluster.view.head;
     return leader->report.acknowledged;

@@ -1,6 +1,6 @@
 /* The plan is the part of a decision that stays in force until the next decision: which blocks to replay to op-node,
- * whether op-node must reset, and how long a transfer waits for the current block. sequencer/ adds only pacing and
- * retries. The functions have no side effects. */
+ * whether op-node must reset, and how long a leadership transfer waits for the current block. The code in sequencer/
+ * executes the plan, and decides only the pace and the retries. The functions have no side effects. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_PLAN_H
 #define OC_SUPERVISOR_CONDUCTOR_DECIDE_PLAN_H
 

@@ -88,9 +88,9 @@ static enum divergence find_divergence(const struct msg_status_report *report, c
 
 /* Returns the severity of the suspicion that a node's blocks do not reach the followers over P2P, or 0 if the node is
  * not suspected. With more than two possible sequencers, several followers confirm each suspicion, and all suspects
- * rank equally. With only two, the fault may be the follower's. The leader is then suspected first and transfers to
- * that follower, whose blocks reach nobody, so leadership must return. The node that was suspected in the earlier term
- * therefore ranks higher. */
+ * rank equally. With only two, A and B, the blocks of leader A may not arrive because B's P2P is broken. A is then
+ * suspected and transfers to B. B's blocks reach nobody, so B is suspected too, and leadership must return to A. The
+ * node that was suspected in the earlier term therefore ranks higher. */
 static uint64_t publishing_fault(const struct msg_status_report *report, const struct rank_baseline *baseline)
 {
     if (report->failover.suspected_term == 0)
@@ -129,16 +129,16 @@ struct rank rank_of(const struct msg_status_report *report, const struct rank_ba
         .distance = head_distance(baseline->page, report->unsafe_head.number),
     };
 
-    /* A member cannot build at once if it has diverged, or if it is at the maximum safe lag while another voter is not.
-     * Both are judged against this node's consensus head, which the member may not have yet, so the eligibility that
-     * the member reports cannot account for them. */
+    /* A member cannot build a block immediately if its op-node is on blocks outside the committed chain, or if it is at
+     * --sequencer.max-safe-lag while another voter is not. Both are judged against this node's consensus head, which
+     * the member may not have yet, so the eligibility that the member reports cannot account for them. */
     const bool is_held_back = safe_number < baseline->min_safe_head && baseline->safe_number >= baseline->min_safe_head;
     if (is_held_back || r.divergence != DIVERGENCE_NONE)
         r.eligibility = (enum eligibility)min_u64(r.eligibility, ELIGIBILITY_MAYBE);
 
     const bool lacks_l1 = has_rank_inputs && baseline->l1_timestamp > inputs.l1_timestamp + LIMIT_L1_NOTICE_MS / 1000;
-    /* A stale safe head counts only if another voter's is higher. Clocks and settings may differ, so the same safe head
-     * can look stale on one node only. */
+    /* A stale safe head is a fault only if another voter has a higher one that is not stale. Clocks and settings may
+     * differ, so the same safe head can look stale on one node only. */
     const bool lacks_batches =
         (inputs.failing & HEALTH_BIT(HEALTH_SAFE_LAG)) != 0 && safe_number < baseline->fresh_safe_number;
 
@@ -196,10 +196,11 @@ static bool goes_first(const struct page_consensus *page, const struct candidate
     const int comparisons[] = {
         compare(y->eligibility, x->eligibility),
         compare(a->has_failed, b->has_failed),
-        /* A cluster's first block must not be below any member's unsafe head, so the voter with the highest head must
-         * lead. */
+        /* The first block that a cluster commits must be above every member's unsafe head. Until there is a consensus
+         * head, the voter with the highest unsafe head must therefore lead. */
         page->head_valid ? 0 : compare(x->distance, y->distance),
-        /* Voters that cannot build at once take turns, so the one with the fewest failures comes first. */
+        /* Voters that cannot build a block immediately take turns as leader, so the one with the fewest failed terms
+         * comes first. */
         x->eligibility > ELIGIBILITY_MAYBE ? 0 : compare(x->failures, y->failures),
         compare_faults(x, y),
         compare(x->clock_error > 0, y->clock_error > 0),

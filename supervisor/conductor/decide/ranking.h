@@ -2,8 +2,8 @@
  * same status reports. A leader uses the ranks to find a transfer target (failover.h), and a follower to decide whether
  * it campaigns early or late (status_report.c). The functions have no side effects.
  *
- * A rank has two parts. The first is the node's degree of eligibility (enum eligibility), from "cannot sequence" over
- * "may be able to sequence after a delay" to "full". The table in conditions.c determines it. The second is a list of
+ * A rank has two parts. The first is the node's degree of eligibility (enum eligibility), such as "cannot sequence",
+ * "may be able to sequence after a delay" or "full". The table in conditions.c determines it. The second is a list of
  * lesser faults in order of importance (enum criterion), such as failing health checks, a lagging L1 or a slow disk.
  *
  * rank_outranks() decides whether a transfer is justified:
@@ -55,8 +55,9 @@ struct rank {
     enum divergence divergence;
     /* The remaining fields break ties between transfer targets, but never justify a transfer. */
     bool is_deriving; /* op-node is rereading L1 after a restart. It follows the head but cannot build yet. */
-    /* The distance of the node's clock from the members' median clock, divided by LIMIT_FUTURE_MS. The node's time
-     * comes from its status report, whose age is always below that divisor, so a correct clock gives 0. */
+    /* The distance of the node's clock from the members' median clock, divided by LIMIT_FUTURE_MS and rounded down. The
+     * node's time comes from its status report, so even a correct clock seems behind by the report's age. That age is
+     * always below LIMIT_FUTURE_MS, so a correct clock gives 0. */
     uint64_t clock_error;
     unsigned failures; /* The number of the node's consecutive terms that ended in a failover. */
     uint64_t priority;
@@ -75,14 +76,14 @@ struct rank_baseline {
     uint64_t l1_timestamp;      /* The timestamp of the newest L1 head of any possible sequencer. */
     uint64_t current_l1;        /* The highest L1 block that any possible sequencer's derivation has reached. */
     uint64_t safe_number;       /* The highest safe head of any possible sequencer. */
-    uint64_t fresh_safe_number; /* The highest safe head that a possible sequencer does not report as stale. */
+    uint64_t fresh_safe_number; /* The highest safe head of the possible sequencers whose safe head is not stale. */
     uint64_t wall_ms;           /* The median of the members' clocks. */
     uint64_t disk_max_ms;
     uint64_t min_safe_head; /* An op-node with a lower safe head is at --sequencer.max-safe-lag, and builds nothing. */
 };
 
 /* Returns whether `s` is a reachable voter with a current status report. If this node leads, `s` must also have
- * answered it in the current term. */
+ * answered one of this node's Raft messages in the current term. */
 bool rank_is_reachable(const struct page_server *s);
 /* Returns whether `s` passes rank_is_reachable() and is neither paused nor drained. */
 bool rank_is_candidate(const struct page_server *s);
@@ -90,14 +91,14 @@ struct rank_baseline rank_baseline_of(const struct page_consensus *page, bool le
                                       const struct base_intervals *intervals);
 struct rank rank_of(const struct msg_status_report *report, const struct rank_baseline *baseline);
 /* If `a` outranks `b`, returns the CRITERION_BIT()s on which `a` is better. Otherwise returns 0. The criteria after
- * eligibility count only if both nodes are fully eligible, because for less eligible nodes those criteria do not show
- * which one could build. */
+ * eligibility count only if both nodes are fully eligible. Between less eligible nodes, those criteria do not show
+ * which node is more likely to be able to build a block. */
 unsigned rank_outranks(const struct rank *a, const struct rank *b);
 
 /* The voters that rank_find_best() skips or ranks lower. */
 struct rank_filter {
     const char *self_id, *other_id; /* The names of the voters to skip. other_id may be "". */
-    enum divergence tolerated;      /* Voters with a greater divergence are skipped. */
+    enum divergence tolerated;      /* Voters whose divergence comes later in the enum than this one are skipped. */
     /* The voters to which a transfer has failed, as bits by position in the membership. They come last among equally
      * eligible voters. */
     uint32_t failed_targets;

@@ -60,9 +60,10 @@ static bool has_elapsed(const struct recovery_action_input *in, uint64_t since_n
 
 /* ---- clients that rewind by themselves ---- */
 
-/* Returns whether to stop the sequencer before a replay. If op-node has itself rewound from the missing blocks, they
- * may be orphaned, and op-node may rewind again. A running sequencer would do that too quickly for a health check to
- * see the rewind, so the sequencer is stopped first. */
+/* Chooses whether to stop the sequencer before a replay. If op-node lacks the blocks because it has itself rewound from
+ * them, they may be orphaned, and op-node may rewind again after the replay. With a running sequencer, that would
+ * happen too quickly for a health check to see the rewind, which is needed as evidence. The sequencer is therefore
+ * stopped first. */
 static enum recovery_method replay_method(const struct recovery_action_input *in)
 {
     return in->is_at_rewind_target ? RECOVER_BY_STOP_AND_REPLAY : RECOVER_BY_REPLAY;
@@ -214,8 +215,9 @@ static bool is_at_rewind_target(const struct facts *f)
            head->number < f->cluster.last.head.number;
 }
 
-/* Returns whether op-node is one uncommitted block ahead, and nobody else has seen that block. This is certain only for
- * a managed client, because the conductor kills that client before it can gossip a block whose commit failed. */
+/* Returns whether op-node is one uncommitted block above the consensus head, and no other node has seen that block.
+ * Only with a managed op-node is that certain, because the conductor kills it before it can gossip a block whose commit
+ * failed. */
 static bool is_alone_ahead(const struct facts *f)
 {
     const struct op_node *n = &f->node;

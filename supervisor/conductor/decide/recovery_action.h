@@ -10,8 +10,8 @@ enum recovery_method {
     /* Stop the sequencer, then replay. The replayed blocks may be orphaned. A running sequencer would rewind from them
      * so quickly that no health check would see the rewind, which is needed as evidence of the L1 reorg. */
     RECOVER_BY_STOP_AND_REPLAY,
-    /* Start no sequencer, and replay no blocks to catch up. `may_rewind` can still allow the replay of one older
-     * block. */
+    /* Start no sequencer, and replay no blocks to catch up. If recovery_action.may_rewind is set, an older block may
+     * still be replayed in order to rewind op-node. */
     RECOVER_BY_WAITING,
     /* Start the sequencer on op-node's current head, without a replay. Consensus rejects the resulting block, but the
      * block's L1 origin can be evidence of an L1 reorg, and the start makes op-node check L1 again. */
@@ -28,8 +28,8 @@ struct recovery_action_input {
     bool leads;
     bool sequences;
     bool is_at_rewind_target; /* op-node has rewound below the consensus head, and has not moved since. */
-    /* op-node's last rewind is weak evidence of an L1 reorg, and a new one would be better
-     * (position_is_rewind_outdated()). */
+    /* If op-node rewound a second time, that would be better evidence of an L1 reorg than its last rewind, for example
+     * because its L1 head has reorged since (position_is_rewind_outdated()). */
     bool is_rewind_outdated;
     bool has_new_l1_head; /* op-node's L1 head has changed since the last RECOVER_BY_OWN_HEAD_START. */
     bool is_alone_ahead;  /* op-node is one uncommitted block ahead, and no other member has that block. */
@@ -43,8 +43,8 @@ struct recovery_action {
     enum recovery_method method;
     enum ready_reason reason; /* The readiness reason: READY_OK, READY_AWAITS_EVIDENCE or READY_OTHER_BRANCH. */
     bool must_reset;          /* op-node's head is orphaned, so its derivation pipeline must be reset. */
-    /* A replay may rewind the client by posting an older block (QUIRK_ACCEPTS_ANY_BLOCK). If the client is on orphaned
-     * blocks, it is sent the newest block that is not orphaned. */
+    /* op-node may be rewound by replaying an older block, which works for a client with QUIRK_ACCEPTS_ANY_BLOCK. If
+     * op-node is on orphaned blocks, it is sent the newest block that is not orphaned. */
     bool may_rewind;
     bool must_stop; /* A leader must stop its sequencer, which would otherwise keep building on the wrong blocks. */
 };

@@ -1,8 +1,8 @@
 #include "supervisor/conductor/decide/restart_policy.h"
 
-/* Returns whether the cluster is waiting for this op-node to find its head: this node leads, or the cluster has no
- * block yet and needs the heads of all members first. In any other case, a follower without a head may be syncing on
- * purpose. */
+/* With --syncmode=execution-layer, op-node has no head until it receives a block. Returns whether the cluster is
+ * waiting for this op-node to get a head: this node leads, or the cluster has no block yet and needs the heads of all
+ * members first. In any other case, a follower without a head may be syncing on purpose. */
 static bool is_head_awaited(const struct facts *f)
 {
     if (cluster_is_led_here(&f->cluster))
@@ -96,8 +96,9 @@ struct hang_restarts restart_policy_count_hang(struct hang_restarts before, uint
     return (struct hang_restarts){.count = is_recent ? before.count + 1 : 1, .last_ns = now_ns};
 }
 
-/* Returns whether a managed client must be killed when its commit fails, before it gossips the uncommitted block. Under
- * an override it is not killed, because the operator wants its blocks although no commit can succeed. */
+/* Some consensus clients gossip a block even if its commit fails. Returns whether the managed client is one of them,
+ * and must therefore be killed when a commit fails. Under an override it is not killed, because the operator wants its
+ * blocks although no commit can succeed. */
 bool restart_policy_kills_on_failed_commit(const struct facts *f)
 {
     return f->node.is_managed && op_node_has_quirk(&f->node, QUIRK_GOSSIPS_REFUSED) && !f->controls.overridden;

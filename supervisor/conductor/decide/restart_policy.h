@@ -13,8 +13,8 @@ enum restart_kind {
 
 struct restart_decision {
     const char *why; /* The reason for the log, as a string literal, or NULL if op-node needs no restart. */
-    /* The next op-node process must start from its execution client's head instead of waiting for a block (see
-     * CLIENT_SYNC_OWN_HEAD_ARGUMENT). */
+    /* The next op-node process must start from its execution client's head. With --syncmode=execution-layer it would
+     * wait for a block instead, so that mode is overridden (CLIENT_SYNC_OWN_HEAD_ARGUMENT). */
     bool disables_el_sync;
     enum restart_kind kind;
 };

@@ -11,10 +11,12 @@ struct sequencer_summary {
     enum wait_reason step;    /* What the operation in progress waits for, or WAIT_NONE if there is none. */
     bool has_permit;          /* op-node holds the commit permit (see sequencer/commit_permit.h). */
     bool is_restoring_blocks; /* Consensus rejected a commit, and op-node is not back on the consensus head yet. */
-    /* When consensus first rejected a block of op-node that conflicts with the committed chain, or 0 unless
-     * is_restoring_blocks is set. Only a sync status from after this time shows where op-node rewound to, and why. */
+    /* While is_restoring_blocks is set, this is when consensus first rejected a block of op-node for conflicting with
+     * the committed chain. Otherwise it is 0. Only a sync status from after this time shows where op-node rewound to,
+     * and why. */
     uint64_t first_rejection_ns;
-    /* The first block that op-node lacked at the last partial replay or rejected commit, or 0 before either. */
+    /* The first block that op-node lacks, as shown by the last rejected commit, or by the last sequencer start that
+     * replayed only some of the missing blocks. It is 0 if neither has happened. */
     uint64_t next_number;
     bool rejects_replay; /* op-node does not import the next committed block, although a replay delivered it. */
     bool has_tried_start;

@@ -6,8 +6,8 @@
  * transit. Replaying more blocks at a takeover could delay the next block. */
 #define LAG_MAX_BLOCKS 2
 
-/* Returns whether op-node is close enough to the consensus head to take over at once. LAG_MAX_BLOCKS also covers a
- * follower that lags on purpose while it tests gossip (see observe/gossip.h). */
+/* Returns whether op-node is close enough to the consensus head to take over without delay. That includes a follower
+ * which delays a replay on purpose, to test whether the block arrives by gossip (see observe/gossip.h). */
 static bool is_current(const struct facts *f)
 {
     return f->lag_blocks <= LAG_MAX_BLOCKS;

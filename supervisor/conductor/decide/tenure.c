@@ -21,15 +21,17 @@ void tenure_end(struct tenure *t, uint64_t now_ns)
             t->criteria[c].transfers += t->term.transfer_criteria >> c & t->term.has_started;
         return;
     }
-    /* The maximum backoff is lower if op-node rejected the sequencer starts, because repeating those is harmless. After
-     * a timeout, a retry can do harm: op-node may be at a --sequencer.max-safe-lag that the conductor was not told
-     * about, and each start then builds one more block beyond that limit. */
+    /* The maximum backoff is lower if this node failed because its sequencer starts or blocks were rejected, since
+     * another attempt is then harmless. After a missed deadline, another attempt can do harm: op-node may be at a
+     * --sequencer.max-safe-lag that the conductor was not told about, and each start then builds one more block beyond
+     * that limit. */
     const uint64_t max_ms = (failure & COND(REJECTED)) != 0 ? LIMIT_BACKOFF_MAX_MS / 4 : LIMIT_BACKOFF_MAX_MS;
     t->failed_as = t->term.health;
     t->retry_ns = now_ns + limit_backoff_ms(t->failures, LIMIT_BACKOFF_FIRST_MS, max_ms) * MS_NS;
-    /* If this timeout doubles the progress deadline, no backoff is needed, because the growing deadline already spaces
-     * out the attempts at one block. Each commit resets that doubling, however. A node that fails repeatedly, each time
-     * as the first leader to try a block, therefore keeps its backoff. */
+    /* If this leader's timeout has doubled the progress deadline, the backoff is cancelled, because the growing
+     * deadline already spaces out the attempts at one block. That spacing is lost with each commit, which resets the
+     * deadline. The backoff therefore stays if this node has failed repeatedly, and was the first leader to try the
+     * current block. */
     if (t->term.if_replaced.timeouts > t->term.inherited_timeouts &&
         (t->term.inherited_timeouts > 0 || t->failures == 1))
         t->retry_ns = now_ns;
@@ -64,8 +66,8 @@ void tenure_note(struct tenure *t, enum tenure_event event, uint64_t now_ns)
         t->failures = 0;
         clear_penalties(t);
         break;
-    /* A rewind or adoption of the consensus head usually follows a rejected commit, after which op-node pauses. The
-     * leader's deadlines therefore restart with a delay. */
+    /* A rewind or adoption of the consensus head usually follows a rejected commit, after which op-node waits for
+     * LIMIT_RESPONSE_MS before it tries again. The leader's deadlines therefore restart with that delay. */
     case TENURE_HEAD_REPLACED:
         restart_deadlines(&t->term, now_ns + LIMIT_RESPONSE_MS * MS_NS);
         t->failed_as = ELIGIBILITY_UNREPORTED;
@@ -90,8 +92,8 @@ static void update_term(struct tenure *all, const struct facts *f, const struct 
         t->building_ns = max_u64(a->deadline_from_ns, f->now_ns);
     t->from_ns = a->deadline_from_ns;
     t->conditions = a->conditions;
-    /* A node's hold-down ends once its health is better than the value stored here. COND_RPCD_UNSTABLE is left out,
-     * because it expires by itself, and its expiry must not look like a repair. */
+    /* If this leader fails, it is held down only while its health is no better than the value stored here.
+     * COND_RPCD_UNSTABLE is left out, because it expires by itself, and its expiry must not look like a repair. */
     t->health = conditions_evaluate(a->conditions & ~COND(RPCD_UNSTABLE), SCOPE_HEALTH, ELIGIBILITY_NONE).eligibility;
     t->if_replaced = f->deadline;
     t->inherited_timeouts = f->deadline.timeouts;
@@ -101,8 +103,8 @@ static void update_term(struct tenure *all, const struct facts *f, const struct 
      * commit, because more time does not help a failing commit. */
     else if (f->progress.failed_ns <= a->deadline_from_ns)
         t->if_replaced.timeouts += (a->conditions & (COND(TIMED_OUT) | COND(REJECTED))) == COND(TIMED_OUT);
-    /* While all op-nodes are at the maximum safe lag or derive lost blocks from L1, no other leader would be faster, so
-     * this leader's grace period is extended. */
+    /* While all op-nodes are at the maximum safe lag or derive lost blocks from L1, no other leader would be faster.
+     * That counts as progress, which postpones this leader's timeout. */
     if (a->activity == ACTIVITY_AT_SAFE_LAG ||
         (f->cluster.view.recovery.state == RECOVERY_CATCHING_UP && !facts_can_catch_up(f)))
         tenure_note(all, TENURE_PROGRESSED, f->now_ns);
@@ -116,9 +118,10 @@ static void update_term(struct tenure *all, const struct facts *f, const struct 
     t->outranked = outranked;
 }
 
-/* Watches the current leader, whichever node that is. Once it has had no fault on a criterion for
- * LIMIT_LASTING_FAULT_MS, this node resets its count of futile transfers for that criterion. After the same time
- * without unpublished blocks, this node is no longer suspected of failing to publish its own. */
+/* Ends this node's penalties once the current leader, whichever node that is, has been free of the fault in question
+ * for LIMIT_LASTING_FAULT_MS. For each ranking criterion, this resets the count of this node's transfers that did not
+ * cure the fault. For CRITERION_PUBLISHING, it also ends the suspicion that this node's blocks do not reach the
+ * followers over P2P. */
 static void watch_leader(struct tenure *t, const struct facts *f, const struct rank_baseline *baseline)
 {
     const struct page_server *leader = cluster_find_member(&f->cluster, f->cluster.last.leader_id);
@@ -167,15 +170,15 @@ void tenure_note_failed_transfer(struct tenure *t, unsigned position, uint64_t n
     /* Each failed transfer interrupts the sequencer, so a leader that still builds blocks retries less often. */
     t->term.planned_retry_ns = now_ns + limit_backoff_ms(count, LIMIT_BACKOFF_FIRST_MS, LIMIT_HISTORY_MS) * MS_NS;
     /* failed_targets marks the voters to which a transfer has failed, so that the others are tried first. If a marked
-     * voter fails again, all of them have been tried. A new round then begins, in which only this target is marked. */
+     * voter fails again, all of them have been tried. The marks are then cleared, except for this target's. */
     t->term.failed_targets = (t->term.failed_targets & bit) != 0 ? bit : t->term.failed_targets | bit;
 }
 
 _Static_assert(CLUSTER_SERVERS_MAX < 32, "each position, and one for an unknown target, has a bit");
 
-/* Notes that this node has stepped down as leader, and starts a backoff before it may do so again. Stepping down helps
- * if this node's network links are at fault. If this node is soon elected again, the other voters could do no
- * better. */
+/* Notes that this node has given up leadership without handing it to a node that can sequence, and starts a backoff
+ * before it may do that again. Giving up helps if this node's network links are at fault. But if this node is soon
+ * elected again, the other voters could do no better, so repeating it would not help. */
 void tenure_note_step_down(struct tenure *t, uint64_t now_ns)
 {
     t->step_down_ns = now_ns + limit_backoff_ms(t->failures, LIMIT_BACKOFF_FIRST_MS, LIMIT_BACKOFF_MAX_MS) * MS_NS;

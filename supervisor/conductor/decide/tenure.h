@@ -19,7 +19,7 @@ struct term {
     uint64_t from_ns;                       /* The time from which the leader's deadlines count. */
     uint64_t grace_ns;                      /* Until this time, a leader that is catching up does not time out. */
     uint64_t recovering_ns;                 /* When op-node was last resetting or catching up (ACTIVITY_RECOVERING). */
-    uint64_t building_ns;                   /* Since when this leader has worked on the next block without an outage. */
+    uint64_t building_ns;                   /* Since when op-node has been continuously building the next block. */
     uint64_t conditions;                    /* The set of conditions at the last decision. */
     enum eligibility health;                /* The eligibility that this node's health allowed at the last decision. */
     uint64_t inherited_timeouts;            /* The number of earlier leaders that timed out on the current block. */
@@ -40,12 +40,12 @@ struct tenure {
     /* The eligibility that this node's health allowed when it failed in the current stall, or ELIGIBILITY_UNREPORTED if
      * the node is not held down. */
     enum eligibility failed_as;
-    uint64_t retry_ns;         /* The end of this node's backoff. */
-    uint64_t step_down_ns;     /* After a step-down as leader, the earliest time for the next one. */
+    uint64_t retry_ns;         /* The end of the backoff that follows this node's last failure as leader. */
+    uint64_t step_down_ns;     /* The earliest time at which this node may step down as leader again. */
     uint64_t leaving_until_ns; /* Until this time, the node reports itself as ineligible (COND_LEAVING). */
     /* The term in which this leader's blocks failed to reach the followers, or 0. */
     uint64_t suspected_term;
-    uint64_t leader_term; /* The Raft term at the last update of `criteria`. */
+    uint64_t leader_term; /* The Raft term at the last update of `criteria`, to detect a change of leader. */
     struct {
         /* The number of this node's planned transfers for this criterion that have not cured the fault. It returns to 0
          * once a leader has been free of the fault for LIMIT_LASTING_FAULT_MS. */
@@ -54,7 +54,7 @@ struct tenure {
     } criteria[CRITERION_COUNT];
 };
 
-/* Occurrences that extend a leader's deadlines or end a penalty. */
+/* Occurrences that extend a leader's deadlines, or end a penalty such as a hold-down (see the top of this file). */
 enum tenure_event {
     TENURE_STARTED,       /* The sequencer is running for the first time in this term. */
     TENURE_SUSPENDED,     /* The supervisor was suspended, so the elapsed time says nothing about the sequencer. */

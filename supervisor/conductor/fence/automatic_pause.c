@@ -63,9 +63,10 @@ static bool is_any_listed_member_unpaused(const struct facts *f)
     return false;
 }
 
-/* Returns whether an initial member may end the pause in which it starts. The cluster must have a leader. In addition,
- * the cluster must have blocks, another listed member must be unpaused, or --raft.start-active must be set. That flag
- * tends to stay in a configuration, so it counts only on a chain without unsafe blocks (see is_new_chain()). */
+/* An initial member starts paused. Returns whether that pause may end, for which the cluster must have a leader. In
+ * addition, the cluster must have blocks, another initial or optional member must be unpaused, or --raft.start-active
+ * must be set. Operators tend to leave that flag in their configuration, so it counts only while no member's op-node
+ * has an unsafe block. */
 static bool may_start_with_cluster(const struct facts *f)
 {
     const struct msg_leadership *leadership = &f->cluster.last;
@@ -87,9 +88,10 @@ struct required_pause fence_required_pause(const struct fence *fence, const stru
             return (struct required_pause){PAUSE_UNTIL_CLUSTER_STARTS, "not in a running cluster yet"};
         if (is_new && !was_resumed)
             return (struct required_pause){PAUSE_BY_FENCE, "new cluster"};
-        /* In a cluster at risk (see fence.h), a leader pauses when any member sees a sequencer outside the cluster. The
-         * pause does not end when that sequencer falls silent, because the sequencer may come back. An operator must
-         * decide which cluster is right, or another member must become the leader. */
+        /* A leader pauses when any member sees a sequencer outside the cluster. Members report that only if the cluster
+         * is at risk of a split brain: it is new, has no blocks yet, or shares servers with another cluster. The pause
+         * does not end when that sequencer falls silent, because the sequencer may come back. An operator must decide
+         * which cluster is right, or another member must become the leader. */
         if (cluster_is_led_here(k) && fence_any_member_sees_split_brain(fence, f))
             return (struct required_pause){PAUSE_BY_FENCE, NULL};
         break;
@@ -111,8 +113,9 @@ struct resume_answer fence_answer_resume(const struct fence *fence, const struct
 {
     /* A resume is not allowed while op-node receives the blocks of a sequencer outside the cluster. The operator may
      * have stopped that sequencer just before the request, and gossip can deliver its last blocks until
-     * `gossip_end_ns`. Only a later block refuses the request at once. Otherwise the request stays pending until no
-     * member reports a split brain, and is refused if that takes longer than LIMIT_SPLIT_BRAIN_MS. */
+     * `gossip_end_ns`. If such a block arrives after that time, the request is refused immediately. Otherwise the
+     * request stays pending until no member reports a split brain, and is refused if that takes longer than
+     * LIMIT_SPLIT_BRAIN_MS. */
     const uint64_t gossip_end_ns = asked_ns + LIMIT_LAST_GOSSIP_MS * MS_NS;
     if (f->controls.pause == PAUSE_NONE)
         return (struct resume_answer){0};

@@ -1,10 +1,12 @@
-/* Rules 2 and 3 of the split-brain fence (see fence.h): the quiet period, and staggered starts. */
+/* Rules 2 and 3 of the split-brain fence (see fence.h), which delay a start of the sequencer. In the quiet period, a
+ * cluster watches op-node for the blocks of another cluster. Staggered starts keep two clusters from starting
+ * simultaneously. */
 #include "supervisor/conductor/fence/fence.h"
 
 #include "shared/base/min_max.h"
 
 /* The wall clock is divided into a repeating cycle of this many turns. A new single-node cluster starts its sequencer
- * only in the turn that its name selects, so that two such clusters do not start at once. */
+ * only in the turn that its member's name selects, so that two such clusters do not start simultaneously. */
 #define TURN_COUNT UINT64_C(5)
 
 /* Returns whether this node must check for a second cluster. That is so if its cluster has no blocks yet, is new, or
@@ -35,7 +37,8 @@ static bool have_all_members_reported(const struct facts *f, uint64_t within_ms)
 /* ---- detection of foreign blocks ---- */
 
 /* Returns whether this node's own sequencer may have built op-node's new blocks. In a new cluster, consensus may be
- * rejecting that sequencer's commits, in which case only the blocks of another cluster can raise op-node's head. */
+ * rejecting the commits of a sequencer that was already running. That sequencer then cannot raise op-node's head, so
+ * the new blocks must come from another cluster. */
 static bool may_be_own_blocks(const struct facts *f)
 {
     const bool has_recent_failed_commit =
@@ -53,12 +56,12 @@ static bool may_be_blocks_of(const struct facts *f, const struct page_server *s)
 
     if (has_recent_report(s))
         return s->report.sequencing != 0;
-    /* A silent member may still be sequencing. But if a second cluster exists, the member may be doing so for that
-     * cluster. */
+    /* A member without a recent status report may be sequencing. But if a second cluster exists, the member may be
+     * sequencing for that cluster. */
     if (k->last.other_cluster != OTHER_CLUSTER_NONE)
         return false;
-    /* op-node publishes only committed blocks. So a block above the consensus head can be a member's only if another
-     * member leads. */
+    /* op-node gossips only committed blocks. So a block above the consensus head that this node knows can be the
+     * member's only if another member leads. */
     return !facts_is_ahead(f) || cluster_is_led_elsewhere(k);
 }
 
@@ -76,8 +79,8 @@ void fence_observe_node(struct fence *fence, const struct facts *f, bool is_repl
     const struct page_consensus *view = &f->cluster.view;
     const struct msg_health *h = &f->node.health;
 
-    /* Without the list of members, nothing shows whether a block comes from outside the cluster, so the observation
-     * starts over. */
+    /* Without the list of members, nothing shows whether a block comes from outside the cluster, so all earlier
+     * observations of op-node's head are discarded. */
     if (view->server_count == 0) {
         fence->foreign = (struct foreign_blocks){0};
         return;
@@ -138,8 +141,8 @@ uint64_t fence_quiet_period_end_ns(const struct fence *fence, const struct facts
         return max_u64(last_ns, k->since_ns) + 2 * quiet_ns;
     if (k->last.other_cluster != OTHER_CLUSTER_NONE)
         return max_u64(last_ns, k->since_ns) + quiet_ns;
-    /* A single-node cluster waits longer if its op-node may be sequencing. New blocks then count as op-node's own, so
-     * the blocks of another cluster can go unnoticed for LIMIT_LAST_GOSSIP_MS. */
+    /* A single-node cluster waits longer if its op-node may be sequencing. New blocks are then attributed to this
+     * node's own sequencer, so the blocks of another cluster can go unnoticed for LIMIT_LAST_GOSSIP_MS. */
     if (k->view.server_count <= 1) {
         const uint64_t extra_ns = f->node.sequencer > SEQUENCER_IDLE ? LIMIT_LAST_GOSSIP_MS * MS_NS : 0;
         return foreign_blocks_quiet_ns(&fence->foreign, from_ns) + extra_ns;
@@ -181,9 +184,10 @@ struct wait fence_start_wait(const struct fence *fence, const struct facts *f, b
     bool runs = f->node.sequencer == SEQUENCER_RUNS;
     if (fence->manual_number > 0 && f->now_ns < fence->manual_ns + split_brain_ns)
         return (struct wait){WAIT_OTHER_SEQUENCER, fence->manual_ns + split_brain_ns};
-    /* A cluster that has blocks and shows no sign of a second cluster normally starts at once. It waits only while
-     * blocks that no member builds keep raising op-node's head above the consensus head. Such blocks come from an
-     * operator who sequences by hand, or from a new cluster that was resumed while this cluster had no quorum. */
+    /* A cluster that has blocks and shows no sign of a second cluster normally starts its sequencer without delay. It
+     * waits only while blocks that no member builds keep raising op-node's head above the consensus head. Such blocks
+     * come from an operator who sequences by hand, or from a new cluster that was resumed while this cluster had no
+     * quorum. */
     if (!may_have_split_brain(f)) {
         if (facts_is_ahead(f) && !runs && foreign_blocks_show_split_brain(&fence->foreign, f->now_ns))
             return (struct wait){WAIT_OTHER_SEQUENCER, fence->foreign.last_ns + split_brain_ns};

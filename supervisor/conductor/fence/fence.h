@@ -6,7 +6,7 @@
  * 1. Pause (automatic_pause.c). A new cluster stays paused until an operator resumes it, or until its initial members
  *    start together. In a cluster at risk, a leader that is not yet sequencing also pauses when a member sees a split
  *    brain, and a resume is refused while that lasts. Example: a node loses its disk and restarts with
- *    --raft.bootstrap. It elects itself at once, and would otherwise sequence beside its old cluster.
+ *    --raft.bootstrap. It elects itself immediately, and would otherwise sequence beside its old cluster.
  * 2. Quiet period (fence.c, foreign_blocks.c). A block is foreign if it reaches op-node although no member can have
  *    built it and op-node did not derive it from L1. A cluster at risk starts no sequencer until op-node has received
  *    no foreign block for LIMIT_QUIET_MS. Example: an operator resumes the new cluster by mistake, while the old one is
@@ -14,7 +14,7 @@
  * 3. Staggered starts (fence.c). Two clusters that end their quiet periods together would both start, so they must
  *    start at different times, and rule 2 then stops the later one. If their conductors are in contact, the cluster
  *    with the older Raft configuration waits twice as long. Single-node clusters take turns by the wall clock. Example:
- *    three nodes all have --raft.bootstrap, and a script resumes them at once.
+ *    three nodes all have --raft.bootstrap, and a script resumes them simultaneously.
  *
  * A cluster that is not at risk normally fails over without delay. Its leader waits only while foreign blocks raise
  * op-node's head above the consensus head. In every cluster, a start also waits while a paused member sequences by hand
@@ -46,9 +46,11 @@ void fence_observe_node(struct fence *fence, const struct facts *f, bool is_repl
  * read of the consensus worker's page. */
 void fence_observe_members(struct fence *fence, const struct facts *f);
 /* Returns whether this node's op-node is receiving the blocks of a sequencer outside the cluster. The result is false
- * if the cluster is not at risk (see above), or if this node already sequences for its own cluster. */
+ * if this node already sequences for its own cluster, or if the cluster is not at risk of a split brain, as defined at
+ * the top of this file. */
 bool fence_sees_split_brain(const struct fence *fence, const struct facts *f);
-/* Like fence_sees_split_brain(), but also true if another member reports a split brain. */
+/* Returns whether this node's op-node is receiving the blocks of a sequencer outside the cluster, or another member
+ * reports that of its own op-node. The result is false in the two cases that fence_sees_split_brain() excludes. */
 bool fence_any_member_sees_split_brain(const struct fence *fence, const struct facts *f);
 /* Returns the end of the quiet period, or 0 if none is needed. In that period, a cluster starts no sequencer, and
  * watches op-node for the blocks of another cluster. If op-node has not been observed yet, the period counts from
@@ -62,9 +64,9 @@ struct wait fence_start_wait(const struct fence *fence, const struct facts *f, b
 /* ---- staggered starts ---- */
 
 /* Returns how long the single-node cluster `server_id` must wait for its turn to start sequencing, or 0 if it may start
- * now. Turns keep several such clusters of one chain from starting at once. The clusters cannot communicate, so the
- * turn follows from the wall clock and the name. The names node-1 to node-5 have five different turns, but other names
- * may share a turn. */
+ * now. Turns keep several such clusters of one chain from starting simultaneously. The clusters cannot communicate, so
+ * the turn follows from the wall clock and the name. The names node-1 to node-5 have five different turns, but other
+ * names may share a turn. */
 uint64_t fence_turn_wait_ms(const char *server_id, uint64_t wall_ms);
 
 /* ---- automatic pause ---- */
@@ -79,7 +81,8 @@ bool fence_is_stray_bootstrap(const struct facts *f);
 
 struct required_pause {
     enum pause pause;
-    const char *why; /* The reason to log if `pause` differs from the current pause, or NULL for a split brain. */
+    /* The reason to log if `pause` differs from the current pause. NULL means that the reason is a split brain. */
+    const char *why;
 };
 
 /* Returns the pause that this node must be in now, which is the current one if nothing has to change. */

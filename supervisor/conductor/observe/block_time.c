@@ -15,8 +15,8 @@ static uint64_t mean_block_time_ms(uint64_t blocks, uint64_t seconds)
     if (seconds >= blocks)
         return (seconds * 1000 + blocks - 1) / blocks;
 
-    /* A chain with blocks below one second has a whole number of them per second. Rounding to that number keeps the
-     * result above half of the true block time, even for a short measurement. */
+    /* If a chain's block time is below one second, the chain has a whole number of blocks per second. Rounding to that
+     * number keeps the result above half of the true block time, even for a short measurement. */
     const uint64_t blocks_per_second = (blocks + seconds / 2) / seconds;
     return 1000 / min_u64(blocks_per_second, 1000);
 }

@@ -48,7 +48,8 @@ void clock_check_on_page(struct clock_check *clock, const struct known_cluster *
             clock->changed_ns = now_ns;
         }
     } else {
-        /* Time without another clock to compare with does not count towards stays_wrong. */
+        /* There is no other clock to compare with, so nothing confirms is_wrong. Restart the period for which is_wrong
+         * must be stable before it is copied to stays_wrong. */
         clock->changed_ns = now_ns;
     }
     if (now_ns >= clock->changed_ns + LIMIT_UNREACHABLE_MS * MS_NS)
@@ -68,8 +69,8 @@ void clock_check_note_informed(struct clock_check *clock, uint64_t now_ns)
 
 bool clock_check_taints_health(const struct clock_check *clock, uint64_t now_ns)
 {
-    /* healthd repeats its check when it receives MSG_CLOCK, but a result that arrives right afterwards may be from an
-     * earlier check. */
+    /* MSG_CLOCK tells healthd that the clock is wrong, and makes it repeat its health check. A result that arrives
+     * right afterwards may still be from an earlier check, which trusted the clock. */
     return clock->is_wrong &&
            (!clock->healthd_is_informed || now_ns < clock->informed_ns + LIMIT_WORKER_MARGIN_MS * MS_NS);
 }

@@ -17,7 +17,7 @@ bool clock_is_trusted(int64_t offset_ms, bool was_trusted);
 struct clock_check {
     bool is_wrong;
     int64_t offset_ms;
-    uint64_t changed_ns; /* Since when comparisons with other clocks have continuously confirmed is_wrong. */
+    uint64_t changed_ns; /* When is_wrong last changed, or when there last was no other clock to compare with. */
     /* The value of is_wrong after it has been stable for LIMIT_UNREACHABLE_MS. The delay hides false alarms: after a
      * suspension or a partition, this node reads old status reports first, so its clock briefly seems to be ahead. */
     bool stays_wrong;

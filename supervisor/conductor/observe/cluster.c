@@ -48,9 +48,10 @@ static bool end_leadership(struct known_cluster *k, uint64_t now_ns)
     return true;
 }
 
-/* Returns whether the term that is ending lost its leader through a failure. After a failure, this node knows no leader
- * before the new term begins, because a pre-vote comes first. In a transfer, it follows the old leader until the new
- * term. A leader that was removed or demoted also leaves without a transfer, but does not count as failed. */
+/* Returns whether the leader of the term that is ending has failed, as opposed to having transferred leadership. After
+ * a failure, this node is without a leader already before the term changes, because the election begins with a
+ * pre-vote. In a transfer, this node follows the old leader until the term changes. A leader that was removed or
+ * demoted also leaves without a transfer, but does not count as failed. */
 static bool has_lost_leader(const struct known_cluster *k)
 {
     return *k->last.leader_id == '\0' && cluster_member_or_blank(k, k->leader_id)->suffrage == SUFFRAGE_VOTER;

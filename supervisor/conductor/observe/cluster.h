@@ -57,7 +57,7 @@ static inline bool cluster_is_led_here(const struct known_cluster *k)
 bool cluster_is_led_elsewhere(const struct known_cluster *k);
 /* Returns the member with this name, or NULL if there is none. */
 const struct page_server *cluster_find_member(const struct known_cluster *k, const char *id);
-/* Like cluster_find_member(), but returns a non-voter without a status report instead of NULL. */
+/* Returns the member with this name. If there is none, returns a placeholder: a non-voter without a status report. */
 const struct page_server *cluster_member_or_blank(const struct known_cluster *k, const char *id);
 /* Iterates over the members other than this node. Pass NULL as `s` to get the first one. Returns NULL at the end. */
 const struct page_server *cluster_next_other(const struct known_cluster *k, const struct page_server *s);

@@ -58,8 +58,9 @@ uint64_t facts_advance_time(struct facts *f, uint64_t now_ns, uint64_t wall_ms)
 static void update_deadline(struct facts *f, uint64_t building_ns)
 {
     const struct progress *p = &f->progress;
-    /* This measures how long the last block took to build. A slow block is often followed by a burst of quick ones, so
-     * only the time up to the first block of the burst counts. */
+    /* built_ns is when the last block was committed, and build_ns is how long this leader took to build it. After a
+     * slow block, a sequencer often commits several quick ones before the page is read again. The first block of such a
+     * burst is the slow one, so its commit time is used. */
     const uint64_t built_ns = saturating_sub(p->block_ns, f->cluster.view.burst_ms * MS_NS);
     const uint64_t build_ns = cluster_is_led_here(&f->cluster) ? saturating_sub(built_ns, building_ns) : 0;
     if (!block_id_equal(&f->deadline.head, &p->head))
@@ -121,8 +122,9 @@ void facts_on_healthd(struct facts *f, bool is_up)
     if (is_up)
         return;
     op_node_on_healthd_down(&f->node);
-    /* op-node's last rewind is evidence of an L1 reorg only until L1 reorgs again. The next healthd process counts L1
-     * reorgs from zero and could not show that, so the rewind is forgotten. */
+    /* op-node's last rewind is evidence of an L1 reorg only until L1 reorgs again. A further reorg is detected by a
+     * change in healthd's count of reorgs, but the next healthd process counts from zero. The rewind is therefore
+     * forgotten. */
     position_forget_rewind(&f->position);
 }
 
@@ -187,10 +189,10 @@ static uint64_t count_missing_blocks(const struct facts *f)
 
 bool facts_is_within_window(const struct facts *f)
 {
-    /* The blocks that op-node lacks must also still be retained, because the window's byte limit can make it hold fewer
-     * payloads than configured. This check is skipped while the window is less than half full. This node then retains
-     * few blocks only because it has just joined the chain, and an op-node whose head is merely reported late would
-     * seem to lag. */
+    /* op-node may lack at most window_payloads blocks. This node must also still retain those blocks, because the
+     * window's byte limit can make it hold fewer payloads than configured. That second check is skipped while the
+     * retained payloads take less than half of the byte limit. If there are few of them then, this node has just joined
+     * the chain, and an op-node whose head is merely reported late would seem to be outside the window. */
     const struct page_consensus *view = &f->cluster.view;
     bool is_retained =
         count_missing_blocks(f) <= view->replay_depth || view->retained_bytes < f->opts->window_bytes / 2;

@@ -18,9 +18,10 @@
 
 enum pause {
     PAUSE_NONE,
-    PAUSE_BY_OPERATOR,          /* An operator paused the conductor, by a request or with --paused. */
-    PAUSE_BY_FENCE,             /* The cluster is new, or the split-brain fence has seen another sequencer. */
-    PAUSE_UNTIL_CLUSTER_STARTS, /* This is an initial member, and its cluster has not been told to start the chain. */
+    PAUSE_BY_OPERATOR, /* An operator paused the conductor, by a request or with --paused. */
+    PAUSE_BY_FENCE,    /* The cluster is new, or the split-brain fence has seen another sequencer. */
+    /* This initial member waits for its cluster to form and to start the chain. */
+    PAUSE_UNTIL_CLUSTER_STARTS,
 };
 
 /* The state that operators' commands, the split-brain fence and a shutdown have set on this node. */
@@ -58,12 +59,13 @@ struct facts {
 };
 
 void facts_init(struct facts *f, const struct options *opts, uint64_t now_ns);
-/* Sets the time of the next input. Returns how long the supervisor was suspended before that input, or 0 if it was not.
- * A suspension does not count towards the timeouts of health checks and rpcd, because the workers' messages from that
- * time are still queued. */
+/* Sets f->now_ns and f->wall_ms. Call this before handling each input, such as a worker's message. Returns how long the
+ * supervisor was suspended since the previous call, or 0 if it was not. A suspension does not count towards the
+ * timeouts of health checks and rpcd, because the workers' messages from that time are still queued. */
 uint64_t facts_advance_time(struct facts *f, uint64_t now_ns, uint64_t wall_ms);
-/* Reads the consensus worker's page, and updates all facts that depend on it. On a leader, `building_ns` is the time
- * since which this node has worked on the next block without an outage. */
+/* Reads the consensus worker's shared page, and updates all facts that depend on it. On a leader, `building_ns` is the
+ * time since which its sequencer has been building without interruption. It is used to measure how long a block took to
+ * build. */
 void facts_read_page(struct facts *f, uint64_t building_ns);
 /* Updates f->position, which says how op-node's head relates to the committed chain. Call this whenever that head may
  * have changed. */
@@ -76,14 +78,15 @@ void facts_on_healthd(struct facts *f, bool is_up);
 /* Returns the median of the members' wall clocks, which stays right if this machine's clock is wrong. */
 uint64_t facts_cluster_wall_ms(const struct facts *f);
 struct base_intervals facts_intervals(const struct facts *f);
-/* Returns the length of the progress deadline for the first attempt at a block. */
+/* Returns the length of the progress deadline for a block with which no leader has been late yet. */
 uint64_t facts_first_deadline_ns(const struct facts *f);
 /* Returns whether this node leads, its sequencer may be running, and it has committed a block within the last
  * facts_first_deadline_ns(). */
 bool facts_is_building(const struct facts *f);
 /* Returns when the result of the last full health check expires, or 0 if there is none. */
 uint64_t facts_health_expires_ns(const struct facts *f);
-/* Returns until when a new leader waits for a valid health check, or 0 if it need not wait. */
+/* Returns the time until which a new leader waits for a health check, because it has no result or the last one has
+ * expired. Returns 0 if it need not wait. */
 uint64_t facts_first_check_due_ns(const struct facts *f);
 /* Returns the consensus head. If there is none, this returns NULL, and cluster.last.head is all zero. */
 const struct block_id *facts_consensus_head(const struct facts *f);
@@ -91,7 +94,8 @@ const struct block_id *facts_consensus_head(const struct facts *f);
 bool facts_is_ahead(const struct facts *f);
 /* Returns whether consensus still retains all the blocks that op-node lacks. */
 bool facts_can_catch_up(const struct facts *f);
-/* Returns whether op-node is at most one window behind the consensus head, so that this node can take over at once. */
+/* Returns whether op-node is at most one window behind the consensus head, so that this node could take over sequencing
+ * without delay. */
 bool facts_is_within_window(const struct facts *f);
 /* Returns the lowest safe head at which --sequencer.max-safe-lag lets an op-node build on the consensus head, or 0 if
  * no limit applies. */
@@ -99,7 +103,8 @@ uint64_t facts_min_safe_head(const struct facts *f);
 /* Returns whether op-node builds nothing because it has reached --sequencer.max-safe-lag. */
 bool facts_is_at_safe_lag(const struct facts *f);
 struct ownership facts_ownership(const struct facts *f);
-/* Returns whether commands may be sent to op-node: healthd is running, and op-node belongs to this node. */
+/* Returns whether commands may be sent to op-node. That requires that healthd is running, and that op-node is neither
+ * on another chain nor shared with another member that leads (op_node_owner.h). */
 bool facts_may_command(const struct facts *f);
 /* Returns whether this node is paused, either locally or because the Raft log holds a halt by pausing. */
 bool facts_is_paused(const struct facts *f);

@@ -3,8 +3,8 @@
 #include "shared/base/min_max.h"
 #include "shared/base/time_limits.h"
 
-/* Gossip counts as missing after this many missed blocks. The leader may commit one more before the followers' reports
- * reach it, which gives the five blocks that docs/failover.md names. */
+/* A follower reports gossip as missing once this many blocks have reached its op-node only by replay. The leader may
+ * commit one more block before that report reaches it, which is why docs/failover.md speaks of five blocks. */
 #define BLOCKS_NEEDED 4
 
 static bool is_missing(const struct gossip *g)
@@ -44,14 +44,16 @@ void gossip_on_replay(struct gossip *g, const struct msg_node_result *result, ui
         return;
     g->misses++;
     g->missed_blocks += missed;
-    /* Gossip drops old blocks and cannot close a gap, so it is not tested while op-node or the chain catches up. */
+    /* While op-node or the chain catches up, a missed block says nothing about the leader's gossip, because gossip
+     * rejects blocks with old timestamps and cannot fill a gap. Discard the count of missed blocks, and replay without
+     * waiting for gossip for a while. */
     if (!is_current) {
         g->missed_blocks = 0;
         g->misses = 1;
         g->probe_ns = now_ns + LIMIT_GOSSIP_CATCH_UP_MS * MS_NS;
     } else if (is_missing(g)) {
         /* Gossip is missing, so blocks are now replayed without waiting for it, but only for a limited time. Otherwise
-         * replay would always beat gossip, and a repair of gossip would go unnoticed. */
+         * each block would always arrive by replay first, and this node would never notice that gossip works again. */
         g->probe_ns = now_ns + LIMIT_GOSSIP_RETEST_MS * MS_NS;
     }
 }

@@ -1,22 +1,25 @@
 /* Detects whether the leader's blocks reach the followers over P2P. The functions change only struct gossip.
  *
- * No RPC shows how op-node received a block, and a block that is still being executed looks missing. After a follower
- * has had to replay a block, it therefore waits for more than one block interval before the next replay. Gossip counts
- * as missing only if op-node's head never rose by itself over several such replays. Each follower sends its result in
- * its status report, and the leader combines the results. */
+ * No RPC shows how op-node received a block, and a block that op-node is still executing looks as if it had not
+ * arrived. A single replay therefore does not prove that gossip has failed. After a replay, a follower gives gossip
+ * more than one block interval to deliver the next block. Gossip counts as missing only if several replays in a row
+ * were needed, and op-node's head never rose by itself in between. Each follower sends its result in its status
+ * report, and the leader combines the results.
+ */
 #ifndef OC_SUPERVISOR_CONDUCTOR_OBSERVE_GOSSIP_H
 #define OC_SUPERVISOR_CONDUCTOR_OBSERVE_GOSSIP_H
 
 #include "supervisor/conductor/observe/cluster.h"
 
 struct gossip {
-    uint64_t term; /* The Raft term whose leader is being assessed. */
-    /* Only blocks above this number test gossip. The others were already delivered, or were built by an earlier
-     * leader. */
+    uint64_t term; /* These observations concern the blocks of this Raft term's leader. */
+    /* Only blocks above this number show whether gossip works. The others have already been gossiped or replayed to
+     * op-node, or were built by an earlier leader. */
     uint64_t accounted_number;
     /* Gossip is assumed to work for commits before this time, because op-node recently received a block by gossip. */
     uint64_t works_until_ns;
-    uint64_t probe_ns;      /* Until this time, blocks are replayed at once. Afterwards, gossip is tested again. */
+    /* Until this time, blocks are replayed without waiting for gossip. Afterwards, gossip is tested again. */
+    uint64_t probe_ns;
     unsigned misses;        /* The number of consecutive replays that op-node needed. */
     uint64_t missed_blocks; /* The number of blocks in the replays that `misses` counts. */
 };
@@ -35,8 +38,9 @@ uint64_t gossip_wait_ns(const struct gossip *g, uint64_t interval_ns, uint64_t n
 /* Returns whether this follower receives the leader's blocks by gossip, for its status report. `block_ns` is the time
  * of the last commit. */
 enum gossip_state gossip_of_follower(const struct gossip *g, uint64_t block_ns);
-/* Combines the followers' reports about this leader's blocks. Gossip works if any follower receives the blocks. It is
- * missing if a follower with enough peers misses them, and no ready follower is undecided. */
+/* Combines the followers' reports about this leader's blocks. Gossip works if any follower receives the blocks by
+ * gossip. It is missing if a follower with enough P2P peers does not receive them, and every ready follower has
+ * reported a result for this term. */
 enum gossip_state gossip_of_leader(const struct known_cluster *k);
 
 #endif

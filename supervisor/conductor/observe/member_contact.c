@@ -15,7 +15,7 @@ static bool check_member(struct member_contact *m, const struct page_server *s, 
                          struct contact_change *ret)
 {
     uint64_t age_ns = min_u64(s->contact_age_ms, now_ns / MS_NS) * MS_NS;
-    /* The silence of a new member counts from now, so that it is not reported as unreachable at once. */
+    /* The silence of a new member counts from now, so that it is not immediately reported as unreachable. */
     if (strcmp(m->id, s->id) != 0) {
         *m = (struct member_contact){.last_contact_ns = now_ns};
         memcpy(m->id, s->id, sizeof m->id);

@@ -167,6 +167,7 @@ void op_node_on_healthd_down(struct op_node *n)
     n->health.rewind_count = 0; /* The next healthd process counts from zero. */
     if (n->health.facts.endpoint_state != L1_ENDPOINT_NONE)
         n->health.facts.endpoint_state = L1_ENDPOINT_UNREACHABLE;
-    /* The last health check stays valid for a while, but the sequencer may start or stop unobserved. */
+    /* The result of the last health check is kept. The sequencer's state becomes uncertain, because without healthd the
+     * sequencer may start or stop unobserved. */
     op_node_observe_sequencer(n, OBSERVED_NO_ANSWER);
 }

@@ -18,8 +18,8 @@
 enum sequencer_state {
     SEQUENCER_DOWN,    /* op-node is down, or this node has no op-node. */
     SEQUENCER_IDLE,    /* op-node reports that it is not sequencing. */
-    SEQUENCER_UNKNOWN, /* The state is unconfirmed, but op-node is new or was last seen idle. */
-    SEQUENCER_MAY_RUN, /* The sequencer was running or was sent a command, and its current state is unknown. */
+    SEQUENCER_UNKNOWN, /* The state is unknown, but op-node was just started or was last seen idle. */
+    SEQUENCER_MAY_RUN, /* The state is unknown, but the sequencer was last seen running or was told to start or stop. */
     SEQUENCER_RUNS,    /* op-node reports that it is sequencing. */
     SEQUENCER_STATE_COUNT
 };
@@ -54,8 +54,8 @@ struct op_node {
     struct block_id last_head, last_el_head;
     bool was_unreachable;
     bool has_answered; /* The current op-node process has answered a call, so it is no longer starting. */
-    /* After the execution client has rewound, a running sequencer gets no commit permit before this time. It is reset
-     * to 0 when the execution client reaches the consensus head. */
+    /* After the execution client has rewound, a running sequencer gets no commit permit before this time. The field is
+     * cleared when the execution client reaches the consensus head. */
     uint64_t el_rewound_until_ns;
     uint64_t moved_ns;     /* When op-node's unsafe head last rose, or 0 if it never has. */
     uint64_t l1_timestamp; /* The timestamp of the newest L1 head that op-node has reported. */

@@ -44,8 +44,9 @@ struct ownership op_node_owner_find(const struct chain_facts *own, const struct 
         const bool is_shared = own->node_id == s->report.facts.node_id && s->report_age_ms < LIMIT_REPORT_AGE_MS;
         if (is_shared)
             o.reason = READY_SHARED_NODE;
-        /* A node that has just started has the leader's name before it has the leader's status report. Until that
-         * report arrives, this node could be sharing its op-node with the leader. */
+        /* Just after starting, this node learns who leads before it receives the leader's status report. Until that
+         * report arrives, this node cannot rule out that it shares its op-node with the leader, so it sends op-node no
+         * commands. */
         const bool has_no_report = s->report_age_ms == UINT64_MAX;
         if (strcmp(s->id, leader_id) == 0 && (is_shared || has_no_report))
             o.may_command = false;

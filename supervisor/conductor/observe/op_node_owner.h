@@ -1,5 +1,6 @@
-/* Checks that op-node follows the cluster's chain and is not shared with another member. An op-node that reports no
- * identity passes both checks. The function has no side effects. */
+/* Checks that op-node follows the cluster's chain and is not shared with another member. The first check compares chain
+ * IDs and the second peer IDs, and each passes if op-node has not reported that ID. The function has no side
+ * effects. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_OBSERVE_OP_NODE_OWNER_H
 #define OC_SUPERVISOR_CONDUCTOR_OBSERVE_OP_NODE_OWNER_H
 

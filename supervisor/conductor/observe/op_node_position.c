@@ -32,13 +32,14 @@ void position_update(struct op_node_position *p, const struct msg_health *h, con
 {
     enum head_position kind =
         page->head_position <= POSITION_DIVERGED ? (enum head_position)page->head_position : POSITION_ON_CHAIN;
-    /* A rewind stops being evidence when it is too old or when L1 reorgs again, which may make the abandoned blocks
-     * valid again. If those blocks are still orphaned, op-node will rewind again. */
+    /* op-node's last rewind is reported to consensus as a sign of an L1 reorg. It is forgotten when it is too old, or
+     * when another L1 reorg may have made the blocks that op-node abandoned valid again. If those blocks are still
+     * orphaned, op-node will rewind again. */
     if (now_ns >= p->rewound_ns + LIMIT_REWIND_EVIDENCE_MS * MS_NS || h->l1_reorg_count != p->l1_reorg_count)
         position_forget_rewind(p);
-    /* The position on the consensus worker's page may still describe an earlier head of op-node. If op-node has just
-     * rewound, the position must show that at once. Otherwise the abandoned blocks would be replayed before consensus
-     * has checked whether they are orphaned. */
+    /* Consensus computed `kind` for `assessed_head`, which may be an earlier head of op-node. If op-node has rewound
+     * since, `kind` must show that immediately. Otherwise the blocks that op-node abandoned would be replayed to it
+     * before consensus has checked whether they are orphaned. */
     if (hash_is_known(h->unsafe_head.hash) && !block_id_equal(&page->assessed_head, &h->unsafe_head)) {
         if (block_id_equal(&h->unsafe_head, &p->rewound_to))
             kind = POSITION_REWOUND;

@@ -12,7 +12,8 @@ struct op_node_position {
     /* The heads after and before op-node's last rewind, or all zero once that rewind is no longer evidence. */
     struct block_id rewound_to, rewound_from;
     uint64_t rewound_ns;
-    /* How many times op-node's L1 head had reorged, and had reorged or skipped blocks, when op-node last rewound. */
+    /* Two counters of the health report, as of op-node's last rewind. The first counts the reorgs of op-node's L1 head.
+     * The second also counts the times that this head skipped blocks. */
     uint64_t l1_reorg_count, l1_discontinuity_count;
     struct block_id l1_head; /* op-node's L1 head at the last rewind. */
     bool is_repeated;        /* op-node had already rewound to the same block under an earlier L1 head. */
@@ -32,11 +33,11 @@ void position_update(struct op_node_position *p, const struct msg_health *h, con
 
 /* Returns whether a second rewind of op-node would be better evidence of an L1 reorg than the last one. op-node chooses
  * its next L1 origin afresh only when it rewinds, so a rewind reflects its view of L1 at that time. A new rewind is
- * better if op-node's L1 head has since reorged or skipped blocks, or if the last rewind was inconclusive and the L1
- * head has changed. */
+ * better if op-node's L1 head has since reorged or skipped blocks. Any other new L1 head is enough too, unless the last
+ * rewind was conclusive: it repeated an earlier rewind, or op-node has seen L1 reorg above its head's L1 origin. */
 bool position_is_rewind_outdated(const struct op_node_position *p, const struct msg_health *h);
-/* Fills in the parts of the status report from which consensus computes the position and the evidence of an L1
- * reorg. */
+/* Fills in the parts of the status report from which consensus computes the position of op-node's head (enum
+ * head_position) and the evidence of an L1 reorg. */
 void position_fill_report(const struct op_node_position *p, const struct msg_health *h,
                           struct msg_status_report *report);
 

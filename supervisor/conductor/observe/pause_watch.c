@@ -22,10 +22,11 @@ static uint32_t find_voters(const struct known_cluster *k, enum pause_state paus
     return voters;
 }
 
-/* Returns whether a voter has cancelled the first step of a halt by pausing, in which every voter was paused or
- * unreachable. A voter that an operator resumes always cancels it. A paused voter that restarts unpaused never does. A
- * voter that was merely unreachable and returns unpaused cancels it, unless the sequencer has already stopped.
- * Otherwise a short freeze of the only unpaused voter would turn any later stop of the sequencer into a halt. */
+/* A halt by pausing has two steps: every voter is paused or unreachable, and then the sequencer stops. Returns whether
+ * a voter has cancelled the first step. A voter that an operator resumes always cancels it, and a paused voter that
+ * restarts unpaused never does. A voter that was merely unreachable and returns unpaused cancels it, unless the
+ * sequencer has already stopped. Without this last rule, a short freeze of the only unpaused voter would turn any later
+ * stop of the sequencer into a halt. */
 static bool is_cancelled(const struct pause_watch *w, const struct known_cluster *k)
 {
     if (find_voters(k, PAUSE_STATE_RESUMED) != 0)

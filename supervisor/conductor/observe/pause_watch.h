@@ -1,7 +1,8 @@
-/* Lets the leader detect both steps of a halt by pausing (see consensus/rules/halt_by_pausing.h): all members are
- * paused, and then the leader's sequencer stops while op-node keeps running. This catches the halts whose first step is
- * not in the Raft log: in a single-node cluster, after a member has restarted or failed between the steps, and at a
- * feature level without orders. The functions change only struct pause_watch. */
+/* Lets the leader's supervisor detect both steps of a halt by pausing (see consensus/rules/halt_by_pausing.h): all
+ * members are paused, and then the leader's sequencer stops while op-node keeps running. Consensus normally records the
+ * first step in the Raft log. This module catches the halts for which that record is missing: in a single-node cluster,
+ * after a member has restarted or failed between the steps, and at a feature level without orders. The functions change
+ * only struct pause_watch. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_OBSERVE_PAUSE_WATCH_H
 #define OC_SUPERVISOR_CONDUCTOR_OBSERVE_PAUSE_WATCH_H
 
@@ -12,7 +13,7 @@ enum watched_sequencer { WATCHED_NOTHING, WATCHED_RUNNING, WATCHED_STOP };
 
 struct pause_watch {
     /* The first step of a halt by pausing has happened (every voter was paused or unreachable), and no voter has
-     * cancelled that step since. */
+     * cancelled that step since, for example by being resumed. */
     bool all_were_paused;
     /* The voters that have reported a pause while all_were_paused was set, as bits by position in the membership. */
     uint32_t seen_paused;

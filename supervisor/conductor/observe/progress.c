@@ -16,7 +16,8 @@ void progress_on_page(struct progress *p, const struct page_consensus *page, uin
     p->future_blocks = page->future_blocks_total;
     if (!page->head_valid || block_id_equal(&p->head, &page->head))
         return;
-    /* The page is read only a few times a second, so its own timestamp of the change is more precise than `now_ns`. */
+    /* The consensus worker's page is read only a few times a second, so the time that it records for the change of the
+     * consensus head is more precise than `now_ns`. */
     const bool has_change_time = page->head_changed_ms != 0 && page->head_changed_ms <= now_ns / MS_NS;
     p->moved_ns = has_change_time ? page->head_changed_ms * MS_NS : now_ns;
     /* A new block normally raises the consensus head. A commit that replaces an unacknowledged block at the same height
@@ -26,7 +27,8 @@ void progress_on_page(struct progress *p, const struct page_consensus *page, uin
     if (!is_block || p->moved_ns > p->block_ns + late_ns)
         p->on_time_blocks = 0;
     if (is_block) {
-        /* A series of slow blocks ends with a block that was not counted as slow, or with several blocks at once. */
+        /* The count of consecutive slow blocks restarts if the new block was not slow, or if the consensus head has
+         * risen by several blocks since the page was last read. */
         if (p->slow_after_ns != p->block_ns || page->head.number > p->head.number + 1)
             p->slow_blocks = 0;
         p->interval_ns = min_u64(p->moved_ns - p->block_ns, late_ns);
@@ -42,12 +44,13 @@ void progress_on_page(struct progress *p, const struct page_consensus *page, uin
 
 void progress_on_age(struct progress *p, uint64_t age_s, uint64_t now_ns)
 {
-    /* shared_until_ns excuses a stale head for a while if the previous leader was slow too. That ends early once this
-     * leader's head is fresh and its blocks are on time. */
+    /* If the previous leader was slow too, a stale head causes no leadership transfer until shared_until_ns. That
+     * period ends early once this leader's head is no longer stale and its blocks are on time. */
     if (age_s == 0 && p->slow_blocks == 0 && p->on_time_blocks > 1)
         p->shared_until_ns = 0;
-    /* While blocks are on time, only a lower age is stored, so that age_set_ns shows when the head's age last fell.
-     * After a stall or a rewind, a higher age is stored too, and catching up is measured from there. */
+    /* A leader with a stale head counts as catching up as long as the head's age keeps falling. While blocks are on
+     * time, only a lower age is therefore stored, so that age_set_ns shows when the age last fell. After a stall or a
+     * rewind, a higher age is stored too, and catching up is measured from there. */
     if (p->age_s != 0 && age_s >= p->age_s && p->on_time_blocks > 1)
         return;
     p->age_s = age_s;
@@ -65,9 +68,9 @@ void progress_on_time(struct progress *p, uint64_t block_time_ns, uint64_t now_n
 
 void progress_on_leader_change(struct progress *p, uint64_t block_time_ns, uint64_t now_ns)
 {
-    /* The previous leader's blocks were slow. The cause may affect all nodes, as a slow L1 does, and then the new
-     * leader is just as slow. Trying the other voters too would cost a block or two each, so transfers for a stale head
-     * are suspended for a while. */
+    /* If the previous leader's blocks were slow, the cause may affect all nodes, as a slow L1 does, and then the new
+     * leader is just as slow. Passing leadership on to each other voter would cost a block or two every time, so
+     * leadership transfers for a stale head are suspended for a while. */
     if (p->slow_blocks > 0 || p->interval_ns > block_time_ns + block_time_ns / 8)
         p->shared_until_ns = now_ns + LIMIT_SHARED_SLOWDOWN_MS * MS_NS;
     p->age_s = 0;

@@ -7,11 +7,14 @@
 
 struct progress {
     struct block_id head; /* The consensus head. */
-    uint64_t commits;     /* The value of own_commits when `head` last changed. */
+    /* The value of own_commits when `head` last changed. If own_commits is higher and the new head has the same height,
+     * a commit has replaced the head block. */
+    uint64_t commits;
     uint64_t moved_ns;    /* When the consensus head last changed in any way, or 0 if there has been no head. */
     uint64_t block_ns;    /* When the last block was committed. */
     uint64_t interval_ns; /* The time between the last two blocks, capped at the progress deadline. */
-    /* The last time at which there was no fully eligible follower, or one of them lacked the consensus head. */
+    /* The last time at which the followers with ELIGIBILITY_FULL had not all imported the consensus head, or there was
+     * no such follower. */
     uint64_t importing_ns;
     /* The length of the current series of blocks without a stall, up to LIMIT_BLOCKS_IN_A_ROW. A late block begins a
      * new series. */
@@ -25,13 +28,14 @@ struct progress {
     uint64_t age_s;         /* The lowest age that the stale head has had, or 0 if the head is not stale. */
     unsigned slow_blocks;   /* Consecutive blocks that took over two block times, including the current one. */
     uint64_t slow_after_ns; /* The value of block_ns when slow_blocks last rose, so that no block counts twice. */
-    /* Until this time, a stale head causes no transfer, because the previous leader was slow too. */
+    /* Until this time, a stale head causes no leadership transfer. The previous leader's blocks were slow too, so the
+     * cause may affect all nodes. */
     uint64_t shared_until_ns;
     uint64_t age_set_ns; /* When age_s was last set. */
 };
 
-/* Notes new commits on the consensus worker's page. A block that comes more than `late_ns` after its predecessor is
- * late. */
+/* Reads new commits from the consensus worker's shared page. A block counts as late if it is committed more than
+ * `late_ns` after the previous block. */
 void progress_on_page(struct progress *p, const struct page_consensus *page, uint64_t late_ns, uint64_t now_ns);
 /* Notes the age of op-node's unsafe head at a health check. Pass 0 if the head is not stale or this node is not
  * building blocks. */

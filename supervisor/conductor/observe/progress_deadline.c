@@ -6,8 +6,8 @@
  * nanoseconds. */
 #define TIMEOUTS_MAX 20
 
-/* Returns the deadline that allows for a block which takes `block_ms`. The first term equals two block times plus 1.5
- * times the excess of `block_ms` over the block time. */
+/* Returns the progress deadline that leaves enough time for a block which takes `block_ms` to build. The first summand
+ * equals two block times, plus 1.5 times the amount by which `block_ms` exceeds the block time. */
 static uint64_t allow_for(const struct deadline_settings *s, uint64_t block_ms)
 {
     return (s->intervals.block_ms + 3 * block_ms) / 2 + s->intervals.election_ms + 2 * s->disk_ms;
@@ -49,17 +49,19 @@ void deadline_merge(struct deadline_state *d, const struct deadline_settings *s,
     }
 }
 
-/* Estimates the full duration of a block that this leader finished in `build_ms` after its predecessor had timed out.
- * Suppose that all nodes need 3 s to import a heavy block. The first leader times out after 2.3 s, and its successor
- * needs only the remaining 0.7 s. A deadline based on 0.7 s would make every such block cost a transfer. `build_ms` is
- * therefore added to the duration of the slowest recent block. If the predecessor merely hung, its successor commits
- * almost at once. Nothing is added in that case, so that a series of hangs does not look like a slow block. */
+/* Estimates the full duration of a block for which the previous leader missed its deadline, and which this leader then
+ * finished in `build_ms`. Suppose that all nodes need 3 s to import a heavy block. The first leader times out after 2.3
+ * s, and its successor needs only the remaining 0.7 s. A deadline based on 0.7 s would make every such block cost a
+ * transfer. The duration of the slowest recent block is therefore added to `build_ms`. If the previous leader merely
+ * hung, its successor commits almost immediately. That duration is then not added, so that a series of hangs does not
+ * look like a slow block. */
 static uint64_t duration_after_timeout_ms(const struct deadline_state *d, const struct deadline_settings *s,
                                           uint64_t build_ms)
 {
     const uint64_t first_ms = deadline_first_ms(d, s);
     /* If `build_ms` would have fitted into the previous leader's deadline, that leader timed out because of an outage,
-     * not a slow block. `build_ms` is then capped instead of ignored, in case the outage keeps recurring. */
+     * not a slow block. `build_ms` is then capped at the undoubled deadline. It is not ignored altogether, so that an
+     * outage which keeps recurring still raises the deadline. */
     if (build_ms < first_ms << (d->timeouts - 1))
         build_ms = min_u64(build_ms, first_ms);
     if (build_ms > s->start_ms + s->intervals.election_ms)

@@ -19,8 +19,8 @@
  *
  * A successor must inherit this state, so every member sends it in its status report and merges what it receives, by
  * taking the maximum. The state refers to block numbers instead of times, so forwarding it does not prolong it. It is
- * not in the Raft log, and members may briefly disagree. That is safe, because the deadline decides only when
- * leadership moves. */
+ * not in the Raft log, and members may briefly disagree. That is safe, because the deadline affects nothing but the
+ * timing of leadership transfers. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_OBSERVE_PROGRESS_DEADLINE_H
 #define OC_SUPERVISOR_CONDUCTOR_OBSERVE_PROGRESS_DEADLINE_H
 

@@ -27,7 +27,7 @@ bool rpcd_health_is_stable(const struct rpcd_health *rpcd, uint64_t now_ns)
 {
     if (now_ns < rpcd->unstable_until_ns)
         return false;
-    /* An rpcd that has exited is restarted at once. It still counts as stable for as long as op-node would wait for a
-     * commit. */
+    /* An rpcd that has exited is restarted immediately, so it counts as stable until it has been down for as long as
+     * op-node would wait for a commit. */
     return rpcd->is_up || now_ns < rpcd->down_ns + LIMIT_RESPONSE_MS * MS_NS;
 }

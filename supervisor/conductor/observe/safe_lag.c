@@ -2,9 +2,10 @@
 
 #include "shared/base/min_max.h"
 
-/* If op-node's head rises more than this many times beyond the conductor's --sequencer.max-safe-lag, op-node evidently
- * has no such limit. A few rises prove nothing: each start of the sequencer builds one block beyond the limit, and
- * blocks that were replayed before the start may be reported late. */
+/* The conductor's --sequencer.max-safe-lag should match op-node's. If a sequencing op-node's head rises more than
+ * BEYOND_MAX times while it is beyond that limit, op-node evidently has no such limit. A few rises prove nothing: each
+ * start of the sequencer builds one block beyond the limit, and blocks that were replayed before the start may be
+ * reported late. */
 #define BEYOND_MAX 3
 
 static uint64_t count_lag(uint64_t head_number, const struct block_id *safe_head)
@@ -22,8 +23,8 @@ void safe_lag_on_health(struct safe_lag *l, uint64_t limit, const struct msg_hea
         l->beyond++;
     if (l->beyond > BEYOND_MAX)
         l->is_disproved = true;
-    /* The conductor's --sequencer.max-safe-lag applies again once op-node is unreachable, because op-node may be
-     * restarting with that limit configured. */
+    /* The conductor ignores its --sequencer.max-safe-lag after op-node has built beyond it, but only until op-node
+     * becomes unreachable, because op-node may then be restarting with that limit configured. */
     else if (h->node_reachable == 0)
         l->is_disproved = false;
 }

@@ -34,8 +34,8 @@ void permit_on_event(struct sequencer *q, enum permit_event event, const char *w
 {
     enum permit_state before = q->permit.state, next = permit_next(before, event);
     q->permit.state = next;
-    /* Consensus is told only when a held permit is lost within a term, because consensus itself ends the permit with
-     * the term. */
+    /* A revocation is sent to consensus only if a held permit is lost within a term. A new term needs no message,
+     * because consensus itself ends the permit with the term. */
     if (before != PERMIT_HELD || next == PERMIT_HELD || event == PERMIT_NEW_TERM)
         return;
     if (next != PERMIT_NONE)

@@ -7,10 +7,10 @@
  * lost blocks cannot overwrite blocks that it merely lacks. No permit allows replacing an acknowledged block. In a new
  * cluster, consensus accepts no block at all without the permit or a resume (see fence/fence.h).
  *
- * The permit is granted when a start or an adoption of the sequencer succeeds, or when a health check finds the
- * sequencer running on the consensus head. It ends when op-node exits or stops sequencing, and with the term. It is
- * suspended when op-node, its execution client or the consensus head rewinds, until op-node is seen on the consensus
- * head again.
+ * The permit is granted when the conductor has started the sequencer or accepted one that was already running, or when
+ * a health check finds the sequencer running on the consensus head. It ends when op-node exits or stops sequencing, and
+ * when the Raft term ends. It is suspended when op-node, its execution client or the consensus head rewinds, until
+ * op-node is seen on the consensus head again.
  *
  * If op-node builds a block that conflicts with the committed chain, or that leaves a gap:
  *   1. Consensus rejects the commit and sends MSG_HEAD_EVENT. The permit enters PERMIT_RESTORING.

@@ -3,9 +3,9 @@
 #include "shared/base/min_max.h"
 #include "supervisor/conductor/sequencer/sequencer_internal.h"
 
-/* A client with QUIRK_ACCEPTS_ANY_BLOCK is rewound by replaying older blocks, but does not show where its branch
- * diverged. Each failed attempt therefore doubles the number of older blocks that are replayed, at most this many
- * times. */
+/* A client with QUIRK_ACCEPTS_ANY_BLOCK makes any block that it receives its head, so replaying older blocks rewinds
+ * it. It does not show where its branch diverged from the committed chain. Each failed attempt therefore doubles the
+ * number of older blocks that are replayed, at most this many times. */
 #define OLDER_DOUBLINGS_MAX 5
 
 bool missing_blocks_head_is_unusable(const struct sequencer *q)

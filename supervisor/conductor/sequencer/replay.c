@@ -20,15 +20,17 @@ static bool is_overdue(const struct sequencer *q)
 {
     const struct facts *f = q->facts;
     /* A block is replayed if gossip has not delivered it within gossip_wait_ns(). The last reported head of op-node may
-     * be a second old, however. As long as gossip has missed no block, only a health check made after that wait can
-     * therefore show that the block is missing. */
+     * be a second old, however, so op-node may already have the block. While gossip has been delivering every block,
+     * the block therefore counts as missing only if a health check made after the wait shows that. Once gossip has
+     * missed a block, the end of the wait is enough. */
     const uint64_t seen_ns = q->gossip.misses == 0 ? f->node.health.checked_mono_ns : f->now_ns;
     return f->node.health.unsafe_head.number < q->replay.awaited.number &&
            seen_ns >= q->replay.awaited_ns + gossip_wait_ns(&q->gossip, f->progress.interval_ns, f->now_ns);
 }
 
-/* Returns the newest block that a replay should deliver. This also updates q->replay from q->plan.replay_to, the newest
- * block that op-node may be sent. */
+/* Returns the newest block that a replay should deliver. q->plan.replay_to is the newest block that op-node may be
+ * sent. From it, this function also updates the block that gossip is expected to deliver (`awaited`), and the newest
+ * block that consensus can export (`applied`). */
 static const struct block_id *update_replay_target(struct sequencer *q)
 {
     const struct facts *f = q->facts;
@@ -68,7 +70,7 @@ void replay_on_time(struct sequencer *q)
                                     .deadline_mono_ns = sequencer_after(q, LIMIT_RESPONSE_MS),
                                     .is_local = 1};
     replay->request_id = ++q->request_count;
-    /* If consensus does not answer, the export is repeated after its deadline. */
+    /* If consensus does not answer by the request's deadline, the export is requested again. */
     replay->not_before_ns = body.deadline_mono_ns;
     (void)sequencer_send(q, ROLE_CONSENSUS, MSG_EXPORT, replay->request_id, &body, -1);
 }
@@ -92,8 +94,9 @@ void replay_on_export_result(struct sequencer *q, const struct chan_msg *msg)
         replay->posted_l1 = f->node.health.derived_l1;
     }
     replay->target = res->head.number;
-    /* op-node counts as catching up on a backlog only if the export holds the maximum number of blocks. A few large
-     * blocks can also fill an export, and those must still count as missed by gossip. */
+    /* While op-node catches up on a backlog, a replay does not show that gossip is broken. A partial export counts as a
+     * backlog only if it holds the maximum number of blocks. A few large blocks can also fill an export, and those must
+     * still count as missed by gossip. */
     replay->is_backlog = res->is_partial != 0 && res->record_count >= EXPORT_BLOCKS_MAX;
     replay->posted_from = f->node.health.unsafe_head.number;
     replay->not_before_ns = cmd.deadline_mono_ns + LIMIT_RESPONSE_MS * MS_NS;
@@ -115,13 +118,14 @@ static void note_gossip(struct sequencer *q, const struct msg_node_result *res)
 void replay_on_result(struct sequencer *q, const struct msg_node_result *res)
 {
     struct replay *replay = &q->replay;
-    /* Any progress resets the backoff, because a replay of many blocks may time out although op-node imports them. */
+    /* A rise of op-node's head resets the backoff even if the replay has failed, because a replay of many blocks may
+     * time out although op-node imports them. */
     bool has_moved = res->head.number > replay->posted_from;
     note_gossip(q, res);
     if (has_moved && res->rc != NODE_BAD_HASH && !missing_blocks_head_is_unusable(q))
         replay->failures = 0;
-    /* Only NODE_TIMEOUT and NODE_STUCK suggest that op-node rejects the blocks. With any other result, op-node imported
-     * the blocks or never examined them. */
+    /* While `posted_above` is set, op-node is suspected of rejecting the replayed blocks. Only NODE_TIMEOUT and
+     * NODE_STUCK suggest that. With any other result, op-node imported the blocks or never examined them. */
     if (res->rc != NODE_TIMEOUT && res->rc != NODE_STUCK)
         replay->posted_above = (struct block_id){0};
     if (res->rc != NODE_OK && res->rc != NODE_AHEAD) {
@@ -129,8 +133,8 @@ void replay_on_result(struct sequencer *q, const struct msg_node_result *res)
             sequencer_after(q, limit_backoff_ms(++replay->failures, LIMIT_RETRY_MS, LIMIT_CLIENT_MS));
         return;
     }
-    /* If op-node had no usable head before this replay, it still seems so until healthd and consensus have seen its new
-     * head. The next replay waits for that. */
+    /* If op-node had no usable head before this replay, it appears to have none until healthd and consensus have seen
+     * its new head. The next replay is delayed by one report interval to give them that time. */
     replay->not_before_ns = missing_blocks_head_is_unusable(q) ? sequencer_after(q, LIMIT_REPORT_INTERVAL_MS) : 0;
     q->replayed_total += res->posted_count;
 }

@@ -5,9 +5,9 @@
 #include "shared/base/log.h"
 #include "shared/base/min_max.h"
 
-/* The first pause between two resets of op-node, in L1 blocks. op-node begins a reset when it sees the next L1 block,
- * so only the block after that shows whether the reset has helped. The pause doubles after each reset, because a reset
- * restarts derivation, and deriving from L1 may be op-node's only way to recover. */
+/* The initial interval between two resets of op-node, in L1 blocks. op-node begins a reset when it sees the next L1
+ * block, so only the block after that shows whether the reset has helped. The interval doubles after each reset,
+ * because a reset restarts derivation, and deriving from L1 may be op-node's only way to recover. */
 #define RESET_AGAIN_L1_BLOCKS UINT64_C(2)
 #define RESET_DOUBLINGS_MAX 9
 

@@ -1,5 +1,6 @@
-/* The entry points of this folder. Each one routes a command or a notification to the operation's state table, the
- * commit permit or the replay. */
+/* The entry points for controlling op-node's sequencer. Each one routes a command or a notification to the state
+ * machine that starts and stops the sequencer and transfers leadership (sequencer_states.h), to the commit permit, or
+ * to the replay. */
 #include "supervisor/conductor/sequencer/sequencer_internal.h"
 
 struct sequencer_summary sequencer_summarize(const struct sequencer *q)
@@ -94,7 +95,8 @@ void sequencer_on_process(struct sequencer *q, bool is_up)
         sequencer_on_event(q, EVENT_NODE_DOWN);
 }
 
-/* Consensus has discarded blocks, so this ends every replay and start that could still put op-node on them. */
+/* Handles a rewind of the consensus head. Ends every replay and sequencer start that could still put op-node on the
+ * discarded blocks. */
 static void on_rewind(struct sequencer *q)
 {
     (void)sequencer_send(q, ROLE_HEALTHD, MSG_NODE_CMD, 0, &(struct msg_node_cmd){.verb = NODE_CMD_CANCEL}, -1);

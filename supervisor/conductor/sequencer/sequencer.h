@@ -32,7 +32,7 @@ struct operation {
     uint64_t request_id; /* The ID of the request whose answer the current step awaits. */
     uint64_t deadline_ns;
     uint64_t begun_ns; /* When the operation began. A planned transfer resets this when its last block is committed. */
-    struct block_id l1_head; /* op-node's L1 head when a start on op-node's own head began. */
+    struct block_id l1_head; /* For NODE_CMD_START_ON_OWN_HEAD: op-node's L1 head when the command was sent. */
     struct leadership_transfer transfer;
 };
 
@@ -44,8 +44,8 @@ enum outcome_kind {
     OUTCOME_STOP,
     OUTCOME_TRANSFER,
     OUTCOME_SUCCESSOR, /* The wait for another node to sequence has ended. */
-    OUTCOME_END,       /* The whole operation has succeeded, or a transfer has failed. */
-    OUTCOME_DROPPED,   /* The operation was cancelled, or now serves another operator's request. */
+    OUTCOME_END,       /* The operation is over, because it has succeeded or its leadership transfer has failed. */
+    OUTCOME_DROPPED,   /* The operation was cancelled, or a newer request has taken over its transfer. */
 };
 
 struct outcome {
@@ -69,20 +69,23 @@ struct retry {
     uint64_t not_before_ns;
 };
 
-/* The state of replay.c, which replays blocks to an op-node whose sequencer is not being started. */
+/* The state of the replays that deliver the committed blocks which gossip has missed (replay.c). The replay that is
+ * part of a sequencer start does not use it. */
 struct replay {
     struct block_id awaited; /* The acknowledged block that op-node should receive next. */
     uint64_t awaited_ns;     /* When the wait for `awaited` began. */
-    struct block_id applied; /* The newest acknowledged block that this node is known to have applied. */
+    struct block_id applied; /* The newest acknowledged block whose log entry this node is known to have applied. */
     uint64_t target;         /* The number of the last block in the newest replay. */
     bool is_backlog;         /* op-node lacked more than EXPORT_BLOCKS_MAX blocks at the newest replay. */
     uint64_t request_id;     /* The ID of the newest export request, and of the healthd command that follows it. */
     uint64_t not_before_ns;
-    unsigned failures;            /* The number of consecutive failed replays. */
-    uint64_t posted_from;         /* The number of op-node's head before the newest replay. */
-    struct block_id posted_above; /* The head that op-node has kept although later blocks were replayed, or all zero. */
-    uint64_t posted_ns;           /* When the blocks above posted_above were first replayed. */
-    uint64_t posted_l1;           /* The L1 block that op-node's derivation had reached at posted_ns. */
+    unsigned failures;    /* The number of consecutive failed replays. */
+    uint64_t posted_from; /* The block number of op-node's head before the newest replay. */
+    /* op-node's head when later blocks were replayed to it. It is cleared when that head changes, or when a replay's
+     * result does not suggest that op-node rejects the blocks. */
+    struct block_id posted_above;
+    uint64_t posted_ns; /* When the blocks above posted_above were first replayed. */
+    uint64_t posted_l1; /* The L1 block that op-node's derivation had reached at posted_ns. */
 };
 
 struct sequencer {
@@ -103,14 +106,14 @@ struct sequencer {
     uint64_t reset_from_l1;   /* op-node is not reset again until its L1 head has reached this block number. */
     uint64_t reset_from_l1_s; /* op-node is not reset again until its L1 head has reached this timestamp. */
     unsigned resets;          /* The number of consecutive resets of op-node, at most RESET_DOUBLINGS_MAX. */
-    /* The state for suppressing repeated log lines about attempts and failures, until a success or a change of
-     * leadership. */
+    /* These suppress repeated log lines about the beginning and the failure of attempts. A success or a change of
+     * leadership ends the suppression. */
     struct log_repeat begin_log, failure_log;
 };
 
 struct sequencer_summary sequencer_summarize(const struct sequencer *q);
-/* Returns whether this leader is stopping its sequencer. conductor_leader must then answer false, because otherwise
- * op-node would not stop before it has committed another block. */
+/* Returns whether this leader is stopping its sequencer. A stopping op-node calls the RPC method conductor_leader,
+ * which must then answer false. Otherwise op-node would not stop until it had committed another block. */
 bool sequencer_is_stopping_as_leader(const struct sequencer *q);
 /* Returns whether an operator or a shutdown has requested the current transfer. */
 static inline bool sequencer_transfer_is_requested(const struct sequencer *q)
@@ -133,8 +136,8 @@ void sequencer_stop(struct sequencer *q);
 /* Grants the commit permit on the basis of the last health check. Returns whether op-node now holds the permit. */
 bool sequencer_grant_permit(struct sequencer *q);
 /* Begins to stop the sequencer and transfer leadership, cancelling any start or stop in progress. If a transfer is
- * already in progress, that transfer serves the new request instead. OUTCOME_END may be reported before this
- * returns. */
+ * already in progress, it continues, and its result answers the new request instead of the earlier one. The operation
+ * may end, and report OUTCOME_END, before this function returns. */
 void sequencer_transfer(struct sequencer *q, const struct leadership_transfer *transfer);
 /* Changes the target of a leadership transfer that is waiting for the sequencer's last block, unless an operator chose
  * the target. */
@@ -146,7 +149,8 @@ void sequencer_request_check(struct sequencer *q);
 
 /* ---- notifications ---- */
 
-/* Passes an event that carries no answer from a worker to the state machine of sequencer_states.h. */
+/* Passes an event, such as a cancellation or a worker's exit, to the state machine of sequencer_states.h. A worker's
+ * answer to a request must go to one of the more specific functions below instead. */
 void sequencer_on_event(struct sequencer *q, enum sequencer_event event);
 /* Ends the current step of the operation if its deadline has passed, and notes whether op-node has received blocks by
  * gossip. */

@@ -106,9 +106,9 @@ void replay_on_result(struct sequencer *q, const struct msg_node_result *res);
 /* Abandons the replay in progress. Call this when consensus has discarded blocks, because the export may contain
  * them. */
 void replay_cancel(struct sequencer *q);
-/* Returns whether op-node was sent the next committed block and has not imported it within LIMIT_IMPORT_MS. op-node
- * must also have derived from a new L1 block meanwhile, because a hanging op-node does not count as rejecting
- * anything. */
+/* Returns whether op-node rejects the next committed block: the block was replayed, and op-node has not imported it
+ * within LIMIT_IMPORT_MS. To rule out a hang, this also requires that op-node's derivation has reached a new L1 block
+ * since the replay. */
 bool replay_is_rejected(const struct sequencer *q);
 
 #endif

@@ -14,8 +14,8 @@ static const enum sequencer_action actions[EVENT_COUNT][STEP_COUNT] = {
     ROW(WANT_PLANNED,   LAST_BLOCK, NEVER,  NEVER,  NEVER,  NEVER,      NEVER,      NEVER,     NEVER),
     ROW(WANT_TRANSFER,  STOP_FIRST, NEVER,  NEVER,  NEVER,  NEVER,      NEVER,      NEVER,     NEVER),
     ROW(DONE,           NEVER,      START,  FINISH, FINISH, STOP_FIRST, TRANSFER,   SUCCESSOR, FINISH),
-    /* A leadership transfer continues even if the last block did not come or the sequencer did not stop. The sequencer
-     * is then stopped later, when op-node answers again. */
+    /* A leadership transfer continues even if the block that it waited for was not committed, or the sequencer did not
+     * stop. The sequencer is then stopped later, when op-node answers again. */
     ROW(FAILED,         NEVER,      FAIL,   FAIL,   FAIL,   STOP_FIRST, TRANSFER,   FAIL,      NEVER),
     ROW(TIMEOUT,        NEVER,      FAIL,   FAIL,   FAIL,   STOP_FIRST, TRANSFER,   FAIL,      FINISH),
     ROW(NOT_NEEDED,     STAY,       NEVER,  NEVER,  NEVER,  FINISH,     FINISH,     FINISH,    FINISH),

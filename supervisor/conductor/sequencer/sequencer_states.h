@@ -15,7 +15,8 @@
  * 1. An export changes nothing, so it is dropped as soon as this node is paused or loses leadership. A start that
  *    healthd has received may still take effect, so it runs to its end or is followed by a stop. If a start is
  *    abandoned without an answer, the sequencer counts as possibly running, so that a follower will stop it.
- * 2. A new term drops a start. The head was exported in an earlier term, and another leader may have extended it.
+ * 2. A start in progress is dropped when this node wins a new term. Its head was exported in an earlier term, and
+ *    another leader may have committed further blocks since.
  * 3. A transfer continues even if the last block does not come or the stop fails, because a hung op-node must not
  *    keep leadership here. That is safe, because a former leader's op-node cannot commit.
  *
@@ -40,7 +41,7 @@ enum sequencer_step {
 
 enum sequencer_event {
     EVENT_WANT_START,
-    EVENT_WANT_RESTART, /* Begins a start on op-node's own head, which needs no export. */
+    EVENT_WANT_RESTART, /* Begins a restart of the sequencer on op-node's own head, which needs no export. */
     EVENT_WANT_STOP,
     EVENT_WANT_PLANNED,  /* Begins a leadership transfer that waits for the end of the current block. */
     EVENT_WANT_TRANSFER, /* Begins an immediate leadership transfer. */
@@ -49,7 +50,7 @@ enum sequencer_event {
     EVENT_TIMEOUT,
     EVENT_NOT_NEEDED, /* The remaining steps of the transfer are not needed. */
     EVENT_FORBIDDEN,  /* This node was paused or lost leadership, so it must not start the sequencer. */
-    EVENT_NEW_TERM,   /* This node won leadership, so a start from an earlier term would use an old head. */
+    EVENT_NEW_TERM,   /* This node won leadership, so a start in progress may use an outdated head. */
     EVENT_CANCEL,     /* The operation is obsolete, or another one replaces it. */
     EVENT_HEALTHD_DOWN,
     EVENT_CONSENSUS_DOWN,
@@ -58,7 +59,7 @@ enum sequencer_event {
 };
 
 enum sequencer_action {
-    DO_NOT_STATED, /* The value of a cell that the table omits, which is a bug. */
+    DO_NOT_STATED, /* The transition table has no entry for this step and event, which is a bug. */
     DO_NEVER,      /* The event cannot occur in this step. It is ignored. */
     DO_STAY,       /* The event is ignored. */
     /* These actions enter the step of the same name, and must be in the order of enum sequencer_step. */
@@ -84,7 +85,8 @@ struct sequencer_transition {
 
 struct sequencer_transition sequencer_find_transition(enum sequencer_step step, enum sequencer_event event);
 
-/* Returns whether `step` belongs to a start or an adoption of the sequencer. */
+/* Returns whether `step` belongs to an operation that starts the sequencer, or takes control of one that is already
+ * running. */
 static inline bool sequencer_is_starting(enum sequencer_step step)
 {
     return step == STEP_EXPORT || step == STEP_START;

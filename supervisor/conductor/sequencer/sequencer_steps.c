@@ -1,4 +1,5 @@
-/* Executes the actions of the state table (sequencer_states.h). A step sends its request when it begins, and waits for
+/* Executes the actions of the state table (sequencer_states.h) that starts and stops the sequencer and transfers
+ * leadership. Each state is called a step. A step typically sends a request to a worker when it begins, and waits for
  * the answer until a deadline. */
 #include "supervisor/conductor/sequencer/sequencer_internal.h"
 
@@ -144,8 +145,8 @@ void operation_begin(struct sequencer *q, enum sequencer_event event, const stru
 
 void sequencer_on_time(struct sequencer *q)
 {
-    /* The timeout messages of the steps that await a worker's answer. last_block_step_check_deadline() and
-     * successor_step_poll() handle the deadlines of the other two steps. */
+    /* The error messages for steps that time out while they await a worker's answer. STEP_LAST_BLOCK and STEP_SUCCESSOR
+     * have none, because last_block_step_check_deadline() and successor_step_poll() handle their deadlines. */
     static const char *const texts[STEP_COUNT] = {
         [STEP_EXPORT] = "consensus did not export its head in time",
         [STEP_START] = "healthd did not answer in time",

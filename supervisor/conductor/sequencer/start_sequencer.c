@@ -1,5 +1,6 @@
-/* The steps of a start: brings op-node to the consensus head and starts its sequencer there. The same steps adopt a
- * sequencer that is already running, which means to verify its head and grant it the commit permit. */
+/* The steps of a sequencer start, which bring op-node to the consensus head and start its sequencer there. The same
+ * steps accept a sequencer that is already running (NODE_CMD_ACCEPT_RUNNING): they verify its head and grant the commit
+ * permit. */
 #include "supervisor/conductor/sequencer/sequencer_internal.h"
 
 #include "shared/base/err.h"
@@ -20,8 +21,8 @@ void start_request_export(struct sequencer *q)
         body.above_number = missing_blocks_above(q, head->number, q->start.failures);
     else if (op_node_is_reached(&f->node))
         body.above_number = is_forked ? saturating_sub(node->number, 1) : node->number;
-    /* After a rejected commit, the export includes the blocks that op-node abandoned, even if op-node's last known head
-     * is above them. */
+    /* A rejected commit can show that op-node has abandoned committed blocks, from permit.first_missing on. The export
+     * must include those blocks, even if op-node's last known head is above them. */
     if (q->permit.state == PERMIT_RESTORING)
         body.above_number = min_u64(body.above_number, saturating_sub(q->permit.first_missing, 1));
     if (q->operation.verb != NODE_CMD_ACCEPT_RUNNING)
@@ -124,9 +125,10 @@ static bool has_succeeded(const struct sequencer *q, const struct msg_node_resul
     case NODE_ALREADY:
         return q->operation.verb != NODE_CMD_START_ON_OWN_HEAD;
     case NODE_AHEAD:
-        /* An already running sequencer (NODE_CMD_ACCEPT_RUNNING) keeps committing blocks while its head is verified.
-         * That head may therefore be above the last exported block, and still be the current consensus head. If the
-         * export held only part of the missing blocks, a higher head is merely progress. */
+        /* op-node's head is above the last exported block, which is a success in two cases. If the export held only
+         * part of the missing blocks, a higher head is merely progress. And a sequencer that was already running
+         * (NODE_CMD_ACCEPT_RUNNING) keeps committing blocks while its head is verified, so that head may be the current
+         * consensus head. */
         return q->operation.is_partial || (q->operation.verb == NODE_CMD_ACCEPT_RUNNING &&
                                            block_id_equal(&q->facts->cluster.last.head, &res->head));
     default:

@@ -10,8 +10,8 @@
 void sequencer_transfer(struct sequencer *q, const struct leadership_transfer *transfer)
 {
     struct leadership_transfer *running = &q->operation.transfer;
-    /* A transfer is already in progress, and simply continues. An operator's request that was waiting for it gets an
-     * error, and the transfer's result will answer the new request instead. */
+    /* If a transfer is already in progress, it continues, and its result will answer the new request. If an earlier
+     * request of an operator was waiting for that result, the earlier request gets an error. */
     if (q->step >= STEP_LAST_BLOCK && q->step <= STEP_TRANSFER) {
         operation_report_failure(q, OUTCOME_DROPPED, &(struct step_result){.rc = OC_ETRANSFER, .text = ""});
         running->admin_verb = transfer->admin_verb;
@@ -71,8 +71,9 @@ void stop_step_request(struct sequencer *q)
 {
     const struct facts *f = q->facts;
     const struct msg_node_cmd cmd = sequencer_make_command(q, NODE_CMD_STOP, stop_timeout_ms(q));
-    /* A transfer skips the stop if op-node does not answer, and the sequencer is stopped later, when op-node answers
-     * again. It also skips the stop on a paused conductor, where the operator controls the sequencer. */
+    /* A transfer does not stop the sequencer if op-node does not answer. The sequencer is then stopped later, when
+     * op-node answers again. Nor does a transfer stop it on a paused conductor, where the operator controls the
+     * sequencer. */
     bool must_stop = f->node.sequencer >= SEQUENCER_MAY_RUN && op_node_answers(&f->node) && facts_may_command(f) &&
                      !facts_is_paused(f);
     if (q->step == STEP_STOP_FIRST && !must_stop) {
@@ -175,8 +176,9 @@ bool last_block_step_check_deadline(struct sequencer *q)
 {
     if (q->step != STEP_LAST_BLOCK)
         return false;
-    /* An automatic transfer waits for the last block for up to the whole progress deadline, so that a slow block can
-     * finish. A transfer for an operator or a shutdown waits at most LIMIT_RECOVERY_MS. */
+    /* A planned transfer first waits for the block being built, which is this leader's last block. An automatic
+     * transfer waits for up to the whole progress deadline, so that a slow block can finish. A transfer for an operator
+     * or a shutdown waits at most LIMIT_RECOVERY_MS. */
     uint64_t wait_ns = facts_first_deadline_ns(q->facts) << q->facts->deadline.timeouts;
     if (sequencer_transfer_is_requested(q))
         wait_ns = min_u64(wait_ns, LIMIT_RECOVERY_MS * MS_NS);

@@ -18,7 +18,7 @@
 
 #define BLOCKS_MAX 400
 #define WAIT_MS 60000
-#define BATCH_MAX_MS 500 /* PATIENCE_NS in export_payloads.c: a batch that takes this long ends early */
+#define BATCH_MAX_MS 500 /* SOFT_DEADLINE_MAX_NS in export_payloads.c: a batch that takes this long ends early */
 #define MARK "damage hits here"
 
 static struct block chain[BLOCKS_MAX];
