@@ -5,17 +5,23 @@
  * the same --raft.initial-members, and agree on the bootstrap node, which is the one that forms the cluster. Each
  * server probes the others by connecting to them, and announces in its hello which node it supports:
  *
- * 1. A server with empty storage supports nobody while an initial or optional member has a cluster, or has not been
- *    probed yet.
+ * 1. A server with empty storage supports nobody while an initial or optional member answers that it has a cluster, had
+ *    blocks when it last answered, or has not been probed yet. Any other unreachable member is no obstacle.
  * 2. If it sees that a majority of the initial members are empty and have the same list, it supports the first of them
- *    that also sees such a majority.
+ *    that also sees such a majority. formation.h lists the exceptions.
  * 3. A server that all initial members support forms the cluster immediately. With only a majority, it first waits a
- *    few seconds, because a missing server may be about to start and may belong to an existing cluster.
+ *    few seconds, because a missing server may be about to start and may belong to an existing cluster. A sole initial
+ *    member waits too, in case an existing cluster is trying to reach it.
  *
  * The agreement is not needed for safety. The first configuration has every initial member as a voter, with a
- * placeholder ID for those that were not seen, and a server joins only one cluster. If two clusters form, at most one
- * can therefore have a quorum. The servers of the other one find that their quorum is lost, restart with empty storage,
- * and are added by the leader (repair.h). A log with blocks is never discarded in this way.
+ * placeholder ID for those that were not seen, and a server stores the entries of only one cluster. If two clusters
+ * form from the same list, at most one can therefore commit entries. Once the servers of the other cluster learn from
+ * their probes that it can have no quorum, they restart with empty storage and are added by the leader (repair.h). A
+ * log with blocks is never discarded in this way.
+ *
+ * That argument does not cover servers that lose their storage, or a cluster whose voters have changed. Rule 1, the
+ * exceptions in formation.h and the split-brain fence (supervisor/conductor/fence/fence.h) guard against those cases,
+ * but cannot exclude a second cluster.
  */
 #ifndef OC_CONSENSUS_FORMATION_AUTO_BOOTSTRAP_H
 #define OC_CONSENSUS_FORMATION_AUTO_BOOTSTRAP_H

@@ -1,15 +1,21 @@
 /* Forms a cluster and repairs its membership without an operator. formation_tick does three jobs:
  *
  * - Bootstrap (auto_bootstrap.h). A server that has no blocks, or has had no leader for a while, probes the servers in
- *   --raft.initial-members and --raft.optional-members. If a majority of the initial members has empty storage and
- *   none of the probed servers has a cluster, one of them forms it.
- * - Repair (repair.h). The leader adds those servers, readmits members that have lost their storage, finishes
+ *   --raft.initial-members and --raft.optional-members. If a majority of the initial members has empty storage and no
+ *   probe finds a cluster, one of them forms it. A server does not support that if it was once in a cluster with blocks
+ *   (was_member_file.h), if an existing cluster is trying to reach it, or if it is not listed with its own address.
+ * - Repair (repair.h). The leader adds the listed servers, readmits members that have lost their storage, finishes
  *   interrupted promotions, and removes optional members that are gone.
- * - Replacement (replacement.h). The leader replaces a voter that stays unreachable or lagging with a non-voter.
+ * - Replacement (replacement.h). With --raft.replace-voter-after, the leader promotes a non-voter in place of a voter
+ *   that stays unreachable or lagging.
  *
- * Decisions rest only on the answers to this server's own probes of addresses from its settings or from the Raft
- * configuration (prober.h). An incoming probe merely prompts the leader to probe back. Repairs and replacements are
- * ordinary membership changes (membership/), and yield to an operator's request.
+ * Forming or discarding a cluster, and adding a server, need the answers to this server's own probes of addresses from
+ * its settings or from the Raft configuration (prober.h). An incoming probe merely prompts the leader to probe back.
+ * Promotions, removals and replacements rest on the members' connections and status reports instead.
+ *
+ * Repairs and replacements are ordinary membership changes (membership/), and yield to an operator's request. A leader
+ * starts none while it is stopped, while it is paused in a cluster with blocks, or in a new cluster that it created
+ * alone (fresh_bootstrap).
  */
 #ifndef OC_CONSENSUS_FORMATION_FORMATION_H
 #define OC_CONSENSUS_FORMATION_FORMATION_H
@@ -36,7 +42,7 @@ struct formation {
 
     struct prober prober;
     struct frame_formation announced; /* What this server's hello frames say about forming a cluster. */
-    bool was_member; /* This server was once in a cluster with blocks, so it never helps to form another one. */
+    bool was_member; /* This server was once in a cluster with blocks, so it supports nobody in forming another one. */
     uint64_t next_ms;
     uint64_t leader_seen_ms; /* When a leader was last known, or the time of startup. */
     /* The last time at which this server did not lead, or led but could not commit yet (driver_view.leader_ready). */

@@ -2,8 +2,9 @@
  * functions are pure.
  *
  * A server that has lost its storage has forgotten its votes and its log (section 3.8 of the Raft dissertation). It is
- * therefore never taken back under its old Raft ID. It rejoins under a new ID, and votes only after it has caught up.
- * An initial member that an operator removed is not added again while it still has its log, but an optional member is.
+ * therefore never taken back under its old Raft ID. With --raft.auto-rejoin, it rejoins under a new ID, and becomes a
+ * voter only after it has caught up. An initial member that an operator removed is not added again while it still has
+ * its log, but an optional member is.
  */
 #ifndef OC_CONSENSUS_FORMATION_REPAIR_H
 #define OC_CONSENSUS_FORMATION_REPAIR_H

@@ -4,8 +4,9 @@
  * recommends adding first, but that raises the quorum in between. Suppose that one of three voters has failed.
  * Promoting a fourth raises the quorum to three, so the chain would stall if the new voter failed just then.
  *
- * The entry that demotes the failed voter also marks the non-voter for promotion (MEMBER_SPARE), so that any later
- * leader completes the promotion (repair.h). If the failed voter returns, it is a non-voter.
+ * The entry that demotes the failed voter also marks the non-voter for promotion (MEMBER_SPARE), so that a later leader
+ * can complete the promotion (repair.h). That entry needs feature level 5, below which no voter is replaced. If the
+ * failed voter returns, it is a non-voter.
  */
 #ifndef OC_CONSENSUS_FORMATION_REPLACEMENT_H
 #define OC_CONSENSUS_FORMATION_REPLACEMENT_H

@@ -4,24 +4,27 @@
  * slow, sometimes splits the vote, and may elect a node that cannot sequence. The rules below therefore deviate from
  * section 3.4:
  *
- * 1. Fast election. A voter starts one as soon as the leader's process exits or the leader announces its step-down. If
- *    the leader only falls silent, the voter first waits a fixed 1.5 election timeouts, and until its lease grant
- *    expires (lease.c). The voters then campaign staggered, in the order of their IDs. After a few unsuccessful tries,
- *    libraft's random timer takes over.
- * 2. Campaign delay. A node that is not ready or is paused, and a leader that has just stepped down, suppress their
- *    pre-vote requests for a while, so that a better node wins. A server also does so briefly if another voter is
- *    preferred as leader (driver_set_preferred). A delayed server still becomes a candidate within libraft, which makes
- *    it forget the old leader and grant the pre-vote requests of others.
- * 3. Yielding. If two candidates grant each other's pre-vote, both would vote for themselves in the same term. The
- *    worse candidate therefore ignores its own granted pre-votes for the length of one election.
+ * 1. Fast election. A voter starts one as soon as it learns that the leader's process has exited or that the leader has
+ *    stepped down. If the leader only falls silent, the voter first waits a fixed 1.5 election timeouts, and until its
+ *    lease grant expires (lease.c). The voters then campaign staggered, normally in the order of their IDs. After a few
+ *    unsuccessful tries, libraft's random timer takes over.
+ * 2. Campaign delay. A server suppresses its pre-vote requests for a while if a better node should win. That applies if
+ *    its node cannot or may not sequence immediately, or ranks below another voter (election_preference.c). It also
+ *    applies to a leader that stepped down because its entries did not reach the followers or a transfer failed
+ *    (step_down.c), and briefly if another voter is preferred as leader (driver_set_preferred). A delayed server still
+ *    becomes a candidate within libraft, which makes it forget the old leader and grant others' pre-vote requests.
+ * 3. Yielding. If two candidates grant each other's pre-vote, both would vote for themselves in the same term. A server
+ *    that grants a pre-vote to a better candidate therefore ignores the pre-votes that it receives, for the length of
+ *    one election and at most once per term.
  * 4. Slow disks. A vote is written to disk before it is sent, which can take longer than an election timeout. Every new
- *    term would then cancel the previous election. So a server that has written a new term waits for the result, for a
- *    time that grows with the voters' write latency (disk_latency.c) and doubles with each failed election. While the
- *    voters may still be writing, it also ignores pre-vote requests.
+ *    term would then cancel the previous election. So a server that has written a new term waits for the result. It
+ *    allows for the voters' write latency (disk_latency.c), and for an election timeout that doubles with each failed
+ *    election, up to LIMIT_ELECTION_DOUBLINGS times. While the voters may still be writing, it also ignores pre-vote
+ *    requests.
  *
  * These rules are safe because they only change timing or drop messages, and Raft's safety depends on neither (section
- * 3.9). Each delay is bounded, so any voter with an up-to-date log campaigns eventually. votes.c decides who gets a
- * vote.
+ * 3.9). Each delay is bounded, so a voter without a leader campaigns eventually. libraft, votes.c and lost_log_tail.c
+ * decide who gets a vote.
  *
  * A leader sends heartbeats every quarter of an election timeout, and steps down if no quorum answers (section 6.2).
  * Leadership transfers follow section 3.10, but get more than one election timeout if the target's disk is slow.

@@ -1,6 +1,7 @@
 /* Restricts a server whose log has lost its tail. Raft assumes that persisted entries survive a crash (section 3.8 of
- * the Raft dissertation), but a disk can lose its newest writes despite fsync. Storage recovery detects that, and
- * reports where the log used to end.
+ * the Raft dissertation), but a disk can lose its newest writes despite fsync. Storage recovery reports where the log
+ * used to end. It can miss the loss of entries that were written just before a crash (disk/storage_recover.c), and this
+ * file does not protect those.
  *
  * The server may have acknowledged the lost entries. Suppose that A and B store an entry, so that it is committed, and
  * C does not. A goes down and B loses the entry. B and C could now elect a leader that overwrites the committed entry.
@@ -10,10 +11,11 @@
  * 2. The server does not become leader, because its own log is behind that end too. It ignores vote results and
  *    TimeoutNow. It still sends pre-vote requests, which tell the other voters where its log ends.
  *
- * The restriction is lifted when the durable log reaches the former end again, normally because a leader has resent the
- * entries (driver_resend_lost). But the entries may exist nowhere, for example if they were never committed. Once all
- * other voters have reported their log ends in vote requests, both rules therefore also accept a log that is behind
- * none of those ends. Such a log contains every committed entry, unless all servers that stored the entry have lost it.
+ * The restriction is lifted when the durable log is no longer behind the former end, normally because a leader has
+ * resent the entries (driver_resend_lost). But the entries may exist nowhere, for example if they were never committed.
+ * Once all other voters have reported their log ends in vote or pre-vote requests, both rules therefore also accept a
+ * log that is behind none of those ends. Such a log contains every committed entry that another voter still has. The
+ * logs of non-voters are not considered, so a sole voter is never restricted.
  *
  * There is no timeout, because an absent voter may hold the only copy of a committed entry. If a voter does not return,
  * an operator must decide (driver_accept_lost_tail).

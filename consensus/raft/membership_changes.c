@@ -8,12 +8,12 @@
  * 2. The leader has committed an entry of its own term. An earlier leader's uncommitted change could otherwise return
  *    and compete with the new one. The dissertation omits this condition, which its author added later.
  *
- * A new server is added without a vote, catches up, and is then promoted (section 4.2.1). Of the two roles without a
+ * A new voter is added without a vote, catches up, and is then promoted (section 4.2.1). Of the two roles without a
  * vote, MEMBER_NON_VOTER always receives the log, and MEMBER_SPARE receives it only during a catch-up.
  *
  * A leader may demote or remove itself, and steps down once that change is committed (section 4.2.2). That section
  * expects the server to keep campaigning until then, but libraft never lets a non-voter campaign. Instead, the server
- * votes for a candidate that lacks the change (votes.c), and the change must leave at least two voters.
+ * may vote for a candidate that lacks the change (votes.c), and the change must leave at least two voters.
  */
 #include "consensus/entries/identity.h"
 #include "consensus/raft/driver_internal.h"

@@ -4,14 +4,14 @@
  * A snapshot is due after a number of applied entries or bytes, or after an interval. It contains the applied state,
  * the index and term of the last applied entry, and the configuration that was committed at that index. It is written
  * in the background, and the log is compacted only once the snapshot is durable. A failed write therefore loses
- * nothing, and is retried with backoff. Some trailing entries stay in the log, so that a slow follower does not need a
- * snapshot.
+ * nothing, and is retried with backoff. Some trailing entries stay in the log, so that a follower that is only slightly
+ * behind does not need a snapshot.
  *
  * A follower that needs compacted entries gets a snapshot instead. Unlike in section 5.1, the leader sends a new
  * snapshot of its in-memory state (send.c), and the chunks are reassembled before they reach the driver. The follower
- * drops its whole log, abandons any snapshot of its own, and writes the leader's snapshot. Only when that write is
- * durable does it restore the state machine and acknowledge the snapshot. A failure to restore the state stops the
- * driver.
+ * drops its whole log from memory, and abandons any snapshot of its own that it is still writing. It then writes the
+ * leader's snapshot, and removes the log from disk afterwards. Only when both are durable does it restore the state
+ * machine and acknowledge the snapshot. A failure to write or restore the leader's snapshot stops the driver.
  */
 #include "consensus/raft/driver_internal.h"
 

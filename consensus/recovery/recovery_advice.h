@@ -1,20 +1,25 @@
 /* Decides what to tell an operator when the op-nodes cannot follow the consensus head: wait, or rewind. Advice to
  * rewind lets adopt-head discard acknowledged blocks without --force, so wrong advice loses blocks.
  *
- * A stall alone proves nothing, because op-node's unsafe head stays put while it reads L1 between two batches. When the
- * chain has stalled and no voter's op-node has the consensus head, the state advances like this:
+ * A stall alone proves nothing, because op-node's unsafe head stays put while it reads L1 between two batches. The
+ * advice therefore watches the highest of the voters' unsafe heads that lie on the committed chain. If that head is
+ * below the consensus head, and the consensus head has not changed for LIMIT_EVIDENCE_MS, the state advances like this:
  *
  * 1. CATCHING_UP. Whenever the highest unsafe head changes, the current L1 head becomes the target of derivation.
- * 2. STUCK. The op-node on that unsafe head has derived past the target, and is near the L1 head, without finding the
+ * 2. STUCK. An op-node on that unsafe head has derived past the target, and is near the L1 head, without finding the
  *    next block. L1 is ruled out as a block source, unless the safe mark or an op-node's safe head covers that block.
- * 3. LOST, which advises the rewind. No source is left: not L1, no member's op-node, and no retained payload. Every
- *    member must have reported, because an unreachable one may have the block. This node must also know the safe mark,
- *    have recent reports from a quorum, and not be behind in the log.
+ * 3. LOST, which advises the rewind. The next block has no source left: not L1, no member's op-node, and no retained
+ *    payload. Every member that has ever started must have reported its blocks, because an op-node that is unreachable
+ *    or syncing may have the block. This node must also know the safe mark, have recent reports from a quorum, and not
+ *    be behind in the log.
  *
- * Two states have other causes. REFUSED means that a quorum rejects a block, and advises the rewind unless that block
- * is known to be safe. UNPROVEN means that an L1 reorg is suspected (unproven_reorg.h). It never advises the rewind:
- * the operator must check L1 and use --force. While a quorum proves an L1 reorg, there is no advice, because the leader
- * rewinds by itself.
+ * Two states have other causes. REFUSED means that a quorum rejects a block. It advises the rewind unless that block is
+ * known to be safe, and needs neither a stall nor the conditions of LOST. UNPROVEN means that an L1 reorg is suspected
+ * (unproven_reorg.h), and takes precedence over CATCHING_UP and STUCK. It never advises the rewind: the operator must
+ * check L1 and use --force.
+ *
+ * While a quorum proves an L1 reorg or has derived another branch from L1, there is no advice, because the leader moves
+ * the consensus head by itself.
  */
 #ifndef OC_CONSENSUS_RECOVERY_RECOVERY_ADVICE_H
 #define OC_CONSENSUS_RECOVERY_RECOVERY_ADVICE_H

@@ -22,8 +22,8 @@ void move_head_review(struct core *core, struct rewind *rewind, const struct lea
  * and the recovery advice. Proposes nothing. */
 void move_head_assess(struct core *core, struct rewind *rewind, const struct leader_view *v, uint64_t now_ms);
 /* Records a block whose commit was rejected because it conflicts with the chain or leaves a gap. The block may complete
- * the evidence for moving the consensus head. That move is then proposed immediately, so that op-node's retry of the
- * commit succeeds. */
+ * the evidence for moving the consensus head. If that move is due, it is proposed immediately, so that op-node's retry
+ * of the commit can succeed. */
 void move_head_on_rejected_block(struct core *core, struct rewind *rewind, const struct leader_view *v,
                                  const struct block_id *rejected, const struct rebuilt_block *block,
                                  uint64_t received_ns);

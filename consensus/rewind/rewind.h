@@ -4,17 +4,20 @@
  * 1. Every member tells its healthd which L1 origins and ancestors to look up (evidence_query.c). The answers reach all
  *    members in the status reports.
  * 2. After each status report of its own supervisor, a member evaluates all reports (move_head.c). The first result is
- *    a verdict, which permits a move only if a quorum reports the same evidence. The second is where the member's own
- *    op-node stands relative to the committed chain, from which the supervisor chooses a replay or a reset. If no move
- *    is permitted, a stall leads to recovery advice (update_advice.c).
+ *    a verdict, which permits a move only if a quorum reports matching evidence. The second is where the member's own
+ *    op-node stands relative to the committed chain, from which the supervisor chooses a replay, a reset or waiting.
+ *    The third is the recovery advice (update_advice.c).
  * 3. The leader proposes the move when it is due. After an L1 reorg, that is only when its own op-node has left the
  *    orphaned blocks. An earlier rewind would get op-node's next commit rejected, and op-node would retry that commit
- *    forever without noticing the reorg. A rejected commit also triggers steps 2 and 3, since its block is evidence.
- * 4. The move's log entry names the head that it replaces, and has no effect if the head has changed meanwhile. Every
- *    member that applies the entry logs the discarded blocks and tells its supervisor (report_move.c).
+ *    forever without noticing the reorg. A commit that is rejected for a conflict or a gap also triggers steps 2 and 3,
+ *    because its block may complete the evidence.
+ * 4. The move's log entry names the head that it replaces, and has no effect if the head has changed meanwhile. If the
+ *    move discards blocks, each member logs them and tells its supervisor when it applies the entry (report_move.c),
+ *    unless the entry predates the member's start or its membership.
  *
- * An operator's adopt-head (adopt_head.c) goes through the same rules and the same entry, and cost_request.c computes
- * what it would discard. Only the files of this folder write struct rewind. */
+ * An operator's adopt-head (adopt_head.c) uses the same kind of entry, but needs no evidence from a quorum
+ * (validate_head_move.h). cost_request.c computes what it would discard. After node_wire(), only the files of this
+ * folder write struct rewind. */
 #ifndef OC_CONSENSUS_REWIND_REWIND_H
 #define OC_CONSENSUS_REWIND_REWIND_H
 

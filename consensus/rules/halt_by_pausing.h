@@ -3,20 +3,25 @@
  * With the Go op-conductor, operators halt a chain in two steps: they pause every member, and then stop the leader's
  * sequencer. A pause is held in memory, so a member that restarts would be unpaused and would restart the chain. The
  * halt is therefore replicated. Because the leader itself may restart between the two steps, the first step already
- * goes into the log, as HALT_PREPARED. The second step makes it HALT_PAUSED. Under either kind of halt, every member
- * counts as paused.
+ * goes into the log, as HALT_PREPARED. The second step makes it HALT_PAUSED. Both need feature level 4. Under either
+ * kind of halt, every member behaves as if paused until it is resumed. In the table, however, "paused" refers to a
+ * member's own pause (enum pause_state), which a restart ends.
  *
- *   the log has     the leader observes                                 the leader writes
- *   no halt         all voters are paused                               HALT_PREPARED
- *   no halt         both steps (the supervisor's pause_watch.h)         HALT_PAUSED
- *   HALT_PREPARED   its sequencer is not running                        HALT_PAUSED
- *   HALT_PREPARED   blocks are committed while a voter is not paused    no halt
- *   either kind     a member was resumed                                no halt
+ *   the log has     the leader observes                                    the leader writes
+ *   no halt         all voters are paused                                  HALT_PREPARED
+ *   no halt         both steps (the supervisor's pause_watch.h)            HALT_PAUSED
+ *   HALT_PREPARED   its sequencer is not running, for whatever reason      HALT_PAUSED
+ *   HALT_PREPARED   two blocks are committed while a voter is not paused   no halt
+ *   either kind     a member was resumed                                   no halt
  *
- * An unreachable voter that has not reported since the operator last paused a voter counts as paused, so that a chain
- * can be halted with one member down. If that voter was only frozen or partitioned, its return cancels HALT_PREPARED,
- * but never HALT_PAUSED. An unreachable voter that may have been the last to sequence, however, counts as paused only
- * if it has reported its pause. HALT_PREPARED also needs at least two voters, and a quorum, that really are paused.
+ * A voter that may not sequence anyway (PAUSE_STATE_INACTIVE) counts as paused. So does an unreachable voter that has
+ * not reported since the operator last paused a voter, so that a chain can be halted with one member down. If the
+ * unreachable voter returns unpaused, or a paused voter restarts, the fourth row can cancel HALT_PREPARED. Only a
+ * resume ends HALT_PAUSED.
+ *
+ * The first row has three more conditions. There must be a consensus head. An unreachable voter that may have been the
+ * last to sequence must have reported that it is paused or inactive. And the voters that the operator has really paused
+ * must be at least two, form a quorum, and include the leader.
  */
 #ifndef OC_CONSENSUS_RULES_HALT_BY_PAUSING_H
 #define OC_CONSENSUS_RULES_HALT_BY_PAUSING_H

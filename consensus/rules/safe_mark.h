@@ -4,12 +4,15 @@
  * 1. The safe and finalized marks are the highest blocks that a quorum's op-nodes report as safe and as finalized. One
  *    op-node is not enough, because after execution-layer sync it declares blocks finalized without checking L1. A
  *    reported block counts only if it is on the committed chain. From feature level 5 on, the leader attaches the marks
- *    to its proposals, so they survive restarts. Only a rewind lowers them.
- * 2. The prune mark is the highest block whose payload may be deleted. It is local to each member, and trails the safe
- *    mark, because an L1 reorg can remove a batch and make its blocks unsafe again. A safe block becomes a candidate,
- *    and the prune mark reaches it once a quorum's L1 heads have advanced by both SAFE_MARGIN_L1_BLOCKS and
- *    LIMIT_SAFE_MARGIN_S. If the quorum's safe head falls meanwhile, the candidate falls with it. Finalized blocks need
- *    no margin.
+ *    to its proposals, so they survive restarts. The marks do not fall when the op-nodes' safe heads do. A rewind caps
+ *    them at the new head, and an operator's adoption of a block that may be on another branch resets them.
+ * 2. The prune mark is the highest block whose payload is no longer needed. It is local to each member, and trails the
+ *    safe mark, because an L1 reorg can remove a batch and make its blocks unsafe again. A safe block becomes a
+ *    candidate, and the prune mark reaches it once a quorum's L1 heads have advanced by both SAFE_MARGIN_L1_BLOCKS and
+ *    LIMIT_SAFE_MARGIN_S. If the quorum's safe head falls below the candidate meanwhile, the candidate falls with it.
+ *    Finalized blocks need no margin.
+ *
+ * The window is retained even below the prune mark, and a lack of space can evict payloads above it (retention.h).
  */
 #ifndef OC_CONSENSUS_RULES_SAFE_MARK_H
 #define OC_CONSENSUS_RULES_SAFE_MARK_H

@@ -1,30 +1,36 @@
 /* Decides whether the consensus head may move without a commit: a rewind, which discards blocks, or an adoption, which
- * skips heights. The inputs are the block index and the members' status reports. These functions have no side effects.
+ * skips heights. The main inputs are the block index and the members' status reports. These functions have no side
+ * effects.
  *
  * Acknowledged blocks may have been gossiped, so discarding them is an unsafe reorg. That requires an operator's
- * --force, or the same positive evidence from a quorum of the configured voters. An unreachable member, a timeout or a
- * lower head alone is never evidence: a crash that loses blocks causes the same symptoms, and needs a replay instead.
+ * adopt-head, or matching evidence from a quorum of the configured voters. An unreachable member, a stall or a lower
+ * head alone is never evidence: a crash that loses blocks causes the same symptoms, and needs a replay instead.
  *
  * The rules are tried in this order, and the first that a quorum supports decides:
  *
  *   evidence             what each attesting voter reports                  the new head
- *   L1_HASH, NEW_ORIGIN  an L1 origin was reorged out (l1_evidence.h)       the last block before that epoch
+ *   L1_HASH, NEW_ORIGIN  an L1 origin was reorged out (l1_evidence.h)       the block before the orphaned ones
  *     and REWOUND
  *   DERIVED              the same safe block, on another branch             that safe block
  *   BAD_HASH             a committed block's hash does not match its body   the parent of that block
  *   REFUSED              its op-node rejects the block after its own head   that op-node's head
  *   DESCENDS             the same descendant of the consensus head          that descendant; nothing is discarded
  *
+ * REFUSED does not prove that the block is invalid, because it only means that op-nodes which are still deriving have
+ * not imported a replayed block in time. The leader therefore acts on it only with --raft.drop-refused-blocks.
+ *
  * After a rewind, slow op-nodes still report the discarded blocks, which look like DERIVED or DESCENDS evidence.
  * Following them would undo the rewind and discard the replacement blocks. Yet L1 can really return to its old branch.
- * The DERIVED and DESCENDS rules therefore accept a discarded block only if no voter's op-node is on the committed
- * chain, and only under the further conditions that validate_head_move.c gives for each.
+ * The DERIVED and DESCENDS rules therefore accept a discarded block only if no voter reports a running op-node on the
+ * committed chain. An unreachable voter may have such an op-node, so validate_head_move.c adds further conditions for
+ * each rule.
  *
- * An operator's adopt-head bypasses the quorum, but some member must report the block as its unsafe head. Without
- * --force, the block must descend from the consensus head.
+ * An operator's adopt-head needs no quorum of reports, but some member must report the block as its unsafe head. If
+ * there is a consensus head, the block must be known to descend from it, unless the operator passes --force or the
+ * recovery advice recommends that block (recovery_advice.h).
  *
- * A verdict only permits a move. The leader chooses when to propose it, as a new log entry that stores the evidence.
- * A rewind therefore never truncates the Raft log.
+ * A verdict only permits a move. The leader chooses whether and when to propose it (rewind/move_head.c). A move is a
+ * new log entry, so a rewind never truncates the Raft log. From feature level 3 on, that entry stores the evidence.
  */
 #ifndef OC_CONSENSUS_RULES_VALIDATE_HEAD_MOVE_H
 #define OC_CONSENSUS_RULES_VALIDATE_HEAD_MOVE_H
@@ -48,7 +54,7 @@ struct head_input {
     bool is_long_stall;
     uint64_t stall_l1; /* The highest L1 head of any op-node at the start of the stall, or 0 without a stall. */
     const struct block_id *requested_head; /* The head that an operator wants adopted, or NULL. */
-    bool is_forced;                        /* The operator passed --force, and so accepts that blocks are discarded. */
+    bool is_forced; /* The request may discard blocks, because it has --force or follows the recovery advice. */
 };
 
 struct head_verdict {

@@ -1,11 +1,13 @@
-/* Decides what the leader does with a payload that op-node wants to commit. The rules use no clock and no settings, and
- * compare the payload with the pending chain, which includes the entries that are not applied yet.
+/* Decides what the leader does with a payload that op-node wants to commit. The rules read no clock and no settings.
+ * They compare the payload with the pending chain, which includes the entries that are not applied yet.
  *
  * The guarantee is that no commit displaces an acknowledged block. op-node gossips a block once its commit call
- * succeeds, so displacing that block would be an unsafe reorg. Only the rules in validate_head_move.h permit that.
+ * succeeds, so displacing that block would be an unsafe reorg. Only the rules in validate_head_move.h permit that. A
+ * block counts as acknowledged unless this leader proposed it in the current term, and knows that no commit call for it
+ * has succeeded (acknowledgements.h).
  *
  *   the payload                                          the action
- *   is a child of the head                               EXTEND
+ *   is a child of the head                               EXTEND, or RETRY if is_idle is set and there is no permit
  *   is already in the chain (a retry)                    DUPLICATE
  *   competes with blocks that were never acknowledged    REPLACE, but only with a commit permit
  *   competes with a block whose commit is unanswered     RETRY
@@ -13,14 +15,17 @@
  *   has a parent that is not in the chain                CONFLICT, or GAP if it is more than one above the head
  *
  * A replacement is needed when a commit times out for op-node, but still reaches a quorum. op-node has not gossiped
- * that block, and may build another at the same height. The supervisor grants the commit permit once it has seen
- * op-node on the consensus head. The permit must be older than the request, or else a delayed request could displace a
- * newer block. Committing a discarded block again needs such a permit too, unless an operator discarded the block.
+ * that block, and may build another at the same height. A client with QUIRK_GOSSIPS_REFUSED does gossip such a block,
+ * which these rules do not take into account. The supervisor grants the commit permit once it has seen op-node on the
+ * consensus head. The permit must be older than the request, or else a delayed request could displace a newer block.
+ * Committing a discarded block again needs such a permit too, unless the rewind's reason was REWIND_OPERATOR.
  *
- * Before these rules, a payload is rejected if this node does not lead or has not yet applied an entry of its term, if
- * the chain is halted (except for a duplicate), or if the cluster is new and there is no permit. The first block of a
- * cluster must lie above every member's unsafe head, so that it cannot displace blocks that were gossiped before the
- * cluster existed.
+ * Before these rules, a payload is rejected if leader_ready is not set, during a leadership transfer, during an ordered
+ * halt (except for a duplicate), or if the cluster is new and there is no permit. A halt by pausing rejects nothing.
+ *
+ * The first block of a cluster must lie above every member's unsafe head, so that it cannot displace blocks that those
+ * op-nodes received before the cluster existed. It is rejected until all members have reported their heads. Members on
+ * another chain are ignored, and for block 1 so are initial members that have never started.
  */
 #ifndef OC_CONSENSUS_RULES_VALIDATE_PAYLOAD_H
 #define OC_CONSENSUS_RULES_VALIDATE_PAYLOAD_H
@@ -38,7 +43,7 @@ struct granted_permit {
 
 struct payload_input {
     uint64_t term;
-    bool leader_ready; /* This node leads, and has applied an entry of its own term. */
+    bool leader_ready; /* This node leads, has applied an entry of its own term, and all earlier leases have ended. */
     bool transferring;
     bool is_halted;      /* The log has an operator's `halt` (HALT_ORDERED). */
     bool is_new_cluster; /* The cluster is new, and no operator has resumed it or this node. */
@@ -49,7 +54,7 @@ struct payload_input {
     struct block_id block;
     uint8_t parent_hash[HASH_SIZE];
     uint64_t received_ns; /* When the first byte of the commit request arrived. */
-    bool is_idle;         /* The local op-node is not known to be sequencing. */
+    bool is_idle;         /* This node's last status report shows it as neither sequencing nor paused. */
 };
 
 enum payload_action {

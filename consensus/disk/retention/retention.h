@@ -2,31 +2,34 @@
  * whose execution client has lost them. Raft itself never needs these files. In chapter 5 of the Raft dissertation,
  * compaction simply discards the entries that a snapshot covers.
  *
- * What is retained. From storage format 3 on, a segment that leaves the log is renamed to <serial>.kept, so no block is
- * written twice. Blocks that did not come through this server's log (fetched from a peer, or received in a snapshot)
- * are appended to files of the same kind. An in-memory index (retained_index.h) covers these files and the log's
- * segments. The files may also hold uncommitted or discarded blocks, so every lookup is by number and hash.
+ * What is retained. From storage format 3 on, a segment with blocks that compaction removes from the log is renamed to
+ * <serial>.kept, so its blocks are not written again. Blocks that did not come through this server's log (fetched from
+ * a peer, or received in a snapshot) are appended to files of the same kind. An in-memory index (retained_index.h)
+ * covers these files and the log's segments. The files may also hold uncommitted or discarded blocks, so every lookup
+ * is by number and hash.
  *
  * Until when. The caller states the range of blocks that it needs in a retention_policy. The range ends at the
  * consensus head, and starts after the blocks that are finalized or have been safe for long enough, but always includes
- * the window. A file is deleted once it has no block in that range, unless it has quarantined blocks. The policy lags
- * behind the log, so a file's blocks above the policy's head count as needed until the next policy arrives.
+ * the window. With a retention cap of 0, it is only the window. A file is deleted once its block numbers lie outside
+ * that range, unless it has quarantined blocks. The policy lags behind the log, so a file's blocks above the policy's
+ * head count as needed until the next policy arrives.
  *
  * The cap. The retained files may use at most policy.max_bytes, and at most half of the space that would be free
  * without them after a reserve for the log. Above the cap, files are evicted: first those with only quarantined blocks,
- * then those with the oldest blocks. The cap never evicts the window. If a write of the log or of a snapshot finds the
- * disk full, any retained file may be deleted, because the log matters more.
+ * then those with the oldest blocks. The cap never evicts the window, which can therefore exceed it. If a write of the
+ * log or of a snapshot finds the disk full, any retained file may be deleted, because the log matters more.
  *
  * Crash safety. The index is never stored. After a start, the files' record headers are scanned, newest file first,
  * while the server already votes and commits. Until that scan has ended and a policy has arrived, only a full disk
  * deletes a file. A rename is atomic, so a crash leaves a segment either in the log or retained. A deletion that a
- * crash undoes is repeated. Each record has its own checksums, so a torn or damaged record loses only its own block. No
- * error in this module is fatal: the block leaves the index, and the caller can fetch it from a peer.
+ * crash undoes is repeated. Each record has its own checksums, so a torn or damaged record loses only its own block,
+ * although a read error during the scan can also hide its neighbours. Once retention has started, no error in it is
+ * fatal: an unreadable block leaves the index, and the caller can fetch it from a peer.
  *
  * Three threads share one mutex, which none of them holds during disk I/O:
- *   - The event loop calls the functions below, after storage_start. They never wait for the disk, and storage_fd
- *     becomes readable when a result is ready.
- *   - The disk thread reports log changes and hands over segments, through retention_hooks.h.
+ *   - The event loop calls the functions below. All but retention_start are called after storage_start and never wait
+ *     for the disk. storage_fd becomes readable when a result is ready.
+ *   - The disk thread reports log changes, hands over segments, and deletes files on a full disk (retention_hooks.h).
  *   - The retention thread scans, reads, writes and deletes files (retention_thread.c), and verifies them (scrub.c).
  */
 #ifndef OC_CONSENSUS_DISK_RETENTION_RETENTION_H

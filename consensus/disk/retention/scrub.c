@@ -16,7 +16,7 @@
 
 #define ROUND_MS 1000
 /* Verification reads only about ROUND_BYTES every ROUND_MS, so that it does not slow down commits. A record counts as
- * at least REPORT_MIN_BYTES, so at most eight small records are read in that time. Verifying 8 GiB thus takes about
+ * at least RECORD_MIN_BYTES, so at most eight small records are read in that time. Verifying 8 GiB thus takes about
  * five hours. */
 #define ROUND_BYTES ((uint64_t)512 << 10)
 #define RECORD_MIN_BYTES ((uint64_t)64 << 10)

@@ -143,7 +143,7 @@ static bool certainly_cannot_sequence(const struct assessment *a)
     return health.eligibility == ELIGIBILITY_NONE || assessment_has(a, COND(DRAINED) | COND(REJECTED));
 }
 
-/* Returns a short wait during which the leader stays although another voter outranks it, or an all-zero wait. */
+/* Returns a wait during which the leader stays although another voter outranks it, or an all-zero wait. */
 static struct wait find_grace_period(const struct situation *s, const struct assessment *a)
 {
     const struct facts *f = s->facts;

@@ -2,26 +2,30 @@
  * crashes or loses its quorum. The functions have no side effects, and docs/failover.md states the policy for
  * operators.
  *
- * Whether  The leader transfers only if the best other voter outranks it (ranking.h). A fault that all nodes share
- *          therefore causes no transfer. A missed progress deadline acts through the same rule: it lowers the
- *          leader's own eligibility (assess_leader.c). During a halt the leader stays unless it is drained. A paused
- *          leader stays while its sequencer may be running, until its next block is long overdue (hard_deadline_ns).
+ * Whether  The leader transfers if the best other voter outranks it (ranking.h). A fault that lowers every node's rank
+ *          equally therefore causes no transfer. A missed progress deadline lowers only the leader's own eligibility
+ *          (assess_leader.c), so it can cause a transfer even if all nodes share the cause. During a halt the leader
+ *          stays unless it is drained. A paused or stopped leader stays while its sequencer may be running, until its
+ *          next block is long overdue (hard_deadline_ns). If it created the cluster alone and has not been resumed, it
+ *          also stays as long as no other node has ever led.
  * To whom  The target is the best voter by rank_find_best(). A voter whose op-node is on blocks outside the committed
- *          chain qualifies only after the chain has stalled for LIMIT_NO_BLOCK_MS. If the leader cannot sequence and
- *          reaches no better voter, it transfers to a voter that does reach a possible sequencer, and that voter passes
- *          leadership on.
- * When     If no further block is expected, the transfer is immediate. Otherwise it is planned for the end of a
- *          block. A leader that is able to build blocks also waits for the failover delay, which depends on the
- *          criterion on which it is outranked (the table in failover.c). If the other voters share the fault, the delay
- *          lets it show on them as well.
+ *          chain qualifies only after the chain has stalled for LIMIT_NO_BLOCK_MS. One kind of target need not outrank
+ *          the leader. If the leader cannot sequence or has failed, and no voter outranks it, it transfers to a voter
+ *          that reaches a possible sequencer which the leader does not reach. That voter passes leadership on.
+ * When     The transfer is immediate if no further block is expected, or if the leader has an urgent condition
+ *          (conditions.c). Otherwise it is planned for the end of a block. Before a planned transfer, a leader that is
+ *          able to build blocks also waits for the failover delay. That delay depends on the criterion on which the
+ *          leader is outranked, and is zero for some (the table in failover.c). If the other voters share the fault,
+ *          the delay lets it show on them as well. Before the sequencer has started, the delay is usually skipped.
  *
  * Some faults appear only on the node that leads, so every transfer would cause another one. If an earlier transfer for
  * the same criterion did not help and the target has also failed as leader, the delay therefore doubles with each
- * transfer. Short grace periods (find_grace_period()) and the backoff after a failed transfer delay any kind of
- * transfer.
+ * transfer, up to LIMIT_HISTORY_MS. Grace periods (find_grace_period()) and the backoff after a failed transfer can
+ * delay even an immediate transfer. The grace period while all voters are at --sequencer.max-safe-lag has no limit.
  *
- * The transfer itself is that of section 3.10 of the Raft dissertation. The policy cannot endanger committed blocks,
- * because it only chooses who leads. */
+ * The transfer itself is that of section 3.10 of the Raft dissertation, except that a leader may step down if the
+ * target does not take over (TRANSFER_OR_STEP_DOWN). The policy cannot endanger committed blocks, because it only
+ * chooses who leads. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_FAILOVER_H
 #define OC_SUPERVISOR_CONDUCTOR_DECIDE_FAILOVER_H
 

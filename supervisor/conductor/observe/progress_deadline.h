@@ -7,20 +7,22 @@
  * finished a heavy block, so that block would never be built. A fixed long one would prolong every hang. The deadline
  * therefore adapts in two ways:
  *
- * 1. `timeouts` counts the leaders that were replaced for being late with the current block. Like the view timeout
- *    of PBFT, the deadline doubles with each, so a block of any duration is finished eventually. The count returns to
- *    zero when the consensus head changes.
- * 2. The slowness is the time by which the slowest recent block exceeded the block time, so that the next heavy block
- *    costs no transfer. A block is sampled if it took over two block times or followed a timeout. Time spent in a
- *    visible outage is left out. The slowness decays linearly to zero over LIMIT_HISTORY_MS worth of blocks.
+ * 1. `timeouts` counts the leaders that lost leadership after missing their hard deadline for the current block. A
+ *    leader that was recovering, or whose starts or commits failed, does not count (decide/tenure.c). Like the view
+ *    timeout of PBFT, the deadline doubles with each, up to TIMEOUTS_MAX times, so even a very slow block is finished
+ *    eventually. The count returns to zero when the consensus head changes.
+ * 2. The slowness is the time by which the slowest recent block exceeded the block time, so that a similar block soon
+ *    afterwards costs no transfer. The leader that built a block samples it if it took over two block times or followed
+ *    a timeout. Time spent in a visible outage is left out. The slowness decays linearly to zero over LIMIT_HISTORY_MS
+ *    worth of blocks.
  *
- * --failover.max-deadline caps the allowance for slowness, and --failover.min-deadline is a lower bound. Both apply
- * before the doubling.
+ * Slowness cannot raise the deadline above --failover.max-deadline, but that flag never shortens the deadline that
+ * applies without slowness. --failover.min-deadline is a lower bound. Both apply before the doubling.
  *
- * A successor must inherit this state, so every member sends it in its status report and merges what it receives, by
- * taking the maximum. The state refers to block numbers instead of times, so forwarding it does not prolong it. It is
- * not in the Raft log, and members may briefly disagree. That is safe, because the deadline affects nothing but the
- * timing of leadership transfers. */
+ * A successor must inherit this state, so every member sends it in its status report and merges what it receives. It
+ * takes the greater slowness, and the greater count if both counts are for the same consensus head. The state refers to
+ * block numbers instead of times, so forwarding it does not prolong it. It is not in the Raft log, and members may
+ * briefly disagree. That is safe, because no rule for committing or discarding blocks uses the deadline. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_OBSERVE_PROGRESS_DEADLINE_H
 #define OC_SUPERVISOR_CONDUCTOR_OBSERVE_PROGRESS_DEADLINE_H
 

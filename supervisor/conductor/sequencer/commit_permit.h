@@ -2,22 +2,26 @@
  * Consensus enforces it in consensus/rules/validate_payload.c.
  *
  * With the permit, op-node may replace committed blocks that were never acknowledged. It needs that when a commit times
- * out in op-node but succeeds in Raft: op-node drops the block and builds another at the same height, and no user has
- * seen the first one. Without the permit, op-node may only extend the consensus head, so an op-node that restarted or
- * lost blocks cannot overwrite blocks that it merely lacks. No permit allows replacing an acknowledged block. In a new
- * cluster, consensus accepts no block at all without the permit or a resume (see fence/fence.h).
+ * out in op-node but succeeds in Raft: op-node drops the block without gossiping it, and builds another at the same
+ * height. Without the permit, op-node can replace nothing. Once the supervisor has noticed that op-node restarted or
+ * lost blocks, op-node therefore cannot overwrite blocks that it merely lacks. No permit allows replacing an
+ * acknowledged block. In a new cluster, consensus accepts no block at all without the permit or a resume (see
+ * fence/fence.h).
  *
- * The permit is granted when the conductor has started the sequencer or accepted one that was already running, or when
- * a health check finds the sequencer running on the consensus head. It ends when op-node exits or stops sequencing, and
+ * The permit is granted when the conductor has started the sequencer on the consensus head, or has accepted one that
+ * was already running there. It is also granted when a health check finds the sequencer running on the consensus head,
+ * with the exceptions in find_permit() of decide/decide_input.c. It ends when op-node exits or stops sequencing, and
  * when the Raft term ends. It is suspended when op-node, its execution client or the consensus head rewinds, until
  * op-node is seen on the consensus head again.
  *
  * If op-node builds a block that conflicts with the committed chain, or that leaves a gap:
  *   1. Consensus rejects the commit and sends MSG_HEAD_EVENT. The permit enters PERMIT_RESTORING.
- *   2. The conductor replays the committed blocks from the lowest conflicting height. If an L1 reorg may have
- *      orphaned them, the replay waits for evidence (see decide/recovery_action.c).
- *   3. The permit is granted again by a check or start that began after the last rejection. An earlier one could
- *      show the head that op-node had before it diverged.
+ *   2. Unless it is paused or stopped, the conductor replays the committed blocks from the lowest conflicting height.
+ *      If an L1 reorg may have orphaned them, the replay waits for evidence (see decide/recovery_action.c). An op-node
+ *      that is ahead of the consensus head needs an adoption of its head instead.
+ *   3. The permit is granted again when the conductor starts the sequencer or accepts the running one, if that
+ *      operation began after the last rejection. An earlier one could show the head that op-node had before it
+ *      diverged. In PERMIT_RESTORING, a health check does not grant the permit.
  */
 #ifndef OC_SUPERVISOR_CONDUCTOR_SEQUENCER_COMMIT_PERMIT_H
 #define OC_SUPERVISOR_CONDUCTOR_SEQUENCER_COMMIT_PERMIT_H
