@@ -85,8 +85,9 @@ static struct halt_decision decide_while_prepared(const struct pause_input *in, 
         history->ends_at_number = 0;
         return NO_CHANGE;
     }
-    /* A voter is not paused, so the prepared halt is cancelled after PROOF_BLOCKS more blocks. If a rewind lowers the
-     * head meanwhile, the count restarts from the new head. */
+    /* All voters were paused, which is the first step of a halt by pausing (HALT_PREPARED), but the sequencer still
+     * runs. Now one voter is no longer paused, so that step is cancelled once PROOF_BLOCKS more blocks are committed.
+     * If a rewind lowers the head meanwhile, the count restarts from the new head. */
     const uint64_t proof_number = in->head_number + PROOF_BLOCKS;
     if (history->ends_at_number == 0 || history->ends_at_number > proof_number) {
         history->ends_at_number = proof_number;

@@ -9,28 +9,28 @@
  * heads that its op-node has reported. A view "confirms" an origin if it contains that origin or a later one. A view is
  * "stuck" if it is more than one block behind the highest known L1 head. Stuck views may predate another reorg.
  *
- * In the rules, "the origin" is the L1 origin of the first orphaned epoch.
+ * In rules 1 and 2, X is the L1 origin of the first orphaned epoch, and W is the origin of the epoch before it.
  *
- * 1. By hash, the normal rule with --l1.rpc. All attesting voters see the same different hash at the origin's height.
- *    Each also confirms the preceding origin, which fixes the depth of the rewind, and its view is not stuck. op-node's
- *    view can replace the endpoint's if it covers both origins. The leader also attests if its op-node rewound and then
- *    built a block whose L1 origin has that different hash.
+ * 1. By hash, the normal rule with --l1.rpc. All attesting voters see the same other hash at X's height. Each also
+ *    confirms W, which fixes the depth of the rewind, and its view is not stuck. op-node's view can replace the
+ *    endpoint's if it covers both W and X. The leader also attests if its op-node rewound and then built a block whose
+ *    L1 origin has that other hash.
  *
  * 2. By the sequencer, which also works without --l1.rpc, when no member can look up an L1 block by number. The
- *    leader's op-node has rewound to the end of an epoch, and built a block there that does not use the next origin.
- *    Each attesting voter shares that op-node's L1 head, and thus its L1 ancestors, and does not confirm the origin.
+ *    leader's op-node has rewound to the last block of W's epoch, and built a new block on top whose origin is not X.
+ *    Each attesting voter has the same L1 head as that op-node, and thus the same L1 ancestors, and does not confirm X.
  *    What else is needed depends on how much the new block proves:
- *    a. If the new block names another hash for the origin, and the leader's op-node saw an L1 reorg or made the same
- *       rewind on two L1 heads, nothing more is needed (EVIDENCE_NEW_ORIGIN).
+ *    a. The new block's origin has another hash at X's height, and the leader's op-node has either seen an L1 reorg, or
+ *       made the same rewind twice, with a different L1 head each time. Nothing more is needed (EVIDENCE_NEW_ORIGIN).
  *    b. Otherwise each attesting voter must have rewound to the same block (EVIDENCE_REWOUND), because the leader's
  *       op-node alone may have met a wrong fork after it got its L1 head.
- *    c. If the new block stays on the preceding origin, the leader's L1 node may only be slow. In addition to (b), each
- *       attesting voter must have seen one L1 head contradict another. Skipped L1 heads are not enough.
+ *    c. If the new block's origin is still W, the leader's L1 node may only be slow. In addition to (b), each attesting
+ *       voter must have seen one L1 head contradict an earlier one. A mere gap between two L1 heads is not enough.
  *
- * 3. Below the block index, which has no L1 origins for older blocks or for an adopted range. Each
- *    attesting voter has rewound to the same block, shares one L1 head, and confirms no indexed origin. The voter has
- *    also seen an L1 reorg above that block's origin, or its endpoint is on the right L1 chain but has none of the
- *    indexed origins.
+ * 3. For a rewind to a block whose successor has no L1 origin in the block index, because the successor is older than
+ *    the index or lies in an adopted range. All attesting voters have rewound to that block, have the same L1 head, and
+ *    confirm none of the origins in the index. In addition, each has seen an L1 reorg above that block's origin, or has
+ *    an endpoint with the right L1 chain ID that contains none of the origins in the index.
  *
  * Rules 2 and 3 trust op-node about the blocks below its L1 head. They can be wrong if op-node gets its L1 head from
  * one fork and older blocks from another, or if unnoticed client crashes coincide with a harmless reorg.

@@ -27,7 +27,9 @@ struct discard_cost {
     uint64_t bound; /* An enum cost_bound, which says whether `count` is exact or a bound. */
     uint64_t first, count;
     uint64_t safe_count, finalized_count;
-    uint64_t recoverable_count; /* How many of the blocks are known to be recoverable if the operation is not run. */
+    /* Of the blocks that the operator's command would discard, how many have a known source if the command is not
+     * run. */
+    uint64_t recoverable_count;
     /* For each block source, an enum node_tristate that says whether it has some of the blocks. */
     uint64_t from_l1, from_member, from_retention;
     char text[COST_TEXT_SIZE]; /* The same information in sentences, for operators. */
