@@ -210,6 +210,25 @@ static void a_non_member_that_becomes_a_member_has_to_prove_it(void **state)
     close(callers[0]);
 }
 
+/* A joining server replays old configurations, in which the leader may have an address that it has since left. A
+ * challenge sent there is never echoed, so the server would never receive the entry with the leader's new address. */
+static void a_server_that_has_not_joined_demands_no_proof(void **state)
+{
+    struct wire_msg append = {.kind = WIRE_APPEND, .term = 3};
+    (void)state;
+    listen_as_a(16);
+    struct membership old = both();
+    old.members[0] = *identity_find_id(&old, a.self.raft_id);
+    old.count = 1;
+    peers_sync(b.peers, &old, false);
+    callers[0] = call(&b);
+    send_hello(callers[0], &a.self, PURPOSE_CONTROL);
+    send_raft_msg(callers[0], &append);
+    assert_true(run_until(&b.received[WIRE_APPEND], 1, WAIT_MS));
+    close(callers[0]);
+    close_listener();
+}
+
 /* Messages are dropped until the connections are up, so they are sent repeatedly. */
 static uint64_t time_until_heard(const struct side *from, const struct side *to)
 {
@@ -361,6 +380,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_challenge_is_sent_only_to_the_members_address, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(a_non_member_needs_the_cluster_key, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(a_non_member_that_becomes_a_member_has_to_prove_it, rig_setup, rig_teardown),
+        cmocka_unit_test_setup_teardown(a_server_that_has_not_joined_demands_no_proof, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(a_member_is_accepted_soon_after_a_start, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(a_member_is_asked_at_once_when_it_comes, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(only_the_key_moves_a_member_and_only_one_with_a_name, rig_setup, rig_teardown),

@@ -112,6 +112,19 @@ static void test_changes_wait_for_the_answer(void **state)
     assert_true(is_sent());
 }
 
+/* Otherwise the answer about the second files would put the third ones into use, which nobody has validated. */
+static void test_new_files_are_not_sent_before_the_answer(void **state)
+{
+    (void)state;
+    write_file(opts.tls_cert, "second");
+    assert_true(is_sent());
+    write_file(opts.tls_cert, "the third");
+    assert_false(is_sent());
+    answer(true);
+    expect_in_use("second");
+    assert_true(is_sent());
+}
+
 static void test_consensus_ends_without_an_answer(void **state)
 {
     (void)state;
@@ -129,6 +142,7 @@ int main(void)
         cmocka_unit_test_setup(test_changed_files_are_sent_once, setup),
         cmocka_unit_test_setup(test_refused_files_are_not_used, setup),
         cmocka_unit_test_setup(test_changes_wait_for_the_answer, setup),
+        cmocka_unit_test_setup(test_new_files_are_not_sent_before_the_answer, setup),
         cmocka_unit_test_setup(test_consensus_ends_without_an_answer, setup),
     };
     log_init(&log_options);
