@@ -201,8 +201,8 @@ static bool is_deposed(const struct host *h)
     return false;
 }
 
-/* A sequencer may run elsewhere to leave blocks that are dead or given up, or to show its origin after it went back to
- * the end of an epoch, or from a chain that is dead. */
+/* A sequencer may run elsewhere to leave blocks that are orphaned or discarded, or to show its origin after it rewound
+ * to the end of an epoch, or from a chain that is dead. */
 static bool may_start_off_head(const struct world *w, uint32_t block, uint32_t ours)
 {
     const struct sim_block *b = &w->blocks[block];

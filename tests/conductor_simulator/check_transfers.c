@@ -1,11 +1,11 @@
-/* No handover goes to a node that is no better. This is about the handovers that a conductor decides itself. */
+/* No transfer goes to a node that is no better. This is about the transfers that a conductor decides itself. */
 #include "tests/conductor_simulator/world.h"
 
 #include <inttypes.h>
 
-/* So long after an order, the handover begins at the latest: op-node ends its block, and stops. */
+/* So long after an order, the transfer begins at the latest: op-node ends its block, and stops. */
 #define ORDER_MS 10000
-/* So long after its reason has gone, a handover may still begin: a health check counts for 3 s, and a stop may take as
+/* So long after its reason has gone, a transfer may still begin: a health check counts for 3 s, and a stop may take as
  * long. */
 #define STALE_MS 6000
 /* The conductor distrusts a worker that keeps ending, and a report from L1 stays evidence, for longer. */

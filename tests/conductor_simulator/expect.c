@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 /* Sequencing resumes so soon after the last fault. It may have to wait for an old health verdict, for a node that is
- * not trusted yet, and for the retries of a handover that fails. */
+ * not trusted yet, and for the retries of a transfer that fails. */
 #define RESUME_MS 30000
 /* By then every node has the whole chain again, also after an L1 reorg. */
 #define SETTLE_MS 40000
@@ -63,8 +63,9 @@ static const char *describe_head(const struct world *w)
     return text;
 }
 
-/* A slow reset is a fault, and ends only by itself. An op-node on blocks that were given up counts as merely late for a
- * minute, so it takes that long to believe it when L1 has returned to them, or derives a block that may be one of them.
+/* A slow reset is a fault, and ends only by itself. An op-node on blocks that were discarded counts as merely late for
+ * a minute, so it takes that long to believe it when L1 has returned to them, or derives a block that may be one of
+ * them.
  */
 static uint64_t find_end_of_faults(struct world *w, uint64_t begin)
 {

@@ -174,7 +174,7 @@ static void repair_rejected_starts(struct world *w)
         }
 }
 
-/* L1 has returned to blocks that were given up, or has derived further ones, and no other op-node can go on. The
+/* L1 has returned to blocks that were discarded, or has derived further ones, and no other op-node can go on. The
  * conductors take them if a majority stands on the same one. While they take that for late, they need a minute, and no
  * op-node on the chain. */
 static bool has_returned(const struct world *w, const struct host *leader)
@@ -231,14 +231,14 @@ static bool has_kept_refused(const struct world *w, const struct host *leader)
 /* A new cluster does not begin below the newest block of all members. Only a standby has it, and cannot lead. */
 static bool is_non_voter_ahead(const struct world *w)
 {
-    uint64_t voters = 0, standbys = 0;
+    uint64_t voters = 0, non_voters = 0;
     for (unsigned i = 0; i < w->host_count; i++) {
         const struct host *h = &w->hosts[i];
-        uint64_t *highest = world_is_voter(h) ? &voters : &standbys, number = w->blocks[h->opnode.head].id.number;
+        uint64_t *highest = world_is_voter(h) ? &voters : &non_voters, number = w->blocks[h->opnode.head].id.number;
         if (h->opnode.up && world_member(h) != NULL && number > *highest)
             *highest = number;
     }
-    return standbys > voters;
+    return non_voters > voters;
 }
 
 void operator_adopt_head(struct host *leader, const struct block_id *head, bool is_forced)

@@ -1,6 +1,6 @@
 /* A model of op-node with its execution client, after op-node's source (rollup/sequencing, driver, sync, engine and
  * status): it builds blocks, commits each with two tries in one second, gossips what was acknowledged, adopts what it
- * hears, follows L1 or another node, and fails in many ways. With the world's habits, it is like another client. */
+ * hears, follows L1 or another node, and fails in many ways. With the world's quirks, it is like another client. */
 #ifndef OC_TESTS_SIMULATION_OPNODE_H
 #define OC_TESTS_SIMULATION_OPNODE_H
 

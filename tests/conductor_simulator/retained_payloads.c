@@ -1,5 +1,5 @@
-/* In place of the kept blocks of retention.h, and of the frames that fetch them (peers.h). A host's disk keeps what its
- * log has had, until the rule lets it go. Every answer takes a turn of the loop. */
+/* In place of the retained payloads of retention.h, and of the frames that fetch them (peers.h). A host's disk keeps
+ * what its log has had, until the rule lets it go. Every answer takes a turn of the loop. */
 #include "shared/base/err.h"
 #include "tests/conductor_simulator/world.h"
 

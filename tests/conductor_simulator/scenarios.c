@@ -462,7 +462,7 @@ static void scenario_freezes(struct world *w)
 
 struct scenario {
     const char *name;
-    void (*play)(struct world *w);
+    void (*run)(struct world *w);
     unsigned share; /* out of SHARES */
     bool changes_l1;
 };
@@ -511,8 +511,8 @@ static const struct scenario SCENARIOS[] = {
 
 static bool has_non_voter(const struct scenario *s)
 {
-    return s->play == scenario_dead_voter || s->play == scenario_interrupted_replacement ||
-           s->play == scenario_replacements_among_faults;
+    return s->run == scenario_dead_voter || s->run == scenario_interrupted_replacement ||
+           s->run == scenario_replacements_among_faults;
 }
 
 unsigned scenarios_hosts_min(const struct scenario *s)
@@ -520,16 +520,16 @@ unsigned scenarios_hosts_min(const struct scenario *s)
     return s != NULL && has_non_voter(s) ? 4 : 3;
 }
 
-static bool can_play(const struct world *w, const struct scenario *s)
+static bool can_run(const struct world *w, const struct scenario *s)
 {
     return w->host_count >= scenarios_hosts_min(s) && !(s->changes_l1 && w->l1.is_stable) &&
-           !(s->play == scenario_safe_lag && w->like->ignores_max_safe_lag);
+           !(s->run == scenario_safe_lag && w->like->ignores_max_safe_lag);
 }
 
 static const struct scenario *choose_scenario(struct world *w)
 {
     const struct scenario *s = SCENARIOS;
-    for (uint64_t left = dice_below(&w->dice, SHARES); left >= s->share || !can_play(w, s); s++)
+    for (uint64_t left = dice_below(&w->dice, SHARES); left >= s->share || !can_run(w, s); s++)
         left = left >= s->share ? left - s->share : SHARES - 1;
     return s;
 }
@@ -546,15 +546,15 @@ const struct scenario *scenarios_find(const char *name)
 static void set_flags(struct host *h, const struct scenario *s)
 {
     const struct world *w = h->world;
-    if (s->play == scenario_safe_lag) /* the usual lag stays below this limit */
+    if (s->run == scenario_safe_lag) /* the usual lag stays below this limit */
         h->options.max_safe_lag = h->options.safe_interval_ms / w->block_time_ms + w->block_count;
     if (has_non_voter(s))
-        h->options.replace_voter_after_ms = s->play == scenario_replacements_among_faults ? 1000 : 20000;
-    if (s->play == scenario_overloaded_builders)
+        h->options.replace_voter_after_ms = s->run == scenario_replacements_among_faults ? 1000 : 20000;
+    if (s->run == scenario_overloaded_builders)
         h->options.boost_enabled = true;
-    if (s->play == scenario_clock_jump) /* a second wrong clock could leave no quorum of clocks that agree */
+    if (s->run == scenario_clock_jump) /* a second wrong clock could leave no quorum of clocks that agree */
         h->clock_ms = 0;
-    if (s->play == scenario_stuck_endpoints) {
+    if (s->run == scenario_stuck_endpoints) {
         h->endpoint = (struct endpoint){.source = &h->endpoint.own};
         snprintf(h->options.l1_rpc, sizeof h->options.l1_rpc, "http://l1");
     }
@@ -573,7 +573,7 @@ void scenarios_run(struct world *w, const struct scenario *chosen)
         run_ms(w, 500);
         expect_progress(w, 2);
         w->playing = s->name;
-        s->play(w);
+        s->run(w);
     }
     expect_settled(w);
 }

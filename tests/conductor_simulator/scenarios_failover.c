@@ -62,7 +62,7 @@ static struct slowdown plan_slowdown(struct world *w, uint64_t period, uint64_t 
 }
 
 /* Slows all nodes down, and runs until the first heavy block has been built, imported and built upon. */
-static void play_first_heavy_block(struct world *w, uint64_t period, uint64_t delay_ms)
+static void run_first_heavy_block(struct world *w, uint64_t period, uint64_t delay_ms)
 {
     (void)expect_calm(w);
     const struct slowdown slowdown = plan_slowdown(w, period, delay_ms);
@@ -78,7 +78,7 @@ static void play_first_heavy_block(struct world *w, uint64_t period, uint64_t de
 
 void scenario_heavy_block(struct world *w)
 {
-    play_first_heavy_block(w, 0, dice_below(&w->dice, dice_chance(&w->dice, 15) ? 120000 : 10 * w->block_time_ms));
+    run_first_heavy_block(w, 0, dice_below(&w->dice, dice_chance(&w->dice, 15) ? 120000 : 10 * w->block_time_ms));
     faults_end(w, false);
 }
 
@@ -88,7 +88,7 @@ void scenario_shared_slowdown(struct world *w)
     uint64_t period = dice_chance(&w->dice, 60) ? 10 : 1;
     uint64_t delay_ms = w->block_time_ms / 2 + dice_below(&w->dice, 4 * w->block_time_ms);
     uint64_t for_ms = dice_chance(&w->dice, 5) ? 600000 : LASTING_MS;
-    play_first_heavy_block(w, period, delay_ms);
+    run_first_heavy_block(w, period, delay_ms);
     uint64_t leaders = begin_measuring(w), acked = w->acked_count;
     w->playing = period == 1 ? "all blocks are heavy" : "every tenth block is heavy";
     run_ms(w, for_ms);

@@ -135,12 +135,12 @@ void scenario_interrupted_replacement(struct world *w)
     struct host *failed = scenarios_find_other_sequencer(w, NULL);
     failed->lost = true;
     faults_power_off(failed, NEVER);
-    struct host *standby = await_demotion(w), *leader = world_find_leader(w);
+    struct host *non_voter = await_demotion(w), *leader = world_find_leader(w);
     run_ms(w, dice_below(&w->dice, 20));
     if (dice_chance(&w->dice, 50)) {
         consensus_kill(leader, true);
     } else {
-        lose(standby);
+        lose(non_voter);
         expect_progress(w, 3); /* this stalls if the promotion comes before the demotion */
         failed->lost = false;
         failed->sup.up_at_ms = w->now_ms;

@@ -1,4 +1,4 @@
-/* Faults in a settled cluster. There the rules about progress and handovers are tight, and they judge most of this. */
+/* Faults in a settled cluster. There the rules about progress and transfers are tight, and they judge most of this. */
 #include "tests/conductor_simulator/opnode_internal.h"
 #include "tests/conductor_simulator/scenarios.h"
 
@@ -53,7 +53,7 @@ static const char *end_something(struct host *h, uint64_t what, uint64_t for_ms)
 }
 
 /* It mostly hits the leader, at any moment of a block. */
-static void play_single_fault(struct world *w)
+static void run_single_fault(struct world *w)
 {
     struct host *leader = expect_calm(w), *other = scenarios_find_other_sequencer(w, leader);
     struct host *h = other != NULL && dice_chance(&w->dice, 15) ? other : leader;
@@ -70,7 +70,7 @@ static void play_single_fault(struct world *w)
 }
 
 /* The leader's op-node dies, or hangs, which takes longest to notice. */
-static void play_failover(struct world *w, struct host *leader)
+static void run_failover(struct world *w, struct host *leader)
 {
     uint64_t for_ms = 3 * w->block_time_ms + 2000;
     if (dice_chance(&w->dice, 50))
@@ -81,7 +81,7 @@ static void play_failover(struct world *w, struct host *leader)
 }
 
 /* One node has no L1 for long. It must not lead then, and must not be preferred to a good one. */
-static void play_blind_node(struct world *w)
+static void run_blind_node(struct world *w)
 {
     struct host *leader = expect_calm(w),
                 *blind = dice_chance(&w->dice, 50) ? leader : scenarios_find_other_sequencer(w, leader);
@@ -98,7 +98,7 @@ static void play_blind_node(struct world *w)
             good = h;
     uint64_t starts = blind->opnode.start_count;
     if (good != NULL && world_find_leader(w) != NULL)
-        play_failover(w, world_find_leader(w));
+        run_failover(w, world_find_leader(w));
     if (blind->opnode.start_count != starts)
         world_fail(w, "%s has no L1, and is preferred to a good node", blind->options.server_id);
     faults_end(w, false);
@@ -107,12 +107,12 @@ static void play_blind_node(struct world *w)
 void scenario_single_fault(struct world *w)
 {
     if (dice_chance(&w->dice, 4)) {
-        play_blind_node(w);
+        run_blind_node(w);
         return;
     }
-    play_single_fault(w);
+    run_single_fault(w);
     if (dice_chance(&w->dice, 30))
-        play_single_fault(w);
+        run_single_fault(w);
 }
 
 /* ---- one disk is slow or all are, and then the leader dies ---- */
@@ -181,7 +181,7 @@ void scenario_shared_fault(struct world *w)
         make_head_old(w);
     }
     expect_same_leader(w, for_ms);
-    play_failover(w, expect_calm(w));
+    run_failover(w, expect_calm(w));
     if (dice_chance(&w->dice, 50))
         expect_same_leader(w, BRIEF_MS);
     w->l1.batches_from_ms = w->fill_ms = 0;
@@ -204,7 +204,7 @@ void scenario_shared_stall(struct world *w)
     w->playing = "a failover after a stall of all";
     leader = expect_calm(w);
     if (dice_chance(&w->dice, 60) || scenarios_find_other_sequencer(w, leader) == NULL) {
-        play_failover(w, leader);
+        run_failover(w, leader);
         return;
     }
     /* Every follower has failed as leader during the stall. That must not keep a degraded leader in place. */
@@ -229,7 +229,7 @@ void scenario_safe_lag(struct world *w)
     expect_progress(w, 3);
 }
 
-/* ---- planned handovers void no flashblock, and miss no slot ---- */
+/* ---- planned transfers void no flashblock, and miss no slot ---- */
 
 static void plan_transfer(struct world *w, struct host *leader, const struct host *target)
 {
@@ -257,7 +257,7 @@ static void plan_transfer(struct world *w, struct host *leader, const struct hos
     }
 }
 
-/* Until the heir has committed two blocks. */
+/* Until the transfer target has committed two blocks. */
 static void watch_transfer(struct world *w, const struct host *leader, uint64_t delay_ms)
 {
     uint64_t voided = w->voided_count, end_ms = w->now_ms + delay_ms + BRIEF_MS + 3 * w->block_time_ms;

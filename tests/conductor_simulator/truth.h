@@ -1,5 +1,5 @@
 /* What is wrong with each host. It is read from what the simulator broke, from where op-nodes stand and from what L1
- * has, never from what a conductor thinks. The rules about progress and handovers go by it. */
+ * has, never from what a conductor thinks. The rules about progress and transfers go by it. */
 #ifndef OC_TESTS_SIMULATION_TRUTH_H
 #define OC_TESTS_SIMULATION_TRUTH_H
 
@@ -131,7 +131,7 @@ void deadline_note_transfer(struct host *from);
 void deadline_note_commit(struct host *h);
 
 /* ---- check_transfers.c ---- */
-/* No handover goes to a node that is no better. `to` is NULL if the leader names nobody. */
+/* No transfer goes to a node that is no better. `to` is NULL if the leader names nobody. */
 void check_transfer(struct host *from, const struct host *to);
 /* A new block is applied for the first time anywhere. */
 void check_transfer_note_commit(struct world *w);

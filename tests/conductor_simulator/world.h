@@ -278,7 +278,7 @@ struct operator
     uint64_t chose_ms;          /* a head; the time that a person takes is not the conductors' */
     uint64_t restarted_ms;      /* the op-nodes that stayed on other blocks then */
     uint64_t look_ms;           /* when it next looks at the cluster */
-    uint64_t dead_ms;           /* since when only a person can know that the head is dead; 0: it is not so */
+    uint64_t dead_ms;           /* since when only a person can know that the head is orphaned; 0: it is not so */
     bool has_paused;            /* all conductors, for that */
     uint64_t moves[MOVE_COUNT]; /* done so far */
 };
@@ -324,7 +324,7 @@ struct world {
     uint32_t last_acked;
     uint32_t chain_head; /* of consensus, after the newest entry that was applied anywhere */
     bool has_chain;
-    uint64_t unseen_number; /* blocks up to this height were given up, and no conductor knows their hashes */
+    uint64_t unseen_number; /* blocks up to this height were discarded, and no conductor knows their hashes */
     /* Since when the log says which chain it is. Until then, no op-node is known to be foreign. */
     uint64_t named_index, named_ms;
     uint64_t first_number; /* of the oldest block since which consensus has got all blocks by commits */
@@ -507,7 +507,7 @@ uint64_t operator_count_moves(const struct world *w); /* that are done */
 bool operator_is_busy(const struct world *w);
 
 /* ---- operator_head.c ---- */
-/* A majority of the voters could know that the head is dead, by their op-nodes or by their endpoints. */
+/* A majority of the voters could know that the head is orphaned, by their op-nodes or by their endpoints. */
 bool operator_is_needless(const struct world *w);
 /* conductorctl adopt-head */
 void operator_adopt_head(struct host *leader, const struct block_id *head, bool is_forced);
@@ -549,7 +549,7 @@ void run_ms(struct world *w, uint64_t ms);
 /* With --verbose, where every op-node is. */
 void describe(struct world *w);
 void expect_progress(struct world *w, uint64_t blocks);
-/* The blocks that can never become safe are given up. */
+/* The blocks that can never become safe are discarded. */
 void expect_good_chain(struct world *w);
 /* The cluster becomes healthy again and stays healthy. */
 void expect_settled(struct world *w);

@@ -1,4 +1,4 @@
-/* Checks and answers the admin calls, with the habits of the client. */
+/* Checks and answers the admin calls, with the quirks of the client. */
 #include "tests/op_node_simulator/admin.h"
 
 #include "tests/op_node_simulator/derivation.h"

@@ -122,7 +122,7 @@ static void replace_old(struct sim *s, uint64_t number)
     sequencer_wake(s->sequencer);
 }
 
-/* Blocks that no other node has: nobody gave up anything, so this is no rewind. */
+/* Blocks that no other node has: nobody discarded anything, so this is no rewind. */
 static void fork_newest(struct sim *s, uint64_t n)
 {
     uint64_t head = chain_head(s->chain)->number, oldest = chain_oldest(s->chain)->number;

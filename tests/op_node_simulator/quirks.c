@@ -1,4 +1,4 @@
-/* The table of habits. What a row leaves out is as with op-node in its default mode. */
+/* The table of quirks. What a row leaves out is as with op-node in its default mode. */
 #include "tests/op_node_simulator/quirks.h"
 
 #include <stddef.h>

@@ -1,4 +1,4 @@
-/* What differs between the consensus clients that the simulator can be like. tests/contract compares these habits with
+/* What differs between the consensus clients that the simulator can be like. tests/contract compares these quirks with
  * those of the real programs. */
 #ifndef OC_SIM_QUIRKS_H
 #define OC_SIM_QUIRKS_H

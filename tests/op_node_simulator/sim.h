@@ -62,7 +62,7 @@ int sim_add_block(struct sim *s, const struct block_ref *ref, const uint8_t *rec
  * that does not move. */
 int sim_take_payload(struct sim *s, const struct block_ref *ref, const uint8_t *record, size_t len, const char *via);
 
-/* Drops the blocks above `number`; event is "rewind" (given up: others may take their place), "l1_rewind" (the same,
+/* Drops the blocks above `number`; event is "rewind" (discarded: others may take their place), "l1_rewind" (the same,
  * because L1 contradicts them) or "lost" (this node forgot them). Returns 0 or a negative code. */
 int sim_rewind(struct sim *s, uint64_t number, const char *event);
 

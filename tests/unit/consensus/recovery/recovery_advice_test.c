@@ -114,15 +114,15 @@ static void derivation_may_trail_a_fast_l1_by_more_blocks(void **state)
 
 static void any_possible_source_forbids_the_advice(void **state)
 {
-    enum { SAFE, RETAINED, SILENT, NODE_DOWN, RESETTING, SILENT_STANDBY, STANDBY, MARKS_FORGOTTEN, COUNT };
+    enum { SAFE, RETAINED, SILENT, NODE_DOWN, RESETTING, SILENT_NON_VOTER, STANDBY, MARKS_FORGOTTEN, COUNT };
     for (unsigned source = 0; source < COUNT; source++) {
         struct member_report *m = &members.of[2];
         (void)setup(state);
         assert_int_equal(exhaust_l1(), RECOVERY_LOST);
         block_index_raise_marks(block_index, (struct safe_marks){.safe = source == SAFE ? 106 : 105});
         m->retained_from = source == RETAINED ? 106 : 107;
-        m->is_recent = source != SILENT && source != SILENT_STANDBY;
-        m->is_voter = source != SILENT_STANDBY && source != STANDBY;
+        m->is_recent = source != SILENT && source != SILENT_NON_VOTER;
+        m->is_voter = source != SILENT_NON_VOTER && source != STANDBY;
         m->head = make_block(source == STANDBY ? HEAD_BLOCK : 105, 1);
         m->is_node_up = source != NODE_DOWN;
         m->derivation.current_l1 *= source != RESETTING;

@@ -152,11 +152,11 @@ static void an_endpoint_that_agrees_and_claims_too_high_a_head_has_no_veto(void 
 
 static void the_evidence_names_those_who_count(void **state)
 {
-    static const uint64_t WITNESSES[CLUSTER_SERVERS_MAX] = {2, 4, 6};
+    static const uint64_t ATTESTING_VOTERS[CLUSTER_SERVERS_MAX] = {2, 4, 6};
     const struct head_verdict v = validate_l1("cRnRsW");
     (void)state;
     assert_int_equal(v.evidence.voters, 5);
-    assert_memory_equal(v.evidence.attesting_voters, WITNESSES, sizeof WITNESSES);
+    assert_memory_equal(v.evidence.attesting_voters, ATTESTING_VOTERS, sizeof ATTESTING_VOTERS);
 }
 
 /* The only member with a good provider is down. But the chain has built on the L1 block 29. */

@@ -94,12 +94,12 @@ static void replaces_and_adopts(void **state)
     (void)state;
     struct state_machine *w = state_new(8, 1 << 20);
     struct block_id a = extend(w, 1, 1, 10), b = extend(w, 2, 1, 10), c = extend(w, 3, 1, 10);
-    struct block_id rival = make_block(101, 2), far = make_block(500, 3);
+    struct block_id replacement = make_block(101, 2), far = make_block(500, 3);
     (void)b;
-    assert_int_equal(apply(w, 4, make_proposal(PROPOSAL_REPLACE, &c, rival, a.hash, 10)), PROPOSAL_ACCEPTED);
+    assert_int_equal(apply(w, 4, make_proposal(PROPOSAL_REPLACE, &c, replacement, a.hash, 10)), PROPOSAL_ACCEPTED);
     assert_int_equal(window_count(&w->window), 2);
-    assert_memory_equal(state_head(w), &rival, sizeof rival);
-    assert_int_equal(apply(w, 5, make_adopt(&rival, far)), PROPOSAL_ACCEPTED);
+    assert_memory_equal(state_head(w), &replacement, sizeof replacement);
+    assert_int_equal(apply(w, 5, make_adopt(&replacement, far)), PROPOSAL_ACCEPTED);
     assert_int_equal(window_count(&w->window), 1);
     assert_null(window_at(&w->window, 0)->record);
     struct block_id next = extend(w, 6, 3, 10);

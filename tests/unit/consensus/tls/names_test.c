@@ -23,13 +23,13 @@ static X509 *make(const char *name, const char *others)
 static void expect(X509 *own, X509 *certificate, const char *wanted, const char *why_not_a, size_t row)
 {
     struct member_names members = {.count = 0};
-    const struct names_verifier judge = {own, "me", &members};
+    const struct names_verifier verifier = {own, "me", &members};
     for (size_t i = 0; i < sizeof MEMBERS / sizeof *MEMBERS; i++)
         assert_true(member_names_add(&members, MEMBERS[i]));
     for (unsigned i = 0; i < members.count; i++) {
         const char *name = members.names[i];
         char reason[NAMES_REASON_SIZE] = "";
-        if (names_check(&judge, certificate, name, reason) != (wanted != NULL && strcmp(wanted, name) == 0))
+        if (names_check(&verifier, certificate, name, reason) != (wanted != NULL && strcmp(wanted, name) == 0))
             fail_msg("row %zu is wrong for %s: %s", row, name, reason);
         if (why_not_a != NULL && strcmp(name, "a") == 0 && strstr(reason, why_not_a) == NULL)
             fail_msg("row %zu: it is %s", row, reason);

@@ -22,7 +22,7 @@ static void describe(struct page_server *s, char state)
 }
 
 /* A step is four characters: the leader, its two followers, and its sequencer (Runs, Idle, Down, May run, Gone). */
-static bool play(const char *steps)
+static bool run(const char *steps)
 {
     static const enum sequencer_state states[] = {['R'] = SEQUENCER_RUNS,
                                                   ['I'] = SEQUENCER_IDLE,
@@ -74,7 +74,7 @@ static void test_the_table(void **state)
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
-        if (play(rows[i].steps) != rows[i].is_halt)
+        if (run(rows[i].steps) != rows[i].is_halt)
             fail_msg("%s", rows[i].steps);
 }
 
