@@ -296,6 +296,12 @@ class Node:
     def wait_rpc(self, timeout=20):
         wait_for(self.try_status, timeout, f"the RPC of {self.name}")
 
+    def wait_consensus(self, timeout=20):
+        """Waits until the status includes the report of the consensus worker. The workers start in parallel, so the RPC
+        can answer before that report exists, and then says that the consensus process is down."""
+        wait_for(lambda: (status := self.try_status()) and status["role"] != "unknown", timeout,
+                 f"the consensus worker of {self.name}")
+
     def wait_leading(self, timeout=20):
         """Waits until it says that it leads, if only a cluster of its own."""
         wait_for(lambda: answers(self, "conductor_leader"), timeout, f"{self.name} to lead")
@@ -426,7 +432,7 @@ class Cluster:
         for n in self.nodes[1:]:
             n.wait_rpc(30)
             if n.advertised_port:  # the leader would wait for a closed port, but a proxy's is open
-                wait_for(lambda n=n: n.status()["role"] != "unknown", 30, f"the consensus worker of {n.name}")
+                n.wait_consensus(30)
             step(f"adding {n.name} as a voter")
             first.call("conductor_addServerAsVoter", n.name, n.consensus_addr, 0)
         for n in self.nodes:

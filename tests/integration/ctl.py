@@ -332,6 +332,8 @@ def started_nodes(bin_dir):
     try:
         for n in c.nodes:
             start(n, bootstrap=n.index == 0)
+        for n in c.nodes:
+            n.wait_consensus()
         yield c
         codes = c.stop()
         assert all(code == 0 for code in codes), f"exit codes after an ordered stop: {codes}"
