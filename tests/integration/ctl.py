@@ -334,6 +334,8 @@ def started_nodes(bin_dir):
             start(n, bootstrap=n.index == 0)
         for n in c.nodes:
             n.wait_consensus()
+            # If the first node were resumed before its op-node answers, it would transfer its leadership.
+            cl.wait_for(lambda n=n: (s := n.status())["node_head"] and s["healthy"], 30, f"the op-node of {n.name}")
         yield c
         codes = c.stop()
         assert all(code == 0 for code in codes), f"exit codes after an ordered stop: {codes}"

@@ -85,7 +85,7 @@ def an_op_node_stays_away(c):
     data = first.dir / "node"
     away = data.rename(first.dir / "away")
     data.touch()  # the next op-node cannot start
-    text = second.ctl(*ROLL, "--timeout=2", code=1)
+    text = second.ctl(*ROLL, "--timeout=30", code=1)
     assert f"{first.name} failed to restart" in text and f"not seen ready: {first.name}\n" in text, text
     assert pids(lead, second) == before and c.leader() is lead
     assert "add --force" in second.ctl(*ROLL, code=1) and pids(lead, second) == before

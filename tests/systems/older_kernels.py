@@ -19,6 +19,11 @@ def landlock_version():
     return ctypes.CDLL(None).syscall(create_ruleset, None, ctypes.c_size_t(0), get_version)
 
 
+def ready_healthd(n):
+    """Returns the pid of healthd once it is ready, and has therefore logged any trouble with its sandbox."""
+    return next((x["pid"] for x in n.status()["children"] if x["name"] == "healthd" and x["state"] == "running"), None)
+
+
 def run_on(lacks):
     """Starts a conductor, and replaces a worker. Returns the lines of the log that are about the sandbox."""
     with unstarted_cluster() as c:
@@ -26,9 +31,9 @@ def run_on(lacks):
         n.enter = ["sh", "-c", 'exec "$@" 9<"$0"', __file__, LAUNCHER, lacks]  # no child may get fd 9
         n.start(bootstrap=True, extra=["--log.format=logfmt"])
         n.wait_leading()
+        cl.wait_for(lambda: ready_healthd(n), 20, "the first healthd")
         old = n.kill_child("healthd")
-        cl.wait_for(lambda: any(x["name"] == "healthd" and x["state"] == "running" and x["pid"] != old
-                                for x in n.status()["children"]), 20, "a new healthd")
+        cl.wait_for(lambda: ready_healthd(n) not in (None, old), 20, "a new healthd")
         fds = f"/proc/{cl.wait_for(lambda: n.child_pid('op-node'), 20, 'op-node')}/fd"
         cl.wait_for(lambda: os.readlink(f"{fds}/../exe").endswith("op-node-sim"), 20, "op-node to run")
         assert not os.path.exists(f"{fds}/9") or not os.path.samefile(f"{fds}/9", __file__), "op-node has got an fd"
