@@ -148,11 +148,15 @@ static void test_commits_of_all_sizes(void **state)
 {
     (void)state;
     assert_true(cluster_run(&cluster, LEADER_MS, have_all_reported, NULL));
+    /* The test sends no status reports while it makes a block, which can take seconds for a large block on a busy
+     * machine. A leader whose supervisor is silent transfers leadership as soon as its progress deadline has passed. */
+    cluster.nodes[0].record.late_ms = 60000;
     measure(0, 1000, 20);
     measure(0, 100000, 20);
     measure(0, 1000000, 10);
     measure(0, 5000000, 5);
     extend(0, 9000000); /* more than the ring: by memfd */
+    cluster.nodes[0].record.late_ms = 0;
     wait_all_heads(3);
     struct page_consensus page = node_page(&cluster, 0);
     assert_int_equal(page.commits_total, 56);
