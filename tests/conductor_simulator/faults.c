@@ -87,6 +87,15 @@ void faults_heal_links(struct world *w)
                 consensus_reconnect(&w->hosts[i], &w->hosts[k]);
 }
 
+void faults_heal_link(struct host *a, struct host *b)
+{
+    struct world *w = a->world;
+    const bool was_cut = !world_is_connected(w, a->index, b->index);
+    w->network.cut[a->index][b->index] = w->network.cut[b->index][a->index] = false;
+    if (was_cut && a->cons.up && b->cons.up)
+        consensus_reconnect(a, b);
+}
+
 void faults_cut_link(const struct host *a, const struct host *b)
 {
     struct world *w = a->world;
@@ -316,6 +325,12 @@ void faults_run(struct world *w, uint64_t ms)
 
 /* ---- the end of all faults ---- */
 
+void faults_calm_network(struct world *w)
+{
+    set_network_and_disks(w, 0, 0, 1, 0);
+    w->slow_resets = w->network.reorders = false;
+}
+
 static void recover(struct host *h)
 {
     struct opnode *o = &h->opnode;
@@ -326,6 +341,9 @@ static void recover(struct host *h)
         h->sup.up_at_ms = now + dice_below(&h->world->dice, 1000);
     if (!o->up && !h->managed && !h->witness && o->up_at_ms > now + 1000)
         o->up_at_ms = now + dice_below(&h->world->dice, 1000);
+    /* A resume also makes a conductor forget its failures, which the liveness mode wants to see end by themselves. */
+    if (h->world->liveness.is_on && !(h->sup.up && h->orders.is_paused))
+        return;
     h->must_resume = !h->sup.up || h->sup_page.stopped; /* a stopped conductor rejects it until its restart */
     supervisor_admin(h, ADMIN_RESUME, "");
 }
@@ -379,8 +397,7 @@ void faults_end(struct world *w, bool lasting)
 {
     world_log(w, NULL, "---- faults end%s", lasting ? ", some stay broken" : "");
     faults_heal_links(w);
-    set_network_and_disks(w, 0, 0, 1, 0);
-    w->slow_resets = w->network.reorders = false;
+    faults_calm_network(w);
     faults_end_l1(w);
     faults_end_mix_up(w);
     for (unsigned i = 0; i < w->host_count; i++)

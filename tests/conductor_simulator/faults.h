@@ -20,7 +20,10 @@ void faults_end(struct world *w, bool lasting);
 void faults_cut_off(struct host *h, bool from_it, bool to_it);
 /* Only the link between these two breaks, in both directions. */
 void faults_cut_link(const struct host *a, const struct host *b);
+void faults_heal_link(struct host *a, struct host *b);
 void faults_heal_links(struct world *w);
+/* Ends the random losses and delays of the network, the disks and resets. */
+void faults_calm_network(struct world *w);
 /* With all its processes, for so long; NEVER: until faults_end. */
 void faults_power_off(struct host *h, uint64_t down_ms);
 
@@ -46,7 +49,7 @@ enum host_fault {
     HOST_SIGNER_FAILS,
     HOST_RECEIVES_NO_GOSSIP,
     HOST_SLOW_BLOCKS,
-    HOST_LOSES_LARGE_PACKETS,
+    HOST_LOSES_LARGE_PACKETS, /* from here on, they hit the conductor */
     HOST_SLOW_DISK,
     HOST_DISK_HANGS,
     HOST_CONSENSUS_FREEZES,
@@ -59,5 +62,10 @@ void faults_hit_all(struct world *w, enum host_fault fault, uint64_t until_ms);
 void faults_slow_down(struct host *h, struct slowdown slowdown, uint64_t until_ms);
 const char *faults_name(enum host_fault fault);
 void faults_end_on(struct host *h);
+/* Ends only the faults of its conductor, its disk and its link. */
+void faults_end_on_conductor(struct host *h);
+/* If that fault has not ended yet, it lasts until faults_end. */
+void faults_make_permanent(const struct world *w, uint64_t *until_ms);
+void faults_make_permanent_on(struct host *h);
 
 #endif

@@ -8,6 +8,7 @@
 #define WRITE_MAX_MS 700
 /* Among other faults, a leader may lack a quorum of clocks. The chain then waits for the length of the jump. */
 #define JUMP_MAX_MS 20000
+#define DAY_MS 86400000
 
 #define UNTIL(field) offsetof(struct host, field)
 
@@ -120,13 +121,47 @@ void faults_hit_all(struct world *w, enum host_fault fault, uint64_t until_ms)
     }
 }
 
-/* Writes that are under way take their time. */
-void faults_end_on(struct host *h)
+void faults_make_permanent(const struct world *w, uint64_t *until_ms)
 {
-    correct_clock(h);
-    for (unsigned fault = 0; fault < HOST_FAULT_COUNT; fault++)
+    if (*until_ms > w->now_ms)
+        *until_ms = NEVER;
+}
+
+void faults_make_permanent_on(struct host *h)
+{
+    const struct world *w = h->world;
+    const struct recurring_fault *recurring = &w->liveness.recurring[h->index];
+    const bool is_healed = (w->liveness.quorum & 1U << h->index) != 0;
+    for (unsigned fault = 0; fault < (is_healed ? HOST_LOSES_LARGE_PACKETS : HOST_FAULT_COUNT); fault++) {
+        const bool flaps = recurring->kind == RECURS_CHECK && recurring->check == fault;
+        const bool awaits_vote = fault == HOST_CONSENSUS_FREEZES && h->cons.frozen_until_ms <= h->storage.vote_done_ms;
+        if (!flaps && !awaits_vote)
+            faults_make_permanent(w, find_until(h, fault));
+    }
+    if (h->storage.hangs_until_ms == NEVER) /* the disk adds to this time, so it must be finite */
+        h->storage.disk.busy_until_ms = w->now_ms + DAY_MS;
+}
+
+/* Writes that are under way take their time, unless the disk hangs permanently. */
+void faults_end_on_conductor(struct host *h)
+{
+    if (h->jump.includes_conductor)
+        correct_clock(h);
+    if (h->storage.hangs_until_ms == NEVER) {
+        sim_disk_end_slowness(&h->storage.disk, h->world->now_ms);
+        h->storage.hangs_until_ms = h->storage.flush_ms = h->cons_wake_ms = 0;
+    }
+    for (unsigned fault = HOST_LOSES_LARGE_PACKETS; fault < HOST_FAULT_COUNT; fault++)
         if (fault != HOST_DISK_HANGS)
             *find_until(h, fault) = 0;
     h->cons.frozen_until_ms = h->storage.vote_done_ms;
+}
+
+void faults_end_on(struct host *h)
+{
+    correct_clock(h);
+    for (unsigned fault = 0; fault < HOST_LOSES_LARGE_PACKETS; fault++)
+        *find_until(h, fault) = 0;
     h->node_l1.lag_until_ms = 0;
+    faults_end_on_conductor(h);
 }

@@ -17,12 +17,13 @@
 
 static const char USAGE[] =
     "usage: conductor_sim [--seeds N] [--from M] [--jobs N] [--keep-going] [--like KIND] [--stable-l1] [--verbose]\n"
-    "                     [--scenario NAME]\n"
+    "                     [--scenario NAME | --liveness]\n"
     "       conductor_sim --expected-failures\n"
     "  --expected-failures  runs the seeds in expected_failures.c, and checks that each fails as listed\n"
     "  --jobs        runs so many processes\n"
     "  --keep-going  goes on after a failure, and lists the failed seeds by message\n"
     "  --like        the kind of all clients: " QUIRKS_NAMES ". op-node, the default, mixes in follow\n"
+    "  --liveness    heals only a quorum and one sequencer after the faults, and checks the bounds on the recovery\n"
     "  --scenario    all seeds run this one from the table in scenarios.c, such as 'a drain'\n"
     "  --stable-l1   L1 has no reorgs or forks\n";
 
@@ -51,6 +52,8 @@ static bool parse(int argc, char **argv, struct run_options *o)
             o->like = quirks_find(argv[++i]);
         else if (strcmp(argv[i], "--scenario") == 0 && i + 1 < argc && scenarios_find(argv[i + 1]) != NULL)
             o->scenario = argv[++i];
+        else if (strcmp(argv[i], "--liveness") == 0)
+            o->liveness = true;
         else if (strcmp(argv[i], "--keep-going") == 0)
             o->keep_going = true;
         else if (strcmp(argv[i], "--stable-l1") == 0)
@@ -60,7 +63,7 @@ static bool parse(int argc, char **argv, struct run_options *o)
         else
             return false;
     }
-    return o->like != NULL && o->jobs >= 1 && o->jobs <= JOBS_MAX;
+    return o->like != NULL && o->jobs >= 1 && o->jobs <= JOBS_MAX && !(o->liveness && o->scenario != NULL);
 }
 
 static int run_expected_failures(void)

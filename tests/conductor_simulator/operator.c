@@ -51,7 +51,7 @@ static bool knows_of_a_change(const struct host *h)
     return false;
 }
 
-static bool is_change_pending(const struct world *w)
+bool operator_is_change_pending(const struct world *w)
 {
     for (const struct packet *p = w->network.packets; p != NULL; p = p->next)
         if (p->msg.kind == WIRE_APPEND && p->msg.append.entry != NULL &&
@@ -160,7 +160,7 @@ void operator_move(struct world *w)
     if (h->options.replace_voter_after_ms != 0) /* these scenarios check that the number of voters stays the same */
         return;
     /* A minority on a fork of L1 must not become a majority. */
-    if (w->operator.move != MOVE_NONE || is_change_pending(w) || w->l1.fork_until_ms > w->now_ms)
+    if (w->operator.move != MOVE_NONE || operator_is_change_pending(w) || w->l1.fork_until_ms > w->now_ms)
         return;
     if (w->begin == BEGIN_LISTED) {
         /* While nothing can have been sequenced, any number of disks may go. */
@@ -247,7 +247,7 @@ void operator_answer(struct host *h, uint64_t request_id, const struct msg_membe
             o->host->leave_ms = dice_chance(&w->dice, 30) ? NEVER : w->now_ms + dice_below(&w->dice, 3000);
     }
     o->move = MOVE_NONE;
-    if (dice_chance(&w->dice, 50))
+    if (w->liveness.healed == NULL && dice_chance(&w->dice, 50))
         operator_move(w);
 }
 
@@ -313,6 +313,8 @@ static void accept_loss(struct world *w, struct host *h)
 uint64_t operator_due_ms(const struct world *w)
 {
     const struct operator* o = & w->operator;
+    if (w->liveness.healed != NULL)
+        return NEVER;
     return o->move == MOVE_NONE ? o->look_ms : earlier(o->look_ms, o->asked != NULL ? o->give_up_ms : o->next_ms);
 }
 
@@ -321,7 +323,8 @@ static void look(struct world *w)
     w->operator.look_ms = w->now_ms + LOOK_MS;
     if (!operator_obey(w))
         operator_choose_head(w);
-    operator_restart_clients(w);
+    for (unsigned i = 0; i < w->host_count; i++)
+        (void)operator_restart_client(&w->hosts[i]);
     operator_put_clients_back(w);
     for (unsigned i = 0; i < w->host_count; i++)
         accept_loss(w, &w->hosts[i]);

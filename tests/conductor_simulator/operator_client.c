@@ -18,20 +18,22 @@ static bool is_asked_for(const struct host *h)
             w->now_ms > w->last_acked_ms + REACT_MS);
 }
 
-void operator_restart_clients(struct world *w)
+bool operator_restart_client(struct host *h)
 {
-    for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
-        if (!is_asked_for(h)) {
-            h->trouble_ms = 0;
-        } else if (h->trouble_ms == 0) {
-            h->trouble_ms = w->now_ms;
-        } else if (w->now_ms >= h->trouble_ms + REACT_MS) {
-            world_log(w, h, "operator restarts op-node, as doctor says");
-            h->opnode.disables_el_sync = h->trouble == CLIENT_FAULT_NO_HEAD || h->trouble == CLIENT_FAULT_GAP;
-            h->trouble_ms = 0;
-            opnode_kill(&h->opnode, RESTART_MS, 0);
-        }
+    struct world *w = h->world;
+    if (!is_asked_for(h)) {
+        h->trouble_ms = 0;
+        return false;
     }
+    if (h->trouble_ms == 0)
+        h->trouble_ms = w->now_ms;
+    if (w->now_ms < h->trouble_ms + REACT_MS)
+        return false;
+    world_log(w, h, "operator restarts op-node, as doctor says");
+    h->opnode.disables_el_sync = h->trouble == CLIENT_FAULT_NO_HEAD || h->trouble == CLIENT_FAULT_GAP;
+    h->trouble_ms = 0;
+    opnode_kill(&h->opnode, RESTART_MS, 0);
+    return true;
 }
 
 /* ---- clients keep a lost origin, and no endpoint can prove that. The operator sees the safe head stand still ---- */

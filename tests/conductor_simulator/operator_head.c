@@ -15,8 +15,7 @@ static bool can_sequence(const struct host *h)
     return world_is_voter(h) && !h->lost && o->up && o->hang_until_ms != NEVER && o->refuse_until_ms != NEVER;
 }
 
-/* L1 has returned to that block before op-node left it, or to the one that op-node would go back to. */
-static bool has_stayed_behind(const struct world *w, uint32_t block)
+bool operator_has_stayed_behind(const struct world *w, uint32_t block)
 {
     while (block != 0 && !block_is_good(w, block))
         block = w->blocks[block].parent;
@@ -39,21 +38,13 @@ static bool leaves_no_trace(const struct world *w)
 
 /* That a block was derived, only op-nodes can know. That an origin is lost, they show only by sequencing on the chain.
  * Of blocks that were never committed, the conductors know too little. */
-bool operator_is_needless(const struct world *w)
+bool operator_could_prove(const struct world *w, unsigned op_nodes, unsigned endpoints, bool can_show)
 {
-    unsigned op_nodes = 0, endpoints = 0, half = world_count_voters(w) / 2;
-    bool can_show = false;
+    unsigned half = world_count_voters(w) / 2;
     uint64_t head_number = w->blocks[w->chain_head].id.number;
     bool is_origin_lost = !l1_has(w, w->l1.head, w->blocks[w->chain_head].origin);
     if (w->first_number > 0 && !block_is_good(w, block_at(w, w->chain_head, w->first_number - 1)))
         return false;
-    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
-        if (!world_is_voter(h) || h->lost)
-            continue;
-        op_nodes += !h->witness && h->opnode.hang_until_ms != NEVER;
-        can_show |= can_sequence(h) && !has_stayed_behind(w, h->opnode.head);
-        endpoints += h->endpoint.source != NULL && h->endpoint.network == NETWORK_RIGHT;
-    }
     /* An endpoint must confirm an earlier origin. */
     bool has_good_origin = block_is_good(w, block_at(w, w->chain_head, earlier(w->first_number, head_number)));
     if (w->like->keeps_lost_origins)
@@ -61,6 +52,20 @@ bool operator_is_needless(const struct world *w)
     can_show &= w->like->after_failed_commit == FAILED_SEALS_AGAIN; /* the others do not bear a refused commit */
     return (op_nodes > half && (!is_origin_lost || (can_show && !leaves_no_trace(w)))) ||
            (is_origin_lost && has_good_origin && endpoints > half);
+}
+
+bool operator_is_needless(const struct world *w)
+{
+    unsigned op_nodes = 0, endpoints = 0;
+    bool can_show = false;
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+        if (!world_is_voter(h) || h->lost)
+            continue;
+        op_nodes += !h->witness && h->opnode.hang_until_ms != NEVER;
+        can_show |= can_sequence(h) && !operator_has_stayed_behind(w, h->opnode.head);
+        endpoints += h->endpoint.source != NULL && h->endpoint.network == NETWORK_RIGHT;
+    }
+    return operator_could_prove(w, op_nodes, endpoints, can_show);
 }
 
 /* Unlike the conductors, the operator can look at the canonical L1: the block is good, and the next one is not. */
@@ -189,7 +194,7 @@ static bool has_returned(const struct world *w, const struct host *leader)
         is_contradicted |= is_on_chain && is_late;
     }
     bool is_derived = head != w->chain_head && block_is_ancestor(w, head, w->l1.blocks[w->l1.head].batched);
-    return leader->opnode.up && ((has_stayed_behind(w, head) && block_is_good(w, head)) || is_derived) &&
+    return leader->opnode.up && ((operator_has_stayed_behind(w, head) && block_is_good(w, head)) || is_derived) &&
            block_is_ancestor(w, w->chain_head, head) &&
            w->now_ms > w->last_acked_ms + (is_late ? RETURNED_MS : STRANDED_MS) &&
            (is_contradicted || !has_majority_on(w, head));
@@ -200,7 +205,7 @@ static bool has_returned(const struct world *w, const struct host *leader)
 static bool has_returned_unnoticed(const struct world *w, const struct host *leader)
 {
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
-        if (can_sequence(h) && !has_stayed_behind(w, h->opnode.head))
+        if (can_sequence(h) && !operator_has_stayed_behind(w, h->opnode.head))
             return false;
     return w->now_ms > w->last_acked_ms + RETURNED_MS && leader->opnode.up && !block_is_good(w, w->chain_head) &&
            is_unproven(w, &w->blocks[leader->opnode.head].id);

@@ -180,6 +180,8 @@ bool opnode_holds_refused(const struct opnode *o);
 /* Answers, is not blank, builds. */
 bool opnode_is_able(const struct opnode *o);
 unsigned opnode_count_peers(const struct opnode *o);
+/* Its derivation has further L1 blocks to read. */
+bool opnode_is_reading_l1(const struct opnode *o);
 /* --sequencer.max-safe-lag forbids the next block. */
 bool opnode_is_at_safe_lag(const struct opnode *o);
 

@@ -146,6 +146,12 @@ void opnode_reset_at_start(struct opnode *o)
 
 /* ---- the safe head ---- */
 
+bool opnode_is_reading_l1(const struct opnode *o)
+{
+    return !o->follows_source && o->derive_ms != NEVER &&
+           l1_block(o, o->l1_current)->number + 1 < l1_block(o, o->l1_head)->number;
+}
+
 /* The next L1 block is read. */
 static void derive(struct opnode *o)
 {

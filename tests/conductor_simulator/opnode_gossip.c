@@ -5,9 +5,15 @@ unsigned opnode_count_peers(const struct opnode *o)
 {
     const struct world *w = o->host->world;
     unsigned peers = 0;
-    for (unsigned i = 0; i < w->host_count && o->lonely_until_ms <= w->now_ms; i++)
-        peers += i != o->host->index && w->hosts[i].opnode.up && world_is_connected(w, i, o->host->index);
-    return peers;
+    if (o->lonely_until_ms > w->now_ms)
+        return 0;
+    for (unsigned i = 0; i < w->host_count; i++) {
+        const struct opnode *other = &w->hosts[i].opnode;
+        const bool has_left = w->liveness.is_on && other->lonely_until_ms > w->now_ms;
+        if (other != o && other->up && !has_left && world_is_connected(w, i, o->host->index))
+            peers++;
+    }
+    return w->liveness.is_on ? peers + 1 : peers; /* the replica */
 }
 
 bool opnode_are_peers(const struct opnode *a, const struct opnode *b)

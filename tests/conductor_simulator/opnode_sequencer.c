@@ -130,6 +130,14 @@ static bool passes_validation(const struct host *h, uint32_t block)
     return slot_ms + GOSSIP_AGE_MAX_MS >= wall_ms && slot_ms <= wall_ms + GOSSIP_AHEAD_MAX_MS;
 }
 
+static bool reaches_replica(const struct opnode *o, uint32_t block)
+{
+    const struct world *w = o->host->world;
+    const uint64_t slot_ms = w->blocks[block].slot_ms, wall_ms = world_true_ms(w);
+    return later(o->lonely_until_ms, o->host->loses_large_until_ms) <= w->now_ms && w->gossip_loss_percent < 100 &&
+           slot_ms + GOSSIP_AGE_MAX_MS >= wall_ms && slot_ms <= wall_ms + GOSSIP_AHEAD_MAX_MS;
+}
+
 static void gossip(struct opnode *o, uint32_t block)
 {
     struct world *w = o->host->world;
@@ -145,6 +153,8 @@ static void gossip(struct opnode *o, uint32_t block)
     }
     if (w->blocks[block].slot_ms + GOSSIP_AGE_MAX_MS >= world_true_ms(w))
         truth_note_gossip(o->host, is_received);
+    if (w->liveness.is_on)
+        replica_note_block(o->host, block, is_published && reaches_replica(o, block));
 }
 
 /* Its engine has gone on meanwhile, and may have another head. */

@@ -112,6 +112,11 @@ static void wake(struct host *h)
     h->due_ms = earlier(h->due_ms, h->peers.coming_ms);
 }
 
+bool retained_payloads_has(const struct host *h, const struct block_id *block)
+{
+    return find(shelf_of(h), block) != NULL;
+}
+
 /* ---- in place of the storage ---- */
 
 int storage_enter_level(struct storage *s, unsigned level)

@@ -23,6 +23,7 @@
 struct totals {
     uint64_t seeds, simulated_ms, acked, starts, leaders, rewinds, adoptions, forced_heads, moves;
     uint64_t worst_resume_ms, worst_seed;
+    struct liveness_counts liveness;
 };
 
 struct job {
@@ -75,6 +76,7 @@ static void add_totals(struct totals *t, const struct totals *more)
     t->adoptions += more->adoptions;
     t->forced_heads += more->forced_heads;
     t->moves += more->moves;
+    liveness_add_counts(&t->liveness, &more->liveness);
     if (more->worst_resume_ms > t->worst_resume_ms) {
         t->worst_resume_ms = more->worst_resume_ms;
         t->worst_seed = more->worst_seed;
@@ -84,6 +86,8 @@ static void add_totals(struct totals *t, const struct totals *more)
 /* --scenario and --stable-l1 change what a seed does, so the list does not apply to them. */
 static const char *find_expected(const struct run_options *options, uint64_t seed)
 {
+    if (options->liveness)
+        return NULL;
     return options->scenario == NULL && !options->stable_l1 ? expected_failures_find(options->like->name, seed) : NULL;
 }
 
@@ -91,10 +95,14 @@ static void run_seed(const struct run_options *options, uint64_t seed, struct to
 {
     struct world *w = &world;
     const struct scenario *chosen = options->scenario != NULL ? scenarios_find(options->scenario) : NULL;
-    world_init(w, seed, options->like, chosen != NULL, scenarios_hosts_min(chosen), options->verbose);
+    world_init(w, seed, options->like, chosen != NULL || options->liveness, scenarios_hosts_min(chosen),
+               options->verbose);
     uint64_t begin_ms = w->now_ms;
     w->l1.is_stable = options->stable_l1;
-    scenarios_run(w, chosen);
+    if (options->liveness)
+        liveness_run(w);
+    else
+        scenarios_run(w, chosen);
     if (find_expected(options, seed) != NULL)
         seed_failed(UNEXPECTED_PASS);
     struct totals t = {.seeds = 1,
@@ -106,7 +114,8 @@ static void run_seed(const struct run_options *options, uint64_t seed, struct to
                        .adoptions = w->adoptions,
                        .forced_heads = w->forced_heads,
                        .worst_resume_ms = w->longest_resume_ms,
-                       .worst_seed = seed};
+                       .worst_seed = seed,
+                       .liveness = w->liveness.counts};
     for (unsigned i = 0; i < MOVE_COUNT; i++)
         t.moves += w->operator.moves[i];
     add_totals(totals, &t);
@@ -216,6 +225,8 @@ int run_seeds(const struct run_options *options)
     }
     if (options->scenario != NULL)
         snprintf(scenario_flag, sizeof scenario_flag, " --scenario '%s'", options->scenario);
+    if (options->liveness)
+        snprintf(scenario_flag, sizeof scenario_flag, " --liveness");
     is_quiet = options->keep_going && !options->verbose;
     bool must_fork = options->jobs > 1 || options->keep_going;
     for (uint64_t i = 0; i < options->seeds && !must_fork; i++)
@@ -232,6 +243,8 @@ int run_seeds(const struct run_options *options)
            " changes of the membership; sequencing went on after at most %" PRIu64 " ms (seed %" PRIu64 ")\n",
            t.seeds, options->from, failed, t.simulated_ms / 1000, t.acked, t.starts, t.leaders, t.rewinds, t.adoptions,
            t.forced_heads, t.moves, t.worst_resume_ms, t.worst_seed);
+    if (options->liveness)
+        liveness_print_counts(&t.liveness);
     munmap(board, sizeof *board);
     return failed > 0;
 }

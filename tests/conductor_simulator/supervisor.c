@@ -45,7 +45,7 @@ static int on_send(void *ctx, enum proc_role to, enum msg_type type, uint64_t re
     if (type == MSG_NODE_CMD && ((const struct msg_node_cmd *)body)->verb == NODE_CMD_TAKEOVER &&
         h->world->begin == BEGIN_LISTED && !h->world->was_resumed)
         world_fail(h->world, "%s starts its sequencer, and nobody has resumed an initial member", h->options.server_id);
-    if (type == MSG_TRANSFER)
+    if (type == MSG_TRANSFER && !h->world->liveness.is_on)
         check_transfer(h, find_name(h->world, ((const struct msg_transfer *)body)->target_id));
     if (type == MSG_ADMIN_RESULT && h->refusal.caller != 0 && request_id == h->refusal.request_id)
         channel_send(h, SUP_TO_RPC, type, request_id, body, spec->body_bytes, -1);

@@ -110,7 +110,8 @@ static unsigned find_health_flaws(struct host *h)
     long builder = h->options.boost_enabled ? builder_answer(h) : BUILDER_HEALTHY;
     /* Timestamps have whole seconds. */
     bool is_safe_old = w->blocks[o->safe].slot_ms + h->options.safe_interval_ms < world_true_ms(w) + 1000;
-    return flaw_if(opnode_count_peers(o) == 0, FLAW_PEERS) | flaw_if(builder != BUILDER_HEALTHY, FLAW_BUILDER_PARTIAL) |
+    return flaw_if(opnode_count_peers(o) < h->options.min_peer_count, FLAW_PEERS) |
+           flaw_if(builder != BUILDER_HEALTHY, FLAW_BUILDER_PARTIAL) |
            flaw_if(builder == BUILDER_DOWN, FLAW_BUILDER_DOWN) |
            flaw_if(h->options.safe_enabled && is_safe_old, FLAW_OLD_SAFE_HEAD);
 }
@@ -192,7 +193,8 @@ void truth_note_block(struct host *h)
     struct world *w = h->world;
     struct truth *t = &w->truth;
     uint64_t term = core_view(&h->node->core).term;
-    check_progress(w);
+    if (!w->liveness.is_on)
+        check_progress(w);
     if (w->now_ms > w->last_acked_ms + deadline_normal_ms(w))
         t->late_ms = w->now_ms;
     if (t->sequencer != h || t->sequencer_term != term)
@@ -294,6 +296,7 @@ static void look_at_host(struct host *h, struct reach *r)
     add_flaws(h, flaws);
     if ((flaws & FLAWS_UNABLE) == 0 && (h->truth.flaws & FLAWS_UNABLE) != 0)
         world_log(h->world, h, "truth: it is able");
+    check_liveness_note_repair(h, h->truth.flaws & ~flaws);
     h->truth.flaws = flaws;
     check_orders_look(h, !r->is_cut);
     r->working |= (unsigned)((flaws & (FLAW(CONSENSUS) | FLAW(LINK))) == 0) << h->index;
@@ -336,5 +339,6 @@ void truth_look(struct world *w)
         t->calm_faults = t->faults;
         t->unable_hosts = 0;
     }
-    check_progress(w);
+    if (!w->liveness.is_on)
+        check_progress(w);
 }

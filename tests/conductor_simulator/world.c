@@ -434,7 +434,7 @@ static void step_host(struct host *h)
         supervisor_start(h);
     }
     /* Only a restart ends an operator's stop. */
-    if (!h->sup.up || h->sup_page.stopped == 0)
+    if (!h->sup.up || h->sup_page.stopped == 0 || w->liveness.healed != NULL)
         h->restart_ms = 0;
     else if (h->restart_ms == 0)
         h->restart_ms = w->now_ms + dice_below(&w->dice, 4000);

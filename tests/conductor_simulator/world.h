@@ -23,7 +23,9 @@
 #include "tests/conductor_simulator/check_orders.h"
 #include "tests/conductor_simulator/faults.h"
 #include "tests/conductor_simulator/l1.h"
+#include "tests/conductor_simulator/liveness.h"
 #include "tests/conductor_simulator/opnode.h"
+#include "tests/conductor_simulator/replica.h"
 #include "tests/conductor_simulator/truth.h"
 #include "tests/op_node_simulator/quirks.h"
 #include "tests/raft_simulator/agreement.h"
@@ -308,6 +310,8 @@ struct world {
     const char *playing; /* for the message of a failure */
     struct truth truth;
     struct world_orders orders;
+    struct replica replica;
+    struct liveness liveness;
     /* The newest block of which users have seen flashblocks, and how many such blocks were never acknowledged. */
     uint64_t job_count, shown_job, shown_number, voided_count;
     uint64_t leaked_ms;      /* when a client last gossiped a block whose commit had failed; 0: never */
@@ -416,6 +420,9 @@ void storage_begin_log(struct host *h, const struct membership *m, unsigned clus
 /* How long a write takes while the disk is slow; else 0. */
 uint64_t storage_write_ms(const struct storage *s);
 
+/* ---- retained_payloads.c ---- */
+bool retained_payloads_has(const struct host *h, const struct block_id *block);
+
 /* ---- builder.c ---- */
 long builder_answer(struct host *h);
 /* Its op-node begins a block, and gets the number of that job. */
@@ -505,10 +512,16 @@ void operator_step(struct world *w);
 void operator_answer(struct host *h, uint64_t request_id, const struct msg_member_result *result);
 uint64_t operator_count_moves(const struct world *w); /* that are done */
 bool operator_is_busy(const struct world *w);
+/* A configuration that is not committed may still become the valid one. */
+bool operator_is_change_pending(const struct world *w);
 
 /* ---- operator_head.c ---- */
 /* A majority of the voters could know that the head is orphaned, by their op-nodes or by their endpoints. */
 bool operator_is_needless(const struct world *w);
+/* The same if so many voters have a working op-node or endpoint. can_show: an op-node can sequence on the chain. */
+bool operator_could_prove(const struct world *w, unsigned op_nodes, unsigned endpoints, bool can_show);
+/* L1 has returned to that block before op-node left it, or to the one that op-node would go back to. */
+bool operator_has_stayed_behind(const struct world *w, uint32_t block);
 /* conductorctl adopt-head */
 void operator_adopt_head(struct host *leader, const struct block_id *head, bool is_forced);
 /* Perhaps does that. */
@@ -519,7 +532,8 @@ void operator_choose_head(struct world *w);
 bool operator_obey(struct world *w);
 
 /* ---- operator_client.c ---- */
-void operator_restart_clients(struct world *w);
+/* Restarts it if doctor has asked for that for a while. Returns whether it did. */
+bool operator_restart_client(struct host *h);
 /* Takes clients off dead blocks that they keep, if the conductors cannot know of these. */
 void operator_put_clients_back(struct world *w);
 

@@ -1,0 +1,87 @@
+/* The liveness mode. After a history of faults, one quorum and one of its sequencers are healed, all other faults
+ * become permanent, and the operator leaves. A replica must then get timely blocks again within a bound. */
+#ifndef OC_TESTS_SIMULATION_LIVENESS_H
+#define OC_TESTS_SIMULATION_LIVENESS_H
+
+#include "tests/raft_simulator/sim_network.h"
+
+struct host;
+struct world;
+
+enum liveness_bound { BOUND_VISIBLE_REPAIR, BOUND_NO_BLOCKS, BOUND_ALWAYS, BOUND_COUNT };
+
+enum liveness_exception {
+    EXCEPTION_HALT,
+    EXCEPTION_SAFE_LAG,
+    EXCEPTION_LOST_ENTRIES,
+    EXCEPTION_NO_SOURCE,
+    EXCEPTION_HEAD_CHANGE,
+    EXCEPTION_COUNT,
+    EXCEPTION_NONE = EXCEPTION_COUNT
+};
+
+/* Each counts seeds. */
+struct liveness_counts {
+    uint64_t judged[BOUND_COUNT];        /* by the tightest bound that applied to the outage */
+    uint64_t worst_percent[BOUND_COUNT]; /* not a count: the largest share of that bound that a recovery took */
+    uint64_t undisturbed;                /* there was no outage */
+    uint64_t with_rivals;                /* another voter's first repair coincided with the visible one */
+    uint64_t relapses;                   /* a further outage began after the recovery */
+    uint64_t excepted[EXCEPTION_COUNT];  /* the exception lasted, so no bound applied */
+    uint64_t delayed[EXCEPTION_COUNT];   /* it ended by itself, and the bounds applied from then on */
+};
+
+/* A fault that comes and goes on one host. */
+struct recurring_fault {
+    enum { RECURS_NEVER, RECURS_RESTART, RECURS_CHECK } kind;
+    unsigned check; /* an enum host_fault */
+    uint64_t period_ms, next_ms;
+};
+
+/* When the others may have seen that a host was repaired; 0: never. */
+struct repairs {
+    uint64_t last_ms, first_ms; /* the latter is the first in the newest outage that had one */
+};
+
+struct liveness {
+    bool is_on;
+    struct host *healed; /* the sequencer; NULL before it is healed, and after everything is */
+    unsigned quorum;     /* the hosts whose conductors and links were healed, with a bit for each */
+    struct recurring_fault recurring[NETWORK_NODES_MAX];
+    struct repairs restarts[NETWORK_NODES_MAX], repairs[NETWORK_NODES_MAX]; /* of op-node, and of any kind */
+    struct liveness_counts counts;
+};
+
+/* ---- liveness.c ---- */
+void liveness_run(struct world *w);
+void liveness_add_counts(struct liveness_counts *sum, const struct liveness_counts *more);
+void liveness_print_counts(const struct liveness_counts *counts);
+
+/* ---- faults_lasting.c ---- */
+/* Lets time pass with a history of faults. Some of them are still there at its end. */
+void faults_run_history(struct world *w);
+/* Lets time pass with the faults that recur. */
+void faults_run_recurring(struct world *w, uint64_t ms);
+
+/* ---- heal.c ---- */
+/* Heals a quorum and one of its sequencers, and makes all other faults permanent. Returns whether that repair is
+ * certainly visible. */
+bool heal_quorum(struct world *w);
+void heal_everything(struct world *w);
+
+/* ---- check_liveness.c ---- */
+/* That host has just lost these flaws. */
+void check_liveness_note_repair(const struct host *h, unsigned flaws);
+/* Call it at the moment of the healing. It lets time pass until the replica gets timely blocks, or an exception has
+ * lasted. */
+void check_liveness(struct world *w, bool is_repair_visible);
+/* The bound that always applies. */
+uint64_t check_liveness_longest_ms(const struct world *w);
+
+/* ---- liveness_exceptions.c ---- */
+enum liveness_exception liveness_find_exception(struct world *w);
+const char *liveness_name_exception(enum liveness_exception exception);
+/* Its client starts, resets, or reads L1 for blocks that it lacks. No conductor can shorten that. */
+bool liveness_is_client_busy(const struct host *h);
+
+#endif

@@ -1,0 +1,136 @@
+/* The states in which no failover can bring blocks, or only one that loses some. They are read from the simulated
+ * world, never from what a conductor concludes. */
+#include "tests/conductor_simulator/opnode_internal.h"
+
+const char *liveness_name_exception(enum liveness_exception exception)
+{
+    static const char *const NAMES[EXCEPTION_COUNT] = {
+        [EXCEPTION_HALT] = "a halt or pause",
+        [EXCEPTION_SAFE_LAG] = "the safe lag",
+        [EXCEPTION_LOST_ENTRIES] = "a quorum that lost log entries",
+        [EXCEPTION_NO_SOURCE] = "a block without a source",
+        [EXCEPTION_HEAD_CHANGE] = "a change of head that lacks evidence or op-nodes",
+    };
+    return NAMES[exception];
+}
+
+static bool is_healed_voter(const struct host *h)
+{
+    return (h->world->liveness.quorum & 1U << h->index) != 0 && world_is_voter(h);
+}
+
+static bool is_quorum(const struct world *w, unsigned count)
+{
+    return count > world_count_voters(w) / 2;
+}
+
+static uint32_t find_batched(const struct world *w)
+{
+    return w->l1.blocks[w->l1.head].batched;
+}
+
+/* A paused leader leaves a running sequencer alone, whatever that does. */
+static bool is_halted(struct world *w)
+{
+    const struct host *healed = w->liveness.healed, *leader = world_find_leader(w);
+    return w->orders.halt >= HALT_PAUSED || healed->orders.is_paused || healed->orders.is_drained ||
+           (leader != NULL && leader->orders.is_paused);
+}
+
+static bool has_lost_entries(const struct world *w)
+{
+    unsigned whole = 0;
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        if (is_healed_voter(h) && h->storage.disk.lost_index == 0)
+            whole++;
+    return !is_quorum(w, whole);
+}
+
+/* The healed sequencer lacks a block that is neither on L1 nor retained by a member of the quorum. */
+static bool lacks_source(const struct world *w)
+{
+    const uint32_t own = w->liveness.healed->opnode.client_head;
+    for (uint32_t b = w->chain_head; !block_is_ancestor(w, b, own) && !block_is_ancestor(w, b, find_batched(w));
+         b = w->blocks[b].parent) {
+        bool is_retained = false;
+        for (const struct host *h = w->hosts; h < w->hosts + w->host_count && !is_retained; h++)
+            is_retained = is_healed_voter(h) && retained_payloads_has(h, &w->blocks[b].id);
+        if (!is_retained && (b != w->chain_head || w->blocks[b].built_ms + TIMELY_MS < w->now_ms))
+            return true;
+    }
+    return false;
+}
+
+static bool is_source_sound(const struct world *w, const struct l1_source *s)
+{
+    return later(later(s->lag_until_ms, s->fork_until_ms), s->balanced_until_ms) <= w->now_ms;
+}
+
+/* Only an op-node that works and follows L1 can show where the chain must go on. */
+static bool has_sound_op_node(const struct host *h)
+{
+    const struct world *w = h->world;
+    const unsigned lasting = FLAW(GONE) | FLAW(CLIENT) | FLAW(HIDDEN) | FLAW(CLOCK) | FLAW(SLOW_BLOCKS);
+    return h == w->liveness.healed || ((h->truth.flaws & lasting) == 0 && is_source_sound(w, &h->node_l1) &&
+                                       w->liveness.recurring[h->index].kind == RECURS_NEVER);
+}
+
+static bool has_sound_endpoint(const struct host *h)
+{
+    const struct endpoint *e = &h->endpoint;
+    return e->source != NULL && e->network == NETWORK_RIGHT && is_source_sound(h->world, e->source);
+}
+
+/* The healed op-node stands on good blocks that consensus lacks or has discarded, and nothing makes it leave them. */
+static bool is_beyond_head(const struct world *w)
+{
+    const struct opnode *o = &w->liveness.healed->opnode;
+    return (o->host->truth.flaws & FLAW(DIVERGED)) != 0 && block_is_good(w, o->head);
+}
+
+static bool lacks_evidence(const struct world *w)
+{
+    const bool is_head_good = block_is_good(w, w->chain_head);
+    unsigned op_nodes = 0, endpoints = 0;
+    if (is_head_good && block_is_ancestor(w, find_batched(w), w->chain_head) && !is_beyond_head(w))
+        return false;
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+        if (!is_healed_voter(h))
+            continue;
+        if (has_sound_op_node(h) && (!is_head_good || h->opnode.head == w->liveness.healed->opnode.head))
+            op_nodes++;
+        if (has_sound_endpoint(h))
+            endpoints++;
+    }
+    if (is_head_good)
+        return !is_quorum(w, op_nodes);
+    return !operator_could_prove(w, op_nodes, endpoints,
+                                 !operator_has_stayed_behind(w, w->liveness.healed->opnode.head));
+}
+
+enum liveness_exception liveness_find_exception(struct world *w)
+{
+    if (is_halted(w))
+        return EXCEPTION_HALT;
+    if (has_lost_entries(w))
+        return EXCEPTION_LOST_ENTRIES;
+    if (lacks_evidence(w))
+        return EXCEPTION_HEAD_CHANGE;
+    if (lacks_source(w))
+        return EXCEPTION_NO_SOURCE;
+    return opnode_is_at_safe_lag(&w->liveness.healed->opnode) ? EXCEPTION_SAFE_LAG : EXCEPTION_NONE;
+}
+
+bool liveness_is_client_busy(const struct host *h)
+{
+    const struct world *w = h->world;
+    const struct opnode *o = &h->opnode;
+    if (!o->up || o->blank_until_ms > w->now_ms || opnode_is_resetting(o) || o->reset_asked || o->reset_ms != NEVER)
+        return true;
+    /* A slow block that was under way at the repair takes its time. */
+    if (o->heavy.busy_until_ms > w->now_ms && (o->heavy.importing != 0 || o->state == OPNODE_BUILD))
+        return true;
+    const bool has_missed_reorg = !l1_has(w, w->l1.head, o->l1_head) || !l1_has(w, w->l1.head, o->l1_current);
+    const bool lacks_batches = !block_is_ancestor(w, find_batched(w), o->head);
+    return !opnode_awaits_block(o) && (has_missed_reorg || lacks_batches);
+}

@@ -1,0 +1,38 @@
+#include "tests/conductor_simulator/replica.h"
+
+#include "tests/conductor_simulator/world.h"
+
+/* What a healthy client needs to build and commit a block that is overdue. */
+#define HEALTHY_BLOCK_MS 20
+
+static void note_lag(struct replica *r, const struct host *h, uint64_t lag_ms)
+{
+    const uint64_t now_ms = h->world->now_ms, took_ms = now_ms - r->committed_ms;
+    const bool is_slow = (h->truth.flaws & (FLAW(SLOW_BLOCKS) | FLAW(SLOW_DISK))) != 0;
+    r->is_lag_shrinking = r->lag_ms > TIMELY_MS && lag_ms < r->lag_ms;
+    if (r->is_lag_shrinking)
+        r->catch_up_ms += is_slow ? earlier(took_ms, HEALTHY_BLOCK_MS) : took_ms;
+    r->committed_ms = now_ms;
+    r->lag_ms = lag_ms;
+}
+
+void replica_note_block(const struct host *h, uint32_t block, bool is_published)
+{
+    struct world *w = h->world;
+    struct replica *r = &w->replica;
+    const struct sim_block *b = &w->blocks[block];
+    if (b->acked_ms == 0) /* some clients publish a block whose commit has failed */
+        return;
+    note_lag(r, h, later(world_true_ms(w), b->slot_ms) - b->slot_ms);
+    const bool is_useful = is_published && block_is_good(w, block);
+    if (is_useful)
+        r->published_ms = w->now_ms;
+    r->run_blocks = is_useful && r->lag_ms <= TIMELY_MS ? r->run_blocks + 1 : 0;
+    if (r->run_blocks >= TIMELY_RUN_BLOCKS)
+        r->served_ms = w->now_ms;
+}
+
+bool replica_has_outage(const struct world *w)
+{
+    return w->now_ms > w->replica.served_ms + w->block_time_ms + TIMELY_MS;
+}
