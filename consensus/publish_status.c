@@ -34,6 +34,8 @@ static void fill_server(const struct node *n, const struct member *m, uint64_t n
     s->is_placeholder = identity_is_placeholder(m);
     s->is_absent = core_view(&n->core).state == RAFT_ROLE_LEADER && m->id != n->core.raft_id &&
                    !driver_is_followed_by(n->core.driver, m->id);
+    s->is_catching_up = core_view(&n->core).state == RAFT_ROLE_LEADER && m->role != MEMBER_VOTER &&
+                        !driver_is_caught_up(n->core.driver, now_ms, m->id);
     s->may_have_lost_tail = driver_awaits_log_end_of(n->core.driver, m->id);
     s->level = peers_announced_level(n->core.peers, m->id);
     snprintf(s->version, sizeof s->version, "%s", peers_version(n->core.peers, m->id));

@@ -30,7 +30,8 @@ struct membership;
 
 struct member_sync {
     uint64_t id;
-    uint64_t in_sync_ms; /* When the member was last reachable and caught up, or first appeared in the configuration. */
+    bool is_voter;
+    uint64_t in_sync_ms; /* When the member was last in sync (start_replacement.c), joined, or became a voter. */
 };
 
 struct formation {
@@ -74,7 +75,7 @@ void formation_on_probed(struct core *core, struct formation *formation, const s
 void formation_report(struct core *core, const char *name, const char *text);
 /* On the leader, starts the next automatic membership change, if one is needed (start_repairs.c). */
 void formation_start_repair(struct core *core, struct formation *formation, uint64_t now_ms);
-/* Records in formation->sync which members are reachable and caught up (start_replacement.c). */
+/* Records in formation->sync which members are in sync (start_replacement.c). */
 void formation_track_members(struct core *core, struct formation *formation, uint64_t now_ms);
 /* On the leader, starts replacing the voter `failed` with a non-voter if that is due, and returns whether it did.
  * formation_track_members must have run with the same `now_ms`. */

@@ -7,6 +7,10 @@
  * The entry that demotes the failed voter also marks the non-voter for promotion (MEMBER_SPARE), so that a later leader
  * can complete the promotion (repair.h). That entry needs feature level 5, below which no voter is replaced. If the
  * failed voter returns, it is a non-voter.
+ *
+ * The leader that demoted the voter undoes a promotion that fails (member_changes.h). A later leader does not know
+ * which voter that was. It sees an even number of voters and a MEMBER_SPARE that does not catch up, and gives the
+ * vacant seat to any non-voter that has caught up. That may be the demoted voter.
  */
 #ifndef OC_CONSENSUS_FORMATION_REPLACEMENT_H
 #define OC_CONSENSUS_FORMATION_REPLACEMENT_H
@@ -18,7 +22,7 @@
 struct member_condition {
     enum member_role role;
     bool is_optional, is_drained;
-    uint64_t out_of_sync_ms;         /* How long the member has been unreachable or lagging, or 0 if it is in sync. */
+    uint64_t out_of_sync_ms;         /* How long the member has been out of sync (start_replacement.c), or 0. */
     struct msg_status_report report; /* The member's status report. Its reason is READY_UNKNOWN if it is stale. */
 };
 

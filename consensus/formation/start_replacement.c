@@ -10,22 +10,28 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* How far a member may trail the commit index and still be in sync. Some lag is normal, because an entry is committed
+/* A voter that trails the commit index by more than this is lagging. Some lag is normal, because an entry is committed
  * as soon as the fastest quorum has stored it. */
 #define LAG_MAX_ENTRIES 16
 
-/* Whether the member is reachable and caught up. Only the leader knows how much of the log a member has, so a follower
- * checks reachability alone. Followers track this too, so that a change of leader does not restart the
- * --raft.replace-voter-after wait for a failed voter. */
-static bool is_in_sync(const struct core *core, uint64_t id, uint64_t now_ms)
+/* Whether the member is reachable and has enough of the log for its role. A member without a vote must be caught up, as
+ * for its promotion. A voter only must not be lagging, because a slow voter is no reason to change the membership.
+ *
+ * Only the leader knows how much of the log a member has, so a follower checks reachability alone. Followers track this
+ * too, so that a change of leader does not restart the --raft.replace-voter-after wait for a failed voter. */
+static bool is_in_sync(const struct core *core, const struct member *m, uint64_t now_ms)
 {
+    const uint64_t id = m->id;
     const struct driver_view view = core_view(core);
     if (id == core->raft_id)
         return true;
     if (!peers_is_connected(core->peers, id) || now_ms > peers_contact_ms(core->peers, id) + LIMIT_REPORT_AGE_MS)
         return false;
-    return view.state != RAFT_ROLE_LEADER ||
-           driver_match_index(core->driver, id) + LAG_MAX_ENTRIES >= view.commit_index;
+    if (view.state != RAFT_ROLE_LEADER)
+        return true;
+    if (m->role != MEMBER_VOTER)
+        return driver_is_caught_up(core->driver, now_ms, id);
+    return driver_match_index(core->driver, id) + LAG_MAX_ENTRIES >= view.commit_index;
 }
 
 void formation_track_members(struct core *core, struct formation *formation, uint64_t now_ms)
@@ -33,12 +39,15 @@ void formation_track_members(struct core *core, struct formation *formation, uin
     const struct membership *all = core_membership(core);
     struct member_sync next[CLUSTER_SERVERS_MAX] = {0};
     for (unsigned i = 0; i < all->count; i++) {
-        next[i] = (struct member_sync){all->members[i].id, now_ms};
-        if (is_in_sync(core, next[i].id, now_ms))
+        const struct member *m = &all->members[i];
+        next[i] = (struct member_sync){.id = m->id, .is_voter = m->role == MEMBER_VOTER, .in_sync_ms = now_ms};
+        if (is_in_sync(core, m, now_ms))
             continue;
-        for (unsigned k = 0; k < CLUSTER_SERVERS_MAX; k++) /* Search by ID, because a removal shifts the positions. */
-            if (formation->sync[k].id == next[i].id)
-                next[i] = formation->sync[k];
+        /* Search by ID, because a removal shifts the positions. The wait restarts for a member that has become a voter,
+         * so that an undone replacement is not repeated at once. */
+        for (const struct member_sync *old = formation->sync; old < formation->sync + CLUSTER_SERVERS_MAX; old++)
+            if (old->id == m->id && (old->is_voter || !next[i].is_voter))
+                next[i].in_sync_ms = old->in_sync_ms;
     }
     memcpy(formation->sync, next, sizeof next);
 }

@@ -16,8 +16,9 @@
  * their answers first, because they may just have been restarted. */
 #define QUORUM_WAIT_MS 2000
 /* An automatic membership change fails if the server that it adds is disconnected for this long, because no other
- * automatic change can run while this one waits. */
-#define REPAIR_CONNECT_MS 3000
+ * automatic change can run while this one waits. A replacement also fails if its target takes this long to catch up,
+ * because that target was chosen for being caught up already. */
+#define REPAIR_WAIT_MS 3000
 
 /* ---- probing the new server ---- */
 
@@ -206,18 +207,72 @@ static int submit_change(struct core *core, struct member_changes *changes)
 static int catch_up(struct core *core, struct member_changes *changes)
 {
     struct member_job *job = changes->jobs;
-    enum catch_up_state state = driver_catch_up_state(core->driver, job->target_id);
-    if (state == CATCH_UP_FINISHED)
-        job->step = STEP_PROMOTE;
-    if (state == CATCH_UP_FINISHED || state == CATCH_UP_RUNNING)
+    const uint64_t now_ms = clock_mono_ms();
+    const enum catch_up_state state = driver_catch_up_state(core->driver, now_ms, job->target_id);
+    if (state == CATCH_UP_FINISHED) {
+        driver_catch_up_cancel(core->driver);
+        job->step = job->phase == REPLACEMENT_CHECKING ? STEP_SWAP : STEP_PROMOTE;
+    }
+    if (state != CATCH_UP_NONE)
         return 0;
-    /* The new server must catch up with the log before its promotion. That catch-up has not started yet, or has failed
-     * because the server was too slow. It is retried until the job's deadline. */
-    int rc = driver_catch_up_start(core->driver, clock_mono_ms(), job->target_id);
+    int rc = driver_catch_up_start(core->driver, now_ms, job->target_id);
     return rc == OC_ECHANGING ? 0 : rc;
 }
 
 /* ---- advancing the job ---- */
+
+/* Chooses the step after a committed configuration entry, or returns the job's result. */
+static int continue_after_commit(struct member_changes *changes)
+{
+    struct member_job *job = changes->jobs;
+    changes->is_committed = false;
+    if (job->phase == REPLACEMENT_UNDOING) {
+        if (job->step == STEP_PROMOTE)
+            return change_job_fail(changes, OC_EDEADLINE,
+                                   "the standby failed before its promotion, so the demoted voter has its vote again");
+        job->step = STEP_PROMOTE;
+        return 0;
+    }
+    if (job->step != STEP_ADD && job->step != STEP_SWAP)
+        return JOB_DONE;
+    if (job->step == STEP_SWAP)
+        job->phase = job->replaces_voter ? REPLACEMENT_PROMOTING : REPLACEMENT_NONE;
+    job->step = STEP_CONNECT;
+    job->waiting_since_ms = clock_mono_ms();
+    return 0;
+}
+
+/* Ends an automatic change whose target has taken too long, or starts to undo it if it has demoted a voter. */
+static int give_up_on_target(struct core *core, struct member_changes *changes)
+{
+    struct member_job *job = changes->jobs;
+    if (job->phase != REPLACEMENT_PROMOTING)
+        return change_job_fail(changes, OC_EDEADLINE, "%s",
+                               job->replaced_id != 0 ? "the standby has not caught up" : "the server is gone again");
+    const uint64_t demoted_id = job->replaced_id;
+    driver_catch_up_cancel(core->driver);
+    job->replaced_id = job->target_id;
+    job->target_id = demoted_id;
+    job->phase = REPLACEMENT_UNDOING;
+    job->step = STEP_SWAP;
+    return 0;
+}
+
+/* Runs STEP_CONNECT and STEP_CATCH_UP. */
+static int await_target(struct core *core, struct member_changes *changes)
+{
+    struct member_job *job = changes->jobs;
+    const bool is_connected = peers_is_connected(core->peers, job->target_id);
+    if (is_connected && job->replaced_id == 0)
+        job->waiting_since_ms = clock_mono_ms();
+    if (job->is_repair && clock_mono_ms() > job->waiting_since_ms + REPAIR_WAIT_MS)
+        return give_up_on_target(core, changes);
+    if (job->step == STEP_CATCH_UP)
+        return catch_up(core, changes);
+    if (is_connected)
+        job->step = STEP_CATCH_UP;
+    return 0;
+}
 
 static int run_step(struct core *core, struct member_changes *changes)
 {
@@ -227,29 +282,15 @@ static int run_step(struct core *core, struct member_changes *changes)
         return probe(core, changes);
     if (job->step == STEP_DECIDE)
         return change_job_plan(core, changes);
-    if (changes->is_committed) {
-        changes->is_committed = false;
-        if (job->step != STEP_ADD && job->step != STEP_SWAP)
-            return JOB_DONE;
-        job->step = STEP_CONNECT;
-        return 0;
-    }
+    if (changes->is_committed)
+        return continue_after_commit(changes);
     if (view.state != RAFT_ROLE_LEADER || view.term != job->term)
         return view.state == RAFT_ROLE_STOPPED ? OC_ESHUTDOWN : OC_ELOST;
-    const bool needs_connection = job->step == STEP_CONNECT || job->step == STEP_CATCH_UP;
-    if (!needs_connection || peers_is_connected(core->peers, job->target_id))
-        job->connected_ms = clock_mono_ms();
-    if (job->is_repair && clock_mono_ms() > job->connected_ms + REPAIR_CONNECT_MS)
-        return change_job_fail(changes, OC_EDEADLINE, "the server is gone again");
-    if (job->step == STEP_CATCH_UP)
-        return catch_up(core, changes);
+    if (job->step == STEP_CONNECT || job->step == STEP_CATCH_UP)
+        return await_target(core, changes);
     if (job->step == STEP_LAST_BLOCK)
         return await_last_block(core, changes);
-    if (job->step != STEP_CONNECT)
-        return changes->change.is_waiting ? 0 : submit_change(core, changes);
-    if (peers_is_connected(core->peers, job->target_id))
-        job->step = STEP_CATCH_UP;
-    return 0;
+    return changes->change.is_waiting ? 0 : submit_change(core, changes);
 }
 
 void change_jobs_run(struct core *core, struct member_changes *changes)

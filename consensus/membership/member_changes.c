@@ -97,8 +97,12 @@ void member_changes_request(struct core *core, struct member_changes *changes, c
 void member_changes_start_repair(struct member_changes *changes, const struct msg_member_op *op, uint64_t raft_id,
                                  uint64_t replaced_id)
 {
-    changes->jobs[0] = (struct member_job){
-        .step = STEP_DECIDE, .is_repair = true, .op = *op, .target_id = raft_id, .replaced_id = replaced_id};
+    changes->jobs[0] = (struct member_job){.step = STEP_DECIDE,
+                                           .is_repair = true,
+                                           .op = *op,
+                                           .target_id = raft_id,
+                                           .replaced_id = replaced_id,
+                                           .phase = replaced_id != 0 ? REPLACEMENT_CHECKING : REPLACEMENT_NONE};
     changes->count = 1;
     changes->next_poll_ns = 0;
 }

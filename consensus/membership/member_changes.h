@@ -3,7 +3,8 @@
  * deadline. Repeating a request that has taken effect succeeds. The steps of a job (enum member_step) are:
  *
  *   add               PROBE, DECIDE, ADD, CONNECT, CATCH_UP, PROMOTE
- *   replace a voter   DECIDE, SWAP, CONNECT, CATCH_UP, PROMOTE
+ *   replace a voter   DECIDE, CONNECT, CATCH_UP, SWAP, CONNECT, CATCH_UP, PROMOTE
+ *   undo that         SWAP, PROMOTE
  *   demote or remove  DECIDE, LAST_BLOCK, DEMOTE or REMOVE
  *
  * PROBE asks the new server for its Raft ID. That ID depends on the server's storage ID, which the operator does not
@@ -12,6 +13,10 @@
  * A future voter first joins as a spare, which has no vote, and is promoted when it has caught up (section 4.2.1).
  * Unlike in the dissertation, the spare role is in the log and always means "promote this member". If the leader fails
  * before the promotion, the next leader finishes the job (formation/repair.h).
+ *
+ * A replacement demotes the voter only after the non-voter has caught up. If the non-voter fails right afterwards, the
+ * job swaps the two back, and the demoted voter gets its vote again even if it is still unreachable. That restores the
+ * configuration from before the job, in which that voter counts as soon as it returns.
  *
  * Unless it is forced, a change is refused if the reachable voters would not be a quorum afterwards (quorum_check.h).
  * A leader that removes or demotes itself (section 4.2.2) first finishes its current block (transfer/last_block.h).
@@ -41,6 +46,13 @@ enum member_step {
     STEP_REMOVE,
 };
 
+enum replacement_phase {
+    REPLACEMENT_NONE,      /* The job replaces nobody, or has nothing to undo. */
+    REPLACEMENT_CHECKING,  /* The member replaced_id still has its role. */
+    REPLACEMENT_PROMOTING, /* The voter replaced_id is demoted, and the target has no vote yet. */
+    REPLACEMENT_UNDOING,   /* target_id and replaced_id are exchanged, so the demoted voter is now the target. */
+};
+
 struct member_job {
     enum member_step step;
     bool is_repair;      /* The leader started the job on its own (formation/), not for an operator. */
@@ -49,10 +61,11 @@ struct member_job {
     uint64_t term;        /* The term in which the job runs, or 0 before STEP_DECIDE. */
     uint64_t target_id;   /* The Raft ID of the server to add, promote, demote or remove. */
     uint64_t old_id;      /* The member whose place STEP_ADD gives to the target, or 0. */
-    uint64_t replaced_id; /* The voter that STEP_SWAP demotes, or 0. */
+    uint64_t replaced_id; /* The member that STEP_SWAP demotes, or 0. */
+    enum replacement_phase phase;
+    bool replaces_voter; /* replaced_id was a voter when the job began, and not a MEMBER_SPARE. */
     struct member added;
-    /* When the target was last connected, or the job was last in a step that needs no connection. */
-    uint64_t connected_ms;
+    uint64_t waiting_since_ms; /* When an automatic change began to wait for its target. */
     /* When the job began to wait for messages that show which voters are alive, or 0 if it is not waiting. */
     uint64_t quorum_check_ms;
     uint64_t block_due_ms; /* When STEP_LAST_BLOCK stops waiting, or 0 if its wait has not begun. */

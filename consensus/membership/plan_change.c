@@ -31,12 +31,9 @@ static int plan_known(struct core *core, struct member_changes *changes, const s
     if (has_role && !has_new_address)
         return JOB_DONE;
     job->old_id = job->target_id;
-    if (has_new_address)
-        job->step = STEP_ADD;
-    else if (job->replaced_id != 0)
-        job->step = STEP_SWAP;
-    else
-        job->step = STEP_CONNECT;
+    job->replaces_voter = configuration_has_voter(core_membership(core), job->replaced_id);
+    job->waiting_since_ms = clock_mono_ms();
+    job->step = has_new_address ? STEP_ADD : STEP_CONNECT;
     return 0;
 }
 

@@ -224,14 +224,18 @@ int driver_member_swap(struct driver *d, uint64_t now_ms, uint64_t demoted_id, u
 /* If this server is the only voter, updates its address in the configuration to options.self_address. Returns -EEXIST
  * if there are other voters or the address is up to date. */
 int driver_renew_address(struct driver *d, uint64_t now_ms);
-/* Starts replicating the log to a non-voter, so that it is up to date before its promotion (section 4.2.1 of the Raft
- * dissertation). */
+/* Returns whether this server leads, and the member `id` has no vote and has caught up with the log (catch_up.c). */
+bool driver_is_caught_up(const struct driver *d, uint64_t now_ms, uint64_t id);
+/* Starts or resumes a catch-up, which replicates the log to a member without a vote before its promotion. Until
+ * driver_catch_up_cancel ends it, changes of the configuration may fail with OC_ECHANGING. */
 int driver_catch_up_start(struct driver *d, uint64_t now_ms, uint64_t id);
 void driver_catch_up_cancel(struct driver *d);
-/* The state of the replication that driver_catch_up_start began. If libraft aborted it because the non-voter was too
- * slow, the state is CATCH_UP_NONE. */
-enum catch_up_state { CATCH_UP_NONE, CATCH_UP_RUNNING, CATCH_UP_FINISHED };
-enum catch_up_state driver_catch_up_state(const struct driver *d, uint64_t id);
+enum catch_up_state {
+    CATCH_UP_NONE, /* No catch-up has started, or libraft has stopped replicating. Call driver_catch_up_start. */
+    CATCH_UP_RUNNING,
+    CATCH_UP_FINISHED, /* The member has stored an entry that is newer than the start, and is caught up. */
+};
+enum catch_up_state driver_catch_up_state(const struct driver *d, uint64_t now_ms, uint64_t id);
 /* Starts a leadership transfer to the voter `id`, or to the most up-to-date voter if `id` is 0. `by_operator` tells the
  * target that an operator chose it. The transfer is in progress while driver_view().transferring is true. Returns 0,
  * OC_ENOTLEADER, OC_ETRANSFER, OC_ESHUTDOWN, -ENOMEM, or OC_EUNKNOWN if libraft rejects the target. */

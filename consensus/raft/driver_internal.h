@@ -23,6 +23,14 @@ _Static_assert(RAFT_VERSION_MAJOR == 0 && RAFT_VERSION_MINOR == 22, "the driver 
 #define DRIVER_NOTIFIED_COUNT 7
 #define DISK_WRITE_SAMPLES 5
 
+/* The current round of replication to a member without a vote. Only catch_up.c writes this. */
+struct catch_up_round {
+    uint64_t term;
+    uint64_t end_index; /* The round ends when the member has stored this entry. It is 0 if the member lacks none. */
+    uint64_t began_ms;
+    bool has_kept_up; /* The previous round was short enough, or left the member with the whole log. */
+};
+
 struct driver_peer {
     uint64_t id;
     uint64_t contact_ms;   /* When the last accepted message from the peer arrived, or 0 if none has. */
@@ -54,6 +62,8 @@ struct driver_peer {
         uint64_t term, match, since_ms;
         bool is_behind;
     } backlog;
+
+    struct catch_up_round round;
 
     /* The lease grant that this leader holds from the peer. Only lease.c writes this. */
     struct {
@@ -103,6 +113,10 @@ struct driver {
      * libraft. */
     uint64_t latest_committed_index, latest_uncommitted_index;
     uint64_t membership_revision; /* A counter that increases whenever `latest` is updated. */
+    /* The member that driver_catch_up_start was called for in `term`, or 0, and the entry that it must store. */
+    struct {
+        uint64_t id, term, index;
+    } catch_up;
 
     /* ---- data of the libraft step in progress ---- */
 
@@ -273,8 +287,16 @@ int driver_submit(struct driver *d, struct entry *e, uint64_t *ret_index, uint64
 int driver_submit_own(struct driver *d, struct entry *e);
 int driver_submit_barrier(struct driver *d);
 
+/* ---- catch_up.c ---- */
+
+/* Ends and begins the rounds of the members without a vote. Call it after every step. */
+void driver_update_catch_up(struct driver *d);
+
 /* ---- membership_changes.c ---- */
 
+/* Like driver_enter_as_leader, but returns OC_ECHANGING if this leader has not yet applied an entry of its own term or
+ * outlasted the earlier leaders' leases, or if another change or a catch-up is in progress. */
+int driver_enter_for_change(struct driver *d, uint64_t now_ms);
 int driver_configuration_from(const struct membership *m, struct raft_configuration *ret_configuration);
 /* Copies libraft's configuration to d->latest if it has changed. */
 void driver_refresh_membership(struct driver *d, bool has_new_change);

@@ -8,7 +8,7 @@
  * 2. The leader has committed an entry of its own term. An earlier leader's uncommitted change could otherwise return
  *    and compete with the new one. The dissertation omits this condition, which its author added later.
  *
- * A new voter is added without a vote, catches up, and is then promoted (section 4.2.1). Of the two roles without a
+ * A new voter is added without a vote, catches up (catch_up.c), and is then promoted. Of the two roles without a
  * vote, MEMBER_NON_VOTER always receives the log, and MEMBER_SPARE receives it only during a catch-up.
  *
  * A leader may demote or remove itself, and steps down once that change is committed (section 4.2.2). That section
@@ -77,17 +77,23 @@ void driver_confirm_membership(struct driver *d, const struct membership *m)
 
 /* ---- changes ---- */
 
-/* Starts a membership change by copying the latest configuration to *ret_next. *ret_member points to the member `id` in
- * that copy, or to the first unused slot if `id` is 0. Returns OC_ECHANGING if this leader has not yet applied an entry
- * of its own term or outlasted the earlier leaders' leases, or if another change or a catch-up is in progress. */
-static int begin(struct driver *d, uint64_t now_ms, uint64_t id, struct membership *ret_next,
-                 struct member **ret_member)
+int driver_enter_for_change(struct driver *d, uint64_t now_ms)
 {
     int rc = driver_enter_as_leader(d, now_ms);
     if (rc != 0)
         return rc;
-    if (!driver_is_ready(d) || d->raft.configuration_uncommitted_index != 0 || d->raft.leader_state.promotee_id != 0)
-        return OC_ECHANGING;
+    const bool is_changing = d->raft.configuration_uncommitted_index != 0 || d->raft.leader_state.promotee_id != 0;
+    return !driver_is_ready(d) || is_changing ? OC_ECHANGING : 0;
+}
+
+/* Starts a membership change by copying the latest configuration to *ret_next. *ret_member points to the member `id` in
+ * that copy, or to the first unused slot if `id` is 0. */
+static int begin(struct driver *d, uint64_t now_ms, uint64_t id, struct membership *ret_next,
+                 struct member **ret_member)
+{
+    int rc = driver_enter_for_change(d, now_ms);
+    if (rc != 0)
+        return rc;
     *ret_next = d->latest;
     *ret_member = ret_next->members;
     while (*ret_member < ret_next->members + ret_next->count && (*ret_member)->id != id)
@@ -186,45 +192,4 @@ int driver_renew_address(struct driver *d, uint64_t now_ms)
         return -EEXIST;
     memcpy(self->address, d->options.self_address, sizeof self->address);
     return submit(d, &m);
-}
-
-/* ---- catch-up of non-voters ---- */
-
-/* Checks that `id` is another member without a vote before passing it to libraft, which would corrupt its memory on an
- * unknown ID. */
-int driver_catch_up_start(struct driver *d, uint64_t now_ms, uint64_t id)
-{
-    struct raft_event event = {.type = RAFT_CATCH_UP};
-    struct membership m;
-    struct member *member;
-    int rc = begin(d, now_ms, id, &m, &member);
-    if (rc != 0)
-        return rc;
-    if (id == d->options.self_id)
-        return OC_EUNKNOWN;
-    if (member->role == MEMBER_VOTER)
-        return -EEXIST;
-    event.catch_up.server_id = id;
-    driver_step_or_fail(d, &event, "catch up");
-    /* libraft checks whether the member has caught up only when that member stores a new entry, so append a no-op
-     * entry. */
-    rc = d->failed ? OC_ESHUTDOWN : driver_submit_barrier(d);
-    driver_leave(d);
-    return rc;
-}
-
-void driver_catch_up_cancel(struct driver *d)
-{
-    if (driver_is_leader(d))
-        libraft_cancel_catch_up(&d->raft);
-}
-
-enum catch_up_state driver_catch_up_state(const struct driver *d, uint64_t id)
-{
-    int status;
-    if (d->failed || !d->started || raft_catch_up(&d->raft, id, &status) != 0)
-        return CATCH_UP_NONE;
-    if (d->raft.leader_state.promotee_id == id)
-        return CATCH_UP_RUNNING;
-    return status == RAFT_CATCH_UP_FINISHED ? CATCH_UP_FINISHED : CATCH_UP_NONE;
 }

@@ -120,6 +120,7 @@ static void handle_update(struct driver *d, struct raft_update *u)
     bool became_leader = (flags & (RAFT_UPDATE_STATE)) != 0 && driver_is_leader(d);
     driver_note_state(d, became_leader);
     driver_update_lease(d);
+    driver_update_catch_up(d);
     if ((flags & (RAFT_UPDATE_MESSAGES)) != 0)
         driver_send_messages(d, u->messages.batch, u->messages.n);
     if ((flags & (RAFT_UPDATE_COMMIT_INDEX)) != 0)

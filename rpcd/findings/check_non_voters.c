@@ -14,7 +14,7 @@ static const struct member_status *find_non_voter(const struct conductor_status 
 {
     const struct member_status *best = NULL, *witness = NULL;
     FOR_EACH_MEMBER (m, s) {
-        if (m->is_voter || m->is_drained || !m->is_current)
+        if (m->is_voter || m->is_drained || !m->is_current || m->is_catching_up)
             continue;
         if (can_take_over(s, m) && (best == NULL || m->priority > best->priority))
             best = m;
@@ -34,11 +34,12 @@ static bool is_better_to_demote(const struct member_status *m, const struct memb
 }
 
 /* Returns the opening words, such as "unless that voter returns soon, ", of the suggestion to replace an unreachable
- * voter. `ready` is the number of ready voters. */
+ * voter. `ready` is the number of ready voters. Only the leader knows whether the non-voter has caught up, and the
+ * demotion should not happen otherwise. */
 static const char *replacement_caveat(const struct conductor_status *s, unsigned ready)
 {
     if (!s->is_leader)
-        return "if the leader cannot reach that voter either, ";
+        return "if doctor on the leader advises it too, ";
     return ready > 0 ? "unless that voter returns soon, " : "";
 }
 

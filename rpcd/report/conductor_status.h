@@ -42,6 +42,7 @@ struct member_status {
     uint64_t contact_age_ms; /* The time since the member's last message, or STATUS_NEVER. */
     bool exists;             /* False only in the all-empty entry that member_find returns for an unknown name. */
     bool is_self, is_leader, is_voter, is_drained, is_awaited, is_forked, is_reachable;
+    bool is_catching_up; /* The member has no vote, and cannot be promoted yet. Only the leader reports this. */
     bool has_report;
     bool is_current; /* The member is reachable, and its last status report is recent. */
 

@@ -137,6 +137,7 @@ static void decode_member(struct conductor_status *s, const cJSON *json, struct 
     m->level = number(s, json, "level");
     m->is_drained = flag(s, json, "drained");
     m->is_awaited = flag(s, json, "awaited");
+    m->is_catching_up = flag(s, json, "catching_up");
     m->is_forked = flag(s, json, "forked");
     m->refusal = text(s, json, "refusal");
     m->refusal_reason = membership_reason(text(s, json, "refusal_reason"), m->refusal);

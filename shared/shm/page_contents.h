@@ -38,6 +38,8 @@ struct page_server {
     uint64_t may_have_lost_tail;
     /* This node leads, and the member has not answered it in this term on the current connection. */
     uint64_t is_absent;
+    /* This node leads, and the member has no vote and has not caught up with the log (consensus/raft/catch_up.c). */
+    uint64_t is_catching_up;
     uint64_t report_age_ms; /* The age of the status report in `report`, or UINT64_MAX if there is none. */
     /* The feature level that the member announces (consensus/entries/level.h), or 0 if it was never connected. */
     uint64_t level;

@@ -41,6 +41,8 @@ oc_conductor_sim_scenario(partial_partition "a partial partition" 8)
 oc_conductor_sim_scenario(overloaded_builders "overloaded builders" 3)
 oc_conductor_sim_scenario(dead_voter "a dead voter" 6)
 oc_conductor_sim_scenario(interrupted_replacement "an interrupted replacement" 10)
+oc_conductor_sim_scenario(slow_standby "a slow standby" 4)
+oc_conductor_sim_scenario(failed_promotion "a failed promotion" 8)
 oc_conductor_sim_scenario(replacements_among_faults "replacements among faults" 4)
 
 # Like the models, the seeded campaigns explore states in virtual time, so tests/check runs them.

@@ -505,6 +505,8 @@ static const struct scenario SCENARIOS[] = {
     {"hours", scenario_hours, 2, false},
     {"a dead voter", scenario_dead_voter, 100, false},
     {"an interrupted replacement", scenario_interrupted_replacement, 100, false},
+    {"a slow standby", scenario_slow_standby, 30, false},
+    {"a failed promotion", scenario_failed_promotion, 30, false},
     {"replacements among faults", scenario_replacements_among_faults, 100, false},
     {"many faults", scenario_many_faults, SHARES, false},
 };
@@ -512,6 +514,7 @@ static const struct scenario SCENARIOS[] = {
 static bool has_non_voter(const struct scenario *s)
 {
     return s->run == scenario_dead_voter || s->run == scenario_interrupted_replacement ||
+           s->run == scenario_slow_standby || s->run == scenario_failed_promotion ||
            s->run == scenario_replacements_among_faults;
 }
 
@@ -550,6 +553,8 @@ static void set_flags(struct host *h, const struct scenario *s)
         h->options.max_safe_lag = h->options.safe_interval_ms / w->block_time_ms + w->block_count;
     if (has_non_voter(s))
         h->options.replace_voter_after_ms = s->run == scenario_replacements_among_faults ? 1000 : 20000;
+    if (s->run == scenario_failed_promotion)
+        h->options.replace_voter_after_ms = 90000;
     if (s->run == scenario_overloaded_builders)
         h->options.boost_enabled = true;
     if (s->run == scenario_clock_jump) /* a second wrong clock could leave no quorum of clocks that agree */

@@ -52,6 +52,8 @@ void scenario_orders_among_faults(struct world *w);
 /* ---- scenarios_non_voter.c: --raft.replace-voter-after ---- */
 void scenario_dead_voter(struct world *w);
 void scenario_interrupted_replacement(struct world *w);
+void scenario_slow_standby(struct world *w);
+void scenario_failed_promotion(struct world *w);
 void scenario_replacements_among_faults(struct world *w);
 
 #endif

@@ -5,6 +5,7 @@
 #define VOTERS 3
 /* The time for noticing a failure, which for a hung disk takes 16 blocks, and for retrying a failed attempt. */
 #define SLACK_MS 60000
+#define UNDO_MS 5000 /* The time for undoing a promotion that has failed. */
 
 static uint64_t delay_ms(const struct world *w)
 {
@@ -129,12 +130,24 @@ static struct host *await_demotion(struct world *w)
     world_fail(w, "no replacement begins");
 }
 
+static struct host *power_off_follower(struct world *w)
+{
+    struct host *h = scenarios_find_other_sequencer(w, NULL);
+    h->lost = true;
+    faults_power_off(h, NEVER);
+    return h;
+}
+
+static void power_on(struct host *h)
+{
+    h->lost = false;
+    h->sup.up_at_ms = h->world->now_ms;
+}
+
 void scenario_interrupted_replacement(struct world *w)
 {
     set_up(w);
-    struct host *failed = scenarios_find_other_sequencer(w, NULL);
-    failed->lost = true;
-    faults_power_off(failed, NEVER);
+    struct host *failed = power_off_follower(w);
     struct host *non_voter = await_demotion(w), *leader = world_find_leader(w);
     run_ms(w, dice_below(&w->dice, 20));
     if (dice_chance(&w->dice, 50)) {
@@ -142,10 +155,76 @@ void scenario_interrupted_replacement(struct world *w)
     } else {
         lose(non_voter);
         expect_progress(w, 3); /* this stalls if the promotion comes before the demotion */
-        failed->lost = false;
-        failed->sup.up_at_ms = w->now_ms;
+        power_on(failed);
     }
     expect_live_voters(w);
+    faults_end(w, false);
+}
+
+/* The standby stays within a few entries of the log, but never has all of it, and no round is short enough. */
+static void slow_down_disk(struct host *h)
+{
+    faults_hit(h, HOST_SLOW_DISK, NEVER);
+    h->storage.slow_write_ms = 2 * later(h->world->block_time_ms, NODE_ET_MS);
+}
+
+void scenario_slow_standby(struct world *w)
+{
+    set_up(w);
+    for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        if (!world_is_voter(h))
+            slow_down_disk(h);
+    struct host *failed = power_off_follower(w);
+    expect_no_change(w, delay_ms(w) + SLACK_MS / 2, "no standby has caught up");
+    if (dice_chance(&w->dice, 50)) {
+        power_on(failed);
+        run_ms(w, SLACK_MS / 4);
+        lose(find_voter(w));
+        expect_progress(w, 3);
+    } else {
+        for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+            h->storage.slow_until_ms = 0;
+        expect_live_voters(w);
+    }
+    faults_end(w, false);
+}
+
+static void expect_vote(struct world *w, const struct host *h, uint64_t limit_ms)
+{
+    for (const uint64_t end_ms = w->now_ms + limit_ms; !world_is_voter(h); run_ms(w, 100))
+        if (w->now_ms > end_ms)
+            world_fail(w, "%s does not get its vote back", h->options.server_id);
+}
+
+/* The delay of this scenario is longer than SLACK_MS, so a second replacement cannot be what restores the third
+ * voter. */
+void scenario_failed_promotion(struct world *w)
+{
+    set_up(w);
+    struct host *failed = power_off_follower(w), *standby = await_demotion(w), *leader = world_find_leader(w);
+    if (dice_chance(&w->dice, 50)) {
+        lose(standby);
+    } else {
+        standby->lost = true;
+        slow_down_disk(standby);
+    }
+    run_ms(w, 1000);
+    if (world_count_voters(w) == VOTERS)
+        world_fail(w, "a standby that has failed is promoted");
+    if (dice_chance(&w->dice, 50)) {
+        expect_vote(w, failed, UNDO_MS);
+        expect_no_change(w, delay_ms(w) - UNDO_MS, "the replacement has just been undone");
+        power_on(failed);
+    } else {
+        run_ms(w, dice_below(&w->dice, 2100)); /* The leader fails before the undo, or during it. */
+        consensus_kill(leader, true);
+        power_on(failed);
+        for (const uint64_t end_ms = w->now_ms + SLACK_MS; !are_voters_alive(w); run_ms(w, 100))
+            if (w->now_ms > end_ms)
+                world_fail(w, "the new leader leaves the third seat vacant");
+    }
+    expect_live_voters(w);
+    expect_progress(w, 3);
     faults_end(w, false);
 }
 

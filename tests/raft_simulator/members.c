@@ -62,8 +62,10 @@ static int change_any(struct sim *s, struct driver *d)
     }
     if (sim_chance(s, 2))
         driver_catch_up_cancel(d);
-    if (driver_catch_up_state(d, id) == CATCH_UP_FINISHED)
+    if (driver_catch_up_state(d, s->now_ms, id) == CATCH_UP_FINISHED) {
+        driver_catch_up_cancel(d);
         return driver_member_set_role(d, s->now_ms, id, MEMBER_VOTER);
+    }
     if (m->role == MEMBER_SPARE && sim_chance(s, 30))
         return driver_member_set_role(d, s->now_ms, id, MEMBER_NON_VOTER);
     return driver_catch_up_start(d, s->now_ms, id);

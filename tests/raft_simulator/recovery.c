@@ -186,7 +186,7 @@ static void expect_change(struct sim *s, const struct sim_node *leader)
 {
     struct member new_member;
     for (unsigned i = 0; i < s->node_count; i++)
-        if (driver_catch_up_state(leader->driver, i + 1) == CATCH_UP_RUNNING)
+        if (driver_catch_up_state(leader->driver, s->now_ms, i + 1) != CATCH_UP_NONE)
             return; /* with a dead one, for minutes */
     sim_fill_member(&new_member, NEW_MEMBER_ID);
     new_member.role = MEMBER_SPARE;

@@ -12,7 +12,7 @@ foreach(source ${head_tests})
 endforeach()
 oc_add_unit_test(consensus_move_head SOURCES rewind/move_head_test.c LIBS oc_consensus_node head_examples)
 
-foreach(name driver lost_log_tail lost_peer campaign_delay trust message_check vote lease step_down disk_latency)
+foreach(name catch_up driver lost_log_tail lost_peer campaign_delay trust message_check vote lease step_down disk_latency)
   oc_add_unit_test(consensus_${name} SOURCES raft/${name}_test.c raft/driver_rig.c LIBS oc_consensus_core)
 endforeach()
 oc_add_unit_test(consensus_libraft_workarounds SOURCES raft/libraft_workarounds_test.c

@@ -42,6 +42,13 @@ static void the_best_eligible_non_voter_replaces_the_first_member(void **state)
     } cases[] = {
         {"Vx V. V. S.", 3, "a dead voter"},
         {"Px V. V. S.", 3, "a spare that died before its promotion"},
+        {"Pl V. V. S.", 3, "a vacant seat is filled before the delay has passed"},
+        {"Pl V. V. Su", 3, "a standby that cannot sequence fills a vacant seat"},
+        {"Pl V. V. Su S.", 4, "a sequencer is preferred for a vacant seat"},
+        {"Pl V. V. Sl Sd", -1, "lagging and drained standbys fill no vacant seat"},
+        {"Pl V. Vw Sw", -1, "a witness in the vacant seat would leave one sequencer"},
+        {"Pl V. V. V. S.", -1, "a fourth voter would raise the quorum"},
+        {"P. V. V. S.", -1, "a spare that has caught up keeps its seat"},
         {"Sx V. V. S.", -1, "a dead standby has no vote"},
         {"Vl V. V. S.", -1, "the delay has not passed"},
         {"Vx V. V. P.", -1, "a spare gets a vote of its own"},

@@ -105,9 +105,9 @@ int driver_catch_up_start(struct driver *d, uint64_t now_ms, uint64_t id)
     return 0;
 }
 
-enum catch_up_state driver_catch_up_state(const struct driver *d, uint64_t id)
+enum catch_up_state driver_catch_up_state(const struct driver *d, uint64_t now_ms, uint64_t id)
 {
-    (void)d, (void)id;
+    (void)d, (void)now_ms, (void)id;
     return CATCH_UP_FINISHED;
 }
 

@@ -76,6 +76,8 @@ static void a_non_voter_is_named_when_it_would_help(void **state)
     "{" WELL SERVERS(a, SEQUENCING("b", "ready"),                                                                      \
                      c ",{'id':'d','suffrage':1,'contact_age_ms':1,'record':{'age_ms':1,'ready_reason':'" reason       \
                        "'}}") "}"
+#define SLOW_STANDBY                                                                                                   \
+    "{'id':'d','suffrage':1,'catching_up':true,'contact_age_ms':1,'record':{'age_ms':1,'ready_reason':'ready'}}"
 #define WITNESS(id) VOTER(id, "", "'ready_reason':'witness'")
     static const char *const rows[][2] = {
         {WITH_NON_VOTER(READY("a"), READY("c"), "ready"), ""},
@@ -83,6 +85,7 @@ static void a_non_voter_is_named_when_it_would_help(void **state)
         {WITH_NON_VOTER(READY("a"), PAUSED("c"), "ready"), ""},
         {WITH_NON_VOTER(READY("a"), SILENT("c"), "el_syncing"), ""},
         {WITH_NON_VOTER(WITNESS("a"), SILENT("c"), "witness"), ""},
+        {"{" WELL SERVERS(READY("a"), SEQUENCING("b", "ready"), SILENT("c") "," SLOW_STANDBY) "}", ""},
         {WITH_NON_VOTER(READY("a"), SILENT("c"), "witness"), "demote c && conductorctl add-voter d"},
         {WITH_NON_VOTER(WITNESS("a"), FAILING("c", "'peers'"), "ready"), "add-voter d && conductorctl demote c"},
         {WITH_NON_VOTER(READY("a"), READY("c") "," READY("e"), "ready"), "add-voter d"},
