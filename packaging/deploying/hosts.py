@@ -97,7 +97,7 @@ class Host:
 
     @property
     def is_well(self) -> bool:
-        return self.reason in ("ready", "witness", "paused", "drained")
+        return self.reason in ("ready", "witness", "paused", "drained", "held_down")
 
     @property
     def has_keys(self) -> bool:

@@ -132,7 +132,8 @@ def joins_as_voter(host: Host, hosts: list[Host]) -> bool:
 def choose_next(left: list[Host], hosts: list[Host]) -> Host:
     """First those that the cluster does without already, and the leader last."""
     voters = [name for name, member in find_members(hosts).items() if member.is_voter]
-    return min(left, key=lambda host: (host.is_well, host.leader == host.name, host.name in voters))
+    return min(left, key=lambda host: (host.is_well, host.leader == host.name, host.name in voters,
+                                       host.reason != "held_down"))
 
 
 def find_successors(host: Host, hosts: list[Host]) -> list[str]:
@@ -158,7 +159,9 @@ def obstacle_to_restart(host: Host, hosts: list[Host], had_leader: bool) -> str:
     dead = {name for name in voters if not members[name].is_alive}
     if (dead or is_sequencing(hosts)) and 2 * len(voters - dead - {host.name}) <= len(voters):
         return "the other voters are no majority" + (f" without {' and '.join(sorted(dead))}" if dead else "")
-    if host.sequences and not find_successors(host, hosts):
+    # Beside a voter in hold-down, the last ready voter may be the only one that can sequence.
+    is_needed = host.name in voters and host.reason == "ready" and any(other.reason == "held_down" for other in hosts)
+    if (host.sequences or is_needed) and not find_successors(host, hosts):
         return "no other member can take over"
     return ""
 

@@ -87,6 +87,7 @@ ORDER = (
     (("ready", "witness", "ready"), "a", "a", ""),
     (("ready", "witness", "drained"), "a", "a", "no other member can take over"),
     (("unhealthy", "node_down", "node_down"), "abc", "b", ""),
+    (("held_down", "ready", "held_down"), "abc", "c", ""),
     (("", "", ""), "abc", "a", ""),
     (("ready", "ready", DEAD), "ab", "b", "no majority without c"),
     (("ready", "node_down", DEAD), "ab", "b", "no majority without c"),
@@ -116,6 +117,19 @@ def check_order():
     assert "a is not in the list" in rules.obstacle_to_restart(hosts[1], hosts[1:2], True)
     hosts = cluster("", "", DEAD)
     assert "no leader" in rules.obstacle_to_restart(hosts[1], hosts, True), "a voter was restarted during an election"
+
+
+def check_restart_cases():
+    """The rolling restart and the rollout guard give the same answers."""
+    lines = (PACKAGING.parent / "tests/unit/rpcd/ctl/restart_cases.txt").read_text().splitlines()
+    rows, wrong = [line.split() for line in lines if line and not line.startswith("#")], []
+    for answer, name, *states in rows:
+        standbys = "".join(n for n, state in zip("abcde", states) if state == "standby")
+        hosts = cluster(*(state.replace("standby", "ready") for state in states), standbys=standbys)
+        obstacle = rules.obstacle_to_restart(hosts["abcde".index(name)], hosts, True)
+        if bool(obstacle) != (answer == "no"):
+            wrong.append((answer, name, states, obstacle))
+    assert rows and not wrong, wrong
 
 
 def check_start():
@@ -185,6 +199,7 @@ if __name__ == "__main__":
     check_lists()
     check_contradictions()
     check_order()
+    check_restart_cases()
     check_start()
     check_no_leader()
     check_joining()

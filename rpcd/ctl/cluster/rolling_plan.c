@@ -61,7 +61,6 @@ void rolling_classify(struct rolling_member *m, const struct conductor_status *o
     const struct status_process *op_node = own->op_node;
 
     m->state = ROLLING_SKIPPED;
-    m->is_ready = own->readiness == READY_OK || own->readiness == READY_HELD_DOWN;
     if (is_witness(own)) {
         m->state = ROLLING_UNMANAGED;
         snprintf(m->why, sizeof m->why, "a witness has no op-node");
@@ -71,6 +70,7 @@ void rolling_classify(struct rolling_member *m, const struct conductor_status *o
         m->state = op_node != NULL ? ROLLING_PENDING : ROLLING_UNMANAGED;
         snprintf(m->why, sizeof m->why, "%s", op_node != NULL ? "" : "its op-node is not managed: restart it yourself");
     }
+    m->is_ready = own->readiness == READY_OK || (own->readiness == READY_HELD_DOWN && m->state == ROLLING_PENDING);
 }
 
 enum rolling_result rolling_check_restarted(const struct conductor_status *own, uint64_t incarnation,
@@ -95,24 +95,34 @@ enum rolling_result rolling_check_restarted(const struct conductor_status *own, 
 
 /* ---- the next step ---- */
 
+/* A follower in hold-down is no failover target, so its restart costs nothing, and ends the hold-down. */
+static bool is_held_down_follower(const struct conductor_status *status, const char *name)
+{
+    const struct member_status *m = member_find(status, name);
+    return m->is_current && !m->is_leader && m->readiness == READY_HELD_DOWN;
+}
+
 /* Returns a number that orders the restarts, highest first. The current leader goes last, and the member that led when
  * the command began goes just before it. An op-node that is known to build blocks is thus not restarted until a
- * restarted op-node has built some. */
-static unsigned restart_priority(const struct rolling_plan *plan, const char *name, const char *leader)
+ * restarted op-node has built some. A follower in hold-down goes first, because the others may have to wait for it to
+ * become ready. */
+static unsigned restart_priority(const struct rolling_plan *plan, const char *name,
+                                 const struct conductor_status *status)
 {
-    if (strcmp(name, leader) == 0)
+    if (strcmp(name, status->leader_id) == 0)
         return 1;
     if (strcmp(name, plan->first_leader) == 0)
         return 2;
-    return 3;
+    return is_held_down_follower(status, name) ? 4 : 3;
 }
 
 /* Returns the index of the member to restart next, and adds the number of pending members to *ret_count. */
-static unsigned find_pending(const struct rolling_plan *plan, const char *leader, unsigned *ret_count)
+static unsigned find_pending(const struct rolling_plan *plan, const struct conductor_status *status,
+                             unsigned *ret_count)
 {
     unsigned best = plan->count, best_rank = 0;
     for (unsigned i = 0; i < plan->count; i++) {
-        const unsigned rank = restart_priority(plan, plan->members[i].name, leader);
+        const unsigned rank = restart_priority(plan, plan->members[i].name, status);
         if (plan->members[i].state != ROLLING_PENDING)
             continue;
         ++*ret_count;
@@ -200,7 +210,7 @@ struct rolling_step rolling_choose(const struct rolling_plan *plan, const struct
 {
     const char *leader = status->leader_id;
     unsigned pending = 0;
-    const unsigned next = find_pending(plan, leader, &pending);
+    const unsigned next = find_pending(plan, status, &pending);
     struct rolling_step step = {.action = ROLLING_WAIT, .member = next, .not_restarted = next};
     if (pending == 0) {
         step.action = ROLLING_FINISH;
@@ -218,7 +228,8 @@ struct rolling_step rolling_choose(const struct rolling_plan *plan, const struct
         step.action = ROLLING_RESTART;
         return step;
     }
-    if (!preflight_has_other_ready(status, name) || lacks_transfer_target) {
+    const bool can_be_spared = preflight_has_other_ready(status, name) || is_held_down_follower(status, name);
+    if (!can_be_spared || lacks_transfer_target) {
         snprintf(step.why, sizeof step.why, "no other voter is ready to sequence while %.128s restarts", name);
     } else if (is_leader) {
         step.action = ROLLING_TRANSFER;

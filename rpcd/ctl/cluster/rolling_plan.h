@@ -3,8 +3,8 @@
  * A restart usually loads a new op-node version, which may be faulty. The procedure therefore keeps the chain running,
  * and keeps one op-node on the old version until the new version has built blocks:
  *
- * 1. The followers restart one at a time, each only while another voter is ready to sequence. Each must be healthy and
- *    at the consensus head again before the next one restarts.
+ * 1. The followers restart one at a time, each only while another voter is ready to sequence, unless it is in
+ *    hold-down. Each must be healthy and at the consensus head again before the next one restarts.
  * 2. When only the leader is left, leadership is transferred to a ready voter, preferably a restarted one.
  * 3. During a grace period, the new leader must keep leading and committing blocks, and the op-node that was not
  *    restarted must import them. Otherwise leadership is transferred back, and the rolling restart ends.
@@ -38,7 +38,8 @@ enum rolling_state {
 struct rolling_member {
     const char *name;
     enum rolling_state state;
-    bool is_ready; /* Whether the member reported itself as ready or in hold-down when the rolling restart began. */
+    /* When the rolling restart began, the member was ready, or in a hold-down that its restart will end. */
+    bool is_ready;
     char why[PREFLIGHT_WHY_SIZE]; /* The explanation for ROLLING_SKIPPED and ROLLING_UNMANAGED. */
 };
 

@@ -55,6 +55,7 @@ static enum pod_state find_state(const char *ready, const char *metrics)
 void rollout_classify(struct rollout_pod *pod, const char *ready, const char *metrics)
 {
     pod->state = find_state(ready, metrics);
+    pod->is_held_down = has_reason(ready, READY_HELD_DOWN);
     pod->is_non_voter = pod->state == POD_READY && strstr(metrics, "\nop_conductor_ready 0\n") != NULL;
     pod->may_be_sequencing = pod->state != POD_DOWN && !has_reason(ready, READY_NODE_DOWN) &&
                              strstr(metrics, "\nop_conductor_sequencing 0\n") == NULL;
@@ -176,7 +177,7 @@ static bool must_keep_revision(const struct rollout *r, const struct rollout_pod
  * of all pods must be stable, and one of these cases must apply:
  * - No pod is healthy, and none may be sequencing, so the chain has already stalled.
  * - Every other pod is healthy, or at least votes and is no worse off than `pod`. If `pod` is ready, or may be
- *   sequencing and is not POD_IDLE, another pod must also be ready to take over.
+ *   sequencing although no operator has disabled it, another voter must also be ready to take over.
  */
 static bool can_spare(const struct rollout *r, const struct rollout_pod *pod, int64_t now_s)
 {
@@ -195,12 +196,14 @@ static bool can_spare(const struct rollout *r, const struct rollout_pod *pod, in
             continue;
         if (!is_healthy && (other->state < POD_VOTING || other->state < pod->state))
             are_others_as_healthy = false;
-        if (other->state == POD_READY)
+        if (other->state == POD_READY && !other->is_non_voter)
             has_successor = true;
     }
     if (is_stalled)
         return true;
-    const bool needs_successor = pod->state == POD_READY || (pod->may_be_sequencing && pod->state != POD_IDLE);
+    const bool is_disabled = pod->state == POD_IDLE && !pod->is_held_down;
+    const bool needs_successor =
+        (pod->state == POD_READY && !pod->is_non_voter) || (pod->may_be_sequencing && !is_disabled);
     return are_others_as_healthy && (has_successor || !needs_successor);
 }
 

@@ -39,6 +39,7 @@ struct rollout_pod {
     enum pod_state state;
     bool is_terminating;
     bool may_be_sequencing;
+    bool is_held_down;
     bool is_non_voter;        /* The member is a non-voter. This is detected only in the state POD_READY. */
     bool has_ready_condition; /* The pod's Ready condition in Kubernetes, which lags behind `state`. */
     bool predates_guard;      /* The pod was created by Helm chart 0.2.0 or earlier, which has no rollout guard. */

@@ -205,6 +205,7 @@ static void a_rolling_restart_that_cannot_finish(void **state)
         const char *own[3], *status, *why;
     } rows[] = {
         {{OWN("", "ready"), OWN("", "held_down"), OWN("", "paused")}, ALL_READY(RUNS), NULL},
+        {{OWN("", "ready"), OWN("'children':[],", "held_down"), OWN("", "paused")}, ALL_READY(RUNS), "no voter but a"},
         {{OWN("", "ready"), OWN("", "drained"), OWN("", "paused")}, ALL_READY(RUNS), "no voter but a"},
         /* The leader has not heard of the pauses yet. */
         {{OWN("", "paused"), OWN("", "paused"), OWN("", "paused")}, ALL_READY(RUNS), "no voter is ready"},
