@@ -10,8 +10,8 @@
  *     a quorum may count on.
  *   - Anything else follows in the last segment. The machine may have stopped during the last write, of which any part
  *     can be missing, even one before intact records. The batch is dropped from its first bad record on.
- *   - The last segment ends right after a good record. Writes always leave room for an end mark, so the file was cut
- *     short.
+ *   - The last segment ends right after a good record, or within the bad ones. Writes always leave room for an end
+ *     mark, so the file was cut short.
  *
  * A gap between two segments, and an end mark in the last segment, are damage too: a file is missing.
  *
@@ -25,6 +25,7 @@
 #include "consensus/disk/segment_scan.h"
 #include "shared/base/crc32c.h"
 #include "shared/base/err.h"
+#include "shared/base/min_max.h"
 
 #include <endian.h>
 #include <errno.h>
@@ -131,6 +132,7 @@ struct tail {
     bool has_later_batch;
     /* The index and term (0 if unknown) of the last record known to share a write with the first invalid record. */
     uint64_t index, term;
+    uint64_t end; /* The offset that the data reaches, or that an intact header says its record reached. */
 };
 
 static int check_tail(const struct loader *l, const struct segment *g, struct segment_reader *r, struct tail *tail)
@@ -147,6 +149,7 @@ static int check_tail(const struct loader *l, const struct segment *g, struct se
         if (disk_file_is_zero(block, DISK_BLOCK))
             continue;
         tail->is_blank = false;
+        tail->end = max_u64(tail->end, at + DISK_BLOCK);
         if (!segment_read_header(l->s->salt, block, &h))
             continue;
         const uint64_t index = le64toh(h.index);
@@ -160,6 +163,7 @@ static int check_tail(const struct loader *l, const struct segment *g, struct se
         tail->has_later_batch = index - bad_index > h.batch_position;
         if (tail->has_later_batch)
             return 0;
+        tail->end = max_u64(tail->end, at + segment_record_bytes(le32toh(h.len)));
         tail->index = index;
         tail->term = le64toh(h.term);
     }
@@ -192,8 +196,9 @@ static int handle_tail(struct loader *l, struct segment *g, struct segment_reade
         l->is_end_clear = r->allocated >= r->size;
         return 0;
     }
-    /* A torn write never shortens a file, so a segment below the usual size counts as cut short. */
-    l->loaded->is_cut_short = g->size < l->s->segment_bytes;
+    /* A small file alone proves nothing, because segments are created small when the disk is nearly full. But every
+     * write leaves room for an end mark, and a torn write never shortens a file. */
+    l->loaded->is_cut_short = g->size < l->s->segment_bytes && tail.end + DISK_BLOCK > g->size;
     set_lost_tail(l, tail.index, tail.term, name);
     return 0;
 }

@@ -159,6 +159,38 @@ static void zeroed_behind_a_record(void **state)
     }
 }
 
+/* A segment is shorter than usual if the disk was nearly full when it was created. Entry 3 is torn, and the `end` file
+ * has not recorded it. Only a file that lacks room for that entry and an end mark can have been cut short. */
+static void a_torn_write_in_a_small_segment_is_no_loss(void **state)
+{
+    enum { TORN_AT = 3 * BLOCK, TORN_END = 5 * BLOCK };
+    struct fixture *f = *state;
+    char command[100];
+    fixture_run(f);
+    assert_int_equal(storage_save_term_vote(f->storage, 3, 9), 0);
+    fixture_append(f, 2, 3, 5000);
+    fixture_close(f);
+    run_in(f, "cp end end.before");
+    fixture_run(f);
+    fixture_append(f, 3, 3, 5000);
+    fixture_close(f);
+    run_in(f, "mv end.before end");
+    files_save(f);
+    for (unsigned torn = TORN_AT; torn < TORN_END; torn += BLOCK) {
+        for (unsigned size = TORN_END - BLOCK; size <= TORN_END + 2 * BLOCK; size += BLOCK) {
+            static const char zeros[BLOCK / 8];
+            file_change(f, "00000000000000000001.log", torn, zeros, sizeof zeros);
+            snprintf(command, sizeof command, "truncate -s %u ./*.log", size);
+            run_in(f, command);
+            assert_int_equal(fixture_recover(f), 0);
+            assert_int_equal(last_index(f), 2);
+            assert_int_equal(f->recovered.lost_tail_index, size > TORN_END ? 0 : 3);
+            fixture_close(f);
+            files_restore(f);
+        }
+    }
+}
+
 static void the_end_file_must_exist(void **state)
 {
     struct fixture *f = *state;
@@ -236,8 +268,13 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
 #define T(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
-        T(deleted_or_emptied),     T(shortened_at_every_block), T(zeroed_behind_a_record),
-        T(truncated_and_replaced), T(the_end_file_must_exist),  T(without_its_newest_configuration_it_does_not_start),
+        T(deleted_or_emptied),
+        T(shortened_at_every_block),
+        T(zeroed_behind_a_record),
+        T(truncated_and_replaced),
+        T(the_end_file_must_exist),
+        T(without_its_newest_configuration_it_does_not_start),
+        T(a_torn_write_in_a_small_segment_is_no_loss),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
