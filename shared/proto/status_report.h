@@ -3,6 +3,7 @@
 #ifndef OC_SHARED_PROTO_STATUS_REPORT_H
 #define OC_SHARED_PROTO_STATUS_REPORT_H
 
+#include "shared/base/time_limits.h"
 #include "shared/proto/chain_facts.h"
 #include "shared/proto/failover_report.h"
 #include "shared/proto/orders.h"
@@ -90,6 +91,13 @@ static inline enum pause_state status_report_pause_state(const struct msg_status
     if (r->reason == READY_STOPPED || r->reason == READY_WITNESS)
         return PAUSE_STATE_INACTIVE;
     return PAUSE_STATE_RESUMED;
+}
+
+/* Returns whether L1 proves the sender's clock slow: its op-node has an L1 block from well after the time on that
+ * clock. Only the sender's own L1 head counts, so one wrong L1 endpoint cannot discredit other members' clocks. */
+static inline bool status_report_has_slow_clock(const struct msg_status_report *r)
+{
+    return r->wall_ms != 0 && r->rank_inputs.l1_timestamp > r->wall_ms / 1000 + LIMIT_FUTURE_MS / 1000;
 }
 
 #endif

@@ -505,6 +505,7 @@ static const struct scenario SCENARIOS[] = {
     {"hours", scenario_hours, 2, false},
     {"a dead voter", scenario_dead_voter, 100, false},
     {"an interrupted replacement", scenario_interrupted_replacement, 100, false},
+    {"slow clocks", scenario_slow_clocks, 20, false},
     {"a slow standby", scenario_slow_standby, 30, false},
     {"a failed promotion", scenario_failed_promotion, 30, false},
     {"replacements among faults", scenario_replacements_among_faults, 100, false},
@@ -557,7 +558,8 @@ static void set_flags(struct host *h, const struct scenario *s)
         h->options.replace_voter_after_ms = 90000;
     if (s->run == scenario_overloaded_builders)
         h->options.boost_enabled = true;
-    if (s->run == scenario_clock_jump) /* a second wrong clock could leave no quorum of clocks that agree */
+    /* A second wrong clock could leave no quorum of clocks that agree, or cancel the jump. */
+    if (s->run == scenario_clock_jump || s->run == scenario_slow_clocks)
         h->clock_ms = 0;
     if (s->run == scenario_stuck_endpoints) {
         h->endpoint = (struct endpoint){.source = &h->endpoint.own};

@@ -42,6 +42,9 @@ void scenario_clock_jump(struct world *w);
 void scenario_partial_partition(struct world *w);
 void scenario_overloaded_builders(struct world *w);
 
+/* ---- scenarios_clocks.c ---- */
+void scenario_slow_clocks(struct world *w);
+
 /* ---- scenarios_orders.c: halts and drains ---- */
 void scenario_ordered_halt(struct world *w);
 void scenario_halt_by_pauses(struct world *w);

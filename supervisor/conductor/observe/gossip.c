@@ -78,6 +78,10 @@ enum gossip_state gossip_of_leader(const struct known_cluster *k)
     unsigned missing = 0, undecided = 0;
     for (const struct page_server *s = NULL; (s = cluster_next_reporting(k, s)) != NULL;) {
         const struct msg_status_report *r = &s->report;
+        /* op-node drops gossip from its future, so a follower with a slow clock says nothing about a correct leader. */
+        if (status_report_has_slow_clock(r) &&
+            !status_report_has_slow_clock(&cluster_member_or_blank(k, k->self_id)->report))
+            continue;
         const uint64_t state = r->failover.gossip_term == k->last.term ? r->failover.gossip : GOSSIP_UNKNOWN;
         if (state == GOSSIP_RECEIVED)
             return GOSSIP_RECEIVED;
