@@ -102,7 +102,7 @@ static bool is_live_entry(const struct node *n, uint64_t index)
            identity_find_id(core_view(&n->core).committed_membership, n->core.raft_id) != NULL;
 }
 
-static enum proposal_result apply_proposal(struct node *n, uint64_t index, struct entry *e)
+static enum proposal_result apply_proposal(struct node *n, uint64_t index, uint64_t term, struct entry *e)
 {
     const struct block_id *head = state_head(n->core.state);
     const struct block_id before = head != NULL ? *head : (struct block_id){0};
@@ -117,6 +117,7 @@ static enum proposal_result apply_proposal(struct node *n, uint64_t index, struc
         return result;
     const uint64_t now_ms = clock_mono_ms();
     core_note_head_changed(&n->core, now_ms);
+    acknowledgements_note_head(&n->commits.acknowledgements, index, term);
     if (is_live_entry(n, index))
         advice_note_new_head(&n->rewind, before.number);
     /* The shared page shows where op-node's head lies relative to the committed chain (head_position). That position is
@@ -136,7 +137,9 @@ static int io_apply(void *ctx, uint64_t index, uint64_t term, struct entry *e)
 {
     struct node *n = ctx;
     uint64_t quorum_ns = clock_mono_ns();
-    enum proposal_result result = entry_type(e) == ENTRY_COMMAND ? apply_proposal(n, index, e) : PROPOSAL_ACCEPTED;
+    enum proposal_result result =
+        entry_type(e) == ENTRY_COMMAND ? apply_proposal(n, index, term, e) : PROPOSAL_ACCEPTED;
+    acknowledgements_note_entry(&n->commits.acknowledgements, term, driver_is_commit_barrier(e));
     /* An inconsistency is only logged. Every member applies the same entry, so an abort here would crash the whole
      * cluster. */
     if (result == PROPOSAL_INVALID || !state_is_consistent(n->core.state)) {
@@ -166,6 +169,7 @@ static int io_restore(void *ctx, const struct snapshot *s)
     struct node *n = ctx;
     core_mark_dirty(&n->core);
     core_reset_head_time(&n->core, clock_mono_ms());
+    acknowledgements_note_head(&n->commits.acknowledgements, 0, 0);
     retained_reset(&n->backfill.retained);
     return state_snapshot_restore(n->core.state, s);
 }

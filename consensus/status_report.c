@@ -25,11 +25,12 @@ static void note_peer_disks(struct node *n, uint64_t now_ms)
     }
 }
 
-static struct block_id find_unacknowledged(const struct node *n)
+static void add_failed_commit(const struct node *n, struct msg_status_report *report)
 {
-    const struct acknowledgements *a = &n->commits.acknowledgements;
     const struct block_id *head = state_head(n->core.state);
-    return head != NULL && acknowledgements_get(a, a->term, head->hash) == ACK_NEVER ? *head : (struct block_id){0};
+    const uint64_t index = head != NULL ? acknowledgements_find_failed(&n->commits.acknowledgements, head->hash) : 0;
+    report->branch.failed_index = index;
+    report->unacknowledged = index != 0 ? *head : (struct block_id){0};
 }
 
 void node_on_status_report(struct node *n, const struct msg_status_report *report)
@@ -38,7 +39,8 @@ void node_on_status_report(struct node *n, const struct msg_status_report *repor
     struct msg_status_report completed = *report;
     completed.acknowledged = leader_view_find_acknowledged(&n->core, &n->commits.acknowledgements);
     completed.disk_ms = driver_disk_ms(n->core.driver, clock_mono_ms());
-    completed.unacknowledged = find_unacknowledged(n);
+    add_failed_commit(n, &completed);
+    completed.branch.rederived = n->rewind.rederivation.block;
     completed.retained_from = retained_first_to_report(&n->core, &n->backfill);
     completed.applied_index = core_view(&n->core).applied_index;
     peers_set_status_report(n->core.peers, &completed);

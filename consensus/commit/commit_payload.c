@@ -85,6 +85,7 @@ void commit_on_durable(struct commits *commits, uint64_t index)
 void commit_on_status_report(struct commits *commits, const struct msg_status_report *report)
 {
     commits->is_idle = !report->paused && !report->sequencing;
+    commits->client_commits_first = report->commits_first != 0;
 }
 
 void commit_set_permit(struct commits *commits, const struct msg_permit *permit)
@@ -253,7 +254,7 @@ static int propose(struct core *core, struct commits *commits, struct commit *p,
     int rc;
     p->is_duplicate = verdict->action == PAYLOAD_DUPLICATE;
     if (p->is_duplicate) {
-        rc = driver_barrier(core->driver, clock_mono_ms(), &w->index, &w->term);
+        rc = driver_commit_barrier(core->driver, clock_mono_ms(), &w->index, &w->term);
         if (rc == 0)
             acknowledgements_add_caller(&commits->acknowledgements, w->term, p->block.hash);
         return rc;
@@ -262,6 +263,8 @@ static int propose(struct core *core, struct commits *commits, struct commit *p,
     if (rc == 0) {
         *e = NULL; /* The log now owns the entry. */
         acknowledgements_add(&commits->acknowledgements, w->term, p->block.hash);
+        if (!commits->client_commits_first)
+            acknowledgements_note_gossip(&commits->acknowledgements, p->block.hash);
     }
     return rc;
 }

@@ -50,7 +50,8 @@ struct commits {
     struct commit in_flight[COMMITS_IN_FLIGHT_MAX];
     struct acknowledgements acknowledgements;
     struct granted_permit permit;
-    bool is_idle; /* The last status report shows this node as neither paused nor sequencing. */
+    bool is_idle;              /* The last status report shows this node as neither paused nor sequencing. */
+    bool client_commits_first; /* It also shows that op-node gossips no block whose commit has failed. */
     uint64_t ok_total, failed_total;
     uint64_t future_total; /* Blocks that were rejected only because their timestamp is in the future. */
     uint64_t next_clock_warning_ms, next_level_warning_ms;

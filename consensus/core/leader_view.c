@@ -19,6 +19,7 @@ static void copy_report(struct member_report *member, const struct msg_status_re
     member->facts = report->facts;
     member->l1_timestamp = report->rank_inputs.l1_timestamp;
     member->endpoint_timestamp = report->endpoint.head_timestamp;
+    member->branch = report->branch;
     member->derivation = report->derivation;
     member->retained_from = report->retained_from;
     member->applied_index = report->applied_index;
@@ -55,6 +56,17 @@ void leader_view_build(const struct core *core, struct leader_view *ret)
     member_reports_evaluate(&ret->members, ret->chain.block_index);
 }
 
+/* Returns whether the member that proposed the block in an earlier term knows that its commit has failed. */
+static bool has_failed(const struct leader_view *v, const struct acknowledgements *own, const struct block_id *block)
+{
+    if (!block_id_equal(block, &v->chain.head))
+        return false;
+    for (const struct member_report *m = v->members.of; m < v->members.of + v->members.count; m++)
+        if (m->is_recent && !m->is_self && block_id_equal(&m->unacknowledged, block))
+            return true;
+    return acknowledgements_find_failed(own, block->hash) != 0;
+}
+
 struct block_id leader_view_find_acknowledged(const struct core *core, const struct acknowledgements *acknowledgements)
 {
     struct driver_view view = core_view(core);
@@ -68,7 +80,7 @@ struct block_id leader_view_find_acknowledged(const struct core *core, const str
          block.number--) {
         memcpy(block.hash, hash, HASH_SIZE);
         if (acknowledgements_get(acknowledgements, view.term, hash) == ACK_YES &&
-            block_index_has(v.chain.block_index, &block))
+            !has_failed(&v, acknowledgements, &block) && block_index_has(v.chain.block_index, &block))
             return block;
     }
     return (struct block_id){0};

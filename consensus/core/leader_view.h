@@ -17,7 +17,7 @@ struct leader_view {
 
 void leader_view_build(const struct core *core, struct leader_view *ret);
 
-/* Returns the newest committed block that counts as acknowledged, which the sequencer can no longer replace. Returns
+/* Returns the newest committed block that counts as acknowledged, which the cluster can no longer replace. Returns
  * all zeros if there is none, if this node does not lead, or if it has not yet applied an entry of its own term. */
 struct block_id leader_view_find_acknowledged(const struct core *core, const struct acknowledgements *acknowledgements);
 

@@ -219,6 +219,13 @@ static void endpoint_fields(struct layout *l, struct endpoint_report *r)
     r->quota_code = (int64_t)code;
 }
 
+static void branch_fields(struct layout *l, struct branch_report *r)
+{
+    bytes(l, r->ancestor_parent, HASH_SIZE);
+    block_fields(l, &r->rederived);
+    u64(l, &r->failed_index);
+}
+
 static void member_fields(struct layout *l, struct member *m)
 {
     uint32_t role = m->role;
@@ -387,6 +394,7 @@ void frame_put_report(struct frame_out *out, const struct frame_report *report)
     recovery_fields(&l, &r.report);
     failover_fields(&l, &r.report.failover);
     endpoint_fields(&l, &r.report.endpoint);
+    branch_fields(&l, &r.report.branch);
     finish_small(out, (struct frame_fields){.kind = FRAME_STATUS_REPORT}, &l);
 }
 
@@ -523,6 +531,9 @@ int frame_get_report(const uint8_t *data, size_t len, struct frame_report *ret)
     end += sizeof ret->report.endpoint;
     if (len >= end)
         endpoint_fields(&l, &ret->report.endpoint);
+    end += sizeof ret->report.branch;
+    if (len >= end)
+        branch_fields(&l, &ret->report.branch);
     replace_unknown_values(&ret->report);
     ret->valid = valid == 1;
     if (valid > 1 || ret->report.paused > 1 || ret->report.sequencing > 1 || ret->report.health_unknown > 1)

@@ -103,15 +103,20 @@ static void set_range_above(struct discard_cost *cost, enum cost_bound bound, ui
 static void find_adoption_loss(const struct discard_input *in, struct discard_cost *cost)
 {
     const struct block_id *head = block_index_head(in->block_index), *shared = &in->head;
-    /* If the block to adopt is above the consensus head, its ancestor at the consensus head's height shows which branch
-     * it is on. */
-    for (unsigned i = 0; head != NULL && in->head.number > head->number && i < in->members->count; i++) {
+    struct block_id parent = {0};
+    /* Unless the block to adopt is below the consensus head, its ancestor at the consensus head's height shows which
+     * branch it is on. That ancestor's parent shows whether the branches differ only from that height on. */
+    for (unsigned i = 0; head != NULL && in->head.number >= head->number && i < in->members->count; i++) {
         const struct member_report *m = &in->members->of[i];
-        if (block_id_equal(&m->head, &in->head) && m->facts.ancestor.number == head->number)
-            shared = &m->facts.ancestor;
+        if (!block_id_equal(&m->head, &in->head) || m->facts.ancestor.number != head->number)
+            continue;
+        shared = &m->facts.ancestor;
+        parent.number = head->number - 1;
+        memcpy(parent.hash, m->branch.ancestor_parent, HASH_SIZE);
     }
     if (block_index_history_contradicts(in->block_index, shared))
-        set_range_above(cost, COST_AT_LEAST, saturating_sub(shared->number, 1), head_number(in));
+        set_range_above(cost, block_index_history_has(in->block_index, &parent) ? COST_EXACT : COST_AT_LEAST,
+                        saturating_sub(shared->number, 1), head_number(in));
     else if (head != NULL && shared->number > head->number)
         cost->bound = COST_UNKNOWN;
     else

@@ -15,6 +15,30 @@ static struct block_id find_highest(const struct head_input *in)
     return highest;
 }
 
+/* Returns the unsafe head that most voters' op-nodes share, and among those the highest. Returns all zeros if any of
+ * these op-nodes may be able to continue the committed chain. */
+static struct block_id find_other_branch(const struct head_input *in)
+{
+    const struct member_report *end = in->members->of + in->members->count;
+    struct block_id best = {0};
+    unsigned best_count = 0;
+    for (const struct member_report *m = in->members->of; m < end; m++) {
+        if (!m->counts_for_quorum || !member_has_live_node(m))
+            continue;
+        if (member_is_on_chain(m, in->block_index) && !member_is_on_discarded(m, in->block_index))
+            return (struct block_id){0};
+        unsigned count = 0;
+        for (const struct member_report *other = in->members->of; other < end; other++)
+            if (other->counts_for_quorum && block_id_equal(&other->head, &m->head))
+                count++;
+        if (count > best_count || (count == best_count && m->head.number > best.number)) {
+            best = m->head;
+            best_count = count;
+        }
+    }
+    return best;
+}
+
 /* Returns the highest L1 block that an op-node on `head` is deriving from. If `head` is unknown, every op-node
  * counts. */
 static uint64_t find_current_l1(const struct member_reports *members, const struct block_id *head)
@@ -168,8 +192,11 @@ static void advise_in_stall(const struct recovery_input *in, struct stall_watch 
         const bool is_advancing = in->now_ms < w->peak.at_ms + LIMIT_EVIDENCE_MS;
         const struct block_id suspect =
             unproven_reorg_find(in->head_input, in->verdict, is_advancing ? 0 : w->stall_l1);
+        const struct block_id other_branch = find_other_branch(in->head_input);
         if (hash_is_known(suspect.hash))
             set_advice(in, w, RECOVERY_UNPROVEN, suspect, a);
+        else if (hash_is_known(other_branch.hash) && in->verdict->evidence.kind == EVIDENCE_NONE)
+            set_advice(in, w, RECOVERY_DIVERGED, other_branch, a);
     }
 }
 
@@ -184,7 +211,7 @@ void recovery_advise(const struct recovery_input *in, struct stall_watch *w, str
         *w = (struct stall_watch){0};
     if (in->verdict->evidence.kind == EVIDENCE_REFUSED) {
         set_advice(in, w, RECOVERY_REFUSED, in->verdict->head, a);
-        a->is_advised = a->cost.from_l1 != NODE_YES;
+        a->is_advised = a->cost.from_l1 != NODE_YES && in->are_marks_known;
     } else if (is_stalled && !head_verdict_is_by_l1(in->verdict)) {
         advise_in_stall(in, w, a);
     }

@@ -13,10 +13,11 @@
  *    or syncing may have the block. This node must also know the safe mark, have recent reports from a quorum, and not
  *    be behind in the log.
  *
- * Two states have other causes. REFUSED means that a quorum rejects a block. It advises the rewind unless that block is
- * known to be safe, and needs neither a stall nor the conditions of LOST. UNPROVEN means that an L1 reorg is suspected
- * (unproven_reorg.h), and takes precedence over CATCHING_UP and STUCK. It never advises the rewind: the operator must
- * check L1 and use --force.
+ * Three states have other causes. REFUSED means that a quorum rejects a block. It needs no stall, and advises the
+ * rewind if this node knows the safe mark, and the block is not known to be safe. UNPROVEN means that an L1 reorg is
+ * suspected (unproven_reorg.h), and takes precedence over CATCHING_UP and STUCK. DIVERGED means that the voters'
+ * op-nodes are all on discarded blocks or other branches, and that no evidence permits the cluster to follow them.
+ * These last two never advise the rewind: the operator must check L1 and use --force.
  *
  * While a quorum proves an L1 reorg or has derived another branch from L1, there is no advice, because the leader moves
  * the consensus head by itself.

@@ -56,26 +56,6 @@ static bool has_derived_past_stall(const struct support *s, const struct member_
     return s->stall_l1 != 0 && m->derivation.current_l1 > s->stall_l1;
 }
 
-/* For a member whose op-node is on discarded blocks, returns whether L1 may have reorged back to the branch that those
- * blocks were built on. Normally such an op-node is only slow to follow a rewind, and adopting its head would discard
- * good blocks. Such a second reorg is therefore suspected only in a long stall, and only with one of these signs: the
- * op-node derives the discarded blocks from the current L1, a committed block's origin was reorged out, or no block was
- * committed since the rewind. */
-static bool l1_may_have_returned(const struct head_input *in, const struct support *s, const struct member_report *m,
-                                 enum head_position position)
-{
-    if (!in->is_long_stall)
-        return false;
-    const bool has_derived_old_branch =
-        has_derived_other_branch(in, m) || block_index_discard_reason(in->block_index, &m->derived) == REWIND_L1_REORG;
-    if (has_derived_old_branch && member_has_derived_past(in->members, m, s->stall_l1))
-        return true;
-    if (position != POSITION_ON_DISCARDED || s->is_confirmed)
-        return false;
-    const bool is_new_branch_empty = block_id_equal(&m->facts.ancestor, block_index_head(in->block_index));
-    return s->is_origin_lost || is_new_branch_empty;
-}
-
 /* Returns whether this node's op-node has rewound, and then built a block whose L1 origin has the same number as the
  * committed block's origin but another hash. That is a sign of a reorg even just after a restart of op-node, when a
  * lower unsafe head alone could also mean lost data. */
@@ -106,8 +86,9 @@ static bool has_rewound_with_reorg(const struct head_input *in, const struct sup
 static enum suspicion assess_member(const struct head_input *in, const struct support *s, const struct member_report *m,
                                     enum head_position position)
 {
+    /* Such an op-node is usually just slow to follow a rewind, and adopting its head would discard good blocks. */
     if (member_is_on_discarded(m, in->block_index))
-        return l1_may_have_returned(in, s, m, position) ? SUSPICION_STRONG : SUSPICION_NONE;
+        return SUSPICION_NONE;
     if (has_derived_other_branch(in, m))
         return SUSPICION_STRONG;
     /* A member that still sees the consensus head's origin on L1 refutes the reorg, but only if its L1 head is current.

@@ -89,6 +89,18 @@ static void validate_request(struct core *core, struct rewind *rewind, const str
                  state == RECOVERY_CATCHING_UP || state == RECOVERY_STUCK ? "Waiting may recover them. " : "");
 }
 
+/* Returns whether the caller must retry once the log is applied, because the verdict and the recovery advice consider
+ * only applied entries. An unapplied entry may add a block that the requested head does not descend from, or show that
+ * blocks which seemed lost are back. While a quorum rejects a block, the leader keeps adding descendants of that block,
+ * and those are meant to be discarded. */
+static bool must_await_log(const struct rewind *rewind, const struct leader_view *leader,
+                           const struct head_verdict *verdict)
+{
+    if (verdict->evidence.kind != EVIDENCE_DESCENDS && rewind->adopt_request.is_forced != 0)
+        return false;
+    return verdict->reason == REWIND_INVALID ? leader->chain.has_pending_move : leader->chain.count > 0;
+}
+
 static void try_adopt(struct core *core, struct rewind *rewind, uint64_t request_id)
 {
     const struct msg_adopt_head *req = &rewind->adopt_request;
@@ -110,9 +122,7 @@ static void try_adopt(struct core *core, struct rewind *rewind, uint64_t request
     rc = verdict.rc;
     if (verdict.must_wait && wait_for_ancestry(core, rewind, request_id))
         return;
-    /* The verdict considers only applied entries. An unapplied entry may add a block that the requested head does not
-     * descend from, so the caller must retry. */
-    if (rc == 0 && verdict.evidence.kind == EVIDENCE_DESCENDS && leader.chain.count > 0)
+    if (rc == 0 && must_await_log(rewind, &leader, &verdict))
         rc = OC_ETRANSFER;
     if (rc == 0)
         rc = move_head_propose(core, rewind, &leader, &verdict, &w->index, &w->term);

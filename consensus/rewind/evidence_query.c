@@ -44,6 +44,27 @@ static void list_older_origins(const struct block_index *index, uint64_t confirm
     }
 }
 
+/* Adds the L1 origin of op-node's head as the newest one, if that head was discarded for an L1 reorg and no block has
+ * replaced it. Finding that origin on L1 shows that L1 has returned to its old branch (undo_rewind.h). The origin need
+ * not follow the chain's newest one directly, so the chain's origins move to the list of older ones. */
+static void list_discarded_origin(const struct block_index *index, const struct member_report *self,
+                                  struct msg_evidence_query *q)
+{
+    if (q->origin_count == 0 || self->origin.number < q->first_origin + q->origin_count ||
+        !block_id_equal(&self->facts.ancestor, block_index_head(index)) ||
+        block_index_discard_reason(index, &self->head) != REWIND_L1_REORG)
+        return;
+    q->older_count = min_u64(q->older_count, ORIGINS_OLDER_MAX - q->origin_count);
+    for (size_t i = 0; i < q->origin_count; i++) {
+        struct block_id *origin = &q->older[q->older_count++];
+        origin->number = q->first_origin + i;
+        memcpy(origin->hash, q->origins[i], HASH_SIZE);
+    }
+    q->first_origin = self->origin.number;
+    q->origin_count = 1;
+    memcpy(q->origins[0], self->origin.hash, HASH_SIZE);
+}
+
 /* Returns a checksum that changes whenever healthd should query --l1.rpc again: when a member reports a new sign of a
  * reorg, or when `stride` changes. `stride` identifies the group of older origins that list_older_origins() lists in
  * full. */
@@ -114,10 +135,10 @@ void evidence_query_send(struct core *core, struct rewind *rewind, const struct 
                                    .l1_number = v->members.l1_number,
                                    .suspects_reorg =
                                        suspects_reorg(v, now_ms >= core->head_changed_ms + LIMIT_QUIET_MS)};
-    /* If op-node is ahead of the consensus head, its ancestor at the consensus head's height shows whether its head can
-     * be adopted. Gossip often delivers a block just before this node applies its commit, so the ancestor is requested
-     * only after the consensus head has stood still for a moment. */
-    if (head != NULL && rewind->op_node_head.number > head->number &&
+    /* If op-node is ahead of or beside the consensus head, its ancestor at the consensus head's height shows whether
+     * its head can be adopted. Gossip often delivers a block just before this node applies its commit, so the ancestor
+     * is requested only after the consensus head has stood still for a moment. */
+    if (head != NULL && rewind->op_node_head.number >= head->number && !block_id_equal(&rewind->op_node_head, head) &&
         now_ms >= core->head_changed_ms + LIMIT_RESPONSE_MS)
         q.ancestor_number = head->number;
     const struct block_range *adopted = block_index_adopted_range_of(v->chain.block_index, rewind->op_node_head.number);
@@ -127,6 +148,8 @@ void evidence_query_send(struct core *core, struct rewind *rewind, const struct 
     list_older_origins(v->chain.block_index, confirmed, &q);
     q.reorg_fingerprint =
         compute_reorg_fingerprint(&v->members, confirmed < q.first_origin ? confirmed / ORIGINS_STRIDE : 0);
+    if (self != NULL)
+        list_discarded_origin(v->chain.block_index, self, &q);
     if (memcmp(&q, &rewind->query, sizeof q) == 0)
         return;
     rewind->query = q;

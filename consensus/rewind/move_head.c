@@ -104,9 +104,8 @@ void move_head_on_status_report(struct rewind *rewind, const struct msg_status_r
 
 void move_head_assess(struct core *core, struct rewind *rewind, const struct leader_view *v, uint64_t now_ms)
 {
-    struct head_input c = {.block_index = v->chain.block_index,
-                           .members = &v->members,
-                           .is_long_stall = now_ms >= core->head_changed_ms + LIMIT_READOPT_MS};
+    struct head_input c = {
+        .block_index = v->chain.block_index, .members = &v->members, .last_index = core_view(core).last_index};
     const struct member_report *self = member_reports_self(&v->members);
     /* watch.stall_l1 is the L1 head at the time when blocks stopped being committed. It is used only after the
      * consensus head has stood still for LIMIT_EVIDENCE_MS. Before that, the stored value may belong to an earlier
@@ -176,6 +175,8 @@ static bool is_due(const struct core *core, const struct rewind *rewind, const s
      * clients or in the retained payload. */
     case EVIDENCE_BAD_HASH:
         return verdict->head.number >= block_index_marks(v->chain.block_index).safe;
+    case EVIDENCE_FAILED_COMMIT:
+        return !verdict->must_wait;
     case EVIDENCE_REFUSED:
         return core->config.drop_refused != 0 && advice_recommends_head(rewind, &verdict->head) &&
                now_ms >= rewind->recovery.since_ms + LIMIT_EVIDENCE_MS;
@@ -238,6 +239,7 @@ void move_head_review(struct core *core, struct rewind *rewind, const struct lea
     struct block_index *index = state_block_index(core->state);
     if (block_index_level(index) < LEVEL_SAFE_MARKS)
         block_index_raise_marks(index, safe_marks_find(index, &v->members));
+    rederivation_update(&rewind->rederivation, v->chain.block_index, &v->members);
     move_head_assess(core, rewind, v, now_ms);
     prune_mark_update(&rewind->prune, index, &v->members);
     block_index_prune_below(index, block_index_marks(index).finalized);

@@ -89,6 +89,7 @@ void report_move_rewind(struct core *core, struct rewind *rewind, const struct m
              LOG_U("old_head", event->head.number), LOG_HASH("old_hash", event->head.hash),
              LOG_U("l1_block", event->lost_l1.number), LOG_HASH("l1_hash", event->lost_l1.hash),
              LOG_S("witnesses", event->attesting_voters));
+    rewind->rederivation.rewind_l1 = 0;
     if (event->acknowledged_count > 0)
         rewind->rewinds_total++;
     rewind->rewound_blocks_total += event->acknowledged_count;

@@ -24,6 +24,7 @@
 #include "consensus/core/log_wait.h"
 #include "consensus/rewind/update_advice.h"
 #include "consensus/rules/safe_mark.h"
+#include "consensus/rules/undo_rewind.h"
 #include "consensus/rules/validate_head_move.h"
 #include "consensus/state/acknowledgements.h"
 #include "shared/proto/recovery.h"
@@ -37,6 +38,8 @@ struct rewind {
     /* When `op_node_highest_number` last rose, or 0 if op-node has since derived its head from L1. */
     uint64_t op_node_advanced_ms;
     uint64_t rewound_ns; /* When op-node last rewound, or 0 if its L1 head has since reorged or skipped blocks. */
+
+    struct rederivation rederivation;
 
     /* The last block whose commit was rejected for a conflict or a gap. */
     struct block_id rejected_block;

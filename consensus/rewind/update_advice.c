@@ -22,7 +22,7 @@ static void log_rejected_block(const struct core *core, const struct rewind *rew
     }
     LOG_ERROR(a->is_advised ? "Most op-nodes reject a committed block, so failover is not possible. If their logs "
                               "report it as invalid, see conductorctl adopt-head majority --dry-run"
-                            : "Most op-nodes reject a block that is already on L1: wait until they derive it, or "
+                            : "Most op-nodes reject a block that may already be on L1: wait until they derive it, or "
                               "repair their execution clients",
               LOG_U("number", rejected->number), LOG_HASH("hash", rejected->hash), LOG_S("refused_by", names),
               LOG_U("head", block_index_head(c->block_index)->number), LOG_S("cost", a->cost.text));
@@ -41,6 +41,9 @@ static void log_advice(const struct core *core, const struct rewind *rewind, con
     else if (a->state == RECOVERY_UNPROVEN)
         LOG_ERROR("An op-node rewound its unsafe head, but no quorum can confirm an L1 reorg. conductorctl doctor "
                   "shows how to check L1. Setting --l1.rpc avoids this",
+                  LOG_U("number", a->head.number), LOG_HASH("hash", a->head.hash), head, cost);
+    else if (a->state == RECOVERY_DIVERGED)
+        LOG_ERROR("The chain is stalled because no voter's op-node is on the committed chain: run conductorctl doctor",
                   LOG_U("number", a->head.number), LOG_HASH("hash", a->head.hash), head, cost);
     else
         LOG_ERROR(a->is_advised ? "No op-node has the newest blocks, and neither L1 nor a conductor has the next one. "

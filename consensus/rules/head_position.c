@@ -32,6 +32,21 @@ static enum head_position classify_by_derived(const struct block_index *index, c
     return POSITION_ON_CHAIN;
 }
 
+/* Returns whether the member's op-node is on discarded blocks that L1 may contradict, so that op-node leaves them once
+ * it checks L1. An operator also rewinds for an L1 reorg that no quorum can confirm, and the log does not say so. The
+ * operator's blocks therefore count unless the committed chain has their L1 origin. */
+static bool may_be_orphaned(const struct block_index *index, const struct member_report *m)
+{
+    enum rewind_reason reason = block_index_discard_reason(index, &m->head);
+    if (reason == REWIND_L1_REORG || reason == REWIND_MAJORITY)
+        return true;
+    /* A rewind to below the block index leaves only the heights of some discarded blocks. */
+    if (reason == REWIND_NONE && contradicts_index(index, &m->head))
+        reason = block_index_discard_reason_by_height(index, &m->head);
+    return (reason == REWIND_OPERATOR || reason == REWIND_L1_REORG) && hash_is_known(m->origin.hash) &&
+           block_index_epoch_by_origin(index, &m->origin) == NULL;
+}
+
 enum head_position head_position_find(const struct head_input *in, const struct head_verdict *v,
                                       const struct member_report *m)
 {
@@ -40,10 +55,9 @@ enum head_position head_position_find(const struct head_input *in, const struct 
         return POSITION_ON_CHAIN;
     if (v->evidence.kind == EVIDENCE_DERIVED)
         return classify_by_derived(index, v, m);
-    const enum rewind_reason discard_reason = block_index_discard_reason(index, &m->head);
-    if (discard_reason == REWIND_L1_REORG || discard_reason == REWIND_MAJORITY)
+    if (may_be_orphaned(index, m))
         return POSITION_ON_DISCARDED;
-    if (discard_reason != REWIND_NONE || contradicts_index(index, &m->head))
+    if (block_index_discard_reason(index, &m->head) != REWIND_NONE || contradicts_index(index, &m->head))
         return POSITION_DIVERGED;
     if (head_verdict_is_by_l1(v))
         return m->head.number <= v->head.number ? POSITION_BELOW_ORPHANED : classify_discarded_height(index, m);

@@ -9,11 +9,15 @@ static bool is_indexed_origin(const struct block_index *index, const struct bloc
     return block_index_epoch_by_origin(index, l1_block) != NULL;
 }
 
-/* Returns whether this view of L1 contains the L1 origin of epoch `e`. A view that contains a later origin of the
- * committed chain also contains the earlier ones. */
-static bool view_confirms(const struct block_index *index, const struct l1_view *view, const struct epoch *e)
+/* Returns whether this view of the member `m` contains the L1 origin of epoch `e`. A view that contains a later origin
+ * of the committed chain also contains the earlier ones. So does a view that contains the origin of a descendant of the
+ * consensus head, which a member looks up while its op-node is on discarded blocks. */
+static bool view_confirms(const struct block_index *index, const struct member_report *m, const struct l1_view *view,
+                          const struct epoch *e)
 {
-    return view->confirmed.number >= e->origin.number && is_indexed_origin(index, &view->confirmed);
+    const bool has_descendant =
+        block_id_equal(&view->confirmed, &m->origin) && block_id_equal(&m->facts.ancestor, block_index_head(index));
+    return view->confirmed.number >= e->origin.number && (has_descendant || is_indexed_origin(index, &view->confirmed));
 }
 
 /* Returns whether this view of L1 is at least two blocks behind the highest L1 block known to the cluster. One block is
@@ -40,7 +44,7 @@ static const struct l1_view *view_of(const struct head_input *in, const struct m
     const struct l1_view *endpoint = member_reports_endpoint(in->members, m);
     if (endpoint == NULL)
         return &m->facts.node_l1;
-    const bool confirms = view_confirms(in->block_index, endpoint, e);
+    const bool confirms = view_confirms(in->block_index, m, endpoint, e);
     if (confirms && is_between_checks(in, m))
         return endpoint;
     if (is_stuck(in, endpoint))
@@ -52,7 +56,7 @@ static const struct l1_view *view_of(const struct head_input *in, const struct m
 
 static bool member_confirms(const struct head_input *in, const struct member_report *m, const struct epoch *e)
 {
-    return view_confirms(in->block_index, view_of(in, m, e), e);
+    return view_confirms(in->block_index, m, view_of(in, m, e), e);
 }
 
 /* Returns the epoch that begins directly after `block`, or NULL if none does or if `block` is not indexed. */
@@ -214,7 +218,7 @@ void l1_evidence_by_sequencer(const struct head_input *in, const struct member_r
     for (unsigned i = 0; i < in->members->count; i++) {
         const struct member_report *m = &in->members->of[i];
         const struct l1_view *view = view_of(in, m, e);
-        if (view_confirms(in->block_index, view, e)) {
+        if (view_confirms(in->block_index, m, view, e)) {
             /* This member's view of L1 contains the origin that the sequencer has abandoned. If the member also has a
              * higher L1 head than the sequencer, the sequencer may be on an outdated L1 fork. */
             if (m->counts_for_quorum && view->head.number > own_view->head.number)
@@ -297,7 +301,23 @@ bool l1_evidence_shows_orphaned(const struct head_input *in, const struct member
         return false;
     const struct l1_view *view = view_of(in, m, e);
     const struct epoch *orphaned = block_index_epoch_by_origin(in->block_index, &view->replaced);
-    return orphaned != NULL && orphaned->first <= number && !is_stuck(in, view);
+    if (orphaned == NULL || orphaned->first > number || is_stuck(in, view))
+        return false;
+    /* A second reorg may orphan only the later replacements. That is no sign that L1 has returned to its old branch. */
+    const struct block_id below = {.number = orphaned->first - 1};
+    return block_index_discarded_hash(in->block_index, below.number) == NULL &&
+           block_index_discard_reason_by_height(in->block_index, &below) == REWIND_NONE;
+}
+
+bool l1_evidence_has_own_origin(const struct head_input *in, const struct member_report *m)
+{
+    if (is_indexed_origin(in->block_index, &m->origin))
+        return true;
+    /* op-node may not have noticed a reorg that the member's --l1.rpc has proven, so its view is no fallback. */
+    const struct l1_view *view =
+        m->facts.endpoint_state == L1_ENDPOINT_NONE ? &m->facts.node_l1 : member_reports_endpoint(in->members, m);
+    return view != NULL && hash_is_known(m->origin.hash) && block_id_equal(&view->confirmed, &m->origin) &&
+           !is_stuck(in, view);
 }
 
 bool l1_evidence_lacks_next_origin(const struct head_input *in, const struct member_report *m)

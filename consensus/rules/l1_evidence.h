@@ -55,8 +55,11 @@ bool l1_evidence_lacks_next_origin(const struct head_input *in, const struct mem
 /* Returns whether the member's op-node has rewound, still has the target of that rewind as its head, and an L1 reorg
  * could explain the rewind. */
 bool l1_evidence_may_explain_rewind(const struct head_input *in, const struct member_report *member);
-/* Returns whether the member sees that block `number` is orphaned: its view of L1 is up to date, and has another block
- * in place of that block's L1 origin or of an earlier origin. */
+/* Returns whether the member sees that the blocks which replaced discarded ones are orphaned, from the first of them up
+ * to block `number`: its view of L1 is up to date, and has another block in place of the first one's L1 origin. */
 bool l1_evidence_shows_orphaned(const struct head_input *in, const struct member_report *member, uint64_t number);
+/* Returns whether the L1 origin of the member's unsafe head is an origin of the committed chain, or is in the member's
+ * up-to-date view of L1. */
+bool l1_evidence_has_own_origin(const struct head_input *in, const struct member_report *member);
 
 #endif

@@ -30,6 +30,7 @@ struct member_report {
     /* The timestamp of the newest L1 block at the member's --l1.rpc, or 0 if it is not reported. */
     uint64_t endpoint_timestamp;
     struct derivation_report derivation;
+    struct branch_report branch;
     /* The oldest block whose payload the member may still retain. The value is 0 if the member runs an older release
      * that reports neither this field nor `derivation`. */
     uint64_t retained_from;

@@ -1,6 +1,7 @@
 #include "consensus/rules/validate_head_move.h"
 
 #include "consensus/rules/l1_evidence.h"
+#include "consensus/rules/undo_rewind.h"
 #include "shared/base/err.h"
 #include "shared/base/min_max.h"
 
@@ -39,89 +40,43 @@ static struct block_id indexed_block(const struct block_index *index, uint64_t n
 
 /* ---- Rules that discard blocks ---- */
 
-static enum rewind_reason find_discard_reason(const struct block_index *index, const struct block_id *block)
+/* Returns whether the member's op-node has the consensus head, or may have it because its ancestry is not known yet. */
+static bool may_have_head(const struct head_input *in, const struct member_report *m)
 {
-    const enum rewind_reason discard_reason = block_index_discard_reason(index, block);
-    return discard_reason != REWIND_NONE ? discard_reason : block_index_discard_reason_by_height(index, block);
+    const struct block_id *head = block_index_head(in->block_index);
+    if (block_id_equal(&m->head, head) || block_id_equal(&m->facts.ancestor, head))
+        return true;
+    return member_has_live_node(m) && m->head.number > head->number && m->facts.ancestor.number != head->number;
 }
 
-/* Returns whether the op-node of a voter that counts towards a quorum is on an indexed block. Such an op-node can
- * continue the committed chain, so the cluster must not return to discarded blocks. */
-static bool is_any_on_chain(const struct head_input *in)
-{
-    for (const struct member_report *m = in->members->of; m < in->members->of + in->members->count; m++)
-        if (m->counts_for_quorum && m->is_node_up && block_index_has(in->block_index, &m->head))
-            return true;
-    return false;
-}
-
-/* Returns the members whose op-node has derived from an L1 block that appeared during the current stall. Only those
- * members may attest that a discarded block is safe, because their derivation would have noticed an L1 reorg.
+/* Fills in a verdict that rewinds to the parent of the consensus head, if the member knows that the head's commit has
+ * failed, and op-nodes have another child of that parent. The rules for descendants can then adopt their branch.
  *
- * Without this check, the following sequence would discard good blocks. L1 reorgs, and the cluster rewinds. One node
- * builds replacement blocks, and then restarts. The other op-nodes have not noticed the reorg yet, and form a quorum
- * that reports a discarded block as safe. The cluster adopts that block, and so discards the replacements.
- *
- * In follow mode, an op-node even keeps its old safe head until the replacements are batched. The caller therefore also
- * requires a long stall. */
-static member_set find_up_to_date(const struct head_input *in)
+ * This is how an override usually ends. The quorum is lost during a commit, op-node builds another block at that height
+ * under the override, and the failed entry is committed when the quorum returns. */
+static void rule_failed_commit(const struct head_input *in, const struct member_report *m, struct head_verdict *v)
 {
-    member_set set = 0;
+    const struct block_id *head = block_index_head(in->block_index);
+    const struct block_id parent = indexed_block(in->block_index, head->number - 1);
+    const bool has_failed = m->is_recent && m->branch.failed_index != 0 && block_id_equal(&m->unacknowledged, head);
+    if (!has_failed || !hash_is_known(parent.hash))
+        return;
     for (unsigned i = 0; i < in->members->count; i++)
-        if (member_has_derived_past(in->members, &in->members->of[i], in->stall_l1))
-            member_set_add(&set, i);
-    return set;
-}
-
-/* Returns whether the member's safe block was discarded after an L1 reorg, although the L1 origin of the member's
- * unsafe head is also an origin of the committed chain. This happens if L1 returned to its old branch before the
- * replacement blocks were built. The discarded blocks and their replacements then have the same origins, so neither are
- * orphaned. The discarded blocks are already safe, so the cluster may return to them. */
-static bool is_safe_on_shared_origins(const struct head_input *in, const struct member_report *m)
-{
-    return block_index_epoch_by_origin(in->block_index, &m->origin) != NULL &&
-           block_index_discard_reason(in->block_index, &m->derived) == REWIND_L1_REORG;
-}
-
-/* Returns whether the committed block at height `number` may be discarded in favour of an older branch that the cluster
- * had discarded before. `contradicting` holds the members whose safe block is on that older branch.
- *
- * A quorum of such members is not enough in follow mode. If the only op-node with the committed blocks is down, those
- * blocks are never batched, so the other op-nodes keep their orphaned safe head indefinitely. One of these must also
- * hold: a voter sees that the committed block is orphaned, both branches have the same L1 origins, or every op-node is
- * on the older branch, including the one that built the committed block. */
-static bool may_discard_replacement(const struct head_input *in, uint64_t number, member_set contradicting)
-{
-    bool is_unanimous = true;
+        if (may_have_head(in, &in->members->of[i]))
+            return;
     for (unsigned i = 0; i < in->members->count; i++) {
-        const struct member_report *m = &in->members->of[i];
-        const bool contradicts = member_set_has(contradicting, i);
-        if (m->counts_for_quorum && l1_evidence_shows_orphaned(in, m, number))
-            return true;
-        if (m->counts_for_quorum && contradicts && is_safe_on_shared_origins(in, m))
-            return true;
-        if (!contradicts && !m->is_witness && !m->is_placeholder)
-            is_unanimous = false;
+        const struct member_report *other = &in->members->of[i];
+        const struct block_id *sibling = &other->facts.ancestor;
+        const member_set reporters = REPORTERS(in->members, facts.ancestor, sibling);
+        if (sibling->number != head->number || memcmp(other->branch.ancestor_parent, parent.hash, HASH_SIZE) != 0 ||
+            !member_reports_have_quorum(in->members, reporters))
+            continue;
+        *v = (struct head_verdict){.evidence = {.kind = EVIDENCE_FAILED_COMMIT, .lost = *head, .found = *sibling},
+                                   .reason = REWIND_MAJORITY,
+                                   .head = parent,
+                                   .attesting_voters = reporters,
+                                   .must_wait = m->applied_index < in->last_index};
     }
-    return is_unanimous;
-}
-
-/* Returns which of the `reporters` may attest to `safe`, a block that they report as safe although the cluster has
- * discarded it. Adopting that block would discard the committed blocks that replaced it, including the one at height
- * `number`. */
-static member_set filter_for_discarded(const struct head_input *in, const struct block_id *safe, uint64_t number,
-                                       member_set reporters)
-{
-    /* After a rewind to below the block index, discarded blocks are known only by height, so a block that was newly
-     * derived from L1 can look discarded too. may_discard_replacement() can require that all op-nodes agree, and one
-     * unreachable member must not prevent the adoption of such a new block. That check therefore applies only if `safe`
-     * is known by its hash to be discarded. */
-    const bool is_known_by_hash = block_index_discard_reason(in->block_index, safe) != REWIND_NONE;
-    if (is_known_by_hash && !may_discard_replacement(in, number, reporters))
-        return 0;
-    if (is_any_on_chain(in) || !in->is_long_stall)
-        return 0;
-    return reporters & find_up_to_date(in);
 }
 
 /* Fills in a verdict that adopts the member's safe block, if that block is on another branch than the committed chain.
@@ -143,8 +98,7 @@ static void rule_derived(const struct head_input *in, const struct member_report
                                .attesting_voters = REPORTERS(in->members, derived, safe)};
     if (is_above_head)
         v->attesting_voters &= REPORTERS(in->members, facts.ancestor, reported);
-    if (find_discard_reason(in->block_index, safe) != REWIND_NONE)
-        v->attesting_voters = filter_for_discarded(in, safe, indexed.number, v->attesting_voters);
+    v->attesting_voters &= undo_rewind_allow_safe_block(in, safe, indexed.number);
 }
 
 static void rule_bad_hash(const struct head_input *in, const struct member_report *m, struct head_verdict *v)
@@ -173,17 +127,6 @@ static void rule_refused(const struct head_input *in, const struct member_report
 
 /* ---- Rules that adopt a descendant ---- */
 
-/* Returns whether a discarded descendant of the consensus head may be adopted again, which loses no block but undoes a
- * rewind. This is refused while any voter's op-node is on the committed chain. Unless an operator ordered the rewind,
- * the chain must also have been stalled for LIMIT_READOPT_MS, which gives the op-nodes time to leave the discarded
- * blocks. */
-static bool may_readopt(const struct head_input *in, enum rewind_reason discard_reason)
-{
-    if (is_any_on_chain(in))
-        return false;
-    return discard_reason == REWIND_OPERATOR || in->is_long_stall;
-}
-
 /* Fills in a verdict that adopts `block`, if that block is above the consensus head. `reporters` are the members that
  * have the block. Such a member attests only if its op-node's chain also contains the consensus head. */
 static void find_descendant(const struct head_input *in, const struct block_id *block, member_set reporters,
@@ -192,9 +135,7 @@ static void find_descendant(const struct head_input *in, const struct block_id *
     const struct block_id *head = block_index_head(in->block_index);
     if (block->number <= head->number)
         return;
-    const enum rewind_reason discard_reason = find_discard_reason(in->block_index, block);
-    if (discard_reason != REWIND_NONE && !may_readopt(in, discard_reason))
-        return;
+    reporters &= undo_rewind_allow_descendant(in, block);
     *v = (struct head_verdict){.evidence = {.kind = EVIDENCE_DESCENDS, .found = *block},
                                .reason = REWIND_MAJORITY,
                                .head = *block,
@@ -265,9 +206,15 @@ static void validate_request(const struct head_input *in, struct head_verdict *v
 static void apply_rules(const struct head_input *in, struct head_verdict *v)
 {
     /* The rules are tried in this order, and the first verdict that a quorum attests to is the result. */
-    static const rule_fn RULES[] = {
-        l1_evidence_by_hash, l1_evidence_by_sequencer, l1_evidence_below_index, rule_derived, rule_bad_hash,
-        rule_refused,        rule_higher_head,         rule_higher_safe_head};
+    static const rule_fn RULES[] = {l1_evidence_by_hash,
+                                    l1_evidence_by_sequencer,
+                                    l1_evidence_below_index,
+                                    rule_failed_commit,
+                                    rule_derived,
+                                    rule_bad_hash,
+                                    rule_refused,
+                                    rule_higher_head,
+                                    rule_higher_safe_head};
     const bool has_head = block_index_head(in->block_index) != NULL;
     for (size_t i = 0; has_head && i < sizeof RULES / sizeof RULES[0]; i++) {
         for (const struct member_report *m = in->members->of; m < in->members->of + in->members->count; m++) {

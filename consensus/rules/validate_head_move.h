@@ -11,6 +11,7 @@
  *   evidence             what each attesting voter reports                  the new head
  *   L1_HASH, NEW_ORIGIN  an L1 origin was reorged out (l1_evidence.h)       the block before the orphaned ones
  *     and REWOUND
+ *   FAILED_COMMIT        the same other child of the head's parent          that parent
  *   DERIVED              the same safe block, on another branch             that safe block
  *   BAD_HASH             a committed block's hash does not match its body   the parent of that block
  *   REFUSED              its op-node rejects the block after its own head   that op-node's head
@@ -19,11 +20,12 @@
  * REFUSED does not prove that the block is invalid, because it only means that op-nodes which are still deriving have
  * not imported a replayed block in time. The leader therefore acts on it only with --raft.drop-refused-blocks.
  *
+ * FAILED_COMMIT discards no acknowledged block. It applies only if the member that proposed the consensus head knows
+ * that no commit call for it has succeeded (acknowledgements.h), and no op-node has that block.
+ *
  * After a rewind, slow op-nodes still report the discarded blocks, which look like DERIVED or DESCENDS evidence.
  * Following them would undo the rewind and discard the replacement blocks. Yet L1 can really return to its old branch.
- * The DERIVED and DESCENDS rules therefore accept a discarded block only if no voter reports a running op-node on the
- * committed chain. An unreachable voter may have such an op-node, so validate_head_move.c adds further conditions for
- * each rule.
+ * undo_rewind.h has the further conditions that those two rules apply to a discarded block.
  *
  * An operator's adopt-head needs no quorum of reports, but some member must report the block as its unsafe head. If
  * there is a consensus head, the block must be known to descend from it, unless the operator passes --force or the
@@ -48,11 +50,8 @@ struct head_input {
     const struct block_index *block_index;
     const struct member_reports *members;
     struct rebuilt_block rebuilt;
-    /* Whether the consensus head has been unchanged for longer than op-node needs to notice an L1 reorg. A long stall
-     * never justifies a move by itself. It only shows that an op-node which is still on discarded blocks is not merely
-     * slow. */
-    bool is_long_stall;
-    uint64_t stall_l1; /* The highest L1 head of any op-node at the start of the stall, or 0 without a stall. */
+    uint64_t last_index; /* The index of this node's last log entry. */
+    uint64_t stall_l1;   /* The highest L1 head of any op-node at the start of the stall, or 0 without a stall. */
     const struct block_id *requested_head; /* The head that an operator wants adopted, or NULL. */
     bool is_forced; /* The request may discard blocks, because it has --force or follows the recovery advice. */
 };
@@ -65,8 +64,9 @@ struct head_verdict {
     bool keeps_history;
     member_set attesting_voters;
     /* The caller must not act on the verdict yet. For evidence of an L1 reorg, this means that the attesting voters
-     * lack the newest L1 head, so they may be on an abandoned L1 fork. For a rejected adopt-head, it means that the
-     * requested block's ancestry is not known yet, so a retry may succeed. */
+     * lack the newest L1 head, so they may be on an abandoned L1 fork. For a failed commit, it means that the
+     * proposer has not applied the whole log, whose last entries may acknowledge the block. For a rejected adopt-head,
+     * it means that the requested block's ancestry is not known yet, so a retry may succeed. */
     bool must_wait;
     int rc; /* The error code if an operator's adopt-head is rejected, otherwise 0. `text` explains it. */
     char text[TEXT_SIZE];

@@ -19,6 +19,7 @@ void acknowledgements_add(struct acknowledgements *a, uint64_t term, const uint8
         /* The new block takes the oldest slot. The block that was in that slot is no longer tracked, and so counts as
          * acknowledged. */
         a->blocks[a->next].waiting = 0;
+        a->blocks[a->next].may_be_gossiped = false;
         a->blocks[a->next].state = ACK_PENDING;
         memcpy(a->blocks[a->next].hash, hash, HASH_SIZE);
         a->next = (a->next + 1) % ACKNOWLEDGEMENTS_MAX;
@@ -55,4 +56,33 @@ enum acknowledgement acknowledgements_get(const struct acknowledgements *a, uint
 {
     unsigned i = find(a, term, hash);
     return i < ACKNOWLEDGEMENTS_MAX ? a->blocks[i].state : ACK_YES;
+}
+
+void acknowledgements_note_gossip(struct acknowledgements *a, const uint8_t hash[HASH_SIZE])
+{
+    unsigned i = find(a, a->term, hash);
+    if (i < ACKNOWLEDGEMENTS_MAX)
+        a->blocks[i].may_be_gossiped = true;
+}
+
+void acknowledgements_note_head(struct acknowledgements *a, uint64_t index, uint64_t term)
+{
+    a->head_index = term == a->term ? index : 0;
+}
+
+void acknowledgements_note_entry(struct acknowledgements *a, uint64_t term, bool is_commit_barrier)
+{
+    /* The barrier with which libraft opens a term looks like that of a commit. But the first entry of a term never
+     * answers a commit call, because a leader accepts none until it has applied an entry of its term. */
+    if (is_commit_barrier && term != a->term && term == a->applied_term)
+        a->head_index = 0;
+    a->applied_term = term;
+}
+
+uint64_t acknowledgements_find_failed(const struct acknowledgements *a, const uint8_t hash[HASH_SIZE])
+{
+    unsigned i = find(a, a->term, hash);
+    if (i == ACKNOWLEDGEMENTS_MAX || a->blocks[i].state != ACK_NEVER || a->blocks[i].may_be_gossiped)
+        return 0;
+    return a->head_index;
 }

@@ -1,6 +1,12 @@
 /* Tracks which proposed blocks were never acknowledged to op-node. op-node gossips a block only after its commit call
  * has succeeded, so an unacknowledged block can be replaced without an unsafe reorg. Only the leader that proposed a
- * block has this information, and only during the same term. Every other block counts as acknowledged. */
+ * block has this information, which a restart erases. Every other block counts as acknowledged.
+ *
+ * During the block's term, the proposer answers every commit call itself. Afterwards, any later leader can acknowledge
+ * the block when an op-node retries its commit. That leader must first commit a barrier (driver_commit_barrier()),
+ * which the proposer applies like any other entry. The proposer therefore knows that the consensus head is still
+ * unacknowledged for as long as its own entry set that head, and it has applied no such barrier of another term since.
+ * The knowledge covers only the entries that the proposer has applied. tests/model/failed_commit.pml checks this. */
 #ifndef OC_CONSENSUS_STATE_ACKNOWLEDGEMENTS_H
 #define OC_CONSENSUS_STATE_ACKNOWLEDGEMENTS_H
 
@@ -17,10 +23,15 @@ enum acknowledgement {
 struct acknowledgements {
     uint64_t term;
     unsigned next;
+    /* The entry of `term` that set the consensus head, or 0 if another did, or if a later leader may have acknowledged
+     * the head. */
+    uint64_t head_index;
+    uint64_t applied_term; /* The term of the last applied entry. */
     struct {
         uint8_t hash[HASH_SIZE];
         enum acknowledgement state;
-        unsigned waiting; /* The number of unanswered commit calls. */
+        unsigned waiting;     /* The number of unanswered commit calls. */
+        bool may_be_gossiped; /* The client may gossip the block even if its commit fails. */
     } blocks[ACKNOWLEDGEMENTS_MAX];
 };
 
@@ -34,5 +45,15 @@ void acknowledgements_add_caller(struct acknowledgements *a, uint64_t term, cons
 void acknowledgements_answer(struct acknowledgements *a, uint64_t term, const uint8_t hash[HASH_SIZE], bool success);
 enum acknowledgement acknowledgements_get(const struct acknowledgements *a, uint64_t term,
                                           const uint8_t hash[HASH_SIZE]);
+
+/* Records that the client which submitted a tracked block may gossip it whatever the result, as kona-node does. */
+void acknowledgements_note_gossip(struct acknowledgements *a, const uint8_t hash[HASH_SIZE]);
+/* Records that the applied entry with this index and term has changed the consensus head. For a snapshot, pass 0. */
+void acknowledgements_note_head(struct acknowledgements *a, uint64_t index, uint64_t term);
+/* Call this function for each applied entry. `is_commit_barrier` is the result of driver_is_commit_barrier(). */
+void acknowledgements_note_entry(struct acknowledgements *a, uint64_t term, bool is_commit_barrier);
+/* Returns the index of the entry that holds the consensus head `hash`, if it is certain that the block's commit has
+ * failed and that it was not gossiped. Otherwise returns 0. */
+uint64_t acknowledgements_find_failed(const struct acknowledgements *a, const uint8_t hash[HASH_SIZE]);
 
 #endif

@@ -264,8 +264,10 @@ void monitor_on_round(void *ctx, enum round_kind kind, const struct round_facts 
         monitor_apply_status(m, &f->status, now_ns);
     if (f->check.sync.ok) {
         h->status_ns = m->round_begun_ns;
-        if (block_id_equal(&h->unsafe_head, &f->status.unsafe_head))
+        if (block_id_equal(&h->unsafe_head, &f->status.unsafe_head)) {
             h->facts.ancestor = f->ancestor;
+            memcpy(h->ancestor_parent, f->ancestor_parent, HASH_SIZE);
+        }
     } else { /* op-node gave no status, so it may be restarting. Its execution client may lose blocks meanwhile. */
         m->facts.may_have_lost_blocks = true;
         monitor_invalidate_identity(m);

@@ -217,6 +217,8 @@ static void on_answer(void *ctx, const struct rpc_answer *a)
         break;
     case CALL_ANCESTOR:
         (void)rpc_read_block(a, &f->ancestor);
+        if (hash_is_known(f->ancestor.hash))
+            (void)rpc_get_hash(cJSON_GetObjectItemCaseSensitive(a->result, "parentHash"), f->ancestor_parent);
         break;
     case CALL_COUNT:
     default:

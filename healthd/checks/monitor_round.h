@@ -66,6 +66,7 @@ struct round_facts {
     struct hard_fork unknown_fork;
     uint64_t node_id;
     struct block_id ancestor;
+    uint8_t ancestor_parent[HASH_SIZE];
 };
 
 struct round;

@@ -85,18 +85,25 @@ static void check_missing_blocks(struct doctor_report *r, const struct conductor
                    s->majority_head.number + 1, head);
 }
 
+static const char *explain_rejection(const struct conductor_status *s)
+{
+    if (s->majority_head.is_known)
+        return "read their logs. If they are only slow, wait. If they call the block invalid, compare the clients' "
+               "versions. Only if the leader's clients are at fault, look at conductorctl adopt-head majority "
+               "--dry-run, and repeat it without --dry-run";
+    if (s->recovery.from_l1 == NODE_YES)
+        return "wait until they derive the block, or repair their execution clients: its batch is already on L1";
+    return "run doctor on the leader, or check on a replica whether the block is safe: below feature level 5, a "
+           "restart forgets that. See 'Invalid block' in emergencies.md";
+}
+
 static void report_rejected_block(struct doctor_report *r, const struct conductor_status *s)
 {
     char names[200] = "";
     FOR_EACH_MEMBER (m, s)
         if (m->readiness == READY_REJECTS_BLOCK)
             phrase_list(names, sizeof names, ", ", m->id);
-    doctor_add(r, DOCTOR_ERROR, FINDING_BLOCK_REJECTED,
-               s->majority_head.is_known
-                   ? "read their logs. If they are only slow, wait. If they call the block invalid, compare the "
-                     "clients' versions. Only if the leader's clients are at fault, look at conductorctl adopt-head "
-                     "majority --dry-run, and repeat it without --dry-run"
-                   : "wait until they derive the block, or repair their execution clients: its batch is already on L1",
+    doctor_add(r, DOCTOR_ERROR, FINDING_BLOCK_REJECTED, explain_rejection(s),
                "most op-nodes reject block %" PRIu64 " (%s), so they cannot take over: %s. If you rewind: %s",
                s->refused_block.number, s->refused_block.hash, names, cost_of(s));
 }
@@ -118,10 +125,29 @@ static void report_unproven_reorg(struct doctor_report *r, const struct conducto
                s->consensus_head.number, s->unproven.number, cost_of(s));
 }
 
+static void report_other_branch(struct doctor_report *r, const struct conductor_status *s)
+{
+    const struct status_block *head = &s->recovery.head;
+    char fix[DOCTOR_FIX_SIZE];
+    snprintf(fix, sizeof fix,
+             "if a node that has the committed blocks is down, start it. If L1 no longer has the L1 origin of the "
+             "op-nodes' head, restart the op-nodes. Only if their blocks are the ones to keep, look at conductorctl "
+             "adopt-head %" PRIu64 " %.66s --force --dry-run, and repeat it without --dry-run. See 'All op-nodes on "
+             "another branch' in emergencies.md",
+             head->number, head->hash);
+    doctor_add(r, DOCTOR_ERROR, FINDING_OP_NODES_DIVERGED, fix,
+               "the chain is stalled at block %" PRIu64
+               ": the voters' op-nodes are on another branch, at block %" PRIu64
+               ", and no evidence permits the cluster to follow them. If you adopt that block: %s",
+               s->consensus_head.number, head->number, cost_of(s));
+}
+
 void doctor_check_recovery(struct doctor_report *r, const struct conductor_status *s)
 {
     if (s->unproven.is_known)
         report_unproven_reorg(r, s);
+    if (s->recovery.state == RECOVERY_DIVERGED)
+        report_other_branch(r, s);
     if (s->refused_block.is_known)
         report_rejected_block(r, s);
     else

@@ -57,11 +57,9 @@ static const char *const endpoint_states[] = {[L1_ENDPOINT_NONE] = "none",
                                               [L1_ENDPOINT_UNREACHABLE] = "silent",
                                               [L1_ENDPOINT_OTHER_CHAIN] = "other_chain",
                                               [L1_ENDPOINT_OK] = "answers"};
-static const char *const recovery_states[] = {[RECOVERY_CATCHING_UP] = "catching_up",
-                                              [RECOVERY_STUCK] = "stuck",
-                                              [RECOVERY_LOST] = "lost",
-                                              [RECOVERY_REFUSED] = "refused",
-                                              [RECOVERY_UNPROVEN] = "unproven"};
+static const char *const recovery_states[] = {
+    [RECOVERY_CATCHING_UP] = "catching_up", [RECOVERY_STUCK] = "stuck",       [RECOVERY_LOST] = "lost",
+    [RECOVERY_REFUSED] = "refused",         [RECOVERY_UNPROVEN] = "unproven", [RECOVERY_DIVERGED] = "diverged"};
 static const char *const gossip_states[] = {
     [GOSSIP_UNKNOWN] = "unknown", [GOSSIP_RECEIVED] = "received", [GOSSIP_MISSING] = "missing"};
 

@@ -69,6 +69,9 @@ static void describe_evidence(const struct event_record *r, char *ret, size_t si
     case EVIDENCE_OPERATOR:
         snprintf(ret, size, "an operator chose this head");
         return;
+    case EVIDENCE_FAILED_COMMIT:
+        snprintf(ret, size, "the commit of block %" PRIu64 " failed, and the op-nodes have another in its place", lost);
+        return;
     case EVIDENCE_DESCENDS:
         snprintf(ret, size, "block %" PRIu64 " builds on the consensus head", found);
         return;

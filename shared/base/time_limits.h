@@ -103,9 +103,6 @@ static inline uint64_t limit_health_age_ms(const struct base_intervals *p)
 /* An op-node's rewind counts as evidence of an L1 reorg for this long. That leaves time for two other nodes, one after
  * the other, to become the leader, notice the reorg and rewind too. */
 #define LIMIT_REWIND_EVIDENCE_MS (4 * LIMIT_L1_NOTICE_MS)
-/* Blocks that a rewind has discarded can be adopted again only after a stall of this length. During a shorter stall, an
- * op-node that is still on those blocks may simply not have noticed the L1 reorg yet. */
-#define LIMIT_READOPT_MS (2 * LIMIT_L1_NOTICE_MS)
 /* Once a stall has lasted this long, consensus examines the op-nodes' heads for its cause, and may adopt a higher head
  * that a quorum reports. A leader then also accepts a transfer target whose op-node has diverged from the committed
  * chain. */

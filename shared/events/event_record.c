@@ -45,9 +45,15 @@ bool event_has_evidence(const struct event_record *r)
 const char *event_evidence_name(const struct event_record *r)
 {
     static const char *const names[EVIDENCE_KIND_COUNT] = {
-        [EVIDENCE_L1_HASH] = "l1_hash",   [EVIDENCE_NEW_ORIGIN] = "new_origin", [EVIDENCE_REWOUND] = "went_back",
-        [EVIDENCE_DERIVED] = "derived",   [EVIDENCE_BAD_HASH] = "bad_hash",     [EVIDENCE_REFUSED] = "refused",
-        [EVIDENCE_OPERATOR] = "operator", [EVIDENCE_DESCENDS] = "descends",
+        [EVIDENCE_L1_HASH] = "l1_hash",
+        [EVIDENCE_NEW_ORIGIN] = "new_origin",
+        [EVIDENCE_REWOUND] = "went_back",
+        [EVIDENCE_DERIVED] = "derived",
+        [EVIDENCE_BAD_HASH] = "bad_hash",
+        [EVIDENCE_REFUSED] = "refused",
+        [EVIDENCE_OPERATOR] = "operator",
+        [EVIDENCE_DESCENDS] = "descends",
+        [EVIDENCE_FAILED_COMMIT] = "failed_commit",
     };
     return r->code > 0 && r->code < EVIDENCE_KIND_COUNT ? names[r->code] : "unknown";
 }

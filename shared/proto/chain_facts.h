@@ -90,6 +90,16 @@ struct derivation_report {
     uint64_t current_l1; /* The L1 block being derived, or 0 while op-node resets or its execution client syncs. */
 };
 
+/* What a member knows about an op-node on another branch than the committed chain. Consensus sets all fields but the
+ * first. */
+struct branch_report {
+    uint8_t ancestor_parent[HASH_SIZE]; /* The parent hash of chain_facts.ancestor. */
+    struct block_id rederived;          /* A discarded block that op-node has derived anew (undo_rewind.h). */
+    /* The index of the log entry that holds msg_status_report.unacknowledged. Release 0.3.0 sends only the block, and
+     * does so even if a later leader has acknowledged it. */
+    uint64_t failed_index;
+};
+
 /* Further details about --l1.rpc: the timestamp of its head, and whether it is rate-limited. */
 struct endpoint_report {
     uint64_t head_timestamp;
@@ -174,6 +184,8 @@ enum evidence_kind {
     EVIDENCE_REFUSED,  /* A quorum rejects the block `lost`, and --raft.drop-refused-blocks is set. */
     EVIDENCE_OPERATOR,
     EVIDENCE_DESCENDS, /* The block `found` descends from the consensus head, so nothing is discarded. */
+    /* The commit of the block `lost` failed, and a quorum has the block `found` in its place. */
+    EVIDENCE_FAILED_COMMIT,
     EVIDENCE_KIND_COUNT
 };
 
@@ -196,10 +208,10 @@ enum head_position {
     POSITION_REWOUND_BELOW_INDEX,
     POSITION_BELOW_ORPHANED, /* op-node has left the orphaned blocks, but consensus has not discarded them yet. */
     POSITION_ON_ORPHANED,    /* op-node is on an orphaned block that consensus has not discarded yet. */
-    /* op-node is on a block that was discarded because of an L1 reorg, or because a quorum's op-nodes have other blocks
-     * in its place (REWIND_L1_REORG or REWIND_MAJORITY). */
+    /* op-node is on a discarded block that L1 may contradict. The block was discarded because of an L1 reorg, because a
+     * quorum's op-nodes have other blocks, or by an operator if the committed chain lacks the block's L1 origin. */
     POSITION_ON_DISCARDED,
-    /* op-node is on another branch, or on a block that was discarded as invalid or by an operator. */
+    /* op-node is on another branch, or on any other discarded block. */
     POSITION_DIVERGED,
 };
 

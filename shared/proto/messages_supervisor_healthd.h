@@ -51,6 +51,7 @@ struct msg_health {
     uint64_t rewind_count;
     struct block_id rewound_from, rewound_to;
     struct chain_facts facts;
+    uint8_t ancestor_parent[HASH_SIZE]; /* The parent hash of facts.ancestor. */
     struct endpoint_report endpoint;
     struct client_report client;
     char text[TEXT_SIZE]; /* Describes the failing check, or is "" if there is none. */

@@ -42,6 +42,7 @@ enum recovery_state {
     RECOVERY_LOST,        /* No block source has the next block. */
     RECOVERY_REFUSED,     /* A quorum's op-nodes reject a block. */
     RECOVERY_UNPROVEN,    /* L1 may have reorged, but no quorum can confirm the reorg. */
+    RECOVERY_DIVERGED,    /* All voters' op-nodes are on other branches, and no evidence permits adopting one. */
     RECOVERY_STATE_COUNT
 };
 

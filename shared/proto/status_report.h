@@ -63,11 +63,12 @@ struct msg_status_report {
      * retained files are still being read, the first is the oldest block that they might hold. Consensus sets both
      * fields. */
     uint64_t retained_from, applied_index;
-    /* The consensus head, if the sender proposed that block but never acknowledged it to op-node. Consensus sets this
-     * field. */
+    /* The consensus head, if the sender proposed that block and knows that no member has acknowledged it. Consensus
+     * sets this field. */
     struct block_id unacknowledged;
     struct failover_report failover;
     struct endpoint_report endpoint;
+    struct branch_report branch;
     /* The remaining fields are only for the local consensus worker, and are not sent to peers. */
     uint64_t saw_halt_by_pausing; /* The supervisor saw all voters paused, and then saw the sequencer stop. */
     uint64_t campaigns_later;     /* This node delays its campaign, so that healthier voters campaign first. */
@@ -78,6 +79,7 @@ struct msg_status_report {
     /* op-node has rewound to `rewound_to` under two different L1 heads, which is stronger evidence of an L1 reorg than
      * a single rewind. */
     uint64_t is_rewind_repeated;
+    uint64_t commits_first; /* op-node is known to gossip no block whose commit has failed (QUIRK_COMMITS_FIRST). */
 };
 
 /* Returns the pause state of the report's sender. Earlier releases send none, so it is inferred from the other fields.

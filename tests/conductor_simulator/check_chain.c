@@ -53,6 +53,7 @@ static void check_discarded(struct host *h, const struct proposal *p, uint32_t b
     struct sim_block *b = &w->blocks[block];
     bool is_acked = w->acked_at[b->id.number] == block;
     b->was_discarded = true;
+    b->was_discarded_by_operator = p->reason == REWIND_OPERATOR;
     b->was_always_good = block_was_always_good(w, block, since_ms);
     if (b->was_fed && p->kind == PROPOSAL_REPLACE && b->was_always_good)
         world_fail(w, "%s replaces block %" PRIu64 ", which a follower was given", h->options.server_id, b->id.number);
@@ -63,6 +64,24 @@ static void check_discarded(struct host *h, const struct proposal *p, uint32_t b
                    h->options.server_id, b->id.number, p->kind == PROPOSAL_REPLACE ? "by a commit" : "by a move");
     w->acked_at[b->id.number] = 0;
     w->rewinds++;
+}
+
+/* Without an operator, a discarded block returns only if L1 had its origin when that was decided. The exception is the
+ * undo of an operator's head that no op-node has. */
+static void check_returned(struct host *h, const struct proposal *p, uint32_t block, uint64_t since_ms)
+{
+    struct world *w = h->world;
+    const struct sim_block *b = &w->blocks[block];
+    if (!b->was_discarded || b->was_discarded_by_operator || block_is_ancestor(w, block, w->chain_head) ||
+        p->reason == REWIND_OPERATOR || p->evidence.kind == EVIDENCE_OPERATOR)
+        return;
+    for (uint32_t i = w->l1.moment_count; i-- > 0;) {
+        if (l1_has(w, w->l1.moments[i].head, b->origin))
+            return;
+        if (w->l1.moments[i].at_ms <= since_ms)
+            break;
+    }
+    world_fail(w, "%s returns to block %" PRIu64 ", which is still orphaned", h->options.server_id, b->id.number);
 }
 
 static void check_one_cluster(struct host *h)
@@ -106,6 +125,8 @@ void check_head_moved(struct host *h, uint64_t index, struct entry *e)
         world_fail(w, "%s commits block %" PRIu64 " of a sequencer that was started on another head",
                    h->options.server_id, id->number);
     uint64_t since_ms = evidence_since_ms(w, find_proposed_ms(h, index));
+    if (!is_commit)
+        check_returned(h, &p, head, since_ms);
     for (uint32_t old = before; !block_is_ancestor(w, old, head); old = w->blocks[old].parent)
         check_discarded(h, &p, old, since_ms);
     w->chain_head = head;
@@ -116,8 +137,6 @@ void check_head_moved(struct host *h, uint64_t index, struct entry *e)
     }
     if (is_commit && w->last_sent == 0) /* op-batcher has read the older blocks from the first sequencer */
         w->last_sent = w->blocks[head].parent;
-    if (!is_commit && id->number + 1 < w->first_number)
-        w->unseen_number = w->first_number - 1;
     if (!w->has_chain || (!is_commit && (!block_is_ancestor(w, head, before) || id->number < w->first_number)))
         w->first_number = id->number + !is_commit;
     w->has_chain = true;

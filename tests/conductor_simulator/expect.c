@@ -63,25 +63,10 @@ static const char *describe_head(const struct world *w)
     return text;
 }
 
-/* A slow reset is a fault, and ends only by itself. An op-node on blocks that were discarded counts as merely late for
- * a minute, so it takes that long to believe it when L1 has returned to them, or derives a block that may be one of
- * them.
- */
+/* A slow reset is a fault, and ends only by itself. */
 static uint64_t find_end_of_faults(struct world *w, uint64_t begin)
 {
-    for (unsigned i = 0; i < w->host_count; i++) {
-        const struct host *h = &w->hosts[i];
-        uint32_t safe = h->opnode.safe;
-        if (!h->cons.up || !block_is_good(w, h->opnode.head))
-            continue;
-        const bool may_be_old = w->blocks[safe].was_discarded || w->blocks[safe].id.number <= w->unseen_number ||
-                                block_index_discard_reason_by_height(state_block_index(h->node->core.state),
-                                                                     &w->blocks[safe].id) != REWIND_NONE;
-        if (h->cons_page.body.head_position == POSITION_ON_DISCARDED ||
-            (may_be_old && !block_is_ancestor(w, safe, w->chain_head)))
-            w->l1.believed_ms = later(later(begin, w->operator.chose_ms), w->last_acked_ms) + LATE_MS;
-    }
-    begin = later(begin, later(w->l1.believed_ms, w->operator.chose_ms));
+    begin = later(begin, w->operator.chose_ms);
     for (unsigned i = 0; i < w->host_count; i++)
         begin = later(begin, later(w->hosts[i].opnode.slow_until_ms, w->hosts[i].opnode.heavy.busy_until_ms));
     if (truth_head_ms(w) > w->last_acked_ms + w->block_time_ms)

@@ -32,7 +32,6 @@ struct l1 {
     uint32_t count, moment_count;
     uint32_t head, finalized;
     uint32_t former_head; /* before the last reorg; 0: none */
-    uint64_t believed_ms; /* when the conductors must believe that L1 has returned to blocks that they discarded */
     uint32_t fork_head;   /* of a branch that grows, and is never canonical */
     uint64_t fork_until_ms;
     bool is_stable;         /* no reorgs in this run */

@@ -6,7 +6,7 @@
 
 #define ANSWER_MS 5000
 #define STRANDED_MS 10000
-#define RETURNED_MS 70000
+#define RETURNED_MS 20000
 #define CHOICES_MAX 4 /* later ones buy no time, so that a run ends */
 
 static bool can_sequence(const struct host *h)
@@ -180,7 +180,7 @@ static void repair_rejected_starts(struct world *w)
 }
 
 /* L1 has returned to blocks that were discarded, or has derived further ones, and no other op-node can go on. The
- * conductors take them if a majority stands on the same one. While they take that for late, they need a minute, and no
+ * conductors take them if a majority stands on the same one. If they were discarded, that needs evidence, and no
  * op-node on the chain. */
 static bool has_returned(const struct world *w, const struct host *leader)
 {
@@ -200,8 +200,8 @@ static bool has_returned(const struct world *w, const struct host *leader)
            (is_contradicted || !has_majority_on(w, head));
 }
 
-/* The same after replacement blocks were built. No member can see that those are orphaned, so doctor names no block,
- * and docs/reliability.md tells the operator to look for an op-node on the canonical fork. */
+/* The same after replacement blocks were built. Doctor names no block while an op-node is on those, even if that
+ * op-node cannot sequence. */
 static bool has_returned_unnoticed(const struct world *w, const struct host *leader)
 {
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
@@ -209,6 +209,24 @@ static bool has_returned_unnoticed(const struct world *w, const struct host *lea
             return false;
     return w->now_ms > w->last_acked_ms + RETURNED_MS && leader->opnode.up && !block_is_good(w, w->chain_head) &&
            is_unproven(w, &w->blocks[leader->opnode.head].id);
+}
+
+/* Doctor says that all op-nodes are on other branches. The operator looks for one whose blocks L1 accepts, and adopts
+ * them unless that discards a good acknowledged block. Returns all zeros if there is none. */
+static struct block_id find_other_branch(const struct world *w, const struct recovery_advice *advice)
+{
+    struct block_id best = {0};
+    if (advice->state != RECOVERY_DIVERGED || w->now_ms < w->last_acked_ms + RETURNED_MS)
+        return best;
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+        const uint32_t head = h->opnode.head;
+        bool is_harmless = can_sequence(h) && block_is_good(w, head) && !block_is_ancestor(w, head, w->chain_head);
+        for (uint32_t old = w->chain_head; is_harmless && !block_is_ancestor(w, old, head); old = w->blocks[old].parent)
+            is_harmless = w->acked_at[w->blocks[old].id.number] != old || !block_is_good(w, old);
+        if (is_harmless && w->blocks[head].id.number > best.number)
+            best = w->blocks[head].id;
+    }
+    return best;
 }
 
 /* The op-nodes that can sequence are only above or below the operator's choice. The leader asks for adopt-head. */
@@ -273,10 +291,12 @@ void operator_choose_head(struct world *w)
         return;
     }
     const struct recovery_advice *advice = &leader->cons_page.body.recovery;
-    const struct block_id checked = find_unproven(w, advice->head);
+    const struct block_id checked = find_unproven(w, advice->head), other_branch = find_other_branch(w, advice);
     if ((advice->state == RECOVERY_UNPROVEN && hash_is_known(checked.hash)) ||
         (advice->state == RECOVERY_STUCK && is_unproven(w, &checked)))
         operator_adopt_head(leader, &checked, true);
+    else if (hash_is_known(other_branch.hash))
+        operator_adopt_head(leader, &other_branch, true);
     else if (has_returned(w, leader) || has_returned_unnoticed(w, leader) || is_beyond_choice(w, leader) ||
              has_kept_refused(w, leader) || (!w->has_chain && leader->opnode.up && is_non_voter_ahead(w)))
         operator_adopt_head(leader, &w->blocks[leader->opnode.head].id, true);

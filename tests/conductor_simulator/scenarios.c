@@ -480,6 +480,8 @@ static const struct scenario SCENARIOS[] = {
     {"a deep loss", scenario_deep_loss, 100, false},
     {"a wrong op-node", scenario_wrong_op_node, 200, false},
     {"a reorg", scenario_reorg, 800, true},
+    {"an override during a commit", scenario_override_during_commit, 50, false},
+    {"a lost builder", scenario_lost_builder, 30, true},
     {"a misleading L1", scenario_misleading_l1, 500, true},
     {"a single fault", scenario_single_fault, 1100, false},
     {"slow disks", scenario_slow_disks, 200, false},

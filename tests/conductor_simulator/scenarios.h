@@ -22,6 +22,8 @@ void scenario_stuck_endpoints(struct world *w);
 void scenario_lost_blocks(struct world *w);
 void scenario_deep_loss(struct world *w);
 void scenario_wrong_op_node(struct world *w);
+void scenario_override_during_commit(struct world *w);
+void scenario_lost_builder(struct world *w);
 
 /* ---- scenarios_progress.c: faults in a settled cluster, where the rules of truth.h are tight ---- */
 void scenario_single_fault(struct world *w);

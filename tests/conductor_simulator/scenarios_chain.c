@@ -1,4 +1,5 @@
 /* One accident of L1 or of the clients, played for longer than the rounds with many faults last. */
+#include "tests/conductor_simulator/opnode_internal.h"
 #include "tests/conductor_simulator/scenarios.h"
 
 /* The chain gets origins that a reorg can take. */
@@ -107,8 +108,7 @@ static bool has_pruned(const struct world *w, uint64_t number)
     return true;
 }
 
-/* Without a quorum of op-nodes there is no safe mark, and all payloads stay. */
-static bool can_prune(const struct world *w)
+static bool has_quorum_of_op_nodes(const struct world *w)
 {
     unsigned op_nodes = 0;
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
@@ -121,7 +121,8 @@ void scenario_deep_loss(struct world *w)
     (void)begin(w);
     const uint64_t old = w->blocks[w->chain_head].id.number, stall_ms = 10000 + dice_below(&w->dice, 30000);
     const bool is_power_cut = dice_chance(&w->dice, 50);
-    for (const uint64_t end_ms = w->now_ms + 900000; can_prune(w) && !has_pruned(w, old); run_ms(w, 1000))
+    /* Without a quorum of op-nodes there is no safe mark, and all payloads stay. */
+    for (const uint64_t end_ms = w->now_ms + 900000; has_quorum_of_op_nodes(w) && !has_pruned(w, old); run_ms(w, 1000))
         if (w->now_ms > end_ms)
             world_fail(w, "the conductors prune no payload");
     for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
@@ -153,5 +154,90 @@ void scenario_wrong_op_node(struct world *w)
         others += world_is_voter(h) && !h->witness && h != wrong && h != wrong->asks->host;
     if (others > 1 && !is_forked)
         expect_progress(w, 3);
+    end(w, false);
+}
+
+/* ---- the quorum is lost during a commit, and the leader's op-node continues under an override ---- */
+
+static bool have_all_op_nodes(const struct world *w, uint32_t block)
+{
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        if (!h->absent && !h->witness && h->opnode.head != block)
+            return false;
+    return true;
+}
+
+/* Returns the last block of the override, which every op-node has, or 0 if the play could not be staged. */
+static uint32_t override_beside_a_failed_commit(struct world *w, struct host *leader)
+{
+    struct opnode *o = &leader->opnode;
+    for (const uint64_t end_ms = w->now_ms + 2 * w->block_time_ms; o->state != OPNODE_BUILD && w->now_ms < end_ms;)
+        world_step(w);
+    run_ms(w, later(o->wake_ms, w->now_ms + 20) - w->now_ms - 20);
+    for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+        if (h->absent)
+            continue;
+        supervisor_admin(h, ADMIN_PAUSE, "");
+        if (h != leader)
+            faults_hit(h, HOST_CONSENSUS_FREEZES, w->now_ms + 10000 + 6 * w->block_time_ms);
+    }
+    run_ms(w, 3000);
+    opnode_kill(o, 500, 0);
+    run_ms(w, 3000);
+    if (!opnode_is_able(o) || o->head != w->last_acked)
+        return 0;
+    world_log(w, leader, "---- override");
+    o->overridden = o->active = true;
+    opnode_schedule(o);
+    run_ms(w, 3 * w->block_time_ms);
+    opnode_stop_by_hand(o);
+    run_ms(w, 2 * w->block_time_ms);
+    o->overridden = false;
+    for (uint64_t number = w->blocks[w->last_acked].id.number + 1; number <= w->blocks[o->head].id.number; number++) {
+        for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+            if (!h->absent && !h->witness && w->blocks[h->opnode.head].id.number < number)
+                opnode_hear(&h->opnode, block_at(w, o->head, number), w->now_ms + 1);
+        run_ms(w, 20);
+    }
+    return have_all_op_nodes(w, o->head) ? o->head : 0;
+}
+
+void scenario_override_during_commit(struct world *w)
+{
+    struct host *leader = begin(w);
+    if (!has_quorum_of_op_nodes(w) || w->like->after_failed_commit != FAILED_SEALS_AGAIN)
+        return;
+    const uint64_t forced_heads = w->forced_heads;
+    const bool proposer_restarts = dice_chance(&w->dice, 25);
+    w->l1.batches_from_ms = NEVER;
+    const uint32_t last = override_beside_a_failed_commit(w, leader);
+    if (proposer_restarts)
+        consensus_kill(leader, true);
+    end(w, false);
+    w->l1.batches_from_ms = 0;
+    if (last != 0 && !block_is_ancestor(w, last, w->chain_head))
+        world_fail(w, "the blocks of the override were replaced");
+    if (last != 0 && !proposer_restarts && !w->late_duplicates && w->forced_heads != forced_heads)
+        world_fail(w, "an operator had to discard a block whose commit is known to have failed");
+}
+
+/* ---- after a reorg, the only op-node with the replacement blocks is down for a long time ---- */
+
+void scenario_lost_builder(struct world *w)
+{
+    run_ms(w, (L1_REORG_MAX + w->l1.confirmations) * w->l1.block_time_ms);
+    struct host *leader = begin(w);
+    const uint64_t moves = w->adoptions, end_ms = w->now_ms + 60000;
+    w->l1.batches_from_ms = NEVER;
+    l1_reorg(w, L1_REORG_MAX, 1);
+    while (w->now_ms < end_ms && (w->adoptions == moves || !block_is_good(w, w->last_acked)))
+        run_ms(w, 50);
+    if (world_find_leader(w) != NULL)
+        leader = world_find_leader(w);
+    faults_power_off(leader, NEVER);
+    /* Without a start, an op-node in follow mode does not leave the orphaned blocks. */
+    faults_hit_all(w, HOST_REFUSES_START, w->now_ms + 90000);
+    run_ms(w, 90000);
+    w->l1.batches_from_ms = 0;
     end(w, false);
 }

@@ -71,7 +71,7 @@ struct sim_block {
     uint64_t acked_ms; /* answered with success; 0: never */
     uint64_t job;      /* of the op-node that built it */
     bool was_fed;      /* to the op-node of a follower */
-    bool was_discarded;
+    bool was_discarded, was_discarded_by_operator;
     bool was_always_good;        /* until then */
     bool is_off_consensus_chain; /* its sequencer was started on another head than the consensus head */
 };
@@ -328,7 +328,6 @@ struct world {
     uint32_t last_acked;
     uint32_t chain_head; /* of consensus, after the newest entry that was applied anywhere */
     bool has_chain;
-    uint64_t unseen_number; /* blocks up to this height were discarded, and no conductor knows their hashes */
     /* Since when the log says which chain it is. Until then, no op-node is known to be foreign. */
     uint64_t named_index, named_ms;
     uint64_t first_number; /* of the oldest block since which consensus has got all blocks by commits */

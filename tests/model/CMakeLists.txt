@@ -1,4 +1,6 @@
 set_property(DIRECTORY PROPERTY LABELS check)
-add_test(NAME model.l1_evidence COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run)
+foreach(model l1_evidence undo_rewind failed_commit)
+    add_test(NAME model.${model} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run ${model})
+endforeach()
 add_test(NAME model.votes COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/votes --quick)
-set_tests_properties(model.l1_evidence model.votes PROPERTIES TIMEOUT 3600 COST 10)
+set_tests_properties(model.l1_evidence model.undo_rewind model.failed_commit model.votes PROPERTIES TIMEOUT 3600 COST 10)

@@ -22,7 +22,7 @@
  *  6. The leader's rejected block counts only until its op-node's L1 heads reorg or skip again.
  *  7. An op-node sees an L1 reorg only if L1 has lost the origin, or if its own L1 is a wrong fork. A reorg above the
  *     origins, crashes of most clients and a slow endpoint of the leader do not all coincide.
- * The model says nothing about progress, the moment of the rewind, or the other rules of validate_head_move.c. */
+ * The model says nothing about progress, the moment of the rewind, or the other rules that move the head. */
 
 #define VOTERS 3
 #define LEADER 0

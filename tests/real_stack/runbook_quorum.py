@@ -4,16 +4,18 @@ import re
 import shutil
 import time
 
+import advice
 import manual
 from commands import member
 from failures import begin
 from faults import ABOVE_CLIENTS
 from network import SEQUENCERS, call, head, need, sync_status, until
-from procedure import Procedure
+from procedure import Procedure, execute
 from recovery import wait_safe
 
 NO_QUORUM = "temporary-quorum-loss"
 QUORUM_LOST = "permanent-quorum-loss"
+EVENTS = ["conductorctl", "events"]
 WITNESSES = (3, 4)
 REACTION_S = 25  # A real operator first waits for the automatic adoption, so the play must not outrun it.
 RECORD_BYTES = 4096  # Records of the Raft log are padded to a multiple of this.
@@ -33,20 +35,42 @@ def destroy(stack, nodes):
 
 # ---- temporarily ----
 
-def override(stack, outcome, procedure):
-    """Follows the runbook up to its last step. Returns the node that sequences, and the others."""
+def lose_leader_and_follower(stack, outcome):
     leader, (survivor, other) = begin(stack, outcome)
     absent = [leader, other]
     # Dying just after a block has arrived leaves no acknowledged block that the survivor lacks.
     top = head(leader)
     need("a new block on the survivor", lambda: head(survivor) > top and head(survivor) >= head(leader), pause=0.02)
     stack.power_off(absent)
+    return survivor, absent
+
+
+def lose_followers_before_a_commit(stack, outcome):
+    leader, absent = begin(stack, outcome)
+    # A batch of the override's blocks would move the consensus head, whatever is known about the commit.
+    stack.processes.kill("batcher")
+    top = head(leader)
+    need("a new block", lambda: head(leader) > top, pause=0.02)
+    time.sleep(stack.settings.block_time * 0.6)
+    stack.power_off(absent)
+    need("a commit that stays in the leader's log",
+         lambda: (s := stack.call(leader, "conductor_status"))["last_index"] > s["commit_index"], 10)
+    need("the sequencer to stop", lambda: not stack.active())
+    return leader, absent
+
+
+def override(stack, outcome, procedure, lose_quorum=lose_leader_and_follower):
+    """Follows the runbook up to its last step. Returns the node that sequences, and the others."""
+    survivor, absent = lose_quorum(stack, outcome)
     need("the loss of the quorum", lambda: not stack.call(survivor, "conductor_status")["leader"]["id"])
     procedure.step("status", [survivor])
     status = json.loads(procedure.step("optimism_syncStatus", [survivor])[survivor])
     procedure.step("admin_startSequencer", [survivor], HASH=status["unsafe_l2"]["hash"])
     procedure.step("override", [survivor])
-    wait_safe(stack, outcome, [survivor], "during_override")
+    if lose_quorum is lose_leader_and_follower:
+        wait_safe(stack, outcome, [survivor], "during_override")
+    else:
+        wait_blocks([survivor], 4)
     procedure.step("pause", [])
     for n in absent:
         stack.start_machines([n])
@@ -65,6 +89,44 @@ def no_quorum(stack, outcome, procedure):
     """two machines are down and the third sequences alone; its blocks must become safe during the override"""
     survivor, _ = override(stack, outcome, procedure)
     procedure.step("resume", [survivor])
+
+
+def end_override(stack, outcome, procedure, survivor, adopt=lambda: None):
+    """Ends an override without op-batcher, and waits until the cluster commits on top of its blocks."""
+    top = head(survivor)
+    procedure.step("resume", [survivor])
+    adopt()
+    need("new commits", lambda: (stack.committed(survivor) or {}).get("number", 0) > top + 8, outcome.patience_s)
+    stack.processes.start("batcher")
+
+
+def commit_in_flight(stack, outcome, procedure):
+    """the leader loses its quorum during a commit, and builds another block of that height under the override"""
+    survivor, _ = override(stack, outcome, procedure, lose_followers_before_a_commit)
+    end_override(stack, outcome, procedure, survivor)
+    outcome.require("failed, and the op-nodes have another" in execute(stack, survivor, EVENTS).stdout,
+                    "the failed commit was not discarded")
+
+
+def other_branch(stack, outcome, procedure):
+    """the same, but the leader's conductor restarts, so that nobody knows that the commit has failed"""
+    def lose_quorum_and_restart(*play):
+        leader, absent = lose_followers_before_a_commit(*play)
+        stack.processes.stop("con", leader)
+        stack.start_machines([leader])
+        need("op-node to restart", lambda: (s := sync_status(leader)) and s["unsafe_l2"]["number"])
+        return leader, absent
+
+    def adopt():
+        need("doctor to name a head", lambda: advice.given(stack, survivor), outcome.patience_s, 1)
+        leader = need("a leader", stack.leaders)[0]
+        text = " ".join(procedure.step("doctor", [leader])[leader].split())
+        number, block_hash = re.search(r"adopt-head (\d+) (0x[0-9a-f]{64})", text).groups()
+        procedure.step("adopt-head", [leader], NUMBER=number, HASH=block_hash)
+
+    first = Procedure(stack, NO_QUORUM)
+    survivor, _ = override(stack, outcome, first, lose_quorum_and_restart)
+    end_override(stack, outcome, first, survivor, adopt)
 
 
 def different_heads(stack, outcome, procedure):

@@ -1,6 +1,7 @@
 #include "supervisor/conductor/observe/op_node_position.h"
 
 #include "shared/base/time_limits.h"
+#include "shared/clients/client_kinds.h"
 
 void position_note_rewind(struct op_node_position *p, const struct msg_health *h, uint64_t now_ns)
 {
@@ -64,6 +65,8 @@ void position_fill_report(const struct op_node_position *p, const struct msg_hea
 {
     r->facts = h->facts;
     r->endpoint = h->endpoint;
+    memcpy(r->branch.ancestor_parent, h->ancestor_parent, HASH_SIZE);
+    r->commits_first = client_has(h->client.kind, QUIRK_COMMITS_FIRST);
     if (h->node_reachable == 0) {
         r->facts.node_l1 = (struct l1_view){0};
         r->facts.ancestor = (struct block_id){0};

@@ -40,6 +40,11 @@ static void a_block_that_may_be_replaced_is_not_reported(void **state)
     acknowledgements_answer(&acknowledgements, TERM, head.hash, false);
     assert_block(leader_view_find_acknowledged(&core, &acknowledgements), parent);
 
+    acknowledgements_note_head(&acknowledgements, 7, TERM);
+    struct acknowledgements of_earlier_term = acknowledgements;
+    of_earlier_term.term--;
+    assert_block(leader_view_find_acknowledged(&core, &of_earlier_term), parent);
+
     acknowledgements_add_caller(&acknowledgements, TERM, head.hash);
     acknowledgements_answer(&acknowledgements, TERM, head.hash, true);
     assert_block(leader_view_find_acknowledged(&core, &acknowledgements), head);

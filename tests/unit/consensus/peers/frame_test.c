@@ -321,6 +321,9 @@ static void a_status_report_carries_every_fact(void **state)
     assert_memory_equal(&got.report.facts, &sent.report.facts, sizeof sent.report.facts);
 }
 
+/* What a status report has beyond those of release 0.3.0. */
+#define AFTER_ENDPOINT_BYTES sizeof(struct branch_report)
+
 /* Fails if struct failover_report gets a field that frame.c does not know. */
 static void a_status_report_carries_the_failover_report(void **state)
 {
@@ -337,7 +340,10 @@ static void a_status_report_carries_the_failover_report(void **state)
     frame_put_report(&out, &sent);
     assert_int_equal(frame_get_report(out.small, out.payload_len, &got), 0);
     assert_memory_equal(&got.report.failover, &sent.report.failover, sizeof none);
-    assert_int_equal(frame_get_report(out.small, out.payload_len - sizeof sent.report.endpoint - sizeof none, &got), 0);
+    assert_int_equal(
+        frame_get_report(out.small, out.payload_len - AFTER_ENDPOINT_BYTES - sizeof sent.report.endpoint - sizeof none,
+                         &got),
+        0);
     assert_memory_equal(&got.report.failover, &none, sizeof none);
     assert_int_equal(got.report.unacknowledged.number, 9);
 }
@@ -350,8 +356,21 @@ static void a_status_report_carries_the_endpoint_report(void **state)
     frame_put_report(&out, &sent);
     assert_int_equal(frame_get_report(out.small, out.payload_len, &got), 0);
     assert_memory_equal(&got.report.endpoint, &sent.report.endpoint, sizeof sent.report.endpoint);
-    assert_int_equal(frame_get_report(out.small, out.payload_len - sizeof sent.report.endpoint, &got), 0);
+    assert_int_equal(
+        frame_get_report(out.small, out.payload_len - AFTER_ENDPOINT_BYTES - sizeof sent.report.endpoint, &got), 0);
     assert_int_equal(got.report.endpoint.quota_code, 0);
+}
+
+static void a_status_report_carries_the_branch_report(void **state)
+{
+    struct frame_out out = {.payload_len = 0};
+    struct frame_report sent = {.valid = true, .report.branch = {{1}, {2, {3}}, 4}}, got;
+    (void)state;
+    frame_put_report(&out, &sent);
+    assert_int_equal(frame_get_report(out.small, out.payload_len, &got), 0);
+    assert_memory_equal(&got.report.branch, &sent.report.branch, sizeof sent.report.branch);
+    assert_int_equal(frame_get_report(out.small, out.payload_len - AFTER_ENDPOINT_BYTES, &got), 0);
+    assert_int_equal(got.report.branch.failed_index, 0);
 }
 
 int main(void)
@@ -370,6 +389,7 @@ int main(void)
         cmocka_unit_test(a_status_report_carries_every_fact),
         cmocka_unit_test(a_status_report_carries_the_failover_report),
         cmocka_unit_test(a_status_report_carries_the_endpoint_report),
+        cmocka_unit_test(a_status_report_carries_the_branch_report),
         cmocka_unit_test(a_report_of_the_previous_version_has_no_priority),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

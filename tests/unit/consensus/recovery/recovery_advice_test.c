@@ -43,10 +43,7 @@ static int setup(void **state)
 static uint64_t after(uint64_t ms)
 {
     now_ms += ms;
-    const struct head_input heads = {.block_index = block_index,
-                                     .members = &members,
-                                     .rebuilt = rebuilt,
-                                     .is_long_stall = now_ms >= LIMIT_READOPT_MS};
+    const struct head_input heads = {.block_index = block_index, .members = &members, .rebuilt = rebuilt};
     const struct head_verdict verdict = members_validate(heads);
     recovery_advise(
         &(struct recovery_input){
@@ -137,6 +134,9 @@ static void a_refused_block_is_discarded_only_above_the_safe_mark(void **state)
     (void)state;
     members.of[1].rejects_next_block = members.of[2].rejects_next_block = true;
     assert_true(after(0) == RECOVERY_REFUSED && advice.is_advised);
+    knows_marks = false;
+    assert_true(after(0) == RECOVERY_REFUSED && !advice.is_advised);
+    knows_marks = true;
     members.of[0].head = members.of[0].safe_head = make_block(110, 1); /* the stuck quorum cannot raise the mark */
     assert_true(after(0) == RECOVERY_REFUSED && !advice.is_advised);
     members.of[0].safe_head = make_block(100, 1);
@@ -230,25 +230,33 @@ static void a_block_that_only_one_has_derived_is_named(void **state)
     assert_int_equal(after(0), RECOVERY_NONE);
 }
 
-static void a_discarded_head_is_named_again_only_if_l1_has_lost_the_new_branch(void **state)
+static void a_discarded_head_is_named_only_if_no_op_node_is_on_the_chain(void **state)
 {
-    static const enum rewind_reason REASONS[] = {REWIND_OPERATOR, REWIND_L1_REORG};
-    for (size_t i = 0; i < 2; i++) {
+    for (enum rewind_reason reason = REWIND_L1_REORG; reason < REWIND_REASON_COUNT; reason++) {
         (void)setup(state);
-        history_move(block_index, make_block(111, 1), REASONS[i]);
+        history_move(block_index, make_block(111, 1), reason);
         history_extend(block_index, 112, 121, 2);
-        members.of[0].is_node_up = members.of[2].is_recent = false;
-        members.of[1].head = members.of[1].safe_head = make_block(115, 1);
+        put_all(115, 100);
+        members.of[0].head = make_block(121, 2);
         assert_int_equal(after(60000), RECOVERY_NONE);
-        assert_int_equal(after(60000), RECOVERY_NONE); /* its L1 endpoint is stuck on the old fork */
-        members.of[1].safe_head = make_block(111, 1);
-        assert_int_equal(exhaust_l1(), RECOVERY_NONE);
+        members.of[0].is_node_up = false;
+        assert_int_equal(after(0), RECOVERY_DIVERGED);
+        assert_block(advice.head, make_block(115, 1));
     }
-    members.of[1].safe_head = members.of[1].head; /* it derives the discarded blocks from an L1 that advances */
-    assert_int_equal(after(0), RECOVERY_UNPROVEN);
-    members.of[1].safe_head = make_block(111, 1);
-    members.of[1].facts.node_l1.replaced = make_l1_block(28, 2);
-    assert_int_equal(after(0), RECOVERY_UNPROVEN);
+}
+
+static void the_branch_beside_a_failed_commit_is_named_with_its_cost(void **state)
+{
+    (void)state;
+    for (struct member_report *m = members.of; m < members.of + 3; m++) {
+        m->head = make_block(m->is_self ? 126 : 125, 2);
+        m->facts.ancestor = make_block(HEAD_BLOCK, 2);
+        memcpy(m->branch.ancestor_parent, make_block(HEAD_BLOCK - 1, 1).hash, HASH_SIZE);
+    }
+    assert_int_equal(after(9999), RECOVERY_NONE);
+    assert_int_equal(after(1), RECOVERY_DIVERGED);
+    assert_block(advice.head, make_block(125, 2));
+    assert_true(advice.cost.bound == COST_EXACT && advice.cost.count == 1);
 }
 
 static void with_proof_from_l1_no_operator_is_needed(void **state)
@@ -275,7 +283,8 @@ int main(void)
         T(a_restarted_sequencer_on_another_l1_fork_is_named),
         T(a_member_with_a_stale_log_suspects_no_reorg),
         T(a_block_that_only_one_has_derived_is_named),
-        T(a_discarded_head_is_named_again_only_if_l1_has_lost_the_new_branch),
+        T(a_discarded_head_is_named_only_if_no_op_node_is_on_the_chain),
+        T(the_branch_beside_a_failed_commit_is_named_with_its_cost),
         T(with_proof_from_l1_no_operator_is_needed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

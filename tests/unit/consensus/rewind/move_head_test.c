@@ -327,17 +327,42 @@ static void no_adoption_replaces_a_pending_block(void **state)
     assert_int_equal(review(900000), 0);
 }
 
-/* Until the op-nodes have had time to notice the reorg, their safe heads are out of date. */
-static void orphaned_blocks_are_readopted_only_after_a_minute(void **state)
+static void orphaned_blocks_are_readopted_only_if_l1_has_their_origin(void **state)
 {
+    const struct block_id origin = make_l1_block(HEAD_BLOCK / EPOCH_BLOCKS, 1);
+    const struct msg_evidence_query *q = &stub.question;
     (void)state;
     history_move(block_index, make_block(111, 1), REWIND_L1_REORG);
     for (unsigned i = 0; i < 3; i++) {
+        members.of[i].origin = origin;
         members.of[i].safe_head = make_block(115, 1);
         members.of[i].facts.ancestor = make_block(111, 1);
     }
-    assert_int_equal(review(59999), 0);
-    assert_int_equal(review(60000), 1);
+    assert_int_equal(review(86400000), 0);
+    assert_int_equal(node.rewind.recovery.advice.state, RECOVERY_DIVERGED);
+    assert_true(q->first_origin == origin.number && q->origin_count == 1);
+    assert_memory_equal(q->origins[0], origin.hash, HASH_SIZE);
+    assert_block(q->older[q->older_count - 1], make_l1_block(111 / EPOCH_BLOCKS, 1));
+    for (unsigned i = 0; i < 2; i++)
+        member_asks_l1(&members.of[i], make_view(L1_HEAD, 0, 1));
+    assert_int_equal(review(10000), 1);
+}
+
+static void a_failed_commit_is_withdrawn_once_its_proposer_has_applied_the_log(void **state)
+{
+    (void)state;
+    for (struct member_report *m = members.of; m < members.of + 3; m++) {
+        m->head = m->facts.ancestor = make_block(HEAD_BLOCK, 2);
+        memcpy(m->branch.ancestor_parent, make_block(HEAD_BLOCK - 1, 1).hash, HASH_SIZE);
+    }
+    members.of[1].unacknowledged = make_block(HEAD_BLOCK, 1);
+    members.of[1].branch.failed_index = members.of[1].applied_index = 7;
+    stub.raft.last_index = 8;
+    assert_int_equal(review(900000), 0);
+    assert_int_equal(stub.question.ancestor_number, HEAD_BLOCK);
+    members.of[1].applied_index = 8;
+    assert_int_equal(review(0), 1);
+    assert_block(stub.proposal.block, make_block(HEAD_BLOCK - 1, 1));
 }
 
 static void rejected_blocks_are_discarded_only_with_the_flag(void **state)
@@ -345,6 +370,7 @@ static void rejected_blocks_are_discarded_only_with_the_flag(void **state)
     for (unsigned flag = 0; flag < 2; flag++) {
         (void)setup(state);
         node.core.config.drop_refused = flag;
+        node.rewind.recovery.has_seen_commit_in_sync = true;
         for (unsigned i = 1; i < 3; i++) {
             members.of[i].head = make_block(114, 1);
             members.of[i].rejects_next_block = true;
@@ -514,6 +540,7 @@ static void no_safe_block_is_dropped_for_a_fault_of_the_clients(void **state)
     for (unsigned is_bad_hash = 0; is_bad_hash < 2; is_bad_hash++) {
         (void)setup(state);
         node.core.config.drop_refused = 1;
+        node.rewind.recovery.has_seen_commit_in_sync = true;
         block_index_raise_marks(block_index, (struct safe_marks){.safe = 115});
         for (unsigned i = 1; i < 3; i++) {
             members.of[i].head = make_block(114, 1);
@@ -578,7 +605,8 @@ int main(void)
         T(a_higher_head_is_adopted_when_nobody_else_sequences),
         T(the_block_that_was_refused_for_a_gap_is_adopted_at_once),
         T(no_adoption_replaces_a_pending_block),
-        T(orphaned_blocks_are_readopted_only_after_a_minute),
+        T(orphaned_blocks_are_readopted_only_if_l1_has_their_origin),
+        T(a_failed_commit_is_withdrawn_once_its_proposer_has_applied_the_log),
         T(rejected_blocks_are_discarded_only_with_the_flag),
         T(a_block_with_a_bad_hash_is_discarded_at_once),
         T(the_chain_id_is_stored_when_all_members_can_read_it),

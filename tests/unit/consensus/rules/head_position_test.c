@@ -49,6 +49,19 @@ static void on_a_discarded_block(void **state)
     }
 }
 
+/* The operator may have rewound for an L1 reorg, which op-node notices only when it is reset or started. */
+static void on_an_operators_discarded_block_of_another_l1_fork(void **state)
+{
+    (void)state;
+    history_move(block_index, make_block(91, 1), REWIND_OPERATOR);
+    history_extend(block_index, 92, 120, 2);
+    SELF->origin = make_l1_block(28, 1);
+    assert_int_equal(position_at(115, 1), POSITION_ON_DISCARDED);
+    assert_int_equal(position_at(95, 1), POSITION_ON_DISCARDED); /* known only by its height */
+    SELF->origin = make_l1_block(28, 2);
+    assert_int_equal(position_at(115, 1), POSITION_DIVERGED);
+}
+
 static void when_a_reorg_is_proven(void **state)
 {
     (void)state;
@@ -136,6 +149,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         MEMBERS_TEST(without_a_verdict),
         MEMBERS_TEST(on_a_discarded_block),
+        MEMBERS_TEST(on_an_operators_discarded_block_of_another_l1_fork),
         MEMBERS_TEST(when_a_reorg_is_proven),
         MEMBERS_TEST(when_l1_derives_another_block),
         MEMBERS_TEST(a_rewound_position_needs_a_possible_reorg),

@@ -1,4 +1,5 @@
 /* Every move of the head but a reorg of L1 (l1_evidence_test.c). */
+#include "consensus/rules/undo_rewind.h"
 #include "shared/base/err.h"
 #include "tests/unit/consensus/rules/make_members.h"
 
@@ -7,9 +8,9 @@ static struct head_verdict validate(void)
     return members_validate((struct head_input){0});
 }
 
-static struct head_verdict validate_after_a_long_stall(void)
+static struct head_verdict validate_in_a_stall(void)
 {
-    return members_validate((struct head_input){.is_long_stall = true, .stall_l1 = L1_HEAD - 1});
+    return members_validate((struct head_input){.stall_l1 = L1_HEAD - 1});
 }
 
 /* Its op-node is on that block, and has the block `ancestor` of that fork below it. ancestor 0: not known. */
@@ -146,7 +147,7 @@ static void what_proves_nothing(void **state)
                 m->facts.invalid = make_block(rows[r].invalid, rows[r].fork);
             m->rejects_next_block = rows[r].refuses;
         }
-        if (validate().evidence.kind != EVIDENCE_NONE || validate_after_a_long_stall().evidence.kind != EVIDENCE_NONE)
+        if (validate().evidence.kind != EVIDENCE_NONE || validate_in_a_stall().evidence.kind != EVIDENCE_NONE)
             fail_msg("%s moves the head", rows[r].what);
     }
 }
@@ -199,112 +200,206 @@ static void a_block_discarded_below_the_index_does_not_come_back(void **state)
     assert_int_equal(validate().evidence.kind, EVIDENCE_DERIVED);
 }
 
-static void they_come_back_only_if_nobody_can_go_on_without_them(void **state)
+static void what_undoes_a_rewind_without_replacements(void **state)
 {
+    enum sign { NOTHING, ORIGIN_ON_L1, ORIGIN_ON_STUCK_L1, ONLY_OP_NODE_SEES_IT, DERIVED_ANEW };
     static const struct {
         enum rewind_reason reason;
-        bool is_safe;
-        uint64_t own_head;
-        bool at_once, after_a_standstill; /* whether they come back */
+        enum sign sign;
+        uint64_t own_head, new_head; /* 0: the head stays */
     } rows[] = {
-        {REWIND_OPERATOR, false, HEAD_BLOCK, true, true},
-        {REWIND_OPERATOR, false, 111, false, false},
-        {REWIND_OPERATOR, false, 105, false, false},
-        {REWIND_L1_REORG, false, HEAD_BLOCK, false, true}, /* L1 has returned */
-        {REWIND_L1_REORG, false, 111, false, false},
-        {REWIND_INVALID, false, HEAD_BLOCK, false, true},
-        {REWIND_L1_REORG, true, HEAD_BLOCK, false, true},
-        {REWIND_L1_REORG, true, 111, false, false},
+        {REWIND_OPERATOR, NOTHING, HEAD_BLOCK, HEAD_BLOCK},
+        {REWIND_OPERATOR, NOTHING, 111, 0},
+        {REWIND_OPERATOR, NOTHING, 105, 0},
+        {REWIND_L1_REORG, NOTHING, HEAD_BLOCK, 0},
+        {REWIND_L1_REORG, ORIGIN_ON_L1, HEAD_BLOCK, HEAD_BLOCK},
+        {REWIND_L1_REORG, ORIGIN_ON_L1, 111, 0},
+        {REWIND_L1_REORG, ORIGIN_ON_STUCK_L1, HEAD_BLOCK, 0},
+        {REWIND_L1_REORG, ONLY_OP_NODE_SEES_IT, HEAD_BLOCK, 0},
+        {REWIND_L1_REORG, DERIVED_ANEW, HEAD_BLOCK, 115},
+        {REWIND_INVALID, ORIGIN_ON_L1, HEAD_BLOCK, 0},
+        {REWIND_MAJORITY, ORIGIN_ON_L1, HEAD_BLOCK, 0},
+        {REWIND_INVALID, DERIVED_ANEW, HEAD_BLOCK, 115},
+        {REWIND_INVALID, DERIVED_ANEW, 111, 0},
     };
     (void)state;
     for (size_t r = 0; r < sizeof rows / sizeof rows[0]; r++) {
         members_open(3);
         history_move(block_index, make_block(111, 1), rows[r].reason);
-        for (unsigned i = 0; i < 3; i++) {
-            put_op_node_at(&members.of[i], i == 0 ? rows[r].own_head : HEAD_BLOCK, 1, 111);
-            members.of[i].safe_head = make_block(rows[r].is_safe && i > 0 ? 115 : 105, 1);
+        put_op_node_at(&members.of[0], rows[r].own_head, 1, 111);
+        members.of[0].facts.node_l1 = make_blind_view(L1_HEAD, 1);
+        for (struct member_report *m = &members.of[1]; m <= &members.of[2]; m++) {
+            put_op_node_at(m, HEAD_BLOCK, 1, 111);
+            m->origin = make_l1_block(HEAD_BLOCK / EPOCH_BLOCKS, 1);
+            m->safe_head = make_block(115, 1);
+            if (rows[r].sign == ORIGIN_ON_L1 || rows[r].sign == ORIGIN_ON_STUCK_L1)
+                member_asks_l1(m, make_view(rows[r].sign == ORIGIN_ON_L1 ? L1_HEAD : L1_HEAD - 2, 0, 1));
+            if (rows[r].sign == ONLY_OP_NODE_SEES_IT) {
+                m->facts.endpoint_state = L1_ENDPOINT_UNREACHABLE;
+                m->facts.node_l1 = make_view(L1_HEAD, 0, 1);
+            }
+            if (rows[r].sign == DERIVED_ANEW)
+                m->branch.rederived = m->safe_head;
         }
-        if (validate().evidence.kind != (rows[r].at_once ? EVIDENCE_DESCENDS : EVIDENCE_NONE) ||
-            validate_after_a_long_stall().evidence.kind !=
-                (rows[r].after_a_standstill ? EVIDENCE_DESCENDS : EVIDENCE_NONE))
+        if (validate_in_a_stall().head.number != rows[r].new_head)
             fail_msg("row %zu", r);
     }
 }
 
-static void a_stale_safe_head_in_follow_mode_does_not_return_early(void **state)
+/* The first member has built the replacements 112 to 116, and is down. The others have read new L1 blocks, and still
+ * call the discarded block 115 safe, as op-node does in follow mode. */
+static void lose_the_builder(enum rewind_reason reason, uint64_t rewind_to)
 {
-    (void)state;
-    history_move(block_index, make_block(111, 1), REWIND_L1_REORG);
-    for (struct member_report *m = members.of; m < members.of + 3; m++) {
-        put_op_node_at(m, HEAD_BLOCK, 1, 111);
-        m->safe_head = make_block(115, 1);
-        m->facts.node_l1 = make_blind_view(L1_HEAD, 1);
-        m->derivation.current_l1 = L1_HEAD;
-    }
-    assert_int_equal(members_validate((struct head_input){.stall_l1 = L1_HEAD - 1}).evidence.kind, EVIDENCE_NONE);
-}
-
-/* In follow mode, op-nodes read new L1 blocks and still keep an orphaned safe head. */
-static void replacements_survive_an_outage_of_their_only_op_node(void **state)
-{
-    (void)state;
-    history_move(block_index, make_block(111, 1), REWIND_L1_REORG);
-    history_extend(block_index, 112, 116, 2);
-    for (struct member_report *m = members.of; m < members.of + 3; m++) {
-        m->safe_head = make_block(115, 1);
+    members_open(3);
+    history_move(block_index, make_block(rewind_to, 1), reason);
+    history_extend(block_index, rewind_to + 1, 116, 2);
+    members.of[0].is_recent = members.of[0].is_node_up = false;
+    for (struct member_report *m = &members.of[1]; m <= &members.of[2]; m++) {
+        m->safe_head = make_block(rewind_to + 4, 1);
+        m->origin = make_l1_block(HEAD_BLOCK / EPOCH_BLOCKS, 1);
         m->facts.node_l1 = make_blind_view(L1_HEAD, 2);
         m->derivation.current_l1 = L1_HEAD;
     }
-    members.of[0].is_node_up = false;
-    assert_int_equal(validate_after_a_long_stall().evidence.kind, EVIDENCE_NONE);
-    struct l1_view view = make_blind_view(L1_HEAD, 2);
-    view.replaced = make_l1_block(116 / EPOCH_BLOCKS, 2); /* a later reorg, which leaves block 115 valid */
-    member_asks_l1(&members.of[1], view);
-    assert_int_equal(validate_after_a_long_stall().evidence.kind, EVIDENCE_NONE);
-    view.replaced = make_l1_block(112 / EPOCH_BLOCKS, 2);
-    member_asks_l1(&members.of[1], view);
-    assert_int_equal(validate_after_a_long_stall().evidence.kind, EVIDENCE_DERIVED);
-    view.head = make_l1_block(L1_HEAD - 2, 1); /* the endpoint is stuck on the old fork */
-    member_asks_l1(&members.of[1], view);
-    assert_int_equal(validate_after_a_long_stall().evidence.kind, EVIDENCE_NONE);
-    members.of[1].origin = block_index_epoch_of(block_index, 115)->origin; /* both branches have the same origins */
-    assert_int_equal(validate_after_a_long_stall().evidence.kind, EVIDENCE_DERIVED);
-    members.of[1].origin = make_l1_block(115 / EPOCH_BLOCKS, 1);
-    assert_int_equal(validate_after_a_long_stall().evidence.kind, EVIDENCE_NONE);
-    members.of[0].is_witness = true; /* then no op-node is missing */
-    assert_int_equal(validate_after_a_long_stall().evidence.kind, EVIDENCE_DERIVED);
-    members.of[0].is_witness = false;
-    members.of[0].is_node_up = true; /* it has left the replacements, too */
-    assert_int_equal(validate_after_a_long_stall().evidence.kind, EVIDENCE_DERIVED);
 }
 
-static void a_safe_head_that_l1_has_again_replaces_the_new_blocks(void **state)
+static void neither_time_nor_unanimity_discards_replacements(void **state)
 {
+    static const uint64_t REWINDS[] = {111, FIRST_BLOCK - 9}; /* within and below the index */
     (void)state;
-    history_move(block_index, make_block(111, 1), REWIND_L1_REORG);
-    history_extend(block_index, 112, 116, 2);
-    members.of[1].safe_head = members.of[2].safe_head = make_block(115, 1);
-    /* No stall is long enough while one attesting voter may not have noticed the reorg. */
-    for (unsigned i = 1; i < 3; i++) {
-        members.of[i].facts.node_l1 = make_blind_view(L1_HEAD, 1);
-        members.of[i].facts.node_l1.replaced = make_l1_block(112 / EPOCH_BLOCKS, 2);
-        members.of[i].derivation.current_l1 = L1_HEAD - 1;
-        assert_int_equal(validate_after_a_long_stall().evidence.kind, EVIDENCE_NONE);
-        members.of[i].derivation.current_l1++;
+    for (enum rewind_reason reason = REWIND_L1_REORG; reason < REWIND_REASON_COUNT; reason++) {
+        for (size_t i = 0; i < 2; i++) {
+            lose_the_builder(reason, REWINDS[i]);
+            assert_int_equal(validate_in_a_stall().evidence.kind, EVIDENCE_NONE);
+            members.of[0] = members.of[--members.count]; /* the builder is removed */
+            assert_int_equal(validate_in_a_stall().evidence.kind, EVIDENCE_NONE);
+        }
     }
-    members.of[0].facts.node_l1 = make_blind_view(L1_HEAD + 1, 2); /* their endpoints are stuck on the old fork */
-    assert_int_equal(validate_after_a_long_stall().evidence.kind, EVIDENCE_NONE);
-    members.of[0].facts.node_l1 = make_blind_view(L1_HEAD, 1);
-    assert_int_equal(members_validate((struct head_input){.stall_l1 = L1_HEAD - 1}).evidence.kind, EVIDENCE_NONE);
-    assert_int_equal(validate().evidence.kind, EVIDENCE_NONE);
-    assert_block(validate_after_a_long_stall().head, make_block(115, 1));
-    members.of[0].head = make_block(116, 2);
-    assert_int_equal(validate_after_a_long_stall().evidence.kind, EVIDENCE_NONE);
-    members.of[0].is_node_up = false; /* then it cannot go on */
-    assert_int_equal(validate_after_a_long_stall().evidence.kind, EVIDENCE_DERIVED);
-    members.of[0].is_node_up = true;
-    members.of[0].is_recent = false;
-    assert_int_equal(validate_after_a_long_stall().evidence.kind, EVIDENCE_DERIVED);
+}
+
+static void sees_orphaned_replacements(struct member_report *m)
+{
+    m->facts.node_l1.replaced = make_l1_block(112 / EPOCH_BLOCKS, 2);
+}
+
+static void shares_the_origins(struct member_report *m)
+{
+    m->origin = block_index_epoch_of(block_index, 115)->origin;
+}
+
+static void has_derived_it_anew(struct member_report *m)
+{
+    m->branch.rederived = m->safe_head;
+}
+
+static void each_voter_needs_evidence_that_fits_the_reason(void **state)
+{
+    static void (*const SIGNS[])(struct member_report *) = {sees_orphaned_replacements, shares_the_origins,
+                                                            has_derived_it_anew};
+    (void)state;
+    for (enum rewind_reason reason = REWIND_L1_REORG; reason < REWIND_REASON_COUNT; reason++) {
+        for (size_t i = 0; i < sizeof SIGNS / sizeof SIGNS[0]; i++) {
+            const bool fits = reason == REWIND_L1_REORG || SIGNS[i] == has_derived_it_anew;
+            lose_the_builder(reason, 111);
+            SIGNS[i](&members.of[1]);
+            assert_int_equal(validate_in_a_stall().evidence.kind, EVIDENCE_NONE);
+            SIGNS[i](&members.of[2]);
+            assert_int_equal(validate_in_a_stall().evidence.kind, fits ? EVIDENCE_DERIVED : EVIDENCE_NONE);
+        }
+    }
+}
+
+static void evidence_must_be_current_and_unopposed(void **state)
+{
+    enum { OLD_DERIVATION, STUCK_L1, BUILDER_RETURNS, NON_VOTER_ON_CHAIN, ONLY_LATER_BLOCKS_ORPHANED, COUNT };
+    (void)state;
+    for (unsigned flaw = 0; flaw < COUNT; flaw++) {
+        lose_the_builder(REWIND_L1_REORG, 111);
+        for (struct member_report *m = &members.of[1]; m <= &members.of[2]; m++) {
+            sees_orphaned_replacements(m);
+            if (flaw == ONLY_LATER_BLOCKS_ORPHANED) {
+                m->safe_head = make_block(116, 1);
+                m->facts.node_l1.replaced = make_l1_block(116 / EPOCH_BLOCKS, 2);
+            }
+        }
+        if (flaw == OLD_DERIVATION)
+            members.of[1].derivation.current_l1--;
+        if (flaw == STUCK_L1)
+            members.of[1].facts.node_l1.head.number++;
+        if (flaw == BUILDER_RETURNS || flaw == NON_VOTER_ON_CHAIN) {
+            members.of[0].is_recent = members.of[0].is_node_up = true;
+            members.of[0].head = make_block(116, 2);
+            members.of[0].is_voter = flaw == BUILDER_RETURNS;
+        }
+        if (validate_in_a_stall().evidence.kind != EVIDENCE_NONE)
+            fail_msg("flaw %u", flaw);
+    }
+}
+
+/* Returns the number of the block that counts as derived anew after this report of the first member. */
+static uint64_t observe(struct rederivation *r, uint64_t head, uint64_t safe, uint64_t l1_head)
+{
+    members.of[0].head = make_block(head, 1);
+    members.of[0].safe_head = make_block(safe, 1);
+    members.of[0].facts.node_l1 = make_blind_view(l1_head, 1);
+    member_reports_evaluate(&members, block_index);
+    rederivation_update(r, block_index, &members);
+    return r->block.number;
+}
+
+static void only_a_derivation_after_the_rewind_is_new(void **state)
+{
+    struct rederivation r = {0};
+    (void)state;
+    assert_int_equal(observe(&r, HEAD_BLOCK, 93, L1_HEAD - 1), 0);
+    assert_int_equal(observe(&r, HEAD_BLOCK, 95, L1_HEAD), 0);
+    history_move(block_index, make_block(91, 1), REWIND_OPERATOR);
+    r.rewind_l1 = 0;
+    assert_int_equal(observe(&r, HEAD_BLOCK, 95, L1_HEAD), 0);
+    assert_int_equal(observe(&r, HEAD_BLOCK, 96, L1_HEAD), 0); /* the batch may be on the abandoned fork */
+    assert_int_equal(observe(&r, HEAD_BLOCK, 96, L1_HEAD + 1), 0);
+    assert_int_equal(observe(&r, HEAD_BLOCK, 94, L1_HEAD + 1), 0); /* a reset */
+    assert_int_equal(observe(&r, HEAD_BLOCK, 105, L1_HEAD + 1), 105);
+    assert_int_equal(observe(&r, HEAD_BLOCK, 105, L1_HEAD + 2), 105);
+    members.of[0].facts.l1_reorg_number = L1_HEAD + 2;
+    assert_int_equal(observe(&r, HEAD_BLOCK, 105, L1_HEAD + 2), 0);
+    r = (struct rederivation){0}; /* a restart */
+    assert_int_equal(observe(&r, HEAD_BLOCK, 105, L1_HEAD + 2), 0);
+    assert_int_equal(observe(&r, 91, 91, L1_HEAD + 2), 0);
+    assert_int_equal(observe(&r, 105, 105, L1_HEAD + 2), 105); /* derivation has brought op-node back */
+    history_move(block_index, make_block(105, 1), REWIND_MAJORITY);
+    assert_int_equal(observe(&r, 105, 105, L1_HEAD + 2), 0);
+}
+
+/* ---- a failed commit ---- */
+
+static void a_head_whose_commit_failed_yields_to_a_quorums_branch(void **state)
+{
+    enum { NONE, UNKNOWN, OLD_RELEASE, SILENT, MINORITY, DEEPER_FORK, ON_HEAD, BUILDS_ON_IT, MAY_BUILD_ON_IT, COUNT };
+    struct member_report *proposer = &members.of[0];
+    (void)state;
+    for (unsigned flaw = NONE; flaw < COUNT; flaw++) {
+        members_open(3);
+        for (struct member_report *m = members.of; m < members.of + 3; m++) {
+            put_op_node_at(m, 125 + m->id, 2, HEAD_BLOCK);
+            memcpy(m->branch.ancestor_parent, make_block(HEAD_BLOCK - 1, flaw == DEEPER_FORK ? 2 : 1).hash, HASH_SIZE);
+        }
+        proposer->unacknowledged = make_block(HEAD_BLOCK, flaw == UNKNOWN ? 3 : 1);
+        proposer->branch.failed_index = flaw == OLD_RELEASE ? 0 : 7;
+        proposer->is_recent = flaw != SILENT;
+        proposer->applied_index = 9;
+        members.of[1].is_node_up = members.of[2].is_node_up = flaw != MINORITY;
+        if (flaw == ON_HEAD)
+            put_op_node_at(&members.of[2], HEAD_BLOCK, 1, 0);
+        if (flaw == BUILDS_ON_IT || flaw == MAY_BUILD_ON_IT)
+            put_op_node_at(&members.of[2], 121, 1, flaw == BUILDS_ON_IT ? HEAD_BLOCK : 0);
+        const struct head_verdict v = members_validate((struct head_input){.last_index = 9});
+        if (v.evidence.kind != (flaw == NONE ? EVIDENCE_FAILED_COMMIT : EVIDENCE_NONE) || v.must_wait)
+            fail_msg("flaw %u", flaw);
+        if (flaw != NONE)
+            continue;
+        assert_block(v.head, make_block(HEAD_BLOCK - 1, 1));
+        assert_true(members_validate((struct head_input){.last_index = 10}).must_wait);
+    }
 }
 
 /* ---- an operator ---- */
@@ -365,38 +460,6 @@ static void an_operator_may_choose_the_first_head(void **state)
                      EVIDENCE_DESCENDS);
 }
 
-/* The first member has built replacement blocks and is down. The others call a discarded block safe. */
-static enum evidence_kind validate_old_safe_head(enum rewind_reason reason, struct block_id origin, bool is_placeholder)
-{
-    members_open(3);
-    history_move(block_index, make_block(111, 1), reason);
-    history_extend(block_index, 112, 115, 2);
-    members.of[0].is_recent = members.of[0].is_node_up = false;
-    members.of[0].is_placeholder = is_placeholder;
-    for (struct member_report *m = &members.of[1]; m <= &members.of[2]; m++) {
-        m->safe_head = make_block(113, 1);
-        m->origin = origin;
-        m->facts.node_l1 = make_blind_view(L1_HEAD, 1);
-        m->derivation.current_l1 = L1_HEAD;
-    }
-    return (enum evidence_kind)members_validate((struct head_input){.is_long_stall = true, .stall_l1 = L1_HEAD - 1})
-        .evidence.kind;
-}
-
-static void shared_origins_undo_only_a_rewind_for_an_l1_reorg(void **state)
-{
-    (void)state;
-    assert_int_equal(validate_old_safe_head(REWIND_L1_REORG, make_l1_block(27, 1), false), EVIDENCE_DERIVED);
-    assert_int_equal(validate_old_safe_head(REWIND_OPERATOR, make_l1_block(27, 1), false), EVIDENCE_NONE);
-}
-
-static void a_member_that_never_started_has_no_replacement_blocks(void **state)
-{
-    (void)state;
-    assert_int_equal(validate_old_safe_head(REWIND_L1_REORG, make_l1_block(29, 1), false), EVIDENCE_NONE);
-    assert_int_equal(validate_old_safe_head(REWIND_L1_REORG, make_l1_block(29, 1), true), EVIDENCE_DERIVED);
-}
-
 static void another_block_in_place_of_an_adopted_head_keeps_no_history(void **state)
 {
     const struct block_id requested = make_block(130, 2);
@@ -420,15 +483,15 @@ int main(void)
         MEMBERS_TEST(the_first_head_is_not_adopted),
         MEMBERS_TEST(an_orphaned_safe_head_discards_no_new_blocks),
         MEMBERS_TEST(a_block_discarded_below_the_index_does_not_come_back),
-        MEMBERS_TEST(they_come_back_only_if_nobody_can_go_on_without_them),
+        MEMBERS_TEST(what_undoes_a_rewind_without_replacements),
         MEMBERS_TEST(an_operator_needs_force_unless_the_block_builds_on_the_head),
         MEMBERS_TEST(not_even_force_adopts_a_block_that_nobody_has),
         MEMBERS_TEST(an_operator_may_choose_the_first_head),
-        MEMBERS_TEST(a_stale_safe_head_in_follow_mode_does_not_return_early),
-        MEMBERS_TEST(replacements_survive_an_outage_of_their_only_op_node),
-        MEMBERS_TEST(a_safe_head_that_l1_has_again_replaces_the_new_blocks),
-        MEMBERS_TEST(shared_origins_undo_only_a_rewind_for_an_l1_reorg),
-        MEMBERS_TEST(a_member_that_never_started_has_no_replacement_blocks),
+        MEMBERS_TEST(neither_time_nor_unanimity_discards_replacements),
+        MEMBERS_TEST(each_voter_needs_evidence_that_fits_the_reason),
+        MEMBERS_TEST(evidence_must_be_current_and_unopposed),
+        MEMBERS_TEST(only_a_derivation_after_the_rewind_is_new),
+        MEMBERS_TEST(a_head_whose_commit_failed_yields_to_a_quorums_branch),
         MEMBERS_TEST(another_block_in_place_of_an_adopted_head_keeps_no_history),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -57,12 +57,41 @@ static void a_success_in_a_later_term_acknowledges_the_block(void **state)
     assert_int_equal(acknowledgements_get(&a, 1, hash), ACK_YES);
 }
 
+static void a_failed_commit_stays_known_only_while_nobody_can_have_acknowledged_it(void **state)
+{
+    enum { NOTHING, OTHER_BARRIER, COMMIT_BARRIER, OTHER_ENTRY, SNAPSHOT, GOSSIP, RETRY, COUNT };
+    static const uint8_t hash[HASH_SIZE] = {1};
+    (void)state;
+    for (unsigned event = NOTHING; event < COUNT; event++) {
+        struct acknowledgements a = {0};
+        acknowledgements_add(&a, TERM, hash);
+        acknowledgements_answer(&a, TERM, hash, false);
+        assert_int_equal(acknowledgements_find_failed(&a, hash), 0);
+        acknowledgements_note_head(&a, 7, TERM);
+        acknowledgements_note_entry(&a, TERM, false);
+        acknowledgements_note_entry(&a, TERM, true);
+        acknowledgements_note_entry(&a, TERM + 1, true); /* the next leader opens its term */
+        if (event == OTHER_BARRIER || event == COMMIT_BARRIER)
+            acknowledgements_note_entry(&a, TERM + 1, event == COMMIT_BARRIER);
+        else if (event == OTHER_ENTRY)
+            acknowledgements_note_head(&a, 9, TERM + 1);
+        else if (event == SNAPSHOT)
+            acknowledgements_note_head(&a, 0, 0);
+        else if (event == GOSSIP)
+            acknowledgements_note_gossip(&a, hash);
+        else if (event == RETRY)
+            acknowledgements_add_caller(&a, TERM, hash);
+        assert_int_equal(acknowledgements_find_failed(&a, hash), event <= OTHER_BARRIER ? 7 : 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_is_forgotten_counts_as_acknowledged),
         cmocka_unit_test(a_failed_retry_does_not_make_an_acknowledged_block_replaceable),
         cmocka_unit_test(a_success_in_a_later_term_acknowledges_the_block),
+        cmocka_unit_test(a_failed_commit_stays_known_only_while_nobody_can_have_acknowledged_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -228,6 +228,14 @@ static void a_reached_cap_is_named(void **state)
     expect_part(printed, "at the limit");
 }
 
+static void another_branch_gets_its_command_and_its_cost(void **state)
+{
+    (void)state;
+    page.recovery = (struct recovery_advice){.state = RECOVERY_DIVERGED, .head = {80, {0x77}}, .cost.text = "1 block"};
+    expect_one("diverged", DOCTOR_ERROR, "If you adopt that block: 1 block");
+    expect_part(report.findings[0].fix, "conductorctl adopt-head 80 0x77" ZEROS " --force --dry-run");
+}
+
 static void an_unproven_reorg_gets_its_check_and_its_command(void **state)
 {
     (void)state;
@@ -280,6 +288,7 @@ int main(void)
         CASE(a_known_cause_gets_no_advice_for_another),
         CASE(a_reached_cap_is_named),
         CASE(an_unproven_reorg_gets_its_check_and_its_command),
+        CASE(another_branch_gets_its_command_and_its_cost),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,121 @@
+/* A model of the rule that discards a consensus head whose commit has failed (consensus/state/acknowledgements.h, and
+ * rule_failed_commit() in consensus/rules/validate_head_move.c). tests/model/run checks all its states.
+ *
+ * The claim: the rule never discards a block that any member has acknowledged, or that its client has gossiped.
+ *
+ * There is one block. The proposer has appended it to the log in its term, and the commit call is unanswered. Later
+ * leaders may drop that entry, propose the same block again, or answer a retry with a barrier. The proposer may restart,
+ * install a snapshot, lag behind the log, and send reports that arrive late. A quorum's op-nodes are on another branch
+ * throughout, and no op-node of a member shows the block, so only the proposer's knowledge protects it.
+ *
+ * The model assumes that Raft works: there is one log, a leader has all committed entries, and a commit call succeeds
+ * only once its entry is committed. OTHER_BARRIER includes the first entry of each term. */
+
+#define LOG_MAX 4
+
+mtype = {BLOCK, COMMIT_BARRIER, OTHER_BARRIER, PENDING, FAILED, FORGOTTEN};
+
+typedef entry {
+    mtype kind;
+    bool is_own; /* The entry is from the proposer's term. */
+};
+
+entry log[LOG_MAX + 1];
+byte last, committed;
+byte block_index;      /* The entry that holds the block, or 0. */
+bool is_own_term = true;
+bool gossips_anyway;   /* The client is kona-node. */
+bool is_published;
+
+/* The proposer's state, and its last report that has reached the leader. */
+mtype result = PENDING;
+byte applied, head_index;
+byte reported_index, reported_applied;
+
+/* ---- The rule ---- */
+
+#ifdef ANY_CLIENT
+#define is_withheld true
+#else
+#define is_withheld (!gossips_anyway)
+#endif
+#define known_index (result == FAILED && is_withheld -> head_index : 0)
+
+#ifdef OLD_REPORT_COUNTS
+#define WITHDRAW (reported_index != 0)
+#else
+#define WITHDRAW (reported_index != 0 && reported_applied >= last)
+#endif
+
+inline apply()
+{
+    applied++;
+    if
+#ifdef ANY_ENTRY
+    :: log[applied].kind == BLOCK -> head_index = applied
+#else
+    :: log[applied].kind == BLOCK -> head_index = (log[applied].is_own -> applied : 0)
+#endif
+#ifndef LATER_TERMS_IGNORED
+    :: log[applied].kind == COMMIT_BARRIER && !log[applied].is_own -> head_index = 0
+#endif
+    :: else
+    fi
+}
+
+/* ---- The environment ---- */
+
+inline append(what)
+{
+    last++;
+    log[last].kind = what;
+    log[last].is_own = is_own_term
+}
+
+inline fail_call()
+{
+    result = (result == PENDING -> FAILED : result);
+    is_published = is_published || gossips_anyway
+}
+
+inline end_term()
+{
+    fail_call();
+    is_own_term = false
+}
+
+active proctype cluster()
+{
+    atomic {
+        if :: gossips_anyway = true :: skip fi;
+        append(BLOCK);
+        block_index = last
+    }
+    do
+    :: d_step { is_own_term -> fail_call() }
+    :: d_step { end_term() }
+    :: d_step { !is_own_term && last > committed -> block_index = (block_index == last -> 0 : block_index); last-- }
+    :: d_step { last < LOG_MAX -> append(OTHER_BARRIER) }
+    /* op-node retries its commit. */
+    :: d_step { last < LOG_MAX && block_index == 0 -> append(BLOCK); block_index = last }
+    :: d_step { last < LOG_MAX && block_index != 0 -> append(COMMIT_BARRIER);
+                result = (is_own_term && result == FAILED -> PENDING : result) }
+    /* The call that an entry belongs to may succeed when that entry is committed. */
+    :: atomic { committed < last -> committed++;
+                if
+                :: log[committed].kind != OTHER_BARRIER && !log[committed].is_own -> is_published = true
+                :: log[committed].kind != OTHER_BARRIER && is_own_term && result == PENDING ->
+                   is_published = true; result = FORGOTTEN
+                :: skip
+                fi }
+    :: d_step { applied < committed -> apply() }
+    :: d_step { applied < committed ->
+#ifndef SNAPSHOT_IGNORED
+                head_index = 0;
+#endif
+                applied = committed }
+    :: d_step { end_term(); result = FORGOTTEN; head_index = 0 } /* The proposer restarts. */
+    :: d_step { reported_index = known_index; reported_applied = applied }
+    :: atomic { WITHDRAW -> assert(!is_published) }
+    od
+}
