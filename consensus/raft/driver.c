@@ -257,28 +257,27 @@ struct driver_view driver_view(const struct driver *d)
 {
     static const enum raft_role roles[] = {
         [RAFT_FOLLOWER] = RAFT_ROLE_FOLLOWER, [RAFT_CANDIDATE] = RAFT_ROLE_CANDIDATE, [RAFT_LEADER] = RAFT_ROLE_LEADER};
-    struct driver_view v = {
-        .state = RAFT_ROLE_STOPPED, .membership = &d->latest, .committed_membership = &d->committed};
-    v.term = raft_current_term(&d->raft);
-    v.commit_index = raft_commit_index(&d->raft);
-    v.applied_index = d->applied;
-    v.last_index = d->log.last;
-    v.durable_index = d->raft.last_stored;
-    v.first_index = d->log.first;
-    v.snapshot_index = d->snapshot.index;
-    if (driver_lacks_log_tail(d))
-        v.lost_index = d->lost_tail_index != LOG_END_UNKNOWN ? d->lost_tail_index : d->log.last + 1;
-    v.elections = d->election.count;
-    if (d->failed || !d->started)
-        return v;
-    v.state = roles[d->raft.state];
-    v.leader_ready = driver_is_ready(d);
-    v.transferring = driver_is_leader(d) && raft_transferee(&d->raft) != 0;
-    v.by_operator = driver_is_leader(d) && d->transfer.by_operator_term == v.term;
+    const bool is_running = d->started && !d->failed, leads = is_running && driver_is_leader(d);
+    const uint64_t term = raft_current_term(&d->raft);
+    const uint64_t lost_index = d->lost_tail_index != LOG_END_UNKNOWN ? d->lost_tail_index : d->log.last + 1;
     /* After a follower has voted in a new term, libraft still reports the leader of the old term. */
-    if (driver_is_leader(d) || d->election.leader_contact_term == v.term)
-        v.leader_id = driver_leader_id(d);
-    return v;
+    const bool knows_leader = leads || (is_running && d->election.leader_contact_term == term);
+    return (struct driver_view){.state = is_running ? roles[d->raft.state] : RAFT_ROLE_STOPPED,
+                                .term = term,
+                                .leader_id = knows_leader ? driver_leader_id(d) : 0,
+                                .leader_ready = is_running && driver_is_ready(d),
+                                .transferring = leads && raft_transferee(&d->raft) != 0,
+                                .by_operator = leads && d->transfer.by_operator_term == term,
+                                .commit_index = raft_commit_index(&d->raft),
+                                .applied_index = d->applied,
+                                .last_index = d->log.last,
+                                .durable_index = d->raft.last_stored,
+                                .first_index = d->log.first,
+                                .snapshot_index = d->snapshot.index,
+                                .lost_index = driver_lacks_log_tail(d) ? lost_index : 0,
+                                .elections = d->election.count,
+                                .membership = &d->latest,
+                                .committed_membership = &d->committed};
 }
 
 struct entry *driver_entry_at(const struct driver *d, uint64_t index)

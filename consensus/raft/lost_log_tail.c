@@ -92,7 +92,7 @@ bool driver_trusts_log(const struct driver *d, uint64_t term, uint64_t index)
 
 bool driver_lacks_log_tail(const struct driver *d)
 {
-    return !driver_trusts_log(d, driver_term_of(d, d->log.last), d->log.last);
+    return d->lost_tail_index != 0 && !driver_trusts_log(d, driver_term_of(d, d->log.last), d->log.last);
 }
 
 void driver_note_durable(struct driver *d, uint64_t term, uint64_t index)

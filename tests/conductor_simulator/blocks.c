@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#define SKIP_BLOCKS 128
+#define SKIP_BLOCKS 32
 #define MAGIC UINT32_C(0x0b10c0de)
 
 uint32_t block_new(struct world *w, uint32_t parent, uint64_t slot_ms, uint32_t origin)

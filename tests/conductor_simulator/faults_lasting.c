@@ -56,11 +56,11 @@ static uint64_t draw_outage_ms(struct world *w)
     const uint64_t permille = dice_below(&w->dice, 1000);
     if (permille < 2)
         return earlier(10 * MINUTE_MS + dice_below(&w->dice, 40 * MINUTE_MS), OUTAGE_BLOCKS_MAX * w->block_time_ms);
-    if (permille < 20)
+    if (permille < 12)
         return 2 * MINUTE_MS + dice_below(&w->dice, 8 * MINUTE_MS);
-    if (permille < 120)
+    if (permille < 100)
         return dice_below(&w->dice, TIMELY_MS); /* the conductors may not have noticed it yet */
-    return TIMELY_MS + 2 * w->block_time_ms + dice_below(&w->dice, permille < 270 ? 2 * MINUTE_MS : 15000);
+    return TIMELY_MS + 2 * w->block_time_ms + dice_below(&w->dice, permille < 200 ? 2 * MINUTE_MS : 12000);
 }
 
 static void slow_down(struct host *h)

@@ -10,6 +10,7 @@
 #define L1_BLOCKS_MAX 32768
 #define MOMENTS_MAX 32768
 #define FIRST_BLOCKS (L1_REORG_MAX + 4)
+#define SKIP_BLOCKS 32
 #define SLOWEST_MS 6000
 /* So long after a block was built, its batch is sent to L1. */
 #define BATCH_MS 3000
@@ -29,7 +30,7 @@ void l1_hash(uint32_t block, uint8_t ret[32])
 uint32_t l1_at(const struct world *w, uint32_t head, uint64_t number)
 {
     while (w->l1.blocks[head].number > number)
-        head = w->l1.blocks[head].parent;
+        head = w->l1.blocks[head].number - number >= SKIP_BLOCKS ? w->l1.blocks[head].skip : w->l1.blocks[head].parent;
     return head;
 }
 
@@ -104,6 +105,7 @@ static uint32_t add(struct world *w, uint32_t parent, uint64_t time_ms, bool has
         world_fail(w, "too many blocks on L1");
     uint32_t index = l->count++;
     l->blocks[index] = (struct l1_block){.parent = parent, .number = l->blocks[parent].number + 1, .time_ms = time_ms};
+    l->blocks[index].skip = l->blocks[index].number % SKIP_BLOCKS == 0 ? parent : l->blocks[parent].skip;
     has_batches = has_batches && l->batches_from_ms <= w->now_ms;
     l->blocks[index].batched = has_batches ? find_batched(w, index) : l->blocks[parent].batched;
     return index;

@@ -14,6 +14,7 @@ struct world;
 
 struct l1_block {
     uint32_t parent;
+    uint32_t skip;    /* a distant ancestor, which keeps searches fast in long runs */
     uint32_t batched; /* the newest L2 block whose batch is in this block or below */
     uint64_t number;
     uint64_t time_ms; /* wall clock */

@@ -37,7 +37,7 @@ static void expect_all_ready(struct world *w)
 {
     const uint64_t bound_ms = check_liveness_longest_ms(w), give_up_ms = 2 * w->now_ms + bound_ms;
     uint64_t waited_ms = 0;
-    for (const char *wrong; (wrong = find_unready(w)) != NULL; run_ms(w, LOOK_MS)) {
+    for (const char *wrong; (wrong = find_unready(w)) != NULL; faults_run_recurring(w, LOOK_MS)) {
         if (!is_any_client_busy(w))
             waited_ms += LOOK_MS;
         if (waited_ms <= bound_ms && w->now_ms <= give_up_ms)
@@ -58,7 +58,7 @@ static void expect_to_lead(struct host *h)
 {
     struct world *w = h->world;
     const uint64_t end_ms = w->now_ms + check_liveness_longest_ms(w);
-    for (uint64_t ask_ms = w->now_ms; is_sequencer(h) && !has_led(h); run_ms(w, LOOK_MS)) {
+    for (uint64_t ask_ms = w->now_ms; is_sequencer(h) && !has_led(h); faults_run_recurring(w, LOOK_MS)) {
         struct host *leader = world_find_leader(w);
         if (leader != NULL && leader != h && ask_ms <= w->now_ms) {
             supervisor_admin(leader, ADMIN_TRANSFER_TO, h->options.server_id);
