@@ -41,6 +41,7 @@ jobs:
           status=0
           build/sim/tests/raft_sim --seeds 50000 --from "$first_seed" || status=1
           build/sim/tests/conductor_sim --seeds 100000 --from "$first_seed" --jobs "$(nproc)" --keep-going || status=1
+          build/sim/tests/conductor_sim --seeds 100000 --from "$first_seed" --jobs "$(nproc)" --keep-going --liveness || status=1
           exit "$status"
 
       - name: Check that a test detects each mutation

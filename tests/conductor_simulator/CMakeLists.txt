@@ -16,12 +16,11 @@ oc_conductor_sim_like(follow 4)
 oc_conductor_sim_like(elsync 9)
 oc_conductor_sim_like(kona 9)
 oc_conductor_sim_like(base 10)
-add_test(NAME unit.conductor_sim.expected_failures COMMAND $<TARGET_FILE:conductor_sim> --expected-failures)
 # Any change to the product or the simulator changes what a seed does. These scenarios are run by name, so that their
 # coverage does not depend on what the seeds above happen to choose.
 function(oc_conductor_sim_scenario name scenario seeds)
   add_test(NAME unit.conductor_sim.${name}
-           COMMAND $<TARGET_FILE:conductor_sim> --scenario ${scenario} --seeds ${seeds})
+           COMMAND $<TARGET_FILE:conductor_sim> --scenario ${scenario} --seeds ${seeds} ${ARGN})
 endfunction()
 oc_conductor_sim_scenario(ordered_halt "an ordered halt" 8)
 oc_conductor_sim_scenario(halt_by_pauses "a halt by pauses" 6)
@@ -47,6 +46,10 @@ oc_conductor_sim_scenario(slow_clocks "slow clocks" 6)
 oc_conductor_sim_scenario(slow_standby "a slow standby" 4)
 oc_conductor_sim_scenario(failed_promotion "a failed promotion" 8)
 oc_conductor_sim_scenario(replacements_among_faults "replacements among faults" 4)
+oc_conductor_sim_scenario(refused_commits "refused commits" 20 --like base)
+oc_conductor_sim_scenario(wedged_follower "a wedged follower" 6 --like base)
+oc_conductor_sim_scenario(rewind_among_rejected_starts "a rewind among rejected starts" 14 --like kona)
+oc_conductor_sim_scenario(return_among_rejected_starts "a return of L1 among rejected starts" 6)
 
 # Like the models, the seeded campaigns explore states in virtual time, so tests/check runs them.
 get_directory_property(campaigns TESTS)

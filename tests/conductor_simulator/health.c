@@ -2,7 +2,7 @@
 #include "healthd/healthd.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
-#include "tests/conductor_simulator/world.h"
+#include "tests/conductor_simulator/opnode_internal.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -239,6 +239,7 @@ void health_kill(struct host *h)
     /* With its supervisor gone it stops the sequencer that it started, if it still gets to it. */
     if (!h->sup.up && healthd_may_be_active(d->healthd) && dice_chance(&h->world->dice, 70))
         opnode_stop_by_hand(h->asks);
+    h->asks->is_stop_forgotten = !h->asks->active && opnode_is_committing(h->asks);
     h->health = (struct process){.up_at_ms = h->world->now_ms + 5 + dice_below(&h->world->dice, 50)};
     healthd_free(d->healthd);
     for (struct outbound_call *r; (r = d->http.list) != NULL; request_free(r))

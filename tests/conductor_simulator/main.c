@@ -1,11 +1,5 @@
-/* Runs seeds; scenarios.c has what a seed runs. For many seeds, build it optimised:
- *
- *   cmake -B build/sim -G Ninja -DCMAKE_BUILD_TYPE=Release -DCMAKE_INTERPROCEDURAL_OPTIMIZATION=ON
- *   ninja -C build/sim conductor_sim
- *   build/sim/tests/conductor_sim --seeds 100000 --from 1 --jobs 2 --keep-going
- */
+/* Runs seeds; scenarios.c and liveness.c have what a seed runs. For many seeds, build it with build_optimized. */
 #include "shared/base/log.h"
-#include "tests/conductor_simulator/expected_failures.h"
 #include "tests/conductor_simulator/run_seeds.h"
 #include "tests/conductor_simulator/scenarios.h"
 #include "tests/conductor_simulator/stubs.h"
@@ -18,8 +12,6 @@
 static const char USAGE[] =
     "usage: conductor_sim [--seeds N] [--from M] [--jobs N] [--keep-going] [--like KIND] [--stable-l1] [--verbose]\n"
     "                     [--scenario NAME | --liveness]\n"
-    "       conductor_sim --expected-failures\n"
-    "  --expected-failures  runs the seeds in expected_failures.c, and checks that each fails as listed\n"
     "  --jobs        runs so many processes\n"
     "  --keep-going  goes on after a failure, and lists the failed seeds by message\n"
     "  --like        the kind of all clients: " QUIRKS_NAMES ". op-node, the default, mixes in follow\n"
@@ -66,31 +58,15 @@ static bool parse(int argc, char **argv, struct run_options *o)
     return o->like != NULL && o->jobs >= 1 && o->jobs <= JOBS_MAX && !(o->liveness && o->scenario != NULL);
 }
 
-static int run_expected_failures(void)
-{
-    int exit_code = 0;
-    for (const struct expected_failure *e = EXPECTED_FAILURES; e->client != NULL; e++) {
-        const struct run_options options = {.seeds = 1, .from = e->seed, .jobs = 1, .like = quirks_find(e->client)};
-        if (options.like == NULL) {
-            fprintf(stderr, "expected_failures.c lists the unknown client '%s'\n", e->client);
-            return 2;
-        }
-        if (run_seeds(&options) != 0)
-            exit_code = 1;
-    }
-    return exit_code;
-}
-
 int main(int argc, char **argv)
 {
     struct run_options options = {.seeds = 100, .from = 1, .jobs = 1, .like = quirks_find("op-node")};
-    const bool only_expected_failures = argc == 2 && strcmp(argv[1], "--expected-failures") == 0;
-    if (!only_expected_failures && !parse(argc, argv, &options)) {
+    if (!parse(argc, argv, &options)) {
         fputs(USAGE, stderr);
         return 2;
     }
     stubs_tune_memory();
     log_set_sink(print_line, NULL);
     log_set_level(options.verbose ? LOG_DEBUG : LOG_LEVEL_COUNT);
-    return only_expected_failures ? run_expected_failures() : run_seeds(&options);
+    return run_seeds(&options);
 }

@@ -18,18 +18,25 @@ static bool is_asked_for(const struct host *h)
             w->now_ms > w->last_acked_ms + REACT_MS);
 }
 
+/* A known limit (docs/clients.md): a new healthd finds the sequencer inactive, so it sends no stop that could show the
+ * client to be wedged. The operator sees the rejected commits in the client's log. */
+static bool is_wedged_unnoticed(const struct host *h)
+{
+    return h->opnode.up && h->opnode.is_stop_forgotten && opnode_holds_refused(&h->opnode);
+}
+
 bool operator_restart_client(struct host *h)
 {
     struct world *w = h->world;
-    if (!is_asked_for(h)) {
+    if (!is_asked_for(h) && !is_wedged_unnoticed(h)) {
         h->trouble_ms = 0;
         return false;
     }
     if (h->trouble_ms == 0)
         h->trouble_ms = w->now_ms;
-    if (w->now_ms < h->trouble_ms + REACT_MS)
+    if (w->now_ms < h->trouble_ms + (is_asked_for(h) ? REACT_MS : NOTICE_MS))
         return false;
-    world_log(w, h, "operator restarts op-node, as doctor says");
+    world_log(w, h, "operator restarts op-node, as the runbook says");
     h->opnode.disables_el_sync = h->trouble == CLIENT_FAULT_NO_HEAD || h->trouble == CLIENT_FAULT_GAP;
     h->trouble_ms = 0;
     opnode_kill(&h->opnode, RESTART_MS, 0);

@@ -113,8 +113,9 @@ struct opnode {
     uint32_t committed;  /* the last block whose commit succeeded; 0: none */
     uint64_t commit_deadline_ms;
     unsigned tries;
-    bool is_refused; /* a try has failed */
-    uint64_t caller; /* number of the try under way */
+    bool is_refused;        /* a try has failed */
+    bool is_stop_forgotten; /* it was stopped during this commit, and the healthd that knew that has ended */
+    uint64_t caller;        /* number of the try under way */
     uint32_t pending[OPNODE_PENDING_MAX];
     unsigned pending_count;
     struct {

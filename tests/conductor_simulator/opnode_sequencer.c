@@ -239,7 +239,7 @@ static void seal(struct opnode *o)
         opnode_adopt(o, o->built);
     }
     o->tries = 0;
-    o->is_refused = false;
+    o->is_refused = o->is_stop_forgotten = false;
     o->commit_deadline_ms = now_ms(o) + COMMIT_TIMEOUT_MS;
     try_commit(o);
 }

@@ -2,7 +2,6 @@
  * report through shared memory, which also tells the seed of one that has crashed. */
 #include "tests/conductor_simulator/run_seeds.h"
 
-#include "tests/conductor_simulator/expected_failures.h"
 #include "tests/conductor_simulator/scenarios.h"
 
 #include <ctype.h>
@@ -18,7 +17,6 @@
 #define SEED_LIMIT_S 600 /* for one that loops */
 #define GROUPS_MAX 256
 #define LISTED_MAX 12
-#define UNEXPECTED_PASS "unexpected pass: remove the seed from expected_failures.c"
 
 struct totals {
     uint64_t seeds, simulated_ms, acked, starts, leaders, rewinds, adoptions, forced_heads, moves;
@@ -83,14 +81,6 @@ static void add_totals(struct totals *t, const struct totals *more)
     }
 }
 
-/* --scenario and --stable-l1 change what a seed does, so the list does not apply to them. */
-static const char *find_expected(const struct run_options *options, uint64_t seed)
-{
-    if (options->liveness)
-        return NULL;
-    return options->scenario == NULL && !options->stable_l1 ? expected_failures_find(options->like->name, seed) : NULL;
-}
-
 static void run_seed(const struct run_options *options, uint64_t seed, struct totals *totals)
 {
     struct world *w = &world;
@@ -103,8 +93,6 @@ static void run_seed(const struct run_options *options, uint64_t seed, struct to
         liveness_run(w);
     else
         scenarios_run(w, chosen);
-    if (find_expected(options, seed) != NULL)
-        seed_failed(UNEXPECTED_PASS);
     struct totals t = {.seeds = 1,
                        .simulated_ms = w->now_ms - begin_ms,
                        .acked = w->acked_count,
@@ -199,14 +187,8 @@ static uint64_t run_jobs(const struct run_options *options, struct board *board)
         if (job->message[0] == '\0')
             snprintf(job->message, sizeof job->message, "the process ends: %s",
                      WIFSIGNALED(status) ? strsignal(WTERMSIG(status)) : "see what it has printed");
-        const char *expected = find_expected(options, job->seed);
-        bool is_expected =
-            expected != NULL && strstr(job->message, expected) != NULL && strcmp(job->message, UNEXPECTED_PASS) != 0;
-        if (is_expected)
-            printf("expected failure: seed %" PRIu64 ": %s\n", job->seed, job->message);
-        else
-            note_failure(groups, job);
-        if (!options->keep_going && !is_expected)
+        note_failure(groups, job);
+        if (!options->keep_going)
             board->taken = options->seeds;
         else if (board->taken < options->seeds)
             start_job(options, board, job);
@@ -228,10 +210,7 @@ int run_seeds(const struct run_options *options)
     if (options->liveness)
         snprintf(scenario_flag, sizeof scenario_flag, " --liveness");
     is_quiet = options->keep_going && !options->verbose;
-    bool must_fork = options->jobs > 1 || options->keep_going;
-    for (uint64_t i = 0; i < options->seeds && !must_fork; i++)
-        must_fork = find_expected(options, options->from + i) != NULL;
-    if (!must_fork)
+    if (options->jobs == 1 && !options->keep_going)
         work(options, board, board->jobs);
     else
         failed = run_jobs(options, board);

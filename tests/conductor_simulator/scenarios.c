@@ -467,7 +467,7 @@ struct scenario {
     bool changes_l1;
 };
 
-/* The last one takes the rest. */
+/* The last one takes the rest. One without a share runs only by its name. */
 static const struct scenario SCENARIOS[] = {
     {"rpcd and healthd crash", scenario_crashes, 400, false},
     {"supervisors stand still", scenario_freezes, 300, false},
@@ -511,6 +511,10 @@ static const struct scenario SCENARIOS[] = {
     {"a slow standby", scenario_slow_standby, 30, false},
     {"a failed promotion", scenario_failed_promotion, 30, false},
     {"replacements among faults", scenario_replacements_among_faults, 100, false},
+    {"refused commits", scenario_refused_commits, 0, false},
+    {"a wedged follower", scenario_wedged_follower, 0, false},
+    {"a rewind among rejected starts", scenario_rewind_among_rejected_starts, 0, true},
+    {"a return of L1 among rejected starts", scenario_return_among_rejected_starts, 0, true},
     {"many faults", scenario_many_faults, SHARES, false},
 };
 
@@ -563,7 +567,15 @@ static void set_flags(struct host *h, const struct scenario *s)
     /* A second wrong clock could leave no quorum of clocks that agree, or cancel the jump. */
     if (s->run == scenario_clock_jump || s->run == scenario_slow_clocks)
         h->clock_ms = 0;
-    if (s->run == scenario_stuck_endpoints) {
+    if (s->run == scenario_wedged_follower && h->managed) { /* a managed client would end with its conductor */
+        h->managed = false;
+        h->opnode.up_at_ms = h->sup.up_at_ms;
+    }
+    if (s->run == scenario_return_among_rejected_starts) { /* such a follower stays on orphaned blocks */
+        h->opnode.follows_source = true;
+        h->opnode.gaps = GAPS_STAY;
+    }
+    if (s->run == scenario_stuck_endpoints || s->run == scenario_rewind_among_rejected_starts) {
         h->endpoint = (struct endpoint){.source = &h->endpoint.own};
         snprintf(h->options.l1_rpc, sizeof h->options.l1_rpc, "http://l1");
     }

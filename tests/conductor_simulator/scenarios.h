@@ -47,6 +47,12 @@ void scenario_overloaded_builders(struct world *w);
 /* ---- scenarios_clocks.c ---- */
 void scenario_slow_clocks(struct world *w);
 
+/* ---- scenarios_starts.c: clients that reject a start or ignore a stop ---- */
+void scenario_refused_commits(struct world *w);
+void scenario_wedged_follower(struct world *w);
+void scenario_rewind_among_rejected_starts(struct world *w);
+void scenario_return_among_rejected_starts(struct world *w);
+
 /* ---- scenarios_orders.c: halts and drains ---- */
 void scenario_ordered_halt(struct world *w);
 void scenario_halt_by_pauses(struct world *w);
