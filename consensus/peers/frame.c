@@ -226,6 +226,20 @@ static void branch_fields(struct layout *l, struct branch_report *r)
     u64(l, &r->failed_index);
 }
 
+static void attempt_fields(struct layout *l, struct attempt_report *r)
+{
+    u64(l, &r->round.number);
+    u64(l, &r->round.last_backoff_ms);
+    u64(l, &r->term);
+    u64(l, &r->pace_ms);
+    u32(l, &r->result);
+    u32(l, &r->eligibility);
+    u32(l, &r->is_repaired);
+    u32(l, &r->has_no_peers);
+    u32(l, &r->untried_voters);
+    u32(l, &r->repaired_voters);
+}
+
 static void member_fields(struct layout *l, struct member *m)
 {
     uint32_t role = m->role;
@@ -395,6 +409,7 @@ void frame_put_report(struct frame_out *out, const struct frame_report *report)
     failover_fields(&l, &r.report.failover);
     endpoint_fields(&l, &r.report.endpoint);
     branch_fields(&l, &r.report.branch);
+    attempt_fields(&l, &r.report.attempt);
     finish_small(out, (struct frame_fields){.kind = FRAME_STATUS_REPORT}, &l);
 }
 
@@ -490,6 +505,8 @@ static void replace_unknown_values(struct msg_status_report *r)
         r->pause_state = PAUSE_STATE_UNREPORTED;
     if (r->rank_inputs.eligibility >= ELIGIBILITY_COUNT)
         r->rank_inputs.eligibility = ELIGIBILITY_UNREPORTED;
+    if (r->attempt.eligibility >= ELIGIBILITY_COUNT || r->attempt.result >= ATTEMPT_RESULT_COUNT)
+        r->attempt = (struct attempt_report){0};
     if (r->facts.endpoint_state >= L1_ENDPOINT_COUNT)
         r->facts.endpoint_state = L1_ENDPOINT_UNREACHABLE;
     if (r->reason >= READY_REASON_COUNT)
@@ -534,6 +551,9 @@ int frame_get_report(const uint8_t *data, size_t len, struct frame_report *ret)
     end += sizeof ret->report.branch;
     if (len >= end)
         branch_fields(&l, &ret->report.branch);
+    end += sizeof ret->report.attempt;
+    if (len >= end)
+        attempt_fields(&l, &ret->report.attempt);
     replace_unknown_values(&ret->report);
     ret->valid = valid == 1;
     if (valid > 1 || ret->report.paused > 1 || ret->report.sequencing > 1 || ret->report.health_unknown > 1)

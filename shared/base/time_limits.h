@@ -89,9 +89,6 @@ static inline uint64_t limit_health_age_ms(const struct base_intervals *p)
 
 /* Slow blocks, failures as leader, and hangs of op-node or rpcd influence decisions for this long. */
 #define LIMIT_HISTORY_MS UINT64_C(600000)
-/* If the previous leader's blocks were slow, the cause may affect all nodes. A stale unsafe head then causes no
- * leadership transfer for this long. */
-#define LIMIT_SHARED_SLOWDOWN_MS UINT64_C(300000)
 /* A leader whose op-node is resetting or catching up has this long to recover. Within this time, L1 produces a block
  * and op-node polls L1 again. */
 #define LIMIT_RECOVERY_MS UINT64_C(12000)
@@ -119,8 +116,8 @@ static inline uint64_t limit_health_age_ms(const struct base_intervals *p)
 
 /* ---- failover ---- */
 
-/* A stall counts as over, and hold-downs end, after a series of this many blocks in which each followed the previous
- * one within the progress deadline. */
+/* An attempt has helped after a series of this many blocks in which each followed the previous one within the progress
+ * deadline. */
 #define LIMIT_BLOCKS_IN_A_ROW 5
 /* A leader has failed when op-node has rejected this many consecutive starts of its sequencer. With the backoffs
  * between them, those attempts take 0.7 s. */
@@ -133,9 +130,20 @@ static inline uint64_t limit_failover_delay_ms(const struct base_intervals *p)
     return p->check_ms + LIMIT_RESPONSE_MS;
 }
 
-/* During a stall, a node that has failed as leader backs off for LIMIT_BACKOFF_FIRST_MS. The backoff doubles with each
- * further failure, up to LIMIT_BACKOFF_MAX_MS. */
+/* The backoff after a round of failover doubles from LIMIT_BACKOFF_FIRST_MS in a stall, and from
+ * LIMIT_ROUND_UNPUBLISHED_MS while nothing is published, up to LIMIT_ROUND_MAX_MS. Any voter gets another attempt
+ * within that time, whatever happened before. */
 #define LIMIT_BACKOFF_FIRST_MS UINT64_C(5000)
+#define LIMIT_ROUND_UNPUBLISHED_MS UINT64_C(30000)
+#define LIMIT_ROUND_MAX_MS UINT64_C(300000)
+/* The first backoff on a slow chain whose blocks are too old for gossip. The chain has then been behind for a minute.
+ */
+#define LIMIT_ROUND_TOO_OLD_MS UINT64_C(120000)
+/* Once a repaired voter is ready, a leader's attempt may go on for this long. That leaves enough of 15 s to notice the
+ * repair, transfer leadership and build a block. */
+#define LIMIT_REPAIRED_WAIT_MS UINT64_C(6000)
+/* The longest backoff between two repetitions of a step that has not helped: a leader's step-down, or a restart of
+ * op-node for the same fault. */
 #define LIMIT_BACKOFF_MAX_MS UINT64_C(60000)
 /* Returns the write time above which a disk counts as slow. An election needs two consecutive writes, of the
  * candidate's own vote and then of another voter's, and on a slow disk they no longer fit into the election timeout. */
@@ -144,8 +152,8 @@ static inline uint64_t limit_slow_disk_ms(const struct base_intervals *p)
     return p->election_ms / 2;
 }
 
-/* A fault that builds up slowly, such as a lagging L1 head, must last this long to cause a leadership transfer. After a
- * transfer for any fault, that fault counts as cured only once a leader has been free of it for this long. */
+/* A fault that builds up slowly, such as a lagging L1 head, must last this long to cause a leadership transfer. A
+ * degraded leader's transfer has helped once a successor has stayed for this long. */
 #define LIMIT_LASTING_FAULT_MS LIMIT_L1_NOTICE_MS
 
 /* ---- starting and stopping the sequencer ---- */

@@ -4,6 +4,7 @@
 #define OC_SHARED_PROTO_STATUS_REPORT_H
 
 #include "shared/base/time_limits.h"
+#include "shared/proto/attempt_report.h"
 #include "shared/proto/chain_facts.h"
 #include "shared/proto/failover_report.h"
 #include "shared/proto/orders.h"
@@ -15,7 +16,7 @@
 enum eligibility {
     ELIGIBILITY_UNREPORTED,      /* The node runs a release that does not report its eligibility. */
     ELIGIBILITY_NONE,            /* The node cannot sequence, or is not allowed to. */
-    ELIGIBILITY_BACKOFF,         /* The node is failing or has just failed as leader, so others try first. */
+    ELIGIBILITY_BACKOFF,         /* The node has failed as leader in this round, so others try first. */
     ELIGIBILITY_MAYBE,           /* The node may be able to sequence, but not immediately. */
     ELIGIBILITY_RECENTLY_FAILED, /* Sent only by 0.2.0, for a healthy node that recently failed as leader. */
     ELIGIBILITY_DEGRADED,        /* The node leads and commits blocks, although its health checks suggest it cannot. */
@@ -69,6 +70,7 @@ struct msg_status_report {
     struct failover_report failover;
     struct endpoint_report endpoint;
     struct branch_report branch;
+    struct attempt_report attempt;
     /* The remaining fields are only for the local consensus worker, and are not sent to peers. */
     uint64_t saw_halt_by_pausing; /* The supervisor saw all voters paused, and then saw the sequencer stop. */
     uint64_t campaigns_later;     /* This node delays its campaign, so that healthier voters campaign first. */

@@ -30,6 +30,7 @@ struct conductor *conductor_new(const struct options *opts, const struct conduct
         return NULL;
     c->io = *io;
     facts_init(&c->facts, opts, now_ns);
+    attempt_note_repair(&c->attempt); /* The whole node may have been restarted to end a stall. */
     c->sequencer.facts = &c->facts;
     c->sequencer.io = (struct sequencer_io){c, send_for_sequencer, conductor_on_outcome};
     c->wait.until_ns = c->published.status_report_due_ns = now_ns;
@@ -114,6 +115,7 @@ static void on_head_event(struct conductor *c, const struct msg_head_event *m)
     events_note_head(c, m);
     if (m->kind >= HEAD_ADOPTED) { /* Consensus has adopted a head or has rewound. */
         tenure_note(&c->tenure, TENURE_HEAD_REPLACED, c->facts.now_ns);
+        attempt_note_head_replaced(&c->attempt);
         /* A second restart of op-node for the same fault and block is normally delayed. The last restart is forgotten
          * here, because the new consensus head may have discarded the block on which op-node was stuck. */
         c->last_restart.fault = CLIENT_FAULT_NONE;
@@ -251,7 +253,7 @@ void conductor_on_node(struct conductor *c, uint64_t now_ns, bool up, uint32_t i
     op_node_on_process(&c->facts.node, up, incarnation);
     restart_node_on_process(c, up);
     if (up)
-        tenure_note(&c->tenure, TENURE_REPAIRED, now_ns);
+        attempt_note_repair(&c->attempt);
     send_process_state(c);
     sequencer_on_process(&c->sequencer, up);
     decide_and_publish(c);

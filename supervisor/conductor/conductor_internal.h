@@ -11,8 +11,10 @@
 #define OC_SUPERVISOR_CONDUCTOR_CONDUCTOR_INTERNAL_H
 
 #include "supervisor/conductor/conductor.h"
+#include "supervisor/conductor/decide/attempt.h"
 #include "supervisor/conductor/decide/decide.h"
 #include "supervisor/conductor/decide/restart_policy.h"
+#include "supervisor/conductor/decide/round.h"
 #include "supervisor/conductor/decide/tenure.h"
 #include "supervisor/conductor/health_log.h"
 #include "supervisor/conductor/observe/member_contact.h"
@@ -51,6 +53,8 @@ struct conductor {
     struct contacts contacts;
     struct fence fence;
     struct tenure tenure;
+    struct attempt attempt;
+    struct round round;
     struct assessment assessment; /* The result of the last conductor_reassess(). */
     struct wait wait;             /* Why the last decision was to do nothing, and when the next decision is due. */
     struct sequencer sequencer;
@@ -75,7 +79,8 @@ static inline int conductor_send(struct conductor *c, enum proc_role to, enum ms
 
 static inline struct situation conductor_situation(const struct conductor *c)
 {
-    return (struct situation){&c->facts, &c->fence, &c->tenure, sequencer_summarize(&c->sequencer)};
+    return (struct situation){&c->facts,   &c->fence, &c->tenure,
+                              &c->attempt, &c->round, sequencer_summarize(&c->sequencer)};
 }
 
 /* ---- worker_updates.c ---- */

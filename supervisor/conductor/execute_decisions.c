@@ -110,11 +110,35 @@ static bool review_transfer(struct conductor *c, const struct situation *s, cons
     return true;
 }
 
+/* Records how this node's attempt is going, and ends the round if it is over. Returns whether that has changed this
+ * node's result or the round, which makes the assessment outdated. */
+static bool update_round(struct conductor *c)
+{
+    struct facts *f = &c->facts;
+    const enum attempt_result before = attempt_result_of(&c->attempt, f);
+
+    attempt_update(&c->attempt, f, &c->assessment);
+    const struct round_step step = round_update(&c->round, f, &c->assessment, attempt_result_of(&c->attempt, f));
+    if (step.outcome == ROUND_HELPED) {
+        attempt_note_helped(&c->attempt);
+        tenure_note(&c->tenure, TENURE_HELPED, f->now_ns);
+    }
+    if (step.outcome == ROUND_FAILED && cluster_is_led_here(&f->cluster))
+        LOG_WARN("No voter's attempt has brought timely blocks back, so a new round of failover begins",
+                 LOG_S("server", f->opts->server_id));
+    if (step.next.number == f->round.number)
+        return attempt_result_of(&c->attempt, f) != before;
+    facts_enter_round(f, step.next);
+    return true;
+}
+
 void conductor_execute_decisions(struct conductor *c)
 {
     const uint64_t now_ns = c->facts.now_ns;
     for (unsigned i = 0; i < DECISIONS_MAX; i++) {
         const struct situation s = conductor_reassess(c);
+        if (update_round(c))
+            continue;
         const struct decide_input in = decide_gather_input(&s, &c->assessment);
         tenure_update(&c->tenure, &c->facts, &c->assessment, in.failover.outranked);
         events_record_changes(c);

@@ -82,7 +82,7 @@ static void resume_conductor(struct conductor *c)
         LOG_INFO("OpConductor has been resumed", LOG_S("server", f->opts->server_id));
         tenure_note(&c->tenure, TENURE_CHOSEN, f->now_ns);
     }
-    tenure_note(&c->tenure, TENURE_RETRY, f->now_ns);
+    attempt_note_operator_repair(&c->attempt);
     f->controls.pause = PAUSE_NONE;
     f->controls.resumed_ns = f->now_ns;
     if (f->cluster.last.fresh_bootstrap)
@@ -145,6 +145,7 @@ void operator_on_orders(struct conductor *c, const struct halt_drain_state *orde
     if (!was_barred || is_barred_from_starting(f))
         return;
     f->controls.unbarred_ns = f->now_ns;
+    attempt_note_operator_repair(&c->attempt);
     tenure_note(&c->tenure, TENURE_CHOSEN, f->now_ns);
     sequencer_on_resume(&c->sequencer);
 }

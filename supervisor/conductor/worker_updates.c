@@ -9,24 +9,50 @@ static void change_leadership(struct conductor *c, bool is_won)
     struct facts *f = &c->facts;
     LOG_INFO("Leadership status changed", LOG_S("server", f->opts->server_id), LOG_B("leader", is_won),
              LOG_U("term", f->cluster.last.term));
-    progress_on_leader_change(&f->progress, f->timing.intervals.block_ms * MS_NS, f->now_ns);
     sequencer_on_leadership(&c->sequencer, is_won);
+}
+
+/* Returns whether this leader's attempt has failed although it has not missed a deadline. That happens if its op-node
+ * exits at the start, or if it loses its quorum with the first large block. Without a result, such a node would get one
+ * attempt after another. */
+static bool has_abandoned_attempt(const struct conductor *c)
+{
+    const struct facts *f = &c->facts;
+    if (!c->round.is_under_way || f->progress.own_commit_ns > c->tenure.term.began_ns ||
+        assessment_is_exempt(&c->assessment))
+        return false;
+    return c->tenure.term.has_started ||
+           (sequencer_summarize(&c->sequencer).has_tried_start && c->assessment.health.eligibility == ELIGIBILITY_NONE);
+}
+
+static void end_term(struct conductor *c)
+{
+    struct facts *f = &c->facts;
+    /* The leader of a backoff belongs to the previous round, so it does not double the first deadline of the new one.
+     */
+    if (c->tenure.term.round == f->round.number)
+        deadline_merge(&f->deadline, &f->timing, &c->tenure.term.if_replaced);
+    if (has_abandoned_attempt(c))
+        attempt_note_abandoned(&c->attempt, f);
+    tenure_end(&c->tenure, f->now_ns);
 }
 
 void conductor_apply_leadership(struct conductor *c, struct leadership_change change)
 {
     struct facts *f = &c->facts;
     if (change.is_lost) {
-        deadline_merge(&f->deadline, &f->timing, &c->tenure.term.if_replaced);
-        tenure_end(&c->tenure, f->now_ns);
+        end_term(c);
         change_leadership(c, false);
     }
     if (change.is_won) {
         if (f->cluster.had_lost_leader)
             c->status.failovers_total++;
+        f->gossip = (struct gossip_verdict){0};
         tenure_begin(&c->tenure, f->now_ns);
-        if (f->cluster.last.is_operator_choice != 0)
+        if (f->cluster.last.is_operator_choice != 0) {
             tenure_note(&c->tenure, TENURE_CHOSEN, f->now_ns);
+            attempt_note_operator_repair(&c->attempt);
+        }
         change_leadership(c, true);
     }
 }
@@ -55,7 +81,7 @@ void conductor_on_health(struct conductor *c, const struct msg_health *h)
     if (c->sequencer.step != STEP_START)
         op_node_observe_sequencer(&f->node, sequencer_observation_of(h->sequencer_active));
     if (changes.has_recovered || changes.may_be_new)
-        tenure_note(&c->tenure, TENURE_REPAIRED, f->now_ns);
+        attempt_note_repair(&c->attempt);
     fence_observe_node(&c->fence, f, c->sequencer.operation.is_partial);
     sequencer_on_node(&c->sequencer, &changes);
 }

@@ -13,10 +13,9 @@
 /* A leader that is known to need time gets as long as L1 takes for a block. */
 #define NEEDS_TIME_MS 12000
 #define FLAWS_NEED_TIME (FLAW(RESET) | FLAW(DIVERGED) | FLAW(BEHIND))
-/* Between two tries of one node. */
-#define PAUSE_FIRST_MS 5000
-#define PAUSE_MAX_MS 15000
-#define PAUSE_LATE_MAX_MS 60000
+/* The backoff between two attempts of one node. */
+#define BACKOFF_FIRST_MS 5000
+#define BACKOFF_MAX_MS 300000
 /* A candidate and its voters write term and vote, and the leader an entry before its first block. Elections that are
  * too short for this back off, which takes as long again. */
 #define WRITES_PER_TRY 12
@@ -37,10 +36,7 @@ uint64_t progress_single_fault_ms(const struct world *w)
 
 uint64_t progress_slow_block_ms(const struct world *w, uint64_t delay_ms)
 {
-    uint64_t sum_ms = delay_ms;
-    for (unsigned i = deadline_timeouts_for(w, delay_ms); i-- > 0;)
-        sum_ms += (deadline_normal_ms(w) << i) + FAILOVER_MS + progress_statuses_ms(w);
-    return sum_ms;
+    return delay_ms + deadline_cost_of(w, delay_ms).lost_ms;
 }
 
 static uint64_t find_block_delay_ms(const struct world *w)
@@ -74,12 +70,13 @@ static bool is_single_fault(const struct world *w, const struct host *able)
            __builtin_popcount(t->unable_hosts) <= 1;
 }
 
-/* If `able` has led during this trouble and has failed, it pauses for about as long as the trouble had lasted. */
-static uint64_t find_pause_end_ms(const struct world *w, const struct host *able)
+/* If `able` has led during this trouble and has failed, it waits for about as long as the trouble had lasted. */
+static uint64_t find_backoff_ms(const struct world *w, const struct host *able)
 {
     uint64_t begin_ms = w->truth.trouble_ms, led_ms = earlier(able->truth.led_ms, able->truth.chance_ms + NOTICE_MS);
-    uint64_t max_ms = able->truth.timeout_ms >= begin_ms ? PAUSE_LATE_MAX_MS : PAUSE_MAX_MS;
-    return able->truth.led_ms < begin_ms ? 0 : led_ms + earlier(PAUSE_FIRST_MS + led_ms - begin_ms, max_ms);
+    return able->truth.led_ms < begin_ms
+               ? 0
+               : earlier(BACKOFF_FIRST_MS + later(led_ms, begin_ms) - begin_ms, BACKOFF_MAX_MS);
 }
 
 /* Each voter that had a flaw may try once, and each further fault may spoil a try. Then it is the turn of `able`. */
@@ -90,7 +87,7 @@ static uint64_t find_deadline_ms(const struct world *w, const struct host *able)
         return truth_head_ms(w) + progress_single_fault_ms(w) + find_allowance_ms(w) + slow_ms;
     uint64_t try_ms = progress_single_fault_ms(w) + SETBACK_MS + WRITES_PER_TRY * truth_write_ms(w);
     uint64_t begin_ms = later(truth_head_ms(w), able->truth.chance_ms + NOTICE_MS);
-    uint64_t deadline_ms = later(begin_ms, find_pause_end_ms(w, able));
+    uint64_t deadline_ms = begin_ms + find_backoff_ms(w, able);
     unsigned timeouts = deadline_count_timeouts(w, deadline_ms);
     uint64_t tries = 1 + w->truth.faults - later(w->truth.block_faults, able->truth.chance_faults);
     tries += w->truth.cut_ms >= begin_ms; /* leadership may have to pass through another voter */

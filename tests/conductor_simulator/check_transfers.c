@@ -69,7 +69,8 @@ static bool falls_behind(const struct host *h)
     uint64_t timestamp_ms = w->blocks[h->opnode.head].slot_ms / 1000 * 1000;
     return is_recent(w, truth_last_ms(h, FLAW(SLOW_BLOCKS) | FLAW(SLOW_DISK)), STALE_MS) &&
            !is_recent(w, h->truth.elected_ms, earlier(12000, 4 * w->block_time_ms)) &&
-           timestamp_ms + h->options.unsafe_interval_ms < world_true_ms(w);
+           (timestamp_ms + h->options.unsafe_interval_ms < world_true_ms(w) ||
+            is_recent(w, w->truth.stale_ms, STALE_MS));
 }
 
 /* Two members notice at different times that a third has failed or returned. */
@@ -141,6 +142,8 @@ void check_transfer_note_commit(struct world *w)
 {
     if (is_overdue(w))
         w->truth.overdue_ms = w->now_ms;
+    if (w->blocks[w->last_acked].slot_ms / 1000 * 1000 + w->hosts[0].options.unsafe_interval_ms < world_true_ms(w))
+        w->truth.stale_ms = w->now_ms;
     w->truth.committed_ms = w->now_ms;
 }
 

@@ -6,6 +6,7 @@
 
 #define DECAY_MS 600000
 #define MAX_DEADLINE_MS 30000
+#define FIRST_BACKOFF_MS 5000
 /* A conductor measures the block time, and learns of a commit a moment after it happened. */
 #define SLACK_MS 50
 
@@ -32,7 +33,8 @@ uint64_t deadline_extension_ms(const struct world *w, unsigned timeouts)
 {
     uint64_t writes_ms = 2 * truth_write_ms(w);
     uint64_t slack_ms = timeouts > 0 ? SLACK_MS : 0;
-    return ((base_ms(w) + writes_ms + slack_ms) << timeouts) - deadline_normal_ms(w) - writes_ms;
+    uint64_t first_ms = base_ms(w) + writes_ms + slack_ms;
+    return earlier(first_ms << timeouts, later(first_ms, MAX_DEADLINE_MS)) - deadline_normal_ms(w) - writes_ms;
 }
 
 unsigned deadline_count_timeouts(const struct world *w, uint64_t until_ms)
@@ -43,7 +45,7 @@ unsigned deadline_count_timeouts(const struct world *w, uint64_t until_ms)
     return count;
 }
 
-unsigned deadline_timeouts_for(const struct world *w, uint64_t delay_ms)
+static unsigned count_doublings(const struct world *w, uint64_t delay_ms)
 {
     unsigned count = 0;
     /* Timestamps have whole seconds, so a young chain's shorter block time may be underestimated by a sixth. */
@@ -53,6 +55,27 @@ unsigned deadline_timeouts_for(const struct world *w, uint64_t delay_ms)
            delay_ms + 2 * SLACK_MS + (count == 0 ? w->block_time_ms : NODE_ET_MS + progress_statuses_ms(w)))
         count++;
     return count;
+}
+
+struct slow_block_cost deadline_cost_of(const struct world *w, uint64_t delay_ms)
+{
+    const unsigned doublings = count_doublings(w, delay_ms), sequencers = truth_count_sequencers(w);
+    const uint64_t transfer_ms = 2 * NODE_ET_MS + progress_statuses_ms(w);
+    struct slow_block_cost cost = {.transfers = doublings};
+
+    for (unsigned i = 0; i < earlier(doublings, sequencers); i++)
+        cost.lost_ms += earlier(deadline_normal_ms(w) << i, MAX_DEADLINE_MS) + transfer_ms;
+    /* With the most sequencers that are simulated, the doubling ends at a third of the longest deadline. */
+    if (doublings < sequencers && delay_ms + w->block_time_ms + transfer_ms < MAX_DEADLINE_MS / 3)
+        return cost;
+    /* Otherwise, the block may have to wait for a backoff that is long enough. */
+    const uint64_t round_ms = cost.lost_ms;
+    cost.transfers = sequencers - 1;
+    for (uint64_t backoff_ms = FIRST_BACKOFF_MS; backoff_ms < delay_ms; backoff_ms *= 2) {
+        cost.transfers += sequencers - 1;
+        cost.lost_ms += backoff_ms + round_ms;
+    }
+    return cost;
 }
 
 /* How long this leader has worked on the current block. */

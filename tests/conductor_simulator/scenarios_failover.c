@@ -8,7 +8,8 @@
 #define REPUBLISH_MS 15000
 /* Longer than the 30 s after which a suspicion ends or a slow criterion causes a transfer. */
 #define LASTING_MS 40000
-#define REPEATED_DELAY_MS UINT64_C(30000)
+#define UNPUBLISHED_BACKOFF_MS 30000
+#define LONGEST_BACKOFF_MS 300000
 /* The limit of 5 s, plus the fraction of a second that a timestamp omits. */
 #define AHEAD_MAX_MS 6000
 
@@ -40,14 +41,6 @@ static uint64_t planned_stall_ms(const struct world *w)
     return 2 * w->block_time_ms + progress_statuses_ms(w);
 }
 
-static unsigned count_sequencers(const struct world *w)
-{
-    unsigned count = 0;
-    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
-        count += world_is_voter(h) && !h->witness;
-    return count;
-}
-
 /* ---- slow blocks ---- */
 
 /* The next block may be under way already, so the one after it is the first heavy one. */
@@ -73,7 +66,7 @@ static void run_first_heavy_block(struct world *w, uint64_t period, uint64_t del
     for (world_wake(w); w->blocks[w->last_acked].id.number <= slowdown.first; world_step(w))
         expect_stall(w, planned_stall_ms(w) + progress_slow_block_ms(w, delay_ms));
     run_ms(w, w->block_time_ms / 2); /* the block may have been committed while a transfer was stopping op-node */
-    expect_transfers(w, leaders, deadline_timeouts_for(w, delay_ms));
+    expect_transfers(w, leaders, deadline_cost_of(w, delay_ms).transfers);
 }
 
 void scenario_heavy_block(struct world *w)
@@ -92,11 +85,9 @@ void scenario_shared_slowdown(struct world *w)
     uint64_t leaders = begin_measuring(w), acked = w->acked_count;
     w->playing = period == 1 ? "all blocks are heavy" : "every tenth block is heavy";
     run_ms(w, for_ms);
-    /* If the head keeps falling behind, each sequencer may try once whether another one is faster, and
-     * the next attempts are two minutes apart. */
-    expect_transfers(w, leaders,
-                     delay_ms / period + OPNODE_SEALING_MS > w->block_time_ms ? count_sequencers(w) + for_ms / 120000
-                                                                              : 0);
+    /* If the head keeps falling behind, each sequencer may try once in five minutes whether another one is faster. */
+    const bool falls_behind = delay_ms / period + OPNODE_SEALING_MS > w->block_time_ms;
+    expect_transfers(w, leaders, falls_behind ? truth_count_sequencers(w) * (1 + for_ms / LONGEST_BACKOFF_MS) : 0);
     expect_stall(w, delay_ms + 2 * w->block_time_ms);
     /* A heavy block may be under way at the end. Sealing and committing come on top of the delay. */
     uint64_t possible =
@@ -130,7 +121,7 @@ void scenario_slow_node(struct world *w)
 void scenario_failed_signer(struct world *w)
 {
     struct host *leader = expect_calm(w);
-    if (count_sequencers(w) < 2)
+    if (truth_count_sequencers(w) < 2)
         return;
     uint64_t leaders = begin_measuring(w);
     faults_hit(leader, HOST_SIGNER_FAILS, NEVER);
@@ -145,15 +136,21 @@ void scenario_failed_signer(struct world *w)
 
 void scenario_all_signers_fail(struct world *w)
 {
-    (void)expect_calm(w);
-    uint64_t leaders = begin_measuring(w), sequencers = count_sequencers(w);
+    const struct host *first = expect_calm(w);
+    uint64_t leaders = begin_measuring(w), sequencers = truth_count_sequencers(w), begin_ms = w->now_ms;
     faults_hit_all(w, HOST_SIGNER_FAILS, NEVER);
-    run_ms(w, sequencers * REPUBLISH_MS + LASTING_MS);
-    if (w->leaders_seen - leaders < sequencers - 1)
-        world_fail(w, "not every sequencer is tried: %s", w->playing);
+    while (sequencers > 1 && (w->leaders_seen - leaders < sequencers || w->truth.sequencer != first)) {
+        if (w->now_ms > begin_ms + sequencers * REPUBLISH_MS + progress_statuses_ms(w))
+            world_fail(w, "not every sequencer is tried before the first one returns: %s", w->playing);
+        run_ms(w, 100);
+    }
+    /* With one follower, the fault may be that follower's, so there is no second round. */
+    run_ms(w, sequencers == 2 ? 2 * LASTING_MS : UNPUBLISHED_BACKOFF_MS - 5000);
+    expect_transfers(w, leaders, sequencers);
     faults_end(w, false);
+    /* The followers notice the repair late, so one more attempt may begin. */
     run_ms(w, LASTING_MS + REPUBLISH_MS);
-    expect_transfers(w, leaders, sequencers == 2 ? 2 : sequencers - 1);
+    expect_transfers(w, leaders, sequencers + 1);
     expect_stall(w, planned_stall_ms(w));
     w->playing = "a signer fails after all have recovered";
     scenario_failed_signer(w);
@@ -169,7 +166,7 @@ void scenario_follower_without_gossip(struct world *w)
     if (dice_chance(&w->dice, 50)) /* its gossip is broken in both directions */
         faults_hit(follower, HOST_SIGNER_FAILS, NEVER);
     run_ms(w, LASTING_MS);
-    expect_transfers(w, leaders, count_sequencers(w) == 2 ? 2 : 0);
+    expect_transfers(w, leaders, truth_count_sequencers(w) == 2 ? 2 : 0);
     expect_stall(w, planned_stall_ms(w));
     if (w->truth.sequencer->opnode.unsigned_until_ms == NEVER)
         world_fail(w, "leadership stays with the node whose gossip is broken");
@@ -194,7 +191,7 @@ void scenario_clock_jump(struct world *w)
         if (w->blocks[w->chain_head].slot_ms > world_true_ms(w) + AHEAD_MAX_MS)
             world_fail(w, "a block from the future is committed: %s", w->playing);
     /* A node with such a clock also drops all gossip. If it is the only follower, the leader is suspected. */
-    if (count_sequencers(w) > 2) {
+    if (truth_count_sequencers(w) > 2) {
         expect_transfers(w, leaders, h == leader);
     } else {
         expect_transfers(w, leaders, 2U + (h == leader));
@@ -236,16 +233,14 @@ void scenario_partial_partition(struct world *w)
 void scenario_overloaded_builders(struct world *w)
 {
     struct host *leader = expect_calm(w);
-    uint64_t leaders = begin_measuring(w), sequencers = count_sequencers(w), for_ms = LASTING_MS, most = 1;
+    uint64_t leaders = begin_measuring(w), sequencers = truth_count_sequencers(w), for_ms = LASTING_MS, most = 1;
     if (dice_chance(&w->dice, 30)) {
         faults_hit(leader, HOST_BUILDER_OVERLOADED, NEVER);
     } else {
         faults_hit_all(w, HOST_BUILDER_OVERLOADED, NEVER);
         for_ms += dice_below(&w->dice, 300000);
-        /* Each node transfers once without the longer delay, which then doubles with each round. */
-        most = sequencers;
-        for (uint64_t at_ms = REPEATED_DELAY_MS; at_ms <= for_ms; at_ms += REPEATED_DELAY_MS << (most / sequencers - 1))
-            most++;
+        /* Each node transfers once in five minutes. */
+        most = sequencers * (1 + for_ms / LONGEST_BACKOFF_MS);
     }
     run_ms(w, for_ms);
     if (sequencers > 1 && w->leaders_seen == leaders)

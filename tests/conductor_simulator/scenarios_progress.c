@@ -10,7 +10,7 @@
 #define BRIEF_MS 8000
 #define TRANSFERS 4
 /* The failover delay of a node that has the same fault as leader for the second time. */
-#define REPEATED_MS UINT64_C(30000)
+#define REPEATED_MS UINT64_C(300000)
 
 /* ---- every kind of fault, one at a time ---- */
 
@@ -285,7 +285,7 @@ void scenario_planned_transfers(struct world *w)
         bool is_degraded = leader->builder.partial_until_ms == NEVER;
         watch_transfer(w, leader, is_degraded ? delays_ms[leader->index] : 0);
         if (is_degraded)
-            delays_ms[leader->index] = later(REPEATED_MS, 2 * delays_ms[leader->index]);
+            delays_ms[leader->index] = REPEATED_MS;
         faults_end(w, false);
     }
 }

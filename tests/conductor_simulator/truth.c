@@ -233,6 +233,15 @@ uint64_t truth_last_ms(const struct host *h, unsigned flaws)
     return last_ms;
 }
 
+unsigned truth_count_sequencers(const struct world *w)
+{
+    unsigned count = 0;
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        if (world_is_voter(h) && !h->witness)
+            count++;
+    return count;
+}
+
 bool truth_is_settled(const struct world *w)
 {
     return w->truth.calm_ms != 0 && w->now_ms >= w->truth.calm_ms + SETTLED_MS;

@@ -79,6 +79,7 @@ struct truth {
     uint64_t block_faults;             /* `faults` at the last block */
     uint64_t late_ms;                  /* the last time at which a block was overdue */
     uint64_t committed_ms, overdue_ms; /* when the last block was applied, and the last late one */
+    uint64_t stale_ms;                 /* when a block was last committed on a stale head */
     uint64_t cut_ms;                   /* the last time at which any link was cut */
     struct true_deadline deadline;
     const struct host *sequencer;
@@ -102,6 +103,7 @@ void truth_note_gossip(struct host *h, bool is_received);
 uint64_t truth_head_ms(const struct world *w);
 /* The last time with any of these flaws. */
 uint64_t truth_last_ms(const struct host *h, unsigned flaws);
+unsigned truth_count_sequencers(const struct world *w);
 bool truth_is_settled(const struct world *w);
 /* How long one write takes on the slowest disk. */
 uint64_t truth_write_ms(const struct world *w);
@@ -124,8 +126,12 @@ uint64_t deadline_normal_ms(const struct world *w);
 uint64_t deadline_extension_ms(const struct world *w, unsigned timeouts);
 /* The timeouts of the current block up to that time. */
 unsigned deadline_count_timeouts(const struct world *w, uint64_t until_ms);
-/* How many leaders may time out on a block that takes delay_ms longer on every node. */
-unsigned deadline_timeouts_for(const struct world *w, uint64_t delay_ms);
+struct slow_block_cost {
+    unsigned transfers;
+    uint64_t lost_ms; /* the time until the attempt begins that finishes the block */
+};
+/* What a block may cost that takes delay_ms longer on every node. */
+struct slow_block_cost deadline_cost_of(const struct world *w, uint64_t delay_ms);
 void deadline_note_transfer(struct host *from);
 /* Call it before committed_ms is updated. */
 void deadline_note_commit(struct host *h);

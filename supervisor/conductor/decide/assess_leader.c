@@ -19,6 +19,7 @@
 #include "supervisor/conductor/decide/assessment.h"
 
 #include "shared/base/min_max.h"
+#include "supervisor/conductor/decide/round.h"
 #include "supervisor/conductor/decide/tenure.h"
 
 /* Returns whether op-node lacks more blocks than one export of payloads holds (EXPORT_BLOCKS_MAX). In that case, the
@@ -35,7 +36,7 @@ static bool is_far_behind(const struct situation *s)
 static bool is_any_voter_within_safe_lag(const struct known_cluster *k, const struct rank_baseline *baseline)
 {
     for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;)
-        if (rank_is_candidate(s) && rank_of(&s->report, baseline).eligibility > ELIGIBILITY_MAYBE &&
+        if (rank_is_candidate(s) && rank_of(&s->report, baseline).without_hold_down > ELIGIBILITY_MAYBE &&
             s->report.safe_head.number >= baseline->min_safe_head)
             return true;
     return false;
@@ -122,8 +123,16 @@ static void set_deadlines(const struct situation *s, struct assessment *a)
     const uint64_t first_ns = a->activity == ACTIVITY_UNRESPONSIVE ? base_ns : facts_first_deadline_ns(f);
     const uint64_t start_ns = t->has_started ? 0 : f->timing.start_ms * MS_NS;
     const uint64_t from_ns = a->deadline_from_ns + start_ns;
-    const uint64_t doubled_deadline_ns = from_ns + (first_ns << f->deadline.timeouts);
     const uint64_t recovery_end_ns = max_u64(from_ns + LIMIT_RECOVERY_MS * MS_NS, t->grace_ns);
+    uint64_t doubled_deadline_ns =
+        from_ns + deadline_doubled_ms(&f->timing, first_ns / MS_NS, f->deadline.timeouts) * MS_NS;
+
+    /* A repaired voter does not wait for a long deadline. The leader still has a few seconds, because a slow block can
+     * make a follower fail a health check, and that follower then seems repaired just before the leader finishes. */
+    if (s->round->repaired_ns != 0) {
+        const uint64_t cut_ns = max_u64(from_ns + base_ns, s->round->repaired_ns + LIMIT_REPAIRED_WAIT_MS * MS_NS);
+        doubled_deadline_ns = min_u64(doubled_deadline_ns, cut_ns);
+    }
 
     if (a->activity == ACTIVITY_RECOVERING) {
         a->soft_deadline_ns = from_ns + base_ns;
@@ -132,12 +141,6 @@ static void set_deadlines(const struct situation *s, struct assessment *a)
     }
 
     a->soft_deadline_ns = doubled_deadline_ns;
-    /* The progress deadline doubles with each leader that times out, so it is minutes long after a long stall. A leader
-     * that has already failed in this stall yields after the undoubled deadline, so that a voter which was repaired
-     * meanwhile need not wait that long. */
-    if (assessment_has(a, COND(HELD_DOWN)))
-        a->soft_deadline_ns = from_ns + first_ns;
-
     /* A leader whose op-node has just finished resetting or catching up still gets the time to build one block, but not
      * beyond `recovery_end_ns`. */
     const uint64_t after_recovery_ns = min_u64(t->recovering_ns + first_ns, recovery_end_ns);
@@ -157,6 +160,19 @@ static bool is_rejected(const struct situation *s, const struct assessment *a)
     return future_ns > f->cluster.since_ns && f->now_ns < future_ns + deadline_base_ms(&f->timing) * MS_NS;
 }
 
+static enum attempt_result find_result(const struct facts *f, const struct assessment *a)
+{
+    if (assessment_has(a, COND(REJECTED)))
+        return ATTEMPT_REJECTED;
+    if (assessment_has(a, COND(TIMED_OUT)))
+        return ATTEMPT_STALLED;
+    if (assessment_is_exempt(a))
+        return ATTEMPT_NONE;
+    if (a->gossip == GOSSIP_MISSING)
+        return ATTEMPT_UNPUBLISHED;
+    return progress_falls_behind(&f->progress, f->now_ns) ? ATTEMPT_SLOW : ATTEMPT_NONE;
+}
+
 void assess_leader(const struct situation *s, struct assessment *a)
 {
     const struct facts *f = s->facts;
@@ -167,10 +183,8 @@ void assess_leader(const struct situation *s, struct assessment *a)
     set_deadlines(s, a);
     if (has_started && op_node_may_build(&f->node))
         a->block_due_ns = a->soft_deadline_ns;
-    /* A node that failed earlier in this stall gets a new attempt once it is elected again, so its backoff ends. Its
-     * hold-down lasts until its sequencer has started, so that a voter which has not failed can still take over
-     * first. */
-    a->conditions &= ~COND(BACKOFF);
+    /* A node whose attempt has failed may be elected again. Its hold-down lasts until its sequencer has started, so
+     * that a voter which has not tried yet can still take over first. From then on, only its blocks count. */
     if (has_started)
         a->conditions &= ~COND(HELD_DOWN);
 
@@ -182,4 +196,5 @@ void assess_leader(const struct situation *s, struct assessment *a)
         a->conditions |= f->now_ns < a->hard_deadline_ns ? COND(WITHDRAWING) : COND(WITHDRAWN);
     else
         a->conditions |= COND_IF(REJECTED, is_rejected(s, a));
+    a->result = find_result(f, a);
 }

@@ -1,8 +1,8 @@
 #include "supervisor/conductor/decide/assessment.h"
 
 #include "shared/base/min_max.h"
+#include "supervisor/conductor/decide/attempt.h"
 #include "supervisor/conductor/decide/tenure.h"
-#include "supervisor/conductor/observe/gossip.h"
 
 /* The conditions under which op-node fails to import even a valid block. While one of them holds, a replayed block that
  * op-node does not import is not reported as rejected (COND_REJECTS_BLOCK). */
@@ -136,12 +136,14 @@ struct assessment assess(const struct situation *s)
                            .baseline = rank_baseline_of(&f->cluster.view, leads, &f->timing.intervals),
                            .gossip = s->sequencer.gossip};
     a.baseline.wall_ms = facts_cluster_wall_ms(f);
+    a.baseline.round = f->round.number;
     a.baseline.min_safe_head = facts_min_safe_head(f);
     a.conditions = check_health(s, &a.recovery) | check_controls(s) | check_cluster(s);
     a.health = conditions_evaluate(a.conditions, SCOPE_HEALTH, ELIGIBILITY_NONE);
-    a.conditions |= tenure_penalty(s->tenure, a.health.eligibility, f->now_ns);
+    a.conditions |= COND_IF(HELD_DOWN, attempt_is_stall(attempt_result_of(s->attempt, f)));
     if (leads) {
-        a.gossip = gossip_of_leader(&f->cluster);
+        a.gossip = f->gossip.state;
+        a.baseline.is_unpublished = a.gossip == GOSSIP_MISSING;
         assess_leader(s, &a);
     }
     /* While the leader's next block is not yet due, failed health checks lower the leader's eligibility no further than
@@ -149,6 +151,9 @@ struct assessment assess(const struct situation *s)
     const enum eligibility floor = f->now_ns < a.block_due_ns ? ELIGIBILITY_DEGRADED : ELIGIBILITY_NONE;
     a.rank = conditions_evaluate(a.conditions, SCOPE_RANK, floor);
     a.peers = conditions_evaluate(a.conditions, SCOPE_PEERS, floor);
+    a.without_hold_down = a.peers.eligibility;
+    if (assessment_has(&a, COND(HELD_DOWN)))
+        a.without_hold_down = conditions_evaluate(a.conditions & ~COND(HELD_DOWN), SCOPE_PEERS, floor).eligibility;
     a.readiness = conditions_evaluate(a.conditions, SCOPE_OPERATOR, floor).readiness;
     return a;
 }

@@ -24,16 +24,18 @@ struct assessment {
     /* The readiness and eligibility that follow from `conditions`, in three scopes: the health of this node's
      * processes, the rank that this node gives itself, and the status report that the other members receive. */
     struct consequences health, rank, peers;
-    enum ready_reason readiness; /* The readiness reason that operators see (SCOPE_OPERATOR). */
+    enum eligibility without_hold_down; /* What peers.eligibility will be when the round has ended. */
+    enum ready_reason readiness;        /* The readiness reason that operators see (SCOPE_OPERATOR). */
     enum gossip_state gossip;
     struct rank_baseline baseline;
     /* The remaining fields are set only on a leader. */
     enum activity activity;
-    struct wait fence_wait;    /* What the split-brain fence requires a sequencer start to wait for. */
-    uint64_t deadline_from_ns; /* The time from which the two deadlines below are counted. */
-    uint64_t soft_deadline_ns; /* Without a block by then, the leader yields to a voter that can build immediately. */
-    uint64_t hard_deadline_ns; /* Without a block by then, the leader yields to any voter that might build one. */
-    uint64_t block_due_ns;     /* When the block being built is due, or 0 if the sequencer is not building one. */
+    enum attempt_result result; /* How this leader is failing now, or ATTEMPT_NONE if it is not. */
+    struct wait fence_wait;     /* What the split-brain fence requires a sequencer start to wait for. */
+    uint64_t deadline_from_ns;  /* The time from which the two deadlines below are counted. */
+    uint64_t soft_deadline_ns;  /* Without a block by then, the leader yields to a voter that can build immediately. */
+    uint64_t hard_deadline_ns;  /* Without a block by then, the leader yields to any voter that might build one. */
+    uint64_t block_due_ns;      /* When the block being built is due, or 0 if the sequencer is not building one. */
 };
 
 struct assessment assess(const struct situation *s);

@@ -45,8 +45,7 @@ enum condition {
     COND_HALTED,         /* The chain is halted, by an ordered halt or by pausing all members. */
     COND_COMMITS_HALTED, /* The chain is under an ordered halt, so consensus accepts no block. */
     COND_MANUAL,         /* The conductor is paused or stopped, so an operator controls the sequencer. */
-    COND_BACKOFF,        /* This node has just failed as leader, and lets the other voters try first. */
-    COND_HELD_DOWN,      /* This node has failed as leader in the current stall. */
+    COND_HELD_DOWN,      /* This node's attempt in the current round has committed no block. */
     COND_LATE,           /* This leader is late with a block, and yields to a voter that can build immediately. */
     COND_TIMED_OUT,      /* This leader is so late with a block that it yields to any voter that might build one. */
     COND_REJECTED,       /* op-node rejects sequencer starts, or consensus rejects op-node's block timestamps. */

@@ -1,6 +1,7 @@
 #include "supervisor/conductor/decide/failover.h"
 
 #include "shared/base/min_max.h"
+#include "supervisor/conductor/decide/round.h"
 #include "supervisor/conductor/decide/status_report.h"
 #include "supervisor/conductor/decide/tenure.h"
 #include "supervisor/conductor/decide/wait.h"
@@ -8,35 +9,18 @@
 /* The failover delay of each criterion, and the reason that is logged for a transfer. */
 /* clang-format off */
 static const struct {
-    unsigned checks;    /* The failover delay is at least this multiple of limit_failover_delay_ms(). */
-    uint64_t delay_ms;  /* The minimum failover delay, regardless of the health check interval. */
-    uint64_t repeat_ms; /* The minimum delay after a transfer that failed to cure the fault. It doubles each time. */
+    unsigned checks;   /* The failover delay is at least this multiple of limit_failover_delay_ms(). */
+    uint64_t delay_ms; /* The minimum failover delay, regardless of the health check interval. */
     const char *why;
 } criteria[CRITERION_COUNT] = {
-    [CRITERION_ELIGIBILITY] = {
-        .checks = 1, .delay_ms = 0, .repeat_ms = LIMIT_LASTING_FAULT_MS,
-        .why = NULL},
-    [CRITERION_PUBLISHING] = {
-        .checks = 0, .delay_ms = 0, .repeat_ms = LIMIT_BACKOFF_FIRST_MS,
-        .why = "no follower receives this node's blocks over P2P"},
-    [CRITERION_CHECKS] = {
-        .checks = 1, .delay_ms = 0, .repeat_ms = LIMIT_LASTING_FAULT_MS,
-        .why = "this node fails more health checks than another voter"},
-    [CRITERION_HEAD] = {
-        .checks = 0, .delay_ms = 0, .repeat_ms = 4 * LIMIT_LASTING_FAULT_MS,
-        .why = "this node's unsafe head is stale and is not catching up"},
-    [CRITERION_L1] = {
-        .checks = 1, .delay_ms = LIMIT_LASTING_FAULT_MS, .repeat_ms = LIMIT_LASTING_FAULT_MS,
-        .why = "this node's L1 head is behind that of another voter"},
-    [CRITERION_SAFE] = {
-        .checks = 1, .delay_ms = LIMIT_LASTING_FAULT_MS, .repeat_ms = LIMIT_LASTING_FAULT_MS,
-        .why = "this node's safe head is stale, and another voter's is not"},
-    [CRITERION_BUILDER] = {
-        .checks = 1, .delay_ms = 0, .repeat_ms = LIMIT_LASTING_FAULT_MS,
-        .why = "the builder of another voter is healthier"},
-    [CRITERION_DISK] = {
-        .checks = 1, .delay_ms = LIMIT_LASTING_FAULT_MS, .repeat_ms = LIMIT_LASTING_FAULT_MS,
-        .why = "this node's disk is slow, and another voter's is not"},
+    [CRITERION_ELIGIBILITY] = {1, 0,                      NULL},
+    [CRITERION_ATTEMPT]     = {0, 0,                      NULL},
+    [CRITERION_CHECKS]      = {1, 0,                      "this node fails more health checks than another voter"},
+    [CRITERION_HEAD]        = {0, 0,                      "this node's unsafe head is stale and is not catching up"},
+    [CRITERION_L1]          = {1, LIMIT_LASTING_FAULT_MS, "this node's L1 head is behind that of another voter"},
+    [CRITERION_SAFE]        = {1, LIMIT_LASTING_FAULT_MS, "this node's safe head is stale, and another voter's is not"},
+    [CRITERION_BUILDER]     = {1, 0,                      "the builder of another voter is healthier"},
+    [CRITERION_DISK]        = {1, LIMIT_LASTING_FAULT_MS, "this node's disk is slow, and another voter's is not"},
 };
 /* clang-format on */
 
@@ -45,7 +29,7 @@ static const struct {
  * has started. */
 #define CRITERIA_NOISY (CRITERION_BIT(CRITERION_SAFE) | CRITERION_BIT(CRITERION_DISK))
 
-static const char *explain(const struct assessment *a, unsigned outranked)
+static const char *explain(const struct assessment *a, const struct rank *own, unsigned outranked)
 {
     static const char *const by_eligibility[ELIGIBILITY_COUNT] = {
         [ELIGIBILITY_NONE] = "this node cannot sequence, and another voter may be able to",
@@ -53,10 +37,18 @@ static const char *explain(const struct assessment *a, unsigned outranked)
         [ELIGIBILITY_MAYBE] = "this node cannot build blocks now, and another voter can",
         [ELIGIBILITY_DEGRADED] = "this node is still building blocks but is not ready, and another voter is ready",
     };
-    const char *why = criteria[__builtin_ctz(outranked)].why;
+    const enum criterion criterion = (enum criterion)__builtin_ctz(outranked);
+
     if (assessment_has(a, COND(DRAINED)))
         return "this node is drained";
-    return why != NULL ? why : by_eligibility[a->rank.eligibility];
+    if (criterion != CRITERION_ATTEMPT && criterion != CRITERION_ELIGIBILITY)
+        return criteria[criterion].why;
+    if (own->eligibility != ELIGIBILITY_FULL &&
+        (criterion == CRITERION_ELIGIBILITY || own->eligibility == ELIGIBILITY_BACKOFF))
+        return by_eligibility[own->eligibility];
+    if (own->faults[CRITERION_ATTEMPT] == ATTEMPT_UNPUBLISHED)
+        return "no follower receives this node's blocks over P2P";
+    return criteria[CRITERION_HEAD].why;
 }
 
 /* ---- choice of the target ---- */
@@ -87,15 +79,16 @@ static enum divergence find_tolerated(const struct facts *f, const struct assess
 /* Returns an intermediate voter for an indirect transfer, or NULL. Suppose that a third node could sequence, but this
  * leader does not reach it. That node lacks the newest log entries, so it cannot win an election. A voter that reaches
  * both must lead first, replicate the entries, and then pass leadership on. */
-static const struct page_server *find_intermediary(const struct known_cluster *k)
+static const struct page_server *find_intermediary(const struct known_cluster *k, bool commits_blocks)
 {
-    uint64_t unreachable = 0;
-    for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;)
-        if (!rank_is_reachable(s))
-            unreachable |= UINT64_C(1) << (s - k->view.servers);
-    for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;)
-        if (rank_is_reachable(s) && (s->report.failover.sequencers & unreachable) != 0)
+    const uint32_t unreachable = rank_unreachable_members(k);
+
+    for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;) {
+        /* A leader whose blocks are slow or unpublished gives way only to a voter that has not tried yet. */
+        const uint64_t voters = commits_blocks ? s->report.attempt.untried_voters : s->report.failover.sequencers;
+        if (rank_is_reachable(s) && (voters & unreachable) != 0)
             return s;
+    }
     return NULL;
 }
 
@@ -178,17 +171,14 @@ static uint64_t criterion_delay_end_ns(const struct situation *s, const struct p
     const struct tenure *t = s->tenure;
     const bool was_outranked = (t->term.outranked & CRITERION_BIT(c)) != 0;
     const uint64_t since_ns = was_outranked ? t->term.outranked_ns[c] : f->now_ns;
-    const unsigned futile_transfers = t->criteria[c].transfers;
-
-    uint64_t delay_ms =
+    const uint64_t delay_ms =
         max_u64(criteria[c].checks * limit_failover_delay_ms(&f->timing.intervals), criteria[c].delay_ms);
-    if (futile_transfers > 0 && target->report.rank_inputs.failures > 0)
-        delay_ms = max_u64(delay_ms, limit_backoff_ms(futile_transfers, criteria[c].repeat_ms, LIMIT_HISTORY_MS));
-
     const uint64_t end_ns = since_ns + delay_ms * MS_NS;
-    /* If the previous leader was slow too, a stale head is probably not this node's fault. */
-    if (c == CRITERION_HEAD)
-        return max_u64(end_ns, f->progress.shared_until_ns);
+
+    /* Some faults appear only on the node that leads, so the followers always look healthier. Without this wait, each
+     * transfer would cause the next one. */
+    if (c != CRITERION_ATTEMPT && target->report.rank_inputs.failures > 0)
+        return max_u64(end_ns, t->degraded_until_ns);
     return end_ns;
 }
 
@@ -218,30 +208,43 @@ static bool needs_failover_delay(const struct situation *s, const struct assessm
 static struct wait find_wait(const struct situation *s, const struct assessment *a, const struct failover *out)
 {
     const struct term *t = &s->tenure->term;
+    /* The backoff after a failed planned transfer is long, and says nothing about a voter that was repaired since. */
+    const bool is_patient = out->kind == TRANSFER_PLANNED && s->round->repaired_ns <= t->failed_transfer_ns;
     const struct wait waits[] = {
         find_grace_period(s, a),
-        {WAIT_RETRY, out->kind == TRANSFER_PLANNED ? t->planned_retry_ns : t->urgent_retry_ns},
+        {WAIT_RETRY, is_patient ? t->planned_retry_ns : t->urgent_retry_ns},
         {WAIT_FAILOVER_DELAY, needs_failover_delay(s, a, out) ? find_delay_end_ns(s, out) : 0},
     };
     return wait_find_first(waits, sizeof waits / sizeof waits[0], s->facts->now_ns);
 }
 
+/* Returns whether this leader may give up leadership without handing it to a node that can sequence. That helps if its
+ * own links are at fault. But if it was elected again after it last did so, the other voters could do no better, so it
+ * backs off until one of them is repaired. */
+static bool may_step_down(const struct situation *s)
+{
+    const struct tenure *t = s->tenure;
+    const uint64_t backoff_ms = limit_backoff_ms(t->step_downs, LIMIT_BACKOFF_FIRST_MS, LIMIT_BACKOFF_MAX_MS);
+    return t->step_downs == 0 || s->round->repaired_ns > t->stepped_down_ns ||
+           s->facts->now_ns >= t->stepped_down_ns + backoff_ms * MS_NS;
+}
+
 static struct failover decide_indirect(const struct situation *s, const struct assessment *a)
 {
     const struct facts *f = s->facts;
-    const struct page_server *target = find_intermediary(&f->cluster);
+    const bool commits_blocks = a->rank.eligibility > ELIGIBILITY_BACKOFF;
+    const struct page_server *target = find_intermediary(&f->cluster, commits_blocks);
     /* A new leader makes no indirect transfer for one election timeout, because voters with which it has not yet been
      * in contact would wrongly seem unreachable. */
-    const uint64_t earliest_ns =
-        max_u64(s->tenure->step_down_ns, f->cluster.since_ns + f->timing.intervals.election_ms * MS_NS);
-    if (target == NULL || a->rank.eligibility > ELIGIBILITY_BACKOFF || assessment_has(a, COND(HALTED)) ||
-        f->now_ns < earliest_ns)
+    const uint64_t earliest_ns = f->cluster.since_ns + f->timing.intervals.election_ms * MS_NS;
+    if (target == NULL || (commits_blocks && a->result == ATTEMPT_NONE) || assessment_has(a, COND(HALTED)) ||
+        f->now_ns < earliest_ns || !may_step_down(s))
         return (struct failover){0};
     struct failover out = {.outranked = CRITERION_BIT(CRITERION_ELIGIBILITY),
                            .target = target,
                            .kind = TRANSFER_INDIRECT,
                            .why =
-                               "this node cannot sequence, and only another voter reaches a node that may be able to"};
+                               "this node delivers no timely blocks, and only another voter reaches a node that may"};
     out.wait = find_wait(s, a, &out);
     return out;
 }
@@ -257,10 +260,10 @@ struct failover failover_decide(const struct situation *s, const struct assessme
     out.outranked = rank_outranks(&best, &own);
     if (out.outranked == 0)
         return decide_indirect(s, a);
-    out.why = explain(a, out.outranked);
+    out.why = explain(a, &own, out.outranked);
     const bool expects_no_block = own.eligibility <= ELIGIBILITY_MAYBE && f->now_ns >= a->block_due_ns;
     if (a->rank.is_urgent || expects_no_block)
-        out.kind = f->now_ns < s->tenure->step_down_ns ? TRANSFER_URGENT : TRANSFER_OR_STEP_DOWN;
+        out.kind = may_step_down(s) ? TRANSFER_OR_STEP_DOWN : TRANSFER_URGENT;
     out.wait = find_wait(s, a, &out);
     return out;
 }

@@ -3,8 +3,8 @@
  * operators.
  *
  * Whether  The leader transfers if the best other voter outranks it (ranking.h). A fault that lowers every node's rank
- *          equally therefore causes no transfer. A missed progress deadline lowers only the leader's own eligibility
- *          (assess_leader.c), so it can cause a transfer even if all nodes share the cause. During a halt the leader
+ *          equally therefore causes no transfer. A failed attempt lowers only the leader's own rank, until the
+ *          round ends (round.h), so it causes a transfer even if all nodes share the cause. During a halt the leader
  *          stays unless it is drained. A paused or stopped leader stays while its sequencer may be running, until its
  *          next block is long overdue (hard_deadline_ns). If it created the cluster alone and has not been resumed, it
  *          also stays as long as no other node has ever led.
@@ -18,10 +18,8 @@
  *          leader is outranked, and is zero for some (the table in failover.c). If the other voters share the fault,
  *          the delay lets it show on them as well. Before the sequencer has started, the delay is usually skipped.
  *
- * Some faults appear only on the node that leads, so every transfer would cause another one. If an earlier transfer for
- * the same criterion did not help and the target has also failed as leader, the delay therefore doubles with each
- * transfer, up to LIMIT_HISTORY_MS. Grace periods (find_grace_period()) and the backoff after a failed transfer can
- * delay even an immediate transfer. The grace period while all voters are at --sequencer.max-safe-lag has no limit.
+ * Grace periods (find_grace_period()) and the backoff after a failed transfer can delay even an immediate transfer. The
+ * grace period while all voters are at --sequencer.max-safe-lag has no limit.
  *
  * The transfer itself is that of section 3.10 of the Raft dissertation, except that a leader may step down if the
  * target does not take over (TRANSFER_OR_STEP_DOWN). The policy cannot endanger committed blocks, because it only

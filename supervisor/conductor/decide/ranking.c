@@ -42,6 +42,21 @@ bool rank_is_candidate(const struct page_server *s)
     return rank_is_reachable(s) && !s->is_drained && !s->report.paused;
 }
 
+bool rank_awaits_attempt(const struct page_server *s)
+{
+    return s->report.attempt.is_repaired != 0 && s->report.attempt.eligibility == ELIGIBILITY_FULL &&
+           rank_is_candidate(s);
+}
+
+uint32_t rank_unreachable_members(const struct known_cluster *k)
+{
+    uint32_t unreachable = 0;
+    for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;)
+        if (!rank_is_reachable(s))
+            unreachable |= cluster_member_bit(k, s);
+    return unreachable;
+}
+
 static const struct page_server *end_of_servers(const struct page_consensus *page)
 {
     return page->servers + min_u64(page->server_count, CLUSTER_SERVERS_MAX);
@@ -55,7 +70,6 @@ struct rank_baseline rank_baseline_of(const struct page_consensus *page, bool le
                                      .disk_max_ms = limit_slow_disk_ms(intervals)};
     for (const struct page_server *s = page->servers; s < end_of_servers(page); s++)
         if (rank_is_candidate(s) && s->report.rank_inputs.eligibility > ELIGIBILITY_NONE) {
-            baseline.sequencers++;
             baseline.current_l1 = max_u64(baseline.current_l1, s->report.derivation.current_l1);
             baseline.l1_timestamp = max_u64(baseline.l1_timestamp, s->report.rank_inputs.l1_timestamp);
             baseline.safe_number = max_u64(baseline.safe_number, s->report.safe_head.number);
@@ -86,16 +100,50 @@ static enum divergence find_divergence(const struct msg_status_report *report, c
     return DIVERGENCE_NONE;
 }
 
-/* Returns the severity of the suspicion that a node's blocks do not reach the followers over P2P, or 0 if the node is
- * not suspected. With more than two possible sequencers, several followers confirm each suspicion, and all suspects
- * rank equally. With only two, A and B, the blocks of leader A may not arrive because B's P2P is broken. A is then
- * suspected and transfers to B. B's blocks reach nobody, so B is suspected too, and leadership must return to A. The
- * node that was suspected in the earlier term therefore ranks higher. */
-static uint64_t publishing_fault(const struct msg_status_report *report, const struct rank_baseline *baseline)
+/* Infers the attempt of a member whose earlier release has no rounds. Its count of failures stands in for the term of
+ * the attempt, so that such members take turns too. */
+static struct attempt_report infer_attempt(const struct msg_status_report *report, const struct rank_inputs *inputs,
+                                           uint64_t round)
 {
-    if (report->failover.suspected_term == 0)
-        return 0;
-    return baseline->sequencers > 2 ? 1 : report->failover.suspected_term;
+    struct attempt_report attempt = {.round.number = round,
+                                     .eligibility = inputs->eligibility,
+                                     .term = inputs->failures,
+                                     .has_no_peers = (inputs->failing & HEALTH_BIT(HEALTH_PEERS)) != 0};
+    if (inputs->eligibility == ELIGIBILITY_BACKOFF) {
+        attempt.result = ATTEMPT_STALLED;
+    } else if (report->failover.suspected_term != 0) {
+        attempt.result = ATTEMPT_UNPUBLISHED;
+        attempt.term = report->failover.suspected_term;
+    }
+    return attempt;
+}
+
+/* The report's own eligibility is not used, because it includes a hold-down until the member learns that the round has
+ * ended. The first member to learn that would otherwise get the next attempt, instead of the best-ranked one. */
+static void rank_attempt(struct rank *r, const struct attempt_report *attempt, const struct rank_baseline *baseline)
+{
+    enum attempt_result result = attempt_report_result(attempt, baseline->round);
+
+    r->attempt_term = attempt->term;
+    r->pace_ms = attempt->pace_ms;
+    r->is_repaired = attempt->is_repaired != 0;
+    /* A voter without peers would certainly publish nothing, so it needs no attempt to show that. */
+    if (baseline->is_unpublished && attempt->has_no_peers != 0 && !attempt_is_stall(result)) {
+        result = ATTEMPT_UNPUBLISHED;
+        r->attempt_term = UINT64_MAX;
+    }
+    r->faults[CRITERION_ATTEMPT] = result;
+    r->without_hold_down = r->eligibility;
+    if (attempt_is_stall(result))
+        r->eligibility = (enum eligibility)min_u64(r->eligibility, ELIGIBILITY_BACKOFF);
+}
+
+/* Having no peer at all counts as one more failing check. If --healthcheck.min-peer-count is the usual number of peers,
+ * a leader that loses all of its peers makes every follower fail that check too. */
+static uint64_t checks_fault(const struct rank_inputs *inputs, const struct attempt_report *attempt)
+{
+    const unsigned failing = (unsigned)__builtin_popcount(inputs->failing & ~HEALTH_BITS_OF_PROGRESS);
+    return attempt->has_no_peers != 0 ? failing + 1 : failing;
 }
 
 static uint64_t head_fault(enum divergence divergence, const struct rank_inputs *inputs)
@@ -117,9 +165,11 @@ struct rank rank_of(const struct msg_status_report *report, const struct rank_ba
     const bool has_rank_inputs = report->rank_inputs.eligibility != ELIGIBILITY_UNREPORTED &&
                                  report->rank_inputs.eligibility < ELIGIBILITY_COUNT;
     const struct rank_inputs inputs = has_rank_inputs ? report->rank_inputs : infer_rank_inputs(report);
+    const struct attempt_report attempt =
+        attempt_report_is_sent(&report->attempt) ? report->attempt : infer_attempt(report, &inputs, baseline->round);
     const uint64_t safe_number = report->safe_head.number;
     struct rank r = {
-        .eligibility = (enum eligibility)inputs.eligibility,
+        .eligibility = (enum eligibility)min_u64(attempt.eligibility, ELIGIBILITY_FULL),
         .divergence = find_divergence(report, baseline),
         .is_deriving = safe_number < baseline->safe_number &&
                        report->derivation.current_l1 + DERIVATION_SPREAD < baseline->current_l1,
@@ -135,6 +185,7 @@ struct rank rank_of(const struct msg_status_report *report, const struct rank_ba
     const bool is_held_back = safe_number < baseline->min_safe_head && baseline->safe_number >= baseline->min_safe_head;
     if (is_held_back || r.divergence != DIVERGENCE_NONE)
         r.eligibility = (enum eligibility)min_u64(r.eligibility, ELIGIBILITY_MAYBE);
+    rank_attempt(&r, &attempt, baseline);
 
     const bool lacks_l1 = has_rank_inputs && baseline->l1_timestamp > inputs.l1_timestamp + LIMIT_L1_NOTICE_MS / 1000;
     /* A stale safe head is a fault only if another voter has a higher one that is not stale. Clocks and settings may
@@ -143,8 +194,7 @@ struct rank rank_of(const struct msg_status_report *report, const struct rank_ba
         (inputs.failing & HEALTH_BIT(HEALTH_SAFE_LAG)) != 0 && safe_number < baseline->fresh_safe_number;
 
     r.faults[CRITERION_ELIGIBILITY] = ELIGIBILITY_FULL - r.eligibility;
-    r.faults[CRITERION_PUBLISHING] = publishing_fault(report, baseline);
-    r.faults[CRITERION_CHECKS] = (unsigned)__builtin_popcount(inputs.failing & ~HEALTH_BITS_OF_PROGRESS);
+    r.faults[CRITERION_CHECKS] = checks_fault(&inputs, &attempt);
     r.faults[CRITERION_HEAD] = head_fault(r.divergence, &inputs);
     r.faults[CRITERION_L1] = lacks_l1;
     r.faults[CRITERION_SAFE] = lacks_batches;
@@ -169,11 +219,38 @@ static int compare_faults(const struct rank *a, const struct rank *b)
     return 0;
 }
 
+/* Returns a negative number if the attempt of `a` did better than that of `b`. */
+static int compare_attempts(const struct rank *a, const struct rank *b)
+{
+    const uint64_t result = a->faults[CRITERION_ATTEMPT];
+
+    if (result != b->faults[CRITERION_ATTEMPT])
+        return compare(result, b->faults[CRITERION_ATTEMPT]);
+    /* If no leader's blocks arrive, the fault may be with the followers' P2P. The first leader may then have been
+     * publishing to the replicas all along, so it returns. */
+    if (result == ATTEMPT_UNPUBLISHED)
+        return compare(a->attempt_term, b->attempt_term);
+    return result == ATTEMPT_SLOW ? compare(a->pace_ms, b->pace_ms) : 0;
+}
+
+static bool did_clearly_better(const struct rank *a, const struct rank *b)
+{
+    /* Two equally slow nodes never measure quite the same pace, and must not take leadership from each other. */
+    if (a->faults[CRITERION_ATTEMPT] == ATTEMPT_SLOW && b->faults[CRITERION_ATTEMPT] == ATTEMPT_SLOW)
+        return a->pace_ms < b->pace_ms - b->pace_ms / 4;
+    return compare_attempts(a, b) < 0;
+}
+
 unsigned rank_outranks(const struct rank *a, const struct rank *b)
 {
-    unsigned criteria = 0;
+    unsigned criteria = did_clearly_better(a, b) ? CRITERION_BIT(CRITERION_ATTEMPT) : 0;
+    if (a->faults[CRITERION_ATTEMPT] != ATTEMPT_NONE && b->faults[CRITERION_ATTEMPT] == ATTEMPT_NONE &&
+        b->eligibility >= ELIGIBILITY_MAYBE)
+        return 0;
     if (a->eligibility != b->eligibility)
-        return a->eligibility > b->eligibility ? CRITERION_BIT(CRITERION_ELIGIBILITY) : 0;
+        return a->eligibility > b->eligibility ? criteria | CRITERION_BIT(CRITERION_ELIGIBILITY) : 0;
+    if (a->faults[CRITERION_ATTEMPT] != ATTEMPT_NONE || b->faults[CRITERION_ATTEMPT] != ATTEMPT_NONE)
+        return a->eligibility > ELIGIBILITY_NONE ? criteria : 0;
     if (a->eligibility != ELIGIBILITY_FULL || compare_faults(a, b) >= 0)
         return 0;
     for (unsigned criterion = 0; criterion < CRITERION_COUNT; criterion++)
@@ -199,12 +276,14 @@ static bool goes_first(const struct page_consensus *page, const struct candidate
         /* The first block that a cluster commits must be above every member's unsafe head. Until there is a consensus
          * head, the voter with the highest unsafe head must therefore lead. */
         page->head_valid ? 0 : compare(x->distance, y->distance),
-        /* Voters that cannot build a block immediately take turns as leader, so the one with the fewest failed terms
-         * comes first. */
-        x->eligibility > ELIGIBILITY_MAYBE ? 0 : compare(x->failures, y->failures),
+        compare_attempts(x, y),
+        compare(y->is_repaired, x->is_repaired),
+        /* Voters that cannot build a block immediately take turns as leader, whatever else is wrong with them. */
+        x->eligibility > ELIGIBILITY_MAYBE ? 0 : compare(x->attempt_term, y->attempt_term),
         compare_faults(x, y),
         compare(x->clock_error > 0, y->clock_error > 0),
         compare(x->is_deriving, y->is_deriving),
+        compare(x->attempt_term, y->attempt_term),
         compare(x->failures, y->failures),
         compare(y->priority, x->priority),
         compare(x->distance, y->distance),

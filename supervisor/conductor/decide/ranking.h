@@ -2,31 +2,34 @@
  * same status reports. A leader uses the ranks to find a transfer target (failover.h), and a follower to decide whether
  * it campaigns early or late (status_report.c). The functions have no side effects.
  *
- * A rank has two parts. The first is the node's degree of eligibility (enum eligibility), such as "cannot sequence",
- * "may be able to sequence after a delay" or "full". The table in conditions.c determines it. The second is a list of
- * lesser faults in order of importance (enum criterion), such as failing health checks, a lagging L1 or a slow disk.
+ * A rank has three parts. The first is the node's degree of eligibility (enum eligibility), such as "cannot sequence",
+ * "may be able to sequence after a delay" or "full". The table in conditions.c determines it. The second is the result
+ * of its attempt in the current round (round.h). The third is a list of lesser faults in order of importance (enum
+ * criterion), such as failing health checks, a lagging L1 or a slow disk.
  *
  * rank_outranks() decides whether a transfer is justified:
- *   1. The node with the higher degree of eligibility wins.
- *   2. Between two nodes with full eligibility, the most important criterion on which they differ decides.
- *   3. Otherwise neither outranks the other.
+ *   1. The node with the higher degree of eligibility wins, except that a failed attempt never displaces a leader
+ *      which may still succeed in its own.
+ *   2. If either node's attempt has failed, the better result wins. No result is the best one.
+ *   3. Otherwise, between two nodes with full eligibility, the most important criterion on which they differ decides.
  *
  * rank_find_best() chooses the target. It considers the reachable voters that are neither paused, drained nor
  * ineligible, and sorts them by:
  *   1. the degree of eligibility;
  *   2. whether a transfer to the voter has just failed;
  *   3. the highest unsafe head, only while the cluster has no consensus head;
- *   4. fewer failures as leader, only among voters that cannot start sequencing immediately;
- *   5. the lesser faults;
- *   6. as tie-breakers: a correct clock, derivation that has caught up, fewer failures as leader, --raft.priority,
- *      the distance of the unsafe head from the consensus head, and finally the name.
+ *   4. the result of the attempt, and whether a repair has earned the voter one;
+ *   5. the oldest failed attempt, only among voters that cannot start sequencing immediately;
+ *   6. the lesser faults;
+ *   7. as tie-breakers: a correct clock, derivation that has caught up, the oldest failed attempt, fewer failures as
+ *      leader, --raft.priority, the distance of the unsafe head from the consensus head, and finally the name.
  *
  * Ranks are only ever compared with each other, so a fault that all nodes share changes nothing. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_RANKING_H
 #define OC_SUPERVISOR_CONDUCTOR_DECIDE_RANKING_H
 
 #include "shared/base/time_limits.h"
-#include "shared/shm/page_contents.h"
+#include "supervisor/conductor/observe/cluster.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -34,9 +37,9 @@
 /* The criteria by which voters are ranked, most important first. Each comment names the fault that lowers the rank. */
 enum criterion {
     CRITERION_ELIGIBILITY, /* The node's eligibility is lower. */
-    CRITERION_PUBLISHING,  /* The node's blocks did not reach the followers over P2P when it led. */
+    CRITERION_ATTEMPT,     /* The node's attempt in the current round has a worse result. */
     CRITERION_CHECKS,      /* More health checks fail, apart from those that the criteria below cover. */
-    CRITERION_HEAD,        /* The unsafe head is stale and not catching up or, worse, has diverged. */
+    CRITERION_HEAD,        /* The unsafe head is stale and lags the consensus head or, worse, has diverged. */
     CRITERION_L1,          /* The node's L1 head is far behind that of another voter. */
     CRITERION_SAFE,        /* The safe head is stale, and another voter has a higher one that is not stale. */
     CRITERION_BUILDER,     /* rollup-boost is partially healthy or, worse, unhealthy. */
@@ -51,9 +54,12 @@ enum divergence { DIVERGENCE_NONE, DIVERGENCE_BRANCH, DIVERGENCE_AHEAD };
 
 struct rank {
     enum eligibility eligibility;
-    uint64_t faults[CRITERION_COUNT]; /* The severity of the node's fault on each criterion, or 0 for no fault. */
+    enum eligibility without_hold_down; /* What `eligibility` will be when the round has ended. */
+    uint64_t faults[CRITERION_COUNT];   /* The severity of the node's fault on each criterion, or 0 for no fault. */
     enum divergence divergence;
+    uint64_t attempt_term, pace_ms; /* These order equal results. See struct attempt_report. */
     /* The remaining fields break ties between transfer targets, but never justify a transfer. */
+    bool is_repaired;
     bool is_deriving; /* op-node is rereading L1 after a restart. It follows the head but cannot build yet. */
     /* The distance of the node's clock from the members' median clock, divided by LIMIT_FUTURE_MS and rounded down. The
      * node's time comes from its status report, so even a correct clock seems behind by the report's age. That age is
@@ -72,7 +78,8 @@ struct rank_baseline {
      * of the consensus head. Otherwise it is UINT64_MAX, because gossip can deliver a block before a follower learns of
      * its commit. */
     uint64_t ahead_of;
-    unsigned sequencers;        /* The number of possible sequencers. */
+    uint64_t round;             /* The number of the current round. Results from earlier rounds no longer count. */
+    bool is_unpublished;        /* This node leads, and no follower receives its blocks over P2P. */
     uint64_t l1_timestamp;      /* The timestamp of the newest L1 head of any possible sequencer. */
     uint64_t current_l1;        /* The highest L1 block that any possible sequencer's derivation has reached. */
     uint64_t safe_number;       /* The highest safe head of any possible sequencer. */
@@ -87,6 +94,10 @@ struct rank_baseline {
 bool rank_is_reachable(const struct page_server *s);
 /* Returns whether `s` passes rank_is_reachable() and is neither paused nor drained. */
 bool rank_is_candidate(const struct page_server *s);
+/* Returns whether `s` is a fully eligible candidate that a repair has earned an attempt. */
+bool rank_awaits_attempt(const struct page_server *s);
+/* Returns the other members that do not pass rank_is_reachable(), as bits by position in the membership. */
+uint32_t rank_unreachable_members(const struct known_cluster *k);
 struct rank_baseline rank_baseline_of(const struct page_consensus *page, bool leads,
                                       const struct base_intervals *intervals);
 struct rank rank_of(const struct msg_status_report *report, const struct rank_baseline *baseline);

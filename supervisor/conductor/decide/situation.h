@@ -1,5 +1,5 @@
-/* struct situation is the input of all decisions. The files in this folder only read it, except that tenure.c updates
- * struct tenure, this node's record of its own terms as leader. */
+/* struct situation is the input of all decisions. The files in this folder only read it, except that tenure.c,
+ * attempt.c and round.c each update their own struct. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_SITUATION_H
 #define OC_SUPERVISOR_CONDUCTOR_DECIDE_SITUATION_H
 
@@ -29,6 +29,8 @@ struct situation {
     const struct facts *facts;
     const struct fence *fence;
     const struct tenure *tenure;
+    const struct attempt *attempt;
+    const struct round *round;
     struct sequencer_summary sequencer;
 };
 

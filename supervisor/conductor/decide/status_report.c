@@ -1,5 +1,6 @@
 #include "supervisor/conductor/decide/status_report.h"
 
+#include "supervisor/conductor/decide/attempt.h"
 #include "supervisor/conductor/decide/tenure.h"
 
 /* An op-node counts as current if it is at most this many blocks behind the consensus head, because those may be in
@@ -16,7 +17,16 @@ static bool is_current(const struct facts *f)
 static void fill_rank_inputs(const struct situation *s, const struct assessment *a, struct msg_status_report *r)
 {
     const struct facts *f = s->facts;
-    r->failover.suspected_term = s->tenure->suspected_term;
+    r->attempt = (struct attempt_report){
+        .round = f->round,
+        .term = s->attempt->term,
+        .pace_ms = s->attempt->pace_ms,
+        .result = attempt_result_of(s->attempt, f),
+        .eligibility = a->without_hold_down,
+        .is_repaired = s->attempt->is_repaired,
+        .has_no_peers = !assessment_has(a, COND(UNCHECKED)) && op_node_fails(&f->node, HEALTH_PEERS) &&
+                        f->node.health.peer_count == 0,
+    };
     r->safe_head = f->node.health.safe_head;
     r->disk_ms = f->cluster.view.disk_ms;
     r->rank_inputs = (struct rank_inputs){
@@ -45,23 +55,36 @@ struct rank status_report_own_rank(const struct situation *s, const struct asses
     /* A leader does not lower its own rank for being at --sequencer.max-safe-lag. The next L1 batch may raise its safe
      * head in time, and otherwise the progress deadline handles the stall. */
     baseline.min_safe_head = 0;
+    baseline.is_unpublished = false;
     fill_rank_inputs(s, a, &report);
+    report.attempt.eligibility = a->rank.eligibility;
+    /* Once its sequencer has started, a leader ranks by how it is doing now, and not by an earlier attempt. */
+    if (s->tenure->term.has_started || a->result != ATTEMPT_NONE)
+        report.attempt.result = a->result;
     return rank_of(&report, &baseline);
 }
 
-/* Returns the other voters that this node reaches and that might be able to sequence, as bits by position in the
+/* Lists the other voters that this node reaches and that might be able to sequence, as bits by position in the
  * membership. A leader that does not reach those voters itself can transfer leadership to them through this node. Such
  * an indirect transfer costs two elections. While op-nodes are deriving lost blocks from L1, only a fully eligible
  * voter is worth that cost. */
-static uint64_t find_sequencers(const struct known_cluster *k)
+static void list_sequencers(const struct facts *f, struct msg_status_report *r)
 {
+    const struct known_cluster *k = &f->cluster;
     const enum eligibility needed =
         k->view.recovery.state == RECOVERY_CATCHING_UP ? ELIGIBILITY_FULL : ELIGIBILITY_MAYBE;
-    uint64_t positions = 0;
-    for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;)
-        if (rank_is_candidate(s) && s->report.rank_inputs.eligibility >= needed)
-            positions |= UINT64_C(1) << (s - k->view.servers);
-    return positions;
+
+    for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;) {
+        const uint32_t bit = cluster_member_bit(k, s);
+        if (!rank_is_candidate(s) || s->report.rank_inputs.eligibility < needed)
+            continue;
+        r->failover.sequencers |= bit;
+        if (attempt_report_is_sent(&s->report.attempt) &&
+            attempt_report_result(&s->report.attempt, f->round.number) == ATTEMPT_NONE)
+            r->attempt.untried_voters |= bit;
+        if (rank_awaits_attempt(s))
+            r->attempt.repaired_voters |= bit;
+    }
 }
 
 void status_report_fill_ranking(const struct situation *s, const struct assessment *a, struct msg_status_report *r)
@@ -71,12 +94,14 @@ void status_report_fill_ranking(const struct situation *s, const struct assessme
      * election happens only when that leader is gone. */
     const struct rank_filter others = {f->cluster.self_id, f->cluster.leader_id, DIVERGENCE_AHEAD, 0};
     struct rank best;
-    r->failover = (struct failover_report){.deadline = f->deadline,
-                                           .gossip = a->gossip,
-                                           .gossip_term = f->cluster.last.term,
-                                           .sequencers = find_sequencers(&f->cluster),
-                                           .empty_blocks = f->node.health.empty_blocks};
+    r->failover = (struct failover_report){
+        .deadline = f->deadline,
+        .gossip = a->gossip,
+        .gossip_term = f->cluster.last.term,
+        .suspected_term = f->now_ns < s->attempt->suspicion.until_ns ? s->attempt->suspicion.term : 0,
+        .empty_blocks = f->node.health.empty_blocks};
     fill_rank_inputs(s, a, r);
+    list_sequencers(f, r);
     r->reason = a->peers.readiness;
     r->rank_inputs.eligibility = a->peers.eligibility;
     const struct rank own = rank_of(r, &a->baseline);

@@ -79,6 +79,7 @@ struct leadership_change cluster_on_leadership(struct known_cluster *k, const st
     } else if (m->leader_ready != 0 && !cluster_is_led_here(k)) {
         k->leadership = LEADERSHIP_HERE;
         k->since_ns = now_ns;
+        k->led_term = m->term;
         change.is_won = true;
     } else if (k->leadership == LEADERSHIP_ELSEWHERE) {
         k->leadership = LEADERSHIP_UNKNOWN;

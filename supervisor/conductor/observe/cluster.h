@@ -28,6 +28,7 @@ struct known_cluster {
     struct msg_leadership last; /* The newest leadership message, with the consensus head updated from the page. */
     enum leadership leadership;
     uint64_t since_ns;              /* When this node last won or lost leadership. */
+    uint64_t led_term;              /* The last Raft term in which this node led. */
     uint64_t leaderless_ns;         /* Since when no leader has been known, or UINT64_MAX while one is known. */
     bool has_reported;              /* A leadership message has arrived since the supervisor started. */
     bool others_led;                /* Another node has led since the supervisor started. */
@@ -59,6 +60,12 @@ bool cluster_is_led_elsewhere(const struct known_cluster *k);
 const struct page_server *cluster_find_member(const struct known_cluster *k, const char *id);
 /* Returns the member with this name. If there is none, returns a placeholder: a non-voter without a status report. */
 const struct page_server *cluster_member_or_blank(const struct known_cluster *k, const char *id);
+/* Returns the bit for a member's position in the membership. `s` must point into k->view.servers. */
+static inline uint32_t cluster_member_bit(const struct known_cluster *k, const struct page_server *s)
+{
+    return UINT32_C(1) << (s - k->view.servers);
+}
+
 /* Iterates over the members other than this node. Pass NULL as `s` to get the first one. Returns NULL at the end. */
 const struct page_server *cluster_next_other(const struct known_cluster *k, const struct page_server *s);
 /* Like cluster_next_other(), but skips members without a current status report. */

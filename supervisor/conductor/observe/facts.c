@@ -18,12 +18,22 @@ static uint64_t fastest_voter_disk_ms(const struct known_cluster *k)
     return has_voter ? disk_ms : 0;
 }
 
+static unsigned count_other_sequencers(const struct known_cluster *k)
+{
+    unsigned count = 0;
+    for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;)
+        if (s->suffrage == SUFFRAGE_VOTER && s->report.reason != READY_WITNESS)
+            count++;
+    return count;
+}
+
 static void update_timing(struct facts *f)
 {
     f->timing = (struct deadline_settings){
         .intervals = facts_intervals(f),
         .disk_ms = fastest_voter_disk_ms(&f->cluster),
         .start_ms = limit_status_calls_ms(f->node.health.client.status_ms),
+        .other_sequencers = count_other_sequencers(&f->cluster),
         .min_ms = f->opts->min_deadline_ms,
         .max_ms = f->opts->max_deadline_ms,
     };
@@ -55,6 +65,22 @@ uint64_t facts_advance_time(struct facts *f, uint64_t now_ns, uint64_t wall_ms)
     return passed_ns;
 }
 
+void facts_enter_round(struct facts *f, struct round_id round)
+{
+    f->round = (struct round_id){round.number, min_u64(round.last_backoff_ms, LIMIT_ROUND_MAX_MS)};
+    f->deadline.timeouts = 0;
+}
+
+static void merge_rounds(struct facts *f)
+{
+    for (const struct page_server *s = NULL; (s = cluster_next_reporting(&f->cluster, s)) != NULL;) {
+        const struct attempt_report *attempt = &s->report.attempt;
+        /* The numbers are compared modulo 2^64, so that a faulty member cannot send one that has no successor. */
+        if (attempt_report_is_sent(attempt) && (int64_t)(attempt->round.number - f->round.number) > 0)
+            facts_enter_round(f, attempt->round);
+    }
+}
+
 static void update_deadline(struct facts *f, uint64_t building_ns)
 {
     const struct progress *p = &f->progress;
@@ -65,8 +91,12 @@ static void update_deadline(struct facts *f, uint64_t building_ns)
     const uint64_t build_ns = cluster_is_led_here(&f->cluster) ? saturating_sub(built_ns, building_ns) : 0;
     if (!block_id_equal(&f->deadline.head, &p->head))
         deadline_on_head(&f->deadline, &f->timing, &p->head, build_ns / MS_NS);
-    for (const struct page_server *s = NULL; (s = cluster_next_reporting(&f->cluster, s)) != NULL;)
-        deadline_merge(&f->deadline, &f->timing, &s->report.failover.deadline);
+    for (const struct page_server *s = NULL; (s = cluster_next_reporting(&f->cluster, s)) != NULL;) {
+        struct deadline_state reported = s->report.failover.deadline;
+        if (attempt_report_is_sent(&s->report.attempt) && s->report.attempt.round.number != f->round.number)
+            reported.timeouts = 0;
+        deadline_merge(&f->deadline, &f->timing, &reported);
+    }
 }
 
 static void watch_imports(struct facts *f)
@@ -86,8 +116,10 @@ void facts_read_page(struct facts *f, uint64_t building_ns)
     if (f->cluster.view_valid)
         progress_on_page(&f->progress, &f->cluster.view, facts_first_deadline_ns(f), f->now_ns);
     progress_on_time(&f->progress, f->timing.intervals.block_ms * MS_NS, f->now_ns);
+    merge_rounds(f);
     update_deadline(f, building_ns);
     watch_imports(f);
+    gossip_update_verdict(&f->gossip, &f->cluster, f->timing.intervals.block_ms);
     clock_check_on_page(&f->clock, &f->cluster, f->wall_ms, f->now_ns);
     facts_update_position(f);
 }
@@ -151,6 +183,11 @@ struct base_intervals facts_intervals(const struct facts *f)
 uint64_t facts_first_deadline_ns(const struct facts *f)
 {
     return deadline_first_ms(&f->deadline, &f->timing) * MS_NS;
+}
+
+uint64_t facts_deadline_ns(const struct facts *f)
+{
+    return deadline_doubled_ms(&f->timing, deadline_first_ms(&f->deadline, &f->timing), f->deadline.timeouts) * MS_NS;
 }
 
 bool facts_is_building(const struct facts *f)

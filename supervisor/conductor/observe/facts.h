@@ -6,6 +6,7 @@
 
 #include "supervisor/conductor/observe/clock_check.h"
 #include "supervisor/conductor/observe/cluster.h"
+#include "supervisor/conductor/observe/gossip.h"
 #include "supervisor/conductor/observe/op_node.h"
 #include "supervisor/conductor/observe/op_node_owner.h"
 #include "supervisor/conductor/observe/op_node_position.h"
@@ -46,12 +47,14 @@ struct facts {
     struct known_cluster cluster;
     struct pause_watch pause_watch;
     struct progress progress;
+    struct round_id round; /* The newest round of failover that this node knows (decide/round.h). */
     struct deadline_state deadline;
     struct deadline_settings timing;
     struct op_node node;
     uint64_t lag_blocks; /* How far op-node was behind the consensus head at the last full health check. */
     /* The value of --healthcheck.interval at the last full health check. A reload may have shortened it since. */
     uint64_t last_check_interval_ms;
+    struct gossip_verdict gossip; /* It is meaningful only while this node leads. */
     struct safe_lag safe_lag;
     struct op_node_position position;
     struct rpcd_health rpcd;
@@ -70,6 +73,7 @@ void facts_read_page(struct facts *f, uint64_t building_ns);
 /* Updates f->position, which says how op-node's head relates to the committed chain. Call this whenever that head may
  * have changed. */
 void facts_update_position(struct facts *f);
+void facts_enter_round(struct facts *f, struct round_id round);
 struct op_node_changes facts_on_health(struct facts *f, const struct msg_health *h);
 void facts_on_healthd(struct facts *f, bool is_up);
 
@@ -80,6 +84,8 @@ uint64_t facts_cluster_wall_ms(const struct facts *f);
 struct base_intervals facts_intervals(const struct facts *f);
 /* Returns the length of the progress deadline for a block with which no leader has been late yet. */
 uint64_t facts_first_deadline_ns(const struct facts *f);
+/* Returns the length of the progress deadline for the current attempt. */
+uint64_t facts_deadline_ns(const struct facts *f);
 /* Returns whether this node leads, its sequencer may be running, and it has committed a block within the last
  * facts_first_deadline_ns(). */
 bool facts_is_building(const struct facts *f);

@@ -73,9 +73,10 @@ enum gossip_state gossip_of_follower(const struct gossip *g, uint64_t block_ns)
     return block_ns < g->works_until_ns ? GOSSIP_RECEIVED : GOSSIP_UNKNOWN;
 }
 
-enum gossip_state gossip_of_leader(const struct known_cluster *k)
+void gossip_update_verdict(struct gossip_verdict *v, const struct known_cluster *k, uint64_t block_ms)
 {
-    unsigned missing = 0, undecided = 0;
+    const uint64_t window = max_u64(LIMIT_GOSSIP_WORKS_MS / block_ms, BLOCKS_NEEDED);
+    bool is_missed = false, has_undecided = false;
     for (const struct page_server *s = NULL; (s = cluster_next_reporting(k, s)) != NULL;) {
         const struct msg_status_report *r = &s->report;
         /* op-node drops gossip from its future, so a follower with a slow clock says nothing about a correct leader. */
@@ -83,12 +84,26 @@ enum gossip_state gossip_of_leader(const struct known_cluster *k)
             !status_report_has_slow_clock(&cluster_member_or_blank(k, k->self_id)->report))
             continue;
         const uint64_t state = r->failover.gossip_term == k->last.term ? r->failover.gossip : GOSSIP_UNKNOWN;
-        if (state == GOSSIP_RECEIVED)
-            return GOSSIP_RECEIVED;
-        if (state == GOSSIP_MISSING && (r->rank_inputs.failing & HEALTH_BIT(HEALTH_PEERS)) == 0)
-            missing++;
-        if (state == GOSSIP_UNKNOWN && r->reason == READY_OK)
-            undecided++;
+        /* A follower that no log entry reaches does not know that it lacks blocks, and keeps reporting the last ones.
+         */
+        if (state == GOSSIP_RECEIVED && r->unsafe_head.number + window >= k->last.head.number) {
+            *v = (struct gossip_verdict){.state = GOSSIP_RECEIVED};
+            return;
+        }
+        if (r->attempt.has_no_peers != 0)
+            continue;
+        if (state == GOSSIP_MISSING)
+            is_missed = true;
+        else if (r->reason == READY_OK || r->attempt.eligibility == ELIGIBILITY_FULL)
+            has_undecided = true;
     }
-    return missing > 0 && undecided == 0 ? GOSSIP_MISSING : GOSSIP_UNKNOWN;
+    if (!is_missed) {
+        *v = (struct gossip_verdict){.state = GOSSIP_UNKNOWN};
+        return;
+    }
+    if (v->missing_from == 0)
+        v->missing_from = k->last.head.number;
+    /* A follower can look ready and yet never reach a result, for example if large log entries do not reach it. */
+    const bool is_awaited = has_undecided && k->last.head.number < v->missing_from + BLOCKS_NEEDED;
+    v->state = is_awaited ? GOSSIP_UNKNOWN : GOSSIP_MISSING;
 }

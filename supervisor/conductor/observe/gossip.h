@@ -38,9 +38,16 @@ uint64_t gossip_wait_ns(const struct gossip *g, uint64_t interval_ns, uint64_t n
 /* Returns whether this follower receives the leader's blocks by gossip, for its status report. `block_ns` is the time
  * of the last commit. */
 enum gossip_state gossip_of_follower(const struct gossip *g, uint64_t block_ns);
-/* Combines the followers' reports about this leader's blocks. Gossip works if any follower receives the blocks by
- * gossip. It is missing if a follower with enough P2P peers does not receive them, and every ready follower has
- * reported a result for this term. */
-enum gossip_state gossip_of_leader(const struct known_cluster *k);
+
+/* A leader's conclusion from its followers' reports about its blocks. */
+struct gossip_verdict {
+    enum gossip_state state;
+    /* The number of the consensus head when a follower first reported gossip as missing, or 0 while none does. */
+    uint64_t missing_from;
+};
+
+/* Gossip works if any follower receives the blocks by gossip. It is missing if a follower with at least one P2P peer
+ * does not receive them, and the other followers have had the time to report that they do. */
+void gossip_update_verdict(struct gossip_verdict *v, const struct known_cluster *k, uint64_t block_ms);
 
 #endif

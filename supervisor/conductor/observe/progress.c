@@ -14,6 +14,11 @@ void progress_on_page(struct progress *p, const struct page_consensus *page, uin
     if (page->future_blocks_total > p->future_blocks)
         p->future_ns = now_ns;
     p->future_blocks = page->future_blocks_total;
+    /* A leader is assessed only by its own blocks. */
+    if (page->term != p->term) {
+        p->term = page->term;
+        p->age_s = p->slow_blocks = p->on_time_blocks = 0;
+    }
     if (!page->head_valid || block_id_equal(&p->head, &page->head))
         return;
     /* The consensus worker's page is read only a few times a second, so the time that it records for the change of the
@@ -44,15 +49,16 @@ void progress_on_page(struct progress *p, const struct page_consensus *page, uin
 
 void progress_on_age(struct progress *p, uint64_t age_s, uint64_t now_ns)
 {
-    /* If the previous leader was slow too, a stale head causes no leadership transfer until shared_until_ns. That
-     * period ends early once this leader's head is no longer stale and its blocks are on time. */
-    if (age_s == 0 && p->slow_blocks == 0 && p->on_time_blocks > 1)
-        p->shared_until_ns = 0;
     /* A leader with a stale head counts as catching up as long as the head's age keeps falling. While blocks are on
      * time, only a lower age is therefore stored, so that age_set_ns shows when the age last fell. After a stall or a
      * rewind, a higher age is stored too, and catching up is measured from there. */
     if (p->age_s != 0 && age_s >= p->age_s && p->on_time_blocks > 1)
         return;
+    /* A series of slow blocks counts as a whole, although each of them raises the stored age. */
+    if (p->age_s == 0 || age_s < p->age_s) {
+        p->pace_number = p->head.number;
+        p->pace_ns = p->block_ns;
+    }
     p->age_s = age_s;
     p->age_set_ns = now_ns;
 }
@@ -66,21 +72,16 @@ void progress_on_time(struct progress *p, uint64_t block_time_ns, uint64_t now_n
     p->slow_after_ns = p->block_ns;
 }
 
-void progress_on_leader_change(struct progress *p, uint64_t block_time_ns, uint64_t now_ns)
-{
-    /* If the previous leader's blocks were slow, the cause may affect all nodes, as a slow L1 does, and then the new
-     * leader is just as slow. Passing leadership on to each other voter would cost a block or two every time, so
-     * leadership transfers for a stale head are suspended for a while. */
-    if (p->slow_blocks > 0 || p->interval_ns > block_time_ns + block_time_ns / 8)
-        p->shared_until_ns = now_ns + LIMIT_SHARED_SLOWDOWN_MS * MS_NS;
-    p->age_s = 0;
-    p->slow_blocks = 0;
-    p->on_time_blocks = 0;
-}
-
 bool progress_falls_behind(const struct progress *p, uint64_t now_ns)
 {
     /* Two slow blocks are tolerated, because one heavy block can delay two commits: its own while it is built, and the
      * next one while it is imported. */
     return p->age_s != 0 && (p->slow_blocks > 2 || now_ns >= p->age_set_ns + LIMIT_RECOVERY_MS * MS_NS);
+}
+
+uint64_t progress_pace_ms(const struct progress *p)
+{
+    if (p->head.number <= p->pace_number)
+        return p->interval_ns / MS_NS;
+    return saturating_sub(p->block_ns, p->pace_ns) / (p->head.number - p->pace_number) / MS_NS;
 }

@@ -28,10 +28,10 @@ struct progress {
     uint64_t age_s;         /* The lowest age that the stale head has had, or 0 if the head is not stale. */
     unsigned slow_blocks;   /* Consecutive blocks that took over two block times, including the current one. */
     uint64_t slow_after_ns; /* The value of block_ns when slow_blocks last rose, so that no block counts twice. */
-    /* Until this time, a stale head causes no leadership transfer. The previous leader's blocks were slow too, so the
-     * cause may affect all nodes. */
-    uint64_t shared_until_ns;
-    uint64_t age_set_ns; /* When age_s was last set. */
+    uint64_t age_set_ns;    /* When age_s was last set. */
+    /* The number and commit time of the last block before the chain began to fall behind. */
+    uint64_t pace_number, pace_ns;
+    uint64_t term; /* The Raft term that the counts of slow and on-time blocks belong to. */
 };
 
 /* Reads new commits from the consensus worker's shared page. A block counts as late if it is committed more than
@@ -42,10 +42,9 @@ void progress_on_page(struct progress *p, const struct page_consensus *page, uin
 void progress_on_age(struct progress *p, uint64_t age_s, uint64_t now_ns);
 /* Counts the current block as slow once it has taken two block times. Call this after progress_on_page(). */
 void progress_on_time(struct progress *p, uint64_t block_time_ns, uint64_t now_ns);
-/* Resets the counts of slow and on-time blocks when this node wins or loses leadership, because a leader is assessed
- * only by its own blocks. */
-void progress_on_leader_change(struct progress *p, uint64_t block_time_ns, uint64_t now_ns);
 /* Returns whether this leader's head is stale and is not catching up. */
 bool progress_falls_behind(const struct progress *p, uint64_t now_ns);
+/* Returns the average time between blocks since the chain began to fall behind. */
+uint64_t progress_pace_ms(const struct progress *p);
 
 #endif

@@ -2,9 +2,8 @@
 
 #include "shared/base/min_max.h"
 
-/* The progress deadline doubles at most this many times. It is then days long, and still fits into 64 bits of
- * nanoseconds. */
-#define TIMEOUTS_MAX 20
+/* After this many doublings, even the shortest progress deadline is minutes long. */
+#define TIMEOUTS_MAX 8
 
 /* Returns the progress deadline that leaves enough time for a block which takes `block_ms` to build. The first summand
  * equals two block times, plus 1.5 times the amount by which `block_ms` exceeds the block time. */
@@ -37,6 +36,14 @@ uint64_t deadline_first_ms(const struct deadline_state *d, const struct deadline
     return max_u64(deadline_base_ms(s), capped_ms);
 }
 
+uint64_t deadline_doubled_ms(const struct deadline_settings *s, uint64_t first_ms, uint64_t timeouts)
+{
+    /* With more than three sequencers, the further attempts of a round share what two of them could take. Otherwise a
+     * leader that misses one deadline by a moment would wait minutes for its next attempt behind four broken voters. */
+    const uint64_t cap_ms = 2 * s->max_ms / max_u64(s->other_sequencers, 2);
+    return max_u64(first_ms, min_u64(first_ms << timeouts, cap_ms));
+}
+
 void deadline_merge(struct deadline_state *d, const struct deadline_settings *s, const struct deadline_state *other)
 {
     if (block_id_equal(&d->head, &other->head)) {
@@ -62,7 +69,7 @@ static uint64_t duration_after_timeout_ms(const struct deadline_state *d, const 
     /* If `build_ms` would have fitted into the previous leader's deadline, that leader timed out because of an outage,
      * not a slow block. `build_ms` is then capped at the undoubled deadline. It is not ignored altogether, so that an
      * outage which keeps recurring still raises the deadline. */
-    if (build_ms < first_ms << (d->timeouts - 1))
+    if (build_ms < deadline_doubled_ms(s, first_ms, d->timeouts - 1))
         build_ms = min_u64(build_ms, first_ms);
     if (build_ms > s->start_ms + s->intervals.election_ms)
         return build_ms + decayed_ms(d, s, d->head.number);
@@ -73,7 +80,7 @@ void deadline_on_head(struct deadline_state *d, const struct deadline_settings *
                       uint64_t build_ms)
 {
     struct deadline_state sample = {.slow_number = head->number};
-    build_ms = min_u64(build_ms, deadline_first_ms(d, s) << d->timeouts);
+    build_ms = min_u64(build_ms, deadline_doubled_ms(s, deadline_first_ms(d, s), d->timeouts));
     if (d->timeouts > 0)
         sample.slow_ms = duration_after_timeout_ms(d, s, build_ms);
     else if (build_ms > 2 * s->intervals.block_ms)

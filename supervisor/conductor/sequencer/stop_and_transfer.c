@@ -179,7 +179,7 @@ bool last_block_step_check_deadline(struct sequencer *q)
     /* A planned transfer first waits for the block being built, which is this leader's last block. An automatic
      * transfer waits for up to the whole progress deadline, so that a slow block can finish. A transfer for an operator
      * or a shutdown waits at most LIMIT_RECOVERY_MS. */
-    uint64_t wait_ns = facts_first_deadline_ns(q->facts) << q->facts->deadline.timeouts;
+    uint64_t wait_ns = facts_deadline_ns(q->facts);
     if (sequencer_transfer_is_requested(q))
         wait_ns = min_u64(wait_ns, LIMIT_RECOVERY_MS * MS_NS);
     q->operation.deadline_ns = q->operation.begun_ns + wait_ns;

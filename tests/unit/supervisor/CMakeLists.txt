@@ -5,13 +5,13 @@ target_compile_definitions(config_options PRIVATE JWT_SECRET_FILE="${CMAKE_CURRE
 oc_add_unit_test(config_reload SOURCES config/reload_test.c LIBS oc_conductor)
 target_compile_definitions(config_reload PRIVATE JWT_SECRET_FILE="${CMAKE_CURRENT_SOURCE_DIR}/config/jwt.hex")
 
-foreach(name clock_check commit_permit recovery_action deadline decide foreign_blocks op_node_owner op_node_position progress
+foreach(name attempt clock_check commit_permit recovery_action deadline decide foreign_blocks op_node_owner op_node_position progress
              ranking pause_watch sequencer_states tenure)
   oc_add_unit_test(conductor_${name} SOURCES conductor/${name}_test.c LIBS oc_conductor)
 endforeach()
 add_library(conductor_fake_node STATIC conductor/fake_node.c conductor/fixture.c)
 target_link_libraries(conductor_fake_node PUBLIC oc_conductor PkgConfig::CMOCKA)
-foreach(name client cluster conductor failover replay transfer head lateness orphaned_blocks operator other_cluster
+foreach(name round client cluster conductor failover replay transfer head lateness orphaned_blocks operator other_cluster
              readiness record_events)
   oc_add_unit_test(conductor_${name} SOURCES conductor/${name}_test.c LIBS conductor_fake_node)
 endforeach()

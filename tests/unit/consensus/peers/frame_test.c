@@ -322,7 +322,7 @@ static void a_status_report_carries_every_fact(void **state)
 }
 
 /* What a status report has beyond those of release 0.3.0. */
-#define AFTER_ENDPOINT_BYTES sizeof(struct branch_report)
+#define AFTER_ENDPOINT_BYTES (sizeof(struct branch_report) + sizeof(struct attempt_report))
 
 /* Fails if struct failover_report gets a field that frame.c does not know. */
 static void a_status_report_carries_the_failover_report(void **state)
@@ -346,6 +346,23 @@ static void a_status_report_carries_the_failover_report(void **state)
         0);
     assert_memory_equal(&got.report.failover, &none, sizeof none);
     assert_int_equal(got.report.unacknowledged.number, 9);
+}
+
+static void a_status_report_carries_the_attempt(void **state)
+{
+    const struct attempt_report none = {0}, attempt = {{1, 2}, 3, 4, ATTEMPT_STALLED, ELIGIBILITY_FULL, 5, 6, 7, 8};
+    struct frame_out out = {.payload_len = 0};
+    struct frame_report sent = {.valid = true, .report.attempt = attempt}, got;
+    (void)state;
+    frame_put_report(&out, &sent);
+    assert_int_equal(frame_get_report(out.small, out.payload_len, &got), 0);
+    assert_memory_equal(&got.report.attempt, &attempt, sizeof attempt);
+    assert_int_equal(frame_get_report(out.small, out.payload_len - sizeof attempt, &got), 0);
+    assert_memory_equal(&got.report.attempt, &none, sizeof none);
+    sent.report.attempt.result = ATTEMPT_RESULT_COUNT; /* a value of a later release */
+    frame_put_report(&out, &sent);
+    assert_int_equal(frame_get_report(out.small, out.payload_len, &got), 0);
+    assert_memory_equal(&got.report.attempt, &none, sizeof none);
 }
 
 static void a_status_report_carries_the_endpoint_report(void **state)
@@ -388,6 +405,7 @@ int main(void)
         cmocka_unit_test(test_random_damage),
         cmocka_unit_test(a_status_report_carries_every_fact),
         cmocka_unit_test(a_status_report_carries_the_failover_report),
+        cmocka_unit_test(a_status_report_carries_the_attempt),
         cmocka_unit_test(a_status_report_carries_the_endpoint_report),
         cmocka_unit_test(a_status_report_carries_the_branch_report),
         cmocka_unit_test(a_report_of_the_previous_version_has_no_priority),

@@ -262,9 +262,9 @@ static void test_all_stall_after_one_block(void **state)
         sim->nodes[i].stalls_after_one_block = true;
     start_at(0);
     run_ms(120000);
-    /* Each has its turn in each round, and the rounds get longer: 5, 10, 20, 40 and 60 s. */
+    /* The backoffs are 5, 10, 20 and 40 s. In each round, the two that did not lead through the backoff start. */
     for (int i = 0; i < NODES; i++)
-        assert_in_range(sim->nodes[i].starts, 4, 5);
+        assert_in_range(sim->nodes[i].starts, 3, 4);
 }
 
 /* No node is ready. The two that cannot sequence must not pass leadership back and forth. */

@@ -13,7 +13,7 @@ static const struct deadline_settings defaults = {.intervals = {.block_ms = 1000
 static uint64_t commit(struct deadline_state *d, uint64_t number, uint64_t build_ms)
 {
     deadline_on_head(d, &defaults, &(struct block_id){.number = number}, build_ms);
-    return deadline_first_ms(d, &defaults) << d->timeouts;
+    return deadline_doubled_ms(&defaults, deadline_first_ms(d, &defaults), d->timeouts);
 }
 
 static void jitter_and_hangs_are_not_remembered(void **state)
@@ -62,6 +62,17 @@ static void the_flags_bound_the_first_attempt(void **state)
     assert_int_equal(deadline_first_ms(&(struct deadline_state){0}, &s), 9000);
 }
 
+static void the_doubling_ends_at_the_flag_or_at_a_share_of_it(void **state)
+{
+    (void)state;
+    struct deadline_settings s = defaults;
+    assert_int_equal(deadline_doubled_ms(&s, 2300, 3), 18400);
+    assert_int_equal(deadline_doubled_ms(&s, 2300, 4), 30000);
+    s.other_sequencers = 4;
+    assert_int_equal(deadline_doubled_ms(&s, 2300, 3), 15000);
+    assert_int_equal(deadline_doubled_ms(&s, 20000, 3), 20000);
+}
+
 static void only_timeouts_for_the_same_head_are_shared(void **state)
 {
     (void)state;
@@ -71,7 +82,7 @@ static void only_timeouts_for_the_same_head_are_shared(void **state)
     assert_int_equal(d.timeouts, 0);
     assert_int_equal(deadline_first_ms(&d, &defaults), 5300);
     deadline_merge(&d, &defaults, &(struct deadline_state){.head.number = 5, .timeouts = UINT64_MAX});
-    assert_int_equal(d.timeouts, 20);
+    assert_int_equal(d.timeouts, 8);
 }
 
 int main(void)
@@ -82,6 +93,7 @@ int main(void)
         cmocka_unit_test(a_successor_that_also_waited_shows_a_shared_slowdown),
         cmocka_unit_test(time_beyond_the_deadline_is_an_outage),
         cmocka_unit_test(the_flags_bound_the_first_attempt),
+        cmocka_unit_test(the_doubling_ends_at_the_flag_or_at_a_share_of_it),
         cmocka_unit_test(only_timeouts_for_the_same_head_are_shared),
     };
     return cmocka_run_group_tests_name("deadline", tests, NULL, NULL);

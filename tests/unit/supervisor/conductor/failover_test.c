@@ -26,6 +26,7 @@ static void report_gossip(unsigned position, enum gossip_state gossip)
 {
     report_of(position)->failover.gossip = gossip;
     report_of(position)->failover.gossip_term = 1;
+    report_of(position)->unsafe_head = f->consensus.head;
 }
 
 /* Builds blocks until a planned transfer begins, and returns how many; 100: none begins. */
@@ -120,13 +121,32 @@ static void a_leader_is_suspected_only_if_every_follower_misses_its_blocks(void 
     (void)state;
     add_voter(READY_OK, ELIGIBILITY_FULL);
     report_gossip(1, GOSSIP_MISSING);
-    assert_int_equal(blocks_until_transfer(), 100);
+    build_blocks(3, 1000);
+    assert_int_equal(f->sent_count, 0);
     report_gossip(2, GOSSIP_RECEIVED);
-    assert_int_equal(blocks_until_transfer(), 100);
+    build_blocks(10, 1000);
+    assert_int_equal(f->sent_count, 0);
     report_gossip(2, GOSSIP_MISSING);
     fake_publish(f);
     fake_run_ms(f, 500);
     (void)stop_for_transfer();
+}
+
+static void a_follower_that_never_decides_is_not_awaited_for_ever(void **state)
+{
+    (void)state;
+    add_voter(READY_OK, ELIGIBILITY_FULL);
+    report_gossip(1, GOSSIP_MISSING);
+    assert_in_range(blocks_until_transfer(), 4, 5);
+}
+
+static void nor_is_one_that_has_received_no_block_for_long(void **state)
+{
+    (void)state;
+    add_voter(READY_OK, ELIGIBILITY_FULL);
+    report_gossip(1, GOSSIP_MISSING);
+    report_gossip(2, GOSSIP_RECEIVED);
+    assert_in_range(blocks_until_transfer(), 14, 16);
 }
 
 static void a_suspected_leader_finishes_a_block_that_has_flashblocks(void **state)
@@ -135,19 +155,6 @@ static void a_suspected_leader_finishes_a_block_that_has_flashblocks(void **stat
     f->opts.boost_enabled = true;
     report_gossip(1, GOSSIP_MISSING);
     assert_in_range(blocks_until_transfer(), 1, 2);
-}
-
-static void the_last_suspected_sequencer_stays(void **state)
-{
-    (void)state;
-    add_voter(READY_OK, ELIGIBILITY_FULL);
-    report_of(0)->rank_inputs.eligibility = ELIGIBILITY_FULL;
-    for (unsigned i = 1; i <= 2; i++) {
-        report_gossip(i, GOSSIP_MISSING);
-        report_of(i)->failover.suspected_term = i;
-    }
-    assert_int_equal(blocks_until_transfer(), 100);
-    assert_int_equal(f->record.failover.gossip, GOSSIP_MISSING);
 }
 
 static void a_broken_leader_transfers_to_the_witness_that_reaches_a_sequencer(void **state)
@@ -194,17 +201,26 @@ static void an_operator_replaces_a_transfer_that_waits_for_a_block(void **state)
     assert_string_equal(stop_for_transfer().body.transfer.target_id, "c");
 }
 
-static void a_successor_that_is_slow_too_stays_for_five_minutes(void **state)
+static void a_degraded_leader_that_returns_stays_for_five_minutes(void **state)
 {
     (void)state;
-    f->opts.min_deadline_ms = 10000;
-    f->more.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
-    build_blocks(1, 2500);
-    fake_leadership(f, 3, true, "a");
-    build_blocks(118, 2500);
-    fake_expect_none(f, MSG_LAST_BLOCK);
-    build_blocks(3, 2500);
+    f->more.failing = HEALTH_BIT(HEALTH_BOOST_PARTIAL);
+    assert_int_equal(blocks_until_transfer(), 3);
     end_block();
+    fake_transfer_result(f, stop_for_transfer().request_id, 0);
+    f->more.failing = 0;
+    fake_leadership(f, 2, false, "b");
+    stay(250, f->consensus.head.number, NODE_NO);
+    f->consensus.term = 3;
+    fake_publish(f);
+    fake_leadership(f, 3, true, "a");
+    fake_export_result(f, fake_take(f, MSG_EXPORT).request_id, 0);
+    const struct fake_sent start = expect_command(NODE_CMD_TAKEOVER);
+    fake_node_result(f, &start, NODE_OK, NODE_YES);
+    report_of(1)->rank_inputs.failures = 1;
+    f->more.failing = HEALTH_BIT(HEALTH_BOOST_PARTIAL);
+    build_blocks(290, 1000);
+    assert_in_range(blocks_until_transfer(), 5, 15);
 }
 
 static void a_voter_that_is_still_deriving_comes_last(void **state)
@@ -250,12 +266,13 @@ int main(void)
         TB(a_block_from_the_future_fails_over_at_once),
         TB(no_block_is_due_before_the_timestamp_of_the_head),
         TB(a_leader_is_suspected_only_if_every_follower_misses_its_blocks),
+        TB(a_follower_that_never_decides_is_not_awaited_for_ever),
+        TB(nor_is_one_that_has_received_no_block_for_long),
         TB(a_suspected_leader_finishes_a_block_that_has_flashblocks),
-        TB(the_last_suspected_sequencer_stays),
         TB(a_broken_leader_transfers_to_the_witness_that_reaches_a_sequencer),
         TB(three_slow_blocks_in_a_row_move_a_stale_leader),
         TB(an_operator_replaces_a_transfer_that_waits_for_a_block),
-        TB(a_successor_that_is_slow_too_stays_for_five_minutes),
+        TB(a_degraded_leader_that_returns_stays_for_five_minutes),
         TB(a_voter_that_is_still_deriving_comes_last),
         TB(a_slow_disk_must_last_for_30_s),
         TB(a_failed_planned_transfer_is_retried_after_a_backoff),

@@ -72,14 +72,18 @@ static void test_a_stale_head_must_catch_up(void **state)
     assert_false(progress_falls_behind(&p, 900 * S));
 }
 
-static void test_the_successor_of_a_slow_leader_stays(void **state)
+static void test_the_pace_covers_the_blocks_since_the_chain_fell_behind(void **state)
 {
-    struct progress punctual = {.interval_ns = S + S / 20}, slow = {.interval_ns = S + S / 2};
+    static const uint64_t commits_s[] = {1, 2, 5, 7, 11};
+    struct progress p = {0};
     (void)state;
-    progress_on_leader_change(&punctual, S, 10 * S);
-    progress_on_leader_change(&slow, S, 10 * S);
-    assert_int_equal(punctual.shared_until_ns, 0);
-    assert_int_equal(slow.shared_until_ns, 310 * S);
+    page.head_changed_ms = 0;
+    for (size_t i = 0; i < sizeof commits_s / sizeof commits_s[0]; i++) {
+        page.head.number++;
+        progress_on_page(&p, &page, LATE, commits_s[i] * S);
+        progress_on_age(&p, i > 0 ? 10 + commits_s[i] - i : 0, commits_s[i] * S);
+    }
+    assert_int_equal(progress_pace_ms(&p), 3000);
 }
 
 static void test_the_block_time(void **state)
@@ -119,7 +123,7 @@ int main(void)
         cmocka_unit_test(test_rows_of_blocks),
         cmocka_unit_test(test_the_page_says_when_unless_that_is_in_the_future),
         cmocka_unit_test(test_a_stale_head_must_catch_up),
-        cmocka_unit_test(test_the_successor_of_a_slow_leader_stays),
+        cmocka_unit_test(test_the_pace_covers_the_blocks_since_the_chain_fell_behind),
         cmocka_unit_test(test_the_block_time),
         cmocka_unit_test(test_the_block_time_may_change),
     };

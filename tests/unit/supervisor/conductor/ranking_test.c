@@ -36,7 +36,6 @@ static struct msg_status_report with_faults(unsigned grounds)
 {
     struct msg_status_report r = fit;
     r.rank_inputs.failing |= (grounds & CRITERION_BIT(CRITERION_CHECKS)) != 0 ? FAILS(PEERS) : 0;
-    r.failover.suspected_term = grounds & CRITERION_BIT(CRITERION_PUBLISHING);
     r.rank_inputs.is_behind = (grounds & CRITERION_BIT(CRITERION_HEAD)) != 0;
     r.rank_inputs.l1_timestamp -= (grounds & CRITERION_BIT(CRITERION_L1)) != 0 ? 31 : 30;
     r.rank_inputs.failing |= (grounds & CRITERION_BIT(CRITERION_BUILDER)) != 0 ? FAILS(BOOST_PARTIAL) : 0;
@@ -52,8 +51,8 @@ static void test_every_pair_of_faults(void **state)
     (void)state;
     reset();
     page.servers[0].report.safe_head.number = fit.safe_head.number + 1;
-    for (unsigned a = 0; a < CRITERION_BIT(CRITERION_COUNT); a += 2)
-        for (unsigned b = 0; b < CRITERION_BIT(CRITERION_COUNT); b += 2) {
+    for (unsigned a = 0; a < CRITERION_BIT(CRITERION_COUNT); a += CRITERION_BIT(CRITERION_CHECKS))
+        for (unsigned b = 0; b < CRITERION_BIT(CRITERION_COUNT); b += CRITERION_BIT(CRITERION_CHECKS)) {
             const struct msg_status_report x = with_faults(a), y = with_faults(b);
             bool is_better = a != b && (b & CRITERION_BIT(__builtin_ctz(a ^ b))) != 0;
             assert_int_equal(outranks(&x, &y), is_better ? b & ~a : 0);
@@ -69,7 +68,8 @@ static void test_eligibility_comes_first_and_faults_count_only_among_the_fully_e
             struct msg_status_report bad = with_faults(~0U), good = fit;
             bad.rank_inputs.eligibility = a;
             good.rank_inputs.eligibility = b;
-            assert_int_equal(outranks(&bad, &good), a > b ? CRITERION_BIT(CRITERION_ELIGIBILITY) : 0);
+            assert_int_equal(outranks(&bad, &good) & ~CRITERION_BIT(CRITERION_ATTEMPT),
+                             a > b ? CRITERION_BIT(CRITERION_ELIGIBILITY) : 0);
             assert_int_equal(outranks(&good, &bad) != 0, b > a || b == ELIGIBILITY_FULL);
         }
 }
@@ -91,11 +91,24 @@ static void test_failed_checks(void **state)
     reset();
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct msg_status_report a = fit, b = fit;
+        a.attempt.eligibility = b.attempt.eligibility = ELIGIBILITY_FULL;
         a.rank_inputs.failing = rows[i].better;
         b.rank_inputs.failing = rows[i].worse;
         if (outranks(&a, &b) != rows[i].grounds || outranks(&b, &a) != 0)
             fail_msg("row %zu", i);
     }
+}
+
+static void test_no_peers_is_worse_than_too_few(void **state)
+{
+    struct msg_status_report few = fit;
+    (void)state;
+    reset();
+    few.attempt.eligibility = ELIGIBILITY_FULL;
+    few.rank_inputs.failing = FAILS(PEERS);
+    struct msg_status_report none = few;
+    none.attempt.has_no_peers = 1;
+    assert_int_equal(outranks(&few, &none), CRITERION_BIT(CRITERION_CHECKS));
 }
 
 static void test_an_old_safe_head_counts_if_it_is_lower(void **state)
@@ -249,6 +262,7 @@ int main(void)
         cmocka_unit_test(test_every_pair_of_faults),
         cmocka_unit_test(test_eligibility_comes_first_and_faults_count_only_among_the_fully_eligible),
         cmocka_unit_test(test_failed_checks),
+        cmocka_unit_test(test_no_peers_is_worse_than_too_few),
         cmocka_unit_test(test_an_old_safe_head_counts_if_it_is_lower),
         cmocka_unit_test(test_no_transfer_target_that_does_not_follow),
         cmocka_unit_test(test_an_earlier_release),

@@ -69,7 +69,10 @@ static struct options opts = {.health_interval_ms = 1000, .window_payloads = 64,
 static struct facts in;
 static struct fence fence;
 static struct tenure tenure;
-static const struct situation situation = {.facts = &in, .fence = &fence, .tenure = &tenure};
+static struct attempt attempt;
+static struct round failover_round;
+static const struct situation situation = {
+    .facts = &in, .fence = &fence, .tenure = &tenure, .attempt = &attempt, .round = &failover_round};
 
 static struct assessment assess_now(void)
 {
@@ -84,6 +87,7 @@ static int make_ready(void **state)
     opts.raft_witness = false;
     memset(&in, 0, sizeof in);
     tenure = (struct tenure){0};
+    attempt = (struct attempt){0};
     in.opts = &opts;
     in.cluster.self_id = opts.server_id;
     in.now_ns = 1000 * MS;
@@ -105,7 +109,7 @@ static void test_reasons_of_the_node(void **state)
     assert_int_equal(assess_now().rank.readiness, READY_OK);
     in.cluster.last.head.number = 154;
     assert_int_equal(assess_now().rank.readiness, READY_OK);
-    tenure = (struct tenure){.failures = 1, .failed_as = ELIGIBILITY_FULL};
+    attempt.result = ATTEMPT_STALLED;
     assert_int_equal(assess_now().rank.readiness, READY_HELD_DOWN);
     /* From here on, each reason takes precedence over the ones before. */
     in.cluster.last.head.number = 155;
@@ -152,7 +156,7 @@ static void test_an_old_head_of_the_whole_chain(void **state)
     in.cluster.last.head.number = 102; /* the chain continues, but this op-node does not follow */
     assert_int_equal(assess_now().rank.readiness, READY_UNHEALTHY);
     in.cluster.last.head.number = 100;
-    tenure = (struct tenure){.failures = 1, .failed_as = ELIGIBILITY_FULL};
+    attempt.result = ATTEMPT_STALLED;
     assert_int_equal(assess_now().rank.readiness, READY_HELD_DOWN);
     in.node.failing |= HEALTH_BIT(HEALTH_PEERS);
     assert_int_equal(assess_now().rank.readiness, READY_UNHEALTHY);

@@ -9,66 +9,47 @@
 
 #define S UINT64_C(1000000000)
 #define THEN (100 * S)
-#define BACKS_OFF (COND(HELD_DOWN) | COND(BACKOFF))
 
-/* The node leads, and fails over at THEN. */
-static void fail_once(struct tenure *t, uint64_t conditions, enum eligibility health)
+/* The node leads, and transfers leadership at THEN. */
+static void fail_once(struct tenure *t, bool is_degraded)
 {
     tenure_begin(t, THEN - S);
-    t->term.conditions = conditions;
-    t->term.health = health;
+    t->term.is_degraded = is_degraded;
     t->term.transfer_criteria = CRITERION_BIT(CRITERION_ELIGIBILITY);
     tenure_end(t, THEN);
 }
 
-static void follow(struct tenure *t, uint64_t steady_ns, uint64_t now_ns)
+static void follow(struct tenure *t, uint64_t term, uint64_t steady_ns, uint64_t now_ns)
 {
     static struct facts facts;
     facts.now_ns = now_ns;
+    facts.cluster.leadership = LEADERSHIP_ELSEWHERE;
+    facts.cluster.last.term = term;
     facts.progress.steady_ns = steady_ns;
     tenure_update(t, &facts, &(struct assessment){0}, 0);
 }
 
-static void each_failure_doubles_the_backoff_up_to_a_cap(void **state)
-{
-    (void)state;
-    static const uint64_t late_s[] = {5, 10, 20, 40, 60, 60}, rejected_s[] = {5, 10, 15, 15, 15, 15};
-    struct tenure late = {0}, rejected = {0};
-    for (size_t i = 0; i < sizeof late_s / sizeof late_s[0]; i++) {
-        fail_once(&late, COND(TIMED_OUT), ELIGIBILITY_FULL);
-        assert_int_equal(tenure_penalty(&late, ELIGIBILITY_FULL, THEN + late_s[i] * S - 1), BACKS_OFF);
-        assert_int_equal(tenure_penalty(&late, ELIGIBILITY_FULL, THEN + late_s[i] * S), COND(HELD_DOWN));
-        fail_once(&rejected, COND(REJECTED), ELIGIBILITY_FULL);
-        assert_int_equal(tenure_penalty(&rejected, ELIGIBILITY_FULL, THEN + rejected_s[i] * S - 1), BACKS_OFF);
-        assert_int_equal(tenure_penalty(&rejected, ELIGIBILITY_FULL, THEN + rejected_s[i] * S), COND(HELD_DOWN));
-    }
-}
-
-static void the_penalty_ends_with_its_cause(void **state)
-{
-    (void)state;
-    static const enum tenure_event events[] = {TENURE_CHOSEN, TENURE_HEAD_REPLACED, TENURE_REPAIRED};
-    struct tenure t = {0};
-    for (size_t i = 0; i < sizeof events / sizeof events[0]; i++) {
-        fail_once(&t, COND(TIMED_OUT), ELIGIBILITY_MAYBE);
-        assert_int_equal(tenure_penalty(&t, ELIGIBILITY_MAYBE, THEN), BACKS_OFF);
-        assert_int_equal(tenure_penalty(&t, ELIGIBILITY_FULL, THEN), 0);
-        tenure_note(&t, events[i], THEN);
-        assert_int_equal(tenure_penalty(&t, ELIGIBILITY_MAYBE, THEN), 0);
-    }
-}
-
-static void after_the_stall_failures_only_order_candidates(void **state)
+static void a_degraded_leader_waits_unless_a_successor_has_stayed(void **state)
 {
     (void)state;
     struct tenure t = {0};
-    fail_once(&t, COND(TIMED_OUT), ELIGIBILITY_FULL);
-    follow(&t, 0, THEN + 9000 * S);
-    assert_int_equal(tenure_penalty(&t, ELIGIBILITY_FULL, THEN), BACKS_OFF);
-    follow(&t, THEN + 1, THEN + 1);
-    assert_int_equal(tenure_penalty(&t, ELIGIBILITY_FULL, THEN), 0);
+    fail_once(&t, true);
+    follow(&t, 2, 0, THEN);
+    follow(&t, 3, 0, THEN + 20 * S);
+    follow(&t, 3, 0, THEN + 49 * S);
+    assert_int_equal(t.degraded_until_ns, THEN + 300 * S);
+    follow(&t, 3, 0, THEN + 50 * S);
+    assert_int_equal(t.degraded_until_ns, 0);
+}
+
+static void a_failure_is_remembered_for_ten_minutes_of_blocks(void **state)
+{
+    (void)state;
+    struct tenure t = {0};
+    fail_once(&t, false);
+    follow(&t, 2, THEN + 1, THEN + 9000 * S);
     assert_int_equal(t.failures, 1);
-    follow(&t, THEN + 601 * S, THEN + 601 * S);
+    follow(&t, 2, THEN + 9001 * S, THEN + 9001 * S);
     assert_int_equal(t.failures, 0);
 }
 
@@ -104,9 +85,8 @@ static void failed_targets_come_last_until_all_have_failed(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_failure_doubles_the_backoff_up_to_a_cap),
-        cmocka_unit_test(the_penalty_ends_with_its_cause),
-        cmocka_unit_test(after_the_stall_failures_only_order_candidates),
+        cmocka_unit_test(a_degraded_leader_waits_unless_a_successor_has_stayed),
+        cmocka_unit_test(a_failure_is_remembered_for_ten_minutes_of_blocks),
         cmocka_unit_test(a_lost_election_is_no_failure),
         cmocka_unit_test(a_deadline_never_moves_back),
         cmocka_unit_test(failed_targets_come_last_until_all_have_failed),

@@ -1,0 +1,54 @@
+/* The part of a status report that describes the sender's attempt in the current round of failover (docs/failover.md).
+ * Releases up to 0.3.0 do not send it, so it is all zero for them. */
+#ifndef OC_SHARED_PROTO_ATTEMPT_REPORT_H
+#define OC_SHARED_PROTO_ATTEMPT_REPORT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* How an attempt has failed, from best to worst for users. The values are sent to peers. */
+enum attempt_result {
+    ATTEMPT_NONE,        /* The node has made no attempt in this round, or its attempt is still going on. */
+    ATTEMPT_SLOW,        /* Its blocks were published, but the chain fell behind. */
+    ATTEMPT_UNPUBLISHED, /* It committed blocks, but no follower received them over P2P. */
+    ATTEMPT_STALLED,     /* It committed no block in time. It may have been building a very slow one. */
+    ATTEMPT_REJECTED,    /* op-node rejected its starts, or consensus rejected its blocks. */
+    ATTEMPT_RESULT_COUNT
+};
+
+struct round_id {
+    uint64_t number;
+    uint64_t last_backoff_ms; /* The backoff that ended the previous round, or 0 if this round's is the first. */
+};
+
+struct attempt_report {
+    struct round_id round; /* The newest round that the sender knows. `result` refers to it. */
+    uint64_t term;         /* The Raft term of the last failed attempt, or 0 if an attempt has helped since. */
+    uint64_t pace_ms;      /* With ATTEMPT_SLOW, the average time between the sender's blocks. */
+    uint32_t result;       /* An enum attempt_result. */
+    uint32_t eligibility;  /* The enum eligibility that the sender would have without a hold-down. */
+    uint32_t is_repaired;  /* A visible repair has earned the sender an attempt, which it has not made yet. */
+    uint32_t has_no_peers; /* op-node fails its peer check, and has not a single P2P peer. */
+    /* Subsets of failover_report.sequencers, for a leader that does not reach those voters itself: the ones without a
+     * failed attempt in this round, and the fully eligible ones that a repair has earned an attempt. */
+    uint32_t untried_voters, repaired_voters;
+};
+
+static inline bool attempt_report_is_sent(const struct attempt_report *r)
+{
+    return r->eligibility != 0;
+}
+
+/* Returns the sender's result in the round with this number. */
+static inline enum attempt_result attempt_report_result(const struct attempt_report *r, uint64_t round)
+{
+    return r->round.number == round && r->result < ATTEMPT_RESULT_COUNT ? (enum attempt_result)r->result : ATTEMPT_NONE;
+}
+
+/* Returns whether the attempt committed no block. Such a result puts the node in hold-down. */
+static inline bool attempt_is_stall(enum attempt_result result)
+{
+    return result >= ATTEMPT_STALLED;
+}
+
+#endif

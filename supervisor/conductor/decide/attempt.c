@@ -1,0 +1,97 @@
+#include "supervisor/conductor/decide/attempt.h"
+
+#include "supervisor/conductor/decide/round.h"
+
+enum attempt_result attempt_result_of(const struct attempt *t, const struct facts *f)
+{
+    return t->round == f->round.number ? t->result : ATTEMPT_NONE;
+}
+
+static void record_failure(struct attempt *t, const struct facts *f, enum attempt_result result)
+{
+    /* A leader that returns for the backoff keeps the term of its attempt, because the earliest term decides who leads
+     * while nothing is published. */
+    if (attempt_result_of(t, f) != result)
+        t->term = f->cluster.led_term;
+    t->round = f->round.number;
+    t->result = result;
+    if (t->is_repaired) {
+        t->is_repaired = false;
+        t->repair_backoff_ms = round_next_backoff_ms(t->repair_backoff_ms, result);
+        t->repair_after_ns = f->now_ns + t->repair_backoff_ms * MS_NS;
+    }
+}
+
+static void apply_repair(struct attempt *t)
+{
+    t->has_pending_repair = false;
+    t->is_repaired = true;
+    t->result = ATTEMPT_NONE;
+    t->suspicion.until_ns = 0;
+}
+
+static void update_as_leader(struct attempt *t, const struct facts *f, const struct assessment *a)
+{
+    /* COND_RPCD_UNSTABLE is left out, because it expires by itself, and its expiry must not look like a repair. */
+    t->health = conditions_evaluate(a->conditions & ~COND(RPCD_UNSTABLE), SCOPE_HEALTH, ELIGIBILITY_NONE).eligibility;
+    if (a->result != ATTEMPT_NONE)
+        record_failure(t, f, a->result);
+    if (a->result == ATTEMPT_SLOW)
+        t->pace_ms = progress_pace_ms(&f->progress);
+}
+
+static void update_as_follower(struct attempt *t, const struct facts *f, const struct assessment *a)
+{
+    /* A node that failed while it was resetting or catching up is repaired once it has finished. */
+    if (attempt_is_stall(attempt_result_of(t, f)) && a->health.eligibility > t->health)
+        t->has_pending_repair = true;
+    if (t->has_pending_repair && f->now_ns >= t->repair_after_ns)
+        apply_repair(t);
+}
+
+void attempt_update(struct attempt *t, const struct facts *f, const struct assessment *a)
+{
+    const bool leads = cluster_is_led_here(&f->cluster);
+
+    /* A leader's own repair counts only once it has given up leadership. It may come just before the deadline, and the
+     * rest of the current attempt would then be too short to show whether it has helped. */
+    if (leads)
+        update_as_leader(t, f, a);
+    else
+        update_as_follower(t, f, a);
+
+    if (leads && a->gossip == GOSSIP_RECEIVED) {
+        t->suspicion.until_ns = 0;
+    } else if (attempt_result_of(t, f) == ATTEMPT_UNPUBLISHED) {
+        t->suspicion.term = t->term;
+        t->suspicion.until_ns = f->now_ns + LIMIT_LASTING_FAULT_MS * MS_NS;
+    }
+}
+
+void attempt_note_abandoned(struct attempt *t, const struct facts *f)
+{
+    if (!attempt_is_stall(attempt_result_of(t, f)))
+        record_failure(t, f, ATTEMPT_STALLED);
+}
+
+void attempt_note_repair(struct attempt *t)
+{
+    t->has_pending_repair = true;
+}
+
+void attempt_note_operator_repair(struct attempt *t)
+{
+    t->repair_backoff_ms = t->repair_after_ns = 0;
+    apply_repair(t);
+}
+
+void attempt_note_head_replaced(struct attempt *t)
+{
+    if (attempt_is_stall(t->result))
+        t->result = ATTEMPT_NONE;
+}
+
+void attempt_note_helped(struct attempt *t)
+{
+    *t = (struct attempt){.suspicion = t->suspicion};
+}

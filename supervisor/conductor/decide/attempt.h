@@ -1,0 +1,51 @@
+/* This node's attempt in the current round (round.h), and the visible repairs that earn it another one. Each node
+ * assesses only itself, and sends the result in its status report. The functions change only struct attempt.
+ *
+ * A node whose attempt has failed ranks below the voters that have not tried yet (ranking.h). The result is forgotten
+ * when the round ends, or when the node is visibly repaired.
+ *
+ * A repair counts immediately, unless the attempt after the previous repair has failed. It then counts only after a
+ * backoff. Otherwise an op-node that restarts every few seconds would take leadership each time, and no other leader
+ * would have the time to finish a slow block. */
+#ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_ATTEMPT_H
+#define OC_SUPERVISOR_CONDUCTOR_DECIDE_ATTEMPT_H
+
+#include "supervisor/conductor/decide/assessment.h"
+
+struct attempt {
+    uint64_t round;             /* The number of the round in which `result` was recorded. */
+    enum attempt_result result; /* Read this with attempt_result_of(), because it expires with its round. */
+    uint64_t term;              /* The Raft term of the last failed attempt, or 0 if an attempt has helped since. */
+    uint64_t pace_ms;           /* With ATTEMPT_SLOW, the average time between this node's blocks. */
+    enum eligibility health;    /* The eligibility that this node's health allowed when it last led. */
+
+    bool is_repaired;           /* A repair has earned an attempt, which this node has not made yet. */
+    bool has_pending_repair;    /* A repair was seen, and counts from `repair_after_ns`. */
+    uint64_t repair_backoff_ms; /* The backoff after the last repair that did not help, or 0. */
+    uint64_t repair_after_ns;
+
+    /* The last attempt that published nothing, and until when operators are told of it. That outlasts the round, which
+     * can be too short for an alert to fire. No decision uses it. */
+    struct {
+        uint64_t term, until_ns;
+    } suspicion;
+};
+
+/* Returns how this node's attempt in the current round has failed, or ATTEMPT_NONE. */
+enum attempt_result attempt_result_of(const struct attempt *t, const struct facts *f);
+
+/* Records the result of a leader's attempt, and applies a repair whose backoff has ended. Call this after each
+ * assess(). */
+void attempt_update(struct attempt *t, const struct facts *f, const struct assessment *a);
+/* Notes that this node lost leadership before it committed a block, although its sequencer was to start. */
+void attempt_note_abandoned(struct attempt *t, const struct facts *f);
+/* Notes that op-node has restarted, or that a failing health check passes again. */
+void attempt_note_repair(struct attempt *t);
+/* Notes that an operator may have repaired this node in a way that no health check shows. No backoff applies. */
+void attempt_note_operator_repair(struct attempt *t);
+/* Notes that consensus has discarded blocks or adopted a head, which may have removed the cause of a stall. */
+void attempt_note_head_replaced(struct attempt *t);
+/* Notes that users get timely blocks again. */
+void attempt_note_helped(struct attempt *t);
+
+#endif

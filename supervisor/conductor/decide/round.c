@@ -1,0 +1,164 @@
+#include "supervisor/conductor/decide/round.h"
+
+#include "shared/base/min_max.h"
+
+#include <string.h>
+
+uint64_t round_next_backoff_ms(uint64_t last_ms, enum attempt_result result)
+{
+    /* The more users get from the leader, the more another attempt can cost them. */
+    static const uint64_t first_ms[ATTEMPT_RESULT_COUNT] = {
+        [ATTEMPT_SLOW] = LIMIT_ROUND_MAX_MS,
+        [ATTEMPT_UNPUBLISHED] = LIMIT_ROUND_UNPUBLISHED_MS,
+        [ATTEMPT_STALLED] = LIMIT_BACKOFF_FIRST_MS,
+        [ATTEMPT_REJECTED] = LIMIT_BACKOFF_FIRST_MS,
+    };
+    return min_u64(max_u64(2 * last_ms, first_ms[result]), LIMIT_ROUND_MAX_MS);
+}
+
+static unsigned result_bit(enum attempt_result result)
+{
+    return result != ATTEMPT_NONE ? 1U << result : 0;
+}
+
+/* What the status reports show about the current round. */
+struct survey {
+    const struct page_server *leader; /* It is NULL if no leader with a current status report is known. */
+    enum attempt_result leader_result;
+    unsigned results, follower_results; /* The result_bit()s that all members report, and all but the leader. */
+    bool has_repaired_voter;
+};
+
+/* A leader with an earlier release reports no attempt. It counts as having failed, so that the backoff runs. */
+static enum attempt_result infer_leader_result(const struct msg_status_report *r)
+{
+    if (r->failover.gossip == GOSSIP_MISSING)
+        return ATTEMPT_UNPUBLISHED;
+    return r->rank_inputs.is_behind != 0 ? ATTEMPT_SLOW : ATTEMPT_STALLED;
+}
+
+static struct survey take_survey(const struct facts *f, enum attempt_result own)
+{
+    const struct known_cluster *k = &f->cluster;
+    const uint32_t unreachable = rank_unreachable_members(k);
+    struct survey survey = {.results = result_bit(own)};
+
+    if (cluster_is_led_here(k)) {
+        survey.leader = cluster_find_member(k, k->self_id);
+        survey.leader_result = own;
+    } else {
+        survey.follower_results = result_bit(own);
+    }
+    for (const struct page_server *s = NULL; (s = cluster_next_reporting(k, s)) != NULL;) {
+        const struct attempt_report *attempt = &s->report.attempt;
+        const enum attempt_result result = attempt_report_result(attempt, f->round.number);
+        if (k->leadership == LEADERSHIP_ELSEWHERE && strcmp(s->id, k->last.leader_id) == 0) {
+            survey.leader = s;
+            survey.leader_result = attempt_report_is_sent(attempt) ? result : infer_leader_result(&s->report);
+        } else {
+            survey.follower_results |= result_bit(result);
+        }
+        survey.results |= result_bit(result);
+        if (rank_awaits_attempt(s) || (attempt->repaired_voters & unreachable) != 0)
+            survey.has_repaired_voter = true;
+    }
+    return survey;
+}
+
+/* Returns whether a leader that has committed enough consecutive blocks in time has also cured what the earlier
+ * attempts failed on. Those blocks alone do not show that, because followers need about as many to notice that nothing
+ * is published, and a slow leader can have a few fast ones. If all nodes share such a fault, each attempt would then
+ * seem to help, and leadership would rotate without a backoff. */
+static bool is_cured(const struct survey *survey)
+{
+    const struct msg_status_report *leader = &survey->leader->report;
+    const unsigned results = survey->results;
+
+    if (leader->failover.gossip == GOSSIP_MISSING || leader->rank_inputs.is_behind != 0)
+        return false;
+    if ((results & result_bit(ATTEMPT_UNPUBLISHED)) != 0 && leader->failover.gossip != GOSSIP_RECEIVED)
+        return false;
+    return (results & result_bit(ATTEMPT_SLOW)) == 0 ||
+           (leader->rank_inputs.failing & HEALTH_BIT(HEALTH_UNSAFE_LAG)) == 0;
+}
+
+/* Returns whether the round rests on the word of a single follower that has had its attempt. Suppose that only B's P2P
+ * is broken, and that A and B are the only sequencers. B misses A's blocks, takes over and publishes nothing, and A
+ * returns. Each further round would cost users blocks that A would have published. The round therefore lasts until B is
+ * repaired, or a second follower misses the blocks too. */
+static bool rests_on_one_follower(const struct survey *survey, const struct facts *f, const struct assessment *a)
+{
+    if (survey->leader_result != ATTEMPT_UNPUBLISHED || survey->follower_results != result_bit(ATTEMPT_UNPUBLISHED))
+        return false;
+
+    unsigned followers = 0;
+    if (!cluster_is_led_here(&f->cluster) && a->gossip == GOSSIP_MISSING)
+        followers++;
+    for (const struct page_server *s = NULL; (s = cluster_next_reporting(&f->cluster, s)) != NULL;)
+        if (s != survey->leader && s->report.failover.gossip == GOSSIP_MISSING)
+            followers++;
+    return followers < 2;
+}
+
+/* Returns whether the chain has fallen so far behind that gossip drops its blocks, so that users see none of them. */
+static bool is_too_old_for_gossip(const struct facts *f)
+{
+    return facts_is_within_window(f) &&
+           facts_cluster_wall_ms(f) > f->node.health.unsafe_timestamp * 1000 + LIMIT_FRESH_MS;
+}
+
+/* Keeps `*since_ns` at the time from which `holds` has been true without interruption, or at 0 while it is false. */
+static void track_since(uint64_t *since_ns, bool holds, uint64_t now_ns)
+{
+    if (!holds)
+        *since_ns = 0;
+    else if (*since_ns == 0)
+        *since_ns = now_ns;
+}
+
+static void observe(struct round *r, const struct survey *survey, const struct facts *f)
+{
+    if (r->number != f->round.number || !r->is_under_way)
+        *r = (struct round){.number = f->round.number, .steady_ns = r->steady_ns, .repaired_ns = r->repaired_ns};
+    else if (r->attempt_ns == 0)
+        r->waited_ns += f->now_ns - r->updated_ns;
+    r->updated_ns = f->now_ns;
+    r->is_under_way = survey->results != 0;
+    track_since(&r->attempt_ns, survey->leader != NULL && survey->leader_result == ATTEMPT_NONE, f->now_ns);
+    track_since(&r->repaired_ns, survey->has_repaired_voter, f->now_ns);
+}
+
+struct round_step round_update(struct round *r, const struct facts *f, const struct assessment *a,
+                               enum attempt_result own)
+{
+    const struct survey survey = take_survey(f, own);
+    const bool has_steady_block = f->progress.steady_ns > r->steady_ns;
+    struct round_step step = {ROUND_CONTINUES, f->round};
+
+    observe(r, &survey, f);
+    r->steady_ns = f->progress.steady_ns;
+    if (has_steady_block && survey.leader != NULL && is_cured(&survey)) {
+        step.outcome = ROUND_HELPED;
+        if (r->is_under_way || f->round.last_backoff_ms != 0)
+            step.next = (struct round_id){f->round.number + 1, 0};
+        return step;
+    }
+    if (own == ATTEMPT_NONE || rests_on_one_follower(&survey, f, a))
+        return step;
+
+    const enum attempt_result best = survey.leader_result != ATTEMPT_NONE ? survey.leader_result : own;
+    const bool is_seen_slowly = best == ATTEMPT_SLOW && !is_too_old_for_gossip(f);
+    uint64_t backoff_ms = round_next_backoff_ms(f->round.last_backoff_ms, best);
+    if (best == ATTEMPT_SLOW && !is_seen_slowly)
+        backoff_ms = min_u64(backoff_ms, max_u64(2 * f->round.last_backoff_ms, LIMIT_ROUND_TOO_OLD_MS));
+    /* An attempt can go on without helping or failing, as during a halt. The other voters' results still expire. */
+    const bool is_over = r->attempt_ns != 0 ? f->now_ns >= r->attempt_ns + LIMIT_ROUND_MAX_MS * MS_NS
+                                            : r->waited_ns >= backoff_ms * MS_NS;
+    if (!is_over)
+        return step;
+
+    /* The long backoff of a slow chain is not passed on, because a stall that follows must not start with it. */
+    step.outcome = ROUND_FAILED;
+    step.next = (struct round_id){f->round.number + 1, is_seen_slowly ? 0 : backoff_ms};
+    return step;
+}

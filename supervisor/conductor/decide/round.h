@@ -1,0 +1,53 @@
+/* The rounds of failover. docs/failover.md states the rule for operators:
+ *
+ *   While users get no timely blocks, each eligible voter gets one attempt, the best-ranked first. If none helps, the
+ *   voter that did best leads for a backoff, and then a new round begins.
+ *
+ * The first two parts need no code here. Each voter reports how its attempt failed (attempt.h), and that result is part
+ * of its rank. A leader that fails is therefore outranked by each voter that has not tried yet, and then by one that
+ * did better. This file decides when a round ends, which makes all members forget their results:
+ *
+ *   1. An attempt has helped. The next round, if there ever is one, starts again with the shortest backoff.
+ *   2. The backoff is over. It counts the time for which a voter leads although its attempt has failed.
+ *
+ * A round is only a number (struct round_id), which members exchange in their status reports and never lower. Any
+ * member may raise it. In particular, each voter whose attempt has failed times the backoff itself, so its result
+ * expires even if the leader restarts, changes again and again, or runs a release without rounds. Rounds are not in the
+ * Raft log, and members may briefly disagree. That is safe, because rounds only decide who leads. */
+#ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_ROUND_H
+#define OC_SUPERVISOR_CONDUCTOR_DECIDE_ROUND_H
+
+#include "supervisor/conductor/decide/assessment.h"
+
+/* This node's observations of the current round. */
+struct round {
+    uint64_t number;     /* The round that `waited_ns` belongs to. */
+    uint64_t waited_ns;  /* How much of the backoff has passed. */
+    uint64_t updated_ns; /* When round_update() was last called. */
+    uint64_t steady_ns;  /* The value of progress.steady_ns at that call. */
+    bool is_under_way;   /* A voter's attempt has failed in this round. */
+    /* Since when the leader has been making an attempt, or 0 if its attempt has failed or there is no leader. */
+    uint64_t attempt_ns;
+    /* Since when another voter has been ready for an attempt that a repair has earned it, or 0 if none is. */
+    uint64_t repaired_ns;
+};
+
+enum round_outcome {
+    ROUND_CONTINUES,
+    ROUND_HELPED, /* Users get timely blocks. This is also the outcome of each block on a healthy chain. */
+    ROUND_FAILED, /* The backoff is over. */
+};
+
+struct round_step {
+    enum round_outcome outcome;
+    struct round_id next; /* The round that the cluster is in from now on. */
+};
+
+/* Advances the backoff, and returns whether the round has ended. `own` is the result of this node's attempt. */
+struct round_step round_update(struct round *r, const struct facts *f, const struct assessment *a,
+                               enum attempt_result own);
+
+/* Returns the backoff after attempts whose best result was `result`. `last_ms` is the previous backoff, or 0. */
+uint64_t round_next_backoff_ms(uint64_t last_ms, enum attempt_result result);
+
+#endif

@@ -1,0 +1,130 @@
+/* How long a node remembers a failed attempt, and when a repair earns it another one. */
+#include "supervisor/conductor/decide/attempt.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#define S UINT64_C(1000000000)
+
+static struct facts facts;
+static struct attempt attempt;
+
+static int setup(void **state)
+{
+    (void)state;
+    facts = (struct facts){.now_ns = 100 * S, .round.number = 7};
+    attempt = (struct attempt){0};
+    return 0;
+}
+
+static void lead(enum attempt_result result, uint64_t conditions)
+{
+    facts.cluster.leadership = LEADERSHIP_HERE;
+    facts.cluster.led_term++;
+    attempt_update(&attempt, &facts, &(struct assessment){.result = result, .conditions = conditions});
+}
+
+static enum attempt_result follow(uint64_t for_ns, enum eligibility health)
+{
+    facts.cluster.leadership = LEADERSHIP_ELSEWHERE;
+    facts.now_ns += for_ns;
+    attempt_update(&attempt, &facts, &(struct assessment){.health.eligibility = health});
+    return attempt_result_of(&attempt, &facts);
+}
+
+static void a_result_lasts_exactly_as_long_as_its_round(void **state)
+{
+    (void)state;
+    lead(ATTEMPT_STALLED, 0);
+    assert_int_equal(follow(9000 * S, ELIGIBILITY_FULL), ATTEMPT_STALLED);
+    facts.round.number++;
+    assert_int_equal(follow(0, ELIGIBILITY_FULL), ATTEMPT_NONE);
+    assert_false(attempt.is_repaired);
+}
+
+static void repairs_in_vain_back_off_until_an_attempt_helps(void **state)
+{
+    static const uint64_t backoffs_s[] = {5, 10, 20, 40, 80, 160, 300, 300};
+    (void)state;
+    lead(ATTEMPT_STALLED, 0);
+    attempt_note_repair(&attempt);
+    assert_int_equal(follow(0, ELIGIBILITY_FULL), ATTEMPT_NONE);
+    for (size_t i = 0; i < sizeof backoffs_s / sizeof backoffs_s[0]; i++) {
+        assert_true(attempt.is_repaired);
+        lead(ATTEMPT_STALLED, 0);
+        attempt_note_repair(&attempt);
+        assert_int_equal(follow(backoffs_s[i] * S - 1, ELIGIBILITY_FULL), ATTEMPT_STALLED);
+        assert_int_equal(follow(1, ELIGIBILITY_FULL), ATTEMPT_NONE);
+    }
+    lead(ATTEMPT_STALLED, 0);
+    attempt_note_helped(&attempt);
+    lead(ATTEMPT_STALLED, 0);
+    attempt_note_repair(&attempt);
+    assert_int_equal(follow(0, ELIGIBILITY_FULL), ATTEMPT_NONE);
+}
+
+static void an_operator_does_not_wait_for_that_backoff(void **state)
+{
+    (void)state;
+    attempt_note_operator_repair(&attempt);
+    lead(ATTEMPT_SLOW, 0);
+    attempt_note_operator_repair(&attempt);
+    assert_int_equal(follow(0, ELIGIBILITY_FULL), ATTEMPT_NONE);
+}
+
+static void a_repair_just_before_the_deadline_still_earns_an_attempt(void **state)
+{
+    (void)state;
+    attempt_note_repair(&attempt);
+    lead(ATTEMPT_NONE, 0);
+    lead(ATTEMPT_STALLED, 0);
+    assert_int_equal(follow(0, ELIGIBILITY_FULL), ATTEMPT_NONE);
+    assert_true(attempt.is_repaired);
+}
+
+static void the_end_of_a_reset_is_a_repair(void **state)
+{
+    (void)state;
+    lead(ATTEMPT_STALLED, COND(RESETTING));
+    assert_int_equal(follow(S, ELIGIBILITY_MAYBE), ATTEMPT_STALLED);
+    assert_int_equal(follow(S, ELIGIBILITY_FULL), ATTEMPT_NONE);
+}
+
+static void a_new_head_excuses_a_stall_but_not_a_signer(void **state)
+{
+    (void)state;
+    lead(ATTEMPT_STALLED, 0);
+    attempt_note_head_replaced(&attempt);
+    assert_int_equal(follow(0, ELIGIBILITY_FULL), ATTEMPT_NONE);
+    assert_int_equal(attempt.term, 1); /* Voters that have not tried yet still go first. */
+    lead(ATTEMPT_UNPUBLISHED, 0);
+    attempt_note_head_replaced(&attempt);
+    assert_int_equal(follow(0, ELIGIBILITY_FULL), ATTEMPT_UNPUBLISHED);
+}
+
+static void a_leader_that_returns_keeps_the_term_of_its_attempt(void **state)
+{
+    (void)state;
+    lead(ATTEMPT_UNPUBLISHED, 0);
+    lead(ATTEMPT_UNPUBLISHED, 0);
+    assert_int_equal(attempt.term, 1);
+}
+
+#define T(name) cmocka_unit_test_setup(name, setup)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        T(a_result_lasts_exactly_as_long_as_its_round),
+        T(repairs_in_vain_back_off_until_an_attempt_helps),
+        T(an_operator_does_not_wait_for_that_backoff),
+        T(a_repair_just_before_the_deadline_still_earns_an_attempt),
+        T(the_end_of_a_reset_is_a_repair),
+        T(a_new_head_excuses_a_stall_but_not_a_signer),
+        T(a_leader_that_returns_keeps_the_term_of_its_attempt),
+    };
+    return cmocka_run_group_tests_name("attempt", tests, NULL, NULL);
+}

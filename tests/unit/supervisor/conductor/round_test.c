@@ -1,0 +1,287 @@
+/* Rounds of failover, as a whole conductor plays them. "a" has committed blocks 11 to 13 at 1 s, and "b" and "c" are
+ * healthy voters. */
+#include "fixture.h"
+
+#include "shared/proto/wait_reason.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#define LATE_MS 2300
+#define NEVER_MS 400000
+enum { A, B, C };
+
+static struct msg_status_report *report_of(unsigned position)
+{
+    return &f->consensus.servers[position].report;
+}
+
+static int setup_three(void **state)
+{
+    (void)setup_building(state);
+    fake_add_server(f, "c", READY_OK);
+    for (unsigned i = A; i <= C; i++)
+        report_of(i)->attempt.eligibility = report_of(i)->rank_inputs.eligibility = ELIGIBILITY_FULL;
+    build_blocks(3, 1000);
+    return 0;
+}
+
+static void report_attempt(unsigned position, enum attempt_result result, uint64_t term)
+{
+    report_of(position)->attempt.round = f->record.attempt.round;
+    report_of(position)->attempt.result = result;
+    report_of(position)->attempt.term = term;
+}
+
+static void report_gossip(unsigned position, enum gossip_state gossip)
+{
+    report_of(position)->failover.gossip = gossip;
+    report_of(position)->failover.gossip_term = f->record.failover.gossip_term;
+}
+
+static bool is_transferring(void)
+{
+    return f->page.wait_reason == WAIT_BLOCK_END || f->page.wait_reason == WAIT_TRANSFER;
+}
+
+/* Returns the time until a transfer begins. With `block_ms`, blocks are committed at that pace. */
+static uint64_t ms_until_transfer(uint64_t block_ms)
+{
+    uint64_t ms = 0;
+    for (; ms < NEVER_MS && !is_transferring(); ms += block_ms != 0 ? block_ms : 250) {
+        if (block_ms != 0)
+            build_blocks(1, block_ms);
+        else
+            stay(250, f->consensus.head.number, NODE_YES);
+    }
+    return ms;
+}
+
+static void expect_target(const char *name)
+{
+    if (f->page.wait_reason == WAIT_BLOCK_END)
+        end_block();
+    assert_string_equal(stop_for_transfer().body.transfer.target_id, name);
+}
+
+/* ---- a stall ---- */
+
+static void the_voter_that_has_not_tried_goes_next(void **state)
+{
+    (void)state;
+    report_attempt(B, ATTEMPT_STALLED, 1);
+    assert_in_range(ms_until_transfer(0), LATE_MS, LATE_MS + 250);
+    expect_target("c");
+}
+
+static void the_last_voter_leads_for_the_backoff_and_the_oldest_attempt_goes_next(void **state)
+{
+    (void)state;
+    report_attempt(B, ATTEMPT_STALLED, 2);
+    report_attempt(C, ATTEMPT_STALLED, 1);
+    report_of(B)->priority = 9;
+    report_of(B)->failover.deadline = (struct deadline_state){.head = fake_block(16), .timeouts = 2};
+    assert_in_range(ms_until_transfer(0), 4 * LATE_MS + 5000, 4 * LATE_MS + 5500);
+    const struct fake_sent transfer = stop_for_transfer();
+    assert_string_equal(transfer.body.transfer.target_id, "c");
+    fake_transfer_result(f, transfer.request_id, 0);
+    assert_int_equal(f->page.progress_deadline_ms, LATE_MS);
+}
+
+static void the_backoff_doubles_up_to_five_minutes(void **state)
+{
+    static const uint64_t backoffs_s[] = {5, 10, 20, 40, 80, 160, 300, 300};
+    (void)state;
+    report_of(B)->attempt.eligibility = report_of(C)->attempt.eligibility = ELIGIBILITY_NONE;
+    stay(LATE_MS, 16, NODE_YES);
+    for (size_t i = 0; i < sizeof backoffs_s / sizeof backoffs_s[0]; i++) {
+        const uint64_t number = f->record.attempt.round.number;
+        uint64_t ms = 0;
+        for (; f->record.attempt.round.number == number; ms += 250)
+            stay(250, 16, NODE_YES);
+        assert_in_range(ms, backoffs_s[i] * 1000 - 250, backoffs_s[i] * 1000 + 500);
+    }
+    build_blocks(5, 1000);
+    assert_int_equal(f->record.attempt.result, ATTEMPT_NONE);
+    assert_int_equal(f->record.attempt.round.last_backoff_ms, 0);
+}
+
+static void a_repaired_voter_does_not_wait_for_a_long_deadline(void **state)
+{
+    (void)state;
+    report_of(B)->failover.deadline = (struct deadline_state){.head = fake_block(16), .timeouts = 5};
+    stay(10000, 16, NODE_YES);
+    assert_int_equal(f->page.progress_deadline_ms, 30000);
+    report_of(C)->attempt.is_repaired = 1;
+    assert_in_range(ms_until_transfer(0), 6000, 6500);
+    expect_target("c");
+}
+
+/* The leader runs a release without rounds, so nobody else would end this one. */
+static void a_hold_down_ends_without_the_leader(void **state)
+{
+    (void)state;
+    report_of(B)->attempt = (struct attempt_report){0};
+    (void)ms_until_transfer(0);
+    fake_transfer_result(f, stop_for_transfer().request_id, 0);
+    fake_leadership(f, 2, false, "b");
+    stay(4500, 16, NODE_NO);
+    assert_int_equal(f->record.reason, READY_HELD_DOWN);
+    stay(1000, 16, NODE_NO);
+    assert_int_equal(f->record.reason, READY_OK);
+}
+
+static void a_faulty_member_cannot_end_the_rounds(void **state)
+{
+    (void)state;
+    report_of(B)->attempt.round = report_of(C)->attempt.round = (struct round_id){INT64_MAX, UINT64_MAX};
+    stay(250, 16, NODE_YES);
+    report_of(B)->attempt.round.number = report_of(C)->attempt.round.number = UINT64_MAX - 1;
+    stay(250, 16, NODE_YES);
+    assert_int_equal(f->record.attempt.round.number, UINT64_MAX - 1);
+    report_attempt(B, ATTEMPT_STALLED, 1);
+    report_attempt(C, ATTEMPT_STALLED, 2);
+    assert_in_range(ms_until_transfer(0), 300000, 303000);
+}
+
+/* ---- unpublished blocks ---- */
+
+static void miss_gossip(void)
+{
+    report_gossip(B, GOSSIP_MISSING);
+    report_gossip(C, GOSSIP_MISSING);
+}
+
+static void the_first_leader_returns_if_nobody_publishes(void **state)
+{
+    (void)state;
+    report_attempt(B, ATTEMPT_UNPUBLISHED, 2);
+    report_attempt(C, ATTEMPT_UNPUBLISHED, 0);
+    miss_gossip();
+    assert_int_equal(ms_until_transfer(1000), 1000);
+    expect_target("c");
+}
+
+static void the_first_leader_stays_for_30_s(void **state)
+{
+    (void)state;
+    report_attempt(B, ATTEMPT_UNPUBLISHED, 2);
+    report_attempt(C, ATTEMPT_UNPUBLISHED, 3);
+    miss_gossip();
+    assert_in_range(ms_until_transfer(1000), 30000, 32000);
+    expect_target("b");
+}
+
+static void five_blocks_do_not_help_until_one_is_received(void **state)
+{
+    (void)state;
+    const uint64_t number = f->record.attempt.round.number;
+    report_attempt(B, ATTEMPT_UNPUBLISHED, 2);
+    build_blocks(20, 1000);
+    assert_int_equal(f->record.attempt.round.number, number);
+    report_gossip(A, GOSSIP_RECEIVED);
+    build_blocks(1, 1000);
+    assert_int_equal(f->record.attempt.round.number, number + 1);
+}
+
+static void one_follower_gets_one_trial_until_it_is_repaired(void **state)
+{
+    (void)state;
+    f->consensus.servers[C].report_age_ms = UINT64_MAX;
+    report_attempt(B, ATTEMPT_UNPUBLISHED, 2);
+    report_gossip(B, GOSSIP_MISSING);
+    assert_int_equal(ms_until_transfer(1000), NEVER_MS);
+    report_attempt(B, ATTEMPT_NONE, 2);
+    assert_int_equal(ms_until_transfer(1000), 1000);
+}
+
+static void a_voter_without_peers_is_never_tried(void **state)
+{
+    (void)state;
+    report_of(B)->attempt.has_no_peers = 1;
+    report_of(C)->attempt.eligibility = ELIGIBILITY_NONE;
+    miss_gossip();
+    assert_int_equal(ms_until_transfer(1000), NEVER_MS);
+    assert_int_equal(f->record.failover.gossip, GOSSIP_MISSING);
+}
+
+static void followers_with_too_few_peers_still_count(void **state)
+{
+    (void)state;
+    report_of(B)->rank_inputs.failing = report_of(C)->rank_inputs.failing = HEALTH_BIT(HEALTH_PEERS);
+    miss_gossip();
+    assert_int_equal(ms_until_transfer(1000), 1000);
+}
+
+/* ---- a chain that falls behind ---- */
+
+static void slow_down(uint64_t pace_of_b_ms, uint64_t pace_of_c_ms)
+{
+    f->opts.min_deadline_ms = 10000;
+    f->more.failing = report_of(A)->rank_inputs.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
+    report_attempt(B, ATTEMPT_SLOW, 2);
+    report_attempt(C, ATTEMPT_SLOW, 3);
+    report_of(B)->attempt.pace_ms = pace_of_b_ms;
+    report_of(C)->attempt.pace_ms = pace_of_c_ms;
+}
+
+static void the_fastest_voter_leads(void **state)
+{
+    (void)state;
+    slow_down(2000, 1500);
+    assert_in_range(ms_until_transfer(3000), 6000, 12000);
+    assert_int_equal(f->page.wait_reason, WAIT_BLOCK_END);
+    expect_target("c");
+}
+
+static void a_leader_that_is_about_as_fast_stays_for_five_minutes(void **state)
+{
+    (void)state;
+    slow_down(1010, 1050);
+    assert_in_range(ms_until_transfer(1100), 312000, 330000);
+}
+
+static void or_for_two_if_gossip_drops_its_blocks(void **state)
+{
+    (void)state;
+    slow_down(2700, 2800);
+    assert_in_range(ms_until_transfer(3000), 120000, 135000);
+}
+
+static void a_stall_does_not_inherit_those_five_minutes(void **state)
+{
+    (void)state;
+    slow_down(3000, 3000);
+    build_blocks(5, 3000);
+    report_attempt(B, ATTEMPT_STALLED, 2);
+    report_attempt(C, ATTEMPT_STALLED, 3);
+    assert_in_range(ms_until_transfer(0), 10000, 15500);
+}
+
+#define TR(name) cmocka_unit_test_setup_teardown(name, setup_three, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TR(the_voter_that_has_not_tried_goes_next),
+        TR(the_last_voter_leads_for_the_backoff_and_the_oldest_attempt_goes_next),
+        TR(the_backoff_doubles_up_to_five_minutes),
+        TR(a_repaired_voter_does_not_wait_for_a_long_deadline),
+        TR(a_hold_down_ends_without_the_leader),
+        TR(a_faulty_member_cannot_end_the_rounds),
+        TR(the_first_leader_returns_if_nobody_publishes),
+        TR(the_first_leader_stays_for_30_s),
+        TR(five_blocks_do_not_help_until_one_is_received),
+        TR(one_follower_gets_one_trial_until_it_is_repaired),
+        TR(a_voter_without_peers_is_never_tried),
+        TR(followers_with_too_few_peers_still_count),
+        TR(the_fastest_voter_leads),
+        TR(a_leader_that_is_about_as_fast_stays_for_five_minutes),
+        TR(or_for_two_if_gossip_drops_its_blocks),
+        TR(a_stall_does_not_inherit_those_five_minutes),
+    };
+    return cmocka_run_group_tests_name("round", tests, NULL, NULL);
+}
