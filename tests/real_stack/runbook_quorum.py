@@ -6,6 +6,7 @@ import time
 
 import advice
 import manual
+import traffic
 from commands import member
 from failures import begin
 from faults import ABOVE_CLIENTS
@@ -52,10 +53,16 @@ def lose_followers_before_a_commit(stack, outcome):
     top = head(leader)
     need("a new block", lambda: head(leader) > top, pause=0.02)
     time.sleep(stack.settings.block_time * 0.6)
-    stack.power_off(absent)
+    # Their op-nodes keep running, because without batches they could not get the blocks that they miss.
+    for n in absent:
+        stack.processes.freeze("con", n)
     need("a commit that stays in the leader's log",
          lambda: (s := stack.call(leader, "conductor_status"))["last_index"] > s["commit_index"], 10)
     need("the sequencer to stop", lambda: not stack.active())
+    # op-geth builds the same block again, unless it has forgotten that payload and has other transactions.
+    stack.processes.stop("el", leader)
+    stack.start_clients([leader])
+    traffic.send(5, 16, 2)
     return leader, absent
 
 
@@ -73,6 +80,7 @@ def override(stack, outcome, procedure, lose_quorum=lose_leader_and_follower):
         wait_blocks([survivor], 4)
     procedure.step("pause", [])
     for n in absent:
+        stack.processes.thaw("con", n)
         stack.start_machines([n])
         need("the conductor to return", lambda: stack.ask(n, "conductor_status"))
         procedure.repeat([n])

@@ -13,9 +13,8 @@ RUNBOOKS = {
     "runbook_halt_no_quorum": Runbook(halts.halt_no_quorum, "halt-without-a-quorum"),
     "runbook_halt_by_pause": Runbook(halts.halt_by_pausing, "halt-by-pausing"),
     "runbook_no_quorum": Runbook(quorum.no_quorum, quorum.NO_QUORUM),
-    # Without batches, only the execution clients' sync gives returning nodes the blocks of the override.
-    "runbook_commit_in_flight": Runbook(quorum.commit_in_flight, quorum.NO_QUORUM, {"elsync": 1}),
-    "runbook_other_branch": Runbook(quorum.other_branch, "all-op-nodes-on-another-branch", {"elsync": 1}),
+    "runbook_commit_in_flight": Runbook(quorum.commit_in_flight, quorum.NO_QUORUM),
+    "runbook_other_branch": Runbook(quorum.other_branch, "all-op-nodes-on-another-branch"),
     "runbook_heads_differ": Runbook(quorum.different_heads, "heads-differ-after-an-override"),
     "runbook_quorum_lost": Runbook(quorum.quorum_lost, quorum.QUORUM_LOST),
     "runbook_restore": Runbook(quorum.restore, "backups", page="everyday.md"),
