@@ -164,6 +164,7 @@ void publish_leadership(struct node *n)
         .leader_ready = view.leader_ready,
         .term = view.term,
         .is_operator_choice = view.by_operator,
+        .election_cause = view.election_cause,
         .fresh_bootstrap = identity->fresh_bootstrap,
         .other_cluster = n->other_cluster == OTHER_CLUSTER_NONE && is_forced_and_alone ? OTHER_CLUSTER_UNREACHABLE
                                                                                        : n->other_cluster,

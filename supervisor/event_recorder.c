@@ -118,6 +118,9 @@ static uint64_t key_of(const struct event_record *r)
     uint32_t what = crc32c(0, &r->kind, sizeof r->kind);
     what = crc32c(what, &r->code, sizeof r->code);
     what = crc32c(what, r->subject, strnlen(r->subject, sizeof r->subject));
+    /* A series of short stalls must not hide a long one, so only stalls of a similar length count as repeats. */
+    if (r->kind == RECORDED_STALL)
+        what += (uint32_t)__builtin_clzll(r->duration_us | 1);
     uint32_t why = crc32c(what, r->text, strnlen(r->text, sizeof r->text));
     return ((uint64_t)what << 32 | why) | 1;
 }

@@ -240,6 +240,21 @@ static void attempt_fields(struct layout *l, struct attempt_report *r)
     u32(l, &r->repaired_voters);
 }
 
+static void incident_fields(struct layout *l, struct incident_report *r)
+{
+    block_fields(l, &r->head);
+    u64(l, &r->age_ms);
+    u32(l, &r->basis);
+    u32(l, &r->follows_halt);
+    u32(l, &r->lacked_quorum);
+    u32(l, &r->election);
+    u64(l, &r->leader);
+    u32(l, &r->state.reason);
+    u32(l, &r->state.detail);
+    u32(l, &r->transfer.reason);
+    u32(l, &r->transfer.detail);
+}
+
 static void member_fields(struct layout *l, struct member *m)
 {
     uint32_t role = m->role;
@@ -410,6 +425,7 @@ void frame_put_report(struct frame_out *out, const struct frame_report *report)
     endpoint_fields(&l, &r.report.endpoint);
     branch_fields(&l, &r.report.branch);
     attempt_fields(&l, &r.report.attempt);
+    incident_fields(&l, &r.report.incident);
     finish_small(out, (struct frame_fields){.kind = FRAME_STATUS_REPORT}, &l);
 }
 
@@ -554,6 +570,9 @@ int frame_get_report(const uint8_t *data, size_t len, struct frame_report *ret)
     end += sizeof ret->report.attempt;
     if (len >= end)
         attempt_fields(&l, &ret->report.attempt);
+    end += sizeof ret->report.incident;
+    if (len >= end)
+        incident_fields(&l, &ret->report.incident);
     replace_unknown_values(&ret->report);
     ret->valid = valid == 1;
     if (valid > 1 || ret->report.paused > 1 || ret->report.sequencing > 1 || ret->report.health_unknown > 1)

@@ -269,6 +269,7 @@ void peers_set_status_report(struct peers *p, const struct msg_status_report *re
                      p->report.report.failover.gossip != report->failover.gossip ||
                      p->report.report.failover.deadline.timeouts != report->failover.deadline.timeouts ||
                      memcmp(&p->report.report.attempt, &report->attempt, sizeof report->attempt) != 0 ||
+                     p->report.report.incident.transfer.reason != report->incident.transfer.reason ||
                      memcmp(&p->report.report, report, offsetof(struct msg_status_report, wall_ms)) != 0;
     p->report.report.wall_ms = report->wall_ms;
     if (memcmp(&p->report.report, report, sizeof *report) != 0)

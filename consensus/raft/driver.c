@@ -199,7 +199,7 @@ int driver_start(struct driver *d, uint64_t now_ms, const struct driver_recovere
 {
     struct driver_recovered r = *recovered;
     d->now_ms = now_ms;
-    driver_start_elections(d);
+    driver_start_elections(d, r.term);
     driver_start_snapshots(d);
     driver_start_lease(d, r.term);
     int rc = start(d, &r);
@@ -262,9 +262,12 @@ struct driver_view driver_view(const struct driver *d)
     const uint64_t lost_index = d->lost_tail_index != LOG_END_UNKNOWN ? d->lost_tail_index : d->log.last + 1;
     /* After a follower has voted in a new term, libraft still reports the leader of the old term. */
     const bool knows_leader = leads || (is_running && d->election.leader_contact_term == term);
+    const uint64_t leader_id = knows_leader ? driver_leader_id(d) : 0;
+    const enum election_cause cause = leader_id == 0 ? d->election.cause : ELECTION_UNKNOWN;
     return (struct driver_view){.state = is_running ? roles[d->raft.state] : RAFT_ROLE_STOPPED,
                                 .term = term,
-                                .leader_id = knows_leader ? driver_leader_id(d) : 0,
+                                .leader_id = leader_id,
+                                .election_cause = leads ? d->election.won_for : cause,
                                 .leader_ready = is_running && driver_is_ready(d),
                                 .transferring = leads && raft_transferee(&d->raft) != 0,
                                 .by_operator = leads && d->transfer.by_operator_term == term,

@@ -262,6 +262,8 @@ struct driver_view {
     bool leader_ready;
     bool transferring;
     bool by_operator; /* This server leads because an operator transferred leadership to it. */
+    /* Why this server was elected, or why it knows no leader. It is ELECTION_UNKNOWN while another server leads. */
+    enum election_cause election_cause;
     uint64_t term;
     uint64_t leader_id; /* The leader of the current term, or 0 if none is known. */
     uint64_t commit_index, applied_index, last_index, durable_index, first_index, snapshot_index;

@@ -161,6 +161,8 @@ struct driver {
         bool has_suppressed_pre_votes; /* A pre-vote request was suppressed since a leader was last known. */
         bool campaigns_last;           /* This server stepped down, and no leader has been known since. */
         uint64_t preferred_id;         /* The voter that gets a head start when the leader is lost, or 0 for none. */
+        /* Why this server needs a new leader, and that cause when it last won. They are only reported to operators. */
+        enum election_cause cause, won_for;
     } election;
     /* The running fast election, in which the voters replace a lost leader without waiting for libraft's random
      * timeout. */
@@ -370,14 +372,16 @@ bool driver_lacks_log_tail(const struct driver *d);
 
 /* ---- elections.c ---- */
 
-void driver_start_elections(struct driver *d);
+void driver_start_elections(struct driver *d, uint64_t term);
+/* Records why this server needs a new leader, unless it has already recorded a cause since it last heard from one. */
+void driver_note_election_cause(struct driver *d, enum election_cause cause);
 /* Updates the election state from libraft's role and leader. Call it after each step. */
 void driver_note_state(struct driver *d, bool became_leader);
 /* Records that an AppendEntries or snapshot with this term has arrived from the current leader. */
 void driver_note_leader_contact(struct driver *d, uint64_t term);
 /* Reports that the server `id` has exited or stepped down. If this server is a voter and `id` was its leader, it starts
  * a fast election, which does not wait for the election timeout. */
-void driver_note_leader_lost(struct driver *d, uint64_t id);
+void driver_note_leader_lost(struct driver *d, uint64_t id, enum election_cause cause);
 /* Reports that the server leader_id is reachable again. If this server was replacing it as a lost leader, it cancels
  * its remaining early campaigns and returns to the normal election timeout. */
 void driver_cancel_fast_election(struct driver *d, uint64_t leader_id);

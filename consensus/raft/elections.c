@@ -93,8 +93,16 @@ void driver_campaign_last(struct driver *d)
 
 /* ---- tracking the leader ---- */
 
-void driver_start_elections(struct driver *d)
+void driver_note_election_cause(struct driver *d, enum election_cause cause)
 {
+    if (d->election.cause == ELECTION_UNKNOWN)
+        d->election.cause = cause;
+}
+
+void driver_start_elections(struct driver *d, uint64_t term)
+{
+    /* The bootstrap configuration has term 1, in which nobody is elected. */
+    d->election.cause = term <= 1 ? ELECTION_FIRST : ELECTION_STARTUP;
     d->election.leaderless_ms = d->now_ms;
     d->election.last_state = RAFT_FOLLOWER;
 }
@@ -102,8 +110,10 @@ void driver_start_elections(struct driver *d)
 void driver_note_leader_contact(struct driver *d, uint64_t term)
 {
     d->election.leader_contact_ms = d->now_ms;
-    if (term == raft_current_term(&d->raft))
+    if (term == raft_current_term(&d->raft)) {
         d->election.leader_contact_term = term;
+        d->election.cause = ELECTION_UNKNOWN;
+    }
 }
 
 void driver_note_state(struct driver *d, bool became_leader)
@@ -111,8 +121,11 @@ void driver_note_state(struct driver *d, bool became_leader)
     if (d->raft.state != RAFT_FOLLOWER && d->election.last_state == RAFT_FOLLOWER)
         d->election.count++;
     d->election.last_state = d->raft.state;
-    if (became_leader)
+    if (became_leader) {
         d->next_tick_ms = d->now_ms + tick_interval_ms(d);
+        d->election.won_for = d->election.cause;
+        d->election.cause = ELECTION_UNKNOWN;
+    }
     if (driver_leader_id(d) != 0) {
         d->election.leaderless_ms = 0;
         d->election.has_suppressed_pre_votes = false;
@@ -374,8 +387,10 @@ void driver_set_campaign_delay(struct driver *d, uint64_t now_ms, enum campaign_
     d->fast_election.tries = FAST_TRIES_MAX - 2;
 }
 
-void driver_note_leader_lost(struct driver *d, uint64_t id)
+void driver_note_leader_lost(struct driver *d, uint64_t id, enum election_cause cause)
 {
+    if (driver_leader_id(d) == id)
+        driver_note_election_cause(d, cause);
     if (is_voter_with_leader(d) && driver_leader_id(d) == id &&
         (d->fast_election.leader_id == 0 || d->fast_election.is_silence))
         begin_fast_election(d, id, FAST_STAGGER_MS, false);
@@ -396,7 +411,7 @@ void driver_peer_gone(struct driver *d, uint64_t now_ms, uint64_t peer_id)
     driver_end_grants(p);
     if (driver_is_leader(d) && raft_transferee(&d->raft) == peer_id)
         d->transfer.end_ms = d->now_ms;
-    driver_note_leader_lost(d, peer_id);
+    driver_note_leader_lost(d, peer_id, ELECTION_CLOSED);
 }
 
 /* ---- timers ---- */
@@ -431,8 +446,10 @@ static void tick_as_leader(struct driver *d)
         raft_set_election_timeout(&d->raft, (unsigned)driver_election_ms(d));
     step_timeout(d);
     raft_set_election_timeout(&d->raft, d->options.election_timeout_ms);
-    if (d->raft.state == RAFT_FOLLOWER && !d->failed) /* libraft has stepped down, because no quorum has answered. */
+    if (d->raft.state == RAFT_FOLLOWER && !d->failed) { /* libraft has stepped down, because no quorum has answered. */
+        driver_note_election_cause(d, ELECTION_NO_QUORUM);
         driver_announce_step_down(d);
+    }
 }
 
 void driver_tick(struct driver *d, uint64_t now_ms)
@@ -444,8 +461,11 @@ void driver_tick(struct driver *d, uint64_t now_ms)
     } else if (d->fast_election.leader_id != 0 && d->now_ms >= d->fast_election.next_ms) {
         step_fast_election(d);
     } else if (is_voter_with_leader(d)) {
+        driver_note_election_cause(d, ELECTION_SILENCE);
         begin_fast_election(d, driver_leader_id(d), at_least_1(d->options.election_timeout_ms / 10), true);
     } else {
+        if (driver_leader_id(d) != 0)
+            driver_note_election_cause(d, ELECTION_SILENCE);
         step_timeout(d);
     }
     driver_leave(d);
@@ -455,6 +475,8 @@ void driver_tick(struct driver *d, uint64_t now_ms)
 
 void driver_note_timeout_now(struct driver *d, const struct wire_msg *m)
 {
+    if (m->term == raft_current_term(&d->raft))
+        driver_note_election_cause(d, ELECTION_TRANSFER);
     if (m->timeout_now.by_operator && m->term == raft_current_term(&d->raft))
         d->transfer.by_operator_term = m->term + 1;
 }

@@ -235,6 +235,8 @@ static void receive_control(struct driver *d, struct wire_msg *m, struct raft_me
 {
     if (m->kind == WIRE_REQUEST_VOTE && !driver_may_disrupt(d, rm->server_id))
         m->request_vote.disrupt_leader = 0;
+    if (m->kind == WIRE_REQUEST_VOTE && m->request_vote.disrupt_leader && m->term > raft_current_term(&d->raft))
+        driver_note_election_cause(d, ELECTION_TRANSFER);
     convert_control(m, rm);
     if (m->kind == WIRE_TIMEOUT_NOW)
         driver_note_timeout_now(d, m);
@@ -281,7 +283,7 @@ int driver_receive(struct driver *d, uint64_t now_ms, uint64_t from_id, struct w
         driver_repeat_timeout_now(d, from_id, m);
     }
     if (is_step_down_notice(m) && m->term == raft_current_term(&d->raft))
-        driver_note_leader_lost(d, from_id);
+        driver_note_leader_lost(d, from_id, ELECTION_STEP_DOWN);
     if (is_ignored(d, from_id, m)) {
         wire_msg_clear(m);
         return 0;

@@ -119,6 +119,7 @@ static void end_term(struct driver *d, uint64_t wanted_id)
      * second candidate would split the vote. */
     d->step_down.target_id = d->raft.leader_state.transferring ? raft_transferee(&d->raft) : find_target(d, wanted_id);
     driver_campaign_last(d);
+    driver_note_election_cause(d, ELECTION_STEP_DOWN);
     /* TimeoutNow must name the end of the target's log, which is normally its match index. Before its first commit, a
      * leader may not know that index yet. The best guess is then that the target's log ends where the leader's did
      * before this term. */

@@ -49,7 +49,7 @@ _conductorctl() {
             status) words='--node --watch' ;;
             stop) words='--node' ;;
             timeline) words='--since --limit --follow' ;;
-            transfer) words='--force' ;;
+            transfer) words='--if-healthy --force' ;;
             wait-ready) words='--node --ready --leading --timeout' ;;
             add-nonvoter|add-voter|backup|discarded|help|invite|payload|pki|report|rollout|token|undrain) words='' ;;
         esac

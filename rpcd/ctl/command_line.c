@@ -209,6 +209,8 @@ static int check_combination(struct ctl_request *ret)
         return fail(ret, "--ready and --leading cannot be combined");
     if (ret->node != NULL && (ret->is_all || ret->is_rolling))
         return fail(ret, "--node and %s cannot be combined", ret->is_all ? "--all" : "--rolling");
+    if (ret->is_if_healthy && (ret->is_forced || ret->word_count != 1))
+        return fail(ret, "transfer: --if-healthy requires NAME, without an address or --force");
     const bool has_rolling_option = ret->grace != NULL || ret->timeout != NULL || ret->is_forced;
     if (strcmp(ret->command, "node restart") == 0 && !ret->is_rolling && has_rolling_option)
         return fail(ret, "node restart: --grace, --timeout and --force require --rolling");

@@ -138,7 +138,9 @@ const struct command command_table[] = {
          "Without arguments, it picks the best-ranked voter, and fails if the transfer would stall the chain. With "
          "NAME, it "
          "fails unless that voter is ready. With the voter's consensus address HOST:PORT as well, it transfers even to "
-         "a voter that is paused or not ready.",
+         "a voter that is paused or not ready.\n\n"
+         "--if-healthy is for a timer that returns leadership to a preferred voter. If the transfer is not advisable "
+         "now, the command says why and exits with 0.",
      .risks = "If the transfer target cannot sequence, the chain stalls until leadership moves again.",
      .examples = "conductorctl transfer\n"
                  "conductorctl transfer seq-2",

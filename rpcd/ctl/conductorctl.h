@@ -33,6 +33,7 @@ typedef int (*ctl_run_fn)(const struct ctl_request *req);
 struct ctl_request {
     bool is_help, is_version, is_json, is_follow, is_watch, is_ready, is_leading, is_all, is_rolling;
     bool is_yes;                         /* --yes skips the confirmation prompts. */
+    bool is_if_healthy;                  /* transfer NAME does nothing unless NAME is as healthy as the leader. */
     bool is_forced;                      /* --force skips the command's safety checks. */
     bool is_dry_run;                     /* --dry-run only shows what the command would discard. */
     const char *rpc;                     /* The URL or Unix socket of the conductor to call: --rpc or its default. */

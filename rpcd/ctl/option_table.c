@@ -47,6 +47,8 @@ const struct ctl_option option_table[] = {
     {"--heartbeat-timeout", NULL, "MS", false, FIELD(heartbeat_timeout), "doctor, bench-disk",
      "election timeout for the disk check (default: 300; doctor asks the node)"},
     {"--dir", NULL, "DIR", true, FIELD(dir), "doctor", "also benchmark the disk that holds DIR"},
+    {"--if-healthy", NULL, NULL, false, FIELD(is_if_healthy), "transfer",
+     "with NAME, do nothing unless it is as healthy as a working leader"},
     {FORCE, "transfer", "skip the safety checks"},
     {FORCE, "drain", "drain the member even if no other voter is ready"},
     {FORCE, "remove, demote", "proceed even if the cluster loses its quorum"},

@@ -1,5 +1,8 @@
 #include "rpcd/ctl/preflight.h"
 
+#include "shared/base/min_max.h"
+
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -22,6 +25,60 @@ bool preflight_target(const struct conductor_status *status, const char *name, b
     else
         snprintf(ret_why, PREFLIGHT_WHY_SIZE, "%.128s is not ready: %.64s", name, m->readiness_name);
     return false;
+}
+
+static const char *find_obstacle(const struct conductor_status *status)
+{
+    if (status->halt.kind != HALT_NONE)
+        return "the chain is halted";
+    if (!status->is_leader || status->is_transferring)
+        return "leadership is moving";
+    if (status->is_paused)
+        return "the leader is paused";
+    /* The failover policy is trying the voters in turn, and a transfer would cut the leader's attempt short. */
+    const uint64_t late_ms = 2 * max_u64(status->block_time_ms, LIMIT_RESPONSE_MS);
+    if (status->sequencer_active != NODE_YES || status->head_unchanged_ms > late_ms)
+        return "the leader is not committing blocks on time";
+    if (status->leader->gossip == GOSSIP_MISSING)
+        return "the leader's blocks are not being published";
+    return NULL;
+}
+
+/* Returns a fault of the ready voter `m` for which the failover policy would move leadership away from it again, or
+ * NULL. These are the criteria of supervisor/conductor/decide/ranking.h that readiness does not cover. */
+static const char *find_disadvantage(const struct conductor_status *status, const struct member_status *m)
+{
+    const struct member_status *leader = status->leader;
+    const uint64_t slow_disk_ms =
+        limit_slow_disk_ms(&(struct base_intervals){.election_ms = status->election_timeout_ms});
+    if (m->eligibility != ELIGIBILITY_FULL || m->is_behind || m->is_forked)
+        return "could not build a block immediately";
+    if (m->is_suspected)
+        return "did not publish its blocks when it last led";
+    if ((m->failing & ~leader->failing) != 0)
+        return "fails a health check that the leader passes";
+    if (m->l1_timestamp + LIMIT_L1_NOTICE_MS / 1000 < leader->l1_timestamp)
+        return "is behind on L1";
+    if (m->disk_ms > slow_disk_ms && leader->disk_ms <= slow_disk_ms)
+        return "has a slow disk";
+    if (imaxabs(member_clock_ahead_ms(status, m)) >= (intmax_t)LIMIT_FUTURE_MS)
+        return "disagrees with the leader about the time";
+    return NULL;
+}
+
+bool preflight_unattended(const struct conductor_status *status, const char *name, char ret_why[PREFLIGHT_WHY_SIZE])
+{
+    const char *obstacle = find_obstacle(status);
+    if (obstacle != NULL) {
+        snprintf(ret_why, PREFLIGHT_WHY_SIZE, "%s", obstacle);
+        return false;
+    }
+    if (!preflight_target(status, name, true, ret_why))
+        return false;
+    const char *disadvantage = find_disadvantage(status, member_find(status, name));
+    if (disadvantage != NULL)
+        snprintf(ret_why, PREFLIGHT_WHY_SIZE, "%.128s %s", name, disadvantage);
+    return disadvantage == NULL;
 }
 
 bool preflight_has_other_ready(const struct conductor_status *status, const char *name)

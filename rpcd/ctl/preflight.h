@@ -11,6 +11,10 @@
  * not, ret_why receives the reason. */
 bool preflight_target(const struct conductor_status *status, const char *name, bool needs_ready,
                       char ret_why[PREFLIGHT_WHY_SIZE]);
+/* Returns whether an unattended transfer to `name` is harmless, given the leader's `status`: the chain is running, no
+ * operator has taken control of the leader, and `name` is ready and has no fault that the leader does not have too. If
+ * not, ret_why receives the reason. */
+bool preflight_unattended(const struct conductor_status *status, const char *name, char ret_why[PREFLIGHT_WHY_SIZE]);
 bool preflight_has_other_ready(const struct conductor_status *status, const char *name);
 /* Returns whether a member with this readiness reason will not sequence until an operator acts. */
 bool preflight_is_disabled(const struct member_status *m, enum ready_reason readiness);

@@ -6,6 +6,7 @@
 
 /* The supervisor's histograms also use buckets_of_calls, so its bounds are defined in shared/shm/page_histogram.h. */
 const struct histogram_buckets buckets_of_calls = {PAGE_BUCKET_COUNT, {PAGE_BUCKET_BOUNDS}};
+const struct histogram_buckets buckets_of_stalls = {PAGE_BUCKET_COUNT, {PAGE_STALL_BOUNDS}};
 const struct histogram_buckets buckets_of_commits = {9, {.001, .0025, .005, .01, .025, .05, .1, .25, .5}};
 const struct histogram_buckets buckets_of_commit_stages = {
     12, {.0001, .00025, .0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5}};

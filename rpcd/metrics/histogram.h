@@ -14,7 +14,7 @@ struct histogram_buckets {
     double upper[HISTOGRAM_BUCKETS_MAX];
 };
 extern const struct histogram_buckets buckets_of_calls, buckets_of_commits, buckets_of_commit_stages,
-    buckets_of_parse_and_apply, buckets_of_disk_writes, buckets_of_payload_sizes;
+    buckets_of_parse_and_apply, buckets_of_disk_writes, buckets_of_payload_sizes, buckets_of_stalls;
 
 struct histogram {
     uint64_t count;
@@ -25,7 +25,7 @@ struct histogram {
 
 void histogram_add(struct histogram *h, const struct histogram_buckets *buckets, double value);
 /* Converts a histogram of durations from the supervisor's shared page. The bucket bounds of the result are
- * buckets_of_calls. */
+ * buckets_of_calls, or buckets_of_stalls for the stalls. */
 struct histogram histogram_from_page(const struct page_histogram *page);
 /* Writes the bucket, sum and count series of a histogram. `labels` is empty or has the form `a="b",c="d"`. */
 void histogram_put(const struct histogram *h, const struct histogram_buckets *buckets, struct text *out,

@@ -142,6 +142,19 @@ static void put_supervisor(struct text *out, const struct page_supervisor *p)
                 "Log lines dropped because standard output was not read in time.", p->log_dropped_total);
 }
 
+static void put_stalls(struct text *out, const struct page_supervisor *p)
+{
+    static const char name[] = "op_conductor_stall_duration_seconds";
+    const struct histogram stalls = histogram_from_page(&p->stalls);
+    const int64_t stalled_ms = p->is_stalled != 0 ? (int64_t)clock_mono_ms() - p->stalled_since_ms : 0;
+    put_value(out, "op_conductor_current_stall_seconds", "gauge",
+              "Time since the last block while this node sees a stall; otherwise 0.", (double)stalled_ms / 1e3);
+    put_value(out, "op_conductor_last_stall_seconds", "gauge",
+              "Length of the last stall that this node ended; 0 if there was none.", (double)p->last_stall_us / 1e6);
+    metrics_put_head(out, name, "histogram", "Length of stalls. Each is counted by the member that ended it.");
+    histogram_put(&stalls, &buckets_of_stalls, out, name, "");
+}
+
 /* Reads a worker's CPU and memory usage. Returns false if the worker is not running. */
 static bool read_usage(const struct status *status, const struct page_supervisor *p, unsigned child,
                        struct process_usage *ret)
@@ -435,6 +448,7 @@ void metrics_put_pages(const struct status *status, struct metrics_cpu *cpu, str
     put_health(out, &health);
     put_node(out, &health);
     put_supervisor(out, &supervisor);
+    put_stalls(out, &supervisor);
     put_children(status, out, &supervisor);
     put_flashblocks(status, out, &supervisor);
     put_raft(out, &consensus);

@@ -13,7 +13,7 @@
 static void describe_leadership(const struct event_record *r, char *ret, size_t size)
 {
     if (r->code != 0)
-        snprintf(ret, size, "this node leads in term %" PRIu64, r->term);
+        snprintf(ret, size, "this node leads in term %" PRIu64 "%s%s", r->term, COLON(r->text));
     else if (r->subject[0] != '\0')
         snprintf(ret, size, "%s leads in term %" PRIu64 "%s%s", r->subject, r->term, COLON(r->text));
     else
@@ -126,6 +126,24 @@ static void describe_order(const struct event_record *r, char *ret, size_t size)
         snprintf(ret, size, "an event that this version does not know (%s)", r->subject);
 }
 
+static void describe_stall(const struct event_record *r, char *ret, size_t size)
+{
+    const uint64_t seconds = r->duration_us / 1000000;
+    const char *about = r->code != 0 ? "about " : "";
+    char length[64];
+    if (seconds < 120)
+        snprintf(length, sizeof length, "%s%.1f s", about, (double)r->duration_us / 1e6);
+    else
+        snprintf(length, sizeof length, "%s%" PRIu64 " min %" PRIu64 " s", about, seconds / 60, seconds % 60);
+    /* A node without a leader may be cut off from a chain that continues, so it speaks only for itself. */
+    if (strcmp(r->subject, "ongoing") == 0)
+        snprintf(ret, size, "this node has seen no block after %" PRIu64 " for %s so far%s%s", r->head.number, length,
+                 COLON(r->text));
+    else
+        snprintf(ret, size, "the chain stalled for %s after block %" PRIu64 "%s%s%s", length, r->head.number,
+                 strcmp(r->subject, "halted") == 0 ? ", until it was halted" : "", COLON(r->text));
+}
+
 void event_sentence_make(const struct event_record *r, char *ret, size_t size)
 {
     switch ((enum event_kind)r->kind) {
@@ -192,6 +210,9 @@ void event_sentence_make(const struct event_record *r, char *ret, size_t size)
         return;
     case RECORDED_ORDER:
         describe_order(r, ret, size);
+        return;
+    case RECORDED_STALL:
+        describe_stall(r, ret, size);
         return;
     case RECORDED_CONTACT:
         snprintf(ret, size, "%s is %s", r->subject, r->code != 0 ? "reachable again" : "unreachable");

@@ -273,12 +273,13 @@
     if (e.kind === 'health' || e.kind === 'ready') return e.code === 0 ? 'good' : 'warn';
     if (e.kind === 'sequencer_start' || e.kind === 'sequencer_adopt') return e.code === 0 ? 'good' : 'bad';
     if (e.kind === 'transfer' || e.kind === 'taken_over' || e.kind === 'operator') return e.code === 0 ? '' : 'bad';
+    if (e.kind === 'stall') return e.subject === 'ongoing' ? 'bad' : 'warn';
     if (e.kind === 'contact') return e.code === 1 ? 'good' : 'warn';
     return e.kind === 'unsafe_head' ? 'warn' : e.kind === 'started' ? 'good' : '';
   }
   function eventItem(e) {
     const item = make('li', { class: levelOf(e) }, make('time', { datetime: new Date(e.time_ms).toISOString() }, clock(e.time_ms)), make('span', {}, e.what));
-    const extra = [e.duration_us ? duration(e.duration_us) : '', e.repeats > 8 ? e.repeats + ' in a row' : ''].filter(Boolean).join(', ');
+    const extra = [e.duration_us && e.kind !== 'stall' ? duration(e.duration_us) : '', e.repeats > 8 ? e.repeats + ' in a row' : ''].filter(Boolean).join(', ');
     if (extra) item.append(make('em', {}, extra));
     if (e.kind === 'process_down' && e.detail) item.append(make('pre', {}, e.detail));
     const blocks = e.evidence ? ['lost', 'found'].filter(key => e.evidence[key]) : [];

@@ -104,6 +104,8 @@ static inline uint64_t limit_health_age_ms(const struct base_intervals *p)
  * that a quorum reports. A leader then also accepts a transfer target whose op-node has diverged from the committed
  * chain. */
 #define LIMIT_NO_BLOCK_MS UINT64_C(10000)
+/* The age of a block that a peer or a timestamp gives is capped at ten years, so that no sum of times overflows. */
+#define LIMIT_BLOCK_AGE_MS (UINT64_C(3650) * 86400 * 1000)
 /* The next two limits are measured by L1 timestamps, because a number of blocks means little on a fast L1. A block's
  * payload is retained for LIMIT_SAFE_MARGIN_S (one Ethereum epoch) after the block has become safe. LIMIT_RESET_AGAIN_S
  * is the minimum time between the first two resets of op-node. That time doubles with each further reset, up to four

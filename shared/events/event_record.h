@@ -24,7 +24,8 @@
  *   PROCESS_UP    The child `subject` became ready after `duration_us`. `count` is its pid.
  *   PROCESS_DOWN  The child `subject` exited after running for `duration_us`. `code` is its exit code or the negated
  *                 signal, and `detail` its last output.
- *   LEADERSHIP    `subject` became the leader, or is "" if none is known. `code` is 1 if this node leads.
+ *   LEADERSHIP    `subject` became the leader, or is "" if none is known. `code` is 1 if this node leads. If
+ *                 this node leads or knows no leader, `text` is the cause, and `detail` the name of the cause.
  *   DECISION      The conductor decided on the action `subject`. `text` is the reason, and `detail` the inputs.
  *   SEQ_START     The conductor started the sequencer after replaying `count` payloads. `code` is 0 or the error.
  *   SEQ_ADOPT     The conductor accepted a sequencer that was already running. The fields are those of SEQ_START.
@@ -43,7 +44,10 @@
  *   CONTACT       Contact with the member `subject` was lost (`code` 0), or regained (`code` 1) after `duration_us`.
  *   REPAIR        The cluster automatically repairs the membership of `subject`. `text` describes the action.
  *   ORDER         `subject` is halt, pause, resume, drain or undrain. `text` is the reason or the member, and `detail`
- *                 names the caller. */
+ *                 names the caller.
+ *   STALL         No block followed `head` for `duration_us`. `subject` is "ended", "halted" if a halt ended the stall,
+ *                 or "ongoing". `text` is the cause, and `detail` the name of the cause. `code` is 1 if the duration
+ *                 is estimated from the block's timestamp. */
 #define EVENT_KINDS(X)                                                                                                 \
     X(STARTED, "started")                                                                                              \
     X(STOPPING, "stopping")                                                                                            \
@@ -66,7 +70,8 @@
     X(HEAD, "unsafe_head")                                                                                             \
     X(CONTACT, "contact")                                                                                              \
     X(REPAIR, "repair")                                                                                                \
-    X(ORDER, "order")
+    X(ORDER, "order")                                                                                                  \
+    X(STALL, "stall")
 
 enum event_kind {
     RECORDED_NONE,

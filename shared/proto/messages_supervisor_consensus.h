@@ -4,6 +4,7 @@
 #define OC_SHARED_PROTO_MESSAGES_SUPERVISOR_CONSENSUS_H
 
 #include "shared/proto/chain_facts.h"
+#include "shared/proto/incident_report.h"
 #include "shared/proto/messages_common.h"
 #include "shared/proto/orders.h"
 
@@ -27,6 +28,7 @@ struct msg_leadership {
     uint32_t is_operator_choice; /* This node leads because an operator transferred leadership to it. */
     uint32_t other_cluster;      /* Whether this node's peers belong to another cluster (enum other_cluster). */
     uint64_t is_unstarted;       /* This node has --raft.initial-members, and no block in its log. */
+    uint64_t election_cause;     /* Why this node knows no leader, or why it was elected (enum election_cause). */
     struct halt_drain_state halt_drain;
     struct block_id head;
 };

@@ -7,6 +7,7 @@
 #include "shared/proto/attempt_report.h"
 #include "shared/proto/chain_facts.h"
 #include "shared/proto/failover_report.h"
+#include "shared/proto/incident_report.h"
 #include "shared/proto/orders.h"
 #include "shared/proto/ready_reason.h"
 
@@ -71,6 +72,7 @@ struct msg_status_report {
     struct endpoint_report endpoint;
     struct branch_report branch;
     struct attempt_report attempt;
+    struct incident_report incident;
     /* The remaining fields are only for the local consensus worker, and are not sent to peers. */
     uint64_t saw_halt_by_pausing; /* The supervisor saw all voters paused, and then saw the sequencer stop. */
     uint64_t campaigns_later;     /* This node delays its campaign, so that healthier voters campaign first. */

@@ -226,7 +226,11 @@ struct page_supervisor {
     uint64_t progress_deadline_ms;  /* The current progress deadline: the time that a leader has for its next block. */
     uint64_t replayed_blocks_total; /* The blocks that this node replayed to its op-node as a follower. */
     uint64_t log_dropped_total;
-    uint64_t log_queued_bytes;       /* The log bytes that are not yet written to standard output. */
+    uint64_t log_queued_bytes; /* The log bytes that are not yet written to standard output. */
+    uint64_t is_stalled;
+    int64_t stalled_since_ms;        /* With is_stalled, the time of the last block in CLOCK_MONOTONIC. */
+    uint64_t last_stall_us;          /* The length of the last stall that this node ended, or 0 if there was none. */
+    struct page_histogram stalls;    /* The distribution of last_stall_us, with PAGE_STALL_BOUNDS. */
     struct page_histogram takeovers; /* The distribution of last_takeover_us. */
     /* The durations of the supervisor's event loop turns, including the wait for events. */
     struct page_histogram loop_times;

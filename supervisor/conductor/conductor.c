@@ -20,6 +20,9 @@ static int send_for_sequencer(void *ctx, enum proc_role to, enum msg_type type, 
      * before the stop command is sent. */
     if (sequencer_is_stopping_as_leader(&c->sequencer))
         conductor_publish_page(c);
+    /* The successor takes the reason for a transfer from this node's status report. */
+    if (type == MSG_TRANSFER)
+        conductor_send_status_report(c);
     return conductor_send(c, to, type, request_id, body, fd);
 }
 

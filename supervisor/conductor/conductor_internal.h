@@ -6,7 +6,7 @@
  *   3. decide/     derives the next action, or the reason to wait, without any effects.
  *   4. sequencer/  executes the action by sending commands to healthd and consensus.
  *
- * The answer to a command arrives as a later input. */
+ * The answer to a command arrives as a later input. incident/ only explains stalls and elections to operators. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_CONDUCTOR_INTERNAL_H
 #define OC_SUPERVISOR_CONDUCTOR_CONDUCTOR_INTERNAL_H
 
@@ -19,6 +19,7 @@
 #include "supervisor/conductor/health_log.h"
 #include "supervisor/conductor/observe/member_contact.h"
 #include "supervisor/conductor/record_events.h"
+#include "supervisor/conductor/record_incidents.h"
 #include "supervisor/conductor/sequencer/sequencer.h"
 
 #define PENDING_RESUMES_MAX 8
@@ -68,6 +69,7 @@ struct conductor {
     struct page_supervisor status; /* The working copy of the supervisor's page, which also holds its counters. */
     struct published published;
     struct event_history events;
+    struct incidents incidents;
     struct health_log health_log;
 };
 

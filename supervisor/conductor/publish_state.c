@@ -82,6 +82,7 @@ void conductor_send_status_report(struct conductor *c)
         .derivation = {.local_safe = f->node.health.local_safe_head,
                        .current_l1 = f->node.health.el_syncing != NODE_YES ? f->node.health.derived_l1 : 0},
         .late_ms = c->status.progress_deadline_ms,
+        .incident = incidents_make_report(c),
     };
     status_report_fill_ranking(&situation, &c->assessment, &r);
     position_fill_report(&f->position, &f->node.health, &r);
@@ -94,5 +95,6 @@ void conductor_send_status_report(struct conductor *c)
         return;
     r.wall_ms = f->wall_ms;
     c->published.status_report = r;
+    incidents_stamp_report(c, &r.incident);
     (void)conductor_send(c, ROLE_CONSENSUS, MSG_STATUS_REPORT, 0, &r, -1);
 }

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static void events_put(struct conductor *c, struct event_record *r)
+void events_put(struct conductor *c, struct event_record *r)
 {
     r->term = c->facts.cluster.last.term;
     if (c->io.record != NULL)
@@ -25,6 +25,20 @@ static bool has_changed(struct conductor *c, enum event_kind kind, uint64_t stat
     bool changed = c->events.last_state[kind] != state;
     c->events.last_state[kind] = state;
     return changed;
+}
+
+/* Adds the cause to the event of a node that was elected or has lost its leader, and logs it. The winner of an election
+ * knows best why it campaigned, so the other members do not repeat the cause when they learn of that winner. */
+static void add_election_cause(const struct conductor *c, struct event_record *r)
+{
+    const struct cause cause = incidents_find_election_cause(c);
+    char text[CAUSE_TEXT_SIZE] = "the previous leader was lost";
+    if (cause.election != ELECTION_UNKNOWN)
+        cause_describe(&cause, text);
+    event_copy_text(r->text, sizeof r->text, text);
+    event_copy_text(r->detail, sizeof r->detail, cause_name(&cause));
+    LOG_INFO(cluster_is_led_here(&c->facts.cluster) ? "Elected as leader" : "No leader is known",
+             LOG_U("term", c->facts.cluster.last.term), LOG_S("cause", text));
 }
 
 static void record_leadership(struct conductor *c)
@@ -49,6 +63,8 @@ static void record_leadership(struct conductor *c)
     else if (!is_ours && strcmp(id, f->opts->server_id) == 0)
         text = "elected, not ready yet";
     struct event_record r = event_record_make(RECORDED_LEADERSHIP, id, text);
+    if (*text == '\0' && (is_ours || *id == '\0'))
+        add_election_cause(c, &r);
     r.code = is_ours;
     r.head = f->cluster.last.head;
     events_put(c, &r);
@@ -205,6 +221,7 @@ void events_record_changes(struct conductor *c)
     log_turn(c);
     record_health(c);
     record_node(c);
+    incidents_record(c);
 }
 
 /* ---- decisions ---- */

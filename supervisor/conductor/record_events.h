@@ -22,6 +22,8 @@ struct event_history {
     bool is_clock_wrong, waits_for_turn;
 };
 
+/* Records an event in the current term. */
+void events_put(struct conductor *c, struct event_record *r);
 /* Records an event for each change of leadership, membership, reachability, health, readiness, sequencer state or
  * commit permit since the last call. */
 void events_record_changes(struct conductor *c);

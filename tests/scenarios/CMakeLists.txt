@@ -48,6 +48,8 @@ oc_add_scenarios(retention damaged_payloads_are_fetched_again one_sequencer_besi
 oc_add_scenarios(lost_file payloads_below_a_lost_file_are_recovered)
 # These four write gigabytes, which can delay another cluster's fsync by a whole slot.
 set_tests_properties(scenarios.deep_loss scenarios.history scenarios.retention scenarios.lost_file PROPERTIES LABELS quiet)
+oc_add_scenarios(incidents elections_state_their_cause stalls_are_recorded_once stalls_outlast_restarts
+                 timer_for_a_preferred_leader)
 oc_add_scenarios(tls plain_to_tls wrong_certificates)
 oc_add_scenarios(cut_over cut_over_from_the_go_op_conductor)
 oc_add_scenarios(runbooks majority_lost_for_good)

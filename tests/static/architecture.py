@@ -65,7 +65,8 @@ MAY_INCLUDE = {
         "conductor/fence": "conductor/observe",
         "conductor/decide": "conductor/fence conductor/observe",
         "conductor/sequencer": "conductor/decide conductor/observe",
-        "conductor": "conductor/decide conductor/fence conductor/observe conductor/sequencer config",
+        "conductor/incident": "",
+        "conductor": "conductor/decide conductor/fence conductor/incident conductor/observe conductor/sequencer config",
     },
     "consensus": {
         "entries": "",
@@ -117,7 +118,7 @@ MAY_INCLUDE = {
     },
 }
 # These only look and judge: they send nothing, log nothing and read no clock.
-PURE = re.compile(r"supervisor/conductor/(observe|fence|decide)/|consensus/rules/")
+PURE = re.compile(r"supervisor/conductor/(observe|fence|decide|incident)/|consensus/rules/")
 EFFECTS = re.compile(r'#include "shared/(base/log|base/clock|ipc/\w+)\.h"')
 # Their time limits stand in shared/base/time_limits.h.
 DECIDES = re.compile(r"supervisor/conductor/|consensus/(state/|rules/|silent_supervisor|core/leader_view|"

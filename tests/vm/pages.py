@@ -12,6 +12,7 @@ import manual  # noqa: E402
 PAGES = ("install.md", "everyday.md", "access.md", "upgrading.md")
 NOT_FOR_DEPLOY = {"install.md#install-one-host-at-a-time", "install.md#run-without-the-installer",
                   "install.md#load-balancers-and-hooks", "upgrading.md#give-op-node-its-own-user"}
+PLAYED_AS_SCENARIO = {"everyday.md#keep-a-preferred-leader"}  # by tests/scenarios/incidents.py
 DOCTOR_WARNS = 5
 SSH_CONFIG = "User admin\nStrictHostKeyChecking no\nUserKnownHostsFile /dev/null\nLogLevel error\n"
 
@@ -76,7 +77,7 @@ def check_coverage():
     plays = "".join(pathlib.Path(__file__).with_name(name).read_text() for name in ("procedures.py", "dead_hosts.py"))
     played = {section: names.count(",") + 1 for names, section in re.findall(r'(.*) = blocks\("(.*)"\)', plays)}
     written = {f"{page}#{anchor}": len(found) for page in PAGES for anchor, found in manual.sections(page).items()}
-    wrong = {section for section, _ in played.items() ^ written.items()} - NOT_FOR_DEPLOY
+    wrong = {section for section, _ in played.items() ^ written.items()} - NOT_FOR_DEPLOY - PLAYED_AS_SCENARIO
     assert not wrong, f"the plays of tests/vm/operate do not match the command blocks of {sorted(wrong)}"
 
 

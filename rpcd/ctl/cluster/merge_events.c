@@ -2,6 +2,8 @@
 
 #include "rpcd/fields/json_field.h"
 
+#include <string.h>
+
 /* Returns the index of the list whose first event is the earliest, or `count` if all lists are empty. */
 static unsigned find_earliest(cJSON *const *lists, unsigned count)
 {
@@ -30,4 +32,36 @@ cJSON *merge_events(cJSON *const *lists, const char *const *names, unsigned coun
         (void)cJSON_AddItemToArray(merged, event);
     }
     return merged;
+}
+
+static bool is_stall(const cJSON *event, bool is_ongoing)
+{
+    return strcmp(field_text(event, "kind"), "stall") == 0 &&
+           (strcmp(field_text(event, "subject"), "ongoing") == 0) == is_ongoing;
+}
+
+static bool is_followed_by_end(const cJSON *ongoing)
+{
+    const uint64_t time_ms = field_number(ongoing, "time_ms");
+    for (const cJSON *e = ongoing->next; e != NULL; e = e->next)
+        if (is_stall(e, false) && field_number(e, "time_ms") <= time_ms + field_number(e, "duration_us") / 1000)
+            return true;
+    return false;
+}
+
+void merge_stall_events(cJSON *events, struct stall_filter *filter)
+{
+    for (cJSON *event = events != NULL ? events->child : NULL, *next; event != NULL; event = next) {
+        next = event->next;
+        if (is_stall(event, false))
+            filter->shown = 0;
+        if (!is_stall(event, true))
+            continue;
+        const uint64_t number = field_number(field_get(event, "head"), "number");
+        const bool has_moved_on = filter->head != 0 && filter->head != number;
+        if (number == filter->shown || has_moved_on || is_followed_by_end(event))
+            cJSON_Delete(cJSON_DetachItemViaPointer(events, event));
+        else
+            filter->shown = number;
+    }
 }

@@ -22,6 +22,7 @@ struct timeline {
     const struct ctl_request *req;
     const char *limit;
     struct reader readers[CLUSTER_NODES_MAX];
+    struct stall_filter stalls;
 };
 
 /* Returns the entry of t->readers that tracks which events of the node `name` have been printed. A new node gets an
@@ -84,16 +85,20 @@ static void read_all(struct timeline *t, struct survey *s, bool is_first)
         survey_prepare(s, i, "conductor_events", r->params, CALL_TIMEOUT_SHORT_MS);
     }
     survey_send(s);
+    t->stalls.head = s->status->consensus_head.number;
     for (unsigned i = 0; i < count; i++) {
         const struct call *call = &s->calls[i];
         const bool is_unreachable = call->failure != CALL_SUCCEEDED;
         if (!is_first && is_unreachable != readers[i]->is_unreachable)
             fprintf(stderr, "conductorctl: %s: %s\n", s->names[i], is_unreachable ? call->problem : "reached again");
         readers[i]->is_unreachable = is_unreachable;
+        if (is_unreachable)
+            t->stalls.head = 0;
         if (!is_unreachable && event_position_advance(&readers[i]->position, call->result) != EVENTS_ASK_AGAIN)
             lists[i] = cJSON_GetObjectItemCaseSensitive(call->result, "events");
     }
     cJSON *events = merge_events(lists, s->names, count);
+    merge_stall_events(events, &t->stalls);
     print_events(t, s, events, is_first ? strtoull(t->limit, NULL, 10) : UINT64_MAX);
     cJSON_Delete(events);
 }

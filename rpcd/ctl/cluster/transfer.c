@@ -152,6 +152,23 @@ static bool leads(const struct ctl_request *req, const char *name)
     return is_leader;
 }
 
+static int do_nothing(const struct ctl_request *req, const char *why)
+{
+    cluster_print_line(req, "nothing to do: %s", why);
+    if (req->is_json)
+        cluster_print_done(req);
+    return CTL_OK;
+}
+
+static bool is_advisable(const struct ctl_request *req, const char *name, char ret_why[PREFLIGHT_WHY_SIZE])
+{
+    struct conductor_status *status = NULL;
+    (void)ctl_ask_status(NULL, req, CALL_TIMEOUT_LONG_MS, &status);
+    const bool is_harmless = preflight_unattended(status, name, ret_why);
+    ctl_status_free(status);
+    return is_harmless;
+}
+
 int ctl_transfer(const struct ctl_request *req)
 {
     struct conductor_status *members = NULL;
@@ -162,6 +179,7 @@ int ctl_transfer(const struct ctl_request *req)
         return code;
     const char *name = req->words[0];
     const struct member_status *member = member_find(members, name);
+    char why[PREFLIGHT_WHY_SIZE];
     code = CTL_REFUSED;
     if (!member->is_voter) {
         fprintf(stderr, "conductorctl: refused: %s %s (see conductorctl members)\n", name,
@@ -169,10 +187,10 @@ int ctl_transfer(const struct ctl_request *req)
     } else if (req->word_count == 2 && strcmp(member->addr, req->words[1]) != 0) {
         fprintf(stderr, "conductorctl: refused: the address of %s is %s\n", name, member->addr);
     } else if (req->word_count == 1 && leads(req, name)) {
-        cluster_print_line(req, "nothing to do: %s leads already", name);
-        if (req->is_json)
-            cluster_print_done(req);
-        code = CTL_OK;
+        snprintf(why, sizeof why, "%.128s leads already", name);
+        code = do_nothing(req, why);
+    } else if (req->is_if_healthy && !is_advisable(req, name, why)) {
+        code = do_nothing(req, why);
     } else if (check_state(req) == CTL_OK) {
         char *params = cluster_make_params(name, member->addr, false);
         code = request_transfer(req, params);

@@ -65,7 +65,8 @@ void ctl_print_member_event(FILE *out, const cJSON *event, int width)
     char when[CTL_TIME_SIZE], took[32];
     const char *kind = field_text(event, "kind");
     ctl_format_time(field_number(event, "time_ms"), when, sizeof when);
-    format_duration(field_number(event, "duration_us"), took, sizeof took);
+    /* The sentence of a stall already has its length. */
+    format_duration(strcmp(kind, "stall") != 0 ? field_number(event, "duration_us") : 0, took, sizeof took);
     fprintf(out, "%s  ", when);
     if (width > 0)
         fprintf(out, "%-*s  ", width, field_text(event, "node"));

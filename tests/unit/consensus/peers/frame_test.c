@@ -307,7 +307,7 @@ static void a_report_of_the_previous_version_has_no_priority(void **state)
     assert_int_equal(r.report.priority, 0);
 }
 
-/* Fails if struct chain_facts gets a field that frame.c does not know. */
+/* Fails if struct chain_facts gets a field that frame_report.c does not know. */
 static void a_status_report_carries_every_fact(void **state)
 {
     struct frame_out out = {.payload_len = 0};
@@ -322,7 +322,8 @@ static void a_status_report_carries_every_fact(void **state)
 }
 
 /* What a status report has beyond those of release 0.3.0. */
-#define AFTER_ENDPOINT_BYTES (sizeof(struct branch_report) + sizeof(struct attempt_report))
+#define AFTER_ENDPOINT_BYTES                                                                                           \
+    (sizeof(struct branch_report) + sizeof(struct attempt_report) + sizeof(struct incident_report))
 
 /* Fails if struct failover_report gets a field that frame.c does not know. */
 static void a_status_report_carries_the_failover_report(void **state)
@@ -357,7 +358,8 @@ static void a_status_report_carries_the_attempt(void **state)
     frame_put_report(&out, &sent);
     assert_int_equal(frame_get_report(out.small, out.payload_len, &got), 0);
     assert_memory_equal(&got.report.attempt, &attempt, sizeof attempt);
-    assert_int_equal(frame_get_report(out.small, out.payload_len - sizeof attempt, &got), 0);
+    assert_int_equal(frame_get_report(out.small, out.payload_len - sizeof sent.report.incident - sizeof attempt, &got),
+                     0);
     assert_memory_equal(&got.report.attempt, &none, sizeof none);
     sent.report.attempt.result = ATTEMPT_RESULT_COUNT; /* a value of a later release */
     frame_put_report(&out, &sent);
@@ -390,6 +392,20 @@ static void a_status_report_carries_the_branch_report(void **state)
     assert_int_equal(got.report.branch.failed_index, 0);
 }
 
+static void a_status_report_carries_the_incident_report(void **state)
+{
+    struct frame_out out = {.payload_len = 0};
+    struct frame_report sent = {.valid = true}, got;
+    (void)state;
+    for (size_t i = 0; i < sizeof sent.report.incident; i++)
+        ((uint8_t *)&sent.report.incident)[i] = (uint8_t)(1 + i);
+    frame_put_report(&out, &sent);
+    assert_int_equal(frame_get_report(out.small, out.payload_len, &got), 0);
+    assert_memory_equal(&got.report.incident, &sent.report.incident, sizeof sent.report.incident);
+    assert_int_equal(frame_get_report(out.small, out.payload_len - sizeof sent.report.incident, &got), 0);
+    assert_int_equal(got.report.incident.basis, STALL_BASIS_NONE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -408,6 +424,7 @@ int main(void)
         cmocka_unit_test(a_status_report_carries_the_attempt),
         cmocka_unit_test(a_status_report_carries_the_endpoint_report),
         cmocka_unit_test(a_status_report_carries_the_branch_report),
+        cmocka_unit_test(a_status_report_carries_the_incident_report),
         cmocka_unit_test(a_report_of_the_previous_version_has_no_priority),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

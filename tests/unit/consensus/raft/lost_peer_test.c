@@ -22,6 +22,22 @@ static void an_exited_leader_triggers_a_fast_election(void **state)
     assert_true(count_sent(w, WIRE_REQUEST_VOTE, 3) > 0);
     answer_votes(w, 3);
     assert_int_equal(driver_view(w->driver).state, RAFT_ROLE_LEADER);
+    assert_int_equal(driver_view(w->driver).election_cause, ELECTION_CLOSED);
+    advance(w, 20 * ET);
+    assert_int_equal(driver_view(w->driver).election_cause, ELECTION_NO_QUORUM);
+    end(w);
+}
+
+static void a_leader_that_returns_is_no_cause_of_the_next_election(void **state)
+{
+    (void)state;
+    struct world *w = start(3, 0);
+    assert_int_equal(receive(w, 2, append(2, 1, 1, NULL)), 0);
+    driver_peer_gone(w->driver, w->now, 2);
+    driver_peer_connected(w->driver, w->now, 2);
+    assert_int_equal(receive(w, 2, append(2, 1, 1, NULL)), 0);
+    advance(w, 3 * ET);
+    assert_int_equal(driver_view(w->driver).election_cause, ELECTION_SILENCE);
     end(w);
 }
 
@@ -106,6 +122,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_exited_leader_triggers_a_fast_election),
+        cmocka_unit_test(a_leader_that_returns_is_no_cause_of_the_next_election),
         cmocka_unit_test(it_keeps_asking_until_the_others_time_out),
         cmocka_unit_test(a_transfer_ends_when_its_target_is_gone),
         cmocka_unit_test(a_silent_leader_is_replaced_at_a_fixed_time),

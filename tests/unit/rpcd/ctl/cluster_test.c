@@ -326,6 +326,63 @@ static void events_are_merged_by_time(void **state)
     cJSON_Delete(lists[2]);
 }
 
+#define STALL(subject, time, number, more)                                                                             \
+    "{'kind':'stall','subject':'" subject "','time_ms':" time ",'head':{'number':" number "}" more "}"
+
+static void a_timeline_has_each_stall_once(void **state)
+{
+    static const struct {
+        const char *events;
+        uint64_t head;
+        int left;
+    } rows[] = {
+        {"[" STALL("ongoing", "5000", "7", "") "," STALL("ongoing", "5001", "7", "") "]", 7, 1},
+        /* The member was cut off, unless a member that does not answer has the end of that stall. */
+        {"[" STALL("ongoing", "5000", "7", "") "]", 9, 0},
+        {"[" STALL("ongoing", "5000", "7", "") "]", 0, 1},
+        {"[" STALL("ongoing", "5000", "7", "") "," STALL("ended", "9000", "8", ",'duration_us':8000000") "]", 0, 1},
+        {"[" STALL("ongoing", "5000", "7", "") "," STALL("ended", "9000", "8", ",'duration_us':3000000") "]", 0, 2},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        cJSON *events = parse(rows[i].events);
+        merge_stall_events(events, &(struct stall_filter){.head = rows[i].head});
+        assert_int_equal(cJSON_GetArraySize(events), rows[i].left);
+        cJSON_Delete(events);
+    }
+}
+
+#define FIT(id, fitness, more)                                                                                         \
+    SERVER(id, "", "10", more "'ready_reason':'ready','fitness':{" fitness "'ability':'full','l1_timestamp':1000}")
+#define BUILDS(more) more LED_BY("a") ",'sequencer_active':true,'block_time_ms':1000,'election_timeout_ms':300"
+#define BESIDE(more, b) CLUSTER(BUILDS(more), FIT("a", "'failing':['peers'],", ""), b, READY("c"))
+
+static void targets_of_an_unattended_transfer(void **state)
+{
+    static const char *const rows[][2] = {
+        {BESIDE("", FIT("b", "", "")), NULL},
+        {BESIDE("", FIT("b", "'failing':['peers'],", "")), NULL},
+        {BESIDE("'halt':{'kind':'ordered'},", FIT("b", "", "")), "halted"},
+        {BESIDE("'paused':true,", FIT("b", "", "")), "paused"},
+        {BESIDE("'head_unchanged_ms':2001,", FIT("b", "", "")), "on time"},
+        {BESIDE("", IS("b", "held_down")), "held_down"},
+        {BESIDE("", FIT("b", "'ability':'maybe',", "")), "immediately"},
+        {BESIDE("", FIT("b", "", "'failover':{'suspected':true},")), "publish"},
+        {BESIDE("", FIT("b", "'failing':['safe_lag'],", "")), "health check"},
+        {BESIDE("", FIT("b", "'l1_timestamp':969,", "")), "L1"},
+        {BESIDE("", FIT("b", "", "'disk_ms':151,")), "disk"},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        char why[PREFLIGHT_WHY_SIZE] = "";
+        struct conductor_status *status = ctl_status_from_json(parse(rows[i][0]));
+        if (preflight_unattended(status, "b", why) != (rows[i][1] == NULL))
+            fail_msg("row %zu: %s", i, why);
+        assert_has(i, why, rows[i][1]);
+        ctl_status_free(status);
+    }
+}
+
 static void a_report_has_no_output_of_a_process(void **state)
 {
     cJSON *tree = parse("{'m':[{'e':[{'kind':'process_down','detail':'SECRET'},{'kind':'decision','detail':'kept'}],"
@@ -521,6 +578,8 @@ int main(void)
         cmocka_unit_test(clocks_are_compared_at_one_moment),
         cmocka_unit_test(status_shows_orders),
         cmocka_unit_test(events_are_merged_by_time),
+        cmocka_unit_test(a_timeline_has_each_stall_once),
+        cmocka_unit_test(targets_of_an_unattended_transfer),
         cmocka_unit_test(a_report_has_no_output_of_a_process),
         cmocka_unit_test(members_are_classified_before_the_start),
         cmocka_unit_test(a_restarted_op_node_is_ready_again),

@@ -115,9 +115,22 @@ static void many_different_events_are_all_stored(void **state)
     assert_int_equal(event_reader_newest(reader), 500);
 }
 
+static void short_stalls_do_not_hide_a_long_one(void **state)
+{
+    (void)state;
+    for (uint64_t i = 1; i <= 11; i++) {
+        struct event_record r = event_record_make(RECORDED_STALL, "ended", "a went silent");
+        r.duration_us = i < 11 ? 3000000 : 40000000;
+        recorder_put(rec, i * SECOND_NS, &r);
+    }
+    assert_int_equal(event_reader_newest(reader), RECORDER_REPEATS_MAX + 1);
+    assert_int_equal(newest().duration_us, 40000000);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(short_stalls_do_not_hide_a_long_one, setup, teardown),
         cmocka_unit_test_setup_teardown(records_are_stamped, setup, teardown),
         cmocka_unit_test_setup_teardown(a_loop_does_not_push_its_cause_out, setup, teardown),
         cmocka_unit_test_setup_teardown(different_events_are_counted_separately, setup, teardown),

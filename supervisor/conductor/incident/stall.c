@@ -1,0 +1,185 @@
+#include "supervisor/conductor/incident/stall.h"
+
+#include "shared/base/time_limits.h"
+
+#include <string.h>
+
+/* Returns the time after which the gap is a stall. After a halt, the sequencer first has to be started, which is part
+ * of the planned work. */
+static int64_t find_due_ms(const struct gap *gap, const struct stall_input *in)
+{
+    return gap->since_ms + 2 * in->block_time_ms + (gap->follows_halt ? (int64_t)LIMIT_NO_BLOCK_MS : 0);
+}
+
+static bool is_stall_at(const struct gap *gap, const struct stall_input *in, int64_t at_ms)
+{
+    return gap->basis != STALL_BASIS_NONE && gap->head.number != 0 && at_ms > find_due_ms(gap, in);
+}
+
+bool stall_is_ongoing(const struct stall *s, const struct stall_input *in)
+{
+    return is_stall_at(&s->gap, in, in->now_ms);
+}
+
+static struct stall_result make_result(enum stall_news news, const struct gap *gap, int64_t at_ms)
+{
+    return (struct stall_result){news, at_ms - gap->since_ms, *gap};
+}
+
+static void begin_gap(struct stall *s, struct gap gap)
+{
+    s->gap = gap;
+    s->is_blind = gap.basis != STALL_BASIS_SEEN;
+    s->is_announced = false;
+}
+
+/* ---- the cause ---- */
+
+/* Returns whether the cause says more than that a block was overdue. */
+static bool is_specific(const struct cause *cause)
+{
+    if (cause->state.reason == LEADER_REASON_NONE)
+        return cause->election != ELECTION_UNKNOWN;
+    return cause->state.reason != LEADER_LATE;
+}
+
+static bool explains_stall(const struct cause *election, bool is_ongoing)
+{
+    const uint32_t reason = election->state.reason;
+    if (election->election == ELECTION_FIRST || election->election == ELECTION_STARTUP || !is_specific(election))
+        return false;
+    /* A transfer that an operator requests during a stall is a reaction to that stall. */
+    const bool is_fault = reason == LEADER_NOT_READY || reason == LEADER_FAILS_CHECK;
+    return !is_ongoing || is_fault || election->election != ELECTION_TRANSFER;
+}
+
+/* The cause is the first thing that went wrong. Health checks take seconds to notice a fault, so for a while they may
+ * still explain a leader that was merely late. What happens after that, such as an operator's restart of op-node, is
+ * more likely a repair. */
+static void find_cause(struct stall *s, const struct stall_input *in)
+{
+    struct cause *cause = &s->gap.cause;
+    const bool is_ongoing = stall_is_ongoing(s, in);
+    if (s->is_blind || is_specific(cause) || (s->gap.follows_halt && !is_ongoing) ||
+        in->now_ms > find_due_ms(&s->gap, in) + (int64_t)LIMIT_NO_BLOCK_MS)
+        return;
+    const bool has_changed_leader = !in->knows_leader || in->term != s->block_term;
+    const struct cause *found = &in->leader;
+    if (has_changed_leader && explains_stall(&in->election, is_ongoing))
+        found = &in->election;
+
+    const bool is_unknown = cause->state.reason == LEADER_REASON_NONE;
+    if (is_specific(found) && (is_unknown || strcmp(found->leader, cause->leader) == 0)) {
+        *cause = *found;
+    } else if (is_unknown && is_ongoing && in->knows_leader) {
+        *cause = in->leader;
+        cause->state.reason = LEADER_LATE;
+    }
+}
+
+void stall_merge(struct stall *s, const struct stall_input *in, const struct gap *other)
+{
+    struct gap *gap = &s->gap;
+    if (in->is_halted || other->basis == STALL_BASIS_NONE || other->basis < gap->basis ||
+        !block_id_equal(&other->head, &gap->head))
+        return;
+    /* Members normally learn of a commit within one heartbeat of each other. */
+    if (other->basis > gap->basis || other->since_ms + (int64_t)LIMIT_RESPONSE_MS < gap->since_ms) {
+        *gap = *other;
+        s->is_blind = true;
+    }
+    if (!s->is_blind)
+        return;
+    if (is_specific(&other->cause) ? !is_specific(&gap->cause) : gap->cause.leader[0] == '\0')
+        gap->cause = other->cause;
+    gap->lacked_quorum = gap->lacked_quorum || other->lacked_quorum;
+}
+
+/* ---- the consensus head ---- */
+
+static struct stall_result follow_head(struct stall *s, const struct stall_input *in)
+{
+    const struct gap before = s->gap;
+    const bool is_own = in->commits > s->commits || (in->is_leader && s->ready_term == in->term);
+    /* A restarted consensus worker passes through old heads while it applies its log. */
+    const bool has_applied_log =
+        in->is_leader || (in->knows_leader && in->now_ms > s->leaderless_ms + (int64_t)LIMIT_RESPONSE_MS);
+    const bool is_lower = in->head.number < before.head.number;
+    if (block_id_equal(&in->head, &before.head) || (is_lower && !has_applied_log))
+        return (struct stall_result){0};
+
+    /* A rewind does not end a stall. Nor does the block that was in flight when the quorum was lost: the next leader
+     * commits it, but its op-node may be far from building another. */
+    const bool is_inherited = in->is_elected && !is_own;
+    const bool was_in_flight = is_inherited && in->election.election != ELECTION_TRANSFER && stall_is_ongoing(s, in);
+    if (is_lower || was_in_flight) {
+        s->gap.head = in->head;
+        s->is_announced = false;
+        return (struct stall_result){0};
+    }
+
+    const bool is_seen = is_own || before.basis == STALL_BASIS_SEEN || (has_applied_log && !is_inherited);
+    begin_gap(s, (struct gap){.head = in->head,
+                              .since_ms = in->head_changed_ms,
+                              .basis = is_seen ? STALL_BASIS_SEEN : STALL_BASIS_NONE});
+    if (!is_inherited)
+        s->block_term = in->term;
+    /* A sequencer that catches up commits several blocks between two inputs. Only the time of the last is known, and
+     * the first came soon after the previous input. */
+    const int64_t ended_ms = in->head.number > before.head.number + 1 ? s->updated_ms : in->head_changed_ms;
+    if (!is_own || !is_stall_at(&before, in, ended_ms))
+        return (struct stall_result){0};
+    return make_result(STALL_ENDED_BY_BLOCK, &before, ended_ms);
+}
+
+/* ---- halts ---- */
+
+static struct stall_result follow_halt(struct stall *s, const struct stall_input *in)
+{
+    /* A halt by pausing is recognized only after the sequencer has stopped, so that gap belongs to the halt. */
+    const struct leader_state state = s->gap.cause.state;
+    const bool is_pausing = state.reason == LEADER_NOT_READY && state.detail == READY_PAUSED && !s->is_announced;
+    struct stall_result result = {0};
+    if (in->is_leader && stall_is_ongoing(s, in) && !is_pausing)
+        result = make_result(STALL_ENDED_BY_HALT, &s->gap, in->now_ms);
+    begin_gap(
+        s, (struct gap){.head = s->gap.head, .since_ms = in->now_ms, .basis = STALL_BASIS_SEEN, .follows_halt = true});
+    return result;
+}
+
+static struct stall_result follow_gap(struct stall *s, const struct stall_input *in)
+{
+    if (in->is_halted || (in->awaits_resume && !stall_is_ongoing(s, in)))
+        return follow_halt(s, in);
+    if (s->gap.basis == STALL_BASIS_NONE && in->is_leader && in->head_age_ms > 0) {
+        s->gap.basis = STALL_BASIS_TIMESTAMP;
+        s->gap.since_ms = in->now_ms - in->head_age_ms;
+    }
+    find_cause(s, in);
+    if (in->lacks_quorum && stall_is_ongoing(s, in))
+        s->gap.lacked_quorum = true;
+
+    /* A follower leaves the report to its leader. The delay keeps an ordinary failover to one report, and is long
+     * enough to tell whether a quorum is reachable. */
+    const bool is_lasting = is_stall_at(&s->gap, in, in->now_ms - (int64_t)LIMIT_UNREACHABLE_MS);
+    const bool may_report = in->is_leader || !in->knows_leader;
+    if (s->is_announced || !is_lasting || !may_report)
+        return (struct stall_result){0};
+    s->is_announced = true;
+    return make_result(STALL_CONTINUES, &s->gap, in->now_ms);
+}
+
+struct stall_result stall_update(struct stall *s, const struct stall_input *in)
+{
+    if (!in->is_consensus_up || in->now_ms > s->updated_ms + (int64_t)LIMIT_SUSPENSION_MS)
+        s->is_blind = true;
+    if (!in->knows_leader)
+        s->leaderless_ms = in->now_ms;
+    struct stall_result result = follow_head(s, in);
+    if (result.news == STALL_NO_NEWS)
+        result = follow_gap(s, in);
+    s->updated_ms = in->now_ms;
+    s->commits = in->commits;
+    s->ready_term = in->is_leader ? in->term : 0;
+    return result;
+}
