@@ -2,58 +2,11 @@
 #include "consensus/peers/frame.h"
 
 #include "consensus/peers/frame_fields.h"
+#include "consensus/peers/frame_layout.h"
 #include "shared/base/crc32c.h"
 #include "shared/base/err.h"
 
-#include <endian.h>
 #include <string.h>
-
-/* ---- primitive fields ---- */
-
-struct layout {
-    uint8_t *at;
-    bool is_writing; /* True when encoding, and false when decoding. */
-};
-
-static void bytes(struct layout *l, void *data, size_t len)
-{
-    if (l->is_writing)
-        memcpy(l->at, data, len);
-    else
-        memcpy(data, l->at, len);
-    l->at += len;
-}
-
-static void u16(struct layout *l, uint16_t *value)
-{
-    *value = htole16(*value);
-    bytes(l, value, sizeof *value);
-    *value = le16toh(*value);
-}
-
-static void u32(struct layout *l, uint32_t *value)
-{
-    *value = htole32(*value);
-    bytes(l, value, sizeof *value);
-    *value = le32toh(*value);
-}
-
-static void u64(struct layout *l, uint64_t *value)
-{
-    *value = htole64(*value);
-    bytes(l, value, sizeof *value);
-    *value = le64toh(*value);
-}
-
-/* Encodes or decodes a string in a fixed-size field that is padded with zeros. */
-static void text(struct layout *l, char *value, size_t size)
-{
-    if (l->is_writing) {
-        size_t len = strnlen(value, size - 1);
-        memset(value + len, 0, size - len);
-    }
-    bytes(l, value, size);
-}
 
 static bool is_terminated(const char *s, size_t size)
 {
@@ -110,149 +63,6 @@ static void formation_fields(struct layout *l, struct frame_formation *f)
     u64(l, &f->list_id);
     u64(l, &f->bootstrap_node_id);
     u64(l, &f->height);
-}
-
-static void reached_fields(struct layout *l, struct frame_report *r)
-{
-    for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++) {
-        u64(l, &r->reached[i].id);
-        bytes(l, &r->reached[i].ip, sizeof r->reached[i].ip);
-    }
-}
-
-static void block_fields(struct layout *l, struct block_id *b)
-{
-    u64(l, &b->number);
-    bytes(l, b->hash, HASH_SIZE);
-}
-
-static void report_fields(struct layout *l, uint32_t *valid, struct frame_report *r)
-{
-    u32(l, valid);
-    u32(l, &r->age_ms);
-    u32(l, &r->report.reason);
-    u32(l, &r->report.paused);
-    u32(l, &r->report.sequencing);
-    u32(l, &r->report.health_unknown);
-    block_fields(l, &r->report.unsafe_head);
-    u64(l, &r->report.wall_ms);
-}
-
-/* Encodes or decodes a status report's L1 origin, safe head and last rewind. The report of an older release may end
- * before these fields. */
-static void report_origin_fields(struct layout *l, struct msg_status_report *r)
-{
-    block_fields(l, &r->unsafe_origin);
-    block_fields(l, &r->safe_head);
-    block_fields(l, &r->rewound_to);
-    block_fields(l, &r->rewound_from);
-}
-
-static void l1_view_fields(struct layout *l, struct l1_view *v)
-{
-    block_fields(l, &v->head);
-    bytes(l, v->parent_hash, HASH_SIZE);
-    block_fields(l, &v->confirmed);
-    block_fields(l, &v->replaced);
-    bytes(l, v->replacement_hash, HASH_SIZE);
-}
-
-static void facts_fields(struct layout *l, struct chain_facts *f)
-{
-    u64(l, &f->chain.l1_id);
-    u64(l, &f->chain.l2_id);
-    bytes(l, f->chain.genesis, HASH_SIZE);
-    u64(l, &f->node_id);
-    block_fields(l, &f->finalized);
-    block_fields(l, &f->ancestor);
-    block_fields(l, &f->invalid);
-    l1_view_fields(l, &f->node_l1);
-    u64(l, &f->l1_reorg_number);
-    u64(l, &f->endpoint_state);
-    u64(l, &f->endpoint_id);
-    l1_view_fields(l, &f->endpoint);
-}
-
-static void rank_inputs_fields(struct layout *l, struct msg_status_report *r)
-{
-    u32(l, &r->rank_inputs.eligibility);
-    u32(l, &r->rank_inputs.failures);
-    u32(l, &r->rank_inputs.failing);
-    u32(l, &r->rank_inputs.is_behind);
-    u64(l, &r->rank_inputs.l1_timestamp);
-    u64(l, &r->disk_ms);
-}
-
-static void pause_fields(struct layout *l, struct msg_status_report *r)
-{
-    u64(l, &r->pause_state);
-    u64(l, &r->resumed_halt_serial);
-}
-
-static void recovery_fields(struct layout *l, struct msg_status_report *r)
-{
-    block_fields(l, &r->derivation.local_safe);
-    u64(l, &r->derivation.current_l1);
-    u64(l, &r->retained_from);
-    u64(l, &r->applied_index);
-    block_fields(l, &r->unacknowledged);
-}
-
-static void failover_fields(struct layout *l, struct failover_report *r)
-{
-    block_fields(l, &r->deadline.head);
-    u64(l, &r->deadline.timeouts);
-    u64(l, &r->deadline.slow_ms);
-    u64(l, &r->deadline.slow_number);
-    u64(l, &r->gossip);
-    u64(l, &r->gossip_term);
-    u64(l, &r->suspected_term);
-    u64(l, &r->sequencers);
-    u64(l, &r->empty_blocks);
-}
-
-static void endpoint_fields(struct layout *l, struct endpoint_report *r)
-{
-    uint64_t code = (uint64_t)r->quota_code;
-    u64(l, &r->head_timestamp);
-    u64(l, &code);
-    r->quota_code = (int64_t)code;
-}
-
-static void branch_fields(struct layout *l, struct branch_report *r)
-{
-    bytes(l, r->ancestor_parent, HASH_SIZE);
-    block_fields(l, &r->rederived);
-    u64(l, &r->failed_index);
-}
-
-static void attempt_fields(struct layout *l, struct attempt_report *r)
-{
-    u64(l, &r->round.number);
-    u64(l, &r->round.last_backoff_ms);
-    u64(l, &r->term);
-    u64(l, &r->pace_ms);
-    u32(l, &r->result);
-    u32(l, &r->eligibility);
-    u32(l, &r->is_repaired);
-    u32(l, &r->has_no_peers);
-    u32(l, &r->untried_voters);
-    u32(l, &r->repaired_voters);
-}
-
-static void incident_fields(struct layout *l, struct incident_report *r)
-{
-    block_fields(l, &r->head);
-    u64(l, &r->age_ms);
-    u32(l, &r->basis);
-    u32(l, &r->follows_halt);
-    u32(l, &r->lacked_quorum);
-    u32(l, &r->election);
-    u64(l, &r->leader);
-    u32(l, &r->state.reason);
-    u32(l, &r->state.detail);
-    u32(l, &r->transfer.reason);
-    u32(l, &r->transfer.detail);
 }
 
 static void member_fields(struct layout *l, struct member *m)
@@ -410,22 +220,7 @@ void frame_put_refuse(struct frame_out *out, const char *reason)
 void frame_put_report(struct frame_out *out, const struct frame_report *report)
 {
     struct layout l = {out->small, true};
-    struct frame_report r = *report;
-    uint32_t valid = r.valid;
-    report_fields(&l, &valid, &r);
-    report_origin_fields(&l, &r.report);
-    reached_fields(&l, &r);
-    u64(&l, &r.report.priority);
-    block_fields(&l, &r.report.acknowledged);
-    facts_fields(&l, &r.report.facts);
-    rank_inputs_fields(&l, &r.report);
-    pause_fields(&l, &r.report);
-    recovery_fields(&l, &r.report);
-    failover_fields(&l, &r.report.failover);
-    endpoint_fields(&l, &r.report.endpoint);
-    branch_fields(&l, &r.report.branch);
-    attempt_fields(&l, &r.report.attempt);
-    incident_fields(&l, &r.report.incident);
+    frame_write_report(&l, report);
     finish_small(out, (struct frame_fields){.kind = FRAME_STATUS_REPORT}, &l);
 }
 
@@ -472,11 +267,6 @@ void frame_put_call(struct frame_out *out, const struct frame_call *call)
 
 /* ---- decoding ---- */
 
-static struct layout reader(const uint8_t *data)
-{
-    return (struct layout){(uint8_t *)(uintptr_t)data, false};
-}
-
 int frame_get_fields(const uint8_t header[FRAME_HEADER_BYTES], struct frame_fields *ret)
 {
     struct layout l = reader(header);
@@ -513,73 +303,6 @@ int frame_get_hello(const uint8_t *data, size_t len, struct frame_hello *ret)
 
 /* Replaces each enum value that this release does not know with the value that means "no information". A member with a
  * later release may send such values. */
-static void replace_unknown_values(struct msg_status_report *r)
-{
-    if (r->failover.gossip > GOSSIP_MISSING)
-        r->failover.gossip = GOSSIP_UNKNOWN;
-    if (r->pause_state >= PAUSE_STATE_COUNT)
-        r->pause_state = PAUSE_STATE_UNREPORTED;
-    if (r->rank_inputs.eligibility >= ELIGIBILITY_COUNT)
-        r->rank_inputs.eligibility = ELIGIBILITY_UNREPORTED;
-    if (r->attempt.eligibility >= ELIGIBILITY_COUNT || r->attempt.result >= ATTEMPT_RESULT_COUNT)
-        r->attempt = (struct attempt_report){0};
-    if (r->facts.endpoint_state >= L1_ENDPOINT_COUNT)
-        r->facts.endpoint_state = L1_ENDPOINT_UNREACHABLE;
-    if (r->reason >= READY_REASON_COUNT)
-        r->reason = READY_UNKNOWN;
-}
-
-int frame_get_report(const uint8_t *data, size_t len, struct frame_report *ret)
-{
-    struct layout l = reader(data);
-    uint32_t valid = 0;
-    memset(ret, 0, sizeof *ret);
-    report_fields(&l, &valid, ret);
-    if (len >= REPORT_BYTES)
-        report_origin_fields(&l, &ret->report);
-    if (len >= REPORT_BYTES + REACHED_BYTES)
-        reached_fields(&l, ret);
-    size_t end = REPORT_BYTES + REACHED_BYTES + sizeof ret->report.priority;
-    if (len >= end)
-        u64(&l, &ret->report.priority);
-    end += sizeof ret->report.acknowledged;
-    if (len >= end)
-        block_fields(&l, &ret->report.acknowledged);
-    end += sizeof ret->report.facts;
-    if (len >= end)
-        facts_fields(&l, &ret->report.facts);
-    end += sizeof ret->report.rank_inputs + sizeof ret->report.disk_ms;
-    if (len >= end)
-        rank_inputs_fields(&l, &ret->report);
-    end += sizeof ret->report.pause_state + sizeof ret->report.resumed_halt_serial;
-    if (len >= end)
-        pause_fields(&l, &ret->report);
-    end += sizeof ret->report.derivation + sizeof ret->report.retained_from + sizeof ret->report.applied_index +
-           sizeof ret->report.unacknowledged;
-    if (len >= end)
-        recovery_fields(&l, &ret->report);
-    end += sizeof ret->report.failover;
-    if (len >= end)
-        failover_fields(&l, &ret->report.failover);
-    end += sizeof ret->report.endpoint;
-    if (len >= end)
-        endpoint_fields(&l, &ret->report.endpoint);
-    end += sizeof ret->report.branch;
-    if (len >= end)
-        branch_fields(&l, &ret->report.branch);
-    end += sizeof ret->report.attempt;
-    if (len >= end)
-        attempt_fields(&l, &ret->report.attempt);
-    end += sizeof ret->report.incident;
-    if (len >= end)
-        incident_fields(&l, &ret->report.incident);
-    replace_unknown_values(&ret->report);
-    ret->valid = valid == 1;
-    if (valid > 1 || ret->report.paused > 1 || ret->report.sequencing > 1 || ret->report.health_unknown > 1)
-        return OC_EPROTO;
-    return 0;
-}
-
 int frame_get_membership(const uint8_t *data, size_t len, struct membership *ret)
 {
     struct layout l = reader(data);
