@@ -229,12 +229,15 @@ void scenario_lost_builder(struct world *w)
     struct host *leader = begin(w);
     const uint64_t moves = w->adoptions, end_ms = w->now_ms + 60000;
     w->l1.batches_from_ms = NEVER;
-    l1_reorg(w, L1_REORG_MAX, 1);
-    while (w->now_ms < end_ms && (w->adoptions == moves || !block_is_good(w, w->last_acked)))
+    const bool l1_returns = dice_chance(&w->dice, 50); /* before any replacement is built */
+    l1_reorg(w, l1_returns ? w->l1.confirmations + 1 : L1_REORG_MAX, 1);
+    while (w->now_ms < end_ms && (w->adoptions == moves || (!l1_returns && !block_is_good(w, w->last_acked))))
         run_ms(w, 50);
     if (world_find_leader(w) != NULL)
         leader = world_find_leader(w);
     faults_power_off(leader, NEVER);
+    if (l1_returns)
+        (void)l1_return(w);
     /* Without a start, an op-node in follow mode does not leave the orphaned blocks. */
     faults_hit_all(w, HOST_REFUSES_START, w->now_ms + 90000);
     run_ms(w, 90000);

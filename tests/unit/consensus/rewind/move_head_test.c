@@ -1,6 +1,7 @@
 /* Tests when the leader proposes a verdict's head, and in which kind of entry. The rest of the worker is stubbed. */
 #include "consensus/core/core.h"
 #include "consensus/core/leader_view.h"
+#include "consensus/rewind/adopt_head.h"
 #include "consensus/rewind/move_head.h"
 #include "consensus/rewind/rewind.h"
 #include "shared/base/clock.h"
@@ -22,6 +23,7 @@ static struct {
     struct driver_view raft;
     unsigned level, proposals, questions, adoptions;
     uint64_t start_ms;
+    int reply_rc;
     struct proposal proposal;
     struct entry *pending;
     struct msg_evidence_query question;
@@ -64,6 +66,18 @@ void core_server_name(const struct core *core, uint64_t id, char ret_name[SERVER
 {
     (void)core;
     snprintf(ret_name, SERVER_ID_SIZE, "%u", (unsigned)id);
+}
+
+void leader_view_build(const struct core *core, struct leader_view *ret)
+{
+    (void)core;
+    *ret = view;
+}
+
+void core_reply(struct core *core, uint64_t request_id, int rc, const char *text)
+{
+    (void)core, (void)request_id, (void)text;
+    stub.reply_rc = rc;
 }
 
 static void publish_page(void *ctx)
@@ -384,6 +398,38 @@ static void rejected_blocks_are_discarded_only_with_the_flag(void **state)
     assert_int_equal(stub.proposal.reason, REWIND_INVALID);
 }
 
+/* The advice knows only the applied entries. An op-node that has the blocks again may just have added one. */
+static void an_advised_rewind_waits_for_unapplied_entries(void **state)
+{
+    static const struct membership NO_MEMBERS;
+    const struct block_id head = make_block(HEAD_BLOCK, 1);
+    const struct msg_adopt_head request = {.head = make_block(105, 1), .deadline_mono_ns = UINT64_MAX};
+    const struct chan_msg msg = {.body = (void *)(uintptr_t)&request};
+    (void)state;
+    stub.raft.membership = &NO_MEMBERS;
+    node.rewind.recovery.has_seen_commit_in_sync = true;
+    node.core.head_changed_ms = stub.start_ms -= 20000;
+    for (uint64_t step = 1; step <= 2; step++) {
+        for (struct member_report *m = members.of; m < members.of + 3; m++) {
+            m->head = request.head;
+            m->retained_from = 112;
+            m->facts.node_l1 = make_blind_view(L1_HEAD + step, 1);
+            m->derivation.current_l1 = L1_HEAD + step;
+        }
+        (void)review(step * 5000);
+    }
+    assert_int_equal(node.rewind.recovery.advice.state, RECOVERY_LOST);
+    stub.pending = make_proposal(PROPOSAL_EXTEND, &head, make_block(HEAD_BLOCK + 1, 1), head.hash, 1);
+    build_view();
+    adopt_head_request(&node.core, &node.rewind, &msg);
+    assert_true(stub.reply_rc == OC_ETRANSFER && stub.proposals == 0);
+    entry_unref(stub.pending);
+    stub.pending = NULL;
+    build_view();
+    adopt_head_request(&node.core, &node.rewind, &msg);
+    assert_int_equal(stub.proposals, 1);
+}
+
 static void a_block_with_a_bad_hash_is_discarded_at_once(void **state)
 {
     (void)state;
@@ -608,6 +654,7 @@ int main(void)
         T(orphaned_blocks_are_readopted_only_if_l1_has_their_origin),
         T(a_failed_commit_is_withdrawn_once_its_proposer_has_applied_the_log),
         T(rejected_blocks_are_discarded_only_with_the_flag),
+        T(an_advised_rewind_waits_for_unapplied_entries),
         T(a_block_with_a_bad_hash_is_discarded_at_once),
         T(the_chain_id_is_stored_when_all_members_can_read_it),
         T(the_query_is_sent_when_it_changes),
