@@ -1,140 +1,7 @@
 /* Tests when the leader proposes a verdict's head, and in which kind of entry. The rest of the worker is stubbed. */
-#include "consensus/core/core.h"
-#include "consensus/core/leader_view.h"
 #include "consensus/rewind/adopt_head.h"
-#include "consensus/rewind/move_head.h"
-#include "consensus/rewind/rewind.h"
-#include "shared/base/clock.h"
 #include "shared/base/err.h"
-#include "shared/base/log.h"
-#include "tests/unit/consensus/rules/make_members.h"
-
-#include <stdio.h>
-
-#define SELF (&members.of[0])
-
-static struct {
-    struct core core;
-    struct rewind rewind;
-    struct acknowledgements acknowledgements;
-} node;
-static struct leader_view view;
-static struct {
-    struct driver_view raft;
-    unsigned level, proposals, questions, adoptions;
-    uint64_t start_ms;
-    int reply_rc;
-    struct proposal proposal;
-    struct entry *pending;
-    struct msg_evidence_query question;
-} stub;
-
-/* ---- in place of the rest of the worker ---- */
-
-struct driver_view core_view(const struct core *core)
-{
-    (void)core;
-    return stub.raft;
-}
-
-int core_check_leader(const struct core *core)
-{
-    (void)core;
-    return stub.raft.transferring ? OC_ETRANSFER : stub.raft.state == RAFT_ROLE_LEADER ? 0 : OC_ENOTLEADER;
-}
-
-unsigned core_level(const struct core *core)
-{
-    (void)core;
-    return stub.level;
-}
-
-int core_propose(struct core *core, struct entry *e, struct proposal *p, uint64_t *ret_index, uint64_t *ret_term)
-{
-    (void)core;
-    assert_true(proposal_kind_level(p->kind) <= stub.level);
-    proposal_entry_seal(e, p);
-    assert_int_equal(proposal_accept(e, pending_chain_head(&view.chain), &stub.proposal), PROPOSAL_ACCEPTED);
-    entry_unref(stub.pending);
-    stub.pending = e;
-    stub.proposals++;
-    *ret_index = *ret_term = 1;
-    return 0;
-}
-
-void core_server_name(const struct core *core, uint64_t id, char ret_name[SERVER_ID_SIZE])
-{
-    (void)core;
-    snprintf(ret_name, SERVER_ID_SIZE, "%u", (unsigned)id);
-}
-
-void leader_view_build(const struct core *core, struct leader_view *ret)
-{
-    (void)core;
-    *ret = view;
-}
-
-void core_reply(struct core *core, uint64_t request_id, int rc, const char *text)
-{
-    (void)core, (void)request_id, (void)text;
-    stub.reply_rc = rc;
-}
-
-static void publish_page(void *ctx)
-{
-    (void)ctx;
-}
-
-static void send_supervisor(void *ctx, enum msg_type type, uint64_t request_id, const void *body, int fd)
-{
-    (void)ctx, (void)request_id, (void)fd;
-    if (type == MSG_EVIDENCE_QUERY)
-        stub.question = *(const struct msg_evidence_query *)body;
-    stub.questions += type == MSG_EVIDENCE_QUERY;
-    stub.adoptions += type == MSG_HEAD_EVENT && ((const struct msg_head_event *)body)->kind == HEAD_ADOPTED;
-}
-
-/* ---- the tests ---- */
-
-static int teardown(void **state)
-{
-    entry_unref(stub.pending);
-    state_free(node.core.state);
-    memset(&stub, 0, sizeof stub);
-    memset(&node, 0, sizeof node);
-    return members_teardown(state);
-}
-
-static int setup(void **state)
-{
-    (void)teardown(state);
-    log_set_level(LOG_LEVEL_COUNT);
-    stub.raft = (struct driver_view){.state = RAFT_ROLE_LEADER, .leader_ready = true};
-    stub.level = 3;
-    stub.start_ms = node.core.head_changed_ms = node.rewind.op_node_advanced_ms = clock_mono_ms();
-    node.core.io = (struct core_io){.send_supervisor = send_supervisor, .publish_page = publish_page};
-    node.rewind.acknowledgements = &node.acknowledgements;
-    node.core.state = state_new(1, 1);
-    return members_setup(state);
-}
-
-static void build_view(void)
-{
-    pending_chain_init(&view.chain, block_index);
-    if (stub.pending != NULL)
-        (void)pending_chain_apply(&view.chain, stub.pending);
-    view.members = members;
-    member_reports_evaluate(&view.members, block_index);
-    node.rewind.op_node_head = SELF->head;
-}
-
-/* Returns how many entries were proposed so far. */
-static unsigned review(uint64_t passed_ms)
-{
-    build_view();
-    move_head_review(&node.core, &node.rewind, &view, stub.start_ms + passed_ms);
-    return stub.proposals;
-}
+#include "tests/unit/consensus/rewind/rewind_rig.h"
 
 static void reject_child(const struct rebuilt_block *block, uint64_t received_ns)
 {
@@ -462,98 +329,6 @@ static void the_chain_id_is_stored_when_all_members_can_read_it(void **state)
     assert_block(*block_index_head(block_index), make_block(HEAD_BLOCK, 1));
 }
 
-static void the_query_is_sent_when_it_changes(void **state)
-{
-    (void)state;
-    (void)review(0);
-    (void)review(5000);
-    assert_int_equal(stub.questions, 1);
-    assert_int_equal(stub.question.l1_id, OUR_CHAIN.l1_id);
-    assert_int_equal(stub.question.first_origin, 25);
-    assert_int_equal(stub.question.origin_count, 5);
-    assert_memory_equal(stub.question.origins[4], make_l1_block(29, 1).hash, HASH_SIZE);
-    uint64_t fingerprint = stub.question.reorg_fingerprint;
-    members.of[2].facts.node_l1 = make_blind_view(L1_HEAD, 1);
-    SELF->head = make_block(HEAD_BLOCK + 1, 1);
-    (void)review(0);
-    assert_int_equal(stub.question.l1_number, L1_HEAD);
-    assert_int_equal(stub.question.reorg_fingerprint, fingerprint); /* a new block is no sign of a reorg */
-    members.of[2].facts.l1_reorg_number = L1_HEAD;
-    (void)review(0);
-    assert_true(stub.question.reorg_fingerprint != fingerprint);
-    assert_int_equal(stub.question.ancestor_number, 0); /* gossip is often faster */
-    (void)review(1000);
-    assert_int_equal(stub.question.ancestor_number, HEAD_BLOCK);
-    history_extend(block_index, HEAD_BLOCK + 1, 4000, 1);
-    (void)review(1000);
-    assert_int_equal(stub.question.origin_count, ORIGINS_NEWEST_MAX);
-    assert_int_equal(stub.question.first_origin, 1001 - ORIGINS_NEWEST_MAX);
-}
-
-static bool suspects_reorg(uint64_t stalled_ms)
-{
-    (void)review(stalled_ms);
-    return stub.question.suspects_reorg != 0;
-}
-
-static void only_a_possible_reorg_suspends_the_l1_budget(void **state)
-{
-    (void)state;
-    assert_false(suspects_reorg(60000)); /* a halt */
-    members.of[1].head = make_block(111, 1);
-    assert_false(suspects_reorg(60000));
-    members.of[2].head = make_block(111, 1);
-    assert_true(suspects_reorg(60000));
-    assert_false(suspects_reorg(0));
-    member_asks_l1(&members.of[1], make_view(L1_HEAD, 28, 2));
-    assert_true(suspects_reorg(0));
-    members.of[2].facts.node_l1 = make_blind_view(L1_HEAD + L1_FINALITY_BLOCKS + 1, 1);
-    assert_false(suspects_reorg(0)); /* that endpoint is stuck on a fork */
-}
-
-static void a_rewound_op_node_suspends_the_l1_budget_only_briefly(void **state)
-{
-    (void)state;
-    member_rewinds(&members.of[2], 111);
-    assert_true(suspects_reorg(0));
-    members.of[2].is_node_up = false;
-    assert_false(suspects_reorg(0));
-    members.of[2].is_node_up = true;
-    members.of[1].head = make_block(111, 1);
-    view.is_halted = true;
-    assert_false(suspects_reorg(60000));
-    view.is_halted = false;
-    assert_true(suspects_reorg(0));
-    const uint64_t last = HEAD_BLOCK + L1_FINALITY_BLOCKS * EPOCH_BLOCKS;
-    history_extend(block_index, HEAD_BLOCK + 1, last, 1);
-    assert_true(suspects_reorg(0));
-    history_extend(block_index, last + 1, last + 1, 1);
-    assert_false(suspects_reorg(0));
-}
-
-static void a_deep_reorg_is_narrowed_down_and_proven(void **state)
-{
-    enum { NEWEST = 7000, LOST = 1000, STRIDE_START = LOST - LOST % ORIGINS_STRIDE };
-    const struct msg_evidence_query *q = &stub.question;
-    (void)state;
-    history_extend(block_index, HEAD_BLOCK + 1, (uint64_t)NEWEST * EPOCH_BLOCKS, 1);
-    (void)review(0);
-    const uint64_t fingerprint = q->reorg_fingerprint;
-    assert_block(q->older[0], make_l1_block(NEWEST + 1 - ORIGINS_DEPTH_MAX, 1));
-    assert_block(q->older[2], make_l1_block(STRIDE_START, 1));
-    member_asks_l1(SELF, (struct l1_view){.head = make_l1_block(NEWEST, 2), .confirmed = q->older[2]});
-    (void)review(0);
-    assert_true(q->reorg_fingerprint != fingerprint);
-    for (unsigned i = 0; i <= ORIGINS_STRIDE; i++)
-        assert_block(q->older[2 + i], make_l1_block(STRIDE_START + i, 1));
-    assert_in_range(q->first_origin - q->older[q->older_count - 1].number, 1, ORIGINS_STRIDE);
-    for (unsigned i = 0; i < 2; i++)
-        member_asks_l1(&members.of[i], make_view(NEWEST, LOST, 2));
-    const struct head_verdict verdict = members_validate((struct head_input){0});
-    assert_int_equal(verdict.evidence.kind, EVIDENCE_L1_HASH);
-    assert_int_equal(verdict.head.number, LOST * EPOCH_BLOCKS - 1);
-}
-
 static void a_block_from_an_earlier_reorg_does_not_speak_against_the_next(void **state)
 {
     const struct rebuilt_block block = {.parent = make_block(111, 1), .origin = make_l1_block(28, 1)};
@@ -637,8 +412,6 @@ static void a_rewind_says_which_blocks_were_never_acknowledged(void **state)
     }
 }
 
-#define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -657,10 +430,6 @@ int main(void)
         T(an_advised_rewind_waits_for_unapplied_entries),
         T(a_block_with_a_bad_hash_is_discarded_at_once),
         T(the_chain_id_is_stored_when_all_members_can_read_it),
-        T(the_query_is_sent_when_it_changes),
-        T(only_a_possible_reorg_suspends_the_l1_budget),
-        T(a_rewound_op_node_suspends_the_l1_budget_only_briefly),
-        T(a_deep_reorg_is_narrowed_down_and_proven),
         T(a_rejected_block_preserves_the_repeated_rewind_flag),
         T(the_rewind_does_not_wait_for_a_leader_on_another_branch),
         T(a_block_from_an_earlier_reorg_does_not_speak_against_the_next),
