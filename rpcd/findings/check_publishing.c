@@ -29,8 +29,8 @@ void doctor_check_publishing(struct doctor_report *r, const struct conductor_sta
                    leader->id, leader->empty_blocks);
     if (is_sequencing && leader->gossip == GOSSIP_MISSING) {
         doctor_add(r, DOCTOR_ERROR, FINDING_BLOCKS_NOT_PUBLISHED,
-                   "check the signer, the sequencer key and the peers of its op-node. Each other sequencer is tried "
-                   "once, so if this persists, look for a shared cause. With a single follower, check its peers too",
+                   "check the signer, the sequencer key and the peers of its op-node. Each other sequencer gets an "
+                   "attempt, so if this persists, look for a shared cause. With a single follower, check its peers too",
                    "%s commits blocks, but they are not published. No follower receives them by gossip, so its signer "
                    "or the P2P network has probably failed",
                    leader->id);

@@ -92,10 +92,12 @@ static void check_hold_down(struct doctor_report *r, const struct conductor_stat
         return;
     if (s->self->failures > 1)
         snprintf(times, sizeof times, " %" PRIu64 " times in a row", s->self->failures);
-    doctor_add(r, DOCTOR_WARNING, FINDING_HELD_DOWN,
-               "conductorctl events shows why. The hold-down ends when a leader commits five consecutive blocks. "
-               "If you have repaired this node during a stall, conductorctl call conductor_resume lets it retry",
-               "this node is in hold-down: it gave up leadership%s, so other voters are preferred", times);
+    doctor_add(
+        r, DOCTOR_WARNING, FINDING_HELD_DOWN,
+        "conductorctl events shows why. The hold-down ends when blocks are timely again, or within five "
+        "minutes of the last voter's attempt. If you have repaired this node, conductorctl call conductor_resume "
+        "lets it retry now",
+        "this node is in hold-down: it gave up leadership%s, so other voters are preferred", times);
 }
 
 void doctor_check_waits(struct doctor_report *r, const struct conductor_status *s)

@@ -10,7 +10,7 @@
  * keep one alive by forwarding it to each other. */
 struct deadline_state {
     struct block_id head;          /* The consensus head that `timeouts` refers to. */
-    uint64_t timeouts;             /* How many leaders were replaced for being late with the block after `head`. */
+    uint64_t timeouts;             /* How many of this round's leaders were late with the block after `head`. */
     uint64_t slow_ms, slow_number; /* How long the slowest recent block took to build, and its block number. */
 };
 

@@ -136,8 +136,7 @@ const struct flag flag_table[] = {
      "Minimum time without a block before a leader is replaced. The deadline is always at least two block times plus "
      "the election timeout.", FIELD_THAT(RELOADS | MATCHES, min_deadline_ms)},
     {"failover.max-deadline", FLAG_DURATION, GROUP_HEALTH, NEED_NO, "DURATION", "30s",
-     "Limit up to which slow blocks extend that deadline. It still doubles for each further attempt at the same "
-     "block.", FIELD_THAT(RELOADS | MATCHES, max_deadline_ms)},
+     "Limit up to which slow blocks, and further attempts at the same block, extend that deadline.", FIELD_THAT(RELOADS | MATCHES, max_deadline_ms)},
     {"healthcheck.interval", FLAG_SECONDS, GROUP_HEALTH, NEED_UNLESS_WITNESS, "SECONDS", "",
      "Time between health checks, such as 2 (seconds) or 500ms. A failed check is repeated within 5 s.", FIELD_THAT(RELOADS | MATCHES, health_interval_ms)},
     {"healthcheck.unsafe-interval", FLAG_SECONDS, GROUP_HEALTH, NEED_UNLESS_WITNESS, "SECONDS", "",

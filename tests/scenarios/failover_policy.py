@@ -38,6 +38,36 @@ def repeated_heavy_blocks(s):
     assert all(n.status()["progress_deadline_ms"] > 4000 for n in s.c.nodes)
 
 
+@scenario(block_time_ms=200, flags=NO_ELECTIONS)
+def repaired_voter_after_a_vain_repair(s):
+    """No op-node builds, and the deadline has doubled. One follower is resumed in vain, and then the other's op-node is
+    restarted, which repairs it. Blocks follow within 15 s."""
+    s.wait_moving(5)
+    s.switch_all(freeze_head=1)
+    cl.wait_for(lambda: any(n.status()["progress_deadline_ms"] > 4000 for n in s.c.nodes), 20, "two doublings", 0.2)
+    vain = s.others(s.c.wait_leader())[0]
+    vain.call("conductor_resume")
+    cl.wait_for(lambda: s.c.leader() is vain, 15, f"{vain.name} to get its attempt")
+    repaired = s.others(vain)[0]
+    s.cost("an op-node is restarted", lambda: repaired.kill_child("op-node"), lambda: wait_acknowledged(s, 1, 30), 15)
+    assert s.c.wait_sequencer() is repaired
+    s.switch_all(freeze_head=0)
+
+
+@scenario(block_time_ms=1000, flags=[*NO_ELECTIONS, "--healthcheck.unsafe-interval=3"], sim=SLOW_BUILDS,
+          node_flags={1: ["--raft.priority=10"]})
+def slow_successor_after_a_hang(s):
+    """The leader's op-node hangs, and its successor is slow. The third voter takes over."""
+    s.wait_moving(5)
+    lead, slow, _ = s.c.nodes
+    assert s.c.wait_sequencer() is lead
+    s.switch(slow, slow_commit_ms=2200)
+    s.switch(lead, hang=1)
+    cl.wait_for(lambda: s.c.leader() is slow, 15, "the slow node to lead")
+    s.switch(lead, hang=0)
+    s.leads_for(s.c.wait_sequencer(30, not_this=slow), 3)
+
+
 @scenario(block_time_ms=500)
 def failover_after_a_shared_outage(s):
     """No sequencer can start for 40 s, so every voter fails repeatedly. Soon afterwards the leader loses its peers, and
@@ -107,7 +137,7 @@ def leader_clock_jumps_ahead(s):
 @scenario(block_time_ms=1000, flags=[*BOOST, *NO_ELECTIONS])
 def builders_fail_only_while_leading(s):
     """Each builder fails only while its node leads, so the followers always look healthier. After one round, a leader
-    stays for at least 30 s."""
+    stays for five minutes."""
     s.wait_moving(5)
     since_ms = wall_ms()
     s.switch_all(leader_boost_status=503)

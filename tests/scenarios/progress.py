@@ -12,7 +12,7 @@ SAFE_LAG = 25
 LIMIT = f"--sequencer.max-safe-lag={SAFE_LAG}"
 SOON_OLD = ["--healthcheck.unsafe-interval=3"]
 TRY_S = 12  # so long may a leader try whose old head does not get younger
-HELD_DOWN_FIRST_S = 5
+FIRST_BACKOFF_S = 5
 
 
 @scenario(block_time_ms=1000)
@@ -99,7 +99,7 @@ def leader_alone_at_the_safe_lag_limit(s):
     s.cost("only the leader gets no batches", lambda: s.switch(stuck, **NO_BATCHER),
            lambda: s.c.wait_sequencer(30, not_this=stuck), 30)
     assert s.costs[-1]["gap_ms"] <= cl.single_fault_gap_ms(s.c.block_time_ms)
-    time.sleep(HELD_DOWN_FIRST_S)
+    time.sleep(FIRST_BACKOFF_S)
     with s.no_handover():
         for n in s.others(stuck):
             s.switch(n, peers_connected=0)
@@ -141,19 +141,18 @@ def leader_that_falls_behind(s):
 
 @scenario(block_time_ms=1000)
 def all_stall(s):
-    """No op-node builds blocks for 45 s. Each node tries, and waits longer after each failure. Afterwards blocks come
-    at once, and a failover is as fast as ever."""
+    """No op-node builds blocks for 45 s. Each node tries, and the backoff after each round doubles. Afterwards blocks
+    come at once, and a failover is as fast as ever."""
     s.wait_moving(5)
     since_ms = wall_ms()
     s.switch_all(freeze_head=1)
     time.sleep(45)
     assert set(s.starts(since_ms)) == {n.name for n in s.c.nodes}, f"only these tried: {s.starts(since_ms)}"
-    for n in s.c.nodes:
-        events = [e for e in s.events(n, "sequencer_stopped", "sequencer_started") if e["t"] >= since_ms]
-        pauses_s = [(b["t"] - a["t"]) / 1000 for a, b in itertools.pairwise(events) if b["event"].endswith("started")]
-        print(f"  {n.name} paused for {pauses_s} s")
-        for failures, pause_s in enumerate(pauses_s):
-            assert pause_s > HELD_DOWN_FIRST_S * 2**failures - 0.5, f"{n.name} tried again too soon"
+    starts_ms = sorted(e["t"] for n in s.c.nodes for e in s.events(n, "sequencer_started") if e["t"] >= since_ms)
+    terms_s = [(b - a) / 1000 for a, b in itertools.pairwise(starts_ms)]
+    print(f"  the terms lasted {terms_s} s")
+    # The second and the fourth term end a round, so they include its backoff.
+    assert len(terms_s) <= 5 and terms_s[1] > FIRST_BACKOFF_S and terms_s[3] > 2 * FIRST_BACKOFF_S
     over_ms = wall_ms()
     s.switch_all(freeze_head=0)
     wait_acknowledged(s, 1)

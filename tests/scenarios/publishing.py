@@ -54,18 +54,34 @@ def successor_of_a_failed_signer_restarts(s):
 
 @scenario(**OPTIONS)
 def all_signers_fail(s):
-    """No node can publish. Each other sequencer is tried once, the last one stays, and doctor reports an error on every
-    member until the signer works again."""
+    """No node can publish. Each other sequencer is tried, and the first one returns. Every member reports an error. The
+    signer of a follower is then repaired unnoticed, and that node publishes within the next round."""
     first, since_ms = s.c.wait_sequencer(), wall_ms()
     s.switch_all(gossip_drop_out=100)
-    cl.wait_for(lambda: len(s.starts(since_ms)) >= 2, 40, "two transfers", 0.5)
+    cl.wait_for(lambda: len(s.starts(since_ms)) >= 3, 40, "three transfers", 0.5)
     with s.no_handover():
         wait_finding(s, "blocks_not_published", "error", 20)
-        s.quiet("no node can publish", 35, 2500)
-        wait_finding(s, "blocks_not_published", "error")
-        s.switch_all(gossip_drop_out=0)
-        wait_finding(s, "blocks_not_published", None, REPAIR_NOTICED_S)
-    assert sorted(s.starts(since_ms)) == [n.name for n in s.others(first)]
+        s.quiet("no node can publish", 12, 2500)
+    *tried, last = s.starts(since_ms)
+    assert (sorted(tried), last) == ([n.name for n in s.others(first)], first.name)
+    repaired = next(n for n in s.c.nodes if n.name == tried[-1])
+    s.switch(repaired, gossip_drop_out=0)
+    cl.wait_for(lambda: s.c.leader() is repaired, 40, "the second round", 0.5)
+    with s.no_handover():
+        s.quiet("the repaired node publishes", 15, 2500)
+    wait_finding(s, "blocks_not_published", None)
+
+
+@scenario(**{**OPTIONS, "flags": [*NO_ELECTIONS, "--healthcheck.min-peer-count=3"],
+             "sim": ["--sim=no_sync=1", "--sim=peers_connected=3"]})
+def leader_loses_its_peers_and_followers_one(s):
+    """The minimum peer count is the usual one, so the leader's P2P failure makes every node fail that check. A follower
+    takes over nevertheless."""
+    lead = s.c.wait_sequencer()
+    for n in s.others(lead):
+        s.switch(n, peers_connected=2)
+    s.cost("the leader's P2P fails", lambda: s.switch(lead, peers_connected=0, gossip_drop_out=100, gossip_drop_in=100),
+           lambda: s.c.wait_sequencer(30, not_this=lead), 15)
 
 
 @scenario(**OPTIONS)

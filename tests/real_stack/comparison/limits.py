@@ -1,4 +1,6 @@
 """The limits of each run. A function takes the block time and each side's records, and yields (holds, text)."""
+import math
+
 from comparison import figures
 from comparison.kinds import KINDS, SINGLE_NODE
 from network import SEQUENCERS
@@ -8,6 +10,7 @@ STALL_SHARE = 0.25
 THROUGHPUT_SHARE = 0.95
 PUBLISH_MAX_S = 15
 PENDING_MIN = 5
+FIRST_BACKOFF_S = 30
 
 
 def failover_cost_s(block_time):
@@ -85,6 +88,8 @@ def empty_blocks(block_time, ours):
 def all_signers(block_time, ours):
     record, = ours
     leaders = [n for _, n in record["leader_changes"]]
+    # Backoffs of 30 s and 60 s leave room for at most three rounds in two minutes.
+    rounds = 1 + int(math.log2(1 + record["end"] / FIRST_BACKOFF_S))
     for n in SEQUENCERS:
-        yield at_most(f"new terms of seq-{n} as leader", leaders.count(n), 0 if n == record["leader"] else 1)
+        yield 1 <= leaders.count(n) <= rounds, f"new terms of seq-{n} as leader: {leaders.count(n)}, from 1 to {rounds}"
     yield has_finding(record, "blocks_not_published")
