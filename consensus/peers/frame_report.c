@@ -124,6 +124,8 @@ static void attempt_fields(struct layout *l, struct attempt_report *r)
     u32(l, &r->has_no_peers);
     u32(l, &r->untried_voters);
     u32(l, &r->repaired_voters);
+    u32(l, &r->first_sign);
+    u32(l, &r->has_missed_block);
 }
 
 static void incident_fields(struct layout *l, struct incident_report *r)

@@ -29,9 +29,12 @@ struct attempt_report {
     uint32_t eligibility;  /* The enum eligibility that the sender would have without a hold-down. */
     uint32_t is_repaired;  /* A visible repair has earned the sender an attempt, which it has not made yet. */
     uint32_t has_no_peers; /* op-node fails its peer check, and has not a single P2P peer. */
-    /* Subsets of failover_report.sequencers, for a leader that does not reach those voters itself: the ones without a
-     * failed attempt in this round, and the fully eligible ones that a repair has earned an attempt. */
+    /* Subsets of failover_report.sequencers, for a leader that does not reach those voters itself: the ones with peers
+     * and without a failed attempt in this round, and the fully eligible ones that a repair has earned an attempt. */
     uint32_t untried_voters, repaired_voters;
+    /* On the leader, the enum attempt_result that its last blocks point to, before there are enough for a result. */
+    uint32_t first_sign;
+    uint32_t has_missed_block; /* The leader's last block has reached this follower's op-node only by replay. */
 };
 
 static inline bool attempt_report_is_sent(const struct attempt_report *r)

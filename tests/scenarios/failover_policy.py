@@ -49,7 +49,8 @@ def repaired_voter_after_a_vain_repair(s):
     vain.call("conductor_resume")
     cl.wait_for(lambda: s.c.leader() is vain, 15, f"{vain.name} to get its attempt")
     repaired = s.others(vain)[0]
-    s.cost("an op-node is restarted", lambda: repaired.kill_child("op-node"), lambda: wait_acknowledged(s, 1, 30), 15)
+    repaired.kill_child("op-node")
+    wait_acknowledged(s, 1, 15)
     assert s.c.wait_sequencer() is repaired
     s.switch_all(freeze_head=0)
 

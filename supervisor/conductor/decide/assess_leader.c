@@ -127,12 +127,8 @@ static void set_deadlines(const struct situation *s, struct assessment *a)
     uint64_t doubled_deadline_ns =
         from_ns + deadline_doubled_ms(&f->timing, first_ns / MS_NS, f->deadline.timeouts) * MS_NS;
 
-    /* A repaired voter does not wait for a long deadline. The leader still has a few seconds, because a slow block can
-     * make a follower fail a health check, and that follower then seems repaired just before the leader finishes. */
-    if (s->round->repaired_ns != 0) {
-        const uint64_t cut_ns = max_u64(from_ns + base_ns, s->round->repaired_ns + LIMIT_REPAIRED_WAIT_MS * MS_NS);
-        doubled_deadline_ns = min_u64(doubled_deadline_ns, cut_ns);
-    }
+    const uint64_t repaired_turn_ns = max_u64(from_ns + base_ns, round_repaired_turn_ns(s->round));
+    doubled_deadline_ns = min_u64(doubled_deadline_ns, repaired_turn_ns);
 
     if (a->activity == ACTIVITY_RECOVERING) {
         a->soft_deadline_ns = from_ns + base_ns;
@@ -160,8 +156,22 @@ static bool is_rejected(const struct situation *s, const struct assessment *a)
     return future_ns > f->cluster.since_ns && f->now_ns < future_ns + deadline_base_ms(&f->timing) * MS_NS;
 }
 
-static enum attempt_result find_result(const struct facts *f, const struct assessment *a)
+static enum attempt_result find_first_sign(const struct facts *f, const struct assessment *a)
 {
+    if (assessment_is_exempt(a))
+        return ATTEMPT_NONE;
+    if (a->gossip == GOSSIP_MISSING || f->gossip.is_last_block_missed)
+        return ATTEMPT_UNPUBLISHED;
+    if (progress_falls_behind(&f->progress, f->now_ns) ||
+        progress_has_lost_time(&f->progress, f->timing.intervals.block_ms * MS_NS))
+        return ATTEMPT_SLOW;
+    return ATTEMPT_NONE;
+}
+
+static enum attempt_result find_result(const struct situation *s, const struct assessment *a)
+{
+    const struct facts *f = s->facts;
+
     if (assessment_has(a, COND(REJECTED)))
         return ATTEMPT_REJECTED;
     if (assessment_has(a, COND(TIMED_OUT)))
@@ -170,7 +180,10 @@ static enum attempt_result find_result(const struct facts *f, const struct asses
         return ATTEMPT_NONE;
     if (a->gossip == GOSSIP_MISSING)
         return ATTEMPT_UNPUBLISHED;
-    return progress_falls_behind(&f->progress, f->now_ns) ? ATTEMPT_SLOW : ATTEMPT_NONE;
+    if (progress_falls_behind(&f->progress, f->now_ns))
+        return ATTEMPT_SLOW;
+    /* Those two results take up to 12 s, which is longer than a repaired voter is to wait. */
+    return f->now_ns >= round_repaired_turn_ns(s->round) ? a->first_sign : ATTEMPT_NONE;
 }
 
 void assess_leader(const struct situation *s, struct assessment *a)
@@ -196,5 +209,6 @@ void assess_leader(const struct situation *s, struct assessment *a)
         a->conditions |= f->now_ns < a->hard_deadline_ns ? COND(WITHDRAWING) : COND(WITHDRAWN);
     else
         a->conditions |= COND_IF(REJECTED, is_rejected(s, a));
-    a->result = find_result(f, a);
+    a->first_sign = find_first_sign(f, a);
+    a->result = find_result(s, a);
 }

@@ -9,14 +9,17 @@ enum attempt_result attempt_result_of(const struct attempt *t, const struct fact
 
 static void record_failure(struct attempt *t, const struct facts *f, enum attempt_result result)
 {
+    /* A repair before the node's first failed attempt may predate the outage, so it does not delay the next one. */
+    const bool was_repaired_in_vain = t->is_repaired && t->term != 0;
+
     /* A leader that returns for the backoff keeps the term of its attempt, because the earliest term decides who leads
      * while nothing is published. */
     if (attempt_result_of(t, f) != result)
         t->term = f->cluster.led_term;
     t->round = f->round.number;
     t->result = result;
-    if (t->is_repaired) {
-        t->is_repaired = false;
+    t->is_repaired = false;
+    if (was_repaired_in_vain) {
         t->repair_backoff_ms = round_next_backoff_ms(t->repair_backoff_ms, result);
         t->repair_after_ns = f->now_ns + t->repair_backoff_ms * MS_NS;
     }

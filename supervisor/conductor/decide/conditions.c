@@ -29,6 +29,7 @@ static const struct {
     ROW(EL_LOST_BLOCKS,     HEALTH,   UNHEALTHY,          MAYBE,       true),
     ROW(WEDGED,             HEALTH,   UNHEALTHY,          NONE,        false),
     ROW(CHECK_FAILS,        HEALTH,   UNHEALTHY,          FULL,        false),
+    ROW(NO_PEERS,           HEALTH,   UNHEALTHY,          FULL,        false),
     ROW(REWOUND,            HEALTH,   AWAITS_EVIDENCE,    MAYBE,       false),
     ROW(DIVERGED,           HEALTH,   OTHER_BRANCH,       MAYBE,       true),
     ROW(REJECTS_BLOCK,      HEALTH,   REJECTS_BLOCK,      NONE,        true),

@@ -28,7 +28,8 @@ enum condition {
     COND_EL_LOST_BLOCKS,
     COND_WEDGED, /* op-node is stuck on a block, and does not answer admin_stopSequencer. */
     COND_CHECK_FAILS,
-    COND_REWOUND, /* op-node rewound its unsafe head, and consensus waits for evidence of an L1 reorg. */
+    COND_NO_PEERS, /* op-node fails its peer check, and has not a single P2P peer. */
+    COND_REWOUND,  /* op-node rewound its unsafe head, and consensus waits for evidence of an L1 reorg. */
     COND_DIVERGED,
     COND_REJECTS_BLOCK,
     COND_STALE_HEAD,

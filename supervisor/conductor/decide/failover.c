@@ -233,12 +233,13 @@ static struct failover decide_indirect(const struct situation *s, const struct a
 {
     const struct facts *f = s->facts;
     const bool commits_blocks = a->rank.eligibility > ELIGIBILITY_BACKOFF;
+    const bool is_delivering = commits_blocks && a->result == ATTEMPT_NONE && !assessment_has(a, COND(NO_PEERS));
     const struct page_server *target = find_intermediary(&f->cluster, commits_blocks);
     /* A new leader makes no indirect transfer for one election timeout, because voters with which it has not yet been
      * in contact would wrongly seem unreachable. */
     const uint64_t earliest_ns = f->cluster.since_ns + f->timing.intervals.election_ms * MS_NS;
-    if (target == NULL || (commits_blocks && a->result == ATTEMPT_NONE) || assessment_has(a, COND(HALTED)) ||
-        f->now_ns < earliest_ns || !may_step_down(s))
+    if (target == NULL || is_delivering || assessment_has(a, COND(HALTED)) || f->now_ns < earliest_ns ||
+        !may_step_down(s))
         return (struct failover){0};
     struct failover out = {.outranked = CRITERION_BIT(CRITERION_ELIGIBILITY),
                            .target = target,

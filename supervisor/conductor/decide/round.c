@@ -74,7 +74,8 @@ static bool is_cured(const struct survey *survey)
     const struct msg_status_report *leader = &survey->leader->report;
     const unsigned results = survey->results;
 
-    if (leader->failover.gossip == GOSSIP_MISSING || leader->rank_inputs.is_behind != 0)
+    if (leader->attempt.first_sign != ATTEMPT_NONE || leader->failover.gossip == GOSSIP_MISSING ||
+        leader->rank_inputs.is_behind != 0)
         return false;
     if ((results & result_bit(ATTEMPT_UNPUBLISHED)) != 0 && leader->failover.gossip != GOSSIP_RECEIVED)
         return false;

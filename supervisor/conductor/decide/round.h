@@ -47,6 +47,14 @@ struct round_step {
 struct round_step round_update(struct round *r, const struct facts *f, const struct assessment *a,
                                enum attempt_result own);
 
+/* Returns when a leader must stop keeping a repaired voter waiting, or UINT64_MAX if no such voter is ready. The leader
+ * has a few seconds, because a slow block can make a follower fail a health check, and that follower then seems
+ * repaired just before the leader finishes. */
+static inline uint64_t round_repaired_turn_ns(const struct round *r)
+{
+    return r->repaired_ns != 0 ? r->repaired_ns + LIMIT_REPAIRED_WAIT_MS * MS_NS : UINT64_MAX;
+}
+
 /* Returns the backoff after attempts whose best result was `result`. `last_ms` is the previous backoff, or 0. */
 uint64_t round_next_backoff_ms(uint64_t last_ms, enum attempt_result result);
 

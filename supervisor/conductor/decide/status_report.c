@@ -24,8 +24,9 @@ static void fill_rank_inputs(const struct situation *s, const struct assessment 
         .result = attempt_result_of(s->attempt, f),
         .eligibility = a->without_hold_down,
         .is_repaired = s->attempt->is_repaired,
-        .has_no_peers = !assessment_has(a, COND(UNCHECKED)) && op_node_fails(&f->node, HEALTH_PEERS) &&
-                        f->node.health.peer_count == 0,
+        .first_sign = a->first_sign,
+        .has_missed_block = s->sequencer.has_missed_block,
+        .has_no_peers = assessment_has(a, COND(NO_PEERS)),
     };
     r->safe_head = f->node.health.safe_head;
     r->disk_ms = f->cluster.view.disk_ms;
@@ -79,7 +80,7 @@ static void list_sequencers(const struct facts *f, struct msg_status_report *r)
         if (!rank_is_candidate(s) || s->report.rank_inputs.eligibility < needed)
             continue;
         r->failover.sequencers |= bit;
-        if (attempt_report_is_sent(&s->report.attempt) &&
+        if (attempt_report_is_sent(&s->report.attempt) && s->report.attempt.has_no_peers == 0 &&
             attempt_report_result(&s->report.attempt, f->round.number) == ATTEMPT_NONE)
             r->attempt.untried_voters |= bit;
         if (rank_awaits_attempt(s))

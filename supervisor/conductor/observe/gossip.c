@@ -73,37 +73,55 @@ enum gossip_state gossip_of_follower(const struct gossip *g, uint64_t block_ns)
     return block_ns < g->works_until_ns ? GOSSIP_RECEIVED : GOSSIP_UNKNOWN;
 }
 
+/* What the followers report about this leader's blocks. */
+struct tally {
+    bool is_received, is_missing, is_undecided;
+    bool is_last_block_received, is_last_block_missed;
+};
+
+static void count_follower(struct tally *tally, const struct known_cluster *k, const struct msg_status_report *r,
+                           uint64_t block_ms)
+{
+    const bool is_this_term = r->failover.gossip_term == k->last.term;
+    const uint64_t state = is_this_term ? r->failover.gossip : GOSSIP_UNKNOWN;
+    const bool has_missed_block = is_this_term && r->attempt.has_missed_block != 0;
+    const uint64_t window = max_u64(LIMIT_GOSSIP_WORKS_MS / block_ms, BLOCKS_NEEDED);
+
+    /* A follower that no log entry reaches does not know that it lacks blocks, and keeps reporting the last ones. */
+    if (state == GOSSIP_RECEIVED && r->unsafe_head.number + window >= k->last.head.number) {
+        tally->is_received = true;
+        if (!has_missed_block && r->unsafe_head.number + window / 2 >= k->last.head.number)
+            tally->is_last_block_received = true;
+    }
+    if (r->attempt.has_no_peers != 0)
+        return;
+    if (has_missed_block)
+        tally->is_last_block_missed = true;
+    if (state == GOSSIP_MISSING)
+        tally->is_missing = true;
+    else if (r->reason == READY_OK || r->attempt.eligibility == ELIGIBILITY_FULL)
+        tally->is_undecided = true;
+}
+
 void gossip_update_verdict(struct gossip_verdict *v, const struct known_cluster *k, uint64_t block_ms)
 {
-    const uint64_t window = max_u64(LIMIT_GOSSIP_WORKS_MS / block_ms, BLOCKS_NEEDED);
-    bool is_missed = false, has_undecided = false;
-    for (const struct page_server *s = NULL; (s = cluster_next_reporting(k, s)) != NULL;) {
-        const struct msg_status_report *r = &s->report;
-        /* op-node drops gossip from its future, so a follower with a slow clock says nothing about a correct leader. */
-        if (status_report_has_slow_clock(r) &&
-            !status_report_has_slow_clock(&cluster_member_or_blank(k, k->self_id)->report))
-            continue;
-        const uint64_t state = r->failover.gossip_term == k->last.term ? r->failover.gossip : GOSSIP_UNKNOWN;
-        /* A follower that no log entry reaches does not know that it lacks blocks, and keeps reporting the last ones.
-         */
-        if (state == GOSSIP_RECEIVED && r->unsafe_head.number + window >= k->last.head.number) {
-            *v = (struct gossip_verdict){.state = GOSSIP_RECEIVED};
-            return;
-        }
-        if (r->attempt.has_no_peers != 0)
-            continue;
-        if (state == GOSSIP_MISSING)
-            is_missed = true;
-        else if (r->reason == READY_OK || r->attempt.eligibility == ELIGIBILITY_FULL)
-            has_undecided = true;
-    }
-    if (!is_missed) {
-        *v = (struct gossip_verdict){.state = GOSSIP_UNKNOWN};
+    const bool has_slow_clock = status_report_has_slow_clock(&cluster_member_or_blank(k, k->self_id)->report);
+    struct tally tally = {0};
+
+    /* op-node drops gossip from its future, so a follower with a slow clock says nothing about a correct leader. */
+    for (const struct page_server *s = NULL; (s = cluster_next_reporting(k, s)) != NULL;)
+        if (has_slow_clock || !status_report_has_slow_clock(&s->report))
+            count_follower(&tally, k, &s->report, block_ms);
+
+    v->is_last_block_missed = tally.is_last_block_missed && !tally.is_last_block_received;
+    if (tally.is_received || !tally.is_missing) {
+        v->state = tally.is_received ? GOSSIP_RECEIVED : GOSSIP_UNKNOWN;
+        v->missing_from = 0;
         return;
     }
     if (v->missing_from == 0)
         v->missing_from = k->last.head.number;
     /* A follower can look ready and yet never reach a result, for example if large log entries do not reach it. */
-    const bool is_awaited = has_undecided && k->last.head.number < v->missing_from + BLOCKS_NEEDED;
+    const bool is_awaited = tally.is_undecided && k->last.head.number < v->missing_from + BLOCKS_NEEDED;
     v->state = is_awaited ? GOSSIP_UNKNOWN : GOSSIP_MISSING;
 }

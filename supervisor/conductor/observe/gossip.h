@@ -42,6 +42,7 @@ enum gossip_state gossip_of_follower(const struct gossip *g, uint64_t block_ns);
 /* A leader's conclusion from its followers' reports about its blocks. */
 struct gossip_verdict {
     enum gossip_state state;
+    bool is_last_block_missed; /* A follower has missed the last block, and none is known to have received it. */
     /* The number of the consensus head when a follower first reported gossip as missing, or 0 while none does. */
     uint64_t missing_from;
 };

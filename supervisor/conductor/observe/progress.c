@@ -79,6 +79,11 @@ bool progress_falls_behind(const struct progress *p, uint64_t now_ns)
     return p->age_s != 0 && (p->slow_blocks > 2 || now_ns >= p->age_set_ns + LIMIT_RECOVERY_MS * MS_NS);
 }
 
+bool progress_has_lost_time(const struct progress *p, uint64_t block_time_ns)
+{
+    return p->age_s != 0 && (p->slow_blocks > 0 || (p->on_time_blocks > 1 && p->interval_ns >= block_time_ns));
+}
+
 uint64_t progress_pace_ms(const struct progress *p)
 {
     if (p->head.number <= p->pace_number)

@@ -69,6 +69,7 @@ static void repairs_in_vain_back_off_until_an_attempt_helps(void **state)
 static void an_operator_does_not_wait_for_that_backoff(void **state)
 {
     (void)state;
+    lead(ATTEMPT_SLOW, 0);
     attempt_note_operator_repair(&attempt);
     lead(ATTEMPT_SLOW, 0);
     attempt_note_operator_repair(&attempt);

@@ -175,6 +175,18 @@ static void the_first_leader_stays_for_30_s(void **state)
     expect_target("b");
 }
 
+static void a_repaired_voter_does_not_wait_for_five_missed_blocks(void **state)
+{
+    (void)state;
+    report_gossip(B, GOSSIP_UNKNOWN);
+    report_of(B)->attempt.has_missed_block = 1;
+    build_blocks(20, 1000);
+    assert_false(is_transferring());
+    report_of(C)->attempt.is_repaired = 1;
+    assert_in_range(ms_until_transfer(1000), 6000, 8000);
+    expect_target("c");
+}
+
 static void five_blocks_do_not_help_until_one_is_received(void **state)
 {
     (void)state;
@@ -274,6 +286,7 @@ int main(void)
         TR(a_faulty_member_cannot_end_the_rounds),
         TR(the_first_leader_returns_if_nobody_publishes),
         TR(the_first_leader_stays_for_30_s),
+        TR(a_repaired_voter_does_not_wait_for_five_missed_blocks),
         TR(five_blocks_do_not_help_until_one_is_received),
         TR(one_follower_gets_one_trial_until_it_is_repaired),
         TR(a_voter_without_peers_is_never_tried),
