@@ -25,6 +25,9 @@
 struct wait {
     uint64_t begin_ms, served_ms; /* the latter is when the outage began */
     bool is_first_visible_repair;
+    /* The head, and the newest block on L1, at the beginning. The client catches up with these. If it keeps lacking
+     * later blocks, its conductor is not bringing them. */
+    uint32_t head, batched;
     uint64_t waited_ms, client_ms; /* the latter is what the healed client needs, and is not part of the former */
     /* Since the replica last got any block, or since the beginning: the wait, and the outage until then. */
     uint64_t silent_ms, outage_ms;
@@ -160,6 +163,8 @@ static struct wait begin_wait(const struct world *w, bool is_first_visible_repai
 {
     return (struct wait){.begin_ms = w->now_ms,
                          .served_ms = w->replica.served_ms,
+                         .head = w->chain_head,
+                         .batched = w->l1.blocks[w->l1.head].batched,
                          .is_first_visible_repair = is_first_visible_repair,
                          .outage_ms = w->now_ms - w->replica.served_ms};
 }
@@ -180,9 +185,9 @@ static void wait_a_little(struct world *w, struct wait *wait)
     const uint32_t head = healed->opnode.head;
     faults_run_recurring(w, LOOK_MS);
     const bool imports = (healed->truth.flaws & FLAW(BEHIND)) != 0 && healed->opnode.head != head &&
-                         w->replica.committed_ms == before.committed_ms;
+                         !block_is_ancestor(w, wait->head, head);
     uint64_t client_ms = earlier(LOOK_MS, w->replica.catch_up_ms - before.catch_up_ms);
-    if (imports || liveness_is_client_busy(healed) || must_all_wait(w))
+    if (imports || liveness_is_client_busy(healed, wait->batched) || must_all_wait(w))
         client_ms = LOOK_MS;
     wait->client_ms += client_ms;
     wait->waited_ms += LOOK_MS - client_ms;

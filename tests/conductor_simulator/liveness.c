@@ -27,7 +27,8 @@ static const char *find_unready(struct world *w)
 static bool is_any_client_busy(const struct world *w)
 {
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
-        if (is_sequencer(h) && h->opnode.up && (liveness_is_client_busy(h) || opnode_is_reading_l1(&h->opnode)))
+        if (is_sequencer(h) && h->opnode.up &&
+            (liveness_is_client_busy(h, w->l1.blocks[w->l1.head].batched) || opnode_is_reading_l1(&h->opnode)))
             return true;
     return false;
 }

@@ -81,7 +81,7 @@ uint64_t check_liveness_longest_ms(const struct world *w);
 /* ---- liveness_exceptions.c ---- */
 enum liveness_exception liveness_find_exception(struct world *w);
 const char *liveness_name_exception(enum liveness_exception exception);
-/* Its client starts, resets, or reads L1 for blocks that it lacks. No conductor can shorten that. */
-bool liveness_is_client_busy(const struct host *h);
+/* Its client starts, resets, or reads L1 up to the L2 block `batched`. No conductor can shorten that. */
+bool liveness_is_client_busy(const struct host *h, uint32_t batched);
 
 #endif

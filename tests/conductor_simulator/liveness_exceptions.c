@@ -34,7 +34,7 @@ static bool is_halted(struct world *w)
 {
     const struct host *healed = w->liveness.healed, *leader = world_find_leader(w);
     return w->orders.halt >= HALT_PAUSED || healed->orders.is_paused || healed->orders.is_drained ||
-           (leader != NULL && leader->orders.is_paused);
+           healed->sup_page.stopped || (leader != NULL && leader->orders.is_paused);
 }
 
 static bool has_lost_entries(const struct world *w)
@@ -121,7 +121,7 @@ enum liveness_exception liveness_find_exception(struct world *w)
     return opnode_is_at_safe_lag(&w->liveness.healed->opnode) ? EXCEPTION_SAFE_LAG : EXCEPTION_NONE;
 }
 
-bool liveness_is_client_busy(const struct host *h)
+bool liveness_is_client_busy(const struct host *h, uint32_t batched)
 {
     const struct world *w = h->world;
     const struct opnode *o = &h->opnode;
@@ -131,6 +131,6 @@ bool liveness_is_client_busy(const struct host *h)
     if (o->heavy.busy_until_ms > w->now_ms && (o->heavy.importing != 0 || o->state == OPNODE_BUILD))
         return true;
     const bool has_missed_reorg = !l1_has(w, w->l1.head, o->l1_head) || !l1_has(w, w->l1.head, o->l1_current);
-    const bool lacks_batches = !block_is_ancestor(w, find_batched(w), o->head);
+    const bool lacks_batches = !block_is_ancestor(w, block_is_good(w, o->head) ? batched : find_batched(w), o->head);
     return !opnode_awaits_block(o) && (has_missed_reorg || lacks_batches);
 }

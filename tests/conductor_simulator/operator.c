@@ -159,6 +159,8 @@ void operator_move(struct world *w)
     unsigned voters = world_count_voters(w);
     if (h->options.replace_voter_after_ms != 0) /* these scenarios check that the number of voters stays the same */
         return;
+    if (h->options.min_peer_count > 1) /* fewer hosts could never pass the peer check again */
+        return;
     /* A minority on a fork of L1 must not become a majority. */
     if (w->operator.move != MOVE_NONE || operator_is_change_pending(w) || w->l1.fork_until_ms > w->now_ms)
         return;
