@@ -129,16 +129,28 @@ void facts_update_position(struct facts *f)
     position_update(&f->position, &f->node.health, &f->cluster.view, f->now_ns);
 }
 
+/* Returns the age of op-node's unsafe head if this node is building blocks and that head is stale, and otherwise 0. */
+static uint64_t measure_stale_age_s(struct facts *f)
+{
+    const uint64_t timestamp = f->node.health.unsafe_timestamp;
+    if (!facts_is_building(f))
+        return 0;
+
+    /* healthd ignores the age while this machine's clock is wrong, but a slow leader must still give way. */
+    const uint64_t lost_s = progress_note_timestamp(&f->progress, timestamp, f->now_ns);
+    if (f->clock.is_wrong)
+        return lost_s * 1000 > f->opts->unsafe_interval_ms ? lost_s : 0;
+    return op_node_fails(&f->node, HEALTH_UNSAFE_LAG) ? saturating_sub(f->wall_ms / 1000, timestamp) : 0;
+}
+
 struct op_node_changes facts_on_health(struct facts *f, const struct msg_health *h)
 {
     const struct op_node_changes changes = op_node_on_health(
         &f->node, h, facts_consensus_head(f), clock_check_taints_health(&f->clock, f->now_ns), f->now_ns);
-    uint64_t now_s = f->wall_ms / 1000;
-    bool is_old = op_node_fails(&f->node, HEALTH_UNSAFE_LAG) && facts_is_building(f);
     if (changes.has_full_check) {
         f->lag_blocks = saturating_sub(f->cluster.last.head.number, h->unsafe_head.number);
         f->last_check_interval_ms = f->opts->health_interval_ms;
-        progress_on_age(&f->progress, is_old ? saturating_sub(now_s, h->unsafe_timestamp) : 0, f->now_ns);
+        progress_on_age(&f->progress, measure_stale_age_s(f), f->now_ns);
     }
     if (changes.is_accepted)
         safe_lag_on_health(&f->safe_lag, f->opts->max_safe_lag, h);

@@ -17,7 +17,8 @@ void progress_on_page(struct progress *p, const struct page_consensus *page, uin
     /* A leader is assessed only by its own blocks. */
     if (page->term != p->term) {
         p->term = page->term;
-        p->age_s = p->slow_blocks = p->on_time_blocks = 0;
+        p->age_s = p->best_timestamp_s = 0;
+        p->slow_blocks = p->on_time_blocks = 0;
     }
     if (!page->head_valid || block_id_equal(&p->head, &page->head))
         return;
@@ -61,6 +62,15 @@ void progress_on_age(struct progress *p, uint64_t age_s, uint64_t now_ns)
     }
     p->age_s = age_s;
     p->age_set_ns = now_ns;
+}
+
+uint64_t progress_note_timestamp(struct progress *p, uint64_t timestamp, uint64_t now_ns)
+{
+    const uint64_t relative_s = saturating_sub(timestamp, now_ns / MS_NS / 1000);
+    if (timestamp == 0)
+        return 0;
+    p->best_timestamp_s = max_u64(p->best_timestamp_s, relative_s);
+    return p->best_timestamp_s - relative_s;
 }
 
 void progress_on_time(struct progress *p, uint64_t block_time_ns, uint64_t now_ns)

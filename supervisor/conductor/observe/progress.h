@@ -31,6 +31,8 @@ struct progress {
     uint64_t age_set_ns;    /* When age_s was last set. */
     /* The number and commit time of the last block before the chain began to fall behind. */
     uint64_t pace_number, pace_ns;
+    /* The highest value in this term of the head's timestamp minus the monotonic time, in seconds, or 0. */
+    uint64_t best_timestamp_s;
     uint64_t term; /* The Raft term that the counts of slow and on-time blocks belong to. */
 };
 
@@ -40,6 +42,9 @@ void progress_on_page(struct progress *p, const struct page_consensus *page, uin
 /* Notes the age of op-node's unsafe head at a health check. Pass 0 if the head is not stale or this node is not
  * building blocks. */
 void progress_on_age(struct progress *p, uint64_t age_s, uint64_t now_ns);
+/* Notes the timestamp of this leader's head. Returns by how many seconds the chain has fallen behind since it was least
+ * behind in this term, which does not depend on the wall clock. */
+uint64_t progress_note_timestamp(struct progress *p, uint64_t timestamp, uint64_t now_ns);
 /* Counts the current block as slow once it has taken two block times. Call this after progress_on_page(). */
 void progress_on_time(struct progress *p, uint64_t block_time_ns, uint64_t now_ns);
 /* Returns whether this leader's head is stale and is not catching up. */

@@ -441,6 +441,10 @@ static void test_a_failure_as_leader_is_forgotten_when_consensus_rewinds(void **
     (void)state;
     stay(4500, 10, NODE_YES);
     fake_leadership(f, 2, false, "b");
+    /* The jump of op-node's L1 head in the set-up was a repair, which earns another attempt. */
+    fake_leadership(f, 3, true, "a");
+    stay(13000, 10, NODE_YES);
+    fake_leadership(f, 4, false, "b");
     assert_int_equal(f->record.rank_inputs.eligibility, ELIGIBILITY_BACKOFF);
     rewind_consensus_to_7();
     assert_int_equal(f->record.rank_inputs.eligibility, ELIGIBILITY_FULL);

@@ -86,6 +86,15 @@ static void test_the_pace_covers_the_blocks_since_the_chain_fell_behind(void **s
     assert_int_equal(progress_pace_ms(&p), 3000);
 }
 
+static void test_lost_time_needs_no_wall_clock(void **state)
+{
+    struct progress p = {0};
+    (void)state;
+    assert_int_equal(progress_note_timestamp(&p, 5000, 10 * S), 0);
+    assert_int_equal(progress_note_timestamp(&p, 5004, 12 * S), 0);
+    assert_int_equal(progress_note_timestamp(&p, 5006, 21 * S), 7);
+}
+
 static void test_the_block_time(void **state)
 {
     static const uint64_t times_ms[] = {2000, 1000, 250, 200};
@@ -124,6 +133,7 @@ int main(void)
         cmocka_unit_test(test_the_page_says_when_unless_that_is_in_the_future),
         cmocka_unit_test(test_a_stale_head_must_catch_up),
         cmocka_unit_test(test_the_pace_covers_the_blocks_since_the_chain_fell_behind),
+        cmocka_unit_test(test_lost_time_needs_no_wall_clock),
         cmocka_unit_test(test_the_block_time),
         cmocka_unit_test(test_the_block_time_may_change),
     };
