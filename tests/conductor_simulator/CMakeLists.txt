@@ -9,6 +9,7 @@ set_target_properties(conductor_sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_
 add_dependencies(simulators conductor_sim)
 # These tests run a fixed range of seeds. tests/README.md lists the rules that the simulator checks.
 add_test(NAME unit.conductor_sim COMMAND $<TARGET_FILE:conductor_sim> --seeds 86 --from 201)
+add_test(NAME unit.conductor_sim.liveness COMMAND $<TARGET_FILE:conductor_sim> --liveness --seeds 40 --from 6)
 function(oc_conductor_sim_like kind seeds)
   add_test(NAME unit.conductor_sim.${kind} COMMAND $<TARGET_FILE:conductor_sim> --like ${kind} --seeds ${seeds})
 endfunction()

@@ -157,7 +157,10 @@ static void begin_outage(struct world *w)
     const bool is_gradual = dice_chance(&w->dice, 25), has_recurring = dice_chance(&w->dice, 35);
     const bool has_side_faults = dice_chance(&w->dice, 25);
     world_log(w, NULL, "---- an outage begins");
-    if (w->hosts[0].options.max_safe_lag != 0 && dice_chance(&w->dice, 50))
+    /* No conductor retains the blocks from before the cluster. If the clients lost them, later ones would be lost too.
+     */
+    const bool has_first_batch = w->blocks[w->l1.blocks[w->l1.head].batched].id.number >= w->first_number;
+    if (w->hosts[0].options.max_safe_lag != 0 && has_first_batch && dice_chance(&w->dice, 50))
         w->l1.batches_from_ms = NEVER;
     for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
         if (h->absent || h->witness)

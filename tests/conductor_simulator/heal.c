@@ -13,22 +13,22 @@ static bool is_in_quorum(const struct host *h)
 
 /* ---- who is healed ---- */
 
-static bool is_candidate(const struct host *h, bool may_be_paused)
-{
-    const struct world *w = h->world;
-    const bool may_lose_vote = w->operator.move != MOVE_NONE && w->operator.host == h;
-    return world_is_voter(h) && !h->witness && !may_lose_vote && (may_be_paused || !h->orders.is_paused);
-}
-
+/* A paused one only if there is no other. */
 static struct host *choose_sequencer(struct world *w)
 {
     const unsigned first = (unsigned)dice_below(&w->dice, w->host_count);
-    for (unsigned i = 0; i < 2 * w->host_count; i++) {
+    struct host *chosen = NULL;
+    for (unsigned i = 0; i < w->host_count; i++) {
         struct host *h = &w->hosts[(first + i) % w->host_count];
-        if (is_candidate(h, i >= w->host_count))
-            return h;
+        const bool may_lose_vote = w->operator.move != MOVE_NONE && w->operator.host == h;
+        if (!world_is_voter(h) || h->witness || may_lose_vote)
+            continue;
+        if (chosen == NULL || (chosen->orders.is_paused && !h->orders.is_paused))
+            chosen = h;
     }
-    world_fail(w, "the history has left no sequencer to heal");
+    if (chosen == NULL)
+        world_fail(w, "the history has left no sequencer to heal");
+    return chosen;
 }
 
 /* While the membership changes, only all hosts together are certain to hold a quorum. */
@@ -92,9 +92,8 @@ static bool heal_sequencer(struct host *h)
     struct world *w = h->world;
     struct opnode *o = &h->opnode;
     const bool restarts = !o->up || needs_restart(h) || dice_chance(&w->dice, RESTART_PERCENT);
-    for (const struct host *other = w->hosts; other < w->hosts + w->host_count; other++)
-        if (o->foreign.is_on || (other->asks == o) != (other == h))
-            faults_end_mix_up(w);
+    if (o->foreign.is_on || truth_is_op_node_shared(h))
+        faults_end_mix_up(w);
     faults_end_on(h);
     h->node_l1 = (struct l1_source){.delay_ms = h->node_l1.delay_ms};
     w->liveness.recurring[h->index].kind = RECURS_NEVER;

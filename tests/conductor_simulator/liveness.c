@@ -96,6 +96,8 @@ void liveness_run(struct world *w)
     set_flags(w);
     run_ms(w, 500);
     expect_progress(w, 2);
+    if (w->hosts[0].options.max_safe_lag != 0) /* the batcher fails only after its first batch */
+        run_ms(w, l1_batch_ms(w));
     w->replica.run_blocks = TIMELY_RUN_BLOCKS; /* the start of the cluster is no outage */
     w->replica.served_ms = w->now_ms;
     w->playing = "liveness";

@@ -75,9 +75,12 @@ static bool has_sound_op_node(const struct host *h)
                                        w->liveness.recurring[h->index].kind == RECURS_NEVER);
 }
 
+/* A member whose op-node is of another chain, or is also another member's, gives no evidence at all. */
 static bool has_sound_endpoint(const struct host *h)
 {
     const struct endpoint *e = &h->endpoint;
+    if (h->opnode.foreign.is_on || truth_is_op_node_shared(h))
+        return false;
     return e->source != NULL && e->network == NETWORK_RIGHT && is_source_sound(h->world, e->source);
 }
 

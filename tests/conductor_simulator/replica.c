@@ -24,10 +24,9 @@ void replica_note_block(const struct host *h, uint32_t block, bool is_published)
     if (b->acked_ms == 0) /* some clients publish a block whose commit has failed */
         return;
     note_lag(r, h, later(world_true_ms(w), b->slot_ms) - b->slot_ms);
-    const bool is_useful = is_published && block_is_good(w, block);
-    if (is_useful)
+    if (is_published)
         r->published_ms = w->now_ms;
-    r->run_blocks = is_useful && r->lag_ms <= TIMELY_MS ? r->run_blocks + 1 : 0;
+    r->run_blocks = is_published && r->lag_ms <= TIMELY_MS ? r->run_blocks + 1 : 0;
     if (r->run_blocks >= TIMELY_RUN_BLOCKS)
         r->served_ms = w->now_ms;
 }

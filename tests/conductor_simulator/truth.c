@@ -95,7 +95,7 @@ static unsigned find_place_flaws(const struct opnode *o)
     return flaw_if(is_owed || number + 1 < w->first_number, FLAW_BEHIND);
 }
 
-static bool is_shared(const struct host *h)
+bool truth_is_op_node_shared(const struct host *h)
 {
     for (const struct host *other = h->world->hosts; other < h->world->hosts + h->world->host_count; other++)
         if ((other->asks == &h->opnode) != (other == h))
@@ -126,7 +126,8 @@ static unsigned find_op_node_flaws(struct host *h)
     uint64_t hidden_ms = later(later(o->refuse_until_ms, o->deaf_until_ms), o->stop_hangs_until_ms);
     hidden_ms = later(hidden_ms, later(o->idle_until_ms, o->spoiled_until_ms));
     bool resets = opnode_is_resetting(o) || o->reset_asked || o->reset_ms != NEVER || !opnode_is_executed(o);
-    return flaw_if(o->hang_until_ms > now, FLAW_GONE) | flaw_if(client_ms > now || is_shared(h), FLAW_CLIENT) |
+    return flaw_if(o->hang_until_ms > now, FLAW_GONE) |
+           flaw_if(client_ms > now || truth_is_op_node_shared(h), FLAW_CLIENT) |
            flaw_if(hidden_ms > now || opnode_holds_refused(o), FLAW_HIDDEN) | flaw_if(resets, FLAW_RESET) |
            flaw_if(has_wrong_l1(o), FLAW_L1) | flaw_if(opnode_is_at_safe_lag(o), FLAW_HELD) | find_place_flaws(o) |
            flaw_if(h->jump.until_ms > now, FLAW_CLOCK) |

@@ -104,6 +104,8 @@ uint64_t truth_head_ms(const struct world *w);
 /* The last time with any of these flaws. */
 uint64_t truth_last_ms(const struct host *h, unsigned flaws);
 unsigned truth_count_sequencers(const struct world *w);
+/* Its conductor asks another host's op-node, or another conductor asks its own. */
+bool truth_is_op_node_shared(const struct host *h);
 bool truth_is_settled(const struct world *w);
 /* How long one write takes on the slowest disk. */
 uint64_t truth_write_ms(const struct world *w);
