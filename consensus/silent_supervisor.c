@@ -4,26 +4,42 @@
 #include "shared/base/log.h"
 #include "shared/base/time_limits.h"
 
-static bool is_ready(const struct core *core, uint64_t id, uint64_t now_ms)
+/* Returns how well a voter could sequence, or ELIGIBILITY_UNREPORTED if it is no transfer target. Readiness would not
+ * do, because in a long stall every head is stale, and every voter may have had its attempt. */
+static uint32_t eligibility_of(const struct core *core, uint64_t id, uint64_t now_ms)
 {
     struct msg_status_report report;
     uint64_t age_ms;
-    return peers_get_status_report(core->peers, id, now_ms, &report, &age_ms) && age_ms < LIMIT_REPORT_AGE_MS &&
-           !report.paused && report.reason == READY_OK;
+    if (!peers_get_status_report(core->peers, id, now_ms, &report, &age_ms) || age_ms >= LIMIT_REPORT_AGE_MS ||
+        !driver_is_followed_by(core->driver, id))
+        return ELIGIBILITY_UNREPORTED;
+    if (report.rank_inputs.eligibility == ELIGIBILITY_UNREPORTED)
+        return !report.paused && report.reason == READY_OK ? ELIGIBILITY_FULL : ELIGIBILITY_UNREPORTED;
+    /* A voter that cannot sequence helps only if it can pass leadership on. */
+    if (report.rank_inputs.eligibility == ELIGIBILITY_NONE && report.failover.sequencers == 0)
+        return ELIGIBILITY_UNREPORTED;
+    return report.rank_inputs.eligibility;
 }
 
-/* Returns a ready voter to transfer leadership to, or 0 if there is none. The search starts at a different member every
- * second, so that a target whose transfers fail is not chosen forever. */
+/* Returns the most eligible voter whose supervisor works, or 0 if there is none. The search starts at a different
+ * member every second, so that a target whose transfers fail is not chosen forever. */
 static uint64_t find_transfer_target(const struct core *core, uint64_t now_ms)
 {
     const struct membership *m = core_membership(core);
+    uint32_t best = ELIGIBILITY_UNREPORTED;
+    uint64_t best_id = 0;
+
     for (unsigned i = 0; i < m->count; i++) {
         const struct member *voter = &m->members[(now_ms / 1000 + i) % m->count];
-        if (voter->role == MEMBER_VOTER && voter->id != core->raft_id && is_ready(core, voter->id, now_ms) &&
-            driver_is_followed_by(core->driver, voter->id))
-            return voter->id;
+        if (voter->role != MEMBER_VOTER || voter->id == core->raft_id)
+            continue;
+        const uint32_t eligibility = eligibility_of(core, voter->id, now_ms);
+        if (eligibility > best) {
+            best = eligibility;
+            best_id = voter->id;
+        }
     }
-    return 0;
+    return best_id;
 }
 
 void silent_supervisor_tick(struct core *core, uint64_t now_ms)
@@ -39,6 +55,6 @@ void silent_supervisor_tick(struct core *core, uint64_t now_ms)
         return;
     uint64_t target_id = find_transfer_target(core, now_ms);
     if (target_id != 0 && driver_transfer(core->driver, now_ms, target_id, false) == 0)
-        LOG_WARN("The supervisor does not respond and nothing is sequenced: transferring leadership to a ready voter",
+        LOG_WARN("The supervisor does not respond and nothing is sequenced: transferring leadership to another voter",
                  LOG_U("silent_ms", age_ms));
 }

@@ -8,7 +8,7 @@ struct core;
 
 /* While the supervisor's last status report is older than LIMIT_REPORT_AGE_MS, this node uses the longest campaign
  * delay, so that another voter wins an election. If this node leads and no blocks are being committed, it also
- * transfers leadership to a ready voter. */
+ * transfers leadership to the most eligible voter. */
 void silent_supervisor_tick(struct core *core, uint64_t now_ms);
 
 #endif

@@ -50,7 +50,7 @@ oc_conductor_sim_scenario(replacements_among_faults "replacements among faults" 
 oc_conductor_sim_scenario(refused_commits "refused commits" 20 --like base)
 oc_conductor_sim_scenario(wedged_follower "a wedged follower" 6 --like base)
 oc_conductor_sim_scenario(rewind_among_rejected_starts "a rewind among rejected starts" 14 --like kona)
-oc_conductor_sim_scenario(return_among_rejected_starts "a return of L1 among rejected starts" 6)
+oc_conductor_sim_scenario(return_among_rejected_starts "a return of L1 among rejected starts" 30)
 
 # Like the models, the seeded campaigns explore states in virtual time, so tests/check runs them.
 get_directory_property(campaigns TESTS)

@@ -16,6 +16,7 @@ enum liveness_exception {
     EXCEPTION_LOST_ENTRIES,
     EXCEPTION_NO_SOURCE,
     EXCEPTION_HEAD_CHANGE,
+    EXCEPTION_UNCONFIRMED,
     EXCEPTION_COUNT,
     EXCEPTION_NONE = EXCEPTION_COUNT
 };
@@ -49,6 +50,7 @@ struct liveness {
     unsigned quorum;     /* the hosts whose conductors and links were healed, with a bit for each */
     struct recurring_fault recurring[NETWORK_NODES_MAX];
     struct repairs restarts[NETWORK_NODES_MAX], repairs[NETWORK_NODES_MAX]; /* of op-node, and of any kind */
+    uint64_t unpublished_ms[NETWORK_NODES_MAX]; /* when each host last committed a block that the replica did not get */
     struct liveness_counts counts;
 };
 

@@ -10,6 +10,7 @@ const char *liveness_name_exception(enum liveness_exception exception)
         [EXCEPTION_LOST_ENTRIES] = "a quorum that lost log entries",
         [EXCEPTION_NO_SOURCE] = "a block without a source",
         [EXCEPTION_HEAD_CHANGE] = "a change of head that lacks evidence or op-nodes",
+        [EXCEPTION_UNCONFIRMED] = "unpublished blocks that too few followers can confirm",
     };
     return NAMES[exception];
 }
@@ -111,6 +112,43 @@ static bool lacks_evidence(const struct world *w)
                                  !operator_has_stayed_behind(w, w->liveness.healed->opnode.head));
 }
 
+/* Its conductor gets the leader's log, and its op-node imports blocks, so it can tell that gossip does not bring them.
+ */
+static bool can_miss_gossip(const struct host *h, const struct host *leader)
+{
+    const struct world *w = h->world;
+    const struct opnode *o = &h->opnode;
+    const unsigned blind = FLAW(CONSENSUS) | FLAW(WORKER) | FLAW(GONE) | FLAW(CLIENT) | FLAW(PEERS) | FLAW(CLOCK);
+    if (h == leader || world_member(h) == NULL || !world_is_connected(w, leader->index, h->index) ||
+        h->loses_large_until_ms > w->now_ms)
+        return false;
+    if (h == w->liveness.healed)
+        return true;
+    return (h->truth.flaws & (blind | FLAW(SLOW_BLOCKS) | FLAW(DIVERGED))) == 0 && !h->sup_page.paused &&
+           o->deaf_until_ms <= w->now_ms && w->liveness.recurring[h->index].kind == RECURS_NEVER;
+}
+
+/* A leader commits blocks that nobody gets. If no follower can tell, the conductors see exactly what they see beside a
+ * leader that publishes. If one can, and has itself published nothing as leader, they see what they see if only that
+ * follower's P2P is broken. In both of those worlds, each further attempt would cost users blocks. */
+static bool is_unconfirmed(const struct world *w)
+{
+    const struct liveness *l = &w->liveness;
+    const struct host *leader = w->truth.sequencer, *follower = NULL;
+    if (leader == NULL || leader->opnode.unsigned_until_ms <= w->now_ms ||
+        l->unpublished_ms[leader->index] + w->block_time_ms + TIMELY_MS < w->now_ms)
+        return false;
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+        if (!can_miss_gossip(h, leader))
+            continue;
+        if (follower != NULL)
+            return false;
+        follower = h;
+    }
+    return follower == NULL ||
+           l->unpublished_ms[follower->index] > later(w->replica.served_ms, l->restarts[follower->index].last_ms);
+}
+
 enum liveness_exception liveness_find_exception(struct world *w)
 {
     if (is_halted(w))
@@ -121,6 +159,8 @@ enum liveness_exception liveness_find_exception(struct world *w)
         return EXCEPTION_HEAD_CHANGE;
     if (lacks_source(w))
         return EXCEPTION_NO_SOURCE;
+    if (is_unconfirmed(w))
+        return EXCEPTION_UNCONFIRMED;
     return opnode_is_at_safe_lag(&w->liveness.healed->opnode) ? EXCEPTION_SAFE_LAG : EXCEPTION_NONE;
 }
 

@@ -116,6 +116,7 @@ void opnode_start(struct opnode *o)
     o->up = true;
     o->up_at_ms = NEVER;
     o->incarnation++;
+    o->refused_starts = 0;
     o->blank_until_ms = now_ms(o) + dice_below(&w->dice, 500);
     o->hang_until_ms = 0;
     o->committed = o->heavy.importing = 0;

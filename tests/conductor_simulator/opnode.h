@@ -144,6 +144,7 @@ struct opnode {
     uint64_t inserted_ms; /* when a block from outside last became its head without any check */
     uint64_t lacked_ms;   /* when its execution client last moved while it lacked op-node's head */
     uint64_t start_count;
+    unsigned refused_starts; /* by this process */
     bool is_started_off_head;
     uint64_t diverged_ms; /* when it last left a head that was not good, or not in the chain */
     struct {

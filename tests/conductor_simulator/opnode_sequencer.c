@@ -319,6 +319,7 @@ void opnode_ask_start(struct opnode *o, uint64_t id, uint32_t block)
 {
     struct world *w = o->host->world;
     if (o->refuse_until_ms > w->now_ms) {
+        o->refused_starts++;
         answer_error(w, id, "the engine does not answer");
         return;
     }

@@ -26,6 +26,8 @@ void replica_note_block(const struct host *h, uint32_t block, bool is_published)
     note_lag(r, h, later(world_true_ms(w), b->slot_ms) - b->slot_ms);
     if (is_published)
         r->published_ms = w->now_ms;
+    if (!is_published)
+        w->liveness.unpublished_ms[h->index] = w->now_ms;
     r->run_blocks = is_published && r->lag_ms <= TIMELY_MS ? r->run_blocks + 1 : 0;
     if (r->run_blocks >= TIMELY_RUN_BLOCKS)
         r->served_ms = w->now_ms;

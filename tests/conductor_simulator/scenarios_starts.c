@@ -8,6 +8,8 @@
 /* Until the leader has heard that a node has become able. */
 #define NOTICE_MS 3000
 #define SLOW_STATUS_MS 250
+#define REJECTED_ATTEMPT_MS 900
+#define REJECTED_STARTS 4
 
 static bool is_sequencer(const struct host *h)
 {
@@ -167,16 +169,20 @@ void scenario_return_among_rejected_starts(struct world *w)
     struct host *healthy = expect_calm(w), *broken = scenarios_find_other_sequencer(w, healthy);
     reject_starts_except(w, healthy);
     if (broken != NULL && reorg_and_return(healthy)) {
-        /* The operator spares the run the wait for evidence, and so decides who leads when the head moves. */
+        /* The healthy op-node hangs until the others have had their starts rejected. The operator then spares the run
+         * the wait for evidence. */
         const struct block_id head = w->blocks[healthy->opnode.head].id;
-        supervisor_admin(healthy, ADMIN_TRANSFER_TO, broken->options.server_id);
-        for (const uint64_t end_ms = w->now_ms + NOTICE_MS; world_find_leader(w) != broken && w->now_ms < end_ms;)
-            run_ms(w, 10);
+        faults_hit(healthy, HOST_OP_NODE_HANGS, NEVER);
+        for (const uint64_t end_ms = w->now_ms + STEP_MS; world_find_leader(w) == healthy && w->now_ms < end_ms;)
+            run_ms(w, 100);
+        run_ms(w, (uint64_t)REJECTED_ATTEMPT_MS * w->host_count);
+        struct host *leader = world_find_leader(w);
+        if (leader != NULL && !block_is_ancestor(w, healthy->opnode.head, w->chain_head))
+            operator_adopt_head(leader, &head, true);
         run_ms(w, 100);
-        if (world_find_leader(w) == broken && !block_is_ancestor(w, healthy->opnode.head, w->chain_head))
-            operator_adopt_head(broken, &head, true);
-        run_ms(w, 100);
-        if (w->chain_head == healthy->opnode.head)
+        faults_end_on(healthy);
+        /* A leader that cannot know of its fault is right to wait, because the others' blocks are valid. */
+        if (w->chain_head == healthy->opnode.head && leader != NULL && leader->opnode.refused_starts >= REJECTED_STARTS)
             expect_to_make_way(healthy);
     }
     faults_end(w, false);

@@ -90,7 +90,7 @@ void attempt_note_operator_repair(struct attempt *t)
 
 void attempt_note_head_replaced(struct attempt *t)
 {
-    if (attempt_is_stall(t->result))
+    if (t->result == ATTEMPT_STALLED)
         t->result = ATTEMPT_NONE;
 }
 

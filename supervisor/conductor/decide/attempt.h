@@ -33,6 +33,11 @@ struct attempt {
 
 /* Returns how this node's attempt in the current round has failed, or ATTEMPT_NONE. */
 enum attempt_result attempt_result_of(const struct attempt *t, const struct facts *f);
+/* Returns whether this node's last attempt in this outage, in whichever round, was rejected, with no repair since. */
+static inline bool attempt_was_last_rejected(const struct attempt *t)
+{
+    return t->result == ATTEMPT_REJECTED;
+}
 
 /* Records the result of a leader's attempt, and applies a repair whose backoff has ended. Call this after each
  * assess(). */

@@ -1,6 +1,7 @@
 #include "supervisor/conductor/decide/failover.h"
 
 #include "shared/base/min_max.h"
+#include "supervisor/conductor/decide/attempt.h"
 #include "supervisor/conductor/decide/round.h"
 #include "supervisor/conductor/decide/status_report.h"
 #include "supervisor/conductor/decide/tenure.h"
@@ -157,8 +158,11 @@ static struct wait find_grace_period(const struct situation *s, const struct ass
          * one block even beyond that limit, so each transfer would increase the lag. */
         {WAIT_SAFE_HEAD, a->activity == ACTIVITY_AT_SAFE_LAG ? UINT64_MAX : 0},
         /* op-node is above the consensus head, and consensus may be about to adopt op-node's head. Another leader would
-         * build on the old consensus head instead, and so fork off blocks that a quorum's op-nodes may already have. */
-        {WAIT_ADOPTION, assessment_may_be_adopted(a) ? a->hard_deadline_ns : 0},
+         * build on the old consensus head instead, and so fork off blocks that a quorum's op-nodes may already have. A
+         * leader whose starts were rejected does not wait: the adopted blocks have no payloads, so the adoption could
+         * leave behind the only op-node that accepts a start. */
+        {WAIT_ADOPTION,
+         assessment_may_be_adopted(a) && !attempt_was_last_rejected(s->attempt) ? a->hard_deadline_ns : 0},
     };
     return wait_find_first(waits, sizeof waits / sizeof waits[0], f->now_ns);
 }

@@ -18,10 +18,11 @@ void sequencer_transfer(struct sequencer *q, const struct leadership_transfer *t
         running->admin_request_id = transfer->admin_request_id;
         return;
     }
+    const bool follows_stop = q->step == STEP_STOP;
     sequencer_on_event(q, EVENT_CANCEL);
     bool is_planned = transfer->kind == TRANSFER_PLANNED && q->facts->now_ns < q->plan.block_due_ns;
     operation_begin(q, is_planned ? EVENT_WANT_PLANNED : EVENT_WANT_TRANSFER,
-                    &(struct operation){.transfer = *transfer});
+                    &(struct operation){.transfer = *transfer, .follows_stop = follows_stop});
 }
 
 void sequencer_set_target(struct sequencer *q, const struct msg_transfer *target)
@@ -76,6 +77,9 @@ void stop_step_request(struct sequencer *q)
      * sequencer. */
     bool must_stop = f->node.sequencer >= SEQUENCER_MAY_RUN && op_node_answers(&f->node) && facts_may_command(f) &&
                      !facts_is_paused(f);
+    /* If a stop is still unanswered, an urgent transfer sends no second one, which would only queue behind it. */
+    if (q->operation.follows_stop && q->operation.transfer.kind != TRANSFER_PLANNED)
+        must_stop = false;
     if (q->step == STEP_STOP_FIRST && !must_stop) {
         sequencer_on_event(q, EVENT_DONE);
         return;

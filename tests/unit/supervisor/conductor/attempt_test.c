@@ -106,6 +106,19 @@ static void a_new_head_excuses_a_stall_but_not_a_signer(void **state)
     assert_int_equal(follow(0, ELIGIBILITY_FULL), ATTEMPT_UNPUBLISHED);
 }
 
+static void rejected_starts_are_known_until_a_repair(void **state)
+{
+    (void)state;
+    lead(ATTEMPT_REJECTED, 0);
+    attempt_note_head_replaced(&attempt);
+    facts.round.number++;
+    assert_int_equal(follow(0, ELIGIBILITY_FULL), ATTEMPT_NONE);
+    assert_true(attempt_was_last_rejected(&attempt));
+    attempt_note_repair(&attempt);
+    (void)follow(0, ELIGIBILITY_FULL);
+    assert_false(attempt_was_last_rejected(&attempt));
+}
+
 static void a_leader_that_returns_keeps_the_term_of_its_attempt(void **state)
 {
     (void)state;
@@ -125,6 +138,7 @@ int main(void)
         T(a_repair_just_before_the_deadline_still_earns_an_attempt),
         T(the_end_of_a_reset_is_a_repair),
         T(a_new_head_excuses_a_stall_but_not_a_signer),
+        T(rejected_starts_are_known_until_a_repair),
         T(a_leader_that_returns_keeps_the_term_of_its_attempt),
     };
     return cmocka_run_group_tests_name("attempt", tests, NULL, NULL);
