@@ -13,16 +13,17 @@ static void change_leadership(struct conductor *c, bool is_won)
 }
 
 /* Returns whether this leader's attempt has failed although it has not missed a deadline. That happens if its op-node
- * exits at the start, or if it loses its quorum with the first large block. Without a result, such a node would get one
- * attempt after another. */
+ * exits after each start, or if it loses its quorum with the first large block. Without a result, such a node would get
+ * one attempt after another. */
 static bool has_abandoned_attempt(const struct conductor *c)
 {
     const struct facts *f = &c->facts;
-    if (!c->round.is_under_way || f->progress.own_commit_ns > c->tenure.term.began_ns ||
-        assessment_is_exempt(&c->assessment))
+    const bool has_started = c->tenure.term.has_started;
+    if (!c->round.is_under_way || assessment_is_exempt(&c->assessment))
         return false;
-    return c->tenure.term.has_started ||
-           (sequencer_summarize(&c->sequencer).has_tried_start && c->assessment.health.eligibility == ELIGIBILITY_NONE);
+    if (c->assessment.health.eligibility == ELIGIBILITY_NONE)
+        return has_started || sequencer_summarize(&c->sequencer).has_tried_start;
+    return has_started && f->progress.own_commit_ns <= c->tenure.term.began_ns;
 }
 
 static void end_term(struct conductor *c)

@@ -56,6 +56,7 @@ static void heal_conductor(struct host *h)
     struct world *w = h->world;
     faults_end_on_conductor(h);
     h->clock_ms = 0;
+    h->jump.includes_conductor = false;
     h->endpoint.own = (struct l1_source){.delay_ms = h->endpoint.own.delay_ms};
     h->endpoint.silent_until_ms = 0;
     if (h->sup.up && (h->sup_page.stopped || h->leaving))

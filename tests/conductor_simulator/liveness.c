@@ -7,6 +7,7 @@
 #define LOOK_MS 100
 #define ASK_AGAIN_MS 3000
 #define LEADER_BLOCKS 2
+#define START_MS 60000
 
 static bool is_sequencer(const struct host *h)
 {
@@ -28,7 +29,8 @@ static bool is_any_client_busy(const struct world *w)
 {
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
         if (is_sequencer(h) && h->opnode.up &&
-            (liveness_is_client_busy(h, w->l1.blocks[w->l1.head].batched) || opnode_is_reading_l1(&h->opnode)))
+            (liveness_is_client_busy(h, w->l1.blocks[w->l1.head].batched) || opnode_is_reading_l1(&h->opnode) ||
+             opnode_is_at_safe_lag(&h->opnode)))
             return true;
     return false;
 }
@@ -96,10 +98,10 @@ void liveness_run(struct world *w)
     set_flags(w);
     run_ms(w, 500);
     expect_progress(w, 2);
-    if (w->hosts[0].options.max_safe_lag != 0) /* the batcher fails only after its first batch */
-        run_ms(w, l1_batch_ms(w));
-    w->replica.run_blocks = TIMELY_RUN_BLOCKS; /* the start of the cluster is no outage */
-    w->replica.served_ms = w->now_ms;
+    /* Until then, the start of the cluster is an outage in which every node was repaired. */
+    for (const uint64_t end_ms = w->now_ms + START_MS; w->replica.run_blocks <= TIMELY_RUN_BLOCKS; run_ms(w, LOOK_MS))
+        if (w->now_ms > end_ms)
+            world_fail(w, "the new cluster builds no timely blocks");
     w->playing = "liveness";
     faults_run_history(w);
     check_liveness(w, heal_quorum(w));

@@ -272,8 +272,7 @@ static void scenario_no_gossip(struct world *w)
         if (w->leaders_seen > leaders + world_count_voters(w))
             world_fail(w, "without gossip, leadership keeps moving");
     }
-    for (unsigned round = 0; round < 5; round++)
-        expect_replay(w, FED_MS);
+    expect_replay(w, FED_MS); /* The next round of attempts begins soon afterwards. */
     w->gossip_loss_percent = 0;
     run_ms(w, 35000);
     uint64_t fed_count = w->fed_count;

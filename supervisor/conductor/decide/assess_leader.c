@@ -156,11 +156,19 @@ static bool is_rejected(const struct situation *s, const struct assessment *a)
     return future_ns > f->cluster.since_ns && f->now_ns < future_ns + deadline_base_ms(&f->timing) * MS_NS;
 }
 
+/* A leader without a single peer needs no follower to show that it publishes nothing. The delay lets a fault that all
+ * nodes share show on the followers too. */
+static bool has_lost_all_peers(const struct facts *f, const struct assessment *a)
+{
+    return assessment_has(a, COND(NO_PEERS)) &&
+           f->now_ns >= f->node.no_peers_ns + limit_failover_delay_ms(&f->timing.intervals) * MS_NS;
+}
+
 static enum attempt_result find_first_sign(const struct facts *f, const struct assessment *a)
 {
     if (assessment_is_exempt(a))
         return ATTEMPT_NONE;
-    if (a->gossip == GOSSIP_MISSING || f->gossip.is_last_block_missed)
+    if (a->gossip == GOSSIP_MISSING || f->gossip.is_last_block_missed || assessment_has(a, COND(NO_PEERS)))
         return ATTEMPT_UNPUBLISHED;
     if (progress_falls_behind(&f->progress, f->now_ns) ||
         progress_has_lost_time(&f->progress, f->timing.intervals.block_ms * MS_NS))
@@ -178,7 +186,7 @@ static enum attempt_result find_result(const struct situation *s, const struct a
         return ATTEMPT_STALLED;
     if (assessment_is_exempt(a))
         return ATTEMPT_NONE;
-    if (a->gossip == GOSSIP_MISSING)
+    if (a->gossip == GOSSIP_MISSING || has_lost_all_peers(f, a))
         return ATTEMPT_UNPUBLISHED;
     if (progress_falls_behind(&f->progress, f->now_ns))
         return ATTEMPT_SLOW;

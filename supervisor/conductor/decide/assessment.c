@@ -34,7 +34,7 @@ static uint64_t check_clients(const struct facts *f)
     found |= COND_IF(EL_LOST_BLOCKS, op_node_fails(n, HEALTH_EL_LOST));
     found |= COND_IF(WEDGED, op_node_fails(n, HEALTH_WEDGED));
     found |= COND_IF(CHECK_FAILS, !op_node_is_healthy_except_age(n));
-    found |= COND_IF(NO_PEERS, op_node_fails(n, HEALTH_PEERS) && h->peer_count == 0);
+    found |= COND_IF(NO_PEERS, n->no_peers_ns != 0);
     if (op_node_fails(n, HEALTH_EL_GONE))
         found |= h->el_times_out ? COND(EL_UNRESPONSIVE) : COND(EL_EXITED);
     if (h->el_syncing == NODE_YES)
@@ -144,8 +144,8 @@ struct assessment assess(const struct situation *s)
     a.conditions |= COND_IF(HELD_DOWN, attempt_is_stall(attempt_result_of(s->attempt, f)));
     if (leads) {
         a.gossip = f->gossip.state;
-        a.baseline.is_unpublished = a.gossip == GOSSIP_MISSING;
         assess_leader(s, &a);
+        a.baseline.is_unpublished = a.result == ATTEMPT_UNPUBLISHED;
     }
     /* While the leader's next block is not yet due, failed health checks lower the leader's eligibility no further than
      * ELIGIBILITY_DEGRADED. Only a voter with ELIGIBILITY_FULL then has a higher eligibility. */

@@ -42,7 +42,7 @@ static inline bool attempt_was_last_rejected(const struct attempt *t)
 /* Records the result of a leader's attempt, and applies a repair whose backoff has ended. Call this after each
  * assess(). */
 void attempt_update(struct attempt *t, const struct facts *f, const struct assessment *a);
-/* Notes that this node lost leadership before it committed a block, although its sequencer was to start. */
+/* Notes that this node lost leadership during an attempt, because of a fault of its own. */
 void attempt_note_abandoned(struct attempt *t, const struct facts *f);
 /* Notes that op-node has restarted, or that a failing health check passes again. */
 void attempt_note_repair(struct attempt *t);

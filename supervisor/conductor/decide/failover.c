@@ -229,15 +229,16 @@ static bool may_step_down(const struct situation *s)
 {
     const struct tenure *t = s->tenure;
     const uint64_t backoff_ms = limit_backoff_ms(t->step_downs, LIMIT_BACKOFF_FIRST_MS, LIMIT_BACKOFF_MAX_MS);
-    return t->step_downs == 0 || s->round->repaired_ns > t->stepped_down_ns ||
-           s->facts->now_ns >= t->stepped_down_ns + backoff_ms * MS_NS;
+    /* Even then it waits a moment, because another member may still be reporting a voter that has just failed. */
+    const uint64_t wait_ms = s->round->repaired_ns > t->stepped_down_ns ? LIMIT_UNREACHABLE_MS : backoff_ms;
+    return t->step_downs == 0 || s->facts->now_ns >= t->stepped_down_ns + wait_ms * MS_NS;
 }
 
 static struct failover decide_indirect(const struct situation *s, const struct assessment *a)
 {
     const struct facts *f = s->facts;
     const bool commits_blocks = a->rank.eligibility > ELIGIBILITY_BACKOFF;
-    const bool is_delivering = commits_blocks && a->result == ATTEMPT_NONE && !assessment_has(a, COND(NO_PEERS));
+    const bool is_delivering = commits_blocks && a->result == ATTEMPT_NONE;
     const struct page_server *target = find_intermediary(&f->cluster, commits_blocks);
     /* A new leader makes no indirect transfer for one election timeout, because voters with which it has not yet been
      * in contact would wrongly seem unreachable. */

@@ -40,6 +40,10 @@ void clock_check_on_page(struct clock_check *clock, const struct known_cluster *
 {
     if (!k->view_valid)
         return;
+    unsigned peers = 0;
+    for (const struct page_server *s = NULL; (s = cluster_next_reporting(k, s)) != NULL;)
+        peers++;
+    clock->has_two_peers = peers >= 2;
     if (clock_compare(&k->view, k->self_id, wall_ms, &clock->offset_ms)) {
         const bool is_wrong = !clock_is_trusted(clock->offset_ms, !clock->is_wrong);
         if (is_wrong != clock->is_wrong) {

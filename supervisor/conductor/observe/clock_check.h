@@ -15,6 +15,7 @@ bool clock_compare(const struct page_consensus *page, const char *self_id, uint6
 bool clock_is_trusted(int64_t offset_ms, bool was_trusted);
 
 struct clock_check {
+    bool has_two_peers; /* With a single other clock, a difference does not show which of the two is wrong. */
     bool is_wrong;
     int64_t offset_ms;
     uint64_t changed_ns; /* When is_wrong last changed, or when there last was no other clock to compare with. */

@@ -138,9 +138,11 @@ static uint64_t measure_stale_age_s(struct facts *f)
 
     /* healthd ignores the age while this machine's clock is wrong, but a slow leader must still give way. */
     const uint64_t lost_s = progress_note_timestamp(&f->progress, timestamp, f->now_ns);
-    if (f->clock.is_wrong)
-        return lost_s * 1000 > f->opts->unsafe_interval_ms ? lost_s : 0;
-    return op_node_fails(&f->node, HEALTH_UNSAFE_LAG) ? saturating_sub(f->wall_ms / 1000, timestamp) : 0;
+    if (!f->clock.is_wrong)
+        return op_node_fails(&f->node, HEALTH_UNSAFE_LAG) ? saturating_sub(f->wall_ms / 1000, timestamp) : 0;
+
+    const uint64_t age_s = f->clock.has_two_peers ? saturating_sub(facts_cluster_wall_ms(f) / 1000, timestamp) : lost_s;
+    return age_s * 1000 > f->opts->unsafe_interval_ms ? age_s : 0;
 }
 
 struct op_node_changes facts_on_health(struct facts *f, const struct msg_health *h)

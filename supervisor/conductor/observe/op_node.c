@@ -59,6 +59,10 @@ static void store_full_check(struct op_node *n, uint64_t now_ns)
     n->is_checked = true;
     n->failing = h->healthy != 0 ? 0 : h->failing | HEALTH_BIT(h->reason);
     n->checked_ns = now_ns;
+    if (!op_node_fails(n, HEALTH_PEERS) || h->peer_count > 0)
+        n->no_peers_ns = 0;
+    else if (n->no_peers_ns == 0)
+        n->no_peers_ns = now_ns;
 }
 
 /* Returns whether the head `current` is lower than `previous`, or is another block at the same height, and stores

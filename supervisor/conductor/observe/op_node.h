@@ -50,6 +50,7 @@ struct op_node {
     bool is_checked;  /* The current op-node process has had a full check. */
     uint32_t failing; /* The HEALTH_BIT()s of the checks that failed. */
     uint64_t checked_ns;
+    uint64_t no_peers_ns; /* Since when op-node has failed its peer check without a single peer, or 0. */
     /* The previous heads of op-node and its execution client, for detecting rewinds. */
     struct block_id last_head, last_el_head;
     bool was_unreachable;

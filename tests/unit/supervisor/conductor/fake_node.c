@@ -112,6 +112,7 @@ void fake_open(struct fake_node *f, const char *id, bool managed)
                               .record = on_record};
     memset(f, 0, sizeof *f);
     log_set_level(LOG_LEVEL_COUNT);
+    f->more.peer_count = 1; /* A failing peer check means too few peers, not none. */
     f->now_ns = 1000 * MS;
     f->more.is_identified = 1;
     snprintf(f->opts.server_id, sizeof f->opts.server_id, "%s", id);
@@ -301,6 +302,7 @@ void fake_health(struct fake_node *f, bool healthy, enum node_tristate active)
 {
     struct msg_health m = {.healthy = healthy,
                            .reason = healthy ? HEALTH_OK : HEALTH_PEERS,
+                           .peer_count = 1,
                            .node_reachable = 1,
                            .conductor_enabled = NODE_YES,
                            .sequencer_active = active,

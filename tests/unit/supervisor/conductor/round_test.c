@@ -220,6 +220,19 @@ static void a_voter_without_peers_is_never_tried(void **state)
     assert_int_equal(f->record.failover.gossip, GOSSIP_MISSING);
 }
 
+static void a_leader_without_peers_has_failed_unless_all_have_none(void **state)
+{
+    (void)state;
+    f->more.failing = report_of(B)->rank_inputs.failing = report_of(C)->rank_inputs.failing = HEALTH_BIT(HEALTH_PEERS);
+    f->more.peer_count = 0;
+    report_of(B)->attempt.has_no_peers = report_of(C)->attempt.has_no_peers = 1;
+    assert_int_equal(ms_until_transfer(1000), NEVER_MS);
+    assert_int_equal(f->record.attempt.result, ATTEMPT_UNPUBLISHED);
+    report_of(C)->attempt.has_no_peers = 0;
+    assert_int_equal(ms_until_transfer(1000), 1000);
+    expect_target("c");
+}
+
 static void followers_with_too_few_peers_still_count(void **state)
 {
     (void)state;
@@ -290,6 +303,7 @@ int main(void)
         TR(five_blocks_do_not_help_until_one_is_received),
         TR(one_follower_gets_one_trial_until_it_is_repaired),
         TR(a_voter_without_peers_is_never_tried),
+        TR(a_leader_without_peers_has_failed_unless_all_have_none),
         TR(followers_with_too_few_peers_still_count),
         TR(the_fastest_voter_leads),
         TR(a_leader_that_is_about_as_fast_stays_for_five_minutes),
