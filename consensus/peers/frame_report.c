@@ -115,7 +115,8 @@ static void branch_fields(struct layout *l, struct branch_report *r)
 static void attempt_fields(struct layout *l, struct attempt_report *r)
 {
     u64(l, &r->round.number);
-    u64(l, &r->round.last_backoff_ms);
+    u32(l, &r->round.last_backoff_ms);
+    u32(l, &r->round.repaired_leaders);
     u64(l, &r->term);
     u64(l, &r->pace_ms);
     u32(l, &r->result);

@@ -133,8 +133,7 @@ static inline uint64_t limit_failover_delay_ms(const struct base_intervals *p)
 }
 
 /* The backoff after a round of failover doubles from LIMIT_BACKOFF_FIRST_MS in a stall, and from
- * LIMIT_ROUND_UNPUBLISHED_MS while nothing is published, up to LIMIT_ROUND_MAX_MS. Any voter gets another attempt
- * within that time, whatever happened before. */
+ * LIMIT_ROUND_UNPUBLISHED_MS while nothing is published, up to LIMIT_ROUND_MAX_MS. */
 #define LIMIT_BACKOFF_FIRST_MS UINT64_C(5000)
 #define LIMIT_ROUND_UNPUBLISHED_MS UINT64_C(30000)
 #define LIMIT_ROUND_MAX_MS UINT64_C(300000)

@@ -18,7 +18,10 @@ enum attempt_result {
 
 struct round_id {
     uint64_t number;
-    uint64_t last_backoff_ms; /* The backoff that ended the previous round, or 0 if this round's is the first. */
+    uint32_t last_backoff_ms; /* The backoff that ended the previous round, or 0 if this round's is the first. */
+    /* The voters that have led after a repair in this outage, as bits by position in the membership. A conductor that
+     * restarts has forgotten its own attempts, and learns from this that it has had its turn. */
+    uint32_t repaired_leaders;
 };
 
 struct attempt_report {

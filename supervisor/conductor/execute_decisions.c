@@ -118,7 +118,7 @@ static bool update_round(struct conductor *c)
     const enum attempt_result before = attempt_result_of(&c->attempt, f);
 
     attempt_update(&c->attempt, f, &c->assessment);
-    const struct round_step step = round_update(&c->round, f, &c->assessment, attempt_result_of(&c->attempt, f));
+    const struct round_step step = round_update(&c->round, f, attempt_result_of(&c->attempt, f));
     if (step.outcome == ROUND_HELPED) {
         attempt_note_helped(&c->attempt);
         tenure_note(&c->tenure, TENURE_HELPED, f->now_ns);
@@ -128,7 +128,7 @@ static bool update_round(struct conductor *c)
                  LOG_S("server", f->opts->server_id));
     if (step.next.number == f->round.number)
         return attempt_result_of(&c->attempt, f) != before;
-    facts_enter_round(f, step.next);
+    facts_set_round(f, step.next);
     return true;
 }
 

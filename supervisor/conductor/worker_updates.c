@@ -19,11 +19,11 @@ static bool has_abandoned_attempt(const struct conductor *c)
 {
     const struct facts *f = &c->facts;
     const bool has_started = c->tenure.term.has_started;
-    if (!c->round.is_under_way || assessment_is_exempt(&c->assessment))
+    if (assessment_is_exempt(&c->assessment) || assessment_has(&c->assessment, COND(MANUAL)))
         return false;
     if (c->assessment.health.eligibility == ELIGIBILITY_NONE)
         return has_started || sequencer_summarize(&c->sequencer).has_tried_start;
-    return has_started && f->progress.own_commit_ns <= c->tenure.term.began_ns;
+    return c->round.is_under_way && has_started && f->progress.own_commit_ns <= c->tenure.term.began_ns;
 }
 
 static void end_term(struct conductor *c)
@@ -49,6 +49,8 @@ void conductor_apply_leadership(struct conductor *c, struct leadership_change ch
         if (f->cluster.had_lost_leader)
             c->status.failovers_total++;
         f->gossip = (struct gossip_verdict){0};
+        if (c->round.is_under_way && attempt_begin_after_repair(&c->attempt))
+            f->round.repaired_leaders |= cluster_own_bit(&f->cluster);
         tenure_begin(&c->tenure, f->now_ns);
         if (f->cluster.last.is_operator_choice != 0) {
             tenure_note(&c->tenure, TENURE_CHOSEN, f->now_ns);

@@ -15,6 +15,8 @@
  *                 one is at least LIMIT_RECOVERY_MS. A ready voter thus takes over early, but voters that are no
  *                 better do not interrupt the recovery.
  *   exempt        The deadlines do not run, because any other leader would have to wait as well.
+ *
+ * Once a repaired voter has waited for a few seconds, the allowance and the doubling no longer apply.
  */
 #include "supervisor/conductor/decide/assessment.h"
 
@@ -180,6 +182,8 @@ static enum attempt_result find_result(const struct situation *s, const struct a
 {
     const struct facts *f = s->facts;
 
+    if (assessment_has(a, COND(MANUAL) | COND(HALTED)))
+        return ATTEMPT_NONE;
     if (assessment_has(a, COND(REJECTED)))
         return ATTEMPT_REJECTED;
     if (assessment_has(a, COND(TIMED_OUT)))
@@ -190,7 +194,8 @@ static enum attempt_result find_result(const struct situation *s, const struct a
         return ATTEMPT_UNPUBLISHED;
     if (progress_falls_behind(&f->progress, f->now_ns))
         return ATTEMPT_SLOW;
-    /* Those two results take up to 12 s, which is longer than a repaired voter is to wait. */
+    /* It takes up to 12 s to be sure that blocks are unpublished or slow, and a repaired voter must not wait so long.
+     */
     return f->now_ns >= round_repaired_turn_ns(s->round) ? a->first_sign : ATTEMPT_NONE;
 }
 

@@ -138,6 +138,7 @@ struct assessment assess(const struct situation *s)
                            .gossip = s->sequencer.gossip};
     a.baseline.wall_ms = facts_cluster_wall_ms(f);
     a.baseline.round = f->round.number;
+    a.baseline.repaired_leaders = f->round.repaired_leaders;
     a.baseline.min_safe_head = facts_min_safe_head(f);
     a.conditions = check_health(s, &a.recovery) | check_controls(s) | check_cluster(s);
     a.health = conditions_evaluate(a.conditions, SCOPE_HEALTH, ELIGIBILITY_NONE);

@@ -43,8 +43,25 @@ static void update_as_leader(struct attempt *t, const struct facts *f, const str
         t->pace_ms = progress_pace_ms(&f->progress);
 }
 
+/* The other members know of an attempt that this conductor made before it restarted. The restart counts as a repair,
+ * but only after a backoff as long as that of the round. */
+static void recall_after_restart(struct attempt *t, const struct facts *f)
+{
+    const uint64_t backoff_ms = round_next_backoff_ms(f->round.last_backoff_ms, ATTEMPT_STALLED);
+    *t = (struct attempt){.round = f->round.number,
+                          .result = ATTEMPT_STALLED,
+                          .term = f->cluster.last.term,
+                          .health = ELIGIBILITY_FULL,
+                          .has_led_after_repair = true,
+                          .has_pending_repair = true,
+                          .repair_backoff_ms = backoff_ms,
+                          .repair_after_ns = f->now_ns + backoff_ms * MS_NS};
+}
+
 static void update_as_follower(struct attempt *t, const struct facts *f, const struct assessment *a)
 {
+    if (!t->has_led_after_repair && (f->round.repaired_leaders & cluster_own_bit(&f->cluster)) != 0)
+        recall_after_restart(t, f);
     /* A node that failed while it was resetting or catching up is repaired once it has finished. */
     if (attempt_is_stall(attempt_result_of(t, f)) && a->health.eligibility > t->health)
         t->has_pending_repair = true;
@@ -69,6 +86,13 @@ void attempt_update(struct attempt *t, const struct facts *f, const struct asses
         t->suspicion.term = t->term;
         t->suspicion.until_ns = f->now_ns + LIMIT_LASTING_FAULT_MS * MS_NS;
     }
+}
+
+bool attempt_begin_after_repair(struct attempt *t)
+{
+    if (t->is_repaired)
+        t->has_led_after_repair = true;
+    return t->is_repaired;
 }
 
 void attempt_note_abandoned(struct attempt *t, const struct facts *f)

@@ -6,7 +6,8 @@
  *
  * A repair counts immediately, unless the attempt after the previous repair has failed. It then counts only after a
  * backoff. Otherwise an op-node that restarts every few seconds would take leadership each time, and no other leader
- * would have the time to finish a slow block. */
+ * would have the time to finish a slow block. If the whole conductor restarts, it forgets that backoff. From its second
+ * restart in an outage, it therefore takes the backoff of the round instead (round_id.repaired_leaders). */
 #ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_ATTEMPT_H
 #define OC_SUPERVISOR_CONDUCTOR_DECIDE_ATTEMPT_H
 
@@ -19,13 +20,14 @@ struct attempt {
     uint64_t pace_ms;           /* With ATTEMPT_SLOW, the average time between this node's blocks. */
     enum eligibility health;    /* The eligibility that this node's health allowed when it last led. */
 
+    bool has_led_after_repair;  /* This process knows that it is one of round_id.repaired_leaders. */
     bool is_repaired;           /* A repair has earned an attempt, which this node has not made yet. */
     bool has_pending_repair;    /* A repair was seen, and counts from `repair_after_ns`. */
     uint64_t repair_backoff_ms; /* The backoff after the last repair that did not help, or 0. */
     uint64_t repair_after_ns;
 
     /* The last attempt that published nothing, and until when operators are told of it. That outlasts the round, which
-     * can be too short for an alert to fire. No decision uses it. */
+     * can be too short for an alert to fire. Only members with release 0.3.0 rank by it. */
     struct {
         uint64_t term, until_ns;
     } suspicion;
@@ -42,7 +44,9 @@ static inline bool attempt_was_last_rejected(const struct attempt *t)
 /* Records the result of a leader's attempt, and applies a repair whose backoff has ended. Call this after each
  * assess(). */
 void attempt_update(struct attempt *t, const struct facts *f, const struct assessment *a);
-/* Notes that this node lost leadership during an attempt, because of a fault of its own. */
+/* Notes that this node has won leadership during a round. Returns whether a repair has earned it this attempt. */
+bool attempt_begin_after_repair(struct attempt *t);
+/* Notes that this node lost leadership before its attempt could help or miss a deadline. */
 void attempt_note_abandoned(struct attempt *t, const struct facts *f);
 /* Notes that op-node has restarted, or that a failing health check passes again. */
 void attempt_note_repair(struct attempt *t);

@@ -54,17 +54,16 @@ static const char *explain(const struct assessment *a, const struct rank *own, u
 
 /* ---- choice of the target ---- */
 
-static const struct page_server *find_target(const struct situation *s, const struct assessment *a,
-                                             enum divergence tolerated, struct rank *ret_rank)
+static struct rank_filter make_filter(const struct situation *s, enum divergence tolerated, const struct rank *own)
 {
-    const struct rank_filter filter = {s->facts->cluster.self_id, "", tolerated, s->tenure->term.failed_targets};
-    return rank_find_best(&a->baseline, &filter, ret_rank);
+    return (struct rank_filter){s->facts->cluster.self_id, "", tolerated, s->tenure->term.failed_targets, own};
 }
 
 const struct page_server *failover_find_any_target(const struct situation *s, const struct assessment *a)
 {
+    const struct rank_filter filter = make_filter(s, DIVERGENCE_AHEAD, NULL);
     struct rank rank;
-    return find_target(s, a, DIVERGENCE_AHEAD, &rank);
+    return rank_find_best(&a->baseline, &filter, &rank);
 }
 
 /* Returns how far a transfer target's op-node may diverge from the committed chain. Early in a stall it may not diverge
@@ -259,8 +258,9 @@ struct failover failover_decide(const struct situation *s, const struct assessme
 {
     const struct facts *f = s->facts;
     const struct rank own = status_report_own_rank(s, a);
+    const struct rank_filter filter = make_filter(s, find_tolerated(f, a), &own);
     struct rank best;
-    struct failover out = {.target = find_target(s, a, find_tolerated(f, a), &best)};
+    struct failover out = {.target = rank_find_best(&a->baseline, &filter, &best)};
     if (is_under_operator_control(f, a))
         return (struct failover){0};
     out.outranked = rank_outranks(&best, &own);

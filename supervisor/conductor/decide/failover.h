@@ -2,14 +2,14 @@
  * crashes or loses its quorum. The functions have no side effects, and docs/failover.md states the policy for
  * operators.
  *
- * Whether  The leader transfers if the best other voter outranks it (ranking.h). A fault that lowers every node's rank
+ * Whether  The leader transfers if another voter outranks it (ranking.h). A fault that lowers every node's rank
  *          equally therefore causes no transfer. A failed attempt lowers only the leader's own rank, until the
  *          round ends (round.h), so it causes a transfer even if all nodes share the cause. During a halt the leader
  *          stays unless it is drained. A paused or stopped leader stays while its sequencer may be running, until its
  *          next block is long overdue (hard_deadline_ns). If it created the cluster alone and has not been resumed, it
  *          also stays as long as no other node has ever led.
- * To whom  The target is the best voter by rank_find_best(). A voter whose op-node is on blocks outside the committed
- *          chain qualifies only after the chain has stalled for LIMIT_NO_BLOCK_MS. One kind of target need not outrank
+ * To whom  The target is the best such voter by rank_find_best(). A voter whose op-node is on blocks outside the
+ * committed chain qualifies only after the chain has stalled for LIMIT_NO_BLOCK_MS. One kind of target need not outrank
  *          the leader. If the leader cannot sequence or has failed, and no voter outranks it, it transfers to a voter
  *          that reaches a possible sequencer which the leader does not reach. That voter passes leadership on.
  * When     The transfer is immediate if no further block is expected, or if the leader has an urgent condition

@@ -305,7 +305,13 @@ const struct page_server *rank_find_best(const struct rank_baseline *baseline, c
         const uint32_t bit = UINT32_C(1) << (s - page->servers);
         const struct candidate c = {
             .server = s, .rank = rank_of(&s->report, baseline), .has_failed = (filter->failed_targets & bit) != 0};
+        /* A conductor that has just restarted looks untried until it has read the other members' reports. */
+        if (attempt_report_is_sent(&s->report.attempt) &&
+            (baseline->repaired_leaders & ~s->report.attempt.round.repaired_leaders & bit) != 0)
+            continue;
         if (c.rank.eligibility == ELIGIBILITY_NONE || c.rank.divergence > filter->tolerated)
+            continue;
+        if (filter->to_outrank != NULL && rank_outranks(&c.rank, filter->to_outrank) == 0)
             continue;
         if (best.server == NULL || goes_first(page, &c, &best))
             best = c;

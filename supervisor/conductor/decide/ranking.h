@@ -24,7 +24,7 @@
  *   7. as tie-breakers: a correct clock, derivation that has caught up, the oldest failed attempt, fewer failures as
  *      leader, --raft.priority, the distance of the unsafe head from the consensus head, and finally the name.
  *
- * Ranks are only ever compared with each other, so a fault that all nodes share changes nothing. */
+ * Ranks are only ever compared with each other, so a lesser fault that all nodes share changes nothing. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_RANKING_H
 #define OC_SUPERVISOR_CONDUCTOR_DECIDE_RANKING_H
 
@@ -79,6 +79,7 @@ struct rank_baseline {
      * its commit. */
     uint64_t ahead_of;
     uint64_t round;             /* The number of the current round. Results from earlier rounds no longer count. */
+    uint32_t repaired_leaders;  /* See struct round_id. */
     bool is_unpublished;        /* This node leads, and no follower receives its blocks over P2P. */
     uint64_t l1_timestamp;      /* The timestamp of the newest L1 head of any possible sequencer. */
     uint64_t current_l1;        /* The highest L1 block that any possible sequencer's derivation has reached. */
@@ -101,8 +102,8 @@ uint32_t rank_unreachable_members(const struct known_cluster *k);
 struct rank_baseline rank_baseline_of(const struct page_consensus *page, bool leads,
                                       const struct base_intervals *intervals);
 struct rank rank_of(const struct msg_status_report *report, const struct rank_baseline *baseline);
-/* If `a` outranks `b`, returns the CRITERION_BIT()s on which `a` is better. Otherwise returns 0. The criteria after
- * eligibility count only if both nodes are fully eligible. Between less eligible nodes, those criteria do not show
+/* If `a` outranks `b`, returns the CRITERION_BIT()s on which `a` is better. Otherwise returns 0. The lesser
+ * faults count only if both nodes are fully eligible. Between less eligible nodes, those criteria do not show
  * which node is more likely to be able to build a block. */
 unsigned rank_outranks(const struct rank *a, const struct rank *b);
 
@@ -113,6 +114,7 @@ struct rank_filter {
     /* The voters to which a transfer has failed, as bits by position in the membership. They come last among equally
      * eligible voters. */
     uint32_t failed_targets;
+    const struct rank *to_outrank; /* If this is not NULL, voters that do not outrank it are skipped. */
 };
 
 /* Returns the best reachable voter that might be able to build, and stores its rank in `ret_rank`. If there is none,

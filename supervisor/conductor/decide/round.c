@@ -59,7 +59,7 @@ static struct survey take_survey(const struct facts *f, enum attempt_result own)
             survey.follower_results |= result_bit(result);
         }
         survey.results |= result_bit(result);
-        if (rank_awaits_attempt(s) || (attempt->repaired_voters & unreachable) != 0)
+        if (rank_awaits_attempt(s) || (rank_is_reachable(s) && (attempt->repaired_voters & unreachable) != 0))
             survey.has_repaired_voter = true;
     }
     return survey;
@@ -87,18 +87,10 @@ static bool is_cured(const struct survey *survey)
  * is broken, and that A and B are the only sequencers. B misses A's blocks, takes over and publishes nothing, and A
  * returns. Each further round would cost users blocks that A would have published. The round therefore lasts until B is
  * repaired, or a second follower misses the blocks too. */
-static bool rests_on_one_follower(const struct survey *survey, const struct facts *f, const struct assessment *a)
+static bool rests_on_one_follower(const struct survey *survey, const struct known_cluster *k)
 {
-    if (survey->leader_result != ATTEMPT_UNPUBLISHED || survey->follower_results != result_bit(ATTEMPT_UNPUBLISHED))
-        return false;
-
-    unsigned followers = 0;
-    if (!cluster_is_led_here(&f->cluster) && a->gossip == GOSSIP_MISSING)
-        followers++;
-    for (const struct page_server *s = NULL; (s = cluster_next_reporting(&f->cluster, s)) != NULL;)
-        if (s != survey->leader && s->report.failover.gossip == GOSSIP_MISSING)
-            followers++;
-    return followers < 2;
+    return survey->leader_result == ATTEMPT_UNPUBLISHED &&
+           survey->follower_results == result_bit(ATTEMPT_UNPUBLISHED) && gossip_count_missing(k) < 2;
 }
 
 /* Returns whether the chain has fallen so far behind that gossip drops its blocks, so that users see none of them. */
@@ -129,8 +121,7 @@ static void observe(struct round *r, const struct survey *survey, const struct f
     track_since(&r->repaired_ns, survey->has_repaired_voter, f->now_ns);
 }
 
-struct round_step round_update(struct round *r, const struct facts *f, const struct assessment *a,
-                               enum attempt_result own)
+struct round_step round_update(struct round *r, const struct facts *f, enum attempt_result own)
 {
     const struct survey survey = take_survey(f, own);
     const bool has_steady_block = f->progress.steady_ns > r->steady_ns;
@@ -140,11 +131,11 @@ struct round_step round_update(struct round *r, const struct facts *f, const str
     r->steady_ns = f->progress.steady_ns;
     if (has_steady_block && survey.leader != NULL && is_cured(&survey)) {
         step.outcome = ROUND_HELPED;
-        if (r->is_under_way || f->round.last_backoff_ms != 0)
-            step.next = (struct round_id){f->round.number + 1, 0};
+        if (r->is_under_way || f->round.last_backoff_ms != 0 || f->round.repaired_leaders != 0)
+            step.next = (struct round_id){.number = f->round.number + 1};
         return step;
     }
-    if (own == ATTEMPT_NONE || rests_on_one_follower(&survey, f, a))
+    if (own == ATTEMPT_NONE || rests_on_one_follower(&survey, &f->cluster))
         return step;
 
     const enum attempt_result best = survey.leader_result != ATTEMPT_NONE ? survey.leader_result : own;
@@ -160,6 +151,7 @@ struct round_step round_update(struct round *r, const struct facts *f, const str
 
     /* The long backoff of a slow chain is not passed on, because a stall that follows must not start with it. */
     step.outcome = ROUND_FAILED;
-    step.next = (struct round_id){f->round.number + 1, is_seen_slowly ? 0 : backoff_ms};
+    step.next.number++;
+    step.next.last_backoff_ms = is_seen_slowly ? 0 : (uint32_t)backoff_ms;
     return step;
 }

@@ -3,21 +3,23 @@
  *   While users get no timely blocks, each eligible voter gets one attempt, the best-ranked first. If none helps, the
  *   voter that did best leads for a backoff, and then a new round begins.
  *
- * The first two parts need no code here. Each voter reports how its attempt failed (attempt.h), and that result is part
- * of its rank. A leader that fails is therefore outranked by each voter that has not tried yet, and then by one that
- * did better. This file decides when a round ends, which makes all members forget their results:
+ * The order of the attempts and the choice of the best voter need no code here. Each voter reports how its attempt
+ * failed (attempt.h), and that result is part of its rank. A leader that fails is therefore outranked by each voter
+ * that has not tried yet, and then by one that did better. This file decides when a round ends, which makes all members
+ * forget their results:
  *
  *   1. An attempt has helped. The next round, if there ever is one, starts again with the shortest backoff.
  *   2. The backoff is over. It counts the time for which a voter leads although its attempt has failed.
  *
- * A round is only a number (struct round_id), which members exchange in their status reports and never lower. Any
+ * A round is only a number (struct round_id), which members exchange in their status reports. The newest one wins. Any
  * member may raise it. In particular, each voter whose attempt has failed times the backoff itself, so its result
  * expires even if the leader restarts, changes again and again, or runs a release without rounds. Rounds are not in the
  * Raft log, and members may briefly disagree. That is safe, because rounds only decide who leads. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_ROUND_H
 #define OC_SUPERVISOR_CONDUCTOR_DECIDE_ROUND_H
 
-#include "supervisor/conductor/decide/assessment.h"
+#include "supervisor/conductor/decide/ranking.h"
+#include "supervisor/conductor/observe/facts.h"
 
 /* This node's observations of the current round. */
 struct round {
@@ -44,12 +46,11 @@ struct round_step {
 };
 
 /* Advances the backoff, and returns whether the round has ended. `own` is the result of this node's attempt. */
-struct round_step round_update(struct round *r, const struct facts *f, const struct assessment *a,
-                               enum attempt_result own);
+struct round_step round_update(struct round *r, const struct facts *f, enum attempt_result own);
 
-/* Returns when a leader must stop keeping a repaired voter waiting, or UINT64_MAX if no such voter is ready. The leader
- * has a few seconds, because a slow block can make a follower fail a health check, and that follower then seems
- * repaired just before the leader finishes. */
+/* Returns the time from which a repaired voter may interrupt the leader's attempt, or UINT64_MAX if no such voter is
+ * ready. That is not at once, for this reason: a slow block makes a follower fail a health check, the follower finishes
+ * importing it and so seems repaired, and the leader finishes a moment later. */
 static inline uint64_t round_repaired_turn_ns(const struct round *r)
 {
     return r->repaired_ns != 0 ? r->repaired_ns + LIMIT_REPAIRED_WAIT_MS * MS_NS : UINT64_MAX;

@@ -56,7 +56,6 @@ struct rank status_report_own_rank(const struct situation *s, const struct asses
     /* A leader does not lower its own rank for being at --sequencer.max-safe-lag. The next L1 batch may raise its safe
      * head in time, and otherwise the progress deadline handles the stall. */
     baseline.min_safe_head = 0;
-    baseline.is_unpublished = false;
     fill_rank_inputs(s, a, &report);
     report.attempt.eligibility = a->rank.eligibility;
     /* Once its sequencer has started, a leader ranks by how it is doing now, and not by an earlier attempt. */
@@ -93,7 +92,7 @@ void status_report_fill_ranking(const struct situation *s, const struct assessme
     const struct facts *f = s->facts;
     /* This node campaigns later if one of the voters in `others` outranks it. The last leader is left out, because an
      * election happens only when that leader is gone. */
-    const struct rank_filter others = {f->cluster.self_id, f->cluster.leader_id, DIVERGENCE_AHEAD, 0};
+    const struct rank_filter others = {f->cluster.self_id, f->cluster.leader_id, DIVERGENCE_AHEAD, 0, NULL};
     struct rank best;
     r->failover = (struct failover_report){
         .deadline = f->deadline,

@@ -14,7 +14,8 @@ void tenure_end(struct tenure *t, uint64_t now_ns)
     if (t->failures < UINT8_MAX)
         t->failures++;
     t->failed_ns = now_ns;
-    if (t->term.is_degraded && t->term.transfer_criteria != 0)
+    if (t->term.was_building && t->term.transfer_criteria != 0 &&
+        (t->term.transfer_criteria & CRITERION_BIT(CRITERION_ATTEMPT)) == 0)
         t->degraded_until_ns = now_ns + LIMIT_ROUND_MAX_MS * MS_NS;
 }
 
@@ -76,7 +77,7 @@ static void update_term(struct tenure *all, const struct facts *f, const struct 
     t->has_failed = a->result != ATTEMPT_NONE;
     if (!t->has_failed)
         t->round = f->round.number;
-    t->is_degraded = !t->has_failed && a->rank.eligibility > ELIGIBILITY_MAYBE && t->has_started;
+    t->was_building = a->rank.eligibility > ELIGIBILITY_MAYBE && t->has_started;
     if (a->activity == ACTIVITY_RECOVERING)
         t->recovering_ns = f->now_ns;
     /* If this leader times out, its successor gets twice the progress deadline. That does not apply if it was
@@ -100,10 +101,19 @@ static void update_term(struct tenure *all, const struct facts *f, const struct 
     t->outranked = outranked;
 }
 
-/* A successor that keeps leadership for LIMIT_LASTING_FAULT_MS shows that this node's transfer has helped. */
-static void watch_successor(struct tenure *t, const struct facts *f)
+/* Returns whether the leader, which is another node, is at least as healthy as this one. */
+static bool has_sound_successor(const struct known_cluster *k, const struct rank_baseline *baseline)
 {
-    if (t->leader_term != f->cluster.last.term || f->cluster.leadership != LEADERSHIP_ELSEWHERE)
+    const struct rank own = rank_of(&cluster_member_or_blank(k, k->self_id)->report, baseline);
+    const struct rank leader = rank_of(&cluster_member_or_blank(k, k->last.leader_id)->report, baseline);
+    return rank_outranks(&own, &leader) == 0;
+}
+
+/* A successor that stays sound for LIMIT_LASTING_FAULT_MS shows that this node's transfer has helped. */
+static void watch_successor(struct tenure *t, const struct facts *f, const struct rank_baseline *baseline)
+{
+    if (t->degraded_until_ns <= f->now_ns || t->leader_term != f->cluster.last.term ||
+        f->cluster.leadership != LEADERSHIP_ELSEWHERE || !has_sound_successor(&f->cluster, baseline))
         t->leader_term_ns = f->now_ns;
     t->leader_term = f->cluster.last.term;
     if (f->now_ns >= t->leader_term_ns + LIMIT_LASTING_FAULT_MS * MS_NS)
@@ -113,7 +123,7 @@ static void watch_successor(struct tenure *t, const struct facts *f)
 void tenure_update(struct tenure *t, const struct facts *f, const struct assessment *a, unsigned outranked)
 {
     const struct progress *p = &f->progress;
-    watch_successor(t, f);
+    watch_successor(t, f, &a->baseline);
     if (p->steady_ns > t->failed_ns + LIMIT_HISTORY_MS * MS_NS)
         t->failures = 0;
     if (!cluster_is_led_here(&f->cluster))

@@ -7,17 +7,17 @@
 
 /* The state of the current term. It is meaningful only while this node leads. */
 struct term {
-    bool has_started;       /* The sequencer has run in this term. */
-    uint64_t began_ns;      /* When the term began, or an operator last chose this leader. */
-    uint64_t from_ns;       /* The time from which the leader's deadlines count. */
-    uint64_t grace_ns;      /* Until this time, a leader that is catching up does not time out. */
-    uint64_t recovering_ns; /* When op-node was last resetting or catching up (ACTIVITY_RECOVERING). */
-    uint64_t building_ns;   /* Since when op-node has been continuously building the next block. */
-    uint64_t round;         /* The number of the last round in which this leader was not failing. */
-    bool has_failed;        /* At the last decision, the leader was failing (assessment.result). */
-    bool is_degraded;       /* At the last decision, the leader was not failing, and its next block was expected. */
-    struct deadline_state if_replaced;      /* The state of the progress deadline that a successor would inherit. */
-    unsigned outranked;                     /* The CRITERION_BIT()s on which another voter is better. */
+    bool has_started;                  /* The sequencer has run in this term. */
+    uint64_t began_ns;                 /* When the term began, or an operator last chose this leader. */
+    uint64_t from_ns;                  /* The time from which the leader's deadlines count. */
+    uint64_t grace_ns;                 /* Until this time, a leader that is catching up does not time out. */
+    uint64_t recovering_ns;            /* When op-node was last resetting or catching up (ACTIVITY_RECOVERING). */
+    uint64_t building_ns;              /* Since when op-node has been continuously building the next block. */
+    uint64_t round;                    /* The round in which this attempt began, even if it continues into the next. */
+    bool has_failed;                   /* At the last decision, the leader was failing (assessment.result). */
+    bool was_building;                 /* At the last decision, the leader's next block was expected. */
+    struct deadline_state if_replaced; /* The state of the progress deadline that a successor would inherit. */
+    unsigned outranked;                /* The CRITERION_BIT()s on which another voter is better. */
     uint64_t outranked_ns[CRITERION_COUNT]; /* Since when another voter has been better on each criterion. */
     unsigned transfer_criteria; /* The CRITERION_BIT()s that caused the automatic transfer in progress, or 0. */
     unsigned failed_transfers;
@@ -37,7 +37,7 @@ struct tenure {
     /* This node has given up leadership because it was degraded, and no successor has stayed yet. Until this time, it
      * does not do so again in favour of a voter that has failed as leader too. */
     uint64_t degraded_until_ns;
-    uint64_t leader_term, leader_term_ns; /* The current Raft term, and since when it has had another leader. */
+    uint64_t leader_term, leader_term_ns; /* The current Raft term, and since when it has had another, sound leader. */
 };
 
 /* Occurrences that extend a leader's deadlines, or end a backoff. */

@@ -142,3 +142,9 @@ const struct page_server *cluster_member_or_blank(const struct known_cluster *k,
     const struct page_server *member = cluster_find_member(k, id);
     return member != NULL ? member : &blank;
 }
+
+uint32_t cluster_own_bit(const struct known_cluster *k)
+{
+    const struct page_server *self = cluster_find_member(k, k->self_id);
+    return self != NULL ? cluster_member_bit(k, self) : 0;
+}

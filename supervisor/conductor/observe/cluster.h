@@ -66,6 +66,8 @@ static inline uint32_t cluster_member_bit(const struct known_cluster *k, const s
     return UINT32_C(1) << (s - k->view.servers);
 }
 
+/* Returns that bit for this node, or 0 if it is not a member. */
+uint32_t cluster_own_bit(const struct known_cluster *k);
 /* Iterates over the members other than this node. Pass NULL as `s` to get the first one. Returns NULL at the end. */
 const struct page_server *cluster_next_other(const struct known_cluster *k, const struct page_server *s);
 /* Like cluster_next_other(), but skips members without a current status report. */

@@ -65,19 +65,25 @@ uint64_t facts_advance_time(struct facts *f, uint64_t now_ns, uint64_t wall_ms)
     return passed_ns;
 }
 
-void facts_enter_round(struct facts *f, struct round_id round)
+void facts_set_round(struct facts *f, struct round_id round)
 {
-    f->round = (struct round_id){round.number, min_u64(round.last_backoff_ms, LIMIT_ROUND_MAX_MS)};
-    f->deadline.timeouts = 0;
+    if (round.number != f->round.number)
+        f->deadline.timeouts = 0;
+    f->round = round;
+    f->round.last_backoff_ms = (uint32_t)min_u64(round.last_backoff_ms, LIMIT_ROUND_MAX_MS);
 }
 
 static void merge_rounds(struct facts *f)
 {
     for (const struct page_server *s = NULL; (s = cluster_next_reporting(&f->cluster, s)) != NULL;) {
-        const struct attempt_report *attempt = &s->report.attempt;
+        const struct round_id *round = &s->report.attempt.round;
+        if (s->suffrage != SUFFRAGE_VOTER || !attempt_report_is_sent(&s->report.attempt))
+            continue;
         /* The numbers are compared modulo 2^64, so that a faulty member cannot send one that has no successor. */
-        if (attempt_report_is_sent(attempt) && (int64_t)(attempt->round.number - f->round.number) > 0)
-            facts_enter_round(f, attempt->round);
+        if ((int64_t)(round->number - f->round.number) > 0)
+            facts_set_round(f, *round);
+        else if (round->number == f->round.number)
+            f->round.repaired_leaders |= round->repaired_leaders;
     }
 }
 

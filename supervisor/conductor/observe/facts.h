@@ -73,7 +73,7 @@ void facts_read_page(struct facts *f, uint64_t building_ns);
 /* Updates f->position, which says how op-node's head relates to the committed chain. Call this whenever that head may
  * have changed. */
 void facts_update_position(struct facts *f);
-void facts_enter_round(struct facts *f, struct round_id round);
+void facts_set_round(struct facts *f, struct round_id round);
 struct op_node_changes facts_on_health(struct facts *f, const struct msg_health *h);
 void facts_on_healthd(struct facts *f, bool is_up);
 

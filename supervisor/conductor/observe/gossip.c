@@ -3,6 +3,8 @@
 #include "shared/base/min_max.h"
 #include "shared/base/time_limits.h"
 
+#include <string.h>
+
 /* A follower reports gossip as missing once this many blocks have reached its op-node only by replay. The leader may
  * commit one more block before that report reaches it, which is why docs/failover.md speaks of five blocks. */
 #define BLOCKS_NEEDED 4
@@ -73,6 +75,31 @@ enum gossip_state gossip_of_follower(const struct gossip *g, uint64_t block_ns)
     return block_ns < g->works_until_ns ? GOSSIP_RECEIVED : GOSSIP_UNKNOWN;
 }
 
+/* An earlier release reports only that the peer check fails. */
+static bool has_no_peers(const struct msg_status_report *r)
+{
+    if (attempt_report_is_sent(&r->attempt))
+        return r->attempt.has_no_peers != 0;
+    return (r->rank_inputs.failing & HEALTH_BIT(HEALTH_PEERS)) != 0;
+}
+
+/* op-node drops gossip from its future, so a follower with a slow clock says nothing about a correct leader. */
+static bool drops_gossip(const struct known_cluster *k, const struct msg_status_report *follower)
+{
+    return status_report_has_slow_clock(follower) &&
+           !status_report_has_slow_clock(&cluster_member_or_blank(k, k->last.leader_id)->report);
+}
+
+unsigned gossip_count_missing(const struct known_cluster *k)
+{
+    unsigned count = 0;
+    for (const struct page_server *s = k->view.servers; s < k->view.servers + k->view.server_count; s++)
+        if (s->report_age_ms <= LIMIT_REPORT_AGE_MS && strcmp(s->id, k->last.leader_id) != 0 &&
+            s->report.failover.gossip == GOSSIP_MISSING && !has_no_peers(&s->report) && !drops_gossip(k, &s->report))
+            count++;
+    return count;
+}
+
 /* What the followers report about this leader's blocks. */
 struct tally {
     bool is_received, is_missing, is_undecided;
@@ -93,7 +120,7 @@ static void count_follower(struct tally *tally, const struct known_cluster *k, c
         if (!has_missed_block && r->unsafe_head.number + window / 2 >= k->last.head.number)
             tally->is_last_block_received = true;
     }
-    if (r->attempt.has_no_peers != 0)
+    if (has_no_peers(r))
         return;
     if (has_missed_block)
         tally->is_last_block_missed = true;
@@ -105,12 +132,10 @@ static void count_follower(struct tally *tally, const struct known_cluster *k, c
 
 void gossip_update_verdict(struct gossip_verdict *v, const struct known_cluster *k, uint64_t block_ms)
 {
-    const bool has_slow_clock = status_report_has_slow_clock(&cluster_member_or_blank(k, k->self_id)->report);
     struct tally tally = {0};
 
-    /* op-node drops gossip from its future, so a follower with a slow clock says nothing about a correct leader. */
     for (const struct page_server *s = NULL; (s = cluster_next_reporting(k, s)) != NULL;)
-        if (has_slow_clock || !status_report_has_slow_clock(&s->report))
+        if (!drops_gossip(k, &s->report))
             count_follower(&tally, k, &s->report, block_ms);
 
     v->is_last_block_missed = tally.is_last_block_missed && !tally.is_last_block_received;

@@ -1,4 +1,4 @@
-/* Detects whether the leader's blocks reach the followers over P2P. The functions change only struct gossip.
+/* Detects whether the leader's blocks reach the followers over P2P. The functions change only the structs below.
  *
  * No RPC shows how op-node received a block, and a block that op-node is still executing looks as if it had not
  * arrived. A single replay therefore does not prove that gossip has failed. After a replay, a follower gives gossip
@@ -50,5 +50,7 @@ struct gossip_verdict {
 /* Gossip works if any follower receives the blocks by gossip. It is missing if a follower with at least one P2P peer
  * does not receive them, and the other followers have had the time to report that they do. */
 void gossip_update_verdict(struct gossip_verdict *v, const struct known_cluster *k, uint64_t block_ms);
+/* Returns how many followers, including this node, miss the leader's blocks although they could receive them. */
+unsigned gossip_count_missing(const struct known_cluster *k);
 
 #endif

@@ -2,7 +2,7 @@
 
 #include "shared/base/min_max.h"
 
-/* After this many doublings, even the shortest progress deadline is minutes long. */
+/* This many doublings take even the shortest progress deadline beyond the usual --failover.max-deadline. */
 #define TIMEOUTS_MAX 8
 
 /* Returns the progress deadline that leaves enough time for a block which takes `block_ms` to build. The first summand

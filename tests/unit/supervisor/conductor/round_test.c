@@ -2,6 +2,7 @@
  * healthy voters. */
 #include "fixture.h"
 
+#include "shared/base/err.h"
 #include "shared/proto/wait_reason.h"
 
 #include <setjmp.h>
@@ -120,6 +121,54 @@ static void a_repaired_voter_does_not_wait_for_a_long_deadline(void **state)
     expect_target("c");
 }
 
+static void a_failed_transfer_does_not_hide_the_only_untried_voter(void **state)
+{
+    (void)state;
+    report_attempt(C, ATTEMPT_SLOW, 1);
+    f->opts.min_deadline_ms = 10000;
+    f->more.failing = report_of(A)->rank_inputs.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
+    report_of(C)->attempt.pace_ms = 3000;
+    (void)ms_until_transfer(3000);
+    end_block();
+    fake_transfer_result(f, stop_for_transfer().request_id, OC_EDEADLINE);
+    fake_export_result(f, fake_take(f, MSG_EXPORT).request_id, 0);
+    const struct fake_sent start = expect_command(NODE_CMD_TAKEOVER);
+    fake_node_result(f, &start, NODE_OK, NODE_YES);
+    assert_in_range(ms_until_transfer(3000), 3000, 9000);
+    expect_target("b");
+}
+
+static void a_restarted_conductor_learns_that_it_has_had_its_turn(void **state)
+{
+    (void)state;
+    fake_leadership(f, 2, false, "b");
+    report_of(B)->attempt.round = (struct round_id){f->record.attempt.round.number + 1, 40000, 1U << A};
+    stay(79000, 16, NODE_NO);
+    assert_int_equal(f->record.reason, READY_HELD_DOWN);
+    assert_false(f->record.attempt.is_repaired);
+    stay(2000, 16, NODE_NO);
+    assert_true(f->record.attempt.is_repaired);
+}
+
+static void until_then_it_is_no_target(void **state)
+{
+    (void)state;
+    report_attempt(C, ATTEMPT_STALLED, 1);
+    report_of(C)->attempt.round.repaired_leaders = 1U << B;
+    assert_in_range(ms_until_transfer(0), LATE_MS + 5000, LATE_MS + 5500);
+    expect_target("c");
+}
+
+static void no_attempt_fails_while_the_conductor_is_paused(void **state)
+{
+    (void)state;
+    report_of(B)->paused = report_of(C)->paused = 1;
+    fake_admin(f, 7, ADMIN_PAUSE, "");
+    const uint64_t number = f->record.attempt.round.number;
+    stay(60000, 16, NODE_NO);
+    assert_int_equal(f->record.attempt.round.number, number);
+}
+
 /* The leader runs a release without rounds, so nobody else would end this one. */
 static void a_hold_down_ends_without_the_leader(void **state)
 {
@@ -137,7 +186,7 @@ static void a_hold_down_ends_without_the_leader(void **state)
 static void a_faulty_member_cannot_end_the_rounds(void **state)
 {
     (void)state;
-    report_of(B)->attempt.round = report_of(C)->attempt.round = (struct round_id){INT64_MAX, UINT64_MAX};
+    report_of(B)->attempt.round = report_of(C)->attempt.round = (struct round_id){INT64_MAX, UINT32_MAX, 0};
     stay(250, 16, NODE_YES);
     report_of(B)->attempt.round.number = report_of(C)->attempt.round.number = UINT64_MAX - 1;
     stay(250, 16, NODE_YES);
@@ -295,6 +344,10 @@ int main(void)
         TR(the_last_voter_leads_for_the_backoff_and_the_oldest_attempt_goes_next),
         TR(the_backoff_doubles_up_to_five_minutes),
         TR(a_repaired_voter_does_not_wait_for_a_long_deadline),
+        TR(a_failed_transfer_does_not_hide_the_only_untried_voter),
+        TR(a_restarted_conductor_learns_that_it_has_had_its_turn),
+        TR(until_then_it_is_no_target),
+        TR(no_attempt_fails_while_the_conductor_is_paused),
         TR(a_hold_down_ends_without_the_leader),
         TR(a_faulty_member_cannot_end_the_rounds),
         TR(the_first_leader_returns_if_nobody_publishes),

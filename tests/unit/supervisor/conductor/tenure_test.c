@@ -14,7 +14,7 @@
 static void fail_once(struct tenure *t, bool is_degraded)
 {
     tenure_begin(t, THEN - S);
-    t->term.is_degraded = is_degraded;
+    t->term.was_building = is_degraded;
     t->term.transfer_criteria = CRITERION_BIT(CRITERION_ELIGIBILITY);
     tenure_end(t, THEN);
 }
@@ -26,7 +26,7 @@ static void follow(struct tenure *t, uint64_t term, uint64_t steady_ns, uint64_t
     facts.cluster.leadership = LEADERSHIP_ELSEWHERE;
     facts.cluster.last.term = term;
     facts.progress.steady_ns = steady_ns;
-    tenure_update(t, &facts, &(struct assessment){0}, 0);
+    tenure_update(t, &facts, &(struct assessment){.baseline.page = &facts.cluster.view}, 0);
 }
 
 static void a_degraded_leader_waits_unless_a_successor_has_stayed(void **state)
