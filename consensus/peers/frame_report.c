@@ -121,7 +121,7 @@ static void attempt_fields(struct layout *l, struct attempt_report *r)
     u64(l, &r->pace_ms);
     u32(l, &r->result);
     u32(l, &r->eligibility);
-    u32(l, &r->is_repaired);
+    u32(l, &r->repair);
     u32(l, &r->has_no_peers);
     u32(l, &r->untried_voters);
     u32(l, &r->repaired_voters);

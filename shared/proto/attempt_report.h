@@ -16,6 +16,13 @@ enum attempt_result {
     ATTEMPT_RESULT_COUNT
 };
 
+/* Whether a visible repair has earned a node an attempt that it has not made yet. */
+enum visible_repair {
+    VISIBLE_REPAIR_NONE,
+    VISIBLE_REPAIR_FIRST,    /* No repair of the node has been in vain in this outage. */
+    VISIBLE_REPAIR_REPEATED, /* One has, so voters that have not tried yet go first. */
+};
+
 struct round_id {
     uint64_t number;
     uint32_t last_backoff_ms; /* The backoff that ended the previous round, or 0 if this round's is the first. */
@@ -30,7 +37,7 @@ struct attempt_report {
     uint64_t pace_ms;      /* With ATTEMPT_SLOW, the average time between the sender's blocks. */
     uint32_t result;       /* An enum attempt_result. */
     uint32_t eligibility;  /* The enum eligibility that the sender would have without a hold-down. */
-    uint32_t is_repaired;  /* A visible repair has earned the sender an attempt, which it has not made yet. */
+    uint32_t repair;       /* An enum visible_repair. */
     uint32_t has_no_peers; /* op-node fails its peer check, and has not a single P2P peer. */
     /* Subsets of failover_report.sequencers, for a leader that does not reach those voters itself: the ones with peers
      * and without a failed attempt in this round, and the fully eligible ones that a repair has earned an attempt. */

@@ -204,8 +204,6 @@ static void record_stall(struct conductor *c, const struct stall_result *result)
     }
     LOG_WARN("A stall has ended", length, head, LOG_S("cause", text),
              LOG_S("ended_by", result->news == STALL_ENDED_BY_HALT ? "halt" : "block"));
-    c->status.last_stall_us = r.duration_us;
-    page_histogram_add_stall(&c->status.stalls, r.duration_us);
 }
 
 void incidents_record(struct conductor *c)
@@ -219,8 +217,12 @@ void incidents_record(struct conductor *c)
         stall_merge(stall, &in, &other);
     }
     const struct stall_result result = stall_update(stall, &in);
-    if (result.news != STALL_NO_NEWS)
+    if (result.news != STALL_NO_NEWS && result.news != STALL_REPEATED)
         record_stall(c, &result);
+    if (result.news != STALL_NO_NEWS && result.news != STALL_CONTINUES) {
+        c->status.last_stall_us = (uint64_t)result.length_ms * 1000;
+        page_histogram_add_stall(&c->status.stalls, c->status.last_stall_us);
+    }
     c->status.is_stalled = stall_is_ongoing(stall, &in);
     c->status.stalled_since_ms = c->status.is_stalled != 0 ? stall->gap.since_ms : 0;
     if (cluster_is_led_here(k) || cluster_is_led_elsewhere(k))

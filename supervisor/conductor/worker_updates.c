@@ -52,6 +52,7 @@ void conductor_apply_leadership(struct conductor *c, struct leadership_change ch
         if (c->round.is_under_way && attempt_begin_after_repair(&c->attempt))
             f->round.repaired_leaders |= cluster_own_bit(&f->cluster);
         tenure_begin(&c->tenure, f->now_ns);
+        c->tenure.term.is_extra = attempt_is_extra(&c->attempt);
         if (f->cluster.last.is_operator_choice != 0) {
             tenure_note(&c->tenure, TENURE_CHOSEN, f->now_ns);
             attempt_note_operator_repair(&c->attempt);

@@ -67,7 +67,10 @@ static bool falls_behind(const struct host *h)
 {
     const struct world *w = h->world;
     uint64_t timestamp_ms = w->blocks[h->opnode.head].slot_ms / 1000 * 1000;
-    return is_recent(w, truth_last_ms(h, FLAW(SLOW_BLOCKS) | FLAW(SLOW_DISK)), STALE_MS) &&
+    uint64_t slow_ms = truth_last_ms(h, FLAW(SLOW_BLOCKS));
+    for (const struct host *other = w->hosts; other < w->hosts + w->host_count; other++)
+        slow_ms = later(slow_ms, truth_last_ms(other, FLAW(SLOW_DISK))); /* the quorum may need it */
+    return is_recent(w, slow_ms, STALE_MS) &&
            !is_recent(w, h->truth.elected_ms, earlier(12000, 4 * w->block_time_ms)) &&
            (timestamp_ms + h->options.unsafe_interval_ms < world_true_ms(w) ||
             is_recent(w, w->truth.stale_ms, STALE_MS));

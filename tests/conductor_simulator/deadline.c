@@ -62,14 +62,18 @@ struct slow_block_cost deadline_cost_of(const struct world *w, uint64_t delay_ms
     const unsigned doublings = count_doublings(w, delay_ms), sequencers = truth_count_sequencers(w);
     const uint64_t transfer_ms = 2 * NODE_ET_MS + progress_statuses_ms(w);
     struct slow_block_cost cost = {.transfers = doublings};
+    uint64_t round_ms = 0;
 
-    for (unsigned i = 0; i < earlier(doublings, sequencers); i++)
-        cost.lost_ms += earlier(deadline_normal_ms(w) << i, MAX_DEADLINE_MS) + transfer_ms;
-    /* With the most sequencers that are simulated, the doubling ends at a third of the longest deadline. */
-    if (doublings < sequencers && delay_ms + w->block_time_ms + transfer_ms < MAX_DEADLINE_MS / 3)
+    for (unsigned i = 0; i < sequencers; i++) {
+        round_ms += earlier(deadline_normal_ms(w) << i, MAX_DEADLINE_MS) + transfer_ms;
+        if (i < doublings)
+            cost.lost_ms = round_ms;
+    }
+    /* With the most sequencers that are simulated, the doubling ends at a quarter of the longest deadline. */
+    if (doublings < sequencers && delay_ms + w->block_time_ms + transfer_ms < MAX_DEADLINE_MS / 4)
         return cost;
     /* Otherwise, the block may have to wait for a backoff that is long enough. */
-    const uint64_t round_ms = cost.lost_ms;
+    cost.lost_ms = round_ms;
     cost.transfers = sequencers - 1;
     for (uint64_t backoff_ms = FIRST_BACKOFF_MS; backoff_ms < delay_ms; backoff_ms *= 2) {
         cost.transfers += sequencers - 1;

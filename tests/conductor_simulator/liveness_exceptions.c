@@ -125,7 +125,7 @@ static bool can_miss_gossip(const struct host *h, const struct host *leader)
     if (h == w->liveness.healed)
         return true;
     return (h->truth.flaws & (blind | FLAW(SLOW_BLOCKS) | FLAW(DIVERGED))) == 0 && !h->sup_page.paused &&
-           o->deaf_until_ms <= w->now_ms && w->liveness.recurring[h->index].kind == RECURS_NEVER;
+           h->clock_ms >= 0 && o->deaf_until_ms <= w->now_ms && w->liveness.recurring[h->index].kind == RECURS_NEVER;
 }
 
 /* A leader commits blocks that nobody gets. If no follower can tell, the conductors see exactly what they see beside a

@@ -88,7 +88,8 @@ void scenario_shared_slowdown(struct world *w)
     /* If the head keeps falling behind, each sequencer may try once in five minutes whether another one is faster. */
     const bool falls_behind = delay_ms / period + OPNODE_SEALING_MS > w->block_time_ms;
     expect_transfers(w, leaders, falls_behind ? truth_count_sequencers(w) * (1 + for_ms / LONGEST_BACKOFF_MS) : 0);
-    expect_stall(w, delay_ms + 2 * w->block_time_ms);
+    /* Followers that import slowly, and by replay, are a few blocks behind when it is their turn. */
+    expect_stall(w, (falls_behind ? 5 : 1) * delay_ms + 2 * w->block_time_ms);
     /* A heavy block may be under way at the end. Sealing and committing come on top of the delay. */
     uint64_t possible =
         (for_ms - delay_ms - w->block_time_ms) / later(w->block_time_ms, delay_ms / period + OPNODE_SEALING_MS);
@@ -118,8 +119,16 @@ void scenario_slow_node(struct world *w)
 
 /* ---- unpublished blocks ---- */
 
+/* A follower with a slow clock says nothing about gossip. */
+static void correct_clocks(struct world *w)
+{
+    for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        h->clock_ms = 0;
+}
+
 void scenario_failed_signer(struct world *w)
 {
+    correct_clocks(w);
     struct host *leader = expect_calm(w);
     if (truth_count_sequencers(w) < 2)
         return;
@@ -136,6 +145,7 @@ void scenario_failed_signer(struct world *w)
 
 void scenario_all_signers_fail(struct world *w)
 {
+    correct_clocks(w);
     const struct host *first = expect_calm(w);
     uint64_t leaders = begin_measuring(w), sequencers = truth_count_sequencers(w), begin_ms = w->now_ms;
     faults_hit_all(w, HOST_SIGNER_FAILS, NEVER);
@@ -145,7 +155,7 @@ void scenario_all_signers_fail(struct world *w)
         run_ms(w, 100);
     }
     /* With one follower, the fault may be that follower's, so there is no second round. */
-    run_ms(w, sequencers == 2 ? 2 * LASTING_MS : UNPUBLISHED_BACKOFF_MS - 5000);
+    run_ms(w, sequencers == 2 ? 2 * LASTING_MS : UNPUBLISHED_BACKOFF_MS / 2);
     expect_transfers(w, leaders, sequencers);
     faults_end(w, false);
     /* The followers notice the repair late, so one more attempt may begin. */

@@ -126,8 +126,10 @@ static void set_deadlines(const struct situation *s, struct assessment *a)
     const uint64_t start_ns = t->has_started ? 0 : f->timing.start_ms * MS_NS;
     const uint64_t from_ns = a->deadline_from_ns + start_ns;
     const uint64_t recovery_end_ns = max_u64(from_ns + LIMIT_RECOVERY_MS * MS_NS, t->grace_ns);
-    uint64_t doubled_deadline_ns =
-        from_ns + deadline_doubled_ms(&f->timing, first_ns / MS_NS, f->deadline.timeouts) * MS_NS;
+    /* An extra attempt tests the repair, and not the block. Several op-nodes in restart loops would otherwise keep the
+     * other voters waiting for long. */
+    const uint64_t timeouts = s->tenure->term.is_extra ? 0 : f->deadline.timeouts;
+    uint64_t doubled_deadline_ns = from_ns + deadline_doubled_ms(&f->timing, first_ns / MS_NS, timeouts) * MS_NS;
 
     const uint64_t repaired_turn_ns = max_u64(from_ns + base_ns, round_repaired_turn_ns(s->round));
     doubled_deadline_ns = min_u64(doubled_deadline_ns, repaired_turn_ns);
@@ -163,7 +165,7 @@ static bool is_rejected(const struct situation *s, const struct assessment *a)
 static bool has_lost_all_peers(const struct facts *f, const struct assessment *a)
 {
     return assessment_has(a, COND(NO_PEERS)) &&
-           f->now_ns >= f->node.no_peers_ns + limit_failover_delay_ms(&f->timing.intervals) * MS_NS;
+           f->now_ns >= f->node.no_peers_first_ns + limit_failover_delay_ms(&f->timing.intervals) * MS_NS;
 }
 
 static enum attempt_result find_first_sign(const struct facts *f, const struct assessment *a)

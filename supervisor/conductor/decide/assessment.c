@@ -34,7 +34,7 @@ static uint64_t check_clients(const struct facts *f)
     found |= COND_IF(EL_LOST_BLOCKS, op_node_fails(n, HEALTH_EL_LOST));
     found |= COND_IF(WEDGED, op_node_fails(n, HEALTH_WEDGED));
     found |= COND_IF(CHECK_FAILS, !op_node_is_healthy_except_age(n));
-    found |= COND_IF(NO_PEERS, n->no_peers_ns != 0);
+    found |= COND_IF(NO_PEERS, n->has_no_peers);
     if (op_node_fails(n, HEALTH_EL_GONE))
         found |= h->el_times_out ? COND(EL_UNRESPONSIVE) : COND(EL_EXITED);
     if (h->el_syncing == NODE_YES)

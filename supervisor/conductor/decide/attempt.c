@@ -7,10 +7,17 @@ enum attempt_result attempt_result_of(const struct attempt *t, const struct fact
     return t->round == f->round.number ? t->result : ATTEMPT_NONE;
 }
 
+enum visible_repair attempt_repair_of(const struct attempt *t)
+{
+    if (!t->is_repaired)
+        return VISIBLE_REPAIR_NONE;
+    return t->repair_backoff_ms == 0 ? VISIBLE_REPAIR_FIRST : VISIBLE_REPAIR_REPEATED;
+}
+
 static void record_failure(struct attempt *t, const struct facts *f, enum attempt_result result)
 {
     /* A repair before the node's first failed attempt may predate the outage, so it does not delay the next one. */
-    const bool was_repaired_in_vain = t->is_repaired && t->term != 0;
+    const bool was_repaired_in_vain = attempt_is_extra(t);
 
     /* A leader that returns for the backoff keeps the term of its attempt, because the earliest term decides who leads
      * while nothing is published. */

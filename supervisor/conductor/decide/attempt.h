@@ -35,10 +35,17 @@ struct attempt {
 
 /* Returns how this node's attempt in the current round has failed, or ATTEMPT_NONE. */
 enum attempt_result attempt_result_of(const struct attempt *t, const struct facts *f);
+enum visible_repair attempt_repair_of(const struct attempt *t);
 /* Returns whether this node's last attempt in this outage, in whichever round, was rejected, with no repair since. */
 static inline bool attempt_was_last_rejected(const struct attempt *t)
 {
     return t->result == ATTEMPT_REJECTED;
+}
+
+/* Returns whether only a repair gives this node its current or next attempt, because it has failed in this outage. */
+static inline bool attempt_is_extra(const struct attempt *t)
+{
+    return t->is_repaired && t->term != 0;
 }
 
 /* Records the result of a leader's attempt, and applies a repair whose backoff has ended. Call this after each

@@ -270,6 +270,10 @@ struct failover failover_decide(const struct situation *s, const struct assessme
     const bool expects_no_block = own.eligibility <= ELIGIBILITY_MAYBE && f->now_ns >= a->block_due_ns;
     if (a->rank.is_urgent || expects_no_block)
         out.kind = may_step_down(s) ? TRANSFER_OR_STEP_DOWN : TRANSFER_URGENT;
+    /* A leader whose log entries do not reach the target can go on committing slow or unpublished blocks with other
+     * voters, and every transfer fails. */
+    else if (a->result != ATTEMPT_NONE && s->tenure->term.failed_transfers > 0 && may_step_down(s))
+        out.kind = TRANSFER_OR_STEP_DOWN;
     out.wait = find_wait(s, a, &out);
     return out;
 }

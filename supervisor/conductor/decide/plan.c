@@ -47,7 +47,7 @@ static struct block_id find_replay_target(const struct facts *f, const struct as
  * seen parts of that block. */
 static bool is_block_worth_finishing(const struct options *o, const struct assessment *a)
 {
-    return a->gossip != GOSSIP_MISSING || o->boost_enabled || o->boost_next_enabled || o->relay_source[0] != '\0';
+    return a->result != ATTEMPT_UNPUBLISHED || o->boost_enabled || o->boost_next_enabled || o->relay_source[0] != '\0';
 }
 
 struct plan plan_make(const struct situation *s, const struct assessment *a)

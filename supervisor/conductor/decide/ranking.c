@@ -44,7 +44,7 @@ bool rank_is_candidate(const struct page_server *s)
 
 bool rank_awaits_attempt(const struct page_server *s)
 {
-    return s->report.attempt.is_repaired != 0 && s->report.attempt.eligibility == ELIGIBILITY_FULL &&
+    return s->report.attempt.repair != VISIBLE_REPAIR_NONE && s->report.attempt.eligibility == ELIGIBILITY_FULL &&
            rank_is_candidate(s);
 }
 
@@ -107,7 +107,7 @@ static struct attempt_report infer_attempt(const struct msg_status_report *repor
 {
     struct attempt_report attempt = {.round.number = round,
                                      .eligibility = inputs->eligibility,
-                                     .term = inputs->failures,
+                                     .term = inputs->eligibility < ELIGIBILITY_FULL ? inputs->failures : 0,
                                      .has_no_peers = (inputs->failing & HEALTH_BIT(HEALTH_PEERS)) != 0};
     if (inputs->eligibility == ELIGIBILITY_BACKOFF) {
         attempt.result = ATTEMPT_STALLED;
@@ -126,7 +126,7 @@ static void rank_attempt(struct rank *r, const struct attempt_report *attempt, c
 
     r->attempt_term = attempt->term;
     r->pace_ms = attempt->pace_ms;
-    r->is_repaired = attempt->is_repaired != 0;
+    r->is_first_repair = attempt->repair == VISIBLE_REPAIR_FIRST;
     /* A voter without peers would certainly publish nothing, so it needs no attempt to show that. */
     if (baseline->is_unpublished && attempt->has_no_peers != 0 && !attempt_is_stall(result)) {
         result = ATTEMPT_UNPUBLISHED;
@@ -251,7 +251,7 @@ unsigned rank_outranks(const struct rank *a, const struct rank *b)
         return a->eligibility > b->eligibility ? criteria | CRITERION_BIT(CRITERION_ELIGIBILITY) : 0;
     if (a->faults[CRITERION_ATTEMPT] != ATTEMPT_NONE || b->faults[CRITERION_ATTEMPT] != ATTEMPT_NONE)
         return a->eligibility > ELIGIBILITY_NONE ? criteria : 0;
-    if (a->eligibility != ELIGIBILITY_FULL || compare_faults(a, b) >= 0)
+    if (a->eligibility != ELIGIBILITY_FULL || a->attempt_term > b->attempt_term || compare_faults(a, b) >= 0)
         return 0;
     for (unsigned criterion = 0; criterion < CRITERION_COUNT; criterion++)
         if (a->faults[criterion] < b->faults[criterion])
@@ -277,13 +277,13 @@ static bool goes_first(const struct page_consensus *page, const struct candidate
          * head, the voter with the highest unsafe head must therefore lead. */
         page->head_valid ? 0 : compare(x->distance, y->distance),
         compare_attempts(x, y),
-        compare(y->is_repaired, x->is_repaired),
-        /* Voters that cannot build a block immediately take turns as leader, whatever else is wrong with them. */
-        x->eligibility > ELIGIBILITY_MAYBE ? 0 : compare(x->attempt_term, y->attempt_term),
+        compare(y->is_first_repair, x->is_first_repair),
+        /* The voters take turns whatever else is wrong with them, because a lesser fault may be a result of the stall.
+         */
+        compare(x->attempt_term, y->attempt_term),
         compare_faults(x, y),
         compare(x->clock_error > 0, y->clock_error > 0),
         compare(x->is_deriving, y->is_deriving),
-        compare(x->attempt_term, y->attempt_term),
         compare(x->failures, y->failures),
         compare(y->priority, x->priority),
         compare(x->distance, y->distance),

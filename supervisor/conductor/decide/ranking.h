@@ -11,18 +11,20 @@
  *   1. The node with the higher degree of eligibility wins, except that a failed attempt never displaces a leader
  *      which may still succeed in its own.
  *   2. If either node's attempt has failed, the better result wins. No result is the best one.
- *   3. Otherwise, between two nodes with full eligibility, the most important criterion on which they differ decides.
+ *   3. Otherwise, between two nodes with full eligibility, the most important criterion on which they differ decides,
+ *      unless the healthier node has failed more recently in this outage.
  *
  * rank_find_best() chooses the target. It considers the reachable voters that are neither paused, drained nor
  * ineligible, and sorts them by:
  *   1. the degree of eligibility;
  *   2. whether a transfer to the voter has just failed;
  *   3. the highest unsafe head, only while the cluster has no consensus head;
- *   4. the result of the attempt, and whether a repair has earned the voter one;
- *   5. the oldest failed attempt, only among voters that cannot start sequencing immediately;
- *   6. the lesser faults;
- *   7. as tie-breakers: a correct clock, derivation that has caught up, the oldest failed attempt, fewer failures as
- *      leader, --raft.priority, the distance of the unsafe head from the consensus head, and finally the name.
+ *   4. the result of its attempt in this round;
+ *   5. whether its first repair in this outage has earned it an attempt;
+ *   6. the oldest failed attempt in this outage, where none is the oldest;
+ *   7. the lesser faults;
+ *   8. as tie-breakers: a correct clock, derivation that has caught up, fewer failures as leader, --raft.priority, the
+ *      distance of the unsafe head from the consensus head, and finally the name.
  *
  * Ranks are only ever compared with each other, so a lesser fault that all nodes share changes nothing. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_RANKING_H
@@ -57,9 +59,9 @@ struct rank {
     enum eligibility without_hold_down; /* What `eligibility` will be when the round has ended. */
     uint64_t faults[CRITERION_COUNT];   /* The severity of the node's fault on each criterion, or 0 for no fault. */
     enum divergence divergence;
-    uint64_t attempt_term, pace_ms; /* These order equal results. See struct attempt_report. */
+    uint64_t attempt_term, pace_ms; /* See struct attempt_report. */
     /* The remaining fields break ties between transfer targets, but never justify a transfer. */
-    bool is_repaired;
+    bool is_first_repair;
     bool is_deriving; /* op-node is rereading L1 after a restart. It follows the head but cannot build yet. */
     /* The distance of the node's clock from the members' median clock, divided by LIMIT_FUTURE_MS and rounded down. The
      * node's time comes from its status report, so even a correct clock seems behind by the report's age. That age is

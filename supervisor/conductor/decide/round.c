@@ -116,6 +116,7 @@ static void observe(struct round *r, const struct survey *survey, const struct f
     else if (r->attempt_ns == 0)
         r->waited_ns += f->now_ns - r->updated_ns;
     r->updated_ns = f->now_ns;
+    r->has_unpublished = (survey->results & result_bit(ATTEMPT_UNPUBLISHED)) != 0;
     r->is_under_way = survey->results != 0;
     track_since(&r->attempt_ns, survey->leader != NULL && survey->leader_result == ATTEMPT_NONE, f->now_ns);
     track_since(&r->repaired_ns, survey->has_repaired_voter, f->now_ns);

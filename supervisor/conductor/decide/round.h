@@ -23,11 +23,12 @@
 
 /* This node's observations of the current round. */
 struct round {
-    uint64_t number;     /* The round that `waited_ns` belongs to. */
-    uint64_t waited_ns;  /* How much of the backoff has passed. */
-    uint64_t updated_ns; /* When round_update() was last called. */
-    uint64_t steady_ns;  /* The value of progress.steady_ns at that call. */
-    bool is_under_way;   /* A voter's attempt has failed in this round. */
+    uint64_t number;      /* The round that `waited_ns` belongs to. */
+    uint64_t waited_ns;   /* How much of the backoff has passed. */
+    uint64_t updated_ns;  /* When round_update() was last called. */
+    uint64_t steady_ns;   /* The value of progress.steady_ns at that call. */
+    bool has_unpublished; /* An attempt in this round has published nothing. */
+    bool is_under_way;    /* A voter's attempt has failed in this round. */
     /* Since when the leader has been making an attempt, or 0 if its attempt has failed or there is no leader. */
     uint64_t attempt_ns;
     /* Since when another voter has been ready for an attempt that a repair has earned it, or 0 if none is. */

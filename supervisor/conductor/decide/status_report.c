@@ -1,6 +1,7 @@
 #include "supervisor/conductor/decide/status_report.h"
 
 #include "supervisor/conductor/decide/attempt.h"
+#include "supervisor/conductor/decide/round.h"
 #include "supervisor/conductor/decide/tenure.h"
 
 /* An op-node counts as current if it is at most this many blocks behind the consensus head, because those may be in
@@ -23,9 +24,10 @@ static void fill_rank_inputs(const struct situation *s, const struct assessment 
         .pace_ms = s->attempt->pace_ms,
         .result = attempt_result_of(s->attempt, f),
         .eligibility = a->without_hold_down,
-        .is_repaired = s->attempt->is_repaired,
+        .repair = attempt_repair_of(s->attempt),
         .first_sign = a->first_sign,
-        .has_missed_block = s->sequencer.has_missed_block,
+        /* An op-node that has just restarted misses blocks until it has found its peers, which shows no outage. */
+        .has_missed_block = s->sequencer.has_missed_block && (!s->attempt->is_repaired || s->round->is_under_way),
         .has_no_peers = assessment_has(a, COND(NO_PEERS)),
     };
     r->safe_head = f->node.health.safe_head;
@@ -87,6 +89,19 @@ static void list_sequencers(const struct facts *f, struct msg_status_report *r)
     }
 }
 
+/* Once every voter has published nothing, a leader reports that until its own blocks arrive. Otherwise the alert would
+ * end with each attempt, because the followers need a few blocks to assess a new leader. */
+static enum gossip_state find_reported_gossip(const struct situation *s, const struct assessment *a)
+{
+    const struct facts *f = s->facts;
+    const bool have_all_tried =
+        f->round.last_backoff_ms != 0 || attempt_result_of(s->attempt, f) == ATTEMPT_UNPUBLISHED;
+
+    if (cluster_is_led_here(&f->cluster) && a->gossip == GOSSIP_UNKNOWN && s->round->has_unpublished && have_all_tried)
+        return GOSSIP_MISSING;
+    return a->gossip;
+}
+
 void status_report_fill_ranking(const struct situation *s, const struct assessment *a, struct msg_status_report *r)
 {
     const struct facts *f = s->facts;
@@ -96,7 +111,7 @@ void status_report_fill_ranking(const struct situation *s, const struct assessme
     struct rank best;
     r->failover = (struct failover_report){
         .deadline = f->deadline,
-        .gossip = a->gossip,
+        .gossip = find_reported_gossip(s, a),
         .gossip_term = f->cluster.last.term,
         .suspected_term = f->now_ns < s->attempt->suspicion.until_ns ? s->attempt->suspicion.term : 0,
         .empty_blocks = f->node.health.empty_blocks};

@@ -4,6 +4,8 @@
 
 #include <string.h>
 
+#define REPORT_AGAIN_MS 60000
+
 /* Returns the time after which the gap is a stall. After a halt, the sequencer first has to be started, which is part
  * of the planned work. */
 static int64_t find_due_ms(const struct gap *gap, const struct stall_input *in)
@@ -19,6 +21,13 @@ static bool is_stall_at(const struct gap *gap, const struct stall_input *in, int
 bool stall_is_ongoing(const struct stall *s, const struct stall_input *in)
 {
     return is_stall_at(&s->gap, in, in->now_ms);
+}
+
+/* On a slow chain, every block ends a stall, and their events would push everything else out of the history. */
+static bool is_repetition(const struct stall *s, const struct stall_input *in, int64_t length_ms)
+{
+    return in->term == s->reported_term && in->now_ms < s->reported_at_ms + REPORT_AGAIN_MS &&
+           length_ms <= 2 * s->reported_length_ms;
 }
 
 static struct stall_result make_result(enum stall_news news, const struct gap *gap, int64_t at_ms)
@@ -100,6 +109,7 @@ void stall_merge(struct stall *s, const struct stall_input *in, const struct gap
 static struct stall_result follow_head(struct stall *s, const struct stall_input *in)
 {
     const struct gap before = s->gap;
+    const bool was_announced = s->is_announced;
     const bool is_own = in->commits > s->commits || (in->is_leader && s->ready_term == in->term);
     /* A restarted consensus worker passes through old heads while it applies its log. */
     const bool has_applied_log =
@@ -129,6 +139,11 @@ static struct stall_result follow_head(struct stall *s, const struct stall_input
     const int64_t ended_ms = in->head.number > before.head.number + 1 ? s->updated_ms : in->head_changed_ms;
     if (!is_own || !is_stall_at(&before, in, ended_ms))
         return (struct stall_result){0};
+    if (!was_announced && is_repetition(s, in, ended_ms - before.since_ms))
+        return make_result(STALL_REPEATED, &before, ended_ms);
+    s->reported_length_ms = ended_ms - before.since_ms;
+    s->reported_at_ms = in->now_ms;
+    s->reported_term = in->term;
     return make_result(STALL_ENDED_BY_BLOCK, &before, ended_ms);
 }
 
@@ -163,7 +178,7 @@ static struct stall_result follow_gap(struct stall *s, const struct stall_input 
      * enough to tell whether a quorum is reachable. */
     const bool is_lasting = is_stall_at(&s->gap, in, in->now_ms - (int64_t)LIMIT_UNREACHABLE_MS);
     const bool may_report = in->is_leader || !in->knows_leader;
-    if (s->is_announced || !is_lasting || !may_report)
+    if (s->is_announced || !is_lasting || !may_report || is_repetition(s, in, in->now_ms - s->gap.since_ms))
         return (struct stall_result){0};
     s->is_announced = true;
     return make_result(STALL_CONTINUES, &s->gap, in->now_ms);

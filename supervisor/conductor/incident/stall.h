@@ -30,6 +30,9 @@ struct stall {
     bool is_announced;     /* STALL_CONTINUES was returned for this head. */
     uint64_t block_term;   /* The term of the leader that built the last block. */
     int64_t leaderless_ms; /* The last time at which no leader was known. */
+    /* The last stall that was returned with STALL_ENDED_BY_BLOCK. */
+    int64_t reported_length_ms, reported_at_ms;
+    uint64_t reported_term;
     /* The previous input. */
     int64_t updated_ms;
     uint64_t commits, ready_term;
@@ -57,6 +60,7 @@ enum stall_news {
     STALL_NO_NEWS,
     STALL_CONTINUES,      /* A stall has lasted long enough to be reported before its end. */
     STALL_ENDED_BY_BLOCK, /* This node has committed or adopted a block. */
+    STALL_REPEATED,       /* The same, but the stall is like one that was just reported, so it is only counted. */
     STALL_ENDED_BY_HALT,
 };
 

@@ -59,10 +59,13 @@ static void store_full_check(struct op_node *n, uint64_t now_ns)
     n->is_checked = true;
     n->failing = h->healthy != 0 ? 0 : h->failing | HEALTH_BIT(h->reason);
     n->checked_ns = now_ns;
-    if (!op_node_fails(n, HEALTH_PEERS) || h->peer_count > 0)
-        n->no_peers_ns = 0;
-    else if (n->no_peers_ns == 0)
-        n->no_peers_ns = now_ns;
+    const bool had_no_peers = n->has_no_peers;
+    n->has_no_peers = op_node_fails(n, HEALTH_PEERS) && h->peer_count == 0;
+    if (!n->has_no_peers)
+        return;
+    if (!had_no_peers && (n->no_peers_last_ns == 0 || now_ns > n->no_peers_last_ns + LIMIT_RECOVERY_MS * MS_NS))
+        n->no_peers_first_ns = now_ns;
+    n->no_peers_last_ns = now_ns;
 }
 
 /* Returns whether the head `current` is lower than `previous`, or is another block at the same height, and stores
@@ -142,8 +145,10 @@ struct op_node_changes op_node_on_health(struct op_node *n, const struct msg_hea
         n->health.reason = HEALTH_UNKNOWN;
     changes.has_full_check = h->is_full_check && !(is_clock_suspect && h->reason == HEALTH_UNSAFE_LAG);
     uint32_t failed = n->failing & ~HEALTH_BITS_OF_PROGRESS;
+    const bool had_no_peers = n->has_no_peers;
     if (changes.has_full_check)
         store_full_check(n, now_ns);
+    changes.has_peers_again = had_no_peers && !n->has_no_peers;
     changes.has_recovered = (failed & ~n->failing) != 0 || has_l1_again;
     compare_heads(n, head, now_ns, &changes);
     return changes;

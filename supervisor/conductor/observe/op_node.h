@@ -50,7 +50,9 @@ struct op_node {
     bool is_checked;  /* The current op-node process has had a full check. */
     uint32_t failing; /* The HEALTH_BIT()s of the checks that failed. */
     uint64_t checked_ns;
-    uint64_t no_peers_ns; /* Since when op-node has failed its peer check without a single peer, or 0. */
+    bool has_no_peers; /* op-node fails its peer check, and has not a single peer. */
+    /* When that was first and last so. A short time with peers in between does not count as an end. */
+    uint64_t no_peers_first_ns, no_peers_last_ns;
     /* The previous heads of op-node and its execution client, for detecting rewinds. */
     struct block_id last_head, last_el_head;
     bool was_unreachable;
@@ -70,7 +72,8 @@ struct op_node_changes {
     /* op-node's L1 head has jumped ahead after an outage, or a failed health check passes again. Checks that fail
      * whenever the chain stalls (HEALTH_BITS_OF_PROGRESS) do not count. */
     bool has_recovered;
-    bool may_be_new; /* An unmanaged op-node answers again after an outage, so it may have been restarted. */
+    bool has_peers_again; /* op-node had no peer at all, and has one now. */
+    bool may_be_new;      /* An unmanaged op-node answers again after an outage, so it may have been restarted. */
     bool has_rewound, el_has_rewound;
     bool has_abandoned_blocks; /* op-node has rewound although its execution client had lost no blocks. */
 };

@@ -3,6 +3,12 @@
 #include "shared/base/min_max.h"
 #include "shared/base/time_limits.h"
 
+static void restart_pace(struct progress *p, uint64_t number)
+{
+    p->pace_number = number;
+    p->pace_ns = p->block_ns;
+}
+
 void progress_on_page(struct progress *p, const struct page_consensus *page, uint64_t late_ns, uint64_t now_ns)
 {
     if (page->commits_failed_total > p->failed_commits)
@@ -17,7 +23,7 @@ void progress_on_page(struct progress *p, const struct page_consensus *page, uin
     /* A leader is assessed only by its own blocks. */
     if (page->term != p->term) {
         p->term = page->term;
-        p->age_s = p->best_timestamp_s = 0;
+        p->age_s = p->best_timestamp_s = p->pace_number = 0;
         p->slow_blocks = p->on_time_blocks = 0;
     }
     if (!page->head_valid || block_id_equal(&p->head, &page->head))
@@ -39,6 +45,8 @@ void progress_on_page(struct progress *p, const struct page_consensus *page, uin
             p->slow_blocks = 0;
         p->interval_ns = min_u64(p->moved_ns - p->block_ns, late_ns);
         p->block_ns = p->moved_ns;
+        if (p->pace_number == 0)
+            restart_pace(p, page->head.number);
         if (p->on_time_blocks < LIMIT_BLOCKS_IN_A_ROW)
             p->on_time_blocks++;
     }
@@ -55,11 +63,9 @@ void progress_on_age(struct progress *p, uint64_t age_s, uint64_t now_ns)
      * rewind, a higher age is stored too, and catching up is measured from there. */
     if (p->age_s != 0 && age_s >= p->age_s && p->on_time_blocks > 1)
         return;
-    /* A series of slow blocks counts as a whole, although each of them raises the stored age. */
-    if (p->age_s == 0 || age_s < p->age_s) {
-        p->pace_number = p->head.number;
-        p->pace_ns = p->block_ns;
-    }
+    /* The pace covers the blocks since the first of this term, or since the chain was last timely or catching up. */
+    if (age_s < p->age_s || (age_s == 0 && p->on_time_blocks == LIMIT_BLOCKS_IN_A_ROW && p->slow_blocks == 0))
+        restart_pace(p, p->head.number);
     p->age_s = age_s;
     p->age_set_ns = now_ns;
 }
@@ -91,7 +97,8 @@ bool progress_falls_behind(const struct progress *p, uint64_t now_ns)
 
 bool progress_has_lost_time(const struct progress *p, uint64_t block_time_ns)
 {
-    return p->age_s != 0 && (p->slow_blocks > 0 || (p->on_time_blocks > 1 && p->interval_ns >= block_time_ns));
+    return p->age_s != 0 &&
+           (p->slow_blocks > 0 || (p->on_time_blocks > 1 && p->interval_ns > block_time_ns + block_time_ns / 8));
 }
 
 uint64_t progress_pace_ms(const struct progress *p)

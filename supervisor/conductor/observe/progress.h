@@ -49,7 +49,7 @@ uint64_t progress_note_timestamp(struct progress *p, uint64_t timestamp, uint64_
 void progress_on_time(struct progress *p, uint64_t block_time_ns, uint64_t now_ns);
 /* Returns whether this leader's head is stale and is not catching up. */
 bool progress_falls_behind(const struct progress *p, uint64_t now_ns);
-/* Returns whether this leader's head is stale, and its last block has not reduced the lag. */
+/* Returns whether this leader's head is stale, and its last block has clearly increased the lag. */
 bool progress_has_lost_time(const struct progress *p, uint64_t block_time_ns);
 /* Returns the average time between blocks since the chain began to fall behind. */
 uint64_t progress_pace_ms(const struct progress *p);

@@ -38,9 +38,9 @@ uint64_t deadline_first_ms(const struct deadline_state *d, const struct deadline
 
 uint64_t deadline_doubled_ms(const struct deadline_settings *s, uint64_t first_ms, uint64_t timeouts)
 {
-    /* With more than three sequencers, the further attempts of a round share what two of them could take. Otherwise a
-     * leader that misses one deadline by a moment would wait minutes for its next attempt behind four broken voters. */
-    const uint64_t cap_ms = 2 * s->max_ms / max_u64(s->other_sequencers, 2);
+    /* With more than three sequencers, the further attempts of a round share a fixed time. Otherwise a leader that
+     * misses one deadline by a moment would wait minutes for its next attempt behind four broken voters. */
+    const uint64_t cap_ms = s->other_sequencers > 2 ? (s->max_ms + s->max_ms / 2) / s->other_sequencers : s->max_ms;
     return max_u64(first_ms, min_u64(first_ms << timeouts, cap_ms));
 }
 

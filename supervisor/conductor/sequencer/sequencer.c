@@ -82,6 +82,9 @@ void sequencer_on_node(struct sequencer *q, const struct op_node_changes *change
 {
     if (q->facts->node.sequencer <= SEQUENCER_IDLE || changes->may_be_new)
         permit_on_event(q, PERMIT_ENDED, "");
+    /* The blocks that op-node missed without a peer say nothing about the leader. */
+    if (changes->has_peers_again)
+        gossip_reset(&q->gossip, &q->facts->cluster);
     if (changes->has_rewound)
         permit_on_event(q, PERMIT_NODE_REWOUND, "op-node rewound its unsafe head");
     if (changes->el_has_rewound)

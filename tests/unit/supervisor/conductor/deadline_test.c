@@ -69,7 +69,7 @@ static void the_doubling_ends_at_the_flag_or_at_a_share_of_it(void **state)
     assert_int_equal(deadline_doubled_ms(&s, 2300, 3), 18400);
     assert_int_equal(deadline_doubled_ms(&s, 2300, 4), 30000);
     s.other_sequencers = 4;
-    assert_int_equal(deadline_doubled_ms(&s, 2300, 3), 15000);
+    assert_int_equal(deadline_doubled_ms(&s, 2300, 3), 11250);
     assert_int_equal(deadline_doubled_ms(&s, 20000, 3), 20000);
 }
 

@@ -83,7 +83,7 @@ static void test_the_pace_covers_the_blocks_since_the_chain_fell_behind(void **s
         progress_on_page(&p, &page, LATE, commits_s[i] * S);
         progress_on_age(&p, i > 0 ? 10 + commits_s[i] - i : 0, commits_s[i] * S);
     }
-    assert_int_equal(progress_pace_ms(&p), 3000);
+    assert_int_equal(progress_pace_ms(&p), 2500);
 }
 
 static void test_lost_time_needs_no_wall_clock(void **state)

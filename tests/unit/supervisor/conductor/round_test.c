@@ -92,6 +92,17 @@ static void the_last_voter_leads_for_the_backoff_and_the_oldest_attempt_goes_nex
     assert_int_equal(f->page.progress_deadline_ms, LATE_MS);
 }
 
+static void a_lesser_fault_does_not_cost_a_voter_its_turn(void **state)
+{
+    (void)state;
+    report_attempt(B, ATTEMPT_NONE, 2);
+    report_attempt(C, ATTEMPT_NONE, 1);
+    report_of(B)->attempt.repair = VISIBLE_REPAIR_REPEATED;
+    report_of(C)->rank_inputs.failing = HEALTH_BIT(HEALTH_BOOST_UNHEALTHY);
+    (void)ms_until_transfer(0);
+    expect_target("c");
+}
+
 static void the_backoff_doubles_up_to_five_minutes(void **state)
 {
     static const uint64_t backoffs_s[] = {5, 10, 20, 40, 80, 160, 300, 300};
@@ -116,7 +127,7 @@ static void a_repaired_voter_does_not_wait_for_a_long_deadline(void **state)
     report_of(B)->failover.deadline = (struct deadline_state){.head = fake_block(16), .timeouts = 5};
     stay(10000, 16, NODE_YES);
     assert_int_equal(f->page.progress_deadline_ms, 30000);
-    report_of(C)->attempt.is_repaired = 1;
+    report_of(C)->attempt.repair = VISIBLE_REPAIR_FIRST;
     assert_in_range(ms_until_transfer(0), 6000, 6500);
     expect_target("c");
 }
@@ -128,14 +139,16 @@ static void a_failed_transfer_does_not_hide_the_only_untried_voter(void **state)
     f->opts.min_deadline_ms = 10000;
     f->more.failing = report_of(A)->rank_inputs.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
     report_of(C)->attempt.pace_ms = 3000;
-    (void)ms_until_transfer(3000);
+    (void)ms_until_transfer(2500);
     end_block();
     fake_transfer_result(f, stop_for_transfer().request_id, OC_EDEADLINE);
     fake_export_result(f, fake_take(f, MSG_EXPORT).request_id, 0);
     const struct fake_sent start = expect_command(NODE_CMD_TAKEOVER);
     fake_node_result(f, &start, NODE_OK, NODE_YES);
-    assert_in_range(ms_until_transfer(3000), 3000, 9000);
-    expect_target("b");
+    assert_in_range(ms_until_transfer(2500), 2500, 7500);
+    const struct fake_sent again = stop_for_transfer();
+    assert_string_equal(again.body.transfer.target_id, "b");
+    assert_true(again.body.transfer.steps_down);
 }
 
 static void a_restarted_conductor_learns_that_it_has_had_its_turn(void **state)
@@ -145,9 +158,9 @@ static void a_restarted_conductor_learns_that_it_has_had_its_turn(void **state)
     report_of(B)->attempt.round = (struct round_id){f->record.attempt.round.number + 1, 40000, 1U << A};
     stay(79000, 16, NODE_NO);
     assert_int_equal(f->record.reason, READY_HELD_DOWN);
-    assert_false(f->record.attempt.is_repaired);
+    assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_NONE);
     stay(2000, 16, NODE_NO);
-    assert_true(f->record.attempt.is_repaired);
+    assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_REPEATED);
 }
 
 static void until_then_it_is_no_target(void **state)
@@ -231,7 +244,7 @@ static void a_repaired_voter_does_not_wait_for_five_missed_blocks(void **state)
     report_of(B)->attempt.has_missed_block = 1;
     build_blocks(20, 1000);
     assert_false(is_transferring());
-    report_of(C)->attempt.is_repaired = 1;
+    report_of(C)->attempt.repair = VISIBLE_REPAIR_FIRST;
     assert_in_range(ms_until_transfer(1000), 6000, 8000);
     expect_target("c");
 }
@@ -246,6 +259,18 @@ static void five_blocks_do_not_help_until_one_is_received(void **state)
     report_gossip(A, GOSSIP_RECEIVED);
     build_blocks(1, 1000);
     assert_int_equal(f->record.attempt.round.number, number + 1);
+}
+
+static void the_alert_lasts_through_the_attempts_of_later_rounds(void **state)
+{
+    (void)state;
+    report_attempt(B, ATTEMPT_UNPUBLISHED, 2);
+    build_blocks(1, 1000);
+    assert_int_equal(f->record.failover.gossip, GOSSIP_UNKNOWN);
+    report_of(B)->attempt.round.number++;
+    report_of(B)->attempt.round.last_backoff_ms = 30000;
+    build_blocks(1, 1000);
+    assert_int_equal(f->record.failover.gossip, GOSSIP_MISSING);
 }
 
 static void one_follower_gets_one_trial_until_it_is_repaired(void **state)
@@ -280,6 +305,18 @@ static void a_leader_without_peers_has_failed_unless_all_have_none(void **state)
     report_of(C)->attempt.has_no_peers = 0;
     assert_int_equal(ms_until_transfer(1000), 1000);
     expect_target("c");
+}
+
+static void so_has_one_that_keeps_losing_them(void **state)
+{
+    (void)state;
+    f->more.peer_count = 0;
+    for (unsigned i = 0; i < 4; i++) {
+        assert_false(is_transferring());
+        f->more.failing = i % 3 == 0 ? HEALTH_BIT(HEALTH_PEERS) : 0;
+        build_blocks(1, 1000);
+    }
+    assert_int_equal(f->page.wait_reason, WAIT_TRANSFER);
 }
 
 static void followers_with_too_few_peers_still_count(void **state)
@@ -342,6 +379,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TR(the_voter_that_has_not_tried_goes_next),
         TR(the_last_voter_leads_for_the_backoff_and_the_oldest_attempt_goes_next),
+        TR(a_lesser_fault_does_not_cost_a_voter_its_turn),
         TR(the_backoff_doubles_up_to_five_minutes),
         TR(a_repaired_voter_does_not_wait_for_a_long_deadline),
         TR(a_failed_transfer_does_not_hide_the_only_untried_voter),
@@ -354,9 +392,11 @@ int main(void)
         TR(the_first_leader_stays_for_30_s),
         TR(a_repaired_voter_does_not_wait_for_five_missed_blocks),
         TR(five_blocks_do_not_help_until_one_is_received),
+        TR(the_alert_lasts_through_the_attempts_of_later_rounds),
         TR(one_follower_gets_one_trial_until_it_is_repaired),
         TR(a_voter_without_peers_is_never_tried),
         TR(a_leader_without_peers_has_failed_unless_all_have_none),
+        TR(so_has_one_that_keeps_losing_them),
         TR(followers_with_too_few_peers_still_count),
         TR(the_fastest_voter_leads),
         TR(a_leader_that_is_about_as_fast_stays_for_five_minutes),

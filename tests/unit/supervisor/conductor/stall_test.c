@@ -247,6 +247,24 @@ static void a_new_cluster_waits_for_its_operator(void **state)
     assert_int_equal(counts[STALL_ENDED_BY_BLOCK] + counts[STALL_CONTINUES], 0);
 }
 
+static void a_slow_chain_is_reported_once_a_minute(void **state)
+{
+    (void)state;
+    win(in.head.number);
+    commit();
+    for (unsigned i = 0; i < 14; i++) {
+        run_ms(5000);
+        commit();
+    }
+    assert_int_equal(counts[STALL_ENDED_BY_BLOCK], 2);
+    assert_int_equal(counts[STALL_REPEATED], 12);
+    assert_in_range(counts[STALL_CONTINUES], 1, 2);
+    run_ms(11000);
+    assert_int_equal(last.news, STALL_CONTINUES);
+    commit();
+    assert_int_equal(last.news, STALL_ENDED_BY_BLOCK);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -262,6 +280,7 @@ int main(void)
         cmocka_unit_test_setup(a_halt_ends_a_stall_and_is_none, follow),
         cmocka_unit_test_setup(the_beginning_of_a_halt_by_pausing_is_no_stall, follow),
         cmocka_unit_test_setup(a_new_cluster_waits_for_its_operator, start),
+        cmocka_unit_test_setup(a_slow_chain_is_reported_once_a_minute, start),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
