@@ -13,6 +13,7 @@ enum attempt_result {
     ATTEMPT_UNPUBLISHED, /* It committed blocks, but no follower received them over P2P. */
     ATTEMPT_STALLED,     /* It committed no block in time. It may have been building a very slow one. */
     ATTEMPT_REJECTED,    /* op-node rejected its starts, or consensus rejected its blocks. */
+    ATTEMPT_EXITED,      /* One of its processes exited during the attempt. */
     ATTEMPT_RESULT_COUNT
 };
 
@@ -58,7 +59,7 @@ static inline enum attempt_result attempt_report_result(const struct attempt_rep
     return r->round.number == round && r->result < ATTEMPT_RESULT_COUNT ? (enum attempt_result)r->result : ATTEMPT_NONE;
 }
 
-/* Returns whether the attempt committed no block. Such a result puts the node in hold-down. */
+/* Returns whether the attempt ended without a block. Such a result puts the node in hold-down. */
 static inline bool attempt_is_stall(enum attempt_result result)
 {
     return result >= ATTEMPT_STALLED;

@@ -118,6 +118,8 @@ static bool update_round(struct conductor *c)
     const enum attempt_result before = attempt_result_of(&c->attempt, f);
 
     attempt_update(&c->attempt, f, &c->assessment);
+    if (cluster_is_led_here(&f->cluster) && c->round.is_under_way && attempt_note_leading(&c->attempt))
+        f->round.repaired_leaders |= cluster_own_bit(&f->cluster);
     const struct round_step step = round_update(&c->round, f, attempt_result_of(&c->attempt, f));
     if (step.outcome == ROUND_HELPED) {
         attempt_note_helped(&c->attempt);

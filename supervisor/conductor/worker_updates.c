@@ -12,18 +12,21 @@ static void change_leadership(struct conductor *c, bool is_won)
     sequencer_on_leadership(&c->sequencer, is_won);
 }
 
-/* Returns whether this leader's attempt has failed although it has not missed a deadline. That happens if its op-node
- * exits after each start, or if it loses its quorum with the first large block. Without a result, such a node would get
- * one attempt after another. */
-static bool has_abandoned_attempt(const struct conductor *c)
+/* Returns how this leader's attempt has failed if it ends before any deadline, or ATTEMPT_NONE. That happens if op-node
+ * exits after each start, or if the leader loses its quorum with the first large block. Without a result, such a node
+ * would get one attempt after another. */
+static enum attempt_result find_early_end(const struct conductor *c)
 {
-    const struct facts *f = &c->facts;
+    const struct assessment *a = &c->assessment;
     const bool has_started = c->tenure.term.has_started;
-    if (assessment_is_exempt(&c->assessment) || assessment_has(&c->assessment, COND(MANUAL)))
-        return false;
-    if (c->assessment.health.eligibility == ELIGIBILITY_NONE)
-        return has_started || sequencer_summarize(&c->sequencer).has_tried_start;
-    return c->round.is_under_way && has_started && f->progress.own_commit_ns <= c->tenure.term.began_ns;
+
+    if (assessment_is_exempt(a) || assessment_has(a, COND(MANUAL)))
+        return ATTEMPT_NONE;
+    if (a->health.eligibility == ELIGIBILITY_NONE &&
+        (has_started || sequencer_summarize(&c->sequencer).has_tried_start))
+        return attempt_is_stall(a->result) ? a->result : ATTEMPT_EXITED;
+    const bool has_committed = c->facts.progress.own_commit_ns > c->tenure.term.began_ns;
+    return c->round.is_under_way && has_started && !has_committed ? ATTEMPT_STALLED : ATTEMPT_NONE;
 }
 
 static void end_term(struct conductor *c)
@@ -33,8 +36,7 @@ static void end_term(struct conductor *c)
      */
     if (c->tenure.term.round == f->round.number)
         deadline_merge(&f->deadline, &f->timing, &c->tenure.term.if_replaced);
-    if (has_abandoned_attempt(c))
-        attempt_note_abandoned(&c->attempt, f);
+    attempt_note_abandoned(&c->attempt, f, find_early_end(c));
     tenure_end(&c->tenure, f->now_ns);
 }
 
@@ -49,8 +51,6 @@ void conductor_apply_leadership(struct conductor *c, struct leadership_change ch
         if (f->cluster.had_lost_leader)
             c->status.failovers_total++;
         f->gossip = (struct gossip_verdict){0};
-        if (c->round.is_under_way && attempt_begin_after_repair(&c->attempt))
-            f->round.repaired_leaders |= cluster_own_bit(&f->cluster);
         tenure_begin(&c->tenure, f->now_ns);
         c->tenure.term.is_extra = attempt_is_extra(&c->attempt);
         if (f->cluster.last.is_operator_choice != 0) {

@@ -117,6 +117,20 @@ static uint64_t find_from_ns(const struct situation *s, const struct assessment 
     return from_ns;
 }
 
+static uint64_t count_doublings(const struct situation *s)
+{
+    /* An extra attempt tests the repair, and not the block. Several op-nodes in restart loops would otherwise keep the
+     * other voters waiting for long. */
+    if (s->tenure->term.is_extra)
+        return 0;
+    /* A leader that publishes nothing still commits, so the next voter never gets a doubled deadline. If that voter's
+     * first block is slow, it would fail in every round, although waiting for it costs users nothing. */
+    if (s->round->has_unpublished && s->facts->round.last_backoff_ms != 0 &&
+        s->facts->progress.own_commit_ns < s->tenure->term.began_ns)
+        return DEADLINE_TIMEOUTS_MAX;
+    return s->facts->deadline.timeouts;
+}
+
 static void set_deadlines(const struct situation *s, struct assessment *a)
 {
     const struct facts *f = s->facts;
@@ -126,9 +140,7 @@ static void set_deadlines(const struct situation *s, struct assessment *a)
     const uint64_t start_ns = t->has_started ? 0 : f->timing.start_ms * MS_NS;
     const uint64_t from_ns = a->deadline_from_ns + start_ns;
     const uint64_t recovery_end_ns = max_u64(from_ns + LIMIT_RECOVERY_MS * MS_NS, t->grace_ns);
-    /* An extra attempt tests the repair, and not the block. Several op-nodes in restart loops would otherwise keep the
-     * other voters waiting for long. */
-    const uint64_t timeouts = s->tenure->term.is_extra ? 0 : f->deadline.timeouts;
+    const uint64_t timeouts = count_doublings(s);
     uint64_t doubled_deadline_ns = from_ns + deadline_doubled_ms(&f->timing, first_ns / MS_NS, timeouts) * MS_NS;
 
     const uint64_t repaired_turn_ns = max_u64(from_ns + base_ns, round_repaired_turn_ns(s->round));

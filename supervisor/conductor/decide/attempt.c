@@ -56,7 +56,7 @@ static void recall_after_restart(struct attempt *t, const struct facts *f)
 {
     const uint64_t backoff_ms = round_next_backoff_ms(f->round.last_backoff_ms, ATTEMPT_STALLED);
     *t = (struct attempt){.round = f->round.number,
-                          .result = ATTEMPT_STALLED,
+                          .result = ATTEMPT_EXITED,
                           .term = f->cluster.last.term,
                           .health = ELIGIBILITY_FULL,
                           .has_led_after_repair = true,
@@ -67,8 +67,6 @@ static void recall_after_restart(struct attempt *t, const struct facts *f)
 
 static void update_as_follower(struct attempt *t, const struct facts *f, const struct assessment *a)
 {
-    if (!t->has_led_after_repair && (f->round.repaired_leaders & cluster_own_bit(&f->cluster)) != 0)
-        recall_after_restart(t, f);
     /* A node that failed while it was resetting or catching up is repaired once it has finished. */
     if (attempt_is_stall(attempt_result_of(t, f)) && a->health.eligibility > t->health)
         t->has_pending_repair = true;
@@ -80,6 +78,9 @@ void attempt_update(struct attempt *t, const struct facts *f, const struct asses
 {
     const bool leads = cluster_is_led_here(&f->cluster);
 
+    if (f->round.repaired_leaders != 0 && !t->has_led_after_repair &&
+        (f->round.repaired_leaders & cluster_own_bit(&f->cluster)) != 0)
+        recall_after_restart(t, f);
     /* A leader's own repair counts only once it has given up leadership. It may come just before the deadline, and the
      * rest of the current attempt would then be too short to show whether it has helped. */
     if (leads)
@@ -95,17 +96,17 @@ void attempt_update(struct attempt *t, const struct facts *f, const struct asses
     }
 }
 
-bool attempt_begin_after_repair(struct attempt *t)
+bool attempt_note_leading(struct attempt *t)
 {
     if (t->is_repaired)
         t->has_led_after_repair = true;
     return t->is_repaired;
 }
 
-void attempt_note_abandoned(struct attempt *t, const struct facts *f)
+void attempt_note_abandoned(struct attempt *t, const struct facts *f, enum attempt_result result)
 {
-    if (!attempt_is_stall(attempt_result_of(t, f)))
-        record_failure(t, f, ATTEMPT_STALLED);
+    if (attempt_result_of(t, f) < result)
+        record_failure(t, f, result);
 }
 
 void attempt_note_repair(struct attempt *t)

@@ -51,10 +51,10 @@ static inline bool attempt_is_extra(const struct attempt *t)
 /* Records the result of a leader's attempt, and applies a repair whose backoff has ended. Call this after each
  * assess(). */
 void attempt_update(struct attempt *t, const struct facts *f, const struct assessment *a);
-/* Notes that this node has won leadership during a round. Returns whether a repair has earned it this attempt. */
-bool attempt_begin_after_repair(struct attempt *t);
+/* Notes that this node leads during a round. Returns whether a repair has earned it this attempt. */
+bool attempt_note_leading(struct attempt *t);
 /* Notes that this node lost leadership before its attempt could help or miss a deadline. */
-void attempt_note_abandoned(struct attempt *t, const struct facts *f);
+void attempt_note_abandoned(struct attempt *t, const struct facts *f, enum attempt_result result);
 /* Notes that op-node has restarted, or that a failing health check passes again. */
 void attempt_note_repair(struct attempt *t);
 /* Notes that an operator may have repaired this node in a way that no health check shows. No backoff applies. */

@@ -264,6 +264,10 @@ struct failover failover_decide(const struct situation *s, const struct assessme
     if (is_under_operator_control(f, a))
         return (struct failover){0};
     out.outranked = rank_outranks(&best, &own);
+    /* A voter that was chosen for an attempt makes it, even if another one is healthier. Its builder, for example, may
+     * be unhealthy only because of the stall. */
+    if (s->round->is_under_way && !s->tenure->term.has_started)
+        out.outranked &= CRITERION_BIT(CRITERION_ELIGIBILITY) | CRITERION_BIT(CRITERION_ATTEMPT);
     if (out.outranked == 0)
         return decide_indirect(s, a);
     out.why = explain(a, &own, out.outranked);

@@ -8,10 +8,9 @@ uint64_t round_next_backoff_ms(uint64_t last_ms, enum attempt_result result)
 {
     /* The more users get from the leader, the more another attempt can cost them. */
     static const uint64_t first_ms[ATTEMPT_RESULT_COUNT] = {
-        [ATTEMPT_SLOW] = LIMIT_ROUND_MAX_MS,
-        [ATTEMPT_UNPUBLISHED] = LIMIT_ROUND_UNPUBLISHED_MS,
-        [ATTEMPT_STALLED] = LIMIT_BACKOFF_FIRST_MS,
-        [ATTEMPT_REJECTED] = LIMIT_BACKOFF_FIRST_MS,
+        [ATTEMPT_SLOW] = LIMIT_ROUND_MAX_MS,        [ATTEMPT_UNPUBLISHED] = LIMIT_ROUND_UNPUBLISHED_MS,
+        [ATTEMPT_STALLED] = LIMIT_BACKOFF_FIRST_MS, [ATTEMPT_REJECTED] = LIMIT_BACKOFF_FIRST_MS,
+        [ATTEMPT_EXITED] = LIMIT_BACKOFF_FIRST_MS,
     };
     return min_u64(max_u64(2 * last_ms, first_ms[result]), LIMIT_ROUND_MAX_MS);
 }

@@ -155,6 +155,9 @@ struct op_node_changes facts_on_health(struct facts *f, const struct msg_health 
 {
     const struct op_node_changes changes = op_node_on_health(
         &f->node, h, facts_consensus_head(f), clock_check_taints_health(&f->clock, f->now_ns), f->now_ns);
+    /* Any op-node lacks peers while it starts, so only losses under a working sequencer count as a series. */
+    if (!facts_is_building(f) && !f->node.has_no_peers)
+        f->node.no_peers_last_ns = 0;
     if (changes.has_full_check) {
         f->lag_blocks = saturating_sub(f->cluster.last.head.number, h->unsafe_head.number);
         f->last_check_interval_ms = f->opts->health_interval_ms;

@@ -40,6 +40,12 @@ void gossip_on_replay(struct gossip *g, const struct msg_node_result *result, ui
     if (result->rc != NODE_OK) {
         g->missed_blocks = g->probe_ns = 0;
         g->misses = (unsigned)min_u64(g->misses, 1);
+        g->has_failed = true;
+        return;
+    }
+    /* Nor do the blocks that piled up meanwhile. Gossip cannot fill that gap. */
+    if (g->has_failed) {
+        g->has_failed = false;
         return;
     }
     if (missed == 0 || (now_ns < g->probe_ns && is_current))

@@ -20,6 +20,7 @@ struct gossip {
     uint64_t works_until_ns;
     /* Until this time, blocks are replayed without waiting for gossip. Afterwards, gossip is tested again. */
     uint64_t probe_ns;
+    bool has_failed;        /* The last replay failed. */
     unsigned misses;        /* The number of consecutive replays that op-node needed. */
     uint64_t missed_blocks; /* The number of blocks in the replays that `misses` counts. */
 };

@@ -2,9 +2,6 @@
 
 #include "shared/base/min_max.h"
 
-/* This many doublings take even the shortest progress deadline beyond the usual --failover.max-deadline. */
-#define TIMEOUTS_MAX 8
-
 /* Returns the progress deadline that leaves enough time for a block which takes `block_ms` to build. The first summand
  * equals two block times, plus 1.5 times the amount by which `block_ms` exceeds the block time. */
 static uint64_t allow_for(const struct deadline_settings *s, uint64_t block_ms)
@@ -48,7 +45,7 @@ void deadline_merge(struct deadline_state *d, const struct deadline_settings *s,
 {
     if (block_id_equal(&d->head, &other->head)) {
         const uint64_t timeouts = max_u64(d->timeouts, other->timeouts);
-        d->timeouts = min_u64(timeouts, TIMEOUTS_MAX);
+        d->timeouts = min_u64(timeouts, DEADLINE_TIMEOUTS_MAX);
     }
     if (decayed_ms(other, s, d->head.number) > decayed_ms(d, s, d->head.number)) {
         d->slow_ms = other->slow_ms;

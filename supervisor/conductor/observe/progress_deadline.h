@@ -29,6 +29,9 @@
 #include "shared/base/time_limits.h"
 #include "shared/proto/failover_report.h"
 
+/* This many doublings take even the shortest progress deadline beyond the usual --failover.max-deadline. */
+#define DEADLINE_TIMEOUTS_MAX 8
+
 struct deadline_settings {
     struct base_intervals intervals;
     uint64_t disk_ms;          /* The disk write time of the fastest other voter. No leader can commit faster. */

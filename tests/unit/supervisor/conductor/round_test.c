@@ -103,6 +103,20 @@ static void a_lesser_fault_does_not_cost_a_voter_its_turn(void **state)
     expect_target("c");
 }
 
+static void nor_the_attempt_that_it_was_chosen_for(void **state)
+{
+    (void)state;
+    report_attempt(B, ATTEMPT_STALLED, 1);
+    f->more.failing = HEALTH_BIT(HEALTH_BOOST_UNHEALTHY);
+    fake_leadership(f, 2, false, "b");
+    const struct fake_sent stop = expect_command(NODE_CMD_STOP);
+    fake_node_result(f, &stop, NODE_OK, NODE_NO);
+    stay(250, 16, NODE_NO);
+    fake_leadership(f, 3, true, "a");
+    fake_expect_none(f, MSG_TRANSFER);
+    (void)fake_take(f, MSG_EXPORT);
+}
+
 static void the_backoff_doubles_up_to_five_minutes(void **state)
 {
     static const uint64_t backoffs_s[] = {5, 10, 20, 40, 80, 160, 300, 300};
@@ -261,6 +275,18 @@ static void five_blocks_do_not_help_until_one_is_received(void **state)
     assert_int_equal(f->record.attempt.round.number, number + 1);
 }
 
+static void from_the_second_round_a_slow_first_block_may_finish(void **state)
+{
+    (void)state;
+    report_attempt(B, ATTEMPT_UNPUBLISHED, 2);
+    report_of(B)->attempt.round.number++;
+    report_of(B)->attempt.round.last_backoff_ms = 30000;
+    f->consensus.term = 3;
+    fake_publish(f);
+    fake_leadership(f, 3, true, "a");
+    assert_in_range(ms_until_transfer(0), 30000, 31000);
+}
+
 static void the_alert_lasts_through_the_attempts_of_later_rounds(void **state)
 {
     (void)state;
@@ -380,6 +406,7 @@ int main(void)
         TR(the_voter_that_has_not_tried_goes_next),
         TR(the_last_voter_leads_for_the_backoff_and_the_oldest_attempt_goes_next),
         TR(a_lesser_fault_does_not_cost_a_voter_its_turn),
+        TR(nor_the_attempt_that_it_was_chosen_for),
         TR(the_backoff_doubles_up_to_five_minutes),
         TR(a_repaired_voter_does_not_wait_for_a_long_deadline),
         TR(a_failed_transfer_does_not_hide_the_only_untried_voter),
@@ -392,6 +419,7 @@ int main(void)
         TR(the_first_leader_stays_for_30_s),
         TR(a_repaired_voter_does_not_wait_for_five_missed_blocks),
         TR(five_blocks_do_not_help_until_one_is_received),
+        TR(from_the_second_round_a_slow_first_block_may_finish),
         TR(the_alert_lasts_through_the_attempts_of_later_rounds),
         TR(one_follower_gets_one_trial_until_it_is_repaired),
         TR(a_voter_without_peers_is_never_tried),
