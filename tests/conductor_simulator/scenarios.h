@@ -24,6 +24,7 @@ void scenario_deep_loss(struct world *w);
 void scenario_wrong_op_node(struct world *w);
 void scenario_override_during_commit(struct world *w);
 void scenario_lost_builder(struct world *w);
+void scenario_blind_leader(struct world *w);
 
 /* ---- scenarios_progress.c: faults in a settled cluster, where the rules of truth.h are tight ---- */
 void scenario_single_fault(struct world *w);

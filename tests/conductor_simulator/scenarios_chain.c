@@ -244,3 +244,32 @@ void scenario_lost_builder(struct world *w)
     w->l1.batches_from_ms = 0;
     end(w, false);
 }
+
+/* ---- the leader's source of L1 hangs for good, and the other voters' endpoints prove a reorg ---- */
+
+static bool can_prove_reorg_without(const struct world *w, const struct host *leader)
+{
+    unsigned endpoints = 0, sequencers = 0;
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+        if (!world_is_voter(h) || h->endpoint.source == &leader->node_l1)
+            continue;
+        endpoints += h->endpoint.source != NULL && h->endpoint.network == NETWORK_RIGHT;
+        sequencers += h != leader && !h->witness;
+    }
+    return endpoints > world_count_voters(w) / 2 && sequencers > 0;
+}
+
+void scenario_blind_leader(struct world *w)
+{
+    run_ms(w, (w->l1.confirmations + 4) * w->l1.block_time_ms);
+    struct host *leader = begin(w);
+    if (!can_prove_reorg_without(w, leader))
+        return;
+    leader->node_l1.lag_ms = leader->node_l1.lag_until_ms = NEVER;
+    leader->node_l1.lag_from_ms = w->now_ms - 1;
+    l1_reorg(w, w->l1.confirmations + 3, 1);
+    for (const uint64_t end_ms = w->now_ms + 120000; !block_is_good(w, w->last_acked); run_ms(w, 500))
+        if (w->now_ms > end_ms)
+            world_fail(w, "the chain is still on orphaned blocks, although a quorum proves the reorg");
+    end(w, false);
+}

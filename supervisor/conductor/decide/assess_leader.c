@@ -213,6 +213,14 @@ static enum attempt_result find_result(const struct situation *s, const struct a
     return f->now_ns >= round_repaired_turn_ns(s->round) ? a->first_sign : ATTEMPT_NONE;
 }
 
+/* Returns whether this leader has stayed on orphaned blocks for too long. Its blocks may be timely, but can never
+ * become safe. It must yield even to a voter that is not ready: in follow mode, the followers stay on those blocks too,
+ * until their own sequencer starts. */
+static bool has_missed_reorg(const struct facts *f, const struct assessment *a)
+{
+    return f->position.kind == POSITION_ON_ORPHANED && assessment_has(a, COND(DIVERGED)) && !assessment_is_exempt(a);
+}
+
 void assess_leader(const struct situation *s, struct assessment *a)
 {
     const struct facts *f = s->facts;
@@ -230,6 +238,7 @@ void assess_leader(const struct situation *s, struct assessment *a)
 
     a->conditions |= COND_IF(LATE, f->now_ns >= a->soft_deadline_ns);
     a->conditions |= COND_IF(TIMED_OUT, f->now_ns >= a->hard_deadline_ns);
+    a->conditions |= COND_IF(TIMED_OUT, has_missed_reorg(f, a));
     if (assessment_has(a, COND(DRAINED)))
         a->conditions |= facts_is_building(f) ? COND(WITHDRAWING) : COND(WITHDRAWN);
     else if (assessment_has(a, COND(MANUAL)))

@@ -28,7 +28,7 @@
  * 4. On orphaned blocks. The reorg is confirmed, but op-node has not noticed it, so op-node is reset. A follower
  *    replays nothing meanwhile. A leader proceeds as in case 1 and sequences, because its sequencer notices the reorg
  *    when it begins a block. A leader that is still on these blocks after LIMIT_L1_NOTICE_MS reports that it has
- *    diverged.
+ *    diverged, and has failed its attempt.
  *
  * 5. On discarded blocks. Consensus has rewound, but op-node has not, so op-node is reset and the node is not ready. A
  *    leader also starts its sequencer on op-node's own head, which makes op-node check L1 even in follow mode, where a
@@ -101,7 +101,7 @@ static struct recovery_action when_below_orphaned(void)
  * diverged, so that another voter takes over. */
 static enum ready_reason reason_on_orphaned(const struct recovery_action_input *in)
 {
-    if (in->leads && has_elapsed(in, in->position_since_ns, LIMIT_L1_NOTICE_MS))
+    if (in->leads && has_elapsed(in, in->orphaned_ns, LIMIT_L1_NOTICE_MS))
         return READY_OTHER_BRANCH;
     return READY_OK;
 }
@@ -255,7 +255,7 @@ struct recovery_action recovery_action_of(const struct facts *f)
     const struct recovery_action_input in = {
         .now_ns = f->now_ns,
         .position = f->position.kind,
-        .position_since_ns = max_u64(f->position.since_ns, f->cluster.since_ns),
+        .orphaned_ns = max_u64(f->position.orphaned_ns, f->cluster.since_ns),
         .rewound_ns = f->position.rewound_ns,
         .leads = cluster_is_led_here(&f->cluster),
         .sequences = f->node.sequencer == SEQUENCER_RUNS,

@@ -22,8 +22,9 @@ enum recovery_method {
 struct recovery_action_input {
     uint64_t now_ns;
     enum head_position position;
-    /* When `position` last changed, or when this node last won or lost leadership if that is later. */
-    uint64_t position_since_ns;
+    /* When op-node was first found on the orphaned blocks, or when this node last won or lost leadership if that is
+     * later. */
+    uint64_t orphaned_ns;
     uint64_t rewound_ns;
     bool leads;
     bool sequences;

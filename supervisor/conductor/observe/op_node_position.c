@@ -28,6 +28,17 @@ void position_note_own_head_start(struct op_node_position *p, const struct block
     p->own_head_start_l1 = *l1_head;
 }
 
+/* On a fast L1, the evidence of a reorg lapses whenever the attesting voters' reports are two L1 blocks old, and
+ * op-node then counts as on the chain for a moment. Such a lapse must not restart the time that a leader has to leave
+ * the orphaned blocks, or it would build on them forever. */
+static void note_orphaned(struct op_node_position *p, enum head_position kind, uint64_t now_ns)
+{
+    if (kind != POSITION_ON_ORPHANED && kind != POSITION_ON_CHAIN)
+        p->orphaned_ns = 0;
+    if (kind == POSITION_ON_ORPHANED && (p->orphaned_ns == 0 || now_ns >= p->since_ns + LIMIT_L1_NOTICE_MS * MS_NS))
+        p->orphaned_ns = now_ns;
+}
+
 void position_update(struct op_node_position *p, const struct msg_health *h, const struct page_consensus *page,
                      uint64_t now_ns)
 {
@@ -47,8 +58,10 @@ void position_update(struct op_node_position *p, const struct msg_health *h, con
         else if (h->unsafe_head.number <= page->assessed_head.number)
             kind = POSITION_ON_CHAIN;
     }
-    if (kind != p->kind)
-        p->since_ns = now_ns;
+    if (kind == p->kind)
+        return;
+    note_orphaned(p, kind, now_ns);
+    p->since_ns = now_ns;
     p->kind = kind;
 }
 

@@ -9,6 +9,7 @@
 struct op_node_position {
     enum head_position kind;
     uint64_t since_ns;
+    uint64_t orphaned_ns; /* Since when op-node has been on orphaned blocks, or 0 if it has left them. */
     /* The heads after and before op-node's last rewind, or all zero once that rewind is no longer evidence. */
     struct block_id rewound_to, rewound_from;
     uint64_t rewound_ns;

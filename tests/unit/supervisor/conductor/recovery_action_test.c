@@ -16,7 +16,7 @@ static struct recovery_action choose(enum head_position position, enum who who, 
 {
     return recovery_action_choose(&(struct recovery_action_input){.now_ns = THEN + passed_ms * MS,
                                                                   .position = position,
-                                                                  .position_since_ns = THEN,
+                                                                  .orphaned_ns = THEN,
                                                                   .rewound_ns = THEN,
                                                                   .leads = who != FOLLOWER,
                                                                   .sequences = who == REBUILDING_LEADER});
@@ -93,7 +93,7 @@ static void test_what_a_new_l1_head_changes(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct recovery_action_input outdated = {.now_ns = THEN + LIMIT_AWAIT_REORG_MS * MS,
                                                  .position = rows[i].position,
-                                                 .position_since_ns = THEN,
+                                                 .orphaned_ns = THEN,
                                                  .rewound_ns = THEN,
                                                  .leads = rows[i].leads,
                                                  .sequences = rows[i].leads};
