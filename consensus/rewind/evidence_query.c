@@ -44,15 +44,15 @@ static void list_older_origins(const struct block_index *index, uint64_t confirm
     }
 }
 
-/* Adds the L1 origin of op-node's head as the newest one, if that head was discarded for an L1 reorg and no block has
- * replaced it. Finding that origin on L1 shows that L1 has returned to its old branch (undo_rewind.h). The origin need
+/* Adds the L1 origin of op-node's head as the newest one, if an L1 reorg may have orphaned that head and no block has
+ * replaced it. Finding that origin on L1 shows that the head is not orphaned now (undo_rewind.h). The origin need
  * not follow the chain's newest one directly, so the chain's origins move to the list of older ones. */
 static void list_discarded_origin(const struct block_index *index, const struct member_report *self,
                                   struct msg_evidence_query *q)
 {
     if (q->origin_count == 0 || self->origin.number < q->first_origin + q->origin_count ||
         !block_id_equal(&self->facts.ancestor, block_index_head(index)) ||
-        block_index_discard_reason(index, &self->head) != REWIND_L1_REORG)
+        !undo_rewind_may_be_orphaned(index, &self->head))
         return;
     q->older_count = min_u64(q->older_count, ORIGINS_OLDER_MAX - q->origin_count);
     for (size_t i = 0; i < q->origin_count; i++) {

@@ -88,6 +88,7 @@ void move_head_on_status_report(struct rewind *rewind, const struct msg_status_r
         report->unsafe_head.number > rewind->op_node_head.number)
         rewind->rebuilt = (struct rebuilt_block){0};
     rewind->op_node_head = report->unsafe_head;
+    rewind->op_node_status_ms = report->status_ns / MS_NS;
     rewind->rewound_ns = report->rewound_ns;
     rewind->rebuilt.is_repeated = report->is_rewind_repeated != 0;
     /* A rising unsafe head normally delays an adoption, because another sequencer may be producing the blocks. A head
@@ -104,8 +105,10 @@ void move_head_on_status_report(struct rewind *rewind, const struct msg_status_r
 
 void move_head_assess(struct core *core, struct rewind *rewind, const struct leader_view *v, uint64_t now_ms)
 {
-    struct head_input c = {
-        .block_index = v->chain.block_index, .members = &v->members, .last_index = core_view(core).last_index};
+    struct head_input c = {.block_index = v->chain.block_index,
+                           .members = &v->members,
+                           .ages = &rewind->ages,
+                           .last_index = core_view(core).last_index};
     const struct member_report *self = member_reports_self(&v->members);
     /* watch.stall_l1 is the L1 head at the time when blocks stopped being committed. It is used only after the
      * consensus head has stood still for LIMIT_EVIDENCE_MS. Before that, the stored value may belong to an earlier
@@ -114,6 +117,7 @@ void move_head_assess(struct core *core, struct rewind *rewind, const struct lea
         c.stall_l1 = rewind->recovery.watch.stall_l1;
     if (rewind->rewound_ns != 0 && rewind->rebuilt_ns >= rewind->rewound_ns)
         c.rebuilt = rewind->rebuilt;
+    evidence_ages_update(&rewind->ages, c.block_index, c.members);
     validate_head_move(&c, &rewind->verdict);
     /* `rebuilt` is the last block whose commit was rejected. It counts as evidence for moving the consensus head only
      * if it arrived after op-node's rewind. To find the position of op-node's head, it is used whatever its age,
@@ -134,8 +138,13 @@ void move_head_assess(struct core *core, struct rewind *rewind, const struct lea
 
 /* ---- proposals, on the leader ---- */
 
-static bool has_left_orphaned_blocks(enum head_position position)
+static bool has_left_orphaned_blocks(const struct core *core, const struct rewind *rewind)
 {
+    const enum head_position position = rewind->head_position;
+    /* In a status from before the last commit, op-node is below the newest blocks because it had not built them yet.
+     * That status also lacks the L1 head on which it built them, which may refute the reorg. */
+    if (rewind->op_node_status_ms <= core->head_changed_ms)
+        return false;
     return position == POSITION_BELOW_ORPHANED || position == POSITION_ON_DISCARDED || position == POSITION_DIVERGED;
 }
 
@@ -169,7 +178,7 @@ static bool is_due(const struct core *core, const struct rewind *rewind, const s
 {
     const struct head_verdict *verdict = &rewind->verdict;
     if (head_verdict_is_by_l1(verdict))
-        return has_left_orphaned_blocks(rewind->head_position) && !verdict->must_wait;
+        return has_left_orphaned_blocks(core, rewind) && !verdict->must_wait;
     switch (verdict->evidence.kind) {
     /* A block whose hash the op-nodes reject is not discarded if it is safe. L1 has the block, so the fault lies in the
      * clients or in the retained payload. */

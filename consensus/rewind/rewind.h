@@ -32,13 +32,15 @@
 struct rewind {
     const struct acknowledgements *acknowledgements; /* Owned by commit/. Shows which blocks were never gossiped. */
 
-    /* The next four fields come from this node's own status reports. */
+    /* The next five fields come from this node's own status reports. */
     struct block_id op_node_head;    /* op-node's unsafe head. */
+    uint64_t op_node_status_ms;      /* When op-node was asked for `op_node_head`. */
     uint64_t op_node_highest_number; /* The highest unsafe head that op-node has had since startup. */
     /* When `op_node_highest_number` last rose, or 0 if op-node has since derived its head from L1. */
     uint64_t op_node_advanced_ms;
     uint64_t rewound_ns; /* When op-node last rewound, or 0 if its L1 head has since reorged or skipped blocks. */
 
+    struct evidence_ages ages;
     struct rederivation rederivation;
 
     /* The last block whose commit was rejected for a conflict or a gap. */

@@ -65,7 +65,7 @@ static member_set find_evidence(const struct head_input *in, const struct block_
     for (unsigned i = 0; i < in->members->count; i++) {
         const struct member_report *m = &in->members->of[i];
         const bool has_l1_returned =
-            l1_evidence_has_own_origin(in, m) || (replacement != 0 && l1_evidence_shows_orphaned(in, m, replacement));
+            replacement != 0 ? l1_evidence_shows_orphaned(in, m, replacement) : l1_evidence_has_own_origin(in, m);
         if (block_id_equal(&m->branch.rederived, block) || (reason == REWIND_L1_REORG && has_l1_returned))
             member_set_add(&set, i);
     }
@@ -80,6 +80,26 @@ member_set undo_rewind_allow_descendant(const struct head_input *in, const struc
     if (is_any_on_chain(in))
         return 0;
     return reason == REWIND_OPERATOR ? ALL_MEMBERS : find_evidence(in, block, reason, 0);
+}
+
+bool undo_rewind_may_be_orphaned(const struct block_index *index, const struct block_id *block)
+{
+    enum rewind_reason reason = find_discard_reason(index, block);
+    if (reason == REWIND_NONE) {
+        struct block_id child = {.number = block_index_head(index)->number + 1};
+        const uint8_t *hash = block_index_discarded_hash(index, child.number);
+        if (hash != NULL)
+            memcpy(child.hash, hash, HASH_SIZE);
+        reason = find_discard_reason(index, &child);
+    }
+    return reason == REWIND_L1_REORG;
+}
+
+member_set undo_rewind_allow_unsafe_head(const struct head_input *in, const struct block_id *block)
+{
+    if (!undo_rewind_may_be_orphaned(in->block_index, block))
+        return ALL_MEMBERS;
+    return find_evidence(in, block, REWIND_L1_REORG, 0);
 }
 
 member_set undo_rewind_allow_safe_block(const struct head_input *in, const struct block_id *safe, uint64_t replacement)

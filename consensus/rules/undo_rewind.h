@@ -9,9 +9,11 @@
  * evidence of its own, which depends on why the block was discarded:
  *
  * 1. For any reason: the member has seen its op-node derive the block from L1 after the rewind (struct rederivation).
- * 2. For an L1 reorg: L1 has returned to the block's branch. The member sees that the replacements are orphaned, or
- *    that the L1 origin of its op-node's head is on L1 or in the block index. This says nothing about blocks that were
- *    discarded as invalid, by derivation or by an operator, because those never lost their origins.
+ * 2. For an L1 reorg: L1 has returned to the block's branch. The member sees that the replacements are orphaned. If
+ *    there are none, it sees that the L1 origin of its op-node's head is on L1 or in the block index. That origin does
+ *    not speak against replacements, because L1 can return to the origins of a safe block without its batch. Neither
+ *    sign says anything about blocks that were discarded as invalid, by derivation or by an operator, because those
+ *    never lost their origins.
  * 3. By an operator, if no block has replaced it yet: no evidence is needed. No op-node has the operator's head, so
  *    the chain could not continue, and no block is lost.
  *
@@ -38,7 +40,14 @@ void rederivation_update(struct rederivation *r, const struct block_index *index
 /* Returns the members that may attest to `block`, which descends from the consensus head. These are all members unless
  * the block was discarded. */
 member_set undo_rewind_allow_descendant(const struct head_input *in, const struct block_id *block);
-/* The same for the safe block `safe`, whose branch contradicts the committed block at height `replacement`. */
+/* Returns whether `block`, which descends from the consensus head, was discarded for an L1 reorg or may descend from
+ * such a block. kona-node gossips a block whose commit has failed. If a reorg then orphans its ancestors, the block is
+ * not among the discarded ones, but adopting it would restore them. */
+bool undo_rewind_may_be_orphaned(const struct block_index *index, const struct block_id *block);
+/* Returns the members that may attest to such a `block` as their unsafe head, because they see its origin on L1. */
+member_set undo_rewind_allow_unsafe_head(const struct head_input *in, const struct block_id *block);
+/* Like undo_rewind_allow_descendant(), for the safe block `safe`, whose branch contradicts the committed block at
+ * height `replacement`. */
 member_set undo_rewind_allow_safe_block(const struct head_input *in, const struct block_id *safe, uint64_t replacement);
 
 #endif

@@ -144,7 +144,10 @@ static void find_descendant(const struct head_input *in, const struct block_id *
 
 static void rule_higher_head(const struct head_input *in, const struct member_report *m, struct head_verdict *v)
 {
-    find_descendant(in, &m->head, REPORTERS(in->members, head, &m->head), v);
+    if (m->head.number <= block_index_head(in->block_index)->number)
+        return;
+    const member_set reporters = REPORTERS(in->members, head, &m->head) & undo_rewind_allow_unsafe_head(in, &m->head);
+    find_descendant(in, &m->head, reporters, v);
 }
 
 static void rule_higher_safe_head(const struct head_input *in, const struct member_report *m, struct head_verdict *v)
@@ -203,6 +206,16 @@ static void validate_request(const struct head_input *in, struct head_verdict *v
 
 /* ---- Entry points ---- */
 
+/* Removes the attesting voters whose view of L1 is older than the first block that the verdict condemns. The other
+ * rules need no such check. Their evidence names the block, or is cleared by a rewind. */
+static void remove_older_evidence(const struct head_input *in, struct head_verdict *v)
+{
+    if (in->ages == NULL || !head_verdict_is_by_l1(v))
+        return;
+    const uint64_t number = v->evidence.kind == EVIDENCE_DERIVED ? v->evidence.lost.number : v->head.number + 1;
+    v->attesting_voters &= ~evidence_ages_find_older(in->ages, v->evidence.kind, number);
+}
+
 static void apply_rules(const struct head_input *in, struct head_verdict *v)
 {
     /* The rules are tried in this order, and the first verdict that a quorum attests to is the result. */
@@ -220,6 +233,7 @@ static void apply_rules(const struct head_input *in, struct head_verdict *v)
         for (const struct member_report *m = in->members->of; m < in->members->of + in->members->count; m++) {
             v->attesting_voters = 0;
             RULES[i](in, m, v);
+            remove_older_evidence(in, v);
             if (member_reports_have_quorum(in->members, v->attesting_voters))
                 return;
         }

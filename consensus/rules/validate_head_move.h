@@ -17,6 +17,8 @@
  *   REFUSED              its op-node rejects the block after its own head   that op-node's head
  *   DESCENDS             the same descendant of the consensus head          that descendant; nothing is discarded
  *
+ * Evidence from L1 counts only if it is newer than the blocks that it condemns (evidence_age.h).
+ *
  * REFUSED does not prove that the block is invalid, because it only means that op-nodes which are still deriving have
  * not imported a replayed block in time. The leader therefore acts on it only with --raft.drop-refused-blocks.
  *
@@ -37,7 +39,7 @@
 #ifndef OC_CONSENSUS_RULES_VALIDATE_HEAD_MOVE_H
 #define OC_CONSENSUS_RULES_VALIDATE_HEAD_MOVE_H
 
-#include "consensus/rules/member_reports.h"
+#include "consensus/rules/evidence_age.h"
 
 /* A block that the local sequencer built in place of an acknowledged block after op-node rewound. Its commit is
  * rejected, but its L1 origin reveals which L1 branch op-node follows. */
@@ -49,6 +51,7 @@ struct rebuilt_block {
 struct head_input {
     const struct block_index *block_index;
     const struct member_reports *members;
+    const struct evidence_ages *ages; /* NULL if all evidence is newer than the committed chain. */
     struct rebuilt_block rebuilt;
     uint64_t last_index; /* The index of this node's last log entry. */
     uint64_t stall_l1;   /* The highest L1 head of any op-node at the start of the stall, or 0 without a stall. */

@@ -339,6 +339,25 @@ static void record_quarantine(struct block_index *index, uint64_t log_index, con
     memcpy(index->quarantines[0].last_hash, index->head.hash, HASH_SIZE);
 }
 
+/* Adds an item to `index->discarded`. If the list is full, one item without a hash takes the place of the oldest
+ * eighth, so that those blocks still count as discarded by their height. If their reasons differ, it gets one that
+ * only a new derivation can undo (undo_rewind.h). */
+static void push_discarded(struct series *discarded, const struct discarded_block *item)
+{
+    if (series_reserve(discarded, discarded->count + 1) != 0) {
+        struct discarded_block *items = series_at(discarded, 0), summary = {.reason = items[0].reason};
+        const size_t count = discarded->count / 8;
+        for (size_t i = 0; i < count; i++) {
+            summary.block.number = max_u64(summary.block.number, items[i].block.number);
+            if (items[i].reason != summary.reason)
+                summary.reason = REWIND_MAJORITY;
+        }
+        series_drop_oldest(discarded, count - 1);
+        items[0] = summary;
+    }
+    series_push(discarded, item);
+}
+
 /* Adds the blocks that the proposal discards to `index->discarded`. If the new head is on another branch, the fork
  * point is unknown. A block below the new head's height is therefore added only if the proposal's evidence names that
  * block as lost. */
@@ -348,11 +367,12 @@ static void record_discarded(struct block_index *index, const struct proposal *p
     /* Feature level 1 moves the head with PROPOSAL_ADOPT, which records no rewind reason. Its discarded blocks get the
      * reason REWIND_MAJORITY. */
     struct discarded_block item = {.reason = p->reason != REWIND_NONE ? p->reason : REWIND_MAJORITY};
-    /* The rewind also discards blocks that are older than the oldest indexed block. Their hashes are unknown, so one
-     * item with the highest of their numbers and no hash represents them all. */
-    if (p->block.number + 1 < block_index_first(index)) {
-        item.block.number = block_index_first(index) - 1;
-        series_push(&index->discarded, &item);
+    /* The rewind may also discard blocks that are older than the oldest indexed block, or more than the list holds.
+     * One item with the highest of their numbers and no hash represents them all. */
+    const uint64_t first_listed = max_u64(block_index_first(index), saturating_sub(index->head.number + 1, count));
+    if (count > 0 && p->block.number + 1 < first_listed) {
+        item.block.number = first_listed - 1;
+        push_discarded(&index->discarded, &item);
     }
     for (size_t back = count; back-- > 0;) {
         item.block.number = index->head.number - back;
@@ -362,7 +382,7 @@ static void record_discarded(struct block_index *index, const struct proposal *p
         memcpy(item.block.hash, hash, HASH_SIZE);
         const bool is_displaced = item.block.number >= p->block.number && !block_id_equal(&item.block, &p->block);
         if (is_displaced || block_id_equal(&item.block, &p->evidence.lost))
-            series_push(&index->discarded, &item);
+            push_discarded(&index->discarded, &item);
     }
 }
 

@@ -74,8 +74,9 @@ const struct epoch *block_index_epoch_by_origin(const struct block_index *index,
  * record that it was discarded. */
 enum rewind_reason block_index_discard_reason(const struct block_index *index, const struct block_id *block);
 /* Returns the reason of a rewind that may have discarded `block`, or REWIND_NONE. A rewind to below the oldest indexed
- * block discards some blocks whose hashes the index does not have. This function covers those blocks, by comparing only
- * the height. A new block at such a height therefore matches too, until this node has applied it. */
+ * block discards some blocks whose hashes the index does not have, and only BLOCK_INDEX_DISCARDED_MAX hashes are kept.
+ * This function covers the other blocks, by comparing only the height. A new block at such a height therefore matches
+ * too, until this node has applied it. */
 enum rewind_reason block_index_discard_reason_by_height(const struct block_index *index, const struct block_id *block);
 
 struct safe_marks block_index_marks(const struct block_index *index);

@@ -83,6 +83,7 @@ struct msg_status_report {
     /* op-node has rewound to `rewound_to` under two different L1 heads, which is stronger evidence of an L1 reorg than
      * a single rewind. */
     uint64_t is_rewind_repeated;
+    uint64_t status_ns;     /* When healthd requested the sync status that `unsafe_head` comes from. */
     uint64_t commits_first; /* op-node is known to gossip no block whose commit has failed (QUIRK_COMMITS_FIRST). */
 };
 

@@ -12,8 +12,6 @@
  * The model assumes:
  *  1. Members do not lie, Raft works, and at most one member sees a fork of L1 that is not canonical.
  *  2. L1 does not leave the fork of OLD again. l1_evidence.pml covers reports that are outdated by a further reorg.
- *  3. If L1 returns before NEW is built, so that both branches have the same origins, then it returns with every batch
- *     that an op-node had derived. docs/reliability.md lists the other case as a known limit.
  * The model says nothing about progress, or about an operator's head that no op-node has. */
 
 #define VOTERS 3
@@ -24,7 +22,6 @@ mtype = {OLD, NEW, BASE}; /* BASE is the block to which the cluster rewound. */
 
 bool is_invalid;     /* OLD was discarded as invalid, so L1 never lost its origins. */
 bool has_origins;    /* The canonical L1 has the origins of OLD. */
-bool had_batch;      /* OLD was safe before the rewind. */
 bool has_batch;      /* The canonical L1 has a batch of OLD that op-nodes can derive anew. */
 bool has_new;        /* NEW is committed and acknowledged. */
 bool shares_origins; /* NEW has the same origins as OLD. */
@@ -45,7 +42,11 @@ bool rederived[VOTERS];
 #define on_chain(i) (is_up[i] && head[i] != OLD)
 #define on_old(i) (is_up[i] && head[i] == OLD)
 #define reports_old(i) (on_old(i) && (calls_old_safe[i] || !has_new))
-#define sees_return(i) (sees_origins[i] || (has_new && shares_origins))
+#ifdef ORIGINS_CONDEMN_REPLACEMENTS
+#define sees_return(i) sees_origins[i]
+#else
+#define sees_return(i) (sees_origins[i] && !(has_new && shares_origins))
+#endif
 
 #if defined(ANY_REASON)
 #define has_evidence(i) (rederived[i] || sees_return(i))
@@ -70,8 +71,7 @@ bool rederived[VOTERS];
 #endif
 #define UNDO (count(on_chain) == 0 && PERMITS)
 
-#define is_derived (has_batch || (had_batch && has_origins && !is_invalid && shares_origins))
-#define is_new_dead (is_derived || (has_origins && !shares_origins))
+#define is_new_dead (has_batch || (has_origins && !shares_origins))
 #define is_justified ((is_invalid -> has_batch : has_origins) && (!has_new || is_new_dead))
 
 /* ---- The environment ---- */
@@ -93,7 +93,7 @@ active proctype cluster()
 {
     atomic {
         if :: is_invalid = true; has_origins = true :: skip fi;
-        if :: had_batch = true; calls_old_safe[1] = true; calls_old_safe[2] = true :: skip fi;
+        if :: calls_old_safe[1] = true; calls_old_safe[2] = true :: skip fi;
         if :: is_known_by_hash = true :: skip fi;
         if :: forked = 1 :: skip fi;
         head[BUILDER] = BASE

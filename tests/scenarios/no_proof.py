@@ -90,6 +90,10 @@ def two_endpoints_hang_on_an_orphan(s):
     s.c.reorg_l1(2)
     cl.wait_for(lambda: gave_up(s), 30, "the rewind")
     wait_acknowledged(s, 10)
+    # Overdue blocks come within milliseconds, while a follower may still be resetting from the orphaned ones.
+    head = s.c.head()
+    cl.wait_for(lambda: all(n.node_call("optimism_syncStatus")["unsafe_l2"]["number"] > head + 10 for n in s.c.nodes),
+                30, "all op-nodes on the new blocks")
     since_ms, rewinds, resets = wall_ms(), lead.log_text().count("Gave up blocks"), resets_asked(s)
     s.wait_moving(50)
     assert lead.log_text().count("Gave up blocks") == rewinds and resets_asked(s) == resets

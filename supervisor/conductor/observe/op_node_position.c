@@ -77,6 +77,7 @@ bool position_is_rewind_outdated(const struct op_node_position *p, const struct 
 void position_fill_report(const struct op_node_position *p, const struct msg_health *h, struct msg_status_report *r)
 {
     r->facts = h->facts;
+    r->status_ns = h->status_ns;
     r->endpoint = h->endpoint;
     memcpy(r->branch.ancestor_parent, h->ancestor_parent, HASH_SIZE);
     r->commits_first = client_has(h->client.kind, QUIRK_COMMITS_FIRST);

@@ -64,6 +64,68 @@ static void the_rewind_waits_for_attesting_voters_that_lack_the_newest_l1_block(
     assert_int_equal(review(900000), 1);
 }
 
+/* The L1 sources hang on an abandoned fork. Then a member with a working one builds the blocks from 112 on. */
+static void a_view_of_l1_condemns_only_blocks_that_are_older(void **state)
+{
+    enum { HANGS, AFTER_A_REWIND, AFTER_A_RESTART, FAILS_AND_RETURNS, OTHER_VIEW_CATCHES_UP, COUNT };
+    for (unsigned play = 0; play < COUNT; play++) {
+        (void)setup(state);
+        for (unsigned i = 0; i < 3; i++)
+            members.of[i].facts.node_l1 = make_blind_view(L1_HEAD, 2);
+        if (play == AFTER_A_REWIND)
+            (void)review(0);
+        history_move(block_index, make_block(111, 1), REWIND_OPERATOR);
+        SELF->head = make_block(111, 1);
+        (void)review(0);
+        history_extend(block_index, 112, HEAD_BLOCK, 1);
+        if (play == AFTER_A_RESTART)
+            node.rewind.ages = (struct evidence_ages){0};
+        for (unsigned i = 0; i < 3; i++) {
+            if (play == FAILS_AND_RETURNS)
+                members.of[i].facts.node_l1 = (struct l1_view){0};
+            if (play == OTHER_VIEW_CATCHES_UP)
+                member_asks_l1(&members.of[i], make_view(20, 0, 1));
+        }
+        assert_int_equal(review(0), 0);
+        for (unsigned i = 0; i < 3; i++)
+            members.of[i].facts.node_l1 = make_view(L1_HEAD, 28, 2);
+        if (review(900000) != 0 || node.rewind.verdict.evidence.kind != EVIDENCE_NONE)
+            fail_msg("play %u", play);
+        members.of[1].facts.node_l1 = make_view(L1_HEAD + 1, 28, 2);
+        assert_int_equal(review(0), 0);
+        members.of[2].facts.node_l1 = make_view(L1_HEAD + 1, 28, 2);
+        assert_int_equal(review(0), 1);
+    }
+}
+
+static void a_safe_head_condemns_only_blocks_that_are_older(void **state)
+{
+    (void)state;
+    history_move(block_index, make_block(111, 1), REWIND_OPERATOR);
+    for (unsigned i = 0; i < 3; i++)
+        members.of[i].head = members.of[i].safe_head = make_block(125, 3);
+    assert_int_equal(review(0), 0);
+    history_extend(block_index, 112, 126, 2);
+    assert_int_equal(review(900000), 0);
+    for (unsigned i = 0; i < 3; i++)
+        members.of[i].facts.node_l1 = make_blind_view(L1_HEAD, 1);
+    assert_int_equal(review(0), 1);
+}
+
+/* An older head is below the newest blocks only because op-node had not built them yet. */
+static void the_rewind_waits_for_a_status_of_op_node_from_after_the_last_commit(void **state)
+{
+    struct msg_status_report own = {.unsafe_head = make_block(111, 1), .status_ns = (stub.start_ms - 1) * 1000000};
+    (void)state;
+    prove_a_reorg();
+    SELF->head = own.unsafe_head;
+    move_head_on_status_report(&node.rewind, &own, stub.start_ms);
+    assert_int_equal(review(900000), 0);
+    own.status_ns = (stub.start_ms + 1) * 1000000;
+    move_head_on_status_report(&node.rewind, &own, stub.start_ms);
+    assert_int_equal(review(0), 1);
+}
+
 static void every_member_assesses_but_only_a_ready_leader_proposes(void **state)
 {
     static const struct driver_view OTHERS[] = {
@@ -417,6 +479,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(the_rewind_comes_when_the_leaders_op_node_has_left),
         T(the_rewind_waits_for_attesting_voters_that_lack_the_newest_l1_block),
+        T(a_view_of_l1_condemns_only_blocks_that_are_older),
+        T(a_safe_head_condemns_only_blocks_that_are_older),
+        T(the_rewind_waits_for_a_status_of_op_node_from_after_the_last_commit),
         T(every_member_assesses_but_only_a_ready_leader_proposes),
         T(a_long_stall_gives_advice_but_no_rewind),
         T(a_block_from_before_op_node_rewound_is_no_evidence),

@@ -95,6 +95,11 @@ int setup(void **state)
     stub.start_ms = node.core.head_changed_ms = node.rewind.op_node_advanced_ms = clock_mono_ms();
     node.core.io = (struct core_io){.send_supervisor = send_supervisor, .publish_page = publish_page};
     node.rewind.acknowledgements = &node.acknowledgements;
+    node.rewind.op_node_status_ms = UINT64_MAX;
+    /* Any L1 head that a test reports differs from these, and so is newer than the blocks. */
+    for (unsigned i = 0; i < 3; i++)
+        node.rewind.ages.of[i] =
+            (struct evidence_age){.id = 1 + i, .node_l1 = make_l1_block(1, 1), .endpoint = make_l1_block(1, 1)};
     node.core.state = state_new(1, 1);
     return members_setup(state);
 }

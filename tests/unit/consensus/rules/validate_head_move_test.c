@@ -246,6 +246,21 @@ static void what_undoes_a_rewind_without_replacements(void **state)
     }
 }
 
+/* kona-node gossips a block whose commit has failed. No list has that block, but adopting it restores its ancestors. */
+static void a_child_of_orphaned_blocks_needs_its_origin_on_l1(void **state)
+{
+    (void)state;
+    history_move(block_index, make_block(111, 1), REWIND_L1_REORG);
+    for (struct member_report *m = members.of; m < members.of + 3; m++) {
+        put_op_node_at(m, HEAD_BLOCK + 1, 1, 111);
+        m->origin = make_l1_block(HEAD_BLOCK / EPOCH_BLOCKS, 1);
+    }
+    assert_int_equal(validate_in_a_stall().evidence.kind, EVIDENCE_NONE);
+    for (struct member_report *m = members.of; m < members.of + 2; m++)
+        member_asks_l1(m, make_view(L1_HEAD, 0, 1));
+    assert_int_equal(validate_in_a_stall().evidence.kind, EVIDENCE_DESCENDS);
+}
+
 /* The first member has built the replacements 112 to 116, and is down. The others have read new L1 blocks, and still
  * call the discarded block 115 safe, as op-node does in follow mode. */
 static void lose_the_builder(enum rewind_reason reason, uint64_t rewind_to)
@@ -276,11 +291,35 @@ static void neither_time_nor_unanimity_discards_replacements(void **state)
     }
 }
 
+static void a_discarded_block_without_a_record_needs_evidence_too(void **state)
+{
+    (void)state;
+    for (unsigned is_one_rewind = 0; is_one_rewind < 2; is_one_rewind++) {
+        members_open(3);
+        if (!is_one_rewind)
+            history_move(block_index, make_block(111, 1), REWIND_L1_REORG);
+        const uint64_t fork = is_one_rewind ? 1 : 3;
+        history_extend(block_index, block_index_head(block_index)->number + 1, 200 + BLOCK_INDEX_DISCARDED_MAX, fork);
+        history_move(block_index, make_block(111, 1), REWIND_L1_REORG);
+        history_extend(block_index, 112, 116, 2);
+        members.of[0].is_recent = members.of[0].is_node_up = false;
+        for (struct member_report *m = &members.of[1]; m <= &members.of[2]; m++) {
+            m->safe_head = make_block(115, 1);
+            m->facts.node_l1 = make_blind_view(L1_HEAD, 2);
+            m->derivation.current_l1 = L1_HEAD;
+        }
+        assert_int_equal(validate_in_a_stall().evidence.kind, EVIDENCE_NONE);
+        members.of[1].branch.rederived = members.of[2].branch.rederived = make_block(115, 1);
+        assert_int_equal(validate_in_a_stall().evidence.kind, EVIDENCE_DERIVED);
+    }
+}
+
 static void sees_orphaned_replacements(struct member_report *m)
 {
     m->facts.node_l1.replaced = make_l1_block(112 / EPOCH_BLOCKS, 2);
 }
 
+/* L1 has returned to the origins of the discarded blocks, but perhaps not to their batch. */
 static void shares_the_origins(struct member_report *m)
 {
     m->origin = block_index_epoch_of(block_index, 115)->origin;
@@ -298,7 +337,8 @@ static void each_voter_needs_evidence_that_fits_the_reason(void **state)
     (void)state;
     for (enum rewind_reason reason = REWIND_L1_REORG; reason < REWIND_REASON_COUNT; reason++) {
         for (size_t i = 0; i < sizeof SIGNS / sizeof SIGNS[0]; i++) {
-            const bool fits = reason == REWIND_L1_REORG || SIGNS[i] == has_derived_it_anew;
+            const bool fits = SIGNS[i] == has_derived_it_anew ||
+                              (reason == REWIND_L1_REORG && SIGNS[i] == sees_orphaned_replacements);
             lose_the_builder(reason, 111);
             SIGNS[i](&members.of[1]);
             assert_int_equal(validate_in_a_stall().evidence.kind, EVIDENCE_NONE);
@@ -484,11 +524,13 @@ int main(void)
         MEMBERS_TEST(an_orphaned_safe_head_discards_no_new_blocks),
         MEMBERS_TEST(a_block_discarded_below_the_index_does_not_come_back),
         MEMBERS_TEST(what_undoes_a_rewind_without_replacements),
+        MEMBERS_TEST(a_child_of_orphaned_blocks_needs_its_origin_on_l1),
         MEMBERS_TEST(an_operator_needs_force_unless_the_block_builds_on_the_head),
         MEMBERS_TEST(not_even_force_adopts_a_block_that_nobody_has),
         MEMBERS_TEST(an_operator_may_choose_the_first_head),
         MEMBERS_TEST(neither_time_nor_unanimity_discards_replacements),
         MEMBERS_TEST(each_voter_needs_evidence_that_fits_the_reason),
+        MEMBERS_TEST(a_discarded_block_without_a_record_needs_evidence_too),
         MEMBERS_TEST(evidence_must_be_current_and_unopposed),
         MEMBERS_TEST(only_a_derivation_after_the_rewind_is_new),
         MEMBERS_TEST(a_head_whose_commit_failed_yields_to_a_quorums_branch),
