@@ -157,6 +157,7 @@ struct driver {
         int last_state;                /* libraft's role after the previous step. */
         uint64_t leader_contact_ms;    /* When the last AppendEntries or snapshot from the leader arrived. */
         uint64_t leader_contact_term;  /* The last term in which a message from that term's leader arrived. */
+        uint64_t won_term;             /* The last term that this server has led. */
         uint64_t leaderless_ms;        /* Since when no leader has been known, or 0 while one is known. */
         bool has_suppressed_pre_votes; /* A pre-vote request was suppressed since a leader was last known. */
         bool campaigns_last;           /* This server stepped down, and no leader has been known since. */

@@ -66,8 +66,11 @@ static uint64_t campaign_delay_ms(const struct driver *d)
 {
     static const unsigned TIMEOUTS[] = {
         [CAMPAIGN_DELAY_NONE] = 0, [CAMPAIGN_DELAY_SHORT] = 2, [CAMPAIGN_DELAY_LONG] = 6};
+    /* The latency is capped as in a transfer. A disk that hangs reports a latency that grows with the wait, and may be
+     * the reason why the transfer failed. */
     if (d->election.campaigns_last)
-        return limit_campaign_last_ms(d->options.election_timeout_ms, driver_voters_disk_ms(d));
+        return limit_campaign_last_ms(d->options.election_timeout_ms,
+                                      min_u64(driver_voters_disk_ms(d), LIMIT_TRANSFER_MS));
     return (uint64_t)TIMEOUTS[d->options.campaign_delay] * d->options.election_timeout_ms;
 }
 
@@ -123,6 +126,7 @@ void driver_note_state(struct driver *d, bool became_leader)
     d->election.last_state = d->raft.state;
     if (became_leader) {
         d->next_tick_ms = d->now_ms + tick_interval_ms(d);
+        d->election.won_term = raft_current_term(&d->raft);
         d->election.won_for = d->election.cause;
         d->election.cause = ELECTION_UNKNOWN;
     }
@@ -141,13 +145,14 @@ void driver_note_state(struct driver *d, bool became_leader)
 /* ---- elections in progress ---- */
 
 /* Returns whether this server is waiting for the result of an election: it is a candidate past the pre-vote, or a
- * follower that has written the current term and has no message from that term's leader. */
+ * follower that has written the current term, and has neither won it nor had a message from its leader. */
 static bool awaits_result(const struct driver *d)
 {
     const uint64_t term = raft_current_term(&d->raft);
     if (d->raft.state == RAFT_CANDIDATE)
         return !d->raft.candidate_state.in_pre_vote;
-    return d->raft.state == RAFT_FOLLOWER && d->vote.term == term && d->election.leader_contact_term != term;
+    return d->raft.state == RAFT_FOLLOWER && d->vote.term == term && d->election.leader_contact_term != term &&
+           d->election.won_term != term;
 }
 
 /* Returns when this server stops waiting for the result of the current election. libraft has drawn a random timeout,

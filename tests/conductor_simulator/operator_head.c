@@ -179,6 +179,30 @@ static void repair_rejected_starts(struct world *w)
         }
 }
 
+/* The same at the maximum safe lag. An op-node in follow mode looks at L1 only to build a block, and it builds none
+ * there. No conductor without --l1.rpc can tell that from a failed batcher. The operator sees that L1 drops the
+ * batches, and restarts the op-nodes. */
+static void restart_at_safe_lag(struct world *w)
+{
+    unsigned endpoints = 0;
+    if (w->now_ms < later(w->last_acked_ms, w->operator.chose_ms) + 6 * (uint64_t)STRANDED_MS ||
+        block_is_good(w, w->chain_head) || !has_majority_on(w, w->chain_head))
+        return;
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+        if (can_sequence(h) && !(h->opnode.follows_source && opnode_is_at_safe_lag(&h->opnode)))
+            return;
+        endpoints += world_is_voter(h) && h->endpoint.source != NULL && h->endpoint.network == NETWORK_RIGHT;
+    }
+    if (operator_could_prove(w, 0, endpoints, false))
+        return;
+    for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        if (can_sequence(h)) {
+            world_log(w, h, "operator restarts op-node");
+            opnode_kill(&h->opnode, 500, 0);
+            w->operator.chose_ms = w->now_ms;
+        }
+}
+
 /* L1 has returned to blocks that were discarded, or has derived further ones, and no other op-node can go on. The
  * conductors take them if a majority stands on the same one. If they were discarded, that needs evidence, and no
  * op-node on the chain. */
@@ -285,6 +309,7 @@ void operator_choose_head(struct world *w)
         return;
     finish_choice(w);
     repair_rejected_starts(w);
+    restart_at_safe_lag(w);
     if (is_stranded(w, leader)) {
         world_log(w, leader, "operator restarts op-node");
         opnode_kill(&leader->opnode, 500, 0);

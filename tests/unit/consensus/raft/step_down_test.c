@@ -88,6 +88,19 @@ static void a_slow_transfer_target_gets_no_competing_candidate(void **state)
     end(w);
 }
 
+static void a_target_whose_disk_hangs_does_not_delay_the_next_election(void **state)
+{
+    struct world *w = start_stuck_leader();
+    (void)state;
+    driver_set_peer_disk(w->driver, 3, 60000);
+    assert_int_equal(driver_step_down(w->driver, w->now, 3), 0);
+    assert_true(is_granted(w, vote(TERM + 1, 2, COMMITTED + 2, TERM, true)));
+    for (const uint64_t end_ms = w->now + UINT64_C(10) * ET + 1500; w->now < end_ms;)
+        advance(w, 10);
+    assert_true(count_sent(w, WIRE_REQUEST_VOTE, 2) > 0);
+    end(w);
+}
+
 static void it_votes_once_and_only_for_a_log_with_all_that_is_committed(void **state)
 {
     struct world *w = start_stuck_leader();
@@ -240,6 +253,7 @@ int main(void)
         cmocka_unit_test(the_target_is_asked_to_campaign_with_its_own_log),
         cmocka_unit_test(a_voter_that_lacks_a_committed_entry_is_passed_over),
         cmocka_unit_test(a_slow_transfer_target_gets_no_competing_candidate),
+        cmocka_unit_test(a_target_whose_disk_hangs_does_not_delay_the_next_election),
         cmocka_unit_test(it_votes_once_and_only_for_a_log_with_all_that_is_committed),
         cmocka_unit_test(an_entry_of_the_next_leader_makes_its_whole_log_count_again),
         cmocka_unit_test(an_uncommitted_configuration_is_never_ignored),
