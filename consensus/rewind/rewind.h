@@ -51,7 +51,7 @@ struct rewind {
     /* The results of the last move_head_assess(). */
     struct head_verdict verdict;
     enum head_position head_position; /* Where op-node's head lies relative to the committed chain. */
-    struct block_id assessed_head;    /* The unsafe head that `head_position` describes. */
+    struct block_id assessed_head;    /* The unsafe head that it describes. Zero until the stored log is applied. */
     struct chain_id chain;            /* The chain IDs and the genesis hash of the cluster's chain. */
     struct advice_state recovery;
     struct prune_mark prune;

@@ -50,6 +50,20 @@ static void the_rewind_comes_when_the_leaders_op_node_has_left(void **state)
     assert_int_equal(node.rewind.head_position, POSITION_ON_CHAIN);
 }
 
+/* The supervisor resets op-node only for a head that has been assessed. */
+static void no_head_counts_as_assessed_before_the_stored_log_is_applied(void **state)
+{
+    (void)state;
+    node.rewind.op_node_head = SELF->head;
+    node.core.startup_last_index = stub.raft.last_index = 9;
+    stub.raft.applied_index = 7;
+    (void)review(0);
+    assert_block(node.rewind.assessed_head, (struct block_id){0});
+    stub.raft.last_index = stub.raft.applied_index = 8; /* A new leader has truncated the log. */
+    (void)review(0);
+    assert_block(node.rewind.assessed_head, SELF->head);
+}
+
 /* The head position must not change with each L1 block, because the supervisor measures how long it has lasted. */
 static void the_rewind_waits_for_attesting_voters_that_lack_the_newest_l1_block(void **state)
 {
@@ -483,6 +497,7 @@ int main(void)
         T(a_safe_head_condemns_only_blocks_that_are_older),
         T(the_rewind_waits_for_a_status_of_op_node_from_after_the_last_commit),
         T(every_member_assesses_but_only_a_ready_leader_proposes),
+        T(no_head_counts_as_assessed_before_the_stored_log_is_applied),
         T(a_long_stall_gives_advice_but_no_rewind),
         T(a_block_from_before_op_node_rewound_is_no_evidence),
         T(no_member_gets_an_entry_that_it_does_not_know),
