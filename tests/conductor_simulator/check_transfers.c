@@ -15,9 +15,9 @@
 #define FLAWS_PLAIN (FLAW(FORBIDDEN) | FLAW(GONE) | FLAW(CONSENSUS))
 /* The conductor only knows the block time that it has measured. */
 #define LATE_SLACK_MS 50
-/* A node that gave way pauses this long, twice as long each further time, and at most so long. */
-#define PAUSE_FIRST_MS 5000
-#define PAUSE_MAX_MS 15000
+/* The backoff between two rounds doubles from the first to the second of these. */
+#define BACKOFF_FIRST_MS 5000
+#define BACKOFF_MAX_MS 300000
 
 static bool is_recent(const struct world *w, uint64_t at_ms, uint64_t life_ms)
 {
@@ -114,23 +114,19 @@ static void check_target(const struct host *from, const struct host *to)
                        to->options.server_id, truth_name_flaw((enum flaw)flaw), w->now_ms - to->truth.since_ms[flaw]);
 }
 
-/* Nobody can know who is better in a standstill, so each voter may try: at once, and again after each pause. */
+/* Nobody can know who is better in a stall, so each voter gets one attempt in each round. */
 static void check_rate(const struct host *from)
 {
     struct world *w = from->world;
     struct truth *t = &w->truth;
-    uint64_t lasted_ms = w->now_ms - later(t->trouble_ms, t->fault_ms), tries = 1;
+    uint64_t lasted_ms = w->now_ms - later(t->trouble_ms, t->fault_ms), rounds = 1;
     if (t->transfer_ms < t->fault_ms)
         t->trouble_transfers = 0;
     t->transfer_ms = w->now_ms;
-    for (uint64_t at_ms = 0, pause_ms = PAUSE_FIRST_MS; (at_ms += pause_ms) <= lasted_ms; tries++)
-        pause_ms = earlier(2 * pause_ms, PAUSE_MAX_MS);
-    /* Between two attempts at one block, the doubling deadline takes the place of the pause. */
-    uint64_t doublings = 0;
-    while (deadline_normal_ms(w) * ((UINT64_C(2) << doublings) - 1) <= lasted_ms)
-        doublings++;
-    /* Raft may elect one that only passes leadership on. */
-    if (++t->trouble_transfers > tries * world_count_voters(w) + doublings + 1)
+    for (uint64_t at_ms = 0, backoff_ms = BACKOFF_FIRST_MS; (at_ms += backoff_ms) <= lasted_ms; rounds++)
+        backoff_ms = earlier(2 * backoff_ms, BACKOFF_MAX_MS);
+    /* A round ends with the return of the best voter. Raft may also elect a voter that only passes leadership on. */
+    if (++t->trouble_transfers > rounds * (world_count_voters(w) + 1))
         world_fail(w, "%" PRIu64 " handovers within %" PRIu64 " ms, and none has helped: %s", t->trouble_transfers,
                    lasted_ms, w->playing);
 }

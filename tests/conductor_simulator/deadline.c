@@ -119,6 +119,8 @@ void deadline_note_commit(struct host *h)
     if (w->truth.committed_ms == 0 && !w->truth.is_rough)
         took_ms = 0;
     bool is_shared = d->timeouts > 0;
+    if (is_shared && took_ms <= NODE_ET_MS + progress_statuses_ms(w))
+        d->apparent_hangs++;
     if (is_shared)
         took_ms += took_ms > NODE_ET_MS ? slowest_recent_ms(w) : w->block_time_ms;
     d->timeouts = 0;

@@ -335,7 +335,6 @@ static void recover(struct host *h)
 {
     struct opnode *o = &h->opnode;
     uint64_t now = h->world->now_ms;
-    h->lost = false;
     faults_end_on(h);
     if (!h->sup.up && h->sup.up_at_ms > now + 1000)
         h->sup.up_at_ms = now + dice_below(&h->world->dice, 1000);
@@ -400,9 +399,11 @@ void faults_end(struct world *w, bool lasting)
     faults_calm_network(w);
     faults_end_l1(w);
     faults_end_mix_up(w);
-    for (unsigned i = 0; i < w->host_count; i++)
-        if (!w->hosts[i].absent)
-            recover(&w->hosts[i]);
+    for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+        h->lost = false; /* also if the operator has removed it meanwhile, because it may be added again */
+        if (!h->absent)
+            recover(h);
+    }
     if (lasting && !operator_is_busy(w))
         break_for_good(w);
     world_wake(w);

@@ -81,13 +81,17 @@ void scenario_shared_slowdown(struct world *w)
     uint64_t period = dice_chance(&w->dice, 60) ? 10 : 1;
     uint64_t delay_ms = w->block_time_ms / 2 + dice_below(&w->dice, 4 * w->block_time_ms);
     uint64_t for_ms = dice_chance(&w->dice, 5) ? 600000 : LASTING_MS;
+    const uint64_t hangs = w->truth.deadline.apparent_hangs;
     run_first_heavy_block(w, period, delay_ms);
     uint64_t leaders = begin_measuring(w), acked = w->acked_count;
     w->playing = period == 1 ? "all blocks are heavy" : "every tenth block is heavy";
     run_ms(w, for_ms);
     /* If the head keeps falling behind, each sequencer may try once in five minutes whether another one is faster. */
     const bool falls_behind = delay_ms / period + OPNODE_SEALING_MS > w->block_time_ms;
-    expect_transfers(w, leaders, falls_behind ? truth_count_sequencers(w) * (1 + for_ms / LONGEST_BACKOFF_MS) : 0);
+    const uint64_t attempts = falls_behind ? truth_count_sequencers(w) * (1 + for_ms / LONGEST_BACKOFF_MS) : 0;
+    /* If an import ends during the transfer, the successor commits at once, exactly as after a hang. The deadline must
+     * not grow after a hang, so the next heavy block may miss it too. */
+    expect_transfers(w, leaders, attempts + w->truth.deadline.apparent_hangs - hangs);
     /* Followers that import slowly, and by replay, are a few blocks behind when it is their turn. */
     expect_stall(w, (falls_behind ? 5 : 1) * delay_ms + 2 * w->block_time_ms);
     /* A heavy block may be under way at the end. Sealing and committing come on top of the delay. */

@@ -62,6 +62,7 @@ struct true_deadline {
     uint64_t slow_ms, slow_number; /* the slowest recent block */
     unsigned timeouts;             /* since the last commit */
     uint64_t timeout_ms[TIMEOUTS_MAX];
+    uint64_t apparent_hangs; /* how often a successor committed an overdue block at once */
 };
 
 struct truth {
