@@ -34,11 +34,23 @@ static void restart_for_fault(struct conductor *c)
     sequencer_reset_node(&c->sequencer);
 }
 
+static void restart_for_discarded(struct conductor *c)
+{
+    if (attempt_result_of(&c->attempt, &c->facts) != ATTEMPT_STALLED)
+        return;
+    const struct restart_decision restart = restart_policy_for_discarded(&c->facts, &c->restarted_on);
+    if (restart.why == NULL)
+        return;
+    c->restarted_on = c->facts.node.health.unsafe_head;
+    kill_node(c, &restart);
+}
+
 void restart_node_on_time(struct conductor *c)
 {
     const struct restart_decision restart = restart_policy_for_hang(&c->facts, &c->hang_restarts);
     if (restart.why == NULL) {
         restart_for_fault(c);
+        restart_for_discarded(c);
         return;
     }
     c->hang_restarts = restart_policy_count_hang(c->hang_restarts, c->facts.now_ns);

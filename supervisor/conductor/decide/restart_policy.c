@@ -90,6 +90,20 @@ struct restart_decision restart_policy_for_hang(const struct facts *f, const str
                                      .kind = RESTART_BY_DUMP_AND_KILL};
 }
 
+/* In follow mode, op-node ignores a reset, and its sequencer notices a reorg only if it has not fetched its next L1
+ * origin from the abandoned fork. Otherwise it stays on the discarded blocks until a batch is safe, and no batch comes
+ * if it is the only sequencer that works. If the restart leaves it on the same block, another one would not help. */
+struct restart_decision restart_policy_for_discarded(const struct facts *f, const struct block_id *last)
+{
+    const struct block_id *head = &f->node.health.unsafe_head;
+    if (f->position.kind != POSITION_ON_DISCARDED || !hash_is_known(head->hash) || block_id_equal(head, last))
+        return (struct restart_decision){0};
+    if (!f->node.is_managed || !may_act(f) || f->controls.overridden ||
+        op_node_has_quirk(&f->node, QUIRK_ACCEPTS_ANY_BLOCK))
+        return (struct restart_decision){0};
+    return (struct restart_decision){.why = "op-node has stayed on discarded blocks throughout an attempt to lead"};
+}
+
 struct hang_restarts restart_policy_count_hang(struct hang_restarts before, uint64_t now_ns)
 {
     const bool is_recent = now_ns < before.last_ns + LIMIT_HISTORY_MS * MS_NS;

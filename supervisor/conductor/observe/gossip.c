@@ -28,6 +28,14 @@ void gossip_on_head(struct gossip *g, uint64_t number, uint64_t now_ns)
             .term = g->term, .accounted_number = number, .works_until_ns = now_ns + LIMIT_GOSSIP_WORKS_MS * MS_NS};
 }
 
+void gossip_on_derived_head(struct gossip *g, uint64_t number)
+{
+    /* A follower that no log entry reaches replays nothing, so it counts no misses. If L1 keeps its head close to the
+     * leader's, its old GOSSIP_RECEIVED would clear for ever a leader whose signer has failed since. */
+    if (number > g->accounted_number)
+        g->works_until_ns = 0;
+}
+
 void gossip_on_replay(struct gossip *g, const struct msg_node_result *result, uint64_t target, bool is_current,
                       uint64_t now_ns)
 {

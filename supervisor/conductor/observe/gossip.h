@@ -29,6 +29,8 @@ struct gossip {
 void gossip_reset(struct gossip *g, const struct known_cluster *k);
 /* Notes an unsafe head that op-node has reached without a replay. */
 void gossip_on_head(struct gossip *g, uint64_t number, uint64_t now_ns);
+/* Notes an unsafe head that op-node has derived from L1. */
+void gossip_on_derived_head(struct gossip *g, uint64_t number);
 /* Notes the result of a replay up to block `target`. Blocks that had to be replayed count as missed by gossip.
  * `is_current` says that neither the chain nor this node's op-node is catching up. */
 void gossip_on_replay(struct gossip *g, const struct msg_node_result *result, uint64_t target, bool is_current,

@@ -17,6 +17,8 @@ void replay_watch_gossip(struct sequencer *q)
         gossip_reset(&q->gossip, &f->cluster);
     else if (number > q->replay.target && !is_derived)
         gossip_on_head(&q->gossip, number, f->now_ns);
+    else if (is_derived)
+        gossip_on_derived_head(&q->gossip, number);
 }
 
 static bool is_overdue(const struct sequencer *q)

@@ -171,6 +171,23 @@ static void test_a_leader_has_30_s_to_rewind_from_orphaned_blocks(void **state)
     assert_int_equal(count_commands(NODE_CMD_STOP), 1);
 }
 
+static void test_a_managed_op_node_that_stays_on_discarded_blocks_is_killed_once(void **state)
+{
+    (void)state;
+    fake_workers_up(f);
+    fake_become_sequencing_leader(f);
+    fake_set_position(f, POSITION_ON_DISCARDED, 10);
+    rewind_consensus_to_7();
+    stay(10000, 10, NODE_YES);
+    assert_int_equal(f->node_kills, 0);
+    stay(5000, 10, NODE_YES);
+    assert_int_equal(f->node_kills, 1);
+    conductor_on_node(f->c, f->now_ns, false, 1);
+    conductor_on_node(f->c, f->now_ns, true, 1);
+    stay(30000, 10, NODE_NO);
+    assert_int_equal(f->node_kills, 1);
+}
+
 static void test_a_leader_on_discarded_blocks_is_restarted_once_for_each_l1_head(void **state)
 {
     (void)state;
@@ -478,6 +495,7 @@ int main(void)
         TF(test_a_fast_l1_does_not_shorten_the_longest_pause),
         TF(test_a_stopped_conductor_resets_nothing),
         TL(test_a_leader_has_30_s_to_rewind_from_orphaned_blocks),
+        TM(test_a_managed_op_node_that_stays_on_discarded_blocks_is_killed_once),
         TL(test_a_leader_on_discarded_blocks_is_restarted_once_for_each_l1_head),
         TL(test_an_unconfirmed_rewind_delays_a_transfer_for_3_s),
         TL(test_an_unconfirmed_rewind_does_not_delay_a_failover),

@@ -118,6 +118,15 @@ static void every_miss_waits_for_a_slow_import(void **state)
     assert_int_equal(f->record.failover.gossip, GOSSIP_RECEIVED);
 }
 
+static void blocks_from_l1_end_the_evidence_for_gossip(void **state)
+{
+    every_miss_waits_for_a_slow_import(state);
+    f->more.safe_head = fake_block(15); /* No log entry after block 12 reaches this node. */
+    check_after(0, 15);
+    fake_run_ms(f, 500);
+    assert_int_equal(f->record.failover.gossip, GOSSIP_UNKNOWN);
+}
+
 static void a_backlog_is_no_evidence_against_gossip(void **state)
 {
     (void)state;
@@ -305,6 +314,7 @@ int main(void)
         TF(old_blocks_are_no_evidence_against_gossip),
         TF(every_miss_waits_for_a_slow_import),
         TF(the_report_overtakes_the_commit_index),
+        TF(blocks_from_l1_end_the_evidence_for_gossip),
         TF(a_backlog_is_no_evidence_against_gossip),
         TF(large_blocks_do_not_hide_missing_gossip),
         TF(from_the_genesis_block_on),
