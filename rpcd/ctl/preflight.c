@@ -51,18 +51,25 @@ static const char *find_disadvantage(const struct conductor_status *status, cons
     const struct member_status *leader = status->leader;
     const uint64_t slow_disk_ms =
         limit_slow_disk_ms(&(struct base_intervals){.election_ms = status->election_timeout_ms});
-    if (m->eligibility != ELIGIBILITY_FULL || m->is_behind || m->is_forked)
+    const bool is_ahead = status->consensus_head.is_known && m->unsafe_head.number > status->consensus_head.number;
+    if (m->eligibility != ELIGIBILITY_FULL || m->is_behind || m->is_forked || is_ahead)
         return "could not build a block immediately";
     if (m->is_suspected)
         return "did not publish its blocks when it last led";
     if ((m->failing & ~leader->failing) != 0)
         return "fails a health check that the leader passes";
+    if (m->has_no_peers && !leader->has_no_peers)
+        return "has no P2P peer";
     if (m->l1_timestamp + LIMIT_L1_NOTICE_MS / 1000 < leader->l1_timestamp)
         return "is behind on L1";
     if (m->disk_ms > slow_disk_ms && leader->disk_ms <= slow_disk_ms)
         return "has a slow disk";
     if (imaxabs(member_clock_ahead_ms(status, m)) >= (intmax_t)LIMIT_FUTURE_MS)
         return "disagrees with the leader about the time";
+    /* On a slow chain, the round decides who leads, and each transfer by a timer would cause another. */
+    FOR_EACH_MEMBER (other, status)
+        if (member_has_failed_attempt(other))
+            return "must wait until the current round of failover has ended";
     return NULL;
 }
 

@@ -1,7 +1,9 @@
 /* Checks the leader, the quorum and the Raft log, as one node sees them. */
+#include "rpcd/findings/describe_round.h"
 #include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/findings.h"
 #include "rpcd/report/phrase.h"
+#include "shared/base/min_max.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -38,19 +40,28 @@ static void check_quorum(struct doctor_report *r, const struct conductor_status 
 static void check_failover_targets(struct doctor_report *r, const struct conductor_status *s)
 {
     unsigned ready = 0;
+    const struct member_status *last_ready = NULL;
     FOR_EACH_MEMBER (m, s) {
         if (!m->is_voter || !m->is_current)
             continue;
         /* A member with a hung op-node counts as ready here. The hang has its own finding, and should not be reported
          * again as a missing failover target. */
-        if (expected_ready(s, m) || member_op_node_hangs(m))
-            ready++;
+        if (!expected_ready(s, m) && !member_op_node_hangs(m))
+            continue;
+        ready++;
+        last_ready = m;
     }
-    if (s->voters > 1 && ready < 2)
-        doctor_add(r, ready == 0 ? DOCTOR_ERROR : DOCTOR_WARNING, FINDING_NO_FAILOVER_TARGET,
-                   "run conductorctl doctor NAME for the members that are not ready",
-                   ready == 0 ? "no voter is ready to sequence"
-                              : "there is no failover target: no other voter is ready to take over");
+    if (s->voters <= 1 || ready >= 2)
+        return;
+    static const char fix[] = "run conductorctl doctor NAME for the members that are not ready";
+    if (last_ready == NULL)
+        doctor_add(r, DOCTOR_ERROR, FINDING_NO_FAILOVER_TARGET, fix, "no voter is ready to sequence");
+    else if (last_ready->is_leader)
+        doctor_add(r, DOCTOR_WARNING, FINDING_NO_FAILOVER_TARGET, fix,
+                   "there is no failover target: no other voter is ready to take over");
+    else
+        doctor_add(r, DOCTOR_WARNING, FINDING_NO_FAILOVER_TARGET, fix,
+                   "only %s is ready to take over, and no further voter could replace it", last_ready->id);
 }
 
 /* Reports that there is no leader, that no quorum confirms the leader, or that the leader is ready but does not
@@ -96,6 +107,7 @@ static void check_progress(struct doctor_report *r, const struct conductor_statu
 {
     const struct member_status *leader = s->leader;
     char fix[DOCTOR_FIX_SIZE] = "conductorctl timeline shows failed starts and commits, and op-node's log shows why";
+    char round[DOCTOR_TEXT_SIZE] = "";
     if (!expected_block_is_overdue(s) || expected_no_blocks(s) || doctor_find_outage(r) != NULL)
         return;
     if (member_op_node_hangs(leader))
@@ -104,9 +116,11 @@ static void check_progress(struct doctor_report *r, const struct conductor_statu
         snprintf(fix, sizeof fix, "conductorctl doctor %.128s says what the leader waits for%s", leader->id,
                  (leader->failing & HEALTH_BIT(HEALTH_SAFE_LAG)) != 0 ? ". Its safe head lags, so check op-batcher"
                                                                       : "");
+    describe_round(s, round);
     doctor_add(r, DOCTOR_ERROR, FINDING_CHAIN_STALLED, fix,
-               "the chain is stalled: %s leads, but no block was committed for %" PRIu64 " s%s", leader->id,
-               s->head_unchanged_ms / 1000, member_op_node_hangs(leader) ? ", because its op-node hangs" : "");
+               "the chain is stalled: %s leads, but no block was committed for %" PRIu64 " s%s%s", leader->id,
+               max_u64(s->head_unchanged_ms, s->stall_ms) / 1000,
+               member_op_node_hangs(leader) ? ", because its op-node hangs" : "", round);
 }
 
 /* Reports this node's lost log tail. If there is a leader, the finding is a warning, because the leader replicates the

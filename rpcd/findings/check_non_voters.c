@@ -43,6 +43,19 @@ static const char *replacement_caveat(const struct conductor_status *s, unsigned
     return ready > 0 ? "unless that voter returns soon, " : "";
 }
 
+/* Explains why the unreachable voter is not replaced, if that is because a non-voter has not caught up. */
+static void report_slow_non_voters(struct doctor_report *r, const struct conductor_status *s,
+                                   const struct member_status *unreachable)
+{
+    FOR_EACH_MEMBER (m, s)
+        if (m->is_catching_up && m->is_current && !m->is_drained)
+            doctor_add(
+                r, DOCTOR_WARNING, FINDING_MEMBER_NOT_READY,
+                "wait if it has just joined or restarted. Otherwise its disk or its link to the leader is too slow",
+                "standby %s cannot replace the unreachable voter %s: it has not caught up with the Raft log", m->id,
+                unreachable->id);
+}
+
 /* Reports a non-voter that should be promoted, either to make the number of voters odd or to replace a voter. The order
  * of the suggested commands matters. An unreachable voter is demoted first, because promoting first would enlarge the
  * quorum while that voter is missing. A voter that is reachable but not ready is demoted last, because its vote is
@@ -64,6 +77,8 @@ void doctor_check_non_voters(struct doctor_report *r, const struct conductor_sta
             unready = m;
     }
     const struct member_status *non_voter = find_non_voter(s, ready >= 2);
+    if (non_voter == NULL && unreachable != NULL)
+        report_slow_non_voters(r, s, unreachable);
     /* Without a leader and a quorum, no membership change could be committed, so suggest none. */
     if (non_voter == NULL || !s->has_leader || s->reachable_voters < s->quorum)
         return;

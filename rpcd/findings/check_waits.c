@@ -1,4 +1,5 @@
 /* Explains why a node does not act, by reporting its wait reason and its hold-down. */
+#include "rpcd/findings/describe_round.h"
 #include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/findings.h"
 #include "rpcd/report/phrase.h"
@@ -39,7 +40,7 @@ static const struct remedy {
                         "endpoint. The chain continues by itself when batches arrive. A failover would not help"},
     [WAIT_BETTER_VOTER] = {FINDING_LEADER_BLOCKED,
                            "read op-node's log and conductorctl events, and run conductorctl doctor NAME for the other "
-                           "voters: a fault that all share causes no failover. If op-node runs with "
+                           "voters: if all their attempts fail, they probably share the fault. If op-node runs with "
                            "--sequencer.max-safe-lag, give the conductor that flag too, and check op-batcher"},
     [WAIT_FAILOVER_DELAY] =
         {FINDING_WAITING,
@@ -78,6 +79,8 @@ static void check_wait(struct doctor_report *r, const struct conductor_status *s
         return; /* The finding "halted" or "drained" already explains the wait. */
     if (s->wait == WAIT_OTHER_SEQUENCER && s->readiness == READY_SPLIT_BRAIN)
         return; /* The finding "split_brain" already explains the wait, and has the right fix. */
+    if (s->wait == WAIT_BETTER_VOTER)
+        describe_round(s, facts);
     if (s->wait == WAIT_SAFE_HEAD || s->wait == WAIT_BETTER_VOTER)
         describe_stall(s, facts);
     doctor_add(r, remedy->id == FINDING_WAITING ? DOCTOR_WARNING : DOCTOR_ERROR,

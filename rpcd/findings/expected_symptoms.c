@@ -60,11 +60,13 @@ static bool can_build(const struct member_status *leader)
 /* Returns whether the consensus head has been unchanged for LIMIT_RECOVERY_MS and for two block times. The progress
  * deadline is not used, because it can grow to minutes. The result is false while the leader is still starting its
  * sequencer, because when a halt ends, the head has been unchanged for the whole halt without any fault. That exception
- * does not apply if the leader replaces one that missed its progress deadline. */
+ * does not apply if the leader replaces one that missed its progress deadline. A node that has restarted knows
+ * the age of the head only from the length of the stall, which never includes a halt. */
 bool expected_block_is_overdue(const struct conductor_status *s)
 {
     const bool is_starting = can_build(s->leader) && !s->leader->is_sequencing && s->leader->timeouts == 0;
-    return !is_starting && s->head_unchanged_ms > max_u64(LIMIT_RECOVERY_MS, 2 * s->block_time_ms);
+    return max_u64(s->stall_ms, is_starting ? 0 : s->head_unchanged_ms) >
+           max_u64(LIMIT_RECOVERY_MS, 2 * s->block_time_ms);
 }
 
 static bool has_stale_unsafe_head(const struct member_status *m)

@@ -146,9 +146,8 @@ static void put_stalls(struct text *out, const struct page_supervisor *p)
 {
     static const char name[] = "op_conductor_stall_duration_seconds";
     const struct histogram stalls = histogram_from_page(&p->stalls);
-    const int64_t stalled_ms = p->is_stalled != 0 ? (int64_t)clock_mono_ms() - p->stalled_since_ms : 0;
     put_value(out, "op_conductor_current_stall_seconds", "gauge",
-              "Time since the last block while this node sees a stall; otherwise 0.", (double)stalled_ms / 1e3);
+              "Time since the last block while this node sees a stall; otherwise 0.", (double)status_stall_ms(p) / 1e3);
     put_value(out, "op_conductor_last_stall_seconds", "gauge",
               "Length of the last stall that this node ended; 0 if there was none.", (double)p->last_stall_us / 1e6);
     metrics_put_head(out, name, "histogram", "Length of stalls. Each is counted by the member that ended it.");

@@ -47,7 +47,8 @@ struct member_status {
     bool is_current; /* The member is reachable, and its last status report is recent. */
 
     /* The following fields come from the member's last status report. */
-    bool is_sequencing, is_behind, is_suspected;
+    bool is_sequencing, is_behind, is_suspected, has_no_peers;
+    enum attempt_result attempt; /* ATTEMPT_RESULT_COUNT if the member runs a release without rounds of failover. */
     enum gossip_state gossip;
     enum ready_reason readiness;
     enum eligibility eligibility;
@@ -151,6 +152,7 @@ struct conductor_status {
     struct status_chain chain;
     struct status_block consensus_head, refused_block, majority_head, unproven, last_good;
     uint64_t head_unchanged_ms, safe_mark, finalized_mark, state_mismatches, commits, commits_failed, last_commit_us;
+    uint64_t stall_ms; /* The length of the current stall, or 0. Unlike head_unchanged_ms, it outlasts a restart. */
     struct status_recovery recovery;
     struct {
         bool is_reported, is_capped;
@@ -210,6 +212,10 @@ void member_describe_absence(const struct member_status *m, char ret[MEMBER_ABSE
 /* Returns how far the member's clock is ahead of the clock of the node that sent the status, or 0 if that is
  * unknown. */
 int64_t member_clock_ahead_ms(const struct conductor_status *s, const struct member_status *m);
+static inline bool member_has_failed_attempt(const struct member_status *m)
+{
+    return m->is_current && m->attempt != ATTEMPT_NONE && m->attempt != ATTEMPT_RESULT_COUNT;
+}
 static inline bool member_op_node_hangs(const struct member_status *m)
 {
     return (m->failing & HEALTH_BIT(HEALTH_NODE_HANGS)) != 0;

@@ -96,6 +96,8 @@ static void decode_failover(struct conductor_status *s, const cJSON *json, struc
     m->timeouts = number(s, json, "timeouts");
     m->gossip = status_value_of(NAMES_OF_GOSSIP, text(s, json, "gossip"), GOSSIP_UNKNOWN);
     m->is_suspected = flag(s, json, "suspected");
+    m->attempt = status_value_of(NAMES_OF_ATTEMPT, text(s, json, "attempt"), ATTEMPT_RESULT_COUNT);
+    m->has_no_peers = flag(s, json, "no_peers");
     m->empty_blocks = number(s, json, "empty_blocks");
 }
 
@@ -291,6 +293,7 @@ static void decode_state(struct conductor_status *s, const cJSON *json)
     s->halt.by = text(s, halt, "by");
     s->chain = chain(s, json);
     s->consensus_head = block(s, json, "unsafe_head");
+    s->stall_ms = number(s, json, "stall_ms");
     s->head_unchanged_ms = number(s, json, "head_unchanged_ms");
     s->safe_mark = number(s, json, "safe_mark");
     s->finalized_mark = number(s, json, "finalized_mark");

@@ -62,6 +62,9 @@ static const char *const recovery_states[] = {
     [RECOVERY_REFUSED] = "refused",         [RECOVERY_UNPROVEN] = "unproven", [RECOVERY_DIVERGED] = "diverged"};
 static const char *const gossip_states[] = {
     [GOSSIP_UNKNOWN] = "unknown", [GOSSIP_RECEIVED] = "received", [GOSSIP_MISSING] = "missing"};
+static const char *const attempt_results[ATTEMPT_RESULT_COUNT] = {
+    [ATTEMPT_NONE] = "none",       [ATTEMPT_SLOW] = "slow",         [ATTEMPT_UNPUBLISHED] = "unpublished",
+    [ATTEMPT_STALLED] = "stalled", [ATTEMPT_REJECTED] = "rejected", [ATTEMPT_EXITED] = "exited"};
 
 #define PICK(names, value) ((value) < sizeof(names) / sizeof((names)[0]) ? (names)[value] : NULL)
 
@@ -88,6 +91,8 @@ static const char *find_name(enum status_enum type, uint64_t value)
         return PICK(recovery_states, value);
     case NAMES_OF_GOSSIP:
         return PICK(gossip_states, value);
+    case NAMES_OF_ATTEMPT:
+        return PICK(attempt_results, value);
     case NAMES_OF_LIFECYCLE:
         return value < LIFE_STATE_COUNT ? lifecycle_state_name((enum lifecycle_state)value) : NULL;
     }

@@ -16,6 +16,7 @@ enum status_enum {
     NAMES_OF_ENGINE,       /* The names of enum engine_state. */
     NAMES_OF_RECOVERY,     /* The names of enum recovery_state. */
     NAMES_OF_GOSSIP,       /* The names of enum gossip_state. */
+    NAMES_OF_ATTEMPT,      /* The names of enum attempt_result. */
     NAMES_OF_LIFECYCLE,    /* The names of enum lifecycle_state. */
 };
 

@@ -1,5 +1,6 @@
 #include "rpcd/status/event_sentence.h"
 
+#include "shared/base/err.h"
 #include "shared/proto/ready_reason.h"
 
 #include <inttypes.h>
@@ -37,8 +38,8 @@ static void describe_request(const struct event_record *r, char *ret, size_t siz
     char by[WHO_SIZE];
     event_get_by(r, by);
     if (r->code != 0)
-        snprintf(ret, size, "operator request%s%s%s%s was refused%s%s", AFTER(" ", r->subject), AFTER(" by ", by),
-                 COLON(r->text));
+        snprintf(ret, size, "operator request%s%s%s%s %s%s%s", AFTER(" ", r->subject), AFTER(" by ", by),
+                 r->code == OC_EDEADLINE ? "did not finish" : "was refused", COLON(r->text));
     else
         snprintf(ret, size, "operator request: %s%s%s%s%s", r->subject, AFTER(" ", r->text), AFTER(", by ", by));
 }

@@ -83,6 +83,14 @@ uint64_t heads_timeouts(const struct page_consensus *c, const struct page_server
     return block_id_equal(&d->head, &c->head) ? d->timeouts : 0;
 }
 
+enum attempt_result heads_attempt(const struct page_consensus *c, const struct page_server *member)
+{
+    uint64_t round = 0;
+    for (unsigned i = 0; i < min_u64(c->server_count, CLUSTER_SERVERS_MAX); i++)
+        round = max_u64(round, c->servers[i].report.attempt.round.number);
+    return attempt_report_result(&member->report.attempt, round);
+}
+
 uint64_t heads_block_age_ms(const struct page_consensus *p, const struct msg_health *h, uint64_t mono_ms,
                             uint64_t wall_ms)
 {

@@ -36,6 +36,8 @@ struct endpoint_lag heads_endpoint_lag(const struct page_consensus *c, const str
  * missing the progress deadline on the current consensus head, or 0 if the report is about another head. */
 enum gossip_state heads_gossip(const struct page_consensus *c, const struct page_server *member);
 uint64_t heads_timeouts(const struct page_consensus *c, const struct page_server *member);
+/* Returns the result of the member's attempt in the newest round of failover that any member reports. */
+enum attempt_result heads_attempt(const struct page_consensus *c, const struct page_server *member);
 /* Returns the age of the consensus head. This is the time since the head last changed, which a restart of consensus
  * resets. If the block is also op-node's unsafe head and its timestamp gives a greater age, that age is returned
  * instead. */

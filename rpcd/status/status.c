@@ -227,3 +227,8 @@ bool status_is_active(const struct page_supervisor *supervisor, const struct hal
 {
     return supervisor->paused == 0 && supervisor->stopped == 0 && halt != NULL && halt->kind == HALT_NONE;
 }
+
+int64_t status_stall_ms(const struct page_supervisor *p)
+{
+    return p->is_stalled != 0 ? (int64_t)clock_mono_ms() - p->stalled_since_ms : 0;
+}

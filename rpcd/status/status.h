@@ -88,4 +88,7 @@ bool status_put_membership(const struct status *s, struct text *out);
 void status_put_block(struct text *out, const struct block_id *b);
 const char *status_child_name(unsigned child);
 
+/* Returns the time since the last block while the supervisor sees a stall, or else 0. */
+int64_t status_stall_ms(const struct page_supervisor *p);
+
 #endif

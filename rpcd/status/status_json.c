@@ -103,10 +103,13 @@ static void put_rank_inputs(struct text *o, const struct msg_status_report *r)
 static void put_failover(struct text *o, const struct page_consensus *p, const struct page_server *s)
 {
     const struct failover_report *f = &s->report.failover;
-    text_put(o,
-             ",\"failover\":{\"timeouts\":%" PRIu64 ",\"gossip\":\"%s\",\"suspected\":%s,\"empty_blocks\":%" PRIu64 "}",
+    text_put(o, ",\"failover\":{\"timeouts\":%" PRIu64 ",\"gossip\":\"%s\",\"suspected\":%s,\"empty_blocks\":%" PRIu64,
              heads_timeouts(p, s), status_name_of(NAMES_OF_GOSSIP, heads_gossip(p, s)),
              bool_text(f->suspected_term != 0), f->empty_blocks);
+    const bool has_rounds = attempt_report_is_sent(&s->report.attempt);
+    text_put(o, ",\"attempt\":\"%s\",\"no_peers\":%s}",
+             has_rounds ? status_name_of(NAMES_OF_ATTEMPT, heads_attempt(p, s)) : "unknown",
+             bool_text(s->report.attempt.has_no_peers != 0));
 }
 
 static void put_status_report(struct text *o, const struct page_consensus *p, const struct page_server *s)
@@ -359,6 +362,7 @@ void status_put_json(const struct status *s, struct text *out)
     failed_commits_put_json(&s->failed_commits, clock_mono_ms(), out);
     put_orders(out, &consensus, halt);
     put_block_age(out, &consensus, &health);
+    text_put(out, ",\"stall_ms\":%" PRId64, status_stall_ms(&supervisor));
     text_put(out, ",\"block_time_ms\":%" PRIu64 ",\"progress_deadline_ms\":%" PRIu64, health.last.block_time_ms,
              supervisor.progress_deadline_ms);
     text_put(out, ",\"flashblocks\":");

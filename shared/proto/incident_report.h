@@ -31,6 +31,8 @@ enum leader_reason {
     LEADER_NOT_READY,     /* The detail is an enum ready_reason. */
     LEADER_FAILS_CHECK,   /* The detail is an enum health_reason. */
     LEADER_AT_SAFE_LAG,
+    LEADER_SLOW,     /* It commits blocks, but the chain falls behind (ATTEMPT_SLOW). */
+    LEADER_REJECTED, /* op-node rejects its starts, or consensus rejects its blocks (ATTEMPT_REJECTED). */
     LEADER_REASON_COUNT
 };
 

@@ -23,7 +23,7 @@ const struct wait_reason_texts *wait_reason_texts(uint64_t reason)
         [WAIT_SAFE_HEAD] = {"safe_head", "the safe head to advance, because op-node is at --sequencer.max-safe-lag"},
         [WAIT_BLOCK] = {"block", "the first block of its sequencer"},
         [WAIT_BETTER_VOTER] = {"better_voter",
-                               "an eligible transfer target, because the leader is not committing blocks"},
+                               "a block or another voter's turn, because the leader is not committing blocks"},
         [WAIT_FAILOVER_DELAY] = {"lasting_fault",
                                  "the failover delay (leadership moves if only this node stays unhealthy)"},
     };

@@ -93,12 +93,27 @@ static void record_health(struct conductor *c)
     events_put(c, &r);
 }
 
+/* On a chain that is behind the clock, a follower's head is stale whenever its last health check is a few commits
+ * old. Two events for each check would push everything else out of the history, so a stale head makes a ready node
+ * unready here only if it lasts. The health event reports it at once. */
+static enum ready_reason find_lasting_readiness(struct conductor *c)
+{
+    const struct assessment *a = &c->assessment;
+    if (!assessment_has(a, COND(STALE_HEAD)))
+        c->events.fresh_ns = c->facts.now_ns;
+    const bool is_brief = c->facts.now_ns < c->events.fresh_ns + LIMIT_NO_BLOCK_MS * MS_NS;
+    const bool was_ready = c->events.last_state[RECORDED_READY] == READY_OK + 1;
+    const struct consequences others =
+        conditions_evaluate(a->conditions & ~COND(STALE_HEAD), SCOPE_OPERATOR, ELIGIBILITY_NONE);
+    return is_brief && was_ready && others.readiness == READY_OK ? READY_OK : a->readiness;
+}
+
 static void record_node(struct conductor *c)
 {
     const struct facts *f = &c->facts;
     bool is_known = c->events.last_state[RECORDED_SEQ_SEEN] != 0, has_permit = c->sequencer.permit.state == PERMIT_HELD;
     enum node_tristate active = sequencer_state_as_tristate(f->node.sequencer);
-    enum ready_reason ready = c->assessment.readiness;
+    enum ready_reason ready = find_lasting_readiness(c);
     struct event_record r;
     if (has_changed(c, RECORDED_READY, (uint64_t)ready + 1)) {
         r = event_record_make(RECORDED_READY, "", ready_reason_texts(ready)->sentence);

@@ -17,6 +17,7 @@ struct event_history {
     /* The last recorded state for each kind of event, encoded as a number for comparison, or 0 if there is none. */
     uint64_t last_state[EVENT_KIND_COUNT];
     char leader_id[SERVER_ID_SIZE]; /* The leader named in the last leadership event. */
+    uint64_t fresh_ns;              /* The last time at which COND_STALE_HEAD did not hold. */
     /* Whether the log has already reported that this machine's clock is wrong, and that the sequencer start in a new
      * cluster is delayed (WAIT_TURN). Each is cleared when that state ends. */
     bool is_clock_wrong, waits_for_turn;

@@ -44,6 +44,18 @@ static struct cause find_leader_fault(const struct conductor *c)
     return cause;
 }
 
+/* Without a fault, the result of the leader's attempt may explain a stall. That the attempt has stalled adds nothing,
+ * and unpublished blocks cause no stall. */
+static struct cause find_stall_cause(const struct conductor *c)
+{
+    const struct attempt_report *attempt = &find_report(c, c->facts.cluster.last.leader_id)->attempt;
+    const enum attempt_result result = attempt_report_result(attempt, c->facts.round.number);
+    struct cause cause = find_leader_fault(c);
+    if (cause.state.reason == LEADER_REASON_NONE && (result == ATTEMPT_SLOW || result == ATTEMPT_REJECTED))
+        cause.state.reason = cause_of_attempt(result);
+    return cause;
+}
+
 static struct leader_state find_transfer_reason(const struct conductor *c)
 {
     const uint32_t verb = c->sequencer.operation.transfer.admin_verb;
@@ -62,10 +74,10 @@ static struct leader_state find_transfer_reason(const struct conductor *c)
     const struct leader_state fault = find_leader_fault(c).state;
     if (fault.reason != LEADER_REASON_NONE)
         return fault;
-    if (c->status.is_stalled != 0)
-        return (struct leader_state){.reason = LEADER_LATE};
-    return (struct leader_state){.reason =
-                                     c->assessment.gossip == GOSSIP_MISSING ? LEADER_UNPUBLISHED : LEADER_OUTRANKED};
+    const enum leader_reason failure = cause_of_attempt(c->assessment.result);
+    if (failure != LEADER_REASON_NONE)
+        return (struct leader_state){.reason = failure};
+    return (struct leader_state){.reason = c->status.is_stalled != 0 ? LEADER_LATE : LEADER_OUTRANKED};
 }
 
 /* ---- the input of incident/stall.h ---- */
@@ -104,15 +116,22 @@ static uint64_t find_block_time_ms(const struct facts *f)
     return f->opts->raft_witness ? LIMIT_NO_BLOCK_MS / 2 : facts_intervals(f).block_ms;
 }
 
+/* Unlike in facts_is_halted(), HALT_PREPARED does not count: all members are paused, but the sequencer still runs, so
+ * users expect blocks. */
+static bool is_halted(const struct facts *f)
+{
+    return f->controls.orders.halt > HALT_PREPARED || f->cluster.view.halt.kind > HALT_PREPARED ||
+           pause_watch_sees_halt(&f->pause_watch);
+}
+
 static struct stall_input gather_input(const struct conductor *c)
 {
     const struct facts *f = &c->facts;
     const struct known_cluster *k = &f->cluster;
     const struct msg_status_report *leader = find_report(c, k->last.leader_id);
     const uint64_t block_time_ms = find_block_time_ms(f), changed_ms = k->view.head_changed_ms;
-    const bool awaits_resume = cluster_is_led_here(k)
-                                   ? facts_is_paused(f) && facts_pause_state(f) == PAUSE_STATE_INACTIVE
-                                   : leader->paused != 0 && leader->pause_state == PAUSE_STATE_INACTIVE;
+    const bool is_paused = cluster_is_led_here(k) ? facts_is_paused(f) : leader->paused != 0;
+    const uint64_t pause_state = cluster_is_led_here(k) ? facts_pause_state(f) : leader->pause_state;
     /* The role and the count of commits come from the same copy of the consensus page as the head, because they decide
      * who built that head. */
     return (struct stall_input){
@@ -128,10 +147,11 @@ static struct stall_input gather_input(const struct conductor *c)
         .is_elected = k->view.state == RAFT_ROLE_LEADER,
         .is_leader = k->view.leader_ready != 0 && cluster_is_led_here(k),
         .lacks_quorum = lacks_quorum(f),
-        .is_halted = facts_is_halted(f) || k->view.halt.kind != HALT_NONE,
-        .awaits_resume = awaits_resume,
+        .is_halted = is_halted(f),
+        .halt_notice_ms = is_paused ? (int64_t)limit_failover_delay_ms(&f->timing.intervals) : 0,
+        .awaits_resume = is_paused && pause_state == PAUSE_STATE_INACTIVE,
         .election = incidents_find_election_cause(c),
-        .leader = find_leader_fault(c),
+        .leader = find_stall_cause(c),
     };
 }
 

@@ -88,7 +88,7 @@ def stalls_are_recorded_once(s):
     s.switch_all(freeze_head=1)
     wait_ongoing(lead, since_ms)
     s.switch_all(freeze_head=0)
-    expect_stall(s, since_ms, "leader_late", f"{lead.name} stopped committing blocks")
+    expect_stall(s, since_ms, "leader_late", f"{lead.name} was late")
     recorded = sum(e["duration_us"] for e in timeline(lead, "stall", since_ms)) / 1e6
     assert abs(sum(metric(n, "stall_duration_seconds_sum") for n in s.c.nodes) - counted - recorded) < 0.01
 
@@ -98,6 +98,22 @@ def stalls_are_recorded_once(s):
     assert not any(metric(n, "current_stall_seconds") for n in s.c.nodes)
     lead.ctl("--yes", "resume")
     s.wait_moving(2)
+    assert not timeline(lead, "stall", since_ms)
+
+
+@scenario(**OPTIONS)
+def a_pause_hides_no_stall(s):
+    """All members are paused. A gap counts as a stall while the sequencer runs, and not once it has been stopped."""
+    lead, since_ms = s.c.wait_sequencer(), wall_ms()
+    lead.ctl("--yes", "pause", "--all")
+    s.switch(lead, freeze_head=1)
+    cl.wait_for(lambda: lead.status()["stall_ms"], 10, "the stall in the status")
+    s.switch(lead, freeze_head=0)
+    expect_stall(s, since_ms, "leader_late", f"{lead.name} was late")
+
+    since_ms = wall_ms()
+    lead.node_call("admin_stopSequencer")
+    cl.wait_for(lambda: lead.status()["halt"], 10, "the halt")
     assert not timeline(lead, "stall", since_ms)
 
 

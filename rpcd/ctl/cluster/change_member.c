@@ -83,7 +83,10 @@ static int change(const struct ctl_request *req, const char *params, const struc
             cluster_print_done(req);
         return CTL_OK;
     }
-    fprintf(stderr, "conductorctl: %s%s\n", call.problem,
+    /* A change that has timed out was not refused, and may still take effect. */
+    const bool is_unfinished = call.failure == CALL_REFUSED && call.reason == REASON_TIMEOUT;
+    fprintf(stderr, "conductorctl: %s%s%s\n", is_unfinished ? "not finished: " : "",
+            is_unfinished ? call_cause(&call) : call.problem,
             is_unconfirmed ? ". The change may still take effect: see conductorctl members" : "");
     if (call.needs_token)
         ctl_hint_secret(stderr);

@@ -15,6 +15,8 @@ static void describe_member(const struct conductor_status *s, const struct membe
 {
     const struct member_state verdict = verdict_member_state(s, m);
     const char *readiness = verdict.is_overruled ? verdict.text : m->readiness_name;
+    if (m->is_catching_up && m->readiness == READY_OK && !verdict.is_overruled)
+        readiness = "catching up with the Raft log";
     /* The status includes the wait reason only for the node that was queried. */
     const bool waits = m->is_self && s->wait != WAIT_NONE;
     if (!m->is_current)

@@ -37,6 +37,22 @@ struct leader_state cause_find_fault(const struct msg_status_report *report)
     return (struct leader_state){LEADER_NOT_READY, report->reason};
 }
 
+enum leader_reason cause_of_attempt(enum attempt_result result)
+{
+    switch (result) {
+    case ATTEMPT_SLOW:
+        return LEADER_SLOW;
+    case ATTEMPT_UNPUBLISHED:
+        return LEADER_UNPUBLISHED;
+    case ATTEMPT_STALLED:
+        return LEADER_LATE;
+    case ATTEMPT_REJECTED:
+        return LEADER_REJECTED;
+    default:
+        return LEADER_REASON_NONE;
+    }
+}
+
 static const char *describe_state(struct leader_state state)
 {
     switch (state.reason) {
@@ -52,6 +68,10 @@ static const char *describe_state(struct leader_state state)
         return "no follower received its blocks over P2P";
     case LEADER_LATE:
         return "its next block was overdue, and no health check had shown why";
+    case LEADER_SLOW:
+        return "its blocks were so slow that the chain fell behind";
+    case LEADER_REJECTED:
+        return "op-node rejected its starts, or consensus rejected the timestamps of its blocks";
     case LEADER_NOT_READY:
         return ready_reason_texts(state.detail)->sentence;
     case LEADER_FAILS_CHECK:
@@ -66,6 +86,11 @@ static const char *describe_state(struct leader_state state)
     }
 }
 
+static bool is_merely_late(struct leader_state state)
+{
+    return state.reason == LEADER_LATE || state.reason == LEADER_SLOW;
+}
+
 const char *cause_name(const struct cause *cause)
 {
     static const char *const names[ELECTION_CAUSE_COUNT] = {
@@ -78,7 +103,7 @@ const char *cause_name(const struct cause *cause)
         return names[cause->election];
     if (cause->state.reason == LEADER_AT_SAFE_LAG)
         return "safe_lag";
-    return cause->state.reason == LEADER_LATE ? "leader_late" : "leader_fault";
+    return is_merely_late(cause->state) ? "leader_late" : "leader_fault";
 }
 
 void cause_describe(const struct cause *cause, char ret[CAUSE_TEXT_SIZE])
@@ -110,7 +135,9 @@ void cause_describe(const struct cause *cause, char ret[CAUSE_TEXT_SIZE])
     default:
         break;
     }
-    if (*why != '\0')
+    if (is_merely_late(cause->state))
+        snprintf(ret, CAUSE_TEXT_SIZE, "%.64s was late: %s", leader, why);
+    else if (*why != '\0')
         snprintf(ret, CAUSE_TEXT_SIZE, "%.64s stopped committing blocks: %s", leader, why);
     else
         snprintf(ret, CAUSE_TEXT_SIZE, "no running member saw the cause");

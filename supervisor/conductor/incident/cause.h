@@ -21,6 +21,9 @@ struct cause {
  * stale head is the result of a stall, and a low peer count stops no block, so such faults do not count. */
 struct leader_state cause_find_fault(const struct msg_status_report *report);
 
+/* Returns the reason that corresponds to the result of a leader's attempt, or LEADER_REASON_NONE if it has none. */
+enum leader_reason cause_of_attempt(enum attempt_result result);
+
 /* Returns the stable name of the cause for programs, such as "leader_silent". */
 const char *cause_name(const struct cause *cause);
 /* Writes the cause for operators, such as "seq-1 transferred leadership: an operator requested it". */

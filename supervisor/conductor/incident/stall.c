@@ -20,7 +20,7 @@ static bool is_stall_at(const struct gap *gap, const struct stall_input *in, int
 
 bool stall_is_ongoing(const struct stall *s, const struct stall_input *in)
 {
-    return is_stall_at(&s->gap, in, in->now_ms);
+    return is_stall_at(&s->gap, in, in->now_ms - in->halt_notice_ms);
 }
 
 /* On a slow chain, every block ends a stall, and their events would push everything else out of the history. */
@@ -47,7 +47,7 @@ static void begin_gap(struct stall *s, struct gap gap)
 /* Returns whether the cause says more than that a block was overdue. */
 static bool is_specific(const struct cause *cause)
 {
-    if (cause->state.reason == LEADER_REASON_NONE)
+    if (cause->state.reason == LEADER_REASON_NONE || cause->state.reason == LEADER_SLOW)
         return cause->election != ELECTION_UNKNOWN;
     return cause->state.reason != LEADER_LATE;
 }
@@ -58,7 +58,7 @@ static bool explains_stall(const struct cause *election, bool is_ongoing)
     if (election->election == ELECTION_FIRST || election->election == ELECTION_STARTUP || !is_specific(election))
         return false;
     /* A transfer that an operator requests during a stall is a reaction to that stall. */
-    const bool is_fault = reason == LEADER_NOT_READY || reason == LEADER_FAILS_CHECK;
+    const bool is_fault = reason == LEADER_NOT_READY || reason == LEADER_FAILS_CHECK || reason == LEADER_REJECTED;
     return !is_ongoing || is_fault || election->election != ELECTION_TRANSFER;
 }
 
@@ -68,13 +68,15 @@ static bool explains_stall(const struct cause *election, bool is_ongoing)
 static void find_cause(struct stall *s, const struct stall_input *in)
 {
     struct cause *cause = &s->gap.cause;
-    const bool is_ongoing = stall_is_ongoing(s, in);
+    const bool is_ongoing = is_stall_at(&s->gap, in, in->now_ms);
     if (s->is_blind || is_specific(cause) || (s->gap.follows_halt && !is_ongoing) ||
         in->now_ms > find_due_ms(&s->gap, in) + (int64_t)LIMIT_NO_BLOCK_MS)
         return;
     const bool has_changed_leader = !in->knows_leader || in->term != s->block_term;
     const struct cause *found = &in->leader;
-    if (has_changed_leader && explains_stall(&in->election, is_ongoing))
+    /* Once a new leader is established, in->election names that leader, and no longer its predecessor. */
+    const bool is_outdated = in->knows_leader && strcmp(in->election.leader, in->leader.leader) == 0;
+    if (has_changed_leader && !is_outdated && explains_stall(&in->election, is_ongoing))
         found = &in->election;
 
     const bool is_unknown = cause->state.reason == LEADER_REASON_NONE;
@@ -82,7 +84,8 @@ static void find_cause(struct stall *s, const struct stall_input *in)
         *cause = *found;
     } else if (is_unknown && is_ongoing && in->knows_leader) {
         *cause = in->leader;
-        cause->state.reason = LEADER_LATE;
+        if (cause->state.reason != LEADER_SLOW)
+            cause->state.reason = LEADER_LATE;
     }
 }
 
@@ -121,7 +124,8 @@ static struct stall_result follow_head(struct stall *s, const struct stall_input
     /* A rewind does not end a stall. Nor does the block that was in flight when the quorum was lost: the next leader
      * commits it, but its op-node may be far from building another. */
     const bool is_inherited = in->is_elected && !is_own;
-    const bool was_in_flight = is_inherited && in->election.election != ELECTION_TRANSFER && stall_is_ongoing(s, in);
+    const bool was_in_flight =
+        is_inherited && in->election.election != ELECTION_TRANSFER && is_stall_at(&s->gap, in, in->now_ms);
     if (is_lower || was_in_flight) {
         s->gap.head = in->head;
         s->is_announced = false;
@@ -151,11 +155,8 @@ static struct stall_result follow_head(struct stall *s, const struct stall_input
 
 static struct stall_result follow_halt(struct stall *s, const struct stall_input *in)
 {
-    /* A halt by pausing is recognized only after the sequencer has stopped, so that gap belongs to the halt. */
-    const struct leader_state state = s->gap.cause.state;
-    const bool is_pausing = state.reason == LEADER_NOT_READY && state.detail == READY_PAUSED && !s->is_announced;
     struct stall_result result = {0};
-    if (in->is_leader && stall_is_ongoing(s, in) && !is_pausing)
+    if (in->is_leader && stall_is_ongoing(s, in))
         result = make_result(STALL_ENDED_BY_HALT, &s->gap, in->now_ms);
     begin_gap(
         s, (struct gap){.head = s->gap.head, .since_ms = in->now_ms, .basis = STALL_BASIS_SEEN, .follows_halt = true});
@@ -164,7 +165,7 @@ static struct stall_result follow_halt(struct stall *s, const struct stall_input
 
 static struct stall_result follow_gap(struct stall *s, const struct stall_input *in)
 {
-    if (in->is_halted || (in->awaits_resume && !stall_is_ongoing(s, in)))
+    if (in->is_halted || (in->awaits_resume && !is_stall_at(&s->gap, in, in->now_ms)))
         return follow_halt(s, in);
     if (s->gap.basis == STALL_BASIS_NONE && in->is_leader && in->head_age_ms > 0) {
         s->gap.basis = STALL_BASIS_TIMESTAMP;
@@ -176,7 +177,7 @@ static struct stall_result follow_gap(struct stall *s, const struct stall_input 
 
     /* A follower leaves the report to its leader. The delay keeps an ordinary failover to one report, and is long
      * enough to tell whether a quorum is reachable. */
-    const bool is_lasting = is_stall_at(&s->gap, in, in->now_ms - (int64_t)LIMIT_UNREACHABLE_MS);
+    const bool is_lasting = is_stall_at(&s->gap, in, in->now_ms - in->halt_notice_ms - (int64_t)LIMIT_UNREACHABLE_MS);
     const bool may_report = in->is_leader || !in->knows_leader;
     if (s->is_announced || !is_lasting || !may_report || is_repetition(s, in, in->now_ms - s->gap.since_ms))
         return (struct stall_result){0};
@@ -190,6 +191,8 @@ struct stall_result stall_update(struct stall *s, const struct stall_input *in)
         s->is_blind = true;
     if (!in->knows_leader)
         s->leaderless_ms = in->now_ms;
+    /* A short stall can begin and end between two inputs, so it needs its cause before follow_head() ends it. */
+    find_cause(s, in);
     struct stall_result result = follow_head(s, in);
     if (result.news == STALL_NO_NEWS)
         result = follow_gap(s, in);

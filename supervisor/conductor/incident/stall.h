@@ -51,6 +51,9 @@ struct stall_input {
     bool is_leader;  /* This node leads, and has applied its log. */
     bool lacks_quorum;
     bool is_halted;
+    /* How long it can take to notice that an operator has stopped the sequencer of a paused leader, which begins a
+     * halt. It is 0 if the leader is not paused. */
+    int64_t halt_notice_ms;
     bool awaits_resume;    /* The leader has been paused since it started, as in a new cluster. */
     struct cause election; /* Why this node knows no leader, or why it was elected. */
     struct cause leader;   /* The current leader and its fault, if any. */

@@ -17,6 +17,7 @@ static void test_released_errors(void **state)
         {"leadership transfer in progress", "in_progress"},
         {"a configuration change is already in progress", "in_progress"},
         {"leadership transfer timeout", "timeout"},
+        {"the server did not catch up in time. It stays in the configuration", "timeout"},
         {"no majority has confirmed the order. It may still take effect: repeat it", "unconfirmed"},
         {"consensus has not answered. The order may still take effect: repeat it", "unconfirmed"},
         {"b runs an earlier release, which takes no calls from other members: ask it directly", "cannot_forward"},

@@ -371,6 +371,9 @@ static void targets_of_an_unattended_transfer(void **state)
         {BESIDE("", FIT("b", "'failing':['safe_lag'],", "")), "health check"},
         {BESIDE("", FIT("b", "'l1_timestamp':969,", "")), "L1"},
         {BESIDE("", FIT("b", "", "'disk_ms':151,")), "disk"},
+        {BESIDE("", FIT("b", "'failing':['peers'],", "'failover':{'no_peers':true},")), "no P2P peer"},
+        {BESIDE("", FIT("b", "", "'failover':{'attempt':'slow'},")), "round of failover"},
+        {BESIDE("'unsafe_head':{'number':7},", FIT("b", "", "'unsafe_head':{'number':8},")), "immediately"},
     };
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {

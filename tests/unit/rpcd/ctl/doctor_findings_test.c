@@ -85,7 +85,8 @@ static void a_non_voter_is_named_when_it_would_help(void **state)
         {WITH_NON_VOTER(READY("a"), PAUSED("c"), "ready"), ""},
         {WITH_NON_VOTER(READY("a"), SILENT("c"), "el_syncing"), ""},
         {WITH_NON_VOTER(WITNESS("a"), SILENT("c"), "witness"), ""},
-        {"{" WELL SERVERS(READY("a"), SEQUENCING("b", "ready"), SILENT("c") "," SLOW_STANDBY) "}", ""},
+        {"{" WELL SERVERS(READY("a"), SEQUENCING("b", "ready"), SILENT("c") "," SLOW_STANDBY) "}", "is too slow"},
+        {"{" WELL SERVERS(READY("a"), SEQUENCING("b", "ready"), READY("c") "," SLOW_STANDBY) "}", ""},
         {WITH_NON_VOTER(READY("a"), SILENT("c"), "witness"), "demote c && conductorctl add-voter d"},
         {WITH_NON_VOTER(WITNESS("a"), FAILING("c", "'peers'"), "ready"), "add-voter d && conductorctl demote c"},
         {WITH_NON_VOTER(READY("a"), READY("c") "," READY("e"), "ready"), "add-voter d"},
@@ -228,6 +229,27 @@ static void a_follower_sees_a_stall(void **state)
     expect(UNCHANGED("", ""), "", ""); /* the moment after a resume */
 }
 
+#define TRIED(id, reason, attempt)                                                                                     \
+    VOTER(id, "", "'ready_reason':'" reason "','fitness':{'ability':'full'},'failover':{'attempt':'" attempt "'}")
+#define FAILED(id) TRIED(id, "held_down", "stalled")
+/* This node has just restarted, so its head_unchanged_ms is 0. */
+#define IN_ROUND(more, leader, c)                                                                                      \
+    "{" more "'health_reason':'ok','stall_ms':153000,'leader':{'id':'b'}," SERVERS(FAILED("a"), leader, c) "}"
+
+static void a_stall_is_described_with_its_round(void **state)
+{
+    (void)state;
+    expect(IN_ROUND("'node':'c',", TRIED("b", "unhealthy", "none"), TRIED("c", "ready", "none")),
+           "leader successor ready ready",
+           "for 153 s; the leader's attempt is in progress; yet to try in this round: c");
+    for (unsigned i = 0; i < report.count; i++)
+        if (report.findings[i].id == FINDING_NO_FAILOVER_TARGET)
+            expect_part(report.findings[i].text, "only c is ready");
+    expect(IN_ROUND("'node':'b','role':'leader','leader_ready':true,'waits_for':'better_voter',",
+                    TRIED("b", "unhealthy", "stalled"), FAILED("c")),
+           "waits successor ready ready", "every eligible voter has had its attempt, and another round follows");
+}
+
 #define FORKED(discarded)                                                                                              \
     "{" WELL "'discarded':[" discarded                                                                                 \
     "]," SERVERS(READY("a"), SEQUENCING("b", "ready"),                                                                 \
@@ -323,6 +345,7 @@ int main(void)
         cmocka_unit_test(what_holds_the_chain_is_the_next_step),
         cmocka_unit_test(catching_up_is_no_error_unless_it_makes_no_progress),
         cmocka_unit_test(a_follower_sees_a_stall),
+        cmocka_unit_test(a_stall_is_described_with_its_round),
         cmocka_unit_test(a_fork_is_not_blamed_on_l1),
         cmocka_unit_test(the_cause_comes_first),
         cmocka_unit_test(each_wait_outside_has_its_step),

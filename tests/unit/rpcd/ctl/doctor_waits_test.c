@@ -293,7 +293,7 @@ static void test_a_node_that_is_held_back(void **state)
     own.ready_reason = READY_HELD_DOWN;
     a->report.rank_inputs.failures = 3;
     expect_part(expect("readiness")->text, "gave up leadership 3 times in a row");
-    expect_part(expect("readiness")->fix, "five consecutive blocks");
+    expect_part(expect("readiness")->fix, "blocks are timely again");
 }
 
 static void follow_b(void)

@@ -196,6 +196,24 @@ static void requests_to_consensus_are_recorded_with_their_result(void **state)
     assert_int_equal(conductor_on_message(f.c, f.now_ns, &msg), OC_EPROTO);
 }
 
+static void a_stale_head_changes_readiness_only_if_it_lasts(void **state)
+{
+    (void)state;
+    f.more.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
+    fake_set_head(&f, 10);
+    fake_leadership(&f, 1, false, "b");
+    fake_heads(&f, 10, 10, NODE_NO);
+    fake_set_head(&f, 12);
+    fake_heads(&f, 10, 10, NODE_NO);
+    assert_int_equal(f.record.reason, READY_UNHEALTHY);
+    assert_int_equal(last_event(RECORDED_READY)->code, READY_OK);
+    for (unsigned i = 0; i < 11; i++) {
+        fake_run_ms(&f, 1000);
+        fake_heads(&f, 10, 10, NODE_NO);
+    }
+    assert_int_equal(last_event(RECORDED_READY)->code, READY_UNHEALTHY);
+}
+
 static void membership_changes_are_recorded_once(void **state)
 {
     (void)state;
@@ -447,6 +465,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(an_operators_transfer_is_recorded_from_request_to_result, setup, teardown),
         cmocka_unit_test_setup_teardown(refusals_and_failed_transfers_are_recorded, setup, teardown),
         cmocka_unit_test_setup_teardown(requests_to_consensus_are_recorded_with_their_result, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_stale_head_changes_readiness_only_if_it_lasts, setup, teardown),
         cmocka_unit_test_setup_teardown(membership_changes_are_recorded_once, setup, teardown),
         cmocka_unit_test_setup_teardown(an_unreachable_member_is_recorded_once_and_its_return_too, setup, teardown),
         cmocka_unit_test_setup_teardown(own_outages_make_no_member_unreachable, setup, teardown),

@@ -372,6 +372,7 @@ static void the_fastest_voter_leads(void **state)
     assert_in_range(ms_until_transfer(3000), 6000, 12000);
     assert_int_equal(f->page.wait_reason, WAIT_BLOCK_END);
     expect_target("c");
+    assert_int_equal(f->record.incident.transfer.reason, LEADER_SLOW);
 }
 
 static void a_leader_that_is_about_as_fast_stays_for_five_minutes(void **state)

@@ -151,7 +151,7 @@ static void a_repair_is_not_the_cause(void **state)
     lose_leader(ELECTION_CLOSED, LEADER_REASON_NONE);
     win(10);
     commit();
-    expect_end(21000, "a stopped committing blocks: its next block was overdue");
+    expect_end(21000, "a was late: its next block was overdue");
 }
 
 static void a_late_health_check_explains_a_stall_that_a_rewind_does_not_end(void **state)
@@ -227,11 +227,54 @@ static void the_beginning_of_a_halt_by_pausing_is_no_stall(void **state)
 {
     (void)state;
     win(10);
-    in.leader.state = (struct leader_state){LEADER_NOT_READY, READY_PAUSED};
-    run_ms(3000);
+    in.halt_notice_ms = 11000;
+    run_ms(12000);
+    assert_false(stall_is_ongoing(&s, &in));
     in.is_halted = true;
     update();
-    assert_int_equal(counts[STALL_ENDED_BY_HALT], 0);
+    assert_int_equal(counts[STALL_ENDED_BY_HALT] + counts[STALL_CONTINUES], 0);
+}
+
+static void a_paused_leader_can_stall(void **state)
+{
+    (void)state;
+    win(10);
+    in.halt_notice_ms = 11000;
+    run_ms(9000);
+    commit();
+    expect_end(9000, "b was late");
+}
+
+static void a_stall_between_two_inputs_has_a_cause(void **state)
+{
+    (void)state;
+    win(10);
+    in.leader.state.reason = LEADER_SLOW;
+    run_ms(2000);
+    in.now_ms += 50;
+    commit();
+    expect_end(2050, "b was late: its blocks were so slow");
+}
+
+static void a_new_leader_is_not_its_own_predecessor(void **state)
+{
+    (void)state;
+    lose_leader(ELECTION_TRANSFER, LEADER_LATE);
+    win(11);
+    in.election = (struct cause){"b", ELECTION_TRANSFER, {0}};
+    run_ms(3000);
+    commit();
+    expect_end(3000, "b was late");
+}
+
+static void rejected_starts_explain_a_stall_that_has_begun(void **state)
+{
+    (void)state;
+    run_ms(3000);
+    lose_leader(ELECTION_TRANSFER, LEADER_REJECTED);
+    win(10);
+    commit();
+    expect_end(3000, "a transferred leadership: op-node rejected its starts");
 }
 
 static void a_new_cluster_waits_for_its_operator(void **state)
@@ -279,6 +322,10 @@ int main(void)
         cmocka_unit_test_setup(a_suspended_supervisor_invents_no_stall, follow),
         cmocka_unit_test_setup(a_halt_ends_a_stall_and_is_none, follow),
         cmocka_unit_test_setup(the_beginning_of_a_halt_by_pausing_is_no_stall, follow),
+        cmocka_unit_test_setup(a_paused_leader_can_stall, follow),
+        cmocka_unit_test_setup(a_stall_between_two_inputs_has_a_cause, follow),
+        cmocka_unit_test_setup(a_new_leader_is_not_its_own_predecessor, follow),
+        cmocka_unit_test_setup(rejected_starts_explain_a_stall_that_has_begun, follow),
         cmocka_unit_test_setup(a_new_cluster_waits_for_its_operator, start),
         cmocka_unit_test_setup(a_slow_chain_is_reported_once_a_minute, start),
     };
