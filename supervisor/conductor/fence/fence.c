@@ -26,6 +26,12 @@ static bool has_recent_report(const struct page_server *s)
     return s->report_age_ms < LIMIT_LAST_GOSSIP_MS;
 }
 
+/* A member whose op-node is of another chain builds none of this chain's blocks, whatever its head is. */
+static bool sequences_this_chain(const struct facts *f, const struct page_server *s)
+{
+    return s->report.sequencing != 0 && !chain_id_differs(&f->cluster.view.chain, &s->report.facts.chain);
+}
+
 static bool have_all_members_reported(const struct facts *f, uint64_t within_ms)
 {
     for (const struct page_server *s = NULL; (s = cluster_next_other(&f->cluster, s)) != NULL;)
@@ -55,7 +61,7 @@ static bool may_be_blocks_of(const struct facts *f, const struct page_server *s)
     const struct known_cluster *k = &f->cluster;
 
     if (has_recent_report(s))
-        return s->report.sequencing != 0;
+        return sequences_this_chain(f, s);
     /* A member without a recent status report may be sequencing. But if a second cluster exists, the member may be
      * sequencing for that cluster. */
     if (k->last.other_cluster != OTHER_CLUSTER_NONE)
@@ -103,7 +109,7 @@ void fence_observe_members(struct fence *fence, const struct facts *f)
     for (const struct page_server *s = NULL; (s = cluster_next_other(&f->cluster, s)) != NULL;) {
         uint64_t number = s->report.unsafe_head.number;
 
-        if (has_recent_report(s) && s->report.paused && s->report.sequencing &&
+        if (has_recent_report(s) && s->report.paused && sequences_this_chain(f, s) &&
             number > max_u64(highest, view->head.number))
             highest = number;
     }

@@ -108,6 +108,24 @@ static void nothing_starts_beside_a_members_sequencer(void **state)
     (void)fake_take(f, MSG_EXPORT);
 }
 
+static void a_members_sequencer_of_another_chain_is_not_waited_for(void **state)
+{
+    struct page_server *b = &f->consensus.servers[1];
+    (void)state;
+    b->report.paused = b->report.sequencing = 1;
+    f->consensus.chain.l2_id = 901;
+    b->report.facts.chain.l2_id = 902;
+    fake_set_head(f, 10);
+    fake_leadership(f, 7, true, "a");
+    for (number = 100; number < 103; number++) {
+        b->report.unsafe_head = fake_block(number);
+        fake_publish(f);
+        fake_heads(f, 10, 10, NODE_NO);
+        fake_run_ms(f, 500);
+        assert_int_not_equal(f->page.wait_reason, WAIT_OTHER_SEQUENCER);
+    }
+}
+
 /* b reports that it sequences, but no longer builds blocks. */
 static void a_members_stalled_sequencer_is_not_waited_for(void **state)
 {
@@ -218,6 +236,7 @@ int main(void)
         TB(a_paused_member_does_not_know_it_either),
         TM(a_managed_sequencer_was_started_here),
         TB(nothing_starts_beside_a_members_sequencer),
+        TB(a_members_sequencer_of_another_chain_is_not_waited_for),
         TB(a_members_stalled_sequencer_is_not_waited_for),
         TB(blocks_beyond_the_head_are_foreign),
         TB(a_leaders_blocks_may_come_before_its_status_report),
