@@ -63,6 +63,16 @@ void driver_set_peer_disk(struct driver *d, uint64_t peer_id, uint64_t disk_ms)
     driver_peer(d, peer_id)->disk_ms = disk_ms;
 }
 
+/* Returns the latency that an election allows the peer. A disk that has hung for longer than any wait for a write is
+ * not expected to vote. Otherwise, one lost message between the other two of three voters would cost up to half a
+ * minute. If elections keep failing, its vote may be needed after all. */
+static uint64_t awaited_disk_ms(const struct driver *d, const struct driver_peer *p)
+{
+    if (p == NULL || (p->disk_ms > LIMIT_NO_BLOCK_MS && d->vote.terms_in_a_row <= LIMIT_ELECTION_DOUBLINGS))
+        return 0;
+    return p->disk_ms;
+}
+
 uint64_t driver_voters_disk_ms(const struct driver *d)
 {
     uint64_t disks_ms[CLUSTER_SERVERS_MAX] = {0};
@@ -71,7 +81,7 @@ uint64_t driver_voters_disk_ms(const struct driver *d)
         const struct member *m = &d->latest.members[i];
         const struct driver_peer *p = driver_find_peer(d, m->id);
         if (m->role == MEMBER_VOTER && m->id != d->options.self_id)
-            disks_ms[others++] = p != NULL ? p->disk_ms : 0;
+            disks_ms[others++] = awaited_disk_ms(d, p);
     }
     qsort(disks_ms, others, sizeof *disks_ms, compare_shortest_first);
     /* A candidate needs votes from the faster half of the other voters. One of those may be the failed leader, so the

@@ -96,6 +96,24 @@ static void old_writes_are_forgotten(void **state)
     end(w);
 }
 
+static void an_election_waits_for_a_slow_disk_but_not_for_a_hung_one(void **state)
+{
+    static const struct {
+        uint64_t disk_ms;
+        bool campaigns;
+    } rows[] = {{5000, false}, {60000, true}};
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct world *w = start(3, 0);
+        driver_set_peer_disk(w->driver, 3, rows[i].disk_ms);
+        assert_int_equal(receive(w, 2, vote(2, 2, 1, 1, false)), 0);
+        for (const uint64_t end_ms = w->now + UINT64_C(3) * ET; w->now < end_ms;)
+            advance(w, 10);
+        assert_int_equal(count_sent(w, WIRE_REQUEST_VOTE, 2) > 0, rows[i].campaigns);
+        end(w);
+    }
+}
+
 static void the_same_vote_is_written_once(void **state)
 {
     struct world *w = start(3, 0);
@@ -115,6 +133,7 @@ int main(void)
         cmocka_unit_test(waiting_behind_other_entries_does_not_count),
         cmocka_unit_test(a_batch_counts_as_one_write),
         cmocka_unit_test(old_writes_are_forgotten),
+        cmocka_unit_test(an_election_waits_for_a_slow_disk_but_not_for_a_hung_one),
         cmocka_unit_test(the_same_vote_is_written_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

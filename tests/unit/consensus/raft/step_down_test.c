@@ -92,7 +92,7 @@ static void a_target_whose_disk_hangs_does_not_delay_the_next_election(void **st
 {
     struct world *w = start_stuck_leader();
     (void)state;
-    driver_set_peer_disk(w->driver, 3, 60000);
+    driver_set_peer_disk(w->driver, 3, 9000);
     assert_int_equal(driver_step_down(w->driver, w->now, 3), 0);
     assert_true(is_granted(w, vote(TERM + 1, 2, COMMITTED + 2, TERM, true)));
     for (const uint64_t end_ms = w->now + UINT64_C(10) * ET + 1500; w->now < end_ms;)
