@@ -287,5 +287,7 @@ void scenario_planned_transfers(struct world *w)
         if (is_degraded)
             delays_ms[leader->index] = REPEATED_MS;
         faults_end(w, false);
+        if (is_degraded) /* until a health check has shown the repair, that node would pass leadership on */
+            run_ms(w, leader->options.health_interval_ms + progress_statuses_ms(w));
     }
 }
