@@ -22,6 +22,7 @@
  *    What else is needed depends on how much the new block proves:
  *    a. The new block's origin has another hash at X's height, and the leader's op-node has either seen an L1 reorg, or
  *       made the same rewind twice, with a different L1 head each time. Nothing more is needed (EVIDENCE_NEW_ORIGIN).
+ *       Here and below, a reorg counts only until that op-node's chain has advanced by two further L1 origins.
  *    b. Otherwise each attesting voter must have rewound to the same block (EVIDENCE_REWOUND), because the leader's
  *       op-node alone may have met a wrong fork after it got its L1 head.
  *    c. If the new block's origin is still W, the leader's L1 node may only be slow. In addition to (b), each attesting

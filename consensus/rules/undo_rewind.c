@@ -34,7 +34,8 @@ void rederivation_update(struct rederivation *r, const struct block_index *index
         r->rewind_l1 = members->l1_number;
     if (self == NULL || !member_has_live_node(self) || !hash_is_known(self->derived.hash))
         return;
-    if (self->facts.l1_reorg_number != r->l1_reorg_number) /* The reorg may have removed the batch. */
+    /* A new reorg may have removed the batch. */
+    if (self->facts.l1_reorg_number != 0 && self->facts.l1_reorg_number != r->l1_reorg_number)
         r->block = (struct block_id){0};
     if (!block_id_equal(&self->derived, &r->derived))
         r->block = is_derived_anew(r, index, self) ? self->derived : (struct block_id){0};

@@ -216,6 +216,21 @@ static void remove_older_evidence(const struct head_input *in, struct head_verdi
     v->attesting_voters &= ~evidence_ages_find_older(in->ages, v->evidence.kind, number);
 }
 
+/* A verdict by hash waits for an attesting voter with the newest L1 head. op-nodes that poll L1 once per L1 block can
+ * stay one head behind the leader for good, so that verdict must not hide the sequencer's proof of the same reorg. */
+static void prefer_sequencer_to_waiting(const struct head_input *in, struct head_verdict *v)
+{
+    const struct member_report *self = member_reports_self(in->members);
+    struct head_verdict other = {0};
+    if (v->evidence.kind != EVIDENCE_L1_HASH || !v->must_wait || self == NULL)
+        return;
+    l1_evidence_by_sequencer(in, self, &other);
+    remove_older_evidence(in, &other);
+    if (!other.must_wait && block_id_equal(&other.head, &v->head) &&
+        member_reports_have_quorum(in->members, other.attesting_voters))
+        *v = other;
+}
+
 static void apply_rules(const struct head_input *in, struct head_verdict *v)
 {
     /* The rules are tried in this order, and the first verdict that a quorum attests to is the result. */
@@ -234,8 +249,10 @@ static void apply_rules(const struct head_input *in, struct head_verdict *v)
             v->attesting_voters = 0;
             RULES[i](in, m, v);
             remove_older_evidence(in, v);
-            if (member_reports_have_quorum(in->members, v->attesting_voters))
+            if (member_reports_have_quorum(in->members, v->attesting_voters)) {
+                prefer_sequencer_to_waiting(in, v);
                 return;
+            }
         }
     }
     *v = (struct head_verdict){0};

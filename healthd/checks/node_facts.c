@@ -1,5 +1,18 @@
 #include "healthd/checks/node_facts.h"
 
+/* Forgets an L1 reorg that the chain has survived. op-node checks each new L1 origin against the previous one, and only
+ * the first can have been fetched before the reorg. Otherwise a harmless reorg would vouch for a later rewind: if
+ * op-node's source then served an origin from a wrong fork, that op-node alone could get good blocks discarded. */
+static void forget_harmless_reorg(struct node_facts *f, const struct node_status *s, bool is_new, struct msg_health *h)
+{
+    if (!node_status_is_blank(s))
+        f->origin_number = s->unsafe_origin.number;
+    if (is_new)
+        f->origin_at_reorg = f->origin_number;
+    if (f->origin_number > f->origin_at_reorg + 1)
+        h->facts.l1_reorg_number = 0;
+}
+
 void node_facts_note_status(struct node_facts *f, const struct node_status *s, struct msg_health *h)
 {
     const bool has_skipped = s->l1_head.number > f->l1_heads.end;
@@ -8,6 +21,7 @@ void node_facts_note_status(struct node_facts *f, const struct node_status *s, s
         h->l1_reorg_count++;
         h->facts.l1_reorg_number = s->l1_head.number;
     }
+    forget_harmless_reorg(f, s, is_reorg, h);
     if (has_skipped || is_reorg)
         h->l1_discontinuity_count++;
     h->facts.node_l1 = l1_heads_view(&f->l1_heads, &f->query);

@@ -11,6 +11,8 @@ struct node_facts {
     struct msg_evidence_query query;
     struct l1_heads l1_heads;
     struct block_id head; /* The unsafe head in the last status that had one. */
+    /* The height of that head's L1 origin, and what it was when op-node last saw an L1 reorg. */
+    uint64_t origin_number, origin_at_reorg;
     /* True if, since `head` last advanced, the execution client has lost blocks or either client has failed to respond.
      * A lower head may then result from a crash, and is not counted as a rewind. */
     bool may_have_lost_blocks;

@@ -76,10 +76,11 @@ struct chain_facts {
     /* The view of L1 that follows from the L1 heads which op-node has reported. It reaches back only to the last
      * skipped head or L1 reorg. */
     struct l1_view node_l1;
-    uint64_t l1_reorg_number; /* The height of op-node's last L1 head that contradicted an earlier one. */
-    uint64_t endpoint_state;  /* An enum l1_endpoint. */
-    uint64_t endpoint_id;     /* The chain ID that --l1.rpc reports. */
-    struct l1_view endpoint;  /* The view from --l1.rpc, which is valid only with L1_ENDPOINT_OK. */
+    /* The height of op-node's last L1 head that contradicted an earlier one. 0 once the chain has survived that. */
+    uint64_t l1_reorg_number;
+    uint64_t endpoint_state; /* An enum l1_endpoint. */
+    uint64_t endpoint_id;    /* The chain ID that --l1.rpc reports. */
+    struct l1_view endpoint; /* The view from --l1.rpc, which is valid only with L1_ENDPOINT_OK. */
 };
 
 /* How far an op-node has derived the chain from L1. */

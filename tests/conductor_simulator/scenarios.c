@@ -18,7 +18,6 @@
 /* A block may just miss one feed. A feed reads two statuses, and each may wait for that of a health check. */
 #define FED_STATUSES 8
 #define JOIN_MS 30000
-#define BRING_BACK_MS 40000
 /* The other node may have to start first, and its health must be checked. A leader that is not ready waits ten seconds
  * for it. */
 #define TRANSFER_MS 20000
@@ -298,99 +297,6 @@ static void scenario_lost_answers(struct world *w)
     faults_end(w, false);
 }
 
-/* ---- an operator takes the chain past consensus ---- */
-
-static void tell_override(struct host *h, bool on)
-{
-    h->opnode.overridden = on;
-    supervisor_admin(h, ADMIN_OVERRIDE, on ? "on" : "");
-}
-
-static void stop_sequencers(struct world *w)
-{
-    for (unsigned i = 0; i < w->host_count; i++)
-        if (w->hosts[i].opnode.active)
-            opnode_stop_by_hand(&w->hosts[i].opnode);
-}
-
-/* Its op-node has all that was acknowledged. */
-static struct host *find_on_top(struct world *w)
-{
-    struct host *best = NULL;
-    for (unsigned i = 0; i < w->host_count; i++) {
-        struct host *h = &w->hosts[i];
-        if (world_is_voter(h) && !h->witness && opnode_is_able(&h->opnode) &&
-            block_is_ancestor(w, w->last_acked, h->opnode.head))
-            best = h;
-    }
-    return best;
-}
-
-/* A majority of the voters has an op-node, so that its word can count. */
-static bool is_mostly_able(const struct world *w)
-{
-    unsigned voters = 0, able = 0;
-    for (unsigned i = 0; i < w->host_count; i++) {
-        voters += world_is_voter(&w->hosts[i]);
-        able += world_is_voter(&w->hosts[i]) && !w->hosts[i].witness;
-    }
-    return able > voters / 2;
-}
-
-/* The other machines come back, and stay paused until their op-nodes have the operator's blocks. */
-static void bring_back(struct world *w, const struct host *ahead)
-{
-    for (unsigned i = 0; i < w->host_count; i++) {
-        w->hosts[i].options.paused = true;
-        if (!w->hosts[i].absent && !w->hosts[i].powered)
-            w->hosts[i].sup.up_at_ms = w->now_ms + dice_below(&w->dice, 1000);
-    }
-    world_wake(w);
-    for (uint64_t end = w->now_ms + BRING_BACK_MS, behind = 1; behind > 0; world_step(w)) {
-        behind = 0;
-        for (unsigned i = 0; i < w->host_count; i++) {
-            const struct host *h = &w->hosts[i];
-            if (!h->absent && !h->witness)
-                behind += w->blocks[h->opnode.head].id.number + 1 < w->blocks[ahead->opnode.head].id.number;
-        }
-        if (w->now_ms <= end)
-            continue;
-        describe(w);
-        world_fail(w, "an op-node does not get the operator's blocks");
-    }
-}
-
-static void scenario_override(struct world *w)
-{
-    expect_settled(w);
-    for (unsigned i = 0; i < w->host_count; i++)
-        if (!w->hosts[i].absent)
-            supervisor_admin(&w->hosts[i], ADMIN_PAUSE, "");
-    run_ms(w, 200);
-    stop_sequencers(w);
-    run_ms(w, 3000);
-    struct host *h = find_on_top(w);
-    if (h != NULL && is_mostly_able(w)) {
-        bool outage = dice_chance(&w->dice, 50);
-        world_log(w, h, "---- override");
-        for (unsigned i = 0; outage && i < w->host_count; i++)
-            if (&w->hosts[i] != h && !w->hosts[i].absent && dice_chance(&w->dice, 60))
-                faults_power_off(&w->hosts[i], NEVER);
-        tell_override(h, true);
-        h->opnode.active = true;
-        opnode_schedule(&h->opnode);
-        run_ms(w, 3000 + dice_below(&w->dice, 20000));
-        bring_back(w, h);
-        stop_sequencers(w);
-        run_ms(w, 1500);
-        tell_override(h, false);
-    }
-    for (unsigned i = 0; i < w->host_count; i++)
-        w->hosts[i].options.paused = false;
-    faults_end(w, false);
-    expect_progress(w, 3);
-}
-
 /* ---- a cluster is formed: one bootstraps and stays paused, the others are added, then all are resumed ---- */
 
 static void scenario_bootstrap(struct world *w)
@@ -495,6 +401,7 @@ static const struct scenario SCENARIOS[] = {
     {"a drain", scenario_drain, 100, false},
     {"orders among faults", scenario_orders_among_faults, 300, false},
     {"stuck endpoints", scenario_stuck_endpoints, 100, true},
+    {"a fork after a reorg", scenario_fork_after_reorg, 50, true},
     {"a heavy block", scenario_heavy_block, 80, false},
     {"a shared slowdown", scenario_shared_slowdown, 100, false},
     {"a slow node", scenario_slow_node, 60, false},
@@ -574,6 +481,11 @@ static void set_flags(struct host *h, const struct scenario *s)
     if (s->run == scenario_return_among_rejected_starts) { /* such a follower stays on orphaned blocks */
         h->opnode.follows_source = true;
         h->opnode.gaps = GAPS_STAY;
+    }
+    if (s->run == scenario_fork_after_reorg && !w->like->keeps_lost_origins) {
+        h->endpoint = (struct endpoint){0};
+        h->options.l1_rpc[0] = '\0';
+        h->opnode.poll_period_ms = w->l1.block_time_ms;
     }
     if (s->run == scenario_stuck_endpoints || s->run == scenario_rewind_among_rejected_starts) {
         h->endpoint = (struct endpoint){.source = &h->endpoint.own};

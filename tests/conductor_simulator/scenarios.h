@@ -18,10 +18,12 @@ struct host *scenarios_find_other_sequencer(struct world *w, const struct host *
 /* ---- scenarios_chain.c: one accident of L1 or of the clients, played to its end ---- */
 void scenario_reorg(struct world *w);
 void scenario_misleading_l1(struct world *w);
+void scenario_fork_after_reorg(struct world *w);
 void scenario_stuck_endpoints(struct world *w);
 void scenario_lost_blocks(struct world *w);
 void scenario_deep_loss(struct world *w);
 void scenario_wrong_op_node(struct world *w);
+void scenario_override(struct world *w);
 void scenario_override_during_commit(struct world *w);
 void scenario_lost_builder(struct world *w);
 void scenario_blind_leader(struct world *w);

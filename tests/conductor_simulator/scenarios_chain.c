@@ -69,6 +69,29 @@ void scenario_misleading_l1(struct world *w)
     end(w, false);
 }
 
+/* ---- op-nodes poll L1 once per block. After a harmless reorg, the leader meets a fork between two polls ---- */
+
+void scenario_fork_after_reorg(struct world *w)
+{
+    const uint64_t l1_ms = w->l1.block_time_ms;
+    run_ms(w, (w->l1.confirmations + 2) * l1_ms);
+    (void)begin(w);
+    /* Only a sequencer that is catching up asks for a new origin between two polls. The reorg empties its cache. */
+    faults_hit_all(w, HOST_BUILDS_NOTHING, w->now_ms + 5 * l1_ms);
+    run_ms(w, 4 * l1_ms);
+    l1_reorg(w, 1, 1);
+    run_ms(w, l1_ms);
+    w->fill_ms = w->block_time_ms / 4;
+    const uint64_t origin = w->l1.blocks[w->blocks[w->last_acked].origin].number;
+    while (w->l1.blocks[w->blocks[w->last_acked].origin].number < origin + 2)
+        expect_progress(w, 1);
+    run_ms(w, dice_below(&w->dice, l1_ms / 2));
+    (void)faults_fork_l1(w, &w->hosts[w->truth.sequencer->index], 2 * l1_ms);
+    run_ms(w, 2 * l1_ms);
+    w->fill_ms = 0;
+    end(w, false);
+}
+
 /* ---- the leader follows a fork of L1. Stuck endpoints must not give it a quorum for discarding good blocks ---- */
 
 void scenario_stuck_endpoints(struct world *w)

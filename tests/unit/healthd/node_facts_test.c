@@ -127,6 +127,21 @@ static void test_an_l1_reorg_is_remembered_across_a_reset(void **state)
     assert_int_equal(health.facts.l1_reorg_number, 28);
 }
 
+static void test_an_l1_reorg_is_forgotten_after_two_further_origins(void **state)
+{
+    (void)state;
+    status.unsafe_origin = block(25, 1);
+    see_l1(28, 2, 1);
+    status.unsafe_origin = block(26, 1);
+    see_head(120);
+    assert_int_equal(health.facts.l1_reorg_number, 28);
+    status.unsafe_origin = block(27, 1);
+    see_head(121);
+    assert_int_equal(health.facts.l1_reorg_number, 0);
+    see_l1(28, 3, 1);
+    assert_int_equal(health.facts.l1_reorg_number, 28);
+}
+
 static void test_a_rewind_is_reported(void **state)
 {
     (void)state;
@@ -211,6 +226,7 @@ int main(void)
         T(test_l1_returns_to_its_old_branch),
         T(test_old_heads_are_forgotten_and_not_mixed_up),
         T(test_an_l1_reorg_is_remembered_across_a_reset),
+        T(test_an_l1_reorg_is_forgotten_after_two_further_origins),
         T(test_a_rewind_is_reported),
         T(test_a_possible_loss_of_blocks_is_no_rewind),
         T(test_the_ancestor_is_that_of_one_head),

@@ -301,6 +301,17 @@ static void the_leaders_block_names_the_same_hash_as_an_endpoint(void **state)
     }
 }
 
+static void a_verdict_by_hash_that_waits_does_not_hide_the_sequencers_proof(void **state)
+{
+    (void)state;
+    report_op_nodes("Bbs");
+    members.of[1].facts.node_l1 = (struct l1_view){0};
+    report_l1(&members.of[1], '1');
+    const struct head_verdict v = validate_rebuilt(LAST_GOOD, make_l1_block(LOST, 2));
+    assert_int_equal(v.evidence.kind, EVIDENCE_NEW_ORIGIN);
+    assert_false(v.must_wait);
+}
+
 /* A block on the earlier origin may only show a slow endpoint. */
 static void without_another_origin_a_quorum_must_have_seen_a_reorg(void **state)
 {
@@ -526,6 +537,7 @@ int main(void)
         MEMBERS_TEST(the_oldest_origin_cannot_be_proven_lost),
         MEMBERS_TEST(the_leader_builds_another_block),
         MEMBERS_TEST(the_leaders_block_names_the_same_hash_as_an_endpoint),
+        MEMBERS_TEST(a_verdict_by_hash_that_waits_does_not_hide_the_sequencers_proof),
         MEMBERS_TEST(without_another_origin_a_quorum_must_have_seen_a_reorg),
         MEMBERS_TEST(a_new_origin_needs_an_observed_reorg_or_a_repeated_rewind),
         MEMBERS_TEST(a_longer_branch_with_the_origin_makes_them_wait),
