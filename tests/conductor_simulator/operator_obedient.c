@@ -12,6 +12,15 @@ static bool has_l1_lost(const struct world *w, const struct block_id *origin)
     return !block_id_equal(&canonical, origin);
 }
 
+/* Before a rejected block is discarded, the runbook asks whether the clients' logs show that they are only slow. */
+static bool is_any_client_importing(const struct world *w)
+{
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        if (h->opnode.up && h->opnode.heavy.importing != 0)
+            return true;
+    return false;
+}
+
 bool operator_obey(struct world *w)
 {
     struct host *leader = world_find_leader(w);
@@ -19,6 +28,8 @@ bool operator_obey(struct world *w)
         const struct recovery_advice *advice = &h->cons_page.body.recovery;
         const bool is_forced = advice->state == RECOVERY_UNPROVEN && has_l1_lost(w, &advice->origin);
         const bool is_shown = h->cons.up && h->rpc.up && ms_from_ns(h->cons_page.beat_ns) + PAGE_STALE_MS > w->now_ms;
+        if (advice->state == RECOVERY_REFUSED && is_any_client_importing(w))
+            continue;
         if (is_shown && (advice->is_advised != 0 || is_forced)) {
             world_log(w, h, "advises a rewind in state %u: %s", (unsigned)advice->state, advice->cost.text);
             operator_adopt_head(leader, &advice->head, is_forced);

@@ -256,6 +256,10 @@ static void commit_failed(struct opnode *o)
     o->is_refused = true;
     switch (o->host->world->like->after_failed_commit) {
     case FAILED_GOES_ON:
+        /* Nobody kills an unmanaged client, so replicas may get this block. A leader then waits for its adoption. */
+        if (!o->host->managed && o->host->world->leaked_ms < o->host->world->last_acked_ms &&
+            world_find_leader(o->host->world) == o->host)
+            truth_note_accident(o->host->world);
         o->host->world->leaked_ms = now_ms(o);
         commit_done(o);
         return;
