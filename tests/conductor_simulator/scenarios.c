@@ -365,13 +365,6 @@ static void scenario_freezes(struct world *w)
     scenario_gentle_faults(w, true);
 }
 
-struct scenario {
-    const char *name;
-    void (*run)(struct world *w);
-    unsigned share; /* out of SHARES */
-    bool changes_l1;
-};
-
 /* The last one takes the rest. One without a share runs only by its name. */
 static const struct scenario SCENARIOS[] = {
     {"rpcd and healthd crash", scenario_crashes, 400, false},
@@ -422,6 +415,7 @@ static const struct scenario SCENARIOS[] = {
     {"a wedged follower", scenario_wedged_follower, 0, false},
     {"a rewind among rejected starts", scenario_rewind_among_rejected_starts, 0, true},
     {"a return of L1 among rejected starts", scenario_return_among_rejected_starts, 0, true},
+    {"a restart loop", scenario_restart_loop, 0, false},
     {"many faults", scenario_many_faults, SHARES, false},
 };
 

@@ -4,6 +4,13 @@
 
 #include "tests/conductor_simulator/world.h"
 
+struct scenario {
+    const char *name;
+    void (*run)(struct world *w);
+    unsigned share; /* of the seeds, out of SHARES in scenarios.c */
+    bool changes_l1;
+};
+
 /* ---- scenarios.c ---- */
 struct scenario;
 /* NULL: none has this name. */
@@ -55,6 +62,9 @@ void scenario_refused_commits(struct world *w);
 void scenario_wedged_follower(struct world *w);
 void scenario_rewind_among_rejected_starts(struct world *w);
 void scenario_return_among_rejected_starts(struct world *w);
+
+/* ---- scenarios_restart_loop.c ---- */
+void scenario_restart_loop(struct world *w);
 
 /* ---- scenarios_orders.c: halts and drains ---- */
 void scenario_ordered_halt(struct world *w);

@@ -1,0 +1,46 @@
+/* Every restart is a visible repair, which earns an attempt. A loop of them must not keep a slow block from finishing.
+ */
+#include "tests/conductor_simulator/opnode_internal.h"
+#include "tests/conductor_simulator/scenarios.h"
+
+#include <inttypes.h>
+
+#define BLOCK_MS 20000
+/* The backoffs of 5, 10, 20 and 40 s, and the attempts between them. Any of them may be spoilt by the restarts. */
+#define STALL_MAX_MS 300000
+
+static void restart(struct host *h, bool includes_conductor, uint64_t down_ms)
+{
+    if (includes_conductor && h->sup.up) {
+        supervisor_kill(h);
+        h->sup.up_at_ms = h->world->now_ms + down_ms;
+    } else if (!includes_conductor) {
+        opnode_kill(&h->opnode, down_ms, 0);
+    }
+    world_wake(h->world);
+}
+
+void scenario_restart_loop(struct world *w)
+{
+    struct host *looping = scenarios_find_other_sequencer(w, expect_calm(w));
+    if (looping == NULL || world_count_voters(w) < 3)
+        return;
+    const bool includes_conductor = dice_chance(&w->dice, 50);
+    const uint64_t period_ms = 3000 + dice_below(&w->dice, 12000), down_ms = 50 + dice_below(&w->dice, 1000);
+    const struct slowdown slowdown = {.first = w->blocks[w->chain_head].id.number + 3, .build_ms = BLOCK_MS};
+    const uint64_t end_ms = w->now_ms + STALL_MAX_MS;
+
+    w->playing = includes_conductor ? "a conductor restarts in a loop" : "an op-node restarts in a loop";
+    w->liveness.is_on = true; /* The rules about progress and transfers allow for neither fault beside the other. */
+    for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        faults_slow_down(h, slowdown, NEVER);
+    while (w->blocks[w->last_acked].id.number < slowdown.first) {
+        if (w->now_ms > end_ms)
+            world_fail(w, "a block of %d ms is never finished: %s", BLOCK_MS, w->playing);
+        restart(looping, includes_conductor, down_ms);
+        run_ms(w, period_ms);
+    }
+    faults_end(w, false);
+    expect_settled(w);
+    w->liveness.is_on = false;
+}
