@@ -143,6 +143,8 @@ static inline uint64_t limit_failover_delay_ms(const struct base_intervals *p)
 /* Once a repaired voter is ready, a leader's attempt may go on for this long. That leaves enough of 15 s to notice the
  * repair, transfer leadership and build a block. */
 #define LIMIT_REPAIRED_WAIT_MS UINT64_C(6000)
+/* A repaired voter goes before the others only for those 15 s. */
+#define LIMIT_REPAIR_PRIORITY_MS UINT64_C(15000)
 /* The longest backoff between two repetitions of a step that has not helped: a leader's step-down, or a restart of
  * op-node for the same fault. */
 #define LIMIT_BACKOFF_MAX_MS UINT64_C(60000)

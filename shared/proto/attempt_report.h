@@ -21,7 +21,7 @@ enum attempt_result {
 enum visible_repair {
     VISIBLE_REPAIR_NONE,
     VISIBLE_REPAIR_FIRST,    /* No repair of the node has been in vain in this outage. */
-    VISIBLE_REPAIR_REPEATED, /* One has, so voters that have not tried yet go first. */
+    VISIBLE_REPAIR_REPEATED, /* One has, or the repair is no longer recent. Untried voters go first. */
 };
 
 struct round_id {

@@ -7,11 +7,14 @@ enum attempt_result attempt_result_of(const struct attempt *t, const struct fact
     return t->round == f->round.number ? t->result : ATTEMPT_NONE;
 }
 
-enum visible_repair attempt_repair_of(const struct attempt *t)
+enum visible_repair attempt_repair_of(const struct attempt *t, uint64_t now_ns)
 {
     if (!t->is_repaired)
         return VISIBLE_REPAIR_NONE;
-    return t->repair_backoff_ms == 0 ? VISIBLE_REPAIR_FIRST : VISIBLE_REPAIR_REPEATED;
+    /* Suppose that many op-nodes restart in vain, or just before the outage. A voter that an operator repairs later
+     * must not wait until each of them has had its attempt. */
+    const bool is_recent = now_ns < t->ready_ns + LIMIT_REPAIR_PRIORITY_MS * MS_NS;
+    return t->repair_backoff_ms == 0 && is_recent ? VISIBLE_REPAIR_FIRST : VISIBLE_REPAIR_REPEATED;
 }
 
 static void record_failure(struct attempt *t, const struct facts *f, enum attempt_result result)
@@ -34,6 +37,7 @@ static void record_failure(struct attempt *t, const struct facts *f, enum attemp
 
 static void apply_repair(struct attempt *t)
 {
+    t->ready_ns = 0;
     t->has_pending_repair = false;
     t->is_repaired = true;
     t->result = ATTEMPT_NONE;
@@ -87,6 +91,8 @@ void attempt_update(struct attempt *t, const struct facts *f, const struct asses
         update_as_leader(t, f, a);
     else
         update_as_follower(t, f, a);
+    if (t->ready_ns == 0 || a->health.eligibility != ELIGIBILITY_FULL)
+        t->ready_ns = f->now_ns;
 
     if (leads && a->gossip == GOSSIP_RECEIVED) {
         t->suspicion.until_ns = 0;

@@ -25,6 +25,7 @@ struct attempt {
     bool has_pending_repair;    /* A repair was seen, and counts from `repair_after_ns`. */
     uint64_t repair_backoff_ms; /* The backoff after the last repair that did not help, or 0. */
     uint64_t repair_after_ns;
+    uint64_t ready_ns; /* Since when this node has been healthy enough to lead, at most since its last repair. */
 
     /* The last attempt that published nothing, and until when operators are told of it. That outlasts the round, which
      * can be too short for an alert to fire. Only members with release 0.3.0 rank by it. */
@@ -35,7 +36,7 @@ struct attempt {
 
 /* Returns how this node's attempt in the current round has failed, or ATTEMPT_NONE. */
 enum attempt_result attempt_result_of(const struct attempt *t, const struct facts *f);
-enum visible_repair attempt_repair_of(const struct attempt *t);
+enum visible_repair attempt_repair_of(const struct attempt *t, uint64_t now_ns);
 /* Returns whether this node's last attempt in this outage, in whichever round, was rejected, with no repair since. */
 static inline bool attempt_was_last_rejected(const struct attempt *t)
 {

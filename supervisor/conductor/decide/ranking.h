@@ -20,7 +20,7 @@
  *   2. whether a transfer to the voter has just failed;
  *   3. the highest unsafe head, only while the cluster has no consensus head;
  *   4. the result of its attempt in this round;
- *   5. whether its first repair in this outage has earned it an attempt;
+ *   5. whether its first repair in this outage has recently earned it an attempt;
  *   6. the oldest failed attempt in this outage, where none is the oldest;
  *   7. the lesser faults;
  *   8. as tie-breakers: a correct clock, derivation that has caught up, fewer failures as leader, --raft.priority, the

@@ -24,7 +24,7 @@ static void fill_rank_inputs(const struct situation *s, const struct assessment 
         .pace_ms = s->attempt->pace_ms,
         .result = attempt_result_of(s->attempt, f),
         .eligibility = a->without_hold_down,
-        .repair = attempt_repair_of(s->attempt),
+        .repair = attempt_repair_of(s->attempt, f->now_ns),
         .first_sign = a->first_sign,
         /* An op-node that has just restarted misses blocks until it has found its peers, which shows no outage. */
         .has_missed_block = s->sequencer.has_missed_block && (!s->attempt->is_repaired || s->round->is_under_way),

@@ -165,6 +165,17 @@ static void a_failed_transfer_does_not_hide_the_only_untried_voter(void **state)
     assert_true(again.body.transfer.steps_down);
 }
 
+static void a_repair_goes_first_only_while_it_is_recent(void **state)
+{
+    (void)state;
+    fake_leadership(f, 2, false, "b");
+    fake_admin(f, 7, ADMIN_RESUME, "");
+    stay(14000, 16, NODE_NO);
+    assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_FIRST);
+    stay(2000, 16, NODE_NO);
+    assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_REPEATED);
+}
+
 static void a_restarted_conductor_learns_that_it_has_had_its_turn(void **state)
 {
     (void)state;
@@ -411,6 +422,7 @@ int main(void)
         TR(the_backoff_doubles_up_to_five_minutes),
         TR(a_repaired_voter_does_not_wait_for_a_long_deadline),
         TR(a_failed_transfer_does_not_hide_the_only_untried_voter),
+        TR(a_repair_goes_first_only_while_it_is_recent),
         TR(a_restarted_conductor_learns_that_it_has_had_its_turn),
         TR(until_then_it_is_no_target),
         TR(no_attempt_fails_while_the_conductor_is_paused),
