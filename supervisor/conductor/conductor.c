@@ -78,7 +78,7 @@ static void advance_time(struct conductor *c, uint64_t now_ns)
 
 static void read_consensus_page(struct conductor *c)
 {
-    facts_read_page(&c->facts, c->tenure.term.building_ns);
+    facts_read_page(&c->facts, tenure_building_since_ns(&c->tenure, c->facts.timing.start_ms));
     fence_observe_members(&c->fence, &c->facts);
 }
 

@@ -119,7 +119,7 @@ void deadline_note_commit(struct host *h)
     if (w->truth.committed_ms == 0 && !w->truth.is_rough)
         took_ms = 0;
     bool is_shared = d->timeouts > 0;
-    if (is_shared && took_ms <= NODE_ET_MS + progress_statuses_ms(w))
+    if (is_shared && took_ms <= NODE_ET_MS + progress_statuses_ms(w) && h->opnode.heavy.slowdown.build_ms <= NODE_ET_MS)
         d->apparent_hangs++;
     if (is_shared)
         took_ms += took_ms > NODE_ET_MS ? slowest_recent_ms(w) : w->block_time_ms;

@@ -3,6 +3,9 @@
 #include "tests/conductor_simulator/answers.h"
 #include "tests/conductor_simulator/world.h"
 
+/* So long after an import has ended, the advice may still be shown. */
+#define SHOWN_MS 3000
+
 /* The one check that doctor asks for before a forced rewind. */
 static bool has_l1_lost(const struct world *w, const struct block_id *origin)
 {
@@ -13,10 +16,10 @@ static bool has_l1_lost(const struct world *w, const struct block_id *origin)
 }
 
 /* Before a rejected block is discarded, the runbook asks whether the clients' logs show that they are only slow. */
-static bool is_any_client_importing(const struct world *w)
+static bool is_any_client_slow(const struct world *w)
 {
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
-        if (h->opnode.up && h->opnode.heavy.importing != 0)
+        if (h->opnode.heavy.busy_until_ms != 0 && h->opnode.heavy.busy_until_ms + SHOWN_MS > w->now_ms)
             return true;
     return false;
 }
@@ -28,7 +31,7 @@ bool operator_obey(struct world *w)
         const struct recovery_advice *advice = &h->cons_page.body.recovery;
         const bool is_forced = advice->state == RECOVERY_UNPROVEN && has_l1_lost(w, &advice->origin);
         const bool is_shown = h->cons.up && h->rpc.up && ms_from_ns(h->cons_page.beat_ns) + PAGE_STALE_MS > w->now_ms;
-        if (advice->state == RECOVERY_REFUSED && is_any_client_importing(w))
+        if (advice->state == RECOVERY_REFUSED && is_any_client_slow(w))
             continue;
         if (is_shown && (advice->is_advised != 0 || is_forced)) {
             world_log(w, h, "advises a rewind in state %u: %s", (unsigned)advice->state, advice->cost.text);

@@ -19,6 +19,12 @@ void tenure_end(struct tenure *t, uint64_t now_ns)
         t->degraded_until_ns = now_ns + LIMIT_ROUND_MAX_MS * MS_NS;
 }
 
+uint64_t tenure_building_since_ns(const struct tenure *t, uint64_t start_ms)
+{
+    const uint64_t latest_ns = t->term.began_ns + start_ms * MS_NS;
+    return max_u64(t->term.building_ns, t->term.has_started ? min_u64(t->term.started_ns, latest_ns) : latest_ns);
+}
+
 static void restart_deadlines(struct term *t, uint64_t from_ns)
 {
     t->from_ns = t->building_ns = max_u64(t->from_ns, from_ns);
@@ -31,6 +37,7 @@ void tenure_note(struct tenure *t, enum tenure_event event, uint64_t now_ns)
      * never be late. */
     case TENURE_STARTED:
         t->term.from_ns = max_u64(t->term.from_ns, now_ns);
+        t->term.started_ns = now_ns;
         t->term.has_started = true;
         break;
     case TENURE_SUSPENDED:

@@ -8,6 +8,7 @@
 /* The state of the current term. It is meaningful only while this node leads. */
 struct term {
     bool has_started;                  /* The sequencer has run in this term. */
+    uint64_t started_ns;               /* When it started. */
     uint64_t began_ns;                 /* When the term began, or an operator last chose this leader. */
     uint64_t from_ns;                  /* The time from which the leader's deadlines count. */
     uint64_t grace_ns;                 /* Until this time, a leader that is catching up does not time out. */
@@ -53,6 +54,9 @@ enum tenure_event {
 
 void tenure_begin(struct tenure *t, uint64_t now_ns);
 void tenure_end(struct tenure *t, uint64_t now_ns);
+/* Returns since when this leader has been building the next block. The start of the sequencer does not count, up to the
+ * `start_ms` that a client with slow status calls may need for it. A longer start has waited for an import. */
+uint64_t tenure_building_since_ns(const struct tenure *t, uint64_t start_ms);
 void tenure_note(struct tenure *t, enum tenure_event event, uint64_t now_ns);
 /* Updates the state of the current term. Call this after each assess(). `outranked` has the
  * CRITERION_BIT()s on which another voter ranks higher. */

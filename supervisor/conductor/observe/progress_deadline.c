@@ -68,9 +68,9 @@ static uint64_t duration_after_timeout_ms(const struct deadline_state *d, const 
      * outage which keeps recurring still raises the deadline. */
     if (build_ms < deadline_doubled_ms(s, first_ms, d->timeouts - 1))
         build_ms = min_u64(build_ms, first_ms);
-    if (build_ms > s->start_ms + s->intervals.election_ms)
+    if (build_ms > s->intervals.election_ms)
         return build_ms + decayed_ms(d, s, d->head.number);
-    return saturating_sub(build_ms, s->start_ms) + s->intervals.block_ms;
+    return build_ms + s->intervals.block_ms;
 }
 
 void deadline_on_head(struct deadline_state *d, const struct deadline_settings *s, const struct block_id *head,

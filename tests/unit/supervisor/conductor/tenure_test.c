@@ -82,9 +82,23 @@ static void failed_targets_come_last_until_all_have_failed(void **state)
     assert_int_equal(t.term.failed_targets, 2);
 }
 
+static void only_the_time_that_a_start_took_is_not_building(void **state)
+{
+    (void)state;
+    struct tenure quick = {0}, slow = {0};
+    tenure_begin(&quick, 1000 * MS_NS);
+    assert_int_equal(tenure_building_since_ns(&quick, 3000), 4000 * MS_NS);
+    tenure_note(&quick, TENURE_STARTED, 2000 * MS_NS);
+    assert_int_equal(tenure_building_since_ns(&quick, 3000), 2000 * MS_NS);
+    tenure_begin(&slow, 1000 * MS_NS);
+    tenure_note(&slow, TENURE_STARTED, 9000 * MS_NS);
+    assert_int_equal(tenure_building_since_ns(&slow, 3000), 4000 * MS_NS);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_the_time_that_a_start_took_is_not_building),
         cmocka_unit_test(a_degraded_leader_waits_unless_a_successor_has_stayed),
         cmocka_unit_test(a_failure_is_remembered_for_ten_minutes_of_blocks),
         cmocka_unit_test(a_lost_election_is_no_failure),
