@@ -123,7 +123,10 @@ void move_head_assess(struct core *core, struct rewind *rewind, const struct lea
      * stall. */
     if (now_ms >= core->head_changed_ms + LIMIT_EVIDENCE_MS)
         c.stall_l1 = rewind->recovery.watch.stall_l1;
-    if (rewind->rewound_ns != 0 && rewind->rebuilt_ns >= rewind->rewound_ns)
+    /* Only a status from after the rejected block shows the L1 head on which op-node built it. In an older one, an
+     * op-node that has just moved to a wrong fork still shares its L1 head with the other voters. */
+    if (rewind->rewound_ns != 0 && rewind->rebuilt_ns >= rewind->rewound_ns &&
+        rewind->op_node_status_ms >= rewind->first_rebuilt_ms)
         c.rebuilt = rewind->rebuilt;
     evidence_ages_update(&rewind->ages, c.block_index, c.members);
     validate_head_move(&c, &rewind->verdict);
@@ -269,6 +272,9 @@ void move_head_on_rejected_block(struct core *core, struct rewind *rewind, const
                                  uint64_t received_ns)
 {
     uint64_t now_ms = clock_mono_ms();
+    if (!block_id_equal(&rewind->rebuilt.parent, &block->parent) ||
+        !block_id_equal(&rewind->rebuilt.origin, &block->origin))
+        rewind->first_rebuilt_ms = received_ns / MS_NS;
     rewind->rejected_block = *rejected;
     rewind->rebuilt.parent = block->parent;
     rewind->rebuilt.origin = block->origin;

@@ -47,6 +47,7 @@ struct rewind {
     struct block_id rejected_block;
     struct rebuilt_block rebuilt; /* The rejected block's parent and L1 origin. */
     uint64_t rebuilt_ns;          /* When the rejected block arrived. */
+    uint64_t first_rebuilt_ms;    /* When the first block with that parent and L1 origin arrived. */
 
     /* The results of the last move_head_assess(). */
     struct head_verdict verdict;

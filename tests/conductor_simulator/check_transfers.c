@@ -125,8 +125,9 @@ static void check_rate(const struct host *from)
     t->transfer_ms = w->now_ms;
     for (uint64_t at_ms = 0, backoff_ms = BACKOFF_FIRST_MS; (at_ms += backoff_ms) <= lasted_ms; rounds++)
         backoff_ms = earlier(2 * backoff_ms, BACKOFF_MAX_MS);
-    /* A round ends with the return of the best voter. Raft may also elect a voter that only passes leadership on. */
-    if (++t->trouble_transfers > rounds * (world_count_voters(w) + 1))
+    /* A round ends with the return of the best voter. Raft may also elect a voter that only passes leadership on.
+     * Each voter's repair may become visible after the last fault, and earns an attempt, which ends with a transfer. */
+    if (++t->trouble_transfers > rounds * (world_count_voters(w) + 1) + UINT64_C(2) * world_count_voters(w))
         world_fail(w, "%" PRIu64 " handovers within %" PRIu64 " ms, and none has helped: %s", t->trouble_transfers,
                    lasted_ms, w->playing);
 }

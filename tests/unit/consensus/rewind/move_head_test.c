@@ -187,6 +187,25 @@ static void a_block_from_before_op_node_rewound_is_no_evidence(void **state)
     assert_int_equal(stub.proposal.evidence.kind, EVIDENCE_NEW_ORIGIN);
 }
 
+static void a_rejected_block_is_evidence_only_with_a_later_status(void **state)
+{
+    const struct rebuilt_block block = {.parent = make_block(111, 1), .origin = make_l1_block(28, 2)};
+    const uint64_t built_ms = stub.start_ms + 500;
+    (void)state;
+    for (unsigned i = 0; i < 2; i++)
+        members.of[i].facts.node_l1 = make_blind_view(L1_HEAD, 2);
+    member_rewinds(SELF, 111);
+    SELF->facts.l1_reorg_number = L1_HEAD;
+    build_view();
+    node.rewind.rewound_ns = 1;
+    node.rewind.op_node_status_ms = built_ms - 1;
+    reject_child(&block, built_ms * 1000000);
+    assert_int_equal(stub.proposals, 0);
+    node.rewind.op_node_status_ms = built_ms + 1;
+    reject_child(&block, (built_ms + 50) * 1000000); /* A repeated commit needs no further status. */
+    assert_int_equal(stub.proposals, 1);
+}
+
 static void a_rejected_block_preserves_the_repeated_rewind_flag(void **state)
 {
     const struct rebuilt_block block = {.parent = make_block(111, 1), .origin = make_l1_block(28, 2)};
@@ -510,6 +529,7 @@ int main(void)
         T(an_advised_rewind_waits_for_unapplied_entries),
         T(a_block_with_a_bad_hash_is_discarded_at_once),
         T(the_chain_id_is_stored_when_all_members_can_read_it),
+        T(a_rejected_block_is_evidence_only_with_a_later_status),
         T(a_rejected_block_preserves_the_repeated_rewind_flag),
         T(the_rewind_does_not_wait_for_a_leader_on_another_branch),
         T(a_block_from_an_earlier_reorg_does_not_speak_against_the_next),
