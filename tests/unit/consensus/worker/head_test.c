@@ -43,8 +43,10 @@ static bool have_all_told(struct cluster *c, void *ctx)
 static void tell(const struct block *a, const struct block *b, const struct block *c)
 {
     const struct block *blocks[3] = {a, b, c};
-    for (unsigned i = 0; i < 3; i++)
+    for (unsigned i = 0; i < 3; i++) {
         cluster.nodes[i].record.unsafe_head = blocks[i]->id;
+        cluster.nodes[i].record.status_ns = clock_mono_ns();
+    }
     assert_true(cluster_run(&cluster, LEADER_MS, have_all_told, NULL));
 }
 
@@ -143,8 +145,14 @@ static struct block lose_an_epoch(unsigned leader, uint64_t l1_number)
     expect_commit(leader, &second, 0);
     for (unsigned i = 0; i < 3; i++)
         cluster_wait_head(&cluster, i, &second.id, LEADER_MS);
-    /* The leader's word alone proves nothing, and neither do lower heads. */
     const unsigned other = (leader + 1) % 3;
+    for (unsigned i = 0; i < 3; i++) { /* Evidence counts only after a member has reported a new L1 head. */
+        cluster.nodes[i].record.facts.endpoint_state = L1_ENDPOINT_OK;
+        cluster.nodes[i].record.facts.endpoint = (struct l1_view){.head = {l1_number, {0xed}}};
+    }
+    tell(&second, &second, &second);
+    cluster_run(&cluster, 300, NULL, NULL);
+    /* The leader's word alone proves nothing, and neither do lower heads. */
     tell_of_l1(leader, l1_number);
     tell(&tip, &tip, &tip);
     cluster_run(&cluster, 300, NULL, NULL);
