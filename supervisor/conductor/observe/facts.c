@@ -161,7 +161,10 @@ struct op_node_changes facts_on_health(struct facts *f, const struct msg_health 
     if (changes.has_full_check) {
         f->lag_blocks = saturating_sub(f->cluster.last.head.number, h->unsafe_head.number);
         f->last_check_interval_ms = f->opts->health_interval_ms;
-        progress_on_age(&f->progress, measure_stale_age_s(f), f->now_ns);
+        /* An unanswered check does not show that the head is fresh. A leader whose op-node hangs every few seconds
+         * would otherwise never count as slow. */
+        if (h->node_reachable || !facts_is_building(f))
+            progress_on_age(&f->progress, measure_stale_age_s(f), f->now_ns);
     }
     if (changes.is_accepted)
         safe_lag_on_health(&f->safe_lag, f->opts->max_safe_lag, h);

@@ -376,6 +376,22 @@ static void slow_down(uint64_t pace_of_b_ms, uint64_t pace_of_c_ms)
     report_of(C)->attempt.pace_ms = pace_of_c_ms;
 }
 
+static void an_unanswered_check_does_not_hide_a_stale_head(void **state)
+{
+    (void)state;
+    f->more.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
+    report_of(B)->attempt.eligibility = report_of(C)->attempt.eligibility = ELIGIBILITY_NONE;
+    const struct msg_health unanswered = {
+        .is_full_check = 1, .reason = HEALTH_NODE_UNREACHABLE, .sequencer_active = NODE_DONT_KNOW};
+    f->more.unsafe_timestamp = FAKE_WALL_MS / 1000 - 30;
+    for (unsigned i = 0; i < 10; i++) {
+        fake_deliver(f, MSG_HEALTH, &unanswered);
+        fake_heads(f, f->consensus.head.number, f->consensus.head.number, NODE_YES);
+        build_blocks(2, 1000);
+    }
+    assert_int_equal(f->record.attempt.result, ATTEMPT_SLOW);
+}
+
 static void the_fastest_voter_leads(void **state)
 {
     (void)state;
@@ -439,6 +455,7 @@ int main(void)
         TR(a_leader_without_peers_has_failed_unless_all_have_none),
         TR(so_has_one_that_keeps_losing_them),
         TR(followers_with_too_few_peers_still_count),
+        TR(an_unanswered_check_does_not_hide_a_stale_head),
         TR(the_fastest_voter_leads),
         TR(a_leader_that_is_about_as_fast_stays_for_five_minutes),
         TR(or_for_two_if_gossip_drops_its_blocks),
