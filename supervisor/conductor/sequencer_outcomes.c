@@ -86,6 +86,9 @@ static void on_transfer_outcome(struct conductor *c, const struct outcome *o)
     else if (is_automatic && is_meant_to_sequence)
         c->status.failovers_total++;
 
+    if (is_automatic && target != NULL)
+        c->tenure.awaited_target = (unsigned)(target - k->view.servers) + 1;
+
     /* The supervisor immediately stops treating this node as the leader. Otherwise it would start the sequencer again
      * before consensus reports the new leader. */
     conductor_apply_leadership(c, cluster_on_transfer(k, c->facts.now_ns));

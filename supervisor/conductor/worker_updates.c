@@ -51,7 +51,7 @@ void conductor_apply_leadership(struct conductor *c, struct leadership_change ch
         if (f->cluster.had_lost_leader)
             c->status.failovers_total++;
         f->gossip = (struct gossip_verdict){0};
-        tenure_begin(&c->tenure, f->now_ns);
+        tenure_begin_elected(&c->tenure, f->now_ns);
         c->tenure.term.is_extra = attempt_is_extra(&c->attempt);
         if (f->cluster.last.is_operator_choice != 0) {
             tenure_note(&c->tenure, TENURE_CHOSEN, f->now_ns);

@@ -31,8 +31,11 @@ struct term {
 
 struct tenure {
     struct term term;
-    unsigned failures;         /* The number of this node's consecutive terms that ended in a failover. */
-    uint64_t failed_ns;        /* The time of this node's last failure as leader. */
+    unsigned failures;  /* The number of this node's consecutive terms that ended in a failover. */
+    uint64_t failed_ns; /* The time of this node's last failure as leader. */
+    /* The position in the membership of the target of this node's last automatic transfer, plus one. It is 0 once
+     * another node has led. */
+    unsigned awaited_target;
     unsigned step_downs;       /* How often this node has stepped down since an attempt last helped. */
     uint64_t stepped_down_ns;  /* When it last did. */
     uint64_t leaving_until_ns; /* Until this time, the node reports itself as ineligible (COND_LEAVING). */
@@ -53,6 +56,9 @@ enum tenure_event {
 };
 
 void tenure_begin(struct tenure *t, uint64_t now_ns);
+/* Begins a term that this node has won. If nobody else has led since its last transfer, that transfer has failed after
+ * all, as when the target reaches this node but no quorum. */
+void tenure_begin_elected(struct tenure *t, uint64_t now_ns);
 void tenure_end(struct tenure *t, uint64_t now_ns);
 /* Returns since when this leader has been building the next block. The start of the sequencer does not count, up to the
  * `start_ms` that a client with slow status calls may need for it. A longer start has waited for an import. */

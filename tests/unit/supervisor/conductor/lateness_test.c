@@ -129,6 +129,7 @@ static void test_a_leader_that_comes_back_does_not_step_down_again_at_once(void 
     fake_stepped_down(f, stop_for_transfer().request_id);
     f->opts.raft_witness = true;
     fake_leadership(f, 3, true, "a");
+    fake_run_ms(f, 100);
     const struct fake_sent again = fake_take(f, MSG_TRANSFER);
     assert_false(again.body.transfer.steps_down);
     other()->eligibility = ELIGIBILITY_NONE;
