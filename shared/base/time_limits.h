@@ -159,6 +159,9 @@ static inline uint64_t limit_slow_disk_ms(const struct base_intervals *p)
  * degraded leader's transfer has helped once a successor has stayed for this long. */
 #define LIMIT_LASTING_FAULT_MS LIMIT_L1_NOTICE_MS
 
+/* While one leader's blocks keep stalling, an event records one such stall in this time. */
+#define LIMIT_STALL_REPORT_MS UINT64_C(60000)
+
 /* ---- starting and stopping the sequencer ---- */
 
 /* The first backoff after a failed sequencer start, sequencer stop, replay or leadership transfer. It doubles with each

@@ -49,7 +49,8 @@ class Limits(unittest.TestCase):
             ("signer_error", "signer_error", {}, {"stall": 14, "replica_follows": True},
              [{"stall": 15}, {"replica_follows": False}]),
             ("all_signers", "all_signers", {}, {"changes": [(5, 1), (10, 2), (15, 0)], **unpublished},
-             [{"findings": []}, {"changes": [(5, 1), (10, 2), (15, 0), (19, 1), (24, 1)]}, {"changes": [(5, 1), (10, 0)]}]),
+             [{"findings": []}, {"changes": [(5, 1), (10, 2), (15, 0), (19, 1), (24, 1)]},
+              {"changes": [(5, 1), (10, 0)]}]),
             ("empty_blocks", "empty_blocks", {}, {"pending": 50, "findings": ["empty_blocks"]},
              [unpublished, {"pending": 0}, {"changes": [(5, 1)]}]),
         ]

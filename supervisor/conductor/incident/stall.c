@@ -4,8 +4,6 @@
 
 #include <string.h>
 
-#define REPORT_AGAIN_MS 60000
-
 /* Returns the time after which the gap is a stall. After a halt, the sequencer first has to be started, which is part
  * of the planned work. */
 static int64_t find_due_ms(const struct gap *gap, const struct stall_input *in)
@@ -26,7 +24,7 @@ bool stall_is_ongoing(const struct stall *s, const struct stall_input *in)
 /* On a slow chain, every block ends a stall, and their events would push everything else out of the history. */
 static bool is_repetition(const struct stall *s, const struct stall_input *in, int64_t length_ms)
 {
-    return in->term == s->reported_term && in->now_ms < s->reported_at_ms + REPORT_AGAIN_MS &&
+    return in->term == s->reported_term && in->now_ms < s->reported_at_ms + (int64_t)LIMIT_STALL_REPORT_MS &&
            length_ms <= 2 * s->reported_length_ms;
 }
 
