@@ -24,7 +24,8 @@ static const struct msg_status_report *find_report(const struct conductor *c, co
 struct cause incidents_find_election_cause(const struct conductor *c)
 {
     const uint64_t election = c->facts.cluster.last.election_cause;
-    struct cause cause = {.election = election < ELECTION_CAUSE_COUNT ? election : ELECTION_UNKNOWN};
+    struct cause cause = {.election =
+                              election < ELECTION_CAUSE_COUNT ? (enum election_cause)election : ELECTION_UNKNOWN};
     memcpy(cause.leader, c->incidents.last_leader, sizeof cause.leader);
     if (cause.election == ELECTION_TRANSFER || cause.election == ELECTION_STEP_DOWN)
         cause.state = find_report(c, cause.leader)->incident.transfer;
@@ -164,10 +165,11 @@ static struct gap read_report(const struct facts *f, const struct page_server *s
     struct gap gap = {
         .head = r->head,
         .since_ms = now_ms(f) - (int64_t)(min_u64(r->age_ms, LIMIT_BLOCK_AGE_MS) + s->report_age_ms),
-        .basis = r->basis <= STALL_BASIS_SEEN ? r->basis : STALL_BASIS_NONE,
+        .basis = r->basis <= STALL_BASIS_SEEN ? (enum stall_basis)r->basis : STALL_BASIS_NONE,
         .follows_halt = r->follows_halt != 0,
         .lacked_quorum = r->lacked_quorum != 0,
-        .cause = {.election = r->election < ELECTION_CAUSE_COUNT ? r->election : ELECTION_UNKNOWN, .state = r->state},
+        .cause = {.election = r->election < ELECTION_CAUSE_COUNT ? (enum election_cause)r->election : ELECTION_UNKNOWN,
+                  .state = r->state},
     };
     if (r->leader > 0 && r->leader <= view->server_count)
         memcpy(gap.cause.leader, view->servers[r->leader - 1].id, sizeof gap.cause.leader);

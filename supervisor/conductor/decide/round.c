@@ -142,7 +142,7 @@ struct round_step round_update(struct round *r, const struct facts *f, enum atte
     const bool is_seen_slowly = best == ATTEMPT_SLOW && !is_too_old_for_gossip(f);
     uint64_t backoff_ms = round_next_backoff_ms(f->round.last_backoff_ms, best);
     if (best == ATTEMPT_SLOW && !is_seen_slowly)
-        backoff_ms = min_u64(backoff_ms, max_u64(2 * f->round.last_backoff_ms, LIMIT_ROUND_TOO_OLD_MS));
+        backoff_ms = min_u64(backoff_ms, max_u64(UINT64_C(2) * f->round.last_backoff_ms, LIMIT_ROUND_TOO_OLD_MS));
     /* An attempt can go on without helping or failing, as during a halt. The other voters' results still expire. */
     const bool is_over = r->attempt_ns != 0 ? f->now_ns >= r->attempt_ns + LIMIT_ROUND_MAX_MS * MS_NS
                                             : r->waited_ns >= backoff_ms * MS_NS;
