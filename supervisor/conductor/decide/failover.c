@@ -180,7 +180,7 @@ static uint64_t criterion_delay_end_ns(const struct situation *s, const struct p
 
     /* Some faults appear only on the node that leads, so the followers always look healthier. Without this wait, each
      * transfer would cause the next one. */
-    if (c != CRITERION_ATTEMPT && target->report.rank_inputs.failures > 0)
+    if ((t->degraded_criteria & CRITERION_BIT(c)) != 0 && target->report.rank_inputs.failures > 0)
         return max_u64(end_ns, t->degraded_until_ns);
     return end_ns;
 }

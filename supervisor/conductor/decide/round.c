@@ -118,7 +118,8 @@ static void observe(struct round *r, const struct survey *survey, const struct f
     r->has_unpublished = (survey->results & result_bit(ATTEMPT_UNPUBLISHED)) != 0;
     r->is_under_way = survey->results != 0;
     track_since(&r->attempt_ns, survey->leader != NULL && survey->leader_result == ATTEMPT_NONE, f->now_ns);
-    track_since(&r->repaired_ns, survey->has_repaired_voter, f->now_ns);
+    /* A voter that is restarted during a halt must not interrupt the first block after it. */
+    track_since(&r->repaired_ns, survey->has_repaired_voter && !facts_is_halted(f), f->now_ns);
 }
 
 struct round_step round_update(struct round *r, const struct facts *f, enum attempt_result own)

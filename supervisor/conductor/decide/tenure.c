@@ -28,8 +28,12 @@ void tenure_end(struct tenure *t, uint64_t now_ns)
         t->failures++;
     t->failed_ns = now_ns;
     if (t->term.was_building && t->term.transfer_criteria != 0 &&
-        (t->term.transfer_criteria & CRITERION_BIT(CRITERION_ATTEMPT)) == 0)
+        (t->term.transfer_criteria & CRITERION_BIT(CRITERION_ATTEMPT)) == 0) {
+        if (now_ns >= t->degraded_until_ns)
+            t->degraded_criteria = 0;
+        t->degraded_criteria |= t->term.transfer_criteria;
         t->degraded_until_ns = now_ns + LIMIT_ROUND_MAX_MS * MS_NS;
+    }
 }
 
 uint64_t tenure_building_since_ns(const struct tenure *t, uint64_t start_ms)

@@ -42,6 +42,7 @@ struct tenure {
     /* This node has given up leadership because it was degraded, and no successor has stayed yet. Until this time, it
      * does not do so again in favour of a voter that has failed as leader too. */
     uint64_t degraded_until_ns;
+    unsigned degraded_criteria; /* The CRITERION_BIT()s of those transfers. A new kind of fault is not delayed. */
     uint64_t leader_term, leader_term_ns; /* The current Raft term, and since when it has had another, sound leader. */
 };
 

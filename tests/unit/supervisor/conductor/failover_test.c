@@ -201,9 +201,8 @@ static void an_operator_replaces_a_transfer_that_waits_for_a_block(void **state)
     assert_string_equal(stop_for_transfer().body.transfer.target_id, "c");
 }
 
-static void a_degraded_leader_that_returns_stays_for_five_minutes(void **state)
+static void return_with_the_same_fault(void)
 {
-    (void)state;
     f->more.failing = HEALTH_BIT(HEALTH_BOOST_PARTIAL);
     assert_int_equal(blocks_until_transfer(), 3);
     end_block();
@@ -219,8 +218,23 @@ static void a_degraded_leader_that_returns_stays_for_five_minutes(void **state)
     fake_node_result(f, &start, NODE_OK, NODE_YES);
     report_of(1)->rank_inputs.failures = 1;
     f->more.failing = HEALTH_BIT(HEALTH_BOOST_PARTIAL);
+}
+
+static void a_degraded_leader_that_returns_stays_for_five_minutes(void **state)
+{
+    (void)state;
+    return_with_the_same_fault();
     build_blocks(290, 1000);
     assert_in_range(blocks_until_transfer(), 5, 15);
+}
+
+static void unless_it_has_another_fault(void **state)
+{
+    (void)state;
+    return_with_the_same_fault();
+    build_blocks(10, 1000);
+    f->more.failing |= HEALTH_BIT(HEALTH_EL_PEERS);
+    assert_int_equal(blocks_until_transfer(), 3);
 }
 
 static void a_voter_that_is_still_deriving_comes_last(void **state)
@@ -273,6 +287,7 @@ int main(void)
         TB(three_slow_blocks_in_a_row_move_a_stale_leader),
         TB(an_operator_replaces_a_transfer_that_waits_for_a_block),
         TB(a_degraded_leader_that_returns_stays_for_five_minutes),
+        TB(unless_it_has_another_fault),
         TB(a_voter_that_is_still_deriving_comes_last),
         TB(a_slow_disk_must_last_for_30_s),
         TB(a_failed_planned_transfer_is_retried_after_a_backoff),

@@ -207,6 +207,25 @@ static void no_attempt_fails_while_the_conductor_is_paused(void **state)
     assert_int_equal(f->record.attempt.round.number, number);
 }
 
+static void a_repair_during_a_halt_does_not_shorten_the_next_deadline(void **state)
+{
+    struct msg_leadership m = {.state = RAFT_ROLE_LEADER,
+                               .leader_ready = 1,
+                               .term = 1,
+                               .head_valid = 1,
+                               .head = f->consensus.head,
+                               .leader_id = "a",
+                               .halt_drain.halt = HALT_ORDERED};
+    (void)state;
+    report_of(B)->failover.deadline = (struct deadline_state){.slow_ms = 9000, .slow_number = 16};
+    report_of(C)->attempt.repair = VISIBLE_REPAIR_FIRST;
+    fake_deliver(f, MSG_LEADERSHIP, &m);
+    stay(20000, 16, NODE_NO);
+    m.halt_drain.halt = HALT_NONE;
+    fake_deliver(f, MSG_LEADERSHIP, &m);
+    assert_in_range(ms_until_transfer(0), 6000, 6500);
+}
+
 /* The leader runs a release without rounds, so nobody else would end this one. */
 static void a_hold_down_ends_without_the_leader(void **state)
 {
@@ -442,6 +461,7 @@ int main(void)
         TR(a_restarted_conductor_learns_that_it_has_had_its_turn),
         TR(until_then_it_is_no_target),
         TR(no_attempt_fails_while_the_conductor_is_paused),
+        TR(a_repair_during_a_halt_does_not_shorten_the_next_deadline),
         TR(a_hold_down_ends_without_the_leader),
         TR(a_faulty_member_cannot_end_the_rounds),
         TR(the_first_leader_returns_if_nobody_publishes),
