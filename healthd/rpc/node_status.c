@@ -2,10 +2,9 @@
 
 #include "healthd/rpc/jsonrpc.h"
 #include "shared/base/err.h"
+#include "shared/base/time_limits.h"
 
 #include <string.h>
-
-#define BLOCK_TIME_MAX_S 3600
 
 static int get_integer(const cJSON *object, const char *name, uint64_t *ret)
 {
@@ -70,7 +69,7 @@ struct chain_id node_status_read_chain(const cJSON *config)
 uint64_t node_status_read_block_time_ms(const cJSON *config)
 {
     uint64_t seconds;
-    return get_integer(config, "block_time", &seconds) == 0 && seconds < BLOCK_TIME_MAX_S ? seconds * 1000 : 0;
+    return get_integer(config, "block_time", &seconds) == 0 && seconds < BLOCK_TIME_MAX_MS / 1000 ? seconds * 1000 : 0;
 }
 
 uint64_t node_status_read_id(const cJSON *self)
