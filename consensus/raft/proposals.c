@@ -43,41 +43,21 @@ int driver_propose(struct driver *d, uint64_t now_ms, struct entry *e, uint64_t 
     return rc;
 }
 
-/* A barrier's first byte is this value if the barrier answers no commit call. Earlier releases ignore the content, and
- * write zeros into every barrier, so any of theirs may answer one. */
-#define BARRIER_WITHOUT_COMMIT 1
-
-static struct entry *barrier_new(uint8_t first_byte)
+static struct entry *barrier_new(void)
 {
     struct entry *e = entry_new(ENTRY_BARRIER, 0, BARRIER_BYTES);
-    if (e != NULL) {
+    if (e != NULL)
         memset(entry_payload(e), 0, BARRIER_BYTES);
-        entry_payload(e)[0] = first_byte;
-    }
     return e;
-}
-
-bool driver_is_commit_barrier(struct entry *e)
-{
-    return entry_type(e) == ENTRY_BARRIER && (entry_len(e) == 0 || entry_payload(e)[0] != BARRIER_WITHOUT_COMMIT);
-}
-
-static int propose_barrier(struct driver *d, uint64_t now_ms, struct entry *e, uint64_t *ret_index, uint64_t *ret_term)
-{
-    int rc = e == NULL ? -ENOMEM : driver_propose(d, now_ms, e, ret_index, ret_term);
-    if (rc != 0)
-        entry_unref(e);
-    return rc;
 }
 
 int driver_barrier(struct driver *d, uint64_t now_ms, uint64_t *ret_index, uint64_t *ret_term)
 {
-    return propose_barrier(d, now_ms, barrier_new(BARRIER_WITHOUT_COMMIT), ret_index, ret_term);
-}
-
-int driver_commit_barrier(struct driver *d, uint64_t now_ms, uint64_t *ret_index, uint64_t *ret_term)
-{
-    return propose_barrier(d, now_ms, barrier_new(0), ret_index, ret_term);
+    struct entry *e = barrier_new();
+    int rc = e == NULL ? -ENOMEM : driver_propose(d, now_ms, e, ret_index, ret_term);
+    if (rc != 0)
+        entry_unref(e);
+    return rc;
 }
 
 int driver_submit_own(struct driver *d, struct entry *e)
@@ -91,7 +71,7 @@ int driver_submit_own(struct driver *d, struct entry *e)
 
 int driver_submit_barrier(struct driver *d)
 {
-    return driver_submit_own(d, barrier_new(BARRIER_WITHOUT_COMMIT));
+    return driver_submit_own(d, barrier_new());
 }
 
 static int submit_error(int raft_code)

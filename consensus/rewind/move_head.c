@@ -68,6 +68,8 @@ int move_head_propose(struct core *core, struct rewind *rewind, const struct lea
                          .evidence = verdict->evidence,
                          .keeps_history = verdict->keeps_history,
                          .unacknowledged = count_unacknowledged(core, rewind, v)};
+    if (p.evidence.kind == EVIDENCE_FAILED_COMMIT) /* report_move_prepare() tells it from the other fields. */
+        p.evidence.kind = EVIDENCE_NONE;
     bool is_rewind = v->chain.has_head && verdict->head.number <= v->chain.head.number;
     if (core_level(core) < proposal_kind_level(p.kind))
         p.kind = PROPOSAL_REWIND;

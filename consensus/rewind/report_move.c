@@ -53,6 +53,8 @@ bool report_move_prepare(const struct core *core, struct entry *e, struct msg_he
                                    .head = *head,
                                    .block = p.block,
                                    .evidence = p.evidence};
+    if (p.evidence.kind == EVIDENCE_NONE && hash_is_known(p.evidence.found.hash))
+        ret->evidence.kind = EVIDENCE_FAILED_COMMIT;
     const uint64_t count = head->number + 1 - ret->from_number;
     ret->acknowledged_count = count - min_u64(p.unacknowledged, count);
     name_attesting_voters(core, ret);

@@ -185,7 +185,8 @@ enum evidence_kind {
     EVIDENCE_REFUSED,  /* A quorum rejects the block `lost`, and --raft.drop-refused-blocks is set. */
     EVIDENCE_OPERATOR,
     EVIDENCE_DESCENDS, /* The block `found` descends from the consensus head, so nothing is discarded. */
-    /* The commit of the block `lost` failed, and a quorum has the block `found` in its place. */
+    /* The commit of the block `lost` failed, and a quorum has the block `found` in its place. No feature level has this
+     * kind, so the log stores such a rewind without one (move_head_propose()). */
     EVIDENCE_FAILED_COMMIT,
     EVIDENCE_KIND_COUNT
 };

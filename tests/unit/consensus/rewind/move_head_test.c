@@ -339,6 +339,8 @@ static void a_failed_commit_is_withdrawn_once_its_proposer_has_applied_the_log(v
     members.of[1].applied_index = 8;
     assert_int_equal(review(0), 1);
     assert_block(stub.proposal.block, make_block(HEAD_BLOCK - 1, 1));
+    assert_true(stub.proposal.evidence.kind <= EVIDENCE_DESCENDS); /* the last kind of format 5 */
+    assert_block(stub.proposal.evidence.found, make_block(HEAD_BLOCK, 2));
 }
 
 static void rejected_blocks_are_discarded_only_with_the_flag(void **state)
