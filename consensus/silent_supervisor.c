@@ -50,11 +50,21 @@ void silent_supervisor_tick(struct core *core, uint64_t now_ms)
     if (!peers_get_status_report(core->peers, core->raft_id, now_ms, &own, &age_ms) || age_ms < LIMIT_REPORT_AGE_MS)
         return;
     driver_set_campaign_delay(core->driver, now_ms, CAMPAIGN_DELAY_LONG);
-    /* A leader whose sequencer still commits blocks on time keeps its leadership, even without a supervisor. */
-    if (!view.leader_ready || view.transferring || (own.sequencing && now_ms < core->head_changed_ms + own.late_ms))
+    /* A leader whose sequencer still commits blocks on time waits for its supervisor, but not for ever. Nothing else
+     * would notice if those blocks were not published. */
+    const bool commits_blocks = own.sequencing && now_ms < core->head_changed_ms + own.late_ms;
+    if (!view.leader_ready || view.transferring || (commits_blocks && age_ms < LIMIT_NO_BLOCK_MS))
         return;
     uint64_t target_id = find_transfer_target(core, now_ms);
-    if (target_id != 0 && driver_transfer(core->driver, now_ms, target_id, false) == 0)
-        LOG_WARN("The supervisor does not respond and nothing is sequenced: transferring leadership to another voter",
+    if (target_id == 0)
+        return;
+    /* No transfer can succeed while the last entry does not reach the target. */
+    if (driver_is_replication_overdue(core->driver, now_ms, target_id)) {
+        if (driver_step_down(core->driver, now_ms, target_id) == 0)
+            LOG_WARN("The supervisor does not respond, and log entries do not reach the other voters: stepping down",
+                     LOG_U("silent_ms", age_ms));
+    } else if (driver_transfer(core->driver, now_ms, target_id, false) == 0) {
+        LOG_WARN("The supervisor does not respond: transferring leadership to another voter",
                  LOG_U("silent_ms", age_ms));
+    }
 }

@@ -37,6 +37,7 @@ struct driver_peer {
     uint64_t progress_ms;  /* When a large message to or from the peer last made progress, or 0 if none has. */
     uint64_t answered_ms;  /* When the peer's last AppendEntries result arrived. */
     uint64_t follows_term; /* The term of the peer's last AppendEntries result on this connection, or 0 for none. */
+    uint64_t led_term;     /* The last term in which this server has followed the peer, or 0. */
     uint64_t disk_ms;      /* The write latency that the peer has reported, or 0 if it is unknown. */
 
     /* The highest entry that was sent to the peer in sent_term, and when it was sent. */

@@ -306,6 +306,7 @@ int driver_receive(struct driver *d, uint64_t now_ms, uint64_t from_id, struct w
     if ((m->kind == WIRE_APPEND || m->kind == WIRE_INSTALL_SNAPSHOT) && d->raft.state == RAFT_FOLLOWER &&
         d->raft.follower_state.current_leader.id == from_id) {
         driver_note_leader_contact(d, m->term);
+        p->led_term = raft_current_term(&d->raft);
         if (is_lease)
             driver_grant_lease(d, p, m);
     }

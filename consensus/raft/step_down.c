@@ -56,8 +56,33 @@ static bool is_responding(const struct driver *d, uint64_t id)
            d->now_ms - driver_find_peer(d, id)->answered_ms < d->options.election_timeout_ms;
 }
 
-/* Selects the voter that should campaign: wanted_id if it is responding and has all committed entries, and otherwise
- * the responding voter with the longest log. Returns 0 if no voter is responding. */
+/* Returns the term in which the voter has led since the last commit that this server knows of, or 0 if it has not. */
+static uint64_t find_vain_term(const struct driver *d, uint64_t id)
+{
+    const uint64_t term = driver_find_peer(d, id)->led_term;
+    return term > driver_term_of(d, raft_commit_index(&d->raft)) ? term : 0;
+}
+
+static bool has_committed_entries(const struct driver *d, uint64_t id)
+{
+    return driver_match_index(d, id) >= raft_commit_index(&d->raft);
+}
+
+/* Returns whether voter `a` should campaign rather than `b`. Former leaders go last, because two voters with broken
+ * links would otherwise always choose each other. A leader that has committed nothing does not know which voters have
+ * the committed entries, so it first rules out those that have led in vain too. */
+static bool is_better_target(const struct driver *d, uint64_t a, uint64_t b)
+{
+    const uint64_t a_led = driver_find_peer(d, a)->led_term, b_led = driver_find_peer(d, b)->led_term;
+    if (find_vain_term(d, a) != find_vain_term(d, b))
+        return find_vain_term(d, a) < find_vain_term(d, b);
+    if (has_committed_entries(d, a) && has_committed_entries(d, b) && a_led != b_led)
+        return a_led < b_led;
+    return driver_match_index(d, a) > driver_match_index(d, b);
+}
+
+/* Selects the responding voter that should campaign, or returns 0 if there is none. That is wanted_id if it has all
+ * committed entries and has not led in vain. */
 static uint64_t find_target(const struct driver *d, uint64_t wanted_id)
 {
     uint64_t best = 0;
@@ -65,9 +90,9 @@ static uint64_t find_target(const struct driver *d, uint64_t wanted_id)
         const uint64_t id = d->latest.members[i].id;
         if (!driver_is_voter(d, id) || !is_responding(d, id))
             continue;
-        if (id == wanted_id && driver_match_index(d, id) >= raft_commit_index(&d->raft))
+        if (id == wanted_id && has_committed_entries(d, id) && find_vain_term(d, id) == 0)
             return id;
-        if (best == 0 || driver_match_index(d, id) > driver_match_index(d, best))
+        if (best == 0 || is_better_target(d, id, best))
             best = id;
     }
     return best;

@@ -26,7 +26,8 @@ static struct {
     struct member_status statuses[3]; /* by id, from SELF on */
     struct driver_view view;
     enum campaign_delay turn;
-    uint64_t target_id;
+    uint64_t target_id, step_down_id;
+    bool is_overdue;
 } f;
 
 /* ---- in place of what silent_supervisor.c stands on ---- */
@@ -73,6 +74,19 @@ int driver_transfer(struct driver *d, uint64_t now_ms, uint64_t id, bool asked)
     return 0;
 }
 
+bool driver_is_replication_overdue(const struct driver *d, uint64_t now_ms, uint64_t peer_id)
+{
+    (void)d, (void)now_ms, (void)peer_id;
+    return f.is_overdue;
+}
+
+int driver_step_down(struct driver *d, uint64_t now_ms, uint64_t target_id)
+{
+    (void)d, (void)now_ms;
+    f.step_down_id = target_id;
+    return 0;
+}
+
 /* ---- the tests ---- */
 
 /* It leads, its supervisor hangs, and of the two others the last one is ready. */
@@ -111,6 +125,14 @@ static void test_a_leader_that_nobody_starts(void **state)
     assert_int_equal(find_target(NOW), 0);
 }
 
+static void test_a_leader_whose_entries_do_not_arrive(void **state)
+{
+    (void)state;
+    f.is_overdue = true;
+    assert_int_equal(find_target(NOW), 0);
+    assert_int_equal(f.step_down_id, 3);
+}
+
 static void test_a_supervisor_that_reports(void **state)
 {
     (void)state;
@@ -131,6 +153,8 @@ static void test_a_sequencer_that_goes_on(void **state)
     assert_int_equal(find_target(NOW), 0);
     assert_int_equal(f.turn, CAMPAIGN_DELAY_LONG);
     assert_int_equal(find_target(NOW + 10000), 3);
+    f.statuses[0].age_ms = 10000;
+    assert_int_equal(find_target(NOW), 3);
 }
 
 static void test_only_a_ready_voter_is_a_target(void **state)
