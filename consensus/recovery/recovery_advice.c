@@ -1,6 +1,7 @@
 #include "consensus/recovery/recovery_advice.h"
 
 #include "consensus/recovery/unproven_reorg.h"
+#include "consensus/rules/undo_rewind.h"
 #include "shared/base/min_max.h"
 #include "shared/base/time_limits.h"
 
@@ -25,7 +26,10 @@ static struct block_id find_other_branch(const struct head_input *in)
     for (const struct member_report *m = in->members->of; m < end; m++) {
         if (!m->counts_for_quorum || !member_has_live_node(m))
             continue;
-        if (member_is_on_chain(m, in->block_index) && !member_is_on_discarded(m, in->block_index))
+        /* A higher head that may descend from orphaned blocks is adopted only on evidence (undo_rewind.h). */
+        const bool needs_evidence = m->head.number > block_index_head(in->block_index)->number &&
+                                    undo_rewind_may_be_orphaned(in->block_index, &m->head);
+        if (member_is_on_chain(m, in->block_index) && !member_is_on_discarded(m, in->block_index) && !needs_evidence)
             return (struct block_id){0};
         unsigned count = 0;
         for (const struct member_report *other = in->members->of; other < end; other++)

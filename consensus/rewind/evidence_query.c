@@ -50,7 +50,7 @@ static void list_older_origins(const struct block_index *index, uint64_t confirm
 static void list_discarded_origin(const struct block_index *index, const struct member_report *self,
                                   struct msg_evidence_query *q)
 {
-    if (q->origin_count == 0 || self->origin.number < q->first_origin + q->origin_count ||
+    if (self->origin.number < q->first_origin + q->origin_count ||
         !block_id_equal(&self->facts.ancestor, block_index_head(index)) ||
         !undo_rewind_may_be_orphaned(index, &self->head))
         return;
@@ -148,7 +148,7 @@ void evidence_query_send(struct core *core, struct rewind *rewind, const struct 
     list_older_origins(v->chain.block_index, confirmed, &q);
     q.reorg_fingerprint =
         compute_reorg_fingerprint(&v->members, confirmed < q.first_origin ? confirmed / ORIGINS_STRIDE : 0);
-    if (self != NULL)
+    if (self != NULL && head != NULL)
         list_discarded_origin(v->chain.block_index, self, &q);
     if (memcmp(&q, &rewind->query, sizeof q) == 0)
         return;
