@@ -46,6 +46,9 @@ struct attempt_report {
     /* On the leader, the enum attempt_result that its last blocks point to, before there are enough for a result. */
     uint32_t first_sign;
     uint32_t has_missed_block; /* The leader's last block has reached this follower's op-node only by replay. */
+    /* The current term if the sender has proof that the leader's blocks are of no use, or 0. They are orphaned, or
+     * their timestamps are so far ahead that gossip drops them. */
+    uint64_t objection_term;
 };
 
 static inline bool attempt_report_is_sent(const struct attempt_report *r)

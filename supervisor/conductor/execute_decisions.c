@@ -122,7 +122,9 @@ static bool update_round(struct conductor *c)
         f->round.repaired_leaders |= cluster_own_bit(&f->cluster);
     const struct round_step step = round_update(&c->round, f, attempt_result_of(&c->attempt, f));
     if (step.outcome == ROUND_HELPED) {
-        attempt_note_helped(&c->attempt);
+        /* Five blocks on time can also come from a leader that nobody has yet noticed to publish nothing, or that is
+         * slow with every tenth block. A repaired voter would then wait for much longer than 15 s. */
+        attempt_note_helped(&c->attempt, !step.is_confirmed && !cluster_is_led_here(&f->cluster));
         tenure_note(&c->tenure, TENURE_HELPED, f->now_ns);
     }
     if (step.outcome == ROUND_FAILED && cluster_is_led_here(&f->cluster))

@@ -81,9 +81,10 @@ static void on_transfer_outcome(struct conductor *c, const struct outcome *o)
      * stepped down instead of transferring to a target, the winner of the following election counts the failover. */
     const bool is_meant_to_sequence =
         !assessment_has(&c->assessment, COND(DRAINED) | COND(PAUSED) | COND(STOPPED) | COND(WITNESS));
-    if (o->operation->transfer.has_stepped_down)
+    const struct leadership_transfer *transfer = &o->operation->transfer;
+    if (transfer->has_stepped_down && transfer->kind != TRANSFER_INDIRECT) /* That kind was noted when it began. */
         tenure_note_step_down(&c->tenure, c->facts.now_ns);
-    else if (is_automatic && is_meant_to_sequence)
+    if (!transfer->has_stepped_down && is_automatic && is_meant_to_sequence)
         c->status.failovers_total++;
 
     if (is_automatic && target != NULL)

@@ -53,6 +53,7 @@ void conductor_apply_leadership(struct conductor *c, struct leadership_change ch
         f->gossip = (struct gossip_verdict){0};
         tenure_begin_elected(&c->tenure, f->now_ns);
         c->tenure.term.is_extra = attempt_is_extra(&c->attempt);
+        c->tenure.term.follows_repair = attempt_repair_of(&c->attempt, f->now_ns) == VISIBLE_REPAIR_FIRST;
         if (f->cluster.last.is_operator_choice != 0) {
             tenure_note(&c->tenure, TENURE_CHOSEN, f->now_ns);
             attempt_note_operator_repair(&c->attempt);

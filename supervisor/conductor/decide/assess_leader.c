@@ -21,6 +21,7 @@
 #include "supervisor/conductor/decide/assessment.h"
 
 #include "shared/base/min_max.h"
+#include "supervisor/conductor/decide/attempt.h"
 #include "supervisor/conductor/decide/round.h"
 #include "supervisor/conductor/decide/tenure.h"
 
@@ -74,7 +75,7 @@ static enum activity find_activity(const struct situation *s, const struct asses
             return ACTIVITY_AT_SAFE_LAG;
         /* Another voter is no longer at the maximum safe lag. The L1 batch that raised its safe head may be about to
          * reach this leader too, so this leader gets a grace period. */
-        if (f->now_ns < s->tenure->term.grace_ns)
+        if (f->now_ns < min_u64(s->tenure->term.grace_ns, round_repaired_turn_ns(s->round)))
             return ACTIVITY_EXEMPT;
     }
     if (assessment_has(a, COND(COMMITS_HALTED)) || waits_for_fence(s, a))
@@ -124,11 +125,26 @@ static uint64_t count_doublings(const struct situation *s)
     if (s->tenure->term.is_extra)
         return 0;
     /* A leader that publishes nothing still commits, so the next voter never gets a doubled deadline. If that voter's
-     * first block is slow, it would fail in every round, although waiting for it costs users nothing. */
+     * first block is slow, it would fail in every round. It gets the longest deadline only once the backoffs are longer
+     * still, because a voter that would publish may be waiting behind it. */
     if (s->round->has_unpublished && s->facts->round.last_backoff_ms != 0 &&
         s->facts->progress.own_commit_ns < s->tenure->term.began_ns)
-        return DEADLINE_TIMEOUTS_MAX;
+        return s->facts->round.last_backoff_ms > LIMIT_ROUND_UNPUBLISHED_MS ? DEADLINE_TIMEOUTS_MAX : 1;
     return s->facts->deadline.timeouts;
+}
+
+/* Returns the extra time that the leader has for its first block. An op-node that has just been repaired may still be
+ * deriving blocks, or owe the answer to an earlier command. If that cost it the attempt, its next one would come only
+ * after a backoff. */
+static uint64_t find_start_ms(const struct situation *s)
+{
+    const struct facts *f = s->facts;
+    const struct term *t = &s->tenure->term;
+    const uint64_t start_ms = t->has_started ? 0 : f->timing.start_ms;
+    const bool is_outage = s->round->is_under_way || f->round.last_backoff_ms != 0 || t->is_extra;
+    if (t->follows_repair && is_outage && f->progress.own_commit_ns < t->began_ns)
+        return max_u64(start_ms, LIMIT_CLIENT_MS);
+    return start_ms;
 }
 
 static void set_deadlines(const struct situation *s, struct assessment *a)
@@ -137,8 +153,7 @@ static void set_deadlines(const struct situation *s, struct assessment *a)
     const struct term *t = &s->tenure->term;
     const uint64_t base_ns = deadline_base_ms(&f->timing) * MS_NS;
     const uint64_t first_ns = a->activity == ACTIVITY_UNRESPONSIVE ? base_ns : facts_first_deadline_ns(f);
-    const uint64_t start_ns = t->has_started ? 0 : f->timing.start_ms * MS_NS;
-    const uint64_t from_ns = a->deadline_from_ns + start_ns;
+    const uint64_t from_ns = a->deadline_from_ns + find_start_ms(s) * MS_NS;
     const uint64_t recovery_end_ns = max_u64(from_ns + LIMIT_RECOVERY_MS * MS_NS, t->grace_ns);
     const uint64_t timeouts = count_doublings(s);
     uint64_t doubled_deadline_ns = from_ns + deadline_doubled_ms(&f->timing, first_ns / MS_NS, timeouts) * MS_NS;
@@ -192,6 +207,16 @@ static enum attempt_result find_first_sign(const struct facts *f, const struct a
     return ATTEMPT_NONE;
 }
 
+/* Returns whether a follower should have received one of this leader's blocks by now, in a round in which another
+ * voter has published nothing. Waiting for the full verdict takes up to 20 s at 2 s blocks, and a voter that would
+ * publish may be the last of seven. */
+static bool has_had_time_to_publish(const struct situation *s, const struct assessment *a)
+{
+    const struct facts *f = s->facts;
+    return s->round->has_unpublished && a->gossip != GOSSIP_RECEIVED && f->progress.on_time_blocks > 3 &&
+           f->now_ns >= s->tenure->term.started_ns + LIMIT_REPAIRED_WAIT_MS * MS_NS;
+}
+
 static enum attempt_result find_result(const struct situation *s, const struct assessment *a)
 {
     const struct facts *f = s->facts;
@@ -208,17 +233,27 @@ static enum attempt_result find_result(const struct situation *s, const struct a
         return ATTEMPT_UNPUBLISHED;
     if (progress_falls_behind(&f->progress, f->now_ns))
         return ATTEMPT_SLOW;
+    if (a->first_sign == ATTEMPT_UNPUBLISHED && has_had_time_to_publish(s, a))
+        return ATTEMPT_UNPUBLISHED;
+    if (f->now_ns < round_repaired_turn_ns(s->round))
+        return ATTEMPT_NONE;
     /* It takes up to 12 s to be sure that blocks are unpublished or slow, and a repaired voter must not wait so long.
-     */
-    return f->now_ns >= round_repaired_turn_ns(s->round) ? a->first_sign : ATTEMPT_NONE;
+     * Nor must it wait for a leader that would need minutes to catch up. */
+    if (a->first_sign == ATTEMPT_NONE && progress_catches_up_slowly(&f->progress, f->timing.intervals.block_ms * MS_NS))
+        return ATTEMPT_SLOW;
+    return a->first_sign;
 }
 
-/* Returns whether this leader has stayed on orphaned blocks for too long. Its blocks may be timely, but can never
- * become safe. It must yield even to a voter that is not ready: in follow mode, the followers stay on those blocks too,
- * until their own sequencer starts. */
-static bool has_missed_reorg(const struct facts *f, const struct assessment *a)
+/* Returns whether this leader has stayed on orphaned blocks for too long, or another member objects to its blocks. They
+ * may be on time, but users gain nothing from them. It must yield even to a voter that is not ready: in follow mode,
+ * the followers stay on orphaned blocks too, until their own sequencer starts. A leader whose attempt has failed anyway
+ * gets no time to leave those blocks. */
+static bool builds_useless_blocks(const struct situation *s, const struct assessment *a)
 {
-    return f->position.kind == POSITION_ON_ORPHANED && assessment_has(a, COND(DIVERGED)) && !assessment_is_exempt(a);
+    const struct facts *f = s->facts;
+    const bool is_overdue = assessment_has(a, COND(DIVERGED)) || attempt_result_of(s->attempt, f) != ATTEMPT_NONE;
+    const bool has_missed_reorg = f->position.kind == POSITION_ON_ORPHANED && is_overdue;
+    return (has_missed_reorg || facts_has_lasting_objection(f)) && !assessment_is_exempt(a);
 }
 
 void assess_leader(const struct situation *s, struct assessment *a)
@@ -238,7 +273,7 @@ void assess_leader(const struct situation *s, struct assessment *a)
 
     a->conditions |= COND_IF(LATE, f->now_ns >= a->soft_deadline_ns);
     a->conditions |= COND_IF(TIMED_OUT, f->now_ns >= a->hard_deadline_ns);
-    a->conditions |= COND_IF(TIMED_OUT, has_missed_reorg(f, a));
+    a->conditions |= COND_IF(TIMED_OUT, builds_useless_blocks(s, a));
     if (assessment_has(a, COND(DRAINED)))
         a->conditions |= facts_is_building(f) ? COND(WITHDRAWING) : COND(WITHDRAWN);
     else if (assessment_has(a, COND(MANUAL)))

@@ -132,7 +132,13 @@ void attempt_note_head_replaced(struct attempt *t)
         t->result = ATTEMPT_NONE;
 }
 
-void attempt_note_helped(struct attempt *t)
+void attempt_note_helped(struct attempt *t, bool keeps_repair)
 {
-    *t = (struct attempt){.suspicion = t->suspicion};
+    const struct attempt before = *t;
+    *t = (struct attempt){.suspicion = before.suspicion};
+    if (!keeps_repair)
+        return;
+    t->is_repaired = before.is_repaired;
+    t->has_pending_repair = before.has_pending_repair;
+    t->ready_ns = before.ready_ns;
 }

@@ -62,7 +62,7 @@ void attempt_note_repair(struct attempt *t);
 void attempt_note_operator_repair(struct attempt *t);
 /* Notes that consensus has discarded blocks or adopted a head, which may have removed the cause of a stall. */
 void attempt_note_head_replaced(struct attempt *t);
-/* Notes that users get timely blocks again. */
-void attempt_note_helped(struct attempt *t);
+/* Notes that an attempt has helped. `keeps_repair` preserves an attempt that a repair has earned this node. */
+void attempt_note_helped(struct attempt *t, bool keeps_repair);
 
 #endif

@@ -71,6 +71,9 @@ const struct page_server *failover_find_any_target(const struct situation *s, co
  * measured from the last change of the consensus head, so that a new leader does not begin this wait again. */
 static enum divergence find_tolerated(const struct facts *f, const struct assessment *a)
 {
+    /* A leader on orphaned blocks may go on committing, while a voter that has left them counts as diverged. */
+    if ((f->position.kind == POSITION_ON_ORPHANED || facts_has_lasting_objection(f)) && a->result == ATTEMPT_STALLED)
+        return DIVERGENCE_BRANCH;
     if (f->now_ns < f->progress.moved_ns + LIMIT_NO_BLOCK_MS * MS_NS)
         return DIVERGENCE_NONE;
     return assessment_may_be_adopted(a) ? DIVERGENCE_BRANCH : DIVERGENCE_AHEAD;

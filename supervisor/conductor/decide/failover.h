@@ -33,7 +33,7 @@ enum transfer_kind {
     TRANSFER_PLANNED,      /* The transfer waits for the end of the current block. */
     TRANSFER_URGENT,       /* The transfer is immediate. */
     TRANSFER_OR_STEP_DOWN, /* The transfer is immediate, and the leader steps down if the target does not take over. */
-    TRANSFER_INDIRECT,     /* The transfer is immediate, and goes to a voter that only passes leadership on. */
+    TRANSFER_INDIRECT,     /* Like TRANSFER_OR_STEP_DOWN, but the target only passes leadership on. */
 };
 
 struct failover {

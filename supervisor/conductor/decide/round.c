@@ -64,6 +64,11 @@ static struct survey take_survey(const struct facts *f, enum attempt_result own)
     return survey;
 }
 
+static bool has_stale_head(const struct msg_status_report *r)
+{
+    return (r->rank_inputs.failing & HEALTH_BIT(HEALTH_UNSAFE_LAG)) != 0;
+}
+
 /* Returns whether a leader that has committed enough consecutive blocks in time has also cured what the earlier
  * attempts failed on. Those blocks alone do not show that, because followers need about as many to notice that nothing
  * is published, and a slow leader can have a few fast ones. If all nodes share such a fault, each attempt would then
@@ -78,8 +83,7 @@ static bool is_cured(const struct survey *survey)
         return false;
     if ((results & result_bit(ATTEMPT_UNPUBLISHED)) != 0 && leader->failover.gossip != GOSSIP_RECEIVED)
         return false;
-    return (results & result_bit(ATTEMPT_SLOW)) == 0 ||
-           (leader->rank_inputs.failing & HEALTH_BIT(HEALTH_UNSAFE_LAG)) == 0;
+    return (results & result_bit(ATTEMPT_SLOW)) == 0 || !has_stale_head(leader);
 }
 
 /* Returns whether the round rests on the word of a single follower that has had its attempt. Suppose that only B's P2P
@@ -126,12 +130,14 @@ struct round_step round_update(struct round *r, const struct facts *f, enum atte
 {
     const struct survey survey = take_survey(f, own);
     const bool has_steady_block = f->progress.steady_ns > r->steady_ns;
-    struct round_step step = {ROUND_CONTINUES, f->round};
+    struct round_step step = {.outcome = ROUND_CONTINUES, .next = f->round};
 
     observe(r, &survey, f);
     r->steady_ns = f->progress.steady_ns;
     if (has_steady_block && survey.leader != NULL && is_cured(&survey)) {
+        const struct msg_status_report *leader = &survey.leader->report;
         step.outcome = ROUND_HELPED;
+        step.is_confirmed = leader->failover.gossip == GOSSIP_RECEIVED && !has_stale_head(leader);
         if (r->is_under_way || f->round.last_backoff_ms != 0 || f->round.repaired_leaders != 0)
             step.next = (struct round_id){.number = f->round.number + 1};
         return step;

@@ -22,7 +22,7 @@ struct sequencer_summary {
     bool has_tried_start;
     unsigned rejected_starts; /* The number of consecutive starts that op-node has rejected. */
     enum gossip_state gossip;
-    bool has_missed_block; /* The last block reached op-node only by replay, although gossip should have brought it. */
+    uint64_t missed_blocks; /* The consecutive blocks up to the last that gossip should have brought, but did not. */
     uint64_t start_retry_ns, stop_retry_ns; /* The ends of the backoffs after a failed start and a failed stop. */
 };
 

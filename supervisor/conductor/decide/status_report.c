@@ -15,6 +15,21 @@ static bool is_current(const struct facts *f)
     return f->lag_blocks <= LAG_MAX_BLOCKS;
 }
 
+/* An op-node that has just restarted misses a block or two until it has found its peers, which shows no outage. */
+static uint64_t count_excused_misses(const struct situation *s)
+{
+    return s->attempt->is_repaired && !s->round->is_under_way ? 2 : 0;
+}
+
+static bool has_objection(const struct facts *f)
+{
+    const bool is_clock_confirmed = f->clock.has_two_peers && !f->clock.is_wrong;
+    if (is_clock_confirmed && f->node.health.unsafe_timestamp > (facts_cluster_wall_ms(f) + LIMIT_FUTURE_MS) / 1000 &&
+        f->node.health.unsafe_head.number <= f->cluster.last.head.number)
+        return true;
+    return f->position.kind == POSITION_ON_ORPHANED || f->position.kind == POSITION_BELOW_ORPHANED;
+}
+
 static void fill_rank_inputs(const struct situation *s, const struct assessment *a, struct msg_status_report *r)
 {
     const struct facts *f = s->facts;
@@ -26,10 +41,11 @@ static void fill_rank_inputs(const struct situation *s, const struct assessment 
         .eligibility = a->without_hold_down,
         .repair = attempt_repair_of(s->attempt, f->now_ns),
         .first_sign = a->first_sign,
-        /* An op-node that has just restarted misses blocks until it has found its peers, which shows no outage. */
-        .has_missed_block = s->sequencer.has_missed_block && (!s->attempt->is_repaired || s->round->is_under_way),
+        .has_missed_block = s->sequencer.missed_blocks > count_excused_misses(s),
         .has_no_peers = assessment_has(a, COND(NO_PEERS)),
     };
+    if (has_objection(f))
+        r->attempt.objection_term = f->cluster.last.term;
     r->safe_head = f->node.health.safe_head;
     r->disk_ms = f->cluster.view.disk_ms;
     r->rank_inputs = (struct rank_inputs){
@@ -99,7 +115,9 @@ static enum gossip_state find_reported_gossip(const struct situation *s, const s
 
     if (cluster_is_led_here(&f->cluster) && a->gossip == GOSSIP_UNKNOWN && s->round->has_unpublished && have_all_tried)
         return GOSSIP_MISSING;
-    return a->gossip;
+    /* A miss that this follower does not report must not make it look as if it had received the last block. */
+    const bool hides_miss = s->sequencer.missed_blocks > 0 && s->sequencer.missed_blocks <= count_excused_misses(s);
+    return hides_miss && a->gossip == GOSSIP_RECEIVED ? GOSSIP_UNKNOWN : a->gossip;
 }
 
 void status_report_fill_ranking(const struct situation *s, const struct assessment *a, struct msg_status_report *r)

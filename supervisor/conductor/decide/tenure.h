@@ -15,6 +15,7 @@ struct term {
     uint64_t recovering_ns;            /* When op-node was last resetting or catching up (ACTIVITY_RECOVERING). */
     uint64_t building_ns;              /* Since when op-node has been continuously building the next block. */
     uint64_t round;                    /* The round in which this attempt began, even if it continues into the next. */
+    bool follows_repair;               /* This is the attempt after the node's first repair in this outage. */
     bool is_extra;                     /* Only a repair has earned this node the attempt (attempt_is_extra()). */
     bool has_failed;                   /* At the last decision, the leader was failing (assessment.result). */
     bool was_building;                 /* At the last decision, the leader's next block was expected. */

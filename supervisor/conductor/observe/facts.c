@@ -115,6 +115,21 @@ static void watch_imports(struct facts *f)
         f->progress.importing_ns = f->now_ns;
 }
 
+static void watch_objections(struct facts *f)
+{
+    bool is_reported = false;
+    for (const struct page_server *s = NULL; (s = cluster_next_reporting(&f->cluster, s)) != NULL;)
+        if (s->report.attempt.objection_term == f->cluster.last.term && s->report.attempt.objection_term != 0)
+            is_reported = true;
+    if (!is_reported || f->objection_ns == 0)
+        f->objection_ns = is_reported ? f->now_ns : 0;
+}
+
+bool facts_has_lasting_objection(const struct facts *f)
+{
+    return f->objection_ns != 0 && f->now_ns >= f->objection_ns + LIMIT_L1_NOTICE_MS * MS_NS;
+}
+
 void facts_read_page(struct facts *f, uint64_t building_ns)
 {
     cluster_read_page(&f->cluster);
@@ -125,6 +140,7 @@ void facts_read_page(struct facts *f, uint64_t building_ns)
     merge_rounds(f);
     update_deadline(f, building_ns);
     watch_imports(f);
+    watch_objections(f);
     gossip_update_verdict(&f->gossip, &f->cluster, f->timing.intervals.block_ms);
     clock_check_on_page(&f->clock, &f->cluster, f->wall_ms, f->now_ns);
     facts_update_position(f);
@@ -202,7 +218,7 @@ struct base_intervals facts_intervals(const struct facts *f)
     if (f->node.block_time.ms != 0)
         intervals.block_ms = f->node.block_time.ms;
     else if (f->node.health.block_time_ms != 0)
-        intervals.block_ms = f->node.health.block_time_ms;
+        intervals.block_ms = min_u64(f->node.health.block_time_ms, BLOCK_TIME_MAX_MS);
     return intervals;
 }
 
@@ -285,7 +301,11 @@ struct ownership facts_ownership(const struct facts *f)
 
 bool facts_may_command(const struct facts *f)
 {
-    return f->healthd_up && facts_ownership(f).may_command;
+    /* A command to an op-node that has hung ever since this conductor started would take effect before anything has
+     * shown which chain that op-node belongs to. */
+    const bool is_unseen = !f->node.has_answered && !chain_id_is_known(&f->node.health.facts.chain) &&
+                           chain_id_is_known(&f->cluster.view.chain);
+    return f->healthd_up && !is_unseen && facts_ownership(f).may_command;
 }
 
 static bool is_cluster_paused(const struct controls *controls)

@@ -55,6 +55,7 @@ struct facts {
     /* The value of --healthcheck.interval at the last full health check. A reload may have shortened it since. */
     uint64_t last_check_interval_ms;
     struct gossip_verdict gossip; /* It is meaningful only while this node leads. */
+    uint64_t objection_ns;        /* Since when another member has objected to this term's blocks, or 0. */
     struct safe_lag safe_lag;
     struct op_node_position position;
     struct rpcd_health rpcd;
@@ -112,6 +113,9 @@ struct ownership facts_ownership(const struct facts *f);
 /* Returns whether commands may be sent to op-node. That requires that healthd is running, and that op-node is neither
  * on another chain nor shared with another member that leads (op_node_owner.h). */
 bool facts_may_command(const struct facts *f);
+/* Returns whether another member has objected to this term's blocks for LIMIT_L1_NOTICE_MS (attempt_report.h). A leader
+ * that does not reach every voter can lack the quorum that would prove an L1 reorg or its own wrong clock to it. */
+bool facts_has_lasting_objection(const struct facts *f);
 /* Returns whether this node is paused, either locally or because the Raft log holds a halt by pausing. */
 bool facts_is_paused(const struct facts *f);
 /* Returns whether the chain is halted, by an ordered halt or by pausing. */

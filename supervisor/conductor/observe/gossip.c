@@ -23,7 +23,7 @@ void gossip_reset(struct gossip *g, const struct known_cluster *k)
 
 void gossip_on_head(struct gossip *g, uint64_t number, uint64_t now_ns)
 {
-    if (number > g->accounted_number)
+    if (number > max_u64(g->accounted_number, g->derived_number))
         *g = (struct gossip){
             .term = g->term, .accounted_number = number, .works_until_ns = now_ns + LIMIT_GOSSIP_WORKS_MS * MS_NS};
 }
@@ -34,6 +34,7 @@ void gossip_on_derived_head(struct gossip *g, uint64_t number)
      * leader's, its old GOSSIP_RECEIVED would clear for ever a leader whose signer has failed since. */
     if (number > g->accounted_number)
         g->works_until_ns = 0;
+    g->derived_number = number;
 }
 
 void gossip_on_replay(struct gossip *g, const struct msg_node_result *result, uint64_t target, bool is_current,
@@ -56,7 +57,12 @@ void gossip_on_replay(struct gossip *g, const struct msg_node_result *result, ui
         g->has_failed = false;
         return;
     }
-    if (missed == 0 || (now_ns < g->probe_ns && is_current))
+    if (now_ns < g->probe_ns && is_current) {
+        if (!is_missing(g)) /* op-node has caught up, so the next block tests gossip again. */
+            g->probe_ns = 0;
+        return;
+    }
+    if (missed == 0)
         return;
     g->misses++;
     g->missed_blocks += missed;
@@ -97,7 +103,7 @@ static bool has_no_peers(const struct msg_status_report *r)
     return (r->rank_inputs.failing & HEALTH_BIT(HEALTH_PEERS)) != 0;
 }
 
-/* op-node drops gossip from its future, so a follower with a slow clock says nothing about a correct leader. */
+/* op-node drops gossip from its future, so a follower with a slow clock may miss a correct leader's blocks. */
 static bool drops_gossip(const struct known_cluster *k, const struct msg_status_report *follower)
 {
     return status_report_has_slow_clock(follower) &&
@@ -134,7 +140,7 @@ static void count_follower(struct tally *tally, const struct known_cluster *k, c
         if (!has_missed_block && r->unsafe_head.number + window / 2 >= k->last.head.number)
             tally->is_last_block_received = true;
     }
-    if (has_no_peers(r))
+    if (has_no_peers(r) || drops_gossip(k, r))
         return;
     if (has_missed_block)
         tally->is_last_block_missed = true;
@@ -149,10 +155,9 @@ void gossip_update_verdict(struct gossip_verdict *v, const struct known_cluster 
     struct tally tally = {0};
 
     for (const struct page_server *s = NULL; (s = cluster_next_reporting(k, s)) != NULL;)
-        if (!drops_gossip(k, &s->report))
-            count_follower(&tally, k, &s->report, block_ms);
+        count_follower(&tally, k, &s->report, block_ms);
 
-    v->is_last_block_missed = tally.is_last_block_missed && !tally.is_last_block_received;
+    v->is_last_block_missed = (tally.is_last_block_missed || tally.is_missing) && !tally.is_last_block_received;
     if (tally.is_received || !tally.is_missing) {
         v->state = tally.is_received ? GOSSIP_RECEIVED : GOSSIP_UNKNOWN;
         v->missing_from = 0;

@@ -16,6 +16,7 @@ struct gossip {
     /* Only blocks above this number show whether gossip works. The others have already been gossiped or replayed to
      * op-node, or were built by an earlier leader. */
     uint64_t accounted_number;
+    uint64_t derived_number; /* The last unsafe head that op-node has derived from L1. */
     /* Gossip is assumed to work for commits before this time, because op-node recently received a block by gossip. */
     uint64_t works_until_ns;
     /* Until this time, blocks are replayed without waiting for gossip. Afterwards, gossip is tested again. */

@@ -131,6 +131,9 @@ struct op_node_changes op_node_on_health(struct op_node *n, const struct msg_hea
     const struct chain_facts known = n->health.facts;
     const bool has_l1_again = h->l1_timestamp > n->l1_timestamp + LIMIT_L1_NOTICE_MS / 1000;
     n->l1_timestamp = max_u64(n->l1_timestamp, h->l1_timestamp);
+    const bool has_synced = n->health.el_syncing == NODE_YES && h->el_syncing == NODE_NO;
+    const bool has_head_again = n->health.node_reachable != 0 && !hash_is_known(n->health.unsafe_head.hash) &&
+                                hash_is_known(h->unsafe_head.hash);
     const uint32_t kind = n->health.client.kind;
     n->health = *h;
     if (h->client.kind == CLIENT_AUTO)
@@ -149,7 +152,8 @@ struct op_node_changes op_node_on_health(struct op_node *n, const struct msg_hea
     if (changes.has_full_check)
         store_full_check(n, now_ns);
     changes.has_peers_again = had_no_peers && !n->has_no_peers;
-    changes.has_recovered = (failed & ~n->failing) != 0 || has_l1_again;
+    changes.has_recovered =
+        (failed & ~n->failing) != 0 || has_l1_again || has_synced || has_head_again || changes.has_peers_again;
     compare_heads(n, head, now_ns, &changes);
     return changes;
 }

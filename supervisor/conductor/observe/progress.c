@@ -44,6 +44,7 @@ void progress_on_page(struct progress *p, const struct page_consensus *page, uin
         if (p->slow_after_ns != p->block_ns || page->head.number > p->head.number + 1)
             p->slow_blocks = 0;
         p->interval_ns = min_u64(p->moved_ns - p->block_ns, late_ns);
+        p->last_build_ns = p->interval_ns / max_u64(page->head.number - p->head.number, 1);
         p->block_ns = p->moved_ns;
         if (p->pace_number == 0)
             restart_pace(p, page->head.number);
@@ -58,6 +59,7 @@ void progress_on_page(struct progress *p, const struct page_consensus *page, uin
 
 void progress_on_age(struct progress *p, uint64_t age_s, uint64_t now_ns)
 {
+    p->checked_build_ns = p->on_time_blocks > 1 ? p->last_build_ns : 0;
     /* A leader with a stale head counts as catching up as long as the head's age keeps falling. While blocks are on
      * time, only a lower age is therefore stored, so that age_set_ns shows when the age last fell. After a stall or a
      * rewind, a higher age is stored too, and catching up is measured from there. */
@@ -98,7 +100,12 @@ bool progress_falls_behind(const struct progress *p, uint64_t now_ns)
 bool progress_has_lost_time(const struct progress *p, uint64_t block_time_ns)
 {
     return p->age_s != 0 &&
-           (p->slow_blocks > 0 || (p->on_time_blocks > 1 && p->interval_ns > block_time_ns + block_time_ns / 8));
+           (p->slow_blocks > 0 || (p->on_time_blocks > 1 && p->last_build_ns > block_time_ns + block_time_ns / 8));
+}
+
+bool progress_catches_up_slowly(const struct progress *p, uint64_t block_time_ns)
+{
+    return p->age_s != 0 && p->checked_build_ns > block_time_ns / 2;
 }
 
 uint64_t progress_pace_ms(const struct progress *p)

@@ -129,7 +129,7 @@ void transfer_step_request(struct sequencer *q)
     if (transfer->admin_verb != 0)
         disk_ms = cluster_member_or_blank(&q->facts->cluster, transfer->target.target_id)->report.disk_ms;
     else
-        transfer->target.steps_down = transfer->kind == TRANSFER_OR_STEP_DOWN;
+        transfer->target.steps_down = transfer->kind == TRANSFER_OR_STEP_DOWN || transfer->kind == TRANSFER_INDIRECT;
     transfer->target.timeout_ms = (uint32_t)limit_transfer_ms(disk_ms);
     LOG_INFO("transferring leadership", LOG_S("server", q->facts->opts->server_id),
              LOG_S("to", transfer->target.target_id));

@@ -60,7 +60,7 @@ static void repairs_in_vain_back_off_until_an_attempt_helps(void **state)
         assert_int_equal(follow(1, ELIGIBILITY_FULL), ATTEMPT_NONE);
     }
     lead(ATTEMPT_STALLED, 0);
-    attempt_note_helped(&attempt);
+    attempt_note_helped(&attempt, false);
     lead(ATTEMPT_STALLED, 0);
     attempt_note_repair(&attempt);
     assert_int_equal(follow(0, ELIGIBILITY_FULL), ATTEMPT_NONE);

@@ -305,12 +305,12 @@ static void five_blocks_do_not_help_until_one_is_received(void **state)
     assert_int_equal(f->record.attempt.round.number, number + 1);
 }
 
-static void from_the_second_round_a_slow_first_block_may_finish(void **state)
+static void from_the_third_round_a_slow_first_block_may_finish(void **state)
 {
     (void)state;
     report_attempt(B, ATTEMPT_UNPUBLISHED, 2);
     report_of(B)->attempt.round.number++;
-    report_of(B)->attempt.round.last_backoff_ms = 30000;
+    report_of(B)->attempt.round.last_backoff_ms = 60000;
     f->consensus.term = 3;
     fake_publish(f);
     fake_leadership(f, 3, true, "a");
@@ -468,7 +468,7 @@ int main(void)
         TR(the_first_leader_stays_for_30_s),
         TR(a_repaired_voter_does_not_wait_for_five_missed_blocks),
         TR(five_blocks_do_not_help_until_one_is_received),
-        TR(from_the_second_round_a_slow_first_block_may_finish),
+        TR(from_the_third_round_a_slow_first_block_may_finish),
         TR(the_alert_lasts_through_the_attempts_of_later_rounds),
         TR(one_follower_gets_one_trial_until_it_is_repaired),
         TR(a_voter_without_peers_is_never_tried),
