@@ -198,7 +198,8 @@ void check_reset(struct opnode *o)
     world_log(w, o->host, "op-node is asked to reset");
     if (w->like->keeps_lost_origins)
         world_fail(w, "%s resets a client that a reset can ruin", o->host->options.server_id);
-    if (is_beyond_doubt(w, o->head) && o->diverged_ms + KNOWN_MS <= w->now_ms)
+    /* A reset is the documented remedy if the execution client has lost op-node's head. */
+    if (opnode_is_executed(o) && is_beyond_doubt(w, o->head) && o->diverged_ms + KNOWN_MS <= w->now_ms)
         world_fail(w, "%s resets an op-node whose head is good and in the chain", o->host->options.server_id);
 }
 

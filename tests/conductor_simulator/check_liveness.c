@@ -39,7 +39,7 @@ struct wait {
 
 static void note_repair(const struct world *w, struct repairs *r)
 {
-    if (r->last_ms <= w->replica.served_ms)
+    if (r->last_ms <= w->replica.settled_ms)
         r->first_ms = w->now_ms;
     r->last_ms = w->now_ms;
 }
@@ -162,11 +162,11 @@ static void check_bounds(struct world *w, const struct wait *wait)
 static struct wait begin_wait(const struct world *w, bool is_first_visible_repair)
 {
     return (struct wait){.begin_ms = w->now_ms,
-                         .served_ms = w->replica.served_ms,
+                         .served_ms = w->replica.settled_ms,
                          .head = w->chain_head,
                          .batched = w->l1.blocks[w->l1.head].batched,
                          .is_first_visible_repair = is_first_visible_repair,
-                         .outage_ms = w->now_ms - w->replica.served_ms};
+                         .outage_ms = w->now_ms - w->replica.settled_ms};
 }
 
 /* No block can be timely before its timestamp, and a write that hung at the repair takes its time. */
@@ -251,7 +251,7 @@ static bool watch_for_relapse(struct world *w)
 void check_liveness(struct world *w, bool is_repair_visible)
 {
     struct liveness *l = &w->liveness;
-    const bool is_first = l->repairs[l->healed->index].last_ms <= w->replica.served_ms;
+    const bool is_first = l->repairs[l->healed->index].last_ms <= w->replica.settled_ms;
     const bool had_outage = replica_has_outage(w);
     const bool was_silent = w->now_ms > w->replica.published_ms + w->block_time_ms + TIMELY_MS;
     struct wait wait = begin_wait(w, had_outage && is_repair_visible && is_first);

@@ -275,8 +275,26 @@ static void run_disk(struct host *h)
     }
 }
 
-static void take_supervisor_letter(struct node *n, const struct chan_msg *msg)
+/* The conductor's log shows what it decides, but not the state of the round that it decides on. */
+static void log_attempt(struct host *h, const struct msg_status_report *r)
 {
+    const struct attempt_report *a = &r->attempt;
+    char line[TEXT_SIZE];
+    if (!h->world->verbose)
+        return;
+    snprintf(line, sizeof line,
+             "round=%" PRIu64 " result=%u repair=%u eligibility=%u first_sign=%u gossip=%" PRIu64
+             " missed=%u no_peers=%u",
+             a->round.number, a->result, a->repair, a->eligibility, a->first_sign, r->failover.gossip,
+             a->has_missed_block, a->has_no_peers);
+    if (strcmp(line, h->logged_attempt) != 0)
+        world_log(h->world, h, "reports %s", line);
+    memcpy(h->logged_attempt, line, sizeof line);
+}
+
+static void take_supervisor_letter(struct host *h, const struct chan_msg *msg)
+{
+    struct node *n = h->node;
     switch (msg->type) {
     case MSG_TRANSFER:
         transfer_request(&n->core, &n->transfer, msg);
@@ -291,6 +309,7 @@ static void take_supervisor_letter(struct node *n, const struct chan_msg *msg)
         commit_set_permit(&n->commits, msg->body);
         break;
     case MSG_STATUS_REPORT:
+        log_attempt(h, msg->body);
         node_on_status_report(n, msg->body);
         break;
     case MSG_RESUMED:
@@ -309,7 +328,7 @@ static void take_letters(struct host *h)
     while ((l = channel_take(h->world, &h->channels[SUP_TO_CONS])) != NULL) {
         struct chan_msg msg = {
             .type = l->type, .request_id = l->request_id, .body = l->body, .body_len = l->len, .fd = -1};
-        take_supervisor_letter(h->node, &msg);
+        take_supervisor_letter(h, &msg);
         letter_free(l);
     }
     while ((l = channel_take(h->world, &h->channels[RPC_TO_CONS])) != NULL) {

@@ -51,6 +51,7 @@ struct liveness {
     struct recurring_fault recurring[NETWORK_NODES_MAX];
     struct repairs restarts[NETWORK_NODES_MAX], repairs[NETWORK_NODES_MAX]; /* of op-node, and of any kind */
     uint64_t unpublished_ms[NETWORK_NODES_MAX]; /* when each host last committed a block that the replica did not get */
+    uint64_t published_ms[NETWORK_NODES_MAX];   /* and one that it got */
     struct liveness_counts counts;
 };
 

@@ -10,7 +10,7 @@ const char *liveness_name_exception(enum liveness_exception exception)
         [EXCEPTION_LOST_ENTRIES] = "a quorum that lost log entries",
         [EXCEPTION_NO_SOURCE] = "a block without a source",
         [EXCEPTION_HEAD_CHANGE] = "a change of head that lacks evidence or op-nodes",
-        [EXCEPTION_UNCONFIRMED] = "unpublished blocks that too few followers can confirm",
+        [EXCEPTION_UNCONFIRMED] = "too few followers that can tell whether blocks are published",
     };
     return NAMES[exception];
 }
@@ -92,6 +92,15 @@ static bool is_beyond_head(const struct world *w)
     return (o->host->truth.flaws & FLAW(DIVERGED)) != 0 && block_is_good(w, o->head);
 }
 
+/* Without an endpoint, only a conductor that has watched its op-node derive discarded blocks anew knows that L1 has
+ * returned to them. */
+static bool has_missed_return(const struct host *h)
+{
+    const struct world *w = h->world;
+    return w->blocks[h->opnode.head].was_discarded && !has_sound_endpoint(h) &&
+           h->truth.last_ms[FLAW_WORKER] > w->replica.served_ms;
+}
+
 static bool lacks_evidence(const struct world *w)
 {
     const bool is_head_good = block_is_good(w, w->chain_head);
@@ -101,7 +110,8 @@ static bool lacks_evidence(const struct world *w)
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
         if (!is_healed_voter(h))
             continue;
-        if (has_sound_op_node(h) && (!is_head_good || h->opnode.head == w->liveness.healed->opnode.head))
+        const bool shows_head = h->opnode.head == w->liveness.healed->opnode.head && !has_missed_return(h);
+        if (has_sound_op_node(h) && (!is_head_good || shows_head))
             op_nodes++;
         if (has_sound_endpoint(h))
             endpoints++;
@@ -149,6 +159,24 @@ static bool is_unconfirmed(const struct world *w)
            l->unpublished_ms[follower->index] > later(w->replica.served_ms, l->restarts[follower->index].last_ms);
 }
 
+/* The healed sequencer has had its attempt, and has published blocks. But each follower that could have confirmed that
+ * has a broken P2P, so the conductors have seen exactly what they see if that sequencer's signer fails. */
+static bool is_wrongly_accused(struct world *w)
+{
+    const struct host *healed = w->liveness.healed;
+    bool is_accused = false;
+    const uint64_t since_ms = later(w->replica.served_ms, w->liveness.repairs[healed->index].last_ms);
+    if (world_find_leader(w) == healed || w->liveness.published_ms[healed->index] < since_ms)
+        return false;
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+        const bool is_deaf = h->opnode.no_gossip_until_ms > w->now_ms;
+        if (!is_deaf && can_miss_gossip(h, healed))
+            return false;
+        is_accused = is_accused || (is_deaf && h->opnode.up && world_member(h) != NULL);
+    }
+    return is_accused;
+}
+
 enum liveness_exception liveness_find_exception(struct world *w)
 {
     if (is_halted(w))
@@ -159,7 +187,7 @@ enum liveness_exception liveness_find_exception(struct world *w)
         return EXCEPTION_HEAD_CHANGE;
     if (lacks_source(w))
         return EXCEPTION_NO_SOURCE;
-    if (is_unconfirmed(w))
+    if (is_unconfirmed(w) || is_wrongly_accused(w))
         return EXCEPTION_UNCONFIRMED;
     return opnode_is_at_safe_lag(&w->liveness.healed->opnode) ? EXCEPTION_SAFE_LAG : EXCEPTION_NONE;
 }

@@ -4,6 +4,8 @@
 
 /* What a healthy client needs to build and commit a block that is overdue. */
 #define HEALTHY_BLOCK_MS 20
+/* The conductors learn that a block was published from a follower's next health check and status report. */
+#define NOTICE_MS 3000
 
 static void note_lag(struct replica *r, const struct host *h, uint64_t lag_ms)
 {
@@ -25,13 +27,17 @@ void replica_note_block(const struct host *h, uint32_t block, bool is_published)
         return;
     note_lag(r, h, later(world_true_ms(w), b->slot_ms) - b->slot_ms);
     if (is_published)
-        r->published_ms = w->now_ms;
-    if (!is_published)
+        r->published_ms = w->liveness.published_ms[h->index] = w->now_ms;
+    else
         w->liveness.unpublished_ms[h->index] = w->now_ms;
     /* Ages are whole seconds, as for --healthcheck.unsafe-interval, which tells the conductors what is timely. */
     r->run_blocks = is_published && r->lag_ms / 1000 <= TIMELY_MS / 1000 ? r->run_blocks + 1 : 0;
+    if (r->run_blocks == TIMELY_RUN_BLOCKS)
+        r->recovered_ms = w->now_ms;
     if (r->run_blocks >= TIMELY_RUN_BLOCKS)
         r->served_ms = w->now_ms;
+    if (r->run_blocks >= TIMELY_RUN_BLOCKS && (r->settled_ms == 0 || w->now_ms >= r->recovered_ms + NOTICE_MS))
+        r->settled_ms = w->now_ms;
 }
 
 bool replica_has_outage(const struct world *w)

@@ -227,6 +227,7 @@ struct host {
     char *node_argv[2];
     struct conductor *conductor;
     struct page_supervisor sup_page;
+    char logged_attempt[TEXT_SIZE]; /* the last line of log_attempt() */
     uint64_t sup_wake_ns;
     uint32_t last_verb; /* of its commands that bring blocks */
     bool leaving, left;
