@@ -139,7 +139,7 @@ static int io_apply(void *ctx, uint64_t index, uint64_t term, struct entry *e)
     uint64_t quorum_ns = clock_mono_ns();
     enum proposal_result result =
         entry_type(e) == ENTRY_COMMAND ? apply_proposal(n, index, term, e) : PROPOSAL_ACCEPTED;
-    acknowledgements_note_entry(&n->commits.acknowledgements, term, entry_type(e) == ENTRY_BARRIER);
+    acknowledgements_note_entry(&n->commits.acknowledgements, term, driver_is_commit_barrier(e));
     /* An inconsistency is only logged. Every member applies the same entry, so an abort here would crash the whole
      * cluster. */
     if (result == PROPOSAL_INVALID || !state_is_consistent(n->core.state)) {

@@ -254,7 +254,7 @@ static int propose(struct core *core, struct commits *commits, struct commit *p,
     int rc;
     p->is_duplicate = verdict->action == PAYLOAD_DUPLICATE;
     if (p->is_duplicate) {
-        rc = driver_barrier(core->driver, clock_mono_ms(), &w->index, &w->term);
+        rc = driver_commit_barrier(core->driver, clock_mono_ms(), &w->index, &w->term);
         if (rc == 0)
             acknowledgements_add_caller(&commits->acknowledgements, w->term, p->block.hash);
         return rc;

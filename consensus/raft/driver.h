@@ -209,6 +209,11 @@ void driver_fail(struct driver *d, int rc, const char *why);
 int driver_propose(struct driver *d, uint64_t now_ms, struct entry *e, uint64_t *ret_index, uint64_t *ret_term);
 /* Proposes a no-op entry. Returns the same codes as driver_propose. */
 int driver_barrier(struct driver *d, uint64_t now_ms, uint64_t *ret_index, uint64_t *ret_term);
+/* Like driver_barrier, for a barrier that answers the commit call of a block which the chain already has. Other members
+ * must be able to recognize such a barrier (state/acknowledgements.h). */
+int driver_commit_barrier(struct driver *d, uint64_t now_ms, uint64_t *ret_index, uint64_t *ret_term);
+/* Returns whether the entry is a barrier that may answer a commit call. */
+bool driver_is_commit_barrier(struct entry *e);
 /* These three functions each change one server of the configuration: they add a non-voter, change a role, or remove a
  * member. An added server replaces the member old_id, unless old_id is 0. Besides 0, the usual results are
  * OC_ENOTLEADER, OC_ETRANSFER, OC_ECHANGING, OC_EUNKNOWN, -EEXIST and OC_ERANGE. A change fails with OC_ERANGE if, for

@@ -43,21 +43,41 @@ int driver_propose(struct driver *d, uint64_t now_ms, struct entry *e, uint64_t 
     return rc;
 }
 
-static struct entry *barrier_new(void)
+/* A barrier's first byte is its version. Each barrier has the lowest version that describes it (docs/formats.md). */
+enum { BARRIER_VERSION_ANY, BARRIER_VERSION_WITHOUT_COMMIT };
+
+static struct entry *barrier_new(uint8_t version)
 {
     struct entry *e = entry_new(ENTRY_BARRIER, 0, BARRIER_BYTES);
-    if (e != NULL)
+    if (e != NULL) {
         memset(entry_payload(e), 0, BARRIER_BYTES);
+        entry_payload(e)[0] = version;
+    }
     return e;
 }
 
-int driver_barrier(struct driver *d, uint64_t now_ms, uint64_t *ret_index, uint64_t *ret_term)
+bool driver_is_commit_barrier(struct entry *e)
 {
-    struct entry *e = barrier_new();
+    return entry_type(e) == ENTRY_BARRIER &&
+           (entry_len(e) == 0 || entry_payload(e)[0] != BARRIER_VERSION_WITHOUT_COMMIT);
+}
+
+static int propose_barrier(struct driver *d, uint64_t now_ms, struct entry *e, uint64_t *ret_index, uint64_t *ret_term)
+{
     int rc = e == NULL ? -ENOMEM : driver_propose(d, now_ms, e, ret_index, ret_term);
     if (rc != 0)
         entry_unref(e);
     return rc;
+}
+
+int driver_barrier(struct driver *d, uint64_t now_ms, uint64_t *ret_index, uint64_t *ret_term)
+{
+    return propose_barrier(d, now_ms, barrier_new(BARRIER_VERSION_WITHOUT_COMMIT), ret_index, ret_term);
+}
+
+int driver_commit_barrier(struct driver *d, uint64_t now_ms, uint64_t *ret_index, uint64_t *ret_term)
+{
+    return propose_barrier(d, now_ms, barrier_new(BARRIER_VERSION_ANY), ret_index, ret_term);
 }
 
 int driver_submit_own(struct driver *d, struct entry *e)
@@ -71,7 +91,7 @@ int driver_submit_own(struct driver *d, struct entry *e)
 
 int driver_submit_barrier(struct driver *d)
 {
-    return driver_submit_own(d, barrier_new());
+    return driver_submit_own(d, barrier_new(BARRIER_VERSION_WITHOUT_COMMIT));
 }
 
 static int submit_error(int raft_code)

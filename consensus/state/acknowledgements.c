@@ -70,11 +70,11 @@ void acknowledgements_note_head(struct acknowledgements *a, uint64_t index, uint
     a->head_index = term == a->term ? index : 0;
 }
 
-void acknowledgements_note_entry(struct acknowledgements *a, uint64_t term, bool is_barrier)
+void acknowledgements_note_entry(struct acknowledgements *a, uint64_t term, bool is_commit_barrier)
 {
-    /* The log does not say why a barrier was proposed, so any barrier may answer a commit call. The exception is the
-     * first entry of a term, because a leader accepts no such call until it has applied an entry of its term. */
-    if (is_barrier && term != a->term && term == a->applied_term)
+    /* The barrier with which libraft opens a term looks like that of a commit. But the first entry of a term never
+     * answers a commit call, because a leader accepts none until it has applied an entry of its term. */
+    if (is_commit_barrier && term != a->term && term == a->applied_term)
         a->head_index = 0;
     a->applied_term = term;
 }

@@ -3,9 +3,9 @@
  * block has this information, which a restart erases. Every other block counts as acknowledged.
  *
  * During the block's term, the proposer answers every commit call itself. Afterwards, any later leader can acknowledge
- * the block when an op-node retries its commit. That leader must first commit a barrier, which the proposer applies
- * like any other entry. The proposer therefore knows that the consensus head is still unacknowledged for as long as its
- * own entry set that head, and it has applied no barrier of another term since, apart from those that open a term.
+ * the block when an op-node retries its commit. That leader must first commit a barrier (driver_commit_barrier()),
+ * which the proposer applies like any other entry. The proposer therefore knows that the consensus head is still
+ * unacknowledged for as long as its own entry set that head, and it has applied no such barrier of another term since.
  * The knowledge covers only the entries that the proposer has applied. tests/model/failed_commit.pml checks this. */
 #ifndef OC_CONSENSUS_STATE_ACKNOWLEDGEMENTS_H
 #define OC_CONSENSUS_STATE_ACKNOWLEDGEMENTS_H
@@ -50,8 +50,8 @@ enum acknowledgement acknowledgements_get(const struct acknowledgements *a, uint
 void acknowledgements_note_gossip(struct acknowledgements *a, const uint8_t hash[HASH_SIZE]);
 /* Records that the applied entry with this index and term has changed the consensus head. For a snapshot, pass 0. */
 void acknowledgements_note_head(struct acknowledgements *a, uint64_t index, uint64_t term);
-/* Call this function for each applied entry. */
-void acknowledgements_note_entry(struct acknowledgements *a, uint64_t term, bool is_barrier);
+/* Call this function for each applied entry. `is_commit_barrier` is the result of driver_is_commit_barrier(). */
+void acknowledgements_note_entry(struct acknowledgements *a, uint64_t term, bool is_commit_barrier);
 /* Returns the index of the entry that holds the consensus head `hash`, if it is certain that the block's commit has
  * failed and that it was not gossiped. Otherwise returns 0. */
 uint64_t acknowledgements_find_failed(const struct acknowledgements *a, const uint8_t hash[HASH_SIZE]);

@@ -9,8 +9,7 @@
  * throughout, and no op-node of a member shows the block, so only the proposer's knowledge protects it.
  *
  * The model assumes that Raft works: there is one log, a leader has all committed entries, and a commit call succeeds
- * only once its entry is committed. OTHER_BARRIER stands for the entries that leave the proposer's knowledge
- * alone, such as the first entry of each term. */
+ * only once its entry is committed. OTHER_BARRIER includes the first entry of each term. */
 
 #define LOG_MAX 4
 

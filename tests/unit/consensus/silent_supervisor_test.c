@@ -191,7 +191,8 @@ static void test_the_target_rotates(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        T(test_a_leader_that_nobody_starts),    T(test_a_supervisor_that_reports), T(test_a_sequencer_that_goes_on),
+        T(test_a_leader_that_nobody_starts),    T(test_a_supervisor_that_reports),
+        T(test_a_sequencer_that_goes_on),       T(test_a_leader_whose_entries_do_not_arrive),
         T(test_only_a_ready_voter_is_a_target), T(test_the_target_rotates),
     };
     return cmocka_run_group_tests_name("silent_supervisor", tests, NULL, NULL);

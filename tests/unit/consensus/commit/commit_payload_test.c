@@ -95,7 +95,7 @@ uint64_t driver_round_trip_age_ms(const struct driver *d, uint64_t now_ms, uint6
     return stub.round_trip_age_ms;
 }
 
-int driver_barrier(struct driver *d, uint64_t now_ms, uint64_t *ret_index, uint64_t *ret_term)
+int driver_commit_barrier(struct driver *d, uint64_t now_ms, uint64_t *ret_index, uint64_t *ret_term)
 {
     (void)d, (void)now_ms;
     *ret_index = INDEX;

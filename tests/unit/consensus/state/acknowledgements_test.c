@@ -59,7 +59,7 @@ static void a_success_in_a_later_term_acknowledges_the_block(void **state)
 
 static void a_failed_commit_stays_known_only_while_nobody_can_have_acknowledged_it(void **state)
 {
-    enum { NOTHING, ORDERS, BARRIER, OTHER_ENTRY, SNAPSHOT, GOSSIP, RETRY, COUNT };
+    enum { NOTHING, OTHER_BARRIER, COMMIT_BARRIER, OTHER_ENTRY, SNAPSHOT, GOSSIP, RETRY, COUNT };
     static const uint8_t hash[HASH_SIZE] = {1};
     (void)state;
     for (unsigned event = NOTHING; event < COUNT; event++) {
@@ -71,8 +71,8 @@ static void a_failed_commit_stays_known_only_while_nobody_can_have_acknowledged_
         acknowledgements_note_entry(&a, TERM, false);
         acknowledgements_note_entry(&a, TERM, true);
         acknowledgements_note_entry(&a, TERM + 1, true); /* the next leader opens its term */
-        if (event == ORDERS || event == BARRIER)
-            acknowledgements_note_entry(&a, TERM + 1, event == BARRIER);
+        if (event == OTHER_BARRIER || event == COMMIT_BARRIER)
+            acknowledgements_note_entry(&a, TERM + 1, event == COMMIT_BARRIER);
         else if (event == OTHER_ENTRY)
             acknowledgements_note_head(&a, 9, TERM + 1);
         else if (event == SNAPSHOT)
@@ -81,7 +81,7 @@ static void a_failed_commit_stays_known_only_while_nobody_can_have_acknowledged_
             acknowledgements_note_gossip(&a, hash);
         else if (event == RETRY)
             acknowledgements_add_caller(&a, TERM, hash);
-        assert_int_equal(acknowledgements_find_failed(&a, hash), event <= ORDERS ? 7 : 0);
+        assert_int_equal(acknowledgements_find_failed(&a, hash), event <= OTHER_BARRIER ? 7 : 0);
     }
 }
 
