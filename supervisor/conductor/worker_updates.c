@@ -19,14 +19,18 @@ static enum attempt_result find_early_end(const struct conductor *c)
 {
     const struct assessment *a = &c->assessment;
     const bool has_started = c->tenure.term.has_started;
+    const bool has_tried_start = sequencer_summarize(&c->sequencer).has_tried_start;
 
     if (assessment_is_exempt(a) || assessment_has(a, COND(MANUAL)))
         return ATTEMPT_NONE;
-    if (a->health.eligibility == ELIGIBILITY_NONE &&
-        (has_started || sequencer_summarize(&c->sequencer).has_tried_start))
+    if (a->health.eligibility == ELIGIBILITY_NONE && (has_started || has_tried_start))
         return attempt_is_stall(a->result) ? a->result : ATTEMPT_EXITED;
+    /* A leader that only passes leadership on has made no attempt. One that has kept the others waiting has, even if it
+     * looks healthy again by now. */
+    const bool has_held_up_round =
+        has_started || c->facts.now_ns >= c->tenure.term.began_ns + LIMIT_RESPONSE_MS * MS_NS;
     const bool has_committed = c->facts.progress.own_commit_ns > c->tenure.term.began_ns;
-    return c->round.is_under_way && has_started && !has_committed ? ATTEMPT_STALLED : ATTEMPT_NONE;
+    return c->round.is_under_way && has_held_up_round && !has_committed ? ATTEMPT_STALLED : ATTEMPT_NONE;
 }
 
 static void end_term(struct conductor *c)
@@ -53,7 +57,8 @@ void conductor_apply_leadership(struct conductor *c, struct leadership_change ch
         f->gossip = (struct gossip_verdict){0};
         tenure_begin_elected(&c->tenure, f->now_ns);
         c->tenure.term.is_extra = attempt_is_extra(&c->attempt);
-        c->tenure.term.follows_repair = attempt_repair_of(&c->attempt, f->now_ns) == VISIBLE_REPAIR_FIRST;
+        const bool is_outage = c->round.is_under_way || f->round.last_backoff_ms != 0 || c->tenure.term.is_extra;
+        c->tenure.term.follows_repair = is_outage && attempt_repair_of(&c->attempt, f->now_ns) == VISIBLE_REPAIR_FIRST;
         if (f->cluster.last.is_operator_choice != 0) {
             tenure_note(&c->tenure, TENURE_CHOSEN, f->now_ns);
             attempt_note_operator_repair(&c->attempt);

@@ -266,7 +266,9 @@ void check_started(struct opnode *o, struct host *caller)
     bool is_rewound = block_is_ancestor(w, ours, o->head) && h->node->core.head_changed_ms + START_MS > w->now_ms;
     /* Or it takes back the blocks that this start was meant to leave. */
     bool is_taken_back = w->blocks[o->head].was_discarded && h->node->core.head_changed_ms + START_MS > w->now_ms;
-    if ((w->late_duplicates && is_moved) || is_rewound || is_taken_back)
+    /* An op-node that hung answers a start from an earlier term. No conductor can take that request back. */
+    bool is_late = h->takeover_ms < h->truth.elected_ms && h->truth.last_ms[FLAW_GONE] >= h->truth.elected_ms;
+    if ((w->late_duplicates && is_moved) || is_rewound || is_taken_back || is_late)
         return;
     if (!may_start_off_head(w, o->head, ours) && !is_overtaken(o))
         world_fail(w, "%s starts to sequence on %" PRIu64 ", the consensus head is %" PRIu64, h->options.server_id,

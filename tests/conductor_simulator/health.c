@@ -266,6 +266,8 @@ void health_step(struct host *h)
     while ((l = channel_take(h->world, &h->channels[SUP_TO_HEALTH])) != NULL) {
         if (l->type == MSG_NODE_CMD && l->fd >= 0)
             h->last_verb = ((const struct msg_node_cmd *)l->body)->verb;
+        if (l->type == MSG_NODE_CMD && ((const struct msg_node_cmd *)l->body)->verb == NODE_CMD_TAKEOVER)
+            h->takeover_ms = h->world->now_ms;
         healthd_handle_message(d->healthd, l->type, l->request_id, l->body, l->fd);
         letter_free(l);
         has_reorg_sign = true;

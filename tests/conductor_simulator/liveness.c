@@ -99,7 +99,7 @@ void liveness_run(struct world *w)
     run_ms(w, 500);
     expect_progress(w, 2);
     /* Until then, the start of the cluster is an outage in which every node was repaired. */
-    for (const uint64_t end_ms = w->now_ms + START_MS; w->replica.run_blocks <= TIMELY_RUN_BLOCKS; run_ms(w, LOOK_MS))
+    for (const uint64_t end_ms = w->now_ms + START_MS; w->replica.settled_ms == 0; run_ms(w, LOOK_MS))
         if (w->now_ms > end_ms)
             world_fail(w, "the new cluster builds no timely blocks");
     w->playing = "liveness";

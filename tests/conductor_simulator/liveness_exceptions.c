@@ -177,6 +177,15 @@ static bool is_wrongly_accused(struct world *w)
     return is_accused;
 }
 
+/* The healed op-node may lack the last blocks. They would not help it if L1 has too few batches. */
+static bool is_at_safe_lag(const struct world *w)
+{
+    const struct host *healed = w->liveness.healed;
+    const uint64_t limit = healed->options.max_safe_lag;
+    return opnode_is_at_safe_lag(&healed->opnode) ||
+           (limit != 0 && w->blocks[w->chain_head].id.number >= w->blocks[find_batched(w)].id.number + limit);
+}
+
 enum liveness_exception liveness_find_exception(struct world *w)
 {
     if (is_halted(w))
@@ -189,7 +198,7 @@ enum liveness_exception liveness_find_exception(struct world *w)
         return EXCEPTION_NO_SOURCE;
     if (is_unconfirmed(w) || is_wrongly_accused(w))
         return EXCEPTION_UNCONFIRMED;
-    return opnode_is_at_safe_lag(&w->liveness.healed->opnode) ? EXCEPTION_SAFE_LAG : EXCEPTION_NONE;
+    return is_at_safe_lag(w) ? EXCEPTION_SAFE_LAG : EXCEPTION_NONE;
 }
 
 bool liveness_is_client_busy(const struct host *h, uint32_t batched)

@@ -36,7 +36,7 @@ void replica_note_block(const struct host *h, uint32_t block, bool is_published)
         r->recovered_ms = w->now_ms;
     if (r->run_blocks >= TIMELY_RUN_BLOCKS)
         r->served_ms = w->now_ms;
-    if (r->run_blocks >= TIMELY_RUN_BLOCKS && (r->settled_ms == 0 || w->now_ms >= r->recovered_ms + NOTICE_MS))
+    if (r->run_blocks >= TIMELY_RUN_BLOCKS && w->now_ms >= r->recovered_ms + NOTICE_MS)
         r->settled_ms = w->now_ms;
 }
 

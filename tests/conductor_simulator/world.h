@@ -229,7 +229,8 @@ struct host {
     struct page_supervisor sup_page;
     char logged_attempt[TEXT_SIZE]; /* the last line of log_attempt() */
     uint64_t sup_wake_ns;
-    uint32_t last_verb; /* of its commands that bring blocks */
+    uint64_t takeover_ms; /* when it last told healthd to start the sequencer */
+    uint32_t last_verb;   /* of its commands that bring blocks */
     bool leaving, left;
     uint64_t restart_ms; /* when an operator ends a stop; 0: not planned */
     bool resumed;        /* by an operator, ever */

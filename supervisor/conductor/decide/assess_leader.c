@@ -38,10 +38,14 @@ static bool is_far_behind(const struct situation *s)
 
 static bool is_any_voter_within_safe_lag(const struct known_cluster *k, const struct rank_baseline *baseline)
 {
-    for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;)
+    const uint32_t unreachable = rank_unreachable_members(k);
+    for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;) {
+        if (rank_is_reachable(s) && (s->report.attempt.untried_voters & unreachable) != 0)
+            return true;
         if (rank_is_candidate(s) && rank_of(&s->report, baseline).without_hold_down > ELIGIBILITY_MAYBE &&
             s->report.safe_head.number >= baseline->min_safe_head)
             return true;
+    }
     return false;
 }
 
@@ -141,8 +145,7 @@ static uint64_t find_start_ms(const struct situation *s)
     const struct facts *f = s->facts;
     const struct term *t = &s->tenure->term;
     const uint64_t start_ms = t->has_started ? 0 : f->timing.start_ms;
-    const bool is_outage = s->round->is_under_way || f->round.last_backoff_ms != 0 || t->is_extra;
-    if (t->follows_repair && is_outage && f->progress.own_commit_ns < t->began_ns)
+    if (t->follows_repair && f->progress.own_commit_ns < t->began_ns)
         return max_u64(start_ms, LIMIT_CLIENT_MS);
     return start_ms;
 }

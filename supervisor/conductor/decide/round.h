@@ -23,14 +23,15 @@
 
 /* This node's observations of the current round. */
 struct round {
-    uint64_t number;      /* The round that `waited_ns` belongs to. */
-    uint64_t waited_ns;   /* How much of the backoff has passed. */
-    uint64_t updated_ns;  /* When round_update() was last called. */
-    uint64_t steady_ns;   /* The value of progress.steady_ns at that call. */
-    bool has_unpublished; /* An attempt in this round has published nothing. */
-    bool is_under_way;    /* A voter's attempt has failed in this round. */
-    /* Since when the leader has been making an attempt, or 0 if its attempt has failed or there is no leader. */
-    uint64_t attempt_ns;
+    uint64_t number;       /* The round that `waited_ns` belongs to. */
+    uint64_t waited_ns;    /* How much of the backoff has passed. */
+    uint64_t updated_ns;   /* When round_update() was last called. */
+    uint64_t steady_ns;    /* The value of progress.steady_ns at that call. */
+    bool has_unpublished;  /* An attempt in this round has published nothing. */
+    bool is_under_way;     /* A voter's attempt has failed in this round. */
+    bool is_attempting;    /* There is a leader, and its attempt has not failed. */
+    uint64_t attempted_ns; /* How long that has been so in this round. */
+    uint64_t troubled_ns;  /* When a round was last under way. */
     /* Since when another voter has been ready for an attempt that a repair has earned it, or 0 if none is. */
     uint64_t repaired_ns;
 };
@@ -44,7 +45,8 @@ enum round_outcome {
 struct round_step {
     enum round_outcome outcome;
     struct round_id next; /* The round that the cluster is in from now on. */
-    /* With ROUND_HELPED: a follower receives the leader's blocks, and the head is no longer stale. */
+    /* With ROUND_HELPED: a follower receives the leader's blocks, the head is not stale, and the last round ended
+     * LIMIT_NO_BLOCK_MS ago. */
     bool is_confirmed;
 };
 

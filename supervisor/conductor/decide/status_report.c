@@ -21,13 +21,21 @@ static uint64_t count_excused_misses(const struct situation *s)
     return s->attempt->is_repaired && !s->round->is_under_way ? 2 : 0;
 }
 
+static bool are_blocks_in_future(const struct facts *f)
+{
+    const uint64_t limit_ms = facts_cluster_wall_ms(f) + LIMIT_FUTURE_MS;
+    if (!f->clock.has_two_peers || f->clock.is_wrong)
+        return false;
+    if (f->opts->raft_witness) /* It sees no blocks. */
+        return cluster_member_or_blank(&f->cluster, f->cluster.last.leader_id)->report.wall_ms > limit_ms;
+    return f->node.health.unsafe_timestamp > limit_ms / 1000 &&
+           f->node.health.unsafe_head.number <= f->cluster.last.head.number;
+}
+
 static bool has_objection(const struct facts *f)
 {
-    const bool is_clock_confirmed = f->clock.has_two_peers && !f->clock.is_wrong;
-    if (is_clock_confirmed && f->node.health.unsafe_timestamp > (facts_cluster_wall_ms(f) + LIMIT_FUTURE_MS) / 1000 &&
-        f->node.health.unsafe_head.number <= f->cluster.last.head.number)
-        return true;
-    return f->position.kind == POSITION_ON_ORPHANED || f->position.kind == POSITION_BELOW_ORPHANED;
+    return are_blocks_in_future(f) || f->position.kind == POSITION_ON_ORPHANED ||
+           f->position.kind == POSITION_BELOW_ORPHANED;
 }
 
 static void fill_rank_inputs(const struct situation *s, const struct assessment *a, struct msg_status_report *r)
@@ -94,7 +102,8 @@ static void list_sequencers(const struct facts *f, struct msg_status_report *r)
 
     for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;) {
         const uint32_t bit = cluster_member_bit(k, s);
-        if (!rank_is_candidate(s) || s->report.rank_inputs.eligibility < needed)
+        if (!rank_is_candidate(s) || s->report.rank_inputs.eligibility < needed ||
+            s->report.safe_head.number < facts_min_safe_head(f))
             continue;
         r->failover.sequencers |= bit;
         if (attempt_report_is_sent(&s->report.attempt) && s->report.attempt.has_no_peers == 0 &&

@@ -119,7 +119,8 @@ static void watch_objections(struct facts *f)
 {
     bool is_reported = false;
     for (const struct page_server *s = NULL; (s = cluster_next_reporting(&f->cluster, s)) != NULL;)
-        if (s->report.attempt.objection_term == f->cluster.last.term && s->report.attempt.objection_term != 0)
+        if (s->report.attempt.objection_term == f->cluster.last.term && s->report.attempt.objection_term != 0 &&
+            !status_report_has_slow_clock(&s->report))
             is_reported = true;
     if (!is_reported || f->objection_ns == 0)
         f->objection_ns = is_reported ? f->now_ns : 0;
