@@ -72,6 +72,40 @@ static void a_voter_that_lacks_a_committed_entry_is_passed_over(void **state)
     end(w);
 }
 
+/* Server 2 has led in TERM without a commit, and this server leads in the next term. */
+static struct world *start_successor(void)
+{
+    struct world *w = start(3, 0);
+    assert_int_equal(receive(w, 2, append(TERM, 1, 1, NULL)), 0);
+    advance(w, 2 * ET + 2);
+    answer_votes(w, 3);
+    assert_int_equal(driver_view(w->driver).state, RAFT_ROLE_LEADER);
+    return w;
+}
+
+static void a_voter_that_has_led_without_a_commit_is_passed_over(void **state)
+{
+    struct world *w = start_successor();
+    (void)state;
+    run_with_answers(w, 10, 1);
+    assert_int_equal(driver_step_down(w->driver, w->now, 2), 0);
+    assert_int_equal(count_sent(w, WIRE_TIMEOUT_NOW, 2), 0);
+    assert_int_equal(count_sent(w, WIRE_TIMEOUT_NOW, 3), 1);
+    end(w);
+}
+
+static void a_former_leader_goes_last_among_voters_with_all_committed_entries(void **state)
+{
+    struct world *w = start_successor();
+    (void)state;
+    run_with_answers(w, 10, COMMITTED);
+    assert_int_equal(driver_view(w->driver).commit_index, COMMITTED);
+    assert_int_equal(driver_step_down(w->driver, w->now, 0), 0);
+    assert_int_equal(count_sent(w, WIRE_TIMEOUT_NOW, 2), 0);
+    assert_int_equal(count_sent(w, WIRE_TIMEOUT_NOW, 3), 1);
+    end(w);
+}
+
 static void a_slow_transfer_target_gets_no_competing_candidate(void **state)
 {
     struct world *w = start_leader();
@@ -252,6 +286,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_target_is_asked_to_campaign_with_its_own_log),
         cmocka_unit_test(a_voter_that_lacks_a_committed_entry_is_passed_over),
+        cmocka_unit_test(a_voter_that_has_led_without_a_commit_is_passed_over),
+        cmocka_unit_test(a_former_leader_goes_last_among_voters_with_all_committed_entries),
         cmocka_unit_test(a_slow_transfer_target_gets_no_competing_candidate),
         cmocka_unit_test(a_target_whose_disk_hangs_does_not_delay_the_next_election),
         cmocka_unit_test(it_votes_once_and_only_for_a_log_with_all_that_is_committed),

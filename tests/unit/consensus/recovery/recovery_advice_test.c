@@ -245,6 +245,19 @@ static void a_discarded_head_is_named_only_if_no_op_node_is_on_the_chain(void **
     }
 }
 
+static void a_head_above_orphaned_blocks_is_named_while_it_lacks_evidence(void **state)
+{
+    (void)state;
+    history_adopt(block_index, 127);
+    history_extend(block_index, 128, 130, 1);
+    history_move(block_index, make_block(127, 1), REWIND_L1_REORG);
+    put_all(133, 100);
+    for (unsigned i = 0; i < members.count; i++)
+        members.of[i].facts.ancestor = make_block(127, 1);
+    assert_int_equal(after(10000), RECOVERY_DIVERGED);
+    assert_block(advice.head, make_block(133, 1));
+}
+
 static void the_branch_beside_a_failed_commit_is_named_with_its_cost(void **state)
 {
     (void)state;
@@ -284,6 +297,7 @@ int main(void)
         T(a_member_with_a_stale_log_suspects_no_reorg),
         T(a_block_that_only_one_has_derived_is_named),
         T(a_discarded_head_is_named_only_if_no_op_node_is_on_the_chain),
+        T(a_head_above_orphaned_blocks_is_named_while_it_lacks_evidence),
         T(the_branch_beside_a_failed_commit_is_named_with_its_cost),
         T(with_proof_from_l1_no_operator_is_needed),
     };

@@ -70,6 +70,21 @@ static void a_rewound_op_node_suspends_the_l1_budget_only_briefly(void **state)
     assert_false(suspects_reorg(0));
 }
 
+static void the_origin_of_discarded_blocks_above_an_adopted_head_is_looked_up(void **state)
+{
+    (void)state;
+    history_adopt(block_index, 127);
+    history_extend(block_index, 128, 130, 1);
+    history_move(block_index, make_block(127, 1), REWIND_L1_REORG);
+    SELF->head = make_block(133, 1);
+    SELF->facts.ancestor = make_block(127, 1);
+    SELF->origin = make_l1_block(33, 1);
+    (void)review(0);
+    assert_int_equal(stub.question.first_origin, 33);
+    assert_int_equal(stub.question.origin_count, 1);
+    assert_memory_equal(stub.question.origins[0], SELF->origin.hash, HASH_SIZE);
+}
+
 static void a_deep_reorg_is_narrowed_down_and_proven(void **state)
 {
     enum { NEWEST = 7000, LOST = 1000, STRIDE_START = LOST - LOST % ORIGINS_STRIDE };
@@ -99,6 +114,7 @@ int main(void)
         T(the_query_is_sent_when_it_changes),
         T(only_a_possible_reorg_suspends_the_l1_budget),
         T(a_rewound_op_node_suspends_the_l1_budget_only_briefly),
+        T(the_origin_of_discarded_blocks_above_an_adopted_head_is_looked_up),
         T(a_deep_reorg_is_narrowed_down_and_proven),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

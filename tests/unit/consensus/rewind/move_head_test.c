@@ -1,5 +1,6 @@
 /* Tests when the leader proposes a verdict's head, and in which kind of entry. The rest of the worker is stubbed. */
 #include "consensus/rewind/adopt_head.h"
+#include "consensus/rewind/report_move.h"
 #include "shared/base/err.h"
 #include "tests/unit/consensus/rewind/rewind_rig.h"
 
@@ -343,6 +344,15 @@ static void a_failed_commit_is_withdrawn_once_its_proposer_has_applied_the_log(v
     assert_block(stub.proposal.evidence.found, make_block(HEAD_BLOCK, 2));
 }
 
+static void its_event_names_the_failed_commit_although_the_log_does_not(void **state)
+{
+    struct msg_head_event event;
+    a_failed_commit_is_withdrawn_once_its_proposer_has_applied_the_log(state);
+    history_extend(state_block_index(node.core.state), FIRST_BLOCK, HEAD_BLOCK, 1);
+    assert_true(report_move_prepare(&node.core, stub.pending, &event));
+    assert_int_equal(event.evidence.kind, EVIDENCE_FAILED_COMMIT);
+}
+
 static void rejected_blocks_are_discarded_only_with_the_flag(void **state)
 {
     for (unsigned flag = 0; flag < 2; flag++) {
@@ -527,6 +537,7 @@ int main(void)
         T(no_adoption_replaces_a_pending_block),
         T(orphaned_blocks_are_readopted_only_if_l1_has_their_origin),
         T(a_failed_commit_is_withdrawn_once_its_proposer_has_applied_the_log),
+        T(its_event_names_the_failed_commit_although_the_log_does_not),
         T(rejected_blocks_are_discarded_only_with_the_flag),
         T(an_advised_rewind_waits_for_unapplied_entries),
         T(a_block_with_a_bad_hash_is_discarded_at_once),
