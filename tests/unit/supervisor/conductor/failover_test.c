@@ -174,6 +174,16 @@ static void a_broken_leader_transfers_to_the_witness_that_reaches_a_sequencer(vo
     fake_expect_none(f, MSG_TRANSFER);
 }
 
+static void an_indirect_transfer_steps_down_if_the_target_does_not_take_over(void **state)
+{
+    (void)state;
+    add_voter(READY_WITNESS, ELIGIBILITY_NONE);
+    f->consensus.servers[1].contact_age_ms = UINT64_MAX;
+    report_of(2)->failover.sequencers = 1U << 1;
+    stay(2500, 13, NODE_YES);
+    assert_true(stop_for_transfer().body.transfer.steps_down);
+}
+
 static void three_slow_blocks_in_a_row_move_a_stale_leader(void **state)
 {
     (void)state;
@@ -284,6 +294,7 @@ int main(void)
         TB(nor_is_one_that_has_received_no_block_for_long),
         TB(a_suspected_leader_finishes_a_block_that_has_flashblocks),
         TB(a_broken_leader_transfers_to_the_witness_that_reaches_a_sequencer),
+        TB(an_indirect_transfer_steps_down_if_the_target_does_not_take_over),
         TB(three_slow_blocks_in_a_row_move_a_stale_leader),
         TB(an_operator_replaces_a_transfer_that_waits_for_a_block),
         TB(a_degraded_leader_that_returns_stays_for_five_minutes),

@@ -126,6 +126,26 @@ static void a_members_sequencer_of_another_chain_is_not_waited_for(void **state)
     }
 }
 
+static void an_op_node_that_has_never_answered_gets_no_command(void **state)
+{
+    (void)state;
+    f->consensus.chain.l2_id = 10;
+    f->consensus.term = 1;
+    fake_set_head(f, 10);
+    fake_workers_up(f);
+    fake_leadership(f, 1, true, "a");
+    for (unsigned i = 0; i < 10; i++) {
+        fake_publish(f);
+        fake_run_ms(f, 500);
+    }
+    fake_expect_none(f, MSG_EXPORT);
+    fake_expect_none(f, MSG_NODE_CMD);
+    f->more.facts.chain.l2_id = 10;
+    stay(500, 10, NODE_NO);
+    fake_export_result(f, fake_take(f, MSG_EXPORT).request_id, 0);
+    (void)expect_command(NODE_CMD_TAKEOVER);
+}
+
 /* b reports that it sequences, but no longer builds blocks. */
 static void a_members_stalled_sequencer_is_not_waited_for(void **state)
 {
@@ -237,6 +257,7 @@ int main(void)
         TM(a_managed_sequencer_was_started_here),
         TB(nothing_starts_beside_a_members_sequencer),
         TB(a_members_sequencer_of_another_chain_is_not_waited_for),
+        T(an_op_node_that_has_never_answered_gets_no_command),
         TB(a_members_stalled_sequencer_is_not_waited_for),
         TB(blocks_beyond_the_head_are_foreign),
         TB(a_leaders_blocks_may_come_before_its_status_report),

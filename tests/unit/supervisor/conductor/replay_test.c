@@ -127,6 +127,32 @@ static void blocks_from_l1_end_the_evidence_for_gossip(void **state)
     assert_int_equal(f->record.failover.gossip, GOSSIP_UNKNOWN);
 }
 
+static void a_replay_that_finds_derived_blocks_is_no_evidence_for_gossip(void **state)
+{
+    (void)state;
+    f->more.unsafe_timestamp = FAKE_WALL_MS / 1000;
+    check_after(1000, 7);
+    f->more.safe_head = fake_block(10);
+    expect_replay(7, 10, 0);
+    fake_run_ms(f, 500);
+    assert_int_equal(f->record.failover.gossip, GOSSIP_UNKNOWN);
+}
+
+static void gossip_is_tested_again_as_soon_as_the_chain_has_caught_up(void **state)
+{
+    (void)state;
+    f->more.unsafe_timestamp = FAKE_WALL_MS / 1000 - 100;
+    check_after(1000, 7);
+    expect_replay(7, 10, 3);
+    f->more.unsafe_timestamp = FAKE_WALL_MS / 1000;
+    acknowledge(11);
+    expect_replay(10, 11, 1);
+    acknowledge(12);
+    fake_expect_none(f, MSG_EXPORT);
+    check_after(300, 12);
+    assert_int_equal(f->record.failover.gossip, GOSSIP_RECEIVED);
+}
+
 static void a_backlog_is_no_evidence_against_gossip(void **state)
 {
     (void)state;
@@ -315,6 +341,8 @@ int main(void)
         TF(every_miss_waits_for_a_slow_import),
         TF(the_report_overtakes_the_commit_index),
         TF(blocks_from_l1_end_the_evidence_for_gossip),
+        TF(a_replay_that_finds_derived_blocks_is_no_evidence_for_gossip),
+        TF(gossip_is_tested_again_as_soon_as_the_chain_has_caught_up),
         TF(a_backlog_is_no_evidence_against_gossip),
         TF(large_blocks_do_not_hide_missing_gossip),
         TF(from_the_genesis_block_on),

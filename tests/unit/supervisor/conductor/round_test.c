@@ -1,6 +1,6 @@
-/* Rounds of failover, as a whole conductor plays them. "a" has committed blocks 11 to 13 at 1 s, and "b" and "c" are
+/* Rounds of failover, as a whole conductor plays them. "a" has committed blocks 11 to 16 at 1 s, and "b" and "c" are
  * healthy voters. */
-#include "fixture.h"
+#include "three_voters.h"
 
 #include "shared/base/err.h"
 #include "shared/proto/wait_reason.h"
@@ -10,63 +10,6 @@
 #include <stddef.h>
 
 #include <cmocka.h>
-
-#define LATE_MS 2300
-#define NEVER_MS 400000
-enum { A, B, C };
-
-static struct msg_status_report *report_of(unsigned position)
-{
-    return &f->consensus.servers[position].report;
-}
-
-static int setup_three(void **state)
-{
-    (void)setup_building(state);
-    fake_add_server(f, "c", READY_OK);
-    for (unsigned i = A; i <= C; i++)
-        report_of(i)->attempt.eligibility = report_of(i)->rank_inputs.eligibility = ELIGIBILITY_FULL;
-    build_blocks(3, 1000);
-    return 0;
-}
-
-static void report_attempt(unsigned position, enum attempt_result result, uint64_t term)
-{
-    report_of(position)->attempt.round = f->record.attempt.round;
-    report_of(position)->attempt.result = result;
-    report_of(position)->attempt.term = term;
-}
-
-static void report_gossip(unsigned position, enum gossip_state gossip)
-{
-    report_of(position)->failover.gossip = gossip;
-    report_of(position)->failover.gossip_term = f->record.failover.gossip_term;
-}
-
-static bool is_transferring(void)
-{
-    return f->page.wait_reason == WAIT_BLOCK_END || f->page.wait_reason == WAIT_TRANSFER;
-}
-
-/* Returns the time until a transfer begins. With `block_ms`, blocks are committed at that pace. */
-static uint64_t ms_until_transfer(uint64_t block_ms)
-{
-    uint64_t ms = 0;
-    for (; ms < NEVER_MS && !is_transferring(); ms += block_ms != 0 ? block_ms : 250) {
-        if (block_ms != 0)
-            build_blocks(1, block_ms);
-        else
-            stay(250, f->consensus.head.number, NODE_YES);
-    }
-    return ms;
-}
-
-static void expect_target(const char *name)
-{
-    if (f->page.wait_reason == WAIT_BLOCK_END)
-        end_block();
-    assert_string_equal(stop_for_transfer().body.transfer.target_id, name);
-}
 
 /* ---- a stall ---- */
 
@@ -240,6 +183,66 @@ static void a_hold_down_ends_without_the_leader(void **state)
     assert_int_equal(f->record.reason, READY_OK);
 }
 
+static void a_leader_that_gives_up_without_starting_has_had_its_attempt(void **state)
+{
+    (void)state;
+    follow_b();
+    report_attempt(C, ATTEMPT_STALLED, 1);
+    fake_leadership(f, 3, true, "a");
+    stay(500, 16, NODE_NO);
+    fake_leadership(f, 4, false, "b");
+    stay(250, 16, NODE_NO);
+    assert_int_equal(f->record.attempt.result, ATTEMPT_NONE); /* It has only passed leadership on. */
+    fake_leadership(f, 5, true, "a");
+    stay(1250, 16, NODE_NO);
+    fake_leadership(f, 6, false, "b");
+    stay(250, 16, NODE_NO);
+    assert_int_equal(f->record.attempt.result, ATTEMPT_STALLED);
+}
+
+static void attempts_of_five_minutes_in_all_end_a_round(void **state)
+{
+    (void)state;
+    (void)ms_until_transfer(0);
+    fake_transfer_result(f, stop_for_transfer().request_id, 0);
+    for (uint64_t term = 2; term <= 6; term++) {
+        fake_leadership(f, term, false, "");
+        stay(250, 16, NODE_NO);
+        fake_leadership(f, term, false, term % 2 == 0 ? "b" : "c");
+        stay(59000, 16, NODE_NO);
+    }
+    assert_int_equal(f->record.reason, READY_HELD_DOWN);
+    stay(6000, 16, NODE_NO);
+    assert_int_equal(f->record.reason, READY_OK);
+}
+
+static void a_leader_at_the_safe_lag_yields_to_a_voter_that_only_another_reaches(void **state)
+{
+    (void)state;
+    f->opts.max_safe_lag = 10;
+    report_of(B)->safe_head = f->more.safe_head = fake_block(6);
+    report_of(B)->attempt.eligibility = report_of(B)->rank_inputs.eligibility = ELIGIBILITY_NONE;
+    f->consensus.servers[C].contact_age_ms = UINT64_MAX;
+    assert_int_equal(ms_until_transfer(0), NEVER_MS);
+    report_of(B)->attempt.untried_voters = 1U << C;
+    report_of(B)->failover.sequencers = 1U << C;
+    assert_in_range(ms_until_transfer(0), 12000, 12500 + LATE_MS);
+    expect_target("b");
+}
+
+static void a_voter_at_the_safe_lag_is_not_offered_to_the_leader(void **state)
+{
+    (void)state;
+    follow_b();
+    f->opts.max_safe_lag = 10;
+    report_of(C)->safe_head = fake_block(6);
+    stay(500, 16, NODE_NO);
+    assert_false(f->record.attempt.untried_voters & (1U << C));
+    report_of(C)->safe_head = fake_block(7);
+    stay(500, 16, NODE_NO);
+    assert_true(f->record.attempt.untried_voters & (1U << C));
+}
+
 static void a_faulty_member_cannot_end_the_rounds(void **state)
 {
     (void)state;
@@ -303,6 +306,44 @@ static void five_blocks_do_not_help_until_one_is_received(void **state)
     report_gossip(A, GOSSIP_RECEIVED);
     build_blocks(1, 1000);
     assert_int_equal(f->record.attempt.round.number, number + 1);
+}
+
+static void later_attempts_have_6_s_to_publish(void **state)
+{
+    (void)state;
+    follow_b();
+    report_attempt(B, ATTEMPT_UNPUBLISHED, 2);
+    lead_again();
+    report_gossip(B, GOSSIP_UNKNOWN);
+    report_of(B)->attempt.has_missed_block = 1;
+    assert_in_range(ms_until_transfer(1000), 6000, 7000);
+    assert_int_equal(f->record.attempt.result, ATTEMPT_UNPUBLISHED);
+    expect_target("c");
+}
+
+static void a_follower_with_a_slow_clock_can_clear_the_leader_but_not_accuse_it(void **state)
+{
+    (void)state;
+    report_gossip(B, GOSSIP_MISSING);
+    build_with_clocks(8, 20000);
+    assert_int_equal(f->record.failover.gossip, GOSSIP_UNKNOWN);
+    report_gossip(B, GOSSIP_RECEIVED);
+    report_of(B)->unsafe_head = f->consensus.head;
+    report_gossip(C, GOSSIP_MISSING);
+    build_with_clocks(8, 20000);
+    fake_expect_none(f, MSG_NODE_CMD);
+    assert_int_equal(f->record.failover.gossip, GOSSIP_RECEIVED);
+}
+
+static void in_the_second_round_a_first_block_has_twice_the_deadline(void **state)
+{
+    (void)state;
+    follow_b();
+    report_attempt(B, ATTEMPT_UNPUBLISHED, 2);
+    report_of(B)->attempt.round.number++;
+    report_of(B)->attempt.round.last_backoff_ms = 30000;
+    lead_again();
+    assert_in_range(ms_until_transfer(0), 2 * LATE_MS, 2 * LATE_MS + 250);
 }
 
 static void from_the_third_round_a_slow_first_block_may_finish(void **state)
@@ -445,8 +486,6 @@ static void a_stall_does_not_inherit_those_five_minutes(void **state)
     assert_in_range(ms_until_transfer(0), 10000, 15500);
 }
 
-#define TR(name) cmocka_unit_test_setup_teardown(name, setup_three, teardown)
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -463,11 +502,18 @@ int main(void)
         TR(no_attempt_fails_while_the_conductor_is_paused),
         TR(a_repair_during_a_halt_does_not_shorten_the_next_deadline),
         TR(a_hold_down_ends_without_the_leader),
+        TR(a_leader_that_gives_up_without_starting_has_had_its_attempt),
+        TR(attempts_of_five_minutes_in_all_end_a_round),
+        TR(a_leader_at_the_safe_lag_yields_to_a_voter_that_only_another_reaches),
+        TR(a_voter_at_the_safe_lag_is_not_offered_to_the_leader),
         TR(a_faulty_member_cannot_end_the_rounds),
         TR(the_first_leader_returns_if_nobody_publishes),
         TR(the_first_leader_stays_for_30_s),
         TR(a_repaired_voter_does_not_wait_for_five_missed_blocks),
         TR(five_blocks_do_not_help_until_one_is_received),
+        TR(later_attempts_have_6_s_to_publish),
+        TR(a_follower_with_a_slow_clock_can_clear_the_leader_but_not_accuse_it),
+        TR(in_the_second_round_a_first_block_has_twice_the_deadline),
         TR(from_the_third_round_a_slow_first_block_may_finish),
         TR(the_alert_lasts_through_the_attempts_of_later_rounds),
         TR(one_follower_gets_one_trial_until_it_is_repaired),

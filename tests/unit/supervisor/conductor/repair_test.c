@@ -1,0 +1,176 @@
+/* What counts as a visible repair, how long it lasts, and what it earns the voter. */
+#include "three_voters.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+static void follow_and_get_repaired(void)
+{
+    follow_b();
+    fake_admin(f, 7, ADMIN_RESUME, "");
+}
+
+/* ---- kinds of repair ---- */
+
+static void expect_repair_at_next_check(void)
+{
+    fake_run_ms(f, 500);
+    assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_NONE);
+    stay(500, 16, NODE_NO);
+    assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_FIRST);
+}
+
+static void the_first_peer_is_a_repair_although_the_check_still_fails(void **state)
+{
+    (void)state;
+    follow_b();
+    f->more.failing = HEALTH_BIT(HEALTH_PEERS);
+    f->more.peer_count = 0;
+    stay(500, 16, NODE_NO);
+    f->more.peer_count = 1;
+    expect_repair_at_next_check();
+}
+
+static void the_end_of_a_sync_is_a_repair(void **state)
+{
+    const struct msg_health syncing = {
+        .node_reachable = 1, .sequencer_active = NODE_NO, .el_syncing = NODE_YES, .unsafe_head = fake_block(16)};
+    (void)state;
+    follow_b();
+    fake_deliver(f, MSG_HEALTH, &syncing);
+    expect_repair_at_next_check();
+}
+
+static void having_a_head_again_is_a_repair(void **state)
+{
+    const struct msg_health headless = {.node_reachable = 1, .sequencer_active = NODE_NO, .el_syncing = NODE_NO};
+    (void)state;
+    follow_b();
+    fake_deliver(f, MSG_HEALTH, &headless);
+    expect_repair_at_next_check();
+}
+
+/* ---- how long a repair lasts ---- */
+
+static void a_repair_lasts_until_a_follower_receives_the_blocks(void **state)
+{
+    (void)state;
+    follow_and_get_repaired();
+    build_blocks(8, 1000);
+    assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_FIRST);
+    report_gossip(B, GOSSIP_RECEIVED);
+    build_blocks(2, 1000);
+    assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_NONE);
+}
+
+static void a_repair_lasts_while_the_head_is_stale(void **state)
+{
+    (void)state;
+    follow_and_get_repaired();
+    report_gossip(B, GOSSIP_RECEIVED);
+    report_of(B)->rank_inputs.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
+    build_blocks(8, 1000);
+    assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_FIRST);
+}
+
+static void a_repair_outlasts_a_round_by_10_s(void **state)
+{
+    (void)state;
+    follow_and_get_repaired();
+    const uint64_t number = f->record.attempt.round.number;
+    report_attempt(C, ATTEMPT_STALLED, 1);
+    report_gossip(B, GOSSIP_RECEIVED);
+    build_blocks(6, 1000);
+    assert_int_equal(f->record.attempt.round.number, number + 1);
+    build_blocks(8, 1000);
+    assert_int_not_equal(f->record.attempt.repair, VISIBLE_REPAIR_NONE);
+    build_blocks(3, 1000);
+    assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_NONE);
+}
+
+/* ---- what a repair earns ---- */
+
+static void a_repaired_voter_has_3_s_more_for_its_first_block(void **state)
+{
+    (void)state;
+    follow_and_get_repaired();
+    report_attempt(B, ATTEMPT_STALLED, 2);
+    stay(250, 16, NODE_NO);
+    lead_again();
+    assert_in_range(ms_until_transfer(0), LATE_MS + 3000, LATE_MS + 3250);
+}
+
+static void outside_an_outage_it_has_the_usual_deadline(void **state)
+{
+    (void)state;
+    follow_and_get_repaired();
+    stay(250, 16, NODE_NO);
+    lead_again();
+    assert_in_range(ms_until_transfer(0), LATE_MS, LATE_MS + 250);
+}
+
+static void fall_behind(void)
+{
+    f->more.unsafe_timestamp -= 100;
+    f->more.failing = report_of(A)->rank_inputs.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
+}
+
+static void a_leader_that_catches_up_slowly_yields_to_a_repaired_voter(void **state)
+{
+    (void)state;
+    fall_behind();
+    build_blocks(30, 750);
+    assert_false(is_transferring());
+    report_of(C)->attempt.repair = VISIBLE_REPAIR_FIRST;
+    assert_in_range(ms_until_transfer(750), 6000, 7500);
+    assert_int_equal(f->record.attempt.result, ATTEMPT_SLOW);
+    expect_target("c");
+}
+
+static void one_that_commits_several_blocks_between_two_page_reads_stays(void **state)
+{
+    (void)state;
+    fall_behind();
+    report_of(C)->attempt.repair = VISIBLE_REPAIR_FIRST;
+    for (unsigned i = 0; i < 15; i++) {
+        const uint64_t number = f->consensus.head.number + 6;
+        fake_run_ms(f, 1200);
+        f->more.unsafe_timestamp += 6;
+        fake_set_head(f, number);
+        fake_heads(f, number, number, NODE_YES);
+        assert_false(is_transferring());
+    }
+}
+
+static void a_repaired_voter_ends_the_grace_at_the_safe_lag(void **state)
+{
+    (void)state;
+    f->opts.max_safe_lag = 10;
+    report_of(B)->safe_head = report_of(C)->safe_head = f->more.safe_head = fake_block(6);
+    stay(20000, 16, NODE_YES);
+    report_of(C)->safe_head = fake_block(15);
+    report_of(C)->attempt.repair = VISIBLE_REPAIR_FIRST;
+    assert_in_range(ms_until_transfer(0), 6000, 6500 + LATE_MS);
+    expect_target("c");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TR(the_first_peer_is_a_repair_although_the_check_still_fails),
+        TR(the_end_of_a_sync_is_a_repair),
+        TR(having_a_head_again_is_a_repair),
+        TR(a_repair_lasts_until_a_follower_receives_the_blocks),
+        TR(a_repair_lasts_while_the_head_is_stale),
+        TR(a_repair_outlasts_a_round_by_10_s),
+        TR(a_repaired_voter_has_3_s_more_for_its_first_block),
+        TR(outside_an_outage_it_has_the_usual_deadline),
+        TR(a_leader_that_catches_up_slowly_yields_to_a_repaired_voter),
+        TR(one_that_commits_several_blocks_between_two_page_reads_stays),
+        TR(a_repaired_voter_ends_the_grace_at_the_safe_lag),
+    };
+    return cmocka_run_group_tests_name("repair", tests, NULL, NULL);
+}
