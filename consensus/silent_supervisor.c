@@ -42,6 +42,19 @@ static uint64_t find_transfer_target(const struct core *core, uint64_t now_ms)
     return best_id;
 }
 
+/* Returns whether the voter is fully eligible, and reports that this leader's blocks are unpublished, stale or
+ * useless. */
+static bool lacks_timely_blocks(const struct core *core, uint64_t id, uint64_t now_ms)
+{
+    struct msg_status_report report;
+    uint64_t age_ms;
+    if (!peers_get_status_report(core->peers, id, now_ms, &report, &age_ms) ||
+        report.rank_inputs.eligibility != ELIGIBILITY_FULL)
+        return false;
+    return report.failover.gossip == GOSSIP_MISSING || report.attempt.objection_term != 0 ||
+           (report.rank_inputs.failing & HEALTH_BIT(HEALTH_UNSAFE_LAG)) != 0;
+}
+
 void silent_supervisor_tick(struct core *core, uint64_t now_ms)
 {
     struct driver_view view = core_view(core);
@@ -50,13 +63,13 @@ void silent_supervisor_tick(struct core *core, uint64_t now_ms)
     if (!peers_get_status_report(core->peers, core->raft_id, now_ms, &own, &age_ms) || age_ms < LIMIT_REPORT_AGE_MS)
         return;
     driver_set_campaign_delay(core->driver, now_ms, CAMPAIGN_DELAY_LONG);
-    /* A leader whose sequencer still commits blocks on time waits for its supervisor, but not for ever. Nothing else
-     * would notice if those blocks were not published. */
-    const bool commits_blocks = own.sequencing && now_ms < core->head_changed_ms + own.late_ms;
-    if (!view.leader_ready || view.transferring || (commits_blocks && age_ms < LIMIT_NO_BLOCK_MS))
+    if (!view.leader_ready || view.transferring)
         return;
-    uint64_t target_id = find_transfer_target(core, now_ms);
-    if (target_id == 0)
+    const uint64_t target_id = find_transfer_target(core, now_ms);
+    /* A leader whose sequencer still commits blocks on time keeps its leadership, even without a supervisor, unless a
+     * ready voter shows that users do not get those blocks. */
+    const bool commits_blocks = own.sequencing && now_ms < core->head_changed_ms + own.late_ms;
+    if (target_id == 0 || (commits_blocks && !lacks_timely_blocks(core, target_id, now_ms)))
         return;
     /* No transfer can succeed while the last entry does not reach the target. */
     if (driver_is_replication_overdue(core->driver, now_ms, target_id)) {

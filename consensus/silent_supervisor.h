@@ -7,8 +7,8 @@
 struct core;
 
 /* While the supervisor's last status report is older than LIMIT_REPORT_AGE_MS, this node uses the longest campaign
- * delay, so that another voter wins an election. If this node leads, it also transfers leadership to the most
- * eligible voter: at once if no blocks are being committed, and otherwise after LIMIT_NO_BLOCK_MS. */
+ * delay, so that another voter wins an election. If this node leads and users get no timely blocks, it also
+ * transfers leadership to the most eligible voter. */
 void silent_supervisor_tick(struct core *core, uint64_t now_ms);
 
 #endif

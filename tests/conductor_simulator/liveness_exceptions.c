@@ -145,7 +145,7 @@ static bool is_unconfirmed(const struct world *w)
 {
     const struct liveness *l = &w->liveness;
     const struct host *leader = w->truth.sequencer, *follower = NULL;
-    if (leader == NULL || leader->opnode.unsigned_until_ms <= w->now_ms ||
+    if (leader == NULL || (leader->opnode.unsigned_until_ms <= w->now_ms && (leader->truth.flaws & FLAW(CLOCK)) == 0) ||
         l->unpublished_ms[leader->index] + w->block_time_ms + TIMELY_MS < w->now_ms)
         return false;
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {

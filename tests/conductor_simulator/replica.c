@@ -12,8 +12,12 @@ static void note_lag(struct replica *r, const struct host *h, uint64_t lag_ms)
     const uint64_t now_ms = h->world->now_ms, took_ms = now_ms - r->committed_ms;
     const bool is_slow = (h->truth.flaws & (FLAW(SLOW_BLOCKS) | FLAW(SLOW_DISK))) != 0;
     r->is_lag_shrinking = r->lag_ms > TIMELY_MS && lag_ms < r->lag_ms;
+    /* A slow leader that really gains time looks exactly like a healthy one on a busy chain. One that only makes up for
+     * a part of its last slow block does not. */
     if (r->is_lag_shrinking)
-        r->catch_up_ms += is_slow ? earlier(took_ms, HEALTHY_BLOCK_MS) : took_ms;
+        r->catch_up_ms += is_slow && lag_ms >= r->lowest_lag_ms ? earlier(took_ms, HEALTHY_BLOCK_MS) : took_ms;
+    r->lowest_lag_ms = r->builder == h && r->lag_ms > TIMELY_MS ? earlier(r->lowest_lag_ms, lag_ms) : lag_ms;
+    r->builder = h;
     r->committed_ms = now_ms;
     r->lag_ms = lag_ms;
 }

@@ -266,12 +266,17 @@ static void scenario_no_gossip(struct world *w)
     w->gossip_loss_percent = 100;
     /* Each sequencer is tried once. Followers first wait for the gossip of each new leader, and then replay at once. */
     const uint64_t begin_ms = w->now_ms, leaders = w->leaders_seen, trial_ms = 6000 + 6 * w->block_time_ms;
+    /* Each transfer waits for the end of a block, which counts towards the backoff of 30 s. With many voters, the
+     * second round can therefore begin during these checks. */
+    const bool is_backoff_short = world_count_voters(w) > 5 && w->block_time_ms > 1000;
     while (w->now_ms < later(begin_ms, w->truth.sequencer_since_ms) + trial_ms + FED_STATUSES * w->status_ms) {
         expect_replay(w, UINT64_C(2) * FED_MS + w->block_time_ms);
-        if (w->leaders_seen > leaders + world_count_voters(w))
+        const uint64_t rounds = is_backoff_short && w->now_ms > begin_ms + 30000 ? 2 : 1;
+        if (w->leaders_seen > leaders + rounds * world_count_voters(w))
             world_fail(w, "without gossip, leadership keeps moving");
     }
-    expect_replay(w, FED_MS); /* The next round of attempts begins soon afterwards. */
+    if (!is_backoff_short)
+        expect_replay(w, FED_MS);
     w->gossip_loss_percent = 0;
     run_ms(w, 35000);
     uint64_t fed_count = w->fed_count;

@@ -238,13 +238,9 @@ static enum attempt_result find_result(const struct situation *s, const struct a
         return ATTEMPT_SLOW;
     if (a->first_sign == ATTEMPT_UNPUBLISHED && has_had_time_to_publish(s, a))
         return ATTEMPT_UNPUBLISHED;
-    if (f->now_ns < round_repaired_turn_ns(s->round))
-        return ATTEMPT_NONE;
     /* It takes up to 12 s to be sure that blocks are unpublished or slow, and a repaired voter must not wait so long.
-     * Nor must it wait for a leader that would need minutes to catch up. */
-    if (a->first_sign == ATTEMPT_NONE && progress_catches_up_slowly(&f->progress, f->timing.intervals.block_ms * MS_NS))
-        return ATTEMPT_SLOW;
-    return a->first_sign;
+     */
+    return f->now_ns >= round_repaired_turn_ns(s->round) ? a->first_sign : ATTEMPT_NONE;
 }
 
 /* Returns whether this leader has stayed on orphaned blocks for too long, or another member objects to its blocks. They

@@ -72,10 +72,9 @@ const struct page_server *failover_find_any_target(const struct situation *s, co
 static enum divergence find_tolerated(const struct facts *f, const struct assessment *a)
 {
     /* A leader on orphaned blocks may go on committing, while a voter that has left them counts as diverged. */
-    if ((f->position.kind == POSITION_ON_ORPHANED || facts_has_lasting_objection(f)) && a->result == ATTEMPT_STALLED)
-        return DIVERGENCE_BRANCH;
+    const bool is_orphaned = f->position.kind == POSITION_ON_ORPHANED || facts_has_lasting_objection(f);
     if (f->now_ns < f->progress.moved_ns + LIMIT_NO_BLOCK_MS * MS_NS)
-        return DIVERGENCE_NONE;
+        return is_orphaned && a->result == ATTEMPT_STALLED ? DIVERGENCE_BRANCH : DIVERGENCE_NONE;
     return assessment_may_be_adopted(a) ? DIVERGENCE_BRANCH : DIVERGENCE_AHEAD;
 }
 

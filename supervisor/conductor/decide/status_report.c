@@ -24,10 +24,10 @@ static uint64_t count_excused_misses(const struct situation *s)
 static bool are_blocks_in_future(const struct facts *f)
 {
     const uint64_t limit_ms = facts_cluster_wall_ms(f) + LIMIT_FUTURE_MS;
-    if (!f->clock.has_two_peers || f->clock.is_wrong)
+    /* A leader that waits for the timestamp of its predecessor's block builds none, and is not at fault. */
+    const bool is_advancing = f->now_ns < f->progress.block_ns + LIMIT_NO_BLOCK_MS * MS_NS;
+    if (!is_advancing || !f->clock.has_two_peers || f->clock.is_wrong)
         return false;
-    if (f->opts->raft_witness) /* It sees no blocks. */
-        return cluster_member_or_blank(&f->cluster, f->cluster.last.leader_id)->report.wall_ms > limit_ms;
     return f->node.health.unsafe_timestamp > limit_ms / 1000 &&
            f->node.health.unsafe_head.number <= f->cluster.last.head.number;
 }

@@ -59,7 +59,6 @@ void progress_on_page(struct progress *p, const struct page_consensus *page, uin
 
 void progress_on_age(struct progress *p, uint64_t age_s, uint64_t now_ns)
 {
-    p->checked_build_ns = p->on_time_blocks > 1 ? p->last_build_ns : 0;
     /* A leader with a stale head counts as catching up as long as the head's age keeps falling. While blocks are on
      * time, only a lower age is therefore stored, so that age_set_ns shows when the age last fell. After a stall or a
      * rewind, a higher age is stored too, and catching up is measured from there. */
@@ -101,11 +100,6 @@ bool progress_has_lost_time(const struct progress *p, uint64_t block_time_ns)
 {
     return p->age_s != 0 &&
            (p->slow_blocks > 0 || (p->on_time_blocks > 1 && p->last_build_ns > block_time_ns + block_time_ns / 8));
-}
-
-bool progress_catches_up_slowly(const struct progress *p, uint64_t block_time_ns)
-{
-    return p->age_s != 0 && p->checked_build_ns > block_time_ns / 2;
 }
 
 uint64_t progress_pace_ms(const struct progress *p)

@@ -15,7 +15,6 @@ struct progress {
     uint64_t interval_ns; /* The time between the last two blocks, capped at the progress deadline. */
     /* The share of `interval_ns` for one block, because the head may have risen by several. */
     uint64_t last_build_ns;
-    uint64_t checked_build_ns; /* Its value at the last health check, or 0 if this leader had not built two blocks. */
     /* The last time at which the followers with ELIGIBILITY_FULL had not all imported the consensus head, or there was
      * no such follower. */
     uint64_t importing_ns;
@@ -54,8 +53,6 @@ void progress_on_time(struct progress *p, uint64_t block_time_ns, uint64_t now_n
 bool progress_falls_behind(const struct progress *p, uint64_t now_ns);
 /* Returns whether this leader's head is stale, and its last block has clearly increased the lag. */
 bool progress_has_lost_time(const struct progress *p, uint64_t block_time_ns);
-/* Returns whether this leader's head is stale, and its last block took over half a block time. */
-bool progress_catches_up_slowly(const struct progress *p, uint64_t block_time_ns);
 /* Returns the average time between blocks since the chain began to fall behind. */
 uint64_t progress_pace_ms(const struct progress *p);
 

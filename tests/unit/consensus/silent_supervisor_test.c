@@ -153,7 +153,10 @@ static void test_a_sequencer_that_goes_on(void **state)
     assert_int_equal(find_target(NOW), 0);
     assert_int_equal(f.turn, CAMPAIGN_DELAY_LONG);
     assert_int_equal(find_target(NOW + 10000), 3);
-    f.statuses[0].age_ms = 10000;
+    f.statuses[2].record.failover.gossip = GOSSIP_MISSING;
+    f.statuses[2].record.rank_inputs.eligibility = ELIGIBILITY_MAYBE;
+    assert_int_equal(find_target(NOW), 0);
+    f.statuses[2].record.rank_inputs.eligibility = ELIGIBILITY_FULL;
     assert_int_equal(find_target(NOW), 3);
 }
 
