@@ -141,7 +141,7 @@ static inline uint64_t limit_failover_delay_ms(const struct base_intervals *p)
 #define LIMIT_ROUND_MAX_MS UINT64_C(300000)
 /* The first backoff on a slow chain whose blocks are too old for gossip. The chain has then been behind for a minute.
  */
-#define LIMIT_ROUND_TOO_OLD_MS UINT64_C(120000)
+#define LIMIT_ROUND_TOO_OLD_MS UINT64_C(90000)
 /* Once a repaired voter is ready, a leader's attempt may go on for this long. That leaves enough of 15 s to notice the
  * repair, transfer leadership and build a block. */
 #define LIMIT_REPAIRED_WAIT_MS UINT64_C(6000)

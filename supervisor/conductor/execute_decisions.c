@@ -118,13 +118,15 @@ static bool update_round(struct conductor *c)
     const enum attempt_result before = attempt_result_of(&c->attempt, f);
 
     attempt_update(&c->attempt, f, &c->assessment);
+    attempt_watch_elections(&c->attempt, f, c->round.is_under_way);
     if (cluster_is_led_here(&f->cluster) && c->round.is_under_way && attempt_note_leading(&c->attempt))
         f->round.repaired_leaders |= cluster_own_bit(&f->cluster);
     const struct round_step step = round_update(&c->round, f, attempt_result_of(&c->attempt, f));
     if (step.outcome == ROUND_HELPED) {
         /* Five blocks on time can also come from a leader that nobody has yet noticed to publish nothing, or that is
          * slow with every tenth block. A repaired voter would then wait for much longer than 15 s. */
-        attempt_note_helped(&c->attempt, !step.is_confirmed && !cluster_is_led_here(&f->cluster));
+        const bool is_first_repair = attempt_repair_of(&c->attempt, f->now_ns) == VISIBLE_REPAIR_FIRST;
+        attempt_note_helped(&c->attempt, is_first_repair && !step.is_confirmed && !cluster_is_led_here(&f->cluster));
         tenure_note(&c->tenure, TENURE_HELPED, f->now_ns);
     }
     if (step.outcome == ROUND_FAILED && cluster_is_led_here(&f->cluster))

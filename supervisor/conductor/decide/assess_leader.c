@@ -217,7 +217,7 @@ static bool has_had_time_to_publish(const struct situation *s, const struct asse
 {
     const struct facts *f = s->facts;
     return s->round->has_unpublished && a->gossip != GOSSIP_RECEIVED && f->progress.on_time_blocks > 3 &&
-           f->now_ns >= s->tenure->term.started_ns + LIMIT_REPAIRED_WAIT_MS * MS_NS;
+           f->now_ns >= max_u64(s->tenure->term.started_ns, f->node.no_peers_last_ns) + LIMIT_REPAIRED_WAIT_MS * MS_NS;
 }
 
 static enum attempt_result find_result(const struct situation *s, const struct assessment *a)
@@ -236,6 +236,8 @@ static enum attempt_result find_result(const struct situation *s, const struct a
         return ATTEMPT_UNPUBLISHED;
     if (progress_falls_behind(&f->progress, f->now_ns))
         return ATTEMPT_SLOW;
+    if (assessment_has(a, COND(NO_PEERS))) /* The followers may be about to lose their peers too. */
+        return ATTEMPT_NONE;
     if (a->first_sign == ATTEMPT_UNPUBLISHED && has_had_time_to_publish(s, a))
         return ATTEMPT_UNPUBLISHED;
     /* It takes up to 12 s to be sure that blocks are unpublished or slow, and a repaired voter must not wait so long.

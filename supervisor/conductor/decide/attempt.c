@@ -102,6 +102,18 @@ void attempt_update(struct attempt *t, const struct facts *f, const struct asses
     }
 }
 
+void attempt_watch_elections(struct attempt *t, const struct facts *f, bool is_round_under_way)
+{
+    const struct known_cluster *k = &f->cluster;
+    const uint64_t term = k->view.state == RAFT_ROLE_LEADER ? k->view.term : 0;
+    if (t->elected_term != 0 && t->elected_term != term && t->elected_term != k->led_term && is_round_under_way) {
+        attempt_note_abandoned(t, f, ATTEMPT_STALLED);
+        t->term = t->elected_term;
+        t->health = ELIGIBILITY_FULL; /* Its health was not at fault, so better health is no repair. */
+    }
+    t->elected_term = term;
+}
+
 bool attempt_note_leading(struct attempt *t)
 {
     if (t->is_repaired)
@@ -139,6 +151,5 @@ void attempt_note_helped(struct attempt *t, bool keeps_repair)
     if (!keeps_repair)
         return;
     t->is_repaired = before.is_repaired;
-    t->has_pending_repair = before.has_pending_repair;
     t->ready_ns = before.ready_ns;
 }

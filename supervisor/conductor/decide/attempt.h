@@ -19,6 +19,7 @@ struct attempt {
     uint64_t term;              /* The Raft term of the last failed attempt, or 0 if an attempt has helped since. */
     uint64_t pace_ms;           /* With ATTEMPT_SLOW, the average time between this node's blocks. */
     enum eligibility health;    /* The eligibility that this node's health allowed when it last led. */
+    uint64_t elected_term;      /* The term in which Raft has this node as its leader, or 0. */
 
     bool has_led_after_repair;  /* This process knows that it is one of round_id.repaired_leaders. */
     bool is_repaired;           /* A repair has earned an attempt, which this node has not made yet. */
@@ -52,6 +53,9 @@ static inline bool attempt_is_extra(const struct attempt *t)
 /* Records the result of a leader's attempt, and applies a repair whose backoff has ended. Call this after each
  * assess(). */
 void attempt_update(struct attempt *t, const struct facts *f, const struct assessment *a);
+/* Records a failed attempt if this node was elected during a round, but could not commit its first entry. The
+ * supervisor is never told that it leads then, and the others would otherwise keep choosing it as untried. */
+void attempt_watch_elections(struct attempt *t, const struct facts *f, bool is_round_under_way);
 /* Notes that this node leads during a round. Returns whether a repair has earned it this attempt. */
 bool attempt_note_leading(struct attempt *t);
 /* Notes that this node lost leadership before its attempt could help or miss a deadline. */

@@ -134,6 +134,9 @@ static void count_follower(struct tally *tally, const struct known_cluster *k, c
     const bool has_missed_block = is_this_term && r->attempt.has_missed_block != 0;
     const uint64_t window = max_u64(LIMIT_GOSSIP_WORKS_MS / block_ms, BLOCKS_NEEDED);
 
+    /* Such a member watches another chain, or may be watching the leader's own op-node. */
+    if (r->reason == READY_OTHER_CHAIN || r->reason == READY_SHARED_NODE)
+        return;
     /* A follower that no log entry reaches does not know that it lacks blocks, and keeps reporting the last ones. */
     if (state == GOSSIP_RECEIVED && r->unsafe_head.number + window >= k->last.head.number) {
         tally->is_received = true;

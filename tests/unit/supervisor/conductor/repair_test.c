@@ -118,16 +118,13 @@ static void fall_behind(void)
     f->more.failing = report_of(A)->rank_inputs.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
 }
 
-static void a_leader_that_catches_up_slowly_yields_to_a_repaired_voter(void **state)
+static void a_leader_that_catches_up_slowly_stays_beside_a_repaired_voter(void **state)
 {
     (void)state;
     fall_behind();
-    build_blocks(30, 750);
-    assert_false(is_transferring());
     report_of(C)->attempt.repair = VISIBLE_REPAIR_FIRST;
-    assert_in_range(ms_until_transfer(750), 6000, 7500);
-    assert_int_equal(f->record.attempt.result, ATTEMPT_SLOW);
-    expect_target("c");
+    build_blocks(60, 750);
+    assert_false(is_transferring());
 }
 
 static void one_that_commits_several_blocks_between_two_page_reads_stays(void **state)
@@ -168,7 +165,7 @@ int main(void)
         TR(a_repair_outlasts_a_round_by_10_s),
         TR(a_repaired_voter_has_3_s_more_for_its_first_block),
         TR(outside_an_outage_it_has_the_usual_deadline),
-        TR(a_leader_that_catches_up_slowly_yields_to_a_repaired_voter),
+        TR(a_leader_that_catches_up_slowly_stays_beside_a_repaired_voter),
         TR(one_that_commits_several_blocks_between_two_page_reads_stays),
         TR(a_repaired_voter_ends_the_grace_at_the_safe_lag),
     };

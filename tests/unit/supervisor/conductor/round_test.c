@@ -243,6 +243,20 @@ static void a_voter_at_the_safe_lag_is_not_offered_to_the_leader(void **state)
     assert_true(f->record.attempt.untried_voters & (1U << C));
 }
 
+static void a_leader_that_never_commits_its_first_entry_has_had_its_attempt(void **state)
+{
+    (void)state;
+    fake_leadership(f, 2, false, "b");
+    report_attempt(B, ATTEMPT_STALLED, 2);
+    f->consensus.term = 3;
+    f->consensus.state = RAFT_ROLE_LEADER;
+    stay(500, 16, NODE_NO);
+    assert_int_equal(f->record.attempt.result, ATTEMPT_NONE);
+    f->consensus.state = RAFT_ROLE_FOLLOWER;
+    stay(500, 16, NODE_NO);
+    assert_int_equal(f->record.attempt.result, ATTEMPT_STALLED);
+}
+
 static void a_faulty_member_cannot_end_the_rounds(void **state)
 {
     (void)state;
@@ -416,6 +430,18 @@ static void so_has_one_that_keeps_losing_them(void **state)
     assert_int_equal(f->page.wait_reason, WAIT_TRANSFER);
 }
 
+static void a_member_that_shares_an_op_node_does_not_clear_the_leader(void **state)
+{
+    (void)state;
+    report_gossip(B, GOSSIP_MISSING);
+    report_gossip(C, GOSSIP_RECEIVED);
+    report_of(C)->unsafe_head.number = UINT32_MAX;
+    build_blocks(10, 1000);
+    assert_false(is_transferring());
+    report_of(C)->reason = READY_SHARED_NODE;
+    assert_int_equal(ms_until_transfer(1000), 1000);
+}
+
 static void followers_with_too_few_peers_still_count(void **state)
 {
     (void)state;
@@ -469,11 +495,11 @@ static void a_leader_that_is_about_as_fast_stays_for_five_minutes(void **state)
     assert_in_range(ms_until_transfer(1100), 312000, 330000);
 }
 
-static void or_for_two_if_gossip_drops_its_blocks(void **state)
+static void or_for_90_s_if_gossip_drops_its_blocks(void **state)
 {
     (void)state;
     slow_down(2700, 2800);
-    assert_in_range(ms_until_transfer(3000), 120000, 135000);
+    assert_in_range(ms_until_transfer(3000), 90000, 105000);
 }
 
 static void a_stall_does_not_inherit_those_five_minutes(void **state)
@@ -506,6 +532,7 @@ int main(void)
         TR(attempts_of_five_minutes_in_all_end_a_round),
         TR(a_leader_at_the_safe_lag_yields_to_a_voter_that_only_another_reaches),
         TR(a_voter_at_the_safe_lag_is_not_offered_to_the_leader),
+        TR(a_leader_that_never_commits_its_first_entry_has_had_its_attempt),
         TR(a_faulty_member_cannot_end_the_rounds),
         TR(the_first_leader_returns_if_nobody_publishes),
         TR(the_first_leader_stays_for_30_s),
@@ -520,11 +547,12 @@ int main(void)
         TR(a_voter_without_peers_is_never_tried),
         TR(a_leader_without_peers_has_failed_unless_all_have_none),
         TR(so_has_one_that_keeps_losing_them),
+        TR(a_member_that_shares_an_op_node_does_not_clear_the_leader),
         TR(followers_with_too_few_peers_still_count),
         TR(an_unanswered_check_does_not_hide_a_stale_head),
         TR(the_fastest_voter_leads),
         TR(a_leader_that_is_about_as_fast_stays_for_five_minutes),
-        TR(or_for_two_if_gossip_drops_its_blocks),
+        TR(or_for_90_s_if_gossip_drops_its_blocks),
         TR(a_stall_does_not_inherit_those_five_minutes),
     };
     return cmocka_run_group_tests_name("round", tests, NULL, NULL);
