@@ -24,7 +24,7 @@
 /* The wait for the end of one outage. */
 struct wait {
     uint64_t begin_ms, served_ms; /* the latter is when the outage began */
-    bool is_first_visible_repair;
+    bool is_first_visible_repair, has_other_helped;
     /* The head, and the newest block on L1, at the beginning. The client catches up with these. If it keeps lacking
      * later blocks, its conductor is not bringing them. */
     uint32_t head, batched;
@@ -85,7 +85,9 @@ static uint64_t find_bound_ms(const struct world *w, const struct wait *wait, en
 {
     switch (bound) {
     case BOUND_VISIBLE_REPAIR:
-        return wait->is_first_visible_repair ? VISIBLE_REPAIR_MS + (uint64_t)ATTEMPT_MS * count_rivals(w, wait) : NEVER;
+        if (!wait->is_first_visible_repair || wait->has_other_helped)
+            return NEVER;
+        return VISIBLE_REPAIR_MS + (uint64_t)ATTEMPT_MS * count_rivals(w, wait);
     case BOUND_NO_BLOCKS:
         return 2 * wait->outage_ms + NO_BLOCKS_MS;
     default:
@@ -196,6 +198,10 @@ static void wait_a_little(struct world *w, struct wait *wait)
         wait->silent_ms = 0;
         wait->outage_ms = w->now_ms - wait->served_ms;
     }
+    /* Another leader has caught up, and its attempt has helped. If it fails now, that is a further outage. */
+    if (w->replica.run_blocks > 0 && w->replica.helping_blocks >= TIMELY_RUN_BLOCKS && w->truth.sequencer != healed &&
+        w->replica.published_ms > wait->begin_ms)
+        wait->has_other_helped = true;
     if (w->replica.run_blocks < before.run_blocks)
         wait->run_blocks = 0;
     if (w->replica.run_blocks <= before.run_blocks)

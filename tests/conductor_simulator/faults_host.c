@@ -100,6 +100,10 @@ void faults_hit(struct host *h, enum host_fault fault, uint64_t until_ms)
         faults_slow_down(h, draw_slowdown(w), until_ms);
     if (fault == HOST_CLOCK_JUMPS) {
         correct_clock(h);
+        /* Beside a clock that was always wrong, this is a second fault: no quorum of clocks may agree. */
+        for (const struct host *other = w->hosts; other < w->hosts + w->host_count; other++)
+            if (other != h && other->clock_ms != 0)
+                truth_note_accident(w);
         h->jump.by_ms = (int64_t)dice_below(&w->dice, JUMP_MAX_MS);
         h->jump.by_ms *= dice_chance(&w->dice, 70) ? 1 : -1;
         h->jump.includes_conductor = dice_chance(&w->dice, 50);

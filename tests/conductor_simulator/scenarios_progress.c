@@ -280,6 +280,9 @@ void scenario_planned_transfers(struct world *w)
         struct host *leader = expect_calm(w), *target = scenarios_find_other_sequencer(w, leader);
         if (target == NULL)
             return;
+        /* rollup-boost keeps its verdict on an old head for up to a minute, and that node would pass leadership on. */
+        for (unsigned waited_s = 0; target->builder.saw_old_head && waited_s <= 60; waited_s++)
+            run_ms(w, 1000);
         run_ms(w, dice_below(&w->dice, w->block_time_ms));
         plan_transfer(w, leader, target);
         bool is_degraded = leader->builder.partial_until_ms == NEVER;

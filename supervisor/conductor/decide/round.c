@@ -115,10 +115,7 @@ static void track_since(uint64_t *since_ns, bool holds, uint64_t now_ns)
 static void observe(struct round *r, const struct survey *survey, const struct facts *f)
 {
     if (r->number != f->round.number || !r->is_under_way)
-        *r = (struct round){.number = f->round.number,
-                            .steady_ns = r->steady_ns,
-                            .troubled_ns = r->troubled_ns,
-                            .repaired_ns = r->repaired_ns};
+        *r = (struct round){.number = f->round.number, .steady_ns = r->steady_ns, .repaired_ns = r->repaired_ns};
     else if (r->is_attempting)
         r->attempted_ns += f->now_ns - r->updated_ns;
     else
@@ -126,8 +123,6 @@ static void observe(struct round *r, const struct survey *survey, const struct f
     r->updated_ns = f->now_ns;
     r->has_unpublished = (survey->results & result_bit(ATTEMPT_UNPUBLISHED)) != 0;
     r->is_under_way = survey->results != 0;
-    if (r->is_under_way)
-        r->troubled_ns = f->now_ns;
     r->is_attempting = survey->leader != NULL && survey->leader_result == ATTEMPT_NONE;
     /* A voter that is restarted during a halt must not interrupt the first block after it. */
     track_since(&r->repaired_ns, survey->has_repaired_voter && !facts_is_halted(f), f->now_ns);
@@ -144,8 +139,7 @@ struct round_step round_update(struct round *r, const struct facts *f, enum atte
     if (has_steady_block && survey.leader != NULL && is_cured(&survey)) {
         const struct msg_status_report *leader = &survey.leader->report;
         step.outcome = ROUND_HELPED;
-        const bool is_recent = r->troubled_ns != 0 && f->now_ns < r->troubled_ns + LIMIT_NO_BLOCK_MS * MS_NS;
-        step.is_confirmed = leader->failover.gossip == GOSSIP_RECEIVED && !has_stale_head(leader) && !is_recent;
+        step.is_confirmed = leader->failover.gossip == GOSSIP_RECEIVED && !has_stale_head(leader);
         if (r->is_under_way || f->round.last_backoff_ms != 0 || f->round.repaired_leaders != 0)
             step.next = (struct round_id){.number = f->round.number + 1};
         return step;

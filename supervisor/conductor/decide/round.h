@@ -31,7 +31,6 @@ struct round {
     bool is_under_way;     /* A voter's attempt has failed in this round. */
     bool is_attempting;    /* There is a leader, and its attempt has not failed. */
     uint64_t attempted_ns; /* How long that has been so in this round. */
-    uint64_t troubled_ns;  /* When a round was last under way. */
     /* Since when another voter has been ready for an attempt that a repair has earned it, or 0 if none is. */
     uint64_t repaired_ns;
 };
@@ -45,8 +44,7 @@ enum round_outcome {
 struct round_step {
     enum round_outcome outcome;
     struct round_id next; /* The round that the cluster is in from now on. */
-    /* With ROUND_HELPED: a follower receives the leader's blocks, the head is not stale, and the last round ended
-     * LIMIT_NO_BLOCK_MS ago. */
+    /* With ROUND_HELPED: a follower receives the leader's blocks, and the head is not stale. */
     bool is_confirmed;
 };
 

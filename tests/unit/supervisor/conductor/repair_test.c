@@ -76,21 +76,6 @@ static void a_repair_lasts_while_the_head_is_stale(void **state)
     assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_FIRST);
 }
 
-static void a_repair_outlasts_a_round_by_10_s(void **state)
-{
-    (void)state;
-    follow_and_get_repaired();
-    const uint64_t number = f->record.attempt.round.number;
-    report_attempt(C, ATTEMPT_STALLED, 1);
-    report_gossip(B, GOSSIP_RECEIVED);
-    build_blocks(6, 1000);
-    assert_int_equal(f->record.attempt.round.number, number + 1);
-    build_blocks(8, 1000);
-    assert_int_not_equal(f->record.attempt.repair, VISIBLE_REPAIR_NONE);
-    build_blocks(3, 1000);
-    assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_NONE);
-}
-
 /* ---- what a repair earns ---- */
 
 static void a_repaired_voter_has_3_s_more_for_its_first_block(void **state)
@@ -162,7 +147,6 @@ int main(void)
         TR(having_a_head_again_is_a_repair),
         TR(a_repair_lasts_until_a_follower_receives_the_blocks),
         TR(a_repair_lasts_while_the_head_is_stale),
-        TR(a_repair_outlasts_a_round_by_10_s),
         TR(a_repaired_voter_has_3_s_more_for_its_first_block),
         TR(outside_an_outage_it_has_the_usual_deadline),
         TR(a_leader_that_catches_up_slowly_stays_beside_a_repaired_voter),
