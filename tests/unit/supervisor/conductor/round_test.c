@@ -200,6 +200,18 @@ static void a_leader_that_gives_up_without_starting_has_had_its_attempt(void **s
     assert_int_equal(f->record.attempt.result, ATTEMPT_STALLED);
 }
 
+static void in_a_long_stall_that_begins_a_round(void **state)
+{
+    (void)state;
+    follow_b();
+    stay(12000, 16, NODE_NO);
+    fake_leadership(f, 3, true, "a");
+    stay(1250, 16, NODE_NO);
+    fake_leadership(f, 4, false, "b");
+    stay(250, 16, NODE_NO);
+    assert_int_equal(f->record.attempt.result, ATTEMPT_STALLED);
+}
+
 static void attempts_of_five_minutes_in_all_end_a_round(void **state)
 {
     (void)state;
@@ -529,6 +541,7 @@ int main(void)
         TR(a_repair_during_a_halt_does_not_shorten_the_next_deadline),
         TR(a_hold_down_ends_without_the_leader),
         TR(a_leader_that_gives_up_without_starting_has_had_its_attempt),
+        TR(in_a_long_stall_that_begins_a_round),
         TR(attempts_of_five_minutes_in_all_end_a_round),
         TR(a_leader_at_the_safe_lag_yields_to_a_voter_that_only_another_reaches),
         TR(a_voter_at_the_safe_lag_is_not_offered_to_the_leader),
