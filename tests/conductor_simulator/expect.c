@@ -98,6 +98,10 @@ void expect_good_chain(struct world *w)
 {
     uint64_t begin = w->now_ms;
     for (world_wake(w); !block_is_good(w, w->last_acked); run_a_little(w)) {
+        /* Without evidence, doctor asks for the operator, who cannot act before the chain has stalled. */
+        const struct host *leader = world_find_leader(w);
+        if (leader != NULL && leader->cons_page.body.recovery.state == RECOVERY_DIVERGED)
+            begin = later(begin, w->last_acked_ms);
         if (w->now_ms <= find_end_of_faults(w, begin) + RESUME_MS + NOTICE_L1_BLOCKS * w->l1.block_time_ms)
             continue;
         describe(w);
