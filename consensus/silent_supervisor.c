@@ -42,7 +42,8 @@ static uint64_t find_transfer_target(const struct core *core, uint64_t now_ms)
     return best_id;
 }
 
-/* Returns whether the voter is fully eligible, and misses this leader's blocks or objects to them. */
+/* Returns whether the voter is fully eligible, and misses this leader's blocks or objects to them. Followers replay
+ * nothing while the leader's status report is out of date, so missing gossip may show only as a stale head. */
 static bool lacks_timely_blocks(const struct core *core, uint64_t id, uint64_t now_ms)
 {
     struct msg_status_report report;
@@ -50,7 +51,8 @@ static bool lacks_timely_blocks(const struct core *core, uint64_t id, uint64_t n
     if (!peers_get_status_report(core->peers, id, now_ms, &report, &age_ms) ||
         report.rank_inputs.eligibility != ELIGIBILITY_FULL)
         return false;
-    return report.failover.gossip == GOSSIP_MISSING || report.attempt.objection_term != 0;
+    return report.failover.gossip == GOSSIP_MISSING || report.attempt.objection_term != 0 ||
+           (report.rank_inputs.failing & HEALTH_BIT(HEALTH_UNSAFE_LAG)) != 0;
 }
 
 void silent_supervisor_tick(struct core *core, uint64_t now_ms)

@@ -126,7 +126,7 @@ static void attempt_fields(struct layout *l, struct attempt_report *r)
     u32(l, &r->untried_voters);
     u32(l, &r->repaired_voters);
     u32(l, &r->first_sign);
-    u32(l, &r->has_missed_block);
+    u32(l, &r->misses);
     u64(l, &r->objection_term);
 }
 

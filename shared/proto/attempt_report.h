@@ -45,9 +45,9 @@ struct attempt_report {
     uint32_t untried_voters, repaired_voters;
     /* On the leader, the enum attempt_result that its last blocks point to, before there are enough for a result. */
     uint32_t first_sign;
-    uint32_t has_missed_block; /* The leader's last block has reached this follower's op-node only by replay. */
+    uint32_t misses; /* The consecutive replays that this follower has needed, because gossip brought no block. */
     /* The current term if the sender has proof that the leader's blocks are of no use, or 0. They are orphaned, or
-     * their timestamps are so far ahead that gossip drops them. */
+     * the leader's wrong clock makes them too early for gossip, or stale. */
     uint64_t objection_term;
 };
 

@@ -285,8 +285,8 @@ static void log_attempt(struct host *h, const struct msg_status_report *r)
     snprintf(line, sizeof line,
              "round=%" PRIu64 " result=%u repair=%u eligibility=%u first_sign=%u gossip=%" PRIu64
              " missed=%u no_peers=%u objection=%" PRIu64,
-             a->round.number, a->result, a->repair, a->eligibility, a->first_sign, r->failover.gossip,
-             a->has_missed_block, a->has_no_peers, a->objection_term);
+             a->round.number, a->result, a->repair, a->eligibility, a->first_sign, r->failover.gossip, a->misses,
+             a->has_no_peers, a->objection_term);
     if (strcmp(line, h->logged_attempt) != 0)
         world_log(h->world, h, "reports %s", line);
     memcpy(h->logged_attempt, line, sizeof line);

@@ -138,6 +138,15 @@ static bool certainly_cannot_sequence(const struct assessment *a)
     return health.eligibility == ELIGIBILITY_NONE || assessment_has(a, COND(DRAINED) | COND(REJECTED));
 }
 
+/* With two sequencers, B loses its only peer when A's op-node exits. A restarts, finds B, and looks better than B until
+ * B's next health check. Returns when that check is due, or 0. */
+static uint64_t peer_check_due_ns(const struct situation *s, const struct assessment *a)
+{
+    if (a->result != ATTEMPT_UNPUBLISHED || !assessment_has(a, COND(NO_PEERS)) || s->round->repaired_ns == 0)
+        return 0;
+    return s->round->repaired_ns + limit_failover_delay_ms(&s->facts->timing.intervals) * MS_NS;
+}
+
 /* Returns a wait during which the leader stays although another voter outranks it, or an all-zero wait. */
 static struct wait find_grace_period(const struct situation *s, const struct assessment *a)
 {
@@ -154,6 +163,7 @@ static struct wait find_grace_period(const struct situation *s, const struct ass
     const struct wait waits[] = {
         operator_choice,
         {WAIT_HEALTH_CHECK, facts_first_check_due_ns(f)},
+        {WAIT_HEALTH_CHECK, peer_check_due_ns(s, a)},
         {WAIT_EVIDENCE, assessment_has(a, COND(REWOUND)) ? a->soft_deadline_ns : 0},
         /* No transfer happens while all voters have reached --sequencer.max-safe-lag. A newly started sequencer builds
          * one block even beyond that limit, so each transfer would increase the lag. */

@@ -22,7 +22,7 @@ struct sequencer_summary {
     bool has_tried_start;
     unsigned rejected_starts; /* The number of consecutive starts that op-node has rejected. */
     enum gossip_state gossip;
-    uint64_t missed_blocks; /* The consecutive blocks up to the last that gossip should have brought, but did not. */
+    unsigned misses;                        /* The consecutive replays of blocks that gossip should have brought. */
     uint64_t start_retry_ns, stop_retry_ns; /* The ends of the backoffs after a failed start and a failed stop. */
 };
 

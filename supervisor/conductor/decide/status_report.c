@@ -16,25 +16,31 @@ static bool is_current(const struct facts *f)
 }
 
 /* An op-node that has just restarted misses a block or two until it has found its peers, which shows no outage. */
-static uint64_t count_excused_misses(const struct situation *s)
+static unsigned count_misses(const struct situation *s)
 {
-    return s->attempt->is_repaired && !s->round->is_under_way ? 2 : 0;
+    const unsigned misses = s->sequencer.misses;
+    return misses == 2 && s->attempt->is_repaired && !s->round->is_under_way ? 1 : misses;
 }
 
-static bool are_blocks_in_future(const struct facts *f)
+/* Returns whether a wrong clock makes the leader build its blocks too early or too late. A leader that reaches only one
+ * other member cannot find that out itself. */
+static bool are_blocks_mistimed(const struct facts *f)
 {
-    const uint64_t limit_ms = facts_cluster_wall_ms(f) + LIMIT_FUTURE_MS;
+    const struct page_server *leader = cluster_member_or_blank(&f->cluster, f->cluster.last.leader_id);
+    const uint64_t now_ms = facts_cluster_wall_ms(f), leader_ms = leader->report.wall_ms;
     /* A leader that waits for the timestamp of its predecessor's block builds none, and is not at fault. */
     const bool is_advancing = f->now_ns < f->progress.block_ns + LIMIT_NO_BLOCK_MS * MS_NS;
     if (!is_advancing || !f->clock.has_two_peers || f->clock.is_wrong)
         return false;
-    return f->node.health.unsafe_timestamp > limit_ms / 1000 &&
+    if (op_node_fails(&f->node, HEALTH_UNSAFE_LAG) && is_current(f))
+        return leader_ms != 0 && saturating_sub(now_ms, leader_ms) > leader->report_age_ms + LIMIT_FUTURE_MS;
+    return f->node.health.unsafe_timestamp > (now_ms + LIMIT_FUTURE_MS) / 1000 &&
            f->node.health.unsafe_head.number <= f->cluster.last.head.number;
 }
 
 static bool has_objection(const struct facts *f)
 {
-    return are_blocks_in_future(f) || f->position.kind == POSITION_ON_ORPHANED ||
+    return are_blocks_mistimed(f) || f->position.kind == POSITION_ON_ORPHANED ||
            f->position.kind == POSITION_BELOW_ORPHANED;
 }
 
@@ -49,7 +55,7 @@ static void fill_rank_inputs(const struct situation *s, const struct assessment 
         .eligibility = a->without_hold_down,
         .repair = attempt_repair_of(s->attempt, f->now_ns),
         .first_sign = a->first_sign,
-        .has_missed_block = s->sequencer.missed_blocks > count_excused_misses(s),
+        .misses = count_misses(s),
         .has_no_peers = assessment_has(a, COND(NO_PEERS)),
     };
     if (has_objection(f))
@@ -124,9 +130,7 @@ static enum gossip_state find_reported_gossip(const struct situation *s, const s
 
     if (cluster_is_led_here(&f->cluster) && a->gossip == GOSSIP_UNKNOWN && s->round->has_unpublished && have_all_tried)
         return GOSSIP_MISSING;
-    /* A miss that this follower does not report must not make it look as if it had received the last block. */
-    const bool hides_miss = s->sequencer.missed_blocks > 0 && s->sequencer.missed_blocks <= count_excused_misses(s);
-    return hides_miss && a->gossip == GOSSIP_RECEIVED ? GOSSIP_UNKNOWN : a->gossip;
+    return a->gossip;
 }
 
 void status_report_fill_ranking(const struct situation *s, const struct assessment *a, struct msg_status_report *r)

@@ -8,10 +8,12 @@
 /* A follower reports gossip as missing once this many blocks have reached its op-node only by replay. The leader may
  * commit one more block before that report reaches it, which is why docs/failover.md speaks of five blocks. */
 #define BLOCKS_NEEDED 4
+/* One replay proves nothing, however many blocks it has: op-node may only have been behind, or busy. */
+#define MISSES_NEEDED 2
 
 static bool is_missing(const struct gossip *g)
 {
-    return g->misses >= 2 && g->missed_blocks >= BLOCKS_NEEDED;
+    return g->misses >= MISSES_NEEDED && g->missed_blocks >= BLOCKS_NEEDED;
 }
 
 void gossip_reset(struct gossip *g, const struct known_cluster *k)
@@ -88,6 +90,11 @@ uint64_t gossip_wait_ns(const struct gossip *g, uint64_t interval_ns, uint64_t n
     return g->misses > 0 ? max_u64(usual_ns, interval_ns + usual_ns / 2) : usual_ns;
 }
 
+unsigned gossip_count_misses(const struct gossip *g)
+{
+    return (unsigned)min_u64(g->misses, g->missed_blocks);
+}
+
 enum gossip_state gossip_of_follower(const struct gossip *g, uint64_t block_ns)
 {
     if (is_missing(g))
@@ -131,7 +138,7 @@ static void count_follower(struct tally *tally, const struct known_cluster *k, c
 {
     const bool is_this_term = r->failover.gossip_term == k->last.term;
     const uint64_t state = is_this_term ? r->failover.gossip : GOSSIP_UNKNOWN;
-    const bool has_missed_block = is_this_term && r->attempt.has_missed_block != 0;
+    const unsigned misses = is_this_term ? r->attempt.misses : 0;
     const uint64_t window = max_u64(LIMIT_GOSSIP_WORKS_MS / block_ms, BLOCKS_NEEDED);
 
     /* Such a member watches another chain, or may be watching the leader's own op-node. */
@@ -140,12 +147,12 @@ static void count_follower(struct tally *tally, const struct known_cluster *k, c
     /* A follower that no log entry reaches does not know that it lacks blocks, and keeps reporting the last ones. */
     if (state == GOSSIP_RECEIVED && r->unsafe_head.number + window >= k->last.head.number) {
         tally->is_received = true;
-        if (!has_missed_block && r->unsafe_head.number + window / 2 >= k->last.head.number)
+        if (misses == 0 && r->unsafe_head.number + window / 2 >= k->last.head.number)
             tally->is_last_block_received = true;
     }
     if (has_no_peers(r) || drops_gossip(k, r))
         return;
-    if (has_missed_block)
+    if (misses >= MISSES_NEEDED)
         tally->is_last_block_missed = true;
     if (state == GOSSIP_MISSING)
         tally->is_missing = true;

@@ -39,6 +39,8 @@ void gossip_on_replay(struct gossip *g, const struct msg_node_result *result, ui
 /* Returns how long to wait for gossip before replaying the next block. `interval_ns` is the time between the last two
  * commits. */
 uint64_t gossip_wait_ns(const struct gossip *g, uint64_t interval_ns, uint64_t now_ns);
+/* Returns how many consecutive replays have delivered blocks that gossip should have brought. */
+unsigned gossip_count_misses(const struct gossip *g);
 /* Returns whether this follower receives the leader's blocks by gossip, for its status report. `block_ns` is the time
  * of the last commit. */
 enum gossip_state gossip_of_follower(const struct gossip *g, uint64_t block_ns);
@@ -46,7 +48,7 @@ enum gossip_state gossip_of_follower(const struct gossip *g, uint64_t block_ns);
 /* A leader's conclusion from its followers' reports about its blocks. */
 struct gossip_verdict {
     enum gossip_state state;
-    bool is_last_block_missed; /* A follower has missed the last block, and none is known to have received it. */
+    bool is_last_block_missed; /* A follower has missed the last blocks, and none is known to have received the last. */
     /* The number of the consensus head when a follower first reported gossip as missing, or 0 while none does. */
     uint64_t missing_from;
 };

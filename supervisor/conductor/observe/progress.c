@@ -39,17 +39,19 @@ void progress_on_page(struct progress *p, const struct page_consensus *page, uin
     if (!is_block || p->moved_ns > p->block_ns + late_ns)
         p->on_time_blocks = 0;
     if (is_block) {
+        const uint64_t new_blocks = max_u64(page->head.number - p->head.number, 1);
         /* The count of consecutive slow blocks restarts if the new block was not slow, or if the consensus head has
          * risen by several blocks since the page was last read. */
-        if (p->slow_after_ns != p->block_ns || page->head.number > p->head.number + 1)
+        if (p->slow_after_ns != p->block_ns || new_blocks > 1)
             p->slow_blocks = 0;
         p->interval_ns = min_u64(p->moved_ns - p->block_ns, late_ns);
-        p->last_build_ns = p->interval_ns / max_u64(page->head.number - p->head.number, 1);
+        p->last_build_ns = p->interval_ns / new_blocks;
         p->block_ns = p->moved_ns;
         if (p->pace_number == 0)
             restart_pace(p, page->head.number);
-        if (p->on_time_blocks < LIMIT_BLOCKS_IN_A_ROW)
-            p->on_time_blocks++;
+        /* A leader that catches up commits many blocks between two reads of the page. An adoption is no such series. */
+        const uint64_t in_a_row = max_u64(min_u64(new_blocks, saturating_sub(page->commits_total, p->commits)), 1);
+        p->on_time_blocks = (unsigned)min_u64(p->on_time_blocks + in_a_row, LIMIT_BLOCKS_IN_A_ROW);
     }
     if (p->on_time_blocks == LIMIT_BLOCKS_IN_A_ROW)
         p->steady_ns = p->block_ns;

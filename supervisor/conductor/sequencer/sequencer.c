@@ -19,7 +19,7 @@ struct sequencer_summary sequencer_summarize(const struct sequencer *q)
         .rejects_replay = replay_is_rejected(q),
         .has_tried_start = q->has_ever_started || q->start.failures != 0,
         .rejected_starts = q->start.rejections,
-        .missed_blocks = q->gossip.missed_blocks,
+        .misses = gossip_count_misses(&q->gossip),
         .gossip = gossip_of_follower(&q->gossip, q->facts->progress.block_ns),
         .start_retry_ns = q->start.not_before_ns,
         .stop_retry_ns = q->stop.not_before_ns,

@@ -158,6 +158,10 @@ static void test_a_sequencer_that_goes_on(void **state)
     assert_int_equal(find_target(NOW), 0);
     f.statuses[2].record.rank_inputs.eligibility = ELIGIBILITY_FULL;
     assert_int_equal(find_target(NOW), 3);
+    f.statuses[2].record.failover.gossip = GOSSIP_UNKNOWN;
+    assert_int_equal(find_target(NOW), 0);
+    f.statuses[2].record.rank_inputs.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
+    assert_int_equal(find_target(NOW), 3);
 }
 
 static void test_only_a_ready_voter_is_a_target(void **state)

@@ -314,12 +314,21 @@ static void a_repaired_voter_does_not_wait_for_five_missed_blocks(void **state)
 {
     (void)state;
     report_gossip(B, GOSSIP_UNKNOWN);
-    report_of(B)->attempt.has_missed_block = 1;
+    report_of(B)->attempt.misses = 2;
     build_blocks(20, 1000);
     assert_false(is_transferring());
     report_of(C)->attempt.repair = VISIBLE_REPAIR_FIRST;
     assert_in_range(ms_until_transfer(1000), 6000, 8000);
     expect_target("c");
+}
+
+static void but_a_single_replay_proves_nothing(void **state)
+{
+    (void)state;
+    report_gossip(B, GOSSIP_UNKNOWN);
+    report_of(B)->attempt.misses = 1;
+    report_of(C)->attempt.repair = VISIBLE_REPAIR_FIRST;
+    assert_int_equal(ms_until_transfer(1000), NEVER_MS);
 }
 
 static void five_blocks_do_not_help_until_one_is_received(void **state)
@@ -341,7 +350,7 @@ static void later_attempts_have_6_s_to_publish(void **state)
     report_attempt(B, ATTEMPT_UNPUBLISHED, 2);
     lead_again();
     report_gossip(B, GOSSIP_UNKNOWN);
-    report_of(B)->attempt.has_missed_block = 1;
+    report_of(B)->attempt.misses = 2;
     assert_in_range(ms_until_transfer(1000), 6000, 7000);
     assert_int_equal(f->record.attempt.result, ATTEMPT_UNPUBLISHED);
     expect_target("c");
@@ -428,6 +437,19 @@ static void a_leader_without_peers_has_failed_unless_all_have_none(void **state)
     report_of(C)->attempt.has_no_peers = 0;
     assert_int_equal(ms_until_transfer(1000), 1000);
     expect_target("c");
+}
+
+static void it_waits_to_see_whether_a_restarted_voter_becomes_its_peer(void **state)
+{
+    (void)state;
+    f->more.failing = HEALTH_BIT(HEALTH_PEERS);
+    f->more.peer_count = 0;
+    report_of(B)->attempt.eligibility = report_of(C)->attempt.eligibility = ELIGIBILITY_NONE;
+    build_blocks(5, 1000);
+    report_of(B)->attempt.eligibility = ELIGIBILITY_FULL;
+    report_of(B)->attempt.repair = VISIBLE_REPAIR_FIRST;
+    assert_in_range(ms_until_transfer(1000), 2000, 3000);
+    expect_target("b");
 }
 
 static void so_has_one_that_keeps_losing_them(void **state)
@@ -550,6 +572,7 @@ int main(void)
         TR(the_first_leader_returns_if_nobody_publishes),
         TR(the_first_leader_stays_for_30_s),
         TR(a_repaired_voter_does_not_wait_for_five_missed_blocks),
+        TR(but_a_single_replay_proves_nothing),
         TR(five_blocks_do_not_help_until_one_is_received),
         TR(later_attempts_have_6_s_to_publish),
         TR(a_follower_with_a_slow_clock_can_clear_the_leader_but_not_accuse_it),
@@ -559,6 +582,7 @@ int main(void)
         TR(one_follower_gets_one_trial_until_it_is_repaired),
         TR(a_voter_without_peers_is_never_tried),
         TR(a_leader_without_peers_has_failed_unless_all_have_none),
+        TR(it_waits_to_see_whether_a_restarted_voter_becomes_its_peer),
         TR(so_has_one_that_keeps_losing_them),
         TR(a_member_that_shares_an_op_node_does_not_clear_the_leader),
         TR(followers_with_too_few_peers_still_count),
