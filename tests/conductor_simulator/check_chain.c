@@ -199,7 +199,8 @@ void check_reset(struct opnode *o)
     if (w->like->keeps_lost_origins)
         world_fail(w, "%s resets a client that a reset can ruin", o->host->options.server_id);
     /* A reset is the documented remedy if the execution client has lost op-node's head. */
-    if (opnode_is_executed(o) && is_beyond_doubt(w, o->head) && o->diverged_ms + KNOWN_MS <= w->now_ms)
+    const uint64_t diverged_ms = later(o->diverged_ms, o->host->truth.last_ms[FLAW_DIVERGED]);
+    if (opnode_is_executed(o) && is_beyond_doubt(w, o->head) && diverged_ms + KNOWN_MS <= w->now_ms)
         world_fail(w, "%s resets an op-node whose head is good and in the chain", o->host->options.server_id);
 }
 

@@ -29,6 +29,7 @@ struct wait {
      * later blocks, its conductor is not bringing them. */
     uint32_t head, batched;
     uint64_t waited_ms, client_ms; /* the latter is what the healed client needs, and is not part of the former */
+    uint64_t credit_ms; /* the time of blocks that have reduced the lag, as far as it is not yet part of client_ms */
     /* Since the replica last got any block, or since the beginning: the wait, and the outage until then. */
     uint64_t silent_ms, outage_ms;
     uint64_t run_waited_ms; /* waited_ms at the first of the current timely blocks */
@@ -188,7 +189,9 @@ static void wait_a_little(struct world *w, struct wait *wait)
     faults_run_recurring(w, LOOK_MS);
     const bool imports = (healed->truth.flaws & FLAW(BEHIND)) != 0 && healed->opnode.head != head &&
                          !block_is_ancestor(w, wait->head, head);
-    uint64_t client_ms = earlier(LOOK_MS, w->replica.catch_up_ms - before.catch_up_ms);
+    wait->credit_ms += w->replica.catch_up_ms - before.catch_up_ms;
+    uint64_t client_ms = earlier(LOOK_MS, wait->credit_ms);
+    wait->credit_ms -= client_ms;
     if (imports || liveness_is_client_busy(healed, wait->batched) || must_all_wait(w))
         client_ms = LOOK_MS;
     wait->client_ms += client_ms;

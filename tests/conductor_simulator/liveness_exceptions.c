@@ -67,13 +67,14 @@ static bool is_source_sound(const struct world *w, const struct l1_source *s)
     return later(later(s->lag_until_ms, s->fork_until_ms), s->balanced_until_ms) <= w->now_ms;
 }
 
-/* Only an op-node that works and follows L1 can show where the chain must go on. */
+/* Only an op-node that works and follows L1 can show where the chain must go on. A paused conductor does not give its
+ * op-node the blocks from which it would rewind. */
 static bool has_sound_op_node(const struct host *h)
 {
     const struct world *w = h->world;
     const unsigned lasting = FLAW(GONE) | FLAW(CLIENT) | FLAW(HIDDEN) | FLAW(CLOCK) | FLAW(SLOW_BLOCKS);
     return h == w->liveness.healed || ((h->truth.flaws & lasting) == 0 && is_source_sound(w, &h->node_l1) &&
-                                       w->liveness.recurring[h->index].kind == RECURS_NEVER);
+                                       !h->sup_page.paused && w->liveness.recurring[h->index].kind == RECURS_NEVER);
 }
 
 /* A member whose op-node is of another chain, or is also another member's, gives no evidence at all. */
@@ -122,6 +123,15 @@ static bool lacks_evidence(const struct world *w)
                                  !operator_has_stayed_behind(w, w->liveness.healed->opnode.head));
 }
 
+/* Its op-node lacks a block that its conductor no longer retains. */
+static bool is_beyond_replay(const struct host *h)
+{
+    const struct world *w = h->world;
+    const uint64_t next = w->blocks[h->opnode.head].id.number + 1;
+    return next < w->blocks[w->chain_head].id.number &&
+           !retained_payloads_has(h, &w->blocks[block_at(w, w->chain_head, next)].id);
+}
+
 /* Its conductor gets the leader's log, and its op-node imports blocks, so it can tell that gossip does not bring them.
  */
 static bool can_miss_gossip(const struct host *h, const struct host *leader)
@@ -135,7 +145,8 @@ static bool can_miss_gossip(const struct host *h, const struct host *leader)
     if (h == w->liveness.healed)
         return true;
     return (h->truth.flaws & (blind | FLAW(SLOW_BLOCKS) | FLAW(DIVERGED))) == 0 && !h->sup_page.paused &&
-           h->clock_ms >= 0 && o->deaf_until_ms <= w->now_ms && w->liveness.recurring[h->index].kind == RECURS_NEVER;
+           h->clock_ms >= 0 && o->deaf_until_ms <= w->now_ms && w->liveness.recurring[h->index].kind == RECURS_NEVER &&
+           !is_beyond_replay(h);
 }
 
 /* A leader commits blocks that nobody gets. If no follower can tell, the conductors see exactly what they see beside a
