@@ -38,15 +38,12 @@ static bool is_far_behind(const struct situation *s)
 
 static bool is_any_voter_within_safe_lag(const struct known_cluster *k, const struct rank_baseline *baseline)
 {
-    const uint32_t unreachable = rank_unreachable_members(k);
     for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;) {
-        if (rank_is_reachable(s) && (s->report.attempt.untried_voters & unreachable) != 0)
-            return true;
         if (rank_is_candidate(s) && rank_of(&s->report, baseline).without_hold_down > ELIGIBILITY_MAYBE &&
             s->report.safe_head.number >= baseline->min_safe_head)
             return true;
     }
-    return false;
+    return rank_has_untried_voter_out_of_reach(k);
 }
 
 /* Returns whether this leader's op-node has committed a block but has not imported it, although the followers have.
@@ -74,7 +71,9 @@ static bool waits_for_fence(const struct situation *s, const struct assessment *
 static enum activity find_activity(const struct situation *s, const struct assessment *a)
 {
     const struct facts *f = s->facts;
-    if (f->node.sequencer == SEQUENCER_RUNS && facts_is_at_safe_lag(f)) {
+    /* No batch for orphaned blocks will come. In follow mode, only the start of a sequencer makes op-node leave them.
+     */
+    if (f->node.sequencer == SEQUENCER_RUNS && facts_is_at_safe_lag(f) && f->position.kind != POSITION_ON_ORPHANED) {
         if (!is_any_voter_within_safe_lag(&f->cluster, &a->baseline))
             return ACTIVITY_AT_SAFE_LAG;
         /* Another voter is no longer at the maximum safe lag. The L1 batch that raised its safe head may be about to

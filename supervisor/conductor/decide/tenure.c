@@ -92,6 +92,12 @@ static bool are_all_resetting(const struct facts *f, const struct assessment *a)
     return true;
 }
 
+static bool are_all_recovering(const struct facts *f, const struct assessment *a)
+{
+    const bool derives_lost_blocks = f->cluster.view.recovery.state == RECOVERY_CATCHING_UP && !facts_can_catch_up(f);
+    return (derives_lost_blocks || are_all_resetting(f, a)) && !rank_has_untried_voter_out_of_reach(&f->cluster);
+}
+
 static void update_term(struct tenure *all, const struct facts *f, const struct assessment *a, unsigned outranked)
 {
     struct term *t = &all->term;
@@ -112,8 +118,7 @@ static void update_term(struct tenure *all, const struct facts *f, const struct 
         t->if_replaced.timeouts++;
     /* While all op-nodes are at the maximum safe lag, reset, or derive lost blocks from L1, no other leader would be
      * faster. That counts as progress, which postpones this leader's timeout. */
-    if (a->activity == ACTIVITY_AT_SAFE_LAG || are_all_resetting(f, a) ||
-        (f->cluster.view.recovery.state == RECOVERY_CATCHING_UP && !facts_can_catch_up(f)))
+    if (a->activity == ACTIVITY_AT_SAFE_LAG || are_all_recovering(f, a))
         tenure_note(all, TENURE_PROGRESSED, f->now_ns);
     /* While the conductor is paused or stopped, an operator may run the sequencer without commits. A rise of op-node's
      * own head then counts as progress. */

@@ -88,6 +88,16 @@ static void a_leader_on_orphaned_blocks_yields_to_a_voter_that_has_left_them(voi
     expect_target("c");
 }
 
+static void the_safe_lag_does_not_excuse_orphaned_blocks(void **state)
+{
+    (void)state;
+    f->opts.max_safe_lag = 10;
+    report_of(B)->safe_head = report_of(C)->safe_head = f->more.safe_head = fake_block(6);
+    assert_int_equal(ms_until_transfer(0), NEVER_MS);
+    fake_set_position(f, POSITION_ON_ORPHANED, 16);
+    assert_in_range(ms_until_transfer(0), 0, 12500 + LATE_MS);
+}
+
 static void a_leader_that_has_failed_gets_no_time_to_leave_orphaned_blocks(void **state)
 {
     (void)state;
@@ -111,6 +121,7 @@ int main(void)
         TR(an_objection_to_an_earlier_term_is_ignored),
         TR(so_is_one_from_a_member_with_a_slow_clock),
         TR(a_leader_on_orphaned_blocks_yields_to_a_voter_that_has_left_them),
+        TR(the_safe_lag_does_not_excuse_orphaned_blocks),
         TR(a_leader_that_has_failed_gets_no_time_to_leave_orphaned_blocks),
     };
     return cmocka_run_group_tests_name("objection", tests, NULL, NULL);

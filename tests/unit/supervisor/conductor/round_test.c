@@ -242,6 +242,22 @@ static void a_leader_at_the_safe_lag_yields_to_a_voter_that_only_another_reaches
     expect_target("b");
 }
 
+static void so_does_one_that_derives_lost_blocks(void **state)
+{
+    (void)state;
+    report_of(B)->attempt.eligibility = report_of(B)->rank_inputs.eligibility = ELIGIBILITY_NONE;
+    f->consensus.servers[C].contact_age_ms = UINT64_MAX;
+    f->consensus.recovery.state = RECOVERY_CATCHING_UP;
+    f->consensus.head = fake_block(5000);
+    fake_publish(f);
+    stay(60000, 16, NODE_YES);
+    assert_int_equal(f->record.attempt.result, ATTEMPT_NONE);
+    report_of(B)->attempt.untried_voters = 1U << C;
+    report_of(B)->failover.sequencers = 1U << C;
+    stay(13000, 16, NODE_YES);
+    assert_int_equal(f->record.attempt.result, ATTEMPT_STALLED);
+}
+
 static void a_voter_at_the_safe_lag_is_not_offered_to_the_leader(void **state)
 {
     (void)state;
@@ -566,6 +582,7 @@ int main(void)
         TR(in_a_long_stall_that_begins_a_round),
         TR(attempts_of_five_minutes_in_all_end_a_round),
         TR(a_leader_at_the_safe_lag_yields_to_a_voter_that_only_another_reaches),
+        TR(so_does_one_that_derives_lost_blocks),
         TR(a_voter_at_the_safe_lag_is_not_offered_to_the_leader),
         TR(a_leader_that_never_commits_its_first_entry_has_had_its_attempt),
         TR(a_faulty_member_cannot_end_the_rounds),
