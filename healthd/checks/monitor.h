@@ -35,8 +35,9 @@
 #define MONITOR_LOSS_EVERY_MS 2000
 /* The time between light rounds, which read op-node's heads and whether it sequences. */
 #define MONITOR_LIGHT_MS 1000
-/* How often to read op-node's chain, peer ID and client kind again while it keeps responding. */
-#define MONITOR_IDENTITY_MS 30000
+/* How often to read op-node's chain, peer ID and client kind again while it keeps responding. Another op-node can
+ * take its place between two checks. */
+#define MONITOR_IDENTITY_MS 10000
 /* The time between liveness rounds, which detect a hang of a sequencing op-node or its execution client. */
 #define MONITOR_LIVENESS_MS 500
 

@@ -102,6 +102,17 @@ static bool has_missed_return(const struct host *h)
            h->truth.last_ms[FLAW_WORKER] > w->replica.served_ms;
 }
 
+/* A rewind must not be undone while an op-node is on the current chain, even one that does not work. */
+static bool is_undo_forbidden(const struct world *w)
+{
+    if (!w->blocks[w->liveness.healed->opnode.head].was_discarded)
+        return false;
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        if (world_member(h) != NULL && h->opnode.up && h->sup.up && block_is_ancestor(w, h->opnode.head, w->chain_head))
+            return true;
+    return false;
+}
+
 static bool lacks_evidence(const struct world *w)
 {
     const bool is_head_good = block_is_good(w, w->chain_head);
@@ -118,7 +129,7 @@ static bool lacks_evidence(const struct world *w)
             endpoints++;
     }
     if (is_head_good)
-        return !is_quorum(w, op_nodes);
+        return !is_quorum(w, op_nodes) || (is_beyond_head(w) && is_undo_forbidden(w));
     return !operator_could_prove(w, op_nodes, endpoints,
                                  !operator_has_stayed_behind(w, w->liveness.healed->opnode.head));
 }

@@ -85,7 +85,9 @@ static enum activity find_activity(const struct situation *s, const struct asses
         return ACTIVITY_EXEMPT;
     if (assessment_has(a, COND(NODE_UNRESPONSIVE) | COND(EL_UNRESPONSIVE)))
         return ACTIVITY_UNRESPONSIVE;
-    if (a->health.eligibility != ELIGIBILITY_FULL || assessment_has(a, COND(MANUAL) | COND(OFF_CHAIN) | COND(AHEAD)))
+    /* An op-node on orphaned blocks has not begun to recover. Unless it resets, it must build on time. */
+    const bool has_left_chain = assessment_has(a, COND(OFF_CHAIN)) && f->position.kind != POSITION_ON_ORPHANED;
+    if (a->health.eligibility != ELIGIBILITY_FULL || has_left_chain || assessment_has(a, COND(MANUAL) | COND(AHEAD)))
         return ACTIVITY_RECOVERING;
     return is_stuck_on_own_block(f) ? ACTIVITY_UNRESPONSIVE : ACTIVITY_BUILDING;
 }

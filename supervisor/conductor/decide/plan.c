@@ -61,6 +61,9 @@ struct plan plan_make(const struct situation *s, const struct assessment *a)
     if (s->sequencer.step != WAIT_NONE || !f->healthd_up || assessment_has(a, CONDS_NO_COMMANDS))
         return plan;
     plan.replay_to = find_replay_target(f, a);
-    plan.may_reset = h->client.kind != CLIENT_AUTO && block_id_equal(&f->cluster.view.assessed_head, &h->unsafe_head);
+    /* Without a leader, this node may not have applied the entries that put op-node's head back on the chain. */
+    const bool has_leader = f->cluster.leadership == LEADERSHIP_HERE || f->cluster.leadership == LEADERSHIP_ELSEWHERE;
+    plan.may_reset =
+        has_leader && h->client.kind != CLIENT_AUTO && block_id_equal(&f->cluster.view.assessed_head, &h->unsafe_head);
     return plan;
 }

@@ -15,13 +15,6 @@ static bool is_current(const struct facts *f)
     return f->lag_blocks <= LAG_MAX_BLOCKS;
 }
 
-/* An op-node that has just restarted misses a block or two until it has found its peers, which shows no outage. */
-static unsigned count_misses(const struct situation *s)
-{
-    const unsigned misses = s->sequencer.misses;
-    return misses == 2 && s->attempt->is_repaired && !s->round->is_under_way ? 1 : misses;
-}
-
 /* Returns whether a wrong clock makes the leader build its blocks too early or too late. A leader that reaches only one
  * other member cannot find that out itself. */
 static bool are_blocks_mistimed(const struct facts *f)
@@ -55,7 +48,7 @@ static void fill_rank_inputs(const struct situation *s, const struct assessment 
         .eligibility = a->without_hold_down,
         .repair = attempt_repair_of(s->attempt, f->now_ns),
         .first_sign = a->first_sign,
-        .misses = count_misses(s),
+        .misses = s->sequencer.misses,
         .has_no_peers = assessment_has(a, COND(NO_PEERS)),
     };
     if (has_objection(f))

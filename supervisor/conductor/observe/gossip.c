@@ -127,6 +127,16 @@ unsigned gossip_count_missing(const struct known_cluster *k)
     return count;
 }
 
+/* Two members that share an op-node take each other's replays for gossip. They do not know that if they are cut off
+ * from each other. */
+static bool shares_op_node(const struct known_cluster *k, const struct msg_status_report *r)
+{
+    for (const struct page_server *s = NULL; (s = cluster_next_reporting(k, s)) != NULL;)
+        if (&s->report != r && r->facts.node_id != 0 && s->report.facts.node_id == r->facts.node_id)
+            return true;
+    return r->reason == READY_SHARED_NODE;
+}
+
 /* What the followers report about this leader's blocks. */
 struct tally {
     bool is_received, is_missing, is_undecided;
@@ -141,8 +151,7 @@ static void count_follower(struct tally *tally, const struct known_cluster *k, c
     const unsigned misses = is_this_term ? r->attempt.misses : 0;
     const uint64_t window = max_u64(LIMIT_GOSSIP_WORKS_MS / block_ms, BLOCKS_NEEDED);
 
-    /* Such a member watches another chain, or may be watching the leader's own op-node. */
-    if (r->reason == READY_OTHER_CHAIN || r->reason == READY_SHARED_NODE)
+    if (r->reason == READY_OTHER_CHAIN || shares_op_node(k, r))
         return;
     /* A follower that no log entry reaches does not know that it lacks blocks, and keeps reporting the last ones. */
     if (state == GOSSIP_RECEIVED && r->unsafe_head.number + window >= k->last.head.number) {

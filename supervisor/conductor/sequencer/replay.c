@@ -47,6 +47,10 @@ static const struct block_id *update_replay_target(struct sequencer *q)
     if (!block_id_equal(&replay->posted_above, node_head))
         replay->posted_above = (struct block_id){0};
 
+    /* An election suspends replay. It does not restart the wait for a block that op-node still lacks. */
+    const struct page_server *leader = cluster_member_or_blank(&f->cluster, f->cluster.last.leader_id);
+    if (planned->number == 0 && leader->report.acknowledged.number == 0)
+        return planned;
     const bool has_awaited_block = node_head->number >= replay->awaited.number;
     if (has_awaited_block || missing_blocks_head_is_unusable(q) || planned->number < replay->awaited.number) {
         replay->awaited = *planned;

@@ -88,6 +88,14 @@ static void a_leader_on_orphaned_blocks_yields_to_a_voter_that_has_left_them(voi
     expect_target("c");
 }
 
+static void a_leader_that_stalls_on_orphaned_blocks_is_not_recovering(void **state)
+{
+    (void)state;
+    report_of(B)->attempt.eligibility = report_of(C)->attempt.eligibility = ELIGIBILITY_MAYBE;
+    fake_set_position(f, POSITION_ON_ORPHANED, 16);
+    assert_in_range(ms_until_transfer(0), LATE_MS, LATE_MS + 500);
+}
+
 static void the_safe_lag_does_not_excuse_orphaned_blocks(void **state)
 {
     (void)state;
@@ -121,6 +129,7 @@ int main(void)
         TR(an_objection_to_an_earlier_term_is_ignored),
         TR(so_is_one_from_a_member_with_a_slow_clock),
         TR(a_leader_on_orphaned_blocks_yields_to_a_voter_that_has_left_them),
+        TR(a_leader_that_stalls_on_orphaned_blocks_is_not_recovering),
         TR(the_safe_lag_does_not_excuse_orphaned_blocks),
         TR(a_leader_that_has_failed_gets_no_time_to_leave_orphaned_blocks),
     };

@@ -209,6 +209,18 @@ static void not_after_a_pause(void **state)
     fake_expect_none(f, MSG_EXPORT);
 }
 
+static void an_election_does_not_restart_the_wait(void **state)
+{
+    (void)state;
+    check_after(0, 7);
+    fake_leadership(f, 2, false, "");
+    check_after(1000, 7);
+    fake_expect_none(f, MSG_EXPORT);
+    fake_leadership(f, 2, false, "b");
+    check_after(200, 7);
+    expect_replay(7, 10, 3);
+}
+
 static void not_while_the_leader_waits_for_evidence(void **state)
 {
     (void)state;
@@ -347,6 +359,7 @@ int main(void)
         TF(large_blocks_do_not_hide_missing_gossip),
         TF(from_the_genesis_block_on),
         TF(not_after_a_pause),
+        TF(an_election_does_not_restart_the_wait),
         TF(not_while_the_leader_waits_for_evidence),
         TF(abandoned_blocks_are_not_replayed_for_a_while),
         TF(abandoned_blocks_are_replayed_at_once_if_l1_confirms_them),

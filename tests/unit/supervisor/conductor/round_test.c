@@ -492,6 +492,19 @@ static void a_member_that_shares_an_op_node_does_not_clear_the_leader(void **sta
     assert_int_equal(ms_until_transfer(1000), 1000);
 }
 
+static void nor_does_one_that_does_not_know_it(void **state)
+{
+    (void)state;
+    miss_gossip();
+    report_gossip(C, GOSSIP_RECEIVED);
+    report_of(C)->unsafe_head = fake_block(100);
+    build_blocks(10, 1000);
+    assert_int_equal(f->record.failover.gossip, GOSSIP_RECEIVED);
+    report_of(B)->facts.node_id = report_of(C)->facts.node_id = 77;
+    build_blocks(2, 1000);
+    assert_int_equal(f->record.failover.gossip, GOSSIP_UNKNOWN);
+}
+
 static void followers_with_too_few_peers_still_count(void **state)
 {
     (void)state;
@@ -602,6 +615,7 @@ int main(void)
         TR(it_waits_to_see_whether_a_restarted_voter_becomes_its_peer),
         TR(so_has_one_that_keeps_losing_them),
         TR(a_member_that_shares_an_op_node_does_not_clear_the_leader),
+        TR(nor_does_one_that_does_not_know_it),
         TR(followers_with_too_few_peers_still_count),
         TR(an_unanswered_check_does_not_hide_a_stale_head),
         TR(the_fastest_voter_leads),
