@@ -42,8 +42,8 @@ static uint64_t find_transfer_target(const struct core *core, uint64_t now_ms)
     return best_id;
 }
 
-/* Returns whether the voter is fully eligible, and misses this leader's blocks or objects to them. Followers replay
- * nothing while the leader's status report is out of date, so missing gossip may show only as a stale head. */
+/* Returns whether the voter is fully eligible, and does not confirm that this leader's blocks are timely. It would not
+ * report missing gossip, because followers replay nothing while the leader's status report is out of date. */
 static bool lacks_timely_blocks(const struct core *core, uint64_t id, uint64_t now_ms)
 {
     struct msg_status_report report;
@@ -51,7 +51,7 @@ static bool lacks_timely_blocks(const struct core *core, uint64_t id, uint64_t n
     if (!peers_get_status_report(core->peers, id, now_ms, &report, &age_ms) ||
         report.rank_inputs.eligibility != ELIGIBILITY_FULL)
         return false;
-    return report.failover.gossip == GOSSIP_MISSING || report.attempt.objection_term != 0 ||
+    return report.failover.gossip != GOSSIP_RECEIVED || report.attempt.objection_term != 0 ||
            (report.rank_inputs.failing & HEALTH_BIT(HEALTH_UNSAFE_LAG)) != 0;
 }
 
@@ -67,7 +67,7 @@ void silent_supervisor_tick(struct core *core, uint64_t now_ms)
         return;
     const uint64_t target_id = find_transfer_target(core, now_ms);
     /* A leader whose sequencer still commits blocks on time keeps its leadership, even without a supervisor, unless a
-     * ready voter shows that users do not get those blocks. */
+     * ready voter does not get those blocks. */
     const bool commits_blocks = own.sequencing && now_ms < core->head_changed_ms + own.late_ms;
     if (target_id == 0 || (commits_blocks && !lacks_timely_blocks(core, target_id, now_ms)))
         return;

@@ -63,7 +63,7 @@ struct conductor {
     struct pending_resumes pending_resumes;
     struct exit_waiters exit_waiters;
     struct last_restart last_restart;
-    struct block_id restarted_on; /* The discarded block on which op-node was last restarted. */
+    uint64_t restart_from_round; /* The first round in which op-node may be restarted for discarded blocks again. */
     struct hang_restarts hang_restarts;
     /* The newest MSG_EVIDENCE_QUERY from consensus, which is repeated to a restarted healthd. */
     struct msg_evidence_query evidence_query;

@@ -36,12 +36,12 @@ static void restart_for_fault(struct conductor *c)
 
 static void restart_for_discarded(struct conductor *c)
 {
-    if (attempt_result_of(&c->attempt, &c->facts) != ATTEMPT_STALLED)
+    if (attempt_result_of(&c->attempt, &c->facts) != ATTEMPT_STALLED || c->facts.round.number < c->restart_from_round)
         return;
-    const struct restart_decision restart = restart_policy_for_discarded(&c->facts, &c->restarted_on);
+    const struct restart_decision restart = restart_policy_for_discarded(&c->facts);
     if (restart.why == NULL)
         return;
-    c->restarted_on = c->facts.node.health.unsafe_head;
+    c->restart_from_round = c->facts.round.number + 1;
     kill_node(c, &restart);
 }
 

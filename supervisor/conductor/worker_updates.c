@@ -60,7 +60,6 @@ void conductor_apply_leadership(struct conductor *c, struct leadership_change ch
         if (f->cluster.had_lost_leader)
             c->status.failovers_total++;
         f->gossip = (struct gossip_verdict){0};
-        f->objection_ns = 0;
         tenure_begin_elected(&c->tenure, f->now_ns);
         c->tenure.term.is_extra = attempt_is_extra(&c->attempt);
         const bool is_outage = c->round.is_under_way || f->round.last_backoff_ms != 0 || c->tenure.term.is_extra;

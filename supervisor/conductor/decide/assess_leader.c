@@ -255,7 +255,9 @@ static bool builds_useless_blocks(const struct situation *s, const struct assess
     const struct facts *f = s->facts;
     const bool is_overdue = assessment_has(a, COND(DIVERGED)) || attempt_result_of(s->attempt, f) != ATTEMPT_NONE;
     const bool has_missed_reorg = f->position.kind == POSITION_ON_ORPHANED && is_overdue;
-    return (has_missed_reorg || facts_has_lasting_objection(f)) && !assessment_is_exempt(a);
+    /* The others object until consensus has rewound, which a leader that resets is bringing about. */
+    const bool is_objected_to = facts_has_lasting_objection(f) && a->activity != ACTIVITY_RECOVERING;
+    return (has_missed_reorg || is_objected_to) && !assessment_is_exempt(a);
 }
 
 void assess_leader(const struct situation *s, struct assessment *a)

@@ -50,6 +50,15 @@ static bool is_block_worth_finishing(const struct options *o, const struct asses
     return a->result != ATTEMPT_UNPUBLISHED || o->boost_enabled || o->boost_next_enabled || o->relay_source[0] != '\0';
 }
 
+/* A member that has restarted or was cut off may lack the entries that put op-node's head back on the chain. */
+static bool is_log_current(const struct known_cluster *k)
+{
+    const struct page_server *leader = cluster_member_or_blank(k, k->last.leader_id);
+    return cluster_is_led_here(k) ||
+           (k->leadership == LEADERSHIP_ELSEWHERE && leader->report_age_ms <= LIMIT_REPORT_AGE_MS &&
+            leader->report.applied_index <= k->view.applied_index);
+}
+
 struct plan plan_make(const struct situation *s, const struct assessment *a)
 {
     const struct facts *f = s->facts;
@@ -61,9 +70,7 @@ struct plan plan_make(const struct situation *s, const struct assessment *a)
     if (s->sequencer.step != WAIT_NONE || !f->healthd_up || assessment_has(a, CONDS_NO_COMMANDS))
         return plan;
     plan.replay_to = find_replay_target(f, a);
-    /* Without a leader, this node may not have applied the entries that put op-node's head back on the chain. */
-    const bool has_leader = f->cluster.leadership == LEADERSHIP_HERE || f->cluster.leadership == LEADERSHIP_ELSEWHERE;
-    plan.may_reset =
-        has_leader && h->client.kind != CLIENT_AUTO && block_id_equal(&f->cluster.view.assessed_head, &h->unsafe_head);
+    plan.may_reset = is_log_current(&f->cluster) && h->client.kind != CLIENT_AUTO &&
+                     block_id_equal(&f->cluster.view.assessed_head, &h->unsafe_head);
     return plan;
 }

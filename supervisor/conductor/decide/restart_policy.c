@@ -92,11 +92,11 @@ struct restart_decision restart_policy_for_hang(const struct facts *f, const str
 
 /* In follow mode, op-node ignores a reset, and its sequencer notices a reorg only if it has not fetched its next L1
  * origin from the abandoned fork. Otherwise it stays on the discarded blocks until a batch is safe, and no batch comes
- * if it is the only sequencer that works. If the restart leaves it on the same block, another one would not help. */
-struct restart_decision restart_policy_for_discarded(const struct facts *f, const struct block_id *last)
+ * if it is the only sequencer that works. A restart is in vain while its L1 endpoint is on that fork, so each round
+ * repeats it. */
+struct restart_decision restart_policy_for_discarded(const struct facts *f)
 {
-    const struct block_id *head = &f->node.health.unsafe_head;
-    if (f->position.kind != POSITION_ON_DISCARDED || !hash_is_known(head->hash) || block_id_equal(head, last))
+    if (f->position.kind != POSITION_ON_DISCARDED || !hash_is_known(f->node.health.unsafe_head.hash))
         return (struct restart_decision){0};
     if (!f->node.is_managed || !may_act(f) || f->controls.overridden ||
         op_node_has_quirk(&f->node, QUIRK_ACCEPTS_ANY_BLOCK))

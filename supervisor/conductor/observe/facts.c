@@ -117,18 +117,28 @@ static void watch_imports(struct facts *f)
 
 static void watch_objections(struct facts *f)
 {
-    bool is_reported = false;
-    for (const struct page_server *s = NULL; (s = cluster_next_reporting(&f->cluster, s)) != NULL;)
-        if (s->report.attempt.objection_term == f->cluster.last.term && s->report.attempt.objection_term != 0 &&
-            !status_report_has_slow_clock(&s->report))
-            is_reported = true;
-    if (!is_reported || f->objection_ns == 0)
-        f->objection_ns = is_reported ? f->now_ns : 0;
+    struct objection *o = &f->objection;
+    o->is_current = o->is_from_repaired = false;
+    for (const struct page_server *s = NULL; (s = cluster_next_reporting(&f->cluster, s)) != NULL;) {
+        if (s->report.attempt.objection_term == 0 || status_report_has_slow_clock(&s->report))
+            continue;
+        if (o->last_ns == 0 || f->now_ns > o->last_ns + LIMIT_UNREACHABLE_MS * MS_NS)
+            o->first_ns = f->now_ns;
+        o->last_ns = f->now_ns;
+        if (s->report.attempt.objection_term == f->cluster.last.term) {
+            o->is_current = true;
+            o->is_from_repaired = o->is_from_repaired || s->report.attempt.repair == VISIBLE_REPAIR_FIRST;
+        }
+    }
 }
 
 bool facts_has_lasting_objection(const struct facts *f)
 {
-    return f->objection_ns != 0 && f->now_ns >= f->objection_ns + LIMIT_L1_NOTICE_MS * MS_NS;
+    const struct objection *o = &f->objection;
+    /* Every op-node has had the same time to notice a reorg, so a successor gets only the time to start and reset. */
+    const uint64_t notice_ms = o->is_from_repaired ? LIMIT_REPAIRED_WAIT_MS : LIMIT_L1_NOTICE_MS;
+    return o->is_current && f->now_ns >= o->first_ns + notice_ms * MS_NS &&
+           f->now_ns >= f->cluster.since_ns + LIMIT_REPAIRED_WAIT_MS * MS_NS;
 }
 
 void facts_read_page(struct facts *f, uint64_t building_ns)

@@ -39,6 +39,15 @@ struct controls {
     uint64_t unbarred_ns; /* When this node was last released from a halt or drain. */
 };
 
+/* The other members' objections to the leader's blocks (attempt_report.objection_term). */
+struct objection {
+    /* The first and the last time of a series. It spans terms and short gaps, because the proof of an L1 reorg lapses
+     * for a moment whenever an op-node's head changes. */
+    uint64_t first_ns, last_ns;
+    bool is_current;       /* A member objects to this term's blocks. */
+    bool is_from_repaired; /* A repair has earned such a member an attempt. */
+};
+
 struct facts {
     const struct options *opts;
     uint64_t now_ns, wall_ms; /* The monotonic and wall clock times of the input being handled. */
@@ -55,7 +64,7 @@ struct facts {
     /* The value of --healthcheck.interval at the last full health check. A reload may have shortened it since. */
     uint64_t last_check_interval_ms;
     struct gossip_verdict gossip; /* It is meaningful only while this node leads. */
-    uint64_t objection_ns;        /* Since when another member has objected to this term's blocks, or 0. */
+    struct objection objection;
     struct safe_lag safe_lag;
     struct op_node_position position;
     struct rpcd_health rpcd;

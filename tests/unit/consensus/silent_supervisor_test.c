@@ -159,6 +159,8 @@ static void test_a_sequencer_that_goes_on(void **state)
     f.statuses[2].record.rank_inputs.eligibility = ELIGIBILITY_FULL;
     assert_int_equal(find_target(NOW), 3);
     f.statuses[2].record.failover.gossip = GOSSIP_UNKNOWN;
+    assert_int_equal(find_target(NOW), 3);
+    f.statuses[2].record.failover.gossip = GOSSIP_RECEIVED;
     assert_int_equal(find_target(NOW), 0);
     f.statuses[2].record.rank_inputs.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
     assert_int_equal(find_target(NOW), 3);

@@ -53,10 +53,40 @@ static void a_leader_yields_after_an_objection_of_30_s(void **state)
     report_of(B)->attempt.objection_term = 1;
     build_blocks(25, 1000);
     report_of(B)->attempt.objection_term = 0;
-    build_blocks(2, 1000);
+    build_blocks(3, 1000);
     report_of(B)->attempt.objection_term = 1;
     assert_in_range(ms_until_transfer(1000), 30000, 32000);
     assert_int_equal(f->record.attempt.result, ATTEMPT_STALLED);
+}
+
+static void a_short_gap_does_not_restart_that_time(void **state)
+{
+    (void)state;
+    report_of(B)->attempt.objection_term = 1;
+    build_blocks(25, 1000);
+    report_of(B)->attempt.objection_term = 0;
+    build_blocks(1, 1000);
+    report_of(B)->attempt.objection_term = 1;
+    assert_in_range(ms_until_transfer(1000), 4000, 6000);
+}
+
+static void a_successor_gets_only_6_s(void **state)
+{
+    (void)state;
+    follow_b();
+    report_of(C)->attempt.objection_term = 2;
+    build_blocks(30, 1000);
+    lead_again();
+    report_of(C)->attempt.objection_term = 3;
+    assert_in_range(ms_until_transfer(1000), 5000, 7000);
+}
+
+static void and_so_does_a_leader_if_a_repaired_voter_objects(void **state)
+{
+    (void)state;
+    report_of(B)->attempt.objection_term = 1;
+    report_of(B)->attempt.repair = VISIBLE_REPAIR_FIRST;
+    assert_in_range(ms_until_transfer(1000), 6000, 8000);
 }
 
 static void an_objection_to_an_earlier_term_is_ignored(void **state)
@@ -126,6 +156,9 @@ int main(void)
         TR(a_follower_objects_to_blocks_in_the_future),
         TR(a_follower_objects_if_the_slow_clock_of_the_leader_makes_blocks_stale),
         TR(a_leader_yields_after_an_objection_of_30_s),
+        TR(a_short_gap_does_not_restart_that_time),
+        TR(a_successor_gets_only_6_s),
+        TR(and_so_does_a_leader_if_a_repaired_voter_objects),
         TR(an_objection_to_an_earlier_term_is_ignored),
         TR(so_is_one_from_a_member_with_a_slow_clock),
         TR(a_leader_on_orphaned_blocks_yields_to_a_voter_that_has_left_them),

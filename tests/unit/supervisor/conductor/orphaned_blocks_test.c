@@ -171,7 +171,7 @@ static void test_a_leader_has_30_s_to_rewind_from_orphaned_blocks(void **state)
     assert_int_equal(count_commands(NODE_CMD_STOP), 1);
 }
 
-static void test_a_managed_op_node_that_stays_on_discarded_blocks_is_killed_once(void **state)
+static void test_a_managed_op_node_that_stays_on_discarded_blocks_is_killed_once_in_each_round(void **state)
 {
     (void)state;
     fake_workers_up(f);
@@ -184,8 +184,10 @@ static void test_a_managed_op_node_that_stays_on_discarded_blocks_is_killed_once
     assert_int_equal(f->node_kills, 1);
     conductor_on_node(f->c, f->now_ns, false, 1);
     conductor_on_node(f->c, f->now_ns, true, 1);
-    stay(30000, 10, NODE_NO);
+    stay(4000, 10, NODE_NO);
     assert_int_equal(f->node_kills, 1);
+    stay(26000, 10, NODE_NO);
+    assert_int_equal(f->node_kills, 2);
 }
 
 static void test_a_leader_on_discarded_blocks_is_restarted_once_for_each_l1_head(void **state)
@@ -495,7 +497,7 @@ int main(void)
         TF(test_a_fast_l1_does_not_shorten_the_longest_pause),
         TF(test_a_stopped_conductor_resets_nothing),
         TL(test_a_leader_has_30_s_to_rewind_from_orphaned_blocks),
-        TM(test_a_managed_op_node_that_stays_on_discarded_blocks_is_killed_once),
+        TM(test_a_managed_op_node_that_stays_on_discarded_blocks_is_killed_once_in_each_round),
         TL(test_a_leader_on_discarded_blocks_is_restarted_once_for_each_l1_head),
         TL(test_an_unconfirmed_rewind_delays_a_transfer_for_3_s),
         TL(test_an_unconfirmed_rewind_does_not_delay_a_failover),
