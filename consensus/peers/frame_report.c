@@ -128,6 +128,7 @@ static void attempt_fields(struct layout *l, struct attempt_report *r)
     u32(l, &r->first_sign);
     u32(l, &r->misses);
     u64(l, &r->objection_term);
+    u64(l, &r->has_confirmed_clock);
 }
 
 static void incident_fields(struct layout *l, struct incident_report *r)

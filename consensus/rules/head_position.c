@@ -40,8 +40,11 @@ static bool may_be_orphaned(const struct block_index *index, const struct member
     enum rewind_reason reason = block_index_discard_reason(index, &m->head);
     if (reason == REWIND_L1_REORG || reason == REWIND_MAJORITY)
         return true;
-    /* A rewind to below the block index leaves only the heights of some discarded blocks. */
-    if (reason == REWIND_NONE && contradicts_index(index, &m->head))
+    /* A rewind to below the block index leaves only the heights of some discarded blocks. An op-node that is one block
+     * ahead may merely have got a new block before this node has applied it. */
+    const struct block_id *head = block_index_head(index);
+    const bool is_far_ahead = head != NULL && m->head.number > head->number + 1;
+    if (reason == REWIND_NONE && (contradicts_index(index, &m->head) || is_far_ahead))
         reason = block_index_discard_reason_by_height(index, &m->head);
     return (reason == REWIND_OPERATOR || reason == REWIND_L1_REORG) && hash_is_known(m->origin.hash) &&
            block_index_epoch_by_origin(index, &m->origin) == NULL;

@@ -64,7 +64,7 @@ static const char *find_disadvantage(const struct conductor_status *status, cons
         return "is behind on L1";
     if (m->disk_ms > slow_disk_ms && leader->disk_ms <= slow_disk_ms)
         return "has a slow disk";
-    if (imaxabs(member_clock_ahead_ms(status, m)) >= (intmax_t)LIMIT_FUTURE_MS)
+    if (imaxabs(member_clock_ahead_ms(status, m)) > (intmax_t)LIMIT_CLOCK_SKEW_MS)
         return "disagrees with the leader about the time";
     /* On a slow chain, the round decides who leads, and each transfer by a timer would cause another. */
     FOR_EACH_MEMBER (other, status)

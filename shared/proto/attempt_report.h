@@ -47,8 +47,9 @@ struct attempt_report {
     uint32_t first_sign;
     uint32_t misses; /* The consecutive replays that this follower has needed, because gossip brought no block. */
     /* The current term if the sender has proof that the leader's blocks are of no use, or 0. They are orphaned, or
-     * the leader's wrong clock makes them too early for gossip, or stale. */
+     * their timestamps are so far ahead that gossip drops them. */
     uint64_t objection_term;
+    uint64_t has_confirmed_clock; /* The sender's clock agrees with the median of at least three. */
 };
 
 static inline bool attempt_report_is_sent(const struct attempt_report *r)

@@ -125,8 +125,9 @@ static bool update_round(struct conductor *c)
     if (step.outcome == ROUND_HELPED) {
         /* Five blocks on time can also come from a leader that nobody has yet noticed to publish nothing, or that is
          * slow with every tenth block. A repaired voter would then wait for much longer than 15 s. */
-        const bool is_first_repair = attempt_repair_of(&c->attempt, f->now_ns) == VISIBLE_REPAIR_FIRST;
-        attempt_note_helped(&c->attempt, is_first_repair && !step.is_confirmed && !cluster_is_led_here(&f->cluster));
+        const bool is_new_repair =
+            attempt_repair_of(&c->attempt, f->now_ns) == VISIBLE_REPAIR_FIRST || c->attempt.has_pending_repair;
+        attempt_note_helped(&c->attempt, is_new_repair && !step.is_confirmed && !cluster_is_led_here(&f->cluster));
         tenure_note(&c->tenure, TENURE_HELPED, f->now_ns);
     }
     if (step.outcome == ROUND_FAILED && cluster_is_led_here(&f->cluster))

@@ -2,6 +2,8 @@
 
 #include "supervisor/conductor/decide/round.h"
 
+#define PACE_BLOCKS 10
+
 enum attempt_result attempt_result_of(const struct attempt *t, const struct facts *f)
 {
     return t->round == f->round.number ? t->result : ATTEMPT_NONE;
@@ -48,9 +50,13 @@ static void update_as_leader(struct attempt *t, const struct facts *f, const str
 {
     /* COND_RPCD_UNSTABLE is left out, because it expires by itself, and its expiry must not look like a repair. */
     t->health = conditions_evaluate(a->conditions & ~COND(RPCD_UNSTABLE), SCOPE_HEALTH, ELIGIBILITY_NONE).eligibility;
+    /* A slow leader that returns for the backoff keeps its pace at first. Its first blocks wait for imports and cold
+     * caches, and would make it yield again at once. */
+    const bool has_returned = attempt_result_of(t, f) == ATTEMPT_SLOW && t->term != f->cluster.led_term;
+    const bool has_few_blocks = f->progress.head.number < f->progress.pace_number + PACE_BLOCKS;
     if (a->result != ATTEMPT_NONE)
         record_failure(t, f, a->result);
-    if (a->result == ATTEMPT_SLOW)
+    if (a->result == ATTEMPT_SLOW && !(has_returned && has_few_blocks))
         t->pace_ms = progress_pace_ms(&f->progress);
 }
 
@@ -151,5 +157,6 @@ void attempt_note_helped(struct attempt *t, bool keeps_repair)
     if (!keeps_repair)
         return;
     t->is_repaired = before.is_repaired;
+    t->has_pending_repair = before.has_pending_repair;
     t->ready_ns = before.ready_ns;
 }

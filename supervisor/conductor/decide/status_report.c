@@ -15,25 +15,20 @@ static bool is_current(const struct facts *f)
     return f->lag_blocks <= LAG_MAX_BLOCKS;
 }
 
-/* Returns whether a wrong clock makes the leader build its blocks too early or too late. A leader that reaches only one
- * other member cannot find that out itself. */
-static bool are_blocks_mistimed(const struct facts *f)
+static bool are_blocks_in_future(const struct facts *f)
 {
-    const struct page_server *leader = cluster_member_or_blank(&f->cluster, f->cluster.last.leader_id);
-    const uint64_t now_ms = facts_cluster_wall_ms(f), leader_ms = leader->report.wall_ms;
+    const uint64_t limit_ms = facts_cluster_wall_ms(f) + LIMIT_FUTURE_MS;
     /* A leader that waits for the timestamp of its predecessor's block builds none, and is not at fault. */
     const bool is_advancing = f->now_ns < f->progress.block_ns + LIMIT_NO_BLOCK_MS * MS_NS;
-    if (!is_advancing || !f->clock.has_two_peers || f->clock.is_wrong)
+    if (!is_advancing || !clock_check_is_confirmed(&f->clock))
         return false;
-    if (op_node_fails(&f->node, HEALTH_UNSAFE_LAG) && is_current(f))
-        return leader_ms != 0 && saturating_sub(now_ms, leader_ms) > leader->report_age_ms + LIMIT_FUTURE_MS;
-    return f->node.health.unsafe_timestamp > (now_ms + LIMIT_FUTURE_MS) / 1000 &&
+    return f->node.health.unsafe_timestamp > limit_ms / 1000 &&
            f->node.health.unsafe_head.number <= f->cluster.last.head.number;
 }
 
 static bool has_objection(const struct facts *f)
 {
-    return are_blocks_mistimed(f) || f->position.kind == POSITION_ON_ORPHANED ||
+    return are_blocks_in_future(f) || f->position.kind == POSITION_ON_ORPHANED ||
            f->position.kind == POSITION_BELOW_ORPHANED;
 }
 
@@ -50,6 +45,7 @@ static void fill_rank_inputs(const struct situation *s, const struct assessment 
         .first_sign = a->first_sign,
         .misses = s->sequencer.misses,
         .has_no_peers = assessment_has(a, COND(NO_PEERS)),
+        .has_confirmed_clock = clock_check_is_confirmed(&f->clock),
     };
     if (has_objection(f))
         r->attempt.objection_term = f->cluster.last.term;

@@ -66,7 +66,9 @@ static bool explains_stall(const struct cause *election, bool is_ongoing)
 static void find_cause(struct stall *s, const struct stall_input *in)
 {
     struct cause *cause = &s->gap.cause;
-    const bool is_ongoing = is_stall_at(&s->gap, in, in->now_ms);
+    /* After a halt, several leaders can fail before the gap counts as a stall. The first of them is its cause. */
+    const bool is_ongoing =
+        is_stall_at(&s->gap, in, in->now_ms + (s->gap.follows_halt ? (int64_t)LIMIT_NO_BLOCK_MS : 0));
     if (s->is_blind || is_specific(cause) || (s->gap.follows_halt && !is_ongoing) ||
         in->now_ms > find_due_ms(&s->gap, in) + (int64_t)LIMIT_NO_BLOCK_MS)
         return;
@@ -158,6 +160,7 @@ static struct stall_result follow_halt(struct stall *s, const struct stall_input
         result = make_result(STALL_ENDED_BY_HALT, &s->gap, in->now_ms);
     begin_gap(
         s, (struct gap){.head = s->gap.head, .since_ms = in->now_ms, .basis = STALL_BASIS_SEEN, .follows_halt = true});
+    s->block_term = in->term; /* An election before or during the halt explains nothing that follows it. */
     return result;
 }
 

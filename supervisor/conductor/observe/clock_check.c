@@ -41,8 +41,11 @@ void clock_check_on_page(struct clock_check *clock, const struct known_cluster *
     if (!k->view_valid)
         return;
     unsigned peers = 0;
-    for (const struct page_server *s = NULL; (s = cluster_next_reporting(k, s)) != NULL;)
+    clock->has_confirmed_peer = false;
+    for (const struct page_server *s = NULL; (s = cluster_next_reporting(k, s)) != NULL;) {
         peers++;
+        clock->has_confirmed_peer = clock->has_confirmed_peer || s->report.attempt.has_confirmed_clock != 0;
+    }
     clock->has_two_peers = peers >= 2;
     if (clock_compare(&k->view, k->self_id, wall_ms, &clock->offset_ms)) {
         const bool is_wrong = !clock_is_trusted(clock->offset_ms, !clock->is_wrong);

@@ -15,7 +15,8 @@ bool clock_compare(const struct page_consensus *page, const char *self_id, uint6
 bool clock_is_trusted(int64_t offset_ms, bool was_trusted);
 
 struct clock_check {
-    bool has_two_peers; /* With a single other clock, a difference does not show which of the two is wrong. */
+    bool has_two_peers;      /* With a single other clock, a difference does not show which of the two is wrong. */
+    bool has_confirmed_peer; /* Unless that clock agrees with a third, which this node does not reach. */
     bool is_wrong;
     int64_t offset_ms;
     uint64_t changed_ns; /* When is_wrong last changed, or when there last was no other clock to compare with. */
@@ -27,6 +28,17 @@ struct clock_check {
     bool healthd_is_informed;
     uint64_t informed_ns; /* When is_wrong was last sent to healthd. */
 };
+
+static inline bool clock_check_is_confirmed(const struct clock_check *clock)
+{
+    return clock->has_two_peers && !clock->is_wrong;
+}
+
+/* Returns whether `offset_ms` leads to the time of a majority. */
+static inline bool clock_check_knows_time(const struct clock_check *clock)
+{
+    return clock->has_two_peers || clock->has_confirmed_peer;
+}
 
 void clock_check_on_page(struct clock_check *clock, const struct known_cluster *k, uint64_t wall_ms, uint64_t now_ns);
 /* Call this when healthd starts or exits. A new healthd trusts the clock until it receives MSG_CLOCK. */

@@ -174,7 +174,8 @@ static uint64_t measure_stale_age_s(struct facts *f)
     if (!f->clock.is_wrong)
         return op_node_fails(&f->node, HEALTH_UNSAFE_LAG) ? saturating_sub(f->wall_ms / 1000, timestamp) : 0;
 
-    const uint64_t age_s = f->clock.has_two_peers ? saturating_sub(facts_cluster_wall_ms(f) / 1000, timestamp) : lost_s;
+    const uint64_t age_s =
+        clock_check_knows_time(&f->clock) ? saturating_sub(facts_cluster_wall_ms(f) / 1000, timestamp) : lost_s;
     return age_s * 1000 > f->opts->unsafe_interval_ms ? age_s : 0;
 }
 

@@ -1,4 +1,4 @@
-/* Failover from a leader whose blocks are on time but useless, because they are orphaned or mistimed. */
+/* Failover from a leader whose blocks are on time but useless, because they are orphaned or in the future. */
 #include "three_voters.h"
 
 #include <setjmp.h>
@@ -31,19 +31,6 @@ static void a_follower_objects_to_blocks_in_the_future(void **state)
     assert_int_equal(f->record.attempt.objection_term, 0);
     f->more.unsafe_timestamp += 5;
     build_with_clocks(3, 0);
-    assert_int_equal(f->record.attempt.objection_term, 2);
-}
-
-static void a_follower_objects_if_the_slow_clock_of_the_leader_makes_blocks_stale(void **state)
-{
-    (void)state;
-    follow_b();
-    build_with_clocks(3, 7000);
-    assert_int_equal(f->record.attempt.objection_term, 0);
-    f->more.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
-    build_with_clocks(3, 0);
-    assert_int_equal(f->record.attempt.objection_term, 0);
-    build_with_clocks(3, 7000);
     assert_int_equal(f->record.attempt.objection_term, 2);
 }
 
@@ -154,7 +141,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TR(a_follower_objects_to_orphaned_blocks),
         TR(a_follower_objects_to_blocks_in_the_future),
-        TR(a_follower_objects_if_the_slow_clock_of_the_leader_makes_blocks_stale),
         TR(a_leader_yields_after_an_objection_of_30_s),
         TR(a_short_gap_does_not_restart_that_time),
         TR(a_successor_gets_only_6_s),

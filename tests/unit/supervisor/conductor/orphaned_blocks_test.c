@@ -184,9 +184,9 @@ static void test_a_managed_op_node_that_stays_on_discarded_blocks_is_killed_once
     assert_int_equal(f->node_kills, 1);
     conductor_on_node(f->c, f->now_ns, false, 1);
     conductor_on_node(f->c, f->now_ns, true, 1);
-    stay(4000, 10, NODE_NO);
+    stay(1000, 10, NODE_NO);
     assert_int_equal(f->node_kills, 1);
-    stay(26000, 10, NODE_NO);
+    stay(6000, 10, NODE_NO);
     assert_int_equal(f->node_kills, 2);
 }
 

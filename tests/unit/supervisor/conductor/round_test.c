@@ -541,6 +541,22 @@ static void an_unanswered_check_does_not_hide_a_stale_head(void **state)
     assert_int_equal(f->record.attempt.result, ATTEMPT_SLOW);
 }
 
+static void a_leader_with_one_peer_learns_from_it_that_its_own_clock_is_slow(void **state)
+{
+    (void)state;
+    f->consensus.servers[C].contact_age_ms = f->consensus.servers[C].report_age_ms = UINT64_MAX;
+    report_of(B)->attempt.eligibility = ELIGIBILITY_NONE;
+    for (unsigned i = 0; i < 40; i++) {
+        if (i == 20) {
+            assert_int_equal(f->record.attempt.result, ATTEMPT_NONE);
+            report_of(B)->attempt.has_confirmed_clock = 1;
+        }
+        report_of(B)->wall_ms = FAKE_WALL_MS + f->now_ns / MS_NS + 20000;
+        build_blocks(1, 1000);
+    }
+    assert_int_equal(f->record.attempt.result, ATTEMPT_SLOW);
+}
+
 static void the_fastest_voter_leads(void **state)
 {
     (void)state;
@@ -549,6 +565,18 @@ static void the_fastest_voter_leads(void **state)
     assert_int_equal(f->page.wait_reason, WAIT_BLOCK_END);
     expect_target("c");
     assert_int_equal(f->record.incident.transfer.reason, LEADER_SLOW);
+}
+
+static void a_leader_that_returns_is_not_judged_by_its_first_blocks(void **state)
+{
+    (void)state;
+    slow_down(2500, 2500);
+    f->consensus.commits_total++;
+    build_blocks(6, 2500);
+    assert_int_equal(f->record.attempt.result, ATTEMPT_SLOW);
+    follow_b();
+    lead_again();
+    assert_in_range(ms_until_transfer(4000), 36000, 52000);
 }
 
 static void a_leader_that_is_about_as_fast_stays_for_five_minutes(void **state)
@@ -618,7 +646,9 @@ int main(void)
         TR(nor_does_one_that_does_not_know_it),
         TR(followers_with_too_few_peers_still_count),
         TR(an_unanswered_check_does_not_hide_a_stale_head),
+        TR(a_leader_with_one_peer_learns_from_it_that_its_own_clock_is_slow),
         TR(the_fastest_voter_leads),
+        TR(a_leader_that_returns_is_not_judged_by_its_first_blocks),
         TR(a_leader_that_is_about_as_fast_stays_for_five_minutes),
         TR(or_for_90_s_if_gossip_drops_its_blocks),
         TR(a_stall_does_not_inherit_those_five_minutes),

@@ -223,6 +223,21 @@ static void a_halt_ends_a_stall_and_is_none(void **state)
     assert_int_equal(counts[STALL_ENDED_BY_BLOCK], 0);
 }
 
+static void a_stall_after_a_halt_names_the_first_leader_that_was_late(void **state)
+{
+    (void)state;
+    in.is_halted = true;
+    run_ms(5000);
+    in.is_halted = false;
+    run_ms(2300);
+    lose_leader(ELECTION_TRANSFER, LEADER_LATE);
+    win(10);
+    run_ms(15000);
+    commit();
+    assert_int_equal(last.news, STALL_ENDED_BY_BLOCK);
+    assert_string_equal(last.gap.cause.leader, "a");
+}
+
 static void the_beginning_of_a_halt_by_pausing_is_no_stall(void **state)
 {
     (void)state;
@@ -321,6 +336,7 @@ int main(void)
         cmocka_unit_test_setup(after_a_restart_of_all_members_the_timestamp_counts, start),
         cmocka_unit_test_setup(a_suspended_supervisor_invents_no_stall, follow),
         cmocka_unit_test_setup(a_halt_ends_a_stall_and_is_none, follow),
+        cmocka_unit_test_setup(a_stall_after_a_halt_names_the_first_leader_that_was_late, follow),
         cmocka_unit_test_setup(the_beginning_of_a_halt_by_pausing_is_no_stall, follow),
         cmocka_unit_test_setup(a_paused_leader_can_stall, follow),
         cmocka_unit_test_setup(a_stall_between_two_inputs_has_a_cause, follow),
